@@ -4,6 +4,7 @@
  */
 import type { Pool, Service } from '../../src/core/config/model.ts'
 import type { LabelSelector, Labels } from '../../src/core/config/label-selector.ts'
+import { memoize } from '../../src/core/memoize.ts'
 import { formatIp } from '../../src/core/net/ip.ts'
 import type { Family } from '../../src/core/net/ip.ts'
 
@@ -27,13 +28,13 @@ export interface AllocationState {
 
 const familyOf = (ip: string): Family => (ip.includes(':') ? 6 : 4)
 
-function addressesOf(pool: Pool): readonly string[] {
+const addressesOf = memoize((pool: Pool): readonly string[] => {
   const texts: string[] = []
   for (const { family, first, last } of pool.ranges) {
     for (let value = first; value <= last; value++) texts.push(formatIp({ family, value }))
   }
   return texts.filter((text) => !(pool.avoidBuggyIPs && /\.(0|255)$/.test(text)))
-}
+})
 
 const annotationOf = (service: Service, name: string): string =>
   service.annotations[`metallb.io/${name}`] ??
