@@ -25,8 +25,9 @@ export interface ResolutionProtocol {
   decodeReply(frame: EthernetFrame): ResolutionReply | undefined
 }
 
-/** Without the first two instructions, which select frames to the MAC address of the interface. */
-const anyMac = ({ program }: PacketFilter): PacketFilter['program'] => program.slice(2)
+/** Without the first condition, which selects frames to the MAC address of the interface. */
+const anyMac = ({ program }: PacketFilter): PacketFilter['program'] =>
+  program.map((conditions) => conditions.slice(1))
 
 export const RESOLUTION_PROTOCOLS: Readonly<Record<Ip['family'], ResolutionProtocol>> = {
   4: {

@@ -11,33 +11,31 @@ import { PACKET_OUTGOING, linkAddress } from './af-packet.ts'
 import { PORT } from './bfd-socket.ts'
 import { attachFilter, bind, close, recvfrom, sendto } from './libc.ts'
 import { AF, SOCK, openSocket } from './open-socket.ts'
-import { encodeFilter } from './packet-filters.ts'
+import { PACKET_HOST, encodeFilter } from './packet-filters.ts'
 
 const ETH_P_IP = 0x0800
 /** Also packets that this node sends. */
 const ETH_P_ALL = 3
 /** struct sockaddr_ll. */
 const ADDRESS = { bytes: 20, type: 10, macLength: 11, mac: 12 } as const
-const PACKET_HOST = 0
 const MAC_LENGTH = 6
 /** Headers without options, and the discriminator. */
 const PACKET_BYTES = 64
 /** One more: that of this node. */
 const RETURNED_TTL = 254
 
+/** `etherType`: SKF_AD_OFF + SKF_AD_PROTOCOL. */
+const OFFSET = { etherType: 0xffff_f000, protocol: 9, port: 22 } as const
+
 /** UDP over IPv4 to the ports of echo and control packets. */
-const FILTER = encodeFilter([
-  // SKF_AD_OFF + SKF_AD_PROTOCOL
-  [0x28, 0, 0, 0xffff_f000],
-  [0x15, 0, 6, ETH_P_IP],
-  [0x30, 0, 0, 9],
-  [0x15, 0, 4, UDP],
-  [0x28, 0, 0, 22],
-  [0x15, 1, 0, ECHO_PORT],
-  [0x15, 0, 1, PORT],
-  [0x06, 0, 0, PACKET_BYTES],
-  [0x06, 0, 0, 0],
-])
+const FILTER = encodeFilter(
+  [ECHO_PORT, PORT].map((port) => [
+    ['half', OFFSET.etherType, '==', ETH_P_IP],
+    ['byte', OFFSET.protocol, '==', UDP],
+    ['half', OFFSET.port, '==', port],
+  ]),
+  PACKET_BYTES,
+)
 
 export interface EchoLink {
   /** Of the interface. */

@@ -29,8 +29,8 @@ import {
   openSocket,
   setOption,
 } from './open-socket.ts'
-import { encodeFilter } from './packet-filters.ts'
-import type { Instruction } from './packet-filters.ts'
+import { IP_HEADER, encodeFilter } from './packet-filters.ts'
+import type { Condition, Program } from './packet-filters.ts'
 
 export const PORT = 3784
 const MULTIHOP_PORT = 4784
@@ -103,7 +103,7 @@ export class BfdReceiver {
       ...(family === 6 ? [setOption(IP_OPTIONS[6].level, IPV6_V6ONLY, 1)] : []),
       bindToDevice(device),
       // Before the port is bound: no packet gets around the filter.
-      (fd) => attachFilter(fd, encodeFilter(peerFilter(family, []))),
+      (fd) => attachFilter(fd, encodeFilter([])),
       bindPort,
     ])
     return fd < 0 ? fd : new BfdReceiver(fd, family, onPacket)
@@ -134,32 +134,17 @@ export function findLocalAddress(peer: Ip, device: string): Ip | undefined {
   return isFound ? ipFromBytes(local.subarray(8, 24)) : undefined
 }
 
-const LOAD_WORD = 0x20
-const LOAD_BYTE = 0x30
-const JUMP_EQUAL = 0x15
-const JUMP_AT_LEAST = 0x35
-const RETURN = 0x06
-/** SKF_NET_OFF: offsets from here on are those in the IP header. */
-const IP_HEADER = 0xfff0_0000
 const OFFSETS = { 4: { source: 12, ttl: 8 }, 6: { source: 8, ttl: 7 } } as const
 
-function peerFilter(family: Family, peers: readonly BfdPeer[]): Instruction[] {
+function peerFilter(family: Family, peers: readonly BfdPeer[]): Program {
   const { source, ttl } = OFFSETS[family]
-  const program = peers.flatMap(({ address, minimumTtl }) => {
+  return peers.map(({ address, minimumTtl }) => {
     const bytes = ipToBytes(address)
-    const words = bytes.length / 4
-    return [
-      // Another address: on to the next peer.
-      ...Array.from({ length: words }, (_, i): Instruction[] => [
-        [LOAD_WORD, 0, 0, IP_HEADER + source + 4 * i],
-        [JUMP_EQUAL, 0, 3 + 2 * (words - 1 - i), readBigEndian(bytes, 4 * i, 4)],
-      ]).flat(),
-      [LOAD_BYTE, 0, 0, IP_HEADER + ttl],
-      [JUMP_AT_LEAST, 0, 1, minimumTtl],
-      [RETURN, 0, 0, 0xffff],
-    ] satisfies Instruction[]
+    const isFromPeer = Array.from({ length: bytes.length / 4 }, (_, i): Condition => {
+      return ['word', IP_HEADER + source + 4 * i, '==', readBigEndian(bytes, 4 * i, 4)]
+    })
+    return [...isFromPeer, ['byte', IP_HEADER + ttl, '>=', minimumTtl]]
   })
-  return [...program, [RETURN, 0, 0, 0]]
 }
 
 const FIRST_SOURCE_PORT = 49_152

@@ -1,19 +1,29 @@
-/** Classic BPF programs (linux/filter.h) that select the frames of a packet socket. */
+/** Classic BPF programs (linux/filter.h) that select the packets of a socket. */
 
-/** Instruction: code, jump if true, jump if false, value. Jumps are relative to the next instruction. */
-export type Instruction = readonly [code: number, jt: number, jf: number, k: number]
+/** Accepts a packet if it meets all conditions of one of the lists. */
+export type Program = readonly (readonly Condition[])[]
 
-const LOAD_BYTE = 0x30
-const LOAD_HALF = 0x28
-const JUMP_EQUAL = 0x15
+/** Code, jump if true, jump if false, value. Jumps are relative to the next instruction. */
+type Instruction = readonly [code: number, jt: number, jf: number, k: number]
+
+const LOAD = { byte: 0x30, half: 0x28, word: 0x20 } as const
+const JUMP = { '==': 0x15, '>=': 0x35 } as const
 const RETURN = 0x06
 
-const ACCEPT = [RETURN, 0, 0, 0xffff] as const
-const DROP = [RETURN, 0, 0, 0] as const
+/** Compares 1, 2 or 4 bytes of the packet with a value. */
+export type Condition = readonly [
+  size: keyof typeof LOAD,
+  offset: number,
+  comparison: keyof typeof JUMP,
+  value: number,
+]
+
+/** SKF_NET_OFF: offsets from here on are those in the IP header. */
+export const IP_HEADER = 0xfff0_0000
 
 /** SKF_AD_OFF + SKF_AD_PKTTYPE: packet type (linux/if_packet.h) instead of a byte of the frame. */
 const PACKET_TYPE = 0xffff_f004
-const PACKET_HOST = 0
+export const PACKET_HOST = 0
 const PACKET_BROADCAST = 1
 const PACKET_MULTICAST = 2
 
@@ -35,10 +45,17 @@ const ADVERTISEMENT = 136
 const REQUEST_SLOTS = 4096
 const REPLY_SLOTS = 512
 
+const isSentTo = (packetType: number): Condition => ['byte', PACKET_TYPE, '==', packetType]
+const isArp = (operation: number): Condition => ['half', ARP_OPERATION, '==', operation]
+const isIcmpv6 = (type: number): Condition[] => [
+  ['byte', NEXT_HEADER, '==', ICMPV6],
+  ['byte', ICMPV6_TYPE, '==', type],
+]
+
 export interface PacketFilter {
   readonly etherType: number
   readonly slots: number
-  readonly program: readonly Instruction[]
+  readonly program: Program
 }
 
 export const PACKET_FILTERS = {
@@ -46,67 +63,42 @@ export const PACKET_FILTERS = {
   arpRequests: {
     etherType: ETH_P_ARP,
     slots: REQUEST_SLOTS,
-    program: [
-      [LOAD_HALF, 0, 0, ARP_OPERATION],
-      [JUMP_EQUAL, 3, 0, ARP_REQUEST],
-      [JUMP_EQUAL, 0, 3, ARP_REPLY],
-      [LOAD_BYTE, 0, 0, PACKET_TYPE],
-      [JUMP_EQUAL, 0, 1, PACKET_BROADCAST],
-      ACCEPT,
-      DROP,
-    ],
+    program: [[isArp(ARP_REQUEST)], [isArp(ARP_REPLY), isSentTo(PACKET_BROADCAST)]],
   },
   /** Neighbor solicitations, and multicast (unsolicited) advertisements. */
   solicitations: {
     etherType: ETH_P_IPV6,
     slots: REQUEST_SLOTS,
-    program: [
-      [LOAD_BYTE, 0, 0, NEXT_HEADER],
-      [JUMP_EQUAL, 0, 6, ICMPV6],
-      [LOAD_BYTE, 0, 0, ICMPV6_TYPE],
-      [JUMP_EQUAL, 3, 0, SOLICITATION],
-      [JUMP_EQUAL, 0, 3, ADVERTISEMENT],
-      [LOAD_BYTE, 0, 0, PACKET_TYPE],
-      [JUMP_EQUAL, 0, 1, PACKET_MULTICAST],
-      ACCEPT,
-      DROP,
-    ],
+    program: [isIcmpv6(SOLICITATION), [...isIcmpv6(ADVERTISEMENT), isSentTo(PACKET_MULTICAST)]],
   },
   /** ARP replies to this host; not broadcast, not sent by this host. */
   arpReplies: {
     etherType: ETH_P_ARP,
     slots: REPLY_SLOTS,
-    program: [
-      [LOAD_BYTE, 0, 0, PACKET_TYPE],
-      [JUMP_EQUAL, 0, 3, PACKET_HOST],
-      [LOAD_HALF, 0, 0, ARP_OPERATION],
-      [JUMP_EQUAL, 0, 1, ARP_REPLY],
-      ACCEPT,
-      DROP,
-    ],
+    program: [[isSentTo(PACKET_HOST), isArp(ARP_REPLY)]],
   },
   /** Neighbor advertisements to this host. */
   advertisements: {
     etherType: ETH_P_IPV6,
     slots: REPLY_SLOTS,
-    program: [
-      [LOAD_BYTE, 0, 0, PACKET_TYPE],
-      [JUMP_EQUAL, 0, 5, PACKET_HOST],
-      [LOAD_BYTE, 0, 0, NEXT_HEADER],
-      [JUMP_EQUAL, 0, 3, ICMPV6],
-      [LOAD_BYTE, 0, 0, ICMPV6_TYPE],
-      [JUMP_EQUAL, 0, 1, ADVERTISEMENT],
-      ACCEPT,
-      DROP,
-    ],
+    program: [[isSentTo(PACKET_HOST), ...isIcmpv6(ADVERTISEMENT)]],
   },
 } as const satisfies Record<string, PacketFilter>
 
-/** Encodes a program as an array of struct sock_filter. */
-export function encodeFilter(program: readonly Instruction[]): Uint8Array {
-  const bytes = new Uint8Array(program.length * 8)
+/** Encodes a program as an array of struct sock_filter. The socket gets `maxBytes` of each packet. */
+export function encodeFilter(program: Program, maxBytes = 0xffff): Uint8Array {
+  const instructions = program.flatMap((conditions): Instruction[] => [
+    ...conditions.flatMap(([size, offset, comparison, value], i): Instruction[] => [
+      [LOAD[size], 0, 0, offset],
+      // If false: past the other conditions and the return, to the next list.
+      [JUMP[comparison], 0, 2 * (conditions.length - i) - 1, value],
+    ]),
+    [RETURN, 0, 0, maxBytes],
+  ])
+  instructions.push([RETURN, 0, 0, 0])
+  const bytes = new Uint8Array(instructions.length * 8)
   const view = new DataView(bytes.buffer)
-  for (const [i, [code, jt, jf, k]] of program.entries()) {
+  for (const [i, [code, jt, jf, k]] of instructions.entries()) {
     view.setUint16(i * 8, code, true)
     view.setUint8(i * 8 + 2, jt)
     view.setUint8(i * 8 + 3, jf)

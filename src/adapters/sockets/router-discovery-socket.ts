@@ -21,7 +21,7 @@ import {
   openSocket,
   setOption,
 } from './open-socket.ts'
-import { encodeFilter } from './packet-filters.ts'
+import { IP_HEADER, encodeFilter } from './packet-filters.ts'
 
 const ICMPV6 = 58
 const ICMP6_FILTER = 1
@@ -30,15 +30,10 @@ const IPV6_MULTICAST_LOOP = 19
 const MAX_MESSAGE_BYTES = 1500
 const ADDRESS_BYTES = 28
 const ADDRESS_OFFSET = 8
+const HOP_LIMIT_OFFSET = 7
 
 /** Accepts only packets that no router has forwarded (RFC 4861, section 6.1): hop limit 255. */
-const FILTER = encodeFilter([
-  // SKF_NET_OFF: from here on, offsets are those in the IP header.
-  [0x30, 0, 0, 0xfff0_0000 + 7],
-  [0x15, 0, 1, MAX_TTL],
-  [0x06, 0, 0, 0xffff],
-  [0x06, 0, 0, 0],
-])
+const FILTER = encodeFilter([[['byte', IP_HEADER + HOP_LIMIT_OFFSET, '==', MAX_TTL]]])
 
 /** Returns a bit mask of all ICMPv6 types, in which a set bit blocks its type (RFC 3542, section 3.2). */
 function blockOtherTypes(): Uint8Array {
