@@ -29,11 +29,7 @@ export async function openStreams(
     socket.on('close', () => sockets.delete(socket)).on('error', () => socket.destroy())
     sockets.add(socket)
   }
-  const requests = new RequestServer(timeoutMs, handler, onDrop)
-  const server = createServer((socket) => {
-    track(socket)
-    requests.serve(socket)
-  })
+  const server = createServer(track).on('connection', serveRequests(timeoutMs, handler, onDrop))
   server.maxConnections = MAX_REQUESTS
   server.on('drop', () => onDrop('tooManyConnections'))
   server.listen(port, bindAddress)
@@ -87,55 +83,44 @@ function exchange<T>(
   })
 }
 
-/** Reads requests within the limits above and sends the replies of the handler. */
-class RequestServer {
-  readonly #timeoutMs: number
-  readonly #handler: StreamHandler
-  readonly #onDrop: (reason: ConnectionDropReason) => void
-  readonly #sockets = new Set<Socket>()
-  readonly #buffered = { bytes: 0 }
-  /**
-   * Reads one chunk of one incomplete request per turn of the event loop. Otherwise requests that arrive at full network speed
-   * would delay the datagrams.
-   */
-  readonly #readQueue = new FairQueue()
+/** Returns a listener for connections: it reads requests within the limits above and sends the replies of the handler. */
+function serveRequests(
+  timeoutMs: number,
+  handler: StreamHandler,
+  onDrop: (reason: ConnectionDropReason) => void,
+): (socket: Socket) => void {
+  const sockets = new Set<Socket>()
+  const buffered = { bytes: 0 }
+  // Reads one chunk of one incomplete request per turn of the event loop. Otherwise requests that arrive at full network speed
+  // would delay the datagrams.
+  const readQueue = new FairQueue()
 
-  constructor(
-    timeoutMs: number,
-    handler: StreamHandler,
-    onDrop: (reason: ConnectionDropReason) => void,
-  ) {
-    this.#timeoutMs = timeoutMs
-    this.#handler = handler
-    this.#onDrop = onDrop
-  }
-
-  serve(socket: Socket): void {
+  return (socket) => {
     const { remoteAddress = '', remotePort = 0 } = socket
     const drop = (reason: ConnectionDropReason) => {
       socket.destroy()
-      this.#onDrop(reason)
+      onDrop(reason)
     }
     const from = addressFrom(remoteAddress, remotePort)
-    const sameHost = [...this.#sockets].filter((other) => other.remoteAddress === remoteAddress)
+    const sameHost = [...sockets].filter((other) => other.remoteAddress === remoteAddress)
     if (!from || sameHost.length >= MAX_REQUESTS_PER_HOST) return drop('tooManyConnections')
-    this.#sockets.add(socket.on('close', () => this.#sockets.delete(socket)))
+    sockets.add(socket.on('close', () => sockets.delete(socket)))
 
     let complete = false
     // Timeout of the whole request, as in memberlist: sending single bytes does not extend it.
     const timer = setTimeout(
       () => (complete ? socket.destroy() : drop('requestTooSlow')),
-      this.#timeoutMs,
+      timeoutMs,
     )
     socket.on('close', () => clearTimeout(timer))
-    const handle = this.#handler(from)
+    const handle = handler(from)
     const tooLong = () => drop('tooManyBytes')
-    readUntilComplete(socket, this.#buffered, tooLong, (received) => {
+    readUntilComplete(socket, buffered, tooLong, (received) => {
       const reply = handle(received)
       complete = reply !== 'more'
       if (reply === 'more') {
         socket.pause()
-        void this.#readQueue.run(remoteAddress, () => socket.resume())
+        void readQueue.run(remoteAddress, () => socket.resume())
       } else if (reply === 'close') socket.destroy()
       else socket.end(reply)
       return complete

@@ -16,7 +16,7 @@ export async function openDatagrams(
   onDatagram: (bytes: Uint8Array, from: SocketAddress) => void,
   onRefused: (from: SocketAddress) => void = () => undefined,
 ): Promise<DatagramTransport> {
-  const connected = new ConnectedSockets(bindAddress, onDatagram, onRefused)
+  const connected = connectedSockets(bindAddress, onDatagram, onRefused)
   const socket = createSocket({ type: isIPv6(bindAddress) ? 'udp6' : 'udp4' })
   socket.on('message', (bytes, { address, port }) => {
     const from = addressFrom(address, port)
@@ -52,60 +52,52 @@ interface ConnectedSocket {
 }
 
 /** One connected socket per peer: the kernel reports ICMP port unreachable only on these (udp(7)). */
-class ConnectedSockets {
-  readonly #bindAddress: string
-  readonly #onDatagram: (bytes: Uint8Array, from: SocketAddress) => void
-  readonly #onRefused: (from: SocketAddress) => void
-  readonly #sockets = new Map<string, ConnectedSocket>()
+function connectedSockets(
+  bindAddress: string,
+  onDatagram: (bytes: Uint8Array, from: SocketAddress) => void,
+  onRefused: (from: SocketAddress) => void,
+): Pick<DatagramTransport, 'send' | 'close'> {
+  const sockets = new Map<string, ConnectedSocket>()
 
-  constructor(
-    bindAddress: string,
-    onDatagram: (bytes: Uint8Array, from: SocketAddress) => void,
-    onRefused: (from: SocketAddress) => void,
-  ) {
-    this.#bindAddress = bindAddress
-    this.#onDatagram = onDatagram
-    this.#onRefused = onRefused
-  }
-
-  send(to: SocketAddress, bytes: Uint8Array): void {
-    const host = hostOf(to)
-    if (host === undefined || to.port === 0) return
-    const key = `${host} ${to.port}`
-    const connected = this.#sockets.get(key) ?? this.#open(to, host, key)
-    this.#sockets.set(key, connected)
-    connected.idleTimer.refresh()
-    // Still connecting: the ping is lost, the next one comes soon.
-    if (connected.ready) connected.socket.send(bytes, ignoreError)
-  }
-
-  close(): void {
-    for (const key of this.#sockets.keys()) this.#remove(key)
-  }
-
-  #open(to: SocketAddress, host: string, key: string): ConnectedSocket {
+  function open(to: SocketAddress, host: string, key: string): ConnectedSocket {
     const socket = createSocket({ type: isIPv6(host) ? 'udp6' : 'udp4' })
-    const idleTimer = setTimeout(() => this.#remove(key), IDLE_MS).unref()
+    const idleTimer = setTimeout(() => remove(key), IDLE_MS).unref()
     const connected: ConnectedSocket = { socket, ready: false, idleTimer }
-    socket.on('message', (bytes) => this.#onDatagram(bytes, to))
+    socket.on('message', (bytes) => onDatagram(bytes, to))
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'ECONNREFUSED') this.#onRefused(to)
-      if (!connected.ready) this.#remove(key)
+      if (error.code === 'ECONNREFUSED') onRefused(to)
+      if (!connected.ready) remove(key)
     })
     // Sends from the advertised address if it is of the peer's family.
-    if (isIPv6(host) === isIPv6(this.#bindAddress)) socket.bind(0, this.#bindAddress)
+    if (isIPv6(host) === isIPv6(bindAddress)) socket.bind(0, bindAddress)
     // Without a route to the peer, the callback gets an error: the next ping opens a new socket.
     socket.connect(to.port, host, (error?: Error) => {
-      if (error) this.#remove(key)
+      if (error) remove(key)
       else connected.ready = true
     })
     return connected
   }
 
-  #remove(key: string): void {
-    const connected = this.#sockets.get(key)
+  function remove(key: string): void {
+    const connected = sockets.get(key)
     clearTimeout(connected?.idleTimer)
     connected?.socket.close()
-    this.#sockets.delete(key)
+    sockets.delete(key)
+  }
+
+  return {
+    send(to, bytes) {
+      const host = hostOf(to)
+      if (host === undefined || to.port === 0) return
+      const key = `${host} ${to.port}`
+      const connected = sockets.get(key) ?? open(to, host, key)
+      sockets.set(key, connected)
+      connected.idleTimer.refresh()
+      // Still connecting: the ping is lost, the next one comes soon.
+      if (connected.ready) connected.socket.send(bytes, ignoreError)
+    },
+    close() {
+      for (const key of sockets.keys()) remove(key)
+    },
   }
 }
