@@ -37,33 +37,29 @@ test('kube/reflector-store: an object replaced by one with the same name is repo
   assert.deepEqual(changes(), ['delete a', 'upsert a', 'synced'])
 })
 
-for (const [what, event, next, version] of [
-  ['an addition', { type: 'ADDED', object: object('a', '7') }, 'continue', '7'],
-  ['a bookmark', { type: 'BOOKMARK', object: object('', '8') }, 'continue', '8'],
-  ['an unknown event', { type: 'NOISE', object: object('a', '9') }, 'continue', '5'],
-  [
-    'an expired version',
-    { type: 'ERROR', object: { code: 410 } as unknown as KubeObject },
-    'list',
-    '',
-  ],
-  [
-    'a kind that is no longer served',
-    { type: 'ERROR', object: { code: 404 } as unknown as KubeObject },
-    'list',
-    '',
-  ],
-  [
-    'another error',
-    { type: 'ERROR', object: { code: 500 } as unknown as KubeObject },
-    'watch',
-    '5',
-  ],
+for (const [what, event, version] of [
+  ['an addition', { type: 'ADDED', object: object('a', '7') }, '7'],
+  ['a bookmark', { type: 'BOOKMARK', object: object('', '8') }, '8'],
+  ['an unknown event', { type: 'NOISE', object: object('a', '9') }, '5'],
+] as const) {
+  test(`kube/reflector-store: after ${what}, resumes at "${version}"`, () => {
+    const { store } = setUp()
+    store.replace([], '5')
+    store.apply(event)
+    assert.equal(store.resourceVersion, version)
+  })
+}
+
+for (const [what, status, next, version] of [
+  ['an expired version', 410, 'list', ''],
+  ['a kind that is no longer served', 404, 'list', ''],
+  ['another error', 500, 'watch', '5'],
 ] as const) {
   test(`kube/reflector-store: after ${what}: ${next}, resuming at "${version}"`, () => {
     const { store } = setUp()
     store.replace([], '5')
-    assert.equal(store.apply(event), next)
+    store.watchFailed(status)
+    assert.equal(store.needsList ? 'list' : 'watch', next)
     assert.equal(store.resourceVersion, version)
   })
 }

@@ -11,9 +11,6 @@ export interface WatchEvent {
   readonly object: KubeObject
 }
 
-/** Next step of the reflector: read the next event, list again, or start a new watch. */
-export type WatchAction = 'continue' | 'list' | 'watch'
-
 export class ReflectorStore implements Store {
   readonly resource: Resource
   readonly objects = new Map<string, KubeObject>()
@@ -73,35 +70,20 @@ export class ReflectorStore implements Store {
     for (const resolve of this.#awaitingThisList.splice(0)) resolve()
   }
 
-  apply({ type, object }: WatchEvent): WatchAction {
-    switch (type) {
-      case 'ADDED':
-      case 'MODIFIED':
-        this.#upsert(keyOf(object), object)
-        break
-      case 'DELETED':
-        this.#delete(keyOf(object), object)
-        break
-      case 'BOOKMARK':
-        break
-      case 'ERROR':
-        return this.watchFailed((object as { code?: number }).code ?? 0)
-      default:
-        return 'continue'
-    }
+  apply({ type, object }: WatchEvent): void {
+    if (type === 'ADDED' || type === 'MODIFIED') this.#upsert(keyOf(object), object)
+    else if (type === 'DELETED') this.#delete(keyOf(object), object)
+    else if (type !== 'BOOKMARK') return
     this.resourceVersion = object.metadata.resourceVersion ?? this.resourceVersion
-    return 'continue'
   }
 
   /**
    * Handles the HTTP status that refused or ended a watch. After 410 (version too old) and 404 (kind not
    * served) a list is needed.
    */
-  watchFailed(status: number): WatchAction {
+  watchFailed(status: number): void {
     if (status === 404) this.missing = true
-    if (status !== 410 && status !== 404) return 'watch'
-    this.resourceVersion = ''
-    return 'list'
+    if (status === 410 || status === 404) this.resourceVersion = ''
   }
 
   #upsert(key: string, object: KubeObject): void {

@@ -162,8 +162,7 @@ export class Reflector {
   }
 
   #apply({ type, object }: WatchEvent): void {
-    const action = this.#store.apply({ type, object: dropUnusedFields(object) })
-    if (action === 'continue') return
+    if (type !== 'ERROR') return this.#store.apply({ type, object: dropUnusedFields(object) })
     const status = object as Partial<Status>
     const { code = 0, message = 'the watch ended with an error', details } = status
     const retryAfterMs = (details?.retryAfterSeconds ?? 0) * 1000
