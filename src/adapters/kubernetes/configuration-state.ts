@@ -11,13 +11,6 @@ import {
   NODE_NAME_LABEL,
   SPEAKER_STATE_PREFIX,
 } from '../../core/config/crd/configuration-state.ts'
-import type {
-  BgpSessionState,
-  InterfacePrefix,
-  NetworkProblem,
-  RefusedPort,
-  UsedAddress,
-} from '../../core/config/crd/configuration-state.ts'
 import { toLabelValue, toObjectName } from '../../core/config/fit-name.ts'
 import { formatTime } from '../../core/rfc3339.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
@@ -68,20 +61,16 @@ export const speakerState = (
 })
 
 /** Parts of the status that MetalLB does not have. */
-interface Extensions {
-  readonly bgpSessions: readonly BgpSessionState[]
-  readonly networkProblems: readonly NetworkProblem[]
-  readonly usedAddresses: readonly UsedAddress[]
-  readonly refusedPorts: readonly RefusedPort[]
-  readonly prefixes: readonly InterfacePrefix[]
-}
+const EXTENSIONS = [
+  'bgpSessions',
+  'networkProblems',
+  'usedAddresses',
+  'refusedPorts',
+  'prefixes',
+] as const
 
-const NO_EXTENSIONS: Extensions = {
-  bgpSessions: [],
-  networkProblems: [],
-  usedAddresses: [],
-  refusedPorts: [],
-  prefixes: [],
+type Extensions = {
+  readonly [Field in (typeof EXTENSIONS)[number]]?: Readonly<ConfigurationStatus[Field]>
 }
 
 export class ConfigurationStateWriter {
@@ -91,7 +80,7 @@ export class ConfigurationStateWriter {
   readonly #store: Store
   readonly #restores: RestoreBackoff
   #problems: readonly ConfigProblem[] | undefined
-  #extensions = NO_EXTENSIONS
+  #extensions: Extensions = {}
   readonly #owner: () => Promise<OwnerReference>
 
   constructor(deps: ClusterDeps, options: ConfigurationStateOptions) {
@@ -122,7 +111,7 @@ export class ConfigurationStateWriter {
   }
 
   /** Takes what this speaker reports beside the configuration. */
-  extend(extensions: Partial<Extensions>): void {
+  extend(extensions: Extensions): void {
     this.#extensions = { ...this.#extensions, ...extensions }
     this.#enqueue()
   }
@@ -161,9 +150,10 @@ export class ConfigurationStateWriter {
    */
   async #writeExtensions(stored: ConfigurationStatus = {}): Promise<void> {
     const { namespace, name } = this.#options
-    const lists: Readonly<Record<string, readonly unknown[]>> = { ...this.#extensions }
-    for (const [field, list] of Object.entries(lists)) {
-      if (isDeepStrictEqual(stored[field as keyof Extensions] ?? [], list)) continue
+    const extensions = this.#extensions
+    for (const field of EXTENSIONS) {
+      const list = extensions[field] ?? []
+      if (isDeepStrictEqual(stored[field] ?? [], list)) continue
       const key = `${name} ${field}`
       const content = JSON.stringify(list)
       const waitMs = this.#restores.waitMs(key, content)
@@ -182,6 +172,6 @@ export class ConfigurationStateWriter {
 /** An empty `errorSummary` may be absent in the stored object. */
 function sameStatus(stored: ConfigurationStatus | undefined, status: ConfigurationStatus): boolean {
   if (stored === undefined) return false
-  const others = Object.entries(stored).filter(([field]) => !Object.hasOwn(NO_EXTENSIONS, field))
+  const others = Object.entries(stored).filter(([field]) => !EXTENSIONS.some((it) => it === field))
   return isDeepStrictEqual({ errorSummary: '', ...Object.fromEntries(others) }, status)
 }
