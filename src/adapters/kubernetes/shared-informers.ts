@@ -5,12 +5,15 @@
  */
 import type { Change, Cluster, Resource, Store, WatchOptions } from '../../ports/cluster.ts'
 
-type OnChange = (change: Change, store: Store) => void
+interface Informer {
+  readonly store: Store
+  readonly subscribers: Set<(change: Change) => void>
+}
 
 export class SharedInformers {
   readonly #cluster: Pick<Cluster, 'watch'>
   readonly #signal: AbortSignal
-  readonly #informers = new Map<string, SharedInformer>()
+  readonly #informers = new Map<string, Informer>()
 
   /** `signal` ends all watches. */
   constructor(cluster: Pick<Cluster, 'watch'>, signal: AbortSignal) {
@@ -23,18 +26,21 @@ export class SharedInformers {
   }
 
   /** Starts the watch of a kind, unless it runs already. */
-  start(resource: Resource, options: WatchOptions): SharedInformer {
+  start(resource: Resource, options: WatchOptions): Informer {
     const key = keyOf(resource, options)
-    const informer =
-      this.#informers.get(key) ?? new SharedInformer(this.#cluster, resource, options, this.#signal)
-    this.#informers.set(key, informer)
-    return informer
+    const running = this.#informers.get(key)
+    if (running) return running
+    const subscribers: Informer['subscribers'] = new Set()
+    const notifyAll = (change: Change) => subscribers.forEach((notify) => notify(change))
+    const store = this.#cluster.watch(resource, options, notifyAll, this.#signal)
+    this.#informers.set(key, { store, subscribers })
+    return { store, subscribers }
   }
 
   /** Replaces Cluster.watch. */
   readonly watch: Cluster['watch'] = (resource, options, onChange, signal) => {
     if (options.store === undefined) {
-      return this.start(resource, options).subscribe(onChange, signal)
+      return subscribe(this.start(resource, options), onChange, signal)
     }
     // A store of metadata cannot be replayed to a later subscriber.
     const either = AbortSignal.any([signal, this.#signal])
@@ -45,44 +51,30 @@ export class SharedInformers {
 const keyOf = ({ group, plural }: Resource, options: WatchOptions): string =>
   JSON.stringify([group, plural, options])
 
-class SharedInformer {
-  readonly store: Store
-  readonly #subscribers = new Set<(change: Change) => void>()
-
-  constructor(
-    cluster: Pick<Cluster, 'watch'>,
-    resource: Resource,
-    options: WatchOptions,
-    signal: AbortSignal,
-  ) {
-    const onChange = (change: Change) => {
-      for (const notify of this.#subscribers) notify(change)
-    }
-    this.store = cluster.watch(resource, options, onChange, signal)
+/** Returns a view of the store that is synced once the subscriber has got all objects. */
+function subscribe(
+  { store, subscribers }: Informer,
+  onChange: (change: Change, store: Store) => void,
+  signal: AbortSignal,
+): Store {
+  const { resource, objects } = store
+  const view = {
+    resource,
+    objects,
+    synced: false,
+    get missing() {
+      return store.missing
+    },
+    relist: () => store.relist(),
   }
-
-  /** Returns a view of the store that is synced once the subscriber has got all objects. */
-  subscribe(onChange: OnChange, signal: AbortSignal): Store {
-    const { store } = this
-    const { resource, objects } = store
-    const view = {
-      resource,
-      objects,
-      synced: false,
-      get missing() {
-        return store.missing
-      },
-      relist: () => store.relist(),
-    }
-    const notify = (change: Change) => onChange(change, view)
-    void store.relist().then(() => {
-      if (signal.aborted) return
-      this.#subscribers.add(notify)
-      signal.addEventListener('abort', () => this.#subscribers.delete(notify), { once: true })
-      for (const [key, object] of objects) notify({ kind: 'upsert', key, object })
-      view.synced = true
-      notify({ kind: 'synced' })
-    })
-    return view
-  }
+  const notify = (change: Change) => onChange(change, view)
+  void store.relist().then(() => {
+    if (signal.aborted) return
+    subscribers.add(notify)
+    signal.addEventListener('abort', () => subscribers.delete(notify), { once: true })
+    for (const [key, object] of objects) notify({ kind: 'upsert', key, object })
+    view.synced = true
+    notify({ kind: 'synced' })
+  })
+  return view
 }
