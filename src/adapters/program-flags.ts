@@ -70,29 +70,16 @@ export function requireOneOf<const T extends string>(
   return chosen ?? values[0]
 }
 
-export type MetricsFlags = Pick<
-  FlagValues<typeof COMMON_FLAGS>,
-  'port' | 'metrics-secure' | 'metrics-cert-dir' | keyof typeof TLS_FLAGS
->
-
-/** Returns the options of the metrics endpoint, or the problems of its flags. */
-export function metricsOptions(
-  flags: MetricsFlags,
-):
-  | { readonly ok: true; readonly options: MetricsOptions }
-  | { readonly ok: false; readonly problems: readonly string[] } {
-  const tls = tlsSettings(flags)
-  if (!tls.ok) return tls
-  return {
-    ok: true,
-    options: {
-      port: flags.port,
-      secure: flags['metrics-secure'],
-      certificateDirectory: flags['metrics-cert-dir'],
-      tls: tls.settings,
-    },
-  }
-}
+/** Returns the options of the metrics endpoint, and adds the problems of its flags. */
+export const metricsOptions = (
+  flags: FlagValues<typeof COMMON_FLAGS>,
+  problems: string[],
+): MetricsOptions => ({
+  port: flags.port,
+  secure: flags['metrics-secure'],
+  certificateDirectory: flags['metrics-cert-dir'],
+  tls: tlsSettings(flags, problems),
+})
 
 export const NAMESPACE_UNKNOWN = 'namespace unknown: set --namespace or METALLB_NAMESPACE'
 

@@ -58,13 +58,12 @@ export function controllerOptions(
   if (!parsed.ok) return parsed
   const flags = parsed.values
   const namespace = podNamespace(flags.namespace)
-  const metrics = metricsOptions(flags)
   const problems: string[] = []
   const deadNodes = requireOneOf('dead-nodes', flags['dead-nodes'], DEAD_NODE_MODES, problems)
   if (namespace === undefined) problems.push(NAMESPACE_UNKNOWN)
-  if (!metrics.ok) problems.push(...metrics.problems)
+  const metrics = metricsOptions(flags, problems)
   const webhookMode = requireOneOf('webhook-mode', flags['webhook-mode'], WEBHOOK_MODES, problems)
-  if (problems.length > 0 || !namespace || !metrics.ok) return { ok: false, problems }
+  if (problems.length > 0 || !namespace) return { ok: false, problems }
   return {
     ok: true,
     options: {
@@ -76,7 +75,7 @@ export function controllerOptions(
       healthPort: flags['health-probe-port'],
       pod: flags['pod-name'],
       leaderElect: flags['leader-elect'],
-      metrics: metrics.options,
+      metrics,
       loadBalancerClass: flags['lb-class'] || undefined,
       deadNodes,
       openelb: flags.openelb,
@@ -87,7 +86,7 @@ export function controllerOptions(
       certServiceName: flags['cert-service-name'],
       webhookSecret: flags['webhook-secret'],
       webhookHttp2: flags['webhook-http2'],
-      webhookTls: metrics.options.tls,
+      webhookTls: metrics.tls,
       dashboardPort: flags['dashboard-port'],
     },
   }

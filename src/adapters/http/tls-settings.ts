@@ -27,10 +27,6 @@ export interface TlsSettings {
   readonly ecdhCurve?: string
 }
 
-export type ParsedTls =
-  | { readonly ok: true; readonly settings: TlsSettings }
-  | { readonly ok: false; readonly problems: readonly string[] }
-
 const VERSIONS: Readonly<Record<string, TlsSettings['minVersion']>> = {
   VersionTLS12: 'TLSv1.2',
   VersionTLS13: 'TLSv1.3',
@@ -55,8 +51,8 @@ const CURVES: Readonly<Record<string, string>> = {
   4588: 'X25519MLKEM768',
 }
 
-export function tlsSettings(flags: FlagValues<typeof TLS_FLAGS>): ParsedTls {
-  const problems: string[] = []
+/** Adds what is wrong with the flags to `problems`. */
+export function tlsSettings(flags: FlagValues<typeof TLS_FLAGS>, problems: string[]): TlsSettings {
   const translate = (flag: keyof typeof TLS_FLAGS, table: Readonly<Record<string, string>>) =>
     splitList(flags[flag]).flatMap((name) => {
       const translated = Object.hasOwn(table, name) ? table[name] : undefined
@@ -70,13 +66,11 @@ export function tlsSettings(flags: FlagValues<typeof TLS_FLAGS>): ParsedTls {
   if (ciphers !== '' && minVersion === 'TLSv1.3') {
     problems.push('--tls-cipher-suites: only for TLS 1.2; remove it or set --tls-min-version')
   }
-  if (problems.length > 0) return { ok: false, problems }
-  const settings = {
+  return {
     minVersion: minVersion as TlsSettings['minVersion'],
     ...(ciphers !== '' && { ciphers }),
     ...(ecdhCurve !== '' && { ecdhCurve }),
   }
-  return { ok: true, settings }
 }
 
 const splitList = (text: string): string[] =>

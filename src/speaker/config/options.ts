@@ -102,9 +102,8 @@ export function parseSpeakerOptions(
   const bindAddress = parseBindAddress(flags, problems)
   const exclude = readExcludeFile(flags['exclude-l2-config'])
   if (!exclude.ok) problems.push(exclude.problem)
-  const metrics = metricsOptions(flags)
-  if (!metrics.ok) problems.push(...metrics.problems)
-  const isComplete = namespace && membership && exclude.ok && metrics.ok
+  const metrics = metricsOptions(flags, problems)
+  const isComplete = namespace && membership && exclude.ok
   if (problems.length > 0 || !isComplete) {
     return { ok: false, problems, ...(secret.missing && { missingSecret: secret.missing }) }
   }
@@ -117,7 +116,7 @@ export function parseSpeakerOptions(
       logLevel: flags['log-level'],
       flagWarnings: parsed.warnings,
       healthPort: flags['health-probe-port'],
-      metrics: metrics.options,
+      metrics,
       loadBalancerClass: flags['lb-class'] || undefined,
       ignoreExcludeLabel: flags['ignore-exclude-lb'],
       releaseCordoned: flags['release-cordoned'],
