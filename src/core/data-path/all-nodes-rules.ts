@@ -11,7 +11,7 @@
 import { BUCKETS } from './buckets.ts'
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import type { AllNodesAddress } from './forwarding-table.ts'
-import { FAMILIES, LIFETIME_S, TABLE, isOf } from './tables.ts'
+import { FAMILIES, TABLE, addressSet, deleteTable, replaceElements } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
 import type { Marks } from './tee-rules.ts'
 import { RETURN_TTL, forwardBy, unknownChain } from './unknown-chain.ts'
@@ -36,11 +36,13 @@ const PASSED_TTL = RETURN_TTL + 2
 const HASHES = [
   {
     vips: 'all-nodes',
+    byClient: false,
     ip: { packet: 'ip saddr . th sport', quoted: '@th,192,32 . @th,240,16' },
     ip6: { packet: '@nh,128,64 . th sport', quoted: '@th,320,64 . @th,400,16' },
   },
   {
     vips: 'all-nodes-by-client',
+    byClient: true,
     ip: { packet: 'ip saddr', quoted: '@th,192,32' },
     // In two parts: nft 1.0.6 has no registers for one in the ingress hook.
     ip6: { packet: '@nh,128,32 . @nh,160,32', quoted: '@th,320,64' },
@@ -103,8 +105,7 @@ export function bucketMaps({ family }: Family, marks?: Marks): Elements[] {
   ]
 }
 
-/** Succeeds also without the table. */
-export const DELETE_INGRESS = `add table netdev ${TABLE}\ndelete table netdev ${TABLE}\n`
+export const DELETE_INGRESS = deleteTable(`netdev ${TABLE}`)
 
 /** Returns a script for the ingress hook, without elements. The kernel refuses it without `fwd`. */
 export function buildIngress(interfaces: readonly string[]): string {
@@ -141,26 +142,20 @@ export const renewIngressAddresses = (
   addresses: ReadonlyMap<string, readonly AllNodesAddress[]>,
 ): string =>
   FAMILIES.flatMap((words) =>
-    HASHES.flatMap(({ vips }, i) => {
-      const set = `netdev ${TABLE} ${vips}-${words.family}`
+    HASHES.map(({ vips }, i) => {
       const values = [...addresses].flatMap(([name, ofInterface]) =>
         (allNodesElements(words, ofInterface)[i]?.values ?? []).map((it) => `"${name}" . ${it}`),
       )
-      const add = values.length > 0 ? `add element ${set} { ${values.join(', ')} }\n` : ''
-      return `flush set ${set}\n${add}`
+      return replaceElements('netdev', { kind: 'set', name: `${vips}-${words.family}`, values })
     }),
   ).join('')
 
 /** Without an element here, the buckets of an address have no effect. */
 export function allNodesElements(words: Family, addresses: readonly AllNodesAddress[]): Elements[] {
-  const ofFamily = addresses.filter(({ ip }) => isOf(words)(ip))
-  const set = (name: string, isByClient: boolean): Elements => ({
-    ...{ kind: 'set', name, type: `type ${words.address}; flags timeout;` },
-    values: ofFamily.flatMap(({ ip, byClient }) =>
-      byClient === isByClient ? `${ip} timeout ${LIFETIME_S}s` : [],
-    ),
+  return HASHES.map(({ vips, byClient }) => {
+    const ips = addresses.filter((it) => it.byClient === byClient).map(({ ip }) => ip)
+    return addressSet(words, vips, ips)
   })
-  return [set(HASHES[0].vips, false), set(HASHES[1].vips, true)]
 }
 
 export const ingressMap = (family: string): string => `buckets-${family}`

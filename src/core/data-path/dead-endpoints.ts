@@ -4,7 +4,7 @@
  */
 import { formatIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
-import { FAMILIES, TABLE, deletePart, isOf, replacePart } from './tables.ts'
+import { FAMILIES, TABLE, addressSet, deletePart, deleteTable, replacePart } from './tables.ts'
 import type { Family, Part } from './tables.ts'
 
 /** An address expires after this time unless it is set again: the filter ends with the speaker. */
@@ -20,14 +20,10 @@ export const buildDeadEndpoints = (addresses: readonly Ip[]): string =>
   ).join('')
 
 function partOf(words: Family, addresses: readonly Ip[]): Part {
-  const { family, address } = words
-  const values = addresses
-    .map(formatIp)
-    .filter(isOf(words))
-    .map((ip) => `${ip} timeout ${ADDRESS_TIMEOUT_S}s`)
+  const { family } = words
   return {
     counters: [COUNTER],
-    elements: [{ kind: 'set', name: SET, type: `type ${address}; flags timeout;`, values }],
+    elements: [addressSet(words, SET, addresses.map(formatIp), ADDRESS_TIMEOUT_S)],
     chains: (['forward', 'output'] as const).map((hook) => ({
       name: `dead-endpoints-${hook}`,
       hook: `filter hook ${hook} priority filter - 10`,
@@ -50,5 +46,5 @@ export const RESET_COUNTERS = FAMILIES.map(
 export const parseDroppedPackets = (output: string): number =>
   Number(/\bpackets (\d+)/.exec(output)?.[1] ?? 0)
 
-/** Removes the table of former releases; succeeds also without one. */
-export const DELETE_FORMER_FILTER = 'add table inet bellwether\ndelete table inet bellwether\n'
+/** Removes the table of former releases. */
+export const DELETE_FORMER_FILTER = deleteTable('inet bellwether')

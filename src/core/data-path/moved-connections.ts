@@ -9,7 +9,15 @@ import { allNodesChains, allNodesElements, allNodesRules, bucketMaps } from './a
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import type { ForwardingTable } from './forwarding-table.ts'
 import { declareTests, testChains } from './network-test.ts'
-import { FAMILIES, LIFETIME_S, deletePart, isOf, replacePart } from './tables.ts'
+import {
+  FAMILIES,
+  LIFETIME_S,
+  addressSet,
+  deletePart,
+  interfaceSet,
+  isOf,
+  replacePart,
+} from './tables.ts'
 import type { Chain, Elements, Family, Part } from './tables.ts'
 import type { Marks } from './tee-rules.ts'
 import { NODES_MAP, unknownChain } from './unknown-chain.ts'
@@ -27,9 +35,7 @@ export const buildMovedConnections = (table: ForwardingTable, marks?: Marks): st
 export const deleteMovedConnections = (marks?: Marks): string =>
   FAMILIES.map((family) => deletePart(family, partOf(family, EMPTY, marks))).join('')
 
-const EMPTY: ForwardingTable = {
-  ...{ interfaces: [], nodes: [], routes: [], allNodes: [] },
-}
+const EMPTY: ForwardingTable = { interfaces: [], nodes: [], routes: [], allNodes: [] }
 
 const partOf = (family: Family, table: ForwardingTable, marks?: Marks): Part => ({
   counters: ['forwarded', 'passed'],
@@ -68,49 +74,28 @@ function movedChains(family: Family, marks?: Marks): Chain[] {
 function movedElements(family: Family, table: ForwardingTable, marks?: Marks): Elements[] {
   const { address } = family
   const isOwn = isOf(family)
-  const timed = (key: string) => `${key} timeout ${LIFETIME_S}s`
   const routes = table.routes.filter(({ ip }) => isOwn(ip))
   const senders = table.nodes.flatMap(({ mac, addresses }) =>
     addresses.filter(isOwn).map((ip) => [mac, ip] as const),
   )
-  const set = (name: string, type: string, values: readonly string[]): Elements => ({
-    ...{ kind: 'set', name, type, values },
-  })
+  const vips = routes.map(({ ip }) => ip)
+  const udpVips = routes.flatMap(({ ip, udp }) => (udp ? ip : []))
+  const previous = (i: number) =>
+    routes.flatMap(({ ip, nodes }) => (nodes[i] ? [[ip, nodes[i]] as const] : []))
   /** With marks, there is a second map with the mark of each node. */
   const maps = (name: string, key: string, pairs: readonly (readonly [string, string])[]) => {
     const map = (suffix: string, type: string, valueOf: (node: string) => string): Elements => ({
       ...{ kind: 'map', name: `${name}${suffix}`, type: `type ${key} : ${type}; flags timeout;` },
-      values: pairs.map(([key, node]) => `${timed(key)} : ${valueOf(node)}`),
+      values: pairs.map(([key, node]) => `${key} timeout ${LIFETIME_S}s : ${valueOf(node)}`),
     })
     const byNode = map('', address, (node) => node)
     return marks ? [byNode, map('-marks', 'mark', (node) => marks.of(node))] : [byNode]
   }
   return [
     ...maps(NODES_MAP, 'ether_addr', senders),
-    set(
-      'interfaces',
-      'type ifname;',
-      table.interfaces.map((name) => `"${name}"`),
-    ),
-    set(
-      'addresses',
-      `type ${address}; flags timeout;`,
-      routes.map(({ ip }) => timed(ip)),
-    ),
-    set(
-      'udp-flows',
-      `type ${address}; flags timeout;`,
-      routes.flatMap(({ ip, udp }) => (udp ? timed(ip) : [])),
-    ),
-    ...FORWARDING_MAPS.flatMap((name, i) =>
-      maps(
-        name,
-        address,
-        routes.flatMap(({ ip, nodes }) => {
-          const node = nodes[i]
-          return node === undefined ? [] : [[ip, node] as const]
-        }),
-      ),
-    ),
+    interfaceSet('interfaces', table.interfaces),
+    addressSet(family, 'addresses', vips),
+    addressSet(family, 'udp-flows', udpVips),
+    ...FORWARDING_MAPS.flatMap((name, i) => maps(name, address, previous(i))),
   ]
 }

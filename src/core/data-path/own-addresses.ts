@@ -9,11 +9,10 @@
  * The same message has the pods that use such an address as source (egress.ts).
  */
 import * as z from 'zod'
-import { formatIp } from '../net/ip.ts'
-import { parseAddressOrRange } from '../net/ip-range.ts'
+import { formatRange, parseAddressOrRange } from '../net/ip-range.ts'
 import { egressChain, egressElements } from './egress.ts'
 import { canonical, interfaceName, ipAddress } from './message-values.ts'
-import { FAMILIES, isOf, replacePart } from './tables.ts'
+import { FAMILIES, addressSet, interfaceSet, isOf, replacePart } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
 
 /** Two refreshes may be late. */
@@ -24,9 +23,7 @@ const PINGS_PER_S = 1000
 /** Returns a range as nftables writes it. */
 const prefix = canonical('a prefix', (text) => {
   const parsed = parseAddressOrRange(text)
-  if (!parsed.ok) return undefined
-  const { family, first, last } = parsed.value
-  return [first, last].map((value) => formatIp({ family, value })).join('-')
+  return parsed.ok ? formatRange(parsed.value) : undefined
 })
 
 /** Message of the speaker to the connection filter. */
@@ -109,20 +106,13 @@ function chainsOf(words: Family, own: OwnAddresses): Chain[] {
 }
 
 function elementsOf(words: Family, own: OwnAddresses): Elements[] {
-  const timed = (values: readonly string[]) =>
-    values.filter(isOf(words)).map((value) => `${value} timeout ${OWN_LIFETIME_S}s`)
-  const set = (name: string, type: string, values: readonly string[]): Elements => ({
-    ...{ kind: 'set', name, type, values },
-  })
-  const { address } = words
   return [
-    set('own-addresses', `type ${address}; flags timeout;`, timed(own.addresses)),
-    set('own-prefixes', `type ${address}; flags interval, timeout;`, timed(own.prefixes)),
-    set(
-      'network-interfaces',
-      'type ifname;',
-      own.interfaces.map((name) => `"${name}"`),
-    ),
+    addressSet(words, 'own-addresses', own.addresses, OWN_LIFETIME_S),
+    {
+      ...addressSet(words, 'own-prefixes', own.prefixes, OWN_LIFETIME_S),
+      type: `type ${words.address}; flags interval, timeout;`,
+    },
+    interfaceSet('network-interfaces', own.interfaces),
     ...egressElements(words, own.egress, own.cluster, OWN_LIFETIME_S),
   ]
 }

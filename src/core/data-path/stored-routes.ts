@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { BUCKETS_MAP, BUCKET_MAPS } from './all-nodes-rules.ts'
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import { parseJson } from '../parse-json.ts'
-import { FAMILIES, TABLE } from './tables.ts'
+import { FAMILIES, TABLE, deleteTable } from './tables.ts'
 
 /** Table of the releases up to 8fc99668, with the same maps. */
 const FORMER_TABLE = 'bellwether-moved'
@@ -34,9 +34,9 @@ export const LIST_TABLES = FAMILIES.flatMap(({ family }) =>
 )
 
 /** Removes the tables of former releases; succeeds also without them. */
-export const DELETE_FORMER_TABLES = FAMILIES.map(({ family }) => `${family} ${FORMER_TABLE}`)
-  .map((table) => `add table ${table}\ndelete table ${table}\n`)
-  .join('')
+export const DELETE_FORMER_TABLES = FAMILIES.map(({ family }) =>
+  deleteTable(`${family} ${FORMER_TABLE}`),
+).join('')
 
 /**
  * Addresses of the nodes that get the packets of unknown connections, the first one first. The key is an address, or one with its

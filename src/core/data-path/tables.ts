@@ -76,6 +76,23 @@ export interface Elements {
   readonly keepsOthers?: boolean
 }
 
+/** Set of those of the addresses that are of this family. They expire. */
+export const addressSet = (
+  words: Family,
+  name: string,
+  addresses: readonly string[],
+  lifetimeS = LIFETIME_S,
+): Elements => ({
+  kind: 'set',
+  name,
+  type: `type ${words.address}; flags timeout;`,
+  values: addresses.filter(isOf(words)).map((ip) => `${ip} timeout ${lifetimeS}s`),
+})
+
+export function interfaceSet(name: string, interfaces: readonly string[]): Elements {
+  return { kind: 'set', name, type: 'type ifname;', values: interfaces.map((it) => `"${it}"`) }
+}
+
 export interface Part {
   readonly chains: readonly Chain[]
   readonly elements: readonly Elements[]
@@ -108,6 +125,9 @@ export function deletePart({ family }: Family, part: Part): string {
   return deleteChains(family, part) + declareElements(family, part) + deletions.join('')
 }
 
+/** Returns a script that removes a table, such as `ip bellwether`; it succeeds also without one. */
+export const deleteTable = (table: string): string => `add table ${table}\ndelete table ${table}\n`
+
 function deleteChains(family: string, { chains }: Part): string {
   const forEach = (command: string) =>
     chains.map(({ name }) => `${command} chain ${family} ${TABLE} ${name}\n`).join('')
@@ -125,7 +145,7 @@ function declareElements(family: string, { elements, counters = [] }: Part): str
 
 export function replaceElements(
   family: string,
-  { kind, name, values, keepsOthers }: Elements,
+  { kind, name, values, keepsOthers }: Omit<Elements, 'type'>,
 ): string {
   const list = values.join(', ')
   const add = list && `add element ${family} ${TABLE} ${name} { ${list} }\n`
