@@ -8,7 +8,7 @@ import { Deadline } from '../timers.ts'
 import type { Timers } from '../timers.ts'
 import { decodeUpdate } from '../wire/bgp/decode-update.ts'
 import { MessageReader, encodeMessage } from '../wire/bgp/message.ts'
-import type { HeaderDropReason, MessageKind, RawMessage } from '../wire/bgp/message.ts'
+import type { MessageKind, RawMessage } from '../wire/bgp/message.ts'
 import {
   decodeNotification,
   encodeNotification,
@@ -16,7 +16,7 @@ import {
 } from '../wire/bgp/notification.ts'
 import type { Notification, NotificationName } from '../wire/bgp/notification.ts'
 import { decodeOpen, encodeOpen } from '../wire/bgp/open.ts'
-import type { Open, OpenDropReason } from '../wire/bgp/open.ts'
+import type { Open } from '../wire/bgp/open.ts'
 import { decodeRouteRefresh } from '../wire/bgp/route-refresh.ts'
 import { EMPTY } from '../wire/bytes.ts'
 import { AdjRibOut } from './adj-rib-out.ts'
@@ -26,7 +26,6 @@ import type { PeerSettings } from './peer-settings.ts'
 import type { RouteTable } from './route-table.ts'
 import type { NextHops } from './session-effects.ts'
 import {
-  NOTIFICATION_FOR,
   describeClosed,
   describeNotification,
   describeTimeout,
@@ -174,7 +173,7 @@ export class Connection {
     const { settings, open, nextHops, onOpen } = this.#options
     const peer = decodeOpen(body)
     if (!peer.ok) {
-      return this.#refuse(peer.reason, now, peer.reason === 'openVersion' ? VERSION : undefined)
+      return this.#refuse(peer.reason, now, peer.reason === 'unsupportedVersion' ? VERSION : EMPTY)
     }
     const { asn, holdTimeSeconds } = peer.value
     if (!isExpectedAsn(asn, settings)) {
@@ -250,8 +249,7 @@ export class Connection {
     this.#options.send(message)
   }
 
-  #refuse(reason: HeaderDropReason | OpenDropReason, now: number, data?: Uint8Array): void {
-    const name = NOTIFICATION_FOR[reason]
+  #refuse(name: NotificationName, now: number, data?: Uint8Array): void {
     this.#fail(name, `malformed message from the peer: ${notificationText(name)}`, now, data)
   }
 

@@ -1,8 +1,6 @@
 /** Errors of a session in words: what happened, and what to do about it. */
 import { formatIp, isLinkLocal } from '../net/ip.ts'
-import type { HeaderDropReason } from '../wire/bgp/message.ts'
 import type { Notification, NotificationName } from '../wire/bgp/notification.ts'
-import type { OpenDropReason } from '../wire/bgp/open.ts'
 import { deviceOf, hasAddress } from './peer-settings.ts'
 import type { PeerSettings } from './peer-settings.ts'
 
@@ -101,19 +99,3 @@ export const describeTimeout = (isNew: boolean, ms: number): string =>
   isNew
     ? `no OPEN message from the peer within ${ms / 1000} s`
     : `hold timer expired: no message from the peer for ${ms / 1000} s`
-
-/** NOTIFICATION for a malformed header or OPEN message, by reason. */
-export const NOTIFICATION_FOR: Readonly<
-  Record<HeaderDropReason | OpenDropReason, NotificationName>
-> = {
-  marker: 'notSynchronized',
-  messageLength: 'badMessageLength',
-  messageType: 'badMessageType',
-  openVersion: 'unsupportedVersion',
-  openAsn: 'badPeerAs',
-  openHoldTime: 'unacceptableHoldTime',
-  openRouterId: 'badRouterId',
-  openParameterType: 'unsupportedParameter',
-  openParameterLength: 'openError',
-  openCapability: 'openError',
-}

@@ -33,13 +33,13 @@ for (const [what, text, expected] of [
   ['two messages', `${MARKER} 0013 04 ${MARKER} 0015 03 0602`, ['keepalive', 'notification']],
   ['an incomplete message', `${MARKER} 0015 03 06`, []],
   ['an incomplete header', MARKER, []],
-  ['a wrong marker', 'fe', ['marker']],
-  ['length 18', `${MARKER} 0012 04`, ['messageLength']],
-  ['length 4097', `${MARKER} 1001 02`, ['messageLength']],
-  ['a KEEPALIVE with a body', `${MARKER} 0014 04`, ['messageLength']],
-  ['a short OPEN', `${MARKER} 001c 01`, ['messageLength']],
-  ['a short UPDATE', `${MARKER} 0016 02`, ['messageLength']],
-  ['type 6', `${MARKER} 0013 06`, ['messageType']],
+  ['a wrong marker', 'fe', ['notSynchronized']],
+  ['length 18', `${MARKER} 0012 04`, ['badMessageLength']],
+  ['length 4097', `${MARKER} 1001 02`, ['badMessageLength']],
+  ['a KEEPALIVE with a body', `${MARKER} 0014 04`, ['badMessageLength']],
+  ['a short OPEN', `${MARKER} 001c 01`, ['badMessageLength']],
+  ['a short UPDATE', `${MARKER} 0016 02`, ['badMessageLength']],
+  ['type 6', `${MARKER} 0013 06`, ['badMessageType']],
 ] as const) {
   test(`bgp/message: ${what}: ${expected.join(', ') || 'nothing yet'}`, () => {
     assert.deepEqual(read(hex(text)), expected)
@@ -49,9 +49,9 @@ for (const [what, text, expected] of [
 }
 
 for (const [reason, field] of [
-  ['marker', ''],
-  ['messageLength', '1001'],
-  ['messageType', '06'],
+  ['notSynchronized', ''],
+  ['badMessageLength', '1001'],
+  ['badMessageType', '06'],
 ] as const) {
   test(`bgp/message: the field that is wrong for ${reason}`, () => {
     const reader = new MessageReader()
@@ -156,18 +156,18 @@ for (const [what, value, expected] of [
 }
 
 for (const [what, bytes, reason] of [
-  ['version 3', `03 fbf4 005a c000020a 00`, 'openVersion'],
-  ['AS 0', `04 0000 005a c000020a 00`, 'openAsn'],
-  ['hold time 2 s', `04 fbf4 0002 c000020a 00`, 'openHoldTime'],
-  ['router ID 0.0.0.0', `04 fbf4 005a 00000000 00`, 'openRouterId'],
-  ['the parameter for authentication', `${FIXED} 03 01 01 00`, 'openParameterType'],
-  ['parameters longer than the message', `${FIXED} 04 02 02`, 'openParameterLength'],
-  ['parameters shorter than the message', `${FIXED} 00 02 02 02 00`, 'openParameterLength'],
-  ['a parameter longer than all', `${FIXED} 04 02 03 02 00`, 'openParameterLength'],
-  ['half a parameter', `${FIXED} 01 02`, 'openParameterLength'],
-  ['a capability longer than its parameter', `${FIXED} 04 02 02 02 01`, 'openCapability'],
-  ['an AS number of 3 bytes', `${FIXED} 07 02 05 41 03 000001`, 'openCapability'],
-  ['half a capability', `${FIXED} 03 02 01 02`, 'openCapability'],
+  ['version 3', `03 fbf4 005a c000020a 00`, 'unsupportedVersion'],
+  ['AS 0', `04 0000 005a c000020a 00`, 'badPeerAs'],
+  ['hold time 2 s', `04 fbf4 0002 c000020a 00`, 'unacceptableHoldTime'],
+  ['router ID 0.0.0.0', `04 fbf4 005a 00000000 00`, 'badRouterId'],
+  ['the parameter for authentication', `${FIXED} 03 01 01 00`, 'unsupportedParameter'],
+  ['parameters longer than the message', `${FIXED} 04 02 02`, 'openError'],
+  ['parameters shorter than the message', `${FIXED} 00 02 02 02 00`, 'openError'],
+  ['a parameter longer than all', `${FIXED} 04 02 03 02 00`, 'openError'],
+  ['half a parameter', `${FIXED} 01 02`, 'openError'],
+  ['a capability longer than its parameter', `${FIXED} 04 02 02 02 01`, 'openError'],
+  ['an AS number of 3 bytes', `${FIXED} 07 02 05 41 03 000001`, 'openError'],
+  ['half a capability', `${FIXED} 03 02 01 02`, 'openError'],
 ] as const) {
   test(`bgp/open: ${what} is ${reason}`, () => {
     assert.deepEqual(decodeOpen(hex(bytes)), { ok: false, reason })

@@ -25,8 +25,8 @@ export interface RawMessage {
   readonly body: Uint8Array
 }
 
-/** After any of them the start of the next message is unknown. */
-export type HeaderDropReason = 'marker' | 'messageLength' | 'messageType'
+/** NOTIFICATIONs for a malformed header. After any of them the start of the next message is unknown. */
+export type HeaderDropReason = 'notSynchronized' | 'badMessageLength' | 'badMessageType'
 
 const MARKER_LENGTH = 16
 const TYPE_OFFSET = 18
@@ -54,15 +54,15 @@ export class MessageReader {
   next(): Decoded<RawMessage, HeaderDropReason> | undefined {
     const bytes = this.#bytes
     const marker = bytes.subarray(0, MARKER_LENGTH)
-    if (!marker.every((byte) => byte === 0xff)) return drop('marker')
+    if (!marker.every((byte) => byte === 0xff)) return drop('notSynchronized')
     if (bytes.length < HEADER_LENGTH) return undefined
     const length = readBigEndian(bytes, MARKER_LENGTH, 2)
     const kind = KINDS.find((it) => MESSAGE_TYPE[it] === bytes[TYPE_OFFSET])
-    if (length < HEADER_LENGTH || length > MAX_MESSAGE_LENGTH) return drop('messageLength')
-    if (!kind) return drop('messageType')
+    if (length < HEADER_LENGTH || length > MAX_MESSAGE_LENGTH) return drop('badMessageLength')
+    if (!kind) return drop('badMessageType')
     const bodyLength = length - HEADER_LENGTH
     const isTooLong = kind === 'keepalive' && bodyLength > 0
-    if (bodyLength < MIN_BODY_LENGTH[kind] || isTooLong) return drop('messageLength')
+    if (bodyLength < MIN_BODY_LENGTH[kind] || isTooLong) return drop('badMessageLength')
     if (bytes.length < length) return undefined
     this.#bytes = bytes.subarray(length)
     return decoded({ kind, body: bytes.subarray(HEADER_LENGTH, length) })
@@ -70,8 +70,8 @@ export class MessageReader {
 
   /** Returns the wrong field of the header, for the NOTIFICATION (RFC 4271, section 6.1). */
   wrongField(reason: HeaderDropReason): Uint8Array {
-    if (reason === 'marker') return EMPTY
-    return reason === 'messageLength'
+    if (reason === 'notSynchronized') return EMPTY
+    return reason === 'badMessageLength'
       ? this.#bytes.subarray(MARKER_LENGTH, TYPE_OFFSET)
       : this.#bytes.subarray(TYPE_OFFSET, HEADER_LENGTH)
   }

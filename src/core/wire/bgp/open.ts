@@ -13,6 +13,7 @@ import { decoded, drop } from '../../decoded.ts'
 import { EMPTY, bigEndian, concat, readBigEndian } from '../bytes.ts'
 import { NO_CAPABILITIES, decodeCapabilities, encodeCapabilities } from './capabilities.ts'
 import type { Capabilities } from './capabilities.ts'
+import type { NotificationName } from './notification.ts'
 
 export interface Open {
   readonly asn: number
@@ -22,15 +23,6 @@ export interface Open {
   readonly routerId: number
   readonly capabilities: Capabilities
 }
-
-export type OpenDropReason =
-  | 'openVersion'
-  | 'openAsn'
-  | 'openHoldTime'
-  | 'openRouterId'
-  | 'openParameterType'
-  | 'openParameterLength'
-  | 'openCapability'
 
 /** Takes the place of an AS number above 65,535 where there are only two octets (RFC 6793). */
 export const AS_TRANS = 23_456
@@ -57,23 +49,23 @@ export function encodeOpen({ asn, holdTimeSeconds, routerId, capabilities }: Ope
 
 export const toTwoOctets = (asn: number): number => (asn > 0xffff ? AS_TRANS : asn)
 
-/** `body`: at least 10 bytes (message.ts). */
-export function decodeOpen(body: Uint8Array): Decoded<Open, OpenDropReason> {
-  if (body[0] !== VERSION) return drop('openVersion')
+/** `body`: at least 10 bytes (message.ts). The reason for a drop is the NOTIFICATION to send. */
+export function decodeOpen(body: Uint8Array): Decoded<Open, NotificationName> {
+  if (body[0] !== VERSION) return drop('unsupportedVersion')
   const capabilities = decodeParameters(body)
   if (typeof capabilities === 'string') return drop(capabilities)
   const asn = capabilities.fourOctetAsn ?? readBigEndian(body, 1, 2)
   const holdTimeSeconds = readBigEndian(body, 3, 2)
   const routerId = readBigEndian(body, 5, 4)
   // AS 0: RFC 7607.
-  if (asn === 0) return drop('openAsn')
-  if (holdTimeSeconds === 1 || holdTimeSeconds === 2) return drop('openHoldTime')
-  if (routerId === 0) return drop('openRouterId')
+  if (asn === 0) return drop('badPeerAs')
+  if (holdTimeSeconds === 1 || holdTimeSeconds === 2) return drop('unacceptableHoldTime')
+  if (routerId === 0) return drop('badRouterId')
   return decoded({ asn, holdTimeSeconds, routerId, capabilities })
 }
 
 /** Reads one parameter with all capabilities or one for each: both are in use. */
-function decodeParameters(body: Uint8Array): Capabilities | OpenDropReason {
+function decodeParameters(body: Uint8Array): Capabilities | NotificationName {
   let at = FIXED_LENGTH
   let end = at + (body[at - 1] ?? 0)
   let lengthSize = 1
@@ -82,16 +74,16 @@ function decodeParameters(body: Uint8Array): Capabilities | OpenDropReason {
     at += 3
     lengthSize = 2
   }
-  if (end !== body.length) return 'openParameterLength'
+  if (end !== body.length) return 'openError'
   let capabilities = NO_CAPABILITIES
   while (at < end) {
     const type = body[at]
     const start = at + 1 + lengthSize
     at = start + readBigEndian(body, at + 1, lengthSize)
-    if (start > end || at > end) return 'openParameterLength'
-    if (type !== CAPABILITIES) return 'openParameterType'
+    if (start > end || at > end) return 'openError'
+    if (type !== CAPABILITIES) return 'unsupportedParameter'
     const more = decodeCapabilities(body.subarray(start, at), capabilities)
-    if (!more) return 'openCapability'
+    if (!more) return 'openError'
     capabilities = more
   }
   return capabilities
