@@ -23,13 +23,7 @@ const MAX_ALIASES = 100_000
  */
 export function parseYamlDocuments(bytes: Uint8Array, asWritten = false): unknown[] {
   return parse(bytes, (document, lineAt) => {
-    const key = findRepeatedKey(document)
-    if (key) {
-      const lines = key.offsets.map(lineAt)
-      throw new Error(
-        `line ${lines[1]}: "${key.name}" is already in line ${lines[0]}: write both values below one of them`,
-      )
-    }
+    rejectRepeatedKeys(document, lineAt)
     if (asWritten) restoreTexts(document)
   })
 }
@@ -37,9 +31,12 @@ export function parseYamlDocuments(bytes: Uint8Array, asWritten = false): unknow
 /** Returns the content of the first document. As in Go, the last of several values of a key counts. */
 export const parseYaml = (bytes: Uint8Array): unknown => parse(bytes)[0]
 
+/** Returns the number of the line with this offset. */
+type LineAt = (offset: number) => number
+
 function parse(
   bytes: Uint8Array,
-  check: (document: Document, lineAt: (offset: number) => number) => void = () => undefined,
+  check: (document: Document, lineAt: LineAt) => void = () => undefined,
 ): unknown[] {
   const text = decodeText(bytes)
   if (text === undefined) throw new Error(NOT_UNICODE)
@@ -58,12 +55,7 @@ function parse(
   return documents.map((document) => {
     const [error] = document.errors
     if (error) throw new Error([error.message.split('\n')[0], ...findCauses(text)].join(' '))
-    const alias = findUnknownAlias(document)
-    if (alias) {
-      throw new Error(
-        `line ${lineAt(alias.offset)}: quote the text that starts with *${alias.name}`,
-      )
-    }
+    rejectUnknownAliases(document, lineAt)
     check(document, lineAt)
     const content = document.toJS({ maxAliasCount: MAX_ALIASES }) as unknown
     return templates.length > 0 ? showTemplates(content, templates) : content
@@ -108,8 +100,7 @@ function showTemplates(value: unknown, templates: readonly string[]): unknown {
 }
 
 /** The first of two lists with the same key would be lost. */
-function findRepeatedKey(document: Document): { name: string; offsets: number[] } | undefined {
-  let repeated: { name: string; offsets: number[] } | undefined
+function rejectRepeatedKeys(document: Document, lineAt: LineAt): void {
   visit(document, {
     Map: (_, { items }) => {
       const offsets = new Map<unknown, number>()
@@ -118,15 +109,14 @@ function findRepeatedKey(document: Document): { name: string; offsets: number[] 
         const offset = key.range?.[0] ?? 0
         const first = offsets.get(key.value)
         if (first !== undefined) {
-          repeated = { name: String(key.value), offsets: [first, offset] }
-          return visit.BREAK
+          throw new Error(
+            `line ${lineAt(offset)}: "${String(key.value)}" is already in line ${lineAt(first)}: write both values below one of them`,
+          )
         }
         offsets.set(key.value, offset)
       }
-      return undefined
     },
   })
-  return repeated
 }
 
 function restoreTexts(document: Document): void {
@@ -139,20 +129,17 @@ function restoreTexts(document: Document): void {
 }
 
 /** An unquoted text such as `*.example.com` is an alias for YAML. */
-function findUnknownAlias(document: Document): { name: string; offset: number } | undefined {
+function rejectUnknownAliases(document: Document, lineAt: LineAt): void {
   const anchors = new Set<string>()
-  let unknown: { name: string; offset: number } | undefined
   visit(document, {
     Node: (_, node) => {
       if ('anchor' in node && node.anchor !== undefined) anchors.add(node.anchor)
     },
     Alias: (_, { source, range }) => {
-      if (anchors.has(source)) return undefined
-      unknown = { name: source, offset: range?.[0] ?? 0 }
-      return visit.BREAK
+      if (anchors.has(source)) return
+      throw new Error(`line ${lineAt(range?.[0] ?? 0)}: quote the text that starts with *${source}`)
     },
   })
-  return unknown
 }
 
 /** Returns undefined unless the text consists of JSON objects, as `jq '.items[]'` prints them. */
