@@ -6,6 +6,12 @@ import { existsSync, readFileSync, readdirSync, realpathSync, statSync, watch } 
 import type { FSWatcher } from 'node:fs'
 import { join } from 'node:path'
 
+/** Fallback: inotify does not report every change on every file system. */
+const POLL_MS = 30_000
+
+/** The kubelet's replacement of the folder causes several events. */
+const DEBOUNCE_MS = 50
+
 /**
  * Returns the files by name, all of one version: the kubelet replaces the folder behind the link `..data`.
  */
@@ -52,34 +58,20 @@ export function watchFiles<T>(files: WatchedFiles<T>): { close(): void } {
     if (problem !== '') files.onProblem(problem, problem !== reported, current)
     reported = problem
   }
-  const watcher = watchDirectory(files.directory, reload, files.onWatchFailed)
-  // They may have changed before the watch started.
-  reload()
-  return watcher
-}
-
-/** Fallback: inotify does not report every change on every file system. */
-const POLL_MS = 30_000
-/** The kubelet's replacement of the folder causes several events. */
-const DEBOUNCE_MS = 50
-
-function watchDirectory(
-  directory: string,
-  changed: () => void,
-  watchFailed: (error: unknown) => void,
-): { close(): void } {
   let debounce: NodeJS.Timeout | undefined
-  const poll = setInterval(changed, POLL_MS).unref()
+  const poll = setInterval(reload, POLL_MS).unref()
   let watcher: FSWatcher | undefined
   try {
-    watcher = watch(directory, { persistent: false }, () => {
+    watcher = watch(files.directory, { persistent: false }, () => {
       clearTimeout(debounce)
-      debounce = setTimeout(changed, DEBOUNCE_MS).unref()
+      debounce = setTimeout(reload, DEBOUNCE_MS).unref()
     })
-    watcher.on('error', watchFailed)
+    watcher.on('error', files.onWatchFailed)
   } catch (error) {
-    watchFailed(error)
+    files.onWatchFailed(error)
   }
+  // They may have changed before the watch started.
+  reload()
   return {
     close() {
       watcher?.close()
