@@ -9,7 +9,7 @@ import type { Route } from './route.ts'
 import { prefixKey } from './route-table.ts'
 
 /** FRR's default, and so that of MetalLB's default mode. */
-const DEFAULT_LOCAL_PREF = 100
+export const DEFAULT_LOCAL_PREF = 100
 
 export interface ServiceRoute {
   readonly route: Route

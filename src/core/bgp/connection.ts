@@ -141,15 +141,16 @@ export class Connection {
   }
 
   /** Ends without a message. */
-  abandon(): void {
-    this.#stop()
+  stop(): void {
+    this.#state = 'closed'
+    for (const timer of [this.#holdTimer, this.#keepaliveTimer]) timer.cancel()
   }
 
   /** Withdraws all routes and sends the reason for the end. */
   close(reason: NotificationName): void {
     for (const update of this.#rib?.withdrawAll() ?? []) this.#send('update', update)
     this.#send('notification', encodeNotification(reason))
-    this.#stop()
+    this.stop()
   }
 
   #handle({ kind, body }: RawMessage, now: number): void {
@@ -259,12 +260,7 @@ export class Connection {
   }
 
   #end(error: string, now: number, notification?: Notification): void {
-    this.#stop()
+    this.stop()
     this.#options.onEnd(error, now, notification)
-  }
-
-  #stop(): void {
-    this.#state = 'closed'
-    for (const timer of [this.#holdTimer, this.#keepaliveTimer]) timer.cancel()
   }
 }

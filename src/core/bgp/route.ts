@@ -1,11 +1,8 @@
 /** A route that this node advertises to a peer. */
-import type { Ip } from '../net/ip.ts'
 import type { CommunityNumbers } from '../wire/bgp/attributes.ts'
+import type { IpPrefix } from '../wire/bgp/prefix.ts'
 
-export interface Route extends CommunityNumbers {
-  /** Network address: the bits after `length` are 0. */
-  readonly prefix: Ip
-  readonly length: number
+export interface Route extends IpPrefix, CommunityNumbers {
   /** Sent only to peers in the same AS. */
   readonly localPref: number
   /** Endpoints behind it, sent as its link bandwidth (RFC 10005). Absent: routers treat all next hops alike. */

@@ -64,7 +64,7 @@ function toBfd(
 /** The OPEN message has seconds, and MetalLB ignores fractions of both timers. */
 const toWholeSeconds = (ms: number): number => Math.trunc(ms / 1000) * 1000
 
-const toMs = (duration: string | undefined): number | undefined =>
+export const toMs = (duration: string | undefined): number | undefined =>
   duration === undefined ? undefined : parseGoDuration(duration)
 
 /** Finds fields that are valid, but have no effect. */

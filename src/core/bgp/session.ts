@@ -168,7 +168,7 @@ export class BgpSession {
    */
   stopForRestart(now: number): void {
     if (!this.canRestart) return this.stop('administrativeShutdown', now)
-    this.connection?.abandon()
+    this.connection?.stop()
     this.#disconnect(now)
   }
 

@@ -2,16 +2,14 @@
  * FRRConfiguration of one node, as MetalLB writes it (internal/bgp/frrk8s), and with the fields `localASN` and
  * `sourceAddress`, which MetalLB ignores.
  */
+import { DEFAULT_LOCAL_PREF } from '../bgp/advertised-routes.ts'
 import type { NodePeer } from '../bgp/node-config.ts'
 import type { Route } from '../bgp/route.ts'
 import { toRouteTable } from '../bgp/route-table.ts'
+import { toMs } from '../bgp/session-settings.ts'
 import { compareText } from '../compare.ts'
-import { parseGoDuration } from '../go-duration.ts'
 import { formatPrefix } from '../wire/bgp/prefix.ts'
 import type { FrrBfdProfile, FrrConfigurationSpec, FrrNeighbor } from './objects.ts'
-
-/** FRR's default. */
-const DEFAULT_LOCAL_PREF = 100
 
 export interface FrrConfiguration {
   readonly spec: FrrConfigurationSpec
@@ -111,9 +109,7 @@ function toTimers({
   keepaliveTime,
   connectTime,
 }: NodePeer['spec']): Partial<FrrNeighbor> {
-  const [hold, keepalive, connect] = [holdTime, keepaliveTime, connectTime].map((text) =>
-    text === undefined ? undefined : parseGoDuration(text),
-  )
+  const [hold, keepalive, connect] = [holdTime, keepaliveTime, connectTime].map(toMs)
   const holdMs = hold ?? (keepalive === undefined ? undefined : 3 * keepalive)
   return {
     ...(holdMs !== undefined && {

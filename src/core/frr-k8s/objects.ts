@@ -2,11 +2,8 @@
 import * as z from 'zod'
 import { toObjectName } from '../config/fit-name.ts'
 
-/** Prefix of the FRRConfiguration of a node, as in MetalLB. */
-export const FRR_CONFIGURATION_PREFIX = 'metallb-'
-
-export const frrConfigurationName = (node: string): string =>
-  toObjectName(FRR_CONFIGURATION_PREFIX + node)
+/** Name of the FRRConfiguration of a node, as in MetalLB. */
+export const frrConfigurationName = (node: string): string => toObjectName(`metallb-${node}`)
 
 /** Labels of the FRRConfigurations that Bellwether writes. */
 export const MANAGED_BY = { 'app.kubernetes.io/managed-by': 'bellwether' } as const
@@ -107,3 +104,5 @@ export const frrNodeState = z.object({
     })
     .prefault({}),
 })
+
+export type FrrNodeStatus = z.infer<typeof frrNodeState>['status']

@@ -3,7 +3,7 @@ import type { NodePeer } from '../bgp/node-config.ts'
 import { nameOf } from '../bgp/session-view.ts'
 import type { SessionState, SessionStatus } from '../bgp/session-view.ts'
 import { parseIp } from '../net/ip.ts'
-import type { BgpSessionStateStatus } from './objects.ts'
+import type { BgpSessionStateStatus, FrrNodeStatus } from './objects.ts'
 
 /** FRR's names. The others, such as `Clearing`, last for a moment. */
 const STATES: Readonly<Record<string, SessionState>> = {
@@ -75,13 +75,8 @@ function toPeerId({ peerAddress = '', interface: name = '' }: NodePeer['spec']):
 const MAX_ERROR_LENGTH = 300
 
 /** Returns why frr-k8s does not use the configuration: results of its FRRNodeState. */
-export function describeNodeState({
-  lastConversionResult,
-  lastReloadResult,
-}: {
-  readonly lastConversionResult: string
-  readonly lastReloadResult: string
-}): string | undefined {
+export function describeNodeState(status: FrrNodeStatus): string | undefined {
+  const { lastConversionResult, lastReloadResult } = status
   const isFailure = (result: string) => !['', 'success'].includes(result.trim())
   const shorten = (text: string) => text.trim().slice(0, MAX_ERROR_LENGTH)
   if (isFailure(lastConversionResult)) {

@@ -4,18 +4,12 @@ import { oncePerTurn } from '../../adapters/process/once-per-turn.ts'
 import type { PeerSettings } from '../../core/bgp/peer-settings.ts'
 import type { Route } from '../../core/bgp/route.ts'
 import type { SessionStatus } from '../../core/bgp/session-view.ts'
-import type { Random } from '../../core/random.ts'
-import type { Clock } from '../../ports/clock.ts'
-import type { Log } from '../../ports/log.ts'
 import type { BgpToMain, MainToBgp, PeerRoutes } from '../messages/bgp-messages.ts'
 import { BfdReceivers } from './bfd-receivers.ts'
 import { SessionShell } from './session-shell.ts'
+import type { SessionShellDeps } from './session-shell.ts'
 
-export interface BgpLoopDeps {
-  readonly clock: Clock
-  readonly log: Log
-  readonly random: Random
-  readonly hasJustBooted?: boolean | undefined
+export interface BgpLoopDeps extends Omit<SessionShellDeps, 'bfdReceivers'> {
   /** Unix time in ms. */
   readonly unixMs: () => number
   readonly toMain: (message: BgpToMain) => void

@@ -15,7 +15,7 @@ import { BfdShell } from './bfd-shell.ts'
 import type { BfdShellDeps, BfdShellEvents } from './bfd-shell.ts'
 import { NeighborDiscoveryShell } from './neighbor-discovery-shell.ts'
 
-interface SessionShellDeps extends BfdShellDeps {
+export interface SessionShellDeps extends BfdShellDeps {
   readonly hasJustBooted?: boolean | undefined
 }
 
