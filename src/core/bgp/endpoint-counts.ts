@@ -34,6 +34,11 @@ export class EndpointCounts {
     return result
   }
 
+  /** Returns the Services with endpoints. */
+  keys(): Iterable<string> {
+    return this.#announced.keys()
+  }
+
   /** Returns the Services that need an `update` although their endpoints have not changed. */
   due(now: number): string[] {
     return [...this.#changes].flatMap(([service, { dueAt }]) => (dueAt <= now ? [service] : []))

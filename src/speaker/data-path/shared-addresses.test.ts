@@ -36,6 +36,7 @@ function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } =
   const state = {
     endpoints: ['w1', 'w1', 'w2', 'w3'].map(endpoint),
     addresses: undefined as readonly SharedAddress[] | undefined,
+    updates: 0,
     published: [] as boolean[],
     inactive: [] as string[],
   }
@@ -53,7 +54,10 @@ function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } =
             ignoreExcludeLabel: false,
           }
         : undefined,
-    onChange: (addresses) => (state.addresses = addresses),
+    onChange: (addresses) => {
+      assert.ok(++state.updates < 1000, 'the timer fires without an end')
+      state.addresses = addresses
+    },
     publishCanServe: (value) => state.published.push(value),
     onInactive: (service, names) => state.inactive.push(`${service}: ${names.join()}`),
   })
@@ -107,6 +111,17 @@ test('speaker/shared-addresses: shares by the number of ready pods, once it is s
   assert.deepEqual(weights(), { w1: 2, w2: 1 })
   await clock.advance(10_000)
   assert.deepEqual(weights(), { w1: 1, w2: 2 })
+})
+
+test('speaker/shared-addresses: a share that is not stable yet ends with its node', async () => {
+  const { clock, shared, state, setMembers, start, weights } = setUp()
+  await start()
+  state.endpoints.push(endpoint('w2'))
+  shared.setChanged(['default/web'])
+  await clock.advance(1000)
+  setMembers({ w1: true, w2: false, w3: true })
+  await clock.advance(20_000)
+  assert.deepEqual(weights(), { w1: 2, w3: 1 })
 })
 
 test('speaker/shared-addresses: a node that cannot take part is left out, and reported once', async () => {

@@ -129,20 +129,19 @@ export class SharedAddresses {
     }
     this.#changed.clear()
     const addresses = new Map<string, SharedAddress>()
-    for (const candidates of this.#services.values()) {
-      for (const candidate of candidates) {
-        const weights = new Map(
-          [...candidate.pods]
-            .filter(([node]) => this.#participants.get(node)?.canServe)
-            .map(([node, count]) => [
-              node,
-              this.#counts.update(`${candidate.ip} ${node}`, count, now),
-            ]),
-        )
-        // Services that share an address have the same pods.
-        addresses.set(candidate.ip, { ip: candidate.ip, weights, byClient: candidate.byClient })
+    const counted = new Set<string>()
+    for (const { ip, pods, byClient } of [...this.#services.values()].flat()) {
+      const weights = new Map<string, number>()
+      for (const [node, count] of pods) {
+        if (!this.#participants.get(node)?.canServe) continue
+        counted.add(`${ip} ${node}`)
+        weights.set(node, this.#counts.update(`${ip} ${node}`, count, now))
       }
+      // Services that share an address have the same pods.
+      addresses.set(ip, { ip, weights, byClient })
     }
+    // Otherwise, the change of a node or address that is gone would be due again and again.
+    for (const key of this.#counts.keys()) if (!counted.has(key)) this.#counts.update(key, 0, now)
     // The same ones on all nodes.
     const sorted = [...addresses.values()].sort((a, b) => (a.ip < b.ip ? -1 : 1))
     onChange(sorted.slice(0, MAX_ADDRESSES))
