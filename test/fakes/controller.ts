@@ -5,9 +5,7 @@ import { speakerState } from '../../src/adapters/kubernetes/configuration-state.
 import { COMBINES_POOLS_LABEL } from '../../src/core/config/crd/configuration-state.ts'
 import type { UsedAddress } from '../../src/core/config/crd/configuration-state.ts'
 import { ALLOCATED_FROM_POOL } from '../../src/core/config/annotations.ts'
-import { PoolStatusWriter } from '../../src/controller/pools/pool-status-writer.ts'
 import { Reconciler } from '../../src/controller/services/reconciler.ts'
-import { ServiceWriter } from '../../src/controller/services/service-writer.ts'
 import type { KubeEvent } from '../../src/core/event-message.ts'
 import type { ObjectMeta, KubeObject } from '../../src/ports/cluster.ts'
 import {
@@ -33,26 +31,16 @@ export function startReconciler(
   const stop = new AbortController()
   const { signal } = stop
   const deps = { ...others, signal, clock: clockUntil(signal, clock) }
-  const services = new ServiceWriter(deps, {
-    onRetry: () => reconciler.reconcileServices(),
-  })
-  const statuses = new PoolStatusWriter(deps, NAMESPACE)
   const reconciler = new Reconciler(
     deps,
     { namespace: NAMESPACE, loadBalancerClass },
-    {
-      writeAddresses: (key, object, addresses) => services.write(key, object, addresses),
-      cancelWrite: (key) => services.cancel(key),
-      recordEvent: (object, _resource, event) => recordEvent(object.metadata.name, event),
-      publishUsage: (_allocator, objects, changed, getStatuses) =>
-        statuses.write(getStatuses, objects, changed),
-    },
+    { recordEvent: (object, _resource, event) => recordEvent(object.metadata.name, event) },
   )
   return {
     /** Starts no more writes; resolves when none is in progress. */
     async stop() {
       stop.abort()
-      await Promise.all([statuses.idle(), services.idle()])
+      await reconciler.idle()
     },
   }
 }

@@ -7,9 +7,8 @@ import { findLoopWarnings } from '../../core/admission/advertisement-warnings.ts
 import { findWarnings } from '../../core/admission/admit.ts'
 import { formatProblem } from '../../core/config/config-problem.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
-import type { KubeEvent } from '../../core/event-message.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import type { KubeObject, Resource, Store } from '../../ports/cluster.ts'
+import type { Resource, Store } from '../../ports/cluster.ts'
 import {
   BFD_PROFILES,
   BGP_ADVERTISEMENTS,
@@ -18,11 +17,12 @@ import {
   IP_ADDRESS_POOLS,
   NODES,
 } from '../../ports/resources.ts'
+import type { RecordEvent } from '../events.ts'
 
 export function recordBgpEvents(
   deps: Pick<ClusterDeps, 'cluster' | 'signal'>,
   namespace: string,
-  recordEvent: (object: KubeObject, resource: Resource, event: KubeEvent) => void,
+  recordEvent: RecordEvent,
 ): void {
   /** Messages of the last call, by reason and uid of the object. */
   let recorded: ReadonlyMap<string, string> = new Map()

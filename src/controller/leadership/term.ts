@@ -11,17 +11,13 @@ import {
 } from '../../adapters/kubernetes/configuration-state.ts'
 import type { EventRecorder } from '../../adapters/kubernetes/event-recorder.ts'
 import { involvedObjectOf } from '../../adapters/kubernetes/involved-object.ts'
-import type { KubeEvent } from '../../core/event-message.ts'
 import type { ProgramDeps } from '../../ports/cluster-deps.ts'
-import type { KubeObject, Resource } from '../../ports/cluster.ts'
-import { IP_ADDRESS_POOLS, SERVICES } from '../../ports/resources.ts'
 import { recordBgpEvents } from '../bgp/bgp-events.ts'
 import { writePeerStatuses } from '../bgp/peer-status-writer.ts'
+import type { RecordEvent } from '../events.ts'
 import type { ControllerMetrics } from '../metrics.ts'
 import type { ControllerOptions } from '../options.ts'
-import { PoolStatusWriter } from '../pools/pool-status-writer.ts'
 import { Reconciler } from '../services/reconciler.ts'
-import { ServiceWriter } from '../services/service-writer.ts'
 
 /** Maximum wait for writes in progress at the end of a term. */
 const MAX_DRAIN_MS = 5000
@@ -38,40 +34,24 @@ export async function runTerm(termDeps: TermDeps, signal: AbortSignal): Promise<
   const { recorder, metrics, options } = termDeps
   const deps = { ...termDeps, signal, clock: clockUntil(signal, termDeps.clock) }
   const { namespace, pod } = options
-  const recordEvent = (object: KubeObject, resource: Resource, event: KubeEvent) => {
-    const { type, reason, message } = event
+  const recordEvent: RecordEvent = (object, resource, { type, reason, message }) =>
     recorder.record(involvedObjectOf(object, resource), type, reason, message)
-  }
-  const reportOverwritten = (resource: Resource) => (object: KubeObject) =>
-    recordEvent(object, resource, {
-      type: 'Warning',
-      reason: 'StatusOverwritten',
-      message: 'another program keeps changing the status that this controller writes',
-    })
   // Before the first decision: the address of an Eip must be in a pool.
   const openElb = options.openelb
     ? await import('../openelb/openelb.ts').then(({ startOpenElb }) =>
         startOpenElb(deps, namespace, recordEvent),
       )
     : undefined
-  const services = new ServiceWriter(deps, {
-    onAllocated: (ms) => metrics.observeAllocation(ms),
-    onOverwritten: reportOverwritten(SERVICES),
-    onRetry: () => reconciler.reconcileServices(),
-  })
-  const statuses = new PoolStatusWriter(deps, namespace, reportOverwritten(IP_ADDRESS_POOLS))
   const state = new ConfigurationStateWriter(deps, controllerState(namespace, pod))
   const reconciler = new Reconciler(
     deps,
-    { ...options, ...(openElb && { parseService: openElb.parseService }) },
+    { ...options, parseService: openElb?.parseService },
     {
-      writeAddresses: (key, object, addresses) => services.write(key, object, addresses),
-      cancelWrite: (key) => services.cancel(key),
       recordEvent,
-      publishUsage(allocator, objects, changed, getStatuses) {
+      onAllocated: (ms) => metrics.observeAllocation(ms),
+      onUsage(allocator) {
         metrics.setUsage(() => allocator.usage())
-        statuses.write(getStatuses, objects, changed)
-        openElb?.setUsage(allocator)
+        openElb?.statuses.update({ allocator })
       },
       reportProblems(problems, isInUse) {
         metrics.setConfigurationProblems(problems, isInUse)
@@ -82,14 +62,14 @@ export async function runTerm(termDeps: TermDeps, signal: AbortSignal): Promise<
   openElb?.onAliases((aliases) => reconciler.setPoolAliases(aliases))
   recordBgpEvents(deps, namespace, recordEvent)
   const peerStatuses = writePeerStatuses(deps, namespace, (sessions) =>
-    openElb?.setSessions(sessions),
+    openElb?.statuses.update({ sessions }),
   )
-  metrics.startTerm(services)
+  metrics.startTerm(reconciler.serviceWriter)
   if (!signal.aborted) await once(signal, 'abort')
   await withTimeout(
     termDeps.clock,
     MAX_DRAIN_MS,
-    Promise.all([services.idle(), statuses.idle(), peerStatuses.idle(), openElb?.idle()]),
+    Promise.all([reconciler.idle(), peerStatuses.idle(), openElb?.idle()]),
   )
   metrics.endTerm()
 }

@@ -3,16 +3,14 @@
  * `--openelb`.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { NodeSession } from '../../core/bgp/peer-status.ts'
 import { parseService } from '../../core/config/kubernetes-objects.ts'
 import type { Service } from '../../core/config/model.ts'
-import type { Allocator } from '../../core/ipam/allocator.ts'
 import { translateOpenElbAnnotations } from '../../core/openelb/translate-annotations.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
+import type { RecordEvent } from '../events.ts'
 import { removeFinalizers } from './finalizers.ts'
 import { writeObjects } from './object-writer.ts'
 import { SourceStatusWriter } from './status-writer.ts'
-import type { RecordSourceEvent } from './status-writer.ts'
 
 type Aliases = ReadonlyMap<string, string>
 
@@ -21,8 +19,7 @@ export interface OpenElb {
   parseService(this: void, object: unknown): Service | undefined
   /** Calls `set` now, and after each change. */
   onAliases(set: (aliases: Aliases) => void): void
-  setUsage(allocator: Allocator): void
-  setSessions(sessions: ReadonlyMap<string, readonly NodeSession[]>): void
+  readonly statuses: Pick<SourceStatusWriter, 'update'>
   /** Resolves when no write is in progress. */
   idle(): Promise<unknown>
 }
@@ -31,13 +28,13 @@ export interface OpenElb {
 export async function startOpenElb(
   deps: ClusterDeps,
   namespace: string,
-  recordEvent: RecordSourceEvent,
+  recordEvent: RecordEvent,
 ): Promise<OpenElb> {
   let aliases: Aliases = new Map()
   let setAliases: (aliases: Aliases) => void = () => undefined
   const statuses = new SourceStatusWriter(deps, recordEvent)
   const objects = writeObjects(deps, namespace, (placed, refusals) => {
-    statuses.setPlaced(placed, refusals)
+    statuses.update({ placed, refusals })
     // Each change reconciles all Services.
     if (isDeepStrictEqual(placed.aliases, aliases)) return
     aliases = placed.aliases
@@ -54,8 +51,7 @@ export async function startOpenElb(
       setAliases = set
       set(aliases)
     },
-    setUsage: (allocator) => statuses.setUsage(allocator),
-    setSessions: (sessions) => statuses.setSessions(sessions),
+    statuses,
     idle: () => Promise.all([objects.idle(), statuses.idle(), finalizers.idle()]),
   }
 }

@@ -5,45 +5,48 @@ import { apiVersionOf } from '../../adapters/kubernetes/paths.ts'
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import { formatTime } from '../../core/rfc3339.ts'
-import type { NodeSession } from '../../core/bgp/peer-status.ts'
 import type { Condition } from '../../core/config/crd/schema.ts'
-import type { KubeEvent } from '../../core/event-message.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import type { Allocation } from '../../core/ipam/ledger.ts'
 import { BGP_CONF_NAME } from '../../core/openelb/crd/bgp-conf.ts'
 import { sourceKey, sourceOf } from '../../core/openelb/managed-objects.ts'
 import type { PlacedObjects } from '../../core/openelb/place-objects.ts'
 import { buildNodeSettings, buildSessionStatus } from '../../core/openelb/peer-status.ts'
+import type { Sessions } from '../../core/openelb/peer-status.ts'
 import { buildConditions, buildEipUsage } from '../../core/openelb/source-status.ts'
 import type { Translation } from '../../core/openelb/translation.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { ApiError } from '../../ports/cluster.ts'
-import type { Cluster, KubeObject, Resource, Store } from '../../ports/cluster.ts'
+import type { Cluster, KubeObject, Store } from '../../ports/cluster.ts'
 import { EIPS, OPENELB_BGP_CONFS, OPENELB_BGP_PEERS } from '../../ports/resources.ts'
+import type { RecordEvent } from '../events.ts'
 
 /** Allocations come in bursts: a status is written at most once in this interval. */
 const MIN_INTERVAL_MS = 200
 
-export type RecordSourceEvent = (object: KubeObject, resource: Resource, event: KubeEvent) => void
+/** What the statuses are built from. */
+export interface StatusInputs {
+  readonly placed?: PlacedObjects
+  /** Why the API server refused an object, by `sourceKey`. */
+  readonly refusals?: ReadonlyMap<string, string>
+  readonly allocator?: Pick<Allocator, 'allocations'>
+  readonly sessions?: Sessions
+}
 
 export class SourceStatusWriter {
   readonly #cluster: Cluster
   readonly #queueAll: () => void
-  readonly #recordEvent: RecordSourceEvent
+  readonly #recordEvent: RecordEvent
   readonly #queue: WorkQueue
   readonly #stores: readonly Store[]
-  #placed: PlacedObjects | undefined
-  #refusals: ReadonlyMap<string, string> = new Map()
-  #allocator: Pick<Allocator, 'allocations'> | undefined
+  #inputs: StatusInputs = {}
   /** By name of the pool. */
   #allocations = new Map<string, Allocation[]>()
-  /** By name of the BGPPeer. */
-  #sessions: ReadonlyMap<string, readonly NodeSession[]> = new Map()
 
-  constructor({ cluster, clock, log, signal }: ClusterDeps, recordEvent: RecordSourceEvent) {
+  constructor({ cluster, clock, log, signal }: ClusterDeps, recordEvent: RecordEvent) {
     this.#cluster = cluster
     this.#queueAll = onceWithin(clock, MIN_INTERVAL_MS, () => {
-      this.#allocations = Map.groupBy(this.#allocator?.allocations ?? [], ({ pool }) => pool)
+      this.#allocations = Map.groupBy(this.#inputs.allocator?.allocations ?? [], ({ pool }) => pool)
       for (const { resource, objects } of this.#stores) {
         for (const name of objects.keys()) this.#queue.add(`${resource.kind}/${name}`)
       }
@@ -52,25 +55,15 @@ export class SourceStatusWriter {
     const failureLog = new FailureLog(clock, log, 'openelb-status-write-failed')
     this.#queue = new WorkQueue({ clock, failureLog, signal }, (key) => this.#write(key))
     this.#stores = [EIPS, OPENELB_BGP_CONFS, OPENELB_BGP_PEERS].map((resource) =>
-      cluster.watch(resource, {}, () => this.#schedule(), signal),
+      cluster.watch(resource, {}, () => this.update({}), signal),
     )
   }
 
-  /** `refusals`: why the API server refused an object, by `sourceKey`. */
-  setPlaced(placed: PlacedObjects, refusals: ReadonlyMap<string, string>): void {
-    this.#placed = placed
-    this.#refusals = refusals
-    this.#schedule()
-  }
-
-  setUsage(allocator: Pick<Allocator, 'allocations'>): void {
-    this.#allocator = allocator
-    this.#schedule()
-  }
-
-  setSessions(sessions: ReadonlyMap<string, readonly NodeSession[]>): void {
-    this.#sessions = sessions
-    this.#schedule()
+  /** Replaces some of the inputs, and soon writes the statuses that differ. */
+  update(changed: StatusInputs): void {
+    this.#inputs = { ...this.#inputs, ...changed }
+    // Without allocations, a status would show all addresses as free for a moment.
+    if (this.#inputs.placed && this.#inputs.allocator) this.#queueAll()
   }
 
   /** Resolves when no write is in progress. */
@@ -78,16 +71,11 @@ export class SourceStatusWriter {
     return this.#queue.idle()
   }
 
-  #schedule(): void {
-    // Without allocations, a status would show all addresses as free for a moment.
-    if (this.#placed && this.#allocator) this.#queueAll()
-  }
-
   async #write(key: string): Promise<void> {
     const [kind, name = ''] = key.split('/')
     const store = this.#stores.find(({ resource }) => resource.kind === kind)
     const object = store?.objects.get(name)
-    const translation = this.#placed?.translations.find(
+    const translation = this.#inputs.placed?.translations.find(
       (it) => it.kind === kind && it.name === name,
     )
     if (!store || !object || !translation) return
@@ -112,22 +100,22 @@ export class SourceStatusWriter {
   #buildStatus(object: KubeObject, translation: Translation, previous: readonly Condition[]) {
     const { kind, name } = translation
     const source = sourceKey(kind, name)
-    const refusal = this.#refusals.get(source)
+    const { placed, refusals, sessions = new Map() } = this.#inputs
     const now = formatTime(Date.now())
-    const conditions = buildConditions(translation, refusal, previous, now)
+    const conditions = buildConditions(translation, refusals?.get(source), previous, now)
     if (kind === 'Eip') {
       const { address = '' } = (object['spec'] ?? {}) as { readonly address?: string }
-      const pool = this.#placed?.aliases.get(name) ?? name
+      const pool = placed?.aliases.get(name) ?? name
       const usage = buildEipUsage(address, this.#allocations.get(pool) ?? [])
       const isReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True')
       return { ...usage, ...(isReady && { ready: true }), conditions }
     }
-    const all = this.#placed?.objects.filter((it) => it.kind === 'BGPPeer') ?? []
+    const all = placed?.objects.filter((it) => it.kind === 'BGPPeer') ?? []
     if (kind === 'BgpConf') {
       const isUsed = name === BGP_CONF_NAME
-      return { ...(isUsed && buildNodeSettings(all, this.#sessions)), conditions }
+      return { ...(isUsed && buildNodeSettings(all, sessions)), conditions }
     }
     const peers = all.filter((it) => sourceOf(it) === source)
-    return { ...buildSessionStatus(peers, this.#sessions), conditions }
+    return { ...buildSessionStatus(peers, sessions), conditions }
   }
 }

@@ -2,6 +2,8 @@
  * Pools in use: the last valid ones, with the options from their annotations. Records events on pools that
  * are invalid or nearly full.
  */
+import type { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
+import { specChanges } from '../../adapters/kubernetes/spec-changes.ts'
 import { formatProblem } from '../../core/config/config-problem.ts'
 import type { ConfigProblem } from '../../core/config/config-problem.ts'
 import type { Pool } from '../../core/config/model.ts'
@@ -12,19 +14,28 @@ import type { Allocator } from '../../core/ipam/allocator.ts'
 import type { KubeEvent } from '../../core/event-message.ts'
 import { parsePoolStatus, restoreRetained } from '../../core/ipam/stored-pool-status.ts'
 import { describeUsage, highestUsage, reachedThreshold } from '../../core/ipam/usage.ts'
-import type { KubeObject } from '../../ports/cluster.ts'
+import type { ClusterDeps } from '../../ports/cluster-deps.ts'
+import type { KubeObject, Store } from '../../ports/cluster.ts'
 import type { Log } from '../../ports/log.ts'
+import { IP_ADDRESS_POOLS } from '../../ports/resources.ts'
+import { STATUS_OVERWRITTEN } from '../events.ts'
+import type { RecordEvent } from '../events.ts'
 import { PoolPrefixes } from './pool-prefixes.ts'
+import { PoolStatusWriter } from './pool-status-writer.ts'
 import { buildPoolStatus, reportedThreshold } from './pool-status.ts'
 import type { DesiredPoolStatus } from './pool-status.ts'
 
-/** IPAddressPools by `namespace/name`. */
-type PoolObjects = ReadonlyMap<string, KubeObject>
+export interface ActivePoolsDeps extends ClusterDeps {
+  readonly informers: Pick<InformerGroup, 'watch'>
+  readonly namespace: string
+}
 
 export interface ActivePoolsOutputs {
-  recordEvent(pool: KubeObject, event: KubeEvent): void
+  readonly recordEvent: RecordEvent
+  /** Called after a reconciliation in which the usage of a pool may have changed. */
+  onUsage?(allocator: Allocator): void
   /** Called for each version of the pools. Empty: they are valid. */
-  reportProblems(problems: readonly ConfigProblem[], isInUse: boolean): void
+  reportProblems?(problems: readonly ConfigProblem[], isInUse: boolean): void
 }
 
 export class ActivePools {
@@ -32,6 +43,11 @@ export class ActivePools {
   readonly #log: Log
   readonly #namespace: string
   readonly #outputs: ActivePoolsOutputs
+  readonly #store: Store
+  readonly statusWriter: PoolStatusWriter
+  #isSpecChanged = true
+  /** Names of the IPAddressPools of which anything has changed since the last reconciliation, also the status. */
+  #changed = new Set<string>()
   /** Reached usage threshold by pool, so that each one warns once. Absent: none. */
   readonly #thresholds = new Map<string, number>()
   readonly prefixes = new PoolPrefixes()
@@ -42,25 +58,39 @@ export class ActivePools {
   /** Problems of the annotations as reported last, as JSON, by pool. */
   #reportedAnnotations: ReadonlyMap<string, string> = new Map()
 
-  constructor(allocator: Allocator, log: Log, namespace: string, outputs: ActivePoolsOutputs) {
+  constructor(deps: ActivePoolsDeps, allocator: Allocator, outputs: ActivePoolsOutputs) {
+    const { informers, log, namespace } = deps
     this.#allocator = allocator
     this.#log = log
     this.#namespace = namespace
     this.#outputs = outputs
+    this.statusWriter = new PoolStatusWriter(deps, {
+      findObject: (name) => this.#findObject(name),
+      buildStatuses: (names) => this.#buildStatuses(names),
+      onOverwritten: (name) => this.#recordEvent(name, STATUS_OVERWRITTEN),
+    })
+    const isRelevant = specChanges()
+    this.#store = informers.watch(IP_ADDRESS_POOLS, { namespace }, (change) => {
+      if (change.kind === 'synced') return
+      this.#changed.add(change.object.metadata.name)
+      if (isRelevant(change)) this.#isSpecChanged = true
+    })
   }
 
-  /** By name; undefined until the first valid configuration. */
-  get pools(): ReadonlyMap<string, Pool> | undefined {
-    return this.#pools
+  /** False until the first valid configuration. */
+  get isLoaded(): boolean {
+    return this.#pools !== undefined
   }
 
   /** Uses the new pools if they are valid. Returns true if pools or options have changed. */
-  update(objects: PoolObjects): boolean {
-    const parsed = parseConfig({ pools: [...objects.values()], l2Advertisements: [] })
-    this.#reportProblems(parsed.ok ? parsed.conflicts : parsed.problems, parsed.ok, objects)
+  update(): boolean {
+    if (!this.#isSpecChanged) return false
+    this.#isSpecChanged = false
+    const parsed = parseConfig({ pools: [...this.#store.objects.values()], l2Advertisements: [] })
+    this.#reportProblems(parsed.ok ? parsed.conflicts : parsed.problems, parsed.ok)
     if (!parsed.ok) return false
     const { pools } = parsed.config
-    const options = this.#parseOptions(pools, objects)
+    const options = this.#parseOptions(pools)
     // The objects also change with their status, which is irrelevant here.
     if (this.#pools && toJson(this.#pools, this.#options) === toJson(pools, options)) return false
     this.#log.info('pools-loaded', { pools: [...pools.keys()] })
@@ -77,9 +107,9 @@ export class ActivePools {
    * Restores what the stored statuses contain after a restart: reported thresholds and retained addresses.
    * `now`: ms since 1970.
    */
-  restore(objects: PoolObjects, now: number): void {
+  restore(now: number): void {
     for (const name of this.#options.keys()) {
-      const object = this.#findObject(name, objects)
+      const object = this.#findObject(name)
       if (!object) continue
       const status = parsePoolStatus(object['status'])
       this.#thresholds.set(name, reportedThreshold(status))
@@ -87,8 +117,19 @@ export class ActivePools {
     }
   }
 
+  /** Call it after each reconciliation. Writes the statuses that may have changed. `now`: ms since 1970. */
+  publish(now: number, isFirst: boolean): void {
+    this.#checkPrefixes(now)
+    const changed = this.#changed.union(this.#allocator.takeChangedPools())
+    this.#changed = new Set()
+    if (changed.size === 0 && !isFirst) return
+    this.#checkUsage(changed)
+    this.statusWriter.write(changed)
+    this.#outputs.onUsage?.(this.#allocator)
+  }
+
   /** Records an event on each of these pools whose usage has reached another threshold. */
-  checkUsage(objects: PoolObjects, names: Iterable<string>): void {
+  #checkUsage(names: Iterable<string>): void {
     const thresholdsOf = (name: string) => this.#options.get(name)?.usageThresholds ?? []
     const watched = [...names].filter((name) => {
       if (thresholdsOf(name).length === 0) this.#thresholds.delete(name)
@@ -97,31 +138,26 @@ export class ActivePools {
     for (const [name, usage] of this.#allocator.usage(watched)) {
       const thresholds = thresholdsOf(name)
       const highest = highestUsage(usage)
-      const object = this.#findObject(name, objects)
-      if (!highest || !object) continue
+      if (!highest || !this.#findObject(name)) continue
       const previous = this.#thresholds.get(name) ?? 0
       const threshold = reachedThreshold(thresholds, highest.percent, previous)
       this.#thresholds.set(name, threshold)
       if (threshold <= previous) continue
       const message = `${describeUsage(highest)}: at least ${threshold} %`
-      this.#outputs.recordEvent(object, { type: 'Warning', reason: 'UsageHigh', message })
+      this.#recordEvent(name, { type: 'Warning', reason: 'UsageHigh', message })
     }
   }
 
-  /** Reports pools whose prefix is unclear. Returns the names of those that may have another one. `now`: ms since 1970. */
-  checkPrefixes(objects: PoolObjects, now: number): readonly string[] {
-    const pools = [...(this.#pools?.values() ?? [])].filter(({ prefix }) => prefix)
-    const hasChanged = this.prefixes.takeChange(now)
+  /** Reports pools whose prefix is unclear, and notes those that may have another one. */
+  #checkPrefixes(now: number): void {
+    const pools = [...this.#allocator.pools.values()].filter(({ prefix }) => prefix)
+    if (this.prefixes.takeChange(now)) for (const { name } of pools) this.#changed.add(name)
     for (const [name, message] of this.prefixes.takeProblems(pools, now)) {
-      const event = { type: 'Warning', reason: 'PrefixUnclear', message } as const
-      const object = this.#findObject(name, objects)
-      if (object) this.#outputs.recordEvent(object, event)
+      this.#recordEvent(name, { type: 'Warning', reason: 'PrefixUnclear', message })
     }
-    return hasChanged ? pools.map(({ name }) => name) : []
   }
 
-  /** Returns the statuses of these pools. */
-  statuses(names: Iterable<string>): ReadonlyMap<string, DesiredPoolStatus> {
+  #buildStatuses(names: Iterable<string>): ReadonlyMap<string, DesiredPoolStatus> {
     const statuses = new Map<string, DesiredPoolStatus>()
     for (const [name, usage] of this.#allocator.usage(names)) {
       const options = this.#options.get(name)
@@ -135,11 +171,11 @@ export class ActivePools {
     return statuses
   }
 
-  #parseOptions(pools: ReadonlyMap<string, Pool>, objects: PoolObjects): Map<string, PoolOptions> {
+  #parseOptions(pools: ReadonlyMap<string, Pool>): Map<string, PoolOptions> {
     const reported = new Map<string, string>()
     const options = new Map<string, PoolOptions>()
     for (const [name, { ranges, overlaps = [], prefix }] of pools) {
-      const annotations = this.#findObject(name, objects)?.metadata.annotations ?? {}
+      const annotations = this.#findObject(name)?.metadata.annotations ?? {}
       const parsed = parsePoolOptions(name, annotations, [...ranges, ...overlaps], prefix)
       options.set(name, parsed.options)
       if (parsed.problems.length === 0) continue
@@ -147,15 +183,15 @@ export class ActivePools {
       reported.set(name, json)
       if (this.#reportedAnnotations.get(name) === json) continue
       this.#log.warn('pool-annotations-invalid', { pool: name, problems: parsed.problems })
-      this.#recordProblems(parsed.problems, objects, 'The invalid part is ignored.')
+      this.#recordProblems(parsed.problems, 'The invalid part is ignored.')
     }
     this.#reportedAnnotations = reported
     return options
   }
 
   /** `inUse`: the pools are in use in spite of the problems, which are only overlaps. */
-  #reportProblems(problems: readonly ConfigProblem[], inUse: boolean, objects: PoolObjects): void {
-    this.#outputs.reportProblems(problems, inUse)
+  #reportProblems(problems: readonly ConfigProblem[], inUse: boolean): void {
+    this.#outputs.reportProblems?.(problems, inUse)
     const json = JSON.stringify(problems)
     if (json === this.#reportedProblems) return
     this.#reportedProblems = json
@@ -163,30 +199,30 @@ export class ActivePools {
     if (inUse) {
       this.#log.warn('pools-overlap', { problems })
       const consequence = 'Services keep the common addresses, but no other Service gets one.'
-      return this.#recordProblems(problems, objects, consequence)
+      return this.#recordProblems(problems, consequence)
     }
     this.#log.error('pools-invalid', { problems, inUse: this.#pools ? 'last valid pools' : 'none' })
     const consequence = this.#pools
       ? 'The last valid configuration stays in use.'
       : 'No Service gets an address until this is corrected.'
-    this.#recordProblems(problems, objects, consequence)
+    this.#recordProblems(problems, consequence)
   }
 
-  #recordProblems(
-    problems: readonly ConfigProblem[],
-    objects: PoolObjects,
-    consequence: string,
-  ): void {
+  #recordProblems(problems: readonly ConfigProblem[], consequence: string): void {
     for (const problem of problems) {
-      const object = this.#findObject(problem.object.split('/')[1] ?? '', objects)
-      if (!object) continue
+      const [, name = ''] = problem.object.split('/')
       const message = `${formatProblem(problem, problem.object)}. ${consequence}`
-      this.#outputs.recordEvent(object, { type: 'Warning', reason: 'ConfigurationError', message })
+      this.#recordEvent(name, { type: 'Warning', reason: 'ConfigurationError', message })
     }
   }
 
-  #findObject(name: string, objects: PoolObjects): KubeObject | undefined {
-    return objects.get(`${this.#namespace}/${name}`)
+  #recordEvent(name: string, event: KubeEvent): void {
+    const object = this.#findObject(name)
+    if (object) this.#outputs.recordEvent(object, IP_ADDRESS_POOLS, event)
+  }
+
+  #findObject(name: string): KubeObject | undefined {
+    return this.#store.objects.get(`${this.#namespace}/${name}`)
   }
 }
 

@@ -10,13 +10,18 @@ import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { isNotFound } from '../../ports/cluster.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
 import { IP_ADDRESS_POOLS } from '../../ports/resources.ts'
-import type { DesiredPoolStatus, GetPoolStatuses } from './pool-status.ts'
+import type { DesiredPoolStatus } from './pool-status.ts'
 
 /** Allocations come in bursts: a status is written at most once in this interval. */
 const MIN_INTERVAL_MS = 200
 
-/** IPAddressPools by `namespace/name`, kept up to date by their watch. */
-type PoolObjects = ReadonlyMap<string, KubeObject>
+/** All pools by name. */
+export interface PoolSource {
+  findObject(name: string): KubeObject | undefined
+  buildStatuses(names: Iterable<string>): ReadonlyMap<string, DesiredPoolStatus>
+  /** Called for a pool whose status another program keeps changing. */
+  onOverwritten(name: string): void
+}
 
 /** Last written status of a pool. */
 interface WrittenStatus {
@@ -29,32 +34,24 @@ interface WrittenStatus {
 
 export class PoolStatusWriter {
   readonly #deps: ClusterDeps
-  readonly #namespace: string
+  readonly #pools: PoolSource
   readonly #queue: WorkQueue
   readonly #desired = new Map<string, { object: KubeObject; status: DesiredPoolStatus }>()
-  #objects: PoolObjects = new Map()
   readonly #written = new Map<string, WrittenStatus>()
   readonly #restores: RestoreBackoff
   readonly #enqueueSoon: () => void
-  #getStatuses: GetPoolStatuses | undefined
   /** Names of the pools whose status must be calculated. */
   #changed = new Set<string>()
 
-  /** `onOverwritten`: called for a pool whose status another program keeps changing. */
-  constructor(
-    deps: ClusterDeps,
-    namespace: string,
-    onOverwritten: (pool: KubeObject) => void = () => undefined,
-  ) {
+  constructor(deps: ClusterDeps, pools: PoolSource) {
     const { clock, log, signal } = deps
     this.#deps = deps
-    this.#namespace = namespace
+    this.#pools = pools
     this.#enqueueSoon = onceWithin(clock, MIN_INTERVAL_MS, () => this.#enqueueChanged())
     const failureLog = new FailureLog(clock, log, 'pool-status-write-failed')
     this.#restores = new RestoreBackoff(clock, (pool) => {
       log.warn('pool-status-overwritten', { pool })
-      const object = this.#desired.get(pool)?.object
-      if (object) onOverwritten(object)
+      pools.onOverwritten(pool)
     })
     this.#queue = new WorkQueue({ clock, failureLog, signal, keyField: 'pool' }, (pool) =>
       this.#writePool(pool),
@@ -62,11 +59,9 @@ export class PoolStatusWriter {
   }
 
   /** Soon calculates the statuses of the `changed` pools, and writes those that differ. */
-  write(getStatuses: GetPoolStatuses, objects: PoolObjects, changed: ReadonlySet<string>): void {
+  write(changed: ReadonlySet<string>): void {
     for (const pool of changed) this.#changed.add(pool)
-    this.#getStatuses = getStatuses
     this.#enqueueSoon()
-    this.#objects = objects
   }
 
   /** Resolves when no write is in progress. */
@@ -77,8 +72,8 @@ export class PoolStatusWriter {
   #enqueueChanged(): void {
     const changed = this.#changed
     this.#changed = new Set()
-    for (const [pool, status] of this.#getStatuses?.(changed) ?? []) {
-      const object = this.#objects.get(`${this.#namespace}/${pool}`)
+    for (const [pool, status] of this.#pools.buildStatuses(changed)) {
+      const object = this.#pools.findObject(pool)
       if (!object) continue
       this.#desired.set(pool, { object, status })
       if (!this.#isWritten(pool, object, status)) this.#queue.add(pool)
@@ -106,16 +101,15 @@ export class PoolStatusWriter {
 
   async #writePool(pool: string): Promise<void> {
     const desired = this.#desired.get(pool)
-    if (!this.#objects.has(`${this.#namespace}/${pool}`)) return
+    if (!this.#pools.findObject(pool)) return
     if (!desired || this.#isWritten(pool, desired.object, desired.status)) return
     const { object: base, status } = desired
     const content = JSON.stringify([base.metadata.uid, status])
     const waitMs = this.#restores.waitMs(pool, content)
     if (waitMs > 0) return this.#queue.addAfter(pool, waitMs)
-    const ref = { namespace: this.#namespace, name: pool }
     const patch = { status: buildPatch(base, status) }
     try {
-      const result = await this.#deps.cluster.patch(IP_ADDRESS_POOLS, ref, patch, {
+      const result = await this.#deps.cluster.patch(IP_ADDRESS_POOLS, base.metadata, patch, {
         subresource: 'status',
       })
       this.#written.set(pool, { status, base, stored: result['status'] })

@@ -27,9 +27,6 @@ export type DesiredPoolStatus = Omit<IpAddressPoolStatus, 'conditions'> & {
   readonly condition?: Omit<z.infer<typeof condition>, 'lastTransitionTime'>
 }
 
-/** Calculates the current statuses of these pools. */
-export type GetPoolStatuses = (names: Iterable<string>) => ReadonlyMap<string, DesiredPoolStatus>
-
 /** `threshold`: the reached usage threshold; 0: none. */
 export function buildPoolStatus(
   pool: string,

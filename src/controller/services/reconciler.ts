@@ -3,8 +3,6 @@
  * current addresses are assigned again, so that a restart never moves or releases an address.
  */
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
-import { specChanges } from '../../adapters/kubernetes/spec-changes.ts'
-import type { ConfigProblem } from '../../core/config/config-problem.ts'
 import { parseService } from '../../core/config/kubernetes-objects.ts'
 import type { Service } from '../../core/config/model.ts'
 import { Allocator } from '../../core/ipam/allocator.ts'
@@ -12,18 +10,21 @@ import { forgetService, giveBackPrevious } from '../../core/ipam/previous-addres
 import { restoreAllocation } from '../../core/ipam/restore.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import type { Change, KubeObject, Store } from '../../ports/cluster.ts'
+import type { Change } from '../../ports/cluster.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { Log } from '../../ports/log.ts'
-import { IP_ADDRESS_POOLS, NAMESPACES, SERVICES } from '../../ports/resources.ts'
+import { NAMESPACES, SERVICES } from '../../ports/resources.ts'
+import { STATUS_OVERWRITTEN } from '../events.ts'
+import type { RecordEvent } from '../events.ts'
 import { HomeNodeController } from '../home-nodes/home-node-controller.ts'
+import { Speakers } from '../home-nodes/speakers.ts'
 import { ActivePools } from '../pools/active-pools.ts'
-import type { GetPoolStatuses } from '../pools/pool-status.ts'
+import type { ActivePoolsOutputs } from '../pools/active-pools.ts'
 import { ClusterAddresses } from './cluster-addresses.ts'
 import { ServiceDecisions } from './service-decisions.ts'
-import type { ServiceOutputs } from './service-decisions.ts'
 import { ServiceRecords } from './service-records.ts'
-import { Speakers } from '../home-nodes/speakers.ts'
+import { ServiceWriter } from './service-writer.ts'
+import type { ServiceWriterCallbacks } from './service-writer.ts'
 import { UnservedClasses } from './unserved-classes.ts'
 
 /**
@@ -36,30 +37,21 @@ export interface ReconcilerOptions {
   readonly namespace: string
   readonly loadBalancerClass: string | undefined
   /** Default: the parser of core/config. */
-  readonly parseService?: typeof parseService
+  readonly parseService?: typeof parseService | undefined
 }
 
-export interface ReconcilerOutputs extends ServiceOutputs {
-  /** Called after a reconciliation. `changed`: names of the pools whose usage or object may have changed. */
-  publishUsage(
-    allocator: Allocator,
-    pools: ReadonlyMap<string, KubeObject>,
-    changed: ReadonlySet<string>,
-    getStatuses: GetPoolStatuses,
-  ): void
-  /** Called for each version of the pools. Empty: they are valid. */
-  reportProblems?(problems: readonly ConfigProblem[], isInUse: boolean): void
-}
+export interface ReconcilerOutputs
+  extends ActivePoolsOutputs, Pick<ServiceWriterCallbacks, 'onAllocated'> {}
 
 export class Reconciler {
   readonly #log: Log
   readonly #options: ReconcilerOptions
-  readonly #outputs: ReconcilerOutputs
+  readonly #recordEvent: RecordEvent
   readonly #clock: Clock
   readonly #services = new ServiceRecords()
   readonly #allocator = new Allocator(this.#services.namespaces)
   readonly #pools: ActivePools
-  readonly #poolObjects: Store
+  readonly serviceWriter: ServiceWriter
   readonly #speakers: Speakers
   readonly #clusterAddresses: ClusterAddresses
   readonly #homeNodes: HomeNodeController
@@ -67,47 +59,42 @@ export class Reconciler {
   readonly #decisions: ServiceDecisions
   readonly #timer: DeadlineTimer
   #restored = false
-  #poolsChanged = true
-  /** Names of the IPAddressPools of which anything has changed since the last reconciliation, also the status. */
-  #changedPools = new Set<string>()
   #allDirty = true
   #dirty = new Set<string>()
 
   constructor(deps: ClusterDeps, options: ReconcilerOptions, outputs: ReconcilerOutputs) {
     const { clock, log } = deps
+    const { namespace, loadBalancerClass } = options
+    const { recordEvent } = outputs
     this.#log = log
     this.#options = options
-    this.#outputs = outputs
+    this.#recordEvent = recordEvent
     this.#clock = clock
     this.#timer = new DeadlineTimer(clock, () => this.#reconcile())
-    this.#pools = new ActivePools(this.#allocator, log, options.namespace, {
-      recordEvent: (pool, event) => outputs.recordEvent(pool, IP_ADDRESS_POOLS, event),
-      reportProblems: (problems, isInUse) => outputs.reportProblems?.(problems, isInUse),
-    })
-    const { namespace, loadBalancerClass } = options
     this.#unservedClasses = new UnservedClasses(loadBalancerClass)
     this.#allocator.combinesPools = false
-    const onSpeakerChange = () => this.#onSpeakerChange()
-    this.#speakers = new Speakers(deps, namespace, onSpeakerChange)
-    const homeNodeOptions = {
+    this.#speakers = new Speakers(deps, namespace, () => this.#onSpeakerChange())
+    this.#homeNodes = new HomeNodeController(deps, {
       namespace,
       allocator: this.#allocator,
-      reconcile: (services: Iterable<string>) => this.reconcileServices(services),
+      reconcile: (services) => this.#reconcileServices(services),
       speakers: this.#speakers,
-    }
-    this.#homeNodes = new HomeNodeController(deps, homeNodeOptions)
-    const [allocator, services, homeNodes] = [this.#allocator, this.#services, this.#homeNodes]
-    this.#decisions = new ServiceDecisions(
-      { allocator, services, homeNodes, loadBalancerClass },
-      outputs,
-    )
-    const informers = new InformerGroup(deps, () => this.#reconcile())
-    const isRelevant = specChanges()
-    this.#poolObjects = informers.watch(IP_ADDRESS_POOLS, { namespace }, (change) => {
-      if (change.kind === 'synced') return
-      this.#changedPools.add(change.object.metadata.name)
-      if (isRelevant(change)) this.#poolsChanged = true
     })
+    this.serviceWriter = new ServiceWriter(deps, {
+      onAllocated: outputs.onAllocated,
+      onOverwritten: (service) => recordEvent(service, SERVICES, STATUS_OVERWRITTEN),
+      onRetry: () => this.#reconcileServices(this.#services.keys),
+    })
+    this.#decisions = new ServiceDecisions({
+      allocator: this.#allocator,
+      services: this.#services,
+      homeNodes: this.#homeNodes,
+      writer: this.serviceWriter,
+      recordEvent,
+      loadBalancerClass,
+    })
+    const informers = new InformerGroup(deps, () => this.#reconcile())
+    this.#pools = new ActivePools({ ...deps, informers, namespace }, this.#allocator, outputs)
     this.#clusterAddresses = new ClusterAddresses(informers)
     informers.watch(NAMESPACES, {}, (change) => this.#onNamespaceChange(change))
     informers.watch(SERVICES, {}, (change) => this.#onServiceChange(change))
@@ -120,8 +107,13 @@ export class Reconciler {
     if (this.#restored) this.#reconcile()
   }
 
+  /** Resolves when no write is in progress. */
+  async idle(): Promise<void> {
+    await Promise.all([this.serviceWriter.idle(), this.#pools.statusWriter.idle()])
+  }
+
   /** Decides about these Services again, although they have not changed. */
-  reconcileServices(keys: Iterable<string> = this.#services.keys): void {
+  #reconcileServices(keys: Iterable<string>): void {
     for (const key of keys) this.#dirty.add(key)
     if (this.#restored) this.#reconcile()
   }
@@ -139,11 +131,9 @@ export class Reconciler {
     this.#dirty.delete(key)
     this.#clusterAddresses.deleteService(key)
     this.#unservedClasses.deleteService(key)
-    if (this.#services.delete(key)) {
-      forgetService(this.#allocator, key, this.#now())
-      this.#decisions.forget(key)
-    }
-    this.#outputs.cancelWrite(key)
+    if (!this.#services.delete(key)) return
+    forgetService(this.#allocator, key, this.#now())
+    this.#decisions.forget(key)
   }
 
   /** During an upgrade, speakers of earlier releases run, too. */
@@ -174,11 +164,8 @@ export class Reconciler {
   }
 
   #reconcile(): void {
-    if (this.#poolsChanged) {
-      this.#poolsChanged = false
-      if (this.#pools.update(this.#poolObjects.objects)) this.#allDirty = true
-    }
-    if (!this.#pools.pools) return
+    if (this.#pools.update()) this.#allDirty = true
+    if (!this.#pools.isLoaded) return
     const isFirst = !this.#restored
     if (isFirst) this.#restore()
     const now = this.#now()
@@ -206,29 +193,16 @@ export class Reconciler {
       rounds++
     }
     if (isFirst) this.#log.info('initial-reconcile-done', { services: records.length })
-    for (const pool of this.#pools.checkPrefixes(this.#poolObjects.objects, now)) {
-      this.#changedPools.add(pool)
-    }
-    this.#publishUsage(isFirst)
+    this.#pools.publish(now, isFirst)
     if (rounds === MAX_ROUNDS) this.#timer.setDelay(0)
     else this.#setTimer()
-  }
-
-  #publishUsage(isFirst: boolean): void {
-    const { objects } = this.#poolObjects
-    const changed = this.#changedPools.union(this.#allocator.takeChangedPools())
-    this.#changedPools = new Set()
-    if (changed.size === 0 && !isFirst) return
-    this.#pools.checkUsage(objects, changed)
-    const getStatuses: GetPoolStatuses = (names) => this.#pools.statuses(names)
-    this.#outputs.publishUsage(this.#allocator, objects, changed, getStatuses)
   }
 
   #reportUnservedClasses(now: number): void {
     const due = this.#unservedClasses.takeDue(now)
     for (const { object, service } of this.#services.inOrder(due)) {
       const event = this.#unservedClasses.describe(service)
-      if (event) this.#outputs.recordEvent(object, SERVICES, event)
+      if (event) this.#recordEvent(object, SERVICES, event)
     }
   }
 
@@ -250,7 +224,7 @@ export class Reconciler {
     for (const { service } of this.#services.inOrder(this.#services.keys)) {
       if (this.#decisions.isOurs(service)) restoreAllocation(this.#allocator, service, now)
     }
-    this.#pools.restore(this.#poolObjects.objects, now)
+    this.#pools.restore(now)
   }
 
   /** Returns ms since 1970 from the monotonic clock: it ignores changes of the wall clock. */

@@ -1,4 +1,4 @@
-/** Decides about one Service at a time, and passes the result on. The reconciler chooses the order. */
+/** Decides about one Service at a time, and writes the result. The reconciler chooses the order. */
 import { ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES } from '../../core/config/annotations.ts'
 import type { Service } from '../../core/config/model.ts'
 import { Deadlines } from '../../core/deadlines.ts'
@@ -6,58 +6,53 @@ import type { Allocator } from '../../core/ipam/allocator.ts'
 import { converge } from '../../core/ipam/converge.ts'
 import type { KubeEvent } from '../../core/event-message.ts'
 import { isServedByOther } from '../../core/ipam/foreign-status.ts'
-import type { KubeObject, Resource } from '../../ports/cluster.ts'
+import type { KubeObject } from '../../ports/cluster.ts'
 import { SERVICES } from '../../ports/resources.ts'
+import type { RecordEvent } from '../events.ts'
 import type { HomeNodeController } from '../home-nodes/home-node-controller.ts'
 import type { ServiceRecord, ServiceRecords } from './service-records.ts'
-import type { AssignedAddresses } from './service-writer.ts'
+import type { ServiceWriter } from './service-writer.ts'
 
-export interface ServiceOutputs {
-  writeAddresses(key: string, object: KubeObject, addresses: AssignedAddresses): void
-  cancelWrite(key: string): void
-  recordEvent(object: KubeObject, resource: Resource, event: KubeEvent): void
-}
-
-interface DecisionInputs {
+interface DecisionDeps {
   readonly allocator: Allocator
   readonly homeNodes: HomeNodeController
   readonly services: ServiceRecords
   readonly loadBalancerClass: string | undefined
+  readonly writer: ServiceWriter
+  readonly recordEvent: RecordEvent
 }
 
 export class ServiceDecisions {
-  readonly #inputs: DecisionInputs
-  readonly #outputs: ServiceOutputs
-  readonly #deduplicator = new EventDeduplicator()
+  readonly #deps: DecisionDeps
+  /** Events of the last decision, by Service: they are not recorded again. */
+  readonly #recorded = new Map<string, ReadonlySet<string>>()
   /** Services whose request is not fulfilled. */
   readonly waiting = new Set<string>()
   /** When to converge a Service again (ms since 1970), even if nothing changes. */
   readonly deadlines = new Deadlines()
 
-  constructor(inputs: DecisionInputs, outputs: ServiceOutputs) {
-    this.#inputs = inputs
-    this.#outputs = outputs
+  constructor(deps: DecisionDeps) {
+    this.#deps = deps
   }
 
   isOurs({ type, loadBalancerClass }: Service): boolean {
-    return type === 'LoadBalancer' && loadBalancerClass === this.#inputs.loadBalancerClass
+    return type === 'LoadBalancer' && loadBalancerClass === this.#deps.loadBalancerClass
   }
 
   isServedByOther(service: Service): boolean {
-    return isServedByOther(this.#inputs.allocator, service, this.isOurs(service))
+    return isServedByOther(this.#deps.allocator, service, this.isOurs(service))
   }
 
   /** `now`: ms since 1970. */
   converge({ object, service }: ServiceRecord, now: number): void {
     const { key } = service
-    const { allocator, homeNodes } = this.#inputs
+    const { allocator, homeNodes, writer } = this.#deps
     const isUnknown = !allocator.allocation(key) && !hasOurAnnotation(object)
     if ((!this.isOurs(service) && isUnknown) || this.isServedByOther(service)) {
       // Leave its status unchanged. It may have waited for an address before.
       allocator.previous.delete(key)
       allocator.release(key)
-      this.forget(key)
-      return this.#outputs.cancelWrite(key)
+      return this.forget(key)
     }
     const result = converge(allocator, service, now)
     if (result.waiting) this.waiting.add(key)
@@ -65,9 +60,16 @@ export class ServiceDecisions {
     this.deadlines.set(key, result.deadline)
     const { ips, pool, previous } = result
     const { homeNode, events } = homeNodes.decide(service, result)
-    this.#outputs.writeAddresses(key, object, { ips, pool, previous, homeNode })
-    for (const event of this.#deduplicator.filterNew(key, [...result.events, ...events])) {
-      this.#outputs.recordEvent(object, SERVICES, event)
+    writer.write(key, object, { ips, pool, previous, homeNode })
+    this.#recordNew(key, object, [...result.events, ...events])
+  }
+
+  #recordNew(key: string, object: KubeObject, events: readonly KubeEvent[]): void {
+    const recorded = this.#recorded.get(key)
+    if (events.length === 0) this.#recorded.delete(key)
+    else this.#recorded.set(key, new Set(events.map(formatEvent)))
+    for (const event of events) {
+      if (!recorded?.has(formatEvent(event))) this.#deps.recordEvent(object, SERVICES, event)
     }
   }
 
@@ -76,7 +78,7 @@ export class ServiceDecisions {
    * skipped while there is none.
    */
   convergeWaiting(now: number): void {
-    const { allocator, services } = this.#inputs
+    const { allocator, services } = this.#deps
     let isExhausted = allocator.isExhausted()
     for (const record of services.inOrder(this.waiting)) {
       const { service } = record
@@ -89,30 +91,14 @@ export class ServiceDecisions {
   forget(key: string): void {
     this.waiting.delete(key)
     this.deadlines.set(key, undefined)
-    this.#deduplicator.delete(key)
-    this.#inputs.homeNodes.deleteService(key)
+    this.#recorded.delete(key)
+    this.#deps.homeNodes.deleteService(key)
+    this.#deps.writer.cancel(key)
   }
 }
 
 /** Returns true if the Service has or had an address from a pool, also if it is no LoadBalancer any more. */
 const hasOurAnnotation = ({ metadata }: KubeObject): boolean =>
   [ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES].some((key) => metadata.annotations?.[key] !== undefined)
-
-/** Filters events of a Service that repeat those of the previous reconciliation. */
-class EventDeduplicator {
-  readonly #previous = new Map<string, ReadonlySet<string>>()
-
-  /** Returns the events that the previous call for the Service did not contain. */
-  filterNew(service: string, events: readonly KubeEvent[]): readonly KubeEvent[] {
-    const previous = this.#previous.get(service)
-    if (events.length === 0) this.#previous.delete(service)
-    else this.#previous.set(service, new Set(events.map(formatEvent)))
-    return events.filter((event) => !previous?.has(formatEvent(event)))
-  }
-
-  delete(service: string): void {
-    this.#previous.delete(service)
-  }
-}
 
 const formatEvent = ({ type, reason, message }: KubeEvent): string => `${type} ${reason} ${message}`

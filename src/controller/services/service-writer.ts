@@ -45,7 +45,7 @@ interface PendingWrite {
 
 export interface ServiceWriterCallbacks {
   /** Takes the time from the decision to the written addresses. */
-  readonly onAllocated?: (ms: number) => void
+  readonly onAllocated?: ((ms: number) => void) | undefined
   /** Called for a Service whose addresses another program keeps changing. */
   readonly onOverwritten?: (service: KubeObject) => void
   /** Home nodes could not be written: call `write` again for all Services. */

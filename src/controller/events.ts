@@ -1,0 +1,11 @@
+/** Events that the leader records on objects. */
+import type { KubeEvent } from '../core/event-message.ts'
+import type { KubeObject, Resource } from '../ports/cluster.ts'
+
+export type RecordEvent = (object: KubeObject, resource: Resource, event: KubeEvent) => void
+
+export const STATUS_OVERWRITTEN: KubeEvent = {
+  type: 'Warning',
+  reason: 'StatusOverwritten',
+  message: 'another program keeps changing the status that this controller writes',
+}
