@@ -3,30 +3,27 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { systemClock } from '../../adapters/process/clock.ts'
 import { createPortLog } from '../../adapters/process/port-log.ts'
 import type { MainToWebhooks, WebhookThreadOptions, WebhooksToMain } from '../webhooks/messages.ts'
-import { ReviewServer } from './review-server.ts'
-import { Reviewer } from './reviewer.ts'
+import { createReviewServer } from './review-server.ts'
+import { createReviewer } from './reviewer.ts'
 
 if (!parentPort) throw new Error('the webhook thread must be started by the controller')
 const port = parentPort
 const toMain = (message: WebhooksToMain) => port.postMessage(message)
 
 const options = workerData as WebhookThreadOptions
-const log = createPortLog(toMain)
-const reviewer = new Reviewer(options.namespace, systemClock, log)
-if (options.openelb) {
-  const { reviewOpenElb } = await import('../../core/openelb/admit.ts')
-  reviewer.reviewOpenElb = reviewOpenElb
-}
-const server = new ReviewServer(options, {
-  clock: systemClock,
-  log,
-  handle: reviewer.handle,
+const deps = { clock: systemClock, log: createPortLog(toMain) }
+const objects = new Map(options.kinds.map((kind) => [kind, new Map<string, unknown>()]))
+const openElb = options.openelb ? await import('../../core/openelb/admit.ts') : undefined
+const server = createReviewServer(options, {
+  ...deps,
+  handle: createReviewer({ ...deps, namespace: options.namespace, objects, openElb }),
   onListening: (port) => toMain({ kind: 'listening', port }),
 })
 port.on('message', (message: MainToWebhooks) => {
   switch (message.kind) {
     case 'object':
-      return reviewer.setObject(message)
+      if (message.object === undefined) return void objects.get(message.of)?.delete(message.key)
+      return void objects.get(message.of)?.set(message.key, message.object)
     case 'certificate':
       return server.setCertificate(message.certificate)
     case 'stop':

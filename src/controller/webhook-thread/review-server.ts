@@ -28,51 +28,42 @@ export interface ReviewServerDeps {
   readonly onListening: (port: number) => void
 }
 
-export class ReviewServer {
-  readonly #options: WebhookThreadOptions
-  readonly #deps: ReviewServerDeps
-  #certificate: TlsKeyPair | undefined
-  #server: Promise<JsonServer> | undefined
-  #isClosed = false
+export function createReviewServer(
+  { port, http2, tls }: WebhookThreadOptions,
+  { clock, log, handle, onListening }: ReviewServerDeps,
+): Pick<JsonServer, 'setCertificate' | 'close'> {
+  let latest: TlsKeyPair | undefined
+  let server: Promise<JsonServer> | undefined
+  let isClosed = false
 
-  constructor(options: WebhookThreadOptions, deps: ReviewServerDeps) {
-    this.#options = options
-    this.#deps = deps
-  }
+  const withServer = (action: (server: JsonServer) => void) =>
+    void server
+      ?.then(action)
+      .catch((error: unknown) => log.error('webhook-server-failed', { port, error }))
 
-  /** If the new certificate is invalid, the previous one stays in use. */
-  setCertificate(certificate: TlsKeyPair): void {
-    this.#certificate = certificate
-    if (this.#server) this.#withServer((server) => server.setCertificate(certificate))
-    else this.#start(certificate)
-  }
-
-  close(): void {
-    this.#isClosed = true
-    this.#withServer((server) => server.close())
-  }
-
-  #start(certificate: TlsKeyPair): void {
-    const { port, http2, tls } = this.#options
-    const { clock, log, handle, onListening } = this.#deps
-    const server = serveJson({ port, certificate, tls, http2, limits: LIMITS, handle })
-    this.#server = server
+  const start = () => {
+    if (server || isClosed || !latest) return
+    server = serveJson({ port, certificate: latest, tls, http2, limits: LIMITS, handle })
     server.catch(() => {
-      this.#server = undefined
-      clock.after(RETRY_MS, () => {
-        if (!this.#server && !this.#isClosed) this.#start(this.#certificate ?? certificate)
-      })
+      server = undefined
+      clock.after(RETRY_MS, start)
     })
-    this.#withServer((server) => {
-      log.info('webhook-server-started', { port: server.port })
-      if (this.#isClosed) server.close()
-      else onListening(server.port)
+    withServer((it) => {
+      log.info('webhook-server-started', { port: it.port })
+      if (!isClosed) onListening(it.port)
     })
   }
 
-  #withServer(action: (server: JsonServer) => void): void {
-    this.#server?.then(action).catch((error: unknown) => {
-      this.#deps.log.error('webhook-server-failed', { port: this.#options.port, error })
-    })
+  return {
+    // If the new certificate is invalid, the previous one stays in use.
+    setCertificate(certificate) {
+      latest = certificate
+      withServer((it) => it.setCertificate(certificate))
+      start()
+    },
+    close() {
+      isClosed = true
+      withServer((it) => it.close())
+    },
   }
 }

@@ -32,6 +32,8 @@ export interface WebhookThreadOptions {
   readonly tls: TlsSettings
   /** The only namespace from which the configuration is read. */
   readonly namespace: string
+  /** Kinds of which the main thread sends objects. */
+  readonly kinds: readonly KnownKind[]
   /** Also reviews the kinds of OpenELB. */
   readonly openelb: boolean
 }

@@ -3,6 +3,7 @@ import type { SharedInformers } from '../../adapters/kubernetes/shared-informers
 import { parseNode, parseServiceCidr } from '../../core/config/kubernetes-objects.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { KubeObject, Resource, Store } from '../../ports/cluster.ts'
+import { withParsed } from '../../ports/cluster.ts'
 import {
   BFD_PROFILES,
   BGP_ADVERTISEMENTS,
@@ -57,7 +58,8 @@ const SOURCES: Readonly<Record<KnownKind, Source>> = {
 const OPENELB_KINDS: readonly KnownKind[] = ['Eip', 'BgpConf', 'BgpPeer']
 
 export class ReviewedObjects {
-  readonly #stores: ReadonlyMap<KnownKind, Store>
+  readonly kinds: readonly KnownKind[]
+  readonly #stores = new Map<KnownKind, Store>()
   /** Takes each change. */
   onChange: (object: KnownObject) => void = () => undefined
 
@@ -66,28 +68,17 @@ export class ReviewedObjects {
     { namespace, openelb }: { readonly namespace: string; readonly openelb: boolean },
     signal: AbortSignal,
   ) {
-    const kinds = (Object.keys(SOURCES) as KnownKind[]).filter(
+    this.kinds = (Object.keys(SOURCES) as KnownKind[]).filter(
       (kind) => openelb || !OPENELB_KINDS.includes(kind),
     )
-    this.#stores = new Map(
-      kinds.map((of) => {
-        const { resource, select } = SOURCES[of]
-        const scope = resource.namespaced ? { namespace } : {}
-        // Not served before Kubernetes 1.33.
-        const options = of === 'serviceCidrs' ? { optional: true } : scope
-        const store = informers.watch(
-          resource,
-          options,
-          (change) => {
-            if (change.kind === 'synced') return
-            const object = change.kind === 'delete' ? undefined : select(change.object)
-            this.onChange({ of, key: change.key, object })
-          },
-          signal,
-        )
-        return [of, store] as const
-      }),
-    )
+    for (const of of this.kinds) {
+      const { resource, select } = SOURCES[of]
+      const scope = resource.namespaced ? { namespace } : {}
+      // Not served before Kubernetes 1.33.
+      const options = of === 'serviceCidrs' ? { optional: true } : scope
+      const onChange = withParsed(select, (key, object) => this.onChange({ of, key, object }))
+      this.#stores.set(of, informers.watch(resource, options, onChange, signal))
+    }
   }
 
   /** A kind without a CRD has no objects: the CRDs can be older than this program. */

@@ -19,64 +19,58 @@ export interface WebhookThreadDeps {
   readonly objects: ReviewedObjects
 }
 
-export class WebhookThread {
-  readonly #options: WebhookThreadOptions
-  readonly #deps: WebhookThreadDeps
-  readonly #signal: AbortSignal
-  #worker: WorkerThread<MainToWebhooks, WebhooksToMain> | undefined
-  #certificate: TlsKeyPair | undefined
-  /** Undefined while the webhooks are not served. */
-  port: number | undefined
+export interface WebhookThread {
+  /** Returns undefined while the webhooks are not served. */
+  port(this: void): number | undefined
+  setCertificate(certificate: TlsKeyPair): void
+}
 
-  /** `signal` ends the thread. */
-  constructor(options: WebhookThreadOptions, deps: WebhookThreadDeps, signal: AbortSignal) {
-    this.#options = options
-    this.#deps = deps
-    this.#signal = signal
-    deps.objects.onChange = (object) => this.#send({ kind: 'object', ...object })
-    signal.addEventListener('abort', () => this.#send({ kind: 'stop' }), { once: true })
-    this.#start()
-  }
+/** `signal` ends the thread. */
+export function startWebhookThread(
+  workerData: WebhookThreadOptions,
+  { clock, log, objects }: WebhookThreadDeps,
+  signal: AbortSignal,
+): WebhookThread {
+  let worker: WorkerThread<MainToWebhooks, WebhooksToMain> | undefined
+  let certificate: TlsKeyPair | undefined
+  let port: number | undefined
 
-  setCertificate(certificate: TlsKeyPair): void {
-    const { cert, key } = this.#certificate ?? {}
-    if (cert === certificate.cert && key === certificate.key) return
-    this.#certificate = certificate
-    this.#send({ kind: 'certificate', certificate })
-  }
-
-  #send(message: MainToWebhooks): void {
-    this.#worker?.send(message)
-  }
-
-  #start(): void {
-    if (this.#signal.aborted) return
-    const { objects } = this.#deps
+  function start(): void {
+    if (signal.aborted) return
     try {
-      this.#worker = new WorkerThread('webhook-thread', import.meta.url, {
-        workerData: this.#options,
+      worker = new WorkerThread('webhook-thread', import.meta.url, {
+        workerData,
         resourceLimits: MEMORY,
       })
     } catch (error) {
       // For example at the limit of processes of the pod.
-      return this.#onExit(error)
+      return onExit(error)
     }
-    this.#worker.onMessage((message) => this.#receive(message))
-    this.#worker.exited.catch((error: unknown) => this.#onExit(error))
-    for (const object of objects.list()) this.#send({ kind: 'object', ...object })
-    const certificate = this.#certificate
-    if (certificate) this.#send({ kind: 'certificate', certificate })
+    worker.onMessage((message) => {
+      if (message.kind === 'listening') port = message.port
+      else log[message.level](message.event, message.fields)
+    })
+    worker.exited.catch(onExit)
+    for (const object of objects.list()) worker.send({ kind: 'object', ...object })
+    if (certificate) worker.send({ kind: 'certificate', certificate })
   }
 
-  #onExit(error: unknown): void {
-    this.#worker = this.port = undefined
-    if (this.#signal.aborted) return
-    this.#deps.log.error('webhook-thread-failed', { error, restartMs: RESTART_MS })
-    this.#deps.clock.after(RESTART_MS, () => this.#start())
+  function onExit(error: unknown): void {
+    worker = port = undefined
+    if (signal.aborted) return
+    log.error('webhook-thread-failed', { error, restartMs: RESTART_MS })
+    clock.after(RESTART_MS, start)
   }
 
-  #receive(message: WebhooksToMain): void {
-    if (message.kind === 'listening') this.port = message.port
-    else this.#deps.log[message.level](message.event, message.fields)
+  objects.onChange = (object) => worker?.send({ kind: 'object', ...object })
+  signal.addEventListener('abort', () => worker?.send({ kind: 'stop' }), { once: true })
+  start()
+  return {
+    port: () => port,
+    setCertificate(next) {
+      if (next.cert === certificate?.cert && next.key === certificate.key) return
+      certificate = next
+      worker?.send({ kind: 'certificate', certificate })
+    },
   }
 }

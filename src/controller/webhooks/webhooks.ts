@@ -14,7 +14,8 @@ import type { FindOwners } from '../owner-references.ts'
 import { OPENELB_CONFIGURATION, WEBHOOK_CONFIGURATION, startCaInjector } from './ca-injector.ts'
 import { maintainCertificates } from './certificate-secret.ts'
 import { ReviewedObjects } from './reviewed-objects.ts'
-import { WebhookThread } from './webhook-thread.ts'
+import { startWebhookThread } from './webhook-thread.ts'
+import type { WebhookThread } from './webhook-thread.ts'
 
 export interface WebhookOptions {
   /** 0: any free port. */
@@ -47,35 +48,28 @@ export interface Webhooks {
 
 /** Serves the webhooks until `signal` aborts. */
 export function startWebhooks(deps: WebhookDeps, signal: AbortSignal): Webhooks {
-  const { cluster, informers, clock, log, options, findOwners } = deps
+  const { informers, clock, log, options, findOwners } = deps
   const { namespace, webhookSecret: secret, certServiceName, openelb } = options
   const objects = new ReviewedObjects(informers, { namespace, openelb }, signal)
   const { webhookPort: port, webhookHttp2: http2, webhookTls: tls } = options
-  const thread = new WebhookThread(
-    { port, http2, tls, namespace, openelb },
-    { clock, log, objects },
-    signal,
-  )
+  const threadOptions = { port, http2, tls, namespace, openelb, kinds: objects.kinds }
+  const thread = startWebhookThread(threadOptions, { clock, log, objects }, signal)
   if (options.certRotation) {
     const configurations = [WEBHOOK_CONFIGURATION, ...(openelb ? [OPENELB_CONFIGURATION] : [])]
-    const setAuthority = startCaInjector({ cluster, clock, log, signal }, configurations)
+    const setAuthority = startCaInjector({ ...deps, signal }, configurations)
     const host = `${certServiceName}.${namespace}.svc`
     const names = [host, `${host}.cluster.local`]
-    const currentDate = () => new Date()
-    maintainCertificates(
-      { cluster, clock, log, signal },
-      { namespace, secret, names, currentDate, findOwners },
-      (certificates) => {
-        setAuthority(certificates.authority.cert)
-        thread.setCertificate(certificates.server)
-      },
-    )
+    const secretOptions = { namespace, secret, names, currentDate: () => new Date(), findOwners }
+    maintainCertificates({ ...deps, signal }, secretOptions, ({ authority, server }) => {
+      setAuthority(authority.cert)
+      thread.setCertificate(server)
+    })
   } else watchCertificateFiles(options.certDirectory, thread, log, signal)
   return {
-    port: () => thread.port,
+    port: thread.port,
     notReady: () => [
       ...(objects.synced ? [] : ['objects for webhooks not listed yet']),
-      ...(thread.port === undefined ? ['webhooks not served yet'] : []),
+      ...(thread.port() === undefined ? ['webhooks not served yet'] : []),
     ],
   }
 }
