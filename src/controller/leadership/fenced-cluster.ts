@@ -4,21 +4,15 @@
  */
 import { ApiError, interceptRequests } from '../../ports/cluster.ts'
 import type { Change, Cluster, Store } from '../../ports/cluster.ts'
-import type { WriteResult } from '../metrics.ts'
+import type { ControllerMetrics } from '../metrics.ts'
 import type { Term } from './leader-elector.ts'
-
-export interface ClusterMetrics {
-  /** Counts a received change. */
-  countUpdate(): void
-  countWrite(resource: string, result: WriteResult): void
-}
 
 /** `watchShared`: from the informers that all terms share. */
 export function fenceCluster(
   cluster: Cluster,
   watchShared: Cluster['watch'],
   term: Pick<Term, 'isActive'>,
-  metrics: ClusterMetrics,
+  metrics: Pick<ControllerMetrics, 'countUpdate' | 'countWrite'>,
 ): Cluster {
   const requests = interceptRequests(async (send, verb, { plural }) => {
     if (verb === 'get' || verb === 'list') return send(cluster)

@@ -83,7 +83,7 @@ export class Reconciler {
     this.serviceWriter = new ServiceWriter(deps, {
       onAllocated: outputs.onAllocated,
       onOverwritten: (service) => recordEvent(service, SERVICES, STATUS_OVERWRITTEN),
-      onRetry: () => this.#reconcileServices(this.#services.keys),
+      onRetry: () => this.#reconcileServices(this.#services.byKey.keys()),
     })
     this.#decisions = new ServiceDecisions({
       allocator: this.#allocator,
@@ -124,14 +124,14 @@ export class Reconciler {
     const parse = this.#options.parseService ?? parseService
     const service = change.kind === 'upsert' ? parse(change.object) : undefined
     if (service) {
-      this.#services.set({ object: change.object, service })
+      this.#services.byKey.set(key, { object: change.object, service })
       this.#dirty.add(key)
       return
     }
     this.#dirty.delete(key)
     this.#clusterAddresses.deleteService(key)
     this.#unservedClasses.deleteService(key)
-    if (!this.#services.delete(key)) return
+    if (!this.#services.byKey.delete(key)) return
     forgetService(this.#allocator, key, this.#now())
     this.#decisions.forget(key)
   }
@@ -172,8 +172,10 @@ export class Reconciler {
     const decisions = this.#decisions
     this.#allocator.retained.expire(now)
     for (const key of decisions.deadlines.takeDue(now)) this.#dirty.add(key)
-    const changed = this.#services.inOrder(this.#allDirty ? this.#services.keys : this.#dirty)
-    const records = changed.filter(({ service }) => !this.#lacksNamespace(service))
+    const changed = this.#allDirty ? this.#services.byKey.keys() : this.#dirty
+    const records = this.#services
+      .inOrder(changed)
+      .filter(({ service }) => !this.#lacksNamespace(service))
     for (const { service } of records) {
       this.#clusterAddresses.setService(service, decisions.isServedByOther(service))
       if (decisions.isOurs(service)) this.#homeNodes.setService(service)
@@ -221,7 +223,7 @@ export class Reconciler {
   #restore(): void {
     this.#restored = true
     const now = this.#now()
-    for (const { service } of this.#services.inOrder(this.#services.keys)) {
+    for (const { service } of this.#services.inOrder(this.#services.byKey.keys())) {
       if (this.#decisions.isOurs(service)) restoreAllocation(this.#allocator, service, now)
     }
     this.#pools.restore(now)

@@ -11,22 +11,9 @@ export interface ServiceRecord {
 }
 
 export class ServiceRecords {
-  readonly #records = new Map<string, ServiceRecord>()
+  readonly byKey = new Map<string, ServiceRecord>()
   /** Labels by name. */
   readonly namespaces = new Map<string, Labels>()
-
-  get keys(): Iterable<string> {
-    return this.#records.keys()
-  }
-
-  set(record: ServiceRecord): void {
-    this.#records.set(record.service.key, record)
-  }
-
-  /** Returns true if the Service was known. */
-  delete(key: string): boolean {
-    return this.#records.delete(key)
-  }
 
   /** Returns true if the namespace is new or has other labels. */
   setNamespace(change: Exclude<Change, { kind: 'synced' }>): boolean {
@@ -42,7 +29,7 @@ export class ServiceRecords {
 
   /** Returns the known ones of these Services, in an order that does not depend on that of the events. */
   inOrder(keys: Iterable<string>): readonly ServiceRecord[] {
-    const records = [...keys].flatMap((key) => this.#records.get(key) ?? [])
+    const records = [...keys].flatMap((key) => this.byKey.get(key) ?? [])
     const groups = Map.groupBy(records, ({ service }) => precedenceOf(service))
     return ([0, 1, 2] as const).flatMap((precedence) => groups.get(precedence)?.sort(byAge) ?? [])
   }

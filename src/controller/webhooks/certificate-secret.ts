@@ -10,7 +10,7 @@ import { ApiError } from '../../ports/cluster.ts'
 import type { Change, KubeObject, Store } from '../../ports/cluster.ts'
 import { SECRETS } from '../../ports/resources.ts'
 import type { FindOwners } from '../owner-references.ts'
-import { SECRET_KEYS, checkRenewal, renewCertificates } from './certificates.ts'
+import { checkRenewal, renewCertificates } from './certificates.ts'
 import type { Certificates } from './certificates.ts'
 
 const CHECK_INTERVAL_MS = 12 * 3_600_000
@@ -93,23 +93,23 @@ export function maintainCertificates(
   const store = cluster.watch(SECRETS, scope, onChange, signal)
 }
 
+/** The keys are those of MetalLB's rotator (cert-controller of Open Policy Agent). */
 function decodeCertificates(object: KubeObject): Certificates | undefined {
   const data = (object['data'] ?? {}) as Readonly<Record<string, string>>
-  const decode = (text = '') => Buffer.from(text, 'base64').toString()
-  const { authority, server } = SECRET_KEYS
-  if (!data[authority.cert]) return undefined
+  const read = (key: string) => Buffer.from(data[key] ?? '', 'base64').toString()
+  if (!data['ca.crt']) return undefined
   return {
-    authority: { cert: decode(data[authority.cert]), key: decode(data[authority.key]) },
-    server: { cert: decode(data[server.cert]), key: decode(data[server.key]) },
+    authority: { cert: read('ca.crt'), key: read('ca.key') },
+    server: { cert: read('tls.crt'), key: read('tls.key') },
   }
 }
 
 function encodeCertificates({ authority, server }: Certificates): Readonly<Record<string, string>> {
   const encode = (text: string) => Buffer.from(text).toString('base64')
   return {
-    [SECRET_KEYS.authority.cert]: encode(authority.cert),
-    [SECRET_KEYS.authority.key]: encode(authority.key),
-    [SECRET_KEYS.server.cert]: encode(server.cert),
-    [SECRET_KEYS.server.key]: encode(server.key),
+    'ca.crt': encode(authority.cert),
+    'ca.key': encode(authority.key),
+    'tls.crt': encode(server.cert),
+    'tls.key': encode(server.key),
   }
 }

@@ -13,12 +13,6 @@ const AUTHORITY_DAYS = 3650
 const SERVER_DAYS = 365
 const RENEW_BEFORE_MS = 90 * 86_400_000
 
-/** Keys of the Secret, as those of MetalLB's rotator (cert-controller of Open Policy Agent). */
-export const SECRET_KEYS = {
-  authority: { cert: 'ca.crt', key: 'ca.key' },
-  server: { cert: 'tls.crt', key: 'tls.key' },
-} as const
-
 /** Certificates that must be renewed; `all`: the authority, too. */
 export type Renewal = 'none' | 'server' | 'all'
 
