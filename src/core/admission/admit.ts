@@ -106,7 +106,7 @@ function findNewProblems(
   const others = existing[kind].filter((other) => nameOf(other) !== name)
   const toKeys = (problems: readonly ConfigProblem[]) => new Set(problems.map(canonicalJson))
   const oldProblems = toKeys(findProblems({ ...existing, [kind]: others }))
-  const ownProblems = toKeys(findProblems({ ...NO_OBJECTS, [kind]: [object] }))
+  const ownProblems = toKeys(findProblems({ [kind]: [object] }))
   const isDenial = (problem: ConfigProblem) =>
     !problem.transient &&
     (operation === 'CREATE'
@@ -126,22 +126,10 @@ function findNewProblems(
 const parsePools = ({ IPAddressPool }: ClusterObjects): readonly Pool[] =>
   IPAddressPool.flatMap((object) => parsePool(object, []) ?? [])
 
-const NO_OBJECTS: ClusterObjects = {
-  IPAddressPool: [],
-  L2Advertisement: [],
-  BGPAdvertisement: [],
-  BGPPeer: [],
-  BFDProfile: [],
-  Community: [],
-  nodes: [],
-  nodeAddresses: [],
-  serviceCidrs: [],
-}
-
-function findProblems(objects: ClusterObjects): readonly ConfigProblem[] {
+function findProblems(objects: Partial<ClusterObjects>): readonly ConfigProblem[] {
   const parsed = parseConfig({
-    pools: objects.IPAddressPool,
-    l2Advertisements: objects.L2Advertisement,
+    pools: objects.IPAddressPool ?? [],
+    l2Advertisements: objects.L2Advertisement ?? [],
     bgpAdvertisements: objects.BGPAdvertisement,
     bgpPeers: objects.BGPPeer,
     bfdProfiles: objects.BFDProfile,

@@ -14,25 +14,22 @@ type JsonObject = Readonly<Record<string, unknown>>
 const V1BETA1 = `${GROUP}/v1beta1`
 const V1BETA2 = `${GROUP}/v1beta2`
 const V1BETA1_FIELDS = Object.keys(bgpPeerSpecV1beta1.shape)
+const CONVERSIONS = new Map([
+  [`${V1BETA1} to ${V1BETA2}`, toV1beta2Spec],
+  [`${V1BETA2} to ${V1BETA1}`, toV1beta1Spec],
+])
 
 /** `object`: a BGPPeer that the API server has validated. `apiVersion`: the desired version. */
 export function convertBgpPeer(object: unknown, apiVersion: string): ConversionResult {
   if (!isObject(object) || object['kind'] !== 'BGPPeer') {
     return { ok: false, problem: `expected a BGPPeer, got ${readText(object, 'kind')}` }
   }
-  const from = object['apiVersion']
-  if (from === apiVersion) return { ok: true, object }
-  const convertSpec =
-    from === V1BETA1 && apiVersion === V1BETA2
-      ? toV1beta2Spec
-      : from === V1BETA2 && apiVersion === V1BETA1
-        ? toV1beta1Spec
-        : undefined
+  if (object['apiVersion'] === apiVersion) return { ok: true, object }
+  const direction = `${readText(object, 'apiVersion')} to ${apiVersion}`
+  const convertSpec = CONVERSIONS.get(direction)
   if (!convertSpec) {
-    return {
-      ok: false,
-      problem: `expected a conversion between ${V1BETA1} and ${V1BETA2}, got ${readText(object, 'apiVersion')} to ${apiVersion}`,
-    }
+    const problem = `expected a conversion between ${V1BETA1} and ${V1BETA2}, got ${direction}`
+    return { ok: false, problem }
   }
   const spec = object['spec']
   return {
