@@ -84,10 +84,16 @@ export function canonicalJson(value: unknown): string {
   )
 }
 
-/** Returns `spec.addresses[0]`. */
-function formatPath(path: readonly PropertyKey[]): string {
+/** Returns `spec.addresses[0]`. With `root`, entries of a list have their names, if any: `address-pools[hall]`. */
+export function formatPath(path: readonly PropertyKey[], root?: unknown): string {
+  let value = root
   return path
-    .map((part) => (typeof part === 'number' ? `[${part}]` : `.${String(part)}`))
+    .map((key) => {
+      value = (value as Readonly<Record<PropertyKey, unknown>> | undefined)?.[key]
+      if (typeof key !== 'number') return `.${String(key)}`
+      const name = (value as { readonly name?: unknown } | undefined)?.name
+      return `[${typeof name === 'string' ? name : key}]`
+    })
     .join('')
     .replace(/^\./, '')
 }

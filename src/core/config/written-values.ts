@@ -3,55 +3,36 @@
  * or values that another program must replace first.
  */
 import * as z from 'zod'
+import { formatPath } from './config-problem.ts'
 import { findClosest } from './unknown-annotations.ts'
 
 type Path = readonly PropertyKey[]
 
-/** Returns `address-pools[hall].addresses[0]`: entries of a list by their names, if they have one. */
-export function describePath(root: unknown, path: Path): string {
-  let value = root
-  return path
-    .map((key) => {
-      value = (value as Readonly<Record<PropertyKey, unknown>> | undefined)?.[key]
-      if (typeof key !== 'number') return `.${String(key)}`
-      const name = (value as { readonly name?: unknown } | undefined)?.name
-      return `[${typeof name === 'string' ? name : key}]`
-    })
-    .join('')
-    .replace(/^\./, '')
+/** Returns `PLACE: MESSAGE`. */
+function describeAt(root: unknown, path: Path, message: string): string {
+  const place = formatPath(path, root)
+  return place === '' ? message : `${place}: ${message}`
 }
 
 /** Returns `PLACE: unknown field "X", did you mean Y?` for each field that the schema does not have. */
 export function findUnknownFields(schema: z.ZodType, root: unknown): string[] {
-  const json = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })
-  return findUnknownKeys(json, root).map(({ path, closest }) => {
-    const place = describePath(root, path.slice(0, -1))
-    const message = `unknown field "${String(path.at(-1))}", did you mean ${closest}?`
-    return place === '' ? message : `${place}: ${message}`
-  })
-}
-
-interface UnknownKey {
-  readonly path: Path
-  readonly closest: string
-}
-
-function findUnknownKeys(schema: z.core.JSONSchema._JSONSchema, value: unknown): UnknownKey[] {
-  if (typeof schema === 'boolean' || typeof value !== 'object' || value === null) return []
-  const { properties, items } = schema
-  const find = (key: string | number, part: z.core.JSONSchema._JSONSchema, it: unknown) =>
-    findUnknownKeys(part, it).map(({ path, closest }) => ({ path: [key, ...path], closest }))
-  if (Array.isArray(value)) {
-    if (items === undefined || Array.isArray(items)) return []
-    return value.flatMap((it, index) => find(index, items, it))
+  const find = (part: z.core.JSONSchema._JSONSchema, value: unknown, path: Path): string[] => {
+    if (typeof part === 'boolean' || typeof value !== 'object' || value === null) return []
+    const { properties, items } = part
+    if (Array.isArray(value)) {
+      if (items === undefined || Array.isArray(items)) return []
+      return value.flatMap((it, index) => find(items, it, [...path, index]))
+    }
+    // A map of labels has no properties.
+    if (!properties) return []
+    return Object.entries(value).flatMap(([key, it]) => {
+      const field = Object.hasOwn(properties, key) ? properties[key] : undefined
+      if (field !== undefined) return find(field, it, [...path, key])
+      const closest = findClosest(key, Object.keys(properties))
+      return describeAt(root, path, `unknown field "${key}", did you mean ${closest}?`)
+    })
   }
-  // A map of labels has no properties.
-  if (!properties) return []
-  return Object.entries(value).flatMap(([key, it]) => {
-    const part = Object.hasOwn(properties, key) ? properties[key] : undefined
-    if (part !== undefined) return find(key, part, it)
-    return { path: [key], closest: findClosest(key, Object.keys(properties)) }
-  })
+  return find(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }), root, [])
 }
 
 const PLACEHOLDER = /\{\{.*?\}\}|\{%.*?%\}|\$\{[^}]+\}/
@@ -69,9 +50,7 @@ export function findUnfinishedTexts(root: unknown): string[] {
   const find = (value: unknown, path: Path): string[] => {
     if (typeof value === 'string') {
       const problem = describeUnfinished(value)
-      if (problem === undefined) return []
-      const place = describePath(root, path)
-      return [place === '' ? problem : `${place}: ${problem}`]
+      return problem === undefined ? [] : [describeAt(root, path, problem)]
     }
     if (typeof value !== 'object' || value === null) return []
     return Object.entries(value).flatMap(([key, it]) => [

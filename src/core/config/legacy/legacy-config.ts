@@ -1,12 +1,12 @@
 /** Translates the configuration of MetalLB before 0.13, a ConfigMap, to objects of `metallb.io`. */
-import { formatProblem } from '../config-problem.ts'
+import { formatPath, formatProblem } from '../config-problem.ts'
 import { toObjectName, toObjectNames } from '../fit-name.ts'
 import type { Labels } from '../label-selector.ts'
 import { legacyConfig } from './legacy-schema.ts'
 import type { NodeSelector } from './legacy-schema.ts'
 import { parseConfig } from '../parse/config.ts'
 import { removeEmptyKeys } from './remove-empty-keys.ts'
-import { describePath, findUnfinishedTexts, findUnknownFields } from '../written-values.ts'
+import { findUnfinishedTexts, findUnknownFields } from '../written-values.ts'
 
 export interface ConfigObject {
   readonly apiVersion: string
@@ -36,7 +36,7 @@ export function translateLegacyConfig(
   const unknown = findUnknownFields(legacyConfig, config)
   if (!parsed.success || unknown.length > 0) {
     const issues = parsed.error?.issues ?? []
-    const problems = issues.map(({ path, message }) => `${describePath(config, path)}: ${message}`)
+    const problems = issues.map(({ path, message }) => `${formatPath(path, config)}: ${message}`)
     return { objects: [], notes: [], problems: [...unknown, ...problems] }
   }
   const { peers, 'address-pools': pools, 'bfd-profiles': profiles } = parsed.data
