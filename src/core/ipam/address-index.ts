@@ -2,8 +2,8 @@
 import type { Pool } from '../config/model.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import type { IpRange } from '../net/ip-range.ts'
+import { compareRanges, indexOfRange } from '../net/sorted-ranges.ts'
 import { PoolRange } from './pool-range.ts'
-import { compareRanges, indexOfRange } from './sorted-ranges.ts'
 
 export type AddressKey = number | string
 

@@ -2,12 +2,12 @@
  * One range of a pool with its usage and its lowest available address. Memory grows with the addresses in
  * use, not with the size of the range.
  */
+import { BinaryHeap } from '../binary-heap.ts'
 import type { Pool } from '../config/model.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import { SUBNET_SIZE, isSubnetRouterAnycast, rangeSize } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
-import { MinHeap } from './min-heap.ts'
-import { indexOfRange, intersect } from './sorted-ranges.ts'
+import { indexOfRange, intersect } from '../net/sorted-ranges.ts'
 
 type BuggyIpsOption = Pick<Pool, 'avoidBuggyIPs'>
 
@@ -53,7 +53,9 @@ export class PoolRange implements IpRange {
   /** Every available address below it is in `#released`. */
   #nextUnused: bigint
   /** May contain addresses that are in use again: `lowestAvailable` removes them. */
-  readonly #released = new MinHeap()
+  readonly #released = new Set<bigint>()
+  /** The same, lowest first: a search would take milliseconds with 100,000 addresses in use. */
+  readonly #releasedInOrder = new BinaryHeap<bigint>((a, b) => a < b)
 
   /** `reserved`: only assigned on request. `unusable`: never assigned. */
   constructor(
@@ -95,13 +97,17 @@ export class PoolRange implements IpRange {
     this.#inUse--
     if (!this.isAutoAssignable(value)) return
     this.#autoAssignableInUse--
-    if (value < this.#nextUnused) this.#released.add(value)
+    if (value >= this.#nextUnused || this.#released.has(value)) return
+    this.#released.add(value)
+    this.#releasedInOrder.add(value)
   }
 
   lowestAvailable(isInUse: (value: bigint) => boolean): bigint | undefined {
-    for (let min = this.#released.min; min !== undefined; min = this.#released.min) {
+    const heap = this.#releasedInOrder
+    for (let min = heap.first; min !== undefined; min = heap.first) {
       if (!isInUse(min)) return min
-      this.#released.removeMin()
+      this.#released.delete(min)
+      heap.removeFirst()
     }
     while (this.#nextUnused <= this.last) {
       const skipped = this.#findSkipped(this.#nextUnused)

@@ -4,6 +4,7 @@
  */
 import { rangesOverlap } from '../../net/ip-range.ts'
 import type { IpRange, WrittenRange } from '../../net/ip-range.ts'
+import { compareRanges, intersect } from '../../net/sorted-ranges.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import type { Pool } from '../model.ts'
 
@@ -25,8 +26,9 @@ export function separateOverlaps(
   /** Common parts of each range with others, lowest first. */
   const common = new Map<WrittenRange, IpRange[]>()
   for (const { first, second } of overlaps) {
-    const part = intersect(first.range, second.range)
-    for (const { range } of [first, second]) common.set(range, [...(common.get(range) ?? []), part])
+    const parts = intersect([first.range], second.range)
+    for (const { range } of [first, second])
+      common.set(range, (common.get(range) ?? []).concat(parts))
   }
   return pools.map((pool) => {
     const parts = pool.ranges.flatMap((range) => common.get(range) ?? [])
@@ -75,15 +77,6 @@ function toProblem({ first, second }: Overlap, transient: boolean): ConfigProble
   const object = `IPAddressPool/${second.pool}`
   return { object, path: 'spec.addresses', message, transient, metallbError: message }
 }
-
-const compareRanges = (a: IpRange, b: IpRange): number =>
-  a.family - b.family || (a.first < b.first ? -1 : a.first > b.first ? 1 : 0)
-
-const intersect = (a: IpRange, b: IpRange): IpRange => ({
-  family: a.family,
-  first: a.first > b.first ? a.first : b.first,
-  last: a.last < b.last ? a.last : b.last,
-})
 
 /** Returns the rest of the range. `parts`: lowest first. */
 function cutOut(range: WrittenRange, parts: readonly IpRange[]): readonly WrittenRange[] {

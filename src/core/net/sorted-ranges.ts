@@ -1,8 +1,8 @@
 /** Operations on sorted lists of address ranges that do not overlap. */
-import { compareIp } from '../net/ip.ts'
-import type { Ip } from '../net/ip.ts'
-import { rangeContains, rangesOverlap } from '../net/ip-range.ts'
-import type { IpRange } from '../net/ip-range.ts'
+import { compareIp } from './ip.ts'
+import type { Ip } from './ip.ts'
+import { rangeContains, rangesOverlap } from './ip-range.ts'
+import type { IpRange } from './ip-range.ts'
 
 /** Orders by family, then by first address. */
 export const compareRanges = (a: IpRange, b: IpRange): number => compareIp(firstIp(a), firstIp(b))
