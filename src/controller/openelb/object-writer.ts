@@ -13,13 +13,13 @@ import {
   userLabelsOf,
 } from '../../core/openelb/managed-objects.ts'
 import { MANAGED_LABELS } from '../../core/openelb/annotations.ts'
-import type { ManagedObject } from '../../core/openelb/managed-objects.ts'
+import type { ExistingObjects, ManagedObject } from '../../core/openelb/managed-objects.ts'
 import { placeObjects } from '../../core/openelb/place-objects.ts'
 import type { PlacedObjects } from '../../core/openelb/place-objects.ts'
 import { translate } from '../../core/openelb/translate.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { ApiError, ifFound } from '../../ports/cluster.ts'
-import type { Change, Cluster, KubeObject, ListOptions, Resource } from '../../ports/cluster.ts'
+import type { Change, Cluster, ListOptions, Resource } from '../../ports/cluster.ts'
 import {
   BGP_ADVERTISEMENTS,
   BGP_PEERS,
@@ -43,8 +43,6 @@ const TARGETS = {
 } as const satisfies Record<ManagedObject['kind'], Resource>
 
 const QUEUE_KEY = 'translated-objects'
-
-type ExistingKubeObjects = Readonly<Record<ManagedObject['kind'], readonly KubeObject[]>>
 
 /**
  * Called after all objects have been written, and before others are deleted. `refusals`: why the API server refused
@@ -124,7 +122,7 @@ export function writeObjects(
   return { ready: ready.promise, idle: () => queue.idle() }
 }
 
-async function listTargets(cluster: Cluster, namespace: string): Promise<ExistingKubeObjects> {
+async function listTargets(cluster: Cluster, namespace: string): Promise<ExistingObjects> {
   const list = (resource: Resource, options: ListOptions = {}) =>
     cluster.list(resource, { namespace, ...options })
   const [IPAddressPool, L2Advertisement, BGPAdvertisement, BGPPeer, Secret] = await Promise.all([
@@ -153,7 +151,7 @@ async function writeObject(
   cluster: Cluster,
   namespace: string,
   object: ManagedObject,
-  existing: ExistingKubeObjects,
+  existing: ExistingObjects,
 ): Promise<void> {
   const { kind, metadata } = object
   const { name, labels } = metadata

@@ -6,7 +6,8 @@ const MAX_LABEL_VALUE = 63
 const MAX_OBJECT_NAME = 253
 const HASH_LENGTH = 10
 
-const hashOf = (name: string): string => bytesToHex(sha256(utf8ToBytes(name))).slice(0, HASH_LENGTH)
+export const hashOf = (name: string): string =>
+  bytesToHex(sha256(utf8ToBytes(name))).slice(0, HASH_LENGTH)
 
 /** Returns the name, or its start with a hash, so that different names stay different. */
 function fitName(name: string, maxLength: number): string {

@@ -57,16 +57,12 @@ const readAsNumbers = ({ as, asPerRack = {} }: BgpConfSpec): LocalAsNumbers => (
 })
 
 function noteIgnoredFields(spec: BgpConfSpec, notes: Notes): void {
-  const { routerId, listenPort, listenAddresses = [], policy } = spec
+  const { routerId, listenPort = 0, listenAddresses = [], policy } = spec
   if (routerId) notes.add('ignored', 'spec.routerId', 'each node has its own router ID')
-  for (const field of [
-    ...(listenPort !== undefined && listenPort > 0 ? ['listenPort'] : []),
-    ...(listenAddresses.length > 0 ? ['listenAddresses'] : []),
-  ]) {
-    const message =
-      'no speaker listens for BGP: the router must accept the sessions that the nodes open'
-    notes.add('ignored', `spec.${field}`, message)
-  }
+  const notListening =
+    'no speaker listens for BGP: the router must accept the sessions that the nodes open'
+  if (listenPort > 0) notes.add('ignored', 'spec.listenPort', notListening)
+  if (listenAddresses.length > 0) notes.add('ignored', 'spec.listenAddresses', notListening)
   if (policy) {
     const message =
       'routing policies are not supported; communities and localPref of a BGPAdvertisement set attributes of the routes'

@@ -1,9 +1,8 @@
 /** Translates a BgpPeer to one BGPPeer for each AS number of the nodes, and a Secret with the password. */
-import { sha256 } from '@noble/hashes/sha2.js'
-import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
+import { utf8ToBytes } from '@noble/hashes/utils.js'
 import * as z from 'zod'
 import type { ConfigProblem } from '../config/config-problem.ts'
-import { toObjectName } from '../config/fit-name.ts'
+import { hashOf, toObjectName } from '../config/fit-name.ts'
 import type { LabelSelector } from '../config/label-selector.ts'
 import { parseBgpPeer } from '../config/parse/bgp-peer.ts'
 import { nameOf, parseObject } from '../config/parse/object.ts'
@@ -172,6 +171,4 @@ function groupNodes(
 
 /** Values of labels may have characters that names of objects must not have. */
 const toNamePart = (rack: string): string =>
-  /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(rack)
-    ? rack
-    : bytesToHex(sha256(utf8ToBytes(rack))).slice(0, 10)
+  /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(rack) ? rack : hashOf(rack)

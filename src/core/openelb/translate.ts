@@ -3,7 +3,7 @@
  * result; the controller writes it, if it serves the kinds of OpenELB.
  */
 import * as z from 'zod'
-import { compareText } from '../compare.ts'
+import { byName, compareText } from '../compare.ts'
 import { canonicalJson } from '../config/config-problem.ts'
 import { nameOf } from '../config/parse/object.ts'
 import { translateBgpConf } from './translate-bgp-conf.ts'
@@ -38,8 +38,6 @@ function byAge(a: unknown, b: unknown): number {
     created.safeParse(object).data?.metadata.creationTimestamp ?? 'not created yet'
   return compareText(createdAt(a), createdAt(b)) || compareText(nameOf(a) ?? '', nameOf(b) ?? '')
 }
-
-const byName = (a: Translation, b: Translation): number => compareText(a.name, b.name)
 
 /** Two sessions of one node with the same router would make the whole configuration invalid. */
 function refuseSecondSession(peer: Translation, others: readonly Translation[]): Translation {
