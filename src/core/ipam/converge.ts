@@ -32,6 +32,10 @@
  * In the 5 s, the next object of the same `kubectl apply` may allow the address again. If two Services may no longer share
  * an address, the one that has changed must move. Services of OpenELB always keep a shared address. What pools and sharing
  * rules allow is in address-checks.ts.
+ *
+ * A Service holds the addresses of its `Allocation` (ledger.ts): `keptUntil` marks those that are no longer allowed, `move`
+ * those that it has "while", `retainedUntil` those of a deleted Service. The two rows "within" hold nothing: others can get A
+ * meanwhile (previous-addresses.ts). Before the first call, a new leader records the addresses in all statuses (restore.ts).
  */
 import { parseAddressCount } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
