@@ -2,7 +2,6 @@
  * Writes the status of BGPPeers. Each speaker reports its sessions in its own ConfigurationState, so only one
  * program writes a BGPPeer, however many nodes have a session with it.
  */
-import { isDeepStrictEqual } from 'node:util'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
@@ -12,11 +11,11 @@ import type { NodeSession } from '../../core/bgp/peer-status.ts'
 import { findCondition } from '../../core/config/conditions.ts'
 import { canonicalJson } from '../../core/config/config-problem.ts'
 import { configurationStateStatus, nodeOfState } from '../../core/config/crd/configuration-state.ts'
-import type { BgpSessionState } from '../../core/config/crd/configuration-state.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { ifFound, withParsed } from '../../ports/cluster.ts'
+import { ifFound } from '../../ports/cluster.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
 import { BGP_PEERS, CONFIGURATION_STATES, NODES } from '../../ports/resources.ts'
+import { parseInto } from '../parse-into.ts'
 
 /** Many sessions change together, for example when a router restarts. */
 const MIN_INTERVAL_MS = 1000
@@ -30,8 +29,8 @@ export function writePeerStatuses(
   onSessions: (sessions: Sessions) => void = () => undefined,
 ): Pick<WorkQueue, 'idle'> {
   const { cluster, clock, log, signal } = deps
-  /** Sessions that the speakers report, by node. */
-  const reported = new Map<string, readonly BgpSessionState[]>()
+  /** Sessions that the speakers report, by ConfigurationState. */
+  const reported = new Map<string, readonly NodeSession[]>()
   /** Nodes that are not ready, with the time since then. Their speakers report no change. */
   const notReady = new Map<string, string>()
   /** By name of the BGPPeer. */
@@ -49,10 +48,10 @@ export function writePeerStatuses(
   })
 
   const update = onceWithin(clock, MIN_INTERVAL_MS, () => {
-    const all = [...reported].flatMap(([node, its]) => {
-      const since = notReady.get(node)
-      const failure = since !== undefined && { established: false, since, error: 'node not ready' }
-      return its.map((session) => ({ ...session, node, ...failure }))
+    const all = [...reported.values()].flat().map((session) => {
+      const since = notReady.get(session.node)
+      if (since === undefined) return session
+      return { ...session, established: false, since, error: 'node not ready' }
     })
     sessions = Map.groupBy(all, ({ peer }) => peer)
     onSessions(sessions)
@@ -62,28 +61,17 @@ export function writePeerStatuses(
     if (peers.objects.size > 0) update()
   })
   const peers = informers.watch(BGP_PEERS, { namespace }, () => undefined)
-
-  informers.watch(CONFIGURATION_STATES, { namespace }, (change) => {
-    if (change.kind === 'synced') return undefined
-    const node = nodeOfState(change.object.metadata)
-    if (node === undefined) return 'unchanged'
-    const status = configurationStateStatus.safeParse(change.object['status'])
-    const current = change.kind === 'upsert' ? (status.data?.bgpSessions ?? []) : []
-    if (isDeepStrictEqual(reported.get(node) ?? [], current)) return 'unchanged'
-    if (current.length === 0) reported.delete(node)
-    else reported.set(node, current)
-    return undefined
-  })
-
-  const setNode = withParsed(notReadySince, (node, since) => {
-    // Kubelets write the status of their nodes often.
-    if (notReady.get(node) === since) return 'unchanged'
-    if (since === undefined) notReady.delete(node)
-    else notReady.set(node, since)
-    return undefined
-  })
-  informers.watch(NODES, {}, setNode)
+  informers.watch(CONFIGURATION_STATES, { namespace }, parseInto(reported, parseSessions))
+  informers.watch(NODES, {}, parseInto(notReady, notReadySince))
   return queue
+}
+
+/** Returns undefined for a ConfigurationState without sessions. */
+function parseSessions({ metadata, status }: KubeObject): readonly NodeSession[] | undefined {
+  const node = nodeOfState(metadata)
+  const sessions = configurationStateStatus.safeParse(status).data?.bgpSessions ?? []
+  if (node === undefined || sessions.length === 0) return undefined
+  return sessions.map((session) => ({ ...session, node }))
 }
 
 /** Returns undefined for a node that is ready, or whose state is not known. */

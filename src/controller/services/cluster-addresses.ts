@@ -12,25 +12,27 @@ import {
 } from '../../core/ipam/special-addresses.ts'
 import type { AddressUse, UnusableRange } from '../../core/ipam/special-addresses.ts'
 import { formatIp } from '../../core/net/ip.ts'
-import type { Change } from '../../ports/cluster.ts'
 import { NODES, SERVICE_CIDRS } from '../../ports/resources.ts'
+import { parseInto } from '../parse-into.ts'
 
 export class ClusterAddresses {
-  /** By `Node/name` or `Service/namespace/name`. */
-  readonly #uses = new Map<string, readonly AddressUse[]>()
+  readonly #nodes = new Map<string, readonly AddressUse[]>()
+  /** Only those that use an address. */
+  readonly #services = new Map<string, readonly AddressUse[]>()
   readonly #serviceCidrs = new Map<string, readonly UnusableRange[]>()
   #usedAddresses: readonly UnusableRange[] = []
   /** Addresses that the allocator got last, as text. */
   #applied = ''
 
   constructor(informers: Pick<InformerGroup, 'watch'>) {
-    informers.watch(NODES, {}, (change) => this.#onNodeChange(change))
-    const onCidrChange = (change: Change) => this.#onServiceCidrChange(change)
-    informers.watch(SERVICE_CIDRS, { optional: true }, onCidrChange)
+    informers.watch(NODES, {}, parseInto(this.#nodes, parseNodeUses))
+    informers.watch(SERVICE_CIDRS, { optional: true }, parseInto(this.#serviceCidrs, parseCidrs))
   }
 
   setService(service: Service, isServedByOther: boolean): void {
-    this.#setUses(`Service/${service.key}`, usesOfService(service, isServedByOther))
+    const uses = usesOfService(service, isServedByOther)
+    if (uses.length > 0) this.#services.set(service.key, uses)
+    else this.#services.delete(service.key)
   }
 
   /** Takes the addresses that speakers report as used. Returns whether they have changed. */
@@ -41,13 +43,14 @@ export class ClusterAddresses {
   }
 
   deleteService(key: string): void {
-    this.#setUses(`Service/${key}`, [])
+    this.#services.delete(key)
   }
 
   /** Passes the addresses that are in pools to the allocator, if they have changed. */
   apply(allocator: Allocator): void {
     // Most load balancers and nodes have addresses that are in no pool.
-    const uses = [...this.#uses.values()].flat().filter(({ ip }) => allocator.isInPool(ip))
+    const all = [...this.#nodes.values(), ...this.#services.values()].flat()
+    const uses = all.filter(({ ip }) => allocator.isInPool(ip))
     const cidrs = [...[...this.#serviceCidrs.values()].flat(), ...this.#usedAddresses]
     const texts = uses.map(({ ip, description }) => `${formatIp(ip)} ${description}`)
     const text = [
@@ -58,29 +61,12 @@ export class ClusterAddresses {
     this.#applied = text
     allocator.setSpecial(new SpecialAddresses(uses, cidrs))
   }
-
-  #onNodeChange(change: Change): 'unchanged' | undefined {
-    if (change.kind === 'synced') return undefined
-    const node = change.kind === 'upsert' ? parseNode(change.object) : undefined
-    const uses = node ? usesOfNode(node) : []
-    const key = `Node/${change.key}`
-    // Kubelets write the status of their nodes often.
-    if (isDeepStrictEqual(this.#uses.get(key) ?? [], uses)) return 'unchanged'
-    this.#setUses(key, uses)
-    return undefined
-  }
-
-  #onServiceCidrChange(change: Change): void {
-    if (change.kind === 'synced') return
-    if (change.kind === 'delete') this.#serviceCidrs.delete(change.key)
-    else {
-      const cidrs = parseServiceCidr(change.object)
-      this.#serviceCidrs.set(change.key, cidrs.flatMap(serviceCidrRange))
-    }
-  }
-
-  #setUses(key: string, uses: readonly AddressUse[]): void {
-    if (uses.length > 0) this.#uses.set(key, uses)
-    else this.#uses.delete(key)
-  }
 }
+
+function parseNodeUses(object: unknown): readonly AddressUse[] | undefined {
+  const node = parseNode(object)
+  return node && usesOfNode(node)
+}
+
+const parseCidrs = (object: unknown): readonly UnusableRange[] =>
+  parseServiceCidr(object).flatMap(serviceCidrRange)

@@ -18,6 +18,7 @@ import { STATUS_OVERWRITTEN } from '../events.ts'
 import type { RecordEvent } from '../events.ts'
 import { HomeNodeController } from '../home-nodes/home-node-controller.ts'
 import { Speakers } from '../home-nodes/speakers.ts'
+import { parseInto } from '../parse-into.ts'
 import { ActivePools } from '../pools/active-pools.ts'
 import type { ActivePoolsOutputs } from '../pools/active-pools.ts'
 import { ClusterAddresses } from './cluster-addresses.ts'
@@ -148,8 +149,9 @@ export class Reconciler {
   }
 
   #onNamespaceChange(change: Change): void {
-    if (change.kind === 'synced') return
-    if (this.#services.setNamespace(change) && this.#selectsNamespaces()) this.#allDirty = true
+    const setLabels = parseInto(this.#services.namespaces, ({ metadata }) => metadata.labels ?? {})
+    const hasOtherLabels = setLabels(change) !== 'unchanged' && change.kind === 'upsert'
+    if (hasOtherLabels && this.#selectsNamespaces()) this.#allDirty = true
   }
 
   /** Returns whether the labels of namespaces matter. */

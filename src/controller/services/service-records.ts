@@ -3,7 +3,7 @@ import type { Labels } from '../../core/config/label-selector.ts'
 import type { Service } from '../../core/config/model.ts'
 import { compareText } from '../../core/compare.ts'
 import { precedenceOf } from '../../core/ipam/address-request.ts'
-import type { Change, KubeObject } from '../../ports/cluster.ts'
+import type { KubeObject } from '../../ports/cluster.ts'
 
 export interface ServiceRecord {
   readonly object: KubeObject
@@ -14,18 +14,6 @@ export class ServiceRecords {
   readonly byKey = new Map<string, ServiceRecord>()
   /** Labels by name. */
   readonly namespaces = new Map<string, Labels>()
-
-  /** Returns true if the namespace is new or has other labels. */
-  setNamespace(change: Exclude<Change, { kind: 'synced' }>): boolean {
-    const { name, labels = {} } = change.object.metadata
-    if (change.kind === 'delete') {
-      this.namespaces.delete(name)
-      return false
-    }
-    const previous = this.namespaces.get(name)
-    this.namespaces.set(name, labels)
-    return !previous || JSON.stringify(previous) !== JSON.stringify(labels)
-  }
 
   /** Returns the known ones of these Services, in an order that does not depend on that of the events. */
   inOrder(keys: Iterable<string>): readonly ServiceRecord[] {
