@@ -19,7 +19,7 @@ import { NODES } from '../../ports/resources.ts'
 import type { ControllerMetrics } from '../metrics.ts'
 import { ClusterView } from './cluster-view.ts'
 import { EndpointRemover } from './endpoint-remover.ts'
-import { KubeletLeases } from './kubelet-leases.ts'
+import { checkLeases } from './kubelet-leases.ts'
 import { readReports } from './report-reader.ts'
 
 /** The leader acts first. */
@@ -45,7 +45,6 @@ export function handleDeadNodes(deps: DeadNodeControllerDeps, signal: AbortSigna
   const client = createUrgentClient(clock, cluster, deps.clientWithTimeout)
   const failures = new NodeFailures()
   const view = new ClusterView(cluster, informers, signal)
-  const leases = new KubeletLeases(client)
   const failureLog = new FailureLog(clock, log, 'dead-node-failed')
   let retryMs = MIN_RETRY_MS
   /** Nodes that are being handled. */
@@ -58,7 +57,7 @@ export function handleDeadNodes(deps: DeadNodeControllerDeps, signal: AbortSigna
     const node = view.node(action.node)
     if (node) recorder.record(involvedObjectOf(node, NODES), type, reason, message, annotations)
   }
-  const remover = new EndpointRemover({ client, clock, signal, view, leases, failures, report })
+  const remover = new EndpointRemover({ client, clock, signal, view, failures, report })
 
   const update = () => {
     if (!view.synced || signal.aborted) return
@@ -89,7 +88,7 @@ export function handleDeadNodes(deps: DeadNodeControllerDeps, signal: AbortSigna
     const isReady = view.readyMs(node) !== undefined
     if (!isReady && first.silentMs > KUBERNETES_NOTICES_MS) return failures.handled(node)
     if (isSuppressed(node, first)) return
-    const { kubeletsAlive, renewTime } = await leases.check(node)
+    const { kubeletsAlive, renewTime } = await checkLeases(client, node)
     // Looks again, because reports may have become old during the request.
     const assessment = assess(node, kubeletsAlive)
     if (isSuppressed(node, assessment)) return

@@ -12,7 +12,7 @@ import type { Cluster } from '../../ports/cluster.ts'
 import type { ClusterView } from './cluster-view.ts'
 import { EndpointWriter } from './endpoint-writer.ts'
 import type { RemovalResult, RemovedPod } from './endpoint-writer.ts'
-import type { KubeletLeases } from './kubelet-leases.ts'
+import { readRenewTime } from './kubelet-leases.ts'
 
 /** The endpointslice controller takes a few ms, unless it failed with the node. */
 const SLICE_DELAY_MS = 200
@@ -30,7 +30,6 @@ export interface EndpointRemoverDeps {
   readonly client: Pick<Cluster, 'get' | 'patch' | 'update'>
   readonly clock: Clock
   readonly view: Pick<ClusterView, 'slicesWith' | 'readyMs' | 'bootId'>
-  readonly leases: Pick<KubeletLeases, 'renewTime'>
   readonly report: (action: NodeFailureInput) => void
   readonly failures: Pick<NodeFailures, 'falseAlarm' | 'reports'>
   readonly signal: AbortSignal
@@ -121,7 +120,7 @@ export class EndpointRemover {
     pods: ReadonlyMap<string, RemovedPod>,
     renewTime: string | undefined,
   ): Promise<void> {
-    const { clock, failures, leases, signal, view } = this.#deps
+    const { client, clock, failures, signal, view } = this.#deps
     // Only one replica set the pods to not ready and reports it. All count false alarms.
     const report = (action: NodeFailureInput) => pods.size > 0 && this.#deps.report(action)
     const bootId = view.bootId(node)
@@ -131,7 +130,7 @@ export class EndpointRemover {
     const isRenewed = async (): Promise<boolean> => {
       const previous = renewedAt
       try {
-        renewedAt = await leases.renewTime(node)
+        renewedAt = await readRenewTime(client, node)
       } catch (error) {
         isDeleted = isNotFound(error)
       }
