@@ -4,7 +4,6 @@ import type { AddressCandidates } from './eligibility.ts'
 import type { VipCandidates } from './shared-address.ts'
 
 export interface AnsweredVip extends AnnouncedVip {
-  /** Another node takes the address over: stop answering when that node announces it. */
   readonly releasing: boolean
   /** The address had no owner before: probe for conflicts first (RFC 5227). */
   readonly probeFirst: boolean

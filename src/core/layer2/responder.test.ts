@@ -108,8 +108,8 @@ test('layer2/responder: drops a request on an excluded interface: interfaceNotAn
   assert.equal(responder.respond(frame, undefined, vips), 'interfaceNotAnnouncing')
 })
 
-function replyTo(frame: Uint8Array, releasing?: VipTable) {
-  assert.equal(responder.respond(toFrameBuffer(frame), eth0, vips, releasing), undefined)
+function replyTo(frame: Uint8Array, table = vips) {
+  assert.equal(responder.respond(toFrameBuffer(frame), eth0, table), undefined)
   const reply = decodeEthernet(Uint8Array.from(responder.reply))
   assert.ok(reply.ok)
   assert.deepEqual(reply.value.source, OWN_MAC)
@@ -177,7 +177,7 @@ for (const [what, frame, expectedMac, expected] of [
 }
 
 test('layer2/responder: for a VIP in handover only the answer to a DAD probe overrides', () => {
-  const releasing = new VipTable([VIPS[1]])
+  const releasing = new VipTable([{ ...VIPS[1], releasing: true }])
   for (const [frame, override] of [
     [solicit('fd00::9'), false],
     [solicit('fd00::9', dadProbe), true],
@@ -193,7 +193,7 @@ test('layer2/responder: any bytes get a reply or a drop reason', () => {
   fc.assert(
     fc.property(body, fc.constantFrom(0x0806, 0x86dd), (noise, type) => {
       const frame = Uint8Array.of(...OWN_MAC, ...CLIENT_MAC, type >> 8, type & 0xff, ...noise)
-      const reason = responder.respond(toFrameBuffer(frame), eth0, vips, new VipTable())
+      const reason = responder.respond(toFrameBuffer(frame), eth0, vips)
       assert.equal(reason === undefined, responder.vip !== undefined)
     }),
   )

@@ -89,14 +89,12 @@ export class Responder {
 
   /**
    * Prepares the `reply` to a frame, or returns why the frame gets none. `iface`: interface that received it,
-   * if VIPs are announced there. `releasing`: VIPs that another speaker is taking over, whose advertisements
-   * ours must not override.
+   * if VIPs are announced there.
    */
   respond(
     frame: FrameBuffer,
     iface: AnnouncingInterface | undefined,
     vips: VipTable,
-    releasing?: VipTable,
   ): FrameDropReason | undefined {
     this.#vip = undefined
     if (!iface) return 'interfaceNotAnnouncing'
@@ -105,7 +103,7 @@ export class Responder {
       case ETHERTYPE.arp:
         return this.#respondToArp(frame, iface, vips)
       case ETHERTYPE.ipv6:
-        return this.#respondToSolicitation(frame, iface, vips, releasing)
+        return this.#respondToSolicitation(frame, iface, vips)
       default:
         return 'ethernetUnknownType'
     }
@@ -149,7 +147,6 @@ export class Responder {
     { bytes, view, length }: FrameBuffer,
     iface: AnnouncingInterface,
     vips: VipTable,
-    releasing: VipTable | undefined,
   ): FrameDropReason | undefined {
     if (!iface.linkLocal) return 'interfaceNotAnnouncing'
     if (!isMulticastMacAt(bytes, 0) && !isMacAt(bytes, 0, iface.mac)) return 'notForUs'
@@ -166,7 +163,7 @@ export class Responder {
     if (badSender) return badSender
     // Duplicate address detection: the reply goes to all nodes, and always overrides.
     const isProbe = isUnspecifiedAt(view, PACKET + ND_OFFSET.source)
-    const override = isProbe || !releasing?.getIpv6At(view, PACKET + ND_OFFSET.target)
+    const override = isProbe || !vip.releasing
     const reply = this.#advertisement
     if (isProbe) {
       copyMac(this.#allNodesMac, 0, reply, ETHERNET_OFFSET.destination)

@@ -18,16 +18,16 @@ const getFromBytes = (table: VipTable, ip: Ip) => {
   return ip.family === 4 ? table.getIpv4At(view, 2) : table.getIpv6At(view, 2)
 }
 
-test('layer2/vip-table: a VIP is found by value and by its bytes in a frame until it is deleted', () => {
+test('layer2/vip-table: a VIP is found by its text and by its bytes in a frame until it is deleted', () => {
   fc.assert(
     fc.property(ips, ([first, ...others]) => {
       const all = first ? [first, ...others] : []
       const table = new VipTable(all.map((ip) => ({ ip: formatIp(ip), interfaces: 'all' })))
       for (const ip of all) {
-        assert.equal(table.get(ip)?.text, formatIp(ip))
+        assert.equal(table.getByText(formatIp(ip))?.text, formatIp(ip))
         assert.equal(getFromBytes(table, ip)?.text, formatIp(ip))
       }
-      const deleted = first && table.get(first)
+      const deleted = first && table.getByText(formatIp(first))
       assert.ok(deleted)
       table.delete(deleted)
       assert.equal(getFromBytes(table, first), undefined)

@@ -13,16 +13,14 @@ export interface AnnouncedVip {
   readonly checkPort?: number
   /** For how long the address has had an owner, this node or another; default: 0. */
   readonly ageMs?: number
+  /** Another node takes the address over: this one answers until that node announces it. */
+  readonly releasing?: boolean
 }
 
-export interface Vip {
+export interface Vip extends Omit<AnnouncedVip, 'ip'> {
   readonly ip: Ip
   /** `ip` in canonical form. */
   readonly text: string
-  /** Names of the interfaces on which the VIP is announced. */
-  readonly interfaces: ReadonlySet<string> | 'all'
-  readonly checkPort?: number | undefined
-  readonly ageMs?: number | undefined
 }
 
 /** An IPv6 address as four signed 32-bit numbers, which V8 stores unboxed. */
@@ -44,11 +42,11 @@ export class VipTable {
   }
 
   /** Adds or replaces a VIP. Ignores an invalid address. */
-  set({ ip: text, interfaces, checkPort, ageMs }: AnnouncedVip): void {
+  set(announced: AnnouncedVip): void {
+    const text = announced.ip
     const ip = this.getByText(text)?.ip ?? parseIp(text)
     if (!ip) return
-    const names = interfaces === 'all' ? interfaces : new Set(interfaces)
-    const vip = { ip, text, interfaces: names, checkPort, ageMs }
+    const vip = { ...announced, ip, text }
     this.delete(vip)
     this.#byText.set(text, vip)
     if (ip.family === 4) {
@@ -60,10 +58,6 @@ export class VipTable {
     this.#ipv6.set(hash, [...(this.#ipv6.get(hash) ?? []), { words, vip }])
   }
 
-  get(ip: Ip): Vip | undefined {
-    return ip.family === 4 ? this.#ipv4.get(toIpv4Word(ip)) : this.#getIpv6(...toIpv6Words(ip))
-  }
-
   /** Looks up the address in the 4 bytes from `offset` on. */
   getIpv4At(view: DataView, offset: number): Vip | undefined {
     return this.#ipv4.get(view.getInt32(offset))
@@ -72,12 +66,16 @@ export class VipTable {
   /** Looks up the address in the 16 bytes from `offset` on. */
   getIpv6At(view: DataView, offset: number): Vip | undefined {
     if (this.#ipv6.size === 0) return undefined
-    return this.#getIpv6(
-      view.getInt32(offset),
-      view.getInt32(offset + 4),
-      view.getInt32(offset + 8),
-      view.getInt32(offset + 12),
-    )
+    const a = view.getInt32(offset)
+    const b = view.getInt32(offset + 4)
+    const c = view.getInt32(offset + 8)
+    const d = view.getInt32(offset + 12)
+    const sameHash = this.#ipv6.get(hashIpv6Words(a, b, c, d))
+    if (!sameHash) return undefined
+    for (const { words, vip } of sameHash) {
+      if (words[3] === d && words[2] === c && words[1] === b && words[0] === a) return vip
+    }
+    return undefined
   }
 
   getByText(text: string): Vip | undefined {
@@ -103,15 +101,6 @@ export class VipTable {
   [Symbol.iterator](): Iterator<Vip> {
     return this.#byText.values()
   }
-
-  #getIpv6(a: number, b: number, c: number, d: number): Vip | undefined {
-    const sameHash = this.#ipv6.get(hashIpv6Words(a, b, c, d))
-    if (!sameHash) return undefined
-    for (const { words, vip } of sameHash) {
-      if (words[3] === d && words[2] === c && words[1] === b && words[0] === a) return vip
-    }
-    return undefined
-  }
 }
 
 const toIpv4Word = ({ value }: Ip): number => Number(value) | 0
@@ -128,4 +117,4 @@ const hashIpv6Words = (a: number, b: number, c: number, d: number): number =>
   (Math.imul(Math.imul(Math.imul(a, 31) + b, 31) + c, 31) + d) | 0
 
 export const allowsInterface = (vip: Vip, name: string): boolean =>
-  vip.interfaces === 'all' || vip.interfaces.has(name)
+  vip.interfaces === 'all' || vip.interfaces.includes(name)

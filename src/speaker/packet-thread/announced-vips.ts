@@ -62,9 +62,8 @@ export class AnnouncedVips {
   }
 
   /** A released VIP is the next owner's to announce. */
-  #isAnnounced({ ip, text }: Vip): boolean {
-    const { answered, conflicts } = this.#deps
-    return !answered.releasing.get(ip) && !conflicts.yielded.has(text)
+  #isAnnounced({ text, releasing }: Vip): boolean {
+    return !releasing && !this.#deps.conflicts.yielded.has(text)
   }
 
   #updateForwarding(now: number): void {

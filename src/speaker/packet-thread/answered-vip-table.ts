@@ -6,8 +6,7 @@ import type { Family } from '../../core/net/ip.ts'
 import type { AnnounceMessage } from '../messages/messages.ts'
 
 export class AnsweredVipTable {
-  #vips = new VipTable()
-  #releasing = new VipTable()
+  readonly vips = new VipTable()
   /** Released VIPs that the new owner has announced. The gossip thread may not know it yet. */
   readonly #takenOver = new Set<string>()
   /** VIPs without an owner before this node, until they are announced. */
@@ -22,15 +21,6 @@ export class AnsweredVipTable {
    */
   readonly #announcedAt = new Map<string, number>()
 
-  get vips(): VipTable {
-    return this.#vips
-  }
-
-  /** VIPs that another speaker takes over: this node answers until that speaker announces them. */
-  get releasing(): VipTable {
-    return this.#releasing
-  }
-
   update({ changed, removed, isAlone }: AnnounceMessage): void {
     this.isAlone = isAlone
     for (const ip of removed) this.#remove(ip)
@@ -38,15 +28,17 @@ export class AnsweredVipTable {
   }
 
   clear(): void {
-    this.#vips = new VipTable()
-    this.#releasing = new VipTable()
+    for (const vip of this.vips) this.vips.delete(vip)
+  }
+
+  isReleasing({ text }: Vip): boolean {
+    return this.vips.getByText(text)?.releasing === true
   }
 
   /** Stops answering for a released VIP: the new owner has announced it. */
   markTakenOver(vip: Vip): void {
     this.#takenOver.add(vip.text)
-    this.#releasing.delete(vip)
-    this.#vips.delete(vip)
+    this.vips.delete(vip)
   }
 
   markAnnounced({ text }: Vip, nowMs: number): void {
@@ -57,7 +49,7 @@ export class AnsweredVipTable {
   /** Stops answering for the VIP until it has been announced again. */
   markUnannounced(text: string): void {
     this.#forget(text)
-    if (this.#vips.getByText(text)) this.#unannounced.add(text)
+    if (this.vips.getByText(text)) this.#unannounced.add(text)
   }
 
   /**
@@ -80,7 +72,7 @@ export class AnsweredVipTable {
 
   /** Returns the VIPs that this node has not announced yet. */
   listUnannounced(): Vip[] {
-    return [...this.#unannounced].flatMap((text) => this.#vips.getByText(text) ?? [])
+    return [...this.#unannounced].flatMap((text) => this.vips.getByText(text) ?? [])
   }
 
   /** All frames received so far have been handled: the next ones are newer than all announcements. */
@@ -95,21 +87,15 @@ export class AnsweredVipTable {
     const { ip, releasing, probeFirst } = vip
     if (!releasing) this.#takenOver.delete(ip)
     else if (this.#takenOver.has(ip)) return
-    if (!this.#vips.getByText(ip)) this.#unannounced.add(ip)
-    this.#vips.set(vip)
-    const known = this.#vips.getByText(ip)
-    if (releasing) this.#releasing.set(vip)
-    else if (known) this.#releasing.delete(known)
+    if (!this.vips.getByText(ip)) this.#unannounced.add(ip)
+    this.vips.set(vip)
     if (probeFirst) this.#probeFirst.add(ip)
     else this.#probeFirst.delete(ip)
   }
 
   #remove(ip: string): void {
-    const vip = this.#vips.getByText(ip)
-    if (vip) {
-      this.#vips.delete(vip)
-      this.#releasing.delete(vip)
-    }
+    const vip = this.vips.getByText(ip)
+    if (vip) this.vips.delete(vip)
     this.#takenOver.delete(ip)
     this.#probeFirst.delete(ip)
     this.#forget(ip)

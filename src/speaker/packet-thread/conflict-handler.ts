@@ -144,8 +144,7 @@ export class ConflictHandler {
       stats.countConflict(kind)
       const vip = answered.vips.getByText(ip)
       if (kind === 'foreignHost' && vip && answered.needsProbe(vip)) {
-        const interfaces = vip.interfaces === 'all' ? 'all' : [...vip.interfaces]
-        this.#prior.set({ ip, interfaces })
+        this.#prior.set({ ip, interfaces: vip.interfaces })
         continue
       }
       if (policy === 'defend' && kind === 'foreignHost') this.#defend(now, ip)

@@ -65,7 +65,7 @@ export class FrameHandler {
     }
     if (frame.truncated) return 'oversized'
     this.checkSender(frame, iface)
-    const reason = this.responder.respond(frame, iface, answered.vips, answered.releasing)
+    const reason = this.responder.respond(frame, iface, answered.vips)
     const { vip } = this.responder
     if (reason || !vip) return reason
     if (conflicts.yielded.has(vip.text)) return 'yielded'
@@ -85,7 +85,7 @@ export class FrameHandler {
     if (!vip) return
     for (const mac of interfaces.macs) if (isSenderMac(frame, mac)) return
     usedByOther(vip)
-    if (answered.releasing.get(vip.ip)) {
+    if (answered.isReleasing(vip)) {
       if (isAnnouncement(frame)) takenOver(vip)
     } else if (this.isTableCurrent && !isSubnetRouterAnycast(vip.ip)) {
       // Several nodes may reply for an anycast address (RFC 4862 section 5.4).
