@@ -237,7 +237,7 @@ export class SpeakerInProcess {
     }
     const mainThread = startMainThread({ ...deps, signal: this.#stop.signal })
     new MessageHandler(deps, mainThread, new SpeakerMetrics())
-    this.#packetToMain({ kind: 'interfaces', names: [INTERFACE.name] })
+    this.#packetToMain({ kind: 'interfaces', names: [INTERFACE.name], networks: [], macs: [] })
     await this.clock.advance(1000)
   }
 

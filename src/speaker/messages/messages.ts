@@ -149,13 +149,15 @@ export type PacketToGossip =
   | { readonly kind: 'hostAlive'; readonly ip: Uint8Array }
   /** Sent when it changes; assumed up at first. */
   | { readonly kind: 'carrier'; readonly up: boolean }
-  /** Interfaces that are suitable for announcements, their networks and their MACs, each time they change. */
-  | {
-      readonly kind: 'interfaces'
-      readonly names: readonly string[]
-      readonly networks: readonly IpPrefix[]
-      readonly macs: readonly Mac[]
-    }
+  | InterfacesMessage
+
+/** Interfaces that are suitable for announcements, their networks and their MACs, each time they change. */
+export interface InterfacesMessage {
+  readonly kind: 'interfaces'
+  readonly names: readonly string[]
+  readonly networks: readonly IpPrefix[]
+  readonly macs: readonly Mac[]
+}
 
 // ——— main → packet ———
 
@@ -180,8 +182,7 @@ export type MainToPacket =
 export type PacketToMain =
   /** Sockets are open. `wakeFd`: eventfd to write to after each message (wake.ts). */
   | { readonly kind: 'ready'; readonly wakeFd: number }
-  /** Interfaces that are suitable for announcements, each time they change. */
-  | { readonly kind: 'interfaces'; readonly names: readonly string[] }
+  | InterfacesMessage
   /** Solicited-node multicast groups to join; all others are left. */
   | { readonly kind: 'groups'; readonly groups: readonly GroupMembership[] }
   /** Address conflicts to report by events. */

@@ -22,8 +22,8 @@ function takeOver(ageMs: number): readonly string[] {
   const announcer = new Announcer(options, () => true, answered, new PacketStats())
   const interfaces = { announcing: [eth0], links: new LinkTable() }
   const conflicts = { yielded: new Set<string>() }
-  const reports = { setGroups: () => undefined }
-  const announced = new AnnouncedVips({ answered, conflicts, announcer, interfaces, reports })
+  const setGroups = () => undefined
+  const announced = new AnnouncedVips({ answered, conflicts, announcer, interfaces, setGroups })
   announced.updateAll(0)
   setAllCandidates(owners, [])
   elect(0, 'a', 'b')

@@ -4,20 +4,20 @@
  */
 import type { UpdateOptions } from '../../core/layer2/announcement-schedule.ts'
 import { listGroupMemberships } from '../../core/layer2/solicited-node-groups.ts'
+import type { GroupMembership } from '../../core/layer2/solicited-node-groups.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
 import type { Announcer } from './announcer.ts'
 import type { ConflictHandler } from './conflict-handler.ts'
 import { ForwardingChecker } from './forwarding-checker.ts'
 import type { NodeInterfaces } from './node-interfaces.ts'
 import type { AnsweredVipTable } from './answered-vip-table.ts'
-import type { StateReports } from './state-reports.ts'
 
 export interface AnnouncedVipsDeps {
   readonly answered: AnsweredVipTable
   readonly conflicts: Pick<ConflictHandler, 'yielded'>
   readonly announcer: Announcer
   readonly interfaces: Pick<NodeInterfaces, 'announcing' | 'links'>
-  readonly reports: Pick<StateReports, 'setGroups'>
+  readonly setGroups: (groups: readonly GroupMembership[]) => void
 }
 
 export class AnnouncedVips {
@@ -75,7 +75,7 @@ export class AnnouncedVips {
   }
 
   #updateGroups(): void {
-    const { answered, interfaces, reports } = this.#deps
-    reports.setGroups(listGroupMemberships(answered.vips, interfaces.announcing))
+    const { answered, interfaces, setGroups } = this.#deps
+    setGroups(listGroupMemberships(answered.vips, interfaces.announcing))
   }
 }

@@ -3,9 +3,13 @@ import { isDeepStrictEqual } from 'node:util'
 import { LinkMonitor } from '../../adapters/sockets/netlink.ts'
 import { networksOf, selectAnnouncingInterfaces } from '../../core/layer2/announcing-interfaces.ts'
 import type { AnnouncingInterface } from '../../core/layer2/announcing-interfaces.ts'
+import { formatIp } from '../../core/net/ip.ts'
 import type { LinkTable } from '../../core/net/links.ts'
+import { formatMac } from '../../core/net/mac.ts'
 import type { Mac } from '../../core/net/mac.ts'
 import type { IpPrefix } from '../../core/wire/bgp/prefix.ts'
+import type { InterfacesMessage, PacketCounters } from '../messages/messages.ts'
+import { sendChanges } from '../send-changes.ts'
 
 export class NodeInterfaces {
   /** After changes, call `refresh`. */
@@ -16,10 +20,12 @@ export class NodeInterfaces {
   #announcing: ReadonlyMap<number, AnnouncingInterface> | undefined
   #macs: readonly Mac[] = []
   #networks: readonly IpPrefix[] = []
+  readonly #report: (message: InterfacesMessage) => void
 
   /** Throws if the kernel refuses. */
-  constructor(exclude: readonly RegExp[]) {
+  constructor(exclude: readonly RegExp[], report: (message: InterfacesMessage) => void) {
     this.exclude = exclude
+    this.#report = sendChanges(report)
   }
 
   get links(): LinkTable {
@@ -35,17 +41,12 @@ export class NodeInterfaces {
     return this.#macs
   }
 
-  /** Networks of the announcing interfaces. */
-  get networks(): readonly IpPrefix[] {
-    return this.#networks
-  }
-
   /** Returns the announcing interface with this index. */
   get(index: number): AnnouncingInterface | undefined {
     return this.#announcing?.get(index)
   }
 
-  /** Selects the announcing interfaces again. Returns whether they or their networks have changed. */
+  /** Selects the announcing interfaces again, and reports them. Returns whether they or their networks have changed. */
   refresh(): boolean {
     const { addresses } = this.links
     const links = [...this.links.links]
@@ -57,6 +58,20 @@ export class NodeInterfaces {
     if (this.#announcing && isSame) return false
     this.#networks = networks
     this.#announcing = new Map(selected.map((iface) => [iface.index, iface]))
+    const names = selected.map(({ name }) => name)
+    this.#report({ kind: 'interfaces', names, networks, macs: selected.map(({ mac }) => mac) })
     return true
+  }
+
+  /** Returns the announcing interfaces for `/debug/view`. */
+  view(): PacketCounters['interfaces'] {
+    const { addresses } = this.links
+    return this.announcing.map(({ index, name, mac }) => ({
+      name,
+      mac: formatMac(mac),
+      addresses: addresses
+        .filter((address) => address.index === index)
+        .map(({ ip, prefixLength }) => `${formatIp(ip)}/${prefixLength}`),
+    }))
   }
 }

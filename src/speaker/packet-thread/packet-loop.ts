@@ -23,6 +23,7 @@ import type {
   PacketToGossip,
   PacketToMain,
 } from '../messages/messages.ts'
+import { sendChanges } from '../send-changes.ts'
 import { AnnouncedVips } from './announced-vips.ts'
 import { Announcer } from './announcer.ts'
 import { ConflictHandler } from './conflict-handler.ts'
@@ -32,7 +33,6 @@ import { NodeInterfaces } from './node-interfaces.ts'
 import { AnsweredVipTable } from './answered-vip-table.ts'
 import { PacketStats } from './packet-stats.ts'
 import { SegmentMonitor } from './segment-monitor.ts'
-import { StateReports } from './state-reports.ts'
 import { UnconfirmedReplies } from './unconfirmed-replies.ts'
 
 export type ReceivedMessage = MainToPacket | GossipToPacket
@@ -77,22 +77,23 @@ export class PacketLoop {
   readonly #frameHandler: FrameHandler
   readonly #segment: SegmentMonitor
   readonly #unconfirmed: UnconfirmedReplies
-  readonly #reports: StateReports
   readonly #forwardingProbe = new ForwardingProbe()
   #stopped = false
 
   /** Opens the sockets. Throws if the kernel refuses one: they require CAP_NET_RAW. */
   constructor(ports: PacketPorts, exclude: readonly RegExp[], options: AnnounceOptions) {
     this.#ports = ports
-    this.#interfaces = new NodeInterfaces(exclude)
+    const { toMain, toGossip, lease } = ports
+    this.#interfaces = new NodeInterfaces(exclude, (message) => {
+      toMain(message)
+      toGossip(message)
+    })
     const [answered, interfaces, stats] = [this.#answered, this.#interfaces, this.#stats]
     const send = (family: Family, ifindex: number, frame: Uint8Array) =>
       this.#send(family === 4 ? this.#arp : this.#neighbor, ifindex, frame)
     const unconfirmed = new UnconfirmedReplies((now, vip) => announcer.probe(now, vip))
     const isSilent = (now: number, vip: Vip) => unconfirmed.isSilent(now, vip)
     const announcer = new Announcer(options, send, answered, stats, isSilent)
-    const { toMain, toGossip, lease } = ports
-    this.#reports = new StateReports(toMain, toGossip)
     const policy = options.conflict
     const conflicts = new ConflictHandler({ policy, answered, announcer, stats, send, toMain })
     this.#frameHandler = new FrameHandler({
@@ -124,7 +125,7 @@ export class PacketLoop {
       conflicts,
       announcer,
       interfaces,
-      reports: this.#reports,
+      setGroups: sendChanges((groups) => toMain({ kind: 'groups', groups }), []),
     })
   }
 
@@ -302,15 +303,13 @@ export class PacketLoop {
     for (const socket of [this.#arp, this.#neighbor]) {
       this.#stats.countDrop('queueFull', socket.takeDropCount())
     }
-    const counters = this.#stats.snapshot(this.#conflicts.all)
-    this.#reports.sendCounters(counters, this.#interfaces)
+    const counters = this.#stats.snapshot(this.#conflicts.all, this.#interfaces.view())
+    this.#ports.toMain({ kind: 'counters', counters })
   }
 
   #refreshInterfaces(): void {
-    const changed = this.#interfaces.refresh()
     this.#segment.updateCarrier(this.#interfaces.links)
-    if (!changed) return
-    this.#reports.setInterfaces(this.#interfaces)
+    if (!this.#interfaces.refresh()) return
     // A node without other members was perhaps cut off itself.
     this.#announced.updateAll(performance.now(), { isAlone: this.#answered.isAlone })
   }

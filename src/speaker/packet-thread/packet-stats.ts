@@ -49,13 +49,17 @@ export class PacketStats {
     if (frames > 0) this.#drops.set(reason, (this.#drops.get(reason) ?? 0) + frames)
   }
 
-  snapshot(conflicts: readonly AddressConflict[]): Omit<PacketCounters, 'interfaces'> {
+  snapshot(
+    conflicts: readonly AddressConflict[],
+    interfaces: PacketCounters['interfaces'],
+  ): PacketCounters {
     return {
       vips: [...this.#vips].map(([ip, counters]) => ({ ip, ...counters })),
       drops: Object.fromEntries(this.#drops),
       answers: { ...this.#answers },
       conflicts,
       conflictsDetected: { ...this.#conflicts },
+      interfaces,
     }
   }
 
