@@ -31,8 +31,6 @@ export type ProbeReplyDropReason =
   | 'arpRequest'
   | 'ndSolicitation'
   | 'ndUnsolicited'
-  /** Usually the reply to a request of this node's kernel. */
-  | 'noPendingProbe'
   | ArpDropReason
   | NeighborDropReason
 

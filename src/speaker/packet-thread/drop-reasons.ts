@@ -1,27 +1,12 @@
 /** Why a frame was not answered: label `reason` of the metric `bellwether_frames_dropped_total`. */
-import type { ProbeReplyDropReason } from '../../core/layer2/host-probe.ts'
-import type { FrameDropReason } from '../../core/layer2/responder.ts'
-
-export type PacketDropReason =
-  | FrameDropReason
-  | ProbeReplyDropReason
-  | 'outgoing'
-  | 'sendFailed'
-  | 'noOwnershipLease'
-  | 'beforeTakeover'
-  | 'notYetAnnounced'
-  | 'yielded'
-  | 'vlanTagged'
-  | 'oversized'
-  | 'queueFull'
-  | 'conflictLimit'
+export type PacketDropReason = keyof typeof DROP_REASON_TEXTS
 
 const NOT_A_REQUEST = 'neither a request nor the reply to one'
 const NOT_ND = 'no neighbor discovery message (RFC 4861, section 4)'
 const INVALID_ND = 'invalid by RFC 4861, sections 7.1.1 and 7.1.2'
 
 /** For docs/reference/metrics.md. */
-export const DROP_REASON_TEXTS: Readonly<Record<PacketDropReason, string>> = {
+export const DROP_REASON_TEXTS = {
   notAnnounced: 'request for an address that this node does not own',
   notOnThisInterface: 'the L2Advertisement excludes the interface',
   interfaceNotAnnouncing: 'the speaker does not announce on the interface',
@@ -64,4 +49,4 @@ export const DROP_REASON_TEXTS: Readonly<Record<PacketDropReason, string>> = {
   ndOption: INVALID_ND,
   ndBadFlags: INVALID_ND,
   ndBadProbe: INVALID_ND,
-}
+} as const
