@@ -133,9 +133,9 @@ export class PacketLoop {
   run(): void {
     this.#ports.toMain({ kind: 'ready', wakeFd: this.#wakeFd })
     this.#refreshInterfaces()
-    const sockets = [this.#arp, this.#neighbor]
+    const sockets = [this.#arp, this.#neighbor, ...this.#segment.sockets]
     const fds = [this.#wakeFd, this.#interfaces.monitor.fd, ...sockets.map(({ fd }) => fd)]
-    const poll = new PollSet([...fds, ...this.#segment.fds])
+    const poll = new PollSet(fds)
     const wakes = new Uint8Array(8)
     while (!this.#stopped) {
       poll.wait(this.#timeoutMs())
@@ -157,16 +157,13 @@ export class PacketLoop {
       if (isLeaseHeld) this.#sendDue()
       if (this.#forwardingProbe.deadline <= performance.now()) this.#reportForwarding()
       for (let i: number = POLL.arpRequests; i <= POLL.advertisements; i++) {
-        if (poll.failed(i)) this.#clearErrors()
+        // Otherwise poll(2) returns at once.
+        if (poll.failed(i)) for (const socket of sockets) socket.clearError()
       }
     }
-    for (const socket of [...sockets, this.#interfaces.monitor, this.#segment]) socket.close()
+    for (const socket of [...sockets, this.#interfaces.monitor]) socket.close()
     // The eventfd stays open: a late wake-up must not write to another file that reuses its number.
     this.#ports.toMain({ kind: 'stopped' })
-  }
-
-  #clearErrors(): void {
-    for (const socket of [this.#arp, this.#neighbor, this.#segment]) socket.clearError()
   }
 
   #timeoutMs(): number {

@@ -30,17 +30,14 @@ export class SegmentMonitor {
   readonly #deps: SegmentMonitorDeps
   readonly #arp = new PacketSocket('arpReplies')
   readonly #neighbor = new PacketSocket('advertisements')
+  /** The caller polls and closes them. */
+  readonly sockets = [this.#arp, this.#neighbor] as const
   readonly #pendingProbes = new PendingHostProbes()
   #carrier: CarrierMonitor | undefined
 
   /** Throws if the kernel refuses a socket: it requires CAP_NET_RAW. */
   constructor(deps: SegmentMonitorDeps) {
     this.#deps = deps
-  }
-
-  /** Readable when there are frames for `receive`. */
-  get fds(): readonly number[] {
-    return [this.#arp.fd, this.#neighbor.fd]
   }
 
   handleMessage(message: SegmentMessage, links: LinkTable): void {
@@ -68,7 +65,7 @@ export class SegmentMonitor {
 
   /** Handles at most `limit` frames of each socket. */
   receive(limit: number): void {
-    for (const socket of [this.#arp, this.#neighbor]) {
+    for (const socket of this.sockets) {
       for (let i = 0; i < limit; i++) {
         const frame = socket.receive()
         if (!frame) break
@@ -88,16 +85,5 @@ export class SegmentMonitor {
     if (this.#pendingProbes.complete(host.value, now)) {
       toGossip({ kind: 'hostAlive', ip: ipToBytes(host.value) })
     } else stats.countDrop('noPendingProbe')
-  }
-
-  /** Clears the errors that make poll(2) return at once. */
-  clearError(): void {
-    this.#arp.clearError()
-    this.#neighbor.clearError()
-  }
-
-  close(): void {
-    this.#arp.close()
-    this.#neighbor.close()
   }
 }
