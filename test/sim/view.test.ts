@@ -87,7 +87,7 @@ simulate('view: drops are counted by reason', (seed) => {
   const { node } = network.host('w1')
   const from = { ip: Uint8Array.of(10, 0, 0, 9), port: 7946 }
   node.receiveDatagram(Uint8Array.of(99), from, network.now)
-  node.stats.recordStream(from, 'notEncrypted', network.now)
+  node.stats.recordDrop(from.ip, 'notEncrypted', network.now)
   const { dropped, datagrams } = node.view(network.now).counters
   assert.deepEqual(dropped, { unknownMessage: 1, notEncrypted: 1 })
   assert.equal(datagrams.received, 1)

@@ -92,7 +92,7 @@ export class GossipNode {
 
   receiveDatagram(bytes: Uint8Array, from: SocketAddress, now: number): void {
     const packet = decodePacket(bytes, this.#options.security)
-    this.stats.recordDatagram(bytes, packet, from, now)
+    this.stats.recordDatagram(bytes, packet, from.ip, now)
     for (const reason of packet.drops) {
       this.#parts.outbox.log('debug', 'gossip-packet-dropped', { reason })
     }
@@ -186,7 +186,7 @@ export class GossipNode {
 
   faults(now: number): GossipFault[] {
     const { failureDetector } = this.#parts
-    const faults = this.stats.faults.list(now)
+    const faults = this.stats.faults(now)
     if (!failureDetector) return faults
     const unanswered = this.#unansweredPings.faults(this.members.usable(), failureDetector, now)
     return [...faults, ...unanswered, ...failureDetector.mtuProbe.faults()]
@@ -210,7 +210,7 @@ export class GossipNode {
       case 'nackResp':
         return this.#parts.prober.receive(message, from, now)
       case 'ackResp':
-        this.stats.faults.recordAck(from.ip)
+        this.stats.recordAck(from.ip)
         this.#unansweredPings.recordAck(from.ip, now)
         if (this.#parts.failureDetector?.handleAck(message.seqNo, now)) return
         if (this.#parts.reconnector?.handleAck(message.seqNo, now)) return

@@ -51,7 +51,7 @@ export function createParts(options: GossipNodeOptions): GossipParts {
       onUdpBlocked: (member, now) => {
         const check = 'UDP port 7946 between the nodes'
         outbox.log('warn', 'gossip-udp-blocked', { member: member.name, check })
-        stats.recordUdpBlocked(member, members.size, now)
+        stats.recordUdpBlocked(member.addr, members.size, now)
       },
     },
   )

@@ -39,7 +39,7 @@ export function viewMembers(
   const view = ({ name, addr, port, state, changedAt, incarnation, meta, deathCause }: Member) => {
     const ip = formatIpBytes(addr)
     const serving = decodeServing(meta)
-    const lastReceivedAt = stats.faults.lastReceivedAt(addr)
+    const lastReceivedAt = stats.lastReceivedAt(addr)
     return {
       name,
       /** `172.18.0.3:7946`. */

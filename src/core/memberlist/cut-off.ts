@@ -16,11 +16,11 @@ export function isCutOff(
   lost: Member,
   now: number,
 ): boolean {
-  const lostAt = stats.faults.lastReceivedAt(lost.addr) ?? -Infinity
+  const lostAt = stats.lastReceivedAt(lost.addr) ?? -Infinity
   let hasLostOthers = false
   for (const { name, addr, state } of members) {
     if (name === members.self || name === lost.name || state === 'left') continue
-    const receivedAt = stats.faults.lastReceivedAt(addr) ?? -Infinity
+    const receivedAt = stats.lastReceivedAt(addr) ?? -Infinity
     if (now - receivedAt < SILENT_MS) return false
     hasLostOthers ||= receivedAt > lostAt - SAME_LOSS_MS
   }

@@ -1,41 +1,67 @@
 /**
  * Statistics of a member since its start: counters for metrics, and the faults that it observes.
  */
+import { LruMap } from '../lru-map.ts'
+import { formatIpBytes } from '../net/ip.ts'
 import type { DatagramDropReason, DecodedPacket } from '../wire/memberlist/packet.ts'
 import type { StreamDropReason } from '../wire/memberlist/stream.ts'
 import { newCounters } from './counters.ts'
 import type { GossipDropReason } from './counters.ts'
-import type { Effect, SocketAddress } from './effects.ts'
+import type { Effect } from './effects.ts'
 import { scaledPushPullMs } from './formulas.ts'
-import { GossipFaults } from './gossip-faults.ts'
+import { KEY_MISMATCH_REASONS, Observations } from './gossip-faults.ts'
+import type { GossipFault } from './gossip-faults.ts'
 import type { MemberlistProfile } from './memberlist-profiles.ts'
-import type { Member, MemberState } from './members.ts'
+import type { MemberState } from './members.ts'
+
+/** A single datagram may be corrupt: two must fail, this far apart. */
+const MIN_MISMATCH_MS = 1000
+/** Longer than the maximum interval between two join attempts. */
+const MISMATCH_HOLD_MS = 30_000
+const MAX_SENDERS = 10_000
 
 export class GossipStats {
   readonly counters = newCounters()
-  readonly faults = new GossipFaults()
   readonly #profile: MemberlistProfile
+  /** Time of the last valid message, by address. */
+  readonly #lastReceived = new LruMap<string, number>(MAX_SENDERS)
+  readonly #keyMismatches = new Observations(MIN_MISMATCH_MS)
+  readonly #udpBlocked = new Observations()
+  readonly #nameConflicts = new Observations()
 
   constructor(profile: MemberlistProfile) {
     this.#profile = profile
   }
 
-  recordDatagram(
-    bytes: Uint8Array,
-    { messages, drops }: DecodedPacket,
-    from: SocketAddress,
-    now: number,
-  ): void {
-    this.counters.datagrams.received++
-    this.counters.bytes.received += bytes.length
-    for (const reason of drops) this.#recordDrop(from, reason, now)
-    if (messages.length > 0) this.faults.recordReceived(from.ip, now)
+  lastReceivedAt(ip: Uint8Array): number | undefined {
+    return this.#lastReceived.get(keyOf(ip))
   }
 
-  /** Records a request or reply received by TCP; `drop` is undefined if it was valid. */
-  recordStream(from: SocketAddress, drop: StreamDropReason | undefined, now: number): void {
-    if (drop === undefined) this.faults.recordReceived(from.ip, now)
-    else this.#recordDrop(from, drop, now)
+  faults(now: number): GossipFault[] {
+    const all = [this.#keyMismatches, this.#udpBlocked, this.#nameConflicts]
+    return all.flatMap((it) => it.current(now))
+  }
+
+  recordDatagram(bytes: Uint8Array, packet: DecodedPacket, ip: Uint8Array, now: number): void {
+    this.counters.datagrams.received++
+    this.counters.bytes.received += bytes.length
+    for (const reason of packet.drops) this.recordDrop(ip, reason, now)
+    if (packet.messages.length > 0) this.recordReceived(ip, now)
+  }
+
+  /** Records a valid message from this address. */
+  recordReceived(ip: Uint8Array, now: number): void {
+    const key = keyOf(ip)
+    this.#keyMismatches.delete(key)
+    this.#lastReceived.set(key, now)
+  }
+
+  recordDrop(ip: Uint8Array, reason: DatagramDropReason | StreamDropReason, now: number): void {
+    this.countDrop(reason)
+    const mismatch = KEY_MISMATCH_REASONS.find((it) => it === reason)
+    if (!mismatch) return
+    const fault = { kind: 'keyMismatch', address: formatIpBytes(ip), reason: mismatch } as const
+    this.#keyMismatches.add(keyOf(ip), fault, now, MISMATCH_HOLD_MS)
   }
 
   /** Counts a drop without looking for faults. */
@@ -60,26 +86,26 @@ export class GossipStats {
     else if (to === 'alive' && from !== 'suspect') members.joined++
   }
 
-  /** Records that a host at `ip` uses the member's name. `n`: number of members. */
-  recordNameConflict({ name, addr }: Member, ip: Uint8Array, n: number, now: number): void {
+  /** Records that hosts at two addresses use the same name. `n`: number of members. */
+  recordNameConflict(name: string, ips: readonly Uint8Array[], n: number, now: number): void {
     this.counters.nameConflicts++
     // Lasts beyond the next push/pull.
     const holdMs = 2.5 * scaledPushPullMs(this.#profile.pushPullIntervalMs, n)
-    this.faults.recordNameConflict(name, [addr, ip], now, holdMs)
+    const addresses = ips.map(formatIpBytes).sort()
+    this.#nameConflicts.add(name, { kind: 'nameConflict', name, addresses }, now, holdMs)
   }
 
-  /** Records that the member answers by TCP but not by UDP. `n`: number of members. */
-  recordUdpBlocked({ addr }: Member, n: number, now: number): void {
+  /** Records that a member answers by TCP but not by UDP. `n`: number of members. */
+  recordUdpBlocked(ip: Uint8Array, n: number, now: number): void {
     // Lasts beyond the next probe of the member.
-    this.faults.recordUdpBlocked(addr, now, 2.5 * this.#profile.probeIntervalMs * (n + 1))
+    const holdMs = 2.5 * this.#profile.probeIntervalMs * (n + 1)
+    this.#udpBlocked.add(keyOf(ip), { kind: 'udpBlocked', address: formatIpBytes(ip) }, now, holdMs)
   }
 
-  #recordDrop(
-    from: SocketAddress,
-    reason: DatagramDropReason | StreamDropReason,
-    now: number,
-  ): void {
-    this.countDrop(reason)
-    this.faults.recordDrop(from.ip, reason, now)
+  /** Records an ack received by UDP. */
+  recordAck(ip: Uint8Array): void {
+    this.#udpBlocked.delete(keyOf(ip))
   }
 }
+
+const keyOf = (ip: Uint8Array): string => ip.join('.')

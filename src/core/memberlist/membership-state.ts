@@ -93,7 +93,7 @@ export class MembershipState {
       return outbox.sendTo(message, [encodeMessage(death)])
     }
     if (outcome.kind === 'conflict') {
-      stats.recordNameConflict(outcome.member, message.addr, members.size, now)
+      stats.recordNameConflict(message.node, [outcome.member.addr, message.addr], members.size, now)
       return outbox.log('warn', 'gossip-name-conflict', { name: message.node })
     }
     if (outcome.kind !== 'alive') return

@@ -92,7 +92,7 @@ export class GossipLoop {
       self: options.node,
       seq: deps.unixMs(),
       member: (name) => this.#membership?.shell.node.members.get(name),
-      lastSeenAt: ({ addr }) => this.#membership?.shell.node.stats.faults.lastReceivedAt(addr),
+      lastSeenAt: ({ addr }) => this.#membership?.shell.node.stats.lastReceivedAt(addr),
       isCutOff: (lost) =>
         this.#membership !== undefined && isCutOff(this.#membership.shell.node, lost, clock.now()),
     })

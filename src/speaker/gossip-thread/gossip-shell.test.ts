@@ -33,7 +33,7 @@ test('speaker/gossip-shell: long work that sends messages does not fail other me
   for (; workedMs < 30_000; workedMs += 50) a.run(() => undefined)
   assert.deepEqual(usable().toSorted(), ['a', 'b'])
   const workedUntil = clock.now()
-  const { faults } = a.node.stats
-  await until('the next reply', () => (faults.lastReceivedAt(b.address.ip) ?? 0) > workedUntil)
+  const { stats } = a.node
+  await until('the next reply', () => (stats.lastReceivedAt(b.address.ip) ?? 0) > workedUntil)
   assert.equal(a.node.members.get('b')?.state, 'alive')
 })

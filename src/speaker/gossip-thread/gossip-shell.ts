@@ -164,7 +164,7 @@ export class GossipShell {
       return undefined
     })
     this.run((node, now) => {
-      if (reply) node.stats.recordStream(to, undefined, now)
+      if (reply) node.stats.recordReceived(to.ip, now)
       node.handleReply(id, reply, now)
     })
   }
@@ -182,7 +182,7 @@ export class GossipShell {
     }
     let reply: StreamMessage | undefined
     this.run((node, now) => {
-      node.stats.recordStream(from, undefined, now)
+      node.stats.recordReceived(from.ip, now)
       reply = node.handleRequest(request.value, now)
     })
     return reply ? encodeStream(reply, 'acceptor', true, this.#options.security) : 'close'
@@ -190,6 +190,6 @@ export class GossipShell {
 
   #dropStream(from: SocketAddress, reason: StreamDropReason): void {
     this.#deps.log.debug('gossip-stream-dropped', { reason })
-    this.run((node, now) => node.stats.recordStream(from, reason, now))
+    this.run((node, now) => node.stats.recordDrop(from.ip, reason, now))
   }
 }

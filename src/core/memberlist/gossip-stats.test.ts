@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { GossipFaults } from './gossip-faults.ts'
+import { GossipStats } from './gossip-stats.ts'
+import { LAN } from './memberlist-profiles.ts'
 
 const A = Uint8Array.of(10, 0, 0, 1)
 const B = Uint8Array.of(10, 0, 0, 2)
 const KEY_MISMATCH = { kind: 'keyMismatch', address: '10.0.0.1', reason: 'cannotDecrypt' }
 
 /** [title, events, time of the query in ms, expected faults]. */
-const ROWS: readonly [string, readonly ((faults: GossipFaults) => void)[], number, object[]][] = [
+const ROWS: readonly [string, readonly ((stats: GossipStats) => void)[], number, object[]][] = [
   ['no events', [], 0, []],
   [
     'one datagram that cannot be decrypted may be corrupt',
@@ -55,20 +56,20 @@ const ROWS: readonly [string, readonly ((faults: GossipFaults) => void)[], numbe
   ],
   [
     'UDP blocked',
-    [(it) => it.recordUdpBlocked(A, 0, 5000)],
+    [(it) => it.recordUdpBlocked(A, 1, 0)],
     4000,
     [{ kind: 'udpBlocked', address: '10.0.0.1' }],
   ],
   [
     'UDP blocked, then an ack',
-    [(it) => it.recordUdpBlocked(A, 0, 5000), (it) => it.recordAck(A)],
+    [(it) => it.recordUdpBlocked(A, 1, 0), (it) => it.recordAck(A)],
     4000,
     [],
   ],
-  ['UDP blocked, expired', [(it) => it.recordUdpBlocked(A, 0, 5000)], 5001, []],
+  ['UDP blocked, expired', [(it) => it.recordUdpBlocked(A, 1, 0)], 5001, []],
   [
     'two addresses with one name',
-    [(it) => it.recordNameConflict('w1', [B, A], 0, 5000)],
+    [(it) => it.recordNameConflict('w1', [B, A], 2, 0)],
     4000,
     [{ kind: 'nameConflict', name: 'w1', addresses: ['10.0.0.1', '10.0.0.2'] }],
   ],
@@ -76,20 +77,20 @@ const ROWS: readonly [string, readonly ((faults: GossipFaults) => void)[], numbe
 
 for (const [what, events, at, expected] of ROWS) {
   test(`memberlist/faults: ${what}`, () => {
-    const faults = new GossipFaults()
-    for (const event of events) event(faults)
-    assert.deepEqual(faults.list(at), expected)
+    const stats = new GossipStats(LAN)
+    for (const event of events) event(stats)
+    assert.deepEqual(stats.faults(at), expected)
   })
 }
 
 test('memberlist/faults: of 100,000 senders only the latest are kept', () => {
-  const faults = new GossipFaults()
+  const stats = new GossipStats(LAN)
   const ip = (i: number) => Uint8Array.of(10, i >> 16, (i >> 8) & 0xff, i & 0xff)
   for (let i = 0; i < 100_000; i++) {
-    faults.recordReceived(ip(i), i)
-    faults.recordNameConflict(`w${i}`, [A, B], 0, 1000)
+    stats.recordReceived(ip(i), i)
+    stats.recordNameConflict(`w${i}`, [A, B], 2, 0)
   }
-  assert.equal(faults.lastReceivedAt(ip(0)), undefined)
-  assert.equal(faults.lastReceivedAt(ip(99_999)), 99_999)
-  assert.equal(faults.list(0).length, 256)
+  assert.equal(stats.lastReceivedAt(ip(0)), undefined)
+  assert.equal(stats.lastReceivedAt(ip(99_999)), 99_999)
+  assert.equal(stats.faults(0).length, 256)
 })
