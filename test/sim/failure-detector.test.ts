@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict'
 import { FAST, STEADY } from '../../src/core/failure-detector/detector-profiles.ts'
-import { monitoredBy } from '../../src/core/failure-detector/ring.ts'
+import { assignMonitors } from '../../src/core/failure-detector/ring.ts'
 import {
   IS_SOAK,
   SEEDS,
@@ -131,7 +131,8 @@ for (const [name, profile] of PROFILES) {
     simulate(`${name} detector: a blocked path to one of ${count} monitors is no death`, (seed) => {
       const network = cluster(seed, count, profile)
       const ring = network.hosts.map(({ name }) => ({ name, canMonitor: true }))
-      const monitor = ring.find(({ name }) => monitoredBy(name, ring, profile.monitors).has('w2'))
+      const monitors = assignMonitors(ring, profile.monitors).get('w2')
+      const monitor = ring.find(({ name }) => monitors?.includes(name))
       assert.ok(monitor)
       network.block(['w2'], [monitor.name])
       network.run(BLOCKED_MS)

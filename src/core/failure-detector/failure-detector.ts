@@ -27,7 +27,7 @@ import type { MonitoringView } from './monitored-member.ts'
 import { MtuProbe } from './mtu-probe.ts'
 import type { Outbox } from '../memberlist/outbox.ts'
 import { DETECTOR_SEQ, PendingPings, pingWithoutSource } from '../memberlist/pings.ts'
-import { assignMonitors, monitoredBy, toRingMembers } from './ring.ts'
+import { assignMonitors, toRingMembers } from './ring.ts'
 
 /** Joins come in bursts, many in one push/pull: monitors are assigned this long after the first. */
 const ASSIGN_DELAY_MS = 20
@@ -159,8 +159,8 @@ export class FailureDetector {
 
   #assign(now: number): void {
     const { members } = this.#deps
-    const ring = toRingMembers(members.usable())
-    const assigned = monitoredBy(members.self, ring, this.#options.profile.monitors)
+    const all = [...this.monitorsByMember()]
+    const assigned = new Map(all.filter(([, monitors]) => monitors.includes(members.self)))
     for (const [name, { member, address }] of this.#monitored) {
       if (!assigned.has(name) || !isSameAddress(addressOf(member), address)) this.#remove(name)
     }

@@ -29,14 +29,6 @@ export interface RingMember {
 export const toRingMembers = (members: readonly Member[]): RingMember[] =>
   members.map(({ name, meta }) => ({ name, canMonitor: isBellwether(meta) }))
 
-/** Returns the members that `self` monitors, each with all its monitors. */
-export const monitoredBy = (
-  self: string,
-  members: readonly RingMember[],
-  count: number,
-): Map<string, readonly string[]> =>
-  new Map([...assignMonitors(members, count)].filter(([, monitors]) => monitors.includes(self)))
-
 /** Returns up to `count` monitors for each member. */
 export function assignMonitors(
   members: readonly RingMember[],

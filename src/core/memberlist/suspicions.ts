@@ -21,9 +21,8 @@ interface Suspicion {
   readonly required: number
   readonly minMs: number
   readonly maxMs: number
-  /** Members that suspect it, including the first one. */
+  /** Members that suspect it: the first one, and those that confirmed it. */
   readonly from: Set<string>
-  confirmed: number
   readonly timeout: Deadline
   readonly nextProbe: Deadline
 }
@@ -64,7 +63,6 @@ export class Suspicions {
       minMs,
       maxMs: minMs * suspicionMaxTimeoutMult,
       from: new Set([from]),
-      confirmed: 0,
       timeout: new Deadline(this.#timers, (at, lateMs) => {
         // After a process pause the refutation may not have been read yet.
         if (lateMs > PAUSE_THRESHOLD_MS || at - suspicion.lastAckAt <= RECENT_ACK_MS) {
@@ -92,10 +90,9 @@ export class Suspicions {
   /** Returns true if the confirmation is new and was still required: it must then be broadcast. */
   confirm(member: string, from: string, now: number): boolean {
     const suspicion = this.#byMember.get(member)
-    if (!suspicion || suspicion.confirmed >= suspicion.required) return false
+    if (!suspicion || suspicion.from.size > suspicion.required) return false
     if (suspicion.from.has(from)) return false
     suspicion.from.add(from)
-    suspicion.confirmed++
     // Not in the past: an overdue timer looks like a process pause.
     suspicion.timeout.set(Math.max(now, timeoutOf(suspicion)))
     return true
@@ -109,5 +106,5 @@ export class Suspicions {
   }
 }
 
-const timeoutOf = ({ startedAt, confirmed, required, minMs, maxMs }: Suspicion): number =>
-  startedAt + suspicionMs(confirmed, required, minMs, maxMs)
+const timeoutOf = ({ startedAt, from, required, minMs, maxMs }: Suspicion): number =>
+  startedAt + suspicionMs(from.size - 1, required, minMs, maxMs)
