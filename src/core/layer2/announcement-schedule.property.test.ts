@@ -36,7 +36,7 @@ test('layer2/announcement-schedule: a partial update is equal to a complete one'
       for (const { ip, interfaces, needsProbe, pauseMs } of changes) {
         const before = vips.getByText(ip)
         if (interfaces) vips.set({ ip, interfaces })
-        else if (before) vips.delete(before)
+        else if (before) vips.delete(before.text)
         const options = { needsProbe: () => needsProbe }
         const entry = (ip: string) => [ip, vips.getByText(ip)] as const
         partial.update(now, [entry(ip)], INTERFACES, options)

@@ -47,7 +47,7 @@ export class VipTable {
     const ip = this.getByText(text)?.ip ?? parseIp(text)
     if (!ip) return
     const vip = { ...announced, ip, text }
-    this.delete(vip)
+    this.delete(text)
     this.#byText.set(text, vip)
     if (ip.family === 4) {
       this.#ipv4.set(toIpv4Word(ip), vip)
@@ -86,7 +86,9 @@ export class VipTable {
     return this.#byText.size
   }
 
-  delete({ ip, text }: Vip): void {
+  delete(text: string): void {
+    const ip = this.getByText(text)?.ip
+    if (!ip) return
     this.#byText.delete(text)
     if (ip.family === 4) {
       this.#ipv4.delete(toIpv4Word(ip))

@@ -28,7 +28,7 @@ export class AnsweredVipTable {
   }
 
   clear(): void {
-    for (const vip of this.vips) this.vips.delete(vip)
+    for (const { text } of this.vips) this.vips.delete(text)
   }
 
   isReleasing({ text }: Vip): boolean {
@@ -36,9 +36,9 @@ export class AnsweredVipTable {
   }
 
   /** Stops answering for a released VIP: the new owner has announced it. */
-  markTakenOver(vip: Vip): void {
-    this.#takenOver.add(vip.text)
-    this.vips.delete(vip)
+  markTakenOver({ text }: Vip): void {
+    this.#takenOver.add(text)
+    this.vips.delete(text)
   }
 
   markAnnounced({ text }: Vip, nowMs: number): void {
@@ -94,8 +94,7 @@ export class AnsweredVipTable {
   }
 
   #remove(ip: string): void {
-    const vip = this.vips.getByText(ip)
-    if (vip) this.vips.delete(vip)
+    this.vips.delete(ip)
     this.#takenOver.delete(ip)
     this.#probeFirst.delete(ip)
     this.#forget(ip)

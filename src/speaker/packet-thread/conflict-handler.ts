@@ -114,10 +114,7 @@ export class ConflictHandler {
 
   /** Takes VIPs that were announced before this process started: the policy decides about them. */
   setServed(ips: readonly string[]): void {
-    for (const ip of ips) {
-      const vip = this.#prior.getByText(ip)
-      if (vip) this.#prior.delete(vip)
-    }
+    for (const ip of ips) this.#prior.delete(ip)
     this.#updateYielded(ips)
     this.#reportConfirmed()
   }
@@ -151,8 +148,7 @@ export class ConflictHandler {
     }
     const changed = [...detected, ...resolved].map(({ ip }) => ip)
     for (const ip of changed) {
-      const vip = this.#prior.getByText(ip)
-      if (vip && !this.#conflicts.hasForeignHost(ip)) this.#prior.delete(vip)
+      if (this.#prior.getByText(ip) && !this.#conflicts.hasForeignHost(ip)) this.#prior.delete(ip)
     }
     // Neighbors may still have the MAC of that host.
     for (const { ip, kind } of resolved) if (kind === 'foreignHost') announcer.announce(now, ip)
