@@ -207,13 +207,13 @@ export class AddressHandover {
     if (this.#state !== 'owned' || !this.#isPeer(from)) return
     // Both took it from each other: the node with the higher name keeps it.
     if (this.#notifyTaken.has(from) && this.#context.self > from) return
-    this.#context.outbox.counts.yielded++
+    this.#context.counts.yielded++
     this.#yield(from, now)
   }
 
   #expire(now: number): void {
     if (this.#state === 'releasing') {
-      this.#context.outbox.counts.expired++
+      this.#context.counts.expired++
       if (this.#context.leaving) return this.#setState('none')
       if (this.#owner === this.#context.self) return this.#setState('owned')
       if (!this.#isPeer(this.#owner)) return this.#setState('none')
@@ -244,7 +244,7 @@ export class AddressHandover {
     this.#peer = to
     this.#waitsForTaken = now - this.#takenSentAt <= MAX_MESSAGE_AGE_MS
     this.#notifyTaken = NO_NODES
-    this.#context.outbox.counts.released++
+    this.#context.counts.released++
     this.#send('release', to)
   }
 
@@ -263,7 +263,7 @@ export class AddressHandover {
 
   /** Takes the address. `from` gets `taken` after the announcement. */
   #take(from: string | undefined): void {
-    this.#context.outbox.counts.taken++
+    this.#context.counts.taken++
     this.#setState('owned')
     this.#announced = false
     this.#releasedBy = undefined
@@ -274,7 +274,7 @@ export class AddressHandover {
 
   #setState(state: HandoverState): void {
     if (this.#state === state) return
-    this.#context.outbox.changed.add(this.#ip)
+    this.#context.changed.add(this.#ip)
     this.#state = state
     this.#expiresAt = this.#retransmitAt = Infinity
   }
@@ -285,6 +285,6 @@ export class AddressHandover {
   }
 
   #send(kind: HandoverMessage['kind'], to: string): void {
-    this.#context.outbox.send(kind, to, this.#ip)
+    this.#context.send(kind, to, this.#ip)
   }
 }

@@ -1,15 +1,6 @@
 /** Shared state of the address handovers on a node: its peers, and the effects since the last `take`. */
 import type { HandoverMessage } from '../wire/handover.ts'
 
-/** Shared by all addresses of a node. */
-export interface HandoverContext {
-  readonly self: string
-  readonly outbox: HandoverOutbox
-  peerKind(name: string): PeerKind
-  /** True during the shutdown of this node. */
-  leaving: boolean
-}
-
 /** `foreign`: a member that is not Bellwether; `left`: shutting down; `gone`: dead or unknown. */
 export type PeerKind = 'bellwether' | 'foreign' | 'left' | 'gone'
 
@@ -22,12 +13,15 @@ export interface HandoverEffects {
 /** Results of handovers: `expired`: the new owner did not take the address in time. */
 export type HandoverCount = 'released' | 'taken' | 'yielded' | 'expired'
 
-/** Collects the effects, with one message per recipient and kind. */
-export class HandoverOutbox {
+/** Shared by all addresses of a node. Collects their effects, with one message per recipient and kind. */
+export class HandoverContext {
+  readonly self: string
+  readonly peerKind: (name: string) => PeerKind
+  /** True during the shutdown of this node. */
+  leaving = false
   readonly counts: Record<HandoverCount, number> = { released: 0, taken: 0, yielded: 0, expired: 0 }
   /** Addresses whose state has changed. */
   changed = new Set<string>()
-  readonly #self: string
   /** By recipient and kind. */
   readonly #batches = new Map<
     string,
@@ -36,8 +30,9 @@ export class HandoverOutbox {
   #seq: number
 
   /** `seq`: higher than any this node has sent before, such as the start time in ms. */
-  constructor(self: string, seq: number) {
-    this.#self = self
+  constructor(self: string, peerKind: (name: string) => PeerKind, seq: number) {
+    this.self = self
+    this.peerKind = peerKind
     this.#seq = seq
   }
 
@@ -51,7 +46,7 @@ export class HandoverOutbox {
   take(): HandoverEffects {
     const send = [...this.#batches.values()].map(({ to, kind, ips }) => ({
       to,
-      message: { kind, from: this.#self, seq: ++this.#seq, ips: [...ips] },
+      message: { kind, from: this.self, seq: ++this.#seq, ips: [...ips] },
     }))
     const { changed } = this
     this.#batches.clear()

@@ -24,13 +24,8 @@ import { LruMap } from '../lru-map.ts'
 import type { TaggedHandoverMessage } from '../wire/handover.ts'
 import { AddressHandover } from './address-handover.ts'
 import type { HandoverState } from './address-handover.ts'
-import { HandoverOutbox } from './handover-context.ts'
-import type {
-  HandoverContext,
-  HandoverCount,
-  HandoverEffects,
-  PeerKind,
-} from './handover-context.ts'
+import { HandoverContext } from './handover-context.ts'
+import type { HandoverCount, HandoverEffects, PeerKind } from './handover-context.ts'
 
 /** Far more than speakers send about all addresses in a rolling update of a large cluster. */
 const MAX_SEQS = 50_000
@@ -47,11 +42,11 @@ export class Handover {
 
   /** `seq`: higher than any this node has sent before, such as the start time in ms. */
   constructor(self: string, peerKind: (name: string) => PeerKind, seq: number) {
-    this.#context = { self, peerKind, leaving: false, outbox: new HandoverOutbox(self, seq) }
+    this.#context = new HandoverContext(self, peerKind, seq)
   }
 
   get counts(): Readonly<Record<HandoverCount, number>> {
-    return this.#context.outbox.counts
+    return this.#context.counts
   }
 
   /** Addresses that this node must answer for. */
@@ -143,7 +138,7 @@ export class Handover {
   }
 
   takeEffects(): HandoverEffects {
-    return this.#context.outbox.take()
+    return this.#context.take()
   }
 
   #change(ip: string, change: (address: AddressHandover) => void): void {

@@ -12,7 +12,7 @@ type Nodes = ReadonlySet<string>
 export class ServingNodes {
   readonly #states: ReadonlyMap<string, ServingState>
   /** Nodes by address that they do not forward. */
-  readonly #unforwarded: ReadonlyMap<string, Nodes>
+  readonly #unforwarded = new Map<string, Set<string>>()
   /** Nodes by network, see `networkKey`. Empty if all nodes have the same ones. */
   readonly #byNetwork = new Map<string, Set<string>>()
   readonly #prefixLengths = { 4: new Set<number>(), 6: new Set<number>() }
@@ -29,14 +29,10 @@ export class ServingNodes {
 
   private constructor(states: ReadonlyMap<string, ServingState>) {
     this.#states = states
-    const unforwarded = [...states].flatMap(([node, state]) =>
-      state.unforwarded.map((ip) => [formatIp(ip), node] as const),
-    )
-    const byIp = Map.groupBy(unforwarded, ([ip]) => ip)
-    this.#unforwarded = new Map(
-      [...byIp].map(([ip, entries]) => [ip, new Set(entries.map(([, node]) => node))]),
-    )
-    for (const [node, { networks }] of states) {
+    for (const [node, { networks, unforwarded }] of states) {
+      for (const ip of unforwarded.map(formatIp)) {
+        this.#unforwarded.set(ip, (this.#unforwarded.get(ip) ?? new Set()).add(node))
+      }
       for (const { prefix, length } of networks) {
         const key = networkKey(prefix, length)
         this.#byNetwork.set(key, (this.#byNetwork.get(key) ?? new Set()).add(node))
