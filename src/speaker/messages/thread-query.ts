@@ -1,4 +1,5 @@
 /** Query to another thread, with a time limit. */
+import { withTimeout } from '../../adapters/process/delay.ts'
 import type { Clock } from '../../ports/clock.ts'
 
 /** Metrics and /debug/view do without a thread that takes longer. */
@@ -7,7 +8,7 @@ const TIMEOUT_MS = 1000
 export class ThreadQuery<T> {
   readonly #clock: Clock
   readonly #send: () => void
-  readonly #pending = new Set<(answer: { readonly answer: T } | undefined) => void>()
+  #next = Promise.withResolvers<{ readonly answer: T }>()
 
   constructor(clock: Clock, send: () => void) {
     this.#clock = clock
@@ -16,20 +17,14 @@ export class ThreadQuery<T> {
 
   /** Resolves with undefined if no answer arrives in time. */
   fetch(): Promise<{ readonly answer: T } | undefined> {
-    return new Promise((resolve) => {
-      const timer = this.#clock.after(TIMEOUT_MS, () => finish(undefined))
-      const finish = (answer: { readonly answer: T } | undefined) => {
-        timer.cancel()
-        this.#pending.delete(finish)
-        resolve(answer)
-      }
-      this.#pending.add(finish)
-      this.#send()
-    })
+    const answer = withTimeout(this.#clock, TIMEOUT_MS, this.#next.promise)
+    this.#send()
+    return answer
   }
 
   /** Answers all pending queries. */
   resolve(answer: T): void {
-    for (const finish of this.#pending) finish({ answer })
+    this.#next.resolve({ answer })
+    this.#next = Promise.withResolvers()
   }
 }
