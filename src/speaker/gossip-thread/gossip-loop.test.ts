@@ -23,6 +23,8 @@ async function start() {
       profile: LAN,
       detection: 'steady',
       preemptDelayMs: 0,
+      startDelayMs: 0,
+      revision: 0,
       security: { ...NO_ENCRYPTION },
     },
     {

@@ -34,16 +34,12 @@ const MEMBERLIST_LEASE_MS = 4000
 /** A leaving node stays at least this long, so that its leave message gets sent. */
 const MIN_LEAVE_MS = 50
 
-/** Defaults of `startDelayMs` and `revision`: 0. */
-export interface GossipLoopOptions
-  extends
-    Omit<GossipThreadOptions, 'keys' | 'securityOptions' | 'startDelayMs' | 'revision'>,
-    Partial<Pick<GossipThreadOptions, 'startDelayMs' | 'revision'>> {
+export interface GossipLoopOptions extends Omit<GossipThreadOptions, 'keys' | 'securityOptions'> {
   /** The keys change when the Secret changes. */
   readonly security: Omit<Security, 'keys'> & { keys: Security['keys'] }
 }
 
-export interface GossipLoopDeps extends MembershipDeps {
+export interface GossipLoopDeps extends Omit<MembershipDeps, 'onChange' | 'userMessage'> {
   readonly toPacket: (message: GossipToPacket) => void
   /** Allows the packet thread to answer for this long. */
   readonly renewLease: (ms: number) => void
@@ -135,10 +131,10 @@ export class GossipLoop {
         ...(detectorProfile && { detectorProfile }),
         probeHost: (ip) => toPacket({ kind: 'probeHost', ip }),
       },
-      this.#deps,
       {
+        ...this.#deps,
         // A member that has joined again may have announced addresses of this node.
-        changed: (isJoin) => {
+        onChange: (isJoin) => {
           this.#members = undefined
           this.#elect(isJoin)
         },

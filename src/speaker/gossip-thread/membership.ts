@@ -1,20 +1,17 @@
 /** Membership of this speaker in the gossip cluster: joins the other speakers, reports members and faults. */
 import { decodeCanServe, decodeMacs, decodeServing } from '../../core/memberlist/node-metadata.ts'
 import { withTimeout } from '../../adapters/process/delay.ts'
-import type { SocketAddress } from '../../core/memberlist/effects.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
 import { isUsable } from '../../core/memberlist/members.ts'
 import type { Member } from '../../core/memberlist/members.ts'
 import { formatIpBytes } from '../../core/net/ip.ts'
 import { formatMac } from '../../core/net/mac.ts'
 import type { DeadNodes } from '../../core/node-failure/dead-nodes.ts'
-import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
-import type { Log } from '../../ports/log.ts'
 import type { GossipToMain, SpeakerMacsMessage } from '../messages/messages.ts'
 import { sendChanges } from '../send-changes.ts'
 import { GossipShell } from './gossip-shell.ts'
-import type { GossipShellOptions } from './gossip-shell.ts'
+import type { GossipShellDeps, GossipShellOptions } from './gossip-shell.ts'
 import { Joiner } from './joiner.ts'
 
 /** Members that are asked for their state in a resync; the first reply is enough. */
@@ -24,27 +21,19 @@ const FAULT_INTERVAL_MS = 1000
 /** If no member replies within this time, this node is alone or isolated. */
 const RESYNC_TIMEOUT_MS = 2000
 
-export interface MembershipDeps {
-  readonly clock: Clock
+export interface MembershipDeps extends Omit<GossipShellDeps, 'membersChanged'> {
   /** Returns the Unix time. */
   readonly unixMs: () => number
-  readonly log: Log
-  readonly random: () => number
   readonly toMain: (message: GossipToMain) => void
   readonly toPacket: (message: SpeakerMacsMessage) => void
-}
-
-export interface MembershipEvents {
   /** `isJoin`: a member has joined, or joined again. */
-  changed(isJoin: boolean): void
-  userMessage(payload: Uint8Array, from: SocketAddress): void
+  readonly onChange: (isJoin: boolean) => void
 }
 
 export class Membership {
   readonly shell: GossipShell
   readonly joiner: Joiner
   readonly #deps: MembershipDeps
-  readonly #events: MembershipEvents
   readonly #faultTimer: DeadlineTimer
   #names: ReadonlySet<string> = new Set()
   /** Number of speaker pods; 0 if unknown. */
@@ -68,13 +57,11 @@ export class Membership {
   private constructor(
     { bindAddress, bindPort }: GossipShellOptions,
     deps: MembershipDeps,
-    events: MembershipEvents,
     shell: GossipShell,
   ) {
     const { clock, log, toMain } = deps
     this.shell = shell
     this.#deps = deps
-    this.#events = events
     this.joiner = new Joiner({
       clock,
       log,
@@ -84,7 +71,7 @@ export class Membership {
       onJoined: () => {
         shell.run((node, now) => node.holdDown.initialJoinDone(now))
         toMain({ kind: 'joined' })
-        events.changed(false)
+        deps.onChange(false)
       },
     })
     const sendFaults = sendChanges(
@@ -100,18 +87,13 @@ export class Membership {
   }
 
   /** Rejects if the address cannot be bound. */
-  static async start(
-    options: GossipShellOptions,
-    deps: MembershipDeps,
-    events: MembershipEvents,
-  ): Promise<Membership> {
+  static async start(options: GossipShellOptions, deps: MembershipDeps): Promise<Membership> {
     let onMembersChanged = () => undefined as void
     const shell = await GossipShell.open(options, {
       ...deps,
       membersChanged: () => onMembersChanged(),
-      userMessage: (payload, from) => events.userMessage(payload, from),
     })
-    const membership = new Membership(options, deps, events, shell)
+    const membership = new Membership(options, deps, shell)
     onMembersChanged = () => membership.#onMembersChanged()
     onMembersChanged()
     return membership
@@ -186,7 +168,7 @@ export class Membership {
     this.#sendMacs({ kind: 'speakerMacs', macs })
     const before = this.#names
     this.#names = new Set(members.map(({ name }) => name))
-    this.#events.changed(!this.#names.isSubsetOf(before))
+    this.#deps.onChange(!this.#names.isSubsetOf(before))
   }
 
   #publishDeadNodes(): void {
