@@ -10,7 +10,6 @@ import { referenceTo } from '../adapters/kubernetes/owned-metadata.ts'
 import { createUrgentClient } from '../adapters/kubernetes/urgent-client.ts'
 import { involvedObjectOf } from '../adapters/kubernetes/involved-object.ts'
 import { probeTcpPort } from '../adapters/sockets/tcp-port-probe.ts'
-import type { ConfigProblem } from '../core/config/config-problem.ts'
 import { REPLACED } from '../core/diagnosis/kube-proxy.ts'
 import { DETECTOR_PROFILES } from '../core/failure-detector/detector-profiles.ts'
 import { PODS, SERVICES } from '../ports/resources.ts'
@@ -23,7 +22,6 @@ import { createServingReporter } from './diagnostics/serving-reporter.ts'
 import type { ReportServing } from './diagnostics/serving-reporter.ts'
 import { CandidateTable } from './kubernetes/candidate-table.ts'
 import { ConfigHealth } from './kubernetes/config-health.ts'
-import type { ConfigPart } from './kubernetes/config-health.ts'
 import { reportDeadNodes } from './node-failure/dead-node-reporter.ts'
 import { newAddressFinder } from './kubernetes/moved-node.ts'
 import { OwnerTable } from './kubernetes/owner-table.ts'
@@ -93,7 +91,7 @@ export function startMainThread(deps: MainThreadDeps): MainThread {
     statusOptions,
     recordEvent,
     publishSessions: (bgpSessions) => configurationState.extend({ bgpSessions }),
-    configProblems: (problems) => reporting.setConfigProblems('bgp', problems),
+    configProblems: (problems) => reporting.configHealth.setProblems('bgp', problems),
     updated: () => reporting.unannounced.update(),
     announcedChanged,
   })
@@ -178,7 +176,6 @@ function startReporting(
     },
   })
   const state = speakerState(namespace, self, pod)
-  const configHealth = new ConfigHealth()
   const configurationState = new ConfigurationStateWriter(deps, state)
   const urgentClient = createUrgentClient(clock, cluster, deps.clientWithTimeout)
   const setDeadNodes =
@@ -204,16 +201,11 @@ function startReporting(
     serviceReporter,
     unannounced,
     diagnosis: startDiagnosis(deps, configurationState),
-    configHealth,
+    configHealth: new ConfigHealth((problems) => configurationState.set(problems)),
     configurationState,
     /** Undefined with `--dead-nodes=off`. */
     setDeadNodes,
     statusOptions,
-    /** Takes the result of a check. Empty: this part of the configuration is in use. */
-    setConfigProblems(part: ConfigPart, problems: readonly ConfigProblem[]) {
-      configHealth.setProblems(part, problems)
-      configurationState.set(configHealth.problems)
-    },
     setPeers: trackPeers(self, { statusWriter, serviceReporter, unannounced }),
   }
 }
@@ -257,7 +249,7 @@ function startReconciler(
         mainThread.bgp.announcer.setSpeakers(readyNodes)
       },
       endpointSlice: (change) => mainThread.filterClient?.setEndpointSlice(change),
-      configProblems: (problems) => mainThread.setConfigProblems('pools', problems),
+      configProblems: (problems) => mainThread.configHealth.setProblems('pools', problems),
       updated() {
         mainThread.configHealth.countUpdate()
         mainThread.usedAddresses.update()
