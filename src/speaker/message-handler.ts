@@ -1,6 +1,6 @@
 /** Handles the messages of the worker threads on the main thread, and sends them queries. */
 import type { ForwardingResults } from '../core/diagnosis/forwarding-monitor.ts'
-import type { SpeakerMetrics } from './diagnostics/metrics.ts'
+import { SpeakerMetrics } from './diagnostics/metrics.ts'
 import type {
   CurrentOwner,
   GossipThreadView,
@@ -16,6 +16,7 @@ import type { MainThread } from './start-main-thread.ts'
 const MAX_REFUSED_PORTS = 100
 
 export class MessageHandler {
+  readonly metrics = new SpeakerMetrics()
   readonly gossipView: ThreadQuery<GossipThreadView | undefined>
   readonly packetCounters: ThreadQuery<PacketCounters>
   readonly currentOwners: ThreadQuery<readonly CurrentOwner[]>
@@ -27,12 +28,10 @@ export class MessageHandler {
   joined = false
   readonly #deps: SpeakerDeps
   readonly #mainThread: MainThread
-  readonly #metrics: SpeakerMetrics
 
-  constructor(deps: SpeakerDeps, mainThread: MainThread, metrics: SpeakerMetrics) {
+  constructor(deps: SpeakerDeps, mainThread: MainThread) {
     this.#deps = deps
     this.#mainThread = mainThread
-    this.#metrics = metrics
     const { clock, threads } = deps
     this.gossipView = new ThreadQuery(clock, () => threads.toGossip({ kind: 'view' }))
     this.packetCounters = new ThreadQuery(clock, () => threads.toPacket({ kind: 'counters' }))
@@ -72,7 +71,7 @@ export class MessageHandler {
         return
       }
       case 'takeovers':
-        return this.#metrics.recordTakeovers(message.takeovers)
+        return this.metrics.recordTakeovers(message.takeovers)
       case 'faults':
         return diagnosis.setGossipFaults(message.faults)
       case 'deadNodes':

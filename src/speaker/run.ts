@@ -2,7 +2,6 @@
 import { once } from 'node:events'
 import { clockUntil } from '../adapters/process/clock.ts'
 import { withTimeout } from '../adapters/process/delay.ts'
-import { SpeakerMetrics } from './diagnostics/metrics.ts'
 import { speakerRoutes } from './diagnostics/routes.ts'
 import type { SpeakerRoutes } from './diagnostics/routes.ts'
 import { isReplaced } from './bgp/replacement.ts'
@@ -30,8 +29,7 @@ export function runSpeaker(deps: SpeakerDeps, stop: AbortSignal): Speaker {
   const running = new AbortController()
   const clock = clockUntil(running.signal, deps.clock)
   const mainThread = startMainThread({ ...deps, clock, signal: running.signal })
-  const metrics = new SpeakerMetrics()
-  const messages = new MessageHandler(deps, mainThread, metrics)
+  const messages = new MessageHandler(deps, mainThread)
   const { reconciler, statusWriter, bgp } = mainThread
   const notReady = () => [
     ...(reconciler.synced ? [] : ['API objects not listed yet']),
@@ -51,15 +49,7 @@ export function runSpeaker(deps: SpeakerDeps, stop: AbortSignal): Speaker {
   })
   return {
     notReady,
-    routes: speakerRoutes({
-      ...mainThread,
-      gossipView: messages.gossipView,
-      packetCounters: messages.packetCounters,
-      currentOwners: messages.currentOwners,
-      node: deps.options.node,
-      metrics,
-      notReady,
-    }),
+    routes: speakerRoutes({ ...mainThread, ...messages, node: deps.options.node, notReady }),
     done: Promise.race([shutdown(), failure]).finally(() => running.abort()),
   }
 }

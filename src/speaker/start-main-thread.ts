@@ -54,6 +54,8 @@ export interface MainThread extends Reporting, DataPath {
 }
 
 export function startMainThread(deps: MainThreadDeps): MainThread {
+  const { clock, threads, options } = deps
+  const self = options.node
   const recordEvent: RecordEvent = (key, type, reason, message, ...details) => {
     deps.log.info(reason, { service: key, message })
     const service = reconciler.service(key)
@@ -61,9 +63,9 @@ export function startMainThread(deps: MainThreadDeps): MainThread {
     deps.recorder.record(involvedObjectOf(service, SERVICES), type, reason, message, ...details)
   }
   const table = new CandidateTable({
-    self: deps.options.node,
-    ...deps.options,
-    now: () => deps.clock.now(),
+    self,
+    ...options,
+    now: () => clock.now(),
     onChange(services) {
       const keys = [...services]
       bgp.announcer.setChanged(keys)
@@ -72,20 +74,17 @@ export function startMainThread(deps: MainThreadDeps): MainThread {
     },
     isAnnounced: (service) => bgp.announcer.isAnnounced(service),
   })
-  const explainBgp = (service: string) => bgp.announcer.explainUnannounced(service)
   const announcedChanged = (service?: string) => {
     dataPath.updateOwnAddresses?.()
     if (service !== undefined) dataPath.egress.setChanged([service])
   }
-  const onReported = (service: string, node: string | undefined) =>
-    reconciler.setLastOwner(service, node)
   const reporting = startReporting(deps, {
     recordEvent,
-    explainBgp,
     announcedChanged,
-    onReported,
+    explainBgp: (service) => bgp.announcer.explainUnannounced(service),
+    onReported: (service, node) => reconciler.setLastOwner(service, node),
   })
-  const { statusOptions, configurationState } = reporting
+  const { owners, diagnosis, serviceReporter, statusOptions, configurationState } = reporting
   const bgp: BgpParts = startBgp(deps, {
     table,
     statusOptions,
@@ -96,49 +95,46 @@ export function startMainThread(deps: MainThreadDeps): MainThread {
     announcedChanged,
   })
   const reportServing = createServingReporter(
-    deps.options.node,
-    (message) => deps.threads.toGossip(message),
-    reporting.diagnosis,
+    self,
+    (message) => threads.toGossip(message),
+    diagnosis,
   )
   const dataPath = startDataPath(deps, {
-    ...{
-      table,
-      recordEvent,
-      owners: reporting.owners,
-      diagnosis: reporting.diagnosis,
-      reportServing,
-    },
-    findOwned: () => reporting.serviceReporter.announcedAddresses,
+    table,
+    recordEvent,
+    owners,
+    diagnosis,
+    reportServing,
+    findOwned: () => serviceReporter.announcedAddresses,
     findAnnounced() {
-      const { serviceReporter } = reporting
       const announced = [...serviceReporter.announcedAddresses, ...bgp.reporter.addresses]
       return { announced: announced.map(({ ip }) => ip), routes: bgp.reporter.routes }
     },
   })
   const addressMonitor = new AddressMonitor({
-    clock: deps.clock,
-    self: deps.options.node,
-    owners: reporting.owners,
+    clock,
+    self,
+    owners,
     table,
-    check: (vips) => deps.threads.toPacket({ kind: 'checkForwarding', vips }),
+    check: (vips) => threads.toPacket({ kind: 'checkForwarding', vips }),
     isProxied: () => ![undefined, REPLACED].includes(dataPath.kubeProxy.state),
     onChange: (unforwarded) => reportServing({ unforwarded }),
   })
   const usedAddresses = new UsedAddresses({
-    clock: deps.clock,
+    clock,
     getConfig: () => table.config,
     wasAnnounced: (ip) => (reporting.statusWriter.synced ? table.wasAnnounced(ip) : undefined),
-    toPacket: (message) => deps.threads.toPacket(message),
+    toPacket: (message) => threads.toPacket(message),
     publish: (usedAddresses) => configurationState.extend({ usedAddresses }),
   })
   const nodePrefixes = new NodePrefixes({
-    clock: deps.clock,
+    clock,
     getConfig: () => table.config,
     publish: (prefixes) => configurationState.extend({ prefixes }),
   })
   const checks = { addressMonitor, reportServing, usedAddresses, nodePrefixes }
   const mainThread = { ...reporting, ...dataPath, ...checks, table, bgp }
-  const reconciler: Reconciler = startReconciler(deps, table, mainThread)
+  const reconciler: Reconciler = startReconciler(deps, mainThread)
   return { ...mainThread, reconciler }
 }
 
@@ -213,11 +209,11 @@ function startReporting(
 /** Connects the reconciler with the threads and the reports. */
 function startReconciler(
   deps: MainThreadDeps,
-  table: CandidateTable,
   mainThread: Omit<MainThread, 'reconciler'>,
 ): Reconciler {
   const { log, threads, options, restart } = deps
   const { namespace, profile, labels, node: self, bindAddress } = options
+  const { table } = mainThread
   const findNewAddress = newAddressFinder(bindAddress)
   const checkAddress = () => {
     const address = findNewAddress(table.nodes.get(self))

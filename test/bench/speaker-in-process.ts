@@ -26,7 +26,6 @@ import { AnsweredVipTable } from '../../src/speaker/packet-thread/answered-vip-t
 import { PacketStats } from '../../src/speaker/packet-thread/packet-stats.ts'
 import { startMainThread } from '../../src/speaker/start-main-thread.ts'
 import { MessageHandler } from '../../src/speaker/message-handler.ts'
-import { SpeakerMetrics } from '../../src/speaker/diagnostics/metrics.ts'
 import { FakeCluster } from '../fakes/cluster.ts'
 import { SimulatedClock } from './simulated-clock.ts'
 
@@ -236,7 +235,7 @@ export class SpeakerInProcess {
       restart: () => undefined,
     }
     const mainThread = startMainThread({ ...deps, signal: this.#stop.signal })
-    new MessageHandler(deps, mainThread, new SpeakerMetrics())
+    new MessageHandler(deps, mainThread)
     this.#packetToMain({ kind: 'interfaces', names: [INTERFACE.name], networks: [], macs: [] })
     await this.clock.advance(1000)
   }
