@@ -7,13 +7,9 @@ import type { Labels } from '../../core/config/label-selector.ts'
 import { buildTakeoverAnnotation } from '../../core/config/takeover-annotation.ts'
 import { describeTakeover } from '../../core/election/ownership-text.ts'
 import type { AddressCandidates } from '../../core/election/eligibility.ts'
+import type { AddressConflict, ConflictChanges } from '../../core/layer2/address-conflicts.ts'
 import type { Clock } from '../../ports/clock.ts'
-import type {
-  AddressConflict,
-  CandidateChanges,
-  ConflictPolicy,
-  OwnerView,
-} from '../messages/messages.ts'
+import type { CandidateChanges, ConflictPolicy, OwnerView } from '../messages/messages.ts'
 import { conflictResolved, conflictWarning, toConflictCondition } from './conflict-text.ts'
 import { delayReports } from './delayed-reports.ts'
 import type { AnnouncedService } from './l2-status-writer.ts'
@@ -125,10 +121,7 @@ export class ServiceReporter {
   }
 
   /** Records events on the Services of this node that use the addresses. */
-  reportConflicts(changes: {
-    readonly warnings: readonly AddressConflict[]
-    readonly resolved: readonly AddressConflict[]
-  }): void {
+  reportConflicts(changes: Pick<ConflictChanges, 'warnings' | 'resolved'>): void {
     const early = changes.warnings.filter((conflict) => !this.#recordConflict(conflict))
     this.#earlyWarnings = [...this.#earlyWarnings, ...early]
     for (const conflict of changes.resolved) {

@@ -15,10 +15,14 @@ import type { ForwardingResults } from '../../core/diagnosis/forwarding-monitor.
 import type { CandidateChanges } from '../../core/election/candidate-index.ts'
 import type { HandoverCount } from '../../core/election/handover-context.ts'
 import type { AddressOwners, CurrentOwner, OwnerView } from '../../core/election/owner-view.ts'
-import type { CompletedTakeover, Takeover } from '../../core/election/takeover.ts'
+import type { Takeover } from '../../core/election/takeover.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
 import type { GossipView } from '../../core/gossip/view.ts'
-import type { AddressConflict, ConflictKind } from '../../core/layer2/address-conflicts.ts'
+import type {
+  AddressConflict,
+  ConflictChanges,
+  ConflictKind,
+} from '../../core/layer2/address-conflicts.ts'
 import type { AnnouncedVip } from '../../core/layer2/vip-table.ts'
 import type { RequestKind } from '../../core/layer2/responder.ts'
 import type { GroupMembership } from '../../core/layer2/solicited-node-groups.ts'
@@ -33,12 +37,10 @@ export type {
   AddressConflict,
   AddressOwners,
   CandidateChanges,
-  CompletedTakeover,
   CurrentOwner,
   DeadNodes,
   GroupMembership,
   OwnerView,
-  Takeover,
 }
 
 // ——— main → gossip ———
@@ -186,11 +188,7 @@ export type PacketToMain =
   /** Solicited-node multicast groups to join; all others are left. */
   | { readonly kind: 'groups'; readonly groups: readonly GroupMembership[] }
   /** Address conflicts to report by events. */
-  | {
-      readonly kind: 'conflictChanges'
-      readonly warnings: readonly AddressConflict[]
-      readonly resolved: readonly AddressConflict[]
-    }
+  | ({ readonly kind: 'conflictChanges' } & Pick<ConflictChanges, 'warnings' | 'resolved'>)
   /** All address conflicts, each time they change. */
   | { readonly kind: 'conflicts'; readonly conflicts: readonly AddressConflict[] }
   | { readonly kind: 'counters'; readonly counters: PacketCounters }
@@ -198,14 +196,16 @@ export type PacketToMain =
   | { readonly kind: 'stopped' }
   | LogMessage
 
+export interface VipCounters {
+  readonly ip: string
+  requestsReceived: number
+  responsesSent: number
+  gratuitousSent: number
+}
+
 export interface PacketCounters {
   /** By VIP, for MetalLB's metallb_layer2_* metrics. */
-  readonly vips: readonly {
-    readonly ip: string
-    readonly requestsReceived: number
-    readonly responsesSent: number
-    readonly gratuitousSent: number
-  }[]
+  readonly vips: readonly Readonly<VipCounters>[]
   /** Frames not answered, by reason. */
   readonly drops: Readonly<Record<string, number>>
   /** Frames answered, by kind of request. */

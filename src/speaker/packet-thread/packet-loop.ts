@@ -300,7 +300,7 @@ export class PacketLoop {
     for (const socket of [this.#arp, this.#neighbor]) {
       this.#stats.countDrop('queueFull', socket.takeDropCount())
     }
-    const counters = this.#stats.snapshot(this.#conflicts.all, this.#interfaces.view())
+    const counters = this.#stats.view(this.#conflicts.all, this.#interfaces.view())
     this.#ports.toMain({ kind: 'counters', counters })
   }
 

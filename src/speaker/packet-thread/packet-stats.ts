@@ -2,16 +2,10 @@
 import type { ConflictKind } from '../../core/layer2/address-conflicts.ts'
 import type { RequestKind } from '../../core/layer2/responder.ts'
 import type { AnnouncedVip, Vip, VipTable } from '../../core/layer2/vip-table.ts'
-import type { AddressConflict, PacketCounters } from '../messages/messages.ts'
+import type { AddressConflict, PacketCounters, VipCounters } from '../messages/messages.ts'
 import type { PacketDropReason } from './drop-reasons.ts'
 
 const MAX_VIPS = 20_000
-
-interface VipCounters {
-  requestsReceived: number
-  responsesSent: number
-  gratuitousSent: number
-}
 
 export class PacketStats {
   #vips = new Map<string, VipCounters>()
@@ -49,16 +43,17 @@ export class PacketStats {
     if (frames > 0) this.#drops.set(reason, (this.#drops.get(reason) ?? 0) + frames)
   }
 
-  snapshot(
+  /** Not a copy: post it at once. */
+  view(
     conflicts: readonly AddressConflict[],
     interfaces: PacketCounters['interfaces'],
   ): PacketCounters {
     return {
-      vips: [...this.#vips].map(([ip, counters]) => ({ ip, ...counters })),
+      vips: [...this.#vips.values()],
       drops: Object.fromEntries(this.#drops),
-      answers: { ...this.#answers },
+      answers: this.#answers,
       conflicts,
-      conflictsDetected: { ...this.#conflicts },
+      conflictsDetected: this.#conflicts,
       interfaces,
     }
   }
@@ -66,7 +61,7 @@ export class PacketStats {
   #countersOf(ip: string): VipCounters {
     let counters = this.#vips.get(ip)
     if (!counters) {
-      counters = { requestsReceived: 0, responsesSent: 0, gratuitousSent: 0 }
+      counters = { ip, requestsReceived: 0, responsesSent: 0, gratuitousSent: 0 }
       this.#vips.set(ip, counters)
     }
     return counters
