@@ -18,11 +18,7 @@ export function watchKeys(
   return watchFiles({
     directory,
     current: keys,
-    read: (current) => {
-      const change = compareKeys(current, readSecretFiles(directory))
-      if (change.kind === 'refused') return { problem: change.reason }
-      return { changed: change.kind === 'same' ? undefined : change.keys }
-    },
+    read: (current) => compareKeys(current, readSecretFiles(directory)),
     use: (current) => {
       logKeys(log, current)
       changed(current)

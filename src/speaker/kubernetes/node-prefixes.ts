@@ -9,6 +9,7 @@ import { PrefixHistory, parseGlobalPrefixes } from '../../core/config/interface-
 import { formatPrefix } from '../../core/wire/bgp/prefix.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
+import { sendChanges } from '../send-changes.ts'
 
 const INTERVAL_MS = 2000
 
@@ -24,16 +25,17 @@ export class NodePrefixes {
   readonly #deps: NodePrefixesDeps
   readonly #history = new PrefixHistory()
   readonly #timer: DeadlineTimer
-  #published = '[]'
+  readonly #publish: NodePrefixesDeps['publish']
 
   constructor(deps: NodePrefixesDeps) {
     this.#deps = deps
+    this.#publish = sendChanges(deps.publish, [])
     this.#timer = new DeadlineTimer(deps.clock, () => this.update())
   }
 
   /** Call it after each change of pools. */
   update(): void {
-    const { getConfig, publish, read = readAddresses } = this.#deps
+    const { getConfig, read = readAddresses } = this.#deps
     const pools = [...(getConfig()?.pools.values() ?? [])].flatMap(({ prefix }) => prefix ?? [])
     const names = [...new Set(pools.map((it) => it.interface))].sort()
     if (names.length > 0) {
@@ -42,9 +44,7 @@ export class NodePrefixes {
       this.#timer.setDelay(INTERVAL_MS)
     }
     const prefixes = names.flatMap((name) => this.#history.newest(name) ?? [])
-    const text = JSON.stringify(prefixes)
-    if (text !== this.#published) publish(prefixes)
-    this.#published = text
+    this.#publish(prefixes)
   }
 }
 

@@ -12,6 +12,7 @@ import type { Ip } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { AddressConflict, MainToPacket } from '../messages/messages.ts'
+import { sendChanges } from '../send-changes.ts'
 
 /** A host that was found may still turn out to be a node, whose kernel replies late. */
 const CONFIRM_MS = 1000
@@ -42,10 +43,11 @@ export class UsedAddresses {
   #readAt = -Infinity
   #confirmAt = -Infinity
   readonly #timer: DeadlineTimer
-  #published = '[]'
+  readonly #publish: UsedAddressesDeps['publish']
 
   constructor(deps: UsedAddressesDeps) {
     this.#deps = deps
+    this.#publish = sendChanges(deps.publish, [])
     this.#timer = new DeadlineTimer(deps.clock, () => this.update())
   }
 
@@ -61,7 +63,7 @@ export class UsedAddresses {
 
   /** Call it after each change of pools or Services. */
   update(): void {
-    const { clock, wasAnnounced, toPacket, publish } = this.#deps
+    const { clock, wasAnnounced, toPacket } = this.#deps
     if (clock.now() < this.#confirmAt) return
     for (const [mac, conflicts] of Map.groupBy(this.#hosts, (it) => it.mac)) {
       if (new Set(conflicts.map(({ ip }) => ip)).size > MAX_PER_HOST) this.#proxies.add(mac)
@@ -77,9 +79,7 @@ export class UsedAddresses {
     const byIp = new Map(hosts.map(({ ip, mac }) => [ip, { ip, mac }]))
     const gateways = this.#findGateways().filter((ip) => !byIp.has(ip))
     const addresses = [...gateways.map((ip) => ({ ip })), ...byIp.values()]
-    const text = JSON.stringify(addresses)
-    if (text !== this.#published) publish(addresses)
-    this.#published = text
+    this.#publish(addresses)
     this.#timer.setDelay(ROUTES_INTERVAL_MS)
   }
 

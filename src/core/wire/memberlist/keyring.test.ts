@@ -38,21 +38,16 @@ for (const [what, of, keys] of [
 }
 
 for (const [what, current, of, expected] of [
-  ['same keys', [OLD, NEW], { secretkey: 'old', 'secretkey-next': 'new' }, { kind: 'same' }],
-  [
-    'a key added',
-    [OLD],
-    { secretkey: 'old', 'secretkey-next': 'new' },
-    { kind: 'changed', keys: [OLD, NEW] },
-  ],
+  ['same keys', [OLD, NEW], { secretkey: 'old', 'secretkey-next': 'new' }, {}],
+  ['a key added', [OLD], { secretkey: 'old', 'secretkey-next': 'new' }, { changed: [OLD, NEW] }],
   [
     'another primary key',
     [OLD, NEW],
     { secretkey: 'new', 'secretkey-old': 'old' },
-    { kind: 'changed', keys: [NEW, OLD] },
+    { changed: [NEW, OLD] },
   ],
-  ['a key removed', [NEW, OLD], { secretkey: 'new' }, { kind: 'changed', keys: [NEW] }],
-  ['still no encryption', [], {}, { kind: 'same' }],
+  ['a key removed', [NEW, OLD], { secretkey: 'new' }, { changed: [NEW] }],
+  ['still no encryption', [], {}, {}],
 ] as const) {
   test(`memberlist/keyring: change: ${what}`, () => {
     assert.deepEqual(compareKeys(current, files(of)), expected)
@@ -70,8 +65,8 @@ for (const [what, current, of, because] of [
 ] as const) {
   test(`memberlist/keyring: change: ${what}`, () => {
     const change = compareKeys(current, files(of))
-    assert.ok(change.kind === 'refused')
-    assert.match(change.reason, because)
+    assert.equal(change.changed, undefined)
+    assert.match(change.problem ?? '', because)
   })
 }
 

@@ -37,11 +37,12 @@ export function loadKeys(files: ReadonlyMap<string, Uint8Array>): readonly Uint8
   return keys.slice(0, MAX_KEYS)
 }
 
-export type KeyChange =
-  | { readonly kind: 'same' }
-  | { readonly kind: 'changed'; readonly keys: readonly Uint8Array[] }
-  /** The current keys stay in use. `reason` says why and what to do. */
-  | { readonly kind: 'refused'; readonly reason: string }
+/** Empty if the keys are the same. */
+export interface KeyChange {
+  readonly changed?: readonly Uint8Array[]
+  /** Why the current keys stay in use, and what to do. */
+  readonly problem?: string
+}
 
 /**
  * Compares the keys in use with changed files. Encryption cannot be switched on or off at run time.
@@ -53,15 +54,15 @@ export function compareKeys(
   const keys = loadKeys(files)
   if (keys.length === 0 && current.length > 0) {
     const reason = `${PRIMARY} is missing or empty, gossip stays encrypted with the old keys`
-    return { kind: 'refused', reason: `${reason}; restart the speakers to disable encryption` }
+    return { problem: `${reason}; restart the speakers to disable encryption` }
   }
   if (keys.length > 0 && current.length === 0) {
     const reason = `${PRIMARY} was added, gossip stays unencrypted`
-    return { kind: 'refused', reason: `${reason}; restart the speakers to enable encryption` }
+    return { problem: `${reason}; restart the speakers to enable encryption` }
   }
   const isSame =
     keys.length === current.length && keys.every((key, i) => sameBytes(key, current[i] ?? EMPTY))
-  return isSame ? { kind: 'same' } : { kind: 'changed', keys }
+  return isSame ? {} : { changed: keys }
 }
 
 /** Identifies a key in logs without revealing it: 8 hex digits of its sha256. */
