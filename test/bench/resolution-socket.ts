@@ -14,7 +14,7 @@ import { LinkMonitor } from '../../src/adapters/sockets/netlink.ts'
 import { encodeFilter } from '../../src/adapters/sockets/packet-filters.ts'
 import type { Ip } from '../../src/core/net/ip.ts'
 import type { Mac } from '../../src/core/net/mac.ts'
-import { decodeEthernet, sameMac } from '../../src/core/wire/ethernet.ts'
+import { decodeEthernet, isMacAt } from '../../src/core/wire/ethernet.ts'
 import { RESOLUTION_PROTOCOLS } from './resolution-protocols.ts'
 import type { ResolutionProtocol, ResolutionReply } from './resolution-protocols.ts'
 
@@ -76,7 +76,7 @@ export class ResolutionSocket {
       const frame = decodeEthernet(this.#buffer.subarray(0, must(length, 'recvfrom')))
       const reply = frame.ok ? this.#protocol.decodeReply(frame.value) : undefined
       // Gratuitous ARP goes to the broadcast address and answers no request.
-      if (reply && sameMac(reply.targetMac, this.#mac)) return reply
+      if (reply && isMacAt(reply.targetMac, 0, this.#mac)) return reply
     }
   }
 }

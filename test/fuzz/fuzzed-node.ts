@@ -6,7 +6,7 @@ import { GossipNode } from '../../src/core/gossip/node.ts'
 import { LAN } from '../../src/core/memberlist/memberlist-profiles.ts'
 import type { Random } from '../../src/core/random.ts'
 import type { Security } from '../../src/core/wire/memberlist/security.ts'
-import { decodeStream } from '../../src/core/wire/memberlist/stream.ts'
+import { StreamReader } from '../../src/core/wire/memberlist/stream.ts'
 import type { Side, StreamMessage } from '../../src/core/wire/memberlist/stream.ts'
 import { seeded } from '../sim/seeded.ts'
 import { below, pick } from './mutate.ts'
@@ -96,7 +96,7 @@ export class FuzzedNode {
   }
 
   #decode(bytes: Uint8Array, side: Side): StreamMessage | undefined {
-    const message = decodeStream(bytes, side, this.#security)
+    const message = new StreamReader(side, this.#security).read(bytes)
     return message.ok ? message.value : undefined
   }
 

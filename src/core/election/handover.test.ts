@@ -92,7 +92,7 @@ class Speakers {
   }
 
   get answering(): string[] {
-    return [...this.all].flatMap(([name, it]) => (it.answered.includes(VIP) ? [name] : []))
+    return [...this.all].flatMap(([name, it]) => (it.isAnswered(VIP) ? [name] : []))
   }
 }
 
@@ -266,9 +266,9 @@ test('election/handover: the old owner answers on while no other takes the addre
   const before = sent
   tickUntil(11 * RELEASE_TIMEOUT_MS)
   assert.equal(sent, before + 10)
-  assert.deepEqual(a.answered, [VIP])
+  assert.equal(a.isAnswered(VIP), true)
   a.onClaimed([VIP], speakers.now)
-  assert.deepEqual(a.answered, [])
+  assert.equal(a.isAnswered(VIP), false)
 })
 
 test('election/handover: a leaving speaker releases its addresses and takes none', () => {
@@ -295,7 +295,7 @@ test('election/handover: messages about addresses that are not in the API are ig
   for (const kind of ['release', 'taken'] as const) {
     a.receive({ kind, from: 'b', seq: 1, tags: TAGS, ips: [VIP] }, 0)
   }
-  assert.deepEqual(a.answered, [])
+  assert.equal(a.isAnswered(VIP), false)
   assert.deepEqual(a.takeEffects(), { send: [], changed: new Set() })
 })
 

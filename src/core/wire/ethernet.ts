@@ -54,8 +54,6 @@ export function encodeEthernet(frame: EthernetFrame): Uint8Array {
   return bytes
 }
 
-export const sameMac = (a: Mac, b: Mac): boolean => isMacAt(a, 0, b)
-
 export function isMacAt(bytes: Uint8Array, offset: number, mac: Mac): boolean {
   for (let i = 0; i < MAC_LENGTH; i++) if (bytes[offset + i] !== mac[i]) return false
   return true

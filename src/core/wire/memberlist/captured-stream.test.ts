@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { aesGcm } from '../../../adapters/sockets/aes-gcm.ts'
 import { labelHeader } from './security.ts'
 import type { Security } from './security.ts'
-import { decodeStream, encodeStream } from './stream.ts'
+import { StreamReader, encodeStream } from './stream.ts'
 import type { PushNodeState, Side, StreamMessage } from './stream.ts'
 
 interface Stream {
@@ -396,9 +396,9 @@ for (const { what, by, side, compression, bytes: text, message } of STREAMS) {
   const bytes = hex(text)
   const version = (side === 'dialer' ? labelHeader(by.label).length : 0) + 5
   test(`memberlist/captured-stream: ${what}`, () => {
-    assert.deepEqual(decodeStream(bytes, side, by), { ok: true, value: message })
+    assert.deepEqual(new StreamReader(side, by).read(bytes), { ok: true, value: message })
     for (let length = 0; length < bytes.length; length++) {
-      const part = decodeStream(bytes.subarray(0, length), side, by)
+      const part = new StreamReader(side, by).read(bytes.subarray(0, length))
       assert.deepEqual(part, { ok: false, reason: 'truncated' }, `${length} bytes`)
     }
     if (by.keys.length > 0 && bytes[version] === 0) return

@@ -19,7 +19,7 @@ import { compress } from './compress.ts'
 import { encodeMessage } from './messages.ts'
 import type { Message } from './messages.ts'
 import { compound, decodePacket } from './packet.ts'
-import { decodeStream } from './stream.ts'
+import { StreamReader } from './stream.ts'
 import { VSN } from './version.ts'
 
 const RUNS = Number(process.env['FUZZ_RUNS'] ?? 300)
@@ -59,7 +59,7 @@ for (const security of SECURITIES) {
       values += decodePacket(plain ?? datagram(random, security), security).messages.length
       for (const side of ['dialer', 'acceptor'] as const) {
         const bytes = plain ?? stream(random, side, security)
-        values += Number(decodeStream(bytes, side, security).ok)
+        values += Number(new StreamReader(side, security).read(bytes).ok)
       }
     }
     assert.ok(values > RUNS, `only ${values} values: the inputs are too broken`)
@@ -138,7 +138,7 @@ fuzz('a truncated stream is decoded without an exception at any length', (seed) 
   for (let i = 0; i < 20; i++) {
     const whole = stream(random, 'dialer', CLEAR)
     for (let end = 0; end <= Math.min(whole.length, 500); end++) {
-      decodeStream(whole.subarray(0, end), 'dialer', CLEAR)
+      new StreamReader('dialer', CLEAR).read(whole.subarray(0, end))
     }
   }
 })

@@ -8,7 +8,7 @@ import { compress } from './compress.ts'
 import { encodeMessage } from './messages.ts'
 import type { Message } from './messages.ts'
 import { compound, decodePacket } from './packet.ts'
-import { MAX_STREAM_BYTES, StreamReader, decodeStream, encodeStream } from './stream.ts'
+import { MAX_STREAM_BYTES, StreamReader, encodeStream } from './stream.ts'
 import type { PushNodeState } from './stream.ts'
 import { VSN } from './version.ts'
 
@@ -133,14 +133,17 @@ for (const [what, bytes, reason] of [
   ],
 ] as const) {
   test(`memberlist/limits: a stream with ${what}: ${reason}`, () => {
-    assert.deepEqual(decodeStream(bytes, 'dialer', CLEAR), { ok: false, reason })
+    assert.deepEqual(new StreamReader('dialer', CLEAR).read(bytes), { ok: false, reason })
   })
 }
 
 test('memberlist/limits: an encrypted stream of more than 20 MiB is dropped at its header', () => {
   const sealed = { ...CLEAR, keys: [new Uint8Array(32)] }
   const bytes = Uint8Array.of(0x0a, 0x01, 0x40, 0x00, 0x01)
-  assert.deepEqual(decodeStream(bytes, 'dialer', sealed), { ok: false, reason: 'streamTooLong' })
+  assert.deepEqual(new StreamReader('dialer', sealed).read(bytes), {
+    ok: false,
+    reason: 'streamTooLong',
+  })
 })
 
 test('memberlist/limits: decoding a long push/pull byte by byte takes linear time', () => {

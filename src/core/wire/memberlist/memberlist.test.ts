@@ -9,7 +9,7 @@ import { decodeMessage, encodeMessage } from './messages.ts'
 import type { Message } from './messages.ts'
 import { decodePacket, encodePacket } from './packet.ts'
 import type { Security } from './security.ts'
-import { decodeStream, encodeStream } from './stream.ts'
+import { StreamReader, encodeStream } from './stream.ts'
 import type { StreamMessage } from './stream.ts'
 
 const hex = (text: string) => new Uint8Array(Buffer.from(text, 'hex'))
@@ -72,7 +72,10 @@ const STREAM =
   '0a0000002e01000102030405060708090a0bd94f702ca7b92cf542359170836c2c6044348ee953856fefee2eb7496ee4d270e4'
 test('memberlist/stream: an encrypted ping', () => {
   assert.equal(toHex(encodeStream(PING, 'dialer', false, ENCRYPTED)), STREAM)
-  assert.deepEqual(decodeStream(hex(STREAM), 'dialer', ENCRYPTED), { ok: true, value: PING })
+  assert.deepEqual(new StreamReader('dialer', ENCRYPTED).read(hex(STREAM)), {
+    ok: true,
+    value: PING,
+  })
 })
 
 test('memberlist/lzw: decodes what it encodes, with full code tables too', () =>
@@ -92,7 +95,7 @@ test('memberlist/packet, stream: decoders return messages or drop reasons for an
         const bytes = Uint8Array.of(type, ...rest)
         for (const security of [PLAIN, ENCRYPTED]) {
           decodePacket(bytes, security)
-          decodeStream(bytes, 'dialer', security)
+          new StreamReader('dialer', security).read(bytes)
         }
       },
     ),

@@ -8,7 +8,7 @@ import { decoded, drop } from '../../decoded.ts'
 import { EMPTY, bigEndian, concat, copyOf, readBigEndian } from '../bytes.ts'
 import { compress, decompress } from './compress.ts'
 import type { CompressDropReason } from './compress.ts'
-import { STRUCTS, TYPE } from './messages.ts'
+import { STRUCTS, TYPE, encodeMessage } from './messages.ts'
 import type { Ack, Ping } from './messages.ts'
 import { codec } from './msgpack.ts'
 import type { Struct } from './msgpack.ts'
@@ -89,22 +89,14 @@ function encodeBody(message: StreamMessage): Uint8Array {
       return concat(type, header, ...nodes.map((node) => NODE.encode(node)), userState)
     }
     case 'ping':
-      return concat(type, STRUCTS.ping.encode(message))
     case 'ackResp':
-      return concat(type, STRUCTS.ackResp.encode(message))
+      return encodeMessage(message)
     case 'user':
       return concat(type, USER.encode({ userMsgLen: message.payload.length }), message.payload)
     case 'err':
       return concat(type, ERR.encode(message))
   }
 }
-
-/** `bytes`: everything received from `side`. */
-export const decodeStream = (
-  bytes: Uint8Array,
-  side: Side,
-  security: Security,
-): Decoded<StreamMessage, StreamDropReason> => new StreamReader(side, security).read(bytes)
 
 /**
  * Incremental decoder of one message. It keeps the nodes of a push/pull that it has decoded, so
