@@ -48,7 +48,7 @@ export async function tryList(
 ): Promise<ReadResult<readonly KubeObject[]>> {
   const permission = describePermission('list', resource, options.namespace)
   const result = await tryRead(permission, () => cluster.list(resource, options))
-  return 'value' in result ? { value: result.value ?? [] } : result
+  return mapResult(result, (objects) => objects ?? [])
 }
 
 /** Returns what `parse` returns for each object; undefined: it does not know the object. */
@@ -88,8 +88,8 @@ export function explainError(error: unknown, permission: string): string {
 
 /** Returns the values, or ends the plugin if one is unavailable. */
 export function requireAll<T>(results: readonly ReadResult<T>[]): readonly T[] {
-  const reasons = results.flatMap((it) => ('unavailable' in it ? [it.unavailable] : []))
-  if (reasons.length === 0) return results.flatMap((it) => ('value' in it ? [it.value] : []))
+  const reasons = results.flatMap((it) => it.unavailable ?? [])
+  if (reasons.length === 0) return results.map(({ value }) => value as T)
   if (reasons.length === results.length && reasons.every((reason) => reason.endsWith(TIMEOUT))) {
     const message = `the API server does not respond: ${TIMEOUT}. The speakers go on announcing without it`
     throw new CliError(EXIT_UNAVAILABLE, message)

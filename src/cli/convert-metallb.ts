@@ -45,7 +45,7 @@ async function readCluster(options: Options): Promise<readonly KubeObject[]> {
       objects.map((object) => ({ ...object, kind: resource.kind })),
     )
   const pools = await list(ADDRESS_POOLS)
-  if ('value' in pools && pools.value.length > 0) {
+  if (pools.value?.length) {
     return requireAll([pools, await list(COMMUNITIES)]).flat()
   }
   // MetalLB's manifest and its chart named it differently.

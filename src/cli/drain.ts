@@ -75,7 +75,7 @@ export async function drain(
     isWaiting ? timeoutMs : 0,
     (open) => onProgress(`${open} open connections`),
   )
-  const openConnections = 'value' in connections ? connections.value : null
+  const openConnections = connections.value ?? null
   return {
     data: { ...data, openConnections },
     text: [
@@ -125,7 +125,7 @@ function describeConnections(
   connections: ReadResult<number>,
   hasWaited: boolean,
 ): string {
-  if ('unavailable' in connections) {
+  if (connections.unavailable !== undefined) {
     return `Open connections that still go through ${node}: unknown, ${connections.unavailable}`
   }
   const { value } = connections

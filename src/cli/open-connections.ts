@@ -17,7 +17,7 @@ export async function fetchOpenConnections(
   pod: string,
 ): Promise<ReadResult<number>> {
   const result = await fetchFromSpeaker(connection, pod, PATH)
-  if ('unavailable' in result) return result
+  if (result.unavailable !== undefined) return result
   return parseOpenConnections(result.value)
 }
 
@@ -41,7 +41,7 @@ export async function waitForConnections(
   const deadline = performance.now() + timeoutMs
   for (;;) {
     const result = await count()
-    if ('unavailable' in result || result.value === 0) return result
+    if (result.unavailable !== undefined || result.value === 0) return result
     onProgress(result.value)
     if (performance.now() + POLL_MS > deadline) return result
     await new Promise((resolve) => setTimeout(resolve, POLL_MS))

@@ -63,7 +63,7 @@ async function listFrrConfigurations({ cluster, metallbNamespace: namespace }: C
   const list = (options?: ListOptions) =>
     listParsed(cluster, FRR_CONFIGURATIONS, parseFrrConfiguration, options)
   const all = await list()
-  return 'value' in all ? all : list({ namespace })
+  return all.unavailable === undefined ? all : list({ namespace })
 }
 
 type ConfigMapData = Readonly<Record<string, string>>
@@ -110,7 +110,7 @@ async function readPluginObjects({
     for (const version of versions) {
       const resource: Resource = { ...names, kind, version, namespaced: false }
       const list = await listParsed(cluster, resource, (it) => parsePluginObject(kind, it))
-      if ('unavailable' in list || list.value.length > 0) return list
+      if (list.unavailable !== undefined || list.value.length > 0) return list
     }
     return { value: [] }
   })

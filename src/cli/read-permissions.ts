@@ -21,7 +21,7 @@ export async function readMissingPermissions(
 ): Promise<ReadResult<readonly string[]>> {
   const { cluster, metallbNamespace: namespace } = connection
   const pods = await tryList(cluster, PODS, { namespace })
-  if ('unavailable' in pods) return pods
+  if (pods.unavailable !== undefined) return pods
   const accounts = new Map(
     pods.value.map((pod) => [parsePodObject(pod)?.component, accountOf(pod)]),
   )

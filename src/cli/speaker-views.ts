@@ -74,7 +74,7 @@ async function readSpeakerView(
   pod: string,
 ): Promise<ReadResult<SpeakerView>> {
   const result = await fetchFromSpeaker(connection, pod, VIEW_PATH)
-  return 'value' in result ? parseSpeakerView(result.value) : result
+  return result.unavailable === undefined ? parseSpeakerView(result.value) : result
 }
 
 /** Returns the JSON that a speaker serves at `path`. */

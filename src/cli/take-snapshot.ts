@@ -1,7 +1,6 @@
 /** Takes the snapshot on which the commands report: lists of objects and, if needed, the speakers' views. */
 import type { ListOptions } from '../ports/cluster.ts'
 import { SERVICES, SNAPSHOT_RESOURCES, scopeOf } from '../ports/resources.ts'
-import type { ReadResult } from '../report/snapshot/read-result.ts'
 import {
   SNAPSHOT_PARTS,
   buildPartialSnapshot,
@@ -49,10 +48,10 @@ export async function takeSnapshot(
     const list = async (scope: ListOptions) =>
       parseSnapshotObjects(part, await tryList(cluster, resource, { ...selected, ...scope }))
     const all = await list({})
-    const isForbidden = 'unavailable' in all && all.unavailable.startsWith('no permission')
+    const isForbidden = all.unavailable?.startsWith('no permission')
     if (!isForbidden || ownNamespace === undefined || !OF_USERS.includes(part)) return all
     const own = await list({ namespace: ownNamespace })
-    if ('unavailable' in own) return all
+    if (own.unavailable !== undefined) return all
     isPartial = true
     return own
   }
@@ -60,15 +59,13 @@ export async function takeSnapshot(
     [P in SnapshotPart]: ReturnType<typeof read<P>>
   }
   const readViews = async (): Promise<SpeakerViewResults> => {
-    const speakers = valueOf(await lists.pods).filter(({ component }) => component === 'speaker')
+    const { value: pods = [] } = await lists.pods
+    const speakers = pods.filter(({ component }) => component === 'speaker')
     // Without a topic, any speaker can have the problem.
     if (!topic) return readSpeakerViews(connection, speakers)
-    const relevant = findRelevantNodes(
-      topic,
-      connection.namespace,
-      valueOf(await lists.services),
-      valueOf(await lists.l2Statuses),
-    )
+    const { value: services = [] } = await lists.services
+    const { value: statuses = [] } = await lists.l2Statuses
+    const relevant = findRelevantNodes(topic, connection.namespace, services, statuses)
     return readSpeakerViews(connection, selectSpeakers(speakers, relevant))
   }
   const [results, views] = await Promise.all([
@@ -85,6 +82,3 @@ export async function takeSnapshot(
     { ...options, namespace, takenAt: Date.now(), views },
   )
 }
-
-const valueOf = <T>(result: ReadResult<readonly T[]>): readonly T[] =>
-  'value' in result ? result.value : []

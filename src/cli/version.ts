@@ -24,12 +24,12 @@ async function readClusterVersions(options: Options): Promise<Record<string, str
       tryList(cluster, PODS, { namespace }).then((list) => parseSnapshotObjects('pods', list)),
     ])
     const images = (component: string) => {
-      if ('unavailable' in pods) return pods.unavailable
+      if (pods.unavailable !== undefined) return pods.unavailable
       const all = pods.value.filter((pod) => pod.component === component)
       return [...new Set(all.flatMap((pod) => pod.images))].join(', ') || 'none'
     }
     return {
-      kubernetes: 'value' in kubernetes ? `${kubernetes.value}` : kubernetes.unavailable,
+      kubernetes: kubernetes.unavailable ?? `${kubernetes.value}`,
       controller: images('controller'),
       speaker: images('speaker'),
     }

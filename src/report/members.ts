@@ -48,13 +48,13 @@ export function reportMembers({
   const missing: { node: string; reason: string }[] = []
   if (unavailable.pods !== undefined) missing.push({ node: 'all', reason: unavailable.pods })
   for (const { node, view } of views) {
-    if ('unavailable' in view) missing.push({ node, reason: view.unavailable })
+    if (view.unavailable !== undefined) missing.push({ node, reason: view.unavailable })
     else if (view.value.gossip) observers.push({ node, members: view.value.gossip.members })
     else missing.push({ node, reason: 'memberlist is disabled, or its thread does not respond' })
   }
   const names = new Set(observers.flatMap((it) => it.members.map(({ name }) => name)))
   const members = [...names].sort().map((name) => toMemberRow(name, observers))
-  const disputed = findDisputed(views.flatMap(({ view }) => ('value' in view ? [view.value] : [])))
+  const disputed = findDisputed(views.flatMap(({ view }) => view.value ?? []))
   return {
     agreed: disputed.length === 0 && members.every(({ state }) => state !== 'disputed'),
     observers: observers.map(({ node }) => node).sort(),

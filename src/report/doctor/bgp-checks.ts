@@ -49,13 +49,13 @@ function checkDaemons(
   isFailing: boolean,
 ): DoctorCheck {
   const name = 'other BGP daemons'
-  if ('unavailable' in workloads) return { name, status: 'unknown', text: workloads.unavailable }
-  const cilium = 'value' in ciliumConfig ? ciliumConfig.value : undefined
+  if (workloads.unavailable !== undefined)
+    return { name, status: 'unknown', text: workloads.unavailable }
   const found = [
     ...DAEMONS.filter(([, matches]) => workloads.value.some(matches))
       .map(([daemon]) => daemon)
       .filter((daemon) => !usesFrrK8s || daemon !== 'FRR'),
-    ...(cilium?.['enable-bgp-control-plane'] === 'true' ? ['Cilium'] : []),
+    ...(ciliumConfig.value?.['enable-bgp-control-plane'] === 'true' ? ['Cilium'] : []),
   ]
   if (found.length === 0) return { name, status: 'ok', text: 'none known' }
   return {

@@ -34,7 +34,9 @@ export function checkValue<T>(
   check: (value: T) => Finding | readonly Finding[],
 ): DoctorCheck[] {
   const found: Finding | readonly Finding[] =
-    'value' in result ? check(result.value) : { status: 'unknown', text: result.unavailable }
+    result.unavailable === undefined
+      ? check(result.value)
+      : { status: 'unknown', text: result.unavailable }
   return [found].flat().map((it) => ({ name, ...it }))
 }
 
@@ -54,10 +56,9 @@ export function checkOtherLoadBalancers(
   namespace: string,
 ): DoctorCheck[] {
   const name = 'other load balancers'
-  const cilium = 'value' in ciliumConfig ? ciliumConfig.value : undefined
   const found = [
-    ...('value' in workloads ? findByWorkloads(workloads.value, namespace) : []),
-    ...('value' in pluginObjects ? findByPluginObjects(pluginObjects.value, cilium) : []),
+    ...findByWorkloads(workloads.value ?? [], namespace),
+    ...findByPluginObjects(pluginObjects.value ?? [], ciliumConfig.value),
   ]
   const checks = found.map((other): DoctorCheck => ({
     name,
@@ -65,9 +66,7 @@ export function checkOtherLoadBalancers(
     text: `${other.name}: ${other.object}`,
     remedy: other.remedy,
   }))
-  const missing = [workloads, pluginObjects].flatMap((result) =>
-    'unavailable' in result ? [result.unavailable] : [],
-  )
+  const missing = [workloads, pluginObjects].flatMap((result) => result.unavailable ?? [])
   if (missing.length > 0) return [...checks, { name, status: 'unknown', text: missing.join('; ') }]
   return checks.length > 0 ? checks : [{ name, status: 'ok', text: 'none' }]
 }
@@ -118,7 +117,7 @@ export function findCrdProblem(
 /** `namespace`: that of Bellwether. */
 export function checkWebhooks(environment: ClusterEnvironment, namespace: string): DoctorCheck[] {
   const { webhooks } = environment
-  if ('value' in webhooks && webhooks.value.length === 0) {
+  if (webhooks.value?.length === 0) {
     const remedy = 'apply the ValidatingWebhookConfiguration of the manifest'
     const text = 'there is none for metallb.io'
     return [{ name: 'webhooks', status: 'warning', text, remedy }]

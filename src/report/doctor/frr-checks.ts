@@ -13,8 +13,8 @@ export function checkFrrConfigurations(
   { crds, frrConfigurations }: ClusterEnvironment,
   { pods, flags }: Pick<Snapshot, 'pods' | 'flags'>,
 ): DoctorCheck[] {
-  if ('unavailable' in frrConfigurations) {
-    const isInstalled = 'value' in crds && crds.value.some(({ name }) => name === CRD)
+  if (frrConfigurations.unavailable !== undefined) {
+    const isInstalled = crds.value?.some(({ name }) => name === CRD)
     return isInstalled
       ? [{ name: NAME, status: 'unknown', text: frrConfigurations.unavailable }]
       : []

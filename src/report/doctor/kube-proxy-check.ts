@@ -37,9 +37,10 @@ export function checkKubeProxy(
     const remedy = 'start it there, unless another program has replaced it on these nodes'
     return [{ name, status: 'warning', text, remedy }]
   }
-  const { ciliumConfig } = environment
-  const cilium = 'value' in ciliumConfig ? ciliumConfig.value : undefined
-  if (replaced.length > 0 || cilium?.['kube-proxy-replacement'] === 'true') {
+  if (
+    replaced.length > 0 ||
+    environment.ciliumConfig.value?.['kube-proxy-replacement'] === 'true'
+  ) {
     const text =
       'replaced by another program: new connections to pods of a dead node are not sent to other pods at once'
     return [{ name, status: 'ok', text }]

@@ -41,8 +41,7 @@ const checkMutatingWebhook = ({
   checkValue(NAME, mutatingWebhooks, (webhooks) => {
     const webhook = webhooks.find(({ configuration }) => configuration === WEBHOOK)
     const isRunning =
-      'unavailable' in workloads ||
-      findByWorkloads(workloads.value, '').some(({ name }) => name === NAME)
+      !workloads.value || findByWorkloads(workloads.value, '').some(({ name }) => name === NAME)
     if (!webhook || isRunning) return []
     return {
       status: 'error',
@@ -52,7 +51,7 @@ const checkMutatingWebhook = ({
   })
 
 function checkDefinitions({ crds }: ClusterEnvironment): DoctorCheck[] {
-  if ('unavailable' in crds) return []
+  if (crds.unavailable !== undefined) return []
   const remedy = 'kubectl apply -f manifests/openelb/openelb.yaml'
   const problems = OPENELB_RESOURCES.flatMap((it) => findCrdProblem(it, crds.value) ?? [])
   return problems.map((problem) => ({ name: NAME, ...problem, remedy }))

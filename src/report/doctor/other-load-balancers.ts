@@ -163,8 +163,7 @@ const NETWORK_PLUGINS: readonly (readonly [name: string, image: RegExp])[] = [
 ]
 
 export function detectNetworkPlugins({ workloads }: ClusterEnvironment): string[] {
-  const daemonSets =
-    'value' in workloads ? workloads.value.filter(({ kind }) => kind === 'DaemonSet') : []
+  const daemonSets = (workloads.value ?? []).filter(({ kind }) => kind === 'DaemonSet')
   return NETWORK_PLUGINS.flatMap(([name, image]) =>
     daemonSets.some((it) => hasImage(it, image)) ? [name] : [],
   )

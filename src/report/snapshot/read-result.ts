@@ -1,14 +1,16 @@
 /** Result of reading something from the cluster: the value, or the reason why it is unavailable. */
-export type ReadResult<T> = { readonly value: T } | { readonly unavailable: string }
+export type ReadResult<T> =
+  | { readonly value: T; readonly unavailable?: never }
+  | { readonly value?: never; readonly unavailable: string }
 
 export const mapResult = <A, B>(result: ReadResult<A>, change: (value: A) => B): ReadResult<B> =>
-  'unavailable' in result ? result : { value: change(result.value) }
+  result.unavailable !== undefined ? result : { value: change(result.value) }
 
 /** Concatenates lists; the result is unavailable if one of them is. */
 export function concatResults<T>(
   results: readonly ReadResult<readonly T[]>[],
 ): ReadResult<readonly T[]> {
-  const reasons = results.flatMap((it) => ('unavailable' in it ? [it.unavailable] : []))
+  const reasons = results.flatMap((it) => it.unavailable ?? [])
   if (reasons.length > 0) return { unavailable: [...new Set(reasons)].join('; ') }
-  return { value: results.flatMap((it) => ('value' in it ? it.value : [])) }
+  return { value: results.flatMap((it) => it.value ?? []) }
 }

@@ -173,7 +173,7 @@ export function buildPartialSnapshot(
   const unavailable: Partial<Record<SnapshotPart, string>> = {}
   const entries = SNAPSHOT_PARTS.map((part) => {
     const result = results[part] ?? { unavailable: 'it was not requested' }
-    if ('value' in result) return [part, result.value]
+    if (result.unavailable === undefined) return [part, result.value]
     unavailable[part] = result.unavailable
     return [part, []]
   })

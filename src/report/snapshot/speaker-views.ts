@@ -138,7 +138,7 @@ export class SpeakerViews {
   constructor(results: SpeakerViewResults) {
     this.#queried = results.length > 0
     for (const { node, view } of results) {
-      if ('value' in view) this.available.set(node, view.value)
+      if (view.unavailable === undefined) this.available.set(node, view.value)
       else this.unavailable.set(node, view.unavailable)
     }
     for (const [node, { gossip }] of this.available) {
