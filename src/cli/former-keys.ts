@@ -3,8 +3,8 @@
  * Each function adds them to the result of one command. Keys that exist in both have only the current value.
  */
 import type { DrainPlan } from '../report/drain.ts'
-import type { DoctorCheck } from '../report/doctor/environment-checks.ts'
 import type { Explanation } from '../report/explain/explain.ts'
+import type { NamedFinding } from '../report/findings.ts'
 import type { MembersReport } from '../report/members.ts'
 import type { AddressUsage, PoolSummary, PoolsReport } from '../report/pools.ts'
 import type { StatusReport } from '../report/status.ts'
@@ -76,7 +76,7 @@ export const withFormerKeys = {
   /** `remaining`: Services on the node after the drain. */
   drainResult: (remaining: readonly string[]) => ({ remaining, left: remaining }),
 
-  doctor: (checks: readonly DoctorCheck[]) => ({
+  doctor: (checks: readonly NamedFinding[]) => ({
     checks: checks.map((check) => ({
       ...check,
       check: CHECKS[check.name] ?? check.name,

@@ -1,30 +1,27 @@
 /** Checks of `doctor` on BGP: sessions of all nodes, and other BGP daemons beside the speakers. */
 import { isFailing } from '../../core/bgp/peer-status.ts'
 import { formatList } from '../../core/format-list.ts'
+import { error, ok, unknown } from '../findings.ts'
+import type { Checks, Finding } from '../findings.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
-import type { DoctorCheck } from './environment-checks.ts'
 import type { ClusterEnvironment, Workload } from './environment.ts'
 
 /** Returns nothing if there is no BGPPeer. */
-export function checkSpeakerBgp(
-  index: SnapshotIndex,
-  environment: ClusterEnvironment,
-): DoctorCheck[] {
+export function checkSpeakerBgp(index: SnapshotIndex, environment: ClusterEnvironment): Checks {
   const { bgp, flags } = index.snapshot
-  if (bgp.peers.length === 0) return []
+  if (bgp.peers.length === 0) return {}
   const sessions = checkSessions(index)
   const others = checkDaemons(environment, flags.usesFrrK8s, sessions.status !== 'ok')
-  return [sessions, others]
+  return { 'BGP sessions': sessions, 'other BGP daemons': others }
 }
 
 /** The speakers connect to each peer, so their errors also say whether the port of the router is reachable. */
-function checkSessions({ snapshot, sessions }: SnapshotIndex): DoctorCheck {
-  const name = 'BGP sessions'
+function checkSessions({ snapshot, sessions }: SnapshotIndex): Finding {
   const missing = snapshot.unavailable.configurationStates ?? snapshot.unavailable.nodes
-  if (missing !== undefined) return { name, status: 'unknown', text: missing }
+  if (missing !== undefined) return unknown(missing)
   const failing = sessions.filter(isFailing)
   const count = `${sessions.filter((it) => it.established).length} of ${sessions.length} established`
-  if (failing.length === 0) return { name, status: 'ok', text: count }
+  if (failing.length === 0) return ok(count)
   const byError = Map.groupBy(
     failing,
     ({ peer, error = 'not established yet' }) => `${peer}: ${error}`,
@@ -33,7 +30,7 @@ function checkSessions({ snapshot, sessions }: SnapshotIndex): DoctorCheck {
     ([error, its]) => `${error} (${formatList(its.map((it) => it.node))})`,
   )
   const remedy = 'see kubectl bellwether bgp, and the table of errors in docs/bgp.md'
-  return { name, status: 'error', text: [count, ...errors].join('; '), remedy }
+  return error([count, ...errors].join('; '), remedy)
 }
 
 const DAEMONS: readonly (readonly [name: string, matches: (workload: Workload) => boolean])[] = [
@@ -47,22 +44,16 @@ function checkDaemons(
   { workloads, ciliumConfig }: ClusterEnvironment,
   usesFrrK8s: boolean,
   isFailing: boolean,
-): DoctorCheck {
-  const name = 'other BGP daemons'
-  if (workloads.unavailable !== undefined)
-    return { name, status: 'unknown', text: workloads.unavailable }
+): Finding {
+  if (workloads.unavailable !== undefined) return unknown(workloads.unavailable)
   const found = [
     ...DAEMONS.filter(([, matches]) => workloads.value.some(matches))
       .map(([daemon]) => daemon)
       .filter((daemon) => !usesFrrK8s || daemon !== 'FRR'),
     ...(ciliumConfig.value?.['enable-bgp-control-plane'] === 'true' ? ['Cilium'] : []),
   ]
-  if (found.length === 0) return { name, status: 'ok', text: 'none known' }
-  return {
-    name,
-    status: isFailing ? 'warning' : 'ok',
-    text: `${found.join(', ')} on the nodes`,
-    remedy:
-      'a router accepts one session from each address: if both peer with the same router, set sourceAddress in the BGPPeer, or remove the peer of the other daemon',
-  }
+  if (found.length === 0) return ok('none known')
+  const remedy =
+    'a router accepts one session from each address: if both peer with the same router, set sourceAddress in the BGPPeer, or remove the peer of the other daemon'
+  return { status: isFailing ? 'warning' : 'ok', text: `${found.join(', ')} on the nodes`, remedy }
 }

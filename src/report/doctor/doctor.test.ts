@@ -8,7 +8,6 @@ import { OPENELB_RESOURCES } from '../../core/openelb/crd/resources.ts'
 import { runDoctor } from './doctor.ts'
 import { parseCrd, parseKubeProxy, parseWebhooks, parseWorkload } from './environment.ts'
 import type { ClusterEnvironment } from './environment.ts'
-import { checkWebhooks } from './environment-checks.ts'
 
 const crds = CUSTOM_RESOURCES.flatMap((resource) => parseCrd(buildCrd(resource)) ?? [])
 const openElbCrds = OPENELB_RESOURCES.flatMap((resource) => parseCrd(buildCrd(resource)) ?? [])
@@ -409,7 +408,9 @@ test('doctor: the webhook of a policy engine is no problem', () => {
     webhooks: { value: [...webhooks('metallb-system'), ...foreign] },
   }
   assert.deepEqual(
-    checkWebhooks(environment, 'metallb-system').map(({ status }) => status),
+    runDoctor(healthy(), environment)
+      .filter(({ name }) => name.startsWith('webhook'))
+      .map(({ status }) => status),
     ['ok'],
   )
 })

@@ -1,14 +1,12 @@
-/**
- * Checks of `doctor` on the cluster around Bellwether: Kubernetes, kube-proxy, other load balancers, CRDs,
- * webhooks.
- */
+/** Checks of `doctor` on the cluster around Bellwether: Kubernetes, other load balancers, CRDs, webhooks. */
 import { compareText } from '../../core/compare.ts'
 import { canonicalJson } from '../../core/config/config-problem.ts'
 import { GROUP, buildCrd } from '../../core/config/crd/build-crd.ts'
 import { CUSTOM_RESOURCES } from '../../core/config/crd/custom-resources.ts'
 import type { CustomResource } from '../../core/config/crd/schema.ts'
+import { error, ok, unknown, warning } from '../findings.ts'
+import type { Finding, Findings } from '../findings.ts'
 import type { ReadResult } from '../snapshot/read-result.ts'
-import type { CheckStatus } from '../text/text.ts'
 import type { ClusterEnvironment, Crd, Webhook } from './environment.ts'
 import {
   detectNetworkPlugins,
@@ -16,134 +14,103 @@ import {
   findByWorkloads,
 } from './other-load-balancers.ts'
 
-export interface DoctorCheck {
-  /** One or two words, the same in all releases: `kube-proxy`. */
-  readonly name: string
-  readonly status: CheckStatus
-  /** Finding, or the reason why the data is unavailable. */
-  readonly text: string
-  readonly remedy?: string
-}
-
-type Finding = Omit<DoctorCheck, 'name'>
-
 /** Runs `check` on the value; the status is unknown if the value is unavailable. */
-export function checkValue<T>(
-  name: string,
-  result: ReadResult<T>,
-  check: (value: T) => Finding | readonly Finding[],
-): DoctorCheck[] {
-  const found: Finding | readonly Finding[] =
-    result.unavailable === undefined
-      ? check(result.value)
-      : { status: 'unknown', text: result.unavailable }
-  return [found].flat().map((it) => ({ name, ...it }))
-}
+export const checkValue = <T>(result: ReadResult<T>, check: (value: T) => Findings): Findings =>
+  result.unavailable === undefined ? check(result.value) : unknown(result.unavailable)
 
 const MIN_MINOR_VERSION = 31
 
-export const checkKubernetesVersion = ({ kubernetes }: ClusterEnvironment): DoctorCheck[] =>
-  checkValue('Kubernetes', kubernetes, (version) => {
+export const checkKubernetesVersion = ({ kubernetes }: ClusterEnvironment): Findings =>
+  checkValue(kubernetes, (version) => {
     const [, major = 0, minor = 0] = (/^v?(\d+)\.(\d+)/.exec(version) ?? []).map(Number)
-    if (major > 1 || minor >= MIN_MINOR_VERSION) return { status: 'ok', text: version }
+    if (major > 1 || minor >= MIN_MINOR_VERSION) return ok(version)
     const remedy = `upgrade Kubernetes to 1.${MIN_MINOR_VERSION} or newer`
-    return { status: 'error', text: version, remedy }
+    return error(version, remedy)
   })
 
 /** `namespace`: that of Bellwether. */
 export function checkOtherLoadBalancers(
   { workloads, pluginObjects, ciliumConfig }: ClusterEnvironment,
   namespace: string,
-): DoctorCheck[] {
-  const name = 'other load balancers'
+): Findings {
   const found = [
     ...findByWorkloads(workloads.value ?? [], namespace),
     ...findByPluginObjects(pluginObjects.value ?? [], ciliumConfig.value),
   ]
-  const checks = found.map((other): DoctorCheck => ({
-    name,
-    status: other.conflicts ? 'error' : 'warning',
-    text: `${other.name}: ${other.object}`,
-    remedy: other.remedy,
-  }))
+  const checks = found.map(({ name, object, conflicts, remedy }) =>
+    (conflicts ? error : warning)(`${name}: ${object}`, remedy),
+  )
   const missing = [workloads, pluginObjects].flatMap((result) => result.unavailable ?? [])
-  if (missing.length > 0) return [...checks, { name, status: 'unknown', text: missing.join('; ') }]
-  return checks.length > 0 ? checks : [{ name, status: 'ok', text: 'none' }]
+  if (missing.length > 0) return [...checks, unknown(missing.join('; '))]
+  return checks.length > 0 ? checks : ok('none')
 }
 
-export const checkNetworkPlugin = (environment: ClusterEnvironment): DoctorCheck[] =>
-  checkValue('network plugin', environment.workloads, () => {
-    const plugins = detectNetworkPlugins(environment)
+export const checkNetworkPlugin = ({ workloads }: ClusterEnvironment): Findings =>
+  checkValue(workloads, (value) => {
+    const plugins = detectNetworkPlugins(value)
     const text = plugins.join(', ') || 'no known plugin'
-    if (!plugins.includes('Calico')) return { status: 'ok', text }
+    if (!plugins.includes('Calico')) return ok(text)
     const remedy =
       'if Calico has BGP sessions with the same routers, its serviceLoadBalancerIPs must not overlap with our pools'
-    return { status: 'ok', text, remedy }
+    return { ...ok(text), remedy }
   })
 
-export const checkCrds = ({ crds }: ClusterEnvironment): DoctorCheck[] =>
-  checkValue('CRDs', crds, (value) => {
+export const checkCrds = ({ crds }: ClusterEnvironment): Findings =>
+  checkValue(crds, (value) => {
     const remedy = 'apply the CustomResourceDefinitions of your release (crds/, or the manifest)'
-    const checks = CUSTOM_RESOURCES.flatMap((resource) => findCrdProblem(resource, value) ?? [])
-    if (checks.length > 0) return checks.map((it) => ({ ...it, remedy }))
-    return { status: 'ok', text: `all ${CUSTOM_RESOURCES.length} are from this release` }
+    const checks = CUSTOM_RESOURCES.flatMap((it) => findCrdProblem(it, value, remedy) ?? [])
+    if (checks.length > 0) return checks
+    return ok(`all ${CUSTOM_RESOURCES.length} are from this release`)
   })
 
 /** `crds`: all that are installed. */
 export function findCrdProblem(
   resource: CustomResource,
   crds: readonly Crd[],
+  remedy: string,
 ): Finding | undefined {
   const name = `${resource.plural}.${resource.group ?? GROUP}`
   const installed = crds.find((crd) => crd.name === name)
-  if (!installed) return { status: 'error', text: `${name} is missing` }
+  if (!installed) return error(`${name} is missing`, remedy)
   const { versions } = buildCrd(resource)['spec'] as {
     versions: { name: string; schema: { openAPIV3Schema: unknown } }[]
   }
   const served = new Map(installed.versions.map((it) => [it.name, canonicalJson(it.schema)]))
   const list = (its: typeof versions) => its.map((it) => it.name).join(', ')
   const missing = versions.filter((it) => !served.has(it.name))
-  if (missing.length > 0) {
-    return { status: 'error', text: `${name} does not serve ${list(missing)}` }
-  }
+  if (missing.length > 0) return error(`${name} does not serve ${list(missing)}`, remedy)
   const different = versions.filter(
     (it) => served.get(it.name) !== canonicalJson(it.schema.openAPIV3Schema),
   )
   if (different.length === 0) return undefined
-  const text = `${name} ${list(different)} is from another release than this plugin`
-  return { status: 'warning', text }
+  return warning(`${name} ${list(different)} is from another release than this plugin`, remedy)
 }
 
 /** `namespace`: that of Bellwether. */
-export function checkWebhooks(environment: ClusterEnvironment, namespace: string): DoctorCheck[] {
-  const { webhooks } = environment
-  if (webhooks.value?.length === 0) {
+export function checkWebhooks(environment: ClusterEnvironment, namespace: string): Findings {
+  const { value: webhooks, unavailable } = environment.webhooks
+  if (unavailable !== undefined) return unknown(unavailable)
+  if (webhooks.length === 0) {
     const remedy = 'apply the ValidatingWebhookConfiguration of the manifest'
-    const text = 'there is none for metallb.io'
-    return [{ name: 'webhooks', status: 'warning', text, remedy }]
+    return warning('there is none for metallb.io', remedy)
   }
-  return [
-    ...checkValue('webhooks', webhooks, (value) => checkConfigurations(value, namespace)),
-    ...checkWebhookProbe(environment),
-  ]
-}
-
-function checkConfigurations(webhooks: readonly Webhook[], namespace: string): Finding[] {
   const isOurs = ({ service }: Webhook) => service?.split('/')[0] === namespace
   // Other webhooks, for example of a policy engine, may review these objects, too.
   const foreign = webhooks.filter((it) => !isOurs(it) && it.name.endsWith('.metallb.io'))
   const withoutCa = webhooks.filter((it) => isOurs(it) && !it.hasCaBundle)
   return [
-    ...firstByConfiguration(foreign).map((it): Finding => ({
-      status: 'error',
-      text: `${it.configuration} calls ${it.service ?? 'a URL'}, which does not belong to Bellwether (failurePolicy ${it.failurePolicy})`,
-      remedy: `if Bellwether runs in another namespace than ${namespace}, use --metallb-namespace; else kubectl delete validatingwebhookconfiguration ${it.configuration}`,
-    })),
-    ...firstByConfiguration(withoutCa).map((it): Finding => ({
-      status: 'error',
-      text: `${it.configuration} has no caBundle, so the API server does not trust the webhook`,
-      remedy: 'see the log of the leading controller, which writes the caBundle',
-    })),
+    ...firstByConfiguration(foreign).map((it) =>
+      error(
+        `${it.configuration} calls ${it.service ?? 'a URL'}, which does not belong to Bellwether (failurePolicy ${it.failurePolicy})`,
+        `if Bellwether runs in another namespace than ${namespace}, use --metallb-namespace; else kubectl delete validatingwebhookconfiguration ${it.configuration}`,
+      ),
+    ),
+    ...firstByConfiguration(withoutCa).map((it) =>
+      error(
+        `${it.configuration} has no caBundle, so the API server does not trust the webhook`,
+        'see the log of the leading controller, which writes the caBundle',
+      ),
+    ),
   ]
 }
 
@@ -153,36 +120,33 @@ const firstByConfiguration = (webhooks: readonly Webhook[]): Webhook[] =>
     .flatMap(([first]) => first ?? [])
     .sort((a, b) => compareText(a.configuration, b.configuration))
 
-const checkWebhookProbe = ({ webhookProbe }: ClusterEnvironment): DoctorCheck[] =>
-  checkValue('webhook reachable', webhookProbe, ({ rejected, response }) => {
-    if (rejected) return { status: 'ok', text: 'it rejected an invalid pool (dry run)' }
-    return {
-      status: 'error',
-      text: response,
-      remedy:
-        'the API server must reach port 9443 of the controller: check the controller pods, the endpoints of metallb-webhook-service, and firewalls between control plane and pods',
-    }
+/** Returns nothing if there is no webhook. */
+export function checkWebhookProbe({ webhooks, webhookProbe }: ClusterEnvironment): Findings {
+  if (webhooks.value?.length === 0) return []
+  return checkValue(webhookProbe, ({ rejected, response }) => {
+    if (rejected) return ok('it rejected an invalid pool (dry run)')
+    return error(
+      response,
+      'the API server must reach port 9443 of the controller: check the controller pods, the endpoints of metallb-webhook-service, and firewalls between control plane and pods',
+    )
   })
+}
 
-export const checkPermissions = ({ missingPermissions }: ClusterEnvironment): DoctorCheck[] =>
-  checkValue('permissions', missingPermissions, (missing) =>
-    missing.length === 0
-      ? { status: 'ok', text: 'controller and speakers have theirs' }
-      : {
-          status: 'error',
-          text: `missing: ${missing.join(', ')}`,
-          remedy: 'apply the whole manifest again, as an administrator of the cluster',
-        },
-  )
+export const checkPermissions = ({ missingPermissions }: ClusterEnvironment): Findings =>
+  checkValue(missingPermissions, (missing) => {
+    if (missing.length === 0) return ok('controller and speakers have theirs')
+    const remedy = 'apply the whole manifest again, as an administrator of the cluster'
+    return error(`missing: ${missing.join(', ')}`, remedy)
+  })
 
 /** Tutorials from before MetalLB 0.13 still use this ConfigMap. */
 export const checkLegacyConfig = (
   { legacyConfig }: ClusterEnvironment,
   namespace: string,
-): DoctorCheck[] =>
-  checkValue('old configuration', legacyConfig, (data) => {
+): Findings =>
+  checkValue(legacyConfig, (data) => {
     if (data?.['config'] === undefined) return []
     const text = 'the ConfigMap config has no effect: only MetalLB before 0.13 reads it'
     const remedy = `kubectl bellwether convert metallb | kubectl apply -f -; then kubectl -n ${namespace} delete configmap config`
-    return { status: 'warning', text, remedy }
+    return warning(text, remedy)
   })

@@ -1,6 +1,6 @@
 /** Detects other load balancers and network plugins by their workloads and objects. */
 import { compareText } from '../../core/compare.ts'
-import type { ClusterEnvironment, PluginObject, Workload } from './environment.ts'
+import type { PluginObject, Workload } from './environment.ts'
 
 export interface OtherLoadBalancer {
   readonly name: string
@@ -162,8 +162,8 @@ const NETWORK_PLUGINS: readonly (readonly [name: string, image: RegExp])[] = [
   ['Multus', /\bmultus-cni\b/],
 ]
 
-export function detectNetworkPlugins({ workloads }: ClusterEnvironment): string[] {
-  const daemonSets = (workloads.value ?? []).filter(({ kind }) => kind === 'DaemonSet')
+export function detectNetworkPlugins(workloads: readonly Workload[]): string[] {
+  const daemonSets = workloads.filter(({ kind }) => kind === 'DaemonSet')
   return NETWORK_PLUGINS.flatMap(([name, image]) =>
     daemonSets.some((it) => hasImage(it, image)) ? [name] : [],
   )

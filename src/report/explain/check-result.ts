@@ -1,4 +1,5 @@
 /** Result of one check of `explain`, with the fix if something is wrong. */
+import { STATUSES } from '../text/text.ts'
 import type { CheckStatus } from '../text/text.ts'
 
 export interface CheckResult {
@@ -60,10 +61,8 @@ const failed =
 export const error = failed('error')
 export const warning = failed('warning')
 
-const SEVERITY: readonly CheckStatus[] = ['ok', 'unknown', 'warning', 'error']
-
 export const worstStatus = (results: readonly CheckResult[]): CheckStatus =>
-  SEVERITY.findLast((status) => results.some((it) => it.status === status)) ?? 'ok'
+  STATUSES.findLast((status) => results.some((it) => it.status === status)) ?? 'ok'
 
 /** Returns the first error, or else the first warning: later problems are often its consequences. */
 export const firstProblem = (

@@ -2,7 +2,9 @@
  * Text of a report for terminals: blocks of styled spans, rendered with the colors that the caller chooses.
  */
 
-export type CheckStatus = 'ok' | 'warning' | 'error' | 'unknown'
+/** The worst one is last. */
+export const STATUSES = ['ok', 'unknown', 'warning', 'error'] as const
+export type CheckStatus = (typeof STATUSES)[number]
 
 export type TextStyle = 'ok' | 'warning' | 'error' | 'dim'
 

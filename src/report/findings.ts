@@ -1,0 +1,54 @@
+/** Findings of the checks of `explain` and `doctor`. The table that lists the checks gives them their names. */
+import type { CheckStatus } from './text/text.ts'
+
+export interface Fix {
+  /** Object to change, `IPAddressPool/first`. */
+  readonly object: string
+  /** An imperative without a full stop. */
+  readonly remedy: string
+}
+
+export interface Finding extends Partial<Fix> {
+  /** `unknown`: the data is unavailable, and the text says why. `warning`: it works, but not as it should. */
+  readonly status: CheckStatus
+  /** One line. */
+  readonly text: string
+  readonly details?: readonly string[]
+}
+
+/** Result of one check. Undefined: there is nothing to report. */
+export type Findings = Finding | readonly Finding[] | undefined
+
+/** By name of the check, in the order of the output. */
+export type Checks = Readonly<Record<string, Findings>>
+
+export const ok = (text: string, details?: readonly string[]): Finding => ({
+  status: 'ok',
+  text,
+  ...(details && { details }),
+})
+
+export const unknown = (reason: string): Finding => ({ status: 'unknown', text: reason })
+
+/** `fix`: only the remedy, if the object to change is the one that is checked. */
+const failed =
+  (status: 'error' | 'warning') =>
+  (text: string, fix: Fix | string, details?: readonly string[]): Finding => ({
+    status,
+    text,
+    ...(typeof fix === 'string' ? { remedy: fix } : fix),
+    ...(details && { details }),
+  })
+
+export const error = failed('error')
+export const warning = failed('warning')
+
+export interface NamedFinding extends Finding {
+  /** One or two words, the same in all releases: `kube-proxy`. */
+  readonly name: string
+}
+
+export const listFindings = (checks: Checks): NamedFinding[] =>
+  Object.entries(checks).flatMap(([name, findings = []]) =>
+    'status' in findings ? { name, ...findings } : findings.map((it) => ({ name, ...it })),
+  )
