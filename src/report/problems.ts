@@ -5,7 +5,8 @@ import { formatProblem } from '../core/config/config-problem.ts'
 import { formatList } from '../core/format-list.ts'
 import { parseTime } from '../core/rfc3339.ts'
 import { fixSession } from './explain/bgp-checks.ts'
-import { firstProblem, listProblems } from './explain/check-result.ts'
+import { listProblems, toResults } from './explain/check-result.ts'
+import type { CheckResult } from './explain/check-result.ts'
 import { runChecks } from './explain/explain.ts'
 import { findMissingInterfaces } from './explain/interface-checks.ts'
 import {
@@ -15,8 +16,8 @@ import {
   repairNode,
   repairSpeaker,
 } from './explain/node-fixes.ts'
-import type { Fix } from './explain/check-result.ts'
 import { checkConfiguration, checkController } from './explain/service-checks.ts'
+import type { Fix } from './findings.ts'
 import { NODE_NOT_READY } from './snapshot/bgp-sessions.ts'
 import { describeProblem } from './snapshot/network-problems.ts'
 import { readPoolOptions } from './snapshot/pool-options.ts'
@@ -54,7 +55,7 @@ export function findProblems(
   const problems = [
     ...serviceProblems,
     ...findAdvertisementProblems(index).filter(({ object }) => !hasProblem(object)),
-    ...toProblem(firstProblem([checkConfiguration(index, true)]), []),
+    ...toProblems(toResults({ configuration: checkConfiguration(index, true) })),
     ...findFailedPrograms(index),
     ...findReportedProblems(index),
     ...findForgottenDrains(index),
@@ -77,11 +78,11 @@ const findServiceProblems = (index: SnapshotIndex): ReportedProblem[] =>
     .flatMap((service) => {
       // While other speakers can announce the Service, one that is not ready or has a network problem does not affect it.
       // An address outside the subnets may have a route.
-      const checks = runChecks(index, service).filter(
+      const checks = runChecks(index, service, { onlyProblems: true }).filter(
         ({ name, status }) =>
           status !== 'warning' || !['speakers', 'gossip', 'subnet'].includes(name),
       )
-      return listProblems(checks).flatMap((check) => toProblem(check, [service.key]))
+      return toProblems(checks, [service.key])
     })
 
 /** Returns L2Advertisements with misspelled pools or interfaces. */
@@ -121,19 +122,18 @@ const findDeadNodeProblems = ({ snapshot, deadNodes }: SnapshotIndex): ReportedP
 /** Returns nodes that do not answer, and pods of Bellwether that are not ready. */
 export const findFailedPrograms = (index: SnapshotIndex): ReportedProblem[] => [
   ...findDeadNodeProblems(index),
-  ...toProblem(firstProblem([checkController(index, true)]), []),
+  ...toProblems(toResults({ controller: checkController(index, true) })),
   ...findSpeakerProblems(index),
 ]
 
-function toProblem(
-  check: ReturnType<typeof firstProblem>,
-  services: readonly string[],
-): ReportedProblem[] {
-  if (!check) return []
-  const { name, status, text, fix } = check
-  const severity = status === 'error' ? 'error' : 'warning'
-  return [{ severity, ...fix, reason: `${name}: ${text}`, services }]
-}
+const toProblems = (
+  checks: readonly CheckResult[],
+  services: readonly string[] = [],
+): ReportedProblem[] =>
+  listProblems(checks).map(({ name, status, text, fix }) => {
+    const severity = status === 'error' ? 'error' : 'warning'
+    return { severity, ...fix, reason: `${name}: ${text}`, services }
+  })
 
 /** Returns the problems that the speakers detect in the network. */
 const findReportedProblems = (index: SnapshotIndex): ReportedProblem[] =>

@@ -6,7 +6,7 @@ import { rangeContains } from '../core/net/ip-range.ts'
 import { formatIp, parseIp } from '../core/net/ip.ts'
 import type { Ip } from '../core/net/ip.ts'
 import { describeConflict } from '../core/reasons/address-conflicts.ts'
-import { firstProblem } from './explain/check-result.ts'
+import { listProblems } from './explain/check-result.ts'
 import { runChecks } from './explain/explain.ts'
 import type { L2Status } from '../core/cluster-objects/objects.ts'
 import { addressesOf, describeAddress } from './snapshot/addresses.ts'
@@ -108,7 +108,7 @@ function locateAddress(index: SnapshotIndex, ip: Ip): AddressLocation {
   const conflictsKnown =
     conflicts.length > 0 ||
     (node !== undefined && speakerViews.available.get(node)?.packet !== undefined)
-  const problem = service && firstProblem(runChecks(index, service))
+  const [problem] = service ? listProblems(runChecks(index, service, { onlyProblems: true })) : []
   return {
     ...address,
     ...(shares && { shares }),

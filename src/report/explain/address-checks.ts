@@ -15,24 +15,23 @@ import {
 import { formatIp, sameIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'
+import { error, ok, unknown, warning } from '../findings.ts'
+import type { Checks, Finding, Fix } from '../findings.ts'
 import type { ServiceObject } from '../snapshot/service-object.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
-import { error, ok, unknown, warning } from './check-result.ts'
-import type { CheckResult, Fix } from './check-result.ts'
-import { serviceRef } from './service-checks.ts'
 
-export function checkAddress(index: SnapshotIndex, service: Service): CheckResult[] {
+export function checkAddress(index: SnapshotIndex, service: Service): Checks {
   const missing = index.snapshot.unavailable.pools
   if (missing !== undefined) {
     const ips = service.ingress.join(', ')
-    const address = ips === '' ? explainPending(index, service, missing) : ok('address', ips)
-    return [unknown('pools', missing), unknown('sharing', missing), address]
+    const address = ips === '' ? explainPending(index, service, missing) : ok(ips)
+    return { pools: unknown(missing), sharing: unknown(missing), address }
   }
   const parsed = index.allocator.parseRequest(service)
   if (!parsed.ok) {
-    const fix = requestFix(service)
-    return [error('pools', parsed.problem, fix), checkAssignedAddress(index, service)]
+    const pools = error(parsed.problem, correctRequest(service))
+    return { pools, address: checkAssignedAddress(index, service) }
   }
   const { request } = parsed
   const pools =
@@ -45,28 +44,26 @@ export function checkAddress(index: SnapshotIndex, service: Service): CheckResul
       : checkMissingAddress(index, service, request)
   // Only a Service that needs another address needs a pool: it keeps that of a pool that is taken out of use.
   const isKept = pools.status === 'error' && address.status === 'ok'
-  return [
-    isKept ? ok(pools.name, `${pools.text}, but it keeps its address`, pools.details) : pools,
-    checkSharing(index, service, request),
+  return {
+    pools: isKept ? ok(`${pools.text}, but it keeps its address`, pools.details) : pools,
+    sharing: checkSharing(index, service, request),
     address,
-  ]
+  }
 }
 
 /** The controller restores a status at least this often. */
 const MAX_OVERWRITTEN_AGE_MS = 600_000
 
 /** Users of one namespace cannot read the pools, but the events of their Service. */
-function explainPending(index: SnapshotIndex, service: Service, missing: string): CheckResult {
+function explainPending(index: SnapshotIndex, service: Service, missing: string): Finding {
   const event = index.lastEvent(service.key, ['AllocationFailed'])
-  if (!event) return unknown('address', missing)
+  if (!event) return unknown(missing)
   const remedy = `correct the request of Service ${service.key}, or ask an administrator to change the pools`
-  return error('address', `none: ${event.message}`, { object: serviceRef(service), remedy })
+  return error(`none: ${event.message}`, remedy)
 }
 
-const requestFix = (service: Service): Fix => ({
-  object: serviceRef(service),
-  remedy: `correct the requested address of Service ${service.key}`,
-})
+const correctRequest = ({ key }: Service): string =>
+  `correct the requested address of Service ${key}`
 
 const formatNames = (pools: readonly Pool[]): string => pools.map(({ name }) => name).join(' and ')
 
@@ -76,19 +73,18 @@ function checkPools(
   { config, namespaces }: Snapshot,
   service: Service,
   request: AddressRequest,
-): CheckResult {
-  const name = 'pools'
+): Finding {
   if (config.pools.size === 0) {
     const remedy =
       'create an IPAddressPool with unused addresses of the segment; from a ConfigMap of MetalLB before 0.13: kubectl bellwether convert metallb'
-    return error(name, 'there is no IPAddressPool', { object: 'IPAddressPool', remedy })
+    return error('there is no IPAddressPool', { object: 'IPAddressPool', remedy })
   }
   const labels = namespaces.get(service.namespace) ?? {}
   const { pools, skipped } = candidatePools(config.pools, service, request.pool, labels)
   const reasons = skipped.map(({ pool, reason }) => `${pool}: ${reason}`)
   if (pools.length > 0) {
     const origin = request.pool === undefined ? 'allowed' : 'requested by the Service'
-    return ok(name, `${formatList(pools.map((pool) => pool.name))} (${origin})`, reasons)
+    return ok(`${formatList(pools.map((pool) => pool.name))} (${origin})`, reasons)
   }
   const text =
     request.pool === undefined
@@ -99,7 +95,7 @@ function checkPools(
   const fix = skipped[0]
     ? skippedPoolFix(service, skipped[0], [...config.pools.keys()])
     : { object: 'IPAddressPool', remedy: 'create an IPAddressPool' }
-  return error(name, text, fix, reasons)
+  return error(text, fix, reasons)
 }
 
 /** Returns what makes the pool available to the Service. */
@@ -107,18 +103,14 @@ function skippedPoolFix(
   service: Service,
   { pool, cause }: SkippedPool,
   pools: readonly string[],
-): Fix {
+): Fix | string {
   const object = `IPAddressPool/${pool}`
   const allocation = 'spec.serviceAllocation'
   switch (cause) {
-    case 'unknown': {
-      const remedy = `create IPAddressPool ${pool}, or change metallb.io/address-pool of Service ${service.key} to an existing pool: ${formatList(pools)}`
-      return { object: serviceRef(service), remedy }
-    }
-    case 'autoAssign': {
-      const remedy = `annotate Service ${service.key} with metallb.io/address-pool: ${pool}, or set spec.autoAssign of IPAddressPool ${pool} to true`
-      return { object: serviceRef(service), remedy }
-    }
+    case 'unknown':
+      return `create IPAddressPool ${pool}, or change metallb.io/address-pool of Service ${service.key} to an existing pool: ${formatList(pools)}`
+    case 'autoAssign':
+      return `annotate Service ${service.key} with metallb.io/address-pool: ${pool}, or set spec.autoAssign of IPAddressPool ${pool} to true`
     case 'namespace': {
       const remedy = `add ${service.namespace} to ${allocation}.namespaces of IPAddressPool ${pool}`
       return { object, remedy }
@@ -136,33 +128,25 @@ function checkRequestedIps(
   { config }: Snapshot,
   service: Service,
   { ips, pool: requestedPool }: AddressRequest,
-): CheckResult {
-  const name = 'pools'
-  const object = serviceRef(service)
+): Finding {
   const requested = formatIps(ips)
   const pools = poolsOf(ips, config, service.annotations)
   if (!pools) {
     const remedy = `request an address of an IPAddressPool for Service ${service.key}, or add ${requested} to a pool`
-    const text = `the requested ${requested} is not in a pool`
-    return error(name, text, { object, remedy })
+    return error(`the requested ${requested} is not in a pool`, remedy)
   }
   const pool = pools.find((it) => it.name !== requestedPool)
   if (requestedPool !== undefined && pool) {
     const text = `the requested ${requested} is in pool ${pool.name}, not in the requested pool ${requestedPool}`
     const remedy = `change metallb.io/address-pool of Service ${service.key} to ${pool.name}, or remove it`
-    return error(name, text, { object, remedy })
+    return error(text, remedy)
   }
-  return ok(name, `${formatNames(pools)}, which contains the requested ${requested}`)
+  return ok(`${formatNames(pools)}, which contains the requested ${requested}`)
 }
 
-function checkSharing(
-  index: SnapshotIndex,
-  service: Service,
-  request: AddressRequest,
-): CheckResult {
-  const name = 'sharing'
+function checkSharing(index: SnapshotIndex, service: Service, request: AddressRequest): Finding {
   const sharing = sharingOf(service)
-  if (sharing.key === '') return ok(name, 'not shared (no metallb.io/allow-shared-ip)')
+  if (sharing.key === '') return ok('not shared (no metallb.io/allow-shared-ip)')
   const hasKey = searchSharingOf(sharing) === sharing
   const assigned = service.ips
   const ips = (assigned.length > 0 ? assigned : request.ips).map(formatIp)
@@ -177,31 +161,26 @@ function checkSharing(
     if (conflict === undefined) continue
     const text = `cannot share ${ip} with ${holder.key}: ${conflict}`
     const remedy = `give Services ${service.key} and ${holder.key} the same key in metallb.io/allow-shared-ip, different ports, and with externalTrafficPolicy Local the same selector; or request another address for ${service.key}`
-    const fix = { object: serviceRef(service), remedy }
-    return hasKey || assigned.length === 0 ? error(name, text, fix) : warning(name, text, fix)
+    return hasKey || assigned.length === 0 ? error(text, remedy) : warning(text, remedy)
   }
   const names = [...new Set(holders.map(({ holder }) => holder.key))]
   const partners = names.length > 0 ? `with ${formatList(names)}` : 'with no other Service now'
-  return ok(name, `${hasKey ? 'by its sharing key' : 'without a key, as in OpenELB'}, ${partners}`)
+  return ok(`${hasKey ? 'by its sharing key' : 'without a key, as in OpenELB'}, ${partners}`)
 }
 
-function checkAssignedAddress(index: SnapshotIndex, service: ServiceObject): CheckResult {
-  const name = 'address'
-  const object = serviceRef(service)
-  const ips = service.ips
-  if (service.ingress.length === 0) return error(name, 'none', requestFix(service))
+function checkAssignedAddress(index: SnapshotIndex, service: ServiceObject): Finding {
+  const { ips } = service
+  if (service.ingress.length === 0) return error('none', correctRequest(service))
   const texts = formatIps(ips)
   const nodeIps = index.snapshot.nodes.flatMap(({ addresses }) => addresses)
   const isForeign = ips.every((ip) => nodeIps.some((it) => sameIp(it, ip)))
   const pools = poolsOf(ips, index.snapshot.config, service.annotations) ?? []
   const [pool] = pools
-  if (!pool && isForeign) {
-    return overwritten(service, service.ingress.join(', '))
-  }
+  if (!pool && isForeign) return overwritten(service, service.ingress.join(', '))
   if (!pool) {
     const text = `${texts}: ${NOT_ANNOUNCED.noPool.text}`
     const remedy = `add ${texts} to spec.addresses of an IPAddressPool, or clear status.loadBalancer of Service ${service.key} to get another address`
-    return error(name, text, { object, remedy })
+    return error(text, remedy)
   }
   if (index.lastEvent(service.key, ['StatusOverwritten'], MAX_OVERWRITTEN_AGE_MS)) {
     return overwritten(service, texts)
@@ -210,34 +189,33 @@ function checkAssignedAddress(index: SnapshotIndex, service: ServiceObject): Che
   if (result.waiting && service.ipFamilyPolicy === 'RequireDualStack') {
     const [reason = ''] = result.events.map(({ message }) => message)
     const remedy = `add addresses of both families to IPAddressPool ${pool.name}`
-    return warning(name, `only ${texts}: ${reason}`, { object, remedy })
+    return warning(`only ${texts}: ${reason}`, remedy)
   }
   // It may only keep the addresses until it gets others.
   const isMoving = result.events.some((event) => event.reason === 'AllocationFailed')
   if (!isMoving && ips.every((ip) => result.ips.includes(formatIp(ip)))) {
-    return ok(name, `${texts} from pool ${formatNames(pools)}`)
+    return ok(`${texts} from pool ${formatNames(pools)}`)
   }
   const [reason = '', ...details] = result.events.map(({ message }) => message)
   const text = `${texts} from pool ${formatNames(pools)} is not allowed any more: ${reason}`
   const remedy = `compare the request of Service ${service.key} with IPAddressPool ${pool.name}`
-  return warning(name, text, { object, remedy }, details)
+  return warning(text, remedy, details)
 }
 
 /** Another program writes the status of the Service, too. */
-function overwritten(service: ServiceObject, addresses: string): CheckResult {
+function overwritten(service: ServiceObject, addresses: string): Finding {
   const { namespace, name, statusManager } = service
   const program = statusManager === undefined ? '' : ` (${statusManager})`
   const text = `${addresses}: another load balancer${program} writes the status, too`
   const remedy = `stop the other program, or separate the load balancers by spec.loadBalancerClass; its name: kubectl -n ${namespace} get service ${name} --show-managed-fields -o yaml, at the manager of the subresource status`
-  return error('address', text, { object: serviceRef(service), remedy })
+  return error(text, remedy)
 }
 
 function checkMissingAddress(
   index: SnapshotIndex,
   service: Service,
   request: AddressRequest,
-): CheckResult {
-  const name = 'address'
+): Finding {
   const result = index.simulateAllocation(service)
   if (result.ips.length > 0) {
     const text = `none yet, but ${formatList(result.ips)} is available`
@@ -246,34 +224,34 @@ function checkMissingAddress(
       pod.component === 'controller' ? `kubectl -n ${namespace} logs ${pod.name}` : [],
     )
     const remedy = `wait a moment; if there is still no address, see ${logs.join(' and ') || 'the log of the controller'}; if a permission is missing there, apply the whole manifest again`
-    return error(name, text, { object: serviceRef(service), remedy })
+    return error(text, remedy)
   }
   const warnings = result.events
     .filter(({ type }) => type === 'Warning')
     .map(({ message }) => message.replace(/^Failed to allocate IP for "[^"]*": /, ''))
   const text = `none: ${warnings.at(-1) ?? 'no address is available'}`
-  return error(name, text, missingAddressFix(index, service, request))
+  return error(text, missingAddressFix(index, service, request))
 }
 
-function missingAddressFix(index: SnapshotIndex, service: Service, request: AddressRequest): Fix {
-  const object = serviceRef(service)
+function missingAddressFix(
+  index: SnapshotIndex,
+  service: Service,
+  request: AddressRequest,
+): Fix | string {
   for (const ip of request.ips.map(formatIp)) {
     const holder = index.holders(ip).find(({ key }) => key !== service.key)
     if (!holder) continue
     const keys = `${service.key} and ${holder.key}`
     const canShare = commonPorts(portsOf(service), portsOf(holder)).length === 0
-    const remedy = canShare
+    return canShare
       ? `to share ${ip}, give Services ${keys} the same value of metallb.io/allow-shared-ip; otherwise request another address`
       : `request another address than ${ip} for Service ${service.key}, or remove it from Service ${holder.key}`
-    return { object, remedy }
   }
-  if (request.ips.length > 0) {
-    return { object, remedy: `request another address for Service ${service.key}, or none` }
-  }
+  if (request.ips.length > 0) return `request another address for Service ${service.key}, or none`
   const { config, namespaces } = index.snapshot
   const labels = namespaces.get(service.namespace) ?? {}
   const [pool] = candidatePools(config.pools, service, request.pool, labels).pools
-  if (!pool) return { object, remedy: `allow an IPAddressPool for Service ${service.key}` }
+  if (!pool) return `allow an IPAddressPool for Service ${service.key}`
   const missing = request.families.filter(
     (family) => !pool.ranges.some((range) => range.family === family),
   )

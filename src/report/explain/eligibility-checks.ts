@@ -11,25 +11,23 @@ import { formatList } from '../../core/format-list.ts'
 import { sharingOf } from '../../core/ipam/sharing.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED, NO_BGP_PEER } from '../../core/reasons/not-announced.ts'
+import { error, ok, unknown, warning } from '../findings.ts'
+import type { Finding, Fix } from '../findings.ts'
 import { toEligibilityInput } from '../snapshot/elections.ts'
 import type { ServiceElection } from '../snapshot/elections.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
-import { error, ok, okWhenRead, unknown, warning } from './check-result.ts'
-import type { CheckResult, Fix } from './check-result.ts'
 import { includeNode, isDrained } from './node-fixes.ts'
-import { serviceRef } from './service-checks.ts'
 
 function servingNodes({ endpoints }: Snapshot, { key }: Service): string[] {
   const serving = (endpoints.get(key) ?? []).filter((endpoint) => endpoint.serving)
   return [...new Set(serving.flatMap(({ nodeName }) => nodeName ?? []))].sort()
 }
 
-export function checkEndpoints(index: SnapshotIndex, service: Service): CheckResult {
-  const name = 'endpoints'
+export function checkEndpoints(index: SnapshotIndex, service: Service): Finding {
   const { snapshot } = index
   const missing = snapshot.unavailable.endpointSlices
-  if (missing !== undefined) return unknown(name, missing)
+  if (missing !== undefined) return unknown(missing)
   const { key, namespace, selector } = service
   const endpoints = snapshot.endpoints.get(key) ?? []
   const serving = endpoints.filter((endpoint) => endpoint.serving)
@@ -38,48 +36,45 @@ export function checkEndpoints(index: SnapshotIndex, service: Service): CheckRes
   if (serving.length > 0 && unserved) {
     const text = `none is ready for IPv${unserved.family}, so no node announces ${formatIp(unserved)}`
     const remedy = `restart the pods of Service ${key} if they have no IPv${unserved.family} address, and check that their programs listen on it`
-    return warning(name, text, { object: serviceRef(service), remedy })
+    return warning(text, remedy)
   }
   const refused = index.refusedPort(service)
   if (serving.length > 0 && refused !== undefined) {
     const remedy = `correct spec.ports[].targetPort of Service ${key}, or start the program that should listen there`
-    const text = `the pods refuse connections to port ${refused} of the Service`
-    return error(name, text, { object: serviceRef(service), remedy })
+    return error(`the pods refuse connections to port ${refused} of the Service`, remedy)
   }
   if (serving.length > 0) {
     const place = nodes.length > 0 ? `, on ${formatList(nodes)}` : ''
-    return ok(name, `${serving.length} of ${endpoints.length} ready or serving${place}`)
+    return ok(`${serving.length} of ${endpoints.length} ready or serving${place}`)
   }
-  const object = serviceRef(service)
   const labels = Object.entries(selector).map(([label, value]) => `${label}=${value}`)
   if (endpoints.length > 0) {
     const text = `${NOT_ANNOUNCED.noEndpoints.text}: 0 of ${endpoints.length}`
     const remedy = `find out why the pods of Service ${key} are not ready: kubectl -n ${namespace} get pods -l ${labels.join(',')}`
-    return error(name, text, { object, remedy })
+    return error(text, remedy)
   }
   const remedy =
     labels.length > 0
       ? `start pods with the labels ${labels.join(', ')} in namespace ${namespace}, or correct spec.selector of Service ${key}`
       : `set spec.selector of Service ${key}, or create EndpointSlices for it`
-  return error(name, `${NOT_ANNOUNCED.noEndpoints.text}: there is none`, { object, remedy })
+  return error(`${NOT_ANNOUNCED.noEndpoints.text}: there is none`, remedy)
 }
 
-export function checkTrafficPolicy({ snapshot }: SnapshotIndex, service: Service): CheckResult {
+export function checkTrafficPolicy({ snapshot }: SnapshotIndex, service: Service): Finding {
   if (service.externalTrafficPolicy === 'Cluster') {
-    return ok('traffic policy', 'Cluster: also nodes without an endpoint are eligible')
+    return ok('Cluster: also nodes without an endpoint are eligible')
   }
   const nodes = formatList(servingNodes(snapshot, service)) || 'none'
-  return ok('traffic policy', `Local: only nodes with an endpoint are eligible: ${nodes}`)
+  return ok(`Local: only nodes with an endpoint are eligible: ${nodes}`)
 }
 
 export function checkAdvertisement(
   { snapshot }: SnapshotIndex,
   service: Service,
   { pools, advertisements }: ServiceElection,
-): CheckResult {
-  const name = 'advertisement'
+): Finding {
   const { bgp, config, unavailable } = snapshot
-  if (unavailable.l2Advertisements !== undefined) return unknown(name, unavailable.l2Advertisements)
+  if (unavailable.l2Advertisements !== undefined) return unknown(unavailable.l2Advertisements)
   const isAdvertised = ({ name }: Pool) => advertisements.some((ad) => ad.pools.includes(name))
   const pool = pools.find((it) => !isAdvertised(it)) ?? pools[0]
   const others = config.l2Advertisements.filter((ad) => !advertisements.includes(ad))
@@ -92,30 +87,30 @@ export function checkAdvertisement(
   if (advertisements.length === 0) {
     // Otherwise, the BGP checks replace this one.
     if (isAdvertisedByBgp(service, config, bgp.advertisements)) {
-      return error(name, NO_BGP_PEER, { object: 'BGPPeer', remedy: 'create a BGPPeer' })
+      return error(NO_BGP_PEER, { object: 'BGPPeer', remedy: 'create a BGPPeer' })
     }
     if (bgp.peers.length + bgp.advertisements.length > 0 && others.length === 0) {
       const remedy = `create a BGPAdvertisement with spec.ipAddressPools: [${pool.name}]`
-      return error(name, text, { object: 'BGPAdvertisement', remedy })
+      return error(text, { object: 'BGPAdvertisement', remedy })
     }
     const ofPool = others.find((ad) => ad.pools.includes(pool.name))
-    if (!ofPool) return error(name, text, creation, details)
+    if (!ofPool) return error(text, creation, details)
     const object = `L2Advertisement/${ofPool.name}`
     const remedy = `change spec.serviceSelectors of L2Advertisement ${ofPool.name} to select Service ${service.key}`
-    return error(name, text, { object, remedy }, details)
+    return error(text, { object, remedy }, details)
   }
   const selective = advertisements.find((ad) => ad.serviceSelectors.length > 0)
   if (selective && sharingOf(service).key !== '') {
     const object = `L2Advertisement/${selective.name}`
     const text = `${selective.name}: ${NOT_ANNOUNCED.sharedIPWithServiceSelector.text}`
     const remedy = `remove spec.serviceSelectors from L2Advertisement ${selective.name}, or metallb.io/allow-shared-ip from Service ${service.key}`
-    return error(name, text, { object, remedy })
+    return error(text, { object, remedy })
   }
   const groups = groupByPool(service.ips, config, service.annotations)
   const ips = groups.find(([it]) => it === pool)?.[1] ?? []
   const ofBgp = isAdvertisedByBgp({ ...service, ips }, config, bgp.advertisements)
-  if (!isAdvertised(pool) && !ofBgp) return warning(name, text, creation, details)
-  return ok(name, formatList(advertisements.map((ad) => ad.name)), details)
+  if (!isAdvertised(pool) && !ofBgp) return warning(text, creation, details)
+  return ok(formatList(advertisements.map((ad) => ad.name)), details)
 }
 
 const explainMismatch = (ad: L2Advertisement, pool: string): string =>
@@ -127,29 +122,23 @@ export function checkCandidates(
   { snapshot }: SnapshotIndex,
   service: Service,
   election: ServiceElection,
-): CheckResult {
-  const name = 'candidates'
+): Finding {
   const { nodes, unavailable } = snapshot
   const { advertisements, reason } = election
-  if (unavailable.nodes !== undefined) return unknown(name, unavailable.nodes)
-  const input = toEligibilityInput(snapshot, service)
-  const findReasons = () => ineligibleNodes(input, advertisements)
-  const describe = (ineligible: ReturnType<typeof findReasons>) => {
-    const count = nodes.filter((node) => ineligible[node.name] === undefined).length
-    const details = nodes.map((node) => {
-      const reason = ineligible[node.name]
-      return `${node.name}: ${reason ? `${reason}: ${NOT_ANNOUNCED[reason].text}` : 'eligible'}`
-    })
-    return { text: `${count} of ${nodes.length} nodes eligible`, details }
-  }
-  if (election.nodes.length > 0) return okWhenRead(name, () => describe(findReasons()))
-  const ineligible = findReasons()
-  const { text, details } = describe(ineligible)
+  if (unavailable.nodes !== undefined) return unknown(unavailable.nodes)
+  const ineligible = ineligibleNodes(toEligibilityInput(snapshot, service), advertisements)
+  const count = nodes.filter((node) => ineligible[node.name] === undefined).length
+  const text = `${count} of ${nodes.length} nodes eligible`
+  const details = nodes.map((node) => {
+    const reason = ineligible[node.name]
+    return `${node.name}: ${reason ? `${reason}: ${NOT_ANNOUNCED[reason].text}` : 'eligible'}`
+  })
+  if (election.nodes.length > 0) return ok(text, details)
   if (reason !== 'noEligibleNode') {
-    return ok(name, `none because of the error above; otherwise ${text}`, details)
+    return ok(`none because of the error above; otherwise ${text}`, details)
   }
   const fix = eligibilityFix(snapshot, service, advertisements, ineligible)
-  return error(name, NOT_ANNOUNCED.noEligibleNode.text, fix, details)
+  return error(NOT_ANNOUNCED.noEligibleNode.text, fix, details)
 }
 
 /** Returns the smallest change that makes one node eligible. */
@@ -158,7 +147,7 @@ function eligibilityFix(
   service: Service,
   advertisements: readonly L2Advertisement[],
   ineligible: Readonly<Record<string, IneligibleReason>>,
-): Fix {
+): Fix | string {
   const input = { ...toEligibilityInput(snapshot, service), ignoreExcludeLabel: true }
   const [candidates] = findCandidates(input).candidates
   const excluded = snapshot.nodes.filter(({ name }) => candidates?.nodes.includes(name))
@@ -168,8 +157,7 @@ function eligibilityFix(
     .map(({ name }) => name)
     .filter((name) => ineligible[name] === 'noLocalEndpoints')
   if (withoutEndpoint.length > 0) {
-    const remedy = `run a pod of Service ${service.key} on an eligible node (${formatList(withoutEndpoint)}), or set its spec.externalTrafficPolicy to Cluster`
-    return { object: serviceRef(service), remedy }
+    return `run a pod of Service ${service.key} on an eligible node (${formatList(withoutEndpoint)}), or set its spec.externalTrafficPolicy to Cluster`
   }
   if (excluded[0]) return includeNode(excluded[0])
   const name = advertisements[0]?.name ?? ''

@@ -4,14 +4,16 @@
 import type { Service } from '../../core/config/model.ts'
 import { formatList } from '../../core/format-list.ts'
 import { parseIp } from '../../core/net/ip.ts'
+import { error, unknown } from '../findings.ts'
+import type { Checks, Finding, Findings } from '../findings.ts'
 import { canAnnounce, findServices, isManaged } from '../snapshot/services.ts'
 import { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
-import { checkList, heading, paragraph } from '../text/text.ts'
+import { STATUSES, checkList, heading, paragraph } from '../text/text.ts'
 import type { CheckStatus, StyledText } from '../text/text.ts'
 import { checkAddress } from './address-checks.ts'
 import { checkBgp } from './bgp-checks.ts'
-import { error, firstProblem, listProblems, unknown, worstStatus } from './check-result.ts'
+import { listProblems, toResults } from './check-result.ts'
 import type { CheckResult } from './check-result.ts'
 import {
   checkAdvertisement,
@@ -23,19 +25,20 @@ import { checkInterfaces, checkSubnets } from './interface-checks.ts'
 import { addressesOn, checkNode, findNode } from './node-checks.ts'
 import {
   checkAddressConflicts,
-  checkElection,
   checkGossip,
   checkOwner,
   checkSpeakers,
+  describeElection,
 } from './owner-checks.ts'
 import { checkShares } from './shares-check.ts'
 import {
   checkAnnotations,
+  checkClass,
   checkClients,
   checkConfiguration,
   checkController,
   checkExternalIps,
-  checkService,
+  checkType,
 } from './service-checks.ts'
 
 export interface Explanation {
@@ -56,17 +59,15 @@ export interface Explanation {
 /** `query`: as in findServices, or `node/name`. */
 export function explain(snapshot: Snapshot, query: string, namespace?: string): Explanation {
   const service = findService(snapshot, query, namespace)
-  const node = findNode(snapshot, query)
-  if ('status' in service && node) {
-    const index = new SnapshotIndex(snapshot)
-    return toExplanation(`node/${node.name}`, addressesOn(index, node.name), checkNode(index, node))
+  if (!('status' in service)) {
+    const checks = runChecks(new SnapshotIndex(snapshot), service)
+    return toExplanation(service.key, service.ingress, checks)
   }
-  if ('status' in service) return toExplanation(query, [], [service])
-  return toExplanation(
-    service.key,
-    service.ingress,
-    runChecks(new SnapshotIndex(snapshot), service),
-  )
+  const node = findNode(snapshot, query)
+  if (!node) return toExplanation(query, [], toResults({ service }, `Service/${query}`))
+  const index = new SnapshotIndex(snapshot)
+  const checks = toResults(checkNode(index, node), `Node/${node.name}`)
+  return toExplanation(`node/${node.name}`, addressesOn(index, node.name), checks)
 }
 
 /** Finds one Service; a LoadBalancer takes precedence over others with the same name. */
@@ -74,29 +75,25 @@ function findService(
   snapshot: Snapshot,
   query: string,
   namespace: string | undefined,
-): Service | CheckResult {
-  const name = 'service'
-  if (snapshot.unavailable.services !== undefined) {
-    return unknown(name, snapshot.unavailable.services)
-  }
+): Service | Finding {
+  if (snapshot.unavailable.services !== undefined) return unknown(snapshot.unavailable.services)
   const found = findServices(snapshot, query, namespace)
   const loadBalancers = found.filter(({ type }) => type === 'LoadBalancer')
   const matches = loadBalancers.length === 1 ? loadBalancers : found
   if (matches[0] && matches.length === 1) return matches[0]
-  const object = `Service/${query}`
   const isAddress = parseIp(query) !== undefined
   if (found.length > 0) {
     const remedy = `specify one Service: ${formatList(found.map(({ key }) => key))}`
     const property = isAddress ? 'address' : 'name'
-    return error(name, `${found.length} Services have this ${property}`, { object, remedy })
+    return error(`${found.length} Services have this ${property}`, remedy)
   }
   if (isAddress) {
     const remedy = `see its pool: kubectl bellwether where ${query}`
-    return error(name, `no Service has ${query}`, { object, remedy })
+    return error(`no Service has ${query}`, remedy)
   }
   const place = namespace === undefined || query.includes('/') ? '' : ` in namespace ${namespace}`
   const remedy = 'correct the namespace or the name: kubectl get services -A lists all Services'
-  return error(name, `there is no Service ${query}${place}`, { object, remedy })
+  return error(`there is no Service ${query}${place}`, remedy)
 }
 
 function toExplanation(
@@ -116,7 +113,7 @@ function toExplanation(
   return {
     service,
     addresses,
-    status: worstStatus(checks),
+    status: STATUSES.findLast((status) => checks.some((it) => it.status === status)) ?? 'ok',
     checks,
     advice: fix?.remedy ?? allOk,
     ...(fix && { fix: fix.object }),
@@ -124,47 +121,57 @@ function toExplanation(
   }
 }
 
+/** `onlyProblems`: leaves out checks that cannot fail, but list all nodes: too slow for thousands of Services. */
+export const runChecks = (
+  index: SnapshotIndex,
+  service: Service,
+  { onlyProblems = false } = {},
+): CheckResult[] => toResults(checkService(index, service, onlyProblems), `Service/${service.key}`)
+
 /** Runs the checks in the order of cause and effect, as far as they apply to the Service. */
-export function runChecks(index: SnapshotIndex, service: Service): CheckResult[] {
-  const serviceChecks = checkService(index, service)
-  const applies = canAnnounce(index.snapshot, service) && !firstProblem(serviceChecks)
-  if (!applies) return serviceChecks
+function checkService(index: SnapshotIndex, service: Service, onlyProblems: boolean): Checks {
+  const basics = { type: checkType(service), class: checkClass(index, service) }
+  const isServed = Object.values(basics).every(({ status }) => status !== 'error')
+  if (!isServed || !canAnnounce(index.snapshot, service)) return basics
   const hasAddress = service.ingress.length > 0
-  const announced = index.isAnnounced(service.key)
   const bgp = checkBgp(index, service)
   const endpoints = checkEndpoints(index, service)
   // Without endpoints, no node announces it, whatever the configuration is.
-  const works = hasAddress && (announced || endpoints.status === 'error')
-  const checks = [
-    ...serviceChecks,
-    ...checkAnnotations(service, works),
-    ...checkExternalIps(index, service),
-    ...checkClients(service),
-    checkConfiguration(index, works, bgp.length > 0),
-    checkController(index, hasAddress),
-    ...(isManaged(index.snapshot, service) ? checkAddress(index, service) : []),
+  const works = hasAddress && (index.isAnnounced(service.key) || endpoints.status === 'error')
+  const checks: Record<string, Findings> = {
+    ...basics,
+    annotations: checkAnnotations(service, works),
+    externalIPs: checkExternalIps(index, service),
+    clients: checkClients(service),
+    configuration: checkConfiguration(index, works, bgp !== undefined),
+    controller: checkController(index, hasAddress),
+    ...(isManaged(index.snapshot, service) && checkAddress(index, service)),
     endpoints,
-    checkTrafficPolicy(index, service),
-  ]
+    'traffic policy': checkTrafficPolicy(index, service),
+  }
   const election = index.elections.of(service)
   if (!election) return checks
+  const isAdvertised = election.advertisements.length > 0
+  const hasCandidates = election.nodes.length > 0
   // BGP alone is enough: then there is no owner to elect.
-  if (bgp.length > 0 && election.advertisements.length === 0) return [...checks, ...bgp]
-  checks.push(checkAdvertisement(index, service, election))
-  if (election.advertisements.length > 0) checks.push(checkCandidates(index, service, election))
-  if (election.nodes.length === 0) return [...checks, ...bgp]
-  return [
+  if (bgp && !isAdvertised) return { ...checks, ...bgp }
+  checks['advertisement'] = checkAdvertisement(index, service, election)
+  if (isAdvertised && !(onlyProblems && hasCandidates)) {
+    checks['candidates'] = checkCandidates(index, service, election)
+  }
+  if (!hasCandidates) return { ...checks, ...bgp }
+  return {
     ...checks,
-    checkInterfaces(index, service, election),
-    ...checkSubnets(index, service, election),
-    checkSpeakers(index, election),
-    checkElection(index, service, election),
-    checkGossip(index, service),
-    checkOwner(index, service, election),
-    ...checkShares(index, service),
-    checkAddressConflicts(index, service),
+    interfaces: checkInterfaces(index, service, election),
+    subnet: checkSubnets(index, service, election),
+    speakers: checkSpeakers(index, election),
+    election: onlyProblems ? undefined : describeElection(index, service, election),
+    gossip: checkGossip(index, service),
+    owner: checkOwner(index, service, election),
+    shares: checkShares(index, service),
+    conflicts: checkAddressConflicts(index, service),
     ...bgp,
-  ]
+  }
 }
 
 export function formatExplanation(explanation: Explanation): StyledText {

@@ -8,19 +8,17 @@ import { ALL_INTERFACES } from '../../core/layer2/interface-states.ts'
 import { parseRange, rangeContains } from '../../core/net/ip-range.ts'
 import type { WrittenRange } from '../../core/net/ip-range.ts'
 import { formatIp } from '../../core/net/ip.ts'
+import { error, ok, unknown, warning } from '../findings.ts'
+import type { Finding, Findings, Fix } from '../findings.ts'
 import { perNodes } from '../snapshot/snapshot-index.ts'
 import type { ServiceElection } from '../snapshot/elections.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
-import { error, ok, unknown, warning } from './check-result.ts'
-import type { CheckResult } from './check-result.ts'
-import { serviceRef } from './service-checks.ts'
 
 export function checkInterfaces(
   index: SnapshotIndex,
   service: Service,
   election: ServiceElection,
-): CheckResult {
-  const name = 'interfaces'
+): Finding {
   const { advertisements } = election
   const { problem, unqueried } = checkNodes(index, election)
   if (problem) return problem
@@ -32,25 +30,24 @@ export function checkInterfaces(
       const { usableInterfaces: usable, message } = event
       const missing = selective.interfaces.filter((it) => !usable?.includes(it))
       const { text, fix } = describeMissing(selective, missing, usable ?? [])
-      return error(name, usable ? text : message, fix)
+      return error(usable ? text : message, fix)
     }
   }
   const listed = [...new Set(advertisements.flatMap((ad) => ad.interfaces))].sort()
-  if (listed.length === 0) return ok(name, 'all suitable interfaces')
+  if (listed.length === 0) return ok('all suitable interfaces')
   const text = `only ${formatList(listed)}`
-  if (unqueried === undefined) return ok(name, text)
-  return unknown(name, `${index.speakerViews.explainMissing(unqueried)} (${text})`)
+  if (unqueried === undefined) return ok(text)
+  return unknown(`${index.speakerViews.explainMissing(unqueried)} (${text})`)
 }
 
 interface NodesCheck {
-  readonly problem?: CheckResult
+  readonly problem?: Finding
   /** Node that does not report its interfaces. */
   readonly unqueried: string | undefined
 }
 
 /** Checks the interfaces of the eligible nodes, once for all Services with the same ones. */
 const checkNodes = perNodes((index, { nodes, advertisements }): NodesCheck => {
-  const name = 'interfaces'
   const checked = nodes.map((node) => ({ node, ...checkNode(index, advertisements, node) }))
   const unqueried = checked.find(({ known }) => !known)?.node
   const withoutInterface = checked.filter(({ problem }) => problem !== undefined)
@@ -59,7 +56,7 @@ const checkNodes = perNodes((index, { nodes, advertisements }): NodesCheck => {
   const [missing] = advertisements.flatMap((it) => findMissingInterfaces(index, it) ?? [])
   if (missing) {
     const report = isFailing ? error : warning
-    return { problem: report(name, missing.text, missing.fix, details), unqueried }
+    return { problem: report(missing.text, missing.fix, details), unqueried }
   }
   const [node] = withoutInterface.map((it) => it.node)
   if (node === undefined) return { unqueried }
@@ -72,17 +69,17 @@ const checkNodes = perNodes((index, { nodes, advertisements }): NodesCheck => {
         }
       : { object: `Node/${node}`, remedy: `bring up an interface of node ${node}` }
     const text = 'no eligible node has a usable interface'
-    return { problem: error(name, text, fix, details), unqueried }
+    return { problem: error(text, fix, details), unqueried }
   }
   const text = `no usable interface on ${formatList(withoutInterface.map((it) => it.node))}`
   const alternative = selective
     ? `, or add another one to spec.interfaces of L2Advertisement ${selective.name}`
     : ''
   const remedy = `bring up the interface of node ${node}${alternative}`
-  return { problem: warning(name, text, { object: `Node/${node}`, remedy }, details), unqueried }
+  return { problem: warning(text, { object: `Node/${node}`, remedy }, details), unqueried }
 })
 
-type MissingInterfaces = Required<Pick<CheckResult, 'text' | 'fix'>>
+type MissingInterfaces = { readonly text: string; readonly fix: Fix }
 
 /** Finds listed interfaces that no selected node can use, probably misspelled. Returns undefined if that is unknown. */
 export function findMissingInterfaces(
@@ -128,26 +125,19 @@ export function checkSubnets(
   index: SnapshotIndex,
   service: Service,
   election: ServiceElection,
-): CheckResult[] {
+): Findings {
   const ranges = findSubnets(index, election)
   const outside = service.ips.find(
     (ip) =>
       ranges.some(({ family }) => family === ip.family) &&
       !ranges.some((it) => rangeContains(it, ip)),
   )
-  if (!outside) return []
+  if (!outside) return undefined
   const own = ranges.filter(({ family }) => family === outside.family).map(({ text }) => text)
   const address = formatIp(outside)
-  return [
-    warning(
-      'subnet',
-      `${address} is not in the network of an eligible node (${formatList([...new Set(own)])})`,
-      {
-        object: serviceRef(service),
-        remedy: `use a pool in the network of the nodes, or add a route for ${address} to their segment on the router`,
-      },
-    ),
-  ]
+  const text = `${address} is not in the network of an eligible node (${formatList([...new Set(own)])})`
+  const remedy = `use a pool in the network of the nodes, or add a route for ${address} to their segment on the router`
+  return warning(text, remedy)
 }
 
 /** Returns the subnets of the eligible nodes; none if one is unknown. */

@@ -3,11 +3,11 @@ import { isFailing } from '../../core/bgp/peer-status.ts'
 import { EXCLUDE_LABEL } from '../../core/election/eligibility.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { NodeObject } from '../../core/cluster-objects/objects.ts'
+import { error, ok, unknown, warning } from '../findings.ts'
+import type { Checks, Finding, Findings } from '../findings.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
 import { fixSession } from './bgp-checks.ts'
-import { error, ok, unknown, warning } from './check-result.ts'
-import type { CheckResult } from './check-result.ts'
 import { includeNode, repairNode, repairSpeaker } from './node-fixes.ts'
 
 /** `query`: `node/w1`. */
@@ -25,58 +25,56 @@ export function addressesOn(index: SnapshotIndex, node: string): string[] {
   return [...new Set(services.flatMap((service) => index.addressesOn(node, service)))]
 }
 
-export const checkNode = (index: SnapshotIndex, node: NodeObject): CheckResult[] => [
-  checkReady(index, node),
-  checkLabel(index, node),
-  checkSpeaker(index, node),
-  checkView(index, node),
-  ...checkSessions(index, node),
-]
+export const checkNode = (index: SnapshotIndex, node: NodeObject): Checks => ({
+  node: checkReady(index, node),
+  label: checkLabel(index, node),
+  speaker: checkSpeaker(index, node),
+  network: checkView(index, node),
+  'BGP session': checkSessions(index, node),
+})
 
-function checkReady({ deadNodes }: SnapshotIndex, node: NodeObject): CheckResult {
+function checkReady({ deadNodes }: SnapshotIndex, node: NodeObject): Finding {
   const { name, ready, networkUnavailable } = node
   const fix = repairNode(name)
-  if (!ready) return error('node', 'not ready', fix)
-  if (deadNodes.includes(name)) return error('node', 'does not answer', fix)
-  if (networkUnavailable) return error('node', 'condition NetworkUnavailable is True', fix)
-  return ok('node', 'ready')
+  if (!ready) return error('not ready', fix)
+  if (deadNodes.includes(name)) return error('does not answer', fix)
+  if (networkUnavailable) return error('condition NetworkUnavailable is True', fix)
+  return ok('ready')
 }
 
-function checkLabel({ snapshot }: SnapshotIndex, node: NodeObject): CheckResult {
-  if (!Object.hasOwn(node.labels, EXCLUDE_LABEL)) return ok('label', 'not excluded')
-  if (snapshot.flags.ignoreExcludeLabel) return ok('label', 'excluded, but --ignore-exclude-lb')
-  return warning('label', `excluded by ${EXCLUDE_LABEL}`, includeNode(node))
+function checkLabel({ snapshot }: SnapshotIndex, node: NodeObject): Finding {
+  if (!Object.hasOwn(node.labels, EXCLUDE_LABEL)) return ok('not excluded')
+  if (snapshot.flags.ignoreExcludeLabel) return ok('excluded, but --ignore-exclude-lb')
+  return warning(`excluded by ${EXCLUDE_LABEL}`, includeNode(node))
 }
 
-function checkSpeaker(index: SnapshotIndex, { name }: NodeObject): CheckResult {
+function checkSpeaker(index: SnapshotIndex, { name }: NodeObject): Finding {
   const { unavailable } = index.snapshot
-  if (unavailable.pods !== undefined) return unknown('speaker', unavailable.pods)
+  if (unavailable.pods !== undefined) return unknown(unavailable.pods)
   const pod = index.speakers.get(name)
-  if (pod?.ready) return ok('speaker', 'ready')
+  if (pod?.ready) return ok('ready')
   const text = pod ? `not ready: ${pod.notReadyReason ?? ''}` : 'none'
-  return error('speaker', text, repairSpeaker(index, name))
+  return error(text, repairSpeaker(index, name))
 }
 
 /** Checks what the speaker reports about its network. */
-function checkView({ speakerViews }: SnapshotIndex, { name }: NodeObject): CheckResult {
+function checkView({ speakerViews }: SnapshotIndex, { name }: NodeObject): Finding {
   const view = speakerViews.available.get(name)
-  if (!view) return unknown('network', speakerViews.explainMissing(name))
+  if (!view) return unknown(speakerViews.explainMissing(name))
   const [problem] = view.problems
-  const object = `Node/${name}`
-  if (problem) return warning('network', problem.reason, { object, remedy: problem.message })
+  if (problem) return warning(problem.reason, problem.message)
   const interfaces = view.interfaces?.map((it) => it.name)
   if (interfaces?.length === 0) {
-    const remedy = `bring up an interface of node ${name}`
-    return error('network', 'no usable interface', { object, remedy })
+    return error('no usable interface', `bring up an interface of node ${name}`)
   }
-  return ok('network', interfaces ? `can announce on ${formatList(interfaces)}` : 'no problem')
+  return ok(interfaces ? `can announce on ${formatList(interfaces)}` : 'no problem')
 }
 
-function checkSessions({ sessions }: SnapshotIndex, { name }: NodeObject): CheckResult[] {
+function checkSessions({ sessions }: SnapshotIndex, { name }: NodeObject): Findings {
   const own = sessions.filter(({ node }) => node === name)
   return own.map((session) => {
     const { peer, error = '' } = session
-    if (!isFailing(session)) return ok('BGP session', `established with ${peer}`)
-    return warning('BGP session', `none with ${peer}: ${error}`, fixSession(session))
+    if (!isFailing(session)) return ok(`established with ${peer}`)
+    return warning(`none with ${peer}: ${error}`, fixSession(session))
   })
 }

@@ -3,10 +3,10 @@ import { EXCLUDE_LABEL } from '../../core/election/eligibility.ts'
 import type { NodeObject } from '../../core/cluster-objects/objects.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
 import { DRAIN_VALUE } from '../drain.ts'
+import type { Fix } from '../findings.ts'
 import type { NetworkProblem } from '../snapshot/network-problems.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
-import type { Fix } from './check-result.ts'
 
 export const repairNode = (name: string): Fix => ({
   object: `Node/${name}`,

@@ -7,6 +7,8 @@ import { formatList } from '../../core/format-list.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { conflictRemedy, describeConflict } from '../../core/reasons/address-conflicts.ts'
 import { parseTime } from '../../core/rfc3339.ts'
+import { error, ok, unknown, warning } from '../findings.ts'
+import type { Finding } from '../findings.ts'
 import { describeProblem } from '../snapshot/network-problems.ts'
 import type { NetworkProblem } from '../snapshot/network-problems.ts'
 import { perNodes } from '../snapshot/snapshot-index.ts'
@@ -14,18 +16,15 @@ import type { ServiceElection } from '../snapshot/elections.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import { isForeignHost } from '../snapshot/speaker-views.ts'
 import { formatAge } from '../text/age.ts'
-import { error, firstProblem, ok, okWhenRead, unknown, warning } from './check-result.ts'
-import type { CheckResult } from './check-result.ts'
+import { firstProblem } from './check-result.ts'
 import { fixNetwork, repairNode, repairSpeaker, speakerLog } from './node-fixes.ts'
-import { serviceRef } from './service-checks.ts'
 
 const OPEN_GOSSIP_PORT = 'open TCP and UDP port 7946 between the nodes'
 
-export const checkSpeakers = perNodes((index, { nodes: candidates }): CheckResult => {
-  const name = 'speakers'
+export const checkSpeakers = perNodes((index, { nodes: candidates }): Finding => {
   const { snapshot, speakers } = index
   const { unavailable } = snapshot
-  if (unavailable.pods !== undefined) return unknown(name, unavailable.pods)
+  if (unavailable.pods !== undefined) return unknown(unavailable.pods)
   const isReady = (node: string) => speakers.get(node)?.ready === true
   const ready = candidates.filter(isReady)
   // A node without a speaker, for example because of a taint, is no problem while others are ready.
@@ -33,39 +32,37 @@ export const checkSpeakers = perNodes((index, { nodes: candidates }): CheckResul
     (node) => !isReady(node) && (speakers.has(node) || ready.length === 0),
   )
   const [node] = notReady
-  if (node === undefined) return ok(name, `ready on ${formatList(ready)}`)
+  if (node === undefined) return ok(`ready on ${formatList(ready)}`)
   const details = notReady.map(
     (it) => `${it}: ${speakers.get(it)?.notReadyReason ?? 'no speaker pod'}`,
   )
   const fix = repairSpeaker(index, node)
-  if (ready.length === 0) return error(name, 'not ready on any eligible node', fix, details)
+  if (ready.length === 0) return error('not ready on any eligible node', fix, details)
   const text = `not ready on ${formatList(notReady)}; ready on ${formatList(ready)}`
-  return warning(name, text, fix, details)
+  return warning(text, fix, details)
 })
 
-export const checkElection = (
+export function describeElection(
   index: SnapshotIndex,
   service: Service,
   { candidates }: ServiceElection,
-): CheckResult =>
-  okWhenRead('election', () => {
-    const { weights = {}, nodes = [] } = candidates[0] ?? {}
-    const order = [...nodes]
-    const names = order.map((node) => {
-      const weight = weights[node]
-      return weight === undefined ? node : `${node} (weight ${weight})`
-    })
-    const home = index.elections.homeNode(service)
-    const details =
-      home === undefined || home === order[0]
-        ? []
-        : [`home node: ${home}, which announces the address while it can`]
-    return { text: `order: ${formatList(names, 8)}`, details }
+): Finding {
+  const { weights = {}, nodes = [] } = candidates[0] ?? {}
+  const order = [...nodes]
+  const names = order.map((node) => {
+    const weight = weights[node]
+    return weight === undefined ? node : `${node} (weight ${weight})`
   })
+  const home = index.elections.homeNode(service)
+  const details =
+    home === undefined || home === order[0]
+      ? []
+      : [`home node: ${home}, which announces the address while it can`]
+  return ok(`order: ${formatList(names, 8)}`, details)
+}
 
 /** Checks that the speakers agree on the owner, and that none reports a problem. */
-export function checkGossip(index: SnapshotIndex, service: Service): CheckResult {
-  const name = 'gossip'
+export function checkGossip(index: SnapshotIndex, service: Service): Finding {
   const { speakerViews, snapshot, networkProblems: problems } = index
   const { available, unavailable } = speakerViews
   const missing = [...unavailable].map(([node, reason]) => `${node}: not queried: ${reason}`)
@@ -80,7 +77,7 @@ export function checkGossip(index: SnapshotIndex, service: Service): CheckResult
     )
     const text = `the speakers disagree about the owner of ${disputed.ip}`
     const remedy = `${OPEN_GOSSIP_PORT}; kubectl bellwether members shows which speakers do not reach each other`
-    return error(name, text, { object: 'DaemonSet/speaker', remedy }, [...opinions, ...missing])
+    return error(text, { object: 'DaemonSet/speaker', remedy }, [...opinions, ...missing])
   }
   const announcing = index.statuses(service.key).map(({ node }) => node)
   const breaksService = ({ reason, node = '' }: NetworkProblem) =>
@@ -89,17 +86,17 @@ export function checkGossip(index: SnapshotIndex, service: Service): CheckResult
   const problem = breaking ?? problems[0]
   if (problem) {
     const report = breaking ? error : warning
-    return report(name, describeProblem(problem), fixNetwork(snapshot, problem), missing)
+    return report(describeProblem(problem), fixNetwork(snapshot, problem), missing)
   }
-  if (available.size === 0) return unknown(name, speakerViews.explainMissing())
+  if (available.size === 0) return unknown(speakerViews.explainMissing())
   if ([...available.values()].every(({ gossip }) => gossip === undefined)) {
-    return unknown(name, 'memberlist is disabled, or its thread does not respond')
+    return unknown('memberlist is disabled, or its thread does not respond')
   }
   const owners = [...new Set(ownersByIp.flatMap((it) => [...it.owners.keys()]))]
   const count = `${available.size} of ${available.size + unavailable.size} speakers`
   const text =
     owners.length === 0 ? `${count} know no owner` : `${count} agree: ${formatList(owners)}`
-  return ok(name, text, missing)
+  return ok(text, missing)
 }
 
 /** Checks the ServiceL2Statuses that the owners write: one, unless the Service has several addresses. */
@@ -107,10 +104,9 @@ export function checkOwner(
   index: SnapshotIndex,
   service: Service,
   election: ServiceElection,
-): CheckResult {
-  const name = 'owner'
+): Finding {
   const { unavailable } = index.snapshot
-  if (unavailable.l2Statuses !== undefined) return unknown(name, unavailable.l2Statuses)
+  if (unavailable.l2Statuses !== undefined) return unknown(unavailable.l2Statuses)
   const byNode = Map.groupBy(index.statuses(service.key), ({ node }) => node)
   const statuses = [...byNode.values()].flatMap((its) => its.slice(0, 1))
   const [newest] = statuses
@@ -119,13 +115,13 @@ export function checkOwner(
     const nodes = [...byNode.keys()]
     const text = nodes.length === 2 ? `both ${nodes.join(' and ')}` : formatList(nodes)
     const remedy = `wait a moment, the address is moving; if this persists, ${OPEN_GOSSIP_PORT}`
-    return warning(name, text, { object: serviceRef(service), remedy }, describeOwner(newest))
+    return warning(text, remedy, describeOwner(newest))
   }
   const results = statuses.map((status) => checkStatus(index, status, election))
   const problem = firstProblem(results)
   if (problem) return problem
   const details = new Set(results.flatMap((it) => it.details ?? []))
-  return ok(name, results.map(({ text }) => text).join('; '), [...details])
+  return ok(results.map(({ text }) => text).join('; '), [...details])
 }
 
 const describeOwner = ({ why, takeover }: L2Status): readonly string[] => [
@@ -133,12 +129,7 @@ const describeOwner = ({ why, takeover }: L2Status): readonly string[] => [
   ...(takeover === undefined ? [] : [describeTakeover(takeover)]),
 ]
 
-function checkStatus(
-  index: SnapshotIndex,
-  status: L2Status,
-  election: ServiceElection,
-): CheckResult {
-  const name = 'owner'
+function checkStatus(index: SnapshotIndex, status: L2Status, election: ServiceElection): Finding {
   const { unavailable, takenAt } = index.snapshot
   const { deadNodes } = index
   const { node, since } = status
@@ -146,42 +137,36 @@ function checkStatus(
   const nodeRef = `Node/${node}`
   const speaker = index.speakers.get(node)
   if (deadNodes.includes(node)) {
-    return warning(name, `${node}, which does not answer`, repairNode(node), details)
+    return warning(`${node}, which does not answer`, repairNode(node), details)
   }
   if (unavailable.pods === undefined && speaker?.ready !== true) {
     const text = `${node}, but its speaker is not ready`
     const remedy = `wait a moment: another node takes over from ${node}, which has no speaker`
     const fix = speaker ? repairSpeaker(index, node) : { object: nodeRef, remedy }
-    return warning(name, text, fix, details)
+    return warning(text, fix, details)
   }
   if (unavailable.nodes === undefined && !election.nodes.includes(node)) {
     const remedy = `wait a moment, the address is moving; if this persists, see ${speakerLog(index, node)}`
-    return warning(
-      name,
-      `${node}, which is not eligible any more`,
-      { object: nodeRef, remedy },
-      details,
-    )
+    const text = `${node}, which is not eligible any more`
+    return warning(text, { object: nodeRef, remedy }, details)
   }
   const startedAt = parseTime(since)
   const age = startedAt === undefined ? '' : `, for ${formatAge(takenAt - startedAt)}`
-  return ok(name, `${node}${age}`, details)
+  return ok(`${node}${age}`, details)
 }
 
 function checkMissingOwner(
   index: SnapshotIndex,
   service: Service,
   { nodes }: ServiceElection,
-): CheckResult {
+): Finding {
   const { speakerViews, deadNodes } = index
-  const name = 'owner'
-  const object = serviceRef(service)
   const owners = index.elections.expectedOwners(service.key)
   const unserved = owners.find((it) => it.unserved)
   const address = index.elections.addresses.get(unserved?.ip ?? '')
   if (unserved?.owner !== undefined && address) {
     const { text, remedy } = explainUnserved(address, unserved.owner)
-    return error(name, `none: ${text}`, { object, remedy })
+    return error(`none: ${text}`, remedy)
   }
   const expected = owners[0]?.owner ?? nodes[0] ?? ''
   const conflict = service.ips
@@ -189,15 +174,15 @@ function checkMissingOwner(
     .find(isForeignHost)
   if (conflict) {
     const text = `none: ${describeConflict(conflict)}. The node yields to that host (--address-conflict=yield)`
-    return error(name, text, { object, remedy: conflictRemedy(true, text) })
+    return error(text, conflictRemedy(true, text))
   }
   const reasons = [...speakerViews.available.values()].flatMap(
     ({ unannounced }) => unannounced[service.key]?.message ?? [],
   )
   const text = reasons[0] === undefined ? 'none' : `none: ${reasons[0]}`
-  if (deadNodes.includes(expected)) return error(name, text, repairNode(expected))
+  if (deadNodes.includes(expected)) return error(text, repairNode(expected))
   const remedy = `wait a moment; if node ${expected} still does not announce it, see ${speakerLog(index, expected)}`
-  return error(name, text, { object, remedy })
+  return error(text, remedy)
 }
 
 /** The speakers repeat the event of a conflict every 5 minutes: allow for one that is missing. */
@@ -207,15 +192,13 @@ const MAX_CONFLICT_EVENT_AGE_MS = 660_000
 const DUPLICATE_REASONS = ['DuplicateAnnouncement', 'AnnouncedTwice']
 
 /** Checks that no other host on the segment uses the address. */
-export function checkAddressConflicts(index: SnapshotIndex, service: Service): CheckResult {
-  const name = 'conflicts'
+export function checkAddressConflicts(index: SnapshotIndex, service: Service): Finding {
   const { speakerViews, snapshot } = index
-  const object = serviceRef(service)
   const ips = service.ips.map(formatIp)
   const toCheck = (message: string, isForeign: boolean, details?: readonly string[]) => {
-    const fix = { object, remedy: conflictRemedy(isForeign, message) }
+    const remedy = conflictRemedy(isForeign, message)
     // The other sentences are about the node and the remedy.
-    return error(name, message.split(/\. |\n/)[0] ?? '', fix, details)
+    return error(message.split(/\. |\n/)[0] ?? '', remedy, details)
   }
   const conflicts = ips.flatMap((ip) => speakerViews.conflicts(ip))
   const conflict = conflicts.find(isForeignHost) ?? conflicts[0]
@@ -228,7 +211,7 @@ export function checkAddressConflicts(index: SnapshotIndex, service: Service): C
     if (!isForeignHost(conflict) && owners.size === 1) {
       // After a partition, the speakers forget the conflict within 30 s.
       const remedy = `wait a moment: the speakers agree about the owner again; if this persists, set strictARP to true if kube-proxy uses IPVS`
-      return warning(name, text, { object, remedy }, details)
+      return warning(text, remedy, details)
     }
     return toCheck(text, isForeignHost(conflict), details)
   }
@@ -238,7 +221,7 @@ export function checkAddressConflicts(index: SnapshotIndex, service: Service): C
   const nodes = formatList([...new Set(statuses.map(({ node }) => node))])
   // The node that announces an address reports the conflict in its status for as long as it lasts.
   if (statuses.length > 0 && statuses.every(({ since }) => since !== undefined)) {
-    return ok(name, `none: no other host uses ${formatList(ips)}, according to ${nodes}`)
+    return ok(`none: no other host uses ${formatList(ips)}, according to ${nodes}`)
   }
   const reasons = ['AddressConflict', 'DuplicateAnnouncement', 'AddressConflictResolved']
   const event = index.lastEvent(service.key, reasons, MAX_CONFLICT_EVENT_AGE_MS)
@@ -252,5 +235,5 @@ export function checkAddressConflicts(index: SnapshotIndex, service: Service): C
   const cause = nodes
     ? `the speaker of ${nodes} does not report conflicts`
     : 'no node is known to announce the address'
-  return unknown(name, `${cause}${events}`)
+  return unknown(`${cause}${events}`)
 }

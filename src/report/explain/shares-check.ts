@@ -2,25 +2,22 @@
 import type { Service } from '../../core/config/model.ts'
 import { findSharedCandidates } from '../../core/data-path/shared-services.ts'
 import { formatList } from '../../core/format-list.ts'
+import { ok, unknown, warning } from '../findings.ts'
+import type { Findings } from '../findings.ts'
 import { toEligibilityInput } from '../snapshot/elections.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import { describeShares } from '../snapshot/speaker-views.ts'
-import { ok, unknown, warning } from './check-result.ts'
-import type { CheckResult } from './check-result.ts'
 
 const HIDDEN_CLIENTS =
   'pods do not see the addresses of clients, since externalTrafficPolicy is Cluster'
 
 /** Returns nothing if it is disabled. */
-export function checkShares(index: SnapshotIndex, service: Service): CheckResult[] {
-  const name = 'shares'
+export function checkShares(index: SnapshotIndex, service: Service): Findings {
   const { snapshot, speakerViews, speakers } = index
   const owner = index.statuses(service.key)[0]?.node
   const candidates = findSharedCandidates(toEligibilityInput(snapshot, service))
-  if (owner === undefined || candidates.length === 0) return []
-  if (!speakerViews.available.has(owner)) {
-    return [unknown(name, speakerViews.explainMissing(owner))]
-  }
+  if (owner === undefined || candidates.length === 0) return undefined
+  if (!speakerViews.available.has(owner)) return unknown(speakerViews.explainMissing(owner))
   const addresses = candidates.map(({ ip, pods }) => {
     const announcer = index.statusOf(service.key, ip)?.node ?? owner
     const shares = speakerViews.shares(ip, announcer) ?? { [announcer]: 1 }
@@ -33,9 +30,9 @@ export function checkShares(index: SnapshotIndex, service: Service): CheckResult
   const [first] = missing
   // Without the event, the pods may just have become ready.
   const event = index.lastEvent(service.key, ['AllNodesInactive'], Infinity)
-  if (!event || first === undefined) return [ok(name, text, [...others, ...hidden])]
+  if (!event || first === undefined) return ok(text, [...others, ...hidden])
   const pod = speakers.get(first)?.name ?? '-l component=speaker'
   const remedy = `see the events of the speaker of node ${first}: kubectl -n ${snapshot.namespace} describe pod ${pod}`
   const problem = `none for ${formatList(missing)}, although pods are ready there`
-  return [warning(name, problem, { object: `Node/${first}`, remedy }, [text, ...others, ...hidden])]
+  return warning(problem, { object: `Node/${first}`, remedy }, [text, ...others, ...hidden])
 }
