@@ -1,11 +1,7 @@
 /** Takes the snapshot on which the commands report: lists of objects and, if needed, the speakers' views. */
 import type { ListOptions } from '../ports/cluster.ts'
 import { SERVICES, SNAPSHOT_RESOURCES, scopeOf } from '../ports/resources.ts'
-import {
-  SNAPSHOT_PARTS,
-  buildPartialSnapshot,
-  parseSnapshotObjects,
-} from '../report/snapshot/snapshot.ts'
+import { SNAPSHOT_PARTS, buildSnapshot, parseSnapshotObjects } from '../report/snapshot/snapshot.ts'
 import type { Snapshot, SnapshotContext, SnapshotPart } from '../report/snapshot/snapshot.ts'
 import type { SpeakerViewResults } from '../report/snapshot/speaker-views.ts'
 import { describePermission, requireAll, resolveAll, tryList } from './api-reads.ts'
@@ -77,8 +73,5 @@ export async function takeSnapshot(
   const pools = isPartial
     ? { unavailable: `no permission to ${describePermission('list', SERVICES)}` }
     : results.pools
-  return buildPartialSnapshot(
-    { ...results, pools },
-    { ...options, namespace, takenAt: Date.now(), views },
-  )
+  return buildSnapshot({ ...results, pools }, { ...options, namespace, takenAt: Date.now(), views })
 }

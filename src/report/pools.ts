@@ -5,7 +5,6 @@ import { formatRange } from '../core/net/ip-range.ts'
 import { compareIp } from '../core/net/ip.ts'
 import type { Family } from '../core/net/ip.ts'
 import type { PoolObject } from '../core/cluster-objects/objects.ts'
-import { readPoolOptions } from './snapshot/pool-options.ts'
 import { addressesOf, describeAddress, formatNodes } from './snapshot/addresses.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
@@ -71,11 +70,10 @@ export function reportPools(snapshot: Snapshot, only?: string): PoolsReport {
 export function summarizePools({ snapshot, allocator }: SnapshotIndex): PoolSummary[] {
   const objects = new Map(snapshot.pools.map((pool) => [pool.name, pool]))
   const usage = allocator.usage()
-  const options = readPoolOptions(snapshot)
   return [...snapshot.config.pools.values()].map(({ name, ranges, autoAssign }) => {
     const { annotations = {}, retained = [] } = objects.get(name) ?? {}
     const reserved = annotations[RESERVED_ADDRESSES]
-    const { problems = [] } = options.get(name) ?? {}
+    const { problems = [] } = snapshot.poolOptions.get(name) ?? {}
     const familyUsage = (family: Family): AddressUsage | undefined => {
       const counts = usage.get(name)
       if (!counts || !ranges.some((range) => range.family === family)) return undefined

@@ -20,7 +20,6 @@ import { checkConfiguration, checkController } from './explain/service-checks.ts
 import type { Fix } from './findings.ts'
 import { NODE_NOT_READY } from './snapshot/bgp-sessions.ts'
 import { describeProblem } from './snapshot/network-problems.ts'
-import { readPoolOptions } from './snapshot/pool-options.ts'
 import { canAnnounce } from './snapshot/services.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
@@ -211,7 +210,7 @@ function findPoolProblems({ snapshot, allocator }: SnapshotIndex): ReportedProbl
 
 /** Returns options of pools that have no effect. */
 const findPoolOptionProblems = ({ snapshot }: SnapshotIndex): ReportedProblem[] =>
-  [...readPoolOptions(snapshot).values()].flatMap(({ problems }) =>
+  [...snapshot.poolOptions.values()].flatMap(({ problems }) =>
     problems.map((problem) => {
       const remedy = `correct ${formatProblem(problem, problem.object)}`
       return warn({ object: problem.object, remedy }, 'an option has no effect')

@@ -16,7 +16,7 @@ import {
 } from '../../test/fakes/snapshot.ts'
 import type { Parts } from '../../test/fakes/snapshot.ts'
 import { explain, formatExplanation } from './explain/explain.ts'
-import { buildPartialSnapshot } from './snapshot/snapshot.ts'
+import { buildSnapshot } from './snapshot/snapshot.ts'
 import { formatStatus, reportStatus } from './status.ts'
 import { renderText } from './text/text.ts'
 import { formatWhere, locate } from './where.ts'
@@ -214,7 +214,7 @@ test('reports: where and status accept any snapshot', () => {
 
 test('reports: name what an empty snapshot lacks, and no problem', () => {
   const context = { namespace: 'metallb-system', takenAt: 0, views: [] }
-  const empty = buildPartialSnapshot({}, context)
+  const empty = buildSnapshot({}, context)
   assert.equal(explain(empty, 'web').checks[0]?.text, 'not checked: it was not requested')
   assert.equal(locate(empty, 'web').message, 'cannot read the Services: it was not requested')
   assert.deepEqual(reportStatus(empty).problems, [])

@@ -4,7 +4,7 @@ import {
   NODE_NAME_LABEL,
   SPEAKER_STATE_PREFIX,
 } from '../../src/core/config/crd/configuration-state.ts'
-import { buildPartialSnapshot, parseSnapshotObjects } from '../../src/report/snapshot/snapshot.ts'
+import { buildSnapshot, parseSnapshotObjects } from '../../src/report/snapshot/snapshot.ts'
 import type { Snapshot, SnapshotPart, SnapshotResults } from '../../src/report/snapshot/snapshot.ts'
 import { parseSpeakerView } from '../../src/report/snapshot/speaker-views.ts'
 
@@ -192,7 +192,7 @@ export function healthy(changes: Parts = {}): Snapshot {
     part,
     parseSnapshotObjects(part as SnapshotPart, toResult(objects)),
   ])
-  return buildPartialSnapshot(Object.fromEntries(results) as SnapshotResults, {
+  return buildSnapshot(Object.fromEntries(results) as SnapshotResults, {
     namespace: NAMESPACE,
     takenAt: TAKEN_AT,
     views: Object.entries(views).map(([node, json]) => ({

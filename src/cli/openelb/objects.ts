@@ -19,7 +19,7 @@ import {
   scopeOf,
 } from '../../ports/resources.ts'
 import type { ObjectsToConvert } from '../../report/openelb/convert.ts'
-import { buildPartialSnapshot, parseSnapshotObjects } from '../../report/snapshot/snapshot.ts'
+import { buildSnapshot, parseSnapshotObjects } from '../../report/snapshot/snapshot.ts'
 import type { Snapshot } from '../../report/snapshot/snapshot.ts'
 import { requireAll, tryList } from '../api-reads.ts'
 import type { Connection } from '../connection.ts'
@@ -74,7 +74,7 @@ export async function readFromFiles(
       const [version = '', objectGroup] = (object.apiVersion ?? '').split('/').reverse()
       return object.kind === kind && version !== '' && (objectGroup ?? '') === group
     })
-  const snapshot = buildPartialSnapshot(
+  const snapshot = buildSnapshot(
     {
       services: parseSnapshotObjects('services', { value: select(SERVICES) }),
       namespaces: parseSnapshotObjects('namespaces', { value: select(NAMESPACES) }),

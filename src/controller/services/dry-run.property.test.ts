@@ -17,7 +17,7 @@ import {
   simulateAllAllocations,
   simulateAllocation,
 } from '../../report/snapshot/allocator.ts'
-import { buildPartialSnapshot, parseSnapshotObjects } from '../../report/snapshot/snapshot.ts'
+import { buildSnapshot, parseSnapshotObjects } from '../../report/snapshot/snapshot.ts'
 import type { Snapshot, SnapshotResults } from '../../report/snapshot/snapshot.ts'
 
 const POOLS = {
@@ -126,7 +126,7 @@ async function takeSnapshot({ cluster, clock }: FakeController): Promise<Snapsho
     }),
   )
   const takenAt = performance.timeOrigin + clock.now()
-  return buildPartialSnapshot(Object.fromEntries(results) as SnapshotResults, {
+  return buildSnapshot(Object.fromEntries(results) as SnapshotResults, {
     namespace: 'metallb-system',
     takenAt,
     views: [],

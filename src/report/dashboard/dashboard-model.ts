@@ -1,12 +1,7 @@
 /** Model of the dashboard: receives API objects, and reports on them. Does not query speakers. */
 import { parseHomeNodes } from '../../core/config/annotations.ts'
 import { SNAPSHOT_PARTS, buildSnapshot, parseSnapshotObject } from '../snapshot/snapshot.ts'
-import type {
-  Snapshot,
-  SnapshotObject,
-  SnapshotObjects,
-  SnapshotPart,
-} from '../snapshot/snapshot.ts'
+import type { Snapshot, SnapshotObject, SnapshotPart } from '../snapshot/snapshot.ts'
 import { reportDashboard } from './dashboard-report.ts'
 import type { DashboardReport } from './dashboard-report.ts'
 import { FailoverHistory } from './failover-history.ts'
@@ -89,9 +84,14 @@ export class DashboardModel {
 
   #takeSnapshot(takenAt: number): Snapshot {
     const { namespace, loadBalancerClass } = this.#options
-    const objects = SNAPSHOT_PARTS.map((part) => [part, [...this.#objects[part].values()]])
-    const context = { namespace, takenAt, unavailable: this.unavailable, views: [] }
-    const snapshot = buildSnapshot(Object.fromEntries(objects) as SnapshotObjects, context)
+    const results = SNAPSHOT_PARTS.map((part) => {
+      const unavailable = this.unavailable[part]
+      return [
+        part,
+        unavailable ? { unavailable } : { value: [...this.#objects[part].values()] },
+      ] as const
+    })
+    const snapshot = buildSnapshot(Object.fromEntries(results), { namespace, takenAt, views: [] })
     return { ...snapshot, flags: { ...snapshot.flags, loadBalancerClass } }
   }
 }

@@ -6,9 +6,9 @@ import { isOurLabel, userLabelsOf } from '../../core/openelb/managed-objects.ts'
 import type { ExistingObject } from '../../core/openelb/managed-objects.ts'
 import { findAffectedServices } from './affected-services.ts'
 import type { AffectedService } from './affected-services.ts'
-import { usePools } from './convert.ts'
 import { addNamespaces, findExcludedNamespaces } from './pool-namespaces.ts'
 import type { BoundPool } from './pool-namespaces.ts'
+import { parsePools } from '../snapshot/snapshot.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
 
 export interface AdoptionPlan {
@@ -28,7 +28,7 @@ export function planAdoption(
   const after = pools.map((pool) => adopted.get(pool) ?? pool)
   return {
     patches: objects.map((object) => buildPatch(object, adopted.get(object) ?? object)),
-    services: findAffectedServices(usePools(snapshot, after)),
+    services: findAffectedServices({ ...snapshot, ...parsePools(after, []) }),
   }
 }
 

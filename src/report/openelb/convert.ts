@@ -5,8 +5,7 @@ import { placeObjects } from '../../core/openelb/place-objects.ts'
 import type { PlacedObjects } from '../../core/openelb/place-objects.ts'
 import { translate } from '../../core/openelb/translate.ts'
 import type { Note, TranslatedObject, Translation } from '../../core/openelb/translation.ts'
-import { parsePoolObject } from '../../core/cluster-objects/objects.ts'
-import { parseUsableConfig } from '../snapshot/snapshot.ts'
+import { parsePools } from '../snapshot/snapshot.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
 import { findAffectedServices } from './affected-services.ts'
 import type { AffectedService } from './affected-services.ts'
@@ -36,7 +35,7 @@ export function convertOpenElb(
   const objects = translations.flatMap((it) => it.objects)
   const newPools = objects.filter(({ kind }) => kind === 'IPAddressPool')
   const pools = [...existing.IPAddressPool, ...newPools]
-  return { translations, services: findAffectedServices(usePools(snapshot, pools)) }
+  return { translations, services: findAffectedServices({ ...snapshot, ...parsePools(pools, []) }) }
 }
 
 const NAME = 'metadata.name'
@@ -59,13 +58,6 @@ function takePlacedObjects(
   const note: Note = { effect: 'different', path, message, at }
   return { ...translation, objects: own, notes: [...notes, note] }
 }
-
-/** Returns the snapshot with other pools. */
-export const usePools = (snapshot: Snapshot, pools: readonly unknown[]): Snapshot => ({
-  ...snapshot,
-  pools: pools.flatMap((object) => parsePoolObject(object) ?? []),
-  ...parseUsableConfig(pools, []),
-})
 
 /** Opens a pool to the namespaces of all Services that have one of its addresses. */
 function admitHolders(translation: Translation, snapshot: Snapshot): Translation {

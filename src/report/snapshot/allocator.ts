@@ -17,7 +17,6 @@ import {
   usesOfService,
 } from '../../core/ipam/special-addresses.ts'
 import { restoreRetained } from '../../core/ipam/stored-pool-status.ts'
-import { readPoolOptions } from './pool-options.ts'
 import { isManaged } from './services.ts'
 import type { Snapshot } from './snapshot.ts'
 
@@ -25,7 +24,7 @@ import type { Snapshot } from './snapshot.ts'
 export function rebuildAllocator(snapshot: Snapshot): Allocator {
   const { config, configurationStates, nodes, pods, pools, services, takenAt } = snapshot
   const allocator = new Allocator(snapshot.namespaces)
-  const parsed = [...readPoolOptions(snapshot)]
+  const parsed = [...snapshot.poolOptions]
   allocator.setPools(config.pools, new Map(parsed.map(([name, { options }]) => [name, options])))
   allocator.setAliases(findPoolAliases(snapshot))
   const speakers = pods.filter(({ component, ready }) => component === 'speaker' && ready)

@@ -11,6 +11,8 @@ import type { Config, Endpoint, Service } from '../../core/config/model.ts'
 import { parseBgp } from '../../core/config/parse/bgp.ts'
 import type { ParsedBgp } from '../../core/config/parse/bgp.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
+import { parsePoolOptions } from '../../core/config/parse/pool-annotations.ts'
+import type { ParsedPoolOptions } from '../../core/config/parse/pool-annotations.ts'
 import { translateOpenElbAnnotations } from '../../core/openelb/translate-annotations.ts'
 import { parseNodeEvent, parseServiceEvent } from './events.ts'
 import type { NodeEvent, ServiceEvent } from './events.ts'
@@ -100,6 +102,8 @@ export interface Snapshot {
   readonly flags: ComponentFlags
   /** Includes invalid pools. */
   readonly pools: readonly PoolObject[]
+  /** From their annotations, by name. */
+  readonly poolOptions: ReadonlyMap<string, ParsedPoolOptions>
   /** All valid pools and advertisements, even if `configProblems` make the speakers reject the whole. */
   readonly config: Config
   readonly configProblems: readonly ConfigProblem[]
@@ -116,69 +120,54 @@ export interface Snapshot {
 }
 
 /** Parsed objects, in any order. */
-export type SnapshotObjects = { readonly [P in SnapshotPart]: readonly SnapshotObject<P>[] }
+export type SnapshotResults = {
+  readonly [P in SnapshotPart]?: ReadResult<readonly SnapshotObject<P>[]>
+}
 
-export interface SnapshotContext extends Pick<
-  Snapshot,
-  'namespace' | 'takenAt' | 'unavailable' | 'views'
-> {
+export interface SnapshotContext extends Pick<Snapshot, 'namespace' | 'takenAt' | 'views'> {
   /** Reads only the annotations of `metallb.io`, even if the controller also serves those of OpenELB. */
   readonly ignoreOpenElb?: boolean
 }
 
 export function buildSnapshot(
-  objects: SnapshotObjects,
+  results: SnapshotResults,
   { ignoreOpenElb = false, ...context }: SnapshotContext,
 ): Snapshot {
-  const { l2Advertisements, bgpPeers, bgpAdvertisements, communities } = objects
-  const usable = parseUsableConfig(objects.pools, l2Advertisements)
-  const pods = [...objects.pods].sort(byName)
+  const list = <P extends SnapshotPart>(part: P): readonly SnapshotObject<P>[] =>
+    results[part]?.value ?? []
+  const unavailable = SNAPSHOT_PARTS.filter((part) => !results[part]?.value).map(
+    (part) => [part, results[part]?.unavailable ?? 'it was not requested'] as const,
+  )
+  const pools = parsePools(list('pools'), list('l2Advertisements'))
+  const bgpObjects = {
+    bgpPeers: list('bgpPeers'),
+    bgpAdvertisements: list('bgpAdvertisements'),
+    communities: list('communities'),
+  }
+  const pods = list('pods').toSorted(byName)
   const flags = readComponentFlags(pods)
-  const services = [...objects.services].sort(byAge)
+  const services = list('services').toSorted(byAge)
   return {
     ...context,
+    unavailable: Object.fromEntries(unavailable),
     services:
       flags.openelb && !ignoreOpenElb ? services.map(translateOpenElbAnnotations) : services,
-    endpoints: groupEndpoints(objects.endpointSlices),
-    nodes: [...objects.nodes].sort(byName),
-    namespaces: new Map(objects.namespaces),
+    endpoints: groupEndpoints(list('endpointSlices')),
+    nodes: list('nodes').toSorted(byName),
+    namespaces: new Map(list('namespaces')),
     pods,
     flags,
-    pools: objects.pools.flatMap((object) => parsePoolObject(object) ?? []).sort(byName),
-    ...usable,
-    l2Statuses: [...objects.l2Statuses].sort((a, b) => compareText(startOf(a), startOf(b))),
-    bgp: parseBgp(
-      { bgpPeers, bgpAdvertisements, communities },
-      [...usable.config.pools.values()],
-      [],
-    ),
-    bgpStatuses: objects.bgpStatuses,
-    configurationStates: [...objects.configurationStates].sort(byName),
-    events: [...objects.events].sort((a, b) => compareText(b.lastSeenAt, a.lastSeenAt)),
-    nodeEvents: objects.nodeEvents,
+    ...pools,
+    l2Statuses: list('l2Statuses').toSorted((a, b) => compareText(startOf(a), startOf(b))),
+    bgp: parseBgp(bgpObjects, [...pools.config.pools.values()], []),
+    bgpStatuses: list('bgpStatuses'),
+    configurationStates: list('configurationStates').toSorted(byName),
+    events: list('events').toSorted((a, b) => compareText(b.lastSeenAt, a.lastSeenAt)),
+    nodeEvents: list('nodeEvents'),
   }
 }
 
 const startOf = ({ since, created }: L2Status): string => since ?? created
-
-export type SnapshotResults = {
-  readonly [P in SnapshotPart]?: ReadResult<readonly SnapshotObject<P>[]>
-}
-
-/** Builds a snapshot of the parts that could be read. */
-export function buildPartialSnapshot(
-  results: SnapshotResults,
-  context: Omit<SnapshotContext, 'unavailable'>,
-): Snapshot {
-  const unavailable: Partial<Record<SnapshotPart, string>> = {}
-  const entries = SNAPSHOT_PARTS.map((part) => {
-    const result = results[part] ?? { unavailable: 'it was not requested' }
-    if (result.unavailable === undefined) return [part, result.value]
-    unavailable[part] = result.unavailable
-    return [part, []]
-  })
-  return buildSnapshot(Object.fromEntries(entries) as SnapshotObjects, { ...context, unavailable })
-}
 
 /** Same order as in the speakers (speaker/kubernetes/candidate-table.ts): by name within one second. */
 const byAge = (a: Service, b: Service): number =>
@@ -192,12 +181,17 @@ function groupEndpoints(slices: readonly EndpointSlice[]): Map<string, readonly 
 }
 
 /** Parses all valid pools and advertisements, even if others are invalid. */
-export function parseUsableConfig(
+export function parsePools(
   poolObjects: readonly unknown[],
-  advertisementObjects: readonly unknown[],
-): Pick<Snapshot, 'config' | 'configProblems'> {
-  const parsed = parseConfig({ pools: poolObjects, l2Advertisements: advertisementObjects })
-  return parsed.ok
-    ? { config: parsed.config, configProblems: parsed.conflicts }
-    : { config: parsed.usable, configProblems: parsed.problems }
+  l2Advertisements: readonly unknown[],
+): Pick<Snapshot, 'pools' | 'poolOptions' | 'config' | 'configProblems'> {
+  const parsed = parseConfig({ pools: poolObjects, l2Advertisements })
+  const config = parsed.ok ? parsed.config : parsed.usable
+  const configProblems = parsed.ok ? parsed.conflicts : parsed.problems
+  const pools = poolObjects.flatMap((object) => parsePoolObject(object) ?? []).sort(byName)
+  const options = pools.map(({ name, annotations }) => {
+    const { ranges = [], overlaps = [], prefix } = config.pools.get(name) ?? {}
+    return [name, parsePoolOptions(name, annotations, [...ranges, ...overlaps], prefix)] as const
+  })
+  return { pools, poolOptions: new Map(options), config, configProblems }
 }
