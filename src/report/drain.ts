@@ -39,13 +39,14 @@ export interface ServiceOnNode {
 
 export function planDrain(snapshot: Snapshot, node: string): DrainPlan {
   const index = new SnapshotIndex(snapshot)
+  const { speakers, unavailable } = snapshot
   const label = { [EXCLUDE_LABEL]: DRAIN_VALUE }
   const drained = {
     ...snapshot,
     nodes: snapshot.nodes.flatMap((it) => {
       if (it.name === node) return { ...it, labels: { ...it.labels, ...label } }
       // Without the permission to read pods, all nodes count.
-      const isReady = index.speakers.get(it.name)?.ready ?? snapshot.unavailable.pods !== undefined
+      const isReady = speakers.get(it.name)?.ready ?? unavailable.pods !== undefined
       return isReady ? it : []
     }),
   }

@@ -158,15 +158,14 @@ const findForgottenDrains = ({ snapshot }: SnapshotIndex): ReportedProblem[] =>
         })
 
 function findSpeakerProblems(index: SnapshotIndex): ReportedProblem[] {
-  const { snapshot, speakers } = index
-  const { namespace } = snapshot
-  if (speakers.size === 0 && snapshot.unavailable.pods === undefined) {
+  const { namespace, nodes, speakers, unavailable } = index.snapshot
+  if (speakers.size === 0 && unavailable.pods === undefined) {
     const object = `DaemonSet/${namespace}/speaker`
     const remedy = 'install the speakers, or set --metallb-namespace to their namespace'
     const reason = `there is no speaker in namespace ${namespace}, so no address is announced`
     return [{ ...warn({ object, remedy }, reason), severity: 'error' }]
   }
-  const failedNodes = new Set(snapshot.nodes.filter((it) => !it.ready).map(({ name }) => name))
+  const failedNodes = new Set(nodes.filter((it) => !it.ready).map(({ name }) => name))
   return [...speakers.values()]
     .filter(({ ready }) => !ready)
     .map(({ node, notReadyReason = '' }) => {

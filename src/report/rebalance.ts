@@ -102,9 +102,7 @@ function groupServices(services: readonly Service[]): readonly AddressGroup[] {
 }
 
 function findTargets(snapshot: Snapshot, { services }: AddressGroup): readonly string[] {
-  const ready = new Set(
-    snapshot.pods.flatMap((pod) => (pod.component === 'speaker' && pod.ready ? pod.node : [])),
-  )
+  const isReady = (node: string) => snapshot.speakers.get(node)?.ready
   const lists = services.map((service) => {
     const found = findCandidates(toEligibilityInput(snapshot, service))
     return [...found.homeCandidates].filter((node) =>
@@ -114,7 +112,7 @@ function findTargets(snapshot: Snapshot, { services }: AddressGroup): readonly s
     )
   })
   const [first = [], ...others] = lists
-  return first.filter((node) => ready.has(node) && others.every((list) => list.includes(node)))
+  return first.filter((node) => isReady(node) && others.every((list) => list.includes(node)))
 }
 
 interface GroupMove {

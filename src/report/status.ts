@@ -50,7 +50,7 @@ export function reportStatus(
   snapshot: Snapshot,
   index = new SnapshotIndex(snapshot),
 ): StatusReport {
-  const controllers = snapshot.pods.filter(({ component }) => component === 'controller')
+  const { controllers, speakers } = snapshot
   const services = snapshot.services.filter((service) => canAnnounce(snapshot, service))
   const addresses = addressesOf(services)
     .sort(compareIp)
@@ -61,8 +61,8 @@ export function reportStatus(
     reason,
   ])
   const queried = available.size + unavailable.size
-  if (queried > 0 && queried < index.speakers.size) {
-    const text = `only ${queried} of ${index.speakers.size} were queried`
+  if (queried > 0 && queried < speakers.size) {
+    const text = `only ${queried} of ${speakers.size} were queried`
     missingViews.push(['problems of the speakers', text])
   }
   return {
@@ -85,12 +85,12 @@ export function reportStatus(
 }
 
 function listSpeakers(index: SnapshotIndex, addresses: readonly AssignedAddress[]): SpeakerRow[] {
-  const { snapshot, speakers, speakerViews, deadNodes } = index
+  const { snapshot, speakerViews, deadNodes } = index
   const nodes = new Map(snapshot.nodes.map((node) => [node.name, node]))
   const addressesByNode = Map.groupBy(addresses, ({ node }) => node)
   const missing = snapshot.unavailable.pods === undefined ? 'none' : 'unknown'
-  return [...new Set([...nodes.keys(), ...speakers.keys()])].sort().map((name) => {
-    const pod = speakers.get(name)
+  return [...new Set([...nodes.keys(), ...snapshot.speakers.keys()])].sort().map((name) => {
+    const pod = snapshot.speakers.get(name)
     const node = nodes.get(name)
     const member = speakerViews.member(name)?.state
     return {

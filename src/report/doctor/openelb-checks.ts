@@ -19,9 +19,9 @@ export const checkOpenElb = (environment: ClusterEnvironment, snapshot: Snapshot
   ].flatMap((findings) => findings ?? [])
 
 /** An upgrade by `kubectl replace` removes the variable that switches the support on. */
-function checkPools({ config, pods, namespace }: Snapshot): Findings {
+function checkPools({ config, controllers, namespace }: Snapshot): Findings {
   const pools = [...config.pools.values()].filter(({ eip }) => eip).map(({ name }) => name)
-  if (pools.length === 0 || !pods.some(({ component }) => component === 'controller')) return []
+  if (pools.length === 0 || controllers.length === 0) return []
   return error(
     `the controller runs without --openelb, but these pools belong to Eips: ${formatList(pools)}. Services that share an address without a key, or use an Eip for another namespace, lose their address`,
     `kubectl -n ${namespace} set env deployment/controller BELLWETHER_OPENELB=true; or kubectl bellwether adopt`,

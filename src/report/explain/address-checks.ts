@@ -219,10 +219,8 @@ function checkMissingAddress(
   const result = index.simulateAllocation(service)
   if (result.ips.length > 0) {
     const text = `none yet, but ${formatList(result.ips)} is available`
-    const { namespace, pods } = index.snapshot
-    const logs = pods.flatMap((pod) =>
-      pod.component === 'controller' ? `kubectl -n ${namespace} logs ${pod.name}` : [],
-    )
+    const { namespace, controllers } = index.snapshot
+    const logs = controllers.map(({ name }) => `kubectl -n ${namespace} logs ${name}`)
     const remedy = `wait a moment; if there is still no address, see ${logs.join(' and ') || 'the log of the controller'}; if a permission is missing there, apply the whole manifest again`
     return error(text, remedy)
   }

@@ -49,9 +49,9 @@ function checkLabel({ snapshot }: SnapshotIndex, node: NodeObject): Finding {
 }
 
 function checkSpeaker(index: SnapshotIndex, { name }: NodeObject): Finding {
-  const { unavailable } = index.snapshot
+  const { speakers, unavailable } = index.snapshot
   if (unavailable.pods !== undefined) return unknown(unavailable.pods)
-  const pod = index.speakers.get(name)
+  const pod = speakers.get(name)
   if (pod?.ready) return ok('ready')
   const text = pod ? `not ready: ${pod.notReadyReason ?? ''}` : 'none'
   return error(text, repairSpeaker(index, name))

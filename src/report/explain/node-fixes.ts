@@ -34,9 +34,8 @@ export function includeNode(node: Pick<NodeObject, 'name' | 'labels'>): Fix {
 }
 
 /** `node`: without a ready speaker. The log of a pod on a failed node cannot be read. */
-export function repairSpeaker(index: SnapshotIndex, node: string): Fix {
-  const { snapshot, speakers, deadNodes } = index
-  const { namespace, nodes } = snapshot
+export function repairSpeaker({ snapshot, deadNodes }: SnapshotIndex, node: string): Fix {
+  const { namespace, nodes, speakers } = snapshot
   const hasFailed = nodes.some((it) => it.name === node && !it.ready) || deadNodes.includes(node)
   if (hasFailed) return repairNode(node)
   const pod = speakers.get(node)
@@ -46,8 +45,8 @@ export function repairSpeaker(index: SnapshotIndex, node: string): Fix {
 }
 
 /** Returns the command that prints the log of the speaker of a node. */
-export const speakerLog = ({ snapshot, speakers }: SnapshotIndex, node: string): string =>
-  `kubectl -n ${snapshot.namespace} logs ${speakers.get(node)?.name ?? 'ds/speaker'}`
+export const speakerLog = ({ snapshot }: SnapshotIndex, node: string): string =>
+  `kubectl -n ${snapshot.namespace} logs ${snapshot.speakers.get(node)?.name ?? 'ds/speaker'}`
 
 export function podRemedy({ name, component, node }: PodObject, namespace: string): string {
   const place = component === 'speaker' ? ` of node ${node}` : ''

@@ -22,8 +22,7 @@ import { fixNetwork, repairNode, repairSpeaker, speakerLog } from './node-fixes.
 const OPEN_GOSSIP_PORT = 'open TCP and UDP port 7946 between the nodes'
 
 export const checkSpeakers = perNodes((index, { nodes: candidates }): Finding => {
-  const { snapshot, speakers } = index
-  const { unavailable } = snapshot
+  const { speakers, unavailable } = index.snapshot
   if (unavailable.pods !== undefined) return unknown(unavailable.pods)
   const isReady = (node: string) => speakers.get(node)?.ready === true
   const ready = candidates.filter(isReady)
@@ -130,12 +129,12 @@ const describeOwner = ({ why, takeover }: L2Status): readonly string[] => [
 ]
 
 function checkStatus(index: SnapshotIndex, status: L2Status, election: ServiceElection): Finding {
-  const { unavailable, takenAt } = index.snapshot
+  const { speakers, unavailable, takenAt } = index.snapshot
   const { deadNodes } = index
   const { node, since } = status
   const details = describeOwner(status)
   const nodeRef = `Node/${node}`
-  const speaker = index.speakers.get(node)
+  const speaker = speakers.get(node)
   if (deadNodes.includes(node)) {
     return warning(`${node}, which does not answer`, repairNode(node), details)
   }

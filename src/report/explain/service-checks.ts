@@ -124,9 +124,8 @@ export function checkConfiguration(
 
 /** `works`: the Service has an address, so that a missing controller is only a warning. */
 export function checkController({ snapshot }: SnapshotIndex, works: boolean): Finding {
-  const { pods, unavailable, namespace } = snapshot
+  const { controllers, unavailable, namespace } = snapshot
   if (unavailable.pods !== undefined) return unknown(unavailable.pods)
-  const controllers = pods.filter(({ component }) => component === 'controller')
   const ready = controllers.filter((pod) => pod.ready)
   if (ready.length > 0) return ok(`${ready.length} of ${controllers.length} pods ready`)
   const [pod] = controllers

@@ -13,7 +13,7 @@ const HIDDEN_CLIENTS =
 
 /** Returns nothing if it is disabled. */
 export function checkShares(index: SnapshotIndex, service: Service): Findings {
-  const { snapshot, speakerViews, speakers } = index
+  const { snapshot, speakerViews } = index
   const owner = index.statuses(service.key)[0]?.node
   const candidates = findSharedCandidates(toEligibilityInput(snapshot, service))
   if (owner === undefined || candidates.length === 0) return undefined
@@ -31,7 +31,7 @@ export function checkShares(index: SnapshotIndex, service: Service): Findings {
   // Without the event, the pods may just have become ready.
   const event = index.lastEvent(service.key, ['AllNodesInactive'], Infinity)
   if (!event || first === undefined) return ok(text, [...others, ...hidden])
-  const pod = speakers.get(first)?.name ?? '-l component=speaker'
+  const pod = snapshot.speakers.get(first)?.name ?? '-l component=speaker'
   const remedy = `see the events of the speaker of node ${first}: kubectl -n ${snapshot.namespace} describe pod ${pod}`
   const problem = `none for ${formatList(missing)}, although pods are ready there`
   return warning(problem, { object: `Node/${first}`, remedy }, [text, ...others, ...hidden])

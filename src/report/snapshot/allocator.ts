@@ -22,18 +22,15 @@ import type { Snapshot } from './snapshot.ts'
 
 /** The order is that of controller/services/reconciler.ts. */
 export function rebuildAllocator(snapshot: Snapshot): Allocator {
-  const { config, configurationStates, nodes, pods, pools, services, takenAt } = snapshot
+  const { config, configurationStates, nodes, pools, services, speakers, takenAt } = snapshot
   const allocator = new Allocator(snapshot.namespaces)
   const parsed = [...snapshot.poolOptions]
   allocator.setPools(config.pools, new Map(parsed.map(([name, { options }]) => [name, options])))
   allocator.setAliases(findPoolAliases(snapshot))
-  const speakers = pods.filter(({ component, ready }) => component === 'speaker' && ready)
+  const ready = [...speakers.values()].flatMap((pod) => (pod.ready ? pod.node : []))
   allocator.combinesPools =
     snapshot.unavailable.configurationStates !== undefined ||
-    canCombinePools(
-      configurationStates,
-      speakers.map(({ node }) => node),
-    )
+    canCombinePools(configurationStates, ready)
   for (const service of services) {
     if (isManaged(snapshot, service)) restoreAllocation(allocator, service, takenAt)
   }

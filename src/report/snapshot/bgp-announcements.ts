@@ -6,7 +6,6 @@ import { anySelectorMatches } from '../../core/config/label-selector.ts'
 import type { Service } from '../../core/config/model.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { NodeObject } from '../../core/cluster-objects/objects.ts'
-import { speakerNodes } from './bgp-sessions.ts'
 import type { SnapshotIndex } from './snapshot-index.ts'
 import type { Snapshot } from './snapshot.ts'
 
@@ -62,7 +61,7 @@ export function findOwnRoutes(snapshot: Snapshot, service: Service): readonly st
 }
 
 const toInput = (
-  { bgp, nodes, pods, config, endpoints, flags }: Snapshot,
+  { bgp, nodes, speakers, config, endpoints, flags }: Snapshot,
   service: Service,
 ): UnannouncedInput => ({
   service,
@@ -72,7 +71,7 @@ const toInput = (
   allPeers: bgp.peers,
   // Only reported announcements can lack a session.
   downPeers: new Map(),
-  speakers: speakerNodes(pods),
+  speakers: new Set(speakers.keys()),
   nodes: new Map(nodes.map((it) => [it.name, it])),
   ignoreExcludeLabel: flags.ignoreExcludeLabel,
 })

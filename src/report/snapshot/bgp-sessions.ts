@@ -2,9 +2,6 @@
 import { anySelectorMatches } from '../../core/config/label-selector.ts'
 import type { Snapshot } from './snapshot.ts'
 
-export const speakerNodes = (pods: Snapshot['pods']): ReadonlySet<string> =>
-  new Set(pods.flatMap((pod) => (pod.component === 'speaker' ? pod.node : [])))
-
 export const NODE_NOT_READY = 'node not ready'
 
 /** Session of one node with one BGPPeer. */
@@ -20,13 +17,8 @@ export interface ExpectedSession {
 }
 
 /** Returns the sessions that there should be, by peer and node. */
-export function listSessions({
-  bgp,
-  nodes,
-  pods,
-  configurationStates,
-}: Pick<Snapshot, 'bgp' | 'nodes' | 'pods' | 'configurationStates'>): ExpectedSession[] {
-  const speakers = speakerNodes(pods)
+export function listSessions(snapshot: Snapshot): ExpectedSession[] {
+  const { bgp, nodes, speakers, configurationStates } = snapshot
   const reported = new Map(
     configurationStates.flatMap(({ node, bgpSessions }) =>
       bgpSessions.map((session) => [`${session.peer} ${node}`, session] as const),

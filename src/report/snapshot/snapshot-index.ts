@@ -16,7 +16,6 @@ import type { ServiceEvent } from './events.ts'
 import { findNetworkProblems } from './network-problems.ts'
 import type { NetworkProblem } from './network-problems.ts'
 import type { BgpStatus, L2Status } from '../../core/cluster-objects/objects.ts'
-import type { PodObject } from '../../core/cluster-objects/pods.ts'
 import type { Snapshot } from './snapshot.ts'
 import { SpeakerViews } from './speaker-views.ts'
 
@@ -24,8 +23,6 @@ export class SnapshotIndex {
   readonly snapshot: Snapshot
   readonly allocator: Allocator
   readonly speakerViews: SpeakerViews
-  /** Speaker pods by node. */
-  readonly speakers: ReadonlyMap<string, PodObject>
   /** Nodes that failed, although Kubernetes still reports them as ready. */
   readonly deadNodes: readonly string[]
   readonly elections: Elections
@@ -55,12 +52,7 @@ export class SnapshotIndex {
       .filter(({ type }) => type === 'LoadBalancer')
       .flatMap((service) => service.ips.map((ip) => ({ ip: formatIp(ip), service })))
     this.#holders = Map.groupBy(holders, ({ ip }) => ip)
-    // During a rollout a node can have two speaker pods: the last one, which is ready, wins.
-    const speakers = snapshot.pods
-      .filter(({ component }) => component === 'speaker')
-      .sort((a, b) => Number(a.ready) - Number(b.ready))
-    this.speakers = new Map(speakers.map((pod) => [pod.node, pod]))
-    const ready = [...this.speakers.values()].filter((pod) => pod.ready)
+    const ready = [...snapshot.speakers.values()].filter((pod) => pod.ready)
     const members = this.speakerViews.eligibleMembers(ready.map(({ node }) => node))
     this.elections = new Elections(snapshot, members)
   }

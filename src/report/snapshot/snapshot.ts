@@ -99,6 +99,9 @@ export interface Snapshot {
   /** Labels by name. */
   readonly namespaces: ReadonlyMap<string, Labels>
   readonly pods: readonly PodObject[]
+  readonly controllers: readonly PodObject[]
+  /** By node. Of two pods during a rollout, the ready one. */
+  readonly speakers: ReadonlyMap<string, PodObject>
   readonly flags: ComponentFlags
   /** Includes invalid pools. */
   readonly pools: readonly PoolObject[]
@@ -145,6 +148,8 @@ export function buildSnapshot(
     communities: list('communities'),
   }
   const pods = list('pods').toSorted(byName)
+  const { controller = [], speaker = [] } = Object.groupBy(pods, ({ component }) => component)
+  const readyLast = speaker.toSorted((a, b) => Number(a.ready) - Number(b.ready))
   const flags = readComponentFlags(pods)
   const services = list('services').toSorted(byAge)
   return {
@@ -156,6 +161,8 @@ export function buildSnapshot(
     nodes: list('nodes').toSorted(byName),
     namespaces: new Map(list('namespaces')),
     pods,
+    controllers: controller,
+    speakers: new Map(readyLast.map((pod) => [pod.node, pod])),
     flags,
     ...pools,
     l2Statuses: list('l2Statuses').toSorted((a, b) => compareText(startOf(a), startOf(b))),
