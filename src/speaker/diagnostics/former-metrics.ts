@@ -1,95 +1,56 @@
-/**
- * Metrics of earlier releases, for their alert rules and dashboards. They are computed from the current ones, and
- * exported beside them.
- */
-import type { Sample } from '../../adapters/process/metric-set.ts'
+/** Metrics of earlier releases, for their alert rules and dashboards. They are exported beside the current ones. */
+import { familiesOf } from './metric-family.ts'
 import type { MetricFamily } from './metric-family.ts'
 
 type Labels = Readonly<Record<string, string>>
 
-interface FormerFamily {
-  readonly name: string
-  /** Name of the current family. */
-  readonly current: string
-  /** Labels that the current family does not have. */
-  readonly labels?: Labels
-  /** Former values of its labels, if they differ, by current value. */
-  readonly values?: Labels
-}
-
-/** Two rows of one name are one family. */
-const FORMER_FAMILIES: readonly FormerFamily[] = [
-  {
-    name: 'bellwether_rivals',
-    current: 'bellwether_address_conflicts',
-    values: { foreignHost: 'stranger' },
-  },
-  {
-    name: 'bellwether_rivals_found_total',
-    current: 'bellwether_address_conflicts_total',
-    values: { foreignHost: 'stranger' },
-  },
-  { name: 'bellwether_thread_answering', current: 'bellwether_thread_responding' },
-  {
-    name: 'bellwether_gossip_withheld_total',
-    current: 'bellwether_gossip_suppressed_total',
-    values: { processPause: 'late', isolated: 'allSilent' },
-  },
-  {
-    name: 'bellwether_gossip_contradictions_total',
-    current: 'bellwether_gossip_refutations_total',
-    labels: { kind: 'refuted' },
-  },
-  {
-    name: 'bellwether_gossip_contradictions_total',
-    current: 'bellwether_gossip_name_conflicts_total',
-    labels: { kind: 'nameConflict' },
-  },
-]
-
-/** This label of a current family has a new name: each sample has both. */
-const FORMER_LABEL = {
-  family: 'bellwether_frames_answered_total',
-  name: 'asked',
-  current: 'request',
-  values: { dadProbe: 'duplicateProbe' },
-} as const
-
 /** Returns the families, with the former label, and the former families. */
 export function withFormerMetrics(families: readonly MetricFamily[]): MetricFamily[] {
-  const former = new Map<string, MetricFamily>()
-  for (const row of FORMER_FAMILIES) {
-    const current = families.find(({ name }) => name === row.current)
-    if (!current) throw new Error(`no metric ${row.current}`)
-    const previous = former.get(row.name)
-    former.set(row.name, {
-      name: row.name,
-      type: current.type,
-      labels: [...current.labels, ...Object.keys(row.labels ?? {})],
-      help: `Former name of ${row.current}`,
-      read: (input) => [
-        ...(previous?.read(input) ?? []),
-        ...current
-          .read(input)
-          .map(([labels, n]): Sample => [{ ...translate(labels, row.values), ...row.labels }, n]),
-      ],
-    })
+  /** `values`: former values of its labels, if they differ, by current value. */
+  const copy = (currentName: string, name: string, values: Labels = {}): MetricFamily => {
+    const current = families.find((it) => it.name === currentName)
+    if (!current) throw new Error(`no metric ${currentName}`)
+    return {
+      ...current,
+      name,
+      help: `Former name of ${currentName}`,
+      read: (input) => current.read(input).map(([labels, n]) => [translate(labels, values), n]),
+    }
   }
-  return [...families.map(withFormerLabel), ...former.values()]
+  const kinds = { foreignHost: 'stranger' }
+  const reasons = { processPause: 'late', isolated: 'allSilent' }
+  return [
+    ...families.map(withFormerLabel),
+    copy('bellwether_address_conflicts', 'bellwether_rivals', kinds),
+    copy('bellwether_address_conflicts_total', 'bellwether_rivals_found_total', kinds),
+    copy('bellwether_thread_responding', 'bellwether_thread_answering'),
+    copy('bellwether_gossip_suppressed_total', 'bellwether_gossip_withheld_total', reasons),
+    ...familiesOf('counter', {
+      bellwether_gossip_contradictions_total: [
+        'kind',
+        'Former name of bellwether_gossip_name_conflicts_total',
+        ({ gossip }) =>
+          gossip && {
+            refuted: gossip.counters.refutations,
+            nameConflict: gossip.counters.nameConflicts,
+          },
+      ],
+    }),
+  ]
 }
 
+/** The label `request` was `asked`: each sample has both. */
 function withFormerLabel(family: MetricFamily): MetricFamily {
-  if (family.name !== FORMER_LABEL.family) return family
-  const { name, current, values } = FORMER_LABEL
+  if (family.name !== 'bellwether_frames_answered_total') return family
+  const toFormer = ({ request = '' }: Labels) =>
+    request === 'dadProbe' ? 'duplicateProbe' : request
   return {
     ...family,
-    labels: [...family.labels, name],
+    labels: [...family.labels, 'asked'],
     read: (input) =>
-      family
-        .read(input)
-        .map(([labels, n]) => [{ ...labels, [name]: translate(labels, values)[current] ?? '' }, n]),
+      family.read(input).map(([labels, n]) => [{ ...labels, asked: toFormer(labels) }, n]),
   }
 }
 
-const translate = (labels: Labels, values: Labels = {}): Labels =>
+const translate = (labels: Labels, values: Labels): Labels =>
   Object.fromEntries(Object.entries(labels).map(([name, value]) => [name, values[value] ?? value]))
