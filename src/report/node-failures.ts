@@ -8,19 +8,10 @@ import { formatAge } from './text/age.ts'
 import { table } from './text/text.ts'
 import type { Block, Span } from './text/text.ts'
 
-export interface NodeFailure {
-  readonly node: string
+/** `action`: `removed`, `suppressed`, or `reported`. */
+export interface NodeFailure extends Omit<NodeEvent, 'lastSeenAt' | 'ms'> {
   /** RFC 3339. */
   readonly at: string
-  /** `removed`, `suppressed`, or `reported`: only a report was requested. */
-  readonly action: string
-  /** GuardRail that prevented the removal; only with `suppressed`. */
-  readonly reason?: string
-  readonly pods: number
-  readonly services: number
-  /** Services whose pods on the node stayed ready, because they had no other endpoint. */
-  readonly protectedServices: readonly string[]
-  readonly excludedPods: number
   /** RFC 3339; absent: the node has not returned, or no endpoint had been removed. */
   readonly returnedAt?: string
   readonly falseAlarm?: true
@@ -61,12 +52,11 @@ export function listNodeFailures(events: readonly NodeEvent[]): NodeFailure[] {
 const isSame = ({ at, returnedAt }: NodeFailure, { lastSeenAt }: NodeEvent): boolean =>
   returnedAt === undefined && (parseTime(lastSeenAt) ?? 0) - (parseTime(at) ?? 0) < SAME_FAILURE_MS
 
-function toFailure(event: NodeEvent): NodeFailure {
-  const { node, lastSeenAt, action, reason } = event
-  const { pods, services, protectedServices, excludedPods } = event
-  const counts = { pods, services, protectedServices, excludedPods }
-  return { node, at: lastSeenAt, action, ...(reason !== undefined && { reason }), ...counts }
-}
+const toFailure = ({ node, lastSeenAt: at, ms: _, ...event }: NodeEvent): NodeFailure => ({
+  node,
+  at,
+  ...event,
+})
 
 /** Returns `removed: 3 pods of 2 Services`, or why they were not removed. */
 export function describeAction(failure: NodeFailure): string {

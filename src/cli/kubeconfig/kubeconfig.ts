@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import * as z from 'zod'
 import { parseYaml } from '../../adapters/yaml.ts'
+import { listOf } from '../../core/config/crd/schema.ts'
 
 /** Null and an empty text are like an absent field. */
 const text = z
@@ -13,11 +14,6 @@ const flag = z
   .boolean()
   .nullish()
   .transform((it) => it === true)
-const listOf = <T extends z.ZodType>(schema: T) =>
-  z
-    .array(schema)
-    .nullish()
-    .transform((it) => it ?? [])
 const orEmpty = <T extends z.ZodType>(schema: T) => z.preprocess((it) => it ?? {}, schema)
 
 const clusterSchema = z.object({

@@ -21,7 +21,7 @@ const containerState = z
   })
   .prefault({})
 
-const container = z.object({
+export const container = z.object({
   image: z.string().default(''),
   args: listOf(z.string()),
   command: listOf(z.string()),

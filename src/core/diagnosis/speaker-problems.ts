@@ -8,18 +8,7 @@ import { formatList } from '../format-list.ts'
 import type { GossipFault } from '../memberlist/gossip-faults.ts'
 
 /** Event reasons; a resolved problem is reported as `…Resolved`. */
-export type ProblemReason =
-  | 'GossipPortBlocked'
-  | 'GossipUDPBlocked'
-  | 'GossipAnswersBlocked'
-  | 'GossipSecretMismatch'
-  | 'GossipNotEncrypted'
-  | 'GossipNameConflict'
-  | 'GossipMtuTooSmall'
-  | 'KubeProxyNotResponding'
-  | 'KubeProxyRulesMissing'
-  | 'ConnectionFilterInactive'
-  | 'ConnectionForwardingInactive'
+export type ProblemReason = keyof typeof RESOLVED_MESSAGES
 
 export interface SpeakerProblem {
   readonly reason: ProblemReason
@@ -140,7 +129,8 @@ export function formatProblems(problems: readonly SpeakerProblem[], port: number
   }
 }
 
-export const RESOLVED_MESSAGES: Readonly<Record<ProblemReason, string>> = {
+/** All reasons, with the message of the event that reports their end. */
+export const RESOLVED_MESSAGES = {
   GossipPortBlocked: 'the gossip port of all ready speakers accepts TCP connections',
   GossipUDPBlocked: 'gossip works over UDP with all members',
   GossipAnswersBlocked: 'all monitored speakers answer the pings of the failure detector',

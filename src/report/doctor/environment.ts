@@ -3,6 +3,8 @@
  * balancers.
  */
 import * as z from 'zod'
+import { container } from '../../core/cluster-objects/pods.ts'
+import { labels } from '../../core/config/crd/schema.ts'
 import type { ReadResult } from '../snapshot/read-result.ts'
 
 export interface ClusterEnvironment {
@@ -30,12 +32,6 @@ export interface ClusterEnvironment {
   readonly missingPermissions: ReadResult<readonly string[]>
 }
 
-const container = z.object({
-  image: z.string().default(''),
-  command: z.array(z.string()).default([]),
-  args: z.array(z.string()).default([]),
-  env: z.array(z.object({ name: z.string(), value: z.string().optional() })).default([]),
-})
 const podSpec = z.object({ containers: z.array(container).default([]) })
 const metadata = z.object({ name: z.string(), namespace: z.string().default('') })
 const owners = z.array(z.object({ kind: z.string() })).default([])
@@ -135,7 +131,7 @@ export function parseWebhooks(apiGroup: string, object: unknown) {
     }))
 }
 
-const withLabels = metadata.extend({ labels: z.record(z.string(), z.string()).default({}) })
+const withLabels = metadata.extend({ labels })
 
 /** Metadata of an object that configures FRR by frr-k8s. */
 export type FrrConfigurationObject = z.infer<typeof withLabels>
