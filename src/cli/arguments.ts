@@ -41,7 +41,8 @@ export const splitArguments = (argv: readonly string[]) =>
     args: [...argv],
     options: Object.fromEntries(
       FLAG_NAMES.map((name) => {
-        const { type, short } = flagSpec(name)
+        const { value, short } = flagSpec(name)
+        const type = value === undefined ? 'boolean' : 'string'
         return [name, short === undefined ? { type } : { type, short }]
       }),
     ),
@@ -65,10 +66,10 @@ export function parseArguments(argv: readonly string[]): ParsedArguments {
       problems.push(`unknown flag ${rawName}`)
       continue
     }
-    const { type, commands, value: placeholder = '' } = flagSpec(name)
+    const { commands, value: placeholder } = flagSpec(name)
     if (commands && !commands.includes(command)) {
       problems.push(`${rawName} is only a flag of ${commands.join(', ')}`)
-    } else if (type === 'boolean') {
+    } else if (placeholder === undefined) {
       if (value === 'false') delete values[name]
       else if (value === undefined || value === 'true') values[name] = true
       else problems.push(`${rawName}: expected true or false, got "${value}"`)

@@ -1,15 +1,16 @@
 /** Answers `__complete`, with names from the cluster. */
 import { parseService } from '../core/config/kubernetes-objects.ts'
-import type { ListOptions, Resource } from '../ports/cluster.ts'
-import { EIPS, IP_ADDRESS_POOLS, NAMESPACES, NODES, SERVICES } from '../ports/resources.ts'
+import { EIPS, IP_ADDRESS_POOLS, NAMESPACES, NODES, SERVICES, scopeOf } from '../ports/resources.ts'
 import { parseArguments } from './arguments.ts'
 import type { Options } from './arguments.ts'
 import { findNextWord, formatCompletions } from './completion.ts'
-import type { CompletableCommand, Completion, NameKind } from './completion.ts'
+import type { CompletableCommand, Completion } from './completion.ts'
 import { connect, loadKubeConfig } from './connection.ts'
+import type { NameKind } from './flags.ts'
 
 /** The user waits after pressing Tab. */
 const SHORT_TIMEOUT = ['--request-timeout', '2s']
+const RESOURCES = { node: NODES, namespace: NAMESPACES, eip: EIPS, pool: IP_ADDRESS_POOLS }
 
 /** `words`: those after `__complete`; the last one is the one to complete. */
 export async function complete(
@@ -39,30 +40,19 @@ async function readNames(kind: NameKind, options: Options, typed: string): Promi
       .map(({ name }) => ({ value: name }))
   }
   const { cluster, namespace, metallbNamespace } = connect(options)
-  const listNames = async (resource: Resource, list: ListOptions = {}) =>
-    (await cluster.list(resource, list)).map(({ metadata }) => ({ value: metadata.name }))
-  switch (kind) {
-    case 'node':
-      return listNames(NODES)
-    case 'namespace':
-      return listNames(NAMESPACES)
-    case 'eip':
-      return listNames(EIPS)
-    case 'pool':
-      return listNames(IP_ADDRESS_POOLS, { namespace: metallbNamespace })
-    case 'service': {
-      const qualified = typed.includes('/')
-      const objects = await cluster.list(
-        SERVICES,
-        qualified || namespace === undefined ? {} : { namespace },
-      )
-      return objects
-        .flatMap((object) => parseService(object) ?? [])
-        .filter(({ type }) => type === 'LoadBalancer')
-        .map(({ key, name, ingress }) => ({
-          value: qualified ? key : name,
-          ...(ingress.length > 0 && { description: ingress.join(', ') }),
-        }))
-    }
+  if (kind !== 'service') {
+    const resource = RESOURCES[kind]
+    const objects = await cluster.list(resource, scopeOf(resource, metallbNamespace))
+    return objects.map(({ metadata }) => ({ value: metadata.name }))
   }
+  const qualified = typed.includes('/')
+  const scope = qualified || namespace === undefined ? {} : { namespace }
+  const objects = await cluster.list(SERVICES, scope)
+  return objects
+    .flatMap((object) => parseService(object) ?? [])
+    .filter(({ type }) => type === 'LoadBalancer')
+    .map(({ key, name, ingress }) => ({
+      value: qualified ? key : name,
+      ...(ingress.length > 0 && { description: ingress.join(', ') }),
+    }))
 }

@@ -4,10 +4,7 @@
  */
 import { splitArguments } from './arguments.ts'
 import { FLAG_NAMES, flagSpec, flagsOf } from './flags.ts'
-import type { FlagName } from './flags.ts'
-
-/** Kinds of names that completion reads from the cluster or the kubeconfig. */
-export type NameKind = 'service' | 'node' | 'pool' | 'eip' | 'namespace' | 'context'
+import type { Choices, FlagName, NameKind } from './flags.ts'
 
 /** Possible values of the next word. */
 export type NextWord =
@@ -24,15 +21,7 @@ export interface CompletableCommand {
   readonly name: string
   readonly summary: string
   /** Values of the operand; absent: the command has none. */
-  readonly operand?: NameKind | readonly string[]
-}
-
-const FLAG_VALUES: Partial<Record<FlagName, NameKind | 'file'>> = {
-  namespace: 'namespace',
-  'metallb-namespace': 'namespace',
-  context: 'context',
-  kubeconfig: 'file',
-  filename: 'file',
+  readonly operand?: Choices
 }
 
 /** `words`: the command line; the last word is the one to complete, and can be ''. */
@@ -43,7 +32,7 @@ export function findNextWord(
   const typed = words.at(-1) ?? ''
   const previous = words.slice(0, -1)
   const flag = findFlag(previous.at(-1))
-  if (flag !== undefined && flagSpec(flag).type === 'string') return flagValues(flag)
+  if (flag && flagSpec(flag).value !== undefined) return toNextWord(flagSpec(flag).choices)
   const { positionals } = splitArguments(previous)
   const command = commands.find(({ name }) => name === positionals[0])
   if (typed.startsWith('-')) {
@@ -57,17 +46,13 @@ export function findNextWord(
   if (positionals.length === 0) {
     return values(commands.map(({ name, summary }) => ({ value: name, description: summary })))
   }
-  const operand = positionals.length === 1 ? command?.operand : undefined
-  if (typeof operand === 'string') return { kind: operand }
-  return values((operand ?? []).map((value) => ({ value })))
+  return toNextWord(positionals.length === 1 ? command?.operand : [])
 }
 
 const values = (list: readonly Completion[]): NextWord => ({ kind: 'values', values: list })
 
-function flagValues(flag: FlagName): NextWord {
-  const kind = FLAG_VALUES[flag]
-  return kind ? { kind } : values((flagSpec(flag).choices ?? []).map((value) => ({ value })))
-}
+const toNextWord = (choices: Choices = []): NextWord =>
+  typeof choices === 'string' ? { kind: choices } : values(choices.map((value) => ({ value })))
 
 /** Returns the flag if its value is a separate word. */
 const findFlag = (word = ''): FlagName | undefined =>
