@@ -12,7 +12,6 @@ import {
 import { planAdoption, removeOurLabels } from '../report/openelb/adopt.ts'
 import type { AffectedService } from '../report/openelb/affected-services.ts'
 import { paragraph, table } from '../report/text/text.ts'
-import type { StyledText } from '../report/text/text.ts'
 import { describePermission, requireAll, tryList, tryRead } from './api-reads.ts'
 import type { Options } from './arguments.ts'
 import type { CommandResult } from './command-result.ts'
@@ -75,13 +74,11 @@ export async function adopt(
   const summary = dryRun
     ? 'These objects would become independent of OpenELB.'
     : 'These objects are independent of OpenELB now. You can delete their Eips and BgpPeers.'
-  const text: StyledText = [
-    table(
-      ['OBJECT'],
-      names.map((name) => [name]),
-    ),
+  const rows = names.map((name) => [name])
+  const text = [
+    table(['OBJECT'], rows),
     paragraph(summary),
-    ...(requests.length > 0 ? [listServices(requests)] : []),
+    requests.length > 0 && listServices(requests),
   ]
   return { data: { ...data, adopted: !dryRun, ...(dryRun && { dryRun }) }, text, exitCode: EXIT_OK }
 }

@@ -128,8 +128,8 @@ export const COMMANDS: readonly Command[] = [
         throw new CliError(EXIT_USAGE, `there is no IPAddressPool "${pool}"`)
       }
       const reason = snapshot.unavailable.l2Statuses
-      const note = reason === undefined ? [] : [paragraph(`the nodes are unknown: ${reason}`)]
-      return result(withFormerKeys.pools(report), [...formatPools(report), ...note], true)
+      const note = reason !== undefined && paragraph(`the nodes are unknown: ${reason}`)
+      return result(withFormerKeys.pools(report), [...formatPools(report), note], true)
     },
   },
   {

@@ -94,10 +94,9 @@ function describePlan(node: string, plan: DrainPlan, moveEffect: string): Comman
     data: { node, ...withFormerKeys.drain(plan), dryRun: true, drained: false },
     text: [
       paragraph(`${countOf(movable.length, 'Service')} would move to other nodes`),
-      ...(movable.length > 0
-        ? [table(['SERVICE', 'ADDRESSES'], movable.map(toRow)), paragraph(moveEffect)]
-        : []),
-      ...(unmovable.length > 0 ? [unmovableTable(unmovable)] : []),
+      movable.length > 0 && table(['SERVICE', 'ADDRESSES'], movable.map(toRow)),
+      movable.length > 0 && paragraph(moveEffect),
+      unmovable.length > 0 && unmovableTable(unmovable),
     ],
     exitCode: unmovable.length > 0 ? EXIT_PROBLEM : EXIT_OK,
   }

@@ -11,7 +11,7 @@ import { SnapshotIndex } from './snapshot/snapshot-index.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
 import { formatAge } from './text/age.ts'
 import { paragraph, table } from './text/text.ts'
-import type { Block, Span, StyledText } from './text/text.ts'
+import type { Span, StyledText } from './text/text.ts'
 
 export interface BgpReport {
   readonly sessions: readonly (ExpectedSession & { readonly age?: string })[]
@@ -89,21 +89,18 @@ function findMessage(
 }
 
 export function formatBgp({ sessions, services, message }: BgpReport): StyledText {
-  const blocks: Block[] = []
-  if (sessions.length > 0) {
-    blocks.push(table(['PEER', 'NODE', 'SESSION', 'FOR', 'ERROR'], sessions.map(formatSession)))
-  }
-  if (services.length > 0) {
-    const head = ['SERVICE', 'ADDRESSES', 'PEERS', 'ANNOUNCED BY', 'NOT ANNOUNCED BY']
-    blocks.push(table(head, services.map(formatService)))
-    const reasons = services.flatMap(({ nodes }) => nodes.flatMap(({ reason }) => reason ?? []))
-    const rows = [...new Set(reasons)].sort().map((reason) => [reason, NOT_ANNOUNCED[reason].text])
-    if (rows.length > 0) blocks.push(table(['REASON', 'MEANING'], rows))
-  } else if (message === undefined) {
-    blocks.push(paragraph('no BGPAdvertisement selects a Service with an address'))
-  }
-  if (message !== undefined) blocks.push(paragraph({ style: 'error', text: message }))
-  return blocks
+  const head = ['SERVICE', 'ADDRESSES', 'PEERS', 'ANNOUNCED BY', 'NOT ANNOUNCED BY']
+  const reasons = services.flatMap(({ nodes }) => nodes.flatMap(({ reason }) => reason ?? []))
+  const legend = [...new Set(reasons)].sort().map((reason) => [reason, NOT_ANNOUNCED[reason].text])
+  return [
+    sessions.length > 0 &&
+      table(['PEER', 'NODE', 'SESSION', 'FOR', 'ERROR'], sessions.map(formatSession)),
+    services.length > 0 && table(head, services.map(formatService)),
+    legend.length > 0 && table(['REASON', 'MEANING'], legend),
+    message === undefined
+      ? services.length === 0 && paragraph('no BGPAdvertisement selects a Service with an address')
+      : paragraph({ style: 'error', text: message }),
+  ]
 }
 
 function formatSession({ peer, node, established, age = '-', error = '', bfdUp }: Session): Span[] {

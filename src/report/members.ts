@@ -141,7 +141,7 @@ export function formatMembers(report: MembersReport): StyledText {
   const partitionText = partitions.map((names) => names.join(', ')).join(' | ')
   const head = ['MEMBER', 'STATE', 'ADDRESS', 'KIND', 'STABLE', 'INTERFACES DOWN', 'DISPUTED STATE']
   return [
-    ...(partitions.length > 1 ? [paragraph(error(`network partition: ${partitionText}`))] : []),
+    partitions.length > 1 && paragraph(error(`network partition: ${partitionText}`)),
     members.length > 0
       ? table(head, members.map(formatRow))
       : paragraph('no speaker returned its members'),
@@ -151,9 +151,7 @@ export function formatMembers(report: MembersReport): StyledText {
     ...unavailable.map(({ node, reason }) =>
       paragraph({ style: 'warning', text: `not queried: ${node}: ${reason}` }),
     ),
-    ...(observers.length > 0
-      ? [paragraph({ style: 'dim', text: `queried: ${observers.join(', ')}` })]
-      : []),
+    observers.length > 0 && paragraph({ style: 'dim', text: `queried: ${observers.join(', ')}` }),
   ]
 }
 

@@ -124,18 +124,18 @@ export function formatPools({ pools, holders, outsidePools }: PoolsReport): Styl
     pool.retained.map((it) => [it.addresses.join(', '), pool.name, it.service, it.until]),
   )
   return [
-    ...formatTable(
+    formatTable(
       ['POOL', 'USED', 'FREE', 'TOTAL', 'AUTO-ASSIGN', 'ADDRESSES'],
       pools.map(formatSummary),
     ),
-    ...(pools.length === 0 ? [paragraph('there is no IPAddressPool')] : []),
-    ...formatTable(
+    pools.length === 0 && paragraph('there is no IPAddressPool'),
+    formatTable(
       ['POOL', 'OPTION WITHOUT EFFECT'],
       pools.flatMap(({ name, problems = [] }) =>
         problems.map((text): Span[] => [name, { style: 'warning', text }]),
       ),
     ),
-    ...formatTable(
+    formatTable(
       ['ADDRESS', 'POOL', 'SERVICES', 'NODE'],
       holders.map((holder) => [
         holder.address,
@@ -144,8 +144,8 @@ export function formatPools({ pools, holders, outsidePools }: PoolsReport): Styl
         formatNode(holder),
       ]),
     ),
-    ...formatTable(['RETAINED ADDRESS', 'POOL', 'DELETED SERVICE', 'UNTIL'], retained),
-    ...formatTable(
+    formatTable(['RETAINED ADDRESS', 'POOL', 'DELETED SERVICE', 'UNTIL'], retained),
+    formatTable(
       ['ADDRESS OUTSIDE POOLS', 'SERVICES'],
       outsidePools.map(({ address, services }) => [
         { style: 'warning', text: address },
@@ -158,8 +158,8 @@ export function formatPools({ pools, holders, outsidePools }: PoolsReport): Styl
 const formatNode = ({ node, bgpNodes }: AddressHolder): Span =>
   formatNodes(node, bgpNodes) || (node === null ? { style: 'warning', text: 'none' } : '?')
 
-const formatTable = (head: readonly string[], rows: readonly (readonly Span[])[]): Block[] =>
-  rows.length === 0 ? [] : [table(head, rows)]
+const formatTable = (head: readonly string[], rows: readonly (readonly Span[])[]): Block | false =>
+  rows.length > 0 && table(head, rows)
 
 function formatSummary({ name, ipv4, ipv6, autoAssign, addresses }: PoolSummary): Span[] {
   const families = [ipv4, ipv6].filter((it) => it !== undefined)

@@ -79,15 +79,11 @@ export function formatRebalance({ moves, nodes }: RebalancePlan): StyledText {
   const rows = moves.map(({ addresses, services, from, to }) => {
     return [addresses.join(', '), from, to, services.join(', ')]
   })
-  if (moves.length === 0) {
-    return [
-      table(['NODE', 'ADDRESSES', 'AFTER'], counts),
-      paragraph('The addresses are spread evenly.'),
-    ]
-  }
   return [
     table(['NODE', 'ADDRESSES', 'AFTER'], counts),
-    table(['ADDRESS', 'FROM', 'TO', 'SERVICES'], rows),
+    moves.length > 0
+      ? table(['ADDRESS', 'FROM', 'TO', 'SERVICES'], rows)
+      : paragraph('The addresses are spread evenly.'),
   ]
 }
 

@@ -16,7 +16,7 @@ import type { Snapshot } from './snapshot/snapshot.ts'
 import { formatAge } from './text/age.ts'
 import { formatCount } from './text/count.ts'
 import { heading, paragraph, table } from './text/text.ts'
-import type { Block, Span, StyledText } from './text/text.ts'
+import type { Span, StyledText } from './text/text.ts'
 
 export interface StatusReport {
   readonly problems: readonly ReportedProblem[]
@@ -112,13 +112,15 @@ function listSpeakers(index: SnapshotIndex, addresses: readonly AssignedAddress[
 export function formatStatus(report: StatusReport): StyledText {
   const { problems, nodeFailures, controllers, speakers, pools, addresses, pending, unavailable } =
     report
-  const missing = Object.entries(unavailable)
+  const missing = Object.entries(unavailable).map(([name, text]): Span[] => [
+    name,
+    { style: 'dim', text },
+  ])
   return [
     heading('PROBLEMS'),
     ...formatProblems(problems),
-    ...(nodeFailures.length > 0
-      ? [heading('NODE FAILURES'), formatNodeFailures(nodeFailures)]
-      : []),
+    nodeFailures.length > 0 && heading('NODE FAILURES'),
+    nodeFailures.length > 0 && formatNodeFailures(nodeFailures),
     heading('SPEAKERS'),
     table(['NODE', 'SPEAKER', 'MEMBER', 'ADDRESSES'], speakers.map(formatSpeaker)),
     paragraph(
@@ -135,20 +137,12 @@ export function formatStatus(report: StatusReport): StyledText {
     addresses.length > 0
       ? table(['ADDRESS', 'NODE', 'AGE', 'POOL', 'SERVICES'], addresses.map(formatAddress))
       : paragraph('no Service has an address'),
-    ...(pending.length > 0
-      ? [paragraph({ style: 'error', text: 'without an address: ' }, pending.join(', '))]
-      : []),
-    ...(missing.length > 0 ? formatUnavailable(missing) : []),
+    pending.length > 0 &&
+      paragraph({ style: 'error', text: 'without an address: ' }, pending.join(', ')),
+    missing.length > 0 && heading('UNAVAILABLE'),
+    missing.length > 0 && table(['DATA', 'REASON'], missing),
   ]
 }
-
-const formatUnavailable = (missing: readonly (readonly [string, string])[]): Block[] => [
-  heading('UNAVAILABLE'),
-  table(
-    ['DATA', 'REASON'],
-    missing.map(([name, reason]) => [name, { style: 'dim', text: reason }]),
-  ),
-]
 
 function formatSpeaker(row: SpeakerRow): Span[] {
   const { node, speaker, nodeReady, excluded, addresses, member = '-' } = row

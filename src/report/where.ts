@@ -17,7 +17,7 @@ import type { Snapshot } from './snapshot/snapshot.ts'
 import { describeShares } from './snapshot/speaker-views.ts'
 import type { ObservedConflict, Shares } from './snapshot/speaker-views.ts'
 import { heading, paragraph, table } from './text/text.ts'
-import type { Block, Span, StyledText } from './text/text.ts'
+import type { Span, StyledText } from './text/text.ts'
 
 export interface WhereReport {
   readonly query: string
@@ -149,7 +149,7 @@ export function formatWhere({ addresses, message }: WhereReport): StyledText {
 
 const UNANNOUNCED = { style: 'error', text: 'not announced by any node' } as const
 
-function formatLocation(location: AddressLocation): Block[] {
+function formatLocation(location: AddressLocation): StyledText {
   const { ip, services, pool, node, bgpNodes, since, age = '' } = location
   const { shares, why, next, takeover, advice } = location
   const interfaces = location.interfaces.map(({ name, mac }) =>
@@ -178,7 +178,7 @@ function formatLocation(location: AddressLocation): Block[] {
         value === undefined ? [] : [[{ style: 'dim', text: name }, value]],
       ),
     ),
-    ...(advice === undefined ? [] : [paragraph({ style: 'error', text: 'Fix: ' }, advice)]),
+    advice !== undefined && paragraph({ style: 'error', text: 'Fix: ' }, advice),
   ]
 }
 

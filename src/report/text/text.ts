@@ -29,7 +29,8 @@ export type Block =
     }
   | { readonly kind: 'checkList'; readonly lines: readonly CheckLine[] }
 
-export type StyledText = readonly Block[]
+/** `false` is left out, so that a block can have a condition: `rows.length > 0 && table(…)`. */
+export type StyledText = readonly (Block | false)[]
 
 export const heading = (text: string): Block => ({ kind: 'heading', text })
 export const paragraph = (...spans: readonly Span[]): Block => ({ kind: 'paragraph', spans })
@@ -44,16 +45,17 @@ export const table = (head: readonly string[], rows: readonly (readonly Span[])[
 /** Adds the escape codes of a style. `strong`: headings and table heads. */
 export type ApplyStyle = (style: TextStyle | 'strong', text: string) => string
 
-export const NO_STYLE: ApplyStyle = (_, text) => text
+const NO_STYLE: ApplyStyle = (_, text) => text
 
 /**
  * Renders blocks with an empty line between them, except after a heading. Wraps paragraphs and check lists to
  * `width` characters; tables are not wrapped, as in kubectl.
  */
 export function renderText(text: StyledText, applyStyle = NO_STYLE, width = Infinity): string {
-  return text
+  const blocks = text.filter((block) => block !== false)
+  return blocks
     .flatMap((block, i) => {
-      const separated = i > 0 && text[i - 1]?.kind !== 'heading'
+      const separated = i > 0 && blocks[i - 1]?.kind !== 'heading'
       return [...(separated ? [''] : []), ...renderBlock(block, applyStyle, width)]
     })
     .map((line) => `${line}\n`)
