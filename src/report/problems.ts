@@ -20,7 +20,6 @@ import { checkConfiguration, checkController } from './explain/service-checks.ts
 import type { Fix } from './findings.ts'
 import { NODE_NOT_READY } from './snapshot/bgp-sessions.ts'
 import { describeProblem } from './snapshot/network-problems.ts'
-import { canAnnounce } from './snapshot/services.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
 import { checkList, paragraph } from './text/text.ts'
@@ -72,17 +71,15 @@ export function findProblems(
 
 /** Returns the problems of each Service, without consequences of others. */
 const findServiceProblems = (index: SnapshotIndex): ReportedProblem[] =>
-  index.snapshot.services
-    .filter((service) => canAnnounce(index.snapshot, service))
-    .flatMap((service) => {
-      // While other speakers can announce the Service, one that is not ready or has a network problem does not affect it.
-      // An address outside the subnets may have a route.
-      const checks = runChecks(index, service, { onlyProblems: true }).filter(
-        ({ name, status }) =>
-          status !== 'warning' || !['speakers', 'gossip', 'subnet'].includes(name),
-      )
-      return toProblems(checks, [service.key])
-    })
+  index.services.flatMap((service) => {
+    // While other speakers can announce the Service, one that is not ready or has a network problem does not affect it.
+    // An address outside the subnets may have a route.
+    const checks = runChecks(index, service, { onlyProblems: true }).filter(
+      ({ name, status }) =>
+        status !== 'warning' || !['speakers', 'gossip', 'subnet'].includes(name),
+    )
+    return toProblems(checks, [service.key])
+  })
 
 /** Returns L2Advertisements with misspelled pools or interfaces. */
 const findAdvertisementProblems = (index: SnapshotIndex): ReportedProblem[] => {
@@ -101,12 +98,10 @@ const findAdvertisementProblems = (index: SnapshotIndex): ReportedProblem[] => {
 }
 
 /** Until Kubernetes notices the failure, kube-proxy sends a part of the new connections to the node. */
-const findDeadNodeProblems = ({ snapshot, deadNodes }: SnapshotIndex): ReportedProblem[] =>
-  deadNodes.map((node) => {
-    const services = snapshot.services.filter(
-      (service) =>
-        canAnnounce(snapshot, service) &&
-        snapshot.endpoints.get(service.key)?.some((it) => it.ready && it.nodeName === node),
+const findDeadNodeProblems = (index: SnapshotIndex): ReportedProblem[] =>
+  index.deadNodes.map((node) => {
+    const services = index.services.filter(({ key }) =>
+      index.snapshot.endpoints.get(key)?.some((it) => it.ready && it.nodeName === node),
     )
     const reason = `node ${node} does not answer`
     const effect = ': new connections to its endpoints fail until Kubernetes removes them'

@@ -10,7 +10,6 @@ import { findProblems, formatProblems } from './problems.ts'
 import type { ReportedProblem } from './problems.ts'
 import { addressesOf, describeAddress, formatNodes } from './snapshot/addresses.ts'
 import type { AssignedAddress } from './snapshot/addresses.ts'
-import { canAnnounce } from './snapshot/services.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
 import { formatAge } from './text/age.ts'
@@ -51,8 +50,7 @@ export function reportStatus(
   index = new SnapshotIndex(snapshot),
 ): StatusReport {
   const { controllers, speakers } = snapshot
-  const services = snapshot.services.filter((service) => canAnnounce(snapshot, service))
-  const addresses = addressesOf(services)
+  const addresses = addressesOf(index.services)
     .sort(compareIp)
     .map((ip) => describeAddress(index, ip))
   const { available, unavailable } = index.speakerViews
@@ -79,7 +77,7 @@ export function reportStatus(
     speakers: listSpeakers(index, addresses),
     pools: summarizePools(index),
     addresses,
-    pending: services.filter(({ ingress }) => ingress.length === 0).map(({ key }) => key),
+    pending: index.services.filter(({ ingress }) => ingress.length === 0).map(({ key }) => key),
     unavailable: { ...snapshot.unavailable, ...Object.fromEntries(missingViews) },
   }
 }

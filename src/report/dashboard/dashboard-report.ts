@@ -6,7 +6,6 @@ import { formatAffectedServices } from '../problems.ts'
 import type { ReportedProblem } from '../problems.ts'
 import type { ExpectedSession } from '../snapshot/bgp-sessions.ts'
 import { describeBgpNodes } from '../snapshot/addresses.ts'
-import { canAnnounce } from '../snapshot/services.ts'
 import { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
 import { reportStatus } from '../status.ts'
@@ -73,9 +72,7 @@ export function reportDashboard(
       endpoints: describeAction(failure),
       leftReady: describeProtected(failure),
     })),
-    services: snapshot.services
-      .filter((service) => canAnnounce(snapshot, service))
-      .flatMap((service) => toRows(index, service)),
+    services: index.services.flatMap((service) => toRows(index, service)),
     sessions: index.sessions,
     failovers: Object.fromEntries(failovers),
   }

@@ -17,6 +17,7 @@ import type { Ip } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
 import type { Checks, Finding, Fix } from '../findings.ts'
+import { simulateAllocation } from '../snapshot/allocator.ts'
 import type { ServiceObject } from '../snapshot/service-object.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
@@ -185,7 +186,7 @@ function checkAssignedAddress(index: SnapshotIndex, service: ServiceObject): Fin
   if (index.lastEvent(service.key, ['StatusOverwritten'], MAX_OVERWRITTEN_AGE_MS)) {
     return overwritten(service, texts)
   }
-  const result = index.simulateAllocation(service)
+  const result = simulateAllocation(index.allocator, index.snapshot, service)
   if (result.waiting && service.ipFamilyPolicy === 'RequireDualStack') {
     const [reason = ''] = result.events.map(({ message }) => message)
     const remedy = `add addresses of both families to IPAddressPool ${pool.name}`
@@ -216,7 +217,7 @@ function checkMissingAddress(
   service: Service,
   request: AddressRequest,
 ): Finding {
-  const result = index.simulateAllocation(service)
+  const result = simulateAllocation(index.allocator, index.snapshot, service)
   if (result.ips.length > 0) {
     const text = `none yet, but ${formatList(result.ips)} is available`
     const { namespace, controllers } = index.snapshot

@@ -14,8 +14,8 @@ const MAX_AGE_MS = 60_000
  * views, or else by the addresses that they took over.
  */
 export function findDeadNodes(
-  { nodes, l2Statuses, takenAt }: Pick<Snapshot, 'nodes' | 'l2Statuses' | 'takenAt'>,
-  views?: SpeakerViews,
+  { nodes, l2Statuses, takenAt }: Snapshot,
+  views: SpeakerViews,
 ): string[] {
   const lostAt = new Map<string, number>()
   const aliveAt = new Map<string, number>()
@@ -34,6 +34,6 @@ export function findDeadNodes(
     return takenAt - time < MAX_AGE_MS && time > (aliveAt.get(node) ?? 0)
   }
   return nodes
-    .filter(({ ready, name }) => ready && (views?.isNodeDead(name) ?? isLost(name)))
+    .filter(({ ready, name }) => ready && (views.isNodeDead(name) ?? isLost(name)))
     .map(({ name }) => name)
 }

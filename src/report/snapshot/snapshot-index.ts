@@ -2,11 +2,10 @@
 import type { Service } from '../../core/config/model.ts'
 import { poolOf } from '../../core/election/service-pools.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
-import type { ConvergeResult } from '../../core/ipam/converge.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { parseTime } from '../../core/rfc3339.ts'
-import { rebuildAllocator, simulateAllocation } from './allocator.ts'
+import { rebuildAllocator } from './allocator.ts'
 import { listSessions } from './bgp-sessions.ts'
 import type { ExpectedSession } from './bgp-sessions.ts'
 import { findDeadNodes } from './dead-nodes.ts'
@@ -16,11 +15,14 @@ import type { ServiceEvent } from './events.ts'
 import { findNetworkProblems } from './network-problems.ts'
 import type { NetworkProblem } from './network-problems.ts'
 import type { BgpStatus, L2Status } from '../../core/cluster-objects/objects.ts'
+import { canAnnounce } from './services.ts'
 import type { Snapshot } from './snapshot.ts'
 import { SpeakerViews } from './speaker-views.ts'
 
 export class SnapshotIndex {
   readonly snapshot: Snapshot
+  /** Services that the speakers of this installation can announce. */
+  readonly services: readonly Service[]
   readonly allocator: Allocator
   readonly speakerViews: SpeakerViews
   /** Nodes that failed, although Kubernetes still reports them as ready. */
@@ -38,6 +40,7 @@ export class SnapshotIndex {
 
   constructor(snapshot: Snapshot) {
     this.snapshot = snapshot
+    this.services = snapshot.services.filter((service) => canAnnounce(snapshot, service))
     this.allocator = rebuildAllocator(snapshot)
     this.speakerViews = new SpeakerViews(snapshot.views)
     this.deadNodes = findDeadNodes(snapshot, this.speakerViews)
@@ -146,10 +149,6 @@ export class SnapshotIndex {
     const event = this.#events.get(service)?.find(({ reason }) => reasons.includes(reason))
     const seenAt = parseTime(event?.lastSeenAt)
     return seenAt !== undefined && this.snapshot.takenAt - seenAt <= maxAgeMs ? event : undefined
-  }
-
-  simulateAllocation(service: Service): ConvergeResult {
-    return simulateAllocation(this.allocator, this.snapshot, service)
   }
 
   /** Returns the name of the pool that contains the address of the Service. */
