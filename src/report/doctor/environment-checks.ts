@@ -1,12 +1,13 @@
 /** Checks of `doctor` on the cluster around Bellwether: Kubernetes, other load balancers, CRDs, webhooks. */
 import { compareText } from '../../core/compare.ts'
 import { canonicalJson } from '../../core/config/config-problem.ts'
-import { GROUP, buildCrd } from '../../core/config/crd/build-crd.ts'
+import { buildCrd } from '../../core/config/crd/build-crd.ts'
 import { CUSTOM_RESOURCES } from '../../core/config/crd/custom-resources.ts'
 import type { CustomResource } from '../../core/config/crd/schema.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import type { ReadResult } from '../snapshot/read-result.ts'
+import { parseCrd } from './environment.ts'
 import type { ClusterEnvironment, Crd, Webhook } from './environment.ts'
 import {
   detectNetworkPlugins,
@@ -69,19 +70,14 @@ export function findCrdProblem(
   crds: readonly Crd[],
   remedy: string,
 ): Finding | undefined {
-  const name = `${resource.plural}.${resource.group ?? GROUP}`
+  const { name = '', versions = [] } = parseCrd(buildCrd(resource)) ?? {}
   const installed = crds.find((crd) => crd.name === name)
   if (!installed) return error(`${name} is missing`, remedy)
-  const { versions } = buildCrd(resource)['spec'] as {
-    versions: { name: string; schema: { openAPIV3Schema: unknown } }[]
-  }
   const served = new Map(installed.versions.map((it) => [it.name, canonicalJson(it.schema)]))
   const list = (its: typeof versions) => its.map((it) => it.name).join(', ')
   const missing = versions.filter((it) => !served.has(it.name))
   if (missing.length > 0) return error(`${name} does not serve ${list(missing)}`, remedy)
-  const different = versions.filter(
-    (it) => served.get(it.name) !== canonicalJson(it.schema.openAPIV3Schema),
-  )
+  const different = versions.filter((it) => served.get(it.name) !== canonicalJson(it.schema))
   if (different.length === 0) return undefined
   return warning(`${name} ${list(different)} is from another release than this plugin`, remedy)
 }
