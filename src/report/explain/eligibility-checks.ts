@@ -50,7 +50,10 @@ export function checkEndpoints(index: SnapshotIndex, service: Service): Finding 
   const labels = Object.entries(selector).map(([label, value]) => `${label}=${value}`)
   if (endpoints.length > 0) {
     const text = `${NOT_ANNOUNCED.noEndpoints.text}: 0 of ${endpoints.length}`
-    const remedy = `find out why the pods of Service ${key} are not ready: kubectl -n ${namespace} get pods -l ${labels.join(',')}`
+    const remedy =
+      labels.length > 0
+        ? `find out why the pods of Service ${key} are not ready: kubectl -n ${namespace} get pods -l ${labels.join(',')}`
+        : `set conditions.ready in the EndpointSlices of Service ${key}, which has no spec.selector`
     return error(text, remedy)
   }
   const remedy =

@@ -20,6 +20,17 @@ testExplain([
     reason: 'noEndpoints',
   },
   {
+    name: 'no endpoint of a Service without a selector is ready',
+    parts: {
+      services: [web({ selector: {} })],
+      endpointSlices: [slice('web', [{ node: 'w1', ready: false }])],
+    },
+    check: 'endpoints',
+    fix: 'Service/default/web',
+    advice: /^set conditions\.ready in the EndpointSlices of Service default\/web, /,
+    reason: 'noEndpoints',
+  },
+  {
     name: 'the pods do not listen on the targetPort',
     parts: { views: { w3: view('w3', { refusedPorts: { '10.0.0.1': 80 } }) } },
     check: 'endpoints',
