@@ -1,7 +1,7 @@
 /** An address is on a node that can serve it: in the network of the address, and with rules of kube-proxy. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { NAMESPACE, poolYaml } from '../lab/bellwether.ts'
+import { NAMESPACE, allStable, poolYaml } from '../lab/bellwether.ts'
 import { l2Status, storedHome } from '../lab/services.ts'
 import { until } from '../lab/until.ts'
 import { arpResponders, owner, probe } from '../lab/vip.ts'
@@ -113,6 +113,7 @@ test('e2e/serving: several addresses of a Service are on different nodes, and mo
   } finally {
     await lab.heal(first)
   }
+  await allStable(lab)
 })
 
 // The last ones: nodes are in hold-down after them.

@@ -2,8 +2,11 @@
 import { globSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import type { MemberView } from '../../src/core/gossip/view.ts'
 import type { GossipThreadView, OwnerView } from '../../src/speaker/messages/messages.ts'
+import { API_PORT } from './control-plane.ts'
 import type { Lab } from './lab.ts'
+import { CONTROL_PLANE, FIRST_SEGMENT } from './topology.ts'
 import { until } from './until.ts'
 
 const MANIFESTS = new URL('../../manifests/', import.meta.url)
@@ -109,24 +112,47 @@ export function leader(lab: Lab): Promise<{ readonly node: string; readonly pod:
   })
 }
 
+/** Returns whether a member is not in hold-down, and neither are its interfaces and the networks of the first segment. */
+const isSettled = ({ state, stable, interfaceStates, serving }: MemberView): boolean =>
+  state === 'alive' &&
+  stable &&
+  interfaceStates?.['*'] === undefined &&
+  // Speakers of earlier releases publish no networks.
+  FIRST_SEGMENT.every((network) => serving?.networks.includes(network) ?? true)
+
 /**
- * Waits until the hold-down of all speakers is over, and that of their interfaces. Addresses move to their home nodes then, which must not happen
- * in the middle of a test or a measurement.
+ * Returns whether a connection to the API server waits for a retransmission. After a cut, that can take as long again, and
+ * the node learns of no change meanwhile. The default hold-down covers this time, the short one of the tests does not.
+ */
+async function isRetransmitting(lab: Lab, host: string): Promise<boolean> {
+  const filter = `( sport = :${API_PORT} or dport = :${API_PORT} )`
+  const { stdout } = await lab.exec(host, ['ss', '-Htno', 'state', 'established', filter])
+  // The last number counts the retransmissions.
+  return /timer:\(on,[^,]*,[1-9]/.test(stdout)
+}
+
+/**
+ * Waits until all nodes have recovered from earlier faults. Addresses move to their home nodes at the end of a hold-down,
+ * which must not happen in the middle of a test or a measurement.
  */
 export async function allStable(lab: Lab): Promise<void> {
   await until(
     'all speakers to be stable members',
     async () => {
       const views = await Promise.all(lab.nodes.map((node) => debugView(lab, node)))
-      return views.every(({ gossip }) => {
-        const members = gossip?.members.filter(({ state }) => state === 'alive') ?? []
-        const isSettled = members.every(
-          ({ stable, interfaceStates }) => stable && interfaceStates?.['*'] === undefined,
-        )
-        return members.length === lab.nodes.length && isSettled
-      })
+      return views.every(
+        ({ gossip }) => gossip?.members.filter(isSettled).length === lab.nodes.length,
+      )
     },
     { timeoutMs: 120_000 },
+  )
+  await until(
+    'all connections to the API server to catch up',
+    async () => {
+      const hosts = [CONTROL_PLANE.name, ...lab.nodes]
+      return !(await Promise.all(hosts.map((host) => isRetransmitting(lab, host)))).includes(true)
+    },
+    { timeoutMs: 180_000 },
   )
   // A member that has just become stable takes its addresses a moment later (core/election/eligible-members.ts).
   await delay(1000)

@@ -23,6 +23,7 @@ export const ipv6 = (host: Host): string => `fd00:18::${host.number}`
 /** Address on the second segment. */
 export const ipv4Second = (host: Host): string => `172.19.0.${host.number}`
 
+export const FIRST_SEGMENT = ['172.18.0.0/16', 'fd00:18::/64']
 export const POD_CIDRS = '10.244.0.0/16,fd00:244::/48'
 export const SERVICE_CIDRS = '10.96.0.0/16,fd00:96::/112'
 /** Networks of the pods of one node, within POD_CIDRS. */
