@@ -1,5 +1,4 @@
 /** Query to another thread, with a time limit. */
-import { withTimeout } from '../../adapters/process/delay.ts'
 import type { Clock } from '../../ports/clock.ts'
 
 /** Metrics and /debug/view do without a thread that takes longer. */
@@ -8,7 +7,7 @@ const TIMEOUT_MS = 1000
 export class ThreadQuery<T> {
   readonly #clock: Clock
   readonly #send: () => void
-  #next = Promise.withResolvers<{ readonly answer: T }>()
+  readonly #pending = new Set<(answer: { readonly answer: T } | undefined) => void>()
 
   constructor(clock: Clock, send: () => void) {
     this.#clock = clock
@@ -17,14 +16,20 @@ export class ThreadQuery<T> {
 
   /** Resolves with undefined if no answer arrives in time. */
   fetch(): Promise<{ readonly answer: T } | undefined> {
-    const answer = withTimeout(this.#clock, TIMEOUT_MS, this.#next.promise)
-    this.#send()
-    return answer
+    return new Promise((resolve) => {
+      const timer = this.#clock.after(TIMEOUT_MS, () => finish(undefined))
+      const finish = (answer: { readonly answer: T } | undefined) => {
+        timer.cancel()
+        this.#pending.delete(finish)
+        resolve(answer)
+      }
+      this.#pending.add(finish)
+      this.#send()
+    })
   }
 
   /** Answers all pending queries. */
   resolve(answer: T): void {
-    this.#next.resolve({ answer })
-    this.#next = Promise.withResolvers()
+    for (const finish of this.#pending) finish({ answer })
   }
 }
