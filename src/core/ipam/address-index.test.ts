@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { BinaryHeap } from '../binary-heap.ts'
 import type { Pool } from '../config/model.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { parseRange } from '../net/ip-range.ts'
 import type { WrittenRange } from '../net/ip-range.ts'
 import { AddressIndex } from './address-index.ts'
+import { MinHeap } from './min-heap.ts'
 import { PoolRange, countUsable, isUsable } from './pool-range.ts'
 
 const range = (text: string): WrittenRange => {
@@ -24,19 +24,19 @@ const poolOf = (name: string, ranges: string[], avoidBuggyIPs = false): Pool => 
 })
 const mapOf = (...pools: Pool[]) => new Map(pools.map((pool) => [pool.name, pool]))
 
-test('binary-heap: returns the numbers, smallest first', () => {
+test('ipam/min-heap: returns each number once, smallest first', () => {
   fc.assert(
     fc.property(fc.array(fc.bigInt({ min: 0n, max: 30n })), (values) => {
-      const heap = new BinaryHeap<bigint>((a, b) => a < b)
+      const heap = new MinHeap()
       for (const value of values) heap.add(value)
       const out: bigint[] = []
-      for (let it = heap.first; it !== undefined; it = heap.first) {
+      for (let it = heap.min; it !== undefined; it = heap.min) {
         out.push(it)
-        heap.removeFirst()
+        heap.removeMin()
       }
       assert.deepEqual(
         out,
-        values.toSorted((a, b) => (a < b ? -1 : 1)),
+        [...new Set(values)].sort((a, b) => (a < b ? -1 : 1)),
       )
     }),
   )

@@ -2,11 +2,11 @@
  * One range of a pool with its usage and its lowest available address. Memory grows with the addresses in
  * use, not with the size of the range.
  */
-import { BinaryHeap } from '../binary-heap.ts'
 import type { Pool } from '../config/model.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import { SUBNET_SIZE, isSubnetRouterAnycast, rangeSize } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
+import { MinHeap } from './min-heap.ts'
 import { indexOfRange, intersect } from '../net/sorted-ranges.ts'
 
 type BuggyIpsOption = Pick<Pool, 'avoidBuggyIPs'>
@@ -53,9 +53,7 @@ export class PoolRange implements IpRange {
   /** Every available address below it is in `#released`. */
   #nextUnused: bigint
   /** May contain addresses that are in use again: `lowestAvailable` removes them. */
-  readonly #released = new Set<bigint>()
-  /** The same, lowest first: a search would take milliseconds with 100,000 addresses in use. */
-  readonly #releasedInOrder = new BinaryHeap<bigint>((a, b) => a < b)
+  readonly #released = new MinHeap()
 
   /** `reserved`: only assigned on request. `unusable`: never assigned. */
   constructor(
@@ -97,17 +95,13 @@ export class PoolRange implements IpRange {
     this.#inUse--
     if (!this.isAutoAssignable(value)) return
     this.#autoAssignableInUse--
-    if (value >= this.#nextUnused || this.#released.has(value)) return
-    this.#released.add(value)
-    this.#releasedInOrder.add(value)
+    if (value < this.#nextUnused) this.#released.add(value)
   }
 
   lowestAvailable(isInUse: (value: bigint) => boolean): bigint | undefined {
-    const heap = this.#releasedInOrder
-    for (let min = heap.first; min !== undefined; min = heap.first) {
+    for (let min = this.#released.min; min !== undefined; min = this.#released.min) {
       if (!isInUse(min)) return min
-      this.#released.delete(min)
-      heap.removeFirst()
+      this.#released.removeMin()
     }
     while (this.#nextUnused <= this.last) {
       const skipped = this.#findSkipped(this.#nextUnused)
