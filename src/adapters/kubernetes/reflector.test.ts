@@ -121,6 +121,7 @@ for (const code of [410, 500]) {
     // 0.25 + 0.5 + … + 16 s, then every 30 s; at least half of it.
     assert.ok(server.watches >= 8 && server.watches <= 15, `${server.watches} watches`)
     assert.ok(server.lists <= server.watches * 2)
+    if (code === 410) assert.equal(server.lists, server.watches, 'a list before each watch')
     assert.ok(!log.events().includes('api-reachable'))
     stop.abort()
   })

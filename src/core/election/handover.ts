@@ -49,6 +49,11 @@ export class Handover {
     return this.#context.counts
   }
 
+  /** Addresses that this node must answer for. */
+  get answered(): string[] {
+    return [...this.#addresses].flatMap(([ip, address]) => (address.isAnswered ? [ip] : []))
+  }
+
   /** Addresses that wait for another node. */
   get pending(): string[] {
     return [...this.#addresses.keys()].filter((ip) => this.#deadlines.has(ip))

@@ -186,7 +186,7 @@ export class VipOwners {
 
   /** The addresses for which the packet thread must answer. */
   get answered(): readonly AnsweredVip[] {
-    return [...this.#election.owners.keys()].flatMap((ip) => this.#answeredVip(ip) ?? [])
+    return this.#handover.answered.flatMap((ip) => this.#answeredVip(ip) ?? [])
   }
 
   /** True if an address would return to this node after its hold-down: another one owns it for the time being. */
