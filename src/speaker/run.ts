@@ -47,9 +47,11 @@ export function runSpeaker(deps: SpeakerDeps, stop: AbortSignal): Speaker {
     if (!stop.aborted) throw error
     return new Promise<never>(() => undefined)
   })
+  const { metrics, gossipView, packetCounters, currentOwners } = messages
+  const threads = { metrics, gossipView, packetCounters, currentOwners }
   return {
     notReady,
-    routes: speakerRoutes({ ...mainThread, ...messages, node: deps.options.node, notReady }),
+    routes: speakerRoutes({ ...mainThread, ...threads, node: deps.options.node, notReady }),
     done: Promise.race([shutdown(), failure]).finally(() => running.abort()),
   }
 }

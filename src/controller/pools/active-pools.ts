@@ -1,6 +1,6 @@
 /**
- * Pools in use: the last valid ones, with the options from their annotations. Records events on pools that
- * are invalid or nearly full.
+ * Watches the pools and has those in use: the last valid ones, with the options from their annotations. Writes their
+ * statuses, and records events on pools that are invalid or nearly full.
  */
 import type { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
 import { specChanges } from '../../adapters/kubernetes/spec-changes.ts'

@@ -15,7 +15,7 @@ import type { DesiredPoolStatus } from './pool-status.ts'
 /** Allocations come in bursts: a status is written at most once in this interval. */
 const MIN_INTERVAL_MS = 200
 
-/** All pools by name. */
+/** Access to the pools, by name. */
 export interface PoolSource {
   findObject(name: string): KubeObject | undefined
   buildStatuses(names: Iterable<string>): ReadonlyMap<string, DesiredPoolStatus>

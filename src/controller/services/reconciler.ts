@@ -150,8 +150,8 @@ export class Reconciler {
 
   #onNamespaceChange(change: Change): void {
     const setLabels = parseInto(this.#services.namespaces, ({ metadata }) => metadata.labels ?? {})
-    const hasOtherLabels = setLabels(change) !== 'unchanged' && change.kind === 'upsert'
-    if (hasOtherLabels && this.#selectsNamespaces()) this.#allDirty = true
+    if (setLabels(change) === 'unchanged') return
+    if (change.kind === 'upsert' && this.#selectsNamespaces()) this.#allDirty = true
   }
 
   /** Returns whether the labels of namespaces matter. */

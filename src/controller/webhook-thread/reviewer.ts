@@ -65,7 +65,7 @@ export function createReviewer(deps: ReviewerDeps): JsonServerOptions['handle'] 
   }
 }
 
-/** A ServiceCIDR has a list of CIDRs, a node one of addresses. */
+/** A ServiceCIDR has a list of CIDRs, a node one of addresses. Has the kinds of OpenELB only with `--openelb`. */
 function listByKind(objects: KnownObjects): ClusterObjects & OpenElbObjects {
   const lists = [...objects].map(([kind, byKey]) => [kind, [...byKey.values()].flat()])
   return Object.fromEntries(lists) as ClusterObjects & OpenElbObjects

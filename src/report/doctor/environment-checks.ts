@@ -70,7 +70,9 @@ export function findCrdProblem(
   crds: readonly Crd[],
   remedy: string,
 ): Finding | undefined {
-  const { name = '', versions = [] } = parseCrd(buildCrd(resource)) ?? {}
+  const expected = parseCrd(buildCrd(resource))
+  if (!expected) throw new Error(`the CRD of ${resource.kind} is invalid`)
+  const { name, versions } = expected
   const installed = crds.find((crd) => crd.name === name)
   if (!installed) return error(`${name} is missing`, remedy)
   const served = new Map(installed.versions.map((it) => [it.name, canonicalJson(it.schema)]))

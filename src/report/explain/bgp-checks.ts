@@ -78,10 +78,11 @@ function findFix(
   const offline = nodeWith('nodeNetworkUnavailable')
   if (offline) return { object: `Node/${offline}`, remedy: `repair the network of node ${offline}` }
   const unable = nodeWith('nodeCannotServe')
-  if (unable)
+  if (unable) {
     return { object: `Node/${unable}`, remedy: `see kubectl bellwether explain node/${unable}` }
+  }
   const labeled = nodeWith('nodeLabeledExcludeBalancers')
-  const excluded = snapshot.nodes.find(({ name }) => name === labeled)
+  const excluded = labeled && snapshot.nodes.find(({ name }) => name === labeled)
   if (excluded) return includeNode(excluded)
   if (nodeWith('notOwner', 'noPeer')) return SELECT_NODES
   const log = speakerLog(index, announcements[0]?.node ?? '')
