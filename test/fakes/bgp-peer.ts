@@ -4,7 +4,6 @@ import { formatIp } from '../../src/core/net/ip.ts'
 import type { Family } from '../../src/core/net/ip.ts'
 import { NO_CAPABILITIES } from '../../src/core/wire/bgp/capabilities.ts'
 import type { Capabilities } from '../../src/core/wire/bgp/capabilities.ts'
-import { decodeUpdate } from '../../src/core/wire/bgp/decode-update.ts'
 import { MessageReader, encodeMessage } from '../../src/core/wire/bgp/message.ts'
 import type { RawMessage } from '../../src/core/wire/bgp/message.ts'
 import { decodeNotification } from '../../src/core/wire/bgp/notification.ts'
@@ -13,6 +12,7 @@ import type { Open } from '../../src/core/wire/bgp/open.ts'
 import type { IpPrefix } from '../../src/core/wire/bgp/prefix.ts'
 import type { PathAttributes } from '../../src/core/wire/bgp/update.ts'
 import { concat } from '../../src/core/wire/bytes.ts'
+import { decodeUpdate } from './bgp-messages.ts'
 
 export interface PeerOptions {
   readonly asn: number

@@ -6,7 +6,6 @@ import type { Family } from '../net/ip.ts'
 import type { Random } from '../random.ts'
 import { Deadline } from '../timers.ts'
 import type { Timers } from '../timers.ts'
-import { decodeUpdate } from '../wire/bgp/decode-update.ts'
 import { MessageReader, encodeMessage } from '../wire/bgp/message.ts'
 import type { MessageKind, RawMessage } from '../wire/bgp/message.ts'
 import {
@@ -18,6 +17,7 @@ import type { Notification, NotificationName } from '../wire/bgp/notification.ts
 import { decodeOpen, encodeOpen } from '../wire/bgp/open.ts'
 import type { Open } from '../wire/bgp/open.ts'
 import { decodeRouteRefresh } from '../wire/bgp/route-refresh.ts'
+import { validateUpdate } from '../wire/bgp/validate-update.ts'
 import { EMPTY } from '../wire/bytes.ts'
 import { AdjRibOut } from './adj-rib-out.ts'
 import { withJitter } from './connect-backoff.ts'
@@ -198,8 +198,8 @@ export class Connection {
   /** Counts malformed messages. Nothing else depends on the routes of a peer, so the session goes on. */
   #checkUpdate(body: Uint8Array): void {
     const { malformed } = this.#options.counters
-    const update = decodeUpdate(body, this.#rib?.options.asnSize ?? 4)
-    if (!update.ok) malformed[update.reason] = (malformed[update.reason] ?? 0) + 1
+    const reason = validateUpdate(body, this.#rib?.options.asnSize ?? 4)
+    if (reason) malformed[reason] = (malformed[reason] ?? 0) + 1
   }
 
   #refresh(body: Uint8Array): void {

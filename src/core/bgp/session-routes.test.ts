@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BgpLink } from '../../../test/fakes/bgp-link.ts'
+import { encodeRouteRefresh } from '../../../test/fakes/bgp-messages.ts'
 import { route } from '../../../test/fakes/bgp-routes.ts'
 import { ip } from '../../../test/fakes/segment.ts'
 import { NO_CAPABILITIES } from '../wire/bgp/capabilities.ts'
 import { encodeMessage } from '../wire/bgp/message.ts'
-import { encodeRouteRefresh } from '../wire/bgp/route-refresh.ts'
 
 const updates = (link: BgpLink) => link.session.view.sent.update
 const DUAL_STACK = { families: [4, 6] } as const

@@ -79,14 +79,14 @@ export function encodeAttribute(name: AttributeName, value: Uint8Array): Uint8Ar
   return concat(header, bigEndian(value.length, 2), value)
 }
 
-export type RawAttributes = ReadonlyMap<AttributeName, Uint8Array>
+export type RawAttributes = Partial<Record<AttributeName, Uint8Array>>
 
 /**
  * Checks all attributes and returns the values of the known ones, as views. Of two with the same type
  * the first counts (RFC 7606, section 3g).
  */
 export function decodeAttributes(bytes: Uint8Array): Decoded<RawAttributes, AttributeDropReason> {
-  const values = new Map<AttributeName, Uint8Array>()
+  const values: RawAttributes = {}
   for (let at = 0; at < bytes.length;) {
     const flags = bytes[at] ?? 0
     const lengthSize = flags & FLAG.extendedLength ? 2 : 1
@@ -101,7 +101,7 @@ export function decodeAttributes(bytes: Uint8Array): Decoded<RawAttributes, Attr
     const { lengths = [length], unit = 1 } = format
     if (!lengths.includes(length) || length % unit !== 0) return drop('attributeLength')
     if (unit > 1 && length === 0) return drop('attributeLength')
-    if (!values.has(name)) values.set(name, bytes.subarray(start, end))
+    values[name] ??= bytes.subarray(start, end)
   }
   return decoded(values)
 }
@@ -116,22 +116,16 @@ export function encodeAsPath(path: readonly number[], asnSize: 2 | 4): Uint8Arra
   return concat(header, ...path.map((asn) => bigEndian(asn, asnSize)))
 }
 
-/** Returns the AS numbers of all segments, or undefined if one is malformed (RFC 7606, section 7.2). */
-export function decodeAsPath(bytes: Uint8Array, asnSize: 2 | 4): number[] | undefined {
-  const path: number[] = []
+/** Checks all segments (RFC 7606, section 7.2). */
+export function isAsPathValid(bytes: Uint8Array, asnSize: 2 | 4): boolean {
   for (let at = 0; at < bytes.length;) {
     const type = bytes[at] ?? 0
     const count = bytes[at + 1] ?? 0
-    const end = at + 2 + count * asnSize
-    if (type === 0 || type > MAX_SEGMENT_TYPE || count === 0 || end > bytes.length) return undefined
-    for (at += 2; at < end; at += asnSize) path.push(readBigEndian(bytes, at, asnSize))
+    at += 2 + count * asnSize
+    if (type === 0 || type > MAX_SEGMENT_TYPE || count === 0 || at > bytes.length) return false
   }
-  return path
+  return true
 }
 
 export const encodeNumbers = (numbers: readonly number[]): Uint8Array =>
   concat(...numbers.map((number) => bigEndian(number, 4)))
-
-/** Reads numbers of 4 bytes each. */
-export const decodeNumbers = (bytes: Uint8Array): number[] =>
-  Array.from({ length: bytes.length / 4 }, (_, i) => readBigEndian(bytes, 4 * i, 4))

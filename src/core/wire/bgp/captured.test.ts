@@ -1,10 +1,10 @@
 /** Messages captured from FRR 8.4, BIRD 2.0.12 and GoBGP 3.10, without their markers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { decodeUpdate } from '../../../../test/fakes/bgp-messages.ts'
+import type { Update } from '../../../../test/fakes/bgp-messages.ts'
 import { prefix } from '../../../../test/fakes/bgp-routes.ts'
 import { ip } from '../../../../test/fakes/segment.ts'
-import { decodeUpdate } from './decode-update.ts'
-import type { Update } from './decode-update.ts'
 import { MessageReader } from './message.ts'
 import type { MessageKind } from './message.ts'
 import { decodeNotification } from './notification.ts'

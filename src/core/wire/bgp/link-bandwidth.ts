@@ -6,7 +6,7 @@
  *   2 bytes: AS number
  *   4 bytes: bytes per second, as a floating-point number (IEEE 754)
  */
-import { bigEndian, concat, readBigEndian } from '../bytes.ts'
+import { bigEndian, concat } from '../bytes.ts'
 import { toTwoOctets } from './open.ts'
 
 export interface LinkBandwidth {
@@ -15,7 +15,6 @@ export interface LinkBandwidth {
   readonly bytesPerSecond: number
 }
 
-const LENGTH = 8
 const TRANSITIVE_TWO_OCTET_AS = 0x00
 const SUBTYPE = 0x04
 
@@ -24,15 +23,4 @@ export function encodeLinkBandwidth({ asn, bytesPerSecond }: LinkBandwidth): Uin
   new DataView(float.buffer).setFloat32(0, bytesPerSecond)
   const header = Uint8Array.of(TRANSITIVE_TWO_OCTET_AS, SUBTYPE)
   return concat(header, bigEndian(toTwoOctets(asn), 2), float)
-}
-
-/** `communities`: value of the attribute EXTENDED_COMMUNITIES. Returns undefined if none of them is a link bandwidth. */
-export function decodeLinkBandwidth(communities: Uint8Array): LinkBandwidth | undefined {
-  for (let at = 0; at + LENGTH <= communities.length; at += LENGTH) {
-    if (communities[at] !== TRANSITIVE_TWO_OCTET_AS || communities[at + 1] !== SUBTYPE) continue
-    const { buffer, byteOffset } = communities
-    const bytesPerSecond = new DataView(buffer, byteOffset + at + 4).getFloat32(0)
-    return { asn: readBigEndian(communities, at + 2, 2), bytesPerSecond }
-  }
-  return undefined
 }
