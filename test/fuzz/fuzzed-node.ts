@@ -7,7 +7,7 @@ import { LAN } from '../../src/core/memberlist/memberlist-profiles.ts'
 import type { Random } from '../../src/core/random.ts'
 import type { Security } from '../../src/core/wire/memberlist/security.ts'
 import { StreamReader } from '../../src/core/wire/memberlist/stream.ts'
-import type { Side, StreamMessage } from '../../src/core/wire/memberlist/stream.ts'
+import type { StreamMessage } from '../../src/core/wire/memberlist/stream.ts'
 import { seeded } from '../sim/seeded.ts'
 import { below, pick } from './mutate.ts'
 import { SELF, datagram, stream } from './samples.ts'
@@ -78,9 +78,9 @@ export class FuzzedNode {
   }
 
   #receiveRequest(): void {
-    const bytes = stream(this.random, 'dialer', this.#security)
+    const bytes = stream(this.random, this.#security)
     this.#run(bytes.length, (now) => {
-      const request = this.#decode(bytes, 'dialer')
+      const request = this.#decode(bytes)
       if (request) this.#node.handleRequest(request, now)
     })
   }
@@ -88,15 +88,15 @@ export class FuzzedNode {
   #receiveReply(): void {
     const id = this.#requests.shift()
     if (id === undefined) return
-    const bytes = stream(this.random, 'acceptor', this.#security)
+    const bytes = stream(this.random, this.#security)
     this.#run(bytes.length, (now) => {
-      const reply = this.random() < 0.8 ? this.#decode(bytes, 'acceptor') : undefined
+      const reply = this.random() < 0.8 ? this.#decode(bytes) : undefined
       this.#node.handleReply(id, reply, now)
     })
   }
 
-  #decode(bytes: Uint8Array, side: Side): StreamMessage | undefined {
-    const message = new StreamReader(side, this.#security).read(bytes)
+  #decode(bytes: Uint8Array): StreamMessage | undefined {
+    const message = new StreamReader(this.#security).read(bytes)
     return message.ok ? message.value : undefined
   }
 

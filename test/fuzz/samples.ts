@@ -10,30 +10,27 @@ import { crc32 } from '../../src/core/wire/crc32.ts'
 import { TYPE, encodeMessage } from '../../src/core/wire/memberlist/messages.ts'
 import type { Message, Ping } from '../../src/core/wire/memberlist/messages.ts'
 import { compound } from '../../src/core/wire/memberlist/packet.ts'
-import { ENCRYPTION_OVERHEAD, labelHeader, seal } from '../../src/core/wire/memberlist/security.ts'
+import { ENCRYPTION_OVERHEAD, seal } from '../../src/core/wire/memberlist/security.ts'
 import type { Security } from '../../src/core/wire/memberlist/security.ts'
 import { encodeStream } from '../../src/core/wire/memberlist/stream.ts'
-import type { PushNodeState, Side, StreamMessage } from '../../src/core/wire/memberlist/stream.ts'
+import type { PushNodeState, StreamMessage } from '../../src/core/wire/memberlist/stream.ts'
 import { VSN } from '../../src/core/wire/memberlist/version.ts'
 import { below, mutated, noise, pick } from './mutate.ts'
 
 const KEY = Buffer.from('0123456789abcdef')
 const OLD_KEY = Buffer.from('an older key of thirty-two bytes')
-const security = (label: string, keys: readonly Uint8Array[], verifyIncoming = true): Security => ({
-  label: Buffer.from(label),
+const security = (keys: readonly Uint8Array[], verifyIncoming = true): Security => ({
   keys,
   cipher: aesGcm,
   nonce: randomNonce,
   verifyIncoming,
 })
-export const CLEAR = security('', [])
+export const CLEAR = security([])
 /** All settings that change how packets are decoded. */
 export const SECURITIES: readonly Security[] = [
   CLEAR,
-  security('', [KEY, OLD_KEY]),
-  security('metallb', []),
-  security('metallb', [KEY]),
-  security('', [KEY], false),
+  security([KEY, OLD_KEY]),
+  security([KEY], false),
 ]
 
 export const SELF = 'n0'
@@ -98,7 +95,7 @@ function message(random: Random): Message {
 
 const times = <T>(count: number, make: () => T): T[] => Array.from({ length: count }, make)
 
-/** Returns a valid packet without label and encryption. */
+/** Returns a valid packet without encryption. */
 function plainPacket(random: Random): Uint8Array {
   const messages = times(1 + below(random, random() < 0.9 ? 3 : 40), () =>
     encodeMessage(message(random)),
@@ -107,16 +104,13 @@ function plainPacket(random: Random): Uint8Array {
   return random() < 0.3 ? compress(plain) : plain
 }
 
-/** Returns a datagram with mutated content, sometimes also with a mutated label or ciphertext. */
+/** Returns a datagram with mutated content, sometimes also with a mutated ciphertext. */
 export function datagram(random: Random, security: Security): Uint8Array {
   const plain = mutated(random, random() < 0.95 ? plainPacket(random) : noise(random, 100))
   const checked =
     random() < 0.2 ? concat(Uint8Array.of(TYPE.hasCrc), bigEndian(crc32(plain), 4), plain) : plain
   const [key] = security.keys
-  const encrypted = key
-    ? seal(security, pick(random, security.keys), checked, security.label)
-    : checked
-  const whole = concat(labelHeader(security.label), encrypted)
+  const whole = key ? seal(security, pick(random, security.keys), checked, EMPTY) : checked
   return random() < 0.1 ? mutated(random, whole) : whole
 }
 
@@ -150,22 +144,15 @@ function streamMessage(random: Random): StreamMessage {
   ])()
 }
 
-/**
- * Returns a stream sent by `side` with mutated content, sometimes also with a mutated label or
- * ciphertext.
- */
-export function stream(random: Random, side: Side, security: Security): Uint8Array {
-  const bare = encodeStream(streamMessage(random), side, random() < 0.5, CLEAR)
+/** Returns a stream with mutated content, sometimes also with a mutated ciphertext. */
+export function stream(random: Random, security: Security): Uint8Array {
+  const bare = encodeStream(streamMessage(random), { ...CLEAR, compression: random() < 0.5 })
   const plain = mutated(random, bare)
   const [key] = security.keys
-  const label = side === 'dialer' ? labelHeader(security.label) : EMPTY
   const header = concat(
     Uint8Array.of(TYPE.encrypt),
     bigEndian(plain.length + ENCRYPTION_OVERHEAD, 4),
   )
-  const encrypted = key
-    ? concat(header, seal(security, key, plain, concat(header, security.label)))
-    : plain
-  const whole = concat(label, encrypted)
+  const whole = key ? concat(header, seal(security, key, plain, header)) : plain
   return random() < 0.1 ? mutated(random, whole) : whole
 }

@@ -43,7 +43,6 @@ const shell: GossipShell = await GossipShell.open(
     profile: { ...LAN, pushPullIntervalMs: 4000 },
     detectorProfile: STEADY,
     security: {
-      label: new Uint8Array(),
       keys: key === '' ? [] : [Buffer.from(key, 'hex')],
       cipher: aesGcm,
       nonce: randomNonce,

@@ -1,6 +1,6 @@
 /**
  * Bellwether members join hashicorp/memberlist members, at the version that MetalLB pins, in every variant of
- * the wire format. Members with another key or label cannot join.
+ * the wire format. Members with another key or a label cannot join.
  */
 import assert from 'node:assert/strict'
 import { before, describe, test } from 'node:test'
@@ -28,10 +28,6 @@ const FORMATS: readonly [
   ['encrypted, not compressed', { keys: KEY, compression: 'false' }],
   ['AES-192', { keys: MEDIUM_KEY }],
   ['AES-256', { keys: OTHER_KEY }],
-  ['with label', { label: 'metallb-é' }],
-  ['with label, not compressed', { label: 'metallb', compression: 'false' }],
-  ['with label, encrypted', { label: 'metallb', keys: KEY }],
-  ['with label, encrypted, not compressed', { label: 'x', keys: KEY, compression: 'false' }],
   ['only memberlist compresses', {}, {}, { compression: 'false' }],
   ['only Bellwether compresses', {}, { compression: 'false' }],
   [
@@ -90,8 +86,6 @@ const INCOMPATIBLE: readonly [what: string, memberlist: PeerFlags, bellwether: P
   ['another key', { keys: OTHER_KEY }, { keys: KEY }],
   ['no key', {}, { keys: KEY }],
   ['a key, where Bellwether has none', { keys: KEY }, {}],
-  ['another label', { label: 'a' }, { label: 'b' }],
-  ['no label', {}, { label: 'b' }],
   ['a label, where Bellwether has none', { label: 'a' }, {}],
 ]
 describe('netns/go-memberlist: incompatible members', { concurrency: 3 }, () => {

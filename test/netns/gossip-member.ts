@@ -19,7 +19,6 @@ const { values } = parseArgs({
     name: text,
     bind: text,
     port: { type: 'string', default: '7946' },
-    label: text,
     keys: text,
     // Instead of `keys`: a directory like a mounted Secret, watched as by the speaker.
     secret: text,
@@ -36,7 +35,6 @@ const log: Log = { debug: write, info: write, warn: write, error: write, child: 
 
 const given = values.keys.split(',').flatMap((key) => (key === '' ? [] : [Buffer.from(key, 'hex')]))
 const security: Omit<Security, 'keys'> & { keys: Security['keys'] } = {
-  label: Buffer.from(values.label),
   keys: values.secret === '' ? given : readKeys(values.secret),
   cipher: aesGcm,
   nonce: randomNonce,

@@ -43,8 +43,8 @@ const MIXED: readonly [what: string, kinds: readonly PeerOptions['kind'][]][] = 
 
 /** The simplest and the most complex wire format. */
 const FORMS: readonly [what: string, flags: PeerFlags][] = [
-  ['not encrypted, not compressed, without label', { compression: 'false' }],
-  ['encrypted, compressed, with label', { keys: KEY, label: 'mixed' }],
+  ['not encrypted, not compressed', { compression: 'false' }],
+  ['encrypted, compressed', { keys: KEY }],
 ]
 const CLUSTERS = MIXED.flatMap(([members, kinds]) =>
   FORMS.map(([form, flags]) => ({ what: `${members}, ${form}`, kinds, flags })),

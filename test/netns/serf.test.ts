@@ -56,7 +56,6 @@ async function startSerf(host: number, key: Uint8Array | undefined): Promise<Ser
 
 async function startMember(key: Uint8Array | undefined) {
   const security = {
-    label: new Uint8Array(),
     keys: key ? [key] : [],
     cipher: aesGcm,
     nonce: randomNonce,

@@ -21,7 +21,6 @@ import { seeded } from './seeded.ts'
 import { Transport } from './transport.ts'
 
 export const NO_ENCRYPTION: Security = {
-  label: new Uint8Array(),
   keys: [],
   cipher: { seal: (_key, _nonce, plain) => plain, open: () => undefined },
   nonce: () => new Uint8Array(12),

@@ -70,7 +70,7 @@ export class GossipShell {
       bindPort,
       profile.tcpTimeoutMs,
       (from) => {
-        const reader = new StreamReader('dialer', security)
+        const reader = new StreamReader(security)
         return (received) => shell.#serve(reader, received, from)
       },
       (reason) => shell.node.stats.countDrop(reason),
@@ -154,8 +154,8 @@ export class GossipShell {
 
   async #request({ id, to, request, timeoutMs }: Extract<Effect, { kind: 'streamRequest' }>) {
     const { security } = this.#options
-    const bytes = encodeStream(request, 'dialer', true, security)
-    const reader = new StreamReader('acceptor', security)
+    const bytes = encodeStream(request, security)
+    const reader = new StreamReader(security)
     const reply = await this.#streams?.exchange(to, bytes, timeoutMs, (received) => {
       const parsed = reader.read(received)
       if (parsed.ok) return parsed.value
@@ -185,7 +185,7 @@ export class GossipShell {
       node.stats.recordReceived(from.ip, now)
       reply = node.handleRequest(request.value, now)
     })
-    return reply ? encodeStream(reply, 'acceptor', true, this.#options.security) : 'close'
+    return reply ? encodeStream(reply, this.#options.security) : 'close'
   }
 
   #dropStream(from: SocketAddress, reason: StreamDropReason): void {

@@ -19,7 +19,7 @@ const lease = new OwnershipLease(data.lease)
 const toMain = (message: GossipToMain) => port.postMessage(message)
 
 requestShortTimeSlices()
-const security = { label: new Uint8Array(), keys, cipher: aesGcm, nonce: randomNonce }
+const security = { keys, cipher: aesGcm, nonce: randomNonce }
 const loop = await GossipLoop.start(
   { ...options, security: { ...security, ...securityOptions } },
   {

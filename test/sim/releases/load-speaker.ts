@@ -61,7 +61,8 @@ export async function startSpeaker(
     profile: LAN,
     detection: 'steady',
     [names.preemptDelay]: HOLD_DOWN_MS,
-    security: { ...NO_ENCRYPTION },
+    // Released speakers expect a label.
+    security: { ...NO_ENCRYPTION, label: new Uint8Array() },
   }
   let table: AnsweredTable = { vips: [], releasing: [] }
   const unixMs = () => Date.UTC(2026, 0) + clock.now()

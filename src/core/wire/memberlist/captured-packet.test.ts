@@ -9,7 +9,6 @@ import { encodeMessage } from './messages.ts'
 import type { Alive, Message } from './messages.ts'
 import { compound, decodePacket, encodePacket } from './packet.ts'
 import type { PacketOptions } from './packet.ts'
-import { labelHeader } from './security.ts'
 import type { Security } from './security.ts'
 
 interface Packet {
@@ -23,17 +22,14 @@ interface Packet {
 const hex = (text: string) => new Uint8Array(Buffer.from(text, 'hex'))
 const EMPTY = new Uint8Array(0)
 
-const security = (label: string, keys: readonly Uint8Array[]): Security => ({
-  label: Buffer.from(label),
+const security = (keys: readonly Uint8Array[]): Security => ({
   keys,
   cipher: aesGcm,
   nonce: () => assert.fail('not encrypted'),
 })
 const KEY = Buffer.from('0123456789abcdef')
-const CLEAR = security('', [])
-const SEALED = security('', [KEY])
-const LABELLED = security('metallb', [])
-const BOTH = security('metallb', [KEY])
+const CLEAR = security([])
+const SEALED = security([KEY])
 
 const SOURCE = { sourceAddr: hex('7f0009cb'), sourceNode: 'go-ü', sourcePort: 7946 }
 const ALIVE_GO: Alive = {
@@ -151,14 +147,6 @@ const PACKETS: readonly Packet[] = [
     messages: [LEAVE],
   },
   {
-    what: 'a leave with a label, encryption 0',
-    by: BOTH,
-    form: { compression: true, crc: false },
-    bytes:
-      'f4076d6574616c6c6200fb2f13f20790263906dff11ea24eda35a032745585647e66ab7ac33b8a399b61267031d1d4e64c734c711696a9e3040350adb732044ca6b28bc4e342785d2a6941b3d9fa9a95a6060154fd75',
-    messages: [LEAVE],
-  },
-  {
     what: 'a user message with CRC',
     by: CLEAR,
     form: { compression: false, crc: true },
@@ -239,36 +227,6 @@ const PACKETS: readonly Packet[] = [
     messages: [{ kind: 'ping', node: 'fake-b', seqNo: 1, ...SOURCE }, ALIVE_B, ALIVE_A, ALIVE_GO],
   },
   {
-    what: 'with a label',
-    by: LABELLED,
-    form: { compression: false, crc: false },
-    bytes: 'f4076d6574616c6c620b81a55365714e6fcd012c',
-    messages: [{ kind: 'nackResp', seqNo: 300 }],
-  },
-  {
-    what: 'with a label and CRC',
-    by: LABELLED,
-    form: { compression: false, crc: true },
-    bytes: 'f4076d6574616c6c620cada372550868656c6c6f',
-    messages: [{ kind: 'user', payload: hex('68656c6c6f') }],
-  },
-  {
-    what: 'with a label, encrypted',
-    by: BOTH,
-    form: { compression: true, crc: false },
-    bytes:
-      'f4076d6574616c6c6201cfdfefd28b5aa47918ba9231cff484d333f318681e6ea58835e91ea7f2a264ea1f561fcbf39934',
-    messages: [{ kind: 'nackResp', seqNo: 300 }],
-  },
-  {
-    what: 'with a label, encrypted, compressed, with CRC',
-    by: BOTH,
-    form: { compression: true, crc: true },
-    bytes:
-      'f4076d6574616c6c6201f8ff2ad3e7524370e090ed26221304fe4425688dcab767c91d832aed999c9e422196e634df42ce8882228a5f37ac5f4edc88c327d7e415c111ee3c05e3379d10a7e4d3b07be36241bb780fa357b5dfabe947704ed4558acf0c3a5e02464e77e05e643d195fcfe722cae90d67b7df1c05d22cb005ff4e4a4a16b76fde077c2bbcf0119c213b4ec714562a5644c452763fed3dec8c5ceed8b24326bbc4cc11c9efd970d2dfb970c2d52238001bc3b56db6a078553bc31eb8c7db861fcf79728a98e618055f525d50ed237ec39e',
-    messages: [ALIVE_B, ALIVE_A, ALIVE_GO],
-  },
-  {
     what: 'encryption 0',
     by: SEALED,
     form: { compression: false, crc: false },
@@ -294,12 +252,18 @@ const withNonce = (by: Security, bytes: Uint8Array, at: number): Security => ({
 
 for (const { what, by, form, bytes: text, messages } of PACKETS) {
   const bytes = hex(text)
-  const version = labelHeader(by.label).length
   test(`memberlist/captured-packet: ${what}`, () => {
     assert.deepEqual(decodePacket(bytes, by), { messages, drops: [] })
-    if (by.keys.length > 0 && bytes[version] === 0) return
+    if (by.keys.length > 0 && bytes[0] === 0) return
     const plain = compound(messages.map(encodeMessage))
-    const again = encodePacket(plain, form, withNonce(by, bytes, version + 1))
+    const again = encodePacket(plain, form, withNonce(by, bytes, 1))
     assert.equal(Buffer.from(again).toString('hex'), text)
   })
 }
+
+test('memberlist/captured-packet: a packet with a label is dropped', () => {
+  const labelled = hex('f4076d6574616c6c620b81a55365714e6fcd012c')
+  for (const by of [CLEAR, SEALED, { ...SEALED, verifyIncoming: false }]) {
+    assert.deepEqual(decodePacket(labelled, by), { messages: [], drops: ['wrongLabel'] })
+  }
+})

@@ -44,10 +44,9 @@ function fuzz(title: string, work: (seed: number) => void): void {
 }
 
 for (const security of SECURITIES) {
-  const { label, keys, verifyIncoming } = security
+  const { keys, verifyIncoming } = security
   const form = [
     keys.length > 0 ? 'encrypted' : 'unencrypted',
-    ...(label.length > 0 ? ['with a label'] : []),
     ...(verifyIncoming === false ? ['unencrypted accepted'] : []),
   ].join(', ')
 
@@ -57,9 +56,8 @@ for (const security of SECURITIES) {
     for (let i = 0; i < RUNS; i++) {
       const plain = random() < 0.1 ? noise(random, below(random, 300)) : undefined
       values += decodePacket(plain ?? datagram(random, security), security).messages.length
-      for (const side of ['dialer', 'acceptor'] as const) {
-        const bytes = plain ?? stream(random, side, security)
-        values += Number(new StreamReader(side, security).read(bytes).ok)
+      for (const bytes of plain ? [plain] : [stream(random, security), stream(random, security)]) {
+        values += Number(new StreamReader(security).read(bytes).ok)
       }
     }
     assert.ok(values > RUNS, `only ${values} values: the inputs are too broken`)
@@ -136,9 +134,9 @@ for (const [what, max, one] of FLOODS) {
 fuzz('a truncated stream is decoded without an exception at any length', (seed) => {
   const random = seeded(seed)
   for (let i = 0; i < 20; i++) {
-    const whole = stream(random, 'dialer', CLEAR)
+    const whole = stream(random, CLEAR)
     for (let end = 0; end <= Math.min(whole.length, 500); end++) {
-      new StreamReader('dialer', CLEAR).read(whole.subarray(0, end))
+      new StreamReader(CLEAR).read(whole.subarray(0, end))
     }
   }
 })

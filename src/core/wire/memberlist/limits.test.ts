@@ -133,14 +133,14 @@ for (const [what, bytes, reason] of [
   ],
 ] as const) {
   test(`memberlist/limits: a stream with ${what}: ${reason}`, () => {
-    assert.deepEqual(new StreamReader('dialer', CLEAR).read(bytes), { ok: false, reason })
+    assert.deepEqual(new StreamReader(CLEAR).read(bytes), { ok: false, reason })
   })
 }
 
 test('memberlist/limits: an encrypted stream of more than 20 MiB is dropped at its header', () => {
   const sealed = { ...CLEAR, keys: [new Uint8Array(32)] }
   const bytes = Uint8Array.of(0x0a, 0x01, 0x40, 0x00, 0x01)
-  assert.deepEqual(new StreamReader('dialer', sealed).read(bytes), {
+  assert.deepEqual(new StreamReader(sealed).read(bytes), {
     ok: false,
     reason: 'streamTooLong',
   })
@@ -158,8 +158,8 @@ test('memberlist/limits: decoding a long push/pull byte by byte takes linear tim
     nodes,
     userState: Uint8Array.of(1, 2, 3),
   } as const
-  const bytes = encodeStream(message, 'dialer', false, CLEAR)
-  const reader = new StreamReader('dialer', CLEAR)
+  const bytes = encodeStream(message, { ...CLEAR, compression: false })
+  const reader = new StreamReader(CLEAR)
   const started = cpuMs()
   for (let end = 0; end < bytes.length; end++) {
     const part = reader.read(bytes.subarray(0, end))

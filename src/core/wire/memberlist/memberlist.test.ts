@@ -17,7 +17,6 @@ const toHex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
 const EMPTY = new Uint8Array(0)
 const KEY = deriveKey(Buffer.from('abcdefghijklmnopqrstuv'))
 const security = (keys: Uint8Array[]): Security => ({
-  label: EMPTY,
   keys,
   cipher: aesGcm,
   nonce: () => hex('000102030405060708090a0b'),
@@ -71,8 +70,8 @@ test('memberlist/packet: a suspect with CRC, encrypted', () => {
 const STREAM =
   '0a0000002e01000102030405060708090a0bd94f702ca7b92cf542359170836c2c6044348ee953856fefee2eb7496ee4d270e4'
 test('memberlist/stream: an encrypted ping', () => {
-  assert.equal(toHex(encodeStream(PING, 'dialer', false, ENCRYPTED)), STREAM)
-  assert.deepEqual(new StreamReader('dialer', ENCRYPTED).read(hex(STREAM)), {
+  assert.equal(toHex(encodeStream(PING, { ...ENCRYPTED, compression: false })), STREAM)
+  assert.deepEqual(new StreamReader(ENCRYPTED).read(hex(STREAM)), {
     ok: true,
     value: PING,
   })
@@ -95,7 +94,7 @@ test('memberlist/packet, stream: decoders return messages or drop reasons for an
         const bytes = Uint8Array.of(type, ...rest)
         for (const security of [PLAIN, ENCRYPTED]) {
           decodePacket(bytes, security)
-          new StreamReader('dialer', security).read(bytes)
+          new StreamReader(security).read(bytes)
         }
       },
     ),

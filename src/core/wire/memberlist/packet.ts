@@ -1,14 +1,15 @@
 /**
- * Datagrams. From the inside out: message or compound, compression, CRC, encryption, label
+ * Datagrams. From the inside out: message or compound, compression, CRC, encryption
  * (hashicorp/memberlist net.go, rawSendMsgPacket and ingestPacket).
  */
+import { decoded } from '../../decoded.ts'
 import { EMPTY, bigEndian, concat, readBigEndian } from '../bytes.ts'
 import { compress, decompress } from './compress.ts'
 import type { CompressDropReason } from './compress.ts'
 import { crc32 } from '../crc32.ts'
 import { TYPE, decodeMessage } from './messages.ts'
 import type { Message, MessageDropReason } from './messages.ts'
-import { ENCRYPTION_OVERHEAD, labelHeader, open, seal, primaryKey, stripLabel } from './security.ts'
+import { ENCRYPTION_OVERHEAD, open, seal, primaryKey } from './security.ts'
 import type { Security, SecurityDropReason } from './security.ts'
 
 export type DatagramDropReason =
@@ -32,9 +33,9 @@ const MAX_DEPTH = 8
 /** Compression adds 15 bytes before it saves any, so acks are not compressed. */
 const MIN_COMPRESSED = 40
 
-/** Returns the bytes that label and encryption add. */
+/** Returns the bytes that encryption adds. */
 export const packetOverhead = (security: Security): number =>
-  labelHeader(security.label).length + (primaryKey(security) ? ENCRYPTION_OVERHEAD : 0)
+  primaryKey(security) ? ENCRYPTION_OVERHEAD : 0
 
 /** Joins up to MAX_COMPOUND_MESSAGES encoded messages. A single message needs no compound. */
 export function compound(messages: readonly Uint8Array[]): Uint8Array {
@@ -64,8 +65,7 @@ export function encodePacket(
     ? concat(Uint8Array.of(TYPE.hasCrc), bigEndian(crc32(shorter), 4), shorter)
     : shorter
   const key = primaryKey(security)
-  const sealed = key ? seal(security, key, checked, security.label) : checked
-  return concat(labelHeader(security.label), sealed)
+  return key ? seal(security, key, checked, EMPTY) : checked
 }
 
 export interface DecodedPacket {
@@ -76,12 +76,11 @@ export interface DecodedPacket {
 
 export function decodePacket(datagram: Uint8Array, security: Security): DecodedPacket {
   const none = (reason: DatagramDropReason): DecodedPacket => ({ messages: [], drops: [reason] })
-  const labelled = stripLabel(datagram, security.label)
-  if (!labelled.ok) return none(labelled.reason)
-  const { keys, label, verifyIncoming = true } = security
-  const opened = keys.length > 0 ? open(security, labelled.value, label) : labelled
+  if (datagram[0] === TYPE.hasLabel) return none('wrongLabel')
+  const { keys, verifyIncoming = true } = security
+  const opened = keys.length > 0 ? open(security, datagram, EMPTY) : decoded(datagram)
   if (!opened.ok && verifyIncoming) return none(opened.reason)
-  let plain = opened.ok ? opened.value : labelled.value
+  let plain = opened.ok ? opened.value : datagram
   if (plain[0] === TYPE.hasCrc && plain.length >= 5) {
     const body = plain.subarray(5)
     if (crc32(body) !== readBigEndian(plain, 1, 4)) return none('badCrc')

@@ -1,12 +1,13 @@
 /**
- * Labels and encryption (hashicorp/memberlist security.go, label.go). An encrypted packet is a
- * version byte, a nonce and the AES-GCM ciphertext. Version 1 has no padding; version 0, which is
- * only received, is padded to 16 bytes (PKCS#7).
+ * Encryption (hashicorp/memberlist security.go). An encrypted packet is a version byte, a nonce and
+ * the AES-GCM ciphertext. Version 1 has no padding; version 0, which is only received, is padded to
+ * 16 bytes (PKCS#7).
+ *
+ * Speakers have no label (label.go), like those of MetalLB: a packet with one is from another cluster.
  */
 import type { Decoded } from '../../decoded.ts'
 import { decoded, drop } from '../../decoded.ts'
 import { concat } from '../bytes.ts'
-import { TYPE } from './messages.ts'
 
 /** AES-GCM. `seal` appends the 16-byte tag; `open` returns undefined if the tag does not match. */
 export interface Cipher {
@@ -19,10 +20,8 @@ export interface Cipher {
   ): Uint8Array | undefined
 }
 
-/** Label, keys and encryption settings of a cluster. */
+/** Keys and encryption settings of a cluster. */
 export interface Security {
-  /** At most 255 bytes; empty for no label. */
-  readonly label: Uint8Array
   /** The first encrypts, all decrypt. Empty for no encryption. */
   readonly keys: readonly Uint8Array[]
   readonly cipher: Cipher
@@ -92,21 +91,4 @@ function unpad(plain: Uint8Array): Decoded<Uint8Array, SecurityDropReason> {
   const padding = plain.at(-1) ?? 0
   if (padding < 1 || padding > BLOCK_BYTES || padding > plain.length) return drop('badPadding')
   return decoded(plain.subarray(0, plain.length - padding))
-}
-
-/** Returns `f4`, length and label; nothing for an empty label. */
-export const labelHeader = (label: Uint8Array): Uint8Array =>
-  label.length === 0 ? label : concat(Uint8Array.of(TYPE.hasLabel, label.length), label)
-
-/** Removes the label header, which must match exactly. 'truncated': more bytes are needed. */
-export function stripLabel(
-  bytes: Uint8Array,
-  label: Uint8Array,
-): Decoded<Uint8Array, 'wrongLabel' | 'truncated'> {
-  const header = labelHeader(label)
-  const received = bytes.subarray(0, header.length)
-  if (!received.every((byte, i) => byte === header[i])) return drop('wrongLabel')
-  if (received.length < header.length) return drop('truncated')
-  if (header.length === 0 && bytes[0] === TYPE.hasLabel) return drop('wrongLabel')
-  return decoded(bytes.subarray(header.length))
 }

@@ -5,14 +5,14 @@
  */
 import type { Decoded } from '../../decoded.ts'
 import { decoded, drop } from '../../decoded.ts'
-import { EMPTY, bigEndian, concat, copyOf, readBigEndian } from '../bytes.ts'
+import { bigEndian, concat, copyOf, readBigEndian } from '../bytes.ts'
 import { compress, decompress } from './compress.ts'
 import type { CompressDropReason } from './compress.ts'
 import { STRUCTS, TYPE, encodeMessage } from './messages.ts'
 import type { Ack, Ping } from './messages.ts'
 import { codec } from './msgpack.ts'
 import type { Struct } from './msgpack.ts'
-import { ENCRYPTION_OVERHEAD, labelHeader, open, seal, primaryKey, stripLabel } from './security.ts'
+import { ENCRYPTION_OVERHEAD, open, seal, primaryKey } from './security.ts'
 import type { Security, SecurityDropReason } from './security.ts'
 
 const HEADER = codec({ join: 'bool', nodes: 'int', userStateLen: 'int' })
@@ -60,24 +60,14 @@ export type StreamDropReason =
 export const MAX_STREAM_BYTES = 20 * 1024 * 1024
 const MAX_NODES = 65_536
 
-/** The side that sent the bytes; only the dialer sends the label. */
-export type Side = 'dialer' | 'acceptor'
-
-export function encodeStream(
-  message: StreamMessage,
-  side: Side,
-  compression: boolean,
-  security: Security,
-): Uint8Array {
+export function encodeStream(message: StreamMessage, security: Security): Uint8Array {
   const body = encodeBody(message)
-  const allowed = security.compression ?? true
-  const plain = compression && allowed ? compress(body) : body
-  const label = side === 'dialer' ? labelHeader(security.label) : EMPTY
+  const plain = security.compression === false ? body : compress(body)
   const key = primaryKey(security)
-  if (!key) return concat(label, plain)
+  if (!key) return plain
   const length = bigEndian(plain.length + ENCRYPTION_OVERHEAD, 4)
   const header = concat(Uint8Array.of(TYPE.encrypt), length)
-  return concat(label, header, seal(security, key, plain, concat(header, security.label)))
+  return concat(header, seal(security, key, plain, header))
 }
 
 function encodeBody(message: StreamMessage): Uint8Array {
@@ -103,21 +93,16 @@ function encodeBody(message: StreamMessage): Uint8Array {
  * that its work is linear in the bytes, however small the chunks are.
  */
 export class StreamReader {
-  readonly #side: Side
   readonly #security: Security
   readonly #partial: PartialPushPull = { nodes: [], at: 0 }
 
-  constructor(side: Side, security: Security) {
-    this.#side = side
+  constructor(security: Security) {
     this.#security = security
   }
 
   /** `bytes`: everything received so far. 'truncated': more bytes are needed. */
   read(bytes: Uint8Array): Decoded<StreamMessage, StreamDropReason> {
-    const label = this.#side === 'dialer' ? this.#security.label : EMPTY
-    const labelled = stripLabel(bytes, label)
-    if (!labelled.ok) return labelled
-    const opened = openStream(labelled.value, this.#security)
+    const opened = openStream(bytes, this.#security)
     if (!opened.ok) return opened
     if (opened.value[0] !== TYPE.compress) return decodeBody(opened.value, this.#partial)
     const inner = decompress(opened.value, MAX_STREAM_BYTES)
@@ -137,6 +122,7 @@ interface PartialPushPull {
 function openStream(bytes: Uint8Array, security: Security): Decoded<Uint8Array, StreamDropReason> {
   const encrypted = bytes[0] === TYPE.encrypt
   if (bytes.length === 0) return drop('truncated')
+  if (bytes[0] === TYPE.hasLabel) return drop('wrongLabel')
   if (security.keys.length === 0) return encrypted ? drop('unexpectedEncryption') : decoded(bytes)
   // As in memberlist: the first byte shows whether a stream is encrypted; if so, it must be valid.
   if (!encrypted) return security.verifyIncoming === false ? decoded(bytes) : drop('notEncrypted')
@@ -144,8 +130,7 @@ function openStream(bytes: Uint8Array, security: Security): Decoded<Uint8Array, 
   const length = readBigEndian(bytes, 1, 4)
   if (length > MAX_STREAM_BYTES) return drop('streamTooLong')
   if (bytes.length < 5 + length) return drop('truncated')
-  const aad = concat(bytes.subarray(0, 5), security.label)
-  return open(security, bytes.subarray(5, 5 + length), aad)
+  return open(security, bytes.subarray(5, 5 + length), bytes.subarray(0, 5))
 }
 
 function decodeBody(
