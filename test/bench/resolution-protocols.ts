@@ -4,10 +4,11 @@ import type { PacketFilter } from '../../src/adapters/sockets/packet-filters.ts'
 import type { Ip } from '../../src/core/net/ip.ts'
 import { BROADCAST_MAC } from '../../src/core/net/mac.ts'
 import type { Mac } from '../../src/core/net/mac.ts'
-import { decodeArp, encodeArp } from '../../src/core/wire/arp.ts'
+import { encodeArp } from '../../src/core/wire/arp.ts'
 import { ETHERTYPE } from '../../src/core/wire/ethernet.ts'
 import type { EthernetFrame } from '../../src/core/wire/ethernet.ts'
-import { decodeNeighbor, encodeSolicitation } from '../../src/core/wire/ndp.ts'
+import { encodeSolicitation } from '../../src/core/wire/ndp.ts'
+import { decodeArp, decodeNeighbor } from '../fakes/frames.ts'
 
 export interface ResolutionReply {
   /** MAC address of `senderIp`. */

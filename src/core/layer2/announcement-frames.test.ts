@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { decodeArp, decodeEthernet, decodeNeighbor } from '../../../test/fakes/frames.ts'
 import { OWN_MAC, eth0, ip } from '../../../test/fakes/segment.ts'
 import { BROADCAST_MAC } from '../net/mac.ts'
-import { decodeArp } from '../wire/arp.ts'
-import { decodeEthernet } from '../wire/ethernet.ts'
-import { ALL_NODES, decodeNeighbor, multicastMac } from '../wire/ndp.ts'
+import { ALL_NODES, multicastMac } from '../wire/ndp.ts'
 import { encodeGratuitousFrames, encodeProbe } from './announcement-frames.ts'
 
 const V4 = { ip: ip('10.0.0.9'), text: '10.0.0.9', interfaces: 'all' } as const

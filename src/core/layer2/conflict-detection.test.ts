@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { toFrameBuffer } from '../../../test/fakes/frames.ts'
 import { OTHER_MAC, OWN_MAC, ZERO_MAC, eth0, ip, mac } from '../../../test/fakes/segment.ts'
 import { BROADCAST_MAC, formatMac } from '../net/mac.ts'
 import { encodeArp, encodeArpAnnouncement, encodeArpProbe } from '../wire/arp.ts'
-import { toFrameBuffer } from '../wire/ethernet.ts'
 import { ALL_NODES, encodeDadProbe, encodeNeighbor, multicastMac } from '../wire/ndp.ts'
 import { encodeGratuitousFrames } from './announcement-frames.ts'
 import {

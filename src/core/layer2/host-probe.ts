@@ -12,10 +12,23 @@ import type { Ip } from '../net/ip.ts'
 import { hasCarrier, hasNeighbors, isAddressUsable, isDirectlyConnected } from '../net/links.ts'
 import type { LinkAddress, LinkTable } from '../net/links.ts'
 import type { Mac } from '../net/mac.ts'
-import { decodeArp, encodeArpProbe, encodeArpRequest } from '../wire/arp.ts'
+import {
+  ARP_OFFSET,
+  ARP_REQUEST,
+  encodeArpProbe,
+  encodeArpRequest,
+  validateArp,
+} from '../wire/arp.ts'
 import type { ArpDropReason } from '../wire/arp.ts'
-import { ETHERTYPE, decodeEthernet } from '../wire/ethernet.ts'
-import { decodeNeighbor, encodeSolicitation } from '../wire/ndp.ts'
+import { ETHERNET_OFFSET, ETHERTYPE, toDataView } from '../wire/ethernet.ts'
+import {
+  ND_FLAG,
+  ND_OFFSET,
+  ND_TYPE,
+  encodeSolicitation,
+  readIpv6,
+  validateNeighbor,
+} from '../wire/ndp.ts'
 import type { NeighborDropReason } from '../wire/ndp.ts'
 import type { AnnouncingInterface } from './announcing-interfaces.ts'
 
@@ -73,21 +86,21 @@ export function encodeResolutionRequest(
 
 /** Returns the address of the host that sent the reply. */
 export function decodeProbeReply(bytes: Uint8Array): Decoded<Ip, ProbeReplyDropReason> {
-  const frame = decodeEthernet(bytes)
-  if (!frame.ok) return frame
-  switch (frame.value.type) {
+  if (bytes.length < ETHERNET_OFFSET.payload) return drop('ethernetTruncated')
+  const packet = toDataView(bytes.subarray(ETHERNET_OFFSET.payload))
+  switch (toDataView(bytes).getUint16(ETHERNET_OFFSET.type)) {
     case ETHERTYPE.arp: {
-      const packet = decodeArp(frame.value.payload)
-      if (!packet.ok) return packet
-      const { operation, senderIp } = packet.value
-      return operation === 'reply' ? decoded(senderIp) : drop('arpRequest')
+      const invalid = validateArp(packet, 0, packet.byteLength)
+      if (invalid) return drop(invalid)
+      if (packet.getUint16(ARP_OFFSET.operation) === ARP_REQUEST) return drop('arpRequest')
+      return decoded({ family: 4, value: BigInt(packet.getUint32(ARP_OFFSET.senderIp)) })
     }
     case ETHERTYPE.ipv6: {
-      const message = decodeNeighbor(frame.value.payload)
-      if (!message.ok) return message
-      const { kind, solicited, target } = message.value
-      if (kind === 'solicitation') return drop('ndSolicitation')
-      return solicited ? decoded(target) : drop('ndUnsolicited')
+      const invalid = validateNeighbor(packet, 0, packet.byteLength)
+      if (invalid) return drop(invalid)
+      if (packet.getUint8(ND_OFFSET.type) === ND_TYPE.solicitation) return drop('ndSolicitation')
+      const isSolicited = (packet.getUint8(ND_OFFSET.flags) & ND_FLAG.solicited) !== 0
+      return isSolicited ? decoded(readIpv6(packet, ND_OFFSET.target)) : drop('ndUnsolicited')
     }
     default:
       return drop('ethernetUnknownType')

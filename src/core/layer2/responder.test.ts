@@ -2,17 +2,16 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { getHeapStatistics } from 'node:v8'
 import fc from 'fast-check'
+import {
+  decodeArp,
+  decodeEthernet,
+  decodeNeighbor,
+  toFrameBuffer,
+} from '../../../test/fakes/frames.ts'
 import { CLIENT_MAC, OTHER_MAC, OWN_MAC, ZERO_MAC, eth0, ip } from '../../../test/fakes/segment.ts'
 import { BROADCAST_MAC } from '../net/mac.ts'
-import { decodeArp, encodeArp } from '../wire/arp.ts'
-import { decodeEthernet, toFrameBuffer } from '../wire/ethernet.ts'
-import {
-  ALL_NODES,
-  decodeNeighbor,
-  encodeNeighbor,
-  multicastMac,
-  solicitedNodeGroup,
-} from '../wire/ndp.ts'
+import { encodeArp } from '../wire/arp.ts'
+import { ALL_NODES, encodeNeighbor, multicastMac, solicitedNodeGroup } from '../wire/ndp.ts'
 import { Responder } from './responder.ts'
 import { VipTable } from './vip-table.ts'
 

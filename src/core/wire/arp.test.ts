@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { decodeArp, decodeEthernet } from '../../../test/fakes/frames.ts'
 import { CLIENT_MAC, OWN_MAC, ZERO_MAC, ip } from '../../../test/fakes/segment.ts'
 import type { Ip } from '../net/ip.ts'
 import { BROADCAST_MAC } from '../net/mac.ts'
-import { decodeArp, encodeArp, encodeArpAnnouncement, encodeArpProbe } from './arp.ts'
+import { encodeArp, encodeArpAnnouncement, encodeArpProbe } from './arp.ts'
 import type { ArpPacket } from './arp.ts'
-import { ETHERTYPE, decodeEthernet } from './ethernet.ts'
+import { ETHERTYPE } from './ethernet.ts'
 
 const hex = (text: string) => new Uint8Array(Buffer.from(text.replaceAll(/\s/g, ''), 'hex'))
 

@@ -1,6 +1,4 @@
 /** ARP for IPv4 over Ethernet (RFC 826), with the probes and announcements of RFC 5227. */
-import type { Decoded } from '../decoded.ts'
-import { decoded, drop } from '../decoded.ts'
 import type { Ip } from '../net/ip.ts'
 import { BROADCAST_MAC } from '../net/mac.ts'
 import type { Mac } from '../net/mac.ts'
@@ -49,22 +47,6 @@ export function validateArp(view: DataView, start: number, end: number): ArpDrop
   const operation = view.getUint16(start + ARP_OFFSET.operation)
   if (operation !== ARP_REQUEST && operation !== ARP_REPLY) return 'arpUnknownOperation'
   return undefined
-}
-
-/** Decodes the payload of an Ethernet frame. */
-export function decodeArp(payload: Uint8Array): Decoded<ArpPacket, ArpDropReason> {
-  const view = toDataView(payload)
-  const reason = validateArp(view, 0, payload.length)
-  if (reason) return drop(reason)
-  const mac = (offset: number) => payload.subarray(offset, offset + 6)
-  const ip = (offset: number): Ip => ({ family: 4, value: BigInt(view.getUint32(offset)) })
-  return decoded({
-    operation: view.getUint16(ARP_OFFSET.operation) === ARP_REQUEST ? 'request' : 'reply',
-    senderMac: mac(ARP_OFFSET.senderMac),
-    senderIp: ip(ARP_OFFSET.senderIp),
-    targetMac: mac(ARP_OFFSET.targetMac),
-    targetIp: ip(ARP_OFFSET.targetIp),
-  })
 }
 
 /** Encodes an Ethernet frame from the packet's sender to `destination`. */

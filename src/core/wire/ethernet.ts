@@ -1,6 +1,4 @@
 /** Ethernet II frames (IEEE 802.3 clause 3) without VLAN tag: the kernel removes it. */
-import type { Decoded } from '../decoded.ts'
-import { decoded, drop } from '../decoded.ts'
 import type { Mac } from '../net/mac.ts'
 
 export const ETHERNET_OFFSET = { destination: 0, source: 6, type: 12, payload: 14 } as const
@@ -12,7 +10,6 @@ export interface EthernetFrame {
   readonly source: Mac
   /** EtherType. */
   readonly type: number
-  /** A view, not a copy. May end in padding up to the minimum frame size. */
   readonly payload: Uint8Array
 }
 
@@ -26,22 +23,6 @@ export interface FrameBuffer {
   readonly view: DataView
   /** Length of the frame; `bytes` may be longer. */
   readonly length: number
-}
-
-export const toFrameBuffer = (bytes: Uint8Array): FrameBuffer => ({
-  bytes,
-  view: toDataView(bytes),
-  length: bytes.length,
-})
-
-export function decodeEthernet(frame: Uint8Array): Decoded<EthernetFrame, 'ethernetTruncated'> {
-  if (frame.length < ETHERNET_OFFSET.payload) return drop('ethernetTruncated')
-  return decoded({
-    destination: frame.subarray(ETHERNET_OFFSET.destination, ETHERNET_OFFSET.source),
-    source: frame.subarray(ETHERNET_OFFSET.source, ETHERNET_OFFSET.type),
-    type: toDataView(frame).getUint16(ETHERNET_OFFSET.type),
-    payload: frame.subarray(ETHERNET_OFFSET.payload),
-  })
 }
 
 /** Adds no padding: the driver pads frames shorter than 60 bytes. */

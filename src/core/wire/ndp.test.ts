@@ -2,12 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { decodeEthernet, decodeNeighbor } from '../../../test/fakes/frames.ts'
 import { CLIENT_MAC, OWN_MAC, ip } from '../../../test/fakes/segment.ts'
 import type { Ip } from '../net/ip.ts'
-import { decodeEthernet } from './ethernet.ts'
 import {
   ALL_NODES,
-  decodeNeighbor,
   encodeDadProbe,
   encodeNeighbor,
   multicastMac,

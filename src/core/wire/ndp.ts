@@ -1,8 +1,6 @@
 /**
  * Neighbor Discovery Protocol: solicitations and advertisements over Ethernet (RFC 4861 sections 4.3, 4.4).
  */
-import type { Decoded } from '../decoded.ts'
-import { decoded, drop } from '../decoded.ts'
 import { ipToBytes } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import type { Mac } from '../net/mac.ts'
@@ -161,27 +159,7 @@ export const computeChecksum = (view: DataView, start: number, end: number): num
   // The addresses of the pseudo-header lie right before the message: one loop sums both.
   internetChecksum(view, start + ND_OFFSET.source, end, end - start - IPV6_HEADER_LENGTH + ICMPV6)
 
-/** Decodes the payload of an Ethernet frame. */
-export function decodeNeighbor(payload: Uint8Array): Decoded<NeighborMessage, NeighborDropReason> {
-  const view = toDataView(payload)
-  const reason = validateNeighbor(view, 0, payload.length)
-  if (reason) return drop(reason)
-  const isSolicitation = view.getUint8(ND_OFFSET.type) === ND_TYPE.solicitation
-  const kind = isSolicitation ? 'solicitation' : 'advertisement'
-  const flags = isSolicitation ? 0 : view.getUint8(ND_OFFSET.flags)
-  const mac = findLinkLayerAddress(view, 0, ND_OPTION[kind])
-  return decoded({
-    kind,
-    source: readIpv6(view, ND_OFFSET.source),
-    destination: readIpv6(view, ND_OFFSET.destination),
-    target: readIpv6(view, ND_OFFSET.target),
-    linkLayerAddress: mac === undefined ? undefined : payload.subarray(mac, mac + 6),
-    solicited: (flags & ND_FLAG.solicited) !== 0,
-    override: (flags & ND_FLAG.override) !== 0,
-  })
-}
-
-const readIpv6 = (view: DataView, offset: number): Ip => ({
+export const readIpv6 = (view: DataView, offset: number): Ip => ({
   family: 6,
   value: (view.getBigUint64(offset) << 64n) | view.getBigUint64(offset + 8),
 })
