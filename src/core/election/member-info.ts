@@ -4,23 +4,11 @@ import type { FailureCause } from '../memberlist/counters.ts'
 import { isBellwether } from '../memberlist/node-metadata.ts'
 import { describeCause } from '../reasons/takeover-causes.ts'
 import type { PeerKind } from './handover-context.ts'
-import type { PreviousOwner } from './takeover.ts'
 
 export function peerKindOf(member: Member | undefined): PeerKind {
   if (!member || member.state === 'dead') return 'gone'
   if (!isBellwether(member.meta)) return member.state === 'left' ? 'gone' : 'foreign'
   return member.state === 'left' ? 'left' : 'bellwether'
-}
-
-/** `lastSeenAt`: time of its last message. `isInterfaceDown`: it cannot announce the address. */
-export function toPreviousOwner(
-  { state, meta, deathCause }: Member,
-  lastSeenAt: number | undefined,
-  isInterfaceDown: boolean,
-): PreviousOwner {
-  if (state === 'dead') return { kind: 'dead', cause: toFailureCause(deathCause), lastSeenAt }
-  if (state === 'left') return { kind: 'left', answersUntilTaken: isBellwether(meta), lastSeenAt }
-  return { kind: isInterfaceDown ? 'interfaceDown' : 'alive' }
 }
 
 /** Returns why a member is not usable. */
@@ -34,5 +22,5 @@ export function describeMember(member: Member | undefined): string {
 
 const FAILURE_CAUSES: readonly FailureCause[] = ['speakerGone', 'nodeGone', 'speakerSilent']
 
-const toFailureCause = (text: string | undefined): FailureCause | undefined =>
+export const toFailureCause = (text: string | undefined): FailureCause | undefined =>
   FAILURE_CAUSES.find((cause) => cause === text)

@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'
+import { EMPTY } from '../wire/bytes.ts'
 import type { HandoverState } from './address-handover.ts'
 import { TakeoverTracker } from './takeover.ts'
 import type { PreviousOwner } from './takeover.ts'
 
 const IP = '10.0.0.1'
 const SINCE = 1_000_500
+const BELLWETHER = encodeNodeMetadata(true, 0)
+const ALIVE: PreviousOwner = { state: 'alive', meta: BELLWETHER }
+const DEAD: PreviousOwner = { state: 'dead', meta: BELLWETHER }
 
-function setUp(previousOwner: PreviousOwner = { kind: 'unknown' }) {
+function setUp(previousOwner?: PreviousOwner) {
   const tracker = new TakeoverTracker('me', () => previousOwner)
   const update = (
     owner: string | undefined,
@@ -27,44 +32,39 @@ function setUp(previousOwner: PreviousOwner = { kind: 'unknown' }) {
 for (const [what, previousOwner, releasedBy, expected] of [
   [
     'an outage lasts from the last message to the announcement',
-    { kind: 'dead', cause: 'nodeGone', lastSeenAt: 100 },
+    { ...DEAD, deathCause: 'nodeGone', lastSeenAt: 100 },
     undefined,
     { cause: 'nodeGone', from: 'w1', outageMs: 410 },
   ],
   [
     'a death that only others reported',
-    { kind: 'dead', cause: undefined, lastSeenAt: 400 },
+    { ...DEAD, lastSeenAt: 400 },
     undefined,
     { cause: 'dead', from: 'w1', outageMs: 110 },
   ],
   [
     'a dead member without any message has an unknown outage',
-    { kind: 'dead', cause: 'speakerGone' },
+    { ...DEAD, deathCause: 'speakerGone' },
     undefined,
     { cause: 'speakerGone', from: 'w1' },
   ],
-  [
-    'released by a live owner',
-    { kind: 'alive' },
-    'w1',
-    { cause: 'handover', from: 'w1', outageMs: 0 },
-  ],
-  ['not released by a live owner', { kind: 'alive' }, undefined, { cause: 'unknown', from: 'w1' }],
+  ['released by a live owner', ALIVE, 'w1', { cause: 'handover', from: 'w1', outageMs: 0 }],
+  ['not released by a live owner', ALIVE, undefined, { cause: 'unknown', from: 'w1' }],
   [
     'a Bellwether speaker that leaves answers until the announcement',
-    { kind: 'left', answersUntilTaken: true },
+    { state: 'left', meta: BELLWETHER },
     'w1',
     { cause: 'left', from: 'w1', outageMs: 0 },
   ],
   [
     'a MetalLB speaker that leaves does not',
-    { kind: 'left', answersUntilTaken: false, lastSeenAt: 500 },
+    { state: 'left', meta: EMPTY, lastSeenAt: 500 },
     undefined,
     { cause: 'left', from: 'w1', outageMs: 10 },
   ],
   [
     'an owner whose interface is down is unreachable although it releases the address',
-    { kind: 'interfaceDown' },
+    { ...ALIVE, isInterfaceDown: true },
     'w1',
     { cause: 'interfaceDown', from: 'w1', outageMs: 10 },
   ],
@@ -84,7 +84,7 @@ for (const [what, previousOwner, releasedBy, expected] of [
 }
 
 test('election/takeover: an outage ends with the announcement, not before', () => {
-  const { tracker, update } = setUp({ kind: 'dead', cause: 'speakerGone', lastSeenAt: 0 })
+  const { tracker, update } = setUp({ ...DEAD, deathCause: 'speakerGone', lastSeenAt: 0 })
   update('w1', 'none', 0)
   update('me', 'owned', 500)
   assert.deepEqual([tracker.get(IP), tracker.takeCompleted()], [undefined, []])
@@ -97,7 +97,7 @@ test('election/takeover: a new address has no previous owner', () => {
 })
 
 test('election/takeover: a requested address is taken over when it is released', () => {
-  const { tracker, update } = setUp({ kind: 'alive' })
+  const { tracker, update } = setUp(ALIVE)
   update('w1', 'none', 0)
   update('me', 'requesting', 400)
   assert.equal(tracker.get(IP), undefined)
@@ -107,7 +107,7 @@ test('election/takeover: a requested address is taken over when it is released',
 })
 
 test('election/takeover: an owner that answered all the time has not taken the address over again', () => {
-  const { tracker, update } = setUp({ kind: 'alive' })
+  const { tracker, update } = setUp(ALIVE)
   update('me', 'owned', 500)
   update('w1', 'releasing', 600)
   update('me', 'owned', 700)
@@ -117,7 +117,7 @@ test('election/takeover: an owner that answered all the time has not taken the a
 })
 
 test('election/takeover: taking an address back from an unknown node does not repeat the old cause', () => {
-  const { tracker, update } = setUp({ kind: 'dead', cause: 'nodeGone', lastSeenAt: 0 })
+  const { tracker, update } = setUp({ ...DEAD, deathCause: 'nodeGone', lastSeenAt: 0 })
   update('w1', 'none', 0)
   update('me', 'owned', 100)
   update('me', 'yielded', 200)
@@ -126,7 +126,7 @@ test('election/takeover: taking an address back from an unknown node does not re
 })
 
 test('election/takeover: a node that was cut off reports no outage of the others', () => {
-  const { tracker, update } = setUp({ kind: 'dead', cause: 'nodeGone', lastSeenAt: 100 })
+  const { tracker, update } = setUp({ ...DEAD, deathCause: 'nodeGone', lastSeenAt: 100 })
   update('w1', 'none', 0)
   update('me', 'owned', 500)
   // Its link is back.

@@ -2,9 +2,11 @@
  * Takeovers of this node: from which node it took an address over, why, and how long the address can have been
  * unreachable. For status, events and metrics only: it runs after the announcement is on its way.
  */
-import type { FailureCause } from '../memberlist/counters.ts'
+import type { Member } from '../memberlist/members.ts'
+import { isBellwether } from '../memberlist/node-metadata.ts'
 import type { TakeoverCause } from '../reasons/takeover-causes.ts'
 import type { HandoverState } from './address-handover.ts'
+import { toFailureCause } from './member-info.ts'
 
 export interface Takeover {
   readonly cause: TakeoverCause
@@ -23,20 +25,17 @@ export interface CompletedTakeover extends Takeover {
 }
 
 /** State of the previous owner at the time of a takeover. */
-export type PreviousOwner =
-  | {
-      readonly kind: 'dead'
-      readonly cause: FailureCause | undefined
-      readonly lastSeenAt?: number | undefined
-    }
-  /** `answersUntilTaken`: it answers until the new owner has announced the address. */
-  | {
-      readonly kind: 'left'
-      readonly answersUntilTaken: boolean
-      readonly lastSeenAt?: number | undefined
-    }
-  /** `cutOff`: this node was cut off, and the previous owner probably goes on. */
-  | { readonly kind: 'interfaceDown' | 'alive' | 'unknown' | 'cutOff' }
+export interface PreviousOwner extends Pick<Member, 'state' | 'meta' | 'deathCause'> {
+  /** Time of its last message. */
+  readonly lastSeenAt?: number | undefined
+  /** It cannot announce the address. */
+  readonly isInterfaceDown?: boolean
+  /** This node was cut off when it lost the previous owner, which probably goes on. */
+  readonly wasCutOff?: boolean | undefined
+}
+
+/** Returns undefined unless the node is a member. */
+type FindPreviousOwner = (name: string, ip: string) => PreviousOwner | undefined
 
 /** The part of Handover that is read here. */
 export interface HandoverView {
@@ -68,11 +67,11 @@ interface AddressRecord {
 
 export class TakeoverTracker {
   readonly #self: string
-  readonly #findPreviousOwner: (name: string, ip: string) => PreviousOwner
+  readonly #findPreviousOwner: FindPreviousOwner
   readonly #records = new Map<string, AddressRecord>()
   #completed: Takeover[] = []
 
-  constructor(self: string, findPreviousOwner: (name: string, ip: string) => PreviousOwner) {
+  constructor(self: string, findPreviousOwner: FindPreviousOwner) {
     this.#self = self
     this.#findPreviousOwner = findPreviousOwner
   }
@@ -164,20 +163,18 @@ export class TakeoverTracker {
     if (contested && !released) return { cause: 'unknown' }
     if (from === undefined) return { cause: 'first' }
     const previous = this.#findPreviousOwner(from, ip)
-    switch (previous.kind) {
-      case 'dead':
-        return { cause: previous.cause ?? 'dead', from, outageSince: previous.lastSeenAt }
-      case 'left':
-        if (previous.answersUntilTaken) return { cause: 'left', from, outageMs: 0 }
-        return { cause: 'left', from, outageSince: previous.lastSeenAt }
-      case 'interfaceDown':
-        return { cause: 'interfaceDown', from, outageSince: since }
-      case 'alive':
-        return released ? { cause: 'handover', from, outageMs: 0 } : { cause: 'unknown', from }
-      case 'unknown':
-        return { cause: 'unknown', from }
-      case 'cutOff':
-        return { cause: 'unknown' }
+    if (!previous) return { cause: 'unknown', from }
+    const { state, meta, deathCause, lastSeenAt } = previous
+    if (state === 'dead') {
+      if (previous.wasCutOff) return { cause: 'unknown' }
+      return { cause: toFailureCause(deathCause) ?? 'dead', from, outageSince: lastSeenAt }
     }
+    if (state === 'left') {
+      // It answers until the new owner has announced the address.
+      if (isBellwether(meta)) return { cause: 'left', from, outageMs: 0 }
+      return { cause: 'left', from, outageSince: lastSeenAt }
+    }
+    if (previous.isInterfaceDown) return { cause: 'interfaceDown', from, outageSince: since }
+    return released ? { cause: 'handover', from, outageMs: 0 } : { cause: 'unknown', from }
   }
 }

@@ -14,7 +14,7 @@ import { nextOwners } from './elect-owners.ts'
 import type { ElectedOwner } from './elect-owners.ts'
 import { Handover } from './handover.ts'
 import type { HandoverCount, HandoverEffects } from './handover-context.ts'
-import { describeMember, peerKindOf, toPreviousOwner } from './member-info.ts'
+import { describeMember, peerKindOf } from './member-info.ts'
 import { OwnerElection } from './owner-election.ts'
 import type { OwnersByIp } from './owner-election.ts'
 import type { AddressOwners, CurrentOwner, OwnerView } from './owner-view.ts'
@@ -282,13 +282,16 @@ export class VipOwners {
     })
   }
 
-  #previousOwner(name: string, ip: string): PreviousOwner {
+  #previousOwner(name: string, ip: string): PreviousOwner | undefined {
     const member = this.#options.member(name)
-    if (!member) return { kind: 'unknown' }
-    if (member.state === 'dead' && this.#options.isCutOff?.(member)) return { kind: 'cutOff' }
+    if (!member) return undefined
     const { members } = this.#election
     const address = this.#election.address(ip)
-    const isDown = members?.stable && address ? isUnable(name, address, members) : false
-    return toPreviousOwner(member, this.#options.lastSeenAt?.(member), isDown)
+    return {
+      ...member,
+      lastSeenAt: this.#options.lastSeenAt?.(member),
+      isInterfaceDown: members?.stable && address ? isUnable(name, address, members) : false,
+      wasCutOff: member.state === 'dead' && this.#options.isCutOff?.(member),
+    }
   }
 }
