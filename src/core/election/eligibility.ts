@@ -22,7 +22,7 @@ import {
   selectNodes,
   withoutNodes,
 } from './selected-nodes.ts'
-import type { NotSelectedReason } from './selected-nodes.ts'
+import type { NotSelectedReason, SelectionInput } from './selected-nodes.ts'
 import { groupByPool } from './service-pools.ts'
 
 export { EXCLUDE_LABEL }
@@ -86,7 +86,7 @@ export interface ServiceCandidates {
   readonly homeCandidates: RankedNodes
 }
 
-export interface EligibilityInput {
+export interface EligibilityInput extends SelectionInput {
   readonly service: Service
   readonly endpoints: readonly Endpoint[]
   /** Nodes that have only new endpoints (new-endpoints.ts). */
@@ -98,12 +98,8 @@ export interface EligibilityInput {
   readonly newIps?: ReadonlyMap<string, number | undefined>
   /** Node that last reported to announce the Service. */
   readonly lastOwner?: string | undefined
-  readonly config: Config
-  readonly nodes: readonly Node[]
   /** This speaker's node, for `AddressCandidates.interfaces`. */
   readonly self: string
-  /** `--ignore-exclude-lb`. */
-  readonly ignoreExcludeLabel: boolean
   /** `--release-cordoned`: a cordoned node announces only what no other node can. */
   readonly releaseCordoned?: boolean
   /**

@@ -108,7 +108,6 @@ export const configurationStateStatus = z.object({
 })
 
 export type InterfacePrefix = z.infer<typeof prefix>
-export type RefusedPort = z.infer<typeof refusedPort>
 export type UsedAddress = z.infer<typeof usedAddress>
 export type BgpSessionState = z.infer<typeof bgpSession>
 export type NetworkProblem = z.infer<typeof networkProblem>
