@@ -7,9 +7,8 @@ import { MetricSet } from '../adapters/process/metric-set.ts'
 import type { ConfigProblem } from '../core/config/config-problem.ts'
 import { NODE_FAILURE_EVENTS } from '../core/node-failure/action.ts'
 import type { NodeFailureInput } from '../core/node-failure/action.ts'
-import type { PoolUsage } from '../core/ipam/usage.ts'
-import { COUNTED, FAMILIES } from './metric-families.ts'
-import type { MetricSources, MetricsState } from './metric-families.ts'
+import { CONTROLLER_FAMILIES } from './metric-families.ts'
+import type { MetricsInput } from './metric-families.ts'
 
 /** Result of a write to the API server. `fenced`: not sent. */
 export type WriteResult = 'ok' | 'conflict' | 'failed' | 'fenced'
@@ -17,23 +16,44 @@ export type WriteResult = 'ok' | 'conflict' | 'failed' | 'fenced'
 /** Seconds. One Service takes a few milliseconds, a thousand at once take seconds. */
 const BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30]
 
-export class ControllerMetrics {
-  readonly #metrics = new MetricSet(FAMILIES)
-  readonly #updates = this.#metrics.counter(COUNTED.updates)
-  readonly #updateErrors = this.#metrics.counter(COUNTED.updateErrors)
-  readonly #writes = this.#metrics.counter(COUNTED.writes)
-  readonly #nodeFailureActions = this.#metrics.counter(COUNTED.nodeFailureActions)
-  readonly #suppressedActions = this.#metrics.counter(COUNTED.suppressedActions)
-  readonly #allocationSeconds = this.#metrics.histogram(COUNTED.allocationSeconds, BUCKETS)
-  readonly #state: MetricsState = {
-    getUsage: () => new Map(),
-    sources: undefined,
-    services: undefined,
-    isLoaded: false,
-    isStale: false,
-  }
+/** Read at each scrape. */
+interface MetricSources {
+  isLeader(): boolean
+  queuedEvents(): number
+  droppedEvents(): MetricsInput['droppedEvents']
+}
+
+export class ControllerMetrics extends MetricSet<MetricsInput> {
+  readonly #writes = this.counter(
+    'bellwether_api_writes_total',
+    ['resource', 'result'],
+    'Writes to the API server: ok, conflict, failed, or fenced (not sent, since the term of the leader was over)',
+  )
+  readonly #nodeFailureActions = this.counter(
+    'bellwether_node_failure_actions_total',
+    ['action'],
+    'Actions after node failures: removed, reported, suppressed, restored, falseAlarm',
+  )
+  readonly #suppressedActions = this.counter(
+    'bellwether_node_failure_suppressed_total',
+    ['reason'],
+    'Node failures after which no endpoints were removed, by reason',
+  )
+  readonly #allocationSeconds = this.histogram(
+    'bellwether_allocation_seconds',
+    [],
+    'Time from the allocation to the address in the status of the Service',
+    BUCKETS,
+  )
+  readonly #counts = { updates: 0, updateErrors: 0 }
+  #config = { loaded: false, stale: false }
+  #sources: MetricSources | undefined
+  /** Writer of the present term; undefined on standby. */
+  #services: { readonly pending: number } | undefined
+  #getUsage: (() => MetricsInput['usage']) | undefined
 
   constructor() {
+    super(CONTROLLER_FAMILIES)
     // `increase()` misses the first event of a series that did not exist before.
     for (const action of Object.keys(NODE_FAILURE_EVENTS)) {
       this.#nodeFailureActions.inc({ action }, 0)
@@ -41,41 +61,39 @@ export class ControllerMetrics {
   }
 
   setSources(sources: MetricSources): void {
-    this.#state.sources = sources
+    this.#sources = sources
   }
 
   /** `services`: writer of the new term. */
   startTerm(services: { readonly pending: number }): void {
-    this.#state.services = services
+    this.#services = services
   }
 
   /** Removes the metrics that only the leader knows. */
   endTerm(): void {
-    this.#state.services = undefined
-    this.#state.getUsage = () => new Map()
-    this.#state.isLoaded = this.#state.isStale = false
+    this.#services = this.#getUsage = undefined
+    this.#config = { loaded: false, stale: false }
   }
 
   /** `getUsage`: returns the usage by pool, called at each scrape. */
-  setUsage(getUsage: () => ReadonlyMap<string, PoolUsage>): void {
-    this.#state.getUsage = getUsage
+  setUsage(getUsage: () => MetricsInput['usage']): void {
+    this.#getUsage = getUsage
   }
 
   /** `isInUse`: the latest configuration is in use, also if it has problems. */
   setConfigurationProblems(problems: readonly ConfigProblem[], isInUse: boolean): void {
-    this.#state.isStale = !isInUse
-    this.#state.isLoaded ||= isInUse
-    if (problems.length > 0) this.#updateErrors.inc()
+    this.#config = { loaded: this.#config.loaded || isInUse, stale: !isInUse }
+    if (problems.length > 0) this.#counts.updateErrors++
   }
 
   /** Counts a change received from the API server. */
   countUpdate(): void {
-    this.#updates.inc()
+    this.#counts.updates++
   }
 
   countWrite(resource: string, result: WriteResult): void {
     this.#writes.inc({ resource, result })
-    if (result === 'failed') this.#updateErrors.inc()
+    if (result === 'failed') this.#counts.updateErrors++
   }
 
   countNodeFailure({ action, reason }: Pick<NodeFailureInput, 'action' | 'reason'>): void {
@@ -88,7 +106,16 @@ export class ControllerMetrics {
   }
 
   async response(): Promise<HttpResponse> {
-    const body = await this.#metrics.render(this.#state)
-    return { status: 200, contentType: this.#metrics.contentType, body }
+    const body = await this.render({
+      usage: this.#getUsage?.() ?? new Map(),
+      config: { ...this.#counts, ...(this.#services && this.#config) },
+      isLeader: this.#sources?.isLeader() ?? false,
+      queued: {
+        services: this.#services?.pending ?? 0,
+        events: this.#sources?.queuedEvents() ?? 0,
+      },
+      droppedEvents: this.#sources?.droppedEvents() ?? {},
+    })
+    return { status: 200, contentType: this.contentType, body }
   }
 }

@@ -2,7 +2,7 @@
 import { CONTROLLER_FAMILIES } from '../../src/controller/metric-families.ts'
 import { ControllerMetrics } from '../../src/controller/metrics.ts'
 import { METRIC_FAMILIES } from '../../src/speaker/diagnostics/metric-families.ts'
-import { SpeakerMetrics, TAKEOVER_METRICS } from '../../src/speaker/diagnostics/metrics.ts'
+import { SpeakerMetrics } from '../../src/speaker/diagnostics/metrics.ts'
 import { newCounters } from '../../src/core/memberlist/counters.ts'
 import { packetCounters } from '../fakes/packet-counters.ts'
 
@@ -34,7 +34,10 @@ function parseExposition(
 
 export async function exportedByController(): Promise<ReadonlyMap<string, ExportedMetric>> {
   const metrics = new ControllerMetrics()
-  return parseExposition((await metrics.response()).body, CONTROLLER_FAMILIES)
+  return parseExposition((await metrics.response()).body, [
+    ...CONTROLLER_FAMILIES,
+    ...metrics.counted,
+  ])
 }
 
 export async function exportedBySpeaker(): Promise<ReadonlyMap<string, ExportedMetric>> {
@@ -59,7 +62,7 @@ export async function exportedBySpeaker(): Promise<ReadonlyMap<string, ExportedM
     config: { updates: 0, updateErrors: 0, loaded: true, stale: false },
     responding: { gossip: true, packet: true },
   })
-  return parseExposition(text, [...METRIC_FAMILIES, ...TAKEOVER_METRICS])
+  return parseExposition(text, [...METRIC_FAMILIES, ...new SpeakerMetrics().counted])
 }
 
 /** Returns the names of all series; a histogram has three. */

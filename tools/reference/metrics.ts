@@ -1,37 +1,23 @@
 /** docs/reference/metrics.md: the metrics of both programs, with their help texts. */
-import { Registry } from 'prom-client'
-import { addProcessMetrics } from '../../src/adapters/process/process-metrics.ts'
+import type { Metric } from '../../src/adapters/process/metric-family.ts'
+import { PROCESS_FAMILIES } from '../../src/adapters/process/process-metrics.ts'
 import { CONTROLLER_FAMILIES } from '../../src/controller/metric-families.ts'
+import { ControllerMetrics } from '../../src/controller/metrics.ts'
 import { METRIC_FAMILIES } from '../../src/speaker/diagnostics/metric-families.ts'
-import { TAKEOVER_METRICS } from '../../src/speaker/diagnostics/metrics.ts'
+import { SpeakerMetrics } from '../../src/speaker/diagnostics/metrics.ts'
 import { DROP_REASON_TEXTS } from '../../src/speaker/packet-thread/drop-reasons.ts'
 import { page, table } from './markdown.ts'
-
-interface Metric {
-  readonly name: string
-  readonly type: string
-  readonly labels?: readonly string[]
-  readonly help: string
-}
 
 const metricTable = (metrics: readonly Metric[]): string =>
   table(
     ['metric', 'type', 'labels', 'meaning'],
-    metrics.map(({ name, type, labels = [], help }) => [
+    metrics.map(({ name, type, labels, help }) => [
       `\`${name}\``,
       type,
       labels.map((label) => `\`${label}\``).join(', '),
       help.replace(/\.$/, ''),
     ]),
   )
-
-function processMetrics(): readonly Metric[] {
-  const registry = new Registry()
-  addProcessMetrics(registry)
-  return registry
-    .getMetricsAsArray()
-    .map(({ name, type, help }) => ({ name, type: `${type}`, help }))
-}
 
 export const metricPage = (): string =>
   page(
@@ -40,12 +26,12 @@ export const metricPage = (): string =>
     'Prometheus reads them by HTTPS from port 9120, with a token of a user who may `get` the URL `/metrics`. On its node, a speaker also serves them at `http://127.0.0.1:17472/metrics`, without a token. Names that start with `metallb_` are those of MetalLB.',
     '## Controller',
     'Only the leader exports `metallb_allocator_*`, `bellwether_pool_exhausted` and `metallb_k8s_client_config_*`.',
-    metricTable(CONTROLLER_FAMILIES),
+    metricTable([...CONTROLLER_FAMILIES, ...new ControllerMetrics().counted]),
     '## Speaker',
     'If a thread of the speaker does not respond within a second, its metrics are missing. Metrics with the help text "Former name of …" are for the alerts of earlier releases.',
-    metricTable([...METRIC_FAMILIES, ...TAKEOVER_METRICS]),
+    metricTable([...METRIC_FAMILIES, ...new SpeakerMetrics().counted]),
     '## Both programs',
-    metricTable(processMetrics()),
+    metricTable(PROCESS_FAMILIES),
     '## Frames not answered',
     'Values of the label `reason` of `bellwether_frames_dropped_total`.',
     table(

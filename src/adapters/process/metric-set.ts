@@ -1,30 +1,16 @@
 /** Metrics of a program in Prometheus' text format: the program counts some itself, all others are read at each scrape. */
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
-import { addProcessMetrics } from './process-metrics.ts'
-
-export interface Metric {
-  readonly name: string
-  readonly type: 'counter' | 'gauge' | 'histogram'
-  readonly labels: readonly string[]
-  readonly help: string
-}
-
-export type Sample = readonly [labels: Readonly<Record<string, string>>, value: number]
-
-/** Metric that is read at each scrape. */
-export interface MetricFamily<Input> extends Metric {
-  readonly type: 'counter' | 'gauge'
-  /** Returns the total of a counter since the start. No samples: the value is unknown. */
-  readonly read: (input: Input) => readonly Sample[]
-}
+import type { Metric, MetricFamily } from './metric-family.ts'
+import { PROCESS_FAMILIES } from './process-metrics.ts'
 
 export class MetricSet<Input> {
+  /** Those that the program counts, for docs/reference/metrics.md. */
+  readonly counted: Metric[] = []
   readonly #registry = new Registry()
   readonly #families: readonly (readonly [MetricFamily<Input>, Counter | Gauge])[]
 
   constructor(families: readonly MetricFamily<Input>[]) {
-    addProcessMetrics(this.#registry)
-    this.#families = families.map((family) => {
+    this.#families = [...PROCESS_FAMILIES, ...families].map((family) => {
       const Type = family.type === 'counter' ? Counter : Gauge
       return [family, new Type(this.#configure(family))]
     })
@@ -34,12 +20,19 @@ export class MetricSet<Input> {
     return this.#registry.contentType
   }
 
-  counter(metric: Metric): Counter {
-    return new Counter(this.#configure(metric))
+  protected counter(name: string, labels: readonly string[], help: string): Counter {
+    this.counted.push({ name, type: 'counter', labels, help })
+    return new Counter(this.#configure({ name, labels, help }))
   }
 
-  histogram(metric: Metric, buckets: number[]): Histogram {
-    return new Histogram({ ...this.#configure(metric), buckets })
+  protected histogram(
+    name: string,
+    labels: readonly string[],
+    help: string,
+    buckets: number[],
+  ): Histogram {
+    this.counted.push({ name, type: 'histogram', labels, help })
+    return new Histogram({ ...this.#configure({ name, labels, help }), buckets })
   }
 
   render(input: Input): Promise<string> {
@@ -52,7 +45,7 @@ export class MetricSet<Input> {
     return this.#registry.metrics()
   }
 
-  #configure({ name, help, labels }: Metric) {
+  #configure({ name, help, labels }: Omit<Metric, 'type'>) {
     return { name, help, labelNames: [...labels], registers: [this.#registry] }
   }
 }

@@ -1,17 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Registry } from 'prom-client'
-import { addProcessMetrics } from './process-metrics.ts'
+import { MetricSet } from './metric-set.ts'
 
-async function read(registry: Registry): Promise<Record<string, number>> {
-  const all = await registry.getMetricsAsJSON()
-  return Object.fromEntries(all.map(({ name, values }) => [name, values[0]?.value ?? NaN]))
+async function read(metrics: MetricSet<object>): Promise<Record<string, number>> {
+  const samples = [...(await metrics.render({})).matchAll(/^(\w+) (\S+)$/gm)]
+  return Object.fromEntries(samples.map(([, name = '', value]) => [name, Number(value)]))
 }
 
 test('adapters/process-metrics: current values of CPU, memory and files at each scrape', async () => {
-  const registry = new Registry()
-  addProcessMetrics(registry)
-  const before = await read(registry)
+  const metrics = new MetricSet<object>([])
+  const before = await read(metrics)
   const { user, system } = process.cpuUsage()
   const cpu = before['process_cpu_seconds_total'] ?? NaN
   assert.ok(cpu > 0 && cpu <= (user + system) / 1e6, `${cpu} s`)
@@ -22,6 +20,6 @@ test('adapters/process-metrics: current values of CPU, memory and files at each 
   assert.ok(Math.abs(running - process.uptime()) < 1, `${running} s`)
 
   while (process.cpuUsage({ user, system }).user < 20_000);
-  const after = await read(registry)
+  const after = await read(metrics)
   assert.ok((after['process_cpu_seconds_total'] ?? NaN) > cpu)
 })

@@ -1,6 +1,6 @@
 /** Metrics of earlier releases, for their alert rules and dashboards. They are exported beside the current ones. */
-import { familiesOf } from './metric-family.ts'
-import type { MetricFamily } from './metric-family.ts'
+import { familiesOf } from '../../adapters/process/metric-family.ts'
+import type { MetricFamily, MetricsInput } from './metric-family.ts'
 
 type Labels = Readonly<Record<string, string>>
 
@@ -25,7 +25,7 @@ export function withFormerMetrics(families: readonly MetricFamily[]): MetricFami
     copy('bellwether_address_conflicts_total', 'bellwether_rivals_found_total', kinds),
     copy('bellwether_thread_responding', 'bellwether_thread_answering'),
     copy('bellwether_gossip_suppressed_total', 'bellwether_gossip_withheld_total', reasons),
-    ...familiesOf('counter', {
+    ...familiesOf<MetricsInput>('counter', {
       bellwether_gossip_contradictions_total: [
         'kind',
         'Former name of bellwether_gossip_name_conflicts_total',

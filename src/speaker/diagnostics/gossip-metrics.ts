@@ -1,10 +1,12 @@
 /** Metrics of the gossip thread. */
-import { countKeys, familiesOf } from './metric-family.ts'
+import { familiesOf } from '../../adapters/process/metric-family.ts'
+import { countKeys } from './metric-family.ts'
+import type { MetricsInput } from './metric-family.ts'
 
 const MEMBER_STATES = ['alive', 'suspect', 'dead', 'left']
 
 export const GOSSIP_FAMILIES = [
-  ...familiesOf('gauge', {
+  ...familiesOf<MetricsInput>('gauge', {
     bellwether_gossip_members: [
       'state',
       'Gossip members known to this speaker, including itself: alive, suspect, dead, left',
@@ -19,7 +21,7 @@ export const GOSSIP_FAMILIES = [
       ({ gossip }) => gossip?.healthScore,
     ],
   }),
-  ...familiesOf('counter', {
+  ...familiesOf<MetricsInput>('counter', {
     bellwether_gossip_suspicions_total: [
       'by',
       'Members suspected by this speaker (self) or first by another one (other)',

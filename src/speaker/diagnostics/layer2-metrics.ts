@@ -1,5 +1,5 @@
 /** Metrics of the packet thread: MetalLB's for each address, and what was answered, dropped and found. */
-import { familiesOf } from './metric-family.ts'
+import { familiesOf } from '../../adapters/process/metric-family.ts'
 import type { MetricFamily, MetricsInput } from './metric-family.ts'
 
 type Vip = NonNullable<MetricsInput['packet']>['vips'][0]
@@ -21,7 +21,7 @@ export const LAYER2_FAMILIES: readonly MetricFamily[] = [
     read: ({ packet }) =>
       (packet?.conflicts ?? []).map(({ ip, mac, kind }) => [{ ip, mac, kind }, 1] as const),
   },
-  ...familiesOf('counter', {
+  ...familiesOf<MetricsInput>('counter', {
     metallb_layer2_requests_received: [
       'ip',
       'Number of layer2 requests received for owned IPs',

@@ -1,11 +1,13 @@
 /**
  * Metric families of a speaker whose values the threads count: MetalLB's by the same names, and ours.
  */
+import { CONFIG_FAMILIES } from '../../adapters/process/config-metrics.ts'
+import { familiesOf } from '../../adapters/process/metric-family.ts'
 import { BGP_FAMILIES } from './bgp-metrics.ts'
 import { GOSSIP_FAMILIES } from './gossip-metrics.ts'
 import { LAYER2_FAMILIES } from './layer2-metrics.ts'
-import { countKeys, familiesOf } from './metric-family.ts'
-import type { MetricFamily } from './metric-family.ts'
+import { countKeys } from './metric-family.ts'
+import type { MetricFamily, MetricsInput } from './metric-family.ts'
 
 const SPEAKER_FAMILIES: readonly MetricFamily[] = [
   {
@@ -18,34 +20,14 @@ const SPEAKER_FAMILIES: readonly MetricFamily[] = [
         addresses.map(({ service, ip }) => [{ service, protocol, node, ip }, 1] as const),
       ),
   },
-  ...familiesOf('counter', {
-    metallb_k8s_client_updates_total: [
-      '',
-      'Number of k8s object updates that have been processed.',
-      ({ config }) => config.updates,
-    ],
-    metallb_k8s_client_update_errors_total: [
-      '',
-      'Number of k8s object updates that failed for some reason.',
-      ({ config }) => config.updateErrors,
-    ],
+  ...familiesOf<MetricsInput>('counter', {
     bellwether_filtered_packets_total: [
       '',
       'First packets of new connections, dropped because their endpoint is on a dead node; the clients send them again',
       ({ connectionFilter }) => connectionFilter?.droppedPackets,
     ],
   }),
-  ...familiesOf('gauge', {
-    metallb_k8s_client_config_loaded_bool: [
-      '',
-      '1 if the MetalLB configuration was successfully loaded at least once.',
-      ({ config }) => Number(config.loaded),
-    ],
-    metallb_k8s_client_config_stale_bool: [
-      '',
-      '1 if running on a stale configuration, because the latest config failed to load.',
-      ({ config }) => Number(config.stale),
-    ],
+  ...familiesOf<MetricsInput>('gauge', {
     bellwether_services_not_announced: [
       'reason',
       'Services without an eligible node, by reason; the same on all speakers',
@@ -64,8 +46,7 @@ const SPEAKER_FAMILIES: readonly MetricFamily[] = [
     bellwether_thread_responding: [
       'thread',
       '0 if the thread did not respond to this scrape, and its metrics are missing',
-      ({ responding }) =>
-        Object.fromEntries(Object.entries(responding).map(([key, is]) => [key, Number(is)])),
+      ({ responding }) => responding,
     ],
   }),
 ]
@@ -75,4 +56,5 @@ export const METRIC_FAMILIES: readonly MetricFamily[] = [
   ...BGP_FAMILIES,
   ...GOSSIP_FAMILIES,
   ...SPEAKER_FAMILIES,
+  ...CONFIG_FAMILIES,
 ]

@@ -1,5 +1,5 @@
-/** Values that the metrics of a speaker are read from, and helpers to make samples of them. */
-import type { MetricFamily as Family } from '../../adapters/process/metric-set.ts'
+/** Values that the metrics of a speaker are read from, and a helper to count them. */
+import type { MetricFamily as Family } from '../../adapters/process/metric-family.ts'
 import type { SessionReport } from '../../core/bgp/session-view.ts'
 import type { ConfigHealthView } from '../kubernetes/config-health.ts'
 import type { GossipThreadView, PacketCounters } from '../messages/messages.ts'
@@ -28,30 +28,6 @@ export interface MetricsInput {
 }
 
 export type MetricFamily = Family<MetricsInput>
-
-/** `label`: '' if there is only one value. Undefined: the value is unknown. */
-type Row = readonly [
-  label: string,
-  help: string,
-  read: (input: MetricsInput) => number | Readonly<Record<string, number>> | undefined,
-]
-
-/** `rows`: by name. A record has a value for each value of the label. */
-export const familiesOf = (
-  type: MetricFamily['type'],
-  rows: Readonly<Record<string, Row>>,
-): MetricFamily[] =>
-  Object.entries(rows).map(([name, [label, help, readValues]]) => ({
-    name,
-    type,
-    labels: label === '' ? [] : [label],
-    help,
-    read(input) {
-      const values = readValues(input) ?? {}
-      if (typeof values === 'number') return [[{}, values]]
-      return Object.entries(values).map(([key, value]) => [{ [label]: key }, value])
-    },
-  }))
 
 /** Counts equal keys. `always`: keys with a count even if it is 0. */
 export function countKeys(

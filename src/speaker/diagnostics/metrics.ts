@@ -6,27 +6,20 @@ import { withFormerMetrics } from './former-metrics.ts'
 import { METRIC_FAMILIES } from './metric-families.ts'
 import type { MetricsInput } from './metric-family.ts'
 
-/** Counted here instead of in the threads. */
-export const TAKEOVER_METRICS = [
-  {
-    name: 'bellwether_takeovers_total',
-    help: 'Addresses taken over by this speaker, by cause: as status.takeover.cause of a ServiceL2Status',
-    type: 'counter',
-    labels: ['cause'],
-  },
-  {
-    name: 'bellwether_takeover_outage_seconds',
-    help: 'Upper bound of the time in which no node answered for these addresses',
-    type: 'histogram',
-    labels: ['cause'],
-  },
-] as const
-
 const OUTAGE_BUCKETS = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 0.75, 1, 2, 3, 5, 10, 30]
 
 export class SpeakerMetrics extends MetricSet<MetricsInput> {
-  readonly #takeovers = this.counter(TAKEOVER_METRICS[0])
-  readonly #outages = this.histogram(TAKEOVER_METRICS[1], OUTAGE_BUCKETS)
+  readonly #takeovers = this.counter(
+    'bellwether_takeovers_total',
+    ['cause'],
+    'Addresses taken over by this speaker, by cause: as status.takeover.cause of a ServiceL2Status',
+  )
+  readonly #outages = this.histogram(
+    'bellwether_takeover_outage_seconds',
+    ['cause'],
+    'Upper bound of the time in which no node answered for these addresses',
+    OUTAGE_BUCKETS,
+  )
 
   constructor() {
     super(withFormerMetrics(METRIC_FAMILIES))
