@@ -53,8 +53,50 @@ export const COMMON_FLAGS = {
   'pprof-bind-address': { kind: 'text', description: IGNORED },
 } as const satisfies Record<string, Flag>
 
-export const DEAD_NODE_MODES = ['off', 'report', 'protect'] as const
-export type DeadNodeMode = (typeof DEAD_NODE_MODES)[number]
+const DEAD_NODE_MODES = ['off', 'report', 'protect'] as const
+
+export interface CommonOptions {
+  readonly namespace: string
+  /** Name of this pod; '' if unknown. */
+  readonly pod: string
+  readonly logLevel: string
+  /** Flags that are not used as they are written. */
+  readonly flagWarnings: readonly string[]
+  readonly healthPort: number
+  readonly metrics: MetricsOptions
+  readonly loadBalancerClass: string | undefined
+  readonly deadNodes: (typeof DEAD_NODE_MODES)[number]
+}
+
+/** All problems, one line each, or the options of a program. */
+export type ParsedOptions<Options> =
+  | { readonly ok: true; readonly options: Options }
+  | { readonly ok: false; readonly problems: readonly string[] }
+
+/** Adds what is wrong with the flags to `problems`. */
+export function commonOptions(
+  flags: FlagValues<typeof COMMON_FLAGS>,
+  flagWarnings: readonly string[],
+  problems: string[],
+): CommonOptions {
+  const namespace = flags.namespace || podNamespace()
+  if (namespace === '') problems.push('namespace unknown: set --namespace or METALLB_NAMESPACE')
+  return {
+    namespace,
+    pod: flags['pod-name'],
+    logLevel: flags['log-level'],
+    flagWarnings,
+    healthPort: flags['health-probe-port'],
+    loadBalancerClass: flags['lb-class'] || undefined,
+    deadNodes: requireOneOf('dead-nodes', flags['dead-nodes'], DEAD_NODE_MODES, problems),
+    metrics: {
+      port: flags.port,
+      secure: flags['metrics-secure'],
+      certificateDirectory: flags['metrics-cert-dir'],
+      tls: tlsSettings(flags, problems),
+    },
+  }
+}
 
 /** Returns the value of a flag if it is one of `values`; otherwise adds a problem. */
 export function requireOneOf<const T extends string>(
@@ -70,25 +112,10 @@ export function requireOneOf<const T extends string>(
   return chosen ?? values[0]
 }
 
-/** Returns the options of the metrics endpoint, and adds the problems of its flags. */
-export const metricsOptions = (
-  flags: FlagValues<typeof COMMON_FLAGS>,
-  problems: string[],
-): MetricsOptions => ({
-  port: flags.port,
-  secure: flags['metrics-secure'],
-  certificateDirectory: flags['metrics-cert-dir'],
-  tls: tlsSettings(flags, problems),
-})
-
-export const NAMESPACE_UNKNOWN = 'namespace unknown: set --namespace or METALLB_NAMESPACE'
-
-/** Returns the configured namespace, or that of the pod's service account. */
-export function podNamespace(configured: string): string | undefined {
-  if (configured !== '') return configured
-  const file = '/var/run/secrets/kubernetes.io/serviceaccount/namespace'
-  return readFileIfExists(file)?.toString().trim()
-}
+/** Returns the namespace of the pod's service account; '' outside a pod. */
+const podNamespace = (): string =>
+  readFileIfExists('/var/run/secrets/kubernetes.io/serviceaccount/namespace')?.toString().trim() ??
+  ''
 
 export function readFileIfExists(file: string): Buffer | undefined {
   try {
@@ -100,11 +127,7 @@ export function readFileIfExists(file: string): Buffer | undefined {
 }
 
 /** Returns the options; if there are problems, prints all of them and exits with code 2. */
-export function optionsOrExit<T>(
-  parsed:
-    | { readonly ok: true; readonly options: T }
-    | { readonly ok: false; readonly problems: readonly string[] },
-): T {
+export function optionsOrExit<T>(parsed: ParsedOptions<T>): T {
   if (parsed.ok) return parsed.options
   for (const problem of parsed.problems) console.error(problem)
   process.exit(2)

@@ -16,6 +16,7 @@ const OPTIONS: ControllerOptions = {
   secretName: 'memberlist',
   deployment: 'controller',
   logLevel: 'info',
+  flagWarnings: [],
   healthPort: 0,
   pod: '',
   leaderElect: true,

@@ -2,16 +2,8 @@
 import { join } from 'node:path'
 import { parseFlags } from '../../adapters/process/flags.ts'
 import type { FlagValues } from '../../adapters/process/flags.ts'
-import type { MetricsOptions } from '../../adapters/metrics-server.ts'
-import {
-  DEAD_NODE_MODES,
-  NAMESPACE_UNKNOWN,
-  requireOneOf,
-  metricsOptions,
-  podNamespace,
-  readFileIfExists,
-} from '../../adapters/program-flags.ts'
-import type { DeadNodeMode } from '../../adapters/program-flags.ts'
+import { commonOptions, readFileIfExists, requireOneOf } from '../../adapters/program-flags.ts'
+import type { CommonOptions, ParsedOptions } from '../../adapters/program-flags.ts'
 import { LAN, WAN } from '../../core/memberlist/memberlist-profiles.ts'
 import { crc32 } from '../../core/wire/crc32.ts'
 import { NOT_UNICODE, decodeText } from '../../core/text.ts'
@@ -26,15 +18,7 @@ const START_DELAY_MS = 1000
 
 type SpeakerFlags = FlagValues<typeof FLAGS>
 
-export interface SpeakerOptions extends Omit<ThreadOptions, 'keys'> {
-  readonly namespace: string
-  readonly pod: string
-  readonly logLevel: string
-  /** Flags that are not used as they are written. */
-  readonly flagWarnings: readonly string[]
-  readonly healthPort: number
-  readonly metrics: MetricsOptions
-  readonly loadBalancerClass: string | undefined
+export interface SpeakerOptions extends CommonOptions, Omit<ThreadOptions, 'keys'> {
   readonly ignoreExcludeLabel: boolean
   /** `--release-cordoned`: a cordoned node hands its layer 2 addresses over. */
   readonly releaseCordoned: boolean
@@ -50,16 +34,14 @@ export interface SpeakerOptions extends Omit<ThreadOptions, 'keys'> {
   readonly connectionFilter: string
   /** `--connection-forwarding`: open connections survive when an address moves (docs/open-connections.md). */
   readonly connectionForwarding: boolean
-  readonly deadNodes: DeadNodeMode
   /** `--bgp-backend`: program that has the BGP sessions. */
-  readonly bgpBackend: BgpBackendName
+  readonly bgpBackend: (typeof BGP_BACKENDS)[number]
   readonly frrK8sNamespace: string
 }
 
 const DETECTION_MODES = ['steady', 'fast', 'memberlist'] as const
 const CONFLICT_POLICIES = ['report', 'defend', 'yield'] as const
 const BGP_BACKENDS = ['native', 'frr-k8s'] as const
-type BgpBackendName = (typeof BGP_BACKENDS)[number]
 
 /** The Secret with the gossip keys does not exist. */
 export interface MissingSecret {
@@ -70,54 +52,36 @@ export interface MissingSecret {
   readonly message: string
 }
 
-export type ParsedOptions =
-  | { readonly ok: true; readonly options: SpeakerOptions }
-  | {
-      readonly ok: false
-      readonly problems: readonly string[]
-      readonly missingSecret?: MissingSecret
-    }
-
 export function parseSpeakerOptions(
   argv: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
-): ParsedOptions {
+): ParsedOptions<SpeakerOptions> & { readonly missingSecret?: MissingSecret } {
   const parsed = parseFlags(FLAGS, argv, env)
   if (!parsed.ok) return parsed
   const flags = parsed.values
   const problems: string[] = []
-  const namespace = podNamespace(flags.namespace)
-  if (!namespace) problems.push(NAMESPACE_UNKNOWN)
+  const common = commonOptions(flags, parsed.warnings, problems)
   if (!flags['node-name']) {
     problems.push('node name unknown: set --node-name or METALLB_NODE_NAME')
   }
-  const secret = readSecret(flags, namespace)
+  const secret = readSecret(flags, common)
   if (secret.missing) problems.push(secret.missing.message)
   const mode = flags['failure-detection'] || (flags['ml-wan-config'] ? 'memberlist' : 'steady')
   const detection = requireOneOf('failure-detection', mode, DETECTION_MODES, problems)
   const announce = parseAnnounceOptions(flags, problems)
-  const deadNodes = requireOneOf('dead-nodes', flags['dead-nodes'], DEAD_NODE_MODES, problems)
   const bgpBackend = requireOneOf('bgp-backend', flags['bgp-backend'], BGP_BACKENDS, problems)
   const membership = readMembershipOptions(flags, problems)
   const bindAddress = parseBindAddress(flags, problems)
   const exclude = readExcludeFile(flags['exclude-l2-config'])
   if (!exclude.ok) problems.push(exclude.problem)
-  const metrics = metricsOptions(flags, problems)
-  const isComplete = namespace && membership && exclude.ok
-  if (problems.length > 0 || !isComplete) {
+  if (problems.length > 0 || !membership || !exclude.ok) {
     return { ok: false, problems, ...(secret.missing && { missingSecret: secret.missing }) }
   }
   return {
     ok: true,
     options: {
-      namespace,
+      ...common,
       node: flags['node-name'],
-      pod: flags['pod-name'],
-      logLevel: flags['log-level'],
-      flagWarnings: parsed.warnings,
-      healthPort: flags['health-probe-port'],
-      metrics,
-      loadBalancerClass: flags['lb-class'] || undefined,
       ignoreExcludeLabel: flags['ignore-exclude-lb'],
       releaseCordoned: flags['release-cordoned'],
       bindAddress,
@@ -135,16 +99,15 @@ export function parseSpeakerOptions(
       announce,
       connectionFilter: flags['connection-filter'],
       connectionForwarding: flags['connection-forwarding'],
-      deadNodes,
       bgpBackend,
-      frrK8sNamespace: flags['frrk8s-namespace'] || namespace,
+      frrK8sNamespace: flags['frrk8s-namespace'] || common.namespace,
     },
   }
 }
 
 function readSecret(
   flags: SpeakerFlags,
-  namespace = '',
+  { namespace, pod }: CommonOptions,
 ): { readonly isEmpty: boolean; readonly missing?: MissingSecret } {
   const directory = flags['ml-secret-key-path']
   if (directory === '') return { isEmpty: false }
@@ -152,8 +115,7 @@ function readSecret(
   const content = readFileIfExists(file)
   if (content) return { isEmpty: content.length === 0 }
   const message = `memberlist secret: file ${file} is missing; the controller creates the Secret, check that it runs`
-  const [pod, node] = [flags['pod-name'], flags['node-name']]
-  return { isEmpty: false, missing: { namespace, pod, node, message } }
+  return { isEmpty: false, missing: { namespace, pod, node: flags['node-name'], message } }
 }
 
 /** Members advertise this address to each other: like memberlist, replaces a wildcard by the node's own address. */
