@@ -6,16 +6,11 @@ import type { DashboardOptions } from './dashboard.ts'
 
 /** Logs an error if the thread fails: the controller works without it. */
 export function startDashboard(log: Log, options: DashboardOptions): void {
-  const onFailure = (error: unknown) =>
-    log.error('dashboard-server-failed', { port: options.port, error })
-  try {
-    const worker = new WorkerThread<never, LogMessage>('dashboard-thread', import.meta.url, {
-      workerData: options,
-    })
-    worker.onMessage(({ level, event, fields }) => log[level](event, fields))
-    worker.exited.catch(onFailure)
-  } catch (error) {
-    // For example at the limit of processes of the pod.
-    onFailure(error)
-  }
+  const worker = new WorkerThread<never, LogMessage>('dashboard-thread', import.meta.url, {
+    workerData: options,
+  })
+  worker.onMessage(({ level, event, fields }) => log[level](event, fields))
+  worker.exited.catch((error: unknown) =>
+    log.error('dashboard-server-failed', { port: options.port, error }),
+  )
 }

@@ -37,15 +37,10 @@ export function startWebhookThread(
 
   function start(): void {
     if (signal.aborted) return
-    try {
-      worker = new WorkerThread('webhook-thread', import.meta.url, {
-        workerData,
-        resourceLimits: MEMORY,
-      })
-    } catch (error) {
-      // For example at the limit of processes of the pod.
-      return onExit(error)
-    }
+    worker = new WorkerThread('webhook-thread', import.meta.url, {
+      workerData,
+      resourceLimits: MEMORY,
+    })
     worker.onMessage((message) => {
       if (message.kind === 'listening') port = message.port
       else log[message.level](message.event, message.fields)

@@ -108,13 +108,7 @@ export class BgpSessions implements BgpBackend {
   #start(routes: PeerRoutes): void {
     const { clock, startThread } = this.#deps
     this.#startedAt = clock.now()
-    let thread: BgpThread
-    try {
-      thread = startThread((message) => this.#receive(message))
-    } catch (error) {
-      // For example at the limit of processes of the pod.
-      return this.#onExit(error)
-    }
+    const thread = startThread((message) => this.#receive(message))
     this.#thread = thread
     thread.exited.catch((error: unknown) => this.#onExit(error))
     thread.send({ kind: 'peers', peers: this.#peers })
