@@ -1,6 +1,6 @@
 /** Reads from the API server that tolerate missing permissions. An unreachable server ends the plugin. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { ApiError, isNotFound } from '../ports/cluster.ts'
+import { ApiError, hasStatus } from '../ports/cluster.ts'
 import type { Cluster, KubeObject, ListOptions, Resource } from '../ports/cluster.ts'
 import { mapResult } from '../report/snapshot/read-result.ts'
 import type { ReadResult } from '../report/snapshot/read-result.ts'
@@ -32,7 +32,7 @@ export async function tryRead<T>(
     try {
       return { value: await read() }
     } catch (error) {
-      if (isNotFound(error)) return { value: undefined }
+      if (hasStatus(error, 404)) return { value: undefined }
       const isBusy = error instanceof ApiError && error.status === 429 && attempt < MAX_ATTEMPTS
       if (!isBusy) return { unavailable: explainError(error, permission) }
       await delay(error.retryAfterMs || 1000)

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod'
 import { parsePodObject } from '../core/cluster-objects/pods.ts'
-import { ApiError } from '../ports/cluster.ts'
+import { hasStatus } from '../ports/cluster.ts'
 import type { Cluster, KubeObject } from '../ports/cluster.ts'
 import { PODS, SECRETS } from '../ports/resources.ts'
 
@@ -35,7 +35,7 @@ export async function addDaemonSetOwner(cluster: Cluster, secret: KubeObject): P
     return true
   } catch (error) {
     // The roles of an earlier release permit neither.
-    if (error instanceof ApiError && error.status === 403) return true
+    if (hasStatus(error, 403)) return true
     throw error
   }
 }

@@ -5,7 +5,7 @@
 import type { OwnerReference } from '../adapters/kubernetes/owned-metadata.ts'
 import { delay } from '../adapters/process/delay.ts'
 import type { Clock } from '../ports/clock.ts'
-import { ApiError } from '../ports/cluster.ts'
+import { hasStatus } from '../ports/cluster.ts'
 import type { Cluster } from '../ports/cluster.ts'
 import type { Log } from '../ports/log.ts'
 import { DEPLOYMENTS } from '../ports/resources.ts'
@@ -36,7 +36,7 @@ export function ownerFinder(
       const reference = { apiVersion: 'apps/v1', kind: 'Deployment', name, uid }
       lastKnown = [{ ...reference, blockOwnerDeletion: false }]
     } catch (error) {
-      const isPermanent = error instanceof ApiError && [401, 403, 404].includes(error.status)
+      const isPermanent = hasStatus(error, 401, 403, 404)
       if (!isPermanent) throw error
       if (lastKnown.length === 0) log.debug('owner-reference-unknown', { deployment: name, error })
     }

@@ -209,15 +209,16 @@ export class ApiError extends Error {
 export const retryDelayMs = (error: unknown, ms: number): number =>
   error instanceof ApiError ? Math.max(ms, error.retryAfterMs) : ms
 
-export const isNotFound = (error: unknown): boolean =>
-  error instanceof ApiError && error.status === 404
+/** Returns whether the request failed with one of these HTTP statuses; 0: without a response. */
+export const hasStatus = (error: unknown, ...statuses: readonly number[]): boolean =>
+  error instanceof ApiError && statuses.includes(error.status)
 
 /** Resolves with undefined if the API server responds that there is no such object or kind. */
 export async function ifFound<T>(response: Promise<T>): Promise<T | undefined> {
   try {
     return await response
   } catch (error) {
-    if (isNotFound(error)) return undefined
+    if (hasStatus(error, 404)) return undefined
     throw error
   }
 }

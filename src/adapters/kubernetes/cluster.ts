@@ -13,7 +13,7 @@ import type {
   Store,
   WatchOptions,
 } from '../../ports/cluster.ts'
-import { ApiError } from '../../ports/cluster.ts'
+import { hasStatus } from '../../ports/cluster.ts'
 import type { Log } from '../../ports/log.ts'
 import { systemClock } from '../process/clock.ts'
 import { ApiFailureLog } from './api-failure-log.ts'
@@ -85,7 +85,7 @@ export class KubeCluster implements Cluster {
       return await this.#listPages(resource, options, PAGE_SIZE)
     } catch (error) {
       // The position is only valid for some minutes. As client-go, requests everything at once then.
-      if (!(error instanceof ApiError && error.status === 410)) throw error
+      if (!hasStatus(error, 410)) throw error
       return this.#listPages(resource, options)
     }
   }

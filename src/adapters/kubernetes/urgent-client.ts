@@ -4,7 +4,7 @@
  * API server. Earlier attempts go on, because the API server may only be slow.
  */
 import type { Clock } from '../../ports/clock.ts'
-import { ApiError, interceptRequests } from '../../ports/cluster.ts'
+import { ApiError, hasStatus, interceptRequests } from '../../ports/cluster.ts'
 import type { RequestClient, SendRequest } from '../../ports/cluster.ts'
 import { withTimeout } from '../process/delay.ts'
 
@@ -33,7 +33,7 @@ export function createUrgentClient(
       if (index < start) continue
       const failure = send(client).then(
         (response) => answer.resolve({ response, index }),
-        (error: unknown) => (isUnanswered(error) ? undefined : answer.reject(error)),
+        (error: unknown) => (hasStatus(error, 0) ? undefined : answer.reject(error)),
       )
       // `failure` also ends with an answer, but after `answer`.
       const next = Promise.race([answer.promise, failure])
@@ -50,5 +50,3 @@ export function createUrgentClient(
   }
   return interceptRequests(attempt)
 }
-
-const isUnanswered = (error: unknown): boolean => error instanceof ApiError && error.status === 0

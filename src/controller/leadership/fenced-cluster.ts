@@ -2,7 +2,7 @@
  * API client of one term: it counts changes and writes, and rejects writes after the term has ended
  * (fencing).
  */
-import { ApiError, interceptRequests } from '../../ports/cluster.ts'
+import { ApiError, hasStatus, interceptRequests } from '../../ports/cluster.ts'
 import type { Change, Cluster, Store } from '../../ports/cluster.ts'
 import type { ControllerMetrics } from '../metrics.ts'
 import type { Term } from './leader-elector.ts'
@@ -26,8 +26,7 @@ export function fenceCluster(
       metrics.countWrite(plural, 'ok')
       return result
     } catch (error) {
-      const isConflict = error instanceof ApiError && error.status === 409
-      metrics.countWrite(plural, isConflict ? 'conflict' : 'failed')
+      metrics.countWrite(plural, hasStatus(error, 409) ? 'conflict' : 'failed')
       throw error
     }
   })

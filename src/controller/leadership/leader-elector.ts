@@ -12,7 +12,7 @@ import {
 } from '../../core/leader-election/lease-state.ts'
 import type { LeaseSpec } from '../../core/leader-election/lease-state.ts'
 import type { Clock } from '../../ports/clock.ts'
-import { ApiError, ifFound } from '../../ports/cluster.ts'
+import { hasStatus, ifFound } from '../../ports/cluster.ts'
 import type { Cluster, KubeObject } from '../../ports/cluster.ts'
 import type { Log } from '../../ports/log.ts'
 import { LEASES } from '../../ports/resources.ts'
@@ -219,11 +219,10 @@ export class LeaderElector {
   }
 
   #failed(error: unknown): boolean {
-    const status = error instanceof ApiError ? error.status : 0
     // Read the Lease again: another controller changed it, or it was deleted.
     this.#lease = undefined
-    if (status === 409 || status === 404) return this.#answered(false)
-    if (status === 401 || status === 403) this.#forbidden.failed({ error, remedy: REMEDY })
+    if (hasStatus(error, 404, 409)) return this.#answered(false)
+    if (hasStatus(error, 401, 403)) this.#forbidden.failed({ error, remedy: REMEDY })
     else this.#unreachable.failed({ error })
     return false
   }

@@ -7,7 +7,7 @@ import type { NodeFailureInput } from '../../core/node-failure/action.ts'
 import type { NodeFailures } from '../../core/node-failure/node-failures.ts'
 import type { Removal } from '../../core/node-failure/removal.ts'
 import type { Clock } from '../../ports/clock.ts'
-import { isNotFound, isTransient } from '../../ports/cluster.ts'
+import { hasStatus, isTransient } from '../../ports/cluster.ts'
 import type { Cluster } from '../../ports/cluster.ts'
 import type { ClusterView } from './cluster-view.ts'
 import { EndpointWriter } from './endpoint-writer.ts'
@@ -132,7 +132,7 @@ export class EndpointRemover {
       try {
         renewedAt = await readRenewTime(client, node)
       } catch (error) {
-        isDeleted = isNotFound(error)
+        isDeleted = hasStatus(error, 404)
       }
       return renewedAt !== previous
     }

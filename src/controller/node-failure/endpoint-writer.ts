@@ -8,7 +8,7 @@
 import { parsePodEndpoints } from '../../core/node-failure/removal.ts'
 import type { PodRef } from '../../core/node-failure/removal.ts'
 import { formatTime } from '../../core/rfc3339.ts'
-import { ApiError } from '../../ports/cluster.ts'
+import { ApiError, hasStatus } from '../../ports/cluster.ts'
 import type { Cluster, KubeObject } from '../../ports/cluster.ts'
 import { ENDPOINT_SLICES, PODS } from '../../ports/resources.ts'
 
@@ -108,5 +108,4 @@ const isExcluded = (error: unknown): boolean =>
   error instanceof ApiError && error.status >= 400 && error.message.includes(EXCLUDED)
 
 /** The pod was deleted (404), changed (409) or replaced by one with another uid (422). */
-const isOutdated = (error: unknown): boolean =>
-  error instanceof ApiError && [404, 409, 422].includes(error.status)
+const isOutdated = (error: unknown): boolean => hasStatus(error, 404, 409, 422)

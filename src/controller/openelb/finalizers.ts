@@ -4,7 +4,7 @@
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { ApiError } from '../../ports/cluster.ts'
+import { hasStatus } from '../../ports/cluster.ts'
 import type { KubeObject, Store } from '../../ports/cluster.ts'
 import { EIPS, OPENELB_BGP_CONFS, OPENELB_BGP_PEERS, SERVICES } from '../../ports/resources.ts'
 
@@ -33,7 +33,7 @@ export function removeFinalizers({ cluster, clock, log, signal }: ClusterDeps): 
         ? cluster.updateStatus(SERVICES, { ...object, metadata: { ...metadata, finalizers } })
         : cluster.patch(store.resource, metadata, { metadata: { finalizers, resourceVersion } }))
     } catch (error) {
-      if (!(error instanceof ApiError && [404, 409].includes(error.status))) throw error
+      if (!hasStatus(error, 404, 409)) throw error
       queue.addAfterWatch(id)
     }
   })

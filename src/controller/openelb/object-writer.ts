@@ -18,7 +18,7 @@ import { placeObjects } from '../../core/openelb/place-objects.ts'
 import type { PlacedObjects } from '../../core/openelb/place-objects.ts'
 import { translate } from '../../core/openelb/translate.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { ApiError, ifFound } from '../../ports/cluster.ts'
+import { ApiError, hasStatus, ifFound } from '../../ports/cluster.ts'
 import type { Change, Cluster, ListOptions, Resource } from '../../ports/cluster.ts'
 import {
   BGP_ADVERTISEMENTS,
@@ -165,7 +165,7 @@ async function writeObject(
     await cluster.update(resource, { ...current, ...object, metadata: merged })
   } catch (error) {
     // enableGracefulRestart of a BGPPeer cannot change.
-    const isImmutable = error instanceof ApiError && error.status === 422
+    const isImmutable = hasStatus(error, 422)
     if (kind !== 'BGPPeer' || !isImmutable) throw error
     await ifFound(cluster.delete(resource, { namespace, name }))
     await create()

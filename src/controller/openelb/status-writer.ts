@@ -16,7 +16,7 @@ import type { Sessions } from '../../core/openelb/peer-status.ts'
 import { buildConditions, buildEipUsage } from '../../core/openelb/source-status.ts'
 import type { Translation } from '../../core/openelb/translation.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { ApiError } from '../../ports/cluster.ts'
+import { hasStatus } from '../../ports/cluster.ts'
 import type { Cluster, KubeObject, Store } from '../../ports/cluster.ts'
 import { EIPS, OPENELB_BGP_CONFS, OPENELB_BGP_PEERS } from '../../ports/resources.ts'
 import type { RecordEvent } from '../events.ts'
@@ -87,7 +87,7 @@ export class SourceStatusWriter {
       const [apiVersion, ref] = [apiVersionOf(resource), { ...object, kind: resource.kind }]
       await this.#cluster.updateStatus(resource, { ...ref, apiVersion, status })
     } catch (error) {
-      if (!(error instanceof ApiError && [404, 409].includes(error.status))) throw error
+      if (!hasStatus(error, 404, 409)) throw error
       return this.#queue.addAfterWatch(key)
     }
     for (const { type, status: state, reason, message } of status.conditions) {

@@ -7,7 +7,7 @@ import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import { FORMER_RETAINED } from '../../core/config/former-retained.ts'
 import { parsePoolStatus } from '../../core/ipam/stored-pool-status.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { isNotFound } from '../../ports/cluster.ts'
+import { hasStatus } from '../../ports/cluster.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
 import { IP_ADDRESS_POOLS } from '../../ports/resources.ts'
 import type { DesiredPoolStatus } from './pool-status.ts'
@@ -116,7 +116,7 @@ export class PoolStatusWriter {
       this.#restores.written(pool, content)
     } catch (error) {
       this.#written.delete(pool)
-      if (!isNotFound(error)) throw error
+      if (!hasStatus(error, 404)) throw error
       this.#queue.addAfterWatch(pool)
     }
   }

@@ -15,7 +15,7 @@ import { formatPreviousAddresses } from '../../core/ipam/previous-addresses.ts'
 import { namespaceOf } from '../../core/ipam/sharing.ts'
 import { formatIp, parseIp } from '../../core/net/ip.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { ApiError } from '../../ports/cluster.ts'
+import { hasStatus } from '../../ports/cluster.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
 import { SERVICES } from '../../ports/resources.ts'
 
@@ -134,7 +134,7 @@ export class ServiceWriter {
         }
       }
     } catch (error) {
-      if (!(error instanceof ApiError && [404, 409].includes(error.status))) throw error
+      if (!hasStatus(error, 404, 409)) throw error
       return this.#queue.addAfterWatch(key)
     }
     const newer = this.#pending.get(key)
@@ -179,8 +179,7 @@ export class ServiceWriter {
 }
 
 /** Returns whether the request itself is the problem: trying it again does not help. */
-const isRefusal = (error: unknown): boolean =>
-  error instanceof ApiError && [400, 403, 422].includes(error.status)
+const isRefusal = (error: unknown): boolean => hasStatus(error, 400, 403, 422)
 
 /** Entry of `status.loadBalancer.ingress`. Others may set further fields, such as `ipMode`. */
 interface Ingress {

@@ -7,7 +7,7 @@ import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { RestoreBackoff } from '../../adapters/kubernetes/restore-backoff.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { ApiError } from '../../ports/cluster.ts'
+import { hasStatus } from '../../ports/cluster.ts'
 import type { Cluster, KubeObject, Resource, Store } from '../../ports/cluster.ts'
 import {
   CUSTOM_RESOURCE_DEFINITIONS,
@@ -54,7 +54,7 @@ export function startCaInjector(
       restores.written(name, caBundle)
     } catch (error) {
       // After a conflict, the watch delivers the new version.
-      if (!(error instanceof ApiError && error.status === 409)) throw error
+      if (!hasStatus(error, 409)) throw error
     }
   })
   const watch = (resource: Resource, name: string): [string, Store] => {

@@ -6,7 +6,7 @@ import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { RestoreBackoff } from '../../adapters/kubernetes/restore-backoff.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { ApiError } from '../../ports/cluster.ts'
+import { hasStatus } from '../../ports/cluster.ts'
 import type { Change, KubeObject, Store } from '../../ports/cluster.ts'
 import { SECRETS } from '../../ports/resources.ts'
 import type { FindOwners } from '../owner-references.ts'
@@ -72,7 +72,7 @@ export function maintainCertificates(
       await write(object, renewed)
     } catch (error) {
       // Another replica was faster: the watch delivers its Secret.
-      if (error instanceof ApiError && error.status === 409) return CHECK_INTERVAL_MS
+      if (hasStatus(error, 409)) return CHECK_INTERVAL_MS
       throw error
     }
     restores.written(secret, renewal)

@@ -6,7 +6,7 @@ import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import { frrConfigurationName } from '../../core/frr-k8s/objects.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { ApiError } from '../../ports/cluster.ts'
+import { hasStatus } from '../../ports/cluster.ts'
 import { FRR_CONFIGURATIONS } from '../../ports/resources.ts'
 import type { FrrConfigurationOptions } from './frr-configuration-writer.ts'
 
@@ -25,7 +25,7 @@ export function formerFrrConfiguration(
       log.info('frr-configuration-deleted', { namespace, configuration: name })
     } catch (error) {
       // 404: there is none. 403: the manifest of an older release; `doctor` names the object.
-      if (!(error instanceof ApiError) || ![403, 404].includes(error.status)) throw error
+      if (!hasStatus(error, 403, 404)) throw error
     }
   })
   let isStarted = false

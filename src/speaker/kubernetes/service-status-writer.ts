@@ -15,7 +15,7 @@ import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import { toLabelValue } from '../../core/config/fit-name.ts'
 import type { TokenBucket } from '../../core/token-bucket.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { ApiError, ifFound, isOlder } from '../../ports/cluster.ts'
+import { hasStatus, ifFound, isOlder } from '../../ports/cluster.ts'
 import type { Change, KubeObject, Resource, Store } from '../../ports/cluster.ts'
 import { nodeOf, relevantFields, serviceKeyOf, statusLabels } from './status-object.ts'
 
@@ -248,7 +248,7 @@ export class ServiceStatusWriter<T> {
       return await cluster.create(resource, { ...type, metadata, spec: {} })
     } catch (error) {
       // The watch does not select the object any more, because another program changed its labels.
-      if (error instanceof ApiError && error.status === 409) await this.#delete({ metadata })
+      if (hasStatus(error, 409)) await this.#delete({ metadata })
       throw error
     }
   }

@@ -8,7 +8,7 @@ import type { DeadNodes } from '../../core/node-failure/dead-nodes.ts'
 import { REPORT_TTL_MS } from '../../core/node-failure/received-reports.ts'
 import { buildReport } from '../../core/node-failure/report.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { isNotFound } from '../../ports/cluster.ts'
+import { hasStatus } from '../../ports/cluster.ts'
 import type { Cluster, ObjectRef } from '../../ports/cluster.ts'
 import { CONFIGURATION_STATES } from '../../ports/resources.ts'
 
@@ -46,7 +46,7 @@ export function reportDeadNodes(
     try {
       await cluster.patch(CONFIGURATION_STATES, state, { metadata })
     } catch (error) {
-      if (!isNotFound(error) || isReporting) throw error
+      if (!hasStatus(error, 404) || isReporting) throw error
     }
     if (--remainingWrites > 0) queue.addAfter(KEY, REPEAT_INTERVAL_MS)
   })
