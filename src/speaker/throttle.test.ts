@@ -7,13 +7,9 @@ test('speaker/throttle: runs at once, then merges the triggers during the pause 
   const clock = new FakeClock()
   const runs: number[] = []
   let done = Promise.withResolvers<void>()
-  const throttle = new Throttle({
-    clock,
-    restFactor: 3,
-    work: () => {
-      runs.push(clock.now())
-      return done.promise
-    },
+  const throttle = new Throttle(clock, 3, () => {
+    runs.push(clock.now())
+    return done.promise
   })
   throttle.trigger()
   assert.deepEqual(runs, [0])
@@ -36,12 +32,12 @@ test('speaker/throttle: runs at once, then merges the triggers during the pause 
 test('speaker/throttle: no pause after work that takes no time, no run after close', async () => {
   const clock = new FakeClock()
   let runs = 0
-  const quick = new Throttle({ clock, restFactor: 3, work: () => void runs++ })
+  const quick = new Throttle(clock, 3, () => void runs++)
   for (let i = 0; i < 5; i++) quick.trigger()
   assert.equal(runs, 5)
 
   const done = Promise.withResolvers<void>()
-  const slow = new Throttle({ clock, restFactor: 3, work: () => (runs++, done.promise) })
+  const slow = new Throttle(clock, 3, () => (runs++, done.promise))
   slow.trigger()
   slow.trigger()
   await clock.advance(10)

@@ -9,24 +9,24 @@ import { DeadlineTimer } from '../ports/deadline-timer.ts'
 /** A shorter pause than a timer can measure is skipped. */
 const MIN_PAUSE_MS = 1
 
-export interface ThrottleOptions {
-  readonly clock: Clock
-  /** Length of the pause, as a multiple of the duration of the work. */
-  readonly restFactor: number
-  /** A promise includes the time that other threads need for the result. */
-  readonly work: () => void | Promise<void>
-}
-
 export class Throttle {
-  readonly #options: ThrottleOptions
+  readonly #clock: Clock
+  readonly #restFactor: number
+  readonly #work: () => void | Promise<void>
   readonly #timer: DeadlineTimer
   #busy = false
   #triggered = false
   #closed = false
 
-  constructor(options: ThrottleOptions) {
-    this.#options = options
-    this.#timer = new DeadlineTimer(options.clock, () => this.#resume())
+  /**
+   * `restFactor`: length of the pause, as a multiple of the duration of the work. A promise of `work` includes the time that
+   * other threads need for the result.
+   */
+  constructor(clock: Clock, restFactor: number, work: () => void | Promise<void>) {
+    this.#clock = clock
+    this.#restFactor = restFactor
+    this.#work = work
+    this.#timer = new DeadlineTimer(clock, () => this.#resume())
   }
 
   /** Runs the work now, or after the pause. */
@@ -41,18 +41,16 @@ export class Throttle {
   }
 
   #run(): void {
-    const { clock, work } = this.#options
     this.#busy = true
     this.#triggered = false
-    const startedAt = clock.now()
-    const done = work()
+    const startedAt = this.#clock.now()
+    const done = this.#work()
     if (done) void done.then(() => this.#pause(startedAt))
     else this.#pause(startedAt)
   }
 
   #pause(startedAt: number): void {
-    const { clock, restFactor } = this.#options
-    const pauseMs = (clock.now() - startedAt) * restFactor
+    const pauseMs = (this.#clock.now() - startedAt) * this.#restFactor
     if (pauseMs < MIN_PAUSE_MS) this.#resume()
     else this.#timer.setDelay(pauseMs)
   }

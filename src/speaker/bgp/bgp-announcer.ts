@@ -91,8 +91,7 @@ export class BgpAnnouncer {
     this.#options = options
     this.#outputs = outputs
     this.#startsAt = clock.now() + options.startDelayMs
-    const work = () => this.#reconcile()
-    this.#throttle = new Throttle({ clock, restFactor: REST_FACTOR, work })
+    this.#throttle = new Throttle(clock, REST_FACTOR, () => this.#reconcile())
     this.#timer = new DeadlineTimer(clock, () => this.#throttle.trigger())
     this.#services = new AnnouncedServices(options.self)
     const onChange = () => {

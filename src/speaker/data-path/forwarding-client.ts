@@ -70,7 +70,8 @@ export class ForwardingClient {
 
   constructor(deps: ForwardingClientDeps) {
     this.#deps = deps
-    this.#updates = new Throttle({ clock: deps.clock, restFactor: 0, work: () => this.#update() })
+    // One request at a time, without a pause.
+    this.#updates = new Throttle(deps.clock, 0, () => this.#update())
     this.#timer = new DeadlineTimer(deps.clock, () => this.#updates.trigger())
   }
 

@@ -42,7 +42,7 @@ export function sendOwnAddresses(deps: OwnAddressClientDeps): () => void {
       onResult(error)
     }
   }
-  const updates = new Throttle({ clock, restFactor: REST_FACTOR, work: update })
+  const updates = new Throttle(clock, REST_FACTOR, update)
   const timer = new DeadlineTimer(clock, () => {
     sent = undefined
     updates.trigger()

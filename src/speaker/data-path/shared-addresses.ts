@@ -21,6 +21,8 @@ const REPORT_DELAY_MS = 30_000
  * connection filter would not answer in time, and connection forwarding would end for all addresses.
  */
 const MAX_ADDRESSES = 100
+/** Uses at most half of the thread. */
+const REST_FACTOR = 1
 
 export interface SharedAddressesDeps {
   readonly clock: Clock
@@ -63,7 +65,7 @@ export class SharedAddresses {
     this.#deps = deps
     this.#startedAt = clock.now()
     this.#participants.set(deps.self, { canServe: deps.canServe })
-    this.#updates = new Throttle({ clock, restFactor: 1, work: () => this.#update() })
+    this.#updates = new Throttle(clock, REST_FACTOR, () => this.#update())
     this.#timer = new DeadlineTimer(clock, () => this.#updates.trigger())
   }
 

@@ -11,7 +11,6 @@ import type { ProblemReason, SpeakerProblem } from '../../core/diagnosis/speaker
 import type { Pod } from '../../core/config/model.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
 import type { Clock } from '../../ports/clock.ts'
-import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { Log } from '../../ports/log.ts'
 import { PortCheck } from './port-check.ts'
 
@@ -37,7 +36,6 @@ export class Diagnosis {
   readonly #deps: DiagnosisDeps
   readonly #tracker: ProblemTracker
   readonly #ports: PortCheck
-  readonly #timer: DeadlineTimer
   #speakers: readonly Pod[] = []
   #gossipFaults: readonly GossipFault[] = []
   readonly #ofNode = new Map<ProblemReason, SpeakerProblem>()
@@ -50,7 +48,6 @@ export class Diagnosis {
     this.#deps = deps
     this.#tracker = new ProblemTracker(deps.gossipPort)
     this.#ports = new PortCheck(deps.clock, deps.probePort)
-    this.#timer = new DeadlineTimer(deps.clock, () => this.#check())
     this.#check()
   }
 
@@ -102,7 +99,7 @@ export class Diagnosis {
       recordEvent(type, reason, message)
     }
     if (events.length > 0) publish(this.#tracker.reportedProblems.map(toNetworkProblem))
-    this.#timer.setDelay(CHECK_INTERVAL_MS)
+    clock.after(CHECK_INTERVAL_MS, () => this.#check())
   }
 
   #lastMemberMs(address: string, now: number): number | undefined {

@@ -2,7 +2,6 @@
 import { KubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import type { ProxyResponse, ProxyState } from '../../core/diagnosis/kube-proxy.ts'
 import type { Clock } from '../../ports/clock.ts'
-import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 
 const CHECK_INTERVAL_MS = 10_000
 
@@ -17,9 +16,8 @@ export function monitorKubeProxy({ clock, fetchMode, onChange }: KubeProxyMonito
   const proxy = new KubeProxy()
   const check = async () => {
     if (proxy.update(await fetchMode())) onChange(proxy.state)
-    timer.setDelay(CHECK_INTERVAL_MS)
+    clock.after(CHECK_INTERVAL_MS, () => void check())
   }
-  const timer = new DeadlineTimer(clock, () => void check())
-  timer.setDelay(0)
+  clock.after(0, () => void check())
   return proxy
 }

@@ -5,7 +5,6 @@
 import type { TcpPortState } from '../../adapters/sockets/tcp-port-probe.ts'
 import type { TcpPortStatus } from '../../core/diagnosis/speaker-problems.ts'
 import type { Clock } from '../../ports/clock.ts'
-import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 
 const ROUND_INTERVAL_MS = 3000
 /** Limit of closed ports per round; the others follow in the next rounds. */
@@ -14,7 +13,6 @@ const MAX_CLOSED_PER_ROUND = 16
 export class PortCheck {
   readonly #clock: Clock
   readonly #probePort: (address: string) => Promise<TcpPortState>
-  readonly #timer: DeadlineTimer
   readonly #ports = new Map<string, { readonly state: TcpPortState; readonly since: number }>()
   /** Next to probe first. */
   #addresses: readonly string[] = []
@@ -22,8 +20,7 @@ export class PortCheck {
   constructor(clock: Clock, probePort: (address: string) => Promise<TcpPortState>) {
     this.#clock = clock
     this.#probePort = probePort
-    this.#timer = new DeadlineTimer(clock, () => void this.#probeRound())
-    this.#timer.setDelay(ROUND_INTERVAL_MS)
+    this.#clock.after(ROUND_INTERVAL_MS, () => void this.#probeRound())
   }
 
   setAddresses(addresses: readonly string[]): void {
@@ -63,6 +60,6 @@ export class PortCheck {
         this.#ports.set(address, { state, since: unchanged ? previous.since : startedAt })
       }),
     )
-    this.#timer.setDelay(ROUND_INTERVAL_MS)
+    this.#clock.after(ROUND_INTERVAL_MS, () => void this.#probeRound())
   }
 }

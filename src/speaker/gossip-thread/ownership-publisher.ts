@@ -46,16 +46,8 @@ export class OwnershipPublisher {
     this.#vips = vips
     this.#deps = deps
     const { clock } = deps
-    this.#publishes = new Throttle({
-      clock,
-      restFactor: PUBLISH_REST_FACTOR,
-      work: () => this.publish(),
-    })
-    this.#ownerReports = new Throttle({
-      clock,
-      restFactor: OWNERS_REST_FACTOR,
-      work: () => this.#reportOwners(),
-    })
+    this.#publishes = new Throttle(clock, PUBLISH_REST_FACTOR, () => this.publish())
+    this.#ownerReports = new Throttle(clock, OWNERS_REST_FACTOR, () => this.#reportOwners())
     this.#timer = new DeadlineTimer(clock, () => {
       vips.tick(clock.now())
       this.publish()

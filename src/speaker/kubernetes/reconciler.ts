@@ -79,11 +79,7 @@ export class Reconciler {
     this.#table = table
     this.#log = deps.log
     this.#outputs = outputs
-    const throttle = new Throttle({
-      clock,
-      restFactor: REST_FACTOR,
-      work: () => this.#reconcile(),
-    })
+    const throttle = new Throttle(clock, REST_FACTOR, () => this.#reconcile())
     this.#timer = new DeadlineTimer(clock, () => throttle.trigger())
     const informers = new InformerGroup(deps, () => throttle.trigger())
     this.#informers = informers

@@ -59,7 +59,8 @@ export class FilterClient {
 
   constructor(deps: FilterClientDeps) {
     this.#deps = deps
-    this.#updates = new Throttle({ clock: deps.clock, restFactor: 0, work: () => this.#update() })
+    // One request at a time, without a pause.
+    this.#updates = new Throttle(deps.clock, 0, () => this.#update())
     this.#timer = new DeadlineTimer(deps.clock, () => void this.#check())
     this.#timer.setDelay(FIRST_CHECK_MS)
   }
