@@ -2,6 +2,7 @@
  * Writes the status of BGPPeers. Each speaker reports its sessions in its own ConfigurationState, so only one
  * program writes a BGPPeer, however many nodes have a session with it.
  */
+import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
@@ -15,7 +16,6 @@ import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { ifFound } from '../../ports/cluster.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
 import { BGP_PEERS, CONFIGURATION_STATES, NODES } from '../../ports/resources.ts'
-import { parseInto } from '../parse-into.ts'
 
 /** Many sessions change together, for example when a router restarts. */
 const MIN_INTERVAL_MS = 1000

@@ -1,4 +1,5 @@
 /** Nodes and endpoints by the API server, as needed to remove the endpoints of a dead node. */
+import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import type { SharedInformers } from '../../adapters/kubernetes/shared-informers.ts'
 import { identityOf } from '../../adapters/kubernetes/reflector-store.ts'
 import { findCondition } from '../../core/config/conditions.ts'
@@ -7,7 +8,6 @@ import { parsePodEndpoints } from '../../core/node-failure/removal.ts'
 import type { PodEndpoints } from '../../core/node-failure/removal.ts'
 import { parseTime } from '../../core/rfc3339.ts'
 import type { Cluster, KubeObject, Store } from '../../ports/cluster.ts'
-import { withParsed } from '../../ports/cluster.ts'
 import { ENDPOINT_SLICES, NODES, SERVICES } from '../../ports/resources.ts'
 
 export class ClusterView {
@@ -23,10 +23,7 @@ export class ClusterView {
     signal: AbortSignal,
   ) {
     const store = identityOf
-    const setSlice = withParsed(parsePodEndpoints, (key, slice) => {
-      if (slice) this.#slices.set(key, slice)
-      else this.#slices.delete(key)
-    })
+    const setSlice = parseInto(this.#slices, parsePodEndpoints)
     this.#nodes = informers.watch(NODES, {}, () => undefined, signal)
     this.#services = informers.watch(SERVICES, {}, () => undefined, signal)
     const slices = cluster.watch(ENDPOINT_SLICES, { store }, setSlice, signal)

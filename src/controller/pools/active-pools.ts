@@ -2,6 +2,7 @@
  * Watches the pools and has those in use: the last valid ones, with the options from their annotations. Writes their
  * statuses, and records events on pools that are invalid or nearly full.
  */
+import { isDeepStrictEqual } from 'node:util'
 import type { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
 import { specChanges } from '../../adapters/kubernetes/spec-changes.ts'
 import { formatProblem } from '../../core/config/config-problem.ts'
@@ -92,7 +93,7 @@ export class ActivePools {
     const { pools } = parsed.config
     const options = this.#parseOptions(pools)
     // The objects also change with their status, which is irrelevant here.
-    if (this.#pools && toJson(this.#pools, this.#options) === toJson(pools, options)) return false
+    if (isDeepStrictEqual([this.#pools, this.#options], [pools, options])) return false
     this.#log.info('pools-loaded', { pools: [...pools.keys()] })
     for (const name of this.#pools?.keys() ?? []) {
       if (!pools.has(name)) this.#thresholds.delete(name)
@@ -225,11 +226,3 @@ export class ActivePools {
     return this.#store.objects.get(`${this.#namespace}/${name}`)
   }
 }
-
-const toJson = (
-  pools: ReadonlyMap<string, Pool>,
-  options: ReadonlyMap<string, PoolOptions>,
-): string =>
-  JSON.stringify([...pools.values(), ...options.values()], (_, value: unknown) =>
-    typeof value === 'bigint' ? `${value}` : value,
-  )

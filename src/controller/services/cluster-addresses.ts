@@ -1,6 +1,7 @@
 /** Addresses that nodes, external IPs and other load balancers use, and the Service CIDRs. */
 import { isDeepStrictEqual } from 'node:util'
 import type { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
+import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { parseNode, parseServiceCidr } from '../../core/config/kubernetes-objects.ts'
 import type { Service } from '../../core/config/model.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
@@ -13,7 +14,6 @@ import {
 import type { AddressUse, UnusableRange } from '../../core/ipam/special-addresses.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { NODES, SERVICE_CIDRS } from '../../ports/resources.ts'
-import { parseInto } from '../parse-into.ts'
 
 export class ClusterAddresses {
   readonly #nodes = new Map<string, readonly AddressUse[]>()

@@ -3,6 +3,7 @@
  * current addresses are assigned again, so that a restart never moves or releases an address.
  */
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
+import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { parseService } from '../../core/config/kubernetes-objects.ts'
 import type { Service } from '../../core/config/model.ts'
 import { Allocator } from '../../core/ipam/allocator.ts'
@@ -18,7 +19,6 @@ import { STATUS_OVERWRITTEN } from '../events.ts'
 import type { RecordEvent } from '../events.ts'
 import { HomeNodeController } from '../home-nodes/home-node-controller.ts'
 import { Speakers } from '../home-nodes/speakers.ts'
-import { parseInto } from '../parse-into.ts'
 import { ActivePools } from '../pools/active-pools.ts'
 import type { ActivePoolsOutputs } from '../pools/active-pools.ts'
 import { ClusterAddresses } from './cluster-addresses.ts'

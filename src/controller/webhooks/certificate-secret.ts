@@ -4,6 +4,7 @@
  */
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { RestoreBackoff } from '../../adapters/kubernetes/restore-backoff.ts'
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { hasStatus } from '../../ports/cluster.ts'
@@ -35,14 +36,7 @@ export function maintainCertificates(
 ): void {
   const log = parentLog.child({ secret })
   const restores = new RestoreBackoff(clock, () => log.warn('webhook-secret-overwritten'))
-  /** Certificates in use, as JSON. */
-  let used = ''
-  const publish = (certificates: Certificates) => {
-    const json = JSON.stringify(certificates)
-    if (json === used) return
-    used = json
-    use(certificates)
-  }
+  const publish = sendChanges(use)
 
   const write = async (object: KubeObject | undefined, certificates: Certificates) => {
     const data = encodeCertificates(certificates)

@@ -2,6 +2,7 @@
  * Follows which addresses all nodes serve (core/data-path/shared-services.ts), and which nodes can take part. All speakers come
  * to the same result, since they have the same objects and members.
  */
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { EndpointCounts } from '../../core/bgp/endpoint-counts.ts'
 import { findSharedCandidates } from '../../core/data-path/shared-services.ts'
 import type { SharedCandidate } from '../../core/data-path/shared-services.ts'
@@ -54,7 +55,7 @@ export class SharedAddresses {
   readonly #services = new Map<string, readonly SharedCandidate[]>()
   readonly #counts = new EndpointCounts()
   readonly #participants = new Map<string, Participant>()
-  #published: boolean | undefined
+  readonly #publishCanServe: (canServe: boolean) => void
   #isSynced = false
   #isJoined = false
   /** Nodes that were reported, by Service. */
@@ -63,6 +64,7 @@ export class SharedAddresses {
   constructor(deps: SharedAddressesDeps) {
     const { clock } = deps
     this.#deps = deps
+    this.#publishCanServe = sendChanges(deps.publishCanServe)
     this.#startedAt = clock.now()
     this.#participants.set(deps.self, { canServe: deps.canServe })
     this.#updates = new Throttle(clock, REST_FACTOR, () => this.#update())
@@ -89,9 +91,8 @@ export class SharedAddresses {
 
   /** Takes whether this node can take part. */
   setCanServe(canServe: boolean): void {
-    const { self, publishCanServe } = this.#deps
-    if (canServe !== this.#published) publishCanServe(canServe)
-    this.#published = canServe
+    const { self } = this.#deps
+    this.#publishCanServe(canServe)
     if (canServe === this.#participants.get(self)?.canServe) return
     this.#participants.set(self, { canServe })
     this.#timer.setDelay(0)

@@ -2,11 +2,11 @@
  * Finds out what this node can serve: kube-proxy must work and have its rules, and the node must stay. Reports it to the gossip
  * thread, which publishes it.
  */
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { MAX_UNFORWARDED } from '../../core/diagnosis/forwarding-monitor.ts'
 import type { NodeProblem } from '../../core/reasons/serving-problems.ts'
 import { parseIps } from '../../core/net/ip.ts'
 import type { MainToGossip } from '../messages/messages.ts'
-import { sendChanges } from '../send-changes.ts'
 import type { Diagnosis } from './diagnosis.ts'
 
 interface Causes {

@@ -3,6 +3,7 @@
  * result straight to the packet thread. A new speaker owns nothing until it has tried to join the others;
  * otherwise it would take every address.
  */
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import type { EligibleMembers } from '../../core/election/available-nodes.ts'
 import { VipOwners } from '../../core/election/vip-owners.ts'
 import { DETECTOR_PROFILES } from '../../core/failure-detector/detector-profiles.ts'
@@ -22,7 +23,6 @@ import type {
   PacketToGossip,
 } from '../messages/messages.ts'
 import type { GossipThreadOptions } from '../messages/start-threads.ts'
-import { sendChanges } from '../send-changes.ts'
 import { LeaseRenewer } from './lease-renewer.ts'
 import { Membership } from './membership.ts'
 import type { MembershipDeps } from './membership.ts'

@@ -1,4 +1,5 @@
 /** Membership of this speaker in the gossip cluster: joins the other speakers, reports members and faults. */
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { decodeCanServe, decodeMacs, decodeServing } from '../../core/memberlist/node-metadata.ts'
 import { withTimeout } from '../../adapters/process/delay.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
@@ -9,7 +10,6 @@ import { formatMac } from '../../core/net/mac.ts'
 import type { DeadNodes } from '../../core/node-failure/dead-nodes.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { GossipToMain, SpeakerMacsMessage } from '../messages/messages.ts'
-import { sendChanges } from '../send-changes.ts'
 import { GossipShell } from './gossip-shell.ts'
 import type { GossipShellDeps, GossipShellOptions } from './gossip-shell.ts'
 import { Joiner } from './joiner.ts'

@@ -1,4 +1,5 @@
 /** Publishes on which interfaces this node cannot announce, and what it can serve, each time that changes. */
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import type { CandidateChanges } from '../../core/election/candidate-index.ts'
 import { ALL_INTERFACES, InterfaceStateTracker } from '../../core/layer2/interface-states.ts'
 import type { InterfaceState } from '../../core/layer2/interface-states.ts'
@@ -8,7 +9,6 @@ import type { IpPrefix } from '../../core/wire/bgp/prefix.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { ServingMessage } from '../messages/messages.ts'
-import { sendChanges } from '../send-changes.ts'
 
 /** Networks that the node has lost are forgotten then, the oldest first. */
 const MAX_NETWORKS = 32

@@ -2,6 +2,7 @@
  * IPv6 prefixes of this node for pools that need one (core/config/parse/pool-prefix.ts). The controller learns them from the
  * ConfigurationState.
  */
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { readFileIfExists } from '../../adapters/program-flags.ts'
 import type { InterfacePrefix } from '../../core/config/crd/configuration-state.ts'
 import type { Config } from '../../core/config/model.ts'
@@ -9,7 +10,6 @@ import { PrefixHistory, parseGlobalPrefixes } from '../../core/config/interface-
 import { formatPrefix } from '../../core/wire/bgp/prefix.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
-import { sendChanges } from '../send-changes.ts'
 
 const INTERVAL_MS = 2000
 

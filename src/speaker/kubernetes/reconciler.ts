@@ -2,12 +2,14 @@
  * Watches the API objects on which announcements depend, keeps the CandidateTable up to date, and passes on
  * its changes. While the API server is unreachable, the last state stays in use.
  */
+import { isDeepStrictEqual } from 'node:util'
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
+import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { identityOf } from '../../adapters/kubernetes/reflector-store.ts'
 import type { ConfigProblem } from '../../core/config/config-problem.ts'
 import { parseEndpointSlice } from '../../core/config/endpoint-slice.ts'
 import { parseNode, parsePod, parseService } from '../../core/config/kubernetes-objects.ts'
-import type { Pod } from '../../core/config/model.ts'
+import type { Config, Pod } from '../../core/config/model.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
 import type { CandidateChanges } from '../../core/election/candidate-index.ts'
 import type { ServiceCandidates } from '../../core/election/eligibility.ts'
@@ -64,10 +66,10 @@ export class Reconciler {
   /** For changes that the table has without a change of objects. */
   readonly #timer: DeadlineTimer
   #configChanged = true
-  /** Configuration in use, as JSON. */
-  #currentConfig = ''
-  /** Last rejected configuration, as JSON, to log it only once. */
-  #rejectedConfig = ''
+  /** Last valid configuration, which is in use. */
+  #currentConfig: Config | undefined
+  /** Last rejected configuration, to log it only once. */
+  #rejectedConfig: Config | undefined
 
   constructor(
     deps: ClusterDeps,
@@ -120,18 +122,15 @@ export class Reconciler {
   /** Does not wait for the other kinds: members must find each other first. */
   #watchSpeakers({ cluster, signal }: ClusterDeps, namespace: string, labelSelector: string) {
     const pods = new Map<string, Pod>()
-    const setPod = withParsed(parsePod, (key, pod) => {
-      if (pod?.address) pods.set(key, pod)
-      else pods.delete(key)
-    })
+    const setPod = parseInto(pods, parsePod)
     cluster.watch(
       PODS,
       { namespace, labelSelector, store: identityOf },
       (change, { synced }) => {
         setPod(change)
         if (!synced) return
-        const sorted = [...pods.values()].sort((a, b) => (a.address < b.address ? -1 : 1))
-        this.#outputs.speakers(sorted)
+        const started = [...pods.values()].filter(({ address }) => address !== '')
+        this.#outputs.speakers(started.sort((a, b) => (a.address < b.address ? -1 : 1)))
       },
       signal,
     )
@@ -154,35 +153,34 @@ export class Reconciler {
     })
     if (!parsed.ok) {
       this.#outputs.configProblems(parsed.problems)
-      const isFirst = this.#currentConfig === ''
+      const isFirst = this.#currentConfig === undefined
       // After a restart, one mistake must not withdraw all addresses.
       if (isFirst) this.#table.setConfig(parsed.usable)
       const inUse = isFirst ? 'all valid parts' : LAST_VALID
       this.#log.error('config-invalid', { problems: parsed.problems, inUse })
       return
     }
-    const { pools, l2Advertisements } = parsed.config
-    const json = JSON.stringify([[...pools], l2Advertisements], bigintToString)
-    if (json === this.#currentConfig) return this.#outputs.configProblems([])
-    const orphans = this.#table.setConfig(parsed.config)
+    const { config } = parsed
+    if (isDeepStrictEqual(config, this.#currentConfig)) return this.#outputs.configProblems([])
+    const orphans = this.#table.setConfig(config)
     if (orphans.length > 0) {
       // Tries again at each reconciliation, until the controller has released the addresses.
       this.#configChanged = true
       this.#outputs.configProblems(orphans.map(toOrphanProblem))
-      if (json !== this.#rejectedConfig) {
+      if (!isDeepStrictEqual(config, this.#rejectedConfig)) {
         this.#log.error('config-rejected', {
           problem: 'announced addresses of Services would not belong to any pool',
           services: orphans,
           inUse: LAST_VALID,
         })
       }
-      this.#rejectedConfig = json
+      this.#rejectedConfig = config
       return
     }
-    this.#currentConfig = json
-    this.#rejectedConfig = ''
+    this.#currentConfig = config
+    this.#rejectedConfig = undefined
     this.#outputs.configProblems([])
-    this.#log.info('config-loaded', { pools: [...pools.keys()] })
+    this.#log.info('config-loaded', { pools: [...config.pools.keys()] })
   }
 }
 
@@ -196,6 +194,3 @@ const toOrphanProblem = (service: string): ConfigProblem => ({
     'new config not compatible with assigned IPs: its address would not belong to any pool; wait until the controller has released the address, or add it to a pool',
   transient: true,
 })
-
-const bigintToString = (_: string, value: unknown): unknown =>
-  typeof value === 'bigint' ? `${value}` : value

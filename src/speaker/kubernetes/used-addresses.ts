@@ -2,6 +2,7 @@
  * Addresses of pools that something outside the cluster uses: the default gateways of this node, and hosts that replied to
  * the probe of a new address. The controller learns them from the ConfigurationState, and assigns none of them.
  */
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { readFileIfExists } from '../../adapters/program-flags.ts'
 import type { UsedAddress } from '../../core/config/crd/configuration-state.ts'
 import type { Config } from '../../core/config/model.ts'
@@ -12,7 +13,6 @@ import type { Ip } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { AddressConflict, MainToPacket } from '../messages/messages.ts'
-import { sendChanges } from '../send-changes.ts'
 
 /** A host that was found may still turn out to be a node, whose kernel replies late. */
 const CONFIRM_MS = 1000

@@ -3,6 +3,7 @@
  * from the last known EndpointSlices, also while the API server is unreachable.
  */
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
+import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { ADDRESS_TIMEOUT_S } from '../../core/data-path/dead-endpoints.ts'
 import { explainProxyMode } from '../../core/diagnosis/kube-proxy.ts'
 import type { ProxyState } from '../../core/diagnosis/kube-proxy.ts'
@@ -13,7 +14,6 @@ import {
 } from '../../core/node-failure/filtered-endpoints.ts'
 import type { SliceAddresses } from '../../core/node-failure/filtered-endpoints.ts'
 import type { Clock } from '../../ports/clock.ts'
-import { withParsed } from '../../ports/cluster.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { DeadNodes } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
@@ -71,10 +71,7 @@ export class FilterClient {
   }
 
   /** Takes effect at the next refresh. */
-  readonly setEndpointSlice = withParsed(parseSliceAddresses, (key, slice) => {
-    if (slice) this.#slices.set(key, slice)
-    else this.#slices.delete(key)
-  })
+  readonly setEndpointSlice = parseInto(this.#slices, parseSliceAddresses)
 
   setDeadNodes(dead: DeadNodes): void {
     this.#dead = dead

@@ -3,6 +3,7 @@
  * conflict to the main thread, and reports, defends or yields the VIP as `--address-conflict` says. A VIP that a foreign host
  * used before any node announced it always stays with that host.
  */
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { AddressConflicts } from '../../core/layer2/address-conflicts.ts'
 import type { AddressConflict } from '../../core/layer2/address-conflicts.ts'
 import { findVipUsedBySender } from '../../core/layer2/conflict-detection.ts'
@@ -18,7 +19,6 @@ import type { Mac } from '../../core/net/mac.ts'
 import { TokenBucket } from '../../core/token-bucket.ts'
 import type { FrameBuffer } from '../../core/wire/ethernet.ts'
 import type { ConflictPolicy, PacketToMain } from '../messages/messages.ts'
-import { sendChanges } from '../send-changes.ts'
 import type { Announcer, SendFrame } from './announcer.ts'
 import type { AnsweredVipTable } from './answered-vip-table.ts'
 import type { PacketStats } from './packet-stats.ts'

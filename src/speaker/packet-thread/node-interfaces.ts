@@ -1,5 +1,6 @@
 /** Interfaces of this node: those on which VIPs are announced, and the MACs of all. */
 import { isDeepStrictEqual } from 'node:util'
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { LinkMonitor } from '../../adapters/sockets/netlink.ts'
 import { networksOf, selectAnnouncingInterfaces } from '../../core/layer2/announcing-interfaces.ts'
 import type { AnnouncingInterface } from '../../core/layer2/announcing-interfaces.ts'
@@ -9,7 +10,6 @@ import { formatMac } from '../../core/net/mac.ts'
 import type { Mac } from '../../core/net/mac.ts'
 import type { IpPrefix } from '../../core/wire/bgp/prefix.ts'
 import type { InterfacesMessage, PacketCounters } from '../messages/messages.ts'
-import { sendChanges } from '../send-changes.ts'
 
 export class NodeInterfaces {
   /** After changes, call `refresh`. */

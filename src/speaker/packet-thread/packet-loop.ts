@@ -2,6 +2,7 @@
  * Main loop of the packet thread. It waits in poll(2) for frames, interface changes, messages of the other
  * threads and the next scheduled announcement, and for nothing else. All frames of a speaker are sent here.
  */
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { PacketSocket } from '../../adapters/sockets/af-packet.ts'
 import {
   PollSet,
@@ -23,7 +24,6 @@ import type {
   PacketToGossip,
   PacketToMain,
 } from '../messages/messages.ts'
-import { sendChanges } from '../send-changes.ts'
 import { AnnouncedVips } from './announced-vips.ts'
 import { Announcer } from './announcer.ts'
 import { ConflictHandler } from './conflict-handler.ts'

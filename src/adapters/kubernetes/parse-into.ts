@@ -1,7 +1,7 @@
 /** Maps of parsed objects that a watch keeps up to date. */
 import { isDeepStrictEqual } from 'node:util'
-import { withParsed } from '../ports/cluster.ts'
-import type { Change, KubeObject } from '../ports/cluster.ts'
+import { withParsed } from '../../ports/cluster.ts'
+import type { Change, KubeObject } from '../../ports/cluster.ts'
 
 /**
  * Returns a receiver of changes that stores the parsed objects by key; undefined ones are absent. It returns 'unchanged'
