@@ -1,5 +1,5 @@
 /** Starts the dashboard in its own thread. */
-import type { LogMessage } from '../../adapters/process/port-log.ts'
+import type { LogMessage } from '../../adapters/process/main-port.ts'
 import { WorkerThread } from '../../adapters/process/worker-thread.ts'
 import type { Log } from '../../ports/log.ts'
 import type { DashboardOptions } from './dashboard.ts'

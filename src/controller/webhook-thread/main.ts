@@ -1,17 +1,14 @@
 /** Entry point of the webhook thread. */
-import { parentPort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import { systemClock } from '../../adapters/process/clock.ts'
-import { createPortLog } from '../../adapters/process/port-log.ts'
+import { connectToMain } from '../../adapters/process/main-port.ts'
 import type { MainToWebhooks, WebhookThreadOptions, WebhooksToMain } from '../webhooks/messages.ts'
 import { createReviewServer } from './review-server.ts'
 import { createReviewer } from './reviewer.ts'
 
-if (!parentPort) throw new Error('the webhook thread must be started by the controller')
-const port = parentPort
-const toMain = (message: WebhooksToMain) => port.postMessage(message)
-
+const { port, toMain, log } = connectToMain<WebhooksToMain>()
 const options = workerData as WebhookThreadOptions
-const deps = { clock: systemClock, log: createPortLog(toMain) }
+const deps = { clock: systemClock, log }
 const objects = new Map(options.kinds.map((kind) => [kind, new Map<string, unknown>()]))
 const openElb = options.openelb ? await import('../../core/openelb/admit.ts') : undefined
 const server = createReviewServer(options, {

@@ -1,5 +1,5 @@
 /** Messages between the main thread and the webhook thread, which answers all reviews. */
-import type { LogMessage } from '../../adapters/process/port-log.ts'
+import type { LogMessage } from '../../adapters/process/main-port.ts'
 import type { TlsSettings } from '../../adapters/http/tls-settings.ts'
 import type { TlsKeyPair } from '../../adapters/http/x509.ts'
 import type { ClusterObjects } from '../../core/admission/cluster-objects.ts'

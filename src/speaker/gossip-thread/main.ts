@@ -1,22 +1,19 @@
 /** Entry point of the gossip thread. */
-import { parentPort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import { aesGcm, randomNonce } from '../../adapters/sockets/aes-gcm.ts'
 import { systemClock } from '../../adapters/process/clock.ts'
 import { OwnershipLease } from '../../adapters/process/ownership-lease.ts'
-import { createPortLog } from '../../adapters/process/port-log.ts'
+import { connectToMain } from '../../adapters/process/main-port.ts'
 import { requestShortTimeSlices } from '../../adapters/process/thread-scheduling.ts'
 import type { GossipToMain, MainToGossip, PacketToGossip } from '../messages/messages.ts'
 import type { GossipThreadData } from '../messages/start-threads.ts'
 import { wakeThread } from '../messages/wake.ts'
 import { GossipLoop } from './gossip-loop.ts'
 
-if (!parentPort) throw new Error('the gossip thread must be started by the speaker')
-const port = parentPort
+const { port, toMain, log } = connectToMain<GossipToMain>()
 const data = workerData as GossipThreadData
 const { keys, securityOptions, packetPort, wakeFd, ...options } = data
 const lease = new OwnershipLease(data.lease)
-
-const toMain = (message: GossipToMain) => port.postMessage(message)
 
 requestShortTimeSlices()
 const security = { keys, cipher: aesGcm, nonce: randomNonce }
@@ -24,7 +21,7 @@ const loop = await GossipLoop.start(
   { ...options, security: { ...security, ...securityOptions } },
   {
     clock: systemClock,
-    log: createPortLog(toMain),
+    log,
     random: Math.random,
     unixMs: Date.now,
     renewLease: (ms) => lease.renew(ms),

@@ -2,7 +2,7 @@
  * Messages between the main thread and the BGP thread, which holds all BGP sessions. Times in them are Unix
  * times in ms.
  */
-import type { LogMessage } from '../../adapters/process/port-log.ts'
+import type { LogMessage } from '../../adapters/process/main-port.ts'
 import type { PeerSettings } from '../../core/bgp/peer-settings.ts'
 import type { Route } from '../../core/bgp/route.ts'
 import type { SessionStatus, SessionView } from '../../core/bgp/session-view.ts'

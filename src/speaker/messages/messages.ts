@@ -9,7 +9,7 @@
  * The next `candidates` and `owners` are sent only after the receiver has processed the last (`candidatesApplied`,
  * `ownersApplied`), so that none queue up before a busy thread.
  */
-import type { LogMessage } from '../../adapters/process/port-log.ts'
+import type { LogMessage } from '../../adapters/process/main-port.ts'
 import type { AnsweredVipChanges } from '../../core/election/answered-vips.ts'
 import type { ForwardingResults } from '../../core/diagnosis/forwarding-monitor.ts'
 import type { CandidateChanges } from '../../core/election/candidate-index.ts'
