@@ -41,9 +41,9 @@ async function start(services: readonly Obj[]) {
   for (const object of services) await create(SERVICES, object as unknown as KubeObject)
   const run = async (eip: string, ...flags: string[]) => {
     const parsed = parseArguments(['adopt', ...flags])
-    assert.ok(parsed.ok)
+    assert.deepEqual(parsed.problems, [])
     const connection = { cluster, metallbNamespace: NAMESPACE } as unknown as Connection
-    const { text, exitCode } = await adopt(connection, eip, parsed.invocation.options)
+    const { text, exitCode } = await adopt(connection, eip, parsed.options)
     return { text: renderText(text), exitCode }
   }
   const labelsOf = async (resource: Resource, name: string) =>

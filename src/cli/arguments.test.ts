@@ -5,7 +5,8 @@ import type { Invocation } from './arguments.ts'
 
 function parse(...argv: string[]): Invocation {
   const parsed = parseArguments(argv)
-  return parsed.ok ? parsed.invocation : assert.fail(parsed.problems.join('; '))
+  assert.deepEqual(parsed.problems, [])
+  return parsed
 }
 
 test('cli/arguments: flags can precede or follow the command, as in kubectl', () => {
@@ -60,18 +61,15 @@ test('cli/arguments: all problems are reported together', () => {
     '--help=maybe',
     '--context',
   ])
-  assert.deepEqual(parsed, {
-    ok: false,
-    command: 'status',
-    problems: [
-      'unknown flag --wide',
-      '--dry-run is only a flag of drain, undrain, adopt',
-      '--help: expected true or false, got "maybe"',
-      '--context needs a value: NAME',
-      '--output: expected one of table, json, yaml, got "xml"',
-      '--request-timeout: expected a duration like 30s or 2m, got "soon"',
-    ],
-  })
+  assert.equal(parsed.command, 'status')
+  assert.deepEqual(parsed.problems, [
+    'unknown flag --wide',
+    '--dry-run is only a flag of drain, undrain, adopt',
+    '--help: expected true or false, got "maybe"',
+    '--context needs a value: NAME',
+    '--output: expected one of table, json, yaml, got "xml"',
+    '--request-timeout: expected a duration like 30s or 2m, got "soon"',
+  ])
 })
 
 test('cli/arguments: words after -- are operands', () => {

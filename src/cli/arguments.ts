@@ -9,6 +9,8 @@ export interface Invocation {
   readonly command: string
   readonly operands: readonly string[]
   readonly options: Options
+  /** Wrong flags, one line each. With any, the command must not run. */
+  readonly problems: readonly string[]
 }
 
 export interface Options {
@@ -29,10 +31,6 @@ export interface Options {
   readonly help: boolean
 }
 
-export type ParsedArguments =
-  | { readonly ok: true; readonly invocation: Invocation }
-  | { readonly ok: false; readonly command: string; readonly problems: readonly string[] }
-
 type GivenFlags = Partial<Record<FlagName, string | true>>
 
 /** Separates flags with their values from other words. */
@@ -52,7 +50,7 @@ export const splitArguments = (argv: readonly string[]) =>
   })
 
 /** `argv`: the words after the plugin's name. Flags can precede or follow the command. */
-export function parseArguments(argv: readonly string[]): ParsedArguments {
+export function parseArguments(argv: readonly string[]): Invocation {
   const problems: string[] = []
   const values: GivenFlags = {}
   const filenames: string[] = []
@@ -82,8 +80,7 @@ export function parseArguments(argv: readonly string[]): ParsedArguments {
     }
   }
   const options = toOptions(values, filenames, problems)
-  if (problems.length > 0) return { ok: false, command, problems }
-  return { ok: true, invocation: { command, operands, options } }
+  return { command, operands, options, problems }
 }
 
 function toOptions(values: GivenFlags, filenames: readonly string[], problems: string[]): Options {

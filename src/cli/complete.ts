@@ -22,10 +22,10 @@ export async function complete(
   if (next.kind === 'values') return formatCompletions(typed, next.values)
   if (next.kind === 'file') return formatCompletions(typed, 'file')
   // Flags such as --context select the cluster.
-  const parsed = parseArguments([...words.slice(0, -1), ...SHORT_TIMEOUT])
-  if (!parsed.ok) return formatCompletions(typed, [])
+  const { options, problems } = parseArguments([...words.slice(0, -1), ...SHORT_TIMEOUT])
+  if (problems.length > 0) return formatCompletions(typed, [])
   try {
-    const names = await readNames(next.kind, parsed.invocation.options, typed)
+    const names = await readNames(next.kind, options, typed)
     return formatCompletions(typed, names)
   } catch {
     // An error message would disturb the command line.

@@ -6,7 +6,7 @@ import { KubeConfig } from '@kubernetes/client-node'
 import { KubeCluster } from '../adapters/kubernetes/cluster.ts'
 import { DEFAULT_TIMEOUTS } from '../adapters/kubernetes/http.ts'
 import { PodHttpClient } from '../adapters/kubernetes/pod-http-client.ts'
-import type { Log } from '../ports/log.ts'
+import { logTo } from '../ports/log.ts'
 import type { Options } from './arguments.ts'
 import { CliError, EXIT_UNAVAILABLE, EXIT_USAGE } from './exit-codes.ts'
 import { readKubeconfig } from './kubeconfig/kubeconfig.ts'
@@ -83,12 +83,5 @@ function readConfig(flag: string | undefined): KubeConfig {
   }
 }
 
-const ignore = () => {}
 /** The plugin reports errors itself. */
-const NO_LOG: Log = {
-  debug: ignore,
-  info: ignore,
-  warn: ignore,
-  error: ignore,
-  child: () => NO_LOG,
-}
+const NO_LOG = logTo(() => undefined)

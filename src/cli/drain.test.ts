@@ -23,13 +23,13 @@ async function runPlan(
   const cluster = new FakeCluster()
   await cluster.create(NODES, { metadata: { name: 'w1' } })
   const parsed = parseArguments(['drain', 'w1', ...flags])
-  assert.ok(parsed.ok)
+  assert.deepEqual(parsed.problems, [])
   const connection = { cluster, metallbNamespace: 'metallb-system', requestTimeoutMs: 10_000 }
   const progress: string[] = []
   const { text, ...result } = await drain(connection as unknown as Connection, {
     node: 'w1',
     plan,
-    options: parsed.invocation.options,
+    options: parsed.options,
     moveEffect: 'Open connections break.',
     countConnections:
       counts && (() => Promise.resolve(counts.shift() ?? assert.fail('more queries than needed'))),
@@ -155,8 +155,8 @@ test('cli/drain: stores when the node was drained, until undrain', async () => {
   const cluster = new FakeCluster()
   await cluster.create(NODES, { metadata: { name: 'w1' } })
   const parsed = parseArguments(['undrain', 'w1'])
-  assert.ok(parsed.ok)
-  const { options } = parsed.invocation
+  assert.deepEqual(parsed.problems, [])
+  const { options } = parsed
   const connection = { cluster, metallbNamespace: 'm', requestTimeoutMs: 10_000 }
   const drainedAt = async () =>
     (await cluster.get(NODES, { name: 'w1' })).metadata.annotations?.['bellwether.io/drained-at']

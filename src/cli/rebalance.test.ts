@@ -57,9 +57,9 @@ async function announce(cluster: FakeCluster, serviceName: string, owner: string
 
 async function run(cluster: FakeCluster, ...argv: readonly string[]) {
   const parsed = parseArguments(['rebalance', ...argv])
-  assert.ok(parsed.ok)
+  assert.deepEqual(parsed.problems, [])
   const connection = { cluster, metallbNamespace: namespace } as unknown as Connection
-  const { options } = parsed.invocation
+  const { options } = parsed
   const result = await rebalance(connection, { options, reportProgress: () => undefined })
   return { ...result, text: JSON.stringify(result.text) }
 }

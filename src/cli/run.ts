@@ -41,25 +41,21 @@ export async function runPlugin(argv: readonly string[], terminal: Terminal): Pr
 }
 
 async function runCommand(argv: readonly string[], terminal: Terminal): Promise<number> {
-  const parsed = parseArguments(argv)
-  const name = parsed.ok ? parsed.invocation.command : parsed.command
+  const { command: name, operands, options, problems: flagProblems } = parseArguments(argv)
   const command = COMMANDS.find((it) => it.name === name)
-  const closest = findClosest(
-    name,
-    COMMANDS.map((it) => it.name),
-  )
-  const names = COMMANDS.map((it) => it.name).join(', ')
+  const names = COMMANDS.map((it) => it.name)
   const problems = [
     ...(command || name === '' || name === 'help'
       ? []
-      : [`unknown command "${name}", did you mean ${closest}? Commands: ${names}`]),
-    ...(parsed.ok ? [] : parsed.problems),
+      : [
+          `unknown command "${name}", did you mean ${findClosest(name, names)}? Commands: ${names.join(', ')}`,
+        ]),
+    ...flagProblems,
   ]
-  if (!parsed.ok || problems.length > 0) {
+  if (problems.length > 0) {
     const remedy = `see kubectl bellwether ${command ? `${name} ` : ''}--help`
     throw new CliError(EXIT_USAGE, [...problems, remedy].join('\n'))
   }
-  const { operands, options } = parsed.invocation
   if (!command || options.help) {
     terminal.writeOutput(command ? formatCommandHelp(command) : formatHelp(COMMANDS))
     return options.help || name === 'help' ? EXIT_OK : EXIT_USAGE

@@ -50,8 +50,8 @@ function connectAs(user: object, others: object = {}) {
   }
   writeFileSync(path, JSON.stringify(config))
   const parsed = parseArguments(['status', '--kubeconfig', path, '--request-timeout', '5s'])
-  assert.ok(parsed.ok)
-  return connect(parsed.invocation.options)
+  assert.deepEqual(parsed.problems, [])
+  return connect(parsed.options)
 }
 
 test('cli/kubeconfig: reads UTF-16, as Windows PowerShell writes it', () => {
@@ -59,8 +59,8 @@ test('cli/kubeconfig: reads UTF-16, as Windows PowerShell writes it', () => {
     new URL('../../../test/inputs/kubeconfig/utf-16.yaml', import.meta.url),
   )
   const parsed = parseArguments(['status', '--kubeconfig', path, '--context', 'nope'])
-  assert.ok(parsed.ok)
-  assert.throws(() => connect(parsed.invocation.options), {
+  assert.deepEqual(parsed.problems, [])
+  assert.throws(() => connect(parsed.options), {
     message: 'there is no context "nope"; existing contexts: lab',
   })
 })
@@ -69,11 +69,8 @@ test('cli/kubeconfig: names the file that is no YAML', () => {
   const path = join(folder, 'broken')
   writeFileSync(path, 'clusters: [')
   const parsed = parseArguments(['status', '--kubeconfig', path])
-  assert.ok(parsed.ok)
-  assert.throws(
-    () => connect(parsed.invocation.options),
-    /bellwether-kubeconfig-.*broken: .* line 1/,
-  )
+  assert.deepEqual(parsed.problems, [])
+  assert.throws(() => connect(parsed.options), /bellwether-kubeconfig-.*broken: .* line 1/)
 })
 
 test('cli/kubeconfig: names a deleted current context, and the existing ones', () => {

@@ -112,9 +112,9 @@ test('openelb/move: after adopt, the Eips and the support for OpenELB can go', a
   await it.start()
   const before = await it.addresses()
   const parsed = parseArguments([])
-  assert.ok(parsed.ok)
+  assert.deepEqual(parsed.problems, [])
   const run = async () => {
-    const { data, exitCode } = await adopt(connectionOf(it), '', parsed.invocation.options)
+    const { data, exitCode } = await adopt(connectionOf(it), '', parsed.options)
     await it.settle()
     return { exitCode, services: (data as { services: AffectedService[] }).services }
   }
