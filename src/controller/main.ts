@@ -66,6 +66,7 @@ if (dashboardPort > 0) {
 const { leaderElect } = options
 log.info('started', { namespace, healthPort, metricsPort: options.metrics.port, leaderElect })
 
-await (controller?.done ?? once(stop, 'abort'))
+if (controller) await controller.done
+else if (!stop.aborted) await once(stop, 'abort')
 health.close()
 process.exit(0)
