@@ -2,7 +2,7 @@
  * Allocates, keeps or releases the addresses of one Service. The decisions are those of MetalLB (controller/service.go,
  * convergeBalancer), except for docs/migration.md. Changes the allocator and returns what must be written.
  *
- * What a Service with the address A gets. "while": until it can get others. "…": in addition to the row above.
+ * What a Service with the address A gets. "while": until it can get others. "…": a special case of the last row without it.
  *
  * | change                                                    | addresses                                          |
  * | --------------------------------------------------------- | -------------------------------------------------- |
@@ -19,7 +19,7 @@
  * | several pools contain A, or a node uses A, too            | A                                                  |
  * | its pool or the sharing rules no longer allow A           | A for 5 s, then another; A while there is none     |
  * | … and it would take connections of another Service        | A for 5 s, then another or none                    |
- * | … and that Service is in another namespace                | at once another or none                            |
+ * | … and another namespace uses one of its ports at A        | at once another or none                            |
  * | a host outside the cluster used A before                  | at once another or none                            |
  * | the IPv6 prefix of its pool changes                       | that with the same last 64 bits                    |
  * | no pool contains A                                        | A for 5 s, then another or none                    |
@@ -30,12 +30,14 @@
  * | … but another one of the namespace has requested A        | another                                            |
  *
  * In the 5 s, the next object of the same `kubectl apply` may allow the address again. If two Services may no longer share
- * an address, the one that has changed must move. Services of OpenELB always keep a shared address. What pools and sharing
- * rules allow is in address-checks.ts.
+ * an address, the one that has changed must move. Services of OpenELB always keep a shared address. A pool retains addresses
+ * for the time in its annotation `retain-addresses`. address-checks.ts has what pools and sharing rules allow, and
+ * current-addresses.ts decides by it which addresses stay.
  *
  * A Service holds the addresses of its `Allocation` (ledger.ts): `keptUntil` marks those that are no longer allowed, `move`
  * those that it has "while", `retainedUntil` those of a deleted Service. The two rows "within" hold nothing: others can get A
- * meanwhile (previous-addresses.ts). Before the first call, a new leader records the addresses in all statuses (restore.ts).
+ * meanwhile (previous-addresses.ts). Before the first call, a new leader records the addresses in all statuses (restore.ts),
+ * and the 5 s begin again.
  */
 import { parseAddressCount } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
