@@ -227,6 +227,14 @@ const PACKETS: readonly Packet[] = [
     messages: [{ kind: 'ping', node: 'fake-b', seqNo: 1, ...SOURCE }, ALIVE_B, ALIVE_A, ALIVE_GO],
   },
   {
+    what: 'an encrypted, compressed compound with CRC, as speakers send it',
+    by: SEALED,
+    form: { compression: true, crc: true },
+    bytes:
+      '0175f5ee272c0ed8e99dbd4c1b50158b08a285824f4b53c4be14e6c59c737763761251c405c802d58749ff831710142d5349247260ace8b3779ce891a171a27be9e2e27e412bfb73861882d29663f0021f3dd0508ebff288eb63d3d423cf1efb0bbb595957de7b95eef2bf6a08cb8041cc4c0aba3aeab86888dd536a553d0c7172d3455c73a49ea6807aca1435aa92ab0bdaf97fc2dbecbda161404102a63ed2e36187c5827e4f52661b62edf5a6f7a8a93de04323ab48434e92214415c4510310403c1e28a9608147ee362d16',
+    messages: [ALIVE_B, ALIVE_A, ALIVE_GO],
+  },
+  {
     what: 'encryption 0',
     by: SEALED,
     form: { compression: false, crc: false },

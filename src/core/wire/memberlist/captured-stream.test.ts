@@ -200,6 +200,14 @@ const STREAMS: readonly Stream[] = [
     message: { kind: 'err', error: 'Encryption is configured but remote state is not encrypted' },
   },
   {
+    what: 'a push/pull request, encrypted and compressed, as speakers send it',
+    by: SEALED,
+    compression: true,
+    bytes:
+      '0a0000009c01dce632853896e8085c55092ce9600015af3ecb13bff47560ae453ffa655f92b1d120aaca3f36d82f80c46ca73d3f7af55d3edb86f246e104299332a418361353ada87cb20934674054db7c89655efbec93afd4537ca54abc4c453f6e7860b6a79fa7899ccb97f28ef6ef66947a61281f50ba909de5fd3da4e7146bde882b51595a069a6d2d7b64cd3bdece0d41c4fb50c6ce75f7172f6bd5a9f2ac',
+    message: { kind: 'pushPull', join: true, nodes: [NODE_GO], userState: hex('676f2d7374617465') },
+  },
+  {
     what: 'a push/pull request, encryption 0',
     by: SEALED,
     compression: false,
