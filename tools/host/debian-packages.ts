@@ -1,0 +1,85 @@
+/** Packages of any release and architecture of Debian, unpacked into the cache. Nothing is installed on the machine. */
+import { createHash } from 'node:crypto'
+import { existsSync, globSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { CACHE, locked } from './cache.ts'
+import { ensureFiles } from './packages.ts'
+import { must, run } from './processes.ts'
+import { step } from './progress.ts'
+
+export interface DebianPackages {
+  /** Such as `trixie`. */
+  readonly release: string
+  /** Such as `arm64`. Default: that of this machine. */
+  readonly architecture?: string
+  /** Names, or apt-patterns(7): `?reverse-depends(?exact-name(linux-image-amd64))` is the current kernel. */
+  readonly packages: readonly string[]
+  /** Also unpacks all packages that these depend on, down to the C library. */
+  readonly withDependencies?: boolean
+}
+
+const NATIVE = process.arch === 'x64' ? 'amd64' : process.arch
+const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg'
+
+/** Returns a folder with the files of the packages. Downloads them only the first time. Callers must not change it. */
+export async function unpackedPackages(wanted: DebianPackages): Promise<string> {
+  const { release, architecture = NATIVE, packages, withDependencies = false } = wanted
+  const home = join(CACHE, 'debian', `${release}-${architecture}`)
+  const hash = createHash('sha256').update(JSON.stringify([packages, withDependencies]))
+  const folder = join(home, hash.digest('hex').slice(0, 16))
+  const unpack = async () => {
+    const work = join(home, 'unpacking')
+    // Left by a killed download.
+    rmSync(work, { recursive: true, force: true })
+    mkdirSync(join(work, 'partial'), { recursive: true })
+    const apt = [
+      ...(await privateApt(home, release, architecture)),
+      `-oDir::Cache::Archives=${work}`,
+    ]
+    const download = withDependencies
+      ? ['install', '--download-only', '--no-install-recommends']
+      : ['download']
+    await must([...apt, 'update', '--error-on=any'])
+    await must([...apt, ...download, ...packages], { cwd: work })
+    for (const file of globSync(join(work, '*.deb'))) {
+      await must(['dpkg-deb', '--extract', file, join(work, 'files')])
+    }
+    renameSync(join(work, 'files'), folder)
+    rmSync(work, { recursive: true })
+  }
+  await locked(home, async () => {
+    if (!existsSync(folder)) await step(`downloading ${packages.join(' ')} of ${release}`, unpack)
+  })
+  return folder
+}
+
+/** Returns an `apt-get` with its sources and lists in `home`. It uses the proxies of this machine. */
+async function privateApt(home: string, release: string, architecture: string): Promise<string[]> {
+  await ensureFiles({ [KEYRING]: 'debian-archive-keyring' })
+  mkdirSync(join(home, 'lists/partial'), { recursive: true })
+  const source = `deb [signed-by=${KEYRING} target=Packages] ${await debianMirror()} ${release} main\n`
+  writeFileSync(join(home, 'sources.list'), source)
+  const options = [
+    `APT::Architecture=${architecture}`,
+    `APT::Architectures=${architecture}`,
+    `Dir::Etc::SourceList=${join(home, 'sources.list')}`,
+    'Dir::Etc::SourceParts=/dev/null',
+    `Dir::State::Lists=${join(home, 'lists')}`,
+    'Dir::State::Status=/dev/null',
+    `Dir::Cache=${home}`,
+    // The lock of dpkg belongs to the packages of the machine.
+    'Debug::NoLocking=true',
+    // The user `_apt` cannot write to the cache.
+    'APT::Sandbox::User=root',
+  ]
+  return ['apt-get', '-qq', ...options.map((option) => `-o${option}`)]
+}
+
+/** Returns the mirror of this machine if it runs Debian, otherwise Debian's default. */
+export async function debianMirror(): Promise<string> {
+  const format = ['--format', '$(REPO_URI)', 'Created-By: Packages', 'Origin: Debian']
+  const { stdout } = await run(['apt-get', 'indextargets', ...format]).catch(() => ({ stdout: '' }))
+  return (
+    stdout.split('\n').find((uri) => /\/debian\/?$/.test(uri)) ?? 'http://deb.debian.org/debian'
+  )
+}
