@@ -1,8 +1,8 @@
 /** A Service with an endpoint on each node of a lab, announced by BGP to FRR on the gateway. */
 import assert from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
+import { backendContainer } from '../lab/backend.ts'
 import { NAMESPACE as BELLWETHER } from '../lab/bellwether.ts'
-import { AGNHOST_IMAGE } from '../lab/image-names.ts'
 import type { Lab } from '../lab/lab.ts'
 import type { Router } from '../lab/routers.ts'
 import { externalIp } from '../lab/services.ts'
@@ -12,7 +12,7 @@ import { forwarded } from '../lab/vip.ts'
 
 const NAME = 'bench-bgp-failover'
 /** An endpoint that ends at once fails connections before any router can know it. */
-const SHUTDOWN_DELAY_S = 3
+const SHUTDOWN_DELAY_MS = 3000
 
 export interface Target {
   readonly lab: Lab
@@ -20,7 +20,7 @@ export interface Target {
   readonly ip: string
 }
 
-/** Creates the Service, with policy Local. Its endpoints answer HTTP, and datagrams with `echo …`. */
+/** Creates the Service, with policy Local. Its endpoints answer HTTP, and echo datagrams. */
 export async function createTarget(lab: Lab, router: Router): Promise<Target> {
   const metadata = { name: NAME, namespace: BELLWETHER }
   await lab.apply({
@@ -37,14 +37,7 @@ export async function createTarget(lab: Lab, router: Router): Promise<Target> {
   })
   await lab.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAME } })
   const labels = { app: 'server' }
-  const args = [
-    'netexec',
-    '--http-port=80',
-    '--udp-port=80',
-    `--delay-shutdown=${SHUTDOWN_DELAY_S}`,
-  ]
-  const resources = { requests: { cpu: '50m' } }
-  const container = { name: 'server', image: AGNHOST_IMAGE, args, resources }
+  const container = backendContainer(SHUTDOWN_DELAY_MS)
   await lab.apply({
     apiVersion: 'apps/v1',
     kind: 'DaemonSet',

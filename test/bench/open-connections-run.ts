@@ -1,5 +1,5 @@
 /** Open connections to VIPs of both families and both traffic policies, from the host `client` of a lab. */
-import { AGNHOST_IMAGE } from '../lab/image-names.ts'
+import { backendContainer } from '../lab/backend.ts'
 import type { Lab } from '../lab/lab.ts'
 import type { Running } from '../lab/running.ts'
 import { externalIps } from '../lab/services.ts'
@@ -9,15 +9,6 @@ import type { OpenConnectionsResult } from './open-connections-client.ts'
 
 const CLIENT = new URL('open-connections-client.ts', import.meta.url).pathname
 const POLICIES = ['Cluster', 'Local'] as const
-
-/** Container that leaves connections open. */
-export const SERVER = {
-  name: 'server',
-  image: AGNHOST_IMAGE,
-  args: ['netexec', '--http-port=80'],
-  // Without a share of a busy processor, the server causes the longest pauses; with more, the speakers are late.
-  resources: { requests: { cpu: '50m' } },
-}
 
 /** Creates a backend on each node, and a Service for each policy. Returns their VIPs. */
 export async function createServices(lab: Lab, namespace: string): Promise<string[]> {
@@ -30,7 +21,7 @@ export async function createServices(lab: Lab, namespace: string): Promise<strin
       selector: { matchLabels: labels },
       template: {
         metadata: { labels },
-        spec: { terminationGracePeriodSeconds: 0, containers: [SERVER] },
+        spec: { terminationGracePeriodSeconds: 0, containers: [backendContainer()] },
       },
     },
   })

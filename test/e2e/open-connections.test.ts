@@ -2,12 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
-import {
-  SERVER,
-  closeConnections,
-  createServices,
-  openConnections,
-} from '../bench/open-connections-run.ts'
+import { closeConnections, createServices, openConnections } from '../bench/open-connections-run.ts'
+import { backendContainer } from '../lab/backend.ts'
 import { NAMESPACE, allStable, ready, speakersReady } from '../lab/bellwether.ts'
 import { installWithComponents } from '../lab/components.ts'
 import { CLIENT, ipv4 as ipv4Of, withPodTunnel, workers } from '../lab/topology.ts'
@@ -133,7 +129,7 @@ test('e2e/open-connections: moved connections survive when the only pod is not r
     ...{ apiVersion: 'v1', kind: 'Pod' },
     metadata: { namespace: vips.namespace, name: 'single', labels },
     spec: {
-      containers: [SERVER],
+      containers: [backendContainer()],
       readinessGates: [{ conditionType: isReady }],
       terminationGracePeriodSeconds: 0,
     },

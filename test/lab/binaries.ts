@@ -1,13 +1,14 @@
-/** Finds the Kubernetes binaries on the machine or in the cache; otherwise downloads or builds them. */
+/** Finds the Kubernetes binaries on the machine or in the cache; otherwise downloads, installs or builds them. */
 import { chmodSync, createWriteStream, existsSync, mkdirSync, renameSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { CACHE, locked } from '../../tools/host/cache.ts'
 import { buildKubernetes } from './kubernetes-build.ts'
+import { installKubernetes } from './kubernetes-packages.ts'
 import { must, run } from '../../tools/host/processes.ts'
 import { step } from '../../tools/host/progress.ts'
-import { ETCD_VERSION, KUBERNETES_VERSION } from './versions.ts'
+import { ETCD_VERSION, KUBERNETES_MINOR, KUBERNETES_VERSION } from './versions.ts'
 
 const KUBERNETES = [
   'kube-apiserver',
@@ -23,6 +24,7 @@ export type Binaries = Readonly<Record<(typeof NAMES)[number], string>>
 const ARCH = process.arch === 'x64' ? 'amd64' : process.arch
 const BUILT = join(CACHE, `kubernetes-${KUBERNETES_VERSION}`)
 const DOWNLOADED = join(CACHE, `kubernetes-${KUBERNETES_VERSION}-official`)
+const INSTALLED = join(CACHE, `kubernetes-v1.${KUBERNETES_MINOR}-conda-forge`)
 
 /** Returns the paths of all binaries. */
 export async function binaries(): Promise<Binaries> {
@@ -31,23 +33,16 @@ export async function binaries(): Promise<Binaries> {
     const path = (await findInstalled(name)) ?? inCache(name)
     if (path !== undefined) found.set(name, path)
   }
-  if (found.size < NAMES.length) await locked('kubernetes', () => download().catch(build))
+  if (found.size < NAMES.length) await locked('kubernetes', fillCache)
   return Object.fromEntries(
     NAMES.map((name) => [name, found.get(name) ?? inCache(name) ?? name]),
   ) as Binaries
 }
 
-/**
- * Returns the path of `agnhost`, the server of Kubernetes' own tests. Needed only if its image can't be
- * pulled.
- */
-export async function agnhost(): Promise<string> {
-  if (!existsSync(join(BUILT, 'agnhost'))) await locked('kubernetes', build)
-  return join(BUILT, 'agnhost')
-}
-
 const inCache = (name: string): string | undefined =>
-  [BUILT, DOWNLOADED].map((folder) => join(folder, name)).find((path) => existsSync(path))
+  [BUILT, DOWNLOADED, INSTALLED]
+    .map((folder) => join(folder, name))
+    .find((path) => existsSync(path))
 
 /** Finds a binary in $KUBEBUILDER_ASSETS or PATH. Other minor versions may be incompatible. */
 async function findInstalled(name: (typeof NAMES)[number]): Promise<string | undefined> {
@@ -65,13 +60,17 @@ async function findInstalled(name: (typeof NAMES)[number]): Promise<string | und
   return stdout.includes(`${minor}.`) ? path : undefined
 }
 
-async function build(): Promise<void> {
-  if (!existsSync(BUILT)) await buildKubernetes(BUILT)
+/** Compiling takes about ten minutes, so it is the last resort. */
+async function fillCache(): Promise<void> {
+  // Another process may have filled it while this one waited for the lock.
+  if (NAMES.every(inCache)) return
+  await download()
+    .catch(() => installKubernetes(INSTALLED, KUBERNETES))
+    .catch(() => buildKubernetes(BUILT))
 }
 
 /** Downloads the official binaries. Rejects after 5 s without internet access. */
 async function download(): Promise<void> {
-  if (existsSync(BUILT) || existsSync(DOWNLOADED)) return
   const kubernetes = `https://dl.k8s.io/release/${KUBERNETES_VERSION}`
   await fetch(`${kubernetes}/bin/linux/${ARCH}/kubectl.sha256`, {
     signal: AbortSignal.timeout(5000),

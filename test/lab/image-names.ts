@@ -1,7 +1,6 @@
 /** Full names of the images in the lab. */
 
 export const PAUSE_IMAGE = 'registry.k8s.io/pause:3.10'
-export const AGNHOST_IMAGE = 'registry.k8s.io/e2e-test-images/agnhost:2.53'
 /** Used by the tutorial. */
 export const NGINX_IMAGE = 'docker.io/library/nginx:1.27'
 /** Older tutorials name this version, which new container runtimes cannot pull. In the lab, it is the one above. */

@@ -15,7 +15,7 @@ import {
   withFilesOf,
 } from '../../tools/host/buildah.ts'
 import { CACHE, locked } from '../../tools/host/cache.ts'
-import { AGNHOST_IMAGE, NGINX_IMAGE, NODE_IMAGE, PAUSE_IMAGE } from './image-names.ts'
+import { NGINX_IMAGE, NODE_IMAGE, PAUSE_IMAGE } from './image-names.ts'
 import { ensureLabPackages } from '../../tools/host/packages.ts'
 import { step } from '../../tools/host/progress.ts'
 import { buildStandIn } from './stand-ins.ts'
@@ -31,7 +31,6 @@ export async function publicImages(): Promise<string[]> {
   await ensureLabPackages()
   return locked('images', async () => [
     await publicImage(PAUSE_IMAGE),
-    await publicImage(AGNHOST_IMAGE),
     await publicImage(NGINX_IMAGE),
   ])
 }

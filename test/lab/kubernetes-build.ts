@@ -58,8 +58,8 @@ func main() {
 }
 `
 
-/** Packages of the same module that are built as separate binaries. */
-const PACKAGES = ['k8s.io/kubernetes/cmd/kubectl', 'k8s.io/kubernetes/test/images/agnhost']
+/** Built as a separate binary. */
+const KUBECTL = 'k8s.io/kubernetes/cmd/kubectl'
 
 /** Builds all binaries. `folder` appears only when it is complete. */
 export async function buildKubernetes(folder: string): Promise<void> {
@@ -73,7 +73,7 @@ export async function buildKubernetes(folder: string): Promise<void> {
     writeFileSync(join(work, 'src/go.mod'), await goMod(go, options.env))
     const ldflags = ['-s', '-w', ...versionFlags()].join(' ')
     const flags = ['-trimpath', '-buildvcs=false', '-ldflags', ldflags]
-    await must([go, 'build', ...flags, '-o', `${work}/`, '.', ...PACKAGES], options)
+    await must([go, 'build', ...flags, '-o', `${work}/`, '.', KUBECTL], options)
   }
   await step(
     `building Kubernetes ${KUBERNETES_VERSION} from source`,

@@ -1,11 +1,11 @@
-/** Images of the same name for what can't be pulled: built from Debian, npm and Kubernetes' source. */
+/** Images of the same name for what can't be pulled: built from Debian and npm. */
 import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { agnhost } from './binaries.ts'
 import { build, exists, withContext } from '../../tools/host/buildah.ts'
-import { AGNHOST_IMAGE, NGINX_IMAGE, NODE_IMAGE, PAUSE_IMAGE } from './image-names.ts'
+import { debianMirror } from '../../tools/host/debian-packages.ts'
+import { NGINX_IMAGE, NODE_IMAGE, PAUSE_IMAGE } from './image-names.ts'
 import { removeTree } from '../../tools/host/mounts.ts'
-import { must, run } from '../../tools/host/processes.ts'
+import { must } from '../../tools/host/processes.ts'
 import { DEBIAN_RELEASE } from './versions.ts'
 
 interface Recipe {
@@ -20,7 +20,6 @@ const CA_BUNDLE = '/etc/ssl/certs/ca-certificates.crt'
 
 const RECIPES: Readonly<Record<string, Recipe>> = {
   [PAUSE_IMAGE]: { prepare: pause },
-  [AGNHOST_IMAGE]: { prepare: agnhostImage },
   [NGINX_IMAGE]: { on: DEBIAN_IMAGE, prepare: nginx },
   [NODE_IMAGE]: { on: DEBIAN_IMAGE, prepare: node },
   [DEBIAN_IMAGE]: { prepare: debian },
@@ -45,11 +44,6 @@ async function pause(folder: string): Promise<string> {
     input: source,
   })
   return 'FROM scratch\nCOPY pause /pause\nENTRYPOINT ["/pause"]\n'
-}
-
-async function agnhostImage(folder: string): Promise<string> {
-  copyFileSync(await agnhost(), join(folder, 'agnhost'))
-  return 'FROM scratch\nCOPY agnhost /agnhost\nENTRYPOINT ["/agnhost"]\nCMD ["pause"]\n'
 }
 
 function nginx(): string {
@@ -91,7 +85,7 @@ CMD ["node"]
 async function debian(folder: string): Promise<string> {
   const root = join(folder, 'root')
   const bootstrap = ['debootstrap', '--variant=minbase', '--include=ca-certificates']
-  await must([...bootstrap, DEBIAN_RELEASE, root, ...(await debianMirror())])
+  await must([...bootstrap, DEBIAN_RELEASE, root, await debianMirror()])
   // As the official slim images do.
   const ballast = ['var/cache/apt/archives/*.deb', 'var/lib/apt/lists/*', 'usr/share/locale/*']
   const manuals = ['usr/share/doc/*', 'usr/share/man/*', 'usr/share/info/*']
@@ -101,14 +95,4 @@ async function debian(folder: string): Promise<string> {
   await must(['tar', '-C', root, ...special, '-cf', join(folder, 'root.tar'), '.'])
   await removeTree(root)
   return 'FROM scratch\nADD root.tar /\nCMD ["bash"]\n'
-}
-
-/** The mirror this machine uses, if it is a Debian; else debootstrap knows one. */
-async function debianMirror(): Promise<string[]> {
-  const format = ['--format', '$(REPO_URI)', 'Created-By: Packages', 'Origin: Debian']
-  const { stdout } = await run(['apt-get', 'indextargets', ...format]).catch(() => ({ stdout: '' }))
-  return stdout
-    .split('\n')
-    .filter((uri) => /\/debian\/?$/.test(uri))
-    .slice(0, 1)
 }

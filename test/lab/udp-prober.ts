@@ -1,6 +1,6 @@
 /**
- * Sends `echo NUMBER` to an echo server at each interval, and counts the numbers that come back, with or without the word:
- * `agnhost netexec` returns only the rest. Run it inside a host of the lab:
+ * Sends a number to an echo server at each interval, and counts the numbers that come back.
+ * Run it inside a host of the lab:
  *
  *   node test/lab/udp-prober.ts ADDRESS PORT [intervalMs]
  *
@@ -23,7 +23,7 @@ const sockets = Array.from({ length: SOCKETS }, () => createSocket('udp4'))
 let first = Infinity
 for (const socket of sockets) {
   socket.on('message', (message) => {
-    const number = Number(message.toString().replace('echo ', ''))
+    const number = Number(message.toString())
     pending.delete(number)
     if (first === Infinity) console.log('started')
     first = Math.min(first, number)
@@ -35,7 +35,7 @@ for (const socket of sockets) {
 let total = 0
 const timer = setInterval(() => {
   pending.set(total, performance.timeOrigin + performance.now())
-  sockets[total % SOCKETS]?.send(`echo ${total}`, Number(port), address)
+  sockets[total % SOCKETS]?.send(String(total), Number(port), address)
   total++
 }, Number(interval))
 

@@ -1,0 +1,23 @@
+/** A backend for what nginx cannot do in the lab: HTTP connections without an end, UDP, and a delayed shutdown. */
+import { projectImage } from './images.ts'
+
+const PROGRAM = `
+const server = http.createServer({ keepAliveTimeout: 0 }, (_, response) => response.end('ok'))
+server.listen(80)
+const socket = dgram.createSocket('udp6')
+socket.on('message', (message, from) => socket.send(message, from.port, from.address))
+socket.bind(80)
+process.on('SIGTERM', () => setTimeout(() => process.exit(), Number(process.argv[1])))
+`
+
+/** Returns a container that answers HTTP and echoes datagrams on port 80, until `shutdownDelayMs` after SIGTERM. */
+export const backendContainer = (shutdownDelayMs = 0) => ({
+  name: 'server',
+  // It has Node.js, and is already on each node.
+  image: projectImage(),
+  command: ['node', '--eval', PROGRAM, String(shutdownDelayMs)],
+  // For port 80.
+  securityContext: { runAsUser: 0 },
+  // Without a share of a busy processor, the server causes the longest pauses; with more, the speakers are late.
+  resources: { requests: { cpu: '50m' } },
+})
