@@ -52,3 +52,14 @@ test('http/fetch-proxy-mode: a process that hangs is silent', () =>
     () => undefined,
     async (port) => assert.equal(await fetchProxyMode(port, 100), 'silent'),
   ))
+
+test('http/fetch-proxy-mode: a pause of this process does not make kube-proxy silent', ({
+  mock,
+}) => {
+  mock.timers.enable({ apis: ['setTimeout'] })
+  return withServer(
+    // The timeout passes while the answer is in the socket.
+    (_, response) => response.end('nftables', () => setImmediate(() => mock.timers.tick(1000))),
+    async (port) => assert.deepEqual(await fetchProxyMode(port, 1000), { mode: 'nftables' }),
+  )
+})

@@ -1,6 +1,6 @@
 /** Asks kube-proxy on this node for its mode. */
 import type { ProxyResponse } from '../../core/diagnosis/kube-proxy.ts'
-import { localRequest } from './local-request.ts'
+import { RequestTimeout, localRequest } from './local-request.ts'
 
 /** In IPv6 clusters, kube-proxy listens only on ::1. */
 const HOSTS = ['127.0.0.1', '::1']
@@ -18,8 +18,9 @@ export async function fetchProxyMode(
   })
   const mode = (await Promise.all(requests)).find((it) => it !== undefined)
   if (mode !== undefined) return { mode: mode.trim() }
-  const isTimeout = (error: unknown) => error instanceof Error && error.name === 'AbortError'
-  if (errors.some(isTimeout)) return 'silent'
+  const timeouts = errors.filter((error) => error instanceof RequestTimeout)
+  if (timeouts.some(({ isConnected }) => isConnected)) return 'silent'
+  if (timeouts.length > 0) return 'unknown'
   if (filterSocket === '') return 'refused'
   const options = { socketPath: filterSocket, path: '/kube-proxy' }
   const hasRules = await localRequest(options, timeoutMs).catch(() => 'false')

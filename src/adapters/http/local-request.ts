@@ -4,19 +4,47 @@ import { request as openRequest } from 'node:http'
 import type { IncomingMessage, RequestOptions } from 'node:http'
 import { text } from 'node:stream/consumers'
 
-/** Returns the body of the response. Rejects after `timeoutMs`, and with the body if the status is not 200. */
+export class RequestTimeout extends Error {
+  /** False: the kernel has not even completed the connection. */
+  readonly isConnected: boolean
+
+  constructor(timeoutMs: number, isConnected: boolean) {
+    super(`no ${isConnected ? 'answer' : 'connection'} within ${timeoutMs / 1000} s`)
+    this.isConnected = isConnected
+  }
+}
+
+/** The program has answered with an error, which is the message. */
+export class RequestFailed extends Error {}
+
+/** Returns the body of the response. `timeoutMs`: for the connection, and again for the response. */
 export async function localRequest(
   options: RequestOptions,
   timeoutMs: number,
   body = '',
 ): Promise<string> {
-  const signal = AbortSignal.timeout(timeoutMs)
-  const request = openRequest({ ...options, agent: false, signal })
+  const request = openRequest({ ...options, agent: false })
+  let isConnected = false
+  const timer = setTimeout(() => {
+    const timeout = new RequestTimeout(timeoutMs, isConnected)
+    // If this process has not run for a while, the answer may be waiting in the socket.
+    setImmediate(() => request.destroy(timeout))
+  }, timeoutMs)
+  request.once('socket', (socket) =>
+    socket.once('connect', () => {
+      isConnected = true
+      timer.refresh()
+    }),
+  )
   request.end(body)
-  const [response] = (await once(request, 'response')) as [IncomingMessage]
-  // The response reports later errors, too.
-  request.on('error', () => undefined)
-  const answer = await text(response)
-  if (response.statusCode !== 200) throw new Error(answer.trim())
-  return answer
+  try {
+    const [response] = (await once(request, 'response')) as [IncomingMessage]
+    // The response reports later errors, too.
+    request.on('error', () => undefined)
+    const answer = await text(response)
+    if (response.statusCode !== 200) throw new RequestFailed(answer.trim())
+    return answer
+  } finally {
+    clearTimeout(timer)
+  }
 }

@@ -31,6 +31,7 @@ for (const [what, responses, expected] of tests) {
 for (const [what, responses, expected] of [
   ['hangs if it does not answer twice', [nftables, 'silent', 'silent'], true],
   ['still hangs while it is restarted', ['silent', 'silent', 'refused'], true],
+  ['does not hang if the kernel drops the connections', [nftables, 'unknown', 'unknown'], false],
   ['does not hang when it answers again', ['silent', 'silent', nftables], false],
   ['does not hang while it restarts slowly', [nftables, 'refused', 'ended', 'refused'], false],
 ] as const) {

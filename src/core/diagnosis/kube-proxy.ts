@@ -6,8 +6,11 @@
 /** Port on which kube-proxy reports its mode at `/proxyMode` (cmd/kube-proxy/app/server.go, serveMetrics). */
 export const KUBE_PROXY_PORT = 10249
 
-/** `silent`: it hangs. `ended`: it does not run, but has left its rules. `refused`: it does not run. */
-export type ProxyResponse = { readonly mode: string } | 'silent' | 'ended' | 'refused'
+/**
+ * `silent`: it hangs. `ended`: it does not run, but has left its rules. `refused`: it does not run. `unknown`: the kernel drops
+ * the connection, for example because clients have filled the table of conntrack.
+ */
+export type ProxyResponse = { readonly mode: string } | 'silent' | 'ended' | 'refused' | 'unknown'
 
 /** A mode of kube-proxy, such as `nftables`, or one of these. */
 export type ProxyState = string
@@ -36,6 +39,7 @@ export class KubeProxy {
 
   /** Takes the result of a check. Returns true if the state has changed, or whether it hangs. */
   update(response: ProxyResponse): boolean {
+    if (response === 'unknown') return false
     const previous = this.#state
     const wasHanging = this.isHanging
     this.#exists ||= response !== 'refused'
