@@ -78,6 +78,7 @@ export class MessageHandler {
         log.info('dead-nodes-changed', message.dead)
         filterClient?.setDeadNodes(message.dead)
         forwardingClient?.setDeadNodes(message.dead)
+        this.#mainThread.addressMonitor.setDeadNodes(message.dead)
         return setDeadNodes?.(message.dead)
       case 'view':
         return this.gossipView.resolve(message.view)

@@ -14,6 +14,9 @@ const SEGMENTS_IN = 35
 const TCP_QUICKACK = 12
 const SO_ERROR = 4
 const SO_LINGER = 13
+const SO_MEMINFO = 55
+/** `SK_MEMINFO_WMEM_ALLOC`: bytes of the packets that a socket has sent, and that are still in the kernel. */
+const QUEUED_BYTES = 2
 const ECONNREFUSED = 111
 /** `struct linger`: `close` sends a reset. */
 const RESET = new Uint8Array(Int32Array.of(1, 0).buffer)
@@ -41,6 +44,12 @@ export class HalfOpenConnection {
     const error = new Uint32Array(1)
     getsockopt(this.#fd, SOL_SOCKET, SO_ERROR, error)
     return error[0] === ECONNREFUSED && this.isAnswered()
+  }
+
+  /** True while the SYN is in a queue of this kernel, such as that of a neighbor whose MAC is not known yet. */
+  isQueued(): boolean {
+    const memory = new Uint32Array(QUEUED_BYTES + 1)
+    return getsockopt(this.#fd, SOL_SOCKET, SO_MEMINFO, memory) >= 0 && memory[QUEUED_BYTES] !== 0
   }
 
   close(): void {

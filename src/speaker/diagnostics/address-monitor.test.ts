@@ -2,11 +2,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import { service } from '../../../test/fakes/services.ts'
+import type { Endpoint } from '../../core/config/model.ts'
 import type { ForwardingResult } from '../../core/diagnosis/forwarding-monitor.ts'
 import type { OwnerView } from '../messages/messages.ts'
 import { AddressMonitor } from './address-monitor.ts'
 
 const IPS = ['10.0.0.1', '10.0.0.2']
+const POD: Endpoint = { nodeName: 'w2', family: 4, ready: true, serving: true, terminating: false }
 
 /** Each address has a Service of the same name. `owner`: of all addresses. */
 function setUp(owner: string | undefined, resultOf: (ip: string) => ForwardingResult) {
@@ -25,7 +27,7 @@ function setUp(owner: string | undefined, resultOf: (ip: string) => ForwardingRe
     },
     table: {
       keys: () => IPS,
-      find: (key) => ({ service: service(key, { ingress: [key] }), endpoints: [] }),
+      find: (key) => ({ service: service(key, { ingress: [key] }), endpoints: [POD] }),
     },
     check(vips) {
       checked.push(...vips.map(({ ip, checkPort }) => `${ip}:${checkPort}`))
@@ -56,4 +58,15 @@ test('speaker/address-monitor: a node without addresses tries those of others un
   await clock.advance(60_000)
   assert.equal(checked.length, 2)
   assert.deepEqual(monitor.refusedPorts, {})
+})
+
+test('speaker/address-monitor: does not check an address with a pod on a dead node', async () => {
+  const { clock, lost, monitor } = setUp('w1', () => 'missing')
+  const node = { node: 'w2', cause: 'nodeGone', silentSince: 0, monitored: true } as const
+  monitor.setDeadNodes({ nodes: [node], aliveSpeakers: 2, allSpeakers: 3 })
+  await clock.advance(60_000)
+  assert.deepEqual(lost, [])
+  monitor.setDeadNodes({ nodes: [], aliveSpeakers: 3, allSpeakers: 3 })
+  await clock.advance(60_000)
+  assert.deepEqual(lost, [IPS])
 })

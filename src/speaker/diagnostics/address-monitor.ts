@@ -8,6 +8,7 @@ import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { CandidateTable } from '../kubernetes/candidate-table.ts'
 import type { OwnerTable } from '../kubernetes/owner-table.ts'
+import type { DeadNodes } from '../messages/messages.ts'
 
 export interface AddressMonitorDeps {
   readonly clock: Clock
@@ -31,6 +32,7 @@ export class AddressMonitor {
   /** Ports by address. */
   readonly #checkedPorts = new Map<string, number>()
   readonly #refused = new Set<string>()
+  #dead: ReadonlySet<string> = new Set()
 
   constructor(deps: AddressMonitorDeps) {
     this.#deps = deps
@@ -47,6 +49,10 @@ export class AddressMonitor {
   /** The Services are known. */
   start(): void {
     this.#timer.setDelay(0)
+  }
+
+  setDeadNodes({ nodes }: DeadNodes): void {
+    this.#dead = new Set(nodes.map(({ node }) => node))
   }
 
   setResults(results: ForwardingResults): void {
@@ -71,9 +77,11 @@ export class AddressMonitor {
     )
     const vips = round.flatMap((ip): AnnouncedVip[] => {
       const key = services.get(ip) ?? owners.onAddress(ip)[0]?.service ?? ''
-      const service = table.find(key)?.service
+      const { service, endpoints = [] } = table.find(key) ?? {}
       const checkPort = service && findCheckPort(service)
       if (checkPort === undefined) return []
+      // A SYN to a pod on a dead node waits in the kernel, like one without rules.
+      if (endpoints.some(({ ready, nodeName = '' }) => ready && this.#dead.has(nodeName))) return []
       this.#checkedPorts.set(ip, checkPort)
       return [{ ip, interfaces: 'all', checkPort }]
     })

@@ -3,7 +3,7 @@ import { HalfOpenConnection } from '../../adapters/sockets/half-open-connection.
 import { findNeighbor } from '../../adapters/sockets/neighbor-table.ts'
 import { ForwardingChecks } from '../../core/layer2/forwarding-checks.ts'
 import type { LinkTable } from '../../core/net/links.ts'
-import { MAX_OPEN_MS } from './forwarding-probe.ts'
+import { MAX_OPEN_MS, isUntranslated } from './forwarding-probe.ts'
 
 interface Check {
   readonly connection: HalfOpenConnection
@@ -35,9 +35,8 @@ export class ForwardingChecker {
       const { ip, text, checkPort = 0 } = vip
       // A new port each time: the kernel remembers a connection without rules, and would not apply them later.
       const connection = new HalfOpenConnection(ip, checkPort)
-      // Without rules, the kernel now looks for the VIP itself.
       const isSilent = this.checks.isSilent(now, vip)
-      const isHidden = isSilent && findNeighbor(ip, addresses) !== 'incomplete'
+      const isHidden = isSilent && !isUntranslated(connection, findNeighbor(ip, addresses))
       this.#round.set(text, { connection, isHidden })
     }
     return this.checks.size < before

@@ -1,10 +1,15 @@
 /** Checks once whether this node forwards some VIPs, for ForwardingMonitor. */
 import { HalfOpenConnection } from '../../adapters/sockets/half-open-connection.ts'
 import { findNeighbor } from '../../adapters/sockets/neighbor-table.ts'
-import type { ForwardingResults } from '../../core/diagnosis/forwarding-monitor.ts'
+import type {
+  ForwardingResult,
+  ForwardingResults,
+} from '../../core/diagnosis/forwarding-monitor.ts'
+import type { Ip } from '../../core/net/ip.ts'
 import { isDirectlyConnected } from '../../core/net/links.ts'
 import type { LinkTable } from '../../core/net/links.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
+import type { NeighborState } from '../../core/wire/neighbor.ts'
 
 /** After 200 ms, the kernel would complete the connection, and the application notice it. */
 export const MAX_OPEN_MS = 150
@@ -28,19 +33,36 @@ export class ForwardingProbe {
 
   finish({ addresses }: Pick<LinkTable, 'addresses'>): ForwardingResults {
     const results = this.#open.map(({ vip: { ip, text }, connection }) => {
-      const isAnswered = connection.isAnswered()
-      const isRefused = connection.isRefused()
+      const result = readResult(connection, ip, addresses)
       connection.close()
-      // Without rules, the kernel sends the packet to a neighbor. Another node can answer there, and forward it.
-      const neighbor = findNeighbor(ip, addresses)
-      if (neighbor === 'incomplete') return [text, 'missing'] as const
-      if (neighbor === 'valid' || !isDirectlyConnected(ip, addresses)) {
-        return [text, 'unknown'] as const
-      }
-      return [text, isRefused ? 'refused' : isAnswered ? 'forwarded' : 'unanswered'] as const
+      return [text, result] as const
     })
     this.#open = []
     this.#closeAt = Infinity
     return results
   }
+}
+
+/**
+ * Without rules, the kernel looks for the address on the segment, and the SYN waits for that. The neighbor entry alone shows
+ * nothing: each packet of a client that kube-proxy does not translate, such as a ping, makes the same entry.
+ */
+export const isUntranslated = (
+  connection: HalfOpenConnection,
+  neighbor: NeighborState | undefined,
+): boolean => neighbor === 'incomplete' && connection.isQueued() && !connection.isAnswered()
+
+function readResult(
+  connection: HalfOpenConnection,
+  ip: Ip,
+  addresses: LinkTable['addresses'],
+): ForwardingResult {
+  const neighbor = findNeighbor(ip, addresses)
+  if (isUntranslated(connection, neighbor)) return 'missing'
+  // Another node can have got the SYN, and forwarded it.
+  if (neighbor === 'valid' || !isDirectlyConnected(ip, addresses)) return 'unknown'
+  if (connection.isRefused()) return 'refused'
+  if (connection.isAnswered()) return 'forwarded'
+  // Many packets of clients can have pushed the SYN out of the queue.
+  return neighbor === 'incomplete' ? 'unknown' : 'unanswered'
 }
