@@ -1,39 +1,74 @@
-/** Debian's kernel, for virtual machines of any architecture. */
-import { globSync, mkdirSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
+/** The kernels of Debian's releases, for virtual machines of any architecture. */
+import { existsSync, globSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { CACHE, locked } from '../../tools/host/cache.ts'
+import { unpackedPackages } from '../../tools/host/debian-packages.ts'
 import { ensureFiles } from '../../tools/host/packages.ts'
 import { must } from '../../tools/host/processes.ts'
-import { step } from '../../tools/host/progress.ts'
+import { DEBIAN_RELEASE } from './versions.ts'
 
-/** Unpacks the newest kernel and a static busybox into `folder`. */
-export async function unpackKernel(folder: string, architecture: string): Promise<void> {
-  const lists = join(folder, 'apt/lists')
-  const archives = join(folder, 'apt/archives')
-  for (const path of [lists, archives]) mkdirSync(join(path, 'partial'), { recursive: true })
-  // Lists in a separate folder: this machine keeps its own architectures.
-  const options = [
-    `APT::Architecture=${architecture}`,
-    `APT::Architectures::=${architecture}`,
-    `Dir::State::Lists=${lists}`,
-    `Dir::Cache=${join(folder, 'apt')}`,
-    'Dir::State::Status=/dev/null',
-    'APT::Sandbox::User=root',
-  ].flatMap((option) => ['-o', option])
-  await step(`downloading Debian's kernel for ${architecture}`, async () => {
-    await must(['apt-get', ...options, 'update', '-qq'])
-    // The package only depends on that of the newest version.
-    const depends = await must(['apt-cache', ...options, 'depends', `linux-image-${architecture}`])
-    const kernel = /Depends: (linux-image-\S+)/.exec(depends)?.[1]
-    if (kernel === undefined) throw new Error(`expected a kernel, got ${depends}`)
-    const download = ['apt-get', ...options, 'download', '-qq', kernel, 'busybox-static']
-    await must(download, { cwd: archives })
+export interface DebianKernel {
+  /** As `uname -r` prints it. */
+  readonly version: string
+  readonly image: string
+  /** Folder with `lib/modules/VERSION`, as `modprobe --dirname` needs it. */
+  readonly moduleRoot: string
+  /** A static one. */
+  readonly busybox: string
+}
+
+export async function debianKernel(release: string, architecture: string): Promise<DebianKernel> {
+  // This package only depends on that of the newest version. From Debian 14 on, that one depends on its parts.
+  const newest = `?reverse-depends(?exact-name(linux-image-${architecture}))`
+  const parts = ['base', 'binary', 'modules'].map((it) => `?name(^linux-${it}-)`).join()
+  const packages = [`?or(${newest},?and(?or(${parts}),?reverse-depends(${newest})))`]
+  const folder = await unpackedPackages({ release, architecture, packages })
+  const modules = fileIn(folder, '{usr/,}lib/modules/*')
+  const version = basename(modules)
+  const tools = await unpackedPackages({
+    release: DEBIAN_RELEASE,
+    architecture,
+    packages: ['busybox-static'],
   })
-  for (const file of readdirSync(archives).filter((name) => name.endsWith('.deb')))
-    await must(['dpkg-deb', '--extract', join(archives, file), folder])
+  return {
+    version,
+    image: existsSync(join(modules, 'vmlinuz'))
+      ? join(modules, 'vmlinuz')
+      : fileIn(folder, 'boot/vmlinuz-*'),
+    moduleRoot: await indexModules(modules, version),
+    busybox: fileIn(tools, '{usr/,}bin/busybox'),
+  }
+}
+
+/** Returns a folder with links to the modules, and with the index that the installation of a kernel writes. */
+async function indexModules(modules: string, version: string): Promise<string> {
+  await ensureFiles({ depmod: 'kmod' })
+  const root = join(CACHE, 'kernel-modules', version)
+  await locked(root, async () => {
+    if (existsSync(root)) return
+    const work = `${root}.indexing`
+    rmSync(work, { recursive: true, force: true })
+    const links = join(work, 'lib/modules', version)
+    mkdirSync(links, { recursive: true })
+    for (const name of readdirSync(modules)) symlinkSync(join(modules, name), join(links, name))
+    await must(['depmod', '--basedir', work, version])
+    renameSync(work, root)
+  })
+  return root
+}
+
+/** Returns the files of these modules, after those on which they depend. */
+export async function findModules(
+  { moduleRoot, version }: DebianKernel,
+  names: readonly string[],
+): Promise<string[]> {
+  const show = ['modprobe', '--show-depends', '--dirname', moduleRoot, '--set-version', version]
+  const lines = (await must([...show, '--all', ...names])).split('\n')
+  return [...new Set(lines.flatMap((line) => /^insmod (\S+)/.exec(line)?.[1] ?? []))]
 }
 
 /** Returns the only file that matches a pattern. */
-export function fileIn(folder: string, pattern: string): string {
+function fileIn(folder: string, pattern: string): string {
   const [file, ...others] = globSync(pattern, { cwd: folder })
   if (file === undefined || others.length > 0) throw new Error(`expected one ${pattern}`)
   return join(folder, file)

@@ -1,27 +1,22 @@
 /**
- * Runs a program with Debian's kernel, which has modules that the kernel of this machine may lack. The virtual machine is
- * emulated in software, so it is many times slower. It sees the files of this machine; its changes to them are lost.
+ * Runs a program with the kernel of a release of Debian, which is older than that of this machine, or has modules that it lacks.
+ * The virtual machine is emulated in software, so it is many times slower. It has no network. It sees the files of this machine;
+ * its changes to them are lost.
  */
-import {
-  copyFileSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readlinkSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import { archive, fileIn, unpackKernel } from './debian-kernel.ts'
 import { ensureFiles } from '../../tools/host/packages.ts'
 import { must } from '../../tools/host/processes.ts'
 import { step } from '../../tools/host/progress.ts'
+import { archive, debianKernel, findModules } from './debian-kernel.ts'
+import type { DebianKernel } from './debian-kernel.ts'
+import { DEBIAN_RELEASE } from './versions.ts'
 
 interface Program {
   readonly argv: readonly string[]
-  /** Kernel modules that it needs. */
-  readonly modules: readonly string[]
+  /** Such as `bullseye`. */
+  readonly release?: string
 }
 
 interface Outcome {
@@ -31,13 +26,13 @@ interface Outcome {
   readonly output: string
 }
 
-/** For the files of this machine. */
+/** For the files of this machine. The kernel loads all others when it needs them. */
 const FILE_MODULES = ['virtio_pci', '9pnet_virtio', '9p', 'overlay']
 
 const quote = (word: string): string => `'${word.replaceAll("'", String.raw`'\''`)}'`
 
 /** Every kernel has its own. Mounts on top of those of this machine disappear. */
-const KERNEL_FOLDERS = ['proc', 'sys', 'dev']
+const KERNEL_FOLDERS = ['proc', 'sys', 'dev', 'run']
 
 /** Returns the shell commands that create the root folder of the program. */
 const mountFolders = (): string =>
@@ -53,7 +48,7 @@ const mountFolders = (): string =>
     .join('\n')
 
 /** Runs as the first process. `modules`: in the order in which they depend on each other. */
-const init = (argv: readonly string[], modules: readonly string[]) => `#!/bin/busybox sh
+const init = (kernel: DebianKernel, modules: readonly string[]) => `#!/bin/busybox sh
 for name in ${modules.join(' ')}; do busybox insmod /modules/$name; done
 busybox mount -t 9p -o trans=virtio,version=9p2000.L,msize=512000,cache=loose,ro files /files
 busybox mount -t tmpfs tmpfs /changes
@@ -64,41 +59,39 @@ ${mountFolders()}
 busybox mount -t proc proc /root/proc
 busybox mount -t sysfs sysfs /root/sys
 busybox mount -t devtmpfs dev /root/dev
-export PATH=${quote(process.env['PATH'] ?? '')} HOME=/root
-busybox chroot /root ${argv.map(quote).join(' ')} 2>&1
-echo "exit code $?"
-busybox reboot -f
+busybox mkdir -p /root/usr/lib/modules
+busybox mount -o bind ${quote(`/root${kernel.moduleRoot}/lib/modules`)} /root/usr/lib/modules
+busybox cp /bin/busybox /program /root/run/
+exec busybox switch_root /root /run/busybox sh /run/program
 `
 
-export async function runWithDebianKernel({ argv, modules }: Program): Promise<Outcome> {
-  await ensureFiles({ 'qemu-system-x86_64': 'qemu-system-x86', depmod: 'kmod' })
+const program = (argv: readonly string[]) => `
+export PATH=${quote(process.env['PATH'] ?? '')} HOME=${quote(process.env['HOME'] ?? '/root')}
+cd ${quote(process.cwd())}
+${argv.map(quote).join(' ')} 2>&1
+echo "exit code $?"
+/run/busybox reboot -f
+`
+
+export async function runWithDebianKernel({
+  argv,
+  release = DEBIAN_RELEASE,
+}: Program): Promise<Outcome> {
+  await ensureFiles({ 'qemu-system-x86_64': 'qemu-system-x86' })
+  const kernel = await debianKernel(release, 'amd64')
   const folder = mkdtempSync(join(tmpdir(), 'bellwether-machine-'))
   try {
-    const debian = join(folder, 'debian')
-    await unpackKernel(debian, 'amd64')
-    const root = join(folder, 'root')
-    for (const name of ['bin', 'modules', 'files', 'changes', 'merged', 'root']) {
-      mkdirSync(join(root, name), { recursive: true })
-    }
-    copyFileSync(fileIn(debian, '{usr/,}bin/busybox'), join(root, 'bin/busybox'))
-    const files = await findModules(debian, [...FILE_MODULES, ...modules])
-    for (const file of files) copyFileSync(file, join(root, 'modules', basename(file)))
-    const script = init(
-      argv,
-      files.map((file) => basename(file)),
-    )
-    writeFileSync(join(root, 'init'), script, { mode: 0o755 })
-    const memory = join(folder, 'root.cpio')
-    await archive(root, memory)
+    const memory = await writeFirstFileSystem(folder, kernel, argv)
     const command = [
       // Ends with this process, also if that is killed.
       ...['setpriv', '--pdeathsig', 'KILL', 'qemu-system-x86_64'],
-      ...['-machine', 'q35', '-cpu', 'max', '-smp', '2', '-m', '2048', '-nic', 'none'],
-      ...['-nographic', '-no-reboot', '-kernel', fileIn(debian, 'boot/vmlinuz-*')],
-      ...['-initrd', memory, '-append', 'console=ttyS0 panic=-1 quiet'],
+      // Vector instructions and the defenses against speculation are slow in an emulator.
+      ...['-machine', 'q35', '-cpu', 'Westmere', '-smp', '1', '-m', '2048', '-nic', 'none'],
+      ...['-nographic', '-no-reboot', '-kernel', kernel.image, '-initrd', memory],
+      ...['-append', 'console=ttyS0 panic=-1 quiet mitigations=off norandmaps nokaslr'],
       ...['-virtfs', 'local,path=/,mount_tag=files,security_model=none,readonly=on'],
     ]
-    const output = await step("running a program with Debian's kernel", () => must(command))
+    const output = await step(`running a program on Linux ${kernel.version}`, () => must(command))
     const code = /^exit code (\d+)/m.exec(output)?.[1]
     return { code: code === undefined ? undefined : Number(code), output }
   } finally {
@@ -106,11 +99,23 @@ export async function runWithDebianKernel({ argv, modules }: Program): Promise<O
   }
 }
 
-/** Returns the files of these modules, after those on which they depend. */
-async function findModules(debian: string, names: readonly string[]): Promise<string[]> {
-  const version = basename(fileIn(debian, 'lib/modules/*'))
-  await must(['depmod', '--basedir', debian, version])
-  const show = ['modprobe', '--show-depends', '--dirname', debian, '--set-version', version]
-  const lines = (await must([...show, '--all', ...names])).split('\n')
-  return [...new Set(lines.flatMap((line) => /^insmod (\S+)/.exec(line)?.[1] ?? []))]
+/** Returns the path of the archive. */
+async function writeFirstFileSystem(
+  folder: string,
+  kernel: DebianKernel,
+  argv: readonly string[],
+): Promise<string> {
+  const root = join(folder, 'root')
+  for (const name of ['bin', 'modules', 'files', 'changes', 'merged', 'root']) {
+    mkdirSync(join(root, name), { recursive: true })
+  }
+  copyFileSync(kernel.busybox, join(root, 'bin/busybox'))
+  const files = await findModules(kernel, FILE_MODULES)
+  for (const file of files) copyFileSync(file, join(root, 'modules', basename(file)))
+  const names = files.map((file) => basename(file))
+  writeFileSync(join(root, 'init'), init(kernel, names), { mode: 0o755 })
+  writeFileSync(join(root, 'program'), program(argv))
+  const file = join(folder, 'root.cpio')
+  await archive(root, file)
+  return file
 }

@@ -13,7 +13,6 @@ else {
   test("netns/bgp-vrf: sessions in a VRF, with Debian's kernel", async () => {
     const { code, output } = await runWithDebianKernel({
       argv: [process.execPath, fileURLToPath(new URL('bgp-vrf.ts', import.meta.url))],
-      modules: ['vrf', 'veth', 'bridge'],
     })
     assert.equal(code, 0, output)
   })

@@ -4,8 +4,9 @@
  */
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { archive, fileIn, unpackKernel } from '../lab/debian-kernel.ts'
+import { basename, join } from 'node:path'
+import { archive, debianKernel, findModules } from '../lab/debian-kernel.ts'
+import { DEBIAN_RELEASE } from '../lab/versions.ts'
 import { ensureFiles } from '../../tools/host/packages.ts'
 import { must } from '../../tools/host/processes.ts'
 import { Running } from '../lab/running.ts'
@@ -38,19 +39,19 @@ export class Arm64Machine {
   /** Installs the emulator, and copies the files of the image. Needs the network of the host. */
   async prepare(image: string): Promise<void> {
     await ensureFiles({ 'qemu-system-aarch64': 'qemu-system-arm' })
-    await unpackKernel(join(this.#folder, 'debian'), 'arm64')
+    await debianKernel(DEBIAN_RELEASE, 'arm64')
     await archive(image, join(this.#folder, 'image.cpio'))
   }
 
   /** Boots. `files`: additional files by path; `programs`: shell commands that run side by side. */
   async start(files: ReadonlyMap<string, string>, programs: readonly string[]): Promise<void> {
-    const debian = join(this.#folder, 'debian')
+    const kernel = await debianKernel(DEBIAN_RELEASE, 'arm64')
     const root = join(this.#folder, 'root')
     for (const name of ['bin', 'modules', 'proc', 'sys', 'dev', 'tmp'])
       mkdirSync(join(root, name), { recursive: true })
-    copyFileSync(fileIn(debian, '{usr/,}bin/busybox'), join(root, 'bin/busybox'))
-    for (const name of MODULES)
-      copyFileSync(fileIn(debian, `lib/modules/**/${name}.ko`), join(root, `modules/${name}.ko`))
+    copyFileSync(kernel.busybox, join(root, 'bin/busybox'))
+    for (const file of await findModules(kernel, MODULES))
+      copyFileSync(file, join(root, 'modules', basename(file)))
     writeFileSync(join(root, 'init'), init(programs), { mode: 0o755 })
     for (const [path, text] of files) writeFileSync(join(root, path), text)
     await archive(root, join(this.#folder, 'root.cpio'))
@@ -64,7 +65,7 @@ export class Arm64Machine {
       // Ends with this process, also if that is killed.
       ...['setpriv', '--pdeathsig', 'KILL', 'qemu-system-aarch64'],
       ...['-machine', 'virt', '-cpu', 'cortex-a72', '-smp', '2', '-m', '2048'],
-      ...['-nographic', '-no-reboot', '-kernel', fileIn(debian, 'boot/vmlinuz-*')],
+      ...['-nographic', '-no-reboot', '-kernel', kernel.image],
       ...['-initrd', memory, '-append', 'console=ttyAMA0 panic=-1'],
       ...['-netdev', 'tap,id=net,ifname=tap0,script=no,downscript=no'],
       ...['-device', `virtio-net-device,netdev=net,mac=${MACHINE_MAC}`],
