@@ -20,7 +20,7 @@ import {
 } from './tables.ts'
 import type { Chain, Elements, Family, Part } from './tables.ts'
 import type { Marks } from './tee-rules.ts'
-import { NODES_MAP, unknownChain } from './unknown-chain.ts'
+import { NODES_MAP, NODE_MACS, unknownChain } from './unknown-chain.ts'
 
 /** Refused by a kernel without `dup`. */
 export const DUP_CHECK = FAMILIES.map(
@@ -93,6 +93,12 @@ function movedElements(family: Family, table: ForwardingTable, marks?: Marks): E
   }
   return [
     ...maps(NODES_MAP, 'ether_addr', senders),
+    {
+      kind: 'set',
+      name: NODE_MACS,
+      type: 'type ether_addr; flags timeout;',
+      values: senders.map(([mac]) => `${mac} timeout ${LIFETIME_S}s`),
+    },
     interfaceSet('interfaces', table.interfaces),
     addressSet(family, 'addresses', vips),
     addressSet(family, 'udp-flows', udpVips),

@@ -11,6 +11,7 @@
 import { FAMILIES, TABLE, isOf, replaceElements } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
 import type { Marks } from './tee-rules.ts'
+import { NODE_MACS } from './unknown-chain.ts'
 
 /** Contents of the datagram. */
 export const TEST_PAYLOAD = 'bellweth'
@@ -30,7 +31,7 @@ export function testChains({ family }: Family, marks?: Marks): Chain[] {
   const send = marks
     ? 'meta mark set udp dport map @tested-marks accept'
     : 'dup to udp dport map @tested drop'
-  const isTest = `${IS_TEST} ${family} saddr ${source} ether saddr @nodes`
+  const isTest = `${IS_TEST} ${family} saddr ${source} ether saddr @${NODE_MACS}`
   return [
     {
       name: 'send-tests',

@@ -13,6 +13,8 @@ import type { Marks } from './tee-rules.ts'
 
 /** Address of each node by its MAC. */
 export const NODES_MAP = 'nodes'
+/** Its keys. Before Linux 6.5, a rule cannot use a map as a set. */
+export const NODE_MACS = 'node-macs'
 /**
  * The TTL says how far a packet has come: the nodes are asked with these values. Each copy has one less, so the asked node gets
  * the value - 1, and what it returns arrives with the value - 2. The last ones suffice for a pod on a third node.
@@ -50,7 +52,7 @@ export function unknownChain(
   { prefix, key }: Lookup,
   marks?: Marks,
 ): Chain {
-  const isFromNode = `ether saddr @${NODES_MAP}`
+  const isFromNode = `ether saddr @${NODE_MACS}`
   const toSender = forwardBy(NODES_MAP, 'ether saddr', marks)
   const ask = (i: number) => {
     const map = `${prefix}${FORWARDING_MAPS[i]}`
