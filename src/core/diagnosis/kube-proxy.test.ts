@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { KubeProxy, explainProxyMode, hasProxyRules } from './kube-proxy.ts'
+import { KubeProxy, hasProxyRules } from './kube-proxy.ts'
 import type { ProxyResponse } from './kube-proxy.ts'
 
 const nftables = { mode: 'nftables' }
@@ -57,10 +57,3 @@ for (const [what, chains, expected] of [
     assert.equal(hasProxyRules(chains), expected)
   })
 }
-
-test('diagnosis/kube-proxy: only some of its modes prevent the connection filter', () => {
-  assert.match(explainProxyMode('ipvs') ?? '', /mode "ipvs"/)
-  for (const state of [undefined, 'nftables', 'iptables', 'replaced', 'notResponding']) {
-    assert.equal(explainProxyMode(state), undefined)
-  }
-})

@@ -58,9 +58,3 @@ export class KubeProxy {
 /** `chains`: output of `nft list chains`. Only kube-proxy creates this table and this chain, not the kubelet. */
 export const hasProxyRules = (chains: string): boolean =>
   /^table ip6? kube-proxy |^\s*chain KUBE-SERVICES /m.test(chains)
-
-/** Returns why the connection filter has no effect although kube-proxy works. */
-export const explainProxyMode = (state: ProxyState | undefined): string | undefined =>
-  state === undefined || ['iptables', 'nftables', REPLACED, NOT_RESPONDING].includes(state)
-    ? undefined
-    : `kube-proxy runs in mode "${state}", in which a client stays at its endpoint when it tries again. Use the mode nftables or iptables`

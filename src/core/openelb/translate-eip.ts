@@ -98,7 +98,7 @@ function buildAdvertisement({ name, labels, spec }: Eip, notes: Notes): Translat
   if (protocol === 'bgp') return build('BGPAdvertisement', {})
   if (protocol === 'vip') {
     const message =
-      'announced by ARP and NDP like layer2; no interface has the address, so that ping works only with kube-proxy in IPVS mode'
+      'announced by ARP and NDP like layer2; no interface has the address, so that ping works only with the connection filter'
     notes.add('different', 'spec.protocol', message, 'spec.ipAddressPools')
   }
   const anyInterface = device === '' || device.startsWith('can_reach:')

@@ -55,6 +55,12 @@ const problems = (changes: Partial<ClusterEnvironment>, parts: Parts = {}): stri
     .filter(({ status }) => status !== 'ok')
     .map(({ name, status, text }) => `${name} ${status}: ${text}`)
 
+test('doctor: IPVS with strictARP is ok, and has one sentence about its limit', () => {
+  const kubeProxy = { value: parseKubeProxy({ mode: 'ipvs', ipvs: { strictARP: true } }) }
+  const [, check] = runDoctor(healthy(), { ...HEALTHY, kubeProxy })
+  assert.match(`${check?.status} ${check?.text}`, /^ok mode ipvs, strictARP true: new connections/)
+})
+
 test('doctor: all checks of a healthy cluster are ok, with a text', () => {
   assert.deepEqual(problems({}), [])
   assert.ok(runDoctor(healthy(), HEALTHY).every(({ text }) => text !== ''))
@@ -279,7 +285,7 @@ const CASES: readonly (readonly [
     'a connection filter without effect',
     {},
     /^connection filter error: ConnectionFilterInactive, reported by w1$/,
-    { views: withProblem('ConnectionFilterInactive', 'mode ipvs') },
+    { views: withProblem('ConnectionFilterInactive', 'its container does not work') },
   ],
   [
     'a blocked gossip port',

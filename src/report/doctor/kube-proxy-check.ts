@@ -7,6 +7,9 @@ import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { ClusterEnvironment, KubeProxy } from './environment.ts'
 import { checkValue } from './environment-checks.ts'
 
+/** A client stays at its endpoint when it tries again, so the connection filter has no effect. */
+const NO_FILTER = 'new connections to pods of a dead node are not sent to other pods at once'
+
 export function checkKubeProxy(environment: ClusterEnvironment, index: SnapshotIndex): Findings {
   const problems = index.networkProblems
   const failed = problems.filter(({ reason }) => reason === 'KubeProxyNotResponding')
@@ -34,9 +37,7 @@ export function checkKubeProxy(environment: ClusterEnvironment, index: SnapshotI
   }
   const cilium = environment.ciliumConfig.value
   if (replaced.length > 0 || cilium?.['kube-proxy-replacement'] === 'true') {
-    const text =
-      'replaced by another program: new connections to pods of a dead node are not sent to other pods at once'
-    return ok(text)
+    return ok(`replaced by another program: ${NO_FILTER}`)
   }
   const mode = known.find(({ kubeProxy }) => kubeProxy !== NOT_RESPONDING)?.kubeProxy
   return checkValue(environment.kubeProxy, (proxy) => checkConfiguration(proxy, mode))
@@ -53,7 +54,8 @@ function checkConfiguration(proxy: KubeProxy | undefined, reportedMode?: string)
   }
   const { mode, strictARP } = proxy
   const text = `mode ${mode === '' ? 'iptables (default)' : mode}, strictARP ${strictARP}`
-  if (mode !== 'ipvs' || strictARP) return ok(text)
+  if (mode !== 'ipvs') return ok(text)
+  if (strictARP) return ok(`${text}: ${NO_FILTER}`)
   return error(
     `${text}: every node answers ARP for every Service address`,
     'set ipvs.strictARP to true: kubectl -n kube-system edit configmap kube-proxy, then kubectl -n kube-system rollout restart daemonset kube-proxy',

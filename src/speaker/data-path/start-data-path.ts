@@ -79,7 +79,7 @@ export function startDataPath(deps: SpeakerDeps, context: DataPathContext): Data
       updateCanServe()
     },
   })
-  const filterClient = filter && startFilterClient(deps, context, filter, kubeProxy)
+  const filterClient = filter && startFilterClient(deps, context, filter)
   const forwardingClient = startForwarding(deps, context.table, filter, {
     onPrepared: () => threads.toGossip({ kind: 'prepared' }),
     onProblem: (detail) => diagnosis.setProblem('ConnectionForwardingInactive', detail),
@@ -110,7 +110,6 @@ function startFilterClient(
   { clock, options: { deadNodes, bindPort } }: SpeakerDeps,
   { table, diagnosis }: DataPathContext,
   filter: ConnectionFilter,
-  kubeProxy: KubeProxy,
 ): FilterClient | undefined {
   if (deadNodes !== 'protect') return undefined
   const addressesOf = (node: string) => (table.nodes.get(node)?.addresses ?? []).map(formatIp)
@@ -127,7 +126,6 @@ function startFilterClient(
     async probeNode(node) {
       return (await Promise.all(addressesOf(node).map(probeAddress))).includes(true)
     },
-    getProxyState: () => kubeProxy.state,
     onProblem: (detail) => diagnosis.setProblem('ConnectionFilterInactive', detail),
   })
 }

@@ -28,7 +28,7 @@ function setUp() {
   const clock = new FakeClock()
   const sent: string[] = []
   const problems: (string | undefined)[] = []
-  const state = { mode: 'nftables', answering: false, error: '' }
+  const state = { answering: false, error: '' }
   const client = new FilterClient({
     clock,
     setAddresses(addresses) {
@@ -36,7 +36,6 @@ function setUp() {
       sent.push(addresses.join())
       return Promise.resolve(7)
     },
-    getProxyState: () => state.mode,
     probeNode: () => Promise.resolve(state.answering),
     addressesOf: () => [],
     onProblem: (detail) => problems.push(detail),
@@ -82,10 +81,6 @@ test('speaker/filter-client: reports why the filter has no effect, before a node
     await clock.advance(60_000)
     return problems.at(-1)
   }
-  assert.equal(await problemAfterCheck(), undefined)
-  state.mode = 'ipvs'
-  assert.match((await problemAfterCheck()) ?? '', /mode "ipvs"/)
-  state.mode = 'replaced'
   assert.equal(await problemAfterCheck(), undefined)
   state.error = 'connect ENOENT'
   assert.match((await problemAfterCheck()) ?? '', /does not work: connect ENOENT/)

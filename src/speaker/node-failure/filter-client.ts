@@ -5,8 +5,6 @@
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { ADDRESS_TIMEOUT_S } from '../../core/data-path/dead-endpoints.ts'
-import { explainProxyMode } from '../../core/diagnosis/kube-proxy.ts'
-import type { ProxyState } from '../../core/diagnosis/kube-proxy.ts'
 import {
   filteredNodes,
   findFilteredAddresses,
@@ -31,7 +29,6 @@ const FIRST_CHECK_MS = ADDRESS_TIMEOUT_S * 1000
 
 export interface FilterClientDeps extends Pick<ConnectionFilter, 'setAddresses'> {
   readonly clock: Clock
-  readonly getProxyState: () => ProxyState | undefined
   /** Returns whether the kernel of the node answers. */
   readonly probeNode: (node: string) => Promise<boolean>
   /** Returns the addresses of a Node object. */
@@ -100,7 +97,7 @@ export class FilterClient {
   }
 
   async #update(): Promise<void> {
-    const { setAddresses, addressesOf, getProxyState, onProblem } = this.#deps
+    const { setAddresses, addressesOf, onProblem } = this.#deps
     const nodes = filteredNodes(this.#dead, this.#answering)
     const dead = new Map(this.#dead.nodes.map(({ node }) => [node, addressesOf(node)]))
     const addresses = findFilteredAddresses(this.#slices.values(), nodes, dead, this.#longDead)
@@ -108,7 +105,7 @@ export class FilterClient {
       const droppedPackets = await setAddresses(addresses)
       if (this.#view.addresses === 0 && addresses.length > 0) this.#timer.setDelay(REFRESH_MS)
       this.#view = { addresses: addresses.length, droppedPackets }
-      onProblem(explainProxyMode(getProxyState()))
+      onProblem(undefined)
     } catch (error) {
       onProblem(
         `its container does not work: ${error instanceof Error ? error.message : String(error)}`,
