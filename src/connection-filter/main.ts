@@ -6,21 +6,21 @@
  *   node connection-filter.js SOCKET
  */
 import { once } from 'node:events'
+import { systemClock } from '../adapters/process/clock.ts'
 import { createLog } from '../adapters/process/log.ts'
 import { stopSignal } from '../adapters/process/stop-signal.ts'
-import { DeadEndpoints } from './dead-endpoints.ts'
-import { MovedConnections } from './moved-connections.ts'
+import { startDataPath } from './data-path.ts'
 import { serveConnectionFilter } from './server.ts'
 
 const [path = '/run/bellwether/connection-filter.sock'] = process.argv.slice(2)
 const log = createLog('info', 'connection-filter')
 const stop = stopSignal()
-const deadEndpoints = new DeadEndpoints(log)
-const server = await serveConnectionFilter(path, deadEndpoints, new MovedConnections())
+const dataPath = startDataPath(systemClock, log)
+const server = await serveConnectionFilter(path, dataPath)
 log.info('started', { path })
 
 if (!stop.aborted) await once(stop, 'abort')
 log.info('stopping')
 server.close()
-await deadEndpoints.setAddresses([])
+await dataPath.deadEndpoints.setAddresses([])
 process.exit()

@@ -24,8 +24,8 @@ import { removeTeeRules, setTeeRules } from './tee-rules.ts'
 export class MovedConnections {
   /** Undefined: the kernel has `dup`. */
   #marks: Marks | undefined = new Marks()
-  readonly #buckets = new BucketElements()
-  readonly #ingress = new IngressRules()
+  #buckets = new BucketElements()
+  #ingress = new IngressRules()
   #lastChange: Promise<unknown> = Promise.resolve()
 
   /** Replaces all routes; null: removes the rules. Rejects if `nft` fails. */
@@ -50,6 +50,12 @@ export class MovedConnections {
   async readRoutes(): Promise<StoredRoutes> {
     const lists = await Promise.all(LIST_TABLES.map((args) => runTool('nft', args)))
     return parseStoredRoutes(lists.map(({ output }) => output))
+  }
+
+  /** Another program has changed the tables: the next `setTable` writes everything. */
+  forgetKernel(): void {
+    this.#buckets = new BucketElements()
+    this.#ingress = new IngressRules()
   }
 
   #inTurn<T>(change: () => Promise<T>): Promise<T> {

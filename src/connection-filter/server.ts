@@ -14,29 +14,25 @@ import { rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { forwardingTable } from '../core/data-path/forwarding-table.ts'
-import { buildOwnAddresses, ownAddresses } from '../core/data-path/own-addresses.ts'
+import { ownAddresses } from '../core/data-path/own-addresses.ts'
 import { hasProxyRules } from '../core/diagnosis/kube-proxy.ts'
 import { formatIp, parseIp } from '../core/net/ip.ts'
 import type { Ip } from '../core/net/ip.ts'
-import type { DeadEndpoints } from './dead-endpoints.ts'
-import type { MovedConnections } from './moved-connections.ts'
+import type { DataPath } from './data-path.ts'
 import { countOpenConnections } from './open-connections.ts'
-import { runScript, runTool } from './run-tool.ts'
+import { runTool } from './run-tool.ts'
 
 /** More than 10,000 addresses. */
 const MAX_REQUEST_BYTES = 1 << 22
 
-export async function serveConnectionFilter(
-  path: string,
-  deadEndpoints: DeadEndpoints,
-  movedConnections: MovedConnections,
-): Promise<Server> {
+export async function serveConnectionFilter(path: string, dataPath: DataPath): Promise<Server> {
+  const { deadEndpoints, movedConnections } = dataPath
   const handle = async (request: IncomingMessage): Promise<unknown> => {
     switch (`${request.method} ${request.url}`) {
       case 'PUT /':
         return deadEndpoints.setAddresses(parseAddresses(await readBody(request)))
       case 'PUT /forwarding':
-        return movedConnections.setTable(
+        return dataPath.forwarding.set(
           forwardingTable.nullable().parse(JSON.parse(await readBody(request))),
         )
       case 'GET /forwarding':
@@ -44,7 +40,7 @@ export async function serveConnectionFilter(
       case 'POST /network-test':
         return movedConnections.testNodes(parseAddresses(await readBody(request)).map(formatIp))
       case 'PUT /own-addresses':
-        return runScript(buildOwnAddresses(ownAddresses.parse(JSON.parse(await readBody(request)))))
+        return dataPath.ownAddresses.set(ownAddresses.parse(JSON.parse(await readBody(request))))
       case 'GET /kube-proxy':
         return hasProxyRules((await runTool('nft', ['list', 'chains'])).output)
       case 'POST /connections':

@@ -279,6 +279,10 @@ export const LOG_EVENTS = {
   connectionFilter: {
     warn: {
       'conntrack-delete-failed': 'connections that began before the filter may fail. See `error`',
+      'rules-restored':
+        'another program has deleted the rules of this `part`, for example by `nft flush ruleset`; they are back. Let your firewall flush only its own tables',
+      'rules-restore-failed':
+        'deleted rules were not written again; retried within a minute. See `error`',
     },
     info: {
       'endpoints-filtered':

@@ -5,10 +5,12 @@ import type { OwnAddresses } from '../../src/core/data-path/own-addresses.ts'
 import { run } from '../../tools/host/processes.ts'
 import type { Running } from '../lab/running.ts'
 import { until } from '../lab/until.ts'
+import { AllNodesSpeakers } from './all-nodes-speakers.ts'
 import { NODES, VIPS, addressesOf, exec, inHost, macOf } from './forwarding-network.ts'
 import type { Node } from './forwarding-network.ts'
 import {
   createNodes,
+  filters,
   histories,
   move,
   reset,
@@ -283,4 +285,29 @@ test('netns/data-path: an administrator reads the reason of each rule', async ()
     rules.filter((rule) => !/ comment "[^"]{5,}"$/.test(rule)),
     [],
   )
+})
+
+test('netns/data-path: the rules come back without the speaker when another program flushes them', async () => {
+  await AllNodesSpeakers.start('a')
+  await own('a', { addresses: Object.values(VIPS) })
+  const listRules = async () => {
+    const tables = ['ip', 'ip6', 'netdev'].map((it) =>
+      exec('a', 'nft', '-s', 'list', 'table', it, 'bellwether'),
+    )
+    // Without the times, in any order.
+    const text = (await Promise.all(tables)).join().replaceAll(/expires \w+/g, '')
+    return text
+      .split(/[\s,]+/)
+      .sort()
+      .join(' ')
+  }
+  const before = await listRules()
+  // Once as it is, and once with a firewall that has saved an empty table of this name.
+  for (const after of ['', 'add table ip bellwether\nadd table ip6 bellwether']) {
+    const restores = () => filters.get('a')?.stdout.split('rules-restored').length ?? 0
+    const count = restores()
+    await nft('a', `flush ruleset\n${after}`)
+    await until('the rules', () => restores() === count + 2, { everyMs: 50 })
+    assert.equal(await listRules(), before)
+  }
 })

@@ -1,14 +1,15 @@
-/** Sockets for rtnetlink(7). */
+/** Sockets for netlink(7). */
 import { ERRNO, SOCK_CLOEXEC, bind, must, recvfrom, setReceiveBuffer, socket } from './libc.ts'
 
 const AF_NETLINK = 16
 const SOCK_RAW = 3
 const NETLINK_ROUTE = 0
+export const NETLINK_NETFILTER = 12
 const RECEIVE_BUFFER_BYTES = 1 << 20
 
 /** `groups`: of notifications. */
-export function openNetlink(groups: number): number {
-  const fd = must(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), 'socket(AF_NETLINK)')
+export function openNetlink(groups: number, protocol = NETLINK_ROUTE): number {
+  const fd = must(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol), 'socket(AF_NETLINK)')
   setReceiveBuffer(fd, RECEIVE_BUFFER_BYTES)
   must(bind(fd, netlinkAddress(groups)), 'bind(AF_NETLINK)')
   return fd

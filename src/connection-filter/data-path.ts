@@ -1,0 +1,46 @@
+/** The parts of the data path of this node (core/data-path/tables.ts). */
+import type { ForwardingTable } from '../core/data-path/forwarding-table.ts'
+import { buildOwnAddresses } from '../core/data-path/own-addresses.ts'
+import type { OwnAddresses } from '../core/data-path/own-addresses.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { Log } from '../ports/log.ts'
+import { DeadEndpoints } from './dead-endpoints.ts'
+import { MovedConnections } from './moved-connections.ts'
+import { PartWriter } from './part-writer.ts'
+import { runScript } from './run-tool.ts'
+import { openTableHandles } from './table-handles.ts'
+
+const CHECK_INTERVAL_MS = 2000
+
+export interface DataPath {
+  readonly deadEndpoints: DeadEndpoints
+  readonly movedConnections: MovedConnections
+  readonly forwarding: PartWriter<ForwardingTable | null>
+  readonly ownAddresses: PartWriter<OwnAddresses>
+}
+
+export function startDataPath(clock: Clock, log: Log): DataPath {
+  const common = { clock, log, readHandles: openTableHandles() }
+  const movedConnections = new MovedConnections()
+  const forwarding = new PartWriter<ForwardingTable | null>({
+    ...common,
+    part: 'connection forwarding',
+    write(table, isLost) {
+      if (isLost) movedConnections.forgetKernel()
+      return movedConnections.setTable(table)
+    },
+  })
+  const ownAddresses = new PartWriter<OwnAddresses>({
+    ...common,
+    part: 'pings, closed ports and egress',
+    write: (own) => runScript(buildOwnAddresses(own)),
+  })
+  // The speaker repeats dead endpoints every few seconds anyway.
+  const check = () => {
+    void ownAddresses.restore()
+    void forwarding.restore()
+    clock.after(CHECK_INTERVAL_MS, check)
+  }
+  check()
+  return { deadEndpoints: new DeadEndpoints(log), movedConnections, forwarding, ownAddresses }
+}
