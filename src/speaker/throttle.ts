@@ -12,6 +12,7 @@ const MIN_PAUSE_MS = 1
 export class Throttle {
   readonly #clock: Clock
   readonly #restFactor: number
+  readonly #maxPauseMs: number
   readonly #work: () => void | Promise<void>
   readonly #timer: DeadlineTimer
   #busy = false
@@ -20,11 +21,17 @@ export class Throttle {
 
   /**
    * `restFactor`: length of the pause, as a multiple of the duration of the work. A promise of `work` includes the time that
-   * other threads need for the result.
+   * other threads need for the result. `maxPauseMs`: for work that may also wait for a program that does not run.
    */
-  constructor(clock: Clock, restFactor: number, work: () => void | Promise<void>) {
+  constructor(
+    clock: Clock,
+    restFactor: number,
+    work: () => void | Promise<void>,
+    maxPauseMs = Infinity,
+  ) {
     this.#clock = clock
     this.#restFactor = restFactor
+    this.#maxPauseMs = maxPauseMs
     this.#work = work
     this.#timer = new DeadlineTimer(clock, () => this.#resume())
   }
@@ -50,7 +57,7 @@ export class Throttle {
   }
 
   #pause(startedAt: number): void {
-    const pauseMs = (this.#clock.now() - startedAt) * this.#restFactor
+    const pauseMs = Math.min((this.#clock.now() - startedAt) * this.#restFactor, this.#maxPauseMs)
     if (pauseMs < MIN_PAUSE_MS) this.#resume()
     else this.#timer.setDelay(pauseMs)
   }

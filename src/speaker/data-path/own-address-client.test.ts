@@ -38,3 +38,36 @@ test('speaker/own-address-client: sends changes at once, and all again before th
   await clock.advance(180_000)
   assert.equal(sent.length, 5)
 })
+
+test('speaker/own-address-client: a slow answer does not delay the next change', async () => {
+  const clock = new FakeClock()
+  const sent: string[] = []
+  let announced = ['10.0.0.1']
+  const trigger = sendOwnAddresses({
+    clock,
+    read: () => ({
+      announced,
+      routes: [],
+      nodeAddresses: [],
+      interfaces: [],
+      egress: [],
+      cluster: [],
+    }),
+    async send({ addresses }) {
+      if (clock.now() < startedAt + 5000) {
+        await new Promise<void>((resolve) => clock.after(5000, resolve))
+        throw new Error('no answer within 5 s')
+      }
+      sent.push(addresses.join())
+    },
+    onResult: () => undefined,
+  })
+  const startedAt = clock.now()
+  trigger()
+  await clock.advance(5000 + 2000)
+  assert.deepEqual(sent, ['10.0.0.1'])
+  announced = ['10.0.0.2']
+  trigger()
+  await flushPromises()
+  assert.deepEqual(sent, ['10.0.0.1', '10.0.0.2'])
+})

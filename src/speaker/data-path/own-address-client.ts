@@ -13,9 +13,11 @@ import { Throttle } from '../throttle.ts'
 
 const REFRESH_MS = (OWN_LIFETIME_S * 1000) / 3
 /** The container may start later than the speaker. */
-const RETRY_MS = 5000
-/** Uses at most a tenth of a processor. */
+const RETRY_MS = 2000
+/** Usually uses at most a tenth of a processor. */
 const REST_FACTOR = 9
+/** A slow answer must not delay the next change for long. */
+const MAX_REST_MS = 1000
 
 export interface OwnAddressClientDeps {
   readonly clock: Clock
@@ -42,7 +44,7 @@ export function sendOwnAddresses(deps: OwnAddressClientDeps): () => void {
       onResult(error)
     }
   }
-  const updates = new Throttle(clock, REST_FACTOR, update)
+  const updates = new Throttle(clock, REST_FACTOR, update, MAX_REST_MS)
   const timer = new DeadlineTimer(clock, () => {
     sent = undefined
     updates.trigger()
