@@ -51,6 +51,7 @@ export class MessageHandler {
         return sharedAddresses.setJoined()
       case 'members':
         setPeers({ members: message.members.map(({ name }) => name) })
+        forwardingClient?.setMembers(message.members)
         sharedAddresses.setMembers(message.members)
         bgp.announcer.setProblems(
           new Map(

@@ -236,7 +236,13 @@ export class SpeakerInProcess {
     }
     const mainThread = startMainThread({ ...deps, signal: this.#stop.signal })
     new MessageHandler(deps, mainThread)
-    this.#packetToMain({ kind: 'interfaces', names: [INTERFACE.name], networks: [], macs: [] })
+    this.#packetToMain({
+      kind: 'interfaces',
+      names: [INTERFACE.name],
+      networks: [],
+      addresses: [],
+      macs: [],
+    })
     await this.clock.advance(1000)
   }
 

@@ -8,7 +8,7 @@ import { until } from '../lab/until.ts'
 import { owner } from '../lab/vip.ts'
 import { PREEMPT_DELAY_S, fixture, lab, plugin } from './harness.ts'
 
-const vips = fixture('all-nodes', ['172.18.9.10-172.18.9.20'], 6, () =>
+const vips = fixture('all-nodes', ['172.18.9.10-172.18.9.20', '172.19.9.10/31'], 6, () =>
   installWithComponents(lab, ['connection-forwarding'], PREEMPT_DELAY_S),
 )
 const CLIENT = '172.18.0.100'
@@ -42,24 +42,46 @@ async function findServingPods(): Promise<string[]> {
   return pods.filter((_, i) => logs[i]?.includes('"GET /'))
 }
 
+const allNodesServe = (ip: string) =>
+  until('all nodes to serve the address', async () => {
+    const view = await debugView(lab, await owner(lab, ip))
+    const shares = view.allNodes?.find((it) => it.ip === ip)?.shares ?? {}
+    return Object.keys(shares).length === 3
+  })
+
 test('e2e/all-nodes: six pods on three nodes get requests, and log the address of the client', async () => {
   ip = await vips.expose('web', {
     annotations: { 'bellwether.io/all-nodes': 'true' },
     spec: { externalTrafficPolicy: 'Local' },
   })
-  await until('all nodes to serve the address', async () => {
-    const view = await debugView(lab, await owner(lab, ip))
-    const shares = view.allNodes?.find((it) => it.ip === ip)?.shares ?? {}
-    return Object.keys(shares).length === 3
-  })
+  await allNodesServe(ip)
   await until('requests to all pods', async () => {
     await lab.exec('client', ['sh', '-c', REQUESTS, ip])
     return (await findServingPods()).length === 6
   })
 })
 
-test('e2e/all-nodes: no connection breaks in a rolling update of the speakers', async () => {
-  const client = await openConnections(lab, [ip])
+/** On eth1, whose addresses the Node objects do not have. */
+const SECOND = { allNodes: '172.19.9.10', oneNode: '172.19.9.11' }
+
+test('e2e/all-nodes: all nodes serve an address in their second network', async () => {
+  await vips.expose('second-all', {
+    annotations: { 'bellwether.io/all-nodes': 'true' },
+    spec: { externalTrafficPolicy: 'Local', loadBalancerIP: SECOND.allNodes },
+  })
+  await vips.expose('second-one', { spec: { loadBalancerIP: SECOND.oneNode } })
+  await allNodesServe(SECOND.allNodes)
+  await lab.exec('client', ['sh', '-c', REQUESTS, SECOND.allNodes])
+  for (const node of lab.nodes) {
+    const list = ['conntrack', '-L', '--dst', SECOND.allNodes, '--src', '172.19.0.100']
+    assert.notEqual((await lab.exec(node, list)).stdout, '', node)
+  }
+  await owner(lab, SECOND.oneNode)
+  assert.doesNotMatch((await plugin('doctor')).out, /ConnectionForwardingInactive/)
+})
+
+test('e2e/all-nodes: no connection breaks in a rolling update of the speakers, in both networks', async () => {
+  const client = await openConnections(lab, [ip, ...Object.values(SECOND)])
   await lab.kubectl('-n', NAMESPACE, 'rollout', 'restart', 'daemonset/speaker')
   await ready(lab)
   await speakersReady(lab)

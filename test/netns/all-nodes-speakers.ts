@@ -1,5 +1,5 @@
 /** The speakers of three nodes (forwarding-nodes.ts) whose pods all serve the same addresses. */
-import { AllNodesPlanner } from '../../src/core/data-path/all-nodes-planner.ts'
+import { AllNodesPlanner, countBuckets } from '../../src/core/data-path/all-nodes-planner.ts'
 import { NODES, VIPS, exec, moveTo } from './forwarding-network.ts'
 import type { Node } from './forwarding-network.ts'
 import { SEGMENT, hops, request, reset } from './forwarding-nodes.ts'
@@ -28,8 +28,9 @@ export class AllNodesSpeakers {
 
   /** Number of buckets of each node. */
   get shares(): ReadonlyMap<string, number> {
-    const [planner] = this.#planners.values()
-    return planner?.shares.get(VIPS[4]) ?? new Map()
+    const [[node, planner] = []] = this.#planners
+    const [address] = planner?.plan(hops, this.#now) ?? []
+    return node && address ? countBuckets(address, node, hops.nodes) : new Map()
   }
 
   /** These nodes serve from now on. */

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { localRequest } from '../../src/adapters/http/local-request.ts'
 import { NextHops, planRoutes } from '../../src/core/data-path/forwarding-routes.ts'
 import { OwnerHistory } from '../../src/core/data-path/owner-history.ts'
-import { parseIp } from '../../src/core/net/ip.ts'
+import { parseIps } from '../../src/core/net/ip.ts'
 import { parseRange } from '../../src/core/net/ip-range.ts'
 import { ensureLabPackages } from '../../tools/host/packages.ts'
 import { Running } from '../lab/running.ts'
@@ -28,11 +28,12 @@ import {
 import type { Node } from './forwarding-network.ts'
 
 const fileOf = (path: string) => fileURLToPath(new URL(path, import.meta.url))
-const FILTER = fileOf('../../src/connection-filter/main.ts')
+/** An emulated machine gets a bundle, which starts much faster. */
+const FILTER = process.env['FILTER_BUNDLE'] ?? fileOf('../../src/connection-filter/main.ts')
 const CLIENT = fileOf('../bench/open-connections-client.ts')
 
 /** Answers HTTP on connections that stay open. */
-const SERVER = `
+export const SERVER = `
   const large = Buffer.alloc(200000, 'x')
   const server = require('node:http').createServer(({ url }, response) => {
     response.end(url === '/large' ? large : 'x')
@@ -117,10 +118,12 @@ const subnets = ['10.98.0.0/24', 'fd98::/64'].flatMap((text) => {
   const parsed = parseRange(text)
   return parsed.ok ? parsed.value : []
 })
+const ipsOf = (node: string) => parseIps(addressesOf(node as Node))
 export const neighborhood = {
   subnets,
   isUsable: () => true,
-  addressesOf: (node: string) => addressesOf(node as Node).flatMap((it) => parseIp(it) ?? []),
+  addressesOf: ipsOf,
+  allAddressesOf: ipsOf,
 }
 
 export const hops = new NextHops(neighborhood)

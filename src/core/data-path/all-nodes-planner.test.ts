@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { AllNodesPlanner } from './all-nodes-planner.ts'
+import { AllNodesPlanner, countBuckets } from './all-nodes-planner.ts'
 import type { AllNodesAddress } from './forwarding-table.ts'
 
 const VIP = '10.0.0.100'
@@ -105,7 +105,7 @@ test('data-path/all-nodes-planner: without a ready pod elsewhere, the owner serv
   const planner = new AllNodesPlanner('a')
   const address = { ip: VIP, owner: 'b', byClient: false, formerOwners: ['c'] }
   planner.setAddresses([{ ...address, weights: new Map() }], 0)
-  assert.deepEqual(planner.shares.get(VIP), new Map([['b', 256]]))
-  const [table] = planner.plan(hops, 0)
-  assert.deepEqual(table?.nodes, ['b', 'c'])
+  const [table = assert.fail()] = planner.plan(hops, 0)
+  assert.deepEqual(countBuckets(table, 'a', new Map([['b', 'b']])), new Map([['b', 256]]))
+  assert.deepEqual(table.nodes, ['b', 'c'])
 })

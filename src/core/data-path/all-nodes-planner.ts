@@ -94,13 +94,6 @@ export class AllNodesPlanner {
     return deadlines.length > 0 ? Math.min(...deadlines) : undefined
   }
 
-  /** Number of buckets of each node, by address. */
-  get shares(): ReadonlyMap<string, ReadonlyMap<string, number>> {
-    const count = (nodes: readonly string[]) =>
-      new Map([...Map.groupBy(nodes, (node) => node)].map(([node, { length }]) => [node, length]))
-    return new Map([...this.#buckets].map(([ip, { current }]) => [ip, count(current)]))
-  }
-
   plan(hops: Pick<NextHops, 'find'>, now: number): AllNodesAddress[] {
     return [...this.#buckets].map(([ip, { address, current }]) => {
       const used = new Map<string, string>()
@@ -159,4 +152,14 @@ export class AllNodesPlanner {
   #setHistory(ip: string, nodes: readonly string[], now: number): void {
     this.#history.setOwners(new Map(nodes.map((node, i) => [keyOf(ip, i), node])), now)
   }
+}
+
+/** Returns the number of buckets of each node in a plan of the node `self`. `names`: of the other nodes, by address. */
+export function countBuckets(
+  { current, nodes }: AllNodesAddress,
+  self: string,
+  names: ReadonlyMap<string, string>,
+): ReadonlyMap<string, number> {
+  const groups = Map.groupBy(current, (number) => names.get(nodes[number - 1] ?? '') ?? self)
+  return new Map([...groups].map(([node, { length }]) => [node, length]))
 }

@@ -49,6 +49,9 @@ const HASHES = [
   },
 ] as const
 
+/** Names of the sets with the addresses. */
+export const ALL_NODES_SETS = HASHES.map(({ vips }) => vips)
+
 /** The seed makes the result equal on all nodes. */
 const keyOf = (family: string, fields: string): string =>
   `${family} daddr . jhash ${fields} mod ${BUCKETS} seed 1`

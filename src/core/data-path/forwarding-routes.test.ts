@@ -18,7 +18,7 @@ const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
 const addressesOf = (node: string): Ip[] =>
   (ADDRESSES[node] ?? []).flatMap((it) => parseIp(it) ?? [])
 const subnets = [range('172.18.0.0/16'), range('fd00::/64')]
-const neighborhood = { addressesOf, subnets, isUsable: () => true }
+const neighborhood = { addressesOf, allAddressesOf: addressesOf, subnets, isUsable: () => true }
 
 function historyOf(self: string, vip: string, ...owners: string[]): OwnerHistory {
   const history = new OwnerHistory(self)
@@ -38,18 +38,21 @@ test('data-path/forwarding-routes: uses the address in the subnet of the VIP', (
   }
 })
 
-test('data-path/forwarding-routes: skips a node behind a router, and reports it', () => {
+test('data-path/forwarding-routes: skips a node behind a router', () => {
   const history = historyOf('b', '172.18.0.10', 'a', 'c', 'b')
   const hops = new NextHops(neighborhood)
   assert.deepEqual(planRoutes(history, hops, 0)[0]?.nodes, ['172.18.0.1'])
-  assert.deepEqual([...hops.unreachable], ['c'])
+  assert.deepEqual(
+    ['a', 'c'].map((node) => hops.isNeighbor('172.18.0.10', node)),
+    [true, false],
+  )
   assert.deepEqual([...hops.nodes], [['172.18.0.1', 'a']])
 })
 
-test('data-path/forwarding-routes: reports no node that has left the cluster', () => {
+test('data-path/forwarding-routes: skips a node that has left the cluster', () => {
   const hops = new NextHops(neighborhood)
   const [route] = planRoutes(historyOf('b', '172.18.0.10', 'deleted', 'b'), hops, 0)
-  assert.deepEqual([route?.nodes, hops.unreachable], [[], new Set()])
+  assert.deepEqual(route?.nodes, [])
 })
 
 test('data-path/forwarding-routes: skips a node that no test packet has reached', () => {
@@ -57,4 +60,14 @@ test('data-path/forwarding-routes: skips a node that no test packet has reached'
   const hops = new NextHops({ ...neighborhood, isUsable: () => false })
   assert.deepEqual(planRoutes(history, hops, 0)[0]?.nodes, [])
   assert.deepEqual([...hops.nodes.values()], ['a'])
+})
+
+test('data-path/forwarding-routes: uses another network of the nodes only for its own VIPs', () => {
+  const hops = new NextHops({
+    ...neighborhood,
+    subnets: [...subnets, range('10.5.0.0/24')],
+    allAddressesOf: (node) => [...addressesOf(node), parseIp('10.5.0.3') ?? assert.fail()],
+  })
+  assert.equal(hops.find('10.5.0.200', 'c'), '10.5.0.3')
+  assert.equal(hops.find('192.0.2.10', 'c'), undefined)
 })

@@ -9,6 +9,8 @@ import type { OwnerHistory } from './owner-history.ts'
 export interface Neighborhood {
   /** Returns the addresses of a Node object. */
   readonly addressesOf: (node: string) => readonly Ip[]
+  /** Also those in its other networks. */
+  readonly allAddressesOf: (node: string) => readonly Ip[]
   /** Subnets of the interfaces on which this node announces. */
   readonly subnets: readonly IpRange[]
   /** The network carries packets of clients to this address (tested-nodes.ts). */
@@ -19,9 +21,7 @@ export interface Neighborhood {
 export class NextHops {
   readonly #neighborhood: Neighborhood
   readonly #hops = new Map<string, string | undefined>()
-  /** Nodes without an address on the segment: their connections break. */
-  readonly unreachable = new Set<string>()
-  /** Names of all other nodes, by address. */
+  /** Names of the nodes that `find` has looked up, by address. */
   readonly nodes = new Map<string, string>()
 
   constructor(neighborhood: Neighborhood) {
@@ -30,31 +30,33 @@ export class NextHops {
 
   /** Returns the address at which this node can forward packets for the VIP to the other one. */
   find(vip: string, node: string): string | undefined {
-    const ip = parseIp(vip)
-    if (!ip) return undefined
-    const { subnets, isUsable } = this.#neighborhood
-    const ofVip = subnets.filter((subnet) => rangeContains(subnet, ip))
-    // A VIP outside of all subnets is reached through the interface of a subnet, too.
-    const usable = ofVip.length > 0 ? ofVip : subnets
-    const key = `${node} ${ip.family} ${usable.map((it) => subnets.indexOf(it)).join()}`
-    if (!this.#hops.has(key)) this.#hops.set(key, this.#findOnSegment(node, ip, usable))
-    const hop = this.#hops.get(key)
-    return hop !== undefined && isUsable(hop) ? hop : undefined
+    const hop = this.#findOnSegment(vip, node)
+    if (hop === undefined) return undefined
+    this.nodes.set(hop, node)
+    return this.#neighborhood.isUsable(hop) ? hop : undefined
+  }
+
+  /** Returns whether the node has an address on the segment of the VIP. */
+  isNeighbor(vip: string, node: string): boolean {
+    return this.#findOnSegment(vip, node) !== undefined
   }
 
   /** A router between the nodes would send the packet to the owner of the VIP. */
-  #findOnSegment(node: string, vip: Ip, subnets: readonly IpRange[]): string | undefined {
-    const addresses = this.#neighborhood.addressesOf(node)
-    const found = addresses.find(
-      (ip) => ip.family === vip.family && subnets.some((subnet) => rangeContains(subnet, ip)),
-    )
-    if (!found) {
-      // Without addresses, the node has left the cluster.
-      if (addresses.length > 0) this.unreachable.add(node)
-      return undefined
+  #findOnSegment(vip: string, node: string): string | undefined {
+    const ip = parseIp(vip)
+    if (!ip) return undefined
+    const { subnets, addressesOf, allAddressesOf } = this.#neighborhood
+    const ofVip = subnets.filter((subnet) => rangeContains(subnet, ip))
+    // A VIP outside of all subnets is reached through the first network of the nodes. Another one may drop packets of clients.
+    const [usable, lookUp] = ofVip.length > 0 ? [ofVip, allAddressesOf] : [subnets, addressesOf]
+    const key = `${node} ${ip.family} ${ofVip.map((it) => subnets.indexOf(it)).join()}`
+    if (!this.#hops.has(key)) {
+      const found = lookUp(node).find(
+        (it) => it.family === ip.family && usable.some((subnet) => rangeContains(subnet, it)),
+      )
+      this.#hops.set(key, found && formatIp(found))
     }
-    this.nodes.set(formatIp(found), node)
-    return formatIp(found)
+    return this.#hops.get(key)
   }
 }
 

@@ -46,11 +46,18 @@ const allNodesAddress = z
   .refine(isOneFamily, ONE_FAMILY)
 export type AllNodesAddress = Readonly<z.infer<typeof allNodesAddress>>
 
+/** A MAC of a node, with the addresses to which packets from it go back. */
+const sender = z.strictObject({
+  mac,
+  addresses: z.array(ipAddress).readonly(),
+  /** Only for packets that arrive at this interface; absent: at all others. */
+  interface: interfaceName.optional(),
+})
+
 export const forwardingTable = z.strictObject({
   /** Interfaces on which packets of clients arrive. */
   interfaces: z.array(interfaceName).readonly(),
-  /** MACs of the nodes, each with the addresses of its node on the segment. */
-  nodes: z.array(z.strictObject({ mac, addresses: z.array(ipAddress).readonly() })).readonly(),
+  nodes: z.array(sender).readonly(),
   routes: z
     .array(route)
     .refine((routes) => new Set(routes.map(({ ip }) => ip)).size === routes.length, {

@@ -7,6 +7,11 @@ import { LIFETIME_S } from './tables.ts'
 
 const KEPT_MS = LIFETIME_S * 1000
 
+export interface InterfaceSubnet {
+  readonly name: string
+  readonly subnet: IpRange
+}
+
 export class KnownInterfaces {
   readonly #interfaces = new Map<
     string,
@@ -30,7 +35,9 @@ export class KnownInterfaces {
     return [...this.#interfaces.keys()]
   }
 
-  get subnets(): IpRange[] {
-    return [...this.#interfaces.values()].flatMap(({ subnets }) => subnets)
+  get subnets(): InterfaceSubnet[] {
+    return [...this.#interfaces].flatMap(([name, { subnets }]) =>
+      subnets.map((subnet) => ({ name, subnet })),
+    )
   }
 }

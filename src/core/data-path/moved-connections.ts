@@ -5,7 +5,12 @@
  * The hook is after conntrack, which says whether a connection is known, and before kube-proxy, which would choose an
  * endpoint. `drop` keeps conntrack from storing the connection, and the copy is untracked.
  */
-import { allNodesChains, allNodesElements, allNodesRules, bucketMaps } from './all-nodes-rules.ts'
+import {
+  allNodesChains,
+  allNodesElements,
+  allNodesRules,
+  bucketMaps,
+} from './all-nodes-rules.ts'
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import type { ForwardingTable } from './forwarding-table.ts'
 import { declareTests, testChains } from './network-test.ts'
@@ -20,7 +25,7 @@ import {
 } from './tables.ts'
 import type { Chain, Elements, Family, Part } from './tables.ts'
 import type { Marks } from './tee-rules.ts'
-import { NODES_MAP, NODE_MACS, unknownChain } from './unknown-chain.ts'
+import { NETWORKS_MAP, NODES_MAP, NODE_MACS, toSenderChain, unknownChain } from './unknown-chain.ts'
 
 /** Refused by a kernel without `dup`. */
 export const DUP_CHECK = FAMILIES.map(
@@ -39,7 +44,10 @@ const EMPTY: ForwardingTable = { interfaces: [], nodes: [], routes: [], allNodes
 
 const partOf = (family: Family, table: ForwardingTable, marks?: Marks): Part => ({
   counters: ['forwarded', 'passed'],
-  chains: [...movedChains(family, marks), ...testChains(family, marks)],
+  chains: [
+    ...movedChains(family, marks),
+    ...testChains(family, marks),
+  ],
   elements: [
     ...movedElements(family, table, marks),
     ...allNodesElements(family, table.allNodes),
@@ -52,6 +60,7 @@ function movedChains(family: Family, marks?: Marks): Chain[] {
   const { icmpErrors } = family
   const toVip = `${family.family} daddr`
   return [
+    toSenderChain(marks),
     unknownChain('unknown', family, { prefix: '', key: toVip }, marks),
     ...allNodesChains(family, marks),
     {
@@ -75,8 +84,12 @@ function movedElements(family: Family, table: ForwardingTable, marks?: Marks): E
   const { address } = family
   const isOwn = isOf(family)
   const routes = table.routes.filter(({ ip }) => isOwn(ip))
-  const senders = table.nodes.flatMap(({ mac, addresses }) =>
-    addresses.filter(isOwn).map((ip) => [mac, ip] as const),
+  const allSenders = table.nodes.flatMap(({ addresses, ...sender }) =>
+    addresses.filter(isOwn).map((ip) => ({ ...sender, ip })),
+  )
+  const senders = allSenders.flatMap((it) => (it.interface ? [] : [[it.mac, it.ip] as const]))
+  const byInterface = allSenders.flatMap((it) =>
+    it.interface ? [[`"${it.interface}" . ${it.mac}`, it.ip] as const] : [],
   )
   const vips = routes.map(({ ip }) => ip)
   const udpVips = routes.flatMap(({ ip, udp }) => (udp ? ip : []))
@@ -93,6 +106,7 @@ function movedElements(family: Family, table: ForwardingTable, marks?: Marks): E
   }
   return [
     ...maps(NODES_MAP, 'ether_addr', senders),
+    ...maps(NETWORKS_MAP, 'ifname . ether_addr', byInterface),
     {
       kind: 'set',
       name: NODE_MACS,

@@ -13,7 +13,9 @@ import type { Marks } from './tee-rules.ts'
 
 /** Address of each node by its MAC. */
 export const NODES_MAP = 'nodes'
-/** Its keys. Before Linux 6.5, a rule cannot use a map as a set. */
+/** The same by interface and MAC, for the other networks of the nodes. */
+export const NETWORKS_MAP = 'nodes-by-interface'
+/** Keys of NODES_MAP. Before Linux 6.5, a rule cannot use a map as a set. */
 export const NODE_MACS = 'node-macs'
 /**
  * The TTL says how far a packet has come: the nodes are asked with these values. Each copy has one less, so the asked node gets
@@ -46,6 +48,15 @@ export const forwardBy = (
     ? `meta mark set ${key} map @${map}-marks counter name ${counter} accept`
     : `dup to ${key} map @${map} counter name ${counter} drop`
 
+/** The packet goes back through the network from which it came: the other node may check the reverse path. */
+export const toSenderChain = (marks?: Marks): Chain => ({
+  name: 'to-sender',
+  rules: [
+    [forwardBy(NETWORKS_MAP, 'iifname . ether saddr', marks), 'in another network of the nodes'],
+    [forwardBy(NODES_MAP, 'ether saddr', marks), 'in their first network'],
+  ],
+})
+
 export function unknownChain(
   name: string,
   { ttl }: Family,
@@ -53,7 +64,7 @@ export function unknownChain(
   marks?: Marks,
 ): Chain {
   const isFromNode = `ether saddr @${NODE_MACS}`
-  const toSender = forwardBy(NODES_MAP, 'ether saddr', marks)
+  const toSender = 'jump to-sender'
   const ask = (i: number) => {
     const map = `${prefix}${FORWARDING_MAPS[i]}`
     return `${ttl} set ${QUESTIONS[i]} ${forwardBy(map, key, marks)}`

@@ -3,9 +3,9 @@
  * updateInterfaces). In addition they need a carrier, since nothing sent without one arrives. An interface
  * whose carrier returns counts as new, so all its addresses are announced again.
  */
-import { isLinkLocal, networkOf } from '../net/ip.ts'
+import { ADDRESS_BITS, isLinkLocal, networkOf } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
-import { IFF, hasCarrier, hasNeighbors, isAddressUsable } from '../net/links.ts'
+import { IFA_F, IFF, hasCarrier, hasNeighbors, isAddressUsable } from '../net/links.ts'
 import type { Link, LinkAddress } from '../net/links.ts'
 import { formatMac } from '../net/mac.ts'
 import type { Mac } from '../net/mac.ts'
@@ -61,6 +61,23 @@ export function networksOf(
       return [formatPrefix(network), network] as const
     })
   return [...new Map(networks).values()]
+}
+
+/** Returns one address in each subnet of the interfaces, at which other nodes reach this one. */
+export function neighborAddressesOf(
+  interfaces: readonly AnnouncingInterface[],
+  addresses: readonly LinkAddress[],
+): Ip[] {
+  const indexes = new Set(interfaces.map(({ index }) => index))
+  const lasting = addresses
+    .filter((it) => indexes.has(it.index) && isAddressUsable(it) && !isLinkLocal(it.ip))
+    .filter(
+      (it) => (it.flags & IFA_F.temporary) === 0 && it.prefixLength < ADDRESS_BITS[it.ip.family],
+    )
+  const bySubnet = Map.groupBy(lasting, ({ ip, prefixLength: length }) =>
+    formatPrefix({ prefix: networkOf(ip, length), length }),
+  )
+  return [...bySubnet.values()].flatMap(([first]) => first?.ip ?? [])
 }
 
 /** Returns a key that changes when the interface must announce its VIPs again. */

@@ -9,7 +9,7 @@
  * - The rolling update that created it (core/election/eligible-members.ts).
  * - Whether its node can serve addresses together with others (core/data-path/all-nodes-rules.ts).
  * - That it elects the last owner of an address without a stored home node (core/election/elect-owners.ts).
- * - Which addresses its node can serve at all (serving-state.ts).
+ * - Which addresses its node can serve at all, and its own ones (serving-state.ts).
  *
  *     "bw" 1 | flags | 4 bytes tag | number of MACs | 6 bytes each
  *            | per interface: 1 byte state and name length | name, Latin-1
@@ -26,10 +26,16 @@
  *     3  home nodes are stored with the Services
  */
 import type { InterfaceState, InterfaceStates } from '../layer2/interface-states.ts'
+import type { Ip } from '../net/ip.ts'
 import type { Mac } from '../net/mac.ts'
 import { bigEndian, readBigEndian } from '../wire/bytes.ts'
 import { MAX_META_BYTES } from '../wire/memberlist/messages.ts'
-import { decodeServingState, encodeServingState } from './serving-state.ts'
+import {
+  decodeOwnAddresses,
+  decodeServingState,
+  encodeOwnAddresses,
+  encodeServingState,
+} from './serving-state.ts'
 import type { ServingState } from './serving-state.ts'
 
 const MAGIC = [0x62, 0x77, 0x01] // "bw", version
@@ -73,15 +79,17 @@ export interface NodeState {
   /** This node can serve addresses together with others; undefined: not known yet. */
   readonly canServe?: boolean
   readonly servingState?: ServingState
+  /** One in each network in which this node announces. Published with `servingState`. */
+  readonly addresses?: readonly Ip[]
 }
 
 /**
- * Leaves out what exceeds the size limit: MACs, and interfaces, which then count as up. `verificationTag`: below 2^32.
+ * Leaves out what exceeds the size limit: addresses, MACs, and interfaces, which then count as up. `verificationTag`: below 2^32.
  */
 export function encodeNodeMetadata(
   stable: boolean,
   verificationTag: number,
-  { interfaceStates = new Map(), macs = [], canServe, servingState }: NodeState = {},
+  { interfaceStates = new Map(), macs = [], canServe, servingState, addresses }: NodeState = {},
   { revision, startedAt }: Rollout = { revision: 0, startedAt: 0 },
 ): Uint8Array {
   const trailer = servingState ? [...encodeServingState(servingState)] : []
@@ -97,6 +105,9 @@ export function encodeNodeMetadata(
   }
   bytes.push(END_OF_INTERFACES, PROTOCOL_VERSION)
   bytes.push(...bigEndian(revision, 4), ...bigEndian(startedAt, 4), ...trailer)
+  if (servingState && addresses) {
+    bytes.push(...encodeOwnAddresses(addresses, MAX_META_BYTES - bytes.length))
+  }
   return Uint8Array.from(bytes)
 }
 
@@ -121,10 +132,17 @@ export function decodeRollout(meta: Uint8Array): Rollout | undefined {
 }
 
 /** Returns undefined for members whose release does not publish it. */
-export function decodeServing(meta: Uint8Array): ServingState | undefined {
-  if (protocolVersionOf(meta) < 3) return undefined
-  return decodeServingState(meta.subarray(readInterfaces(meta).end + TRAILER_BYTES))
-}
+export const decodeServing = (meta: Uint8Array): ServingState | undefined =>
+  decodeServingState(servingBytesOf(meta))
+
+/** Returns undefined for members whose release does not publish them, and while a speaker starts. */
+export const decodeAddresses = (meta: Uint8Array): Ip[] | undefined =>
+  decodeOwnAddresses(servingBytesOf(meta))
+
+const servingBytesOf = (meta: Uint8Array): Uint8Array =>
+  meta.subarray(
+    protocolVersionOf(meta) < 3 ? meta.length : readInterfaces(meta).end + TRAILER_BYTES,
+  )
 
 /** Returns whether the member may take over addresses; other programs have no hold-down. */
 export const isStable = (meta: Uint8Array): boolean =>

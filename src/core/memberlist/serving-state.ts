@@ -4,11 +4,14 @@
  *
  *     1 byte problem | 4 lists: networks of IPv4 and IPv6, unforwarded addresses of IPv4 and IPv6
  *     list: 1 byte length in bytes | prefixes as in BGP (wire/bgp/prefix.ts)
+ *
+ * Two more lists follow, except in earlier releases: the own IPv4 and IPv6 addresses of the node in these networks. Other nodes
+ * forward packets to them (core/data-path/neighbor-nodes.ts).
  */
 import { ADDRESS_BITS } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import type { NodeProblem } from '../reasons/serving-problems.ts'
-import { decodePrefixes, encodePrefixes } from '../wire/bgp/prefix.ts'
+import { decodePrefixes, encodePrefixes, encodedPrefixLength } from '../wire/bgp/prefix.ts'
 import type { IpPrefix } from '../wire/bgp/prefix.ts'
 
 /** The position is the code. */
@@ -23,14 +26,17 @@ export interface ServingState {
   readonly unforwarded: readonly Ip[]
 }
 
+const FAMILIES = [4, 6] as const
 /** Of each list. IPv6 addresses have 17 bytes. */
 const MAX_LIST_BYTES = 68
 const EVERYWHERE: IpPrefix['length'] = 0
 
+const toPrefix = (ip: Ip): IpPrefix => ({ prefix: ip, length: ADDRESS_BITS[ip.family] })
+
 export function encodeServingState({ problem, networks, unforwarded }: ServingState): Uint8Array {
-  const addresses = unforwarded.map((ip) => ({ prefix: ip, length: ADDRESS_BITS[ip.family] }))
+  const addresses = unforwarded.map(toPrefix)
   const lists = [networks, addresses].flatMap((prefixes, i) =>
-    ([4, 6] as const).map((family) => {
+    FAMILIES.map((family) => {
       const encoded = encodePrefixes(prefixes.filter(({ prefix }) => prefix.family === family))
       if (encoded.length <= MAX_LIST_BYTES) return encoded
       // A node with that many networks counts as connected to all.
@@ -42,24 +48,45 @@ export function encodeServingState({ problem, networks, unforwarded }: ServingSt
   return Uint8Array.from([code, ...lists.flatMap((list) => [list.length, ...list])])
 }
 
+/** Returns the bytes that follow the state. Leaves out the addresses that exceed `maxBytes`. */
+export function encodeOwnAddresses(addresses: readonly Ip[], maxBytes: number): Uint8Array {
+  let free = Math.min(maxBytes, 0xff) - FAMILIES.length
+  if (free < 0) return new Uint8Array()
+  const sent = addresses.map(toPrefix).filter((it) => (free -= encodedPrefixLength(it)) >= 0)
+  const lists = FAMILIES.map((family) =>
+    encodePrefixes(sent.filter(({ prefix }) => prefix.family === family)),
+  )
+  return Uint8Array.from(lists.flatMap((list) => [list.length, ...list]))
+}
+
 /** Returns undefined if the bytes are invalid, or if there are none, as in earlier releases. */
 export function decodeServingState(bytes: Uint8Array): ServingState | undefined {
-  const [code] = bytes
-  if (code === undefined) return undefined
-  const lists: IpPrefix[][] = []
-  let at = 1
-  for (const family of [4, 6, 4, 6] as const) {
-    const length = bytes[at]
-    if (length === undefined || at + 1 + length > bytes.length) return undefined
-    const prefixes = decodePrefixes(bytes.subarray(at + 1, at + 1 + length), family)
-    if (!prefixes) return undefined
-    lists.push(prefixes)
-    at += 1 + length
-  }
-  const [networks4 = [], networks6 = [], ...addresses] = lists
+  const [networks, unforwarded] = readLists(bytes, 2) ?? []
+  if (!networks || !unforwarded) return undefined
   return {
-    problem: NODE_PROBLEMS[code - 1],
-    networks: [...networks4, ...networks6],
-    unforwarded: addresses.flat().map(({ prefix }) => prefix),
+    problem: NODE_PROBLEMS[(bytes[0] ?? 0) - 1],
+    networks,
+    unforwarded: unforwarded.map(({ prefix }) => prefix),
   }
+}
+
+/** As `decodeServingState`, from the same bytes. */
+export const decodeOwnAddresses = (bytes: Uint8Array): Ip[] | undefined =>
+  readLists(bytes, 3)?.[2]?.map(({ prefix }) => prefix)
+
+/** Returns the first lists, with IPv4 and IPv6 joined. */
+function readLists(bytes: Uint8Array, count: number): IpPrefix[][] | undefined {
+  const lists = Array.from({ length: count }, (): IpPrefix[] => [])
+  let at = 1
+  for (const list of lists) {
+    for (const family of FAMILIES) {
+      const length = bytes[at]
+      if (length === undefined || at + 1 + length > bytes.length) return undefined
+      const prefixes = decodePrefixes(bytes.subarray(at + 1, at + 1 + length), family)
+      if (!prefixes) return undefined
+      list.push(...prefixes)
+      at += 1 + length
+    }
+  }
+  return lists
 }

@@ -297,3 +297,14 @@ test('speaker/forwarding-client: all nodes with ready pods serve a shared addres
   await clock.advance(0)
   assert.ok(tables.at(-1)?.allNodes[0]?.previous[0]?.some((number) => number > 0))
 })
+
+test('speaker/forwarding-client: the routes are there within seconds after a late start of the container', async () => {
+  const { client, clock, state, setOwner, next } = setUp()
+  state.error = 'connect ENOENT'
+  client.setInterfaces(['eth0'])
+  await setOwner('w2')
+  await clock.advance(70_000)
+  state.error = ''
+  await clock.advance(2000)
+  assert.equal(next(), ADDRESSES.w2)
+})

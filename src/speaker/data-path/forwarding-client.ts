@@ -4,28 +4,30 @@
  * its owner.
  */
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
+import { RequestFailed } from '../../adapters/http/local-request.ts'
 import { ownerOfAddress } from '../../core/election/elect-owners.ts'
-import { AllNodesPlanner } from '../../core/data-path/all-nodes-planner.ts'
+import { AllNodesPlanner, countBuckets } from '../../core/data-path/all-nodes-planner.ts'
 import type { ServedAddress } from '../../core/data-path/all-nodes-planner.ts'
 import { NextHops, planRoutes } from '../../core/data-path/forwarding-routes.ts'
-import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import { KnownInterfaces } from '../../core/data-path/known-interfaces.ts'
+import { NeighborNodes } from '../../core/data-path/neighbor-nodes.ts'
 import { OwnerHistory } from '../../core/data-path/owner-history.ts'
 import { LIFETIME_S } from '../../core/data-path/tables.ts'
 import { TestedNodes } from '../../core/data-path/tested-nodes.ts'
 import type { Node } from '../../core/config/model.ts'
-import { formatIp } from '../../core/net/ip.ts'
-import { rangeContains } from '../../core/net/ip-range.ts'
+import { parseIps } from '../../core/net/ip.ts'
 import type { IpRange } from '../../core/net/ip-range.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
-import type { AddressOwners, DeadNodes } from '../messages/messages.ts'
+import type { AddressOwners, DeadNodes, MemberSummary } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
 
 /** Several times before the routes expire. Also ends the forwarding of UDP. */
 const REFRESH_MS = 60_000
-/** The container may start later than the speaker. Doubles after each failure. */
+/** Doubles after each failure. */
 const FIRST_RETRY_MS = 1000
+/** While the container does not answer: it may start later than the speaker. A script that fails costs more. */
+const MAX_UNANSWERED_RETRY_MS = 2000
 
 export interface ForwardingClientDeps extends Pick<
   ConnectionFilter,
@@ -49,6 +51,9 @@ export interface ForwardingClientDeps extends Pick<
 /** An address that all nodes serve, without its owners. */
 export type SharedAddress = Omit<ServedAddress, 'owner' | 'formerOwners'>
 
+/** Number of buckets of each node, by address that all nodes serve. */
+type Shares = ReadonlyMap<string, ReadonlyMap<string, number>>
+
 export class ForwardingClient {
   readonly #deps: ForwardingClientDeps
   readonly #updates: Throttle
@@ -61,8 +66,10 @@ export class ForwardingClient {
   /** Undefined: not known yet. */
   #shared: readonly SharedAddress[] | undefined
   #dead: ReadonlySet<string> = new Set()
-  /** Address of each speaker by MAC. `leftAt`: it is no member any more. */
-  readonly #macs = new Map<string, { readonly address: string; readonly leftAt?: number }>()
+  readonly #neighbors: NeighborNodes
+  #members: ReadonlySet<string> = new Set()
+  /** Of the last table that the kernel has accepted. */
+  #written: { readonly shares: Shares; readonly at: number } | undefined
   /** With a link. */
   #interfaces: readonly string[] = []
   readonly #known = new KnownInterfaces()
@@ -70,6 +77,7 @@ export class ForwardingClient {
 
   constructor(deps: ForwardingClientDeps) {
     this.#deps = deps
+    this.#neighbors = new NeighborNodes(deps.nodes)
     // One request at a time, without a pause.
     this.#updates = new Throttle(deps.clock, 0, () => this.#update())
     this.#timer = new DeadlineTimer(deps.clock, () => this.#updates.trigger())
@@ -108,13 +116,20 @@ export class ForwardingClient {
 
   /** Takes the MACs of all speakers, each with the address of its speaker, whenever they change. */
   setMacs(macs: readonly (readonly [mac: string, address: string])[]): void {
-    const now = this.#deps.clock.now()
     // One of them may be back.
     this.#tested.retryFailed()
-    for (const [mac, { address, leftAt = now }] of this.#macs) {
-      this.#macs.set(mac, { address, leftAt })
-    }
-    for (const [mac, address] of macs) this.#macs.set(mac, { address })
+    this.#neighbors.setMacs(macs, this.#deps.clock.now())
+    this.#updates.trigger()
+  }
+
+  setMembers(members: readonly MemberSummary[]): void {
+    this.#members = new Set(members.map(({ name }) => name))
+    const changed = members.filter(
+      ({ name, addresses }) => addresses && this.#neighbors.setAddresses(name, parseIps(addresses)),
+    )
+    if (changed.length === 0) return
+    // A link may be back.
+    this.#tested.retryFailed()
     this.#updates.trigger()
   }
 
@@ -124,9 +139,15 @@ export class ForwardingClient {
     this.#updates.trigger()
   }
 
-  /** Number of buckets of each node, by address that all nodes serve. */
-  get shares(): ReadonlyMap<string, ReadonlyMap<string, number>> {
-    return this.#state?.planner.shares ?? new Map()
+  /** As the kernel has them. */
+  get shares(): Shares {
+    const { shares = new Map(), at = -Infinity } = this.#written ?? {}
+    return this.#deps.clock.now() - at < LIFETIME_S * 1000 ? shares : new Map()
+  }
+
+  /** Returns whether the node has an address on the segment of this address. */
+  isNeighbor(ip: string, node: string): boolean {
+    return this.#findHops().isNeighbor(ip, node)
   }
 
   /** Returns the number of open connections that end with this node although their address is on another one. */
@@ -137,7 +158,7 @@ export class ForwardingClient {
   }
 
   async #update(): Promise<void> {
-    const { clock, setTable, onPrepared, subnetsOf } = this.#deps
+    const { clock, self, setTable, onPrepared, subnetsOf } = this.#deps
     this.#known.update(this.#interfaces, subnetsOf, clock.now())
     const interfaces = this.#known.names
     // Until all is known, the routes of the previous start stay.
@@ -148,14 +169,18 @@ export class ForwardingClient {
       const { history, planner } = this.#state
       const now = clock.now()
       history.expire(now)
-      planner.setAddresses(this.#findServed(this.#shared, history, planner), now)
-      const nextStep = planner.advance(now)
+      this.#neighbors.expire(now, this.#members)
       const hops = this.#findHops()
+      const reachable = this.#shared.map((address) => withNeighbors(address, hops))
+      planner.setAddresses(this.#findServed(reachable, history, planner), now)
+      const nextStep = planner.advance(now)
       const allNodes = planner.plan(hops, now)
       const shared = new Set(allNodes.map(({ ip }) => ip))
       const routes = planRoutes(history, hops, now).filter(({ ip }) => !shared.has(ip))
-      const nodes = this.#findSenders(now)
+      const nodes = this.#neighbors.findSenders(this.#known.subnets)
       await setTable({ routes, allNodes, nodes, interfaces })
+      const shares = allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)] as const)
+      this.#written = { shares: new Map(shares), at: now }
       onPrepared()
       this.#reportProblem(hops, new Set(nodes.flatMap(({ addresses }) => addresses)))
       void this.#testNodes([...hops.nodes.keys()], nextStep)
@@ -182,35 +207,12 @@ export class ForwardingClient {
   }
 
   #findHops(): NextHops {
-    const { nodes, clock } = this.#deps
-    const now = clock.now()
+    const now = this.#deps.clock.now()
     return new NextHops({
-      addressesOf: (node) => nodes.get(node)?.addresses ?? [],
-      subnets: this.#known.subnets,
+      addressesOf: (node) => this.#deps.nodes.get(node)?.addresses ?? [],
+      allAddressesOf: (node) => this.#neighbors.addressesOf(node),
+      subnets: this.#known.subnets.map(({ subnet }) => subnet),
       isUsable: (address) => this.#tested.isUsable(address, now),
-    })
-  }
-
-  /** Returns the MACs of the nodes, with their addresses on the segment. */
-  #findSenders(now: number): ForwardingTable['nodes'] {
-    const { nodes } = this.#deps
-    const { subnets } = this.#known
-    const addresses = new Map(
-      [...nodes.values()].flatMap((node) => {
-        const onSegment = node.addresses.filter((ip) => subnets.some((it) => rangeContains(it, ip)))
-        const texts = [4, 6].flatMap((family) => {
-          const ip = onSegment.find((it) => it.family === family)
-          return ip ? formatIp(ip) : []
-        })
-        return node.addresses.map((ip) => [formatIp(ip), texts] as const)
-      }),
-    )
-    for (const [mac, { leftAt = now }] of this.#macs) {
-      // A node whose speaker restarts still forwards packets, and is no member meanwhile.
-      if (now - leftAt > LIFETIME_S * 1000) this.#macs.delete(mac)
-    }
-    return [...this.#macs].map(([mac, { address }]) => {
-      return { mac, addresses: addresses.get(address) ?? [] }
     })
   }
 
@@ -220,7 +222,8 @@ export class ForwardingClient {
       `its container does not work: ${error instanceof Error ? error.message : String(error)}`,
     )
     this.#timer.setDelay(this.#retryMs)
-    this.#retryMs = Math.min(2 * this.#retryMs, REFRESH_MS)
+    const maxMs = error instanceof RequestFailed ? REFRESH_MS : MAX_UNANSWERED_RETRY_MS
+    this.#retryMs = Math.min(2 * this.#retryMs, maxMs)
   }
 
   /** Tests the nodes whose test is due, beside the updates. `nextStep`: time of the next update. */
@@ -244,7 +247,8 @@ export class ForwardingClient {
   }
 
   /** `speakers`: addresses of nodes with a speaker. The others return no test packets. */
-  #reportProblem({ unreachable, nodes }: NextHops, speakers: ReadonlySet<string>): void {
+  #reportProblem(hops: NextHops, speakers: ReadonlySet<string>): void {
+    const { nodes } = hops
     const now = this.#deps.clock.now()
     const canServe = this.#tested.reachesAny([...nodes.keys()], now)
     if (canServe !== undefined) this.#deps.onCanServe(canServe)
@@ -252,22 +256,27 @@ export class ForwardingClient {
       speakers.has(address) && this.#tested.isLost(address, now) ? node : [],
     )
     const names = [...new Set(lost)].sort().join(', ')
-    const others = [...unreachable].sort().join(', ')
+    const others = this.#findDistantOwners(hops).sort().join(', ')
     const detail = names
       ? `the network between this node and ${names} drops packets that have the source address of a client. Permit all source addresses on the ports of the nodes (OpenStack: port security), or switch connection forwarding off`
       : others && `no address of ${others} is on the segment of this node`
     this.#deps.onProblem(detail || undefined)
   }
 
+  /** Returns the nodes whose connections would break if their addresses moved to this one. */
+  #findDistantOwners(hops: NextHops): string[] {
+    const { self, nodes } = this.#deps
+    const distant = [...this.#owners].flatMap(([ip, owner = self]) =>
+      owner !== self && nodes.has(owner) && !hops.isNeighbor(ip, owner) ? owner : [],
+    )
+    return [...new Set(distant)]
+  }
+
   /** Reads what the previous process has left in the kernel. */
   async #restore(): Promise<{ history: OwnerHistory; planner: AllNodesPlanner }> {
-    const { self, clock, fetchRoutes, nodes } = this.#deps
+    const { self, clock, fetchRoutes } = this.#deps
     const { previous, buckets } = await fetchRoutes()
-    const names = new Map(
-      [...nodes].flatMap(([name, { addresses }]) =>
-        addresses.map((ip) => [formatIp(ip), name] as const),
-      ),
-    )
+    const { names } = this.#neighbors
     // The previous process has tested these nodes.
     this.#tested.restore(Object.values(previous).flat(), clock.now())
     const restored = Object.entries(previous).map(([key, addresses]): [string, string[]] => {
@@ -284,3 +293,9 @@ export class ForwardingClient {
     return { history, planner }
   }
 }
+
+/** The owner would serve the buckets of other nodes itself, and the next owner would not ask it about their connections. */
+const withNeighbors = (address: SharedAddress, hops: NextHops): SharedAddress => ({
+  ...address,
+  weights: new Map([...address.weights].filter(([node]) => hops.isNeighbor(address.ip, node))),
+})

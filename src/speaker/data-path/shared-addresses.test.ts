@@ -37,12 +37,15 @@ function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } =
     endpoints: ['w1', 'w1', 'w2', 'w3'].map(endpoint),
     addresses: undefined as readonly SharedAddress[] | undefined,
     updates: 0,
+    /** A node in another network. */
+    distant: '',
     published: [] as boolean[],
     inactive: [] as string[],
   }
   const shared = new SharedAddresses({
     clock,
     ...{ self: 'w1', canServe: true },
+    isNeighbor: (_, node) => node !== state.distant,
     find: (key) =>
       service && config
         ? {
@@ -166,4 +169,12 @@ test('speaker/shared-addresses: at most 100 addresses, the same on all nodes', a
   }
   assert.equal(served[0]?.length, 100)
   assert.deepEqual(served[0], served[1])
+})
+
+test('speaker/shared-addresses: reports a node with pods that is not in the network of the address', async () => {
+  const { clock, state, start } = setUp()
+  state.distant = 'w3'
+  await start()
+  await clock.advance(31_000)
+  assert.deepEqual(state.inactive, ['default/web: w3'])
 })

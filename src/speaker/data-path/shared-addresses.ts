@@ -33,6 +33,8 @@ export interface SharedAddressesDeps {
   readonly canServe: boolean
   /** Returns a Service with all that its candidates depend on; undefined: the feature is off for it. */
   readonly find: (service: string) => EligibilityInput | undefined
+  /** Returns whether the node has an address on the segment of this address. */
+  readonly isNeighbor: (ip: string, node: string) => boolean
   readonly onChange: (addresses: readonly SharedAddress[]) => void
   /** Sends other speakers whether this node can take part. */
   readonly publishCanServe: (canServe: boolean) => void
@@ -154,17 +156,19 @@ export class SharedAddresses {
     }
   }
 
+  #takesPart(ip: string, node: string): boolean {
+    return this.#participants.get(node)?.canServe === true && this.#deps.isNeighbor(ip, node)
+  }
+
   #report(now: number): void {
     for (const service of this.#reported.keys()) {
       if (!this.#services.has(service)) this.#reported.delete(service)
     }
     if (now - this.#startedAt < REPORT_DELAY_MS) return
     for (const [service, candidates] of this.#services) {
-      const nodes = candidates
-        .flatMap(({ pods }) => [...pods])
-        .flatMap(([node, count]) =>
-          count > 0 && !this.#participants.get(node)?.canServe ? node : [],
-        )
+      const nodes = candidates.flatMap(({ ip, pods }) =>
+        [...pods].flatMap(([node, count]) => (count > 0 && !this.#takesPart(ip, node) ? node : [])),
+      )
       const names = [...new Set(nodes)].sort()
       if (names.join() === (this.#reported.get(service) ?? '')) continue
       this.#reported.set(service, names.join())

@@ -176,13 +176,14 @@ function startSharedAddresses(
       const nodes = [...table.nodes.values()]
       return { ...found, config, nodes, self, ignoreExcludeLabel, releaseCordoned }
     },
+    isNeighbor: (ip, node) => forwardingClient?.isNeighbor(ip, node) ?? true,
     onChange: (addresses) => forwardingClient?.setShared(addresses),
     publishCanServe: (value) => threads.toGossip({ kind: 'canServe', value }),
     onInactive(service, nodes) {
       // One report is enough.
       if (!owners.ofService(service).some(({ owner }) => owner === self)) return
       const reason = forwardingClient
-        ? 'the connection filter or kube-proxy does not work there, or the network drops packets of clients. See the events of its speaker'
+        ? 'the node has no address in the network of the Service, the connection filter or kube-proxy does not work there, or the network drops packets of clients. See the events of its speaker'
         : FORWARDING_OFF
       const message = `${nodes.join(', ')} cannot serve with the others: ${reason}`
       recordEvent(service, 'Warning', 'AllNodesInactive', message)

@@ -67,7 +67,7 @@ test('speaker/gossip-loop: a speaker that stops releases its addresses before it
 test('speaker/gossip-loop: the packet thread learns the MACs that speakers publish', async () => {
   const { clock, loop, toPacket } = await start()
   const macs = [Uint8Array.of(2, 0, 0, 0, 0, 1)]
-  loop.onPacket({ kind: 'interfaces', names: ['eth0'], networks: [], macs })
+  loop.onPacket({ kind: 'interfaces', names: ['eth0'], networks: [], addresses: [], macs })
   const received = toPacket.find(({ kind }) => kind === 'speakerMacs')
   loop.onMain({ kind: 'leave', timeoutMs: 1000 })
   await clock.advance(1000)

@@ -201,7 +201,7 @@ export class GossipLoop {
       case 'carrier':
         return this.#membership?.shell.run((node, now) => node.setCarrier(message.up, now))
       case 'interfaces':
-        this.#setNodeState({ macs: message.macs })
+        this.#setNodeState({ macs: message.macs, addresses: message.addresses })
         return this.#nodeState.setInterfaces(message.names, message.networks)
     }
   }

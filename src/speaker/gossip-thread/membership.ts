@@ -1,11 +1,16 @@
 /** Membership of this speaker in the gossip cluster: joins the other speakers, reports members and faults. */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
-import { decodeCanServe, decodeMacs, decodeServing } from '../../core/memberlist/node-metadata.ts'
+import {
+  decodeAddresses,
+  decodeCanServe,
+  decodeMacs,
+  decodeServing,
+} from '../../core/memberlist/node-metadata.ts'
 import { withTimeout } from '../../adapters/process/delay.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
 import { isUsable } from '../../core/memberlist/members.ts'
 import type { Member } from '../../core/memberlist/members.ts'
-import { formatIpBytes } from '../../core/net/ip.ts'
+import { formatIp, formatIpBytes } from '../../core/net/ip.ts'
 import { formatMac } from '../../core/net/mac.ts'
 import type { DeadNodes } from '../../core/node-failure/dead-nodes.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
@@ -153,10 +158,12 @@ export class Membership {
         const address = `${formatIpBytes(addr)}:${port}`
         const canServe = decodeCanServe(meta)
         const problem = decodeServing(meta)?.problem
+        const addresses = decodeAddresses(meta)?.map(formatIp)
         return {
           ...{ name, address, state: state === 'suspect' ? state : ('alive' as const) },
           ...(canServe !== undefined && { canServe }),
           ...(problem && { problem }),
+          ...(addresses && { addresses }),
         }
       })
       .sort((a, b) => (a.name < b.name ? -1 : 1))

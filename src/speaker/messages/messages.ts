@@ -108,6 +108,8 @@ export interface MemberSummary {
   readonly canServe?: boolean
   /** Why its node should own no addresses if others can. */
   readonly problem?: NodeProblem
+  /** Of its node, one in each network; absent: not known. */
+  readonly addresses?: readonly string[]
 }
 
 export interface GossipThreadView extends GossipView {
@@ -158,6 +160,8 @@ export interface InterfacesMessage {
   readonly kind: 'interfaces'
   readonly names: readonly string[]
   readonly networks: readonly IpPrefix[]
+  /** One in each subnet. */
+  readonly addresses: readonly Ip[]
   readonly macs: readonly Mac[]
 }
 

@@ -2,9 +2,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { LinkMonitor } from '../../adapters/sockets/netlink.ts'
-import { networksOf, selectAnnouncingInterfaces } from '../../core/layer2/announcing-interfaces.ts'
+import {
+  neighborAddressesOf,
+  networksOf,
+  selectAnnouncingInterfaces,
+} from '../../core/layer2/announcing-interfaces.ts'
 import type { AnnouncingInterface } from '../../core/layer2/announcing-interfaces.ts'
 import { formatIp } from '../../core/net/ip.ts'
+import type { Ip } from '../../core/net/ip.ts'
 import type { LinkTable } from '../../core/net/links.ts'
 import { formatMac } from '../../core/net/mac.ts'
 import type { Mac } from '../../core/net/mac.ts'
@@ -20,6 +25,7 @@ export class NodeInterfaces {
   #announcing: ReadonlyMap<number, AnnouncingInterface> | undefined
   #macs: readonly Mac[] = []
   #networks: readonly IpPrefix[] = []
+  #addresses: readonly Ip[] = []
   readonly #report: (message: InterfacesMessage) => void
 
   /** Throws if the kernel refuses. */
@@ -46,20 +52,31 @@ export class NodeInterfaces {
     return this.#announcing?.get(index)
   }
 
-  /** Selects the announcing interfaces again, and reports them. Returns whether they or their networks have changed. */
+  /** Selects the announcing interfaces again, and reports them. Returns whether they or their addresses have changed. */
   refresh(): boolean {
     const { addresses } = this.links
     const links = [...this.links.links]
     this.#macs = links.flatMap(({ mac }) => mac ?? [])
     const selected = selectAnnouncingInterfaces(links, addresses, this.exclude)
     const networks = networksOf(selected, addresses)
+    const own = neighborAddressesOf(selected, addresses)
     // Most changes are about interfaces of pods.
-    const isSame = isDeepStrictEqual([selected, networks], [this.announcing, this.#networks])
+    const isSame = isDeepStrictEqual(
+      [selected, networks, own],
+      [this.announcing, this.#networks, this.#addresses],
+    )
     if (this.#announcing && isSame) return false
     this.#networks = networks
+    this.#addresses = own
     this.#announcing = new Map(selected.map((iface) => [iface.index, iface]))
     const names = selected.map(({ name }) => name)
-    this.#report({ kind: 'interfaces', names, networks, macs: selected.map(({ mac }) => mac) })
+    this.#report({
+      kind: 'interfaces',
+      names,
+      networks,
+      addresses: own,
+      macs: selected.map(({ mac }) => mac),
+    })
     return true
   }
 
