@@ -6,11 +6,13 @@
  * endpoint. `drop` keeps conntrack from storing the connection, and the copy is untracked.
  */
 import {
+  ALL_NODES_SETS,
   allNodesChains,
   allNodesElements,
   allNodesRules,
   bucketMaps,
 } from './all-nodes-rules.ts'
+import { copyChains } from './copies.ts'
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import type { ForwardingTable } from './forwarding-table.ts'
 import { declareTests, testChains } from './network-test.ts'
@@ -46,6 +48,7 @@ const partOf = (family: Family, table: ForwardingTable, marks?: Marks): Part => 
   counters: ['forwarded', 'passed'],
   chains: [
     ...movedChains(family, marks),
+    ...copyChains(family, ['addresses', ...ALL_NODES_SETS]),
     ...testChains(family, marks),
   ],
   elements: [
