@@ -45,6 +45,8 @@ const SUITES: Readonly<Record<string, Suite>> = {
     // One for each lab (test/lab/test-labs.ts).
     maxAtOnce: 2,
   },
+  // A single long file.
+  kernel: { files: ['test/kernels/debian-12.test.ts'], prepare: labPackages },
   unit: {
     files: ['src/**/*.test.ts', 'test/{arch,bench,compat,docs,lab}/!(supply).test.ts'],
     // Most files take less time than the start of Node.js.
@@ -62,6 +64,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
     files: [
       'test/{soak,sim}/*.test.ts',
       'test/netns/{gossip-mixed,frr-k8s,bgp-vrf}.test.ts',
+      'test/kernels/!(debian-12).test.ts',
       'src/**/*.test.ts',
     ],
     prepare: () => labPackages().then(binaries),

@@ -1,5 +1,13 @@
 /** The kernels of Debian's releases, for virtual machines of any architecture. */
-import { existsSync, globSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs'
 import { basename, join } from 'node:path'
 import { CACHE, locked } from '../../tools/host/cache.ts'
 import { unpackedPackages } from '../../tools/host/debian-packages.ts'

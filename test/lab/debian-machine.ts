@@ -3,7 +3,15 @@
  * The virtual machine is emulated in software, so it is many times slower. It has no network. It sees the files of this machine;
  * its changes to them are lost.
  */
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readlinkSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { ensureFiles } from '../../tools/host/packages.ts'
@@ -17,6 +25,8 @@ interface Program {
   readonly argv: readonly string[]
   /** Such as `bullseye`. */
   readonly release?: string
+  /** Receives the output while the program runs. */
+  readonly onOutput?: (text: string) => void
 }
 
 interface Outcome {
@@ -76,6 +86,7 @@ echo "exit code $?"
 export async function runWithDebianKernel({
   argv,
   release = DEBIAN_RELEASE,
+  onOutput = () => undefined,
 }: Program): Promise<Outcome> {
   await ensureFiles({ 'qemu-system-x86_64': 'qemu-system-x86' })
   const kernel = await debianKernel(release, 'amd64')
@@ -87,11 +98,15 @@ export async function runWithDebianKernel({
       ...['setpriv', '--pdeathsig', 'KILL', 'qemu-system-x86_64'],
       // Vector instructions and the defenses against speculation are slow in an emulator.
       ...['-machine', 'q35', '-cpu', 'Westmere', '-smp', '1', '-m', '2048', '-nic', 'none'],
+      // Its clock counts instructions, so that no timeout in it depends on how busy this machine is.
+      ...['-icount', 'shift=0,sleep=on'],
       ...['-nographic', '-no-reboot', '-kernel', kernel.image, '-initrd', memory],
       ...['-append', 'console=ttyS0 panic=-1 quiet mitigations=off norandmaps nokaslr'],
       ...['-virtfs', 'local,path=/,mount_tag=files,security_model=none,readonly=on'],
     ]
-    const output = await step(`running a program on Linux ${kernel.version}`, () => must(command))
+    const output = await step(`running a program on Linux ${kernel.version}`, () =>
+      must(command, { onOutput }),
+    )
     const code = /^exit code (\d+)/m.exec(output)?.[1]
     return { code: code === undefined ? undefined : Number(code), output }
   } finally {

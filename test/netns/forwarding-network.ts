@@ -21,7 +21,7 @@ export const addressesOf = (node: Node): string[] => [
   `10.98.0.${numberOf(node)}`,
   `fd98::${numberOf(node)}`,
 ]
-const podOf = (node: Node, family: 4 | 6): string =>
+export const podOf = (node: Node, family: 4 | 6): string =>
   family === 4 ? `10.98.${numberOf(node)}.2` : `fd98:${numberOf(node)}::2`
 
 export const hostName = (host: string): string => `bwm-${host}-${process.pid}`
@@ -32,7 +32,7 @@ export const inHost = (host: string, ...argv: string[]): string[] =>
 export const exec = (host: string, ...argv: string[]): Promise<string> =>
   must(inHost(host, ...argv))
 
-const ip = (host: string, ...lines: string[]): Promise<string> =>
+export const ip = (host: string, ...lines: string[]): Promise<string> =>
   must(['ip', '-n', hostName(host), '-batch', '-'], { input: lines.join('\n') })
 
 export async function createNetwork(): Promise<void> {
@@ -65,30 +65,51 @@ export async function createNetwork(): Promise<void> {
   for (const node of NODES) await createNode(node)
 }
 
-async function createNode(node: Node): Promise<void> {
+/** Returns the commands for the addresses and routes of eth0. */
+function configureUplink(node: Node): string[] {
   const [ipv4, ipv6] = addressesOf(node)
+  return [
+    `link set eth0 address ${macOf(node)} up`,
+    `addr add ${ipv4}/24 dev eth0`,
+    `addr add ${ipv6}/64 dev eth0 nodad`,
+    'route add default via 10.98.0.254',
+    'route add default via fd98::254',
+    ...NODES.filter((it) => it !== node).flatMap((other) => [
+      `route add 10.98.${numberOf(other)}.0/24 via ${addressesOf(other)[0]}`,
+      `route add fd98:${numberOf(other)}::/64 via ${addressesOf(other)[1]}`,
+    ]),
+  ]
+}
+
+/** Makes eth0 a bridge whose packets pass the hooks of IP, as on a node that also runs virtual machines. */
+export async function addBridge(node: Node): Promise<void> {
+  await ip(
+    node,
+    'link set eth0 down',
+    'addr flush dev eth0',
+    'link set eth0 name port0',
+    'link add eth0 type bridge',
+    'link set port0 master eth0 up',
+    ...configureUplink(node),
+  )
+  const settings = ['iptables', 'ip6tables'].map((it) => `net.bridge.bridge-nf-call-${it}=1`)
+  await exec(node, 'sysctl', '-qw', ...settings)
+}
+
+async function createNode(node: Node): Promise<void> {
   const i = numberOf(node)
   await ip(
     'router',
     `link add to-${node} type veth peer name eth0 netns ${hostName(node)}`,
     `link set to-${node} master br0 up`,
   )
-  const others = NODES.filter((it) => it !== node)
   await ip(
     node,
-    `link set eth0 address ${macOf(node)} up`,
-    `addr add ${ipv4}/24 dev eth0`,
-    `addr add ${ipv6}/64 dev eth0 nodad`,
-    'route add default via 10.98.0.254',
-    'route add default via fd98::254',
+    ...configureUplink(node),
     `link add pods type veth peer name eth0 netns ${hostName(`pod-${node}`)}`,
     'link set pods up',
     `addr add 10.98.${i}.1/24 dev pods`,
     `addr add fd98:${i}::1/64 dev pods nodad`,
-    ...others.flatMap((other) => [
-      `route add 10.98.${numberOf(other)}.0/24 via ${addressesOf(other)[0]}`,
-      `route add fd98:${numberOf(other)}::/64 via ${addressesOf(other)[1]}`,
-    ]),
   )
   await ip(
     `pod-${node}`,

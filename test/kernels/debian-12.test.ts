@@ -1,0 +1,4 @@
+/** Linux 6.1. */
+import { testKernel } from './run-on-kernel.ts'
+
+testKernel('bookworm')

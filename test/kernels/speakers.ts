@@ -1,0 +1,79 @@
+/** Plans the data path of three nodes as their speakers do, and sends it to their connection filters. */
+import assert from 'node:assert/strict'
+import { AllNodesPlanner } from '../../src/core/data-path/all-nodes-planner.ts'
+import { NextHops, planRoutes } from '../../src/core/data-path/forwarding-routes.ts'
+import { NeighborNodes } from '../../src/core/data-path/neighbor-nodes.ts'
+import { OwnerHistory } from '../../src/core/data-path/owner-history.ts'
+import { parseIps } from '../../src/core/net/ip.ts'
+import { parseRange } from '../../src/core/net/ip-range.ts'
+import { NODES, addressesOf, ip, macOf } from '../netns/forwarding-network.ts'
+import type { Node } from '../netns/forwarding-network.ts'
+import { request, send } from '../netns/forwarding-nodes.ts'
+import { FIRST_NETWORK, VLAN } from './networks.ts'
+import type { Network } from './networks.ts'
+
+const NETWORKS = [FIRST_NETWORK, VLAN]
+const SUBNETS = NETWORKS.flatMap((network) =>
+  network.subnets.map((text) => {
+    const subnet = parseRange(text)
+    return subnet.ok ? { name: network.interface, subnet: subnet.value } : assert.fail(text)
+  }),
+)
+
+const neighbors = new NeighborNodes(
+  new Map(NODES.map((node) => [node, { addresses: parseIps(addressesOf(node)) }])),
+)
+neighbors.setMacs(
+  NODES.map((node) => [macOf(node), addressesOf(node)[0] ?? '']),
+  0,
+)
+for (const node of NODES) neighbors.setAddresses(node, parseIps(VLAN.addressesOf(node)))
+
+const hops = new NextHops({
+  addressesOf: (node) => parseIps(addressesOf(node as Node)),
+  allAddressesOf: (node) => neighbors.addressesOf(node),
+  subnets: SUBNETS.map(({ subnet }) => subnet),
+  isUsable: () => true,
+})
+
+/** Longer than a planner waits before buckets move. */
+const STEP_MS = 1000
+
+export class Speakers {
+  readonly #network: Network
+  readonly #nodes = NODES.map((node) => {
+    return { node, history: new OwnerHistory(node), planner: new AllNodesPlanner(node) }
+  })
+  #now = 0
+
+  constructor(network: Network) {
+    this.#network = network
+  }
+
+  /** `serving`: the nodes that serve the addresses together; undefined: the owner alone. Nothing is sent meanwhile. */
+  async setOwner(owner: Node, serving?: readonly Node[], byClient = false): Promise<void> {
+    const { vips, routerInterface } = this.#network
+    const neighbor = `lladdr ${macOf(owner)} dev ${routerInterface} nud permanent`
+    await ip('router', ...vips.map((vip) => `neighbor replace ${vip} ${neighbor}`))
+    const weights = new Map(serving?.map((node) => [node, 1]))
+    const served = vips.map((ip) => ({ ip, owner, weights, byClient, formerOwners: [] }))
+    for (const { node, history, planner } of this.#nodes) {
+      if (serving) planner.setAddresses(served, this.#now)
+      else history.setOwners(new Map(vips.map((vip) => [vip, owner])), this.#now)
+      planner.advance(this.#now + STEP_MS)
+      await request(node, 'PUT', {
+        interfaces: NETWORKS.map((it) => it.interface),
+        nodes: neighbors.findSenders(SUBNETS),
+        routes: planRoutes(history, hops, this.#now),
+        allNodes: planner.plan(hops, this.#now),
+      })
+    }
+    this.#now += STEP_MS
+  }
+
+  /** Returns the addresses of the other nodes through which test packets of this one come back. */
+  async testNetwork(node: Node): Promise<unknown> {
+    const others = NODES.filter((it) => it !== node).flatMap(this.#network.addressesOf)
+    return JSON.parse(await send(node, 'POST', '/network-test', others.join('\n')))
+  }
+}
