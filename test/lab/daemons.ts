@@ -17,9 +17,10 @@ import { until } from './until.ts'
 export function startTime(pid: number): string | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    // After the name in parentheses: field 3 is the state, field 22 the start time (proc_pid_stat(5)).
+    // After the name in parentheses: field 3 is the state, 20 the number of threads, 22 the start time (proc_pid_stat(5)).
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-    return fields[0] === 'Z' ? undefined : fields[19]
+    // The main thread may be a zombie while other threads still hold the sockets.
+    return fields[0] === 'Z' && Number(fields[17]) <= 1 ? undefined : fields[19]
   } catch {
     return undefined
   }
