@@ -85,7 +85,9 @@ CMD ["node"]
 async function debian(folder: string): Promise<string> {
   const root = join(folder, 'root')
   const bootstrap = ['debootstrap', '--variant=minbase', '--include=ca-certificates']
-  await must([...bootstrap, DEBIAN_RELEASE, root, await debianMirror()])
+  // Without one, debootstrap uses its default.
+  const mirror = await debianMirror()
+  await must([...bootstrap, DEBIAN_RELEASE, root, ...(mirror === undefined ? [] : [mirror])])
   // As the official slim images do.
   const ballast = ['var/cache/apt/archives/*.deb', 'var/lib/apt/lists/*', 'usr/share/locale/*']
   const manuals = ['usr/share/doc/*', 'usr/share/man/*', 'usr/share/info/*']

@@ -57,7 +57,9 @@ export async function unpackedPackages(wanted: DebianPackages): Promise<string> 
 async function privateApt(home: string, release: string, architecture: string): Promise<string[]> {
   await ensureFiles({ [KEYRING]: 'debian-archive-keyring' })
   mkdirSync(join(home, 'lists/partial'), { recursive: true })
-  const source = `deb [signed-by=${KEYRING} target=Packages] ${await debianMirror()} ${release} main\n`
+  const mirror = await debianMirror()
+  if (mirror === undefined) throw new Error('expected a mirror of Debian in the sources of apt')
+  const source = `deb [signed-by=${KEYRING} target=Packages] ${mirror} ${release} main\n`
   writeFileSync(join(home, 'sources.list'), source)
   const options = [
     `APT::Architecture=${architecture}`,
@@ -75,11 +77,16 @@ async function privateApt(home: string, release: string, architecture: string): 
   return ['apt-get', '-qq', ...options.map((option) => `-o${option}`)]
 }
 
-/** Returns the mirror of this machine if it runs Debian, otherwise Debian's default. */
-export async function debianMirror(): Promise<string> {
+/** Returns Debian's mirror in the sources of this machine; undefined on other distributions. */
+export async function debianMirror(): Promise<string | undefined> {
   const format = ['--format', '$(REPO_URI)', 'Created-By: Packages', 'Origin: Debian']
-  const { stdout } = await run(['apt-get', 'indextargets', ...format]).catch(() => ({ stdout: '' }))
-  return (
-    stdout.split('\n').find((uri) => /\/debian\/?$/.test(uri)) ?? 'http://deb.debian.org/debian'
-  )
+  const find = async () => {
+    const { stdout } = await run(['apt-get', 'indextargets', ...format])
+    return stdout.split('\n').find((uri) => /\/debian\/?$/.test(uri))
+  }
+  // apt knows the origin of a source only from its lists, which a new machine lacks.
+  const findAfterUpdate = () => locked('packages', () => run(['apt-get', 'update'])).then(find)
+  return find()
+    .then((mirror) => mirror ?? findAfterUpdate())
+    .catch(() => undefined)
 }
