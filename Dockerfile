@@ -32,6 +32,11 @@ COPY tools ./tools
 COPY src ./src
 COPY LICENSE ./
 RUN node tools/bundle.ts /image/app --arch "$TARGETARCH" && cp LICENSE /image/app/
+# Lets nft work beside newer versions on the node. The other programs load it, too, which changes nothing for them.
+RUN case "$TARGETARCH" in arm64) cc=aarch64-linux-gnu-gcc;; amd64) cc=x86_64-linux-gnu-gcc;; esac \
+ && mkdir -p /image/etc /image/usr/local/lib \
+ && $cc -O2 -Wall -Wextra -Werror -shared -fPIC -s -o /image/usr/local/lib/nft-preload.so tools/nft-preload.c \
+ && echo /usr/local/lib/nft-preload.so > /image/etc/ld.so.preload
 COPY --from=runtime /usr/local/bin/node /image/usr/local/bin/node
 # The tools of the connection filter (3 MB), the shared libraries of all programs, and their licenses. Creates the
 # configuration files that glibc reads.

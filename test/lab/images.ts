@@ -52,12 +52,15 @@ export async function pushImage(target: string): Promise<void> {
   })
 }
 
-/** Builds the image and returns its CycloneDX SBOM, which also lists the packages of Debian. */
-export const imageSbom = (): Promise<string> =>
+/** Builds the image and runs `work` with the folder that contains its files. Other builds wait meanwhile. */
+export const withImageFiles = <T>(work: (folder: string) => Promise<T> | T): Promise<T> =>
   locked('images', async () => {
     await buildProjectImage()
-    return withFilesOf(projectImage(), NATIVE, sbomIn)
+    return withFilesOf(projectImage(), NATIVE, work)
   })
+
+/** Builds the image and returns its CycloneDX SBOM, which also lists the packages of Debian. */
+export const imageSbom = (): Promise<string> => withImageFiles(sbomIn)
 
 async function publicImage(name: string): Promise<string> {
   const tar = archive(name, hash([fileURLToPath(new URL('stand-ins.ts', import.meta.url))]))
