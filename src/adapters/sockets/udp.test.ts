@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
+import { freePorts } from '../../../test/lab/free-ports.ts'
+import { until } from '../../../test/lab/until.ts'
 import { openDatagrams } from './udp.ts'
 
 test('udp: pings to a peer that the kernel refuses to connect are lost, and nothing else', async (t) => {
@@ -16,4 +18,24 @@ test('udp: pings to a peer that the kernel refuses to connect are lost, and noth
     await nextTurn()
   }
   assert.deepEqual([received, log.lines], [[], []])
+})
+
+test('udp: a closed port is reported, also if two datagrams are sent at once', async (t) => {
+  const [port = 0] = await freePorts(1)
+  let isRefused = false
+  const onRefused = () => (isRefused = true)
+  const transport = await openDatagrams(
+    '127.0.0.1',
+    0,
+    new MemoryLog(),
+    () => assert.fail(),
+    onRefused,
+  )
+  t.after(() => transport.close())
+  const closed = { ip: Uint8Array.of(127, 0, 0, 1), port }
+  await until('the report', () => {
+    transport.sendConnected(closed, Uint8Array.of(1))
+    transport.sendConnected(closed, Uint8Array.of(2))
+    return isRefused
+  })
 })

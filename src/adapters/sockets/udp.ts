@@ -94,7 +94,11 @@ function connectedSockets(
       sockets.set(key, connected)
       connected.idleTimer.refresh()
       // Still connecting: the ping is lost, the next one comes soon.
-      if (connected.ready) connected.socket.send(bytes, ignoreError)
+      if (!connected.ready) return
+      connected.socket.send(bytes, (error: NodeJS.ErrnoException | null) => {
+        // The kernel reports the error of the previous datagram here if it has not been read yet.
+        if (error?.code === 'ECONNREFUSED') onRefused(to)
+      })
     },
     close() {
       for (const key of sockets.keys()) remove(key)
