@@ -42,12 +42,12 @@ for (const problem of options.flagWarnings) log.warn('flag-invalid', { problem }
 const stop = stopSignal()
 const cluster = connectCluster(log, 'bellwether-speaker')
 
-const keys = readKeys(options.secretDirectory)
-logKeys(log, keys)
-const threads = await startThreads({ ...options, keys })
+const keyring = readKeys(options.secretDirectory)
+logKeys(log, keyring)
+const threads = await startThreads({ ...options, ...keyring })
 returnFreedMemory()
-const keyWatch = watchKeys(options.secretDirectory, keys, log, (keys) => {
-  threads.toGossip({ kind: 'keys', keys })
+const keyWatch = watchKeys(options.secretDirectory, keyring, log, (keyring) => {
+  threads.toGossip({ kind: 'keys', keyring })
 })
 const excludeWatch = watchExcludeFile(options.excludeFile, excludeInterfaces, log, (patterns) => {
   threads.toPacket({ kind: 'excludeInterfaces', patterns })
@@ -80,7 +80,7 @@ void serveMetrics(
   { cluster, clock: systemClock, log, options: options.metrics },
   { '/metrics': speaker.routes['/metrics'] },
 )
-const encrypted = keys.length > 0
+const encrypted = keyring.keys.length > 0
 log.info('started', { node, profile: options.profileName, detection, encrypted })
 
 try {

@@ -153,7 +153,7 @@ for (const [name, values, full, label] of [
 
 test('metallb-chart: an upgrade keeps existing objects and grants the permissions', async () => {
   const old = join(folder, 'metallb')
-  writeMetallbChart(old, { path: '/bin/true', vips: [], nodes: [] })
+  writeMetallbChart(old, { path: '/bin/true', vips: [], nodes: [], legacyKey: false })
   await release('install', RELEASE, old, '--create-namespace')
   const get = async (...what: string[]) =>
     JSON.parse(await api.kubectl('-n', NAMESPACE, 'get', ...what, '-o', 'json')) as KubeObject

@@ -106,6 +106,7 @@ async function installMetallb(): Promise<void> {
     path: await metallbSpeaker(),
     vips: [...vips.values()],
     nodes: nodes.map(ipv4),
+    legacyKey: true,
   }
   writeMetallbChart(chart, fakeSpeaker)
   await helm('install', RELEASE, chart, '--create-namespace')

@@ -35,7 +35,8 @@ const listOf = (items: readonly object[]) => ({ apiVersion: 'v1', kind: 'List', 
 /** Also writes the manifest to `folder/metallb-native.yaml`. */
 export async function installMetallb(folder: string): Promise<void> {
   const path = await metallbSpeaker()
-  const fakeSpeaker = { path, vips: [...vips.values()], nodes: nodes.map(ipv4) }
+  // metallb-chart.test.ts has the legacy key.
+  const fakeSpeaker = { path, vips: [...vips.values()], nodes: nodes.map(ipv4), legacyKey: false }
   const definitions = metallbDefinitions()
   const objects = [...definitions, ...metallbObjects(fakeSpeaker)]
   const manifest = JSON.stringify(listOf([...objects, metallbWebhooks()]))

@@ -102,7 +102,7 @@ async function conflicts(service: string): Promise<string[]> {
 async function secretKey(): Promise<Uint8Array | undefined> {
   const path = `/api/v1/namespaces/${NAMESPACE}/secrets/memberlist`
   const { data } = await lab.get<{ data: { readonly secretkey: string } }>(path)
-  return loadKeys(new Map([['secretkey', Buffer.from(data.secretkey, 'base64')]]))[0]
+  return loadKeys(new Map([['secretkey', Buffer.from(data.secretkey, 'base64')]])).keys[0]
 }
 
 describe('e2e/misconfiguration', { concurrency: true }, () => {

@@ -1,11 +1,11 @@
 /**
  * Key rotation in a running cluster (docs/operate.md#rotate-the-gossip-key). Three Bellwether members read the keys from their
- * Secrets, one after the other; a hashicorp/memberlist member has both keys. No member is lost, every
+ * Secrets, one after the other; a hashicorp/memberlist member encrypts with the hashed keys, and has all. No member is lost, every
  * datagram can be decrypted, and others can join at any time.
  */
 import assert from 'node:assert/strict'
 import { before, test } from 'node:test'
-import { deriveKey, fingerprint } from '../../src/core/wire/memberlist/keyring.ts'
+import { fingerprint, hashedKey, legacyKey } from '../../src/core/wire/memberlist/keyring.ts'
 import { goMemberlist } from '../lab/go-memberlist.ts'
 import { until } from '../lab/until.ts'
 import { SUBNET, awaitAgreement, withPeers } from './gossip-cluster.ts'
@@ -16,8 +16,9 @@ import type { SecretFiles } from '../fakes/secret-directory.ts'
 before(async () => void (await goMemberlist()), { timeout: 900_000 })
 
 const [OLD, NEW] = ['the old secret', 'the new secret']
-const keyOf = (secret: string): Uint8Array => deriveKey(Buffer.from(secret))
-const hex = (secret: string): string => Buffer.from(keyOf(secret)).toString('hex')
+const keyOf = (secret: string): Uint8Array => legacyKey(Buffer.from(secret))
+const hex = (secret: string, derive = hashedKey): string =>
+  Buffer.from(derive(Buffer.from(secret))).toString('hex')
 
 /** `primary`: secret of the key that encrypts. */
 const STEPS: readonly [what: string, files: SecretFiles, primary: string][] = [
@@ -60,7 +61,9 @@ test('netns/gossip-keys: a key rotation in three steps loses no member and no da
   const start = { secretkey: OLD }
   const secrets = new Map<string, SecretDirectory>()
   const flags = (kind: string, index: number) => {
-    if (kind === 'memberlist') return { keys: `${hex(OLD)},${hex(NEW)}` }
+    if (kind === 'memberlist') {
+      return { keys: [hex(OLD), hex(NEW), hex(OLD, legacyKey), hex(NEW, legacyKey)].join() }
+    }
     const secret = new SecretDirectory(start)
     secrets.set(`bellwether${index + 1}`, secret)
     return { secret: secret.path }

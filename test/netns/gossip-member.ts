@@ -34,8 +34,9 @@ const write = (event: string, fields: object = {}): void =>
 const log: Log = { debug: write, info: write, warn: write, error: write, child: () => log }
 
 const given = values.keys.split(',').flatMap((key) => (key === '' ? [] : [Buffer.from(key, 'hex')]))
-const security: Omit<Security, 'keys'> & { keys: Security['keys'] } = {
-  keys: values.secret === '' ? given : readKeys(values.secret),
+const keyring = values.secret === '' ? { keys: given, hashedKeys: [] } : readKeys(values.secret)
+const security: Security = {
+  ...keyring,
   cipher: aesGcm,
   nonce: randomNonce,
   compression: values.compression === 'true',
@@ -62,7 +63,7 @@ const shell = await GossipShell.open(
     membersChanged: () => setImmediate(reportChanges),
   },
 )
-watchKeys(values.secret, security.keys, log, (keys) => (security.keys = keys))
+watchKeys(values.secret, keyring, log, (changed) => Object.assign(security, changed))
 print({ event: 'ready' })
 
 for await (const line of createInterface(process.stdin)) {

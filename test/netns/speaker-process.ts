@@ -74,7 +74,7 @@ cluster.watch(
 )
 
 const log = new MemoryLog()
-const threads = await startThreads({ ...options, keys: readKeys(secretDirectory) })
+const threads = await startThreads({ ...options, ...readKeys(secretDirectory) })
 const recorder = new EventRecorder({
   ...{ cluster, clock: systemClock, log },
   ...{ component: 'metallb-speaker', host: node },

@@ -4,6 +4,7 @@
  */
 import type { SocketAddress } from '../../src/core/memberlist/effects.ts'
 import type { GossipNode } from '../../src/core/gossip/node.ts'
+import type { Security } from '../../src/core/wire/memberlist/security.ts'
 
 /** Datagrams that the socket buffer of a paused process holds; more are lost. */
 export const SOCKET_BUFFER = 200
@@ -15,6 +16,7 @@ export class Host {
   readonly name: string
   address: SocketAddress
   node: GossipNode
+  security: Security
   process: 'running' | 'paused' | 'crashed' = 'running'
   isPowered = true
   isPluggedIn = true
@@ -25,10 +27,11 @@ export class Host {
   #buffered: Input[] = []
   #datagrams = 0
 
-  constructor(name: string, address: SocketAddress, node: GossipNode) {
+  constructor(name: string, address: SocketAddress, node: GossipNode, security: Security) {
     this.name = name
     this.address = address
     this.node = node
+    this.security = security
   }
 
   /** Returns whether the host's kernel is on the network. */

@@ -47,6 +47,7 @@ export class Network {
   readonly #profile: MemberlistProfile
   readonly #detector: DetectorChoice
   readonly #preemptDelayMs: number
+  readonly #securityOf: (name: string) => Security
   readonly #invariants = new Invariants()
   readonly #timers = new Timers()
   readonly #transport: Transport
@@ -63,7 +64,9 @@ export class Network {
     profile: MemberlistProfile = LAN,
     detector?: DetectorChoice,
     preemptDelayMs = 0,
+    securityOf: (name: string) => Security = () => NO_ENCRYPTION,
   ) {
+    this.#securityOf = securityOf
     this.#preemptDelayMs = preemptDelayMs
     this.#random = seeded(seed)
     this.links = new Links(this.#random)
@@ -183,6 +186,7 @@ export class Network {
     const host = this.#fault(name, 'restart')
     host.takeBuffered()
     host.node = this.#createNode(name, host.address, this.#clock(host))
+    host.security = this.#securityOf(name)
     Object.assign(host, { process: 'running', isPowered: true })
     this.#update(host)
   }
@@ -247,7 +251,8 @@ export class Network {
   #addHost(name: string): void {
     const number = this.hosts.length + 1
     const address = { ip: Uint8Array.of(10, 0, number >> 8, number & 0xff), port: 7946 }
-    const host = new Host(name, address, this.#createNode(name, address, this.#now))
+    const node = this.#createNode(name, address, this.#now)
+    const host = new Host(name, address, node, this.#securityOf(name))
     this.hosts.push(host)
     this.#byName.set(name, host)
     this.#byIp.set(readBigEndian(address.ip, 0, 4), host)
@@ -261,7 +266,7 @@ export class Network {
       name,
       address,
       profile: this.#profile,
-      security: NO_ENCRYPTION,
+      security: this.#securityOf(name),
       random: this.#random,
       preemptDelayMs: this.#preemptDelayMs,
       // As in src/speaker/gossip-thread/gossip-loop.ts; memberlist starts with 1.

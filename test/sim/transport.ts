@@ -3,10 +3,11 @@
  * them.
  */
 import type { Effect, SocketAddress } from '../../src/core/memberlist/effects.ts'
-import type { StreamMessage } from '../../src/core/wire/memberlist/stream.ts'
 import type { GossipNode } from '../../src/core/gossip/node.ts'
 import type { Host, Input } from './host.ts'
 import type { Links } from './links.ts'
+import { exchange } from './streams.ts'
+import type { Received } from './streams.ts'
 
 type EffectOf<K extends Effect['kind']> = Extract<Effect, { kind: K }>
 
@@ -64,22 +65,19 @@ export class Transport {
   }
 
   /** TCP: packets are retransmitted, so requests are late or time out. */
-  sendRequest(
-    from: Host,
-    { id, to: address, request, timeoutMs }: EffectOf<'streamRequest'>,
-    now: () => number,
-  ): void {
+  sendRequest(from: Host, effect: EffectOf<'streamRequest'>, now: () => number): void {
     const { after, deliver, findHost, links } = this.#deps
+    const { id, to: address, timeoutMs } = effect
     const { node } = from
     const deadline = now() + timeoutMs
     let isOver = false
-    const end = (reply: StreamMessage | undefined) => {
+    const end = ({ message, derivation }: Received) => {
       if (isOver) return
       isOver = true
       cancelTimeout()
-      deliver(from, node, 'stream', (at) => node.handleReply(id, reply, at))
+      deliver(from, node, 'stream', (at) => node.handleReply(id, message, at, derivation))
     }
-    const cancelTimeout = after(timeoutMs, () => end(undefined))
+    const cancelTimeout = after(timeoutMs, () => end({}))
     const to = findHost(address)
     // A connection needs both directions.
     if (!to || !links.isOpen(to.name, from.name)) return
@@ -91,10 +89,9 @@ export class Transport {
       })
     }
     sendSegment(from, to, () => {
-      if (to.process === 'crashed') return sendSegment(to, from, () => end(undefined))
-      const peer = to.node
-      deliver(to, peer, 'stream', (at) => {
-        const reply = peer.handleRequest(request, at)
+      if (to.process === 'crashed') return sendSegment(to, from, () => end({}))
+      deliver(to, to.node, 'stream', (at) => {
+        const reply = exchange(from, to, effect, at)
         sendSegment(to, from, () => end(reply))
       })
     })

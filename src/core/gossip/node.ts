@@ -9,8 +9,9 @@ import { PauseGuard } from '../process-pause.ts'
 import { EMPTY } from '../wire/bytes.ts'
 import type { Message } from '../wire/memberlist/messages.ts'
 import { decodePacket } from '../wire/memberlist/packet.ts'
+import type { KeyDerivation } from '../wire/memberlist/security.ts'
 import type { StreamMessage } from '../wire/memberlist/stream.ts'
-import type { Effect, SocketAddress } from '../memberlist/effects.ts'
+import type { Effect, Sender, SocketAddress } from '../memberlist/effects.ts'
 import { scaledPushPullMs } from '../memberlist/formulas.ts'
 import type { GossipFault } from '../memberlist/gossip-faults.ts'
 import type { GossipStats } from '../memberlist/gossip-stats.ts'
@@ -96,11 +97,13 @@ export class GossipNode {
     for (const reason of packet.drops) {
       this.#parts.outbox.log('debug', 'gossip-packet-dropped', { reason })
     }
-    for (const message of packet.messages) this.#receive(message, from, now)
+    const sender = { ...from, derivation: packet.derivation }
+    for (const message of packet.messages) this.#receive(message, sender, now)
   }
 
   /** Returns the reply to a request by TCP; undefined closes the connection without one. */
-  handleRequest(request: StreamMessage, now: number): StreamMessage | undefined {
+  handleRequest(request: StreamMessage, now: number, from?: Sender): StreamMessage | undefined {
+    if (from?.derivation) this.#parts.peerKeys.recordRequest(from.ip, from.derivation)
     if (request.kind === 'ping') {
       if (request.node !== '' && request.node !== this.members.self) return undefined
       return { kind: 'ackResp', seqNo: request.seqNo, payload: EMPTY }
@@ -109,9 +112,14 @@ export class GossipNode {
     return this.#parts.pushPull.handleRequest(request, now)
   }
 
-  /** `reply` is undefined if there was none in time. */
-  handleReply(id: number, reply: StreamMessage | undefined, now: number): void {
-    this.#parts.outbox.handleReply(id, reply, now)
+  /** `reply` is undefined if there was none in time. `derivation`: of the key that decrypted it. */
+  handleReply(
+    id: number,
+    reply: StreamMessage | undefined,
+    now: number,
+    derivation?: KeyDerivation,
+  ): void {
+    this.#parts.outbox.handleReply(id, reply, now, derivation)
   }
 
   /** A connected socket got an ICMP port unreachable message from this address. */
@@ -203,13 +211,14 @@ export class GossipNode {
     }
   }
 
-  #receive(message: Message, from: SocketAddress, now: number): void {
+  #receive(message: Message, from: Sender, now: number): void {
     switch (message.kind) {
       case 'ping':
       case 'indirectPing':
       case 'nackResp':
         return this.#parts.prober.receive(message, from, now)
       case 'ackResp':
+        if (from.derivation) this.#parts.peerKeys.recordAck(from.ip, message.seqNo, from.derivation)
         this.stats.recordAck(from.ip)
         this.#unansweredPings.recordAck(from.ip, now)
         if (this.#parts.failureDetector?.handleAck(message.seqNo, now)) return

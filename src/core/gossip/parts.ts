@@ -11,6 +11,7 @@ import type { MembershipObserver } from '../memberlist/membership-observer.ts'
 import { MembershipState } from '../memberlist/membership-state.ts'
 import type { GossipNodeOptions } from './options.ts'
 import { Outbox } from '../memberlist/outbox.ts'
+import { PeerKeys } from '../memberlist/peer-keys.ts'
 import { Prober } from '../memberlist/prober.ts'
 import { PushPullSync } from '../memberlist/push-pull.ts'
 import { Reconnector } from '../failure-detector/reconnector.ts'
@@ -21,6 +22,7 @@ interface SharedParts {
   readonly stats: GossipStats
   readonly timers: Timers
   readonly awareness: Awareness
+  readonly peerKeys: PeerKeys
   readonly outbox: Outbox
 }
 
@@ -35,12 +37,14 @@ export interface GossipParts extends SharedParts {
 export function createParts(options: GossipNodeOptions): GossipParts {
   const { name: self, address, profile, random, detectorProfile } = options
   const members = new Members(self)
+  const peerKeys = new PeerKeys()
   const shared: SharedParts = {
     members,
     stats: new GossipStats(profile),
     timers: new Timers(),
     awareness: new Awareness(profile.awarenessMaxMultiplier),
-    outbox: new Outbox(options, members),
+    peerKeys,
+    outbox: new Outbox(options, members, peerKeys),
   }
   const { outbox, stats } = shared
   const prober = new Prober(

@@ -1,10 +1,16 @@
 /** Effects of the gossip state machine: the shell performs them. */
+import type { KeyDerivation } from '../wire/memberlist/security.ts'
 import type { StreamMessage } from '../wire/memberlist/stream.ts'
 
 export interface SocketAddress {
   /** 4 or 16 bytes. */
   readonly ip: Uint8Array
   readonly port: number
+}
+
+/** Sender of a message. It gets the answer with the same key. */
+export interface Sender extends SocketAddress {
+  readonly derivation?: KeyDerivation | undefined
 }
 
 export type Effect =
@@ -29,6 +35,8 @@ export type Effect =
       readonly id: number
       readonly to: SocketAddress
       readonly request: StreamMessage
+      /** Of the key that encrypts the request. */
+      readonly derivation: KeyDerivation
       readonly timeoutMs: number
     }
   /** A memberlist user message arrived; its payload is not about membership. */

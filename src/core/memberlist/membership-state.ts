@@ -9,7 +9,7 @@ import type { Alive, Dead, Suspect } from '../wire/memberlist/messages.ts'
 import type { Awareness } from './awareness.ts'
 import type { FailureCause } from './counters.ts'
 import { isCutOff } from './cut-off.ts'
-import type { SocketAddress } from './effects.ts'
+import type { Sender } from './effects.ts'
 import type { GossipStats } from './gossip-stats.ts'
 import { HoldDown } from './hold-down.ts'
 import type { HoldDownTimings } from './hold-down.ts'
@@ -22,6 +22,7 @@ import type { NodeState } from './node-metadata.ts'
 import type { Outbox } from './outbox.ts'
 import { OwnState } from './own-state.ts'
 import type { OwnStateOptions } from './own-state.ts'
+import type { PeerKeys } from './peer-keys.ts'
 import type { Prober } from './prober.ts'
 import { Suspicions } from './suspicions.ts'
 
@@ -42,6 +43,7 @@ export interface MembershipStateDeps {
   readonly members: Members
   readonly timers: Timers
   readonly outbox: Outbox
+  readonly peerKeys: PeerKeys
   readonly stats: GossipStats
   readonly awareness: Awareness
   readonly prober: Prober
@@ -80,7 +82,7 @@ export class MembershipState {
 
   /** `bootstrap`: the message is this node's own. */
   handleAlive(received: Alive, now: number, bootstrap = false): void {
-    const { members, outbox, prober, observer, stats } = this.#deps
+    const { members, outbox, peerKeys, prober, observer, stats } = this.#deps
     // Very old versions send port 0: they use the same port as this node.
     const { port } = this.#options.address
     const message = received.port === 0 ? { ...received, port } : received
@@ -90,6 +92,8 @@ export class MembershipState {
       const { node } = message
       const { incarnation } = outcome
       const death: Dead = { kind: 'dead', node, from: members.self, incarnation }
+      // The known key may be that of the program before it.
+      if (!isBellwether(message.meta)) peerKeys.forget(message.addr)
       return outbox.sendTo(message, [encodeMessage(death)])
     }
     if (outcome.kind === 'conflict') {
@@ -98,6 +102,7 @@ export class MembershipState {
     }
     if (outcome.kind !== 'alive') return
     const { member, previous, metadataChanged } = outcome
+    peerKeys.memberChanged(member)
     this.#suspicions.cancel(member.name)
     outbox.queueBroadcast(member.name, encodeMessage(message))
     const isBack = !isUsable(previous)
@@ -139,7 +144,7 @@ export class MembershipState {
 
   /** `cause`: as found by this node's failure detector. */
   handleDead(message: Dead, now: number, cause?: FailureCause): void {
-    const { members, outbox, observer } = this.#deps
+    const { members, outbox, peerKeys, observer } = this.#deps
     const { node, from } = message
     const outcome = members.applyDead(message, now, this.#isLeaving)
     if (outcome.kind === 'refute') {
@@ -149,6 +154,7 @@ export class MembershipState {
     if (node === members.self && outcome.kind === 'ignore') this.#handleLateDeath(message, now)
     if (outcome.kind !== 'dead') return
     const { member, previous } = outcome
+    peerKeys.memberChanged(member)
     this.#suspicions.cancel(node)
     // When this node is back, the others would believe it, and take over the addresses of a healthy member.
     const isOwnMistake = from === members.self && isCutOff(this.#deps, member, now)
@@ -169,7 +175,7 @@ export class MembershipState {
    * Sends the refutation directly to a node that still sends suspect or dead messages about this
    * one.
    */
-  resendRefutation({ node }: Suspect | Dead, from: SocketAddress): void {
+  resendRefutation({ node }: Suspect | Dead, from: Sender): void {
     const { members, outbox } = this.#deps
     if (node === members.self && !this.#isLeaving) outbox.sendWithBroadcasts(from, this.#ownAlive())
   }

@@ -12,17 +12,29 @@ import {
   encodePacket,
   packetOverhead,
 } from '../wire/memberlist/packet.ts'
-import type { Security } from '../wire/memberlist/security.ts'
+import type { PacketOptions } from '../wire/memberlist/packet.ts'
+import { allDerivations } from '../wire/memberlist/security.ts'
+import type { KeyDerivation, Security } from '../wire/memberlist/security.ts'
 import type { StreamMessage } from '../wire/memberlist/stream.ts'
 import { MIN_PROTOCOL, supports } from '../wire/memberlist/version.ts'
 import { BroadcastQueue } from './broadcast-queue.ts'
-import type { Effect, SocketAddress } from './effects.ts'
+import type { Effect, Sender, SocketAddress } from './effects.ts'
 import { retransmitLimit } from './formulas.ts'
 import type { MemberlistProfile } from './memberlist-profiles.ts'
 import { addressOf } from './members.ts'
 import type { Member, Members } from './members.ts'
+import type { PeerKeys } from './peer-keys.ts'
 
 type OnReply = (reply: StreamMessage | undefined, now: number) => void
+
+interface PendingRequest {
+  readonly to: SocketAddress
+  readonly request: StreamMessage
+  readonly timeoutMs: number
+  readonly onReply: OnReply
+  readonly derivation: KeyDerivation
+  readonly isRetry: boolean
+}
 
 export interface OutboxOptions {
   readonly profile: MemberlistProfile
@@ -32,15 +44,17 @@ export interface OutboxOptions {
 export class Outbox {
   readonly #options: OutboxOptions
   readonly #members: Members
+  readonly #peerKeys: PeerKeys
   readonly #broadcasts = new BroadcastQueue()
   /** Requests without a reply yet, by id. */
-  readonly #requests = new Map<number, OnReply>()
+  readonly #requests = new Map<number, PendingRequest>()
   #effects: Effect[] = []
   #nextId = 1
 
-  constructor(options: OutboxOptions, members: Members) {
+  constructor(options: OutboxOptions, members: Members, peerKeys: PeerKeys) {
     this.#options = options
     this.#members = members
+    this.#peerKeys = peerKeys
   }
 
   get load(): { readonly broadcasts: number; readonly requests: number } {
@@ -75,13 +89,15 @@ export class Outbox {
   }
 
   /** Sends one message and fills up the datagram with broadcasts. */
-  sendWithBroadcasts(to: SocketAddress, message: Message): void {
+  sendWithBroadcasts(to: Sender, message: Message): void {
+    if (message.kind === 'ping') this.#peerKeys.recordPing(to.ip, message.seqNo)
     const first = encodeMessage(message)
     this.#send(to, [first, ...this.#takeBroadcasts(this.#maxBytes() - first.length)], false)
   }
 
   /** Sends one message from a connected socket, which reports ICMP errors. */
   sendConnected(to: SocketAddress, message: Message): void {
+    if (message.kind === 'ping') this.#peerKeys.recordPing(to.ip, message.seqNo)
     this.#sendConnected(to, encodeMessage(message))
   }
 
@@ -118,28 +134,58 @@ export class Outbox {
 
   /** Sends a request by TCP. `onReply` gets undefined if there is no reply in time. */
   request(to: SocketAddress, request: StreamMessage, timeoutMs: number, onReply: OnReply): void {
-    const id = this.#nextId++
-    this.#requests.set(id, onReply)
-    this.emit({ kind: 'streamRequest', id, to, request, timeoutMs })
+    const derivation = this.#peerKeys.get(to.ip) ?? 'legacy'
+    this.#sendRequest({ to, request, timeoutMs, onReply, derivation, isRetry: false })
   }
 
-  handleReply(id: number, reply: StreamMessage | undefined, now: number): void {
-    const onReply = this.#requests.get(id)
+  /** `derivation`: of the key that decrypted the reply. */
+  handleReply(
+    id: number,
+    reply: StreamMessage | undefined,
+    now: number,
+    derivation?: KeyDerivation,
+  ): void {
+    const pending = this.#requests.get(id)
+    if (!pending) return
     this.#requests.delete(id)
-    onReply?.(reply, now)
+    // memberlist answers a request that it cannot decrypt with an error, which it encrypts with its own key.
+    const hasOtherKey = derivation !== undefined && derivation !== pending.derivation
+    if (reply?.kind === 'err' && hasOtherKey && !pending.isRetry) {
+      return this.#sendRequest({ ...pending, derivation, isRetry: true })
+    }
+    pending.onReply(reply, now)
+    // Afterwards: a reply that adds the peer to the members makes its key unknown.
+    if (reply && derivation) this.#peerKeys.set(pending.to.ip, derivation)
   }
 
-  #send(to: SocketAddress, messages: readonly Uint8Array[], crc: boolean): void {
+  #sendRequest(pending: PendingRequest): void {
+    const { to, request, timeoutMs, derivation } = pending
+    const id = this.#nextId++
+    this.#requests.set(id, pending)
+    this.emit({ kind: 'streamRequest', id, to, request, timeoutMs, derivation })
+  }
+
+  #send(to: Sender, messages: readonly Uint8Array[], crc: boolean): void {
     for (let at = 0; at < messages.length; at += MAX_COMPOUND_MESSAGES) {
       const plain = compound(messages.slice(at, at + MAX_COMPOUND_MESSAGES))
-      const bytes = encodePacket(plain, { compression: true, crc }, this.#options.security)
-      this.emit({ kind: 'send', to, bytes })
+      for (const bytes of this.#encode(to, plain, { compression: true, crc })) {
+        this.emit({ kind: 'send', to, bytes })
+      }
     }
   }
 
   #sendConnected(to: SocketAddress, plain: Uint8Array): void {
-    const bytes = encodePacket(plain, { compression: false, crc: false }, this.#options.security)
-    this.emit({ kind: 'send', to, bytes, connected: true })
+    for (const bytes of this.#encode(to, plain, { compression: false, crc: false })) {
+      this.emit({ kind: 'send', to, bytes, connected: true })
+    }
+  }
+
+  /** Returns one datagram, or one for each key if that of the receiver is unknown. */
+  #encode(to: Sender, plain: Uint8Array, form: PacketOptions): Uint8Array[] {
+    const { security } = this.#options
+    const known = to.derivation ?? this.#peerKeys.get(to.ip)
+    const derivations = known ? [known] : allDerivations(security)
+    return derivations.map((derivation) => encodePacket(plain, form, security, derivation))
   }
 
   /** Size of a compound that fits in one datagram. */

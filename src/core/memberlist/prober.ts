@@ -10,7 +10,7 @@ import { encodeMessage } from '../wire/memberlist/messages.ts'
 import type { Ack, IndirectPing, Nack, Ping } from '../wire/memberlist/messages.ts'
 import { MIN_PROTOCOL, supports } from '../wire/memberlist/version.ts'
 import type { Awareness } from './awareness.ts'
-import type { SocketAddress } from './effects.ts'
+import type { Sender, SocketAddress } from './effects.ts'
 import type { MemberlistProfile } from './memberlist-profiles.ts'
 import { addressOf, isUsable, suspectMessage } from './members.ts'
 import type { Member, Members } from './members.ts'
@@ -80,7 +80,7 @@ export class Prober {
     this.#order.splice(at, 0, name)
   }
 
-  receive(message: Ping | IndirectPing | Ack | Nack, from: SocketAddress, now: number): void {
+  receive(message: Ping | IndirectPing | Ack | Nack, from: Sender, now: number): void {
     switch (message.kind) {
       case 'ping':
         if (message.node !== '' && message.node !== this.#options.self) return
@@ -221,7 +221,7 @@ export class Prober {
     return relays.filter((relay) => supports(relay.vsn, MIN_PROTOCOL.nack)).length
   }
 
-  #relay(request: IndirectPing, from: SocketAddress, now: number): void {
+  #relay(request: IndirectPing, from: Sender, now: number): void {
     const { outbox, timers } = this.#deps
     const { address, profile } = this.#options
     if (this.#pings.size >= MAX_PENDING_PINGS) return
@@ -243,7 +243,7 @@ export class Prober {
     outbox.sendWithBroadcasts({ ip: request.target, port }, ping)
   }
 
-  #sendAck(to: SocketAddress, seqNo: number): void {
+  #sendAck(to: Sender, seqNo: number): void {
     this.#deps.outbox.sendWithBroadcasts(to, { kind: 'ackResp', seqNo, payload: EMPTY })
   }
 
@@ -261,9 +261,9 @@ export class Prober {
 }
 
 /** Returns the source address given in the message, else the sender of the datagram. */
-function replyAddress(message: Ping | IndirectPing, from: SocketAddress): SocketAddress {
+function replyAddress(message: Ping | IndirectPing, from: Sender): Sender {
   const { sourceAddr, sourcePort } = message
   return sourceAddr && sourceAddr.length > 0 && sourcePort
-    ? { ip: sourceAddr, port: sourcePort }
+    ? { ...from, ip: sourceAddr, port: sourcePort }
     : from
 }

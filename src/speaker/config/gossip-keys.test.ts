@@ -2,18 +2,19 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TestContext } from 'node:test'
-import { deriveKey, fingerprint } from '../../core/wire/memberlist/keyring.ts'
+import { deriveKeys, fingerprint, legacyKey } from '../../core/wire/memberlist/keyring.ts'
+import type { Keyring } from '../../core/wire/memberlist/security.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { SecretDirectory } from '../../../test/fakes/secret-directory.ts'
 import { until } from '../../../test/lab/until.ts'
 import { watchKeys, readKeys } from './gossip-keys.ts'
 
-const key = (text: string): Uint8Array => deriveKey(Buffer.from(text))
+const keysOf = (...secrets: string[]) => deriveKeys(secrets.map((text) => Buffer.from(text)))
 
 function watch(t: TestContext, files: Readonly<Record<string, string>>) {
   const secret = new SecretDirectory(files)
   const log = new MemoryLog()
-  const changes: (readonly Uint8Array[])[] = []
+  const changes: Keyring[] = []
   const keys = readKeys(secret.path)
   const watcher = watchKeys(secret.path, keys, log, (changed) => changes.push(changed))
   t.after(() => {
@@ -27,18 +28,18 @@ const eventually = (what: string, look: () => boolean) =>
 
 test('speaker/gossip-keys: passes on each change once, and logs only fingerprints', async (t) => {
   const { secret, log, changes, keys } = watch(t, { secretkey: 'old' })
-  assert.deepEqual(keys, [key('old')])
+  assert.deepEqual(keys, keysOf('old'))
   secret.set({ secretkey: 'old', 'secretkey-next': 'new' })
   await eventually('the new one', () => changes.length > 0)
   secret.set({ secretkey: 'new', 'secretkey-old': 'old' })
   await eventually('the exchange', () => changes.length > 1)
   secret.set({ secretkey: 'new' })
   await eventually('the end', () => changes.length > 2)
-  assert.deepEqual(changes, [[key('old'), key('new')], [key('new'), key('old')], [key('new')]])
+  assert.deepEqual(changes, [keysOf('old', 'new'), keysOf('new', 'old'), keysOf('new')])
   assert.deepEqual(log.lines.at(-1), {
     level: 'info',
     event: 'gossip-keys-loaded',
-    fields: { primary: fingerprint(key('new')), others: [] },
+    fields: { primary: fingerprint(legacyKey(Buffer.from('new'))), others: [] },
   })
   assert.deepEqual(log.events(), ['gossip-keys-loaded', 'gossip-keys-loaded', 'gossip-keys-loaded'])
 })
@@ -49,7 +50,7 @@ test('speaker/gossip-keys: keeps the keys if the Secret becomes empty, and logs 
   await eventually('a warning', () => log.events().includes('gossip-keys-rejected'))
   secret.set({ secretkey: 'new' })
   await eventually('a key again', () => changes.length > 0)
-  assert.deepEqual(changes, [[key('new')]])
+  assert.deepEqual(changes, [keysOf('new')])
 })
 
 test('speaker/gossip-keys: keeps the keys if the directory disappears', async (t) => {
@@ -60,6 +61,6 @@ test('speaker/gossip-keys: keeps the keys if the directory disappears', async (t
 })
 
 test('speaker/gossip-keys: has no keys and watches nothing without a directory', () => {
-  assert.deepEqual(readKeys(''), [])
-  watchKeys('', [], new MemoryLog(), () => assert.fail()).close()
+  assert.deepEqual(readKeys(''), keysOf())
+  watchKeys('', keysOf(), new MemoryLog(), () => assert.fail()).close()
 })

@@ -18,7 +18,7 @@ const START_DELAY_MS = 1000
 
 type SpeakerFlags = FlagValues<typeof FLAGS>
 
-export interface SpeakerOptions extends CommonOptions, Omit<ThreadOptions, 'keys'> {
+export interface SpeakerOptions extends CommonOptions, Omit<ThreadOptions, 'keys' | 'hashedKeys'> {
   readonly ignoreExcludeLabel: boolean
   /** `--release-cordoned`: a cordoned node hands its layer 2 addresses over. */
   readonly releaseCordoned: boolean

@@ -13,7 +13,7 @@ import type { MemberlistProfile } from '../../core/memberlist/memberlist-profile
 import { isCutOff } from '../../core/memberlist/cut-off.ts'
 import type { NodeState } from '../../core/memberlist/node-metadata.ts'
 import { encodeHandoverTo, verifyHandover } from '../../core/gossip/verify-handover.ts'
-import type { Security } from '../../core/wire/memberlist/security.ts'
+import type { Keyring, Security } from '../../core/wire/memberlist/security.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import { CandidateDecoder } from '../messages/candidate-delta.ts'
 import type {
@@ -34,9 +34,12 @@ const MEMBERLIST_LEASE_MS = 4000
 /** A leaving node stays at least this long, so that its leave message gets sent. */
 const MIN_LEAVE_MS = 50
 
-export interface GossipLoopOptions extends Omit<GossipThreadOptions, 'keys' | 'securityOptions'> {
+export interface GossipLoopOptions extends Omit<
+  GossipThreadOptions,
+  keyof Keyring | 'securityOptions'
+> {
   /** The keys change when the Secret changes. */
-  readonly security: Omit<Security, 'keys'> & { keys: Security['keys'] }
+  readonly security: Security
 }
 
 export interface GossipLoopDeps extends Omit<MembershipDeps, 'onChange' | 'userMessage'> {
@@ -163,7 +166,7 @@ export class GossipLoop {
       case 'join':
         return this.#membership?.setSpeakers(message.addresses)
       case 'keys':
-        this.#options.security.keys = message.keys
+        Object.assign(this.#options.security, message.keyring)
         return
       case 'prepared':
         return this.#membership?.shell.run((node, now) => node.holdDown.prepared(now))

@@ -152,9 +152,10 @@ export class GossipShell {
     if (isAlive) this.run((node, now) => node.hostAlive(to, now))
   }
 
-  async #request({ id, to, request, timeoutMs }: Extract<Effect, { kind: 'streamRequest' }>) {
+  async #request(effect: Extract<Effect, { kind: 'streamRequest' }>) {
+    const { id, to, request, timeoutMs, derivation } = effect
     const { security } = this.#options
-    const bytes = encodeStream(request, security)
+    const bytes = encodeStream(request, security, derivation)
     const reader = new StreamReader(security)
     const reply = await this.#streams?.exchange(to, bytes, timeoutMs, (received) => {
       const parsed = reader.read(received)
@@ -165,7 +166,7 @@ export class GossipShell {
     })
     this.run((node, now) => {
       if (reply) node.stats.recordReceived(to.ip, now)
-      node.handleReply(id, reply, now)
+      node.handleReply(id, reply, now, reader.derivation)
     })
   }
 
@@ -180,12 +181,13 @@ export class GossipShell {
       this.#dropStream(from, request.reason)
       return 'close'
     }
+    const { derivation } = reader
     let reply: StreamMessage | undefined
     this.run((node, now) => {
       node.stats.recordReceived(from.ip, now)
-      reply = node.handleRequest(request.value, now)
+      reply = node.handleRequest(request.value, now, { ...from, derivation })
     })
-    return reply ? encodeStream(reply, this.#options.security) : 'close'
+    return reply ? encodeStream(reply, this.#options.security, derivation) : 'close'
   }
 
   #dropStream(from: SocketAddress, reason: StreamDropReason): void {

@@ -12,11 +12,11 @@ import { GossipLoop } from './gossip-loop.ts'
 
 const { port, toMain, log } = connectToMain<GossipToMain>()
 const data = workerData as GossipThreadData
-const { keys, securityOptions, packetPort, wakeFd, ...options } = data
+const { keys, hashedKeys = [], securityOptions, packetPort, wakeFd, ...options } = data
 const lease = new OwnershipLease(data.lease)
 
 requestShortTimeSlices()
-const security = { keys, cipher: aesGcm, nonce: randomNonce }
+const security = { keys, hashedKeys, cipher: aesGcm, nonce: randomNonce }
 const loop = await GossipLoop.start(
   { ...options, security: { ...security, ...securityOptions } },
   {

@@ -17,6 +17,7 @@ import type { HandoverCount } from '../../core/election/handover-context.ts'
 import type { AddressOwners, CurrentOwner, OwnerView } from '../../core/election/owner-view.ts'
 import type { Takeover } from '../../core/election/takeover.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
+import type { Keyring } from '../../core/wire/memberlist/security.ts'
 import type { GossipView } from '../../core/gossip/view.ts'
 import type {
   AddressConflict,
@@ -53,8 +54,8 @@ export type MainToGossip =
   | { readonly kind: 'candidates'; readonly changes: EncodedCandidates; readonly isPart?: boolean }
   /** Addresses of all speaker pods; members are skipped. */
   | { readonly kind: 'join'; readonly addresses: readonly string[] }
-  /** The gossip keys from now on; the first one encrypts. */
-  | { readonly kind: 'keys'; readonly keys: readonly Uint8Array[] }
+  /** The gossip keys from now on. */
+  | { readonly kind: 'keys'; readonly keyring: Required<Keyring> }
   /** Open connections survive if this node takes addresses over now. */
   | { readonly kind: 'prepared' }
   /** Whether this node can serve addresses together with others. */

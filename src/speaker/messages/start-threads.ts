@@ -6,7 +6,7 @@ import { lowerPriority } from '../../adapters/process/thread-scheduling.ts'
 import { WorkerThread } from '../../adapters/process/worker-thread.ts'
 import type { DetectionMode } from '../../core/failure-detector/detector-profiles.ts'
 import type { MemberlistProfile } from '../../core/memberlist/memberlist-profiles.ts'
-import type { SecurityOptions } from '../../core/wire/memberlist/security.ts'
+import type { Keyring, SecurityOptions } from '../../core/wire/memberlist/security.ts'
 import { CandidateEncoder } from './candidate-delta.ts'
 import type {
   AnnounceOptions,
@@ -21,12 +21,10 @@ import { wakeThread } from './wake.ts'
 /** Services in one message. Thousands would keep the gossip thread from its sockets and from the ownership lease. */
 const MAX_SERVICES = 500
 
-export interface GossipThreadOptions {
+export interface GossipThreadOptions extends Keyring {
   readonly node: string
   readonly bindAddress: string
   readonly bindPort: number
-  /** 32 bytes each; the first one encrypts. Empty: no encryption. */
-  readonly keys: readonly Uint8Array[]
   /** 'off' without bind address or labels: there is no gossip, and all nodes count as alive. */
   readonly profile: MemberlistProfile | 'off'
   readonly securityOptions: SecurityOptions

@@ -13,6 +13,8 @@ export interface FakeSpeaker {
   readonly vips: readonly string[]
   /** Addresses of the nodes. */
   readonly nodes: readonly string[]
+  /** Derives the gossip key as MetalLB before 0.16.2. */
+  readonly legacyKey: boolean
 }
 
 const fieldOf = (name: string, fieldPath: string) => ({
@@ -78,13 +80,13 @@ export function controller(): Json {
 
 const SCRAPE_ANNOTATIONS = { 'prometheus.io/port': '7472', 'prometheus.io/scrape': 'true' }
 
-export function speaker({ path, vips, nodes }: FakeSpeaker): Json {
+export function speaker({ path, vips, nodes, legacyKey }: FakeSpeaker): Json {
   const component = { component: 'speaker' }
   const container = {
     name: 'speaker',
     image: PAUSE_IMAGE,
     command: ['/fake-speaker'],
-    args: [`-vips=${vips.join()}`, `-peers=${nodes.join()}`],
+    args: [`-vips=${vips.join()}`, `-peers=${nodes.join()}`, `-legacy-key=${legacyKey}`],
     env: [
       fieldOf('METALLB_NODE_NAME', 'spec.nodeName'),
       fieldOf('METALLB_POD_NAME', 'metadata.name'),

@@ -261,7 +261,8 @@ const withNonce = (by: Security, bytes: Uint8Array, at: number): Security => ({
 for (const { what, by, form, bytes: text, messages } of PACKETS) {
   const bytes = hex(text)
   test(`memberlist/captured-packet: ${what}`, () => {
-    assert.deepEqual(decodePacket(bytes, by), { messages, drops: [] })
+    const packet = decodePacket(bytes, by)
+    assert.deepEqual([packet.messages, packet.drops], [messages, []])
     if (by.keys.length > 0 && bytes[0] === 0) return
     const plain = compound(messages.map(encodeMessage))
     const again = encodePacket(plain, form, withNonce(by, bytes, 1))

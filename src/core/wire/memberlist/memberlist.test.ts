@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { aesGcm } from '../../../adapters/sockets/aes-gcm.ts'
-import { deriveKey } from './keyring.ts'
+import { legacyKey } from './keyring.ts'
 import { lzwDecode, lzwEncode } from './lzw.ts'
 import { decodeMessage, encodeMessage } from './messages.ts'
 import type { Message } from './messages.ts'
@@ -15,7 +15,7 @@ import type { StreamMessage } from './stream.ts'
 const hex = (text: string) => new Uint8Array(Buffer.from(text, 'hex'))
 const toHex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
 const EMPTY = new Uint8Array(0)
-const KEY = deriveKey(Buffer.from('abcdefghijklmnopqrstuv'))
+const KEY = legacyKey(Buffer.from('abcdefghijklmnopqrstuv'))
 const security = (keys: Uint8Array[]): Security => ({
   keys,
   cipher: aesGcm,
@@ -65,7 +65,11 @@ const DATAGRAM =
 test('memberlist/packet: a suspect with CRC, encrypted', () => {
   const form = { compression: false, crc: true }
   assert.equal(toHex(encodePacket(encodeMessage(SUSPECT), form, ENCRYPTED)), DATAGRAM)
-  assert.deepEqual(decodePacket(hex(DATAGRAM), ENCRYPTED), { messages: [SUSPECT], drops: [] })
+  assert.deepEqual(decodePacket(hex(DATAGRAM), ENCRYPTED), {
+    messages: [SUSPECT],
+    drops: [],
+    derivation: 'legacy',
+  })
 })
 const STREAM =
   '0a0000002e01000102030405060708090a0bd94f702ca7b92cf542359170836c2c6044348ee953856fefee2eb7496ee4d270e4'

@@ -10,7 +10,7 @@ import { crc32 } from '../crc32.ts'
 import { TYPE, decodeMessage } from './messages.ts'
 import type { Message, MessageDropReason } from './messages.ts'
 import { ENCRYPTION_OVERHEAD, open, seal, primaryKey } from './security.ts'
-import type { Security, SecurityDropReason } from './security.ts'
+import type { KeyDerivation, Opened, Security, SecurityDropReason } from './security.ts'
 
 export type DatagramDropReason =
   | MessageDropReason
@@ -56,6 +56,7 @@ export function encodePacket(
   plain: Uint8Array,
   form: PacketOptions,
   security: Security,
+  derivation?: KeyDerivation,
 ): Uint8Array {
   const { compression = true } = security
   const mayCompress = form.compression && compression && plain.length >= MIN_COMPRESSED
@@ -64,7 +65,7 @@ export function encodePacket(
   const checked = form.crc
     ? concat(Uint8Array.of(TYPE.hasCrc), bigEndian(crc32(shorter), 4), shorter)
     : shorter
-  const key = primaryKey(security)
+  const key = primaryKey(security, derivation)
   return key ? seal(security, key, checked, EMPTY) : checked
 }
 
@@ -72,21 +73,23 @@ export interface DecodedPacket {
   readonly messages: readonly Message[]
   /** One for each part that was dropped; the other parts are still used. */
   readonly drops: readonly DatagramDropReason[]
+  /** Of the key that decrypted it. */
+  readonly derivation?: KeyDerivation
 }
 
 export function decodePacket(datagram: Uint8Array, security: Security): DecodedPacket {
   const none = (reason: DatagramDropReason): DecodedPacket => ({ messages: [], drops: [reason] })
   if (datagram[0] === TYPE.hasLabel) return none('wrongLabel')
   const { keys, verifyIncoming = true } = security
-  const opened = keys.length > 0 ? open(security, datagram, EMPTY) : decoded(datagram)
+  const unencrypted: Opened = { plain: datagram }
+  const opened = keys.length > 0 ? open(security, datagram, EMPTY) : decoded(unencrypted)
   if (!opened.ok && verifyIncoming) return none(opened.reason)
-  let plain = opened.ok ? opened.value : datagram
-  if (plain[0] === TYPE.hasCrc && plain.length >= 5) {
-    const body = plain.subarray(5)
-    if (crc32(body) !== readBigEndian(plain, 1, 4)) return none('badCrc')
-    plain = body
-  }
-  return decodeParts(plain)
+  const { plain, derivation } = opened.ok ? opened.value : unencrypted
+  const hasCrc = plain[0] === TYPE.hasCrc && plain.length >= 5
+  const body = hasCrc ? plain.subarray(5) : plain
+  if (hasCrc && crc32(body) !== readBigEndian(plain, 1, 4)) return none('badCrc')
+  const packet = decodeParts(body)
+  return derivation ? { ...packet, derivation } : packet
 }
 
 /** Decodes nested compounds and compressed messages. */

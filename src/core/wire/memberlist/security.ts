@@ -20,10 +20,18 @@ export interface Cipher {
   ): Uint8Array | undefined
 }
 
-/** Keys and encryption settings of a cluster. */
-export interface Security {
-  /** The first encrypts, all decrypt. Empty for no encryption. */
+/** How a key is made from a secret (keyring.ts). */
+export type KeyDerivation = 'legacy' | 'hashed'
+
+export interface Keyring {
+  /** Legacy keys. The first encrypts, all decrypt. Empty for no encryption. */
   readonly keys: readonly Uint8Array[]
+  /** Hashed keys of the same secrets, in the same order. */
+  readonly hashedKeys?: readonly Uint8Array[]
+}
+
+/** Keys and encryption settings of a cluster. */
+export interface Security extends Keyring {
   readonly cipher: Cipher
   /** Returns 12 bytes that were never used with the same key. */
   readonly nonce: () => Uint8Array
@@ -46,9 +54,22 @@ export type SecurityOptions = Readonly<
   Required<Pick<Security, 'verifyIncoming' | 'verifyOutgoing' | 'compression'>>
 >
 
+/** In the order in which they are tried: Bellwether's speakers use the legacy key among themselves. */
+const DERIVATIONS = ['legacy', 'hashed'] as const
+
+const keysOf = ({ keys, hashedKeys = [] }: Keyring, derivation: KeyDerivation) =>
+  derivation === 'legacy' ? keys : hashedKeys
+
 /** Returns the key that encrypts; undefined if packets are sent unencrypted. */
-export const primaryKey = ({ keys, verifyOutgoing }: Security): Uint8Array | undefined =>
-  verifyOutgoing === false ? undefined : keys[0]
+export const primaryKey = (
+  security: Security,
+  derivation: KeyDerivation = 'legacy',
+): Uint8Array | undefined =>
+  security.verifyOutgoing === false ? undefined : keysOf(security, derivation)[0]
+
+/** Returns one derivation for each copy of a datagram to a peer whose key is unknown. */
+export const allDerivations = (security: Security): readonly KeyDerivation[] =>
+  primaryKey(security, 'hashed') ? DERIVATIONS : ['legacy']
 
 const VERSION = 1
 const NONCE_BYTES = 12
@@ -69,26 +90,36 @@ export function seal(security: Security, key: Uint8Array, plain: Uint8Array, aad
   return concat(Uint8Array.of(VERSION), nonce, security.cipher.seal(key, nonce, plain, aad))
 }
 
+export interface Opened {
+  readonly plain: Uint8Array
+  /** Of the key that decrypted it. Absent if it was not encrypted. */
+  readonly derivation?: KeyDerivation
+}
+
 export function open(
   security: Security,
   payload: Uint8Array,
   aad: Uint8Array,
-): Decoded<Uint8Array, SecurityDropReason> {
+): Decoded<Opened, SecurityDropReason> {
   const [version] = payload
   if (version === undefined) return drop('encryptionTruncated')
   if (version > VERSION) return drop('encryptionVersion')
   if (payload.length < ENCRYPTION_OVERHEAD) return drop('encryptionTruncated')
   const nonce = payload.subarray(1, 1 + NONCE_BYTES)
   const sealed = payload.subarray(1 + NONCE_BYTES)
-  for (const key of security.keys) {
-    const plain = security.cipher.open(key, nonce, sealed, aad)
-    if (plain) return version === 0 ? unpad(plain) : decoded(plain)
+  for (const derivation of DERIVATIONS) {
+    for (const key of keysOf(security, derivation)) {
+      const decrypted = security.cipher.open(key, nonce, sealed, aad)
+      if (!decrypted) continue
+      const plain = version === 0 ? unpad(decrypted) : decrypted
+      return plain ? decoded({ plain, derivation }) : drop('badPadding')
+    }
   }
   return drop('cannotDecrypt')
 }
 
-function unpad(plain: Uint8Array): Decoded<Uint8Array, SecurityDropReason> {
+function unpad(plain: Uint8Array): Uint8Array | undefined {
   const padding = plain.at(-1) ?? 0
-  if (padding < 1 || padding > BLOCK_BYTES || padding > plain.length) return drop('badPadding')
-  return decoded(plain.subarray(0, plain.length - padding))
+  if (padding < 1 || padding > BLOCK_BYTES || padding > plain.length) return undefined
+  return plain.subarray(0, plain.length - padding)
 }

@@ -13,7 +13,7 @@ import type { Ack, Ping } from './messages.ts'
 import { codec } from './msgpack.ts'
 import type { Struct } from './msgpack.ts'
 import { ENCRYPTION_OVERHEAD, open, seal, primaryKey } from './security.ts'
-import type { Security, SecurityDropReason } from './security.ts'
+import type { KeyDerivation, Opened, Security, SecurityDropReason } from './security.ts'
 
 const HEADER = codec({ join: 'bool', nodes: 'int', userStateLen: 'int' })
 const NODE_STATE = {
@@ -60,10 +60,14 @@ export type StreamDropReason =
 export const MAX_STREAM_BYTES = 20 * 1024 * 1024
 const MAX_NODES = 65_536
 
-export function encodeStream(message: StreamMessage, security: Security): Uint8Array {
+export function encodeStream(
+  message: StreamMessage,
+  security: Security,
+  derivation?: KeyDerivation,
+): Uint8Array {
   const body = encodeBody(message)
   const plain = security.compression === false ? body : compress(body)
-  const key = primaryKey(security)
+  const key = primaryKey(security, derivation)
   if (!key) return plain
   const length = bigEndian(plain.length + ENCRYPTION_OVERHEAD, 4)
   const header = concat(Uint8Array.of(TYPE.encrypt), length)
@@ -95,17 +99,25 @@ function encodeBody(message: StreamMessage): Uint8Array {
 export class StreamReader {
   readonly #security: Security
   readonly #partial: PartialPushPull = { nodes: [], at: 0 }
+  #derivation: KeyDerivation | undefined
 
   constructor(security: Security) {
     this.#security = security
+  }
+
+  /** Of the key that decrypted the message. */
+  get derivation(): KeyDerivation | undefined {
+    return this.#derivation
   }
 
   /** `bytes`: everything received so far. 'truncated': more bytes are needed. */
   read(bytes: Uint8Array): Decoded<StreamMessage, StreamDropReason> {
     const opened = openStream(bytes, this.#security)
     if (!opened.ok) return opened
-    if (opened.value[0] !== TYPE.compress) return decodeBody(opened.value, this.#partial)
-    const inner = decompress(opened.value, MAX_STREAM_BYTES)
+    const { plain, derivation } = opened.value
+    this.#derivation = derivation
+    if (plain[0] !== TYPE.compress) return decodeBody(plain, this.#partial)
+    const inner = decompress(plain, MAX_STREAM_BYTES)
     if (!inner.ok) return inner
     const body = decodeBody(inner.value, this.#partial)
     // The compressed bytes are complete: more chunks would only repeat the work.
@@ -119,13 +131,14 @@ interface PartialPushPull {
   at: number
 }
 
-function openStream(bytes: Uint8Array, security: Security): Decoded<Uint8Array, StreamDropReason> {
+function openStream(bytes: Uint8Array, security: Security): Decoded<Opened, StreamDropReason> {
+  const unencrypted = decoded({ plain: bytes })
   const encrypted = bytes[0] === TYPE.encrypt
   if (bytes.length === 0) return drop('truncated')
   if (bytes[0] === TYPE.hasLabel) return drop('wrongLabel')
-  if (security.keys.length === 0) return encrypted ? drop('unexpectedEncryption') : decoded(bytes)
+  if (security.keys.length === 0) return encrypted ? drop('unexpectedEncryption') : unencrypted
   // As in memberlist: the first byte shows whether a stream is encrypted; if so, it must be valid.
-  if (!encrypted) return security.verifyIncoming === false ? decoded(bytes) : drop('notEncrypted')
+  if (!encrypted) return security.verifyIncoming === false ? unencrypted : drop('notEncrypted')
   if (bytes.length < 5) return drop('truncated')
   const length = readBigEndian(bytes, 1, 4)
   if (length > MAX_STREAM_BYTES) return drop('streamTooLong')

@@ -45,15 +45,19 @@ type speaker struct {
 }
 
 // config returns the memberlist configuration of MetalLB's speaker.
-func config(node, address, secrets string, events chan<- memberlist.NodeEvent) *memberlist.Config {
+func config(node, address, secrets string, legacyKey bool, events chan<- memberlist.NodeEvent) *memberlist.Config {
 	secret, err := os.ReadFile(filepath.Join(secrets, "secretkey"))
 	if err != nil {
 		log.Fatal(err)
 	}
 	c := memberlist.DefaultLANConfig()
 	c.Name, c.BindAddr, c.AdvertiseAddr = node, address, address
-	// As MetalLB does: the secret followed by the hash of no data, cut to the length of an AES-256 key.
-	c.SecretKey = sha256.New().Sum(secret)[:32]
+	hash := sha256.Sum256(secret)
+	c.SecretKey = hash[:]
+	if legacyKey {
+		// The secret followed by the hash of no data, cut to the length of an AES-256 key.
+		c.SecretKey = sha256.New().Sum(secret)[:32]
+	}
 	c.Events = &memberlist.ChannelEventDelegate{Ch: events}
 	return c
 }
@@ -148,6 +152,7 @@ func main() {
 	link := flag.String("interface", "eth0", "interface to answer on")
 	vips := flag.String("vips", "", "addresses of Services, separated by commas")
 	peers := flag.String("peers", "", "addresses of all nodes, separated by commas")
+	legacyKey := flag.Bool("legacy-key", false, "derive the gossip key as MetalLB before 0.16.2")
 	flag.Parse()
 
 	ifi, err := net.InterfaceByName(*link)
@@ -161,7 +166,7 @@ func main() {
 	events := make(chan memberlist.NodeEvent, 1024)
 	node := os.Getenv("METALLB_NODE_NAME")
 	secrets := os.Getenv("METALLB_ML_SECRET_KEY_PATH")
-	list, err := memberlist.Create(config(node, os.Getenv("METALLB_ML_BIND_ADDR"), secrets, events))
+	list, err := memberlist.Create(config(node, os.Getenv("METALLB_ML_BIND_ADDR"), secrets, *legacyKey, events))
 	if err != nil {
 		log.Fatal(err)
 	}
