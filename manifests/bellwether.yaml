@@ -792,6 +792,13 @@ spec:
                   minimum: 0
                   maximum: 4294967295
                   format: int64
+                asPathPrepend:
+                  description: Additional copies of the own AS number in the AS_PATH of the routes. Peers prefer the
+                    shortest path. Only peers in another AS receive them.
+                  type: integer
+                  minimum: 1
+                  maximum: 10
+                  format: int32
                 communities:
                   description: "BGP communities of the routes: A:B, large:A:B:C, a well-known name such as no-export,
                     or an alias that a Community object defines."

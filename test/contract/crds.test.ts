@@ -78,6 +78,7 @@ for (const [kind, spec] of [
     {
       aggregationLength: 24,
       localPref: 4_294_967_295,
+      asPathPrepend: 10,
       communities: ['1:2', 'large:1:2:3', 'name'],
     },
   ],
@@ -102,6 +103,13 @@ for (const [kind, what, spec, expected] of [
     'an invalid CIDR',
     pool('banana'),
     /spec.addresses\[0\].*invalid CIDR "banana"; expected/,
+  ],
+  ['BGPAdvertisement', 'no copy to prepend', { asPathPrepend: 0 }, /greater than or equal to 1/],
+  [
+    'BGPAdvertisement',
+    'too many copies to prepend',
+    { asPathPrepend: 11 },
+    /less than or equal to 10/,
   ],
   ['IPAddressPool', 'an address alone', pool('10.0.0.20'), /; expected "10.0.0.20\/32"/],
   ['IPAddressPool', 'an IPv6 address alone', pool('fd00::5'), /; expected "fd00::5\/128"/],

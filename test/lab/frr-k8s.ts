@@ -19,9 +19,9 @@ const MODULE = 'github.com/metallb/frr-k8s'
 const toolchain = () => locked('kubernetes', goToolchain)
 
 /** Returns the folder with its source. */
-async function frrK8sSource(): Promise<string> {
+async function frrK8sSource(version = FRR_K8S_VERSION): Promise<string> {
   const { go, env } = await toolchain()
-  const download = [go, 'mod', 'download', '-json', `${MODULE}@${FRR_K8S_VERSION}`]
+  const download = [go, 'mod', 'download', '-json', `${MODULE}@${version}`]
   return (JSON.parse(await must(download, { env })) as { Dir: string }).Dir
 }
 
@@ -54,11 +54,11 @@ async function frrK8sBinaries(): Promise<string> {
 type Api = Pick<ApiServer, 'apply' | 'kubeconfig' | 'kubectl'>
 
 const ROLES = fileURLToPath(new URL('../../manifests/frr-k8s/rbac.yaml', import.meta.url))
-const findKinds = async () => join(await frrK8sSource(), 'config/crd/bases')
+const findKinds = async (version?: string) => join(await frrK8sSource(version), 'config/crd/bases')
 
 /** Installs its kinds, and the permissions of our speakers. */
-export async function installFrrK8s(api: Api): Promise<void> {
-  await api.kubectl('apply', '--server-side', '-f', await findKinds())
+export async function installFrrK8s(api: Api, version?: string): Promise<void> {
+  await api.kubectl('apply', '--server-side', '-f', await findKinds(version))
   await api.kubectl('wait', '--for=condition=Established', 'crd', '--all')
   await api.kubectl('apply', '-f', ROLES)
 }

@@ -130,6 +130,22 @@ test('netns/bgp-routers: a changed and a withdrawn route reset no session', asyn
   assert.deepEqual(await countSessions(), before)
 })
 
+test('netns/bgp-routers: a node with asPathPrepend gets traffic only when no other is left', async () => {
+  const backup = ipv4Of(NODES.w1)
+  for (const i of speakers.keys()) announce(i, [IPV4, i === 0 ? { asPathPrepend: 2 } : {}])
+  for (const kind of ['frr', 'bird'] as const) {
+    await passes(`the other nodes in ${kind}`, async () => {
+      assert.deepEqual(await router(kind).kernelNextHops(IPV4), [NODES.w2, NODES.w3].map(ipv4Of))
+    })
+  }
+  announce(1)
+  announce(2)
+  for (const kind of KINDS) {
+    await usesNextHops(kind, IPV4, [backup])
+    assert.equal((await router(kind).paths(IPV4))[0]?.asPath, '65001 65001 65001')
+  }
+})
+
 test('netns/bgp-routers: FRR and BIRD use other nodes before a route is withdrawn', async () => {
   for (const i of speakers.keys()) announce(i, [IPV4, i === 0 ? { isLeaving: true } : {}], [IPV6])
   for (const kind of ['frr', 'bird'] as const) {

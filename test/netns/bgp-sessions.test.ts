@@ -114,8 +114,8 @@ async function neighbor(address: string): Promise<Neighbor> {
   return (JSON.parse(output) as Record<string, Neighbor>)[address] ?? assert.fail(output)
 }
 
-test('netns/bgp-sessions: iBGP over IPv6 carries both families and the local preference', async () => {
-  internal.announce(['frr'], route(IPV4, { localPref: 250 }), route(IPV6))
+test('netns/bgp-sessions: iBGP over IPv6 carries both families and the local preference, and prepends nothing', async () => {
+  internal.announce(['frr'], route(IPV4, { localPref: 250 }), route(IPV6, { asPathPrepend: 2 }))
   for (const [prefix, nextHop, localPref] of [
     [IPV4, ipv4Of(HOSTS.internal), 250],
     [IPV6, ipv6Of(HOSTS.internal), 100],

@@ -147,7 +147,7 @@ export class AdjRibOut {
   #formatAttributes(route: Route): string {
     const { prefix, localPref, communities, largeCommunities, endpointCount, isLeaving } = route
     const nextHop = this.#nextHopFor(prefix.family)?.nextHop.value
-    const preference = this.options.isInternal ? localPref : ''
+    const preference = this.options.isInternal ? localPref : route.asPathPrepend
     const attributes = [prefix.family, nextHop, preference, communities, largeCommunities]
     return [...attributes, endpointCount, isLeaving].join(' ')
   }
@@ -160,8 +160,9 @@ export class AdjRibOut {
     if (!nextHop) return []
     const { communities, largeCommunities, localPref, endpointCount, isLeaving } = first
     const bytesPerSecond = (endpointCount ?? 0) * BYTES_PER_SECOND_OF_ENDPOINT
+    const pathLength = isInternal ? 0 : 1 + (first.asPathPrepend ?? 0)
     const attributes = {
-      asPath: isInternal ? [] : [localAsn],
+      asPath: Array.from({ length: pathLength }, () => localAsn),
       ...nextHop,
       localPref: isInternal ? (isLeaving ? 0 : localPref) : undefined,
       ...sortCommunities(

@@ -36,6 +36,7 @@ export function toRoutes(
       prefix: networkOf(ip, length),
       length,
       localPref: localPrefOf(it),
+      ...(it.spec.asPathPrepend && { asPathPrepend: it.spec.asPathPrepend }),
       communities: it.communities,
       largeCommunities: it.largeCommunities,
       ...(it.hasLinkBandwidth && { endpointCount }),
@@ -54,8 +55,8 @@ export function toRoutes(
 }
 
 /**
- * Returns true if two advertisements give the same route to the same peer different preferences. Without selectors, this
- * is a problem of the configuration, and the first one counts (route-table.ts).
+ * Returns true if two advertisements give the same route to the same peer different preferences or paths. Without
+ * selectors, this is a problem of the configuration, and the first one counts (route-table.ts).
  */
 export const haveConflict = (
   { family }: Ip,
@@ -68,7 +69,7 @@ export const haveConflict = (
       .some(
         (b) =>
           (a.spec.serviceSelectors?.length || b.spec.serviceSelectors?.length) &&
-          localPrefOf(a) !== localPrefOf(b) &&
+          (localPrefOf(a) !== localPrefOf(b) || a.spec.asPathPrepend !== b.spec.asPathPrepend) &&
           lengthOf(a, family, pool) === lengthOf(b, family, pool) &&
           haveCommonPeer(a.spec.peers, b.spec.peers),
       ),

@@ -100,11 +100,11 @@ export function parseNodeBgp(
 
 /**
  * Fields of which a wrong value is replaced: without its profile a session has no BFD, an unknown community becomes
- * NO_EXPORT, a prefix that is not allowed becomes one route for each address, of two local preferences the first is used,
- * and routes have no link bandwidth.
+ * NO_EXPORT, a prefix that is not allowed becomes one route for each address, of two local preferences or AS paths the
+ * first is used, and routes have no link bandwidth.
  */
 const REPLACED_FIELDS =
-  /^spec\.(?:bfdProfile|communities|aggregationLength|localPref|peers)|^metadata\..*\/link-bandwidth/
+  /^spec\.(?:bfdProfile|communities|aggregationLength|localPref|asPathPrepend|peers)|^metadata\..*\/link-bandwidth/
 
 const withSelectors = z.object({
   spec: z.object({ nodeSelectors: labelSelectors('').default([]) }).prefault({}),

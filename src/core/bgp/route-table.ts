@@ -11,7 +11,7 @@ export const prefixKey = ({ prefix, length }: IpPrefix): string =>
 
 /**
  * Merges routes with the same prefix as MetalLB does (internal/bgp/native): all communities, and the
- * localPref of the first. Endpoints are added up. A leaving route does not matter beside one that stays.
+ * localPref and asPathPrepend of the first. Endpoints are added up. A leaving route does not matter beside one that stays.
  */
 export function toRouteTable(routes: readonly Route[]): RouteTable {
   const table = new Map<string, Route>()

@@ -5,6 +5,8 @@ import type { IpPrefix } from '../wire/bgp/prefix.ts'
 export interface Route extends IpPrefix, CommunityNumbers {
   /** Sent only to peers in the same AS. */
   readonly localPref: number
+  /** Additional copies of the own AS number in the path. Not for peers in the same AS, which would see a loop. */
+  readonly asPathPrepend?: number
   /** Endpoints behind it, sent as its link bandwidth (RFC 10005). Absent: routers treat all next hops alike. */
   readonly endpointCount?: number
   /** It will be withdrawn soon: routers should use others already now (RFC 8326). */

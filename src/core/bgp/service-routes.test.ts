@@ -61,7 +61,7 @@ const TERMINATING = { ready: false, terminating: true }
 const web = (over: Partial<Service> = {}) => service('web', { ingress: ['10.0.0.1'], ...over })
 const local = web({ externalTrafficPolicy: 'Local' })
 
-/** Returns the routes as `prefix/length localPref peers`, with `!` before those excepted, or the reason. */
+/** Returns the routes as `prefix/length localPref +asPathPrepend peers`, with `!` before those excepted, or the reason. */
 function routes(over: Partial<ServiceRoutesInput> = {}): readonly string[] | string {
   const result = findServiceRoutes({
     service: web(),
@@ -80,7 +80,14 @@ function routes(over: Partial<ServiceRoutesInput> = {}): readonly string[] | str
     result.reason ??
     result.routes.map(({ route, peers, except = [] }) => {
       const prefix = `${formatIp(route.prefix)}/${route.length}`
-      return [prefix, route.localPref, ...peers, ...except.map((name) => `!${name}`)].join(' ')
+      const prepend = route.asPathPrepend === undefined ? [] : [`+${route.asPathPrepend}`]
+      return [
+        prefix,
+        route.localPref,
+        ...prepend,
+        ...peers,
+        ...except.map((name) => `!${name}`),
+      ].join(' ')
     })
   )
 }
@@ -120,6 +127,16 @@ const tests: readonly [string, Partial<ServiceRoutesInput>, string | readonly st
     'two preferences for one peer if no selector is involved: the first one counts',
     { advertisements: advertisements({ localPref: 1, peers: ['p'] }, { localPref: 2 }) },
     ['10.0.0.1/32 1 p', '10.0.0.1/32 2'],
+  ],
+  [
+    'a longer path for one of two peers',
+    { advertisements: advertisements({ peers: ['p'] }, { asPathPrepend: 3, peers: ['q'] }) },
+    ['10.0.0.1/32 100 p', '10.0.0.1/32 100 +3 q'],
+  ],
+  [
+    'not with two paths for one peer',
+    { advertisements: advertisements({ asPathPrepend: 3, serviceSelectors: [{}] }, {}) },
+    'conflictingAdvertisements',
   ],
   [
     'two preferences for two peers',

@@ -58,6 +58,33 @@ test('bgp/session: a large AS number is AS_TRANS for a peer that knows only smal
   assert.deepEqual(link.peer?.routes.get('10.0.0.1/32')?.asPath, [23_456])
 })
 
+for (const [what, asn, lengths] of [
+  ['lengthens the path for a peer in another AS', 64501, [3, 11, 1]],
+  ['has no effect on a peer in the same AS', 64500, [0, 0, 0]],
+] as const) {
+  test(`bgp/session: asPathPrepend ${what}`, () => {
+    const link = new BgpLink({ peerAsn: asn }, { asn })
+    const paths = [{ asPathPrepend: 2 }, { asPathPrepend: 10 }, {}].map((attributes) => {
+      link.setRoutes(route('10.0.0.2'), route('10.0.0.1', attributes))
+      return link.peer?.routes.get('10.0.0.1/32')?.asPath
+    })
+    assert.deepEqual(
+      paths,
+      lengths.map((length) => Array.from({ length }, () => 64500)),
+    )
+  })
+}
+
+test('bgp/session: the longest path fits in a message beside the most communities', () => {
+  const capabilities = { ...NO_CAPABILITIES, families: [6] } as const
+  const link = new BgpLink({ localAsn: 70_000, families: [6] }, { asn: 64501, capabilities })
+  const communities = Array.from({ length: 975 }, (_, i) => i)
+  link.setRoutes(
+    route('fd00::1', { asPathPrepend: 10, communities, endpointCount: 1, isLeaving: true }),
+  )
+  assert.equal(link.peer?.routes.get('fd00::1/128')?.asPath.length, 11)
+})
+
 test('bgp/session: merges routes with the same prefix', () => {
   const link = new BgpLink({ peerAsn: 64500 }, { asn: 64500 })
   const large = [[1, 2, 3]] as const

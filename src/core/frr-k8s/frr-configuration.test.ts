@@ -101,6 +101,22 @@ test('frr-k8s/frr-configuration: groups prefixes by community and local preferen
   })
 })
 
+test('frr-k8s/frr-configuration: prepends only for peers in another AS', () => {
+  const routes = [route('10.0.0.1', { asPathPrepend: 3 }), route('10.0.0.2')]
+  const { bgp } = build(
+    [
+      peer('p'),
+      peer('qq', { peerASN: 64500 }),
+      peer('rrr', { peerASN: undefined, dynamicASN: 'internal' }),
+    ],
+    { p: routes, qq: routes, rrr: routes },
+  )
+  assert.deepEqual(
+    bgp?.routers?.[0]?.neighbors?.map(({ toAdvertise }) => toAdvertise?.withAsPathPrepend),
+    [[{ asPathPrepend: 3, prefixes: ['10.0.0.1/32'] }], undefined, undefined],
+  )
+})
+
 for (const [what, spec, reason] of [
   ['a password in plain text', { password: 'secret' }, /passwordSecret/],
   ['localASN of a peer in the AS of the node', { peerASN: 64500, localASN: 1 }, /localASN/],

@@ -63,13 +63,12 @@ export function buildFrrConfiguration(
  * changes for the node. Undefined: it does. `accepted`: peers that are configured.
  */
 function findRefusal({ spec }: NodePeer, accepted: readonly NodePeer[]): string | undefined {
-  const { myASN, localASN, peerASN, dynamicASN, routerID, vrf = '' } = spec
+  const { myASN, localASN, routerID, vrf = '' } = spec
   if (spec.password) {
     return 'frr-k8s reads passwords only from Secrets: set passwordSecret instead of password'
   }
   const isLocalAsnUsed = localASN !== undefined && localASN !== myASN
-  const isInternal = dynamicASN === 'internal' || peerASN === myASN || peerASN === localASN
-  if (isLocalAsnUsed && isInternal) {
+  if (isLocalAsnUsed && (isInternalPeer(spec) || spec.peerASN === localASN)) {
     return 'FRR supports localASN only for a peer in another AS than myASN and localASN'
   }
   const ofVrf = accepted.filter((other) => (other.spec.vrf ?? '') === vrf)
@@ -83,6 +82,9 @@ function findRefusal({ spec }: NodePeer, accepted: readonly NodePeer[]): string 
   }
   return undefined
 }
+
+const isInternalPeer = ({ dynamicASN, peerASN, myASN }: NodePeer['spec']): boolean =>
+  dynamicASN === 'internal' || peerASN === myASN
 
 function toNeighbor({ spec, bfdProfile }: NodePeer, routes: readonly Route[]): FrrNeighbor {
   const { peerAddress, sourceAddress, passwordSecret, localASN, myASN } = spec
@@ -99,7 +101,7 @@ function toNeighbor({ spec, bfdProfile }: NodePeer, routes: readonly Route[]): F
     ...(spec.enableGracefulRestart && { enableGracefulRestart: true }),
     ...(spec.dualStackAddressFamily && { dualStackAddressFamily: true }),
     ...(bfdProfile && { bfdProfile: spec.bfdProfile }),
-    toAdvertise: toAdvertise(routes),
+    toAdvertise: toAdvertise(routes, isInternalPeer(spec)),
   }
 }
 
@@ -122,7 +124,7 @@ function toTimers({
 
 const formatSeconds = (ms: number): string => `${Math.trunc(ms / 1000)}s`
 
-function toAdvertise(routes: readonly Route[]): FrrNeighbor['toAdvertise'] {
+function toAdvertise(routes: readonly Route[], isInternal: boolean): FrrNeighbor['toAdvertise'] {
   const merged = [...toRouteTable(routes).values()]
   const withCommunity = groupPrefixes(merged, (route) => [
     ...route.communities.map((value) => `${value >>> 16}:${value & 0xffff}`),
@@ -130,6 +132,10 @@ function toAdvertise(routes: readonly Route[]): FrrNeighbor['toAdvertise'] {
   ])
   const withLocalPref = groupPrefixes(merged, ({ localPref }) =>
     localPref === DEFAULT_LOCAL_PREF ? [] : [String(localPref)],
+  )
+  // FRR would also prepend for a peer in the same AS, which drops such a route as a loop.
+  const withAsPathPrepend = groupPrefixes(merged, ({ asPathPrepend }) =>
+    asPathPrepend === undefined || isInternal ? [] : [String(asPathPrepend)],
   )
   return {
     allowed: { prefixes: sortUnique(merged.map(formatPrefix)) },
@@ -139,6 +145,12 @@ function toAdvertise(routes: readonly Route[]): FrrNeighbor['toAdvertise'] {
     ...(withLocalPref.length > 0 && {
       withLocalPref: withLocalPref.map(([value, prefixes]) => ({
         localPref: Number(value),
+        prefixes,
+      })),
+    }),
+    ...(withAsPathPrepend.length > 0 && {
+      withAsPathPrepend: withAsPathPrepend.map(([value, prefixes]) => ({
+        asPathPrepend: Number(value),
         prefixes,
       })),
     }),

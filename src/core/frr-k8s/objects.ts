@@ -33,6 +33,7 @@ const neighbor = z.object({
       allowed: z.object({ prefixes }).prefault({}),
       withCommunity: z.array(z.object({ community: z.string(), prefixes })).default([]),
       withLocalPref: z.array(z.object({ localPref: z.number(), prefixes })).default([]),
+      withAsPathPrepend: z.array(z.object({ asPathPrepend: z.number(), prefixes })).default([]),
     })
     .prefault({}),
 })

@@ -20,7 +20,12 @@ export interface FrrReport {
   readonly problem: string | undefined
   /** Reasons why BGPPeers are missing in the configuration, by name. */
   readonly refused: ReadonlyMap<string, string>
+  /** The configuration is in use without its asPathPrepend. */
+  readonly lacksAsPathPrepend: boolean
 }
+
+const NO_AS_PATH_PREPEND =
+  'routes are announced without asPathPrepend: upgrade frr-k8s and its CRDs to 0.0.27 or newer'
 
 /** `previous`: last result, by name of the BGPPeer. `now`: Unix time in ms. */
 export function toSessionStatuses(
@@ -44,6 +49,7 @@ export function toSessionStatuses(
     const problems = [
       ...(report.problem === undefined ? [] : [report.problem]),
       ...(bfdProfile && !isBfdUp ? [`FRR reports BFD as ${found?.bfdStatus}`] : []),
+      ...(report.lacksAsPathPrepend ? [NO_AS_PATH_PREPEND] : []),
       ...(peer.ttlSecurity ? ['frr-k8s does not support TTL security'] : []),
     ]
     return {

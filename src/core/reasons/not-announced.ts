@@ -72,8 +72,9 @@ export const NOT_ANNOUNCED = {
     remedy: 'correct nodeSelectors of the BGPAdvertisements',
   },
   conflictingAdvertisements: {
-    text: 'BGPAdvertisements with different localPref for the same route',
-    remedy: 'use the same localPref in all BGPAdvertisements that select the Service',
+    text: 'BGPAdvertisements with different localPref or asPathPrepend for the same route',
+    remedy:
+      'use the same localPref and asPathPrepend in all BGPAdvertisements that select the Service',
   },
   noPeer: {
     text: 'no BGPPeer selects the node',

@@ -9,6 +9,11 @@ import { RestoreBackoff } from '../../adapters/kubernetes/restore-backoff.ts'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import {
+  hasAsPathPrepend,
+  isAboutAsPathPrepend,
+  withoutAsPathPrepend,
+} from '../../core/frr-k8s/as-path-prepend.ts'
+import {
   frrConfigurationSpec,
   frrConfigurationName,
   MANAGED_BY,
@@ -21,6 +26,8 @@ import { FRR_CONFIGURATIONS, NODES } from '../../ports/resources.ts'
 
 /** frr-k8s collects changes for 3 s. */
 const MIN_INTERVAL_MS = 1000
+/** Speakers may not watch CRDs, so only a write shows that frr-k8s has been upgraded. */
+const PREPEND_RETRY_MS = 60_000
 const FIELD_MANAGER = 'bgp'
 
 export interface FrrConfigurationOptions {
@@ -44,6 +51,8 @@ export class FrrConfigurationWriter {
   #writtenAt = -Infinity
   #isCurrent = false
   #error: string | undefined
+  /** When the API server last refused asPathPrepend; undefined if the object lacks nothing. */
+  #prependRefusedAt: number | undefined
 
   /** `onChange`: called when `isCurrent` or `error` may have changed. */
   constructor(deps: ClusterDeps, options: FrrConfigurationOptions, onChange: () => void) {
@@ -78,6 +87,11 @@ export class FrrConfigurationWriter {
       : this.#error
   }
 
+  /** True if the CRD of frr-k8s has no field for it, so that the object is written without. */
+  get lacksAsPathPrepend(): boolean {
+    return this.#prependRefusedAt !== undefined
+  }
+
   /** Undefined: the node needs no object. */
   set(spec: FrrConfigurationSpec | undefined): void {
     this.#wanted = { spec }
@@ -92,7 +106,7 @@ export class FrrConfigurationWriter {
   async #sync(): Promise<void> {
     const wanted = this.#wanted
     try {
-      const isWritten = wanted === undefined || (await this.#write(wanted.spec))
+      const isWritten = wanted === undefined || (await this.#writeSupported(wanted.spec))
       this.#isCurrent = isWritten && wanted === this.#wanted
       this.#error = undefined
     } catch (error) {
@@ -101,6 +115,29 @@ export class FrrConfigurationWriter {
     } finally {
       this.#onChange()
     }
+  }
+
+  /** Leaves out asPathPrepend if the API server refuses it: otherwise no route of this node could change any more. */
+  async #writeSupported(spec: FrrConfigurationSpec | undefined): Promise<boolean> {
+    const { clock } = this.#deps
+    if (!spec || !hasAsPathPrepend(spec)) {
+      this.#prependRefusedAt = undefined
+      return this.#write(spec)
+    }
+    const retryInMs = () => (this.#prependRefusedAt ?? -Infinity) + PREPEND_RETRY_MS - clock.now()
+    if (retryInMs() <= 0) {
+      try {
+        const isWritten = await this.#write(spec)
+        if (isWritten) this.#prependRefusedAt = undefined
+        return isWritten
+      } catch (error) {
+        if (!isAboutAsPathPrepend(String(error))) throw error
+        this.#prependRefusedAt = clock.now()
+      }
+    }
+    const isWritten = await this.#write(withoutAsPathPrepend(spec))
+    if (isWritten) this.#queue.addAfter(this.#name, retryInMs())
+    return isWritten
   }
 
   /** Returns false if it must wait. */

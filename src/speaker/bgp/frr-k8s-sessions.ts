@@ -109,6 +109,7 @@ export class FrrK8sSessions implements BgpBackend {
       ),
       problem: this.#writer.error ?? (results && describeNodeState(results)),
       refused: this.#refused,
+      lacksAsPathPrepend: this.#writer.lacksAsPathPrepend,
     }
     const statuses = toSessionStatuses(this.#peers, report, this.#sessions, Date.now())
     this.#sessions = new Map(statuses.map((status) => [status.peer, status]))

@@ -35,6 +35,11 @@ export const bgpAdvertisementSpec = z
       .describe(
         'BGP attribute LOCAL_PREF of the routes. Peers prefer the highest value. Only peers in the same AS receive it.',
       ),
+    asPathPrepend: integer(1, 10, 'int32')
+      .optional()
+      .describe(
+        'Additional copies of the own AS number in the AS_PATH of the routes. Peers prefer the shortest path. Only peers in another AS receive them.',
+      ),
     communities: z
       .array(z.string().meta({ maxLength: 253, ...validationRules(...COMMUNITY_OR_ALIAS_RULES) }))
       .meta({ maxItems: 256 })

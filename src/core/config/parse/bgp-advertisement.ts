@@ -133,41 +133,47 @@ export function shortestPrefixLength({ family, first, last }: IpRange): number {
   return bits
 }
 
+/** Fields of which a route has one value, with their names in messages. MetalLB's `error` has the typing mistake. */
+const SINGLE_ATTRIBUTES = [
+  { field: 'localPref', name: 'local preference', nameInError: 'local preferernce' },
+  { field: 'asPathPrepend', name: 'as path prepend', nameInError: 'as path prepend' },
+] as const
+
 /**
- * Advertisements that announce the same prefix to the same peer must have the same local preference.
+ * Advertisements that announce the same prefix to the same peer must have the same local preference and AS path.
  * `advertisements` are in order of name.
  */
-export function checkLocalPreferences(
+export function checkCommonRoutes(
   advertisements: readonly BgpAdvertisement[],
   nodes: readonly Labels[],
 ): void {
   advertisements.forEach((advertisement, index) => {
     const { spec, problems, pools } = advertisement
     for (const other of advertisements.slice(0, index)) {
-      if (!isContradictory(advertisement, other, nodes)) continue
-      const common = pools.find((pool) => isAnnouncedAlike(pool, advertisement, other))
-      if (!common) continue
-      const [own, others] = [spec.localPref ?? 0, other.spec.localPref ?? 0]
-      const message =
-        `invalid local preference ${own}: local preference ${others} was already set by ` +
-        `${other.name} for the same type of BGP update of pool "${common.name}"`
-      // MetalLB spells it so.
-      const error =
-        `invalid local preference ${own}: local preferernce ${others} was already set for the same type of BGP ` +
-        'update. Check existing BGP advertisements with common pools and aggregation lengths'
-      problems.add('spec.localPref', message, true, error)
+      for (const { field, name, nameInError } of SINGLE_ATTRIBUTES) {
+        const [own, others] = [spec[field] ?? 0, other.spec[field] ?? 0]
+        if (own === others || !canMeet(advertisement, other, nodes)) continue
+        const common = pools.find((pool) => isAnnouncedAlike(pool, advertisement, other))
+        if (!common) continue
+        const message =
+          `invalid ${name} ${own}: ${name} ${others} was already set by ` +
+          `${other.name} for the same type of BGP update of pool "${common.name}"`
+        const error =
+          `invalid ${name} ${own}: ${nameInError} ${others} was already set for the same type of BGP ` +
+          'update. Check existing BGP advertisements with common pools and aggregation lengths'
+        problems.add(`spec.${field}`, message, true, error)
+      }
     }
   })
 }
 
-/** Returns true if both set another local preference, and can announce to the same peer. */
-function isContradictory(
+/** Returns true if both can announce from the same node to the same peer. */
+function canMeet(
   { spec: a }: BgpAdvertisement,
   { spec: b }: BgpAdvertisement,
   nodes: readonly Labels[],
 ): boolean {
   return (
-    (a.localPref ?? 0) !== (b.localPref ?? 0) &&
     // With selectors, the result depends on the Services.
     !a.serviceSelectors?.length &&
     !b.serviceSelectors?.length &&

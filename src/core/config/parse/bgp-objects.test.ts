@@ -196,6 +196,16 @@ for (const [what, first, second, conflict] of [
     if (conflict)
       assert.match(found[0] ?? '', /^BGPAdvertisement\/y spec.localPref: .*already set by x/)
   })
+  test(`config/bgp: ${conflict ? 'rejects' : 'accepts'} paths with and without prepending ${what}`, () => {
+    const found = problems({
+      pools: [pool('a', '10.0.0.0/24'), pool('b', '10.0.1.0/24')],
+      bgpAdvertisements: [named('x', first), named('y', { asPathPrepend: 2, ...second })],
+      nodes: [{ zone: 'a' }, { zone: 'b' }],
+    })
+    const expected =
+      'BGPAdvertisement/y spec.asPathPrepend: invalid as path prepend 2: as path prepend 0 was already set by x for the same type of BGP update of pool "a"'
+    assert.deepEqual(found, conflict ? [expected] : [])
+  })
 }
 
 test('config/bgp: a pool that overlaps another for a moment can still be aggregated', () => {

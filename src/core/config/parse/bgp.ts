@@ -5,7 +5,7 @@ import type { ConfigProblem } from '../config-problem.ts'
 import { bfdProfileSpec } from '../crd/bfd-profile.ts'
 import type { Labels } from '../label-selector.ts'
 import type { Pool } from '../model.ts'
-import { checkLocalPreferences, parseBgpAdvertisement } from './bgp-advertisement.ts'
+import { checkCommonRoutes, parseBgpAdvertisement } from './bgp-advertisement.ts'
 import type { BgpAdvertisement } from './bgp-advertisement.ts'
 import { checkPeerConflicts, parseBgpPeer } from './bgp-peer.ts'
 import type { BgpPeer, PasswordSecret } from './bgp-peer.ts'
@@ -51,7 +51,7 @@ export function parseBgp(
   const advertisements = bgpAdvertisements
     .flatMap((object) => parseBgpAdvertisement(object, pools, aliases, all) ?? [])
     .sort(byName)
-  checkLocalPreferences(advertisements, nodes)
+  checkCommonRoutes(advertisements, nodes)
   const echoProfiles = profiles.filter(({ spec }) => spec.echoMode).map(({ name }) => name)
   checkEchoMode(advertisements, peers, new Set(echoProfiles))
   return { peers, advertisements }
