@@ -51,6 +51,11 @@ export const FLAGS = {
     description:
       'Seconds until an address is announced again, for the MAC tables of switches. 0: never.',
   },
+  'gratuitous-arp-interval': {
+    kind: 'number',
+    description:
+      "MetalLB's name for `--announce-refresh`, which it replaces unless it is 0. Less than 5 means 5.",
+  },
   'address-conflict': {
     kind: 'text',
     env: 'BELLWETHER_ADDRESS_CONFLICT',

@@ -12,6 +12,13 @@ for (const [what, flags, env, expected] of [
   ['rate 0 means no limit', ['--announce-rate=0'], {}, { packetsPerSecond: Infinity }],
   ['refresh 0 means off', ['--announce-refresh', '0'], {}, { refreshMs: undefined }],
   ['refresh interval in seconds', ['--announce-refresh=60'], {}, { refreshMs: 60_000 }],
+  [
+    "MetalLB's interval",
+    ['--gratuitous-arp-interval=30'],
+    { BELLWETHER_ANNOUNCE_REFRESH: '0' },
+    { refreshMs: 30_000 },
+  ],
+  ["MetalLB's default interval", ['--gratuitous-arp-interval=0'], {}, {}],
   ['conflict policy', ['--address-conflict=yield'], {}, { conflict: 'yield' }],
   [
     'environment variables',
@@ -30,6 +37,15 @@ for (const [what, flags, env, expected] of [
     assert.deepEqual(parsed.options.announce, { ...defaults, ...expected })
   })
 }
+
+test('speaker/options: announce: a short interval of MetalLB is raised, with a warning', () => {
+  const parsed = options(['--gratuitous-arp-interval=1'])
+  assert.ok(parsed.ok)
+  assert.equal(parsed.options.announce.refreshMs, 5000)
+  assert.deepEqual(parsed.options.flagWarnings, [
+    '--gratuitous-arp-interval: expected at least 5 seconds, got "1"; using 5',
+  ])
+})
 
 test('speaker/options: announce: reports all invalid flags with the expected values', () => {
   const parsed = options(['--address-conflict=fight', '--announce-refresh=1'])

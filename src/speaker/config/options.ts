@@ -60,7 +60,9 @@ export function parseSpeakerOptions(
   if (!parsed.ok) return parsed
   const flags = parsed.values
   const problems: string[] = []
-  const common = commonOptions(flags, parsed.warnings, problems)
+  const warnings = [...parsed.warnings]
+  const announce = parseAnnounceOptions(flags, problems, warnings)
+  const common = commonOptions(flags, warnings, problems)
   if (!flags['node-name']) {
     problems.push('node name unknown: set --node-name or METALLB_NODE_NAME')
   }
@@ -68,7 +70,6 @@ export function parseSpeakerOptions(
   if (secret.missing) problems.push(secret.missing.message)
   const mode = flags['failure-detection'] || (flags['ml-wan-config'] ? 'memberlist' : 'steady')
   const detection = requireOneOf('failure-detection', mode, DETECTION_MODES, problems)
-  const announce = parseAnnounceOptions(flags, problems)
   const bgpBackend = requireOneOf('bgp-backend', flags['bgp-backend'], BGP_BACKENDS, problems)
   const membership = readMembershipOptions(flags, problems)
   const bindAddress = parseBindAddress(flags, problems)
@@ -161,9 +162,24 @@ function readMembershipOptions(
 /** A shorter interval would overlap with the burst of packets of the previous refresh. */
 const MIN_REFRESH_S = 5
 
-function parseAnnounceOptions(flags: SpeakerFlags, problems: string[]): AnnounceOptions {
+/** MetalLB accepts any interval, and a speaker must start with its arguments. Its default is 0. */
+function chooseRefreshSeconds(flags: SpeakerFlags, warnings: string[]): number {
+  const intervalS = flags['gratuitous-arp-interval']
+  if (intervalS === 0) return flags['announce-refresh']
+  if (intervalS >= MIN_REFRESH_S) return intervalS
+  warnings.push(
+    `--gratuitous-arp-interval: expected at least ${MIN_REFRESH_S} seconds, got "${intervalS}"; using ${MIN_REFRESH_S}`,
+  )
+  return MIN_REFRESH_S
+}
+
+function parseAnnounceOptions(
+  flags: SpeakerFlags,
+  problems: string[],
+  warnings: string[],
+): AnnounceOptions {
   const packetsPerSecond = flags['announce-rate']
-  const refreshS = flags['announce-refresh']
+  const refreshS = chooseRefreshSeconds(flags, warnings)
   const policy = flags['address-conflict']
   const conflict = requireOneOf('address-conflict', policy, CONFLICT_POLICIES, problems)
   if (refreshS > 0 && refreshS < MIN_REFRESH_S) {
