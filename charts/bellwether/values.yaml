@@ -186,6 +186,8 @@ controller:
     pullPolicy: ''
   # -- Update strategy of the Deployment. Empty: rolling update with `maxSurge` and `maxUnavailable` 1.
   strategy: {}
+  # -- Number of old ReplicaSets that are kept.
+  revisionHistoryLimit: 3
   serviceAccount:
     # -- Creates the service account.
     create: true
@@ -277,6 +279,8 @@ speaker:
   bgpBackend: native
   # -- No effect: changes are announced at once.
   bgpDebounceTimeout: null
+  # -- Seconds until an address is announced again, at least 5. Empty or 0: 150.
+  gratuitousARPInterval: null
   image:
     # -- Image without the tag. Empty: image.repository.
     repository: ''
@@ -287,6 +291,8 @@ speaker:
     pullPolicy: ''
   # -- Update strategy of the DaemonSet. Empty: rolling update, one node at a time.
   updateStrategy: {}
+  # -- Number of old revisions of the DaemonSet that are kept. Empty: 10.
+  revisionHistoryLimit: null
   serviceAccount:
     # -- Creates the service account.
     create: true

@@ -99,3 +99,19 @@ test('chart-values: gives the speakers access to frr-k8s in another namespace', 
   const enabled = await template(write('metallb-default.json', { frrk8s: { enabled: true } }))
   assert.doesNotMatch(enabled.stdout, /speaker-frr-k8s|--bgp-backend/)
 })
+
+test('chart-values: uses the values that are new in MetalLB 0.16.2', async () => {
+  const frr = { tiniPath: '/sbin/tini', securityContext: { readOnlyRootFilesystem: true } }
+  const values = write('metallb-0.16.2.json', {
+    controller: { revisionHistoryLimit: 7 },
+    speaker: { revisionHistoryLimit: 0, gratuitousARPInterval: 2_000_000, frr },
+  })
+  const { stdout } = await template(values)
+  assert.match(stdout, /- --gratuitous-arp-interval=2000000\n/)
+  const limits = parseAllDocuments(stdout)
+    .map((it) => it.toJS() as { kind: string; spec?: { revisionHistoryLimit?: number } } | null)
+    .flatMap((it) =>
+      it?.spec?.revisionHistoryLimit === undefined ? [] : [[it.kind, it.spec.revisionHistoryLimit]],
+    )
+  assert.deepEqual(Object.fromEntries(limits), { Deployment: 7, DaemonSet: 0 })
+})

@@ -93,6 +93,7 @@ controller:
     tag: ""
     pullPolicy: ""
   strategy: {}
+  revisionHistoryLimit: 3
   serviceAccount:
     create: true
     name: ""
@@ -140,11 +141,13 @@ speaker:
   releaseCordoned: false
   bgpBackend: native
   bgpDebounceTimeout: null
+  gratuitousARPInterval: null
   image:
     repository: ""
     tag: ""
     pullPolicy: ""
   updateStrategy: {}
+  revisionHistoryLimit: null
   serviceAccount:
     create: true
     name: ""

@@ -158,6 +158,9 @@ can have any keys.
 {{- $tls := $all.tls -}}
 {{- $_ := mergeOverwrite $object.metadata.labels $values.labels -}}
 {{- $_ := mergeOverwrite $template.metadata.labels $values.labels -}}
+{{- if not (kindIs "invalid" $values.revisionHistoryLimit) -}}
+{{- $_ := set $object.spec "revisionHistoryLimit" $values.revisionHistoryLimit -}}
+{{- end -}}
 {{- $annotations := dict -}}
 {{- if $all.prometheus.scrapeAnnotations -}}
 {{- $_ := set $annotations "prometheus.io/scrape" "true" -}}
