@@ -80,7 +80,8 @@ export class Lab {
   async up(imagesFor = labImages): Promise<void> {
     needRoot()
     await this.#alone(async () => {
-      const images = await orCleanUp(imagesFor)
+      // With an empty cache, the build of the images leaves a processor free for the binaries.
+      const [images] = await orCleanUp(() => Promise.all([imagesFor(), binaries()]))
       const record = readRecord(this.#options.state)
       if (record !== undefined && this.#alive()) {
         return orCleanUp(() => this.#refresh(record, images))

@@ -1,10 +1,9 @@
 /** Images of the same name for what can't be pulled: built from Debian and npm. */
 import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { build, exists, withContext } from '../../tools/host/buildah.ts'
 import { debianMirror } from '../../tools/host/debian-packages.ts'
 import { NGINX_IMAGE, NODE_IMAGE, PAUSE_IMAGE } from './image-names.ts'
-import { removeTree } from '../../tools/host/mounts.ts'
 import { must } from '../../tools/host/processes.ts'
 import { DEBIAN_RELEASE } from './versions.ts'
 
@@ -15,7 +14,7 @@ interface Recipe {
   prepare(folder: string): Promise<string> | string
 }
 
-const DEBIAN_IMAGE = `localhost/bellwether-lab/debian:${DEBIAN_RELEASE}`
+const DEBIAN_IMAGE = `localhost/bellwether-lab/debian-nginx:${DEBIAN_RELEASE}`
 const CA_BUNDLE = '/etc/ssl/certs/ca-certificates.crt'
 
 const RECIPES: Readonly<Record<string, Recipe>> = {
@@ -48,9 +47,7 @@ async function pause(folder: string): Promise<string> {
 
 function nginx(): string {
   return `FROM ${DEBIAN_IMAGE}
-RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends nginx-light \\
- && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/www/html/* \\
- && cp /usr/share/nginx/html/index.html /var/www/html/ \\
+RUN rm -rf /var/www/html/* && cp /usr/share/nginx/html/index.html /var/www/html/ \\
  && ln -sf /dev/stdout /var/log/nginx/access.log && ln -sf /dev/stderr /var/log/nginx/error.log
 EXPOSE 80
 CMD ["nginx", "-g", "daemon off;"]
@@ -63,7 +60,9 @@ async function node(folder: string): Promise<string> {
   mkdirSync(join(folder, 'bin'))
   mkdirSync(join(folder, 'include'))
   copyFileSync(process.execPath, join(folder, 'bin/node'))
-  cpSync(join(prefix, 'include/node'), join(folder, 'include/node'), { recursive: true })
+  // Nearly all headers are those of OpenSSL, which no module here uses.
+  const filter = (path: string) => basename(path) !== 'openssl'
+  cpSync(join(prefix, 'include/node'), join(folder, 'include/node'), { recursive: true, filter })
   // From the registry: the machine's own npm may be spread over many packages.
   await must(['npm', 'pack', '--silent', '--pack-destination', folder, 'npm@11'])
   await must(['sh', '-c', 'mkdir npm && tar -xzf npm-*.tgz --strip-components=1 -C npm'], {
@@ -81,20 +80,34 @@ CMD ["node"]
 `
 }
 
-/** A minimal Debian that trusts whom this machine trusts. */
+/** As in the official slim images. They also speed up each later installation. */
+const SLIM = [
+  '--dpkgopt=force-unsafe-io',
+  ...['doc', 'info', 'locale', 'man'].map((it) => `--dpkgopt=path-exclude=/usr/share/${it}/*`),
+  '--dpkgopt=path-include=/usr/share/doc/*/copyright',
+  '--aptopt=Acquire::Languages "none"',
+  '--aptopt=Acquire::GzipIndexes "true"',
+  '--aptopt=Dir::Cache::pkgcache ""',
+  '--aptopt=Dir::Cache::srcpkgcache ""',
+]
+
+/** A minimal Debian that trusts whom this machine trusts. It has nginx already, which saves a second run of apt. */
 async function debian(folder: string): Promise<string> {
-  const root = join(folder, 'root')
-  const bootstrap = ['debootstrap', '--variant=minbase', '--include=ca-certificates']
-  // Without one, debootstrap uses its default.
+  const options = [
+    '--variant=apt',
+    '--include=ca-certificates,passwd,nginx-light',
+    '--skip=output/dev',
+    ...SLIM,
+  ]
+  // Without one, mmdebstrap uses its default.
   const mirror = await debianMirror()
-  await must([...bootstrap, DEBIAN_RELEASE, root, ...(mirror === undefined ? [] : [mirror])])
-  // As the official slim images do.
-  const ballast = ['var/cache/apt/archives/*.deb', 'var/lib/apt/lists/*', 'usr/share/locale/*']
-  const manuals = ['usr/share/doc/*', 'usr/share/man/*', 'usr/share/info/*']
-  await must(['sh', '-c', `rm -rf ${[...ballast, ...manuals].join(' ')}`], { cwd: root })
-  copyFileSync(CA_BUNDLE, join(root, CA_BUNDLE))
-  const special = ['--exclude=./proc/*', '--exclude=./sys/*', '--exclude=./dev/*']
-  await must(['tar', '-C', root, ...special, '-cf', join(folder, 'root.tar'), '.'])
-  await removeTree(root)
-  return 'FROM scratch\nADD root.tar /\nCMD ["bash"]\n'
+  const target = [
+    DEBIAN_RELEASE,
+    join(folder, 'root.tar'),
+    ...(mirror === undefined ? [] : [mirror]),
+  ]
+  // An interrupted run leaves its mounts there, where `withContext` removes them.
+  await must(['mmdebstrap', ...options, ...target], { env: { TMPDIR: folder } })
+  copyFileSync(CA_BUNDLE, join(folder, 'ca.crt'))
+  return `FROM scratch\nADD root.tar /\nCOPY ca.crt ${CA_BUNDLE}\nCMD ["bash"]\n`
 }

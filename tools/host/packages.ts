@@ -12,7 +12,7 @@ const NEEDED: Readonly<Record<string, string>> = {
   runc: 'runc',
   '/usr/lib/cni/bridge': 'containernetworking-plugins',
   buildah: 'buildah',
-  debootstrap: 'debootstrap',
+  mmdebstrap: 'mmdebstrap',
   '/usr/share/keyrings/debian-archive-keyring.gpg': 'debian-archive-keyring',
   ip: 'iproute2',
   iptables: 'iptables',
