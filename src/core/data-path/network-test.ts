@@ -31,6 +31,7 @@ export function testChains({ family }: Family, marks?: Marks): Chain[] {
   const send = marks
     ? 'meta mark set udp dport map @tested-marks accept'
     : 'dup to udp dport map @tested drop'
+  const sendBack = marks ? 'jump to-sender' : `dup to ${family} daddr drop`
   const isTest = `${IS_TEST} ${family} saddr ${source} ether saddr @${NODE_MACS}`
   return [
     {
@@ -51,15 +52,7 @@ export function testChains({ family }: Family, marks?: Marks): Chain[] {
           `${isTest} ${family} daddr @test-addresses update @returned { udp dport timeout 10s } drop`,
           'the test packet has come back',
         ],
-        // The kernel forwards the others.
-        ...(marks
-          ? []
-          : [
-              [
-                `${isTest} dup to ${family} daddr drop`,
-                'returns the test packet of another node',
-              ] as const,
-            ]),
+        [`${isTest} ${sendBack}`, 'returns the test packet of another node'],
       ],
     },
   ]
