@@ -38,6 +38,8 @@ test('adapters/tls-settings: reports all problems at once', () => {
     parsed.problems.join('\n'),
     /min-version.*VersionTLS12.*"TLS9"[^]*"TLS_RSA_WITH[^]*"1"/,
   )
-  const suites = parse('', 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256')
-  assert.match(suites.problems.join(), /only for TLS 1.2/)
+})
+
+test('http/tls-settings: cipher suites have no effect on TLS 1.3, as in MetalLB 0.16.2', () => {
+  assert.deepEqual(parse('', 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256'), parse('', ''))
 })

@@ -9,7 +9,7 @@ export const TLS_FLAGS = {
   },
   'tls-cipher-suites': {
     kind: 'text',
-    description: "Cipher suites for TLS 1.2, by Go's names, separated by commas.",
+    description: "Cipher suites for TLS 1.2, by Go's names, separated by commas. No effect on TLS 1.3.",
   },
   'tls-curve-preferences': {
     kind: 'text',
@@ -63,12 +63,10 @@ export function tlsSettings(flags: FlagValues<typeof TLS_FLAGS>, problems: strin
   const [minVersion = 'TLSv1.3'] = translate('tls-min-version', VERSIONS)
   const ciphers = translate('tls-cipher-suites', CIPHERS).join(':')
   const ecdhCurve = translate('tls-curve-preferences', CURVES).join(':')
-  if (ciphers !== '' && minVersion === 'TLSv1.3') {
-    problems.push('--tls-cipher-suites: only for TLS 1.2; remove it or set --tls-min-version')
-  }
   return {
     minVersion: minVersion as TlsSettings['minVersion'],
-    ...(ciphers !== '' && { ciphers }),
+    // As in Go, those of TLS 1.3 cannot be chosen.
+    ...(ciphers !== '' && minVersion === 'TLSv1.2' && { ciphers }),
     ...(ecdhCurve !== '' && { ecdhCurve }),
   }
 }
