@@ -39,6 +39,7 @@ export function testKernel(release: string): void {
           `FILTER_BUNDLE=${join(outdir, 'filter.mjs')}`,
           'NO_COLOR=1',
           process.execPath,
+          '--test-reporter=tap',
           join(outdir, 'test.mjs'),
         ],
         onOutput: (text) => process.env['VERBOSE'] && process.stderr.write(text),

@@ -66,7 +66,7 @@ export async function createNetwork(): Promise<void> {
 }
 
 /** Returns the commands for the addresses and routes of eth0. */
-function configureUplink(node: Node): string[] {
+function configureEth0(node: Node): string[] {
   const [ipv4, ipv6] = addressesOf(node)
   return [
     `link set eth0 address ${macOf(node)} up`,
@@ -90,7 +90,7 @@ export async function addBridge(node: Node): Promise<void> {
     'link set eth0 name port0',
     'link add eth0 type bridge',
     'link set port0 master eth0 up',
-    ...configureUplink(node),
+    ...configureEth0(node),
   )
   const settings = ['iptables', 'ip6tables'].map((it) => `net.bridge.bridge-nf-call-${it}=1`)
   await exec(node, 'sysctl', '-qw', ...settings)
@@ -105,7 +105,7 @@ async function createNode(node: Node): Promise<void> {
   )
   await ip(
     node,
-    ...configureUplink(node),
+    ...configureEth0(node),
     `link add pods type veth peer name eth0 netns ${hostName(`pod-${node}`)}`,
     'link set pods up',
     `addr add 10.98.${i}.1/24 dev pods`,

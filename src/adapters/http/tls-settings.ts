@@ -9,7 +9,8 @@ export const TLS_FLAGS = {
   },
   'tls-cipher-suites': {
     kind: 'text',
-    description: "Cipher suites for TLS 1.2, by Go's names, separated by commas. No effect on TLS 1.3.",
+    description:
+      "Cipher suites for TLS 1.2, by Go's names, separated by commas. No effect on TLS 1.3.",
   },
   'tls-curve-preferences': {
     kind: 'text',

@@ -91,7 +91,7 @@ metadata:
   namespace: metallb-system
 spec:
   # spec.protocol: announced by ARP and NDP like layer2; no interface has the address, so that ping
-  # works only with kube-proxy in IPVS mode
+  # works only with the connection filter
   ipAddressPools:
     - office
 `,
