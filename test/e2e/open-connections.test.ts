@@ -71,9 +71,8 @@ test('e2e/open-connections: pods on the owner have the address of the Service as
   const sources = () =>
     Promise.all(
       pods.map(async ({ node, ip }) => {
-        const query = `host=${ipv4Of(CLIENT)}&port=8081&protocol=http&request=source`
-        const { stdout } = await lab.exec(node, ['curl', '-sm2', `http://${ip}/dial?${query}`])
-        return /"responses":\["([^"]+)/.exec(stdout)?.[1]
+        const url = `http://${ip}/dial?http://${ipv4Of(CLIENT)}:8081/`
+        return (await lab.exec(node, ['curl', '-sm2', url])).stdout || undefined
       }),
     )
   const ip = await vips.expose('egress', {

@@ -2,7 +2,11 @@
 import { projectImage } from './images.ts'
 
 const PROGRAM = `
-const server = http.createServer({ keepAliveTimeout: 0 }, (_, response) => response.end('ok'))
+const server = http.createServer({ keepAliveTimeout: 0 }, ({ url }, response) => {
+  const target = url.split('/dial?')[1]
+  if (target === undefined) return response.end('ok')
+  http.get(target, { agent: false }, (answer) => answer.pipe(response)).on('error', () => response.end())
+})
 server.listen(80)
 const socket = dgram.createSocket('udp6')
 socket.on('message', (message, from) => socket.send(message, from.port, from.address))
@@ -10,7 +14,10 @@ socket.bind(80)
 process.on('SIGTERM', () => setTimeout(() => process.exit(), Number(process.argv[1])))
 `
 
-/** Returns a container that answers HTTP and echoes datagrams on port 80, until `shutdownDelayMs` after SIGTERM. */
+/**
+ * Returns a container that answers HTTP and echoes datagrams on port 80, until `shutdownDelayMs` after SIGTERM. `/dial?URL`
+ * returns what the pod gets from that URL on a new connection.
+ */
 export const backendContainer = (shutdownDelayMs = 0) => ({
   name: 'server',
   // It has Node.js, and is already on each node.
