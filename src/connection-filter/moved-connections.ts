@@ -26,6 +26,8 @@ export class MovedConnections {
   #marks: Marks | undefined = new Marks()
   #buckets = new BucketElements()
   #ingress = new IngressRules()
+  /** Script that removes them, until it has run. */
+  #formerTables = DELETE_FORMER_TABLES
   #lastChange: Promise<unknown> = Promise.resolve()
 
   /** Replaces all routes; null: removes the rules. Rejects if `nft` fails. */
@@ -81,7 +83,8 @@ export class MovedConnections {
     const contents = bucketContents(table.allNodes, marks)
     // First: a marked packet without a rule takes its normal way.
     if (marks) await setTeeRules(marks)
-    await runWithElements(this.#buckets, contents, rules + DELETE_FORMER_TABLES)
+    await runWithElements(this.#buckets, contents, rules + this.#formerTables)
+    this.#formerTables = ''
     await this.#ingress.setAddresses(table.interfaces, table.allNodes)
   }
 }

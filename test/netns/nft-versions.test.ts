@@ -10,6 +10,7 @@ import {
   bucketContents,
   ingressContents,
 } from '../../src/core/data-path/bucket-elements.ts'
+import { formatBucketKey, storeBucket } from '../../src/core/data-path/bucket-key.ts'
 import { BUCKETS } from '../../src/core/data-path/buckets.ts'
 import { RESET_COUNTERS, buildDeadEndpoints } from '../../src/core/data-path/dead-endpoints.ts'
 import type { AllNodesAddress } from '../../src/core/data-path/forwarding-table.ts'
@@ -17,7 +18,11 @@ import { DUP_CHECK, buildMovedConnections } from '../../src/core/data-path/moved
 import { LIST_RETURNED } from '../../src/core/data-path/network-test.ts'
 import { buildOwnAddresses } from '../../src/core/data-path/own-addresses.ts'
 import { LIST_SETS, buildAffinityReset } from '../../src/core/data-path/session-affinity.ts'
-import { LIST_TABLES, parseStoredRoutes } from '../../src/core/data-path/stored-routes.ts'
+import {
+  DELETE_FORMER_TABLES,
+  LIST_TABLES,
+  parseStoredRoutes,
+} from '../../src/core/data-path/stored-routes.ts'
 import { TABLE } from '../../src/core/data-path/tables.ts'
 import { Marks } from '../../src/core/data-path/tee-rules.ts'
 import { hasProxyRules } from '../../src/core/diagnosis/kube-proxy.ts'
@@ -70,7 +75,7 @@ async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks)
   const nodes = [{ mac: '02:00:00:00:00:11', addresses: ['192.0.2.11', 'fd00::11'] }]
   const routes = [{ ip: '192.0.2.1', nodes: ['192.0.2.11'], udp: true }]
   const scripts = [
-    buildMovedConnections({ interfaces, nodes, routes, allNodes }, marks),
+    buildMovedConnections({ interfaces, nodes, routes, allNodes }, marks) + DELETE_FORMER_TABLES,
     new BucketElements().buildCommands(bucketContents(allNodes, marks)),
     buildIngress(interfaces),
     new BucketElements().buildCommands(ingressContents(allNodes)),
@@ -134,8 +139,7 @@ for (const [version, program] of Object.entries(DEBIAN)) {
   })
 
   test(`netns/nft-versions: nft ${version} lists the rules of the image's nft`, async () => {
-    // 0.9.8 aborts on the elements of buckets.
-    await loadDataPath(version === '0.9.8' ? [] : ALL_NODES, new Marks())
+    await loadDataPath(ALL_NODES, new Marks())
     assert.match(await nft(program, 'list', 'ruleset'), /192\.0\.2\.1 .*: 192\.0\.2\.11/)
   })
 }
@@ -146,4 +150,43 @@ test("netns/nft-versions: the image's nft works after nft 1.1.3 has saved and re
   await expectStoredRoutes()
   await loadDataPath(ALL_NODES)
   await expectStoredRoutes()
+})
+
+/** As the releases with the hash in the key write it. */
+const FORMER_BUCKETS = `table ip ${TABLE} {
+  map buckets { typeof ip daddr . numgen inc mod 256 : ip daddr; }
+  chain pass-on { type filter hook prerouting priority raw; dup to ip daddr . jhash ip saddr mod 256 seed 1 map @buckets; }
+}
+add element ip ${TABLE} buckets { 192.0.2.2 . 1 : 192.0.2.12, 192.0.2.2 . 17 : 192.0.2.12 }`
+
+test('netns/nft-versions: the maps of a former release are read and replaced, also after a rollback', async () => {
+  for (const step of ['upgrade', 'upgrade after a rollback']) {
+    await load(IMAGE, FORMER_BUCKETS)
+    const { buckets } = parseStoredRoutes([await nft(IMAGE, '-j', 'list', 'table', 'ip', TABLE)])
+    assert.deepEqual(buckets, { '192.0.2.2 1': '192.0.2.12', '192.0.2.2 17': '192.0.2.12' }, step)
+    await loadDataPath(ALL_NODES)
+    await expectStoredRoutes()
+    assert.doesNotMatch(await nft(DEBIAN['0.9.8'], 'list', 'ruleset'), /integer/)
+  }
+})
+
+test('netns/nft-versions: each client has the same bucket as with a former release', async () => {
+  const fields = 'ip saddr . th sport'
+  const pairs = Array.from(
+    { length: BUCKETS },
+    (_, i) => `${i} . ${formatBucketKey('127.0.0.1', i)}`,
+  )
+  await load(
+    IMAGE,
+    `table ip compare {
+      set same { typeof numgen inc mod 256 . ip daddr . meta priority; elements = { ${pairs.join(', ')} }; }
+      chain output {
+        type filter hook output priority 0
+        udp dport 9 ${storeBucket(fields)} jhash ${fields} mod 256 seed 1 . ip daddr . meta priority @same counter
+      }
+    }`,
+  )
+  const send = 'ip link set lo up; for i in $(seq 500); do echo > /dev/udp/127.0.0.1/9; done'
+  await must(['ip', 'netns', 'exec', NAMESPACE, 'bash', '-c', send])
+  assert.match(await nft(DEBIAN['1.1.3'], 'list', 'table', 'ip', 'compare'), /packets 500 /)
 })

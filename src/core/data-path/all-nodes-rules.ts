@@ -8,7 +8,7 @@
  * The ingress hook of the interface passes packets with the least work. The hook `prerouting` gets what is left: fragments, and
  * all packets on a kernel without `fwd`.
  */
-import { BUCKETS } from './buckets.ts'
+import { bucketKey, bucketKeyType, storeBucket } from './bucket-key.ts'
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import type { AllNodesAddress } from './forwarding-table.ts'
 import { FAMILIES, TABLE, addressSet, deleteTable, replaceElements } from './tables.ts'
@@ -17,11 +17,11 @@ import type { Marks } from './tee-rules.ts'
 import { RETURN_TTL, forwardBy, unknownChain } from './unknown-chain.ts'
 
 /** Node that serves a bucket, by VIP and bucket. */
-export const BUCKETS_MAP = 'buckets'
+export const BUCKETS_MAP = 'buckets-current'
 /** Buckets whose UDP flows another node may know. */
-export const BUCKET_UDP_SET = 'bucket-udp-flows'
+export const BUCKET_UDP_SET = 'buckets-udp-flows'
 /** Nodes that had a bucket before. */
-export const BUCKET_MAPS = FORWARDING_MAPS.map((name) => `bucket-${name}` as const)
+export const BUCKET_MAPS = FORWARDING_MAPS.map((name) => `buckets-${name}` as const)
 
 /** A set with one element, as long as the maps of the table have their contents (bucket-elements.ts). */
 export const FILLED = 'filled'
@@ -52,13 +52,13 @@ const HASHES = [
 /** Names of the sets with the addresses. */
 export const ALL_NODES_SETS = HASHES.map(({ vips }) => vips)
 
-/** The seed makes the result equal on all nodes. */
-const keyOf = (family: string, fields: string): string =>
-  `${family} daddr . jhash ${fields} mod ${BUCKETS} seed 1`
-
 export function allNodesChains(words: Family, marks?: Marks): Chain[] {
   const { family, ttl } = words
-  const lookup = (fields: string) => ({ prefix: 'bucket-', key: keyOf(family, fields) }) as const
+  const key = bucketKey(words)
+  const unknownBy = (name: string, fields: string): Chain => {
+    const { rules } = unknownChain(name, words, { prefix: 'buckets-', key }, marks)
+    return { name, rules: [[storeBucket(fields), 'the bucket of this client'], ...rules] }
+  }
   return [
     {
       name: 'pass-on',
@@ -66,13 +66,13 @@ export function allNodesChains(words: Family, marks?: Marks): Chain[] {
       hook: `filter hook prerouting priority ${marks ? 'mangle - 2' : 'raw'}`,
       rules: HASHES.map(({ vips, [family]: { packet } }) => [
         `iifname @interfaces ${family} daddr @${vips} ${ttl} > ${PASSED_TTL} meta l4proto { tcp, udp } ` +
-          `${ttl} set ${PASSED_TTL + 1} ${forwardBy(BUCKETS_MAP, keyOf(family, packet), marks, 'passed')}`,
+          `${ttl} set ${PASSED_TTL + 1} ${storeBucket(packet)} ${forwardBy(BUCKETS_MAP, key, marks, 'passed')}`,
         'to the node that serves this client',
       ]),
     },
     ...HASHES.flatMap(({ vips, [family]: { packet, quoted } }) => [
-      unknownChain(`${vips}-unknown`, words, lookup(packet), marks),
-      unknownChain(`${vips}-errors`, words, lookup(quoted), marks),
+      unknownBy(`${vips}-unknown`, packet),
+      unknownBy(`${vips}-errors`, quoted),
     ]),
   ]
 }
@@ -93,8 +93,8 @@ export const allNodesRules = ({ family, icmpErrors }: Family): Chain['rules'] =>
   })
 
 /** Sets and maps of the buckets. Their elements stay: bucket-elements.ts changes them. */
-export function bucketMaps({ family }: Family, marks?: Marks): Elements[] {
-  const key = `typeof ${family} daddr . numgen inc mod ${BUCKETS}`
+export function bucketMaps(words: Family, marks?: Marks): Elements[] {
+  const key = `type ${bucketKeyType(words)}`
   const declare = (kind: Elements['kind'], name: string, type: string): Elements => ({
     ...{ kind, name, type, values: [], keepsOthers: true },
   })
@@ -102,8 +102,8 @@ export function bucketMaps({ family }: Family, marks?: Marks): Elements[] {
     declare('set', FILLED, 'type inet_service;'),
     declare('set', BUCKET_UDP_SET, `${key};`),
     ...[BUCKETS_MAP, ...BUCKET_MAPS].flatMap((name) => {
-      const byNode = declare('map', name, `${key} : ${family} daddr;`)
-      return marks ? [byNode, declare('map', `${name}-marks`, `${key} : meta mark;`)] : [byNode]
+      const byNode = declare('map', name, `${key} : ${words.address};`)
+      return marks ? [byNode, declare('map', `${name}-marks`, `${key} : mark;`)] : [byNode]
     }),
   ]
 }
@@ -112,21 +112,22 @@ export const DELETE_INGRESS = deleteTable(`netdev ${TABLE}`)
 
 /** Returns a script for the ingress hook, without elements. The kernel refuses it without `fwd`. */
 export function buildIngress(interfaces: readonly string[]): string {
-  const maps = FAMILIES.flatMap(({ family, address }) => [
+  const maps = FAMILIES.flatMap((words) => [
     `set ${FILLED} { type inet_service; }`,
-    `map ${ingressMap(family)} { typeof ${family} daddr . numgen inc mod ${BUCKETS} : ${family} daddr; }`,
+    `map ${ingressMap(words.family)} { type ${bucketKeyType(words)} : ${words.address}; }`,
     ...HASHES.map(
-      ({ vips }) => `set ${vips}-${family} { type ifname . ${address}; flags timeout; }`,
+      ({ vips }) =>
+        `set ${vips}-${words.family} { type ifname . ${words.address}; flags timeout; }`,
     ),
   ])
   const chains = interfaces.map((name, i) => {
     const rules = FAMILIES.flatMap((words) =>
       HASHES.map(({ vips, [words.family]: { packet } }) => {
         const { family, ttl, isWhole } = words
-        const key = keyOf(family, packet)
         return (
           `iifname . ${family} daddr @${vips}-${family} ${ttl} > ${PASSED_TTL} ${isWhole} meta l4proto { tcp, udp } ` +
-          `${ttl} set ${PASSED_TTL + 1} fwd ${family} to ${key} map @${ingressMap(family)} device "${name}" ` +
+          `${ttl} set ${PASSED_TTL + 1} ${storeBucket(packet)} ` +
+          `fwd ${family} to ${bucketKey(words)} map @${ingressMap(family)} device "${name}" ` +
           'comment "to the node that serves this client"'
         )
       }),

@@ -3,6 +3,7 @@
  * address takes 25 ms, all of them a second.
  */
 import { BUCKETS_MAP, BUCKET_MAPS, BUCKET_UDP_SET, FILLED, ingressMap } from './all-nodes-rules.ts'
+import { formatBucketKey } from './bucket-key.ts'
 import type { AllNodesAddress } from './forwarding-table.ts'
 import { FAMILIES, TABLE, isOf } from './tables.ts'
 import type { Marks } from './tee-rules.ts'
@@ -101,7 +102,7 @@ function toElements(
   for (const address of addresses) {
     const values = address.nodes.map(valueOf)
     for (const [bucket, number] of numbersOf(address).entries()) {
-      if (number > 0) elements.set(`${address.ip} . ${bucket}`, values[number - 1] ?? '')
+      if (number > 0) elements.set(formatBucketKey(address.ip, bucket), values[number - 1] ?? '')
     }
   }
   return elements

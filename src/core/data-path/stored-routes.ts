@@ -1,12 +1,17 @@
 /** Reads sets and maps back from the kernel: they outlast a restart of the speaker. */
 import * as z from 'zod'
 import { BUCKETS_MAP, BUCKET_MAPS } from './all-nodes-rules.ts'
+import { parseBucket } from './bucket-key.ts'
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import { parseJson } from '../parse-json.ts'
-import { FAMILIES, TABLE, deleteTable } from './tables.ts'
+import { FAMILIES, TABLE, deletePart, deleteTable } from './tables.ts'
+import type { Elements, Family } from './tables.ts'
 
 /** Table of the releases up to 8fc99668, with the same maps. */
 const FORMER_TABLE = 'bellwether-moved'
+/** Maps of the releases whose keys had the number of the bucket. The kernel refuses another type under the same name. */
+const FORMER_BUCKETS_MAP = 'buckets'
+const FORMER_BUCKET_MAPS = FORWARDING_MAPS.map((name) => `bucket-${name}`)
 
 const content = z.object({ table: z.string(), name: z.string(), elem: z.array(z.unknown()) })
 const storedElements = z.union([
@@ -15,10 +20,11 @@ const storedElements = z.union([
 ])
 const output = z.object({ nftables: z.array(z.unknown()) })
 const text = z.union([z.string(), z.number()]).transform(String)
+const bucket = z.union([z.number(), z.string().transform(parseBucket)])
 /** An address, or an address with its bucket. */
 const key = z.union([
   z.object({ elem: z.object({ val: text }) }).transform(({ elem }) => elem.val),
-  z.object({ concat: z.tuple([text, text]) }).transform(({ concat }) => concat.join(' ')),
+  z.object({ concat: z.tuple([text, bucket]) }).transform(({ concat }) => concat.join(' ')),
 ])
 const pair = z.tuple([key, z.string()])
 
@@ -33,10 +39,23 @@ export const LIST_TABLES = FAMILIES.flatMap(({ family }) =>
   [TABLE, FORMER_TABLE].map((table) => ['-j', 'list', 'table', family, table]),
 )
 
-/** Removes the tables of former releases; succeeds also without them. */
-export const DELETE_FORMER_TABLES = FAMILIES.map(({ family }) =>
-  deleteTable(`${family} ${FORMER_TABLE}`),
+/** Removes the tables and maps of former releases; succeeds also without them. */
+export const DELETE_FORMER_TABLES = FAMILIES.map(
+  (words) =>
+    deleteTable(`${words.family} ${FORMER_TABLE}`) +
+    deletePart(words, { chains: [], elements: formerBucketMaps(words) }),
 ).join('')
+
+function formerBucketMaps({ family }: Family): Elements[] {
+  const key = `typeof ${family} daddr . numgen inc mod 256`
+  return [
+    { kind: 'set', name: 'bucket-udp-flows', type: `${key};`, values: [] },
+    ...[FORMER_BUCKETS_MAP, ...FORMER_BUCKET_MAPS].flatMap((name): Elements[] => [
+      { kind: 'map', name, type: `${key} : ${family} daddr;`, values: [] },
+      { kind: 'map', name: `${name}-marks`, type: `${key} : meta mark;`, values: [] },
+    ]),
+  ]
+}
 
 /**
  * Addresses of the nodes that get the packets of unknown connections, the first one first. The key is an address, or one with its
@@ -66,10 +85,14 @@ export function parseStoredRoutes(outputs: readonly string[]): StoredRoutes {
   }
   // A former table means that its release ran last: this one deletes it.
   add(FORMER_TABLE, FORMER_MAPS)
-  if (previous.size === 0) add(TABLE, [...FORWARDING_MAPS, ...BUCKET_MAPS])
+  // So do former maps.
+  const formerMaps = [FORMER_BUCKETS_MAP, ...FORMER_BUCKET_MAPS]
+  const isFormer = all.some(({ name }) => formerMaps.includes(name))
+  if (previous.size === 0)
+    add(TABLE, [...FORWARDING_MAPS, ...(isFormer ? FORMER_BUCKET_MAPS : BUCKET_MAPS)])
   return {
     previous: Object.fromEntries(previous),
-    buckets: Object.fromEntries(pairsOf(TABLE, BUCKETS_MAP)),
+    buckets: Object.fromEntries(pairsOf(TABLE, isFormer ? FORMER_BUCKETS_MAP : BUCKETS_MAP)),
   }
 }
 

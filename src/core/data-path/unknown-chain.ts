@@ -33,7 +33,7 @@ export const RETURN_TTL = 32
 /** How rules find the next node of a packet. */
 export interface Lookup {
   /** Before the names of the maps. */
-  readonly prefix: '' | 'bucket-'
+  readonly prefix: '' | 'buckets-'
   readonly key: string
 }
 
