@@ -24,14 +24,19 @@ export const mayBeShared = (service: Service, { l2Advertisements }: Config): boo
   switchOf(service) ?? l2Advertisements.some(({ allNodes }) => allNodes)
 
 /** Returns the addresses of a Service for which the feature is on. */
-export function findSharedCandidates(input: EligibilityInput): SharedCandidate[] {
-  const { service, config } = input
+export function findAllNodesIps(service: Service, config: Config): ReadonlySet<string> {
   const isOn = ({ allNodes }: L2Advertisement) => switchOf(service) ?? allNodes === true
-  const ips = new Set(
+  return new Set(
     groupByPool(service.ips, config, service.annotations).flatMap(([pool, ips]) =>
       pool && matchingAdvertisements(service, pool, config).some(isOn) ? ips.map(formatIp) : [],
     ),
   )
+}
+
+/** The same with the pods that can serve them. */
+export function findSharedCandidates(input: EligibilityInput): SharedCandidate[] {
+  const { service, config } = input
+  const ips = findAllNodesIps(service, config)
   if (ips.size === 0) return []
   return findCandidates(input).candidates.flatMap(({ ip, nodes }) => {
     if (!ips.has(ip)) return []

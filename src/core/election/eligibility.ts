@@ -130,12 +130,12 @@ export function findCandidates(input: EligibilityInput): ServiceCandidates {
   const unadvertised = groups.flatMap(([, ofPool], index) =>
     results[index]?.reason === 'noMatchingAdvertisement' ? ofPool.map(formatIp) : [],
   )
-  const merged = mergePools(result, second)
+  const merged = results.reduce(mergePools)
   const isPartial = merged.candidates.length > 0 && unadvertised.length > 0
   return isPartial ? { ...merged, unadvertised } : merged
 }
 
-/** Merges the results for addresses of two pools. One node should announce both if possible. */
+/** Merges the results for addresses of different pools. One node should announce all if possible. */
 function mergePools(first: ServiceCandidates, second: ServiceCandidates): ServiceCandidates {
   const homeCandidates = findCommon(first.homeCandidates, second.homeCandidates)
   const candidates = [...first.candidates, ...second.candidates]

@@ -7,7 +7,7 @@ import { listInterfaceAddresses } from '../../adapters/sockets/interface-address
 import { probeTcpPort } from '../../adapters/sockets/tcp-port-probe.ts'
 import { findClusterNetworks } from '../../core/data-path/egress.ts'
 import type { OwnAddressesInput } from '../../core/data-path/plan-own-addresses.ts'
-import { mayBeShared } from '../../core/data-path/shared-services.ts'
+import { findAllNodesIps, mayBeShared } from '../../core/data-path/shared-services.ts'
 import { KUBE_PROXY_PORT, NOT_RESPONDING, REPLACED } from '../../core/diagnosis/kube-proxy.ts'
 import type { KubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import { DETECTOR_PROFILES } from '../../core/failure-detector/detector-profiles.ts'
@@ -95,7 +95,7 @@ export function startDataPath(deps: SpeakerDeps, context: DataPathContext): Data
     explainInactive(service) {
       if (!forwardingClient) return FORWARDING_OFF
       const { config } = context.table
-      if (!config || !mayBeShared(service, config)) return undefined
+      if (!config || findAllNodesIps(service, config).size === 0) return undefined
       return 'all nodes serve the address. Set the annotation bellwether.io/all-nodes of the Service to false'
     },
     onChange: () => updateOwnAddresses?.(),
