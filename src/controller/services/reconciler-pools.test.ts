@@ -213,3 +213,12 @@ test('tenants: thousands of Services on one address, or with long sharing rules,
   assert.deepEqual([services.length, retained.length], [16, 1])
   assert.ok(JSON.stringify(status).length < 2000)
 })
+
+test('reconciler: several addresses of each family come from the pool of that family', async () => {
+  const it = await startController({ v4: [small], v6: [{ addresses: ['fd00::1-fd00::4'] }] })
+  await it.speaker('w1', false)
+  const spec = { ipFamilyPolicy: 'RequireDualStack', clusterIPs: ['10.96.0.7', 'fd96::7'] }
+  await it.service('s', spec, { annotations: { 'bellwether.io/address-count': '2' } })
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), { s: ['10.0.0.0', '10.0.0.1', 'fd00::1', 'fd00::2'] })
+})

@@ -180,8 +180,10 @@ export class Allocator extends Ledger {
    */
   addFamily(service: Service, family: Family, requestedPool: string | undefined): AllocationResult {
     const allocation = this.allocation(service.key)
-    const pool = allocation && this.pools.get(allocation.pool)
-    if (!pool) return failed('the service has no address of a pool')
+    // Each family can have its own pool.
+    const first = allocation?.ips.find((ip) => ip.family === family)
+    const pool = (first && this.poolOf([first])) ?? (allocation && this.pools.get(allocation.pool))
+    if (!allocation || !pool) return failed('the service has no address of a pool')
     const others = this.mayCombinePools(service, requestedPool)
       ? this.candidatePools(service, undefined).pools
       : []
