@@ -293,7 +293,8 @@ spec:
                     - total
                 holders:
                   description: Assigned addresses and their Services, lowest address first, at most 256. Only with
-                    annotation bellwether.io/list-holders. Bellwether extension.
+                    annotation bellwether.io/list-holders or bellwether.io/retain-addresses.
+                    Bellwether extension.
                   type: array
                   items:
                     type: object

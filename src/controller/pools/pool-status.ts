@@ -43,7 +43,8 @@ export function buildPoolStatus(
     availableIPv4: toInt64(available[4]),
     availableIPv6: toInt64(available[6]),
     usage: usageColumns(usage),
-    ...(options.listHolders && listHolders(pool, allocator)),
+    // From the holders, a new leader retains the addresses of Services that were deleted before its term.
+    ...((options.listHolders || options.retainMs !== undefined) && listHolders(pool, allocator)),
     ...(options.retainMs !== undefined && listRetained(pool, allocator)),
     ...(options.usageThresholds.length > 0 && usageCondition(usage, threshold)),
   }

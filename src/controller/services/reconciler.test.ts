@@ -302,10 +302,8 @@ for (const [what, between] of [
   })
 }
 
-test('reconciler: with list-holders, also if it was deleted while no controller was running', async () => {
-  const it = await startController({
-    p: [small, { ...retain, 'bellwether.io/list-holders': 'true' }],
-  })
+test('reconciler: retains an address also if its Service was deleted while no controller was running', async () => {
+  const it = await startController({ p: [small, retain] })
   await it.service('s', { loadBalancerIP: '10.0.0.2' })
   await it.waitUntilIdle()
   it.kill()

@@ -106,7 +106,7 @@ export const ipAddressPoolStatus = z.object({
       'Usage of IPv4 and IPv6 addresses as text for kubectl get. Large numbers are rounded. Bellwether extension.',
     ),
   holders: optionalList(
-    'Assigned addresses and their Services, lowest address first, at most 256. Only with annotation bellwether.io/list-holders. Bellwether extension.',
+    'Assigned addresses and their Services, lowest address first, at most 256. Only with annotation bellwether.io/list-holders or bellwether.io/retain-addresses. Bellwether extension.',
     holder,
   ),
   holdersOmitted: count(
