@@ -101,7 +101,8 @@ export class HomeNodeController {
       // Only the speakers know the pods. Their choice becomes the home node.
       findNodes: () =>
         prefersEndpoints(annotations) ? [] : this.#eligible.findReady(assigned, pools),
-      isPossible: (node: string) => this.#eligible.find(assigned, pools).includes(node),
+      isPossible: (node: string) =>
+        !this.#lacksPod(service, node) && this.#eligible.find(assigned, pools).includes(node),
     }
     const { node, rejected } = this.#homes.decide(request, this.#clock.now())
     if (rejected === undefined) return { homeNode: node, events: [] }
@@ -110,6 +111,14 @@ export class HomeNodeController {
     const message = `${quote(rejected)} does not announce ${ips.join(', ')} (${reason}), the home node is ${node ?? ''} again`
     const event = { reason: 'HomeNodeRejected', message: limitMessage(message) }
     return { homeNode: node, events: [{ type: 'Warning', ...event }] }
+  }
+
+  /** With policy Local, a ready speaker leaves the address to another node if its own has no pod. */
+  #lacksPod({ externalTrafficPolicy }: Service, home: string): boolean {
+    const { pods } = this.#options.speakers
+    return (
+      externalTrafficPolicy === 'Local' && pods.some(({ node, ready }) => ready && node === home)
+    )
   }
 
   /** Returns a home node for each address of a family: different ones, and those of before if they can be. */

@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { startWithNodes } from '../../../test/fakes/home-nodes.ts'
 import { ApiError } from '../../ports/cluster.ts'
-import { SERVICES } from '../../ports/resources.ts'
+import { PODS, SERVICES } from '../../ports/resources.ts'
 
 const NODES = ['w1', 'w2', 'w3']
 const otherThan = (node: string | undefined) => NODES.find((it) => it !== node) ?? ''
@@ -39,6 +39,22 @@ test('home-nodes: the home node follows a takeover after 2 s, but not the first 
   await it.clock.advance(700)
   assert.equal(await it.homeNode('s'), other)
   assert.equal(it.writes, 2)
+})
+
+test('home-nodes: with policy Local, it follows the first announcement if its own speaker is ready', async () => {
+  const it = await startWithNodes()
+  for (const name of ['early', 'late']) await it.service(name, { externalTrafficPolicy: 'Local' })
+  await flushPromises()
+  const homes = await it.homeNodes()
+  await it.announce('early', otherThan(homes['early']), 'first')
+  await it.clock.advance(60_000)
+  assert.deepEqual(await it.homeNodes(), homes)
+  const ref = { namespace: 'metallb-system', name: `speaker-${homes['late']}` }
+  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
+  await it.cluster.patch(PODS, ref, { status }, { subresource: 'status' })
+  await it.announce('late', otherThan(homes['late']), 'first')
+  await it.clock.advance(60_000)
+  assert.equal(await it.homeNode('late'), otherThan(homes['late']))
 })
 
 test('home-nodes: a Service without the annotation gets the node that announces it, else a choice', async () => {
