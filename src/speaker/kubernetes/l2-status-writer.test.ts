@@ -4,6 +4,7 @@ import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeCluster } from '../../../test/fakes/cluster.ts'
 import { ApiError } from '../../ports/cluster.ts'
+import type { KubeObject } from '../../ports/cluster.ts'
 import { SERVICE_L2_STATUSES } from '../../ports/resources.ts'
 import { L2StatusWriter } from './l2-status-writer.ts'
 import type { AnnouncedService } from './l2-status-writer.ts'
@@ -285,3 +286,26 @@ test('l2-status-writer: after many writes at once, the others follow slowly', as
   await clock.advance(20_000)
   assert.equal((await nodes()).length, 300)
 })
+
+for (const verb of ['create', 'patch'] as const) {
+  test(`speaker/l2-status-writer: creates an object again whose deletion overtakes the answer to ${verb}`, async (t) => {
+    const { cluster, clock, announce, nodes } = await setUpWith([])
+    const request = cluster[verb].bind(cluster) as (...args: unknown[]) => Promise<KubeObject>
+    const overtaken = async (...args: unknown[]) => {
+      const answer = await request(...args)
+      await cluster.delete(SERVICE_L2_STATUSES, {
+        namespace: NAMESPACE,
+        name: answer.metadata.name,
+      })
+      await flushPromises()
+      return answer
+    }
+    t.mock.method(cluster, verb, overtaken, { times: 1 })
+    await announce(nginx)
+    await clock.advance(60_000)
+    assert.deepEqual(await nodes(), ['w1'])
+    const { length } = cluster.calls
+    await clock.advance(60_000)
+    assert.equal(cluster.calls.length, length)
+  })
+}

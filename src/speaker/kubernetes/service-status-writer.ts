@@ -232,11 +232,18 @@ export class ServiceStatusWriter<T> {
     const status = { node: self, serviceName, serviceNamespace, ...fields }
     const options = { subresource: 'status' } as const
     const response = await ifFound(cluster.patch(resource, metadata, { status }, options))
-    if (response) {
+    const current = this.#objects.get(service)?.get(metadata.name)
+    if (!response) {
+      // The watch may have reported the deletion before the answer to the creation came.
+      const isWatched = this.#store.objects.has(`${metadata.namespace}/${metadata.name}`)
+      if (current && !isWatched) this.#forget(service, current)
+      this.#queue.addAfterWatch(service)
+    } else if (current) {
+      // Otherwise, the watch has reported its deletion meanwhile.
       const stored = relevantFields(self, response)
       this.#remember(service, stored)
       this.#written.set(service, { content, status: stored['status'] })
-    } else this.#queue.addAfterWatch(service)
+    }
     // Without a response, another program has deleted the new object.
     if (response || isNew) this.#restores.written(service, content)
   }
