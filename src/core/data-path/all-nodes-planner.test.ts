@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { AllNodesPlanner, countBuckets } from './all-nodes-planner.ts'
+import { AllNodesPlanner, MAX_ALL_NODES_ADDRESSES, countBuckets } from './all-nodes-planner.ts'
 import type { AllNodesAddress } from './forwarding-table.ts'
 
 const VIP = '10.0.0.100'
@@ -108,4 +108,33 @@ test('data-path/all-nodes-planner: without a ready pod elsewhere, the owner serv
   const [table = assert.fail()] = planner.plan(hops, 0)
   assert.deepEqual(countBuckets(table, 'a', new Map([['b', 'b']])), new Map([['b', 256]]))
   assert.deepEqual(table.nodes, ['b', 'c'])
+})
+
+const servedBy = (ip: string, ...nodes: string[]) => {
+  const weights = new Map(nodes.map((node) => [node, 1]))
+  return { ip, owner: 'b', byClient: false, formerOwners: [], weights }
+}
+
+test('data-path/all-nodes-planner: a node that was dead for a moment is asked about its buckets', () => {
+  const planner = new AllNodesPlanner('a')
+  planner.setAddresses([servedBy(VIP, 'b')], 0)
+  planner.setDeadNodes(new Set(['b']), 1000)
+  planner.setDeadNodes(new Set(), 7000)
+  planner.setAddresses([servedBy(VIP, 'a', 'b')], 40_000)
+  planner.advance(42_000)
+  const [table = assert.fail()] = planner.plan(hops, 42_000)
+  assert.deepEqual(new Set(table.previous[0]?.map((it) => nodeAt(table, it))), new Set(['b']))
+})
+
+test('data-path/all-nodes-planner: former addresses stay only while there is room', () => {
+  const planner = new AllNodesPlanner('a')
+  const ips = Array.from({ length: MAX_ALL_NODES_ADDRESSES + 2 }, (_, i) => `10.0.1.${i}`)
+  for (const wanted of [ips.slice(0, -2), ips.slice(-2)]) {
+    planner.makeRoom(new Set(wanted))
+    planner.setAddresses(
+      wanted.map((ip) => servedBy(ip, 'b')),
+      0,
+    )
+  }
+  assert.deepEqual([...planner.addresses], ips.slice(2))
 })

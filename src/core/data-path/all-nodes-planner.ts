@@ -13,6 +13,11 @@ import type { AllNodesAddress } from './forwarding-table.ts'
 import { KEPT_MS, OwnerHistory } from './owner-history.ts'
 
 const SWITCH_MS = 1000
+/**
+ * The owners serve the others alone. Each address has more than a thousand elements in the kernel: with many of them, the
+ * connection filter would not answer in time, and connection forwarding would end for all addresses.
+ */
+export const MAX_ALL_NODES_ADDRESSES = 100
 
 export interface ServedAddress {
   readonly ip: string
@@ -71,19 +76,28 @@ export class AllNodesPlanner {
     for (const address of addresses) this.#setAddress(address, now)
   }
 
+  /** Makes room for these addresses: forgets the oldest of the others, whose open connections on other nodes then break. */
+  makeRoom(wanted: ReadonlySet<string>): void {
+    const others = [...this.#buckets.keys()].filter((ip) => !wanted.has(ip))
+    const excess = wanted.size + others.length - MAX_ALL_NODES_ADDRESSES
+    for (const ip of others.slice(0, Math.max(0, excess))) this.#remove(ip)
+  }
+
   /** The kernels of these nodes do not answer, so their connections are lost. */
   setDeadNodes(dead: ReadonlySet<string>, now: number): void {
     this.#dead = dead
     this.#history.setDeadNodes(dead)
-    for (const { address } of [...this.#buckets.values()]) this.#setAddress(address, now)
+    for (const { address, next } of [...this.#buckets.values()]) {
+      // A node that is back may have kept its buckets.
+      this.#setHistory(address.ip, next, now)
+      this.#setAddress(address, now)
+    }
   }
 
   /** Switches the buckets that are due. Returns the time of the next ones; undefined: none. */
   advance(now: number): number | undefined {
     for (const [ip, { unownedSince = now }] of this.#buckets) {
-      if (now - unownedSince < KEPT_MS) continue
-      this.#buckets.delete(ip)
-      this.#history.remove(fill(ip).map((_, i) => keyOf(ip, i)))
+      if (now - unownedSince >= KEPT_MS) this.#remove(ip)
     }
     const deadlines = [...this.#buckets].flatMap(([ip, buckets]) => {
       if (buckets.current === buckets.next) return []
@@ -147,6 +161,11 @@ export class AllNodesPlanner {
     const current = restored.map((node) => node ?? owner)
     this.#setHistory(ip, current, now)
     return { current, next: current, switchAt: now }
+  }
+
+  #remove(ip: string): void {
+    this.#buckets.delete(ip)
+    this.#history.remove(fill(ip).map((_, i) => keyOf(ip, i)))
   }
 
   #setHistory(ip: string, nodes: readonly string[], now: number): void {

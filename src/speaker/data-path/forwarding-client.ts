@@ -172,6 +172,7 @@ export class ForwardingClient {
       this.#neighbors.expire(now, this.#members)
       const hops = this.#findHops()
       const reachable = this.#shared.map((address) => withNeighbors(address, hops))
+      planner.makeRoom(new Set(reachable.map(({ ip }) => ip)))
       planner.setAddresses(this.#findServed(reachable, history, planner), now)
       const nextStep = planner.advance(now)
       const allNodes = planner.plan(hops, now)
@@ -190,7 +191,7 @@ export class ForwardingClient {
     }
   }
 
-  /** Once all nodes have served an address, it stays with the planner: connections can be open on each of them. */
+  /** Once all nodes have served an address, it stays with the planner while there is room: connections can be open on each of them. */
   #findServed(
     shared: readonly SharedAddress[],
     history: OwnerHistory,

@@ -4,6 +4,7 @@
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { EndpointCounts } from '../../core/bgp/endpoint-counts.ts'
+import { MAX_ALL_NODES_ADDRESSES } from '../../core/data-path/all-nodes-planner.ts'
 import { findSharedCandidates } from '../../core/data-path/shared-services.ts'
 import type { SharedCandidate } from '../../core/data-path/shared-services.ts'
 import type { EligibilityInput } from '../../core/election/eligibility.ts'
@@ -17,11 +18,6 @@ import type { SharedAddress } from './forwarding-client.ts'
 /** A speaker that has just started does not know yet whether its node can take part. */
 const REPORT_DELAY_MS = 30_000
 
-/**
- * The owners serve the others alone. Each address has more than a thousand elements in the kernel: with many of them, the
- * connection filter would not answer in time, and connection forwarding would end for all addresses.
- */
-const MAX_ADDRESSES = 100
 /** Uses at most half of the thread. */
 const REST_FACTOR = 1
 
@@ -149,7 +145,7 @@ export class SharedAddresses {
     for (const key of this.#counts.keys()) if (!counted.has(key)) this.#counts.update(key, 0, now)
     // The same ones on all nodes.
     const sorted = [...addresses.values()].sort((a, b) => (a.ip < b.ip ? -1 : 1))
-    onChange(sorted.slice(0, MAX_ADDRESSES))
+    onChange(sorted.slice(0, MAX_ALL_NODES_ADDRESSES))
     this.#report(now)
     if (this.#services.size > 0) {
       this.#timer.set(Math.min(this.#counts.nextDeadline ?? Infinity, now + REPORT_DELAY_MS))
