@@ -8,8 +8,8 @@ import type { Ip } from '../core/net/ip.ts'
 const LIST = ['-L', '-p', 'tcp', '--state', 'ESTABLISHED']
 
 /**
- * Lists all connections, which takes 10 µs for each: `conntrack` has no filter for several addresses. Rejects if it does
- * not start.
+ * Lists all connections, which takes 10 µs for each: `conntrack` has no filter for several addresses. Rejects if it
+ * fails.
  */
 export async function countOpenConnections(addresses: readonly Ip[]): Promise<number> {
   const texts = new Set(addresses.map(formatIp))
@@ -21,6 +21,7 @@ export async function countOpenConnections(addresses: readonly Ip[]): Promise<nu
     if (texts.has(/ dst=(\S+)/.exec(line)?.[1] ?? '')) count++
   }
   createInterface(child.stdout).on('line', readLine)
-  await ended
+  const [code, signal] = (await ended) as [number | null, string | null]
+  if (code !== 0) throw new Error(`conntrack -L ended with ${code ?? signal}`)
   return count
 }
