@@ -21,7 +21,7 @@ const PROGRAM = `
   }
   const ask = (flow) => new Promise((resolve) => {
     if (flow.error) return resolve(flow.error)
-    const timer = setTimeout(resolve, 20000, 'silent')
+    const timer = setTimeout(resolve, 5000, 'silent')
     flow.onReply = (text) => { clearTimeout(timer); resolve(text) }
     flow.send()
   })

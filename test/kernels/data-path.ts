@@ -34,6 +34,9 @@ const clients = new Map<string, Clients>()
 before(async () => {
   await startNodes()
   await addVlan()
+  // The nodes have one kernel here. Linux 5.10 skips a `dup` on one node while that of another one runs.
+  for (const node of NODES)
+    await exec('router', 'tc', 'qdisc', 'add', 'dev', `to-${node}`, 'root', 'netem', 'delay', '1ms')
   start('client', process.execPath, '-e', SERVER)
   for (const host of ['client', 'router', 'pod-a']) clients.set(host, new Clients(host))
   await until('the server', async () => (await exec('client', 'ss', '-Hltn')) !== '')
@@ -55,10 +58,13 @@ interface Flows {
 }
 
 /** Opens flows of each kind to both addresses, and checks that all get an answer. */
-async function openFlows({ vips, clientHost }: Network, count = 3): Promise<Flows> {
+async function openFlows(network: Network, count = 3): Promise<Flows> {
+  const { vips, clientHost, withoutFragments = [] } = network
   const targets = vips.flatMap((host): Target[] => [
     { host, protocol: 'tcp' },
-    ...SIZES.map((size) => ({ host, protocol: 'udp', size }) as const),
+    ...(withoutFragments.includes(host) ? SIZES.slice(0, 1) : SIZES).map(
+      (size) => ({ host, protocol: 'udp', size }) as const,
+    ),
   ])
   const all = targets.flatMap((target) => Array<Target>(count).fill(target))
   const ask = (clients.get(clientHost) ?? assert.fail()).open(all)
@@ -168,5 +174,6 @@ test('ipvs, with a bridge: all nodes serve', async () => {
   await must(['modprobe', 'br_netfilter'])
   for (const node of NODES) await addBridge(node)
   await forgetConnections()
-  await checkAllNodes('ipvs', FIRST_NETWORK)
+  // Behind a bridge, IPVS itself loses fragmented datagrams of IPv6.
+  await checkAllNodes('ipvs', { ...FIRST_NETWORK, withoutFragments: FIRST_NETWORK.vips.slice(1) })
 })

@@ -21,6 +21,8 @@ export interface Network {
   readonly vips: readonly string[]
   readonly addressesOf: (node: Node) => readonly string[]
   readonly clientHost: string
+  /** Addresses that get no fragments, also without Bellwether. */
+  readonly withoutFragments?: readonly string[]
 }
 
 export const FIRST_NETWORK: Network = {
