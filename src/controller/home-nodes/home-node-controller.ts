@@ -23,11 +23,14 @@ import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import type { Change } from '../../ports/cluster.ts'
 import { SERVICE_L2_STATUSES } from '../../ports/resources.ts'
 import { parseL2Status } from '../../core/cluster-objects/objects.ts'
+import { readPreemptDelayMs } from '../../core/cluster-objects/pods.ts'
 import { EligibleNodes } from './eligible-nodes.ts'
 import type { Speakers } from './speakers.ts'
 
 /** Interval of checks after a change, until all Services are stable. */
 const CHECK_INTERVAL_MS = 500
+/** Time after its hold-down in which a node takes its addresses back, and reports that. */
+const TAKE_BACK_MS = 10_000
 
 export interface HomeNodeOptions {
   readonly namespace: string
@@ -44,6 +47,7 @@ export class HomeNodeController {
   readonly #homes = new HomeNodes()
   readonly #eligible: EligibleNodes
   readonly #checkSoon: () => void
+  readonly #checkLater: () => void
   /** Service by ServiceL2Status. */
   readonly #serviceOf = new Map<string, string>()
 
@@ -57,6 +61,7 @@ export class HomeNodeController {
       this.#homes.checkAll(clock.now())
       this.#schedule()
     }
+    this.#checkLater = onceWithin(clock, TAKE_BACK_MS, onChange)
     this.#eligible = new EligibleNodes(deps, namespace, speakers, onChange)
     const statusOptions = { namespace, store: identityOf }
     const onStatus = (change: Change) => this.#onStatusChange(change)
@@ -113,12 +118,15 @@ export class HomeNodeController {
     return { homeNode: node, events: [{ type: 'Warning', ...event }] }
   }
 
-  /** With policy Local, a ready speaker leaves the address to another node if its own has no pod. */
+  /** With policy Local, a stable speaker leaves its address to another node only if its own has no pod. */
   #lacksPod({ externalTrafficPolicy }: Service, home: string): boolean {
-    const { pods } = this.#options.speakers
-    return (
-      externalTrafficPolicy === 'Local' && pods.some(({ node, ready }) => ready && node === home)
-    )
+    if (externalTrafficPolicy !== 'Local') return false
+    const { speakers } = this.#options
+    const now = this.#clock.now()
+    const waitMs = readPreemptDelayMs(speakers.pods) + TAKE_BACK_MS
+    if (now - (speakers.readySince(home) ?? now) >= waitMs) return true
+    this.#checkLater()
+    return false
   }
 
   /** Returns a home node for each address of a family: different ones, and those of before if they can be. */

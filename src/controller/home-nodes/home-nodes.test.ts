@@ -41,20 +41,20 @@ test('home-nodes: the home node follows a takeover after 2 s, but not the first 
   assert.equal(it.writes, 2)
 })
 
-test('home-nodes: with policy Local, it follows the first announcement if its own speaker is ready', async () => {
+test('home-nodes: with policy Local, it follows the first announcement after the hold-down of its own speaker', async () => {
   const it = await startWithNodes()
-  for (const name of ['early', 'late']) await it.service(name, { externalTrafficPolicy: 'Local' })
+  await it.service('s', { externalTrafficPolicy: 'Local' })
   await flushPromises()
-  const homes = await it.homeNodes()
-  await it.announce('early', otherThan(homes['early']), 'first')
-  await it.clock.advance(60_000)
-  assert.deepEqual(await it.homeNodes(), homes)
-  const ref = { namespace: 'metallb-system', name: `speaker-${homes['late']}` }
+  const home = await it.homeNode('s')
+  await it.announce('s', otherThan(home), 'first')
+  await it.clock.advance(120_000)
+  const ref = { namespace: 'metallb-system', name: `speaker-${home}` }
   const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
   await it.cluster.patch(PODS, ref, { status }, { subresource: 'status' })
-  await it.announce('late', otherThan(homes['late']), 'first')
-  await it.clock.advance(60_000)
-  assert.equal(await it.homeNode('late'), otherThan(homes['late']))
+  await it.clock.advance(39_000)
+  assert.equal(await it.homeNode('s'), home)
+  await it.clock.advance(15_000)
+  assert.equal(await it.homeNode('s'), otherThan(home))
 })
 
 test('home-nodes: a Service without the annotation gets the node that announces it, else a choice', async () => {

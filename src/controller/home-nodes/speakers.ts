@@ -11,6 +11,7 @@ import { canCombinePools } from '../../core/config/crd/configuration-state.ts'
 import type { NodePrefix } from '../../core/ipam/pool-prefix.ts'
 import { usedRanges } from '../../core/ipam/special-addresses.ts'
 import type { UnusableRange } from '../../core/ipam/special-addresses.ts'
+import type { Clock } from '../../ports/clock.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import type { Change, Store } from '../../ports/cluster.ts'
 import { withParsed } from '../../ports/cluster.ts'
@@ -25,10 +26,14 @@ export class Speakers {
   readonly #pods = new Map<string, PodObject>()
   /** Pods that have been ready: MetalLB's speakers may report no state. */
   readonly #started = new Set<string>()
+  /** By node: when this controller saw its speaker become ready. */
+  readonly #readySince = new Map<string, number>()
+  readonly #clock: Clock
   /** Called when other nodes than before have a speaker. */
   onNodesChange: () => void = () => undefined
 
   constructor(deps: ClusterDeps, namespace: string, onChange: () => void) {
+    this.#clock = deps.clock
     const informers = new InformerGroup(deps, onChange)
     this.#states = informers.watch(CONFIGURATION_STATES, { namespace }, () => undefined)
     const setPod = withParsed(parsePodObject, (key, pod) => this.#setPod(key, pod))
@@ -42,6 +47,11 @@ export class Speakers {
 
   get pods(): readonly PodObject[] {
     return [...this.#pods.values()]
+  }
+
+  /** Returns since when the speaker of the node is ready; undefined: it is not. */
+  readySince(node: string): number | undefined {
+    return this.#readySince.get(node)
   }
 
   /** Whether all speakers announce Services with addresses from two pools. */
@@ -80,6 +90,9 @@ export class Speakers {
     const speaker = pod?.component === 'speaker' && pod.node !== '' ? pod : undefined
     if (speaker) this.#pods.set(key, speaker)
     else this.#pods.delete(key)
+    const node = speaker?.node ?? before ?? ''
+    if (!speaker?.ready) this.#readySince.delete(node)
+    else if (!this.#readySince.has(node)) this.#readySince.set(node, this.#clock.now())
     if (speaker?.ready) this.#started.add(key)
     else if (!speaker) this.#started.delete(key)
     if (before !== speaker?.node) this.onNodesChange()
