@@ -89,3 +89,12 @@ test('diagnosis/forwarding-monitor: rules that are back count, also if the pods 
     assert.equal(monitor.unforwarded.size, 0, after)
   }
 })
+
+test('diagnosis/forwarding-monitor: single failed checks do not add up between those that show nothing', () => {
+  const monitor = new ForwardingMonitor()
+  let i = 0
+  const { changes } = run(monitor, [0, 3_600_000], IPS.slice(0, 1), () =>
+    i++ % 10 === 0 ? 'missing' : 'unknown',
+  )
+  assert.deepEqual(changes, [])
+})

@@ -16,6 +16,7 @@ const CHECK_INTERVAL_MS = 10_000
 const CONFIRM_INTERVAL_MS = 2000
 /** Rules that were there do not come and go. */
 const LOST_MS = 4000
+const MIN_CHECKS = 3
 /** kube-proxy can be late with new rules, with thousands of Services. */
 const LATE_MS = 30_000
 /** Time between two checks of an address that another node has: the kernel then no longer uses its neighbor entry. */
@@ -29,6 +30,8 @@ interface Missing {
   /** Last check that showed that there are no rules. */
   lastAt: number
   checkedAt: number
+  /** Of such checks. */
+  count: number
 }
 
 export class ForwardingMonitor {
@@ -68,21 +71,29 @@ export class ForwardingMonitor {
   /** Takes the results of the last round. Returns whether `unforwarded` has changed. */
   update(now: number, results: ForwardingResults): boolean {
     for (const [ip, result] of results) {
+      this.#forgetUnconfirmed(ip, now)
       const missing = this.#missing.get(ip)
       if (missing) missing.checkedAt = now
       if (result === 'missing') {
-        if (missing) missing.lastAt = now
-        else this.#missing.set(ip, { since: now, lastAt: now, checkedAt: now })
+        if (missing) Object.assign(missing, { lastAt: now, count: missing.count + 1 })
+        else this.#missing.set(ip, { since: now, lastAt: now, checkedAt: now, count: 1 })
       } else if (result !== 'unknown') {
         this.#known.add(ip)
         this.#missing.delete(ip)
       }
     }
     const before = this.#unforwarded
-    const isLost = ([ip, { since, lastAt }]: readonly [string, Missing]) =>
-      before.has(ip) || lastAt - since >= (this.#known.has(ip) ? LOST_MS : LATE_MS)
+    const isLost = ([ip, { since, lastAt, count }]: readonly [string, Missing]) =>
+      before.has(ip) ||
+      (count >= MIN_CHECKS && lastAt - since >= (this.#known.has(ip) ? LOST_MS : LATE_MS))
     this.#unforwarded = new Set([...this.#missing].filter(isLost).map(([ip]) => ip))
     return this.#unforwarded.symmetricDifference(before).size > 0
+  }
+
+  /** Single results must not add up: beside the pings of a client, those between them may show nothing. */
+  #forgetUnconfirmed(ip: string, now: number): void {
+    const { lastAt = now } = this.#missing.get(ip) ?? {}
+    if (!this.#unforwarded.has(ip) && now - lastAt > CHECK_INTERVAL_MS) this.#missing.delete(ip)
   }
 
   #forget(ip: string): void {
