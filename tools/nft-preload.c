@@ -33,7 +33,7 @@ static bool is_plain_type(const struct attribute *typeof_attribute) {
 }
 
 /*
- * Hides all expressions in other tables, including those of future versions. Our maps of buckets need theirs. But our table
+ * Hides all expressions in other tables, including those of future versions. The maps of a former release need theirs. But our table
  * may have plain types from a newer nft, too: after the node has loaded a saved rule set.
  */
 static void hide_expressions(uint8_t *data, uint32_t length, bool is_our_table) {

@@ -28,6 +28,7 @@ export class MovedConnections {
   #ingress = new IngressRules()
   /** Script that removes them, until it has run. */
   #formerTables = DELETE_FORMER_TABLES
+  #reading: Promise<StoredRoutes> | undefined
   #lastChange: Promise<unknown> = Promise.resolve()
 
   /** Replaces all routes; null: removes the rules. Rejects if `nft` fails. */
@@ -49,15 +50,19 @@ export class MovedConnections {
   }
 
   /** Returns the routes in the kernel; none without the tables. */
-  async readRoutes(): Promise<StoredRoutes> {
-    const lists = await Promise.all(LIST_TABLES.map((args) => runTool('nft', args)))
-    return parseStoredRoutes(lists.map(({ output }) => output))
+  readRoutes(): Promise<StoredRoutes> {
+    // The speaker asks again after a timeout: more runs of nft would only slow each other.
+    this.#reading ??= Promise.all(LIST_TABLES.map((args) => runTool('nft', args)))
+      .then((lists) => parseStoredRoutes(lists.map(({ output }) => output)))
+      .finally(() => (this.#reading = undefined))
+    return this.#reading
   }
 
   /** Another program has changed the tables: the next `setTable` writes everything. */
   forgetKernel(): void {
     this.#buckets = new BucketElements()
     this.#ingress = new IngressRules()
+    this.#formerTables = DELETE_FORMER_TABLES
   }
 
   #inTurn<T>(change: () => Promise<T>): Promise<T> {
