@@ -27,7 +27,7 @@ neighbors.setMacs(
   NODES.map((node) => [macOf(node), addressesOf(node)[0] ?? '']),
   0,
 )
-for (const node of NODES) neighbors.setAddresses(node, parseIps(VLAN.addressesOf(node)))
+for (const node of NODES) neighbors.setAddresses(node, parseIps(VLAN.addressesOf(node)), 0)
 
 const hops = new NextHops({
   addressesOf: (node) => parseIps(addressesOf(node as Node)),

@@ -126,15 +126,21 @@ test('data-path/all-nodes-planner: a node that was dead for a moment is asked ab
   assert.deepEqual(new Set(table.previous[0]?.map((it) => nodeAt(table, it))), new Set(['b']))
 })
 
-test('data-path/all-nodes-planner: former addresses stay only while there is room', () => {
+test('data-path/all-nodes-planner: former addresses stay beyond the limit only for a while, and only some', () => {
   const planner = new AllNodesPlanner('a')
-  const ips = Array.from({ length: MAX_ALL_NODES_ADDRESSES + 2 }, (_, i) => `10.0.1.${i}`)
-  for (const wanted of [ips.slice(0, -2), ips.slice(-2)]) {
-    planner.makeRoom(new Set(wanted))
+  const ips = Array.from({ length: 2 * MAX_ALL_NODES_ADDRESSES }, (_, i) => `10.0.1.${i}`)
+  const want = (from: number, now: number) => {
+    const wanted = ips.slice(from, from + MAX_ALL_NODES_ADDRESSES)
+    planner.makeRoom(new Set(wanted), now)
+    const all = new Set([...planner.addresses, ...wanted])
     planner.setAddresses(
-      wanted.map((ip) => servedBy(ip, 'b')),
-      0,
+      [...all].map((ip) => servedBy(ip, 'b')),
+      now,
     )
+    return [...planner.addresses]
   }
-  assert.deepEqual([...planner.addresses], ips.slice(2))
+  want(0, 0)
+  assert.deepEqual(want(1, 0), ips.slice(0, 101))
+  assert.deepEqual(want(100, 1000), ips.slice(50))
+  assert.deepEqual(want(100, 11 * 60_000), ips.slice(100))
 })

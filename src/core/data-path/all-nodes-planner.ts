@@ -18,6 +18,8 @@ const SWITCH_MS = 1000
  * connection filter would not answer in time, and connection forwarding would end for all addresses.
  */
 export const MAX_ALL_NODES_ADDRESSES = 100
+/** Beyond that, for KEPT_MS: a new Service must not end the connections of one that it displaces. */
+const MAX_LEAVING = 50
 
 export interface ServedAddress {
   readonly ip: string
@@ -49,6 +51,8 @@ export class AllNodesPlanner {
   readonly #history: OwnerHistory
   readonly #restored: ReadonlyMap<string, readonly string[]>
   readonly #buckets = new Map<string, Buckets>()
+  /** Since when all nodes should not serve an address any more, the earliest first. */
+  readonly #leftAt = new Map<string, number>()
   #dead: ReadonlySet<string> = new Set()
 
   /** `restored`: nodes of each bucket, the latest first. The key is an address with a bucket, such as `10.0.0.1 5`. */
@@ -76,11 +80,19 @@ export class AllNodesPlanner {
     for (const address of addresses) this.#setAddress(address, now)
   }
 
-  /** Makes room for these addresses: forgets the oldest of the others, whose open connections on other nodes then break. */
-  makeRoom(wanted: ReadonlySet<string>): void {
-    const others = [...this.#buckets.keys()].filter((ip) => !wanted.has(ip))
-    const excess = wanted.size + others.length - MAX_ALL_NODES_ADDRESSES
-    for (const ip of others.slice(0, Math.max(0, excess))) this.#remove(ip)
+  /**
+   * Makes room for the addresses that all nodes should serve. Forgets those of the others that were wanted longest ago: their
+   * open connections on other nodes break.
+   */
+  makeRoom(wanted: ReadonlySet<string>, now: number): void {
+    for (const ip of wanted) this.#leftAt.delete(ip)
+    for (const ip of this.#buckets.keys()) {
+      if (!wanted.has(ip) && !this.#leftAt.has(ip)) this.#leftAt.set(ip, now)
+    }
+    for (const [ip, leftAt] of this.#leftAt) {
+      const limit = MAX_ALL_NODES_ADDRESSES + (now - leftAt < KEPT_MS ? MAX_LEAVING : 0)
+      if (wanted.size + this.#leftAt.size > limit) this.#remove(ip)
+    }
   }
 
   /** The kernels of these nodes do not answer, so their connections are lost. */
@@ -165,6 +177,7 @@ export class AllNodesPlanner {
 
   #remove(ip: string): void {
     this.#buckets.delete(ip)
+    this.#leftAt.delete(ip)
     this.#history.remove(fill(ip).map((_, i) => keyOf(ip, i)))
   }
 

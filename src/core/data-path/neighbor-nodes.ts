@@ -3,18 +3,21 @@
  * (core/memberlist/serving-state.ts). Both stay known while a speaker restarts: its node still forwards packets.
  */
 import type { Node } from '../config/model.ts'
-import { formatIp, includesIp } from '../net/ip.ts'
+import { formatIp, includesIp, sameIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { rangeContains } from '../net/ip-range.ts'
 import type { ForwardingTable } from './forwarding-table.ts'
 import type { InterfaceSubnet } from './known-interfaces.ts'
 import { LIFETIME_S } from './tables.ts'
 
+/** An address stays for this time without its link: TCP repeats lost packets, but another node would reset the connection. */
+const FLAP_MS = 3000
+
 type Sender = ForwardingTable['nodes'][number]
 
 export class NeighborNodes {
   readonly #nodes: ReadonlyMap<string, Pick<Node, 'addresses'>>
-  readonly #published = new Map<string, readonly Ip[]>()
+  readonly #published = new Map<string, readonly { readonly ip: Ip; readonly until: number }[]>()
   /** Address of each speaker by MAC. `leftAt`: it is no member any more. */
   readonly #macs = new Map<string, { readonly address: string; readonly leftAt?: number }>()
 
@@ -32,35 +35,55 @@ export class NeighborNodes {
   }
 
   /** Takes the addresses that the speaker of a node publishes. Returns whether they have changed. */
-  setAddresses(node: string, addresses: readonly Ip[]): boolean {
+  setAddresses(node: string, addresses: readonly Ip[], now: number): boolean {
     const before = this.#published.get(node) ?? []
-    this.#published.set(node, addresses)
-    return before.length !== addresses.length || addresses.some((ip) => !includesIp(before, ip))
+    const lost = before
+      .filter(({ ip }) => !includesIp(addresses, ip))
+      .map(({ ip, until }) => ({ ip, until: Math.min(until, now + FLAP_MS) }))
+    const after = [...addresses.map((ip) => ({ ip, until: Infinity })), ...lost]
+    this.#published.set(node, after)
+    return after.some(
+      ({ ip, until }) => !before.some((it) => sameIp(it.ip, ip) && it.until === until),
+    )
   }
 
-  /** Forgets speakers whose rules have expired, and deleted nodes. `members`: names of the present speakers. */
+  /** When `expire` removes the next address; Infinity: never. */
+  get deadline(): number {
+    return Math.min(...[...this.#published.values()].flat().map(({ until }) => until))
+  }
+
+  /** Forgets speakers whose rules have expired, lost addresses, and deleted nodes. `members`: names of the present speakers. */
   expire(now: number, members: ReadonlySet<string>): void {
     for (const [mac, { leftAt = now }] of this.#macs) {
       if (now - leftAt > LIFETIME_S * 1000) this.#macs.delete(mac)
     }
-    for (const node of this.#published.keys()) {
+    for (const [node, addresses] of this.#published) {
       if (!this.#nodes.has(node) && !members.has(node)) this.#published.delete(node)
+      else
+        this.#published.set(
+          node,
+          addresses.filter(({ until }) => until > now),
+        )
     }
   }
 
   /** Those of the Node object come first; none without one. */
   addressesOf(node: string): readonly Ip[] {
     const ofObject = this.#nodes.get(node)?.addresses
-    return ofObject ? [...ofObject, ...(this.#published.get(node) ?? [])] : []
+    return ofObject ? [...ofObject, ...(this.#published.get(node) ?? []).map(({ ip }) => ip)] : []
   }
 
   /** Names of the nodes by address. */
   get names(): ReadonlyMap<string, string> {
-    return new Map(
-      [...this.#nodes.keys()].flatMap((node) =>
-        this.addressesOf(node).map((ip) => [formatIp(ip), node] as const),
-      ),
-    )
+    const names = new Map<string, string>()
+    for (const node of this.#nodes.keys()) {
+      for (const ip of this.addressesOf(node)) names.set(formatIp(ip), node)
+    }
+    // A private bridge on one node can have the address of another one.
+    for (const [node, { addresses }] of this.#nodes) {
+      for (const ip of addresses) names.set(formatIp(ip), node)
+    }
+    return names
   }
 
   /** Returns the address to which a packet goes back, for each MAC. `subnets`: of this node. */

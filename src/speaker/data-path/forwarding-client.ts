@@ -67,6 +67,8 @@ export class ForwardingClient {
   #shared: readonly SharedAddress[] | undefined
   #dead: ReadonlySet<string> = new Set()
   readonly #neighbors: NeighborNodes
+  /** Of the last plan. */
+  #hops: NextHops | undefined
   #members: ReadonlySet<string> = new Set()
   /** Of the last table that the kernel has accepted. */
   #written: { readonly shares: Shares; readonly at: number } | undefined
@@ -123,9 +125,11 @@ export class ForwardingClient {
   }
 
   setMembers(members: readonly MemberSummary[]): void {
+    const now = this.#deps.clock.now()
     this.#members = new Set(members.map(({ name }) => name))
     const changed = members.filter(
-      ({ name, addresses }) => addresses && this.#neighbors.setAddresses(name, parseIps(addresses)),
+      ({ name, addresses }) =>
+        addresses && this.#neighbors.setAddresses(name, parseIps(addresses), now),
     )
     if (changed.length === 0) return
     // A link may be back.
@@ -145,9 +149,9 @@ export class ForwardingClient {
     return this.#deps.clock.now() - at < LIFETIME_S * 1000 ? shares : new Map()
   }
 
-  /** Returns whether the node has an address on the segment of this address. */
+  /** Returns whether the node has an address on the segment of this address; true until that is known. */
   isNeighbor(ip: string, node: string): boolean {
-    return this.#findHops().isNeighbor(ip, node)
+    return this.#hops?.isNeighbor(ip, node) ?? true
   }
 
   /** Returns the number of open connections that end with this node although their address is on another one. */
@@ -171,10 +175,11 @@ export class ForwardingClient {
       history.expire(now)
       this.#neighbors.expire(now, this.#members)
       const hops = this.#findHops()
+      this.#hops = hops
       const reachable = this.#shared.map((address) => withNeighbors(address, hops))
-      planner.makeRoom(new Set(reachable.map(({ ip }) => ip)))
+      planner.makeRoom(new Set(reachable.map(({ ip }) => ip)), now)
       planner.setAddresses(this.#findServed(reachable, history, planner), now)
-      const nextStep = planner.advance(now)
+      const nextStep = Math.min(planner.advance(now) ?? Infinity, this.#neighbors.deadline)
       const allNodes = planner.plan(hops, now)
       const shared = new Set(allNodes.map(({ ip }) => ip))
       const routes = planRoutes(history, hops, now).filter(({ ip }) => !shared.has(ip))
@@ -228,7 +233,7 @@ export class ForwardingClient {
   }
 
   /** Tests the nodes whose test is due, beside the updates. `nextStep`: time of the next update. */
-  async #testNodes(addresses: readonly string[], nextStep = Infinity): Promise<void> {
+  async #testNodes(addresses: readonly string[], nextStep: number): Promise<void> {
     const { clock, testNodes } = this.#deps
     const due = this.#tested.findDue(addresses, clock.now())
     const nextTest = due.length > 0 ? Infinity : this.#tested.nextDue(addresses)

@@ -1,7 +1,7 @@
 /** ForwardingClient with a pool in a VLAN, whose addresses the Node objects do not have. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FakeClock } from '../../../test/fakes/clock.ts'
+import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import { parseIps } from '../../core/net/ip.ts'
 import { parseRange } from '../../core/net/ip-range.ts'
@@ -59,7 +59,8 @@ function setUp(stored: readonly string[] = []) {
   const serveByAll = async () => {
     const weights = new Map(NAMES.map((name) => [name, 1]))
     client.setShared([{ ip: VIP, weights, byClient: false }])
-    await clock.advance(2000)
+    await flushPromises()
+    await clock.advance(5000)
     return Object.fromEntries(client.shares.get(VIP) ?? [])
   }
   setMembers(NAMES)
@@ -81,14 +82,16 @@ test('speaker/other-networks: packets go to the previous owner, and back, in the
   assert.equal(state.problem, undefined)
 })
 
-test('speaker/other-networks: a node gets packets while its speaker restarts, but not without its link', async () => {
+test('speaker/other-networks: a node gets packets while its speaker restarts, but not long without its link', async () => {
   const { clock, state, setMembers, setOwner } = setUp()
   for (const owner of ['w2', 'w1']) await setOwner(owner)
   setMembers(NAMES, ['w1', 'w3'])
   await clock.advance(120_000)
   assert.deepEqual(state.table?.routes[0]?.nodes, [secondOf('w2')])
   setMembers(['w1', 'w3'])
-  await clock.advance(10)
+  await clock.advance(2900)
+  assert.deepEqual(state.table.routes[0]?.nodes, [secondOf('w2')])
+  await clock.advance(200)
   assert.deepEqual(state.table.routes[0]?.nodes, [])
 })
 
@@ -99,8 +102,9 @@ test('speaker/other-networks: a restarted speaker knows the previous owners', as
 })
 
 test('speaker/other-networks: the warning about an owner in another network ends with the Service', async () => {
-  const { state, setMembers, setOwner } = setUp()
+  const { clock, state, setMembers, setOwner } = setUp()
   setMembers(['w1'])
+  await clock.advance(5000)
   await setOwner('w3')
   assert.equal(state.problem, 'no address of w3 is on the segment of this node')
   await setOwner(undefined)
