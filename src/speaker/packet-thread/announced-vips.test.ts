@@ -7,6 +7,7 @@ import { LinkTable } from '../../core/net/links.ts'
 import { AnnouncedVips } from './announced-vips.ts'
 import { Announcer } from './announcer.ts'
 import { AnsweredVipTable } from './answered-vip-table.ts'
+import { systemForwardingTests } from './kernel.ts'
 import { PacketStats } from './packet-stats.ts'
 
 const VIP = '172.18.0.10'
@@ -23,7 +24,14 @@ function takeOver(ageMs: number): readonly string[] {
   const interfaces = { announcing: [eth0], links: new LinkTable() }
   const conflicts = { yielded: new Set<string>() }
   const setGroups = () => undefined
-  const announced = new AnnouncedVips({ answered, conflicts, announcer, interfaces, setGroups })
+  const announced = new AnnouncedVips({
+    answered,
+    conflicts,
+    announcer,
+    interfaces,
+    forwardingTests: systemForwardingTests,
+    setGroups,
+  })
   announced.updateAll(0)
   setAllCandidates(owners, [])
   elect(0, 'a', 'b')

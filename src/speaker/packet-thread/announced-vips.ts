@@ -9,6 +9,7 @@ import type { Vip } from '../../core/layer2/vip-table.ts'
 import type { Announcer } from './announcer.ts'
 import type { ConflictHandler } from './conflict-handler.ts'
 import { ForwardingChecker } from './forwarding-checker.ts'
+import type { ForwardingTests } from './kernel.ts'
 import type { NodeInterfaces } from './node-interfaces.ts'
 import type { AnsweredVipTable } from './answered-vip-table.ts'
 
@@ -17,16 +18,18 @@ export interface AnnouncedVipsDeps {
   readonly conflicts: Pick<ConflictHandler, 'yielded'>
   readonly announcer: Announcer
   readonly interfaces: Pick<NodeInterfaces, 'announcing' | 'links'>
+  readonly forwardingTests: ForwardingTests
   readonly setGroups: (groups: readonly GroupMembership[]) => void
 }
 
 export class AnnouncedVips {
-  readonly forwarding = new ForwardingChecker()
+  readonly forwarding: ForwardingChecker
   readonly #deps: AnnouncedVipsDeps
   readonly #options: UpdateOptions
 
   constructor(deps: AnnouncedVipsDeps) {
     this.#deps = deps
+    this.forwarding = new ForwardingChecker(deps.forwardingTests)
     this.#options = {
       needsProbe: (vip) => deps.answered.needsProbe(vip),
       isHeld: (vip) => this.forwarding.checks.isPending(vip),

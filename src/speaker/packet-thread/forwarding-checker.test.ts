@@ -5,6 +5,7 @@ import { freePorts } from '../../../test/lab/free-ports.ts'
 import { until } from '../../../test/lab/until.ts'
 import { VipTable } from '../../core/layer2/vip-table.ts'
 import { ForwardingChecker } from './forwarding-checker.ts'
+import { systemForwardingTests } from './kernel.ts'
 
 test('speaker/forwarding-checker: closes each connection before the application notices it, however rare the checks are', async () => {
   const [checkPort = 0] = await freePorts(1)
@@ -14,7 +15,7 @@ test('speaker/forwarding-checker: closes each connection before the application 
   )
   assert.ok(first && second)
   const links = { addresses: [] }
-  const checker = new ForwardingChecker()
+  const checker = new ForwardingChecker(systemForwardingTests)
   checker.checks.update(0, [first])
   let now = 0
   await until('an answer', () => checker.run((now += 20), links), { everyMs: 1 })

@@ -1,12 +1,11 @@
 /** Performs the checks of ForwardingChecks. */
-import { HalfOpenConnection } from '../../adapters/sockets/half-open-connection.ts'
-import { findNeighbor } from '../../adapters/sockets/neighbor-table.ts'
 import { ForwardingChecks } from '../../core/layer2/forwarding-checks.ts'
 import type { LinkTable } from '../../core/net/links.ts'
 import { MAX_OPEN_MS, isUntranslated } from './forwarding-probe.ts'
+import type { ForwardingTests, TestConnection } from './kernel.ts'
 
 interface Check {
-  readonly connection: HalfOpenConnection
+  readonly connection: TestConnection
   /** The node has rules for the VIP, but its pods do not answer. */
   readonly isHidden: boolean
 }
@@ -16,6 +15,11 @@ export class ForwardingChecker {
   /** Open ones of this round, by address. */
   readonly #round = new Map<string, Check>()
   #roundAt = 0
+  readonly #tests: ForwardingTests
+
+  constructor(tests: ForwardingTests) {
+    this.#tests = tests
+  }
 
   /** When to call `run` next; Infinity: not before the next `checks.update`. */
   get deadline(): number {
@@ -34,9 +38,10 @@ export class ForwardingChecker {
     for (const vip of this.checks.nextRound(now, forwarded)) {
       const { ip, text, checkPort = 0 } = vip
       // A new port each time: the kernel remembers a connection without rules, and would not apply them later.
-      const connection = new HalfOpenConnection(ip, checkPort)
+      const connection = this.#tests.connect(ip, checkPort)
       const isSilent = this.checks.isSilent(now, vip)
-      const isHidden = isSilent && !isUntranslated(connection, findNeighbor(ip, addresses))
+      const isHidden =
+        isSilent && !isUntranslated(connection, this.#tests.findNeighbor(ip, addresses))
       this.#round.set(text, { connection, isHidden })
     }
     return this.checks.size < before

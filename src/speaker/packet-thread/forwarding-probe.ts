@@ -1,6 +1,4 @@
 /** Checks once whether this node forwards some VIPs, for ForwardingMonitor. */
-import { HalfOpenConnection } from '../../adapters/sockets/half-open-connection.ts'
-import { findNeighbor } from '../../adapters/sockets/neighbor-table.ts'
 import type {
   ForwardingResult,
   ForwardingResults,
@@ -10,13 +8,19 @@ import { isDirectlyConnected } from '../../core/net/links.ts'
 import type { LinkTable } from '../../core/net/links.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
 import type { NeighborState } from '../../core/wire/neighbor.ts'
+import type { ForwardingTests, TestConnection } from './kernel.ts'
 
 /** After 200 ms, the kernel would complete the connection, and the application notice it. */
 export const MAX_OPEN_MS = 150
 
 export class ForwardingProbe {
-  #open: readonly { readonly vip: Vip; readonly connection: HalfOpenConnection }[] = []
+  #open: readonly { readonly vip: Vip; readonly connection: TestConnection }[] = []
   #closeAt = Infinity
+  readonly #tests: ForwardingTests
+
+  constructor(tests: ForwardingTests) {
+    this.#tests = tests
+  }
 
   /** When to call `finish`; Infinity: nothing is open. */
   get deadline(): number {
@@ -26,14 +30,15 @@ export class ForwardingProbe {
   start(now: number, vips: readonly Vip[]): void {
     for (const { connection } of this.#open) connection.close()
     this.#open = vips.map((vip) => {
-      return { vip, connection: new HalfOpenConnection(vip.ip, vip.checkPort ?? 0) }
+      return { vip, connection: this.#tests.connect(vip.ip, vip.checkPort ?? 0) }
     })
     this.#closeAt = now + MAX_OPEN_MS
   }
 
   finish({ addresses }: Pick<LinkTable, 'addresses'>): ForwardingResults {
     const results = this.#open.map(({ vip: { ip, text }, connection }) => {
-      const result = readResult(connection, ip, addresses)
+      const neighbor = this.#tests.findNeighbor(ip, addresses)
+      const result = readResult(connection, neighbor, ip, addresses)
       connection.close()
       return [text, result] as const
     })
@@ -48,16 +53,16 @@ export class ForwardingProbe {
  * nothing: each packet of a client that kube-proxy does not translate, such as a ping, makes the same entry.
  */
 export const isUntranslated = (
-  connection: HalfOpenConnection,
+  connection: TestConnection,
   neighbor: NeighborState | undefined,
 ): boolean => neighbor === 'incomplete' && connection.isQueued() && !connection.isAnswered()
 
 function readResult(
-  connection: HalfOpenConnection,
+  connection: TestConnection,
+  neighbor: NeighborState | undefined,
   ip: Ip,
   addresses: LinkTable['addresses'],
 ): ForwardingResult {
-  const neighbor = findNeighbor(ip, addresses)
   if (isUntranslated(connection, neighbor)) return 'missing'
   // Another node can have got the SYN, and forwarded it.
   if (neighbor === 'valid' || !isDirectlyConnected(ip, addresses)) return 'unknown'

@@ -4,8 +4,8 @@ import type { MessagePort } from 'node:worker_threads'
 import { OwnershipLease } from '../../adapters/process/ownership-lease.ts'
 import { requestShortTimeSlices } from '../../adapters/process/thread-scheduling.ts'
 import type { PacketThreadData } from '../messages/start-threads.ts'
-import { PacketLoop } from './packet-loop.ts'
 import type { ReceivedMessage } from './packet-loop.ts'
+import { runLoop } from './run-loop.ts'
 
 const { excludeInterfaces, announce, gossipPort, lease } = workerData as PacketThreadData
 if (!parentPort) throw new Error('packet-thread runs only as a worker')
@@ -22,7 +22,7 @@ function drain(port: MessagePort): ReceivedMessage[] {
 }
 
 requestShortTimeSlices()
-const loop = new PacketLoop(
+runLoop(
   {
     receive() {
       // In this order: a table that was posted before a message of the main thread is applied before it.
@@ -36,5 +36,4 @@ const loop = new PacketLoop(
   excludeInterfaces.map((pattern) => new RegExp(pattern)),
   announce,
 )
-loop.run()
 gossipPort.close()

@@ -1,7 +1,6 @@
 /** Interfaces of this node: those on which VIPs are announced, and the MACs of all. */
 import { isDeepStrictEqual } from 'node:util'
 import { sendChanges } from '../../adapters/process/send-changes.ts'
-import { LinkMonitor } from '../../adapters/sockets/netlink.ts'
 import {
   neighborAddressesOf,
   networksOf,
@@ -15,10 +14,11 @@ import { formatMac } from '../../core/net/mac.ts'
 import type { Mac } from '../../core/net/mac.ts'
 import type { IpPrefix } from '../../core/wire/bgp/prefix.ts'
 import type { InterfacesMessage, PacketCounters } from '../messages/messages.ts'
+import type { Links } from './kernel.ts'
 
 export class NodeInterfaces {
   /** After changes, call `refresh`. */
-  readonly monitor = new LinkMonitor()
+  readonly monitor: Links
   /** Patterns of interface names that do not announce. Take effect at the next `refresh`. */
   exclude: readonly RegExp[]
   /** By index; undefined before the first `refresh`. */
@@ -28,8 +28,12 @@ export class NodeInterfaces {
   #addresses: readonly Ip[] = []
   readonly #report: (message: InterfacesMessage) => void
 
-  /** Throws if the kernel refuses. */
-  constructor(exclude: readonly RegExp[], report: (message: InterfacesMessage) => void) {
+  constructor(
+    monitor: Links,
+    exclude: readonly RegExp[],
+    report: (message: InterfacesMessage) => void,
+  ) {
+    this.monitor = monitor
     this.exclude = exclude
     this.#report = sendChanges(report)
   }

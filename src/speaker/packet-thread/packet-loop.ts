@@ -1,17 +1,7 @@
 /**
- * Main loop of the packet thread. It waits in poll(2) for frames, interface changes, messages of the other
- * threads and the next scheduled announcement, and for nothing else. All frames of a speaker are sent here.
+ * Work of the packet thread, one turn at a time: run-loop.ts waits between them. All frames of a speaker are sent here.
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
-import { PacketSocket } from '../../adapters/sockets/af-packet.ts'
-import {
-  PollSet,
-  SOCK_CLOEXEC,
-  SOCK_NONBLOCK,
-  eventfd,
-  must,
-  read,
-} from '../../adapters/sockets/libc.ts'
 import type { OwnershipLease } from '../../adapters/process/ownership-lease.ts'
 import { VipTable } from '../../core/layer2/vip-table.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
@@ -29,6 +19,7 @@ import { Announcer } from './announcer.ts'
 import { ConflictHandler } from './conflict-handler.ts'
 import { ForwardingProbe } from './forwarding-probe.ts'
 import { FrameHandler } from './frame-handler.ts'
+import type { FrameSocket, Kernel } from './kernel.ts'
 import { NodeInterfaces } from './node-interfaces.ts'
 import { AnsweredVipTable } from './answered-vip-table.ts'
 import { PacketStats } from './packet-stats.ts'
@@ -53,21 +44,17 @@ const LEASE_POLL_MS = 5
 /** A terminated thread ends only when poll(2) returns. */
 const MAX_WAIT_MS = 500
 
-/** Positions in the poll set. */
-const POLL = {
-  wake: 0,
-  links: 1,
-  arpRequests: 2,
-  solicitations: 3,
-  arpReplies: 4,
-  advertisements: 5,
-} as const
+/** What has arrived since the last turn, beside requests. */
+export interface Readable {
+  readonly messages: boolean
+  readonly links: boolean
+  readonly replies: boolean
+}
 
 export class PacketLoop {
   readonly #ports: PacketPorts
-  readonly #wakeFd = must(eventfd(0, SOCK_NONBLOCK | SOCK_CLOEXEC), 'eventfd')
-  readonly #arp = new PacketSocket('arpRequests')
-  readonly #neighbor = new PacketSocket('solicitations')
+  readonly #arp: FrameSocket
+  readonly #neighbor: FrameSocket
   readonly #interfaces: NodeInterfaces
   readonly #answered = new AnsweredVipTable()
   readonly #stats = new PacketStats()
@@ -77,14 +64,21 @@ export class PacketLoop {
   readonly #frameHandler: FrameHandler
   readonly #segment: SegmentMonitor
   readonly #unconfirmed: UnconfirmedReplies
-  readonly #forwardingProbe = new ForwardingProbe()
+  readonly #forwardingProbe: ForwardingProbe
   #stopped = false
 
-  /** Opens the sockets. Throws if the kernel refuses one: they require CAP_NET_RAW. */
-  constructor(ports: PacketPorts, exclude: readonly RegExp[], options: AnnounceOptions) {
+  constructor(
+    ports: PacketPorts,
+    { sockets, links, forwardingTests }: Kernel,
+    exclude: readonly RegExp[],
+    options: AnnounceOptions,
+  ) {
     this.#ports = ports
+    this.#arp = sockets.arpRequests
+    this.#neighbor = sockets.solicitations
+    this.#forwardingProbe = new ForwardingProbe(forwardingTests)
     const { toMain, toGossip, lease } = ports
-    this.#interfaces = new NodeInterfaces(exclude, (message) => {
+    this.#interfaces = new NodeInterfaces(links, exclude, (message) => {
       toMain(message)
       toGossip(message)
     })
@@ -112,6 +106,7 @@ export class PacketLoop {
       },
     })
     this.#segment = new SegmentMonitor({
+      sockets,
       frameHandler: this.#frameHandler,
       conflicts,
       stats,
@@ -125,48 +120,40 @@ export class PacketLoop {
       conflicts,
       announcer,
       interfaces,
+      forwardingTests,
       setGroups: sendChanges((groups) => toMain({ kind: 'groups', groups }), []),
     })
   }
 
-  /** Returns after the message 'stop'. */
-  run(): void {
-    this.#ports.toMain({ kind: 'ready', wakeFd: this.#wakeFd })
-    this.#refreshInterfaces()
-    const sockets = [this.#arp, this.#neighbor, ...this.#segment.sockets]
-    const fds = [this.#wakeFd, this.#interfaces.monitor.fd, ...sockets.map(({ fd }) => fd)]
-    const poll = new PollSet(fds)
-    const wakes = new Uint8Array(8)
-    while (!this.#stopped) {
-      poll.wait(this.#timeoutMs())
-      const isLeaseHeld = this.#ports.lease.holds
-      // A renewed lease is for a table that was posted before: apply that first.
-      if (poll.readable(POLL.wake) || (isLeaseHeld && !this.#frameHandler.isTableCurrent)) {
-        if (poll.readable(POLL.wake)) read(this.#wakeFd, wakes)
-        this.#receiveMessages()
-      }
-      this.#frameHandler.isTableCurrent = isLeaseHeld
-      this.#handleFrames()
-      if (poll.readable(POLL.links) && this.#interfaces.monitor.update()) this.#refreshInterfaces()
-      // Before something is sent the replies must be read, even if poll(2) did not report them yet: a reply
-      // to a probe may prevent an announcement, and this thread may run late.
-      const isDue = isLeaseHeld && this.#dueAt <= performance.now()
-      if (isDue || poll.readable(POLL.arpReplies) || poll.readable(POLL.advertisements)) {
-        this.#segment.receive(MAX_FRAMES_PER_TURN)
-      }
-      if (isLeaseHeld) this.#sendDue()
-      if (this.#forwardingProbe.deadline <= performance.now()) this.#reportForwarding()
-      for (let i: number = POLL.arpRequests; i <= POLL.advertisements; i++) {
-        // Otherwise poll(2) returns at once.
-        if (poll.failed(i)) for (const socket of sockets) socket.clearError()
-      }
-    }
-    for (const socket of [...sockets, this.#interfaces.monitor]) socket.close()
-    // The eventfd stays open: a late wake-up must not write to another file that reuses its number.
-    this.#ports.toMain({ kind: 'stopped' })
+  /** True after the message 'stop'. */
+  get isStopped(): boolean {
+    return this.#stopped
   }
 
-  #timeoutMs(): number {
+  /** Call it before the first turn. */
+  start(): void {
+    this.#refreshInterfaces()
+  }
+
+  turn(readable: Readable): void {
+    const isLeaseHeld = this.#ports.lease.holds
+    // A renewed lease is for a table that was posted before: apply that first.
+    if (readable.messages || (isLeaseHeld && !this.#frameHandler.isTableCurrent)) {
+      this.#receiveMessages()
+    }
+    this.#frameHandler.isTableCurrent = isLeaseHeld
+    this.#handleFrames()
+    if (readable.links && this.#interfaces.monitor.update()) this.#refreshInterfaces()
+    // Before something is sent the replies must be read, even if poll(2) did not report them yet: a reply
+    // to a probe may prevent an announcement, and this thread may run late.
+    const isDue = isLeaseHeld && this.#dueAt <= performance.now()
+    if (isDue || readable.replies) this.#segment.receive(MAX_FRAMES_PER_TURN)
+    if (isLeaseHeld) this.#sendDue()
+    if (this.#forwardingProbe.deadline <= performance.now()) this.#reportForwarding()
+  }
+
+  /** Returns the time until the next turn if nothing arrives. */
+  timeoutMs(): number {
     const minimum = this.#frameHandler.isTableCurrent ? 0 : LEASE_POLL_MS
     const untilDue = Math.min(this.#dueAt, this.#forwardingProbe.deadline) - performance.now()
     return Math.ceil(Math.max(minimum, Math.min(MAX_WAIT_MS, untilDue)))
@@ -217,7 +204,7 @@ export class PacketLoop {
   }
 
   /** Answers the next frame or counts why not. Returns false if there is none. */
-  #handleFrame(socket: PacketSocket): boolean {
+  #handleFrame(socket: FrameSocket): boolean {
     const frame = socket.receive()
     if (!frame) {
       this.#answered.queueDrained(socket === this.#arp ? 4 : 6)
@@ -244,7 +231,7 @@ export class PacketLoop {
     if (!isPending) this.#stats.countDrop('yielded')
   }
 
-  #send(socket: PacketSocket, ifindex: number, frame: Uint8Array): boolean {
+  #send(socket: FrameSocket, ifindex: number, frame: Uint8Array): boolean {
     if (socket.send(ifindex, frame) === 0) return true
     this.#stats.countDrop('sendFailed')
     return false

@@ -3,7 +3,6 @@
  * (core/layer2/host-probe.ts) and reports their replies, and reports when this node's own interface loses its
  * carrier.
  */
-import { PacketSocket } from '../../adapters/sockets/af-packet.ts'
 import type { ReceivedFrame } from '../../adapters/sockets/af-packet.ts'
 import { copySenderMac } from '../../core/layer2/conflict-detection.ts'
 import {
@@ -17,9 +16,11 @@ import type { LinkTable } from '../../core/net/links.ts'
 import type { PacketToGossip, SegmentMessage } from '../messages/messages.ts'
 import type { ConflictHandler } from './conflict-handler.ts'
 import type { FrameHandler } from './frame-handler.ts'
+import type { FrameSocket, FrameSockets } from './kernel.ts'
 import type { PacketStats } from './packet-stats.ts'
 
 export interface SegmentMonitorDeps {
+  readonly sockets: Pick<FrameSockets, 'arpReplies' | 'advertisements'>
   readonly frameHandler: FrameHandler
   readonly conflicts: ConflictHandler
   readonly stats: PacketStats
@@ -28,16 +29,13 @@ export interface SegmentMonitorDeps {
 
 export class SegmentMonitor {
   readonly #deps: SegmentMonitorDeps
-  readonly #arp = new PacketSocket('arpReplies')
-  readonly #neighbor = new PacketSocket('advertisements')
-  /** The caller polls and closes them. */
-  readonly sockets = [this.#arp, this.#neighbor] as const
+  readonly #sockets: readonly FrameSocket[]
   readonly #pendingProbes = new PendingHostProbes()
   #carrier: CarrierMonitor | undefined
 
-  /** Throws if the kernel refuses a socket: it requires CAP_NET_RAW. */
   constructor(deps: SegmentMonitorDeps) {
     this.#deps = deps
+    this.#sockets = [deps.sockets.arpReplies, deps.sockets.advertisements]
   }
 
   handleMessage(message: SegmentMessage, links: LinkTable): void {
@@ -50,7 +48,8 @@ export class SegmentMonitor {
       case 'probeHost': {
         const probe = createHostProbe(ip, links)
         if (!probe) return
-        const socket = ip.family === 4 ? this.#arp : this.#neighbor
+        const { arpReplies, advertisements } = this.#deps.sockets
+        const socket = ip.family === 4 ? arpReplies : advertisements
         const errno = socket.send(probe.ifindex, probe.frame)
         if (errno !== 0) return this.#deps.stats.countDrop('sendFailed')
         return this.#pendingProbes.add(ip, performance.now())
@@ -65,7 +64,7 @@ export class SegmentMonitor {
 
   /** Handles at most `limit` frames of each socket. */
   receive(limit: number): void {
-    for (const socket of this.sockets) {
+    for (const socket of this.#sockets) {
       for (let i = 0; i < limit; i++) {
         const frame = socket.receive()
         if (!frame) break
