@@ -1,4 +1,5 @@
 /** Dependencies of the main thread of a speaker. */
+import type { Host } from '../adapters/host.ts'
 import type { EventRecorder } from '../adapters/kubernetes/event-recorder.ts'
 import type { ClusterDeps, ProgramDeps } from '../ports/cluster-deps.ts'
 import type { RequestClient } from '../ports/cluster.ts'
@@ -10,6 +11,7 @@ import type { Threads } from './messages/start-threads.ts'
 export interface SpeakerDeps extends ProgramDeps {
   /** Returns a client whose requests fail after `ms`. */
   readonly clientWithTimeout: (ms: number) => RequestClient
+  readonly host: Host
   readonly threads: Threads
   readonly startBgpThread: typeof startBgpThread
   readonly options: SpeakerOptions

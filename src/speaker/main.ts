@@ -1,5 +1,6 @@
 /** Entry point of the speaker: reads the options, starts the threads, runs the speaker until SIGTERM. */
 import { systemClock } from '../adapters/process/clock.ts'
+import { systemHost } from '../adapters/host.ts'
 import { healthRoutes } from '../adapters/http/health-routes.ts'
 import { serveHttp } from '../adapters/http/http-server.ts'
 import { connectCluster } from '../adapters/kubernetes/cluster.ts'
@@ -60,6 +61,7 @@ const speaker = runSpeaker(
     clientWithTimeout: (ms) => cluster.withTimeout(ms),
     clock: systemClock,
     log,
+    host: systemHost,
     threads,
     startBgpThread,
     options,

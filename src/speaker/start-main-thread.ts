@@ -9,9 +9,9 @@ import {
 import { referenceTo } from '../adapters/kubernetes/owned-metadata.ts'
 import { createUrgentClient } from '../adapters/kubernetes/urgent-client.ts'
 import { involvedObjectOf } from '../adapters/kubernetes/involved-object.ts'
-import { probeTcpPort } from '../adapters/sockets/tcp-port-probe.ts'
 import { REPLACED } from '../core/diagnosis/kube-proxy.ts'
 import { DETECTOR_PROFILES } from '../core/failure-detector/detector-profiles.ts'
+import { formatIp } from '../core/net/ip.ts'
 import { PODS, SERVICES } from '../ports/resources.ts'
 import { startBgp } from './bgp/start-bgp.ts'
 import type { BgpParts } from './bgp/start-bgp.ts'
@@ -54,7 +54,7 @@ export interface MainThread extends Reporting, DataPath {
 }
 
 export function startMainThread(deps: MainThreadDeps): MainThread {
-  const { clock, threads, options } = deps
+  const { clock, host, threads, options } = deps
   const self = options.node
   const recordEvent: RecordEvent = (key, type, reason, message, ...details) => {
     deps.log.info(reason, { service: key, message })
@@ -126,11 +126,13 @@ export function startMainThread(deps: MainThreadDeps): MainThread {
     wasAnnounced: (ip) => (reporting.statusWriter.synced ? table.wasAnnounced(ip) : undefined),
     toPacket: (message) => threads.toPacket(message),
     publish: (usedAddresses) => configurationState.extend({ usedAddresses }),
+    read: host.readFile,
   })
   const nodePrefixes = new NodePrefixes({
     clock,
     getConfig: () => table.config,
     publish: (prefixes) => configurationState.extend({ prefixes }),
+    read: () => host.readFile('/proc/net/if_inet6'),
   })
   const checks = { addressMonitor, reportServing, usedAddresses, nodePrefixes }
   const mainThread = { ...reporting, ...dataPath, ...checks, table, bgp }
@@ -214,7 +216,9 @@ function startReconciler(
   const { log, threads, options, restart } = deps
   const { namespace, profile, labels, node: self, bindAddress } = options
   const { table } = mainThread
-  const findNewAddress = newAddressFinder(bindAddress)
+  const listLocal = () =>
+    new Set(deps.host.listInterfaceAddresses().map(({ address }) => formatIp(address)))
+  const findNewAddress = newAddressFinder(bindAddress, listLocal)
   const checkAddress = () => {
     const address = findNewAddress(table.nodes.get(self))
     if (address === undefined) return
@@ -259,7 +263,7 @@ function startReconciler(
 
 /** Reports problems of this speaker by events on its pod, and in its ConfigurationState. */
 function startDiagnosis(
-  { cluster, clock, log, options, recorder }: SpeakerDeps,
+  { cluster, clock, host, log, options, recorder }: SpeakerDeps,
   configurationState: ConfigurationStateWriter,
 ): Diagnosis {
   const { namespace, pod: name, bindAddress, bindPort, secretEmpty, profile } = options
@@ -269,7 +273,7 @@ function startDiagnosis(
     self: bindAddress,
     gossipPort: bindPort,
     secretEmpty: secretEmpty && profile !== 'off',
-    probePort: (address) => probeTcpPort(address, bindPort, PORT_PROBE_TIMEOUT_MS),
+    probePort: (address) => host.probeTcpPort(address, bindPort, PORT_PROBE_TIMEOUT_MS),
     publish: (networkProblems) => configurationState.extend({ networkProblems }),
     recordEvent(type, reason, message) {
       cluster.get(PODS, { namespace, name }).then(

@@ -1,4 +1,5 @@
 /** The threads of a speaker in one process, for measurements of their CPU time. */
+import { systemHost } from '../../src/adapters/host.ts'
 import { EventRecorder } from '../../src/adapters/kubernetes/event-recorder.ts'
 import { sha256 } from '../../src/adapters/process/sha256.ts'
 import { HOME_NODE } from '../../src/core/config/annotations.ts'
@@ -225,6 +226,7 @@ export class SpeakerInProcess {
       clientWithTimeout: () => client,
       clock: this.clock,
       log: silent,
+      host: systemHost,
       threads: this.#threads(),
       startBgpThread: () => {
         throw new Error('no BGP')

@@ -5,6 +5,7 @@
  */
 import { systemClock } from '../../src/adapters/process/clock.ts'
 import { healthRoutes } from '../../src/adapters/http/health-routes.ts'
+import { systemHost } from '../../src/adapters/host.ts'
 import { EventRecorder } from '../../src/adapters/kubernetes/event-recorder.ts'
 import { serveHttp } from '../../src/adapters/http/http-server.ts'
 import { optionsOrExit } from '../../src/adapters/program-flags.ts'
@@ -83,7 +84,7 @@ const stop = new AbortController()
 process.on('SIGTERM', () => stop.abort())
 const clientWithTimeout = () => cluster
 const common = { cluster, clientWithTimeout, clock: systemClock, log, recorder }
-const deps = { ...common, threads, startBgpThread, options }
+const deps = { ...common, host: systemHost, threads, startBgpThread, options }
 const speaker = runSpeaker(
   { ...deps, setMulticastGroups: () => undefined, restart: () => stop.abort() },
   stop.signal,

@@ -1,10 +1,6 @@
 /** Starts the clients of the connection filter, and connects them with kube-proxy's state and the other parts of the speaker. */
-import { connectionFilter } from '../../adapters/http/connection-filter.ts'
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
-import { fetchProxyMode } from '../../adapters/http/fetch-proxy-mode.ts'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
-import { listInterfaceAddresses } from '../../adapters/sockets/interface-addresses.ts'
-import { probeTcpPort } from '../../adapters/sockets/tcp-port-probe.ts'
 import { findClusterNetworks } from '../../core/data-path/egress.ts'
 import type { OwnAddressesInput } from '../../core/data-path/plan-own-addresses.ts'
 import { findAllNodesIps, mayBeShared } from '../../core/data-path/shared-services.ts'
@@ -59,10 +55,10 @@ export interface DataPathContext {
 }
 
 export function startDataPath(deps: SpeakerDeps, context: DataPathContext): DataPath {
-  const { clock, options, threads } = deps
+  const { clock, host, options, threads } = deps
   const { diagnosis, reportServing } = context
   const socketPath = options.connectionFilter
-  const filter = socketPath === '' ? undefined : connectionFilter(socketPath)
+  const filter = socketPath === '' ? undefined : host.connectionFilter(socketPath)
   let canForward: boolean | undefined
   const updateCanServe = () => {
     const isProxied = kubeProxy.state !== REPLACED && kubeProxy.state !== NOT_RESPONDING
@@ -70,7 +66,7 @@ export function startDataPath(deps: SpeakerDeps, context: DataPathContext): Data
   }
   const kubeProxy = monitorKubeProxy({
     clock,
-    fetchMode: () => fetchProxyMode(KUBE_PROXY_PORT, PROXY_TIMEOUT_MS, socketPath),
+    fetchMode: () => host.fetchProxyMode(KUBE_PROXY_PORT, PROXY_TIMEOUT_MS, socketPath),
     onChange(state) {
       const detail = state === NOT_RESPONDING ? '' : undefined
       diagnosis.setProblem('KubeProxyNotResponding', detail, options.node)
@@ -107,7 +103,7 @@ export function startDataPath(deps: SpeakerDeps, context: DataPathContext): Data
 }
 
 function startFilterClient(
-  { clock, options: { deadNodes, bindPort } }: SpeakerDeps,
+  { clock, host, options: { deadNodes, bindPort } }: SpeakerDeps,
   { table, diagnosis }: DataPathContext,
   filter: ConnectionFilter,
 ): FilterClient | undefined {
@@ -115,7 +111,7 @@ function startFilterClient(
   const addressesOf = (node: string) => (table.nodes.get(node)?.addresses ?? []).map(formatIp)
   const probeAddress = async (address: string) => {
     const probes = [bindPort, KUBELET_PORT].map((port) =>
-      probeTcpPort(address, port, PROBE_TIMEOUT_MS),
+      host.probeTcpPort(address, port, PROBE_TIMEOUT_MS),
     )
     return (await Promise.all(probes)).some((state) => state === 'open' || state === 'ECONNREFUSED')
   }
@@ -131,7 +127,7 @@ function startFilterClient(
 }
 
 function startForwarding(
-  { clock, options }: SpeakerDeps,
+  { clock, host, options }: SpeakerDeps,
   { nodes }: CandidateTable,
   filter: ConnectionFilter | undefined,
   callbacks: Pick<ForwardingClientDeps, 'onPrepared' | 'onProblem' | 'onCanServe'>,
@@ -155,7 +151,7 @@ function startForwarding(
     return undefined
   }
   const subnetsOf = (name: string) =>
-    listInterfaceAddresses().flatMap((it) => (it.name === name ? it.subnet : []))
+    host.listInterfaceAddresses().flatMap((it) => (it.name === name ? it.subnet : []))
   return new ForwardingClient({ clock, self, nodes, subnetsOf, ...filter, ...callbacks })
 }
 
@@ -192,7 +188,7 @@ function startSharedAddresses(
 }
 
 function startOwnAddresses(
-  { clock, log, options }: SpeakerDeps,
+  { clock, host, log, options }: SpeakerDeps,
   { table, findAnnounced }: DataPathContext,
   filter: ConnectionFilter,
   egress: EgressServices,
@@ -203,7 +199,7 @@ function startOwnAddresses(
     read: () => ({
       ...findAnnounced(),
       nodeAddresses: table.nodes.get(options.node)?.addresses ?? [],
-      interfaces: listInterfaceAddresses(),
+      interfaces: host.listInterfaceAddresses(),
       egress: egress.sources,
       cluster: findClusterNetworks(table.nodes.values()),
     }),

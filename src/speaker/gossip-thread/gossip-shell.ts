@@ -23,7 +23,14 @@ export interface GossipShellOptions extends Omit<GossipNodeOptions, 'address' | 
   readonly probeHost?: (ip: Uint8Array) => void
 }
 
+export interface GossipSockets {
+  readonly openStreams: typeof openStreams
+  readonly openDatagrams: typeof openDatagrams
+}
+
 export interface GossipShellDeps {
+  /** Default: those of this host. */
+  readonly sockets?: GossipSockets
   readonly clock: Clock
   readonly log: Log
   readonly random: () => number
@@ -65,7 +72,8 @@ export class GossipShell {
   static async open(options: GossipShellOptions, deps: GossipShellDeps): Promise<GossipShell> {
     const shell = new GossipShell(options, deps)
     const { bindAddress, bindPort, profile, security } = options
-    shell.#streams = await openStreams(
+    const { sockets = { openStreams, openDatagrams } } = deps
+    shell.#streams = await sockets.openStreams(
       bindAddress,
       bindPort,
       profile.tcpTimeoutMs,
@@ -75,7 +83,7 @@ export class GossipShell {
       },
       (reason) => shell.node.stats.countDrop(reason),
     )
-    shell.#datagrams = await openDatagrams(
+    shell.#datagrams = await sockets.openDatagrams(
       bindAddress,
       bindPort,
       deps.log,

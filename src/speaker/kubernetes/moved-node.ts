@@ -2,12 +2,8 @@
  * Notices that the node has got another address since the start of this speaker. Its sockets and its environment keep
  * the old one; a new container gets the new one.
  */
-import { listInterfaceAddresses } from '../../adapters/sockets/interface-addresses.ts'
 import type { Node } from '../../core/config/model.ts'
 import { formatIp } from '../../core/net/ip.ts'
-
-const listLocalAddresses = (): ReadonlySet<string> =>
-  new Set(listInterfaceAddresses().map(({ address }) => formatIp(address)))
 
 /**
  * `bindAddress`: of the gossip sockets. The returned function returns the new address once; undefined while the old one exists,
@@ -15,7 +11,7 @@ const listLocalAddresses = (): ReadonlySet<string> =>
  */
 export function newAddressFinder(
   bindAddress: string,
-  listLocal = listLocalAddresses,
+  listLocal: () => ReadonlySet<string>,
 ): (node: Pick<Node, 'addresses'> | undefined) => string | undefined {
   /** The change has been reported, or no interface had the address at the start. */
   let isDone = !listLocal().has(bindAddress)

@@ -110,8 +110,8 @@ export async function startThreads(options: ThreadOptions): Promise<Threads> {
 }
 
 /** Matches the acknowledgements of changes. */
-function connectGossip(
-  gossip: GossipThread,
+export function connectGossip(
+  gossip: Pick<GossipThread, 'send' | 'onMessage'>,
 ): Pick<Threads, 'toGossip' | 'applyCandidates' | 'onGossip'> {
   /** Resolvers of the `candidates` that have not been acknowledged, oldest first. */
   const unacknowledged: (() => void)[] = []

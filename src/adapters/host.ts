@@ -1,0 +1,17 @@
+/** What the main thread of a speaker needs from its node. A simulation passes another one. */
+import { connectionFilter } from './http/connection-filter.ts'
+import { fetchProxyMode } from './http/fetch-proxy-mode.ts'
+import { readFileIfExists } from './program-flags.ts'
+import { listInterfaceAddresses } from './sockets/interface-addresses.ts'
+import { probeTcpPort } from './sockets/tcp-port-probe.ts'
+
+export const systemHost = {
+  connectionFilter,
+  fetchProxyMode,
+  listInterfaceAddresses,
+  probeTcpPort,
+  /** Returns '' if the file is missing. */
+  readFile: (file: string): string => readFileIfExists(file)?.toString() ?? '',
+}
+
+export type Host = Readonly<typeof systemHost>
