@@ -5,7 +5,13 @@ import { flushPromises } from '../fakes/clock.ts'
 
 export class SimulatedClock implements Clock {
   readonly #timers = new Timers()
+  readonly #flush: () => Promise<void>
   #now = 0
+
+  /** `flush`: runs all that is ready before time goes on. */
+  constructor(flush = flushPromises) {
+    this.#flush = flush
+  }
 
   now(): number {
     return this.#now
@@ -18,7 +24,7 @@ export class SimulatedClock implements Clock {
   async advance(ms: number): Promise<void> {
     const end = this.#now + ms
     for (;;) {
-      await flushPromises()
+      await this.#flush()
       const next = this.#timers.next()
       if (next === undefined || next > end) break
       this.#now = Math.max(this.#now, next)

@@ -8,7 +8,7 @@ import { runController } from '../../src/controller/run.ts'
 import type { ControllerDeps } from '../../src/controller/run.ts'
 import type { Clock } from '../../src/ports/clock.ts'
 import type { Cluster } from '../../src/ports/cluster.ts'
-import type { MemoryLog } from './memory-log.ts'
+import type { Log } from '../../src/ports/log.ts'
 
 /** Options of the manifest, without ports. */
 const OPTIONS: ControllerOptions = {
@@ -30,8 +30,8 @@ interface Overrides extends Partial<Pick<ControllerDeps, 'clientWithTimeout' | '
   readonly options?: Partial<ControllerOptions>
 }
 
-export function startController(
-  base: { readonly cluster: Cluster; readonly clock: Clock; readonly log: MemoryLog },
+export function startController<L extends Log>(
+  base: { readonly cluster: Cluster; readonly clock: Clock; readonly log: L },
   { clientWithTimeout = () => base.cluster, identity = 'test', options: changes }: Overrides = {},
 ) {
   const { cluster, clock, log } = base

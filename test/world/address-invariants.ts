@@ -1,0 +1,104 @@
+/** Which Service has which address (docs/addresses.md). */
+import { IP_ADDRESS_POOLS } from '../../src/ports/resources.ts'
+import { ALL_ADDRESSES, EXTRA_POOL, NAMESPACE, familiesOf, familyOf, poolsOf } from './objects.ts'
+import { holdersOf, listOf, poolOf, wasEdited } from './observation.ts'
+import type { Evidence, Invariant, Observation } from './observation.ts'
+
+/** Returns the addresses that nothing can hold. A pool that has ever retained addresses may hold any. */
+function findFree({ world, now, earlier }: Evidence): string[] {
+  const steps = [...earlier, now].flatMap((it) => it.steps)
+  const mayRetain =
+    steps.some((it) => it.do === 'pools' && it.retain) && steps.some((it) => it.do === 'delete')
+  if (mayRetain) return []
+  return Object.values(now.pools)
+    .flat()
+    .filter((ip) => holdersOf(now, ip).length === 0 && !world.foreign.has(ip))
+}
+
+/** Returns whether a pool has contained the address all the time since the previous observation. */
+export const stayedInPools = ({ steps }: Observation, ip: string): boolean =>
+  steps.every((it) => it.do !== 'pools' || Object.values(poolsOf(it.layout)).flat().includes(ip))
+
+export const ADDRESS_INVARIANTS = {
+  *'a Service has as many addresses as it asks for, if they are free'(evidence) {
+    const { now } = evidence
+    const free = findFree(evidence)
+    for (const { name, options, ips } of now.services) {
+      const wanted = options.sharingKey === undefined ? (options.count ?? 1) : 1
+      const isUnbound = options.ip === undefined && options.pool === undefined
+      const usual = free.filter((ip) => poolOf(now, ip) !== EXTRA_POOL)
+      const families = familiesOf(options)
+      const canStart = families.every((family) => usual.some((ip) => familyOf(ip) === family))
+      if (ips.length === 0 && isUnbound && canStart) yield `${name} has none`
+      for (const family of families) {
+        const own = ips.filter((ip) => familyOf(ip) === family)
+        const [first] = own
+        if (own.length > wanted) yield `too many: ${name} has ${listOf(own)}`
+        if (first === undefined || own.length >= wanted || !isUnbound) continue
+        const pools = new Set(own.map((ip) => poolOf(now, ip)))
+        const more = free.filter((ip) => familyOf(ip) === family && pools.has(poolOf(now, ip)))
+        if (pools.size === 1 && more.length > 0) yield `too few: ${name} has ${listOf(own)}`
+      }
+    }
+  },
+
+  *'a Service has the address that it requests, if that is free'(evidence) {
+    const free = findFree(evidence)
+    for (const { name, options, ips } of evidence.now.services) {
+      const { ip, pool, families } = options
+      if (ip === undefined || pool !== undefined || families !== undefined) continue
+      if (free.includes(ip)) yield `${name} has ${listOf(ips)}, not ${ip}`
+    }
+  },
+
+  *'each address is in a pool, and only Services with the same key share one'({ now }) {
+    for (const ip of ALL_ADDRESSES) {
+      const holders = holdersOf(now, ip)
+      const names = listOf(holders.map(({ name }) => name))
+      if (holders.length > 0 && poolOf(now, ip) === undefined) yield `${names} has ${ip}`
+      const keys = new Set(holders.map(({ name, options }) => options.sharingKey ?? name))
+      if (keys.size > 1) yield `${names} share ${ip}`
+    }
+  },
+
+  *'a Service keeps its addresses'({ world, now, earlier }) {
+    for (const { name, options, ips } of earlier.at(-1)?.services ?? []) {
+      // It may wait for what it requests, or have to leave an address to a Service that has changed.
+      if (options.ip ?? options.pool ?? options.sharingKey) continue
+      if (wasEdited(now, name) || !ips.every((ip) => stayedInPools(now, ip))) continue
+      const lost = ips.filter((ip) => !world.addressesOf(name).includes(ip))
+      if (lost.length > 0) yield `${name} has lost ${listOf(lost)}`
+    }
+  },
+
+  *'no other Service gets a retained address'({ now, earlier }) {
+    const before = earlier.at(-1)
+    if (!before?.retains || now.steps.some((it) => it.do === 'pools')) return
+    for (const { name, options, ips } of before.services) {
+      const first = now.steps.find((it) => 'name' in it && it.name === name && it.do !== 'scale')
+      const isBack = now.steps.some((it) => it.do === 'apply' && it.name === name)
+      if (first?.do !== 'delete' || isBack || options.sharingKey) continue
+      for (const ip of ips) {
+        const others = holdersOf(now, ip).filter((it) => it.options.ip !== ip)
+        if (others.length > 0) yield `${listOf(others.map((it) => it.name))} has ${ip} of ${name}`
+      }
+    }
+  },
+
+  *'no Service takes the address of another host'({ world, now }) {
+    for (const ip of world.foreign) {
+      const nodes = now.answering.get(ip) ?? []
+      if (nodes.length > 0) yield `${listOf(nodes)} answers for ${ip}`
+    }
+  },
+
+  *'the status of a pool counts its assigned addresses'({ world, now }) {
+    for (const [name, ips] of Object.entries(now.pools)) {
+      const status = world.objects(IP_ADDRESS_POOLS).get(`${NAMESPACE}/${name}`)?.['status']
+      const { assignedIPv4 = 0, assignedIPv6 = 0 } = (status ?? {}) as Record<string, number>
+      const used = ips.filter((ip) => holdersOf(now, ip).length > 0).length
+      const counted = assignedIPv4 + assignedIPv6
+      if (counted !== used) yield `${name} counts ${counted} of ${used}`
+    }
+  },
+} satisfies Record<string, Invariant>

@@ -1,0 +1,131 @@
+/**
+ * The API server as one program sees it. Requests, answers and each watch have their own delays, so a watch event can overtake
+ * the answer to the write that caused it. The stores are those of the product.
+ */
+import { ReflectorStore } from '../../src/adapters/kubernetes/reflector-store.ts'
+import type { Random } from '../../src/core/random.ts'
+import type { Clock } from '../../src/ports/clock.ts'
+import { ApiError, interceptRequests } from '../../src/ports/cluster.ts'
+import type { Cluster, KubeObject, RequestClient, SendRequest } from '../../src/ports/cluster.ts'
+import type { FakeCluster } from '../fakes/cluster.ts'
+import type { Process } from './process.ts'
+
+const DEFAULT_TIMEOUT_MS = 10_000
+/** TCP repeats what a cut cable has lost. */
+const RETRANSMIT_MS = 1000
+
+export interface ApiQuality {
+  /** Of each way. */
+  readonly maxDelayMs: number
+  /** Share of requests that have their effect, but get no answer. */
+  readonly loss: number
+}
+
+export const HEALTHY_API: ApiQuality = { maxDelayMs: 10, loss: 0 }
+
+export interface ApiClientDeps {
+  readonly cluster: FakeCluster
+  readonly clock: Clock
+  readonly process: Process
+  readonly random: Random
+  readonly getQuality: () => ApiQuality
+  readonly isConnected: () => boolean
+  /** Takes a text such as `patch services`. */
+  readonly onRequest: (request: string) => void
+}
+
+export interface ApiClient {
+  readonly cluster: Cluster
+  readonly clientWithTimeout: (ms: number) => RequestClient
+}
+
+export function connectToApi(deps: ApiClientDeps): ApiClient {
+  const clientWithTimeout = (ms: number) =>
+    interceptRequests((send, verb, { plural }) => {
+      deps.onRequest(`${verb} ${plural}`)
+      return request(deps, send, ms)
+    })
+  const watch: Cluster['watch'] = (...args) => startWatch(deps, ...args)
+  return { cluster: { ...clientWithTimeout(DEFAULT_TIMEOUT_MS), watch }, clientWithTimeout }
+}
+
+const drawDelay = ({ random, getQuality }: ApiClientDeps): number =>
+  1 + random() * getQuality().maxDelayMs
+
+/** No program may share an object with the server. */
+const copy = <T>(value: T): T =>
+  value === undefined ? value : (JSON.parse(JSON.stringify(value)) as T)
+
+function request<T>(deps: ApiClientDeps, send: SendRequest<T>, timeoutMs: number): Promise<T> {
+  const { cluster, clock, process, random, getQuality, isConnected } = deps
+  return new Promise((resolve, reject) => {
+    if (process.ended.aborted) return
+    const timer = process.after(timeoutMs, () => reject(new ApiError(0, '', 'response timeout')))
+    const answer = (settle: () => void) => {
+      if (!isConnected() || random() < getQuality().loss) return
+      process.deliver(drawDelay(deps), () => {
+        timer.cancel()
+        settle()
+      })
+    }
+    if (!isConnected()) return
+    clock.after(drawDelay(deps), () => {
+      send(cluster).then(
+        (result) => answer(() => resolve(copy(result))),
+        (error: Error) => answer(() => reject(error)),
+      )
+    })
+  })
+}
+
+function startWatch(
+  deps: ApiClientDeps,
+  ...[resource, { store: toStored, ...scope }, onChange, signal]: Parameters<Cluster['watch']>
+): ReflectorStore {
+  const store = new ReflectorStore(resource, onChange, toStored)
+  let connection = new AbortController()
+  const list = () => {
+    connection.abort()
+    connection = new AbortController()
+    const ended = AbortSignal.any([connection.signal, signal, deps.process.ended])
+    if (ended.aborted) return
+    const send = openStream(deps, ended)
+    store.beginList()
+    const items: KubeObject[] = []
+    deps.cluster.watch(
+      resource,
+      scope,
+      (change, { synced }) => {
+        if (change.kind === 'synced') return send(() => store.replace(items, 'listed'))
+        const object = copy(change.object)
+        if (!synced) return void items.push(object)
+        const type = change.kind === 'delete' ? 'DELETED' : 'MODIFIED'
+        send(() => store.apply({ type, object }))
+      },
+      ended,
+    )
+  }
+  store.interrupt = list
+  list()
+  return store
+}
+
+/** Returns a function that delivers late, but in order. */
+function openStream(deps: ApiClientDeps, ended: AbortSignal): (receive: () => void) => void {
+  const { process, isConnected } = deps
+  const queue: { readonly at: number; readonly receive: () => void }[] = []
+  const deliverNext = () => {
+    const [first] = queue
+    if (!first || ended.aborted) return
+    if (!isConnected()) return void process.deliver(RETRANSMIT_MS, deliverNext)
+    process.deliver(Math.max(0, first.at - process.now()), () => {
+      if (!ended.aborted) first.receive()
+      queue.shift()
+      deliverNext()
+    })
+  }
+  return (receive) => {
+    queue.push({ at: process.now() + drawDelay(deps), receive })
+    if (queue.length === 1) deliverNext()
+  }
+}

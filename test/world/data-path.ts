@@ -1,0 +1,105 @@
+/** The connection filter of a node and its elements in the kernel, as data. They outlast the speaker, and expire. */
+import type { ConnectionFilter } from '../../src/adapters/http/connection-filter.ts'
+import type { AllNodesAddress, ForwardingTable } from '../../src/core/data-path/forwarding-table.ts'
+import { OWN_LIFETIME_S } from '../../src/core/data-path/own-addresses.ts'
+import type { OwnAddresses } from '../../src/core/data-path/own-addresses.ts'
+import type { StoredRoutes } from '../../src/core/data-path/stored-routes.ts'
+import { LIFETIME_S } from '../../src/core/data-path/tables.ts'
+import type { Process } from './process.ts'
+
+/** Time that `nft` takes. */
+const WRITE_MS = 20
+const REQUEST_TIMEOUT_MS = 5000
+
+interface Expiring<T> {
+  readonly value: T
+  readonly until: number
+}
+
+const expiring = <T>(value: T, lifetimeS: number): Expiring<T> => ({
+  value,
+  until: performance.now() + lifetimeS * 1000,
+})
+
+const unexpired = <T>(it: Expiring<T> | undefined): T | undefined =>
+  it && performance.now() < it.until ? it.value : undefined
+
+export class DataPath {
+  /** The connection filter answers nothing before this time. */
+  pausedUntil = 0
+  #table: Expiring<ForwardingTable> | undefined
+  #own: Expiring<OwnAddresses> | undefined
+
+  get table(): ForwardingTable | undefined {
+    return unexpired(this.#table)
+  }
+
+  get own(): OwnAddresses | undefined {
+    return unexpired(this.#own)
+  }
+
+  clear(): void {
+    this.#table = this.#own = undefined
+  }
+
+  /** Returns the address of the node to which this one passes the packets of a bucket; undefined: it keeps them. */
+  findServer(ip: string, bucket: number): string | undefined {
+    const shared = this.table?.allNodes.find((it) => it.ip === ip)
+    return shared && nodeOf(shared, shared.current, bucket)
+  }
+
+  /** Returns the addresses of the nodes that this one asks about an unknown connection. */
+  findPrevious(ip: string, bucket: number): readonly string[] {
+    const shared = this.table?.allNodes.find((it) => it.ip === ip)
+    if (shared) return previousOf(shared, bucket)
+    return this.table?.routes.find((it) => it.ip === ip)?.nodes ?? []
+  }
+
+  /** Returns whether a packet that the node with this MAC asks about goes back to it. */
+  returnsTo(mac: string): boolean {
+    return this.table?.nodes.some((it) => it.mac === mac) ?? false
+  }
+
+  /** `reaches`: whether the network carries packets to the node with this address. */
+  connect(process: Process, reaches: (address: string) => boolean): ConnectionFilter {
+    const request = <T>(work: () => T) =>
+      new Promise<T>((resolve, reject) => {
+        const ms = Math.max(0, this.pausedUntil - process.now()) + WRITE_MS
+        if (ms > REQUEST_TIMEOUT_MS) {
+          process.after(REQUEST_TIMEOUT_MS, () => reject(new Error('request timeout')))
+        } else process.after(ms, () => resolve(work()))
+      })
+    return {
+      setTable: (table) => request(() => void (this.#table = expiring(table, LIFETIME_S))),
+      removeTable: () => request(() => void (this.#table = undefined)),
+      setOwnAddresses: (own) => request(() => void (this.#own = expiring(own, OWN_LIFETIME_S))),
+      fetchRoutes: () => request(() => this.#readRoutes()),
+      testNodes: (addresses) => request(() => addresses.filter(reaches)),
+      setAddresses: () => request(() => 0),
+      countConnections: () => request(() => 0),
+    }
+  }
+
+  #readRoutes(): StoredRoutes {
+    const { routes = [], allNodes = [] } = this.table ?? {}
+    const previous: Record<string, readonly string[]> = {}
+    const buckets: Record<string, string> = {}
+    for (const { ip, nodes } of routes) if (nodes.length > 0) previous[ip] = nodes
+    for (const shared of allNodes) {
+      for (const bucket of shared.current.keys()) {
+        const key = `${shared.ip} ${bucket}`
+        const nodes = previousOf(shared, bucket)
+        const server = nodeOf(shared, shared.current, bucket)
+        if (nodes.length > 0) previous[key] = nodes
+        if (server !== undefined) buckets[key] = server
+      }
+    }
+    return { previous, buckets }
+  }
+}
+
+const nodeOf = ({ nodes }: AllNodesAddress, numbers: readonly number[], bucket: number) =>
+  nodes[(numbers[bucket] ?? 0) - 1]
+
+const previousOf = (shared: AllNodesAddress, bucket: number): string[] =>
+  shared.previous.flatMap((numbers) => nodeOf(shared, numbers, bucket) ?? [])

@@ -1,0 +1,141 @@
+/** Which node answers for an address, and what the kernels have (docs/layer2.md, docs/data-path.md). */
+import { stayedInPools } from './address-invariants.ts'
+import { ALL_ADDRESSES, EXTRA_POOL, familyOf, podAddress } from './objects.ts'
+import { hasStep, holdersOf, listOf, ownersOf, poolOf, wasEdited } from './observation.ts'
+import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
+
+/** Connections may be open for 10 minutes, and the speaker writes its table once a minute. */
+const MAX_ALL_NODES_LINGER_MS = 13 * 60_000
+
+function findEligible({ world }: Evidence, { options, pods }: ObservedService): string[] {
+  const nodes = options.local || pods.length === 0 ? pods : world.nodes.map(({ name }) => name)
+  return nodes.filter((node) => node !== world.users.drained)
+}
+
+function isOnAllNodes({ world, now }: Evidence, { options }: ObservedService, ip: string): boolean {
+  return options.allNodes ?? (world.users.advertisesAllNodes && poolOf(now, ip) === EXTRA_POOL)
+}
+
+/** Returns whether the Service has had these pods all the time since the previous observation. */
+const keptPods = ({ steps }: Observation, { name, pods }: ObservedService): boolean =>
+  steps.every(
+    (it) => it.do !== 'scale' || it.name !== name || pods.every((pod) => it.pods.includes(pod)),
+  )
+
+/** Returns the Services of the previous observation that have only got more pods, and have had their addresses alone. */
+export function findUndisturbed({ now, earlier }: Evidence): ObservedService[] {
+  return (earlier.at(-1)?.services ?? []).filter((before) => {
+    const { name, options, ips } = before
+    const after = now.services.find((it) => it.name === name)
+    if (wasEdited(now, name) || options.sharingKey || !keptPods(now, before)) return false
+    return ips.every((ip) => stayedInPools(now, ip) && after?.ips.includes(ip))
+  })
+}
+
+export const NODE_INVARIANTS = {
+  *'exactly one eligible node answers for an address, and none for a free one'(evidence) {
+    const { world, now } = evidence
+    for (const ip of ALL_ADDRESSES) {
+      if (world.foreign.has(ip)) continue
+      const eligible = holdersOf(now, ip).flatMap((it) => findEligible(evidence, it))
+      const nodes = now.answering.get(ip) ?? []
+      const isRight =
+        nodes.length === Math.min(1, eligible.length) && nodes.every((it) => eligible.includes(it))
+      if (!isRight) yield `${listOf(nodes)} answers for ${ip}; eligible: ${listOf(eligible)}`
+    }
+  },
+
+  *'the neighbor table of the client names the owner'({ world, now }) {
+    for (const [ip, [owner]] of now.answering) {
+      const cached = now.cached.get(ip)
+      if (owner && cached !== owner && !world.foreign.has(ip))
+        yield `${ip}: ${cached}, not ${owner}`
+    }
+  },
+
+  *'ServiceL2Status names the owners'({ now }) {
+    for (const service of now.services) {
+      const [reported, owners] = [listOf(service.reported), listOf(ownersOf(now, service))]
+      if (service.pods.length > 0 && reported !== owners)
+        yield `${service.name}: ${reported}, not ${owners}`
+    }
+  },
+
+  *'the home node is the owner'({ now }) {
+    for (const service of now.services) {
+      // One of several addresses returns to its home node.
+      if (service.options.count !== undefined || service.reported.length === 0) continue
+      const [homes, owners] = [listOf(service.homes), listOf(ownersOf(now, service))]
+      if (homes !== owners) yield `${service.name}: ${homes}, not ${owners}`
+    }
+  },
+
+  *'no address moves without a cause'(evidence) {
+    const { now, earlier } = evidence
+    if (hasStep(now, 'drain', 'kill', 'pause', 'replaceSpeakers', 'cut', 'reboot')) return
+    for (const { name, options, ips } of findUndisturbed(evidence)) {
+      // Several addresses spread over new nodes.
+      if (options.count !== undefined) continue
+      for (const ip of ips) {
+        const [from] = earlier.at(-1)?.answering.get(ip) ?? []
+        const [to] = now.answering.get(ip) ?? []
+        if (from && to && from !== to) yield `${ip} of ${name}: from ${from} to ${to}`
+      }
+    }
+  },
+
+  *'a node answers pings to exactly its addresses'({ world, now }) {
+    for (const { name, dataPath } of world.nodes) {
+      const owned = listOf(ALL_ADDRESSES.filter((ip) => now.answering.get(ip)?.includes(name)))
+      const inKernel = listOf(dataPath.own?.addresses ?? [])
+      if (owned !== inKernel) yield `${name}: ${inKernel}, not ${owned}`
+    }
+  },
+
+  *'egress has the address of the Service'(evidence) {
+    const { world, now } = evidence
+    for (const { name: node, dataPath } of world.nodes) {
+      const expected = now.services.flatMap((service) => {
+        const { id, options, pods, ips } = service
+        if (!options.egress || !pods.includes(node)) return []
+        if (ips.some((ip) => isOnAllNodes(evidence, service, ip))) return []
+        const owned = ips.filter((ip) => now.answering.get(ip)?.includes(node))
+        return owned.map((ip) => podAddress(id, node, familyOf(ip)))
+      })
+      const inKernel = listOf(dataPath.own?.egress.map(({ pod }) => pod) ?? [])
+      if (inKernel !== listOf(expected)) yield `${node}: ${inKernel}, not ${listOf(expected)}`
+    }
+  },
+
+  *'the nodes with pods serve an all-nodes address'(evidence) {
+    const { world, now } = evidence
+    for (const service of now.services.filter(({ options }) => !options.sharingKey)) {
+      const expected = findEligible(evidence, service).filter((it) => service.pods.includes(it))
+      for (const ip of service.ips.filter((ip) => isOnAllNodes(evidence, service, ip))) {
+        const owner = world.nodes.find(({ name }) => now.answering.get(ip)?.includes(name))
+        if (!owner || expected.length === 0) continue
+        const shared = owner.dataPath.table?.allNodes.find((it) => it.ip === ip)
+        const servers = (shared?.current ?? [0]).map((number) => {
+          const address = shared?.nodes[number - 1] ?? ''
+          return (world.nodes.find((it) => it.addresses.includes(address)) ?? owner).name
+        })
+        if (listOf(servers) !== listOf(expected))
+          yield `${ip}: ${listOf(servers)}, not ${listOf(expected)}`
+      }
+    }
+  },
+
+  *'the buckets of an address leave the kernel when all-nodes is off'(evidence) {
+    const { world, now } = evidence
+    const lastStepAt = world.journal.findLast(
+      (it) => it.kind === 'step' && !/wait|check/.test(it.text),
+    )?.at
+    if (now.at - (lastStepAt ?? 0) < MAX_ALL_NODES_LINGER_MS) return
+    for (const { name, dataPath } of world.nodes) {
+      for (const { ip } of dataPath.table?.allNodes ?? []) {
+        const isOn = holdersOf(now, ip).some((it) => isOnAllNodes(evidence, it, ip))
+        if (!isOn) yield `${name} has those of ${ip}`
+      }
+    }
+  },
+} satisfies Record<string, Invariant>

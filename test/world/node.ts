@@ -1,0 +1,158 @@
+/** The kernel of a node: one interface, the sockets of the speaker, and its part of the data path. */
+import type { Host } from '../../src/adapters/host.ts'
+import type { ReceivedFrame } from '../../src/adapters/sockets/af-packet.ts'
+import { networkOf, formatIp } from '../../src/core/net/ip.ts'
+import { IFF, LinkTable } from '../../src/core/net/links.ts'
+import type { Mac } from '../../src/core/net/mac.ts'
+import { toDataView } from '../../src/core/wire/ethernet.ts'
+import type { FrameSocket, FrameSockets, Kernel } from '../../src/speaker/packet-thread/kernel.ts'
+import type { Readable } from '../../src/speaker/packet-thread/packet-loop.ts'
+import { ip, mac } from '../fakes/segment.ts'
+import { DataPath } from './data-path.ts'
+import type { GossipListener } from './gossip-sockets.ts'
+import type { Process } from './process.ts'
+import type { Frame, Port, Segment } from './segment.ts'
+
+const INTERFACE = { index: 2, name: 'eth0' }
+const PREFIX_LENGTH = { 4: 24, 6: 64 }
+
+export interface NodeDeps {
+  readonly segment: Segment
+  /** All nodes. */
+  readonly nodes: readonly Node[]
+  /** Returns whether kube-proxy has an endpoint for the address. */
+  readonly isProxied: (address: string) => boolean
+}
+
+export class Node implements Port {
+  readonly name: string
+  readonly mac: Mac
+  /** That of gossip. */
+  readonly address: string
+  readonly addresses: readonly string[]
+  readonly dataPath = new DataPath()
+  gossip: GossipListener = {}
+  readonly #deps: NodeDeps
+  readonly #links = new LinkTable()
+  /** Number of faults that keep the node from the segment. */
+  #cuts = 0
+  #onFrame: ((frame: Frame) => void) | undefined
+  #onLinks: (() => void) | undefined
+
+  constructor(number: number, deps: NodeDeps) {
+    this.name = `w${number}`
+    this.mac = mac(number.toString(16).padStart(2, '0'))
+    this.address = `10.0.0.${number}`
+    this.addresses = [this.address, `fd00::${number}`]
+    this.#deps = deps
+    this.#setCarrier(true)
+    for (const own of [...this.addresses, `fe80::${number}`].map(ip)) {
+      const prefixLength = PREFIX_LENGTH[own.family]
+      const address = { index: INTERFACE.index, ip: own, prefixLength, flags: 0 }
+      this.#links.apply({ kind: 'address', address })
+    }
+    deps.segment.attach(this)
+  }
+
+  get isConnected(): boolean {
+    return this.#cuts === 0
+  }
+
+  /** Returns a function that ends the fault. `keepsCarrier`: the fault is behind the switch port. */
+  cut(keepsCarrier: boolean): () => void {
+    this.#cuts++
+    if (!keepsCarrier) this.#setCarrier(false)
+    return () => {
+      if (--this.#cuts === 0) this.#setCarrier(true)
+    }
+  }
+
+  receive(frame: Frame): void {
+    this.#deps.segment.answer(this, this.addresses, frame)
+    this.#onFrame?.(frame)
+  }
+
+  /** Opens the sockets of a packet thread. `wake`: takes which of them has something to read. */
+  openKernel(process: Process, wake: (what?: keyof Readable) => void): Kernel {
+    const queues: Record<keyof FrameSockets, ReceivedFrame[]> = {
+      arpRequests: [],
+      solicitations: [],
+      arpReplies: [],
+      advertisements: [],
+    }
+    this.#onLinks = () => wake('links')
+    this.#onFrame = (frame) => {
+      if (process.ended.aborted) return
+      const isReply = !frame.isRequest && frame.destination !== undefined
+      if (frame.family === 4) queues[isReply ? 'arpReplies' : 'arpRequests'].push(received(frame))
+      else queues[isReply ? 'advertisements' : 'solicitations'].push(received(frame))
+      wake(isReply ? 'replies' : undefined)
+    }
+    const open = (queue: ReceivedFrame[]): FrameSocket => ({
+      receive: () => queue.shift(),
+      takeDropCount: () => 0,
+      send: (_, bytes) => {
+        this.#deps.segment.send(this, bytes)
+        return 0
+      },
+    })
+    const { isProxied } = this.#deps
+    return {
+      sockets: {
+        arpRequests: open(queues.arpRequests),
+        solicitations: open(queues.solicitations),
+        arpReplies: open(queues.arpReplies),
+        advertisements: open(queues.advertisements),
+      },
+      links: { table: this.#links, update: () => true },
+      forwardingTests: {
+        findNeighbor: () => undefined,
+        connect: (to) => ({
+          isAnswered: () => isProxied(formatIp(to)),
+          isRefused: () => false,
+          isQueued: () => false,
+          close: () => undefined,
+        }),
+      },
+    }
+  }
+
+  /** Returns the node as the main thread of a speaker sees it. */
+  openHost(process: Process): Host {
+    const later = <T>(ms: number, result: () => T) =>
+      new Promise<T>((resolve) => process.after(ms, () => resolve(result())))
+    const reaches = (address: string) =>
+      this.isConnected &&
+      this.#deps.nodes.some((it) => it.isConnected && it.addresses.includes(address))
+    return {
+      connectionFilter: () => this.dataPath.connect(process, reaches),
+      fetchProxyMode: () => later(1, () => ({ mode: 'nftables' })),
+      probeTcpPort: (address, _, timeoutMs) =>
+        reaches(address) ? later(1, () => 'open') : later(timeoutMs, () => 'silent'),
+      readFile: () => '',
+      listInterfaceAddresses: () =>
+        this.addresses.map(ip).map((address) => {
+          const { family, value: first } = networkOf(address, PREFIX_LENGTH[address.family])
+          const last = first + (family === 4 ? 255n : 2n ** 64n - 1n)
+          return { name: INTERFACE.name, address, subnet: { family, first, last } }
+        }),
+    }
+  }
+
+  #setCarrier(isUp: boolean): void {
+    const flags = IFF.up | IFF.broadcast | (isUp ? IFF.running | IFF.lowerUp : 0)
+    this.#links.apply({ kind: 'link', link: { ...INTERFACE, mac: this.mac, flags, master: 0 } })
+    this.#onLinks?.()
+  }
+}
+
+const received = ({ bytes }: Frame): ReceivedFrame => ({
+  bytes,
+  view: toDataView(bytes),
+  length: bytes.length,
+  ifindex: INTERFACE.index,
+  outgoing: false,
+  otherHost: false,
+  truncated: false,
+  receivedAtMs: Date.now(),
+})

@@ -1,0 +1,64 @@
+/** A process that can be paused and killed. All its timers and inputs go through it. */
+import type { Clock } from '../../src/ports/clock.ts'
+
+export class Process implements Clock {
+  readonly #clock: Clock
+  readonly #killed = new AbortController()
+  /** Work that has arrived during a pause; undefined: it runs. */
+  #backlog: (() => void)[] | undefined
+  #resumesAt = 0
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Aborts when the process ends: the kernel closes its sockets. */
+  get ended(): AbortSignal {
+    return this.#killed.signal
+  }
+
+  now(): number {
+    return this.#clock.now()
+  }
+
+  /** As in Node.js, a timer takes at least 1 ms. */
+  after(ms: number, fire: () => void): { cancel(): void } {
+    let isCancelled = false
+    const timer = this.deliver(Math.max(1, ms), () => {
+      if (!isCancelled) fire()
+    })
+    return {
+      cancel() {
+        isCancelled = true
+        timer.cancel()
+      },
+    }
+  }
+
+  /** Gives the process an input after `ms`. */
+  deliver(ms: number, work: () => void): { cancel(): void } {
+    return this.#clock.after(ms, () => this.run(work))
+  }
+
+  /** Runs the work now, after the pause, or never. */
+  run(work: () => void): void {
+    if (this.ended.aborted) return
+    if (this.#backlog) this.#backlog.push(work)
+    else work()
+  }
+
+  pause(ms: number): void {
+    this.#backlog ??= []
+    const resumesAt = (this.#resumesAt = Math.max(this.#resumesAt, this.now() + ms))
+    this.#clock.after(resumesAt - this.now(), () => {
+      if (resumesAt !== this.#resumesAt) return
+      const backlog = this.#backlog ?? []
+      this.#backlog = undefined
+      for (const work of backlog) this.run(work)
+    })
+  }
+
+  kill(): void {
+    this.#killed.abort()
+  }
+}

@@ -1,0 +1,45 @@
+/**
+ * Simulated time for the whole process. The product reads the time directly where a port would cost time for each frame, or
+ * where it only writes a timestamp. So a run replaces these globals, and restores them at its end.
+ */
+import { SimulatedClock } from '../bench/simulated-clock.ts'
+
+const START = Date.UTC(2026, 0)
+
+/** One run at a time: nothing else may run in this process meanwhile. */
+export async function withSimulatedTime<T>(
+  work: (clock: SimulatedClock) => Promise<T>,
+): Promise<T> {
+  const real = { Date, setImmediate }
+  const immediates: (() => void)[] = []
+  const clock = new SimulatedClock(async () => {
+    await flushMicrotasks()
+    while (immediates.length > 0) {
+      for (const callback of immediates.splice(0)) callback()
+      await flushMicrotasks()
+    }
+  })
+  const unixMs = () => START + Math.floor(clock.now())
+  class SimulatedDate extends real.Date {
+    static override now = unixMs
+    constructor(time: number | string = unixMs()) {
+      super(time)
+    }
+  }
+  const simulated = {
+    Date: SimulatedDate,
+    setImmediate: (callback: () => void) => void immediates.push(callback),
+  }
+  Object.assign(globalThis, simulated)
+  performance.now = () => clock.now()
+  try {
+    return await work(clock)
+  } finally {
+    Object.assign(globalThis, real)
+    Reflect.deleteProperty(performance, 'now')
+  }
+}
+
+/** Node.js runs the next tick after the last microtask. That costs no system call, unlike a turn of the event loop. */
+const flushMicrotasks = (): Promise<void> =>
+  new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)))

@@ -1,0 +1,182 @@
+/** A cluster with two real controllers and a real speaker on each node, and all that is around them. */
+import { formatMac } from '../../src/core/net/mac.ts'
+import type { Random } from '../../src/core/random.ts'
+import { crc32 } from '../../src/core/wire/crc32.ts'
+import { ifFound } from '../../src/ports/cluster.ts'
+import type { KubeObject, Resource, Store } from '../../src/ports/cluster.ts'
+import { logTo } from '../../src/ports/log.ts'
+import type { LogLevel } from '../../src/ports/log.ts'
+import * as kinds from '../../src/ports/resources.ts'
+import type { SimulatedClock } from '../bench/simulated-clock.ts'
+import { FakeCluster } from '../fakes/cluster.ts'
+import { startController } from '../fakes/running-controller.ts'
+import { seeded } from '../sim/seeded.ts'
+import { HEALTHY_API, connectToApi } from './api-client.ts'
+import { openGossipSockets } from './gossip-sockets.ts'
+import { Node } from './node.ts'
+import { NAMESPACE, USER_NAMESPACES } from './objects.ts'
+import { Replica } from './pod.ts'
+import type { ReplicaDeps } from './pod.ts'
+import type { Process } from './process.ts'
+import { PlainHost, Segment } from './segment.ts'
+import { startSpeaker } from './speaker.ts'
+import { Users } from './users.ts'
+
+const GARBAGE_DELAY_MS = 200
+
+/** Something that a program has done, or a step. */
+export interface JournalEntry {
+  readonly at: number
+  readonly source: string
+  readonly kind: LogLevel | 'request' | 'step'
+  readonly text: string
+}
+
+export class World {
+  readonly clock: SimulatedClock
+  readonly cluster = new FakeCluster()
+  readonly users = new Users(this.cluster)
+  readonly journal: JournalEntry[] = []
+  readonly segment: Segment
+  readonly client: PlainHost
+  readonly nodes: Node[] = []
+  readonly speakers: Replica[] = []
+  readonly controllers: Replica[] = []
+  /** Addresses of hosts outside of the cluster. */
+  readonly foreign = new Set<string>()
+  apiQuality = HEALTHY_API
+  readonly #seed: number
+  readonly #stores = new Map<Resource, Store>()
+  #processCount = 0
+
+  constructor(clock: SimulatedClock, seed: number, nodeCount: number) {
+    this.clock = clock
+    this.#seed = seed
+    this.segment = new Segment(clock, this.randomFor('segment'))
+    this.client = new PlainHost(this.segment, 'c0', ['10.0.0.250', 'fd00::250'])
+    const isProxied = (ip: string) => this.holdersOf(ip).some(({ pods }) => pods.length > 0)
+    const deps = { segment: this.segment, nodes: this.nodes, isProxied }
+    for (let number = 1; number <= nodeCount; number++) this.nodes.push(new Node(number, deps))
+  }
+
+  async start(): Promise<void> {
+    const { cluster, users, nodes } = this
+    this.#watchObjects()
+    for (const name of [NAMESPACE, ...USER_NAMESPACES]) {
+      await cluster.create(kinds.NAMESPACES, { metadata: { name } })
+    }
+    for (const node of nodes) {
+      const addresses = node.addresses.map((address) => ({ type: 'InternalIP', address }))
+      await cluster.create(kinds.NODES, { metadata: { name: node.name }, status: { addresses } })
+    }
+    await users.setPools('one', false)
+    await users.advertise(false)
+    this.speakers.push(...nodes.map((node) => this.#addSpeaker(node)))
+    this.controllers.push(...nodes.slice(0, 2).map((node) => this.#addController(node)))
+  }
+
+  /** Each part has its own numbers, so a step that is left out changes little in the others. */
+  randomFor(part: string): Random {
+    return seeded(this.#seed ^ crc32(Buffer.from(part)))
+  }
+
+  record(source: string, kind: JournalEntry['kind'], text: string): void {
+    this.journal.push({ at: this.clock.now(), source, kind, text })
+  }
+
+  /** Returns the objects in the API server, by `namespace/name`. */
+  objects(resource: Resource): ReadonlyMap<string, KubeObject> {
+    return this.#stores.get(resource)?.objects ?? new Map()
+  }
+
+  /** Returns the addresses in the status of a Service. */
+  addressesOf(service: string): string[] {
+    const status = this.objects(kinds.SERVICES).get(service)?.['status'] as
+      | { readonly loadBalancer?: { readonly ingress?: readonly { readonly ip: string }[] } }
+      | undefined
+    return status?.loadBalancer?.ingress?.map(({ ip }) => ip) ?? []
+  }
+
+  holdersOf(ip: string) {
+    return [...this.users.services.values()].filter(({ name }) =>
+      this.addressesOf(name).includes(ip),
+    )
+  }
+
+  nodeWithMac(mac: string | undefined): Node | undefined {
+    return this.nodes.find((node) => formatMac(node.mac) === mac)
+  }
+
+  #watchObjects(): void {
+    const { signal } = new AbortController()
+    const owned = [kinds.SERVICE_L2_STATUSES, kinds.CONFIGURATION_STATES]
+    const collectGarbage = () => {
+      const pods = new Set([...this.objects(kinds.PODS).values()].map((it) => it.metadata.uid))
+      for (const resource of owned) {
+        for (const { metadata } of this.objects(resource).values()) {
+          const owners = (metadata.ownerReferences ?? []) as readonly { readonly uid: string }[]
+          if (owners.length === 0 || owners.some(({ uid }) => pods.has(uid))) continue
+          void ifFound(this.cluster.delete(resource, metadata))
+        }
+      }
+    }
+    for (const resource of [...owned, kinds.PODS]) {
+      const onChange = () => this.clock.after(GARBAGE_DELAY_MS, collectGarbage)
+      this.#stores.set(resource, this.cluster.watch(resource, {}, onChange, signal))
+    }
+    for (const resource of [kinds.SERVICES, kinds.IP_ADDRESS_POOLS, kinds.LEASES]) {
+      this.#stores.set(
+        resource,
+        this.cluster.watch(resource, {}, () => undefined, signal),
+      )
+    }
+  }
+
+  #addSpeaker(node: Node): Replica {
+    return this.#addReplica('speaker', node, (pod, process, stop) => {
+      const sockets = openGossipSockets(this.segment, this.nodes, node, process)
+      const random = this.randomFor(`gossip of ${pod} ${++this.#processCount}`)
+      const connections = this.#connect(pod, node, process)
+      return startSpeaker({ ...connections, node, pod, process, sockets, random }, stop)
+    })
+  }
+
+  #addController(node: Node): Replica {
+    return this.#addReplica('controller', node, (pod, process, stop) => {
+      const { api, log } = this.#connect(pod, node, process)
+      const running = startController(
+        { cluster: api.cluster, clock: process, log },
+        {
+          clientWithTimeout: api.clientWithTimeout,
+          identity: `${pod}_${++this.#processCount}`,
+          options: { pod, secretName: '', deployment: '' },
+        },
+      )
+      stop.addEventListener('abort', () => void running.stop())
+      return running.controller
+    })
+  }
+
+  #addReplica(component: ReplicaDeps['component'], node: Node, start: ReplicaDeps['start']) {
+    const { cluster, clock } = this
+    const random = this.randomFor(`${component} on ${node.name}`)
+    return new Replica({ cluster, clock, random, component, node, start })
+  }
+
+  #connect(pod: string, node: Node, process: Process) {
+    const api = connectToApi({
+      cluster: this.cluster,
+      clock: this.clock,
+      process,
+      random: this.randomFor(`API of ${pod}`),
+      getQuality: () => this.apiQuality,
+      isConnected: () => node.isConnected,
+      onRequest: (request) => this.record(pod, 'request', request),
+    })
+    const describe = (_: string, value: unknown) => (value instanceof Error ? value.message : value)
+    const log = logTo((level, event, fields) => {
+      if (level !== 'debug') this.record(pod, level, `${event} ${JSON.stringify(fields, describe)}`)
+    })
+    return { api, log }
+  }
+}
