@@ -1,6 +1,13 @@
 /** Which Service has which address (docs/addresses.md). */
 import { IP_ADDRESS_POOLS } from '../../src/ports/resources.ts'
-import { ALL_ADDRESSES, EXTRA_POOL, NAMESPACE, familiesOf, familyOf, poolsOf } from './objects.ts'
+import {
+  ALL_ADDRESSES,
+  NAMESPACE,
+  assignsAutomatically,
+  familiesOf,
+  familyOf,
+  poolsOf,
+} from './objects.ts'
 import { holdersOf, listOf, poolOf, wasEdited } from './observation.ts'
 import type { Evidence, Invariant, Observation } from './observation.ts'
 
@@ -26,7 +33,7 @@ export const ADDRESS_INVARIANTS = {
     for (const { name, options, ips } of now.services) {
       const wanted = options.sharingKey === undefined ? (options.count ?? 1) : 1
       const isUnbound = options.ip === undefined && options.pool === undefined
-      const usual = free.filter((ip) => poolOf(now, ip) !== EXTRA_POOL)
+      const usual = free.filter((ip) => assignsAutomatically(poolOf(now, ip)))
       const families = familiesOf(options)
       const canStart = families.every((family) => usual.some((ip) => familyOf(ip) === family))
       if (ips.length === 0 && isUnbound && canStart) yield `${name} has none`

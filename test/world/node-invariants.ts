@@ -3,9 +3,12 @@ import { stayedInPools } from './address-invariants.ts'
 import { ALL_ADDRESSES, EXTRA_POOL, familyOf, podAddress } from './objects.ts'
 import { hasStep, holdersOf, listOf, ownersOf, poolOf, wasEdited } from './observation.ts'
 import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
+import type { JournalEntry } from './world.ts'
 
 /** Connections may be open for 10 minutes, and the speaker writes its table once a minute. */
-const MAX_ALL_NODES_LINGER_MS = 13 * 60_000
+const MAX_LINGER_MS = 13 * 60_000
+/** docs/all-nodes.md: the owners serve further addresses alone. */
+const MAX_ALL_NODES = 100
 
 function findEligible({ world }: Evidence, { options, pods }: ObservedService): string[] {
   const nodes = options.local || pods.length === 0 ? pods : world.nodes.map(({ name }) => name)
@@ -109,6 +112,10 @@ export const NODE_INVARIANTS = {
 
   *'the nodes with pods serve an all-nodes address'(evidence) {
     const { world, now } = evidence
+    const wanted = now.services.flatMap((it) =>
+      it.ips.filter((ip) => isOnAllNodes(evidence, it, ip)),
+    )
+    if (wanted.length > MAX_ALL_NODES) return
     for (const service of now.services.filter(({ options }) => !options.sharingKey)) {
       const expected = findEligible(evidence, service).filter((it) => service.pods.includes(it))
       for (const ip of service.ips.filter((ip) => isOnAllNodes(evidence, service, ip))) {
@@ -125,16 +132,20 @@ export const NODE_INVARIANTS = {
     }
   },
 
-  *'the buckets of an address leave the kernel when all-nodes is off'(evidence) {
-    const { world, now } = evidence
-    const lastStepAt = world.journal.findLast(
-      (it) => it.kind === 'step' && !/wait|check/.test(it.text),
-    )?.at
-    if (now.at - (lastStepAt ?? 0) < MAX_ALL_NODES_LINGER_MS) return
+  *'a kernel has the buckets of at most 100 addresses'({ world }) {
     for (const { name, dataPath } of world.nodes) {
-      for (const { ip } of dataPath.table?.allNodes ?? []) {
-        const isOn = holdersOf(now, ip).some((it) => isOnAllNodes(evidence, it, ip))
-        if (!isOn) yield `${name} has those of ${ip}`
+      const count = dataPath.table?.allNodes.length ?? 0
+      if (count > MAX_ALL_NODES) yield `${name} has those of ${count}`
+    }
+  },
+
+  *'an address that is gone leaves the kernels'({ world, now }) {
+    const isChange = ({ kind, text }: JournalEntry) => kind === 'step' && !/wait|check/.test(text)
+    if (now.at - (world.journal.findLast(isChange)?.at ?? 0) < MAX_LINGER_MS) return
+    for (const { name, dataPath } of world.nodes) {
+      const { routes = [], allNodes = [] } = dataPath.table ?? {}
+      for (const { ip } of [...routes, ...allNodes]) {
+        if (holdersOf(now, ip).length === 0) yield `${name} has ${ip}`
       }
     }
   },

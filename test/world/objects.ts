@@ -21,10 +21,16 @@ const numbered = (prefix: string, first: number, count: number): string[] =>
 export const IPV4 = numbered('10.0.0.', 101, 9)
 const IPV6 = numbered('fd00::', 101, 6)
 const EXTRA = numbered('10.0.0.', 201, 2)
-export const ALL_ADDRESSES = [...IPV4, ...IPV6, ...EXTRA]
+const LARGE = [...numbered('10.0.0.', 11, 64), ...numbered('fd00::', 1001, 64)]
+export const ALL_ADDRESSES = [...IPV4, ...IPV6, ...EXTRA, ...LARGE]
 
 /** Only for Services that request it. It has its own advertisement. */
 export const EXTRA_POOL = 'extra'
+/** Only for Services that request it. */
+export const LARGE_POOL = 'large'
+
+export const assignsAutomatically = (pool: string | undefined): boolean =>
+  pool !== EXTRA_POOL && pool !== LARGE_POOL
 
 /** Addresses by pool. */
 export type Pools = Readonly<Record<string, readonly string[]>>
@@ -43,7 +49,11 @@ const LAYOUTS: Readonly<Record<Layout, Pools>> = {
   shrunk: { main: [...IPV4.slice(2), ...IPV6.slice(1)] },
 }
 
-export const poolsOf = (layout: Layout): Pools => ({ ...LAYOUTS[layout], [EXTRA_POOL]: EXTRA })
+export const poolsOf = (layout: Layout): Pools => ({
+  ...LAYOUTS[layout],
+  [EXTRA_POOL]: EXTRA,
+  [LARGE_POOL]: LARGE,
+})
 
 export const familyOf = (ip: string): Family => (ip.includes(':') ? 6 : 4)
 

@@ -49,7 +49,9 @@ export async function observe(world: World, steps: readonly Step[]): Promise<Obs
   await clock.advance(REST_MS)
   const nameOf = (mac: string | undefined) => world.nodeWithMac(mac)?.name
   const cached = new Map(ALL_ADDRESSES.map((ip) => [ip, nameOf(client.neighbors.get(ip))]))
-  for (const ip of ALL_ADDRESSES) client.request(ip)
+  // All that a node has ever announced, or should.
+  const isUsed = (ip: string) => client.neighbors.has(ip) || world.holdersOf(ip).length > 0
+  for (const ip of ALL_ADDRESSES.filter(isUsed)) client.request(ip)
   await clock.advance(ANSWER_MS)
   const findAnswering = (ip: string) =>
     [...(client.answers.get(ip) ?? [])].flatMap((mac) => nameOf(mac) ?? [])

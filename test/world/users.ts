@@ -4,7 +4,15 @@ import { ifFound } from '../../src/ports/cluster.ts'
 import type { ObjectRef, Resource } from '../../src/ports/cluster.ts'
 import * as kinds from '../../src/ports/resources.ts'
 import type { FakeCluster } from '../fakes/cluster.ts'
-import { EXTRA_POOL, NAMESPACE, buildService, buildSlice, familiesOf, poolsOf } from './objects.ts'
+import {
+  EXTRA_POOL,
+  NAMESPACE,
+  assignsAutomatically,
+  buildService,
+  buildSlice,
+  familiesOf,
+  poolsOf,
+} from './objects.ts'
 import type { Pools } from './objects.ts'
 import type { Layout, ServiceOptions } from './steps.ts'
 
@@ -85,7 +93,10 @@ export class Users {
             labels: { group: isExtra ? EXTRA_POOL : 'usual' },
             annotations: { 'bellwether.io/retain-addresses': retains ? '24h' : null },
           },
-          spec: { addresses: ips.map((ip) => `${ip}-${ip}`), autoAssign: !isExtra },
+          spec: {
+            addresses: ips.map((ip) => `${ip}-${ip}`),
+            autoAssign: assignsAutomatically(name),
+          },
         },
       )
     }

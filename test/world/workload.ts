@@ -4,12 +4,12 @@
  */
 import type { Random } from '../../src/core/random.ts'
 import { seeded } from '../sim/seeded.ts'
-import { EXTRA_POOL, IPV4, USER_NAMESPACES } from './objects.ts'
+import { EXTRA_POOL, IPV4, LARGE_POOL, USER_NAMESPACES } from './objects.ts'
 import type { Case } from './run.ts'
 import type { ServiceOptions, Step, Target } from './steps.ts'
 
-const ROUNDS = 4
-const MAX_STEPS_PER_ROUND = 6
+const ROUNDS = 5
+const STEPS_PER_ROUND = [1, 3, 6, 8]
 /** Longer than the product keeps anything for open connections. It takes most of the time of its case. */
 const LONG_WAIT_MS = 13 * 60_000
 const NAMES = USER_NAMESPACES.flatMap((namespace) =>
@@ -42,7 +42,7 @@ const listOptions = (dice: Dice): (() => ServiceOptions)[] => [
   () => ({ families: dice.pick(['both', 'both', 'IPv6']) }),
   () => ({ local: true }),
   () => ({ pool: dice.pick([EXTRA_POOL, EXTRA_POOL, 'main', 'missing']) }),
-  () => ({ ip: dice.pick([...IPV4.slice(0, 4), 'invalid']) }),
+  () => ({ ip: dice.pick([...IPV4.slice(0, 2), ...IPV4.slice(0, 4), 'invalid']) }),
   () => ({ sharingKey: dice.pick(['x', 'x', 'y']) }),
   () => ({ count: dice.pick([2, 3]) }),
   () => ({ allNodes: dice.chance(0.8) }),
@@ -56,7 +56,7 @@ function listChanges(dice: Dice, nodes: readonly string[], retains: boolean): ((
     () => ({ do: 'pools', layout: dice.pick(layouts), ...(retains && { retain: true }) }),
     () => ({ do: 'advertise', allNodes: dice.chance(0.7) }),
     () => ({ do: 'drain', ...(dice.chance(0.7) && { node: dice.pick(nodes) }) }),
-    () => ({ do: 'addHost', ip: dice.pick(IPV4.slice(0, 4)) }),
+    () => ({ do: 'addHost', ip: dice.pick(IPV4.slice(0, 2)) }),
   ]
 }
 
@@ -67,7 +67,7 @@ function listFaults(dice: Dice, nodes: readonly `w${number}`[]): (() => Step)[] 
   return [
     () => ({ do: 'kill', target: target() }),
     () => ({ do: 'pause', target: target(), ms: ms() }),
-    () => ({ do: 'replaceSpeakers', atOnce: dice.chance(0.5) }),
+    () => ({ do: 'replaceSpeakers', atOnce: dice.chance(0.7) }),
     () => ({ do: 'cut', node: node(), ms: ms(), keepsCarrier: dice.chance(0.5) }),
     () => ({ do: 'reboot', node: node(), ms: dice.pick([6000, 20_000]) }),
     () => ({ do: 'pauseFilter', node: node(), ms: ms() }),
@@ -81,37 +81,56 @@ function listFaults(dice: Dice, nodes: readonly `w${number}`[]): (() => Step)[] 
   ]
 }
 
+function listServiceSteps(dice: Dice, nodes: readonly string[]) {
+  const options = dice.some(listOptions(dice), 0.4)
+  const density = dice.pick([0.5, 0.9])
+  const apply = (name = dice.pick(NAMES)): Step => ({
+    do: 'apply',
+    name,
+    pods: dice.chance(0.6) ? [dice.pick(nodes)] : dice.some(nodes, 0.7),
+    options: dice.some(options, density).reduce((all, draw) => ({ ...all, ...draw() }), {}),
+  })
+  const scale = (): Step => ({ do: 'scale', name: dice.pick(NAMES), pods: dice.some(nodes, 0.8) })
+  const remove = (): Step => ({ do: 'delete', name: dice.pick(NAMES) })
+  return { apply, all: [...dice.some([apply, apply, remove], 0.7), scale] }
+}
+
+/** More addresses than all nodes can serve. */
+function drawLargeSteps(dice: Dice): Step[] {
+  const apply = (name: string): Step => ({
+    do: 'apply',
+    name,
+    pods: ['w1', 'w2'],
+    options: { pool: LARGE_POOL, families: 'both', count: 16, allNodes: dice.chance(0.5) },
+  })
+  const names = NAMES.slice(0, 4)
+  return [...names.map(apply), { do: 'check' }, ...names.map(apply)]
+}
+
 export function drawCase(seed: number): Case {
   const dice = new Dice(seed)
-  const nodeCount = dice.pick([3, 3, 3, 3, 4, 5])
+  if (dice.chance(0.03)) return { seed, nodes: 3, steps: drawLargeSteps(dice) }
+  const nodeCount = dice.pick([3, 3, 3, 3, 3, 3, 4, 5])
   const nodes = Array.from({ length: nodeCount }, (_, i) => `w${i + 1}` as const)
-  const options = dice.some(listOptions(dice))
-  const retains = dice.chance(0.25)
-  const changes = dice.some(listChanges(dice, nodes, retains))
+  const services = listServiceSteps(dice, nodes)
+  const retains = dice.chance(0.3)
+  const changes = dice.some(listChanges(dice, nodes, retains), 0.4)
   const faults = dice.some(listFaults(dice, nodes), 0.35)
-  const pods = () => (dice.chance(0.5) ? [dice.pick(nodes)] : dice.some(nodes, 0.7))
-  const apply = (name = dice.pick(NAMES)): Step => {
-    const drawn = dice.some(options).reduce((all, draw) => ({ ...all, ...draw() }), {})
-    return { do: 'apply', name, pods: pods(), options: drawn }
-  }
-  const usual: (() => Step)[] = [
-    apply,
-    apply,
-    () => ({ do: 'scale', name: dice.pick(NAMES), pods: dice.some(nodes, 0.8) }),
-    () => ({ do: 'delete', name: dice.pick(NAMES) }),
-  ]
 
   const steps: Step[] = retains ? [{ do: 'pools', layout: 'one', retain: true }] : []
-  steps.push(...dice.some(changes).map((draw) => draw()))
-  steps.push(...dice.some(NAMES, 0.7).map((name) => apply(name)))
+  steps.push(...changes.map((draw) => draw()))
+  steps.push(...dice.some(NAMES, 0.7).map((name) => services.apply(name)))
   for (let round = 0; round < ROUNDS; round++) {
     steps.push({ do: 'check' })
-    const kinds = [...usual, ...changes, ...(dice.chance(0.7) ? [...faults, ...faults] : [])]
-    for (let i = 0; i < MAX_STEPS_PER_ROUND; i++) {
-      if (dice.chance(0.8)) steps.push(dice.pick(kinds)())
-      if (dice.chance(0.3)) steps.push({ do: 'wait', ms: dice.pick([100, 500, 2000, 8000]) })
+    // A fault comes first, so that the steps of users fall into it.
+    const hasFaults = faults.length > 0 && dice.chance(0.6)
+    if (hasFaults) steps.push(dice.pick(faults)())
+    const kinds = [...services.all, ...dice.some(changes), ...(hasFaults ? dice.some(faults) : [])]
+    for (let left = dice.pick(STEPS_PER_ROUND); left > 0; left--) {
+      if (dice.chance(0.2)) steps.push({ do: 'wait', ms: dice.pick([100, 500, 2000, 8000]) })
+      steps.push(dice.pick(kinds)())
     }
   }
-  if (dice.chance(0.1)) steps.push({ do: 'wait', ms: LONG_WAIT_MS })
+  if (dice.chance(0.05)) steps.push({ do: 'wait', ms: LONG_WAIT_MS })
   return { seed, nodes: nodeCount, steps }
 }
