@@ -52,7 +52,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
     // Most files take less time than the start of Node.js.
     processes: 6,
   },
-  sim: { files: ['test/{sim,soak}/*.test.ts'] },
+  sim: { files: ['test/{sim,soak,world}/*.test.ts'] },
   supply: { files: ['test/arch/supply.test.ts'], prepare: rawSocket },
   contract: { files: ['test/{contract,monitoring}/*.test.ts'], prepare: binaries },
   netns: {

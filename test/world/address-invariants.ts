@@ -8,8 +8,8 @@ import {
   familyOf,
   poolsOf,
 } from './objects.ts'
-import { holdersOf, listOf, poolOf, wasEdited } from './observation.ts'
-import type { Evidence, Invariant, Observation } from './observation.ts'
+import { hasStep, holdersOf, listOf, poolOf, wasEdited } from './observation.ts'
+import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
 
 /** Returns the addresses that nothing can hold. A pool that has ever retained addresses may hold any. */
 function findFree({ world, now, earlier }: Evidence): string[] {
@@ -22,6 +22,19 @@ function findFree({ world, now, earlier }: Evidence): string[] {
     .filter((ip) => holdersOf(now, ip).length === 0 && !world.foreign.has(ip))
 }
 
+/** Returns whether the Service has ever been with a sharing key, or without one. */
+const hadKey = ({ now, earlier }: Evidence, name: string, withKey: boolean): boolean =>
+  [...earlier, now]
+    .flatMap(({ steps }) => steps)
+    .some((it) => it.do === 'apply' && it.name === name && 'sharingKey' in it.options === withKey)
+
+/** Returns false if that is not certain. */
+function canGetOthers(evidence: Evidence, { options }: ObservedService): boolean {
+  if (options.ip !== undefined || options.pool !== undefined) return false
+  const free = findFree(evidence).filter((ip) => assignsAutomatically(poolOf(evidence.now, ip)))
+  return familiesOf(options).every((family) => free.some((ip) => familyOf(ip) === family))
+}
+
 /** Returns whether a pool has contained the address all the time since the previous observation. */
 export const stayedInPools = ({ steps }: Observation, ip: string): boolean =>
   steps.every((it) => it.do !== 'pools' || Object.values(poolsOf(it.layout)).flat().includes(ip))
@@ -30,17 +43,17 @@ export const ADDRESS_INVARIANTS = {
   *'a Service has as many addresses as it asks for, if they are free'(evidence) {
     const { now } = evidence
     const free = findFree(evidence)
-    for (const { name, options, ips } of now.services) {
+    for (const service of now.services) {
+      const { name, options, ips } = service
       const wanted = options.sharingKey === undefined ? (options.count ?? 1) : 1
       const isUnbound = options.ip === undefined && options.pool === undefined
-      const usual = free.filter((ip) => assignsAutomatically(poolOf(now, ip)))
-      const families = familiesOf(options)
-      const canStart = families.every((family) => usual.some((ip) => familyOf(ip) === family))
-      if (ips.length === 0 && isUnbound && canStart) yield `${name} has none`
-      for (const family of families) {
+      if (ips.length === 0 && canGetOthers(evidence, service)) yield `${name} has none`
+      for (const family of familiesOf(options)) {
         const own = ips.filter((ip) => familyOf(ip) === family)
         const [first] = own
-        if (own.length > wanted) yield `too many: ${name} has ${listOf(own)}`
+        // With a sharing key, it gets no additional addresses, but keeps those that it has.
+        const allowed = hadKey(evidence, name, false) ? (options.count ?? 1) : wanted
+        if (own.length > allowed) yield `too many: ${name} has ${listOf(own)}`
         if (first === undefined || own.length >= wanted || !isUnbound) continue
         const pools = new Set(own.map((ip) => poolOf(now, ip)))
         const more = free.filter((ip) => familyOf(ip) === family && pools.has(poolOf(now, ip)))
@@ -58,18 +71,23 @@ export const ADDRESS_INVARIANTS = {
     }
   },
 
-  *'each address is in a pool, and only Services with the same key share one'({ now }) {
+  *'each address is in a pool, and only Services with the same key share one'(evidence) {
+    const { now } = evidence
     for (const ip of ALL_ADDRESSES) {
       const holders = holdersOf(now, ip)
       const names = listOf(holders.map(({ name }) => name))
       if (holders.length > 0 && poolOf(now, ip) === undefined) yield `${names} has ${ip}`
       const keys = new Set(holders.map(({ name, options }) => options.sharingKey ?? name))
-      if (keys.size > 1) yield `${names} share ${ip}`
+      // One that may no longer share it keeps it while it can get no other (core/ipam/converge.ts).
+      const haveShared = holders.every(({ name }) => hadKey(evidence, name, true))
+      const isWaiting = haveShared && holders.some((it) => !canGetOthers(evidence, it))
+      if (keys.size > 1 && !isWaiting) yield `${names} share ${ip}`
     }
   },
 
   *'a Service keeps its addresses'({ world, now, earlier }) {
-    for (const { name, options, ips } of earlier.at(-1)?.services ?? []) {
+    for (const { name, options, ips, mayReturn } of earlier.at(-1)?.services ?? []) {
+      if (mayReturn && hasStep(now, 'pools')) continue
       // It may wait for what it requests, or have to leave an address to a Service that has changed.
       if (options.ip ?? options.pool ?? options.sharingKey) continue
       if (wasEdited(now, name) || !ips.every((ip) => stayedInPools(now, ip))) continue

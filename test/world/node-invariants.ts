@@ -116,11 +116,11 @@ export const NODE_INVARIANTS = {
       it.ips.filter((ip) => isOnAllNodes(evidence, it, ip)),
     )
     if (wanted.length > MAX_ALL_NODES) return
-    for (const service of now.services.filter(({ options }) => !options.sharingKey)) {
+    for (const service of now.services) {
       const expected = findEligible(evidence, service).filter((it) => service.pods.includes(it))
       for (const ip of service.ips.filter((ip) => isOnAllNodes(evidence, service, ip))) {
         const owner = world.nodes.find(({ name }) => now.answering.get(ip)?.includes(name))
-        if (!owner || expected.length === 0) continue
+        if (!owner || expected.length === 0 || holdersOf(now, ip).length > 1) continue
         const shared = owner.dataPath.table?.allNodes.find((it) => it.ip === ip)
         const servers = (shared?.current ?? [0]).map((number) => {
           const address = shared?.nodes[number - 1] ?? ''

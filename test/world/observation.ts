@@ -1,5 +1,5 @@
 /** What can be seen from outside of the programs when the cluster is quiet: the API, the wire, and the kernels. */
-import { HOME_NODE } from '../../src/core/config/annotations.ts'
+import { HOME_NODE, PREVIOUS_ADDRESSES } from '../../src/core/config/annotations.ts'
 import { SERVICES, SERVICE_L2_STATUSES } from '../../src/ports/resources.ts'
 import { ALL_ADDRESSES } from './objects.ts'
 import type { Pools } from './objects.ts'
@@ -14,6 +14,8 @@ const ANSWER_MS = 300
 export interface ObservedService extends UserService {
   readonly ips: readonly string[]
   readonly homes: readonly string[]
+  /** It has just lost addresses, and gets them back if a pool contains them again. */
+  readonly mayReturn: boolean
   /** Nodes with a ServiceL2Status. */
   readonly reported: readonly string[]
 }
@@ -74,7 +76,8 @@ function observeService(world: World, service: UserService): ObservedService {
     return `${serviceNamespace}/${serviceName}` === service.name ? (node ?? []) : []
   })
   const homes = annotations?.[HOME_NODE]?.split(',') ?? []
-  return { ...service, ips: world.addressesOf(service.name), homes, reported }
+  const mayReturn = annotations?.[PREVIOUS_ADDRESSES] !== undefined
+  return { ...service, ips: world.addressesOf(service.name), homes, mayReturn, reported }
 }
 
 export const holdersOf = ({ services }: Observation, ip: string): ObservedService[] =>

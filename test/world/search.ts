@@ -1,0 +1,55 @@
+/**
+ * Runs the cases of consecutive seeds, and shrinks the first that fails. Prints the speed of the simulation.
+ *
+ *   node test/world/search.ts [--seed FIRST] [--count 200] [--keep-going] [--journal]
+ *
+ * `--keep-going`: lists all seeds that fail, and shrinks none. `--journal`: prints what the programs did in the shrunk case.
+ */
+import { randomInt } from 'node:crypto'
+import { parseArgs } from 'node:util'
+import { run } from './run.ts'
+import type { Case, Violation } from './run.ts'
+import { describeFailure, shrink } from './shrink.ts'
+import { drawCase } from './workload.ts'
+
+const { values } = parseArgs({
+  options: {
+    seed: { type: 'string', default: `${randomInt(2 ** 30)}` },
+    count: { type: 'string', default: '200' },
+    'keep-going': { type: 'boolean' },
+    journal: { type: 'boolean' },
+  },
+})
+
+async function printShrunk(failing: Case, { invariant }: Violation): Promise<void> {
+  const shrunk = await shrink(failing, invariant)
+  const result = await run(shrunk)
+  for (const { at, source, text } of values.journal ? result.journal : []) {
+    if (!text.endsWith(' leases')) console.log((at / 1000).toFixed(3), source, text)
+  }
+  console.log(describeFailure(shrunk, result))
+}
+
+const first = Number(values.seed)
+const total = { seeds: 0, failed: 0, simulatedMs: 0, processorMs: 0 }
+console.log(`first seed: ${first}`)
+for (let seed = first; seed < first + Number(values.count); seed++) {
+  const before = process.cpuUsage()
+  const { violations, simulatedMs } = await run(drawCase(seed))
+  const { user, system } = process.cpuUsage(before)
+  total.seeds++
+  total.simulatedMs += simulatedMs
+  total.processorMs += (user + system) / 1000
+  const [violation] = violations
+  if (!violation) continue
+  total.failed++
+  process.exitCode = 1
+  console.log(`seed ${seed}: ${violation.invariant}: ${violation.text}`)
+  if (values['keep-going']) continue
+  await printShrunk(drawCase(seed), violation)
+  break
+}
+const speed = Math.round(total.simulatedMs / total.processorMs)
+console.log(
+  `${total.seeds} seeds, ${total.failed} failed; ${speed} simulated minutes per processor minute`,
+)
