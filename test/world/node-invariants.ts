@@ -9,6 +9,13 @@ import type { JournalEntry } from './world.ts'
 const MAX_LINGER_MS = 13 * 60_000
 /** docs/all-nodes.md: the owners serve further addresses alone. */
 const MAX_ALL_NODES = 100
+/** Beyond that limit, while their connections may be open (core/data-path/all-nodes-planner.ts). */
+const MAX_LEAVING = 50
+
+function isLongQuiet({ world, now }: Evidence): boolean {
+  const isChange = ({ kind, text }: JournalEntry) => kind === 'step' && !/"wait"|"check"/.test(text)
+  return now.at - (world.journal.findLast(isChange)?.at ?? 0) >= MAX_LINGER_MS
+}
 
 function findEligible({ world }: Evidence, { options, pods }: ObservedService): string[] {
   const nodes = options.local || pods.length === 0 ? pods : world.nodes.map(({ name }) => name)
@@ -132,16 +139,18 @@ export const NODE_INVARIANTS = {
     }
   },
 
-  *'a kernel has the buckets of at most 100 addresses'({ world }) {
+  *'a kernel has the buckets of at most 100 addresses, and of 50 that leave'(evidence) {
+    const { world } = evidence
+    const limit = MAX_ALL_NODES + (isLongQuiet(evidence) ? 0 : MAX_LEAVING)
     for (const { name, dataPath } of world.nodes) {
       const count = dataPath.table?.allNodes.length ?? 0
-      if (count > MAX_ALL_NODES) yield `${name} has those of ${count}`
+      if (count > limit) yield `${name} has those of ${count}`
     }
   },
 
-  *'an address that is gone leaves the kernels'({ world, now }) {
-    const isChange = ({ kind, text }: JournalEntry) => kind === 'step' && !/wait|check/.test(text)
-    if (now.at - (world.journal.findLast(isChange)?.at ?? 0) < MAX_LINGER_MS) return
+  *'an address that is gone leaves the kernels'(evidence) {
+    const { world, now } = evidence
+    if (!isLongQuiet(evidence)) return
     for (const { name, dataPath } of world.nodes) {
       const { routes = [], allNodes = [] } = dataPath.table ?? {}
       for (const { ip } of [...routes, ...allNodes]) {

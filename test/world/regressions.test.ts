@@ -96,10 +96,45 @@ const MENDED: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/a', pods: [], options: LARGE },
       { do: 'apply', name: 'red/c', pods: ['w1', 'w2'], options: { ...LARGE, allNodes: true } },
       { do: 'apply', name: 'blue/a', pods: ['w1', 'w2'], options: { ...LARGE, allNodes: true } },
+      { do: 'wait', ms: 13 * 60_000 },
     ],
   },
 }
 
-for (const [name, failing] of Object.entries(MENDED)) {
-  test(name, async () => assert.deepEqual((await run(failing)).violations, []))
+/** These still fail. Move a case up with its mend. */
+const OPEN: Readonly<Record<string, Case>> = {
+  'after a restart of all speakers, no Service takes the address of another host': {
+    seed: 2,
+    nodes: 3,
+    steps: [
+      { do: 'addHost', ip: '10.0.0.102' },
+      { do: 'apply', name: 'red/a', pods: ['w3'], options: { ip: '10.0.0.102' } },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: true },
+    ],
+  },
+  'the same while the address is probed for the first time': {
+    seed: 73,
+    nodes: 5,
+    steps: [
+      { do: 'addHost', ip: '10.0.0.102' },
+      { do: 'apply', name: 'red/a', pods: ['w1', 'w2'], options: { count: 2 } },
+      { do: 'replaceSpeakers', atOnce: true },
+    ],
+  },
+  'a shared address stays with its new owner although one Service asks for several': {
+    seed: 66,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'blue/a', pods: ['w1', 'w2'], options: { sharingKey: 'x', count: 2 } },
+      { do: 'apply', name: 'blue/b', pods: ['w1'], options: { families: 'both', sharingKey: 'x' } },
+      { do: 'reboot', node: 'w1', ms: 6000 },
+    ],
+  },
+}
+
+for (const [name, failing] of Object.entries({ ...MENDED, ...OPEN })) {
+  const skip =
+    name in OPEN && process.env['OPEN_CASES'] !== '1' && 'not mended: OPEN_CASES=1 runs it'
+  test(name, { skip }, async () => assert.deepEqual((await run(failing)).violations, []))
 }

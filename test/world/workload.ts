@@ -104,7 +104,12 @@ function drawLargeSteps(dice: Dice): Step[] {
     options: { pool: LARGE_POOL, families: 'both', count: 16, allNodes: dice.chance(0.5) },
   })
   const names = NAMES.slice(0, 4)
-  return [...names.map(apply), { do: 'check' }, ...names.map(apply)]
+  return [
+    ...names.map(apply),
+    { do: 'check' },
+    ...names.map(apply),
+    { do: 'wait', ms: LONG_WAIT_MS },
+  ]
 }
 
 export function drawCase(seed: number): Case {
