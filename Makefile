@@ -73,6 +73,10 @@ soak: deps ## run long simulations, long fuzzing with random seeds, floods, long
 	@node test/run.ts faults
 	@BELLWETHER_SOAK=1 FUZZ_RUNS='$(or $(FUZZ_RUNS),100000)' node test/run.ts soak
 
+.PHONY: seeds
+seeds: deps ## simulate the whole product with new seeds, and shrink the first failure: COUNT=200 SEED=first
+	@node test/world/search.ts $(if $(SEED),--seed '$(SEED)') $(if $(COUNT),--count '$(COUNT)')
+
 .PHONY: bench-all-nodes
 bench-all-nodes: deps ## compare an address that all nodes serve with one on a single node (root)
 	@node test/bench/all-nodes.ts
