@@ -103,6 +103,18 @@ const MENDED: Readonly<Record<string, Case>> = {
 
 /** These still fail. Move a case up with its mend. */
 const OPEN: Readonly<Record<string, Case>> = {
+  'a connection survives two restarts of all speakers at once': {
+    seed: 11,
+    nodes: 5,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w3'], options: {} },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: true },
+      { do: 'scale', name: 'red/a', pods: ['w1', 'w2', 'w3', 'w4', 'w5'] },
+      { do: 'wait', ms: 8000 },
+      { do: 'replaceSpeakers', atOnce: true },
+    ],
+  },
   'after a restart of all speakers, no Service takes the address of another host': {
     seed: 2,
     nodes: 3,
