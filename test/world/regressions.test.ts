@@ -103,6 +103,17 @@ const MENDED: Readonly<Record<string, Case>> = {
 
 /** These still fail. Move a case up with its mend. */
 const OPEN: Readonly<Record<string, Case>> = {
+  'a Service that changes its sharing key gets the home node of its new address': {
+    seed: 93,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'red/c', pods: ['w1'], options: { sharingKey: 'y' } },
+      { do: 'apply', name: 'red/a', pods: ['w2'], options: { sharingKey: 'x' } },
+      { do: 'check' },
+      { do: 'apply', name: 'blue/b', pods: ['w2', 'w3'], options: { sharingKey: 'y' } },
+      { do: 'apply', name: 'blue/b', pods: ['w1', 'w2', 'w3'], options: { sharingKey: 'x' } },
+    ],
+  },
   'a connection survives two restarts of all speakers at once': {
     seed: 11,
     nodes: 5,
@@ -125,7 +136,7 @@ const OPEN: Readonly<Record<string, Case>> = {
       { do: 'replaceSpeakers', atOnce: true },
     ],
   },
-  'the same while the address is probed for the first time': {
+  'no Service takes the address of another host if all speakers restart during its probe': {
     seed: 73,
     nodes: 5,
     steps: [
