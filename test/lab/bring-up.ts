@@ -7,6 +7,7 @@ import { issueCertificates, leadOnWorker, startControlPlane } from './control-pl
 import { Daemons } from './daemons.ts'
 import { startForwarder } from './forwarder.ts'
 import { NGINX_IMAGE, OLD_NGINX_IMAGE } from './image-names.ts'
+import { needIpvs } from './ipvs.ts'
 import { ctr, importImage, startContainerd, startKubelet } from './node.ts'
 import { ensureLabPackages } from '../../tools/host/packages.ts'
 import { Pki } from './pki.ts'
@@ -32,6 +33,7 @@ export async function bringUp(
 ): Promise<void> {
   const { prefix, state, proxyMode, secondControlPlane } = options
   await ensureLabPackages()
+  if (proxyMode === 'ipvs') await needIpvs()
   const paths = await binaries()
   raiseInotifyLimit()
   await step(`starting lab ${prefix}`, async () => {

@@ -1,7 +1,7 @@
 /**
  * Command line of the lab:
  *
- *   node test/lab/cli.ts up [--nodes 3] [--proxy-mode nftables|iptables] [--second-control-plane]
+ *   node test/lab/cli.ts up [--nodes 3] [--proxy-mode nftables|iptables|ipvs] [--second-control-plane]
  *   node test/lab/cli.ts down | status
  *   node test/lab/cli.ts exec HOST COMMAND…     (a single argument is run by the shell)
  *   node test/lab/cli.ts image | push NAME | sbom FILE

@@ -18,10 +18,10 @@ export interface LabContext {
   readonly pki: Pki
 }
 
-export type ProxyMode = 'nftables' | 'iptables'
+export type ProxyMode = 'nftables' | 'iptables' | 'ipvs'
 
 /** Parses the option `--proxy-mode`. */
 export function parseProxyMode(text: string): ProxyMode {
-  if (text === 'nftables' || text === 'iptables') return text
-  throw new Error(`--proxy-mode: expected nftables or iptables, got ${text}`)
+  if (text === 'nftables' || text === 'iptables' || text === 'ipvs') return text
+  throw new Error(`--proxy-mode: expected nftables, iptables or ipvs, got ${text}`)
 }

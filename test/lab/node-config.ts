@@ -119,6 +119,8 @@ export function kubeProxyConfig(lab: LabContext, node: Host): string {
     clientConnection: { kubeconfig: componentKubeconfig(lab, 'proxy', 'balancer') },
     clusterCIDR: POD_CIDRS,
     mode: lab.proxyMode,
+    // In that mode, every node has the addresses of all Services, and would answer ARP for them.
+    ipvs: { strictARP: true },
     hostnameOverride: node.name,
     oomScoreAdj: 0,
     // These sysctls would apply to the whole machine.
