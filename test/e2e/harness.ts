@@ -4,7 +4,6 @@
  */
 import { delimiter, dirname } from 'node:path'
 import { after, before } from 'node:test'
-import { runPlugin } from '../../src/cli/run.ts'
 import {
   NAMESPACE,
   allStable,
@@ -16,6 +15,7 @@ import type { DebugView } from '../lab/bellwether.ts'
 import { binaries } from '../lab/binaries.ts'
 import { commandsBelow } from '../lab/documented.ts'
 import { notReady } from '../lab/not-ready.ts'
+import { runPluginOn } from '../lab/plugin.ts'
 import { must } from '../../tools/host/processes.ts'
 import { externalIp, serviceObject } from '../lab/services.ts'
 import type { ServiceOptions } from '../lab/services.ts'
@@ -92,16 +92,7 @@ export const getJson = async <T>(...args: string[]): Promise<T> =>
   JSON.parse(await lab.kubectl(...args, '-o', 'json')) as T
 
 /** Runs `kubectl bellwether …` as the administrator. */
-export async function plugin(...argv: string[]) {
-  let [out, err] = ['', '']
-  const exit = await runPlugin([...argv, '--kubeconfig', lab.kubeconfig], {
-    writeOutput: (text) => (out += text),
-    writeError: (text) => (err += text),
-    applyStyle: (_, text) => text,
-    isTerminal: false,
-  })
-  return { exit, out, err }
-}
+export const plugin = (...argv: string[]) => runPluginOn(lab, ...argv)
 
 /** The commands of the manual wait without an end until a pod is ready. */
 const DOCUMENTED_MS = 300_000
