@@ -88,13 +88,17 @@ export function startApiServer(lab: LabContext, host = CONTROL_PLANE): void {
 
 export async function apiServerReady(lab: LabContext, kubeconfig: string): Promise<void> {
   const command = [lab.binaries.kubectl, '--kubeconfig', kubeconfig, 'get', '--raw', '/readyz']
-  await until('the API server to be ready', async () => {
-    for (const name of ['etcd', 'apiserver']) {
-      if (lab.daemons.pid(name) === undefined)
-        throw new Error(`${name}:\n${lab.daemons.tail(name)}`)
-    }
-    return (await run(command, { timeoutMs: 5000 })).code === 0
-  })
+  await until(
+    'the API server to be ready',
+    async () => {
+      for (const name of ['etcd', 'apiserver']) {
+        if (lab.daemons.pid(name) === undefined)
+          throw new Error(`${name}:\n${lab.daemons.tail(name)}`)
+      }
+      return (await run(command, { timeoutMs: 5000 })).code === 0
+    },
+    { timeoutMs: 180_000 },
+  )
 }
 
 /** Components that connect only to the API server. */

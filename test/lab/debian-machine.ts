@@ -25,6 +25,8 @@ interface Program {
   readonly argv: readonly string[]
   /** Such as `bullseye`. */
   readonly release?: string
+  /** Also holds all files that the program writes. */
+  readonly memoryMiB?: number
   /** Receives the output while the program runs. */
   readonly onOutput?: (text: string) => void
 }
@@ -86,21 +88,22 @@ echo "exit code $?"
 export async function runWithDebianKernel({
   argv,
   release = DEBIAN_RELEASE,
+  memoryMiB = 2048,
   onOutput = () => undefined,
 }: Program): Promise<Outcome> {
   await ensureFiles({ 'qemu-system-x86_64': 'qemu-system-x86' })
   const kernel = await debianKernel(release, 'amd64')
   const folder = mkdtempSync(join(tmpdir(), 'bellwether-machine-'))
   try {
-    const memory = await writeFirstFileSystem(folder, kernel, argv)
+    const files = await writeFirstFileSystem(folder, kernel, argv)
     const command = [
       // Ends with this process, also if that is killed.
       ...['setpriv', '--pdeathsig', 'KILL', 'qemu-system-x86_64'],
       // Vector instructions and the defenses against speculation are slow in an emulator.
-      ...['-machine', 'q35', '-cpu', 'Westmere', '-smp', '1', '-m', '2048', '-nic', 'none'],
+      ...['-machine', 'q35', '-cpu', 'Westmere', '-smp', '1', '-m', `${memoryMiB}`, '-nic', 'none'],
       // Its clock counts instructions, so that no timeout in it depends on how busy this machine is.
       ...['-icount', 'shift=0,sleep=on'],
-      ...['-nographic', '-no-reboot', '-kernel', kernel.image, '-initrd', memory],
+      ...['-nographic', '-no-reboot', '-kernel', kernel.image, '-initrd', files],
       ...['-append', 'console=ttyS0 panic=-1 quiet mitigations=off norandmaps nokaslr'],
       ...['-virtfs', 'local,path=/,mount_tag=files,security_model=none,readonly=on'],
     ]
