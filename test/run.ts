@@ -83,7 +83,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
     prepare: () => labPackages().then(sharedRelease),
     maxAtOnce: 1,
   },
-  /** Faults of a cluster that last for minutes, and frr-k8s, which must be built first. */
+  /** Faults of a cluster that last for minutes, frr-k8s, which must be built first, and IPVS, which may need an emulator. */
   faults: { files: ['test/e2e/soak/*.test.ts'], prepare: labImages, maxAtOnce: 1 },
 }
 /** Suites that run only when they are named. */
