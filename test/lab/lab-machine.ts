@@ -43,7 +43,7 @@ export async function runInLabMachine(file: string, onOutput: (text: string) => 
     const program = [process.execPath, file, ...images.map(copyOf)]
     return await runWithDebianKernel({
       // Not sh: that is BusyBox, which prefers its own mount and modprobe.
-      argv: ['env', ...variables, 'bash', '-euc', BOOT, 'bash', ...program],
+      argv: ['env', 'NO_COLOR=1', ...variables, 'bash', '-euc', BOOT, 'bash', ...program],
       memoryMiB: 6144,
       onOutput,
     })
