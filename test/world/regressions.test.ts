@@ -99,10 +99,6 @@ const MENDED: Readonly<Record<string, Case>> = {
       { do: 'wait', ms: 13 * 60_000 },
     ],
   },
-}
-
-/** These still fail. Move a case up with its mend. */
-const OPEN: Readonly<Record<string, Case>> = {
   'a Service that changes its sharing key gets the home node of its new address': {
     seed: 93,
     nodes: 3,
@@ -114,6 +110,19 @@ const OPEN: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'blue/b', pods: ['w1', 'w2', 'w3'], options: { sharingKey: 'x' } },
     ],
   },
+  'a shared address stays with its new owner although one Service asks for several': {
+    seed: 66,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'blue/a', pods: ['w1', 'w2'], options: { sharingKey: 'x', count: 2 } },
+      { do: 'apply', name: 'blue/b', pods: ['w1'], options: { families: 'both', sharingKey: 'x' } },
+      { do: 'reboot', node: 'w1', ms: 6000 },
+    ],
+  },
+}
+
+/** These still fail. Move a case up with its mend. */
+const OPEN: Readonly<Record<string, Case>> = {
   'a connection survives two restarts of all speakers at once': {
     seed: 11,
     nodes: 5,
@@ -143,15 +152,6 @@ const OPEN: Readonly<Record<string, Case>> = {
       { do: 'addHost', ip: '10.0.0.102' },
       { do: 'apply', name: 'red/a', pods: ['w1', 'w2'], options: { count: 2 } },
       { do: 'replaceSpeakers', atOnce: true },
-    ],
-  },
-  'a shared address stays with its new owner although one Service asks for several': {
-    seed: 66,
-    nodes: 3,
-    steps: [
-      { do: 'apply', name: 'blue/a', pods: ['w1', 'w2'], options: { sharingKey: 'x', count: 2 } },
-      { do: 'apply', name: 'blue/b', pods: ['w1'], options: { families: 'both', sharingKey: 'x' } },
-      { do: 'reboot', node: 'w1', ms: 6000 },
     ],
   },
 }

@@ -17,6 +17,7 @@ import type { KubeEvent } from '../../core/event-message.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import type { ConvergeResult } from '../../core/ipam/converge.ts'
 import { HomeNodes } from '../../core/ipam/home-nodes.ts'
+import { sharingOf } from '../../core/ipam/sharing.ts'
 import { formatIp, parseIps } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
@@ -96,7 +97,7 @@ export class HomeNodeController {
     const { pools } = this.#options.allocator
     const withPool = { ...annotations, [ALLOCATED_FROM_POOL]: pool ?? '' }
     const assigned = { ...service, ips: parseIps(ips), annotations: withPool }
-    if ((parseAddressCount(annotations) ?? 1) > 1) {
+    if (isSpread(assigned)) {
       return { homeNode: this.#spread(assigned, pools), events: [] }
     }
     const request = {
@@ -173,4 +174,11 @@ export class HomeNodeController {
     if (services.length > 0) this.#options.reconcile(services)
     this.#schedule()
   }
+}
+
+/** With a sharing key, a Service gets no additional addresses, but keeps those that it has. */
+function isSpread(service: Service): boolean {
+  if ((parseAddressCount(service.annotations) ?? 1) === 1) return false
+  const families = new Set(service.ips.map(({ family }) => family))
+  return sharingOf(service).key === '' || service.ips.length > families.size
 }

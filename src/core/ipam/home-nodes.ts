@@ -129,6 +129,8 @@ export class HomeNodes {
     if (!home) return { node: undefined }
     const isStable = this.#isStable(service, now)
     const rejected = isStable ? this.#adoptOwner(service, home, nodes.isPossible) : undefined
+    // A Service that joins others on their address does not bring its home node along.
+    if (isNew && !home.isRequested) home.node = this.#ledger.find(ips) ?? home.node
     home.node ??= this.#ledger.find(ips)
     // Without an annotation the speakers have chosen a node, which their status reports.
     if (isNew || (isStable && this.ownersKnown)) {
