@@ -119,6 +119,18 @@ const MENDED: Readonly<Record<string, Case>> = {
       { do: 'reboot', node: 'w1', ms: 6000 },
     ],
   },
+  'after a restart of all speakers, no Service takes the address of another host': {
+    seed: 2,
+    nodes: 3,
+    steps: [
+      { do: 'addHost', ip: '10.0.0.102' },
+      { do: 'apply', name: 'red/a', pods: ['w3'], options: { ip: '10.0.0.102' } },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: true },
+      { do: 'check' },
+      { do: 'wait', ms: 3 * 60_000 },
+    ],
+  },
 }
 
 /** These still fail. Move a case up with its mend. */
@@ -132,16 +144,6 @@ const OPEN: Readonly<Record<string, Case>> = {
       { do: 'replaceSpeakers', atOnce: true },
       { do: 'scale', name: 'red/a', pods: ['w1', 'w2', 'w3', 'w4', 'w5'] },
       { do: 'wait', ms: 8000 },
-      { do: 'replaceSpeakers', atOnce: true },
-    ],
-  },
-  'after a restart of all speakers, no Service takes the address of another host': {
-    seed: 2,
-    nodes: 3,
-    steps: [
-      { do: 'addHost', ip: '10.0.0.102' },
-      { do: 'apply', name: 'red/a', pods: ['w3'], options: { ip: '10.0.0.102' } },
-      { do: 'check' },
       { do: 'replaceSpeakers', atOnce: true },
     ],
   },

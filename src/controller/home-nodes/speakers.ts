@@ -13,11 +13,14 @@ import { usedRanges } from '../../core/ipam/special-addresses.ts'
 import type { UnusableRange } from '../../core/ipam/special-addresses.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import type { Change, Store } from '../../ports/cluster.ts'
+import type { Change, KubeObject, Store } from '../../ports/cluster.ts'
 import { withParsed } from '../../ports/cluster.ts'
 import { CONFIGURATION_STATES, PODS } from '../../ports/resources.ts'
 import { parsePodObject } from '../../core/cluster-objects/pods.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
+
+/** Time in which replaced speakers start. They probe only addresses that are assigned after that. */
+const REPLACEMENT_MS = 120_000
 
 export class Speakers {
   readonly #states: Store
@@ -28,6 +31,8 @@ export class Speakers {
   readonly #started = new Set<string>()
   /** By node: when this controller saw its speaker become ready. */
   readonly #readySince = new Map<string, number>()
+  /** With used addresses, of speakers that have just ended. */
+  readonly #formerStates = new Set<ConfigurationState>()
   readonly #clock: Clock
   /** Called when other nodes than before have a speaker. */
   onNodesChange: () => void = () => undefined
@@ -35,7 +40,9 @@ export class Speakers {
   constructor(deps: ClusterDeps, namespace: string, onChange: () => void) {
     this.#clock = deps.clock
     const informers = new InformerGroup(deps, onChange)
-    this.#states = informers.watch(CONFIGURATION_STATES, { namespace }, () => undefined)
+    this.#states = informers.watch(CONFIGURATION_STATES, { namespace }, (change) => {
+      if (change.kind === 'delete') this.#keepReport(change.object, onChange)
+    })
     const setPod = withParsed(parsePodObject, (key, pod) => this.#setPod(key, pod))
     const onPod = (change: Change, { synced }: Store) => {
       setPod(change)
@@ -65,7 +72,7 @@ export class Speakers {
 
   /** Sorted, so that the result is the same if nothing has changed. */
   get usedAddresses(): readonly UnusableRange[] {
-    return usedRanges(this.#findStates('usedAddresses'))
+    return usedRanges([...this.#formerStates, ...this.#findStates('usedAddresses')])
   }
 
   /** Sorted by node. */
@@ -83,6 +90,17 @@ export class Speakers {
       .filter(({ status }) => Object.hasOwn((status as object | undefined) ?? {}, field))
       .flatMap((it) => parseConfigurationState(it) ?? [])
       .sort(byName)
+  }
+
+  /** The state is deleted with the pod of its speaker, but the hosts that it has found are still there. */
+  #keepReport(object: KubeObject, onExpired: () => void): void {
+    const state = parseConfigurationState(object)
+    if (!state?.usedAddresses.length) return
+    this.#formerStates.add(state)
+    this.#clock.after(REPLACEMENT_MS, () => {
+      this.#formerStates.delete(state)
+      onExpired()
+    })
   }
 
   #setPod(key: string, pod: PodObject | undefined): void {
