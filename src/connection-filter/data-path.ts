@@ -1,13 +1,12 @@
 /** The parts of the data path of this node (core/data-path/tables.ts). */
 import type { ForwardingTable } from '../core/data-path/forwarding-table.ts'
-import { buildOwnAddresses } from '../core/data-path/own-addresses.ts'
 import type { OwnAddresses } from '../core/data-path/own-addresses.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Log } from '../ports/log.ts'
 import { DeadEndpoints } from './dead-endpoints.ts'
 import { MovedConnections } from './moved-connections.ts'
+import { OwnAddressRules } from './own-addresses.ts'
 import { PartWriter } from './part-writer.ts'
-import { runScript } from './run-tool.ts'
 import { openTableHandles } from './table-handles.ts'
 
 const CHECK_INTERVAL_MS = 2000
@@ -30,10 +29,11 @@ export function startDataPath(clock: Clock, log: Log): DataPath {
       return movedConnections.setTable(table)
     },
   })
+  const ownRules = new OwnAddressRules()
   const ownAddresses = new PartWriter<OwnAddresses>({
     ...common,
     part: 'pings, closed ports and egress',
-    write: (own) => runScript(buildOwnAddresses(own)),
+    write: (own, isLost) => ownRules.write(own, isLost),
   })
   // The speaker repeats dead endpoints every few seconds anyway.
   const check = () => {

@@ -16,6 +16,7 @@ import {
   reset,
   send,
   sendTable,
+  start,
   startManualClient,
 } from './forwarding-nodes.ts'
 
@@ -244,6 +245,18 @@ for (const { family, ip, vip, unused } of FAMILIES) {
     assert.equal(await ping(), false)
     await own('a', { addresses: [vip] })
     assert.equal(await ping(), true)
+  })
+
+  test(`netns/data-path: a ping that began before the rules gets answers, IPv${family}`, async () => {
+    await reset('a')
+    // conntrack stays on, as with kube-proxy.
+    await exec('a', 'nft', 'flush', 'chain', ip, 'proxy', 'services')
+    await own('a')
+    const ping = start('client', 'ping', '-i', '0.1', vip)
+    await until('an entry', async () => (await exec('a', 'conntrack', '-L', '--dst', vip)) !== '')
+    await own('a', { addresses: [vip] })
+    await until('an answer', () => ping.stdout.includes('bytes from'), { everyMs: 50 })
+    await ping.stop()
   })
 }
 

@@ -1,0 +1,39 @@
+/** Writes the rules for pings, closed ports and egress (core/data-path/own-addresses.ts). Runs `nft` and `conntrack`. */
+import { buildOwnAddresses } from '../core/data-path/own-addresses.ts'
+import type { OwnAddresses } from '../core/data-path/own-addresses.ts'
+import { FAMILIES, isOf } from '../core/data-path/tables.ts'
+import { runScript, runTool } from './run-tool.ts'
+
+const PINGS = { ip: ['-f', 'ipv4', '-p', 'icmp'], ip6: ['-f', 'ipv6', '-p', 'icmpv6'] } as const
+
+export class OwnAddressRules {
+  #addresses: ReadonlySet<string> = new Set()
+  /** Added since the last search for pings began. */
+  #added = new Set<string>()
+  #lastSearch: Promise<void> = Promise.resolve()
+
+  /** `isLost`: the kernel has lost the previous addresses. Rejects if `nft` fails. */
+  async write(own: OwnAddresses, isLost: boolean): Promise<void> {
+    await runScript(buildOwnAddresses(own))
+    for (const ip of own.addresses) if (isLost || !this.#addresses.has(ip)) this.#added.add(ip)
+    this.#addresses = new Set(own.addresses)
+    // `conntrack` reads the whole table: the speaker does not wait for it.
+    this.#lastSearch = this.#lastSearch.then(() => this.#forgetPings())
+  }
+
+  /** conntrack translates a flow at its first packet. A ping that began before the rules would fail for as long as it runs. */
+  async #forgetPings(): Promise<void> {
+    const added = [...this.#added]
+    this.#added = new Set()
+    for (const family of FAMILIES) {
+      const ips = added.filter(isOf(family))
+      if (ips.length === 0) continue
+      const pings = PINGS[family.family]
+      const { output } = await runTool('conntrack', ['-L', ...pings])
+      // Without translation, the reply would come from the address itself.
+      for (const ip of ips.filter((it) => output.includes(`[UNREPLIED] src=${it} `))) {
+        await runTool('conntrack', ['-D', ...pings, '--dst', ip, '--reply-src', ip])
+      }
+    }
+  }
+}
