@@ -1,25 +1,17 @@
 /** Which Service has which address (docs/addresses.md). */
-import { IP_ADDRESS_POOLS } from '../../src/ports/resources.ts'
-import {
-  ALL_ADDRESSES,
-  NAMESPACE,
-  assignsAutomatically,
-  familiesOf,
-  familyOf,
-  poolsOf,
-} from './objects.ts'
+import { ALL_ADDRESSES, assignsAutomatically, familiesOf, familyOf, poolsOf } from './objects.ts'
 import { hasStep, holdersOf, listOf, poolOf, wasEdited } from './observation.ts'
 import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
 
 /** Returns the addresses that nothing can hold. A pool that has ever retained addresses may hold any. */
-function findFree({ world, now, earlier }: Evidence): string[] {
+function findFree({ now, earlier }: Evidence): string[] {
   const steps = [...earlier, now].flatMap((it) => it.steps)
   const mayRetain =
     steps.some((it) => it.do === 'pools' && it.retain) && steps.some((it) => it.do === 'delete')
   if (mayRetain) return []
   return Object.values(now.pools)
     .flat()
-    .filter((ip) => holdersOf(now, ip).length === 0 && !world.foreign.has(ip))
+    .filter((ip) => holdersOf(now, ip).length === 0 && !now.foreign.includes(ip))
 }
 
 /** Returns whether the Service has ever been with a sharing key, or without one. */
@@ -85,13 +77,13 @@ export const ADDRESS_INVARIANTS = {
     }
   },
 
-  *'a Service keeps its addresses'({ world, now, earlier }) {
+  *'a Service keeps its addresses'({ now, earlier }) {
     for (const { name, options, ips, mayReturn } of earlier.at(-1)?.services ?? []) {
       if (mayReturn && hasStep(now, 'pools')) continue
       // It may wait for what it requests, or have to leave an address to a Service that has changed.
       if (options.ip ?? options.pool ?? options.sharingKey) continue
       if (wasEdited(now, name) || !ips.every((ip) => stayedInPools(now, ip))) continue
-      const lost = ips.filter((ip) => !world.addressesOf(name).includes(ip))
+      const lost = ips.filter((ip) => !holdersOf(now, ip).some((it) => it.name === name))
       if (lost.length > 0) yield `${name} has lost ${listOf(lost)}`
     }
   },
@@ -110,19 +102,17 @@ export const ADDRESS_INVARIANTS = {
     }
   },
 
-  *'no Service takes the address of another host'({ world, now }) {
-    for (const ip of world.foreign) {
+  *'no Service takes the address of another host'({ now }) {
+    for (const ip of now.foreign) {
       const nodes = now.answering.get(ip) ?? []
       if (nodes.length > 0) yield `${listOf(nodes)} answers for ${ip}`
     }
   },
 
-  *'the status of a pool counts its assigned addresses'({ world, now }) {
+  *'the status of a pool counts its assigned addresses'({ now }) {
     for (const [name, ips] of Object.entries(now.pools)) {
-      const status = world.objects(IP_ADDRESS_POOLS).get(`${NAMESPACE}/${name}`)?.['status']
-      const { assignedIPv4 = 0, assignedIPv6 = 0 } = (status ?? {}) as Record<string, number>
       const used = ips.filter((ip) => holdersOf(now, ip).length > 0).length
-      const counted = assignedIPv4 + assignedIPv6
+      const counted = now.assigned.get(name)
       if (counted !== used) yield `${name} counts ${counted} of ${used}`
     }
   },

@@ -3,7 +3,6 @@ import { stayedInPools } from './address-invariants.ts'
 import { ALL_ADDRESSES, EXTRA_POOL, familyOf, podAddress } from './objects.ts'
 import { hasStep, holdersOf, listOf, ownersOf, poolOf, wasEdited } from './observation.ts'
 import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
-import type { JournalEntry } from './world.ts'
 
 /** Connections may be open for 10 minutes, and the speaker writes its table once a minute. */
 const MAX_LINGER_MS = 13 * 60_000
@@ -12,18 +11,15 @@ const MAX_ALL_NODES = 100
 /** Beyond that limit, while their connections may be open (core/data-path/all-nodes-planner.ts). */
 const MAX_LEAVING = 50
 
-function isLongQuiet({ world, now }: Evidence): boolean {
-  const isChange = ({ kind, text }: JournalEntry) => kind === 'step' && !/"wait"|"check"/.test(text)
-  return now.at - (world.journal.findLast(isChange)?.at ?? 0) >= MAX_LINGER_MS
+const isLongQuiet = ({ now }: Evidence): boolean => now.quietMs >= MAX_LINGER_MS
+
+function findEligible({ now }: Evidence, { options, pods }: ObservedService): string[] {
+  const nodes = options.local || pods.length === 0 ? pods : now.nodes
+  return nodes.filter((node) => node !== now.drained)
 }
 
-function findEligible({ world }: Evidence, { options, pods }: ObservedService): string[] {
-  const nodes = options.local || pods.length === 0 ? pods : world.nodes.map(({ name }) => name)
-  return nodes.filter((node) => node !== world.users.drained)
-}
-
-function isOnAllNodes({ world, now }: Evidence, { options }: ObservedService, ip: string): boolean {
-  return options.allNodes ?? (world.users.advertisesAllNodes && poolOf(now, ip) === EXTRA_POOL)
+function isOnAllNodes({ now }: Evidence, { options }: ObservedService, ip: string): boolean {
+  return options.allNodes ?? (now.advertisesAllNodes && poolOf(now, ip) === EXTRA_POOL)
 }
 
 /** Returns whether the Service has had these pods all the time since the previous observation. */
@@ -44,9 +40,9 @@ export function findUndisturbed({ now, earlier }: Evidence): ObservedService[] {
 
 export const NODE_INVARIANTS = {
   *'exactly one eligible node answers for an address, and none for a free one'(evidence) {
-    const { world, now } = evidence
+    const { now } = evidence
     for (const ip of ALL_ADDRESSES) {
-      if (world.foreign.has(ip)) continue
+      if (now.foreign.includes(ip)) continue
       const eligible = holdersOf(now, ip).flatMap((it) => findEligible(evidence, it))
       const nodes = now.answering.get(ip) ?? []
       const isRight =
@@ -55,10 +51,10 @@ export const NODE_INVARIANTS = {
     }
   },
 
-  *'the neighbor table of the client names the owner'({ world, now }) {
+  *'the neighbor table of the client names the owner'({ now }) {
     for (const [ip, [owner]] of now.answering) {
       const cached = now.cached.get(ip)
-      if (owner && cached !== owner && !world.foreign.has(ip))
+      if (owner && cached !== owner && !now.foreign.includes(ip))
         yield `${ip}: ${cached}, not ${owner}`
     }
   },
@@ -94,17 +90,17 @@ export const NODE_INVARIANTS = {
     }
   },
 
-  *'a node answers pings to exactly its addresses'({ world, now }) {
-    for (const { name, dataPath } of world.nodes) {
+  *'a node answers pings to exactly its addresses'({ now }) {
+    for (const [name, kernel] of now.kernels) {
       const owned = listOf(ALL_ADDRESSES.filter((ip) => now.answering.get(ip)?.includes(name)))
-      const inKernel = listOf(dataPath.own?.addresses ?? [])
+      const inKernel = listOf(kernel.own)
       if (owned !== inKernel) yield `${name}: ${inKernel}, not ${owned}`
     }
   },
 
   *'egress has the address of the Service'(evidence) {
-    const { world, now } = evidence
-    for (const { name: node, dataPath } of world.nodes) {
+    const { now } = evidence
+    for (const [node, kernel] of now.kernels) {
       const expected = now.services.flatMap((service) => {
         const { id, options, pods, ips } = service
         if (!options.egress || !pods.includes(node)) return []
@@ -112,13 +108,13 @@ export const NODE_INVARIANTS = {
         const owned = ips.filter((ip) => now.answering.get(ip)?.includes(node))
         return owned.map((ip) => podAddress(id, node, familyOf(ip)))
       })
-      const inKernel = listOf(dataPath.own?.egress.map(({ pod }) => pod) ?? [])
+      const inKernel = listOf(kernel.egress)
       if (inKernel !== listOf(expected)) yield `${node}: ${inKernel}, not ${listOf(expected)}`
     }
   },
 
   *'the nodes with pods serve an all-nodes address'(evidence) {
-    const { world, now } = evidence
+    const { now } = evidence
     const wanted = now.services.flatMap((it) =>
       it.ips.filter((ip) => isOnAllNodes(evidence, it, ip)),
     )
@@ -126,13 +122,10 @@ export const NODE_INVARIANTS = {
     for (const service of now.services) {
       const expected = findEligible(evidence, service).filter((it) => service.pods.includes(it))
       for (const ip of service.ips.filter((ip) => isOnAllNodes(evidence, service, ip))) {
-        const owner = world.nodes.find(({ name }) => now.answering.get(ip)?.includes(name))
-        if (!owner || expected.length === 0 || holdersOf(now, ip).length > 1) continue
-        const shared = owner.dataPath.table?.allNodes.find((it) => it.ip === ip)
-        const servers = (shared?.current ?? [0]).map((number) => {
-          const address = shared?.nodes[number - 1] ?? ''
-          return (world.nodes.find((it) => it.addresses.includes(address)) ?? owner).name
-        })
+        const [owner = ''] = now.answering.get(ip) ?? []
+        const kernel = now.kernels.get(owner)
+        if (!kernel || expected.length === 0 || holdersOf(now, ip).length > 1) continue
+        const servers = kernel.servers.get(ip) ?? [owner]
         if (listOf(servers) !== listOf(expected))
           yield `${ip}: ${listOf(servers)}, not ${listOf(expected)}`
       }
@@ -140,20 +133,18 @@ export const NODE_INVARIANTS = {
   },
 
   *'a kernel has the buckets of at most 100 addresses, and of 50 that leave'(evidence) {
-    const { world } = evidence
+    const { now } = evidence
     const limit = MAX_ALL_NODES + (isLongQuiet(evidence) ? 0 : MAX_LEAVING)
-    for (const { name, dataPath } of world.nodes) {
-      const count = dataPath.table?.allNodes.length ?? 0
-      if (count > limit) yield `${name} has those of ${count}`
+    for (const [name, { servers }] of now.kernels) {
+      if (servers.size > limit) yield `${name} has those of ${servers.size}`
     }
   },
 
   *'an address that is gone leaves the kernels'(evidence) {
-    const { world, now } = evidence
+    const { now } = evidence
     if (!isLongQuiet(evidence)) return
-    for (const { name, dataPath } of world.nodes) {
-      const { routes = [], allNodes = [] } = dataPath.table ?? {}
-      for (const { ip } of [...routes, ...allNodes]) {
+    for (const [name, { moved, servers }] of now.kernels) {
+      for (const ip of [...moved, ...servers.keys()]) {
         if (holdersOf(now, ip).length === 0) yield `${name} has ${ip}`
       }
     }

@@ -1,15 +1,18 @@
-/** What can be seen from outside of the programs when the cluster is quiet: the API, the wire, and the kernels. */
+/** What can be seen from outside of the programs when the cluster is quiet, as plain data: in the simulation, and on the lab. */
 import { HOME_NODE, PREVIOUS_ADDRESSES } from '../../src/core/config/annotations.ts'
-import { SERVICES, SERVICE_L2_STATUSES } from '../../src/ports/resources.ts'
-import { ALL_ADDRESSES } from './objects.ts'
-import type { Pools } from './objects.ts'
+import type { KubeObject } from '../../src/ports/cluster.ts'
+import type { LogLevel } from '../../src/ports/log.ts'
 import type { Step } from './steps.ts'
-import type { UserService } from './users.ts'
-import type { JournalEntry, World } from './world.ts'
+import type { UserService, UserState } from './users.ts'
 
-/** Time in which nothing may happen. */
-const REST_MS = 12_000
-const ANSWER_MS = 300
+/** Something that a program has done, or a step. */
+export interface JournalEntry {
+  readonly at: number
+  readonly source: string
+  readonly kind: LogLevel | 'request' | 'step'
+  /** Of a log line: its event first. Of a request: such as `patch services`. */
+  readonly text: string
+}
 
 export interface ObservedService extends UserService {
   readonly ips: readonly string[]
@@ -20,23 +23,44 @@ export interface ObservedService extends UserService {
   readonly reported: readonly string[]
 }
 
-export interface Observation {
-  readonly at: number
+/** The elements of the connection filter on one node. */
+export interface Kernel {
+  /** Addresses for which it answers pings. */
+  readonly own: readonly string[]
+  /** Addresses of the pods that send from the address of their Service. */
+  readonly egress: readonly string[]
+  /** Nodes that have buckets, by all-nodes address. */
+  readonly servers: ReadonlyMap<string, readonly string[]>
+  /** Addresses that have previous owners. */
+  readonly moved: readonly string[]
+}
+
+export interface Observation extends Omit<UserState, 'services'> {
   /** Since the previous observation. */
   readonly steps: readonly Step[]
+  /** Since the last step that changed something. */
+  readonly quietMs: number
+  readonly nodes: readonly string[]
   readonly services: readonly ObservedService[]
-  readonly pools: Pools
-  readonly retains: boolean
+  /** Addresses of hosts outside of the cluster. */
+  readonly foreign: readonly string[]
+  /** Number of assigned addresses in its status, by pool. */
+  readonly assigned: ReadonlyMap<string, number>
   /** Nodes that answer ARP or neighbor discovery, by address. */
   readonly answering: ReadonlyMap<string, readonly string[]>
   /** The node in the neighbor table of the client before it asked, by address. */
   readonly cached: ReadonlyMap<string, string | undefined>
+  /** By node. Empty without the connection filter. */
+  readonly kernels: ReadonlyMap<string, Kernel>
+  /** Connections that were opened at the previous observation, and were reset. */
+  readonly broken: readonly { readonly service: string; readonly text: string }[]
   /** What the programs have done at rest. */
   readonly activity: readonly JournalEntry[]
+  /** Log lines since the previous observation. */
+  readonly errors: readonly JournalEntry[]
 }
 
 export interface Evidence {
-  readonly world: World
   readonly now: Observation
   /** Oldest first. */
   readonly earlier: readonly Observation[]
@@ -45,39 +69,34 @@ export interface Evidence {
 /** Yields a text for each violation. */
 export type Invariant = (evidence: Evidence) => Iterable<string>
 
-export async function observe(world: World, steps: readonly Step[]): Promise<Observation> {
-  const { clock, client, journal, users } = world
-  const quietFrom = journal.length
-  await clock.advance(REST_MS)
-  const nameOf = (mac: string | undefined) => world.nodeWithMac(mac)?.name
-  const cached = new Map(ALL_ADDRESSES.map((ip) => [ip, nameOf(client.neighbors.get(ip))]))
-  // All that a node has ever announced, or should.
-  const isUsed = (ip: string) => client.neighbors.has(ip) || world.holdersOf(ip).length > 0
-  for (const ip of ALL_ADDRESSES.filter(isUsed)) client.request(ip)
-  await clock.advance(ANSWER_MS)
-  const findAnswering = (ip: string) =>
-    [...(client.answers.get(ip) ?? [])].flatMap((mac) => nameOf(mac) ?? [])
-  return {
-    at: clock.now(),
-    steps,
-    services: [...users.services.values()].map((it) => observeService(world, it)),
-    pools: users.pools,
-    retains: users.retains,
-    answering: new Map(ALL_ADDRESSES.map((ip) => [ip, findAnswering(ip)])),
-    cached,
-    activity: journal.slice(quietFrom),
-  }
+/** Returns the addresses in the status of a Service. */
+export function addressesOf(service: KubeObject | undefined): string[] {
+  const status = service?.['status'] as
+    | { readonly loadBalancer?: { readonly ingress?: readonly { readonly ip: string }[] } }
+    | undefined
+  return status?.loadBalancer?.ingress?.map(({ ip }) => ip) ?? []
 }
 
-function observeService(world: World, service: UserService): ObservedService {
-  const { annotations } = world.objects(SERVICES).get(service.name)?.metadata ?? {}
-  const reported = [...world.objects(SERVICE_L2_STATUSES).values()].flatMap(({ status }) => {
+/** `statuses`: all ServiceL2Statuses. */
+export function observeService(
+  service: UserService,
+  object: KubeObject | undefined,
+  statuses: Iterable<KubeObject>,
+): ObservedService {
+  const { annotations } = object?.metadata ?? {}
+  const reported = [...statuses].flatMap(({ status }) => {
     const { node, serviceNamespace, serviceName } = (status ?? {}) as Record<string, string>
     return `${serviceNamespace}/${serviceName}` === service.name ? (node ?? []) : []
   })
   const homes = annotations?.[HOME_NODE]?.split(',') ?? []
   const mayReturn = annotations?.[PREVIOUS_ADDRESSES] !== undefined
-  return { ...service, ips: world.addressesOf(service.name), homes, mayReturn, reported }
+  return { ...service, ips: addressesOf(object), homes, mayReturn, reported }
+}
+
+/** Returns the number of assigned addresses in the status of a pool. */
+export function countAssigned({ status }: KubeObject): number {
+  const { assignedIPv4 = 0, assignedIPv6 = 0 } = (status ?? {}) as Record<string, number>
+  return assignedIPv4 + assignedIPv6
 }
 
 export const holdersOf = ({ services }: Observation, ip: string): ObservedService[] =>

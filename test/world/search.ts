@@ -7,8 +7,9 @@
  */
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
+import type { Violation } from './invariants.ts'
 import { run } from './run.ts'
-import type { Case, Violation } from './run.ts'
+import type { Case } from './run.ts'
 import { describeFailure, shrink } from './shrink.ts'
 import { drawCase } from './workload.ts'
 

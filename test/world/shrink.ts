@@ -5,14 +5,10 @@ import type { Case, Result } from './run.ts'
 import type { Step } from './steps.ts'
 
 /** Returns a case that violates the same invariant, and from which no step and no option can be left out. */
-export async function shrink(
-  failing: Case,
-  invariant: string,
-  ignored: readonly string[] = [],
-): Promise<Case> {
+export async function shrink(failing: Case, invariant: string): Promise<Case> {
   let { steps } = failing
   const tryWith = async (fewer: readonly Step[]): Promise<boolean> => {
-    const { violations, stepCount } = await run({ ...failing, steps: fewer }, ignored)
+    const { violations, stepCount } = await run({ ...failing, steps: fewer })
     const stillFails = violations.some((it) => it.invariant === invariant)
     if (stillFails) steps = fewer.slice(0, stepCount)
     return stillFails

@@ -1,9 +1,8 @@
 /** Performs the steps of users on the API server, with the EndpointSlices that follow, and remembers what they have asked for. */
 import { ALL_NODES } from '../../src/core/config/annotations.ts'
 import { ifFound } from '../../src/ports/cluster.ts'
-import type { ObjectRef, Resource } from '../../src/ports/cluster.ts'
+import type { ObjectRef, RequestClient, Resource } from '../../src/ports/cluster.ts'
 import * as kinds from '../../src/ports/resources.ts'
-import type { FakeCluster } from '../fakes/cluster.ts'
 import {
   EXTRA_POOL,
   NAMESPACE,
@@ -28,37 +27,52 @@ export interface UserService {
   readonly pods: readonly string[]
 }
 
-export class Users {
-  readonly services = new Map<string, UserService>()
-  pools: Pools = {}
-  retains = false
+/** What users have asked for. */
+export interface UserState {
+  readonly services: readonly UserService[]
+  readonly pools: Pools
+  readonly retains: boolean
   /** Whether the advertisement of the pool `extra` has all-nodes. */
-  advertisesAllNodes = false
-  drained: string | undefined
-  readonly #cluster: FakeCluster
+  readonly advertisesAllNodes: boolean
+  readonly drained: string | undefined
+}
+
+export class Users {
+  readonly #services = new Map<string, UserService>()
+  #settings: Omit<UserState, 'services'> = {
+    pools: {},
+    retains: false,
+    advertisesAllNodes: false,
+    drained: undefined,
+  }
+  readonly #cluster: RequestClient
   #lastId = 0
 
-  constructor(cluster: FakeCluster) {
+  constructor(cluster: RequestClient) {
     this.#cluster = cluster
   }
 
+  get state(): UserState {
+    return { ...this.#settings, services: [...this.#services.values()] }
+  }
+
   async apply(name: string, pods: readonly string[], wanted: ServiceOptions): Promise<void> {
-    const before = this.services.get(name)
+    const before = this.#services.get(name)
     // The API server refuses another first family.
     const { families, ...others } = wanted
     const isSameFirst = (families === 'IPv6') === (before?.options.families === 'IPv6')
     const kept = before?.options.families
     const options = !before || isSameFirst ? wanted : { ...others, ...(kept && { families: kept }) }
     const id = before?.id ?? ++this.#lastId
-    this.services.set(name, { name, id, options, pods: [] })
+    this.#services.set(name, { name, id, options, pods: [] })
     await this.#write(kinds.SERVICES, refOf(name), buildService(id, options))
     await this.scale(name, before?.pods ?? pods)
   }
 
   async scale(name: string, pods: readonly string[]): Promise<void> {
-    const service = this.services.get(name)
+    const service = this.#services.get(name)
     if (!service) return
-    this.services.set(name, { ...service, pods })
+    this.#services.set(name, { ...service, pods })
     for (const family of [4, 6] as const) {
       const ref = refOf(`${name}-${family}`)
       const slice = buildSlice(service.id, refOf(name).name, pods, family)
@@ -69,7 +83,7 @@ export class Users {
   }
 
   async delete(name: string): Promise<void> {
-    this.services.delete(name)
+    this.#services.delete(name)
     await this.#delete(kinds.SERVICES, refOf(name))
     for (const family of [4, 6])
       await this.#delete(kinds.ENDPOINT_SLICES, refOf(`${name}-${family}`))
@@ -78,11 +92,10 @@ export class Users {
   /** In an order in which no two pools overlap: the webhook would refuse that. */
   async setPools(layout: Layout, retains: boolean): Promise<void> {
     const pools = poolsOf(layout)
-    for (const name of Object.keys(this.pools)) {
+    for (const name of Object.keys(this.#settings.pools)) {
       if (!pools[name]) await this.#delete(kinds.IP_ADDRESS_POOLS, { namespace: NAMESPACE, name })
     }
-    this.pools = pools
-    this.retains = retains
+    this.#settings = { ...this.#settings, pools, retains }
     for (const [name, ips] of Object.entries(pools)) {
       const isExtra = name === EXTRA_POOL
       await this.#write(
@@ -103,7 +116,7 @@ export class Users {
   }
 
   async advertise(allNodes: boolean): Promise<void> {
-    this.advertisesAllNodes = allNodes
+    this.#settings = { ...this.#settings, advertisesAllNodes: allNodes }
     for (const group of ['usual', EXTRA_POOL]) {
       await this.#write(
         kinds.L2_ADVERTISEMENTS,
@@ -125,9 +138,10 @@ export class Users {
         { name },
         { metadata: { labels: { [EXCLUDE_LABEL]: value } } },
       )
-    if (this.drained !== undefined && this.drained !== node) await label(this.drained, null)
+    const { drained } = this.#settings
+    if (drained !== undefined && drained !== node) await label(drained, null)
     if (node !== undefined) await label(node, '')
-    this.drained = node
+    this.#settings = { ...this.#settings, drained: node }
   }
 
   async deleteStatuses(): Promise<void> {

@@ -5,7 +5,6 @@ import { crc32 } from '../../src/core/wire/crc32.ts'
 import { ifFound } from '../../src/ports/cluster.ts'
 import type { KubeObject, Resource, Store } from '../../src/ports/cluster.ts'
 import { logTo } from '../../src/ports/log.ts'
-import type { LogLevel } from '../../src/ports/log.ts'
 import * as kinds from '../../src/ports/resources.ts'
 import type { SimulatedClock } from '../bench/simulated-clock.ts'
 import { FakeCluster } from '../fakes/cluster.ts'
@@ -15,6 +14,8 @@ import { HEALTHY_API, connectToApi } from './api-client.ts'
 import { openGossipSockets } from './gossip-sockets.ts'
 import { Node } from './node.ts'
 import { NAMESPACE, USER_NAMESPACES } from './objects.ts'
+import { addressesOf } from './observation.ts'
+import type { JournalEntry } from './observation.ts'
 import { Replica } from './pod.ts'
 import type { ReplicaDeps } from './pod.ts'
 import type { Process } from './process.ts'
@@ -23,14 +24,6 @@ import { startSpeaker } from './speaker.ts'
 import { Users } from './users.ts'
 
 const GARBAGE_DELAY_MS = 200
-
-/** Something that a program has done, or a step. */
-export interface JournalEntry {
-  readonly at: number
-  readonly source: string
-  readonly kind: LogLevel | 'request' | 'step'
-  readonly text: string
-}
 
 export class World {
   readonly clock: SimulatedClock
@@ -89,17 +82,9 @@ export class World {
     return this.#stores.get(resource)?.objects ?? new Map()
   }
 
-  /** Returns the addresses in the status of a Service. */
-  addressesOf(service: string): string[] {
-    const status = this.objects(kinds.SERVICES).get(service)?.['status'] as
-      | { readonly loadBalancer?: { readonly ingress?: readonly { readonly ip: string }[] } }
-      | undefined
-    return status?.loadBalancer?.ingress?.map(({ ip }) => ip) ?? []
-  }
-
   holdersOf(ip: string) {
-    return [...this.users.services.values()].filter(({ name }) =>
-      this.addressesOf(name).includes(ip),
+    return this.users.state.services.filter(({ name }) =>
+      addressesOf(this.objects(kinds.SERVICES).get(name)).includes(ip),
     )
   }
 

@@ -1,0 +1,41 @@
+/** All invariants. The simulation and the lab are judged by them. */
+import { ADDRESS_INVARIANTS } from './address-invariants.ts'
+import { NODE_INVARIANTS, findUndisturbed } from './node-invariants.ts'
+import { hasStep } from './observation.ts'
+import type { Evidence, Invariant } from './observation.ts'
+
+export interface Violation {
+  readonly invariant: string
+  readonly text: string
+}
+
+export const INVARIANTS = {
+  ...ADDRESS_INVARIANTS,
+  ...NODE_INVARIANTS,
+
+  *'no open connection breaks without a failure of a node'(evidence) {
+    const { now } = evidence
+    if (hasStep(now, 'cut', 'reboot', 'pauseFilter')) return
+    const undisturbed = new Set(findUndisturbed(evidence).map(({ name }) => name))
+    for (const { service, text } of now.broken) if (undisturbed.has(service)) yield text
+  },
+
+  *'at rest, only the Lease causes requests, and no program warns'({ now }) {
+    for (const { source, kind, text } of now.activity) {
+      const isRequest = kind === 'request' && !text.endsWith(' leases')
+      if (isRequest || kind === 'warn') yield `${source}: ${text}`
+    }
+  },
+
+  *'no program logs an error'({ now }) {
+    for (const { source, text } of now.errors) {
+      // As in MetalLB, while no pool contains an address that is in use.
+      if (!text.startsWith('config-rejected')) yield `${source}: ${text}`
+    }
+  },
+} satisfies Record<string, Invariant>
+
+export const findViolations = (evidence: Evidence): Violation[] =>
+  Object.entries(INVARIANTS).flatMap(([invariant, find]) =>
+    Array.from(new Set(find(evidence)), (text) => ({ invariant, text })),
+  )

@@ -1,0 +1,69 @@
+/** Looks at the simulated world from outside: the API, the wire, and the kernels. */
+import { IP_ADDRESS_POOLS, SERVICES, SERVICE_L2_STATUSES } from '../../src/ports/resources.ts'
+import type { Connections } from './connections.ts'
+import type { Node } from './node.ts'
+import { ALL_ADDRESSES } from './objects.ts'
+import { countAssigned, observeService } from './observation.ts'
+import type { JournalEntry, Kernel, Observation } from './observation.ts'
+import type { Step } from './steps.ts'
+import type { World } from './world.ts'
+
+/** Time in which nothing may happen. */
+const REST_MS = 12_000
+const ANSWER_MS = 300
+
+const isChange = ({ kind, text }: JournalEntry) => kind === 'step' && !/"wait"|"check"/.test(text)
+
+export async function observe(
+  world: World,
+  connections: Connections,
+  steps: readonly Step[],
+): Promise<Observation> {
+  const { clock, client, journal, nodes } = world
+  const quietFrom = journal.length
+  await clock.advance(REST_MS)
+  const nameOf = (mac: string | undefined) => world.nodeWithMac(mac)?.name
+  const cached = new Map(ALL_ADDRESSES.map((ip) => [ip, nameOf(client.neighbors.get(ip))]))
+  // All that a node has ever announced, or should.
+  const isUsed = (ip: string) => client.neighbors.has(ip) || world.holdersOf(ip).length > 0
+  for (const ip of ALL_ADDRESSES.filter(isUsed)) client.request(ip)
+  await clock.advance(ANSWER_MS)
+  const findAnswering = (ip: string) =>
+    [...(client.answers.get(ip) ?? [])].flatMap((mac) => nameOf(mac) ?? [])
+  const { state } = world.users
+  const statuses = [...world.objects(SERVICE_L2_STATUSES).values()]
+  const pools = [...world.objects(IP_ADDRESS_POOLS).values()]
+  return {
+    ...state,
+    steps,
+    quietMs: clock.now() - (journal.findLast(isChange)?.at ?? 0),
+    nodes: nodes.map(({ name }) => name),
+    services: state.services.map((it) =>
+      observeService(it, world.objects(SERVICES).get(it.name), statuses),
+    ),
+    foreign: [...world.foreign],
+    assigned: new Map(pools.map((it) => [it.metadata.name, countAssigned(it)])),
+    answering: new Map(ALL_ADDRESSES.map((ip) => [ip, findAnswering(ip)])),
+    cached,
+    kernels: new Map(nodes.map((node) => [node.name, observeKernel(world, node)])),
+    broken: [...connections.broken],
+    activity: journal.slice(quietFrom),
+    errors: journal.filter(({ kind }) => kind === 'error'),
+  }
+}
+
+function observeKernel({ nodes }: World, node: Node): Kernel {
+  const { own, table } = node.dataPath
+  const nameOf = (address = '') => (nodes.find((it) => it.addresses.includes(address)) ?? node).name
+  return {
+    own: own?.addresses ?? [],
+    egress: own?.egress.map(({ pod }) => pod) ?? [],
+    servers: new Map(
+      table?.allNodes.map((it) => [
+        it.ip,
+        [...new Set(it.current)].map((number) => nameOf(it.nodes[number - 1])),
+      ]),
+    ),
+    moved: table?.routes.map(({ ip }) => ip) ?? [],
+  }
+}
