@@ -41,7 +41,14 @@ const metrics = new ControllerMetrics()
 const recorder = new EventRecorder({ cluster, clock, log, component: 'metallb-controller' })
 const identity = `${options.pod || hostname()}_${randomUUID()}`
 const deps = {
-  ...{ cluster, informers, clientWithTimeout, clock, log, recorder, metrics, findOwners },
+  cluster,
+  informers,
+  clientWithTimeout,
+  clock,
+  log,
+  recorder,
+  metrics,
+  findOwners,
 }
 
 const webhooks = webhookMode === 'disabled' ? undefined : startWebhooks({ ...deps, options }, stop)

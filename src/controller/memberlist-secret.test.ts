@@ -66,7 +66,9 @@ test('memberlist-secret: the speakers own it, too, so that a replaced Deployment
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
-      ...{ namespace: 'm', name: 'speaker-1', labels: { component: 'speaker' } },
+      namespace: 'm',
+      name: 'speaker-1',
+      labels: { component: 'speaker' },
       ownerReferences: [{ ...daemonSet, controller: true, blockOwnerDeletion: true }],
     },
     spec: { containers: [] },

@@ -20,7 +20,10 @@ const poolMetric = (
   help: string,
   read: (usage: PoolUsage) => number,
 ): MetricFamily<MetricsInput> => ({
-  ...{ name, type: 'gauge', labels: ['pool'], help },
+  name,
+  type: 'gauge',
+  labels: ['pool'],
+  help,
   read: ({ usage }) => [...usage].map(([pool, ofPool]) => [{ pool }, read(ofPool)]),
 })
 

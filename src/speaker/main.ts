@@ -24,7 +24,11 @@ import { runSpeaker } from './run.ts'
 
 const newRecorder = (cluster: Cluster, log: Log, node: string) =>
   new EventRecorder({
-    ...{ cluster, clock: systemClock, log, component: 'metallb-speaker', host: node },
+    cluster,
+    clock: systemClock,
+    log,
+    component: 'metallb-speaker',
+    host: node,
     rate: newReportRate(),
   })
 

@@ -5,6 +5,7 @@ import type {
   CurrentOwner,
   GossipThreadView,
   GossipToMain,
+  MemberSummary,
   PacketCounters,
   PacketToMain,
 } from './messages/messages.ts'
@@ -43,23 +44,23 @@ export class MessageHandler {
   #onGossip(message: Exclude<GossipToMain, { kind: 'candidatesApplied' }>): void {
     const { log } = this.#deps
     const { diagnosis, serviceReporter, unannounced, filterClient, setDeadNodes } = this.#mainThread
-    const { owners, setPeers, statusWriter, forwardingClient, sharedAddresses, bgp } =
+    const { owners, setPeers, statusWriter, forwardingClient, allNodesAddresses, bgp } =
       this.#mainThread
     switch (message.kind) {
       case 'joined':
         this.joined = true
-        return sharedAddresses.setJoined()
+        return allNodesAddresses.setJoined()
       case 'members':
         setPeers({ members: message.members.map(({ name }) => name) })
         forwardingClient?.setMembers(message.members)
-        sharedAddresses.setMembers(message.members)
+        allNodesAddresses.setMembers(message.members)
         bgp.announcer.setProblems(
           new Map(
             message.members.flatMap(({ name, problem }) => (problem ? [[name, problem]] : [])),
           ),
         )
         diagnosis.setMembers(new Set(message.members.map(({ address }) => hostOf(address))))
-        return log.debug('members', { members: message.members })
+        return log.debug('members', { members: message.members.map(toLogged) })
       case 'speakerMacs':
         return forwardingClient?.setMacs(message.macs)
       case 'owners': {
@@ -129,3 +130,9 @@ export class MessageHandler {
 }
 
 const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(':'))
+
+/** The field has the name that released speakers log. */
+const toLogged = ({ allNodesReady, ...member }: MemberSummary) => ({
+  ...member,
+  canServe: allNodesReady,
+})

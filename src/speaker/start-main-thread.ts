@@ -69,7 +69,7 @@ export function startMainThread(deps: MainThreadDeps): MainThread {
     onChange(services) {
       const keys = [...services]
       bgp.announcer.setChanged(keys)
-      dataPath.sharedAddresses.setChanged(keys)
+      dataPath.allNodesAddresses.setChanged(keys)
       dataPath.egress.setChanged(keys)
     },
     isAnnounced: (service) => bgp.announcer.isAnnounced(service),
@@ -233,7 +233,7 @@ function startReconciler(
     {
       candidates(changes) {
         if (isFirst) mainThread.addressMonitor.start()
-        if (isFirst) mainThread.sharedAddresses.setSynced()
+        if (isFirst) mainThread.allNodesAddresses.setSynced()
         isFirst = false
         mainThread.serviceReporter.setCandidates(changes)
         return threads.applyCandidates(changes)

@@ -37,7 +37,8 @@ for (const i of received.keys()) {
     return true
   }
   const socket = connect({
-    ...{ host: hosts[i % hosts.length] ?? '', port: Number(port) },
+    host: hosts[i % hosts.length] ?? '',
+    port: Number(port),
     // One buffer for all data, which is not needed.
     onread: { buffer: new Uint8Array(1 << 18), callback: onRead },
   })

@@ -218,8 +218,11 @@ export class SpeakerInProcess {
     this.#switchTo('main')
     this.#spent = { main: 0, gossip: 0, packet: 0 }
     const recorder = new EventRecorder({
-      ...{ cluster: client, clock: this.clock, log: silent },
-      ...{ component: 'metallb-speaker', host: SELF },
+      cluster: client,
+      clock: this.clock,
+      log: silent,
+      component: 'metallb-speaker',
+      host: SELF,
     })
     const deps = {
       cluster: client,

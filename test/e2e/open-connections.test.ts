@@ -125,7 +125,8 @@ test('e2e/open-connections: moved connections survive when the only pod is not r
   const labels = { app: 'single' }
   const isReady = 'bellwether.test/ready'
   await lab.apply({
-    ...{ apiVersion: 'v1', kind: 'Pod' },
+    apiVersion: 'v1',
+    kind: 'Pod',
     metadata: { namespace: vips.namespace, name: 'single', labels },
     spec: {
       containers: [backendContainer()],

@@ -69,8 +69,12 @@ async function sendRequests(url: string): Promise<never> {
     const request = url.startsWith('https') ? requestHttps : requestHttp
     const authorization = `Bearer ${crypto.randomUUID()}`
     const call = request(url, {
-      ...{ method: isWebhook ? 'POST' : 'GET', headers: { authorization } },
-      ...{ agent: false, rejectUnauthorized: false, timeout: 10_000, localAddress: requests },
+      method: isWebhook ? 'POST' : 'GET',
+      headers: { authorization },
+      agent: false,
+      rejectUnauthorized: false,
+      timeout: 10_000,
+      localAddress: requests,
     })
     call.on('response', (response) => {
       count(url, response.statusCode ?? 0)

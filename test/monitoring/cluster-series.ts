@@ -29,7 +29,10 @@ export const controller = (n: number): Labels => ({
 export const announced = (ip: string, node: number): string =>
   series('metallb_speaker_announced', {
     ...speaker(node),
-    ...{ ip, node: `w${node}`, service: 'default/a', protocol: 'layer2' },
+    ip,
+    node: `w${node}`,
+    service: 'default/a',
+    protocol: 'layer2',
   })
 
 /**

@@ -49,7 +49,9 @@ const shell: GossipShell = await GossipShell.open(
     },
   },
   {
-    ...{ clock: systemClock, log, random: Math.random },
+    clock: systemClock,
+    log,
+    random: Math.random,
     // Deferred: the first change happens before `shell` is assigned.
     membersChanged: () => setImmediate(() => diagnosis.setMembers(members())),
   },

@@ -58,7 +58,9 @@ function reportChanges(): void {
 const shell = await GossipShell.open(
   { ...where, profile: LAN, security },
   {
-    ...{ clock: systemClock, log, random: Math.random },
+    clock: systemClock,
+    log,
+    random: Math.random,
     // Deferred: the first change happens before `shell` is assigned.
     membersChanged: () => setImmediate(reportChanges),
   },

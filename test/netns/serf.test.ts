@@ -63,7 +63,9 @@ async function startMember(key: Uint8Array | undefined) {
   const where = { name: 'bellwether', bindAddress: ADDRESS, bindPort: PORT }
   const options = { ...where, profile: LAN, security, vsn: SERF_VSN }
   const shell = await GossipShell.open(options, {
-    ...{ clock: systemClock, log: new MemoryLog(), random: Math.random },
+    clock: systemClock,
+    log: new MemoryLog(),
+    random: Math.random,
     membersChanged: () => undefined,
   })
   return { shell, state: (name: string) => shell.node.members.get(name)?.state }

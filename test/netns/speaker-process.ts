@@ -77,8 +77,11 @@ cluster.watch(
 const log = new MemoryLog()
 const threads = await startThreads({ ...options, ...readKeys(secretDirectory) })
 const recorder = new EventRecorder({
-  ...{ cluster, clock: systemClock, log },
-  ...{ component: 'metallb-speaker', host: node },
+  cluster,
+  clock: systemClock,
+  log,
+  component: 'metallb-speaker',
+  host: node,
 })
 const stop = new AbortController()
 process.on('SIGTERM', () => stop.abort())

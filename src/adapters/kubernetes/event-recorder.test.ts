@@ -154,8 +154,12 @@ test('kube/event-recorder: writes the events above the rate later, warnings firs
   const { cluster, clock, log, events } = setUp()
   const rate = new TokenBucket(1, 2)
   const recorder = new EventRecorder({
-    ...{ cluster, clock, log, rate },
-    ...{ component: 'metallb-speaker', host: 'w1' },
+    cluster,
+    clock,
+    log,
+    rate,
+    component: 'metallb-speaker',
+    host: 'w1',
   })
   for (const name of ['a', 'b', 'c']) recorder.record({ ...nginx, name }, 'Normal', name, '')
   recorder.record({ ...nginx, name: 'd' }, 'Warning', 'd', '')

@@ -46,7 +46,8 @@ class TestCluster {
       await cluster.create(NODES, { metadata: { name }, status: { conditions } })
       await cluster.create(CONFIGURATION_STATES, {
         metadata: {
-          ...{ namespace: NAMESPACE, name: `speaker-${name}` },
+          namespace: NAMESPACE,
+          name: `speaker-${name}`,
           labels: { 'metallb.io/node-name': name },
         },
       })
@@ -71,14 +72,20 @@ class TestCluster {
         },
         addressType: 'IPv4',
         endpoints: pods.map(({ metadata: { name, uid } }, i) => ({
-          ...{ nodeName: nodes[i], conditions: { ready: true, serving: true } },
+          nodeName: nodes[i],
+          conditions: { ready: true, serving: true },
           targetRef: { kind: 'Pod', name, uid },
         })),
       })
     }
     const deps: DeadNodeControllerDeps = {
-      ...{ cluster, informers: cluster, clientWithTimeout: () => cluster },
-      ...{ clock: this.clock, log: this.log, namespace: NAMESPACE, mode },
+      cluster,
+      informers: cluster,
+      clientWithTimeout: () => cluster,
+      clock: this.clock,
+      log: this.log,
+      namespace: NAMESPACE,
+      mode,
       isLeader: () => this.isLeader,
       metrics: { countNodeFailure: () => undefined },
       recorder: {
@@ -105,7 +112,8 @@ class TestCluster {
     const now = Date.now()
     const dead = {
       nodes: nodes.map((node) => ({ ...DEAD, node, silentSince: now - 700 })),
-      ...{ aliveSpeakers: 2, allSpeakers: 3 },
+      aliveSpeakers: 2,
+      allSpeakers: 3,
     }
     for (const name of ['speaker-w1', 'speaker-w2']) {
       const metadata = buildReport(dead, ++this.#sequence, now)

@@ -62,7 +62,12 @@ function start() {
 /** Sends a request on a new connection. `serial`: of the server certificate. */
 async function send(port: number | undefined, path: string, body: string, method = 'POST') {
   const call = request({
-    ...{ host: 'localhost', port, path, method, ca: authority.cert, agent: false },
+    host: 'localhost',
+    port,
+    path,
+    method,
+    ca: authority.cert,
+    agent: false,
     servername: 'localhost',
     // As an API server that speaks nothing newer.
     maxVersion: 'TLSv1.2',
@@ -93,7 +98,10 @@ test('webhooks: answer a review, and reject an invalid request with the reason',
     apiVersion: 'admission.k8s.io/v1',
     kind: 'AdmissionReview',
     request: {
-      ...{ uid: 'u', operation: 'CREATE', namespace: 'default', oldObject: null },
+      uid: 'u',
+      operation: 'CREATE',
+      namespace: 'default',
+      oldObject: null,
       object: { metadata: { name: 'p' }, spec: { addresses: ['10.96.0.0/28'] } },
     },
   }

@@ -6,7 +6,10 @@ import { EndpointCounts, STABLE_MS, countLocalEndpoints } from './endpoint-count
 test('bgp/endpoint-counts: counts the endpoints of this node that get new connections', () => {
   const endpoint = (nodeName: string, over: Partial<Endpoint> = {}): Endpoint => ({
     nodeName,
-    ...{ family: 4, ready: true, serving: true, terminating: false },
+    family: 4,
+    ready: true,
+    serving: true,
+    terminating: false,
     ...over,
   })
   const endpoints = [

@@ -34,7 +34,9 @@ const peers = (...list: readonly { name: string; rack?: string }[]) =>
     {
       bgpPeers: list.map(({ name, rack }, index) =>
         named(name, {
-          ...{ myASN: 1, peerASN: 2, peerAddress: `10.9.0.${index + 1}` },
+          myASN: 1,
+          peerASN: 2,
+          peerAddress: `10.9.0.${index + 1}`,
           ...(rack !== undefined && { nodeSelectors: [{ matchLabels: { rack } }] }),
         }),
       ),

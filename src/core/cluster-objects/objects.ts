@@ -115,7 +115,10 @@ export function parseL2Status(object: unknown) {
   const { node, interfaces, since, why, takeover } = parsed.status
   return {
     service: keyOf(parsed.status),
-    ...{ node, since, why, takeover },
+    node,
+    since,
+    why,
+    takeover,
     /** Empty: all suitable interfaces. */
     interfaces: (interfaces ?? []).map(({ name }) => name).filter((name) => name !== ''),
     /** Creation time of the object (RFC 3339), or ''. */

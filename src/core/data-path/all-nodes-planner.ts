@@ -137,7 +137,8 @@ export class AllNodesPlanner {
           .filter((number) => number > 0),
       )
       return {
-        ...{ ip, byClient: address.byClient },
+        ip,
+        byClient: address.byClient,
         current: current.map(numberOf),
         previous: FORWARDING_MAPS.map((_, i) => previous.map((numbers) => numbers[i] ?? 0)),
         udp: keys.map((key) => (this.#history.hasUdp(key, now) ? 1 : 0)),
@@ -159,7 +160,8 @@ export class AllNodesPlanner {
     const isChanged = target.some((node, i) => node !== next[i])
     if (isChanged) this.#setHistory(ip, target, now)
     this.#buckets.set(ip, {
-      ...{ address, current: alive },
+      address,
+      current: alive,
       ...(isChanged ? { next: target, switchAt: now + SWITCH_MS } : { next, switchAt }),
     })
   }

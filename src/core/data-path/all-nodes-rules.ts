@@ -96,7 +96,11 @@ export const allNodesRules = ({ family, icmpErrors }: Family): Chain['rules'] =>
 export function bucketMaps(words: Family, marks?: Marks): Elements[] {
   const key = `type ${bucketKeyType(words)}`
   const declare = (kind: Elements['kind'], name: string, type: string): Elements => ({
-    ...{ kind, name, type, values: [], keepsOthers: true },
+    kind,
+    name,
+    type,
+    values: [],
+    keepsOthers: true,
   })
   return [
     declare('set', FILLED, 'type inet_service;'),

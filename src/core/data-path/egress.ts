@@ -54,13 +54,17 @@ export function egressElements(
   const { address } = words
   return [
     {
-      ...{ kind: 'map', name: 'egress', type: `type ${address} : ${address}; flags timeout;` },
+      kind: 'map',
+      name: 'egress',
+      type: `type ${address} : ${address}; flags timeout;`,
       values: sources
         .filter(({ pod }) => isOf(words)(pod))
         .map((it) => `${it.pod} timeout ${lifetimeS}s : ${it.address}`),
     },
     {
-      ...{ kind: 'set', name: 'cluster', type: `type ${address}; flags interval; auto-merge;` },
+      kind: 'set',
+      name: 'cluster',
+      type: `type ${address}; flags interval; auto-merge;`,
       values: cluster.filter(isOf(words)),
     },
   ]

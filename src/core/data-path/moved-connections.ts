@@ -101,7 +101,9 @@ function movedElements(family: Family, table: ForwardingTable, marks?: Marks): E
   /** With marks, there is a second map with the mark of each node. */
   const maps = (name: string, key: string, pairs: readonly (readonly [string, string])[]) => {
     const map = (suffix: string, type: string, valueOf: (node: string) => string): Elements => ({
-      ...{ kind: 'map', name: `${name}${suffix}`, type: `type ${key} : ${type}; flags timeout;` },
+      kind: 'map',
+      name: `${name}${suffix}`,
+      type: `type ${key} : ${type}; flags timeout;`,
       values: pairs.map(([key, node]) => `${key} timeout ${LIFETIME_S}s : ${valueOf(node)}`),
     })
     const byNode = map('', address, (node) => node)

@@ -80,7 +80,9 @@ function testElements(words: Family, nodes: readonly TestedNode[], marks?: Marks
   const isOwn = isOf(words)
   const from = [...new Set(nodes.map((it) => it.from))].filter(isOwn)
   const map = (name: string, type: string, valueOf: (node: string) => string): Elements => ({
-    ...{ kind: 'map', name, type: `type inet_service : ${type};` },
+    kind: 'map',
+    name,
+    type: `type inet_service : ${type};`,
     values: nodes.flatMap(({ to }, i) => (isOwn(to) ? `${i + 1} : ${valueOf(to)}` : [])),
   })
   return [

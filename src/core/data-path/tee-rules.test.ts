@@ -7,7 +7,9 @@ import { Marks } from './tee-rules.ts'
 
 const route = (ip: string, node: string) => ({ ip, nodes: [node], udp: false })
 const TABLE: ForwardingTable = {
-  ...{ interfaces: ['eth0'], nodes: [], allNodes: [] },
+  interfaces: ['eth0'],
+  nodes: [],
+  allNodes: [],
   routes: [
     route('10.0.0.8', '10.0.0.1'),
     route('10.0.0.9', '10.0.0.1'),

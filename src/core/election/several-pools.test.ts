@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { service } from '../../../test/fakes/services.ts'
 import { parseNode } from '../config/kubernetes-objects.ts'
 import { parseConfig } from '../config/parse/config.ts'
-import { findAllNodesIps } from '../data-path/shared-services.ts'
+import { findAllNodesIps } from '../data-path/all-nodes-candidates.ts'
 import { findCandidates } from './eligibility.ts'
 
 const IPS = ['10.0.0.1', '10.0.0.2', '10.0.0.3']

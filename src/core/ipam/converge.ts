@@ -149,7 +149,7 @@ class Convergence {
     // It has got others in the meantime, and keeps them.
     if (previous?.isDeleted && ips.length > 0) this.#allocator.previous.delete(this.#service.key)
     if (previous?.isDeleted) previous = undefined
-    // Only now: with other ports, the Service may have left an address that it shared with a deleted one.
+    // Deleted Services lose an address only after all rules have run: other ports may have moved this Service off it.
     if (keptUntil === undefined) this.#allocator.retained.releaseLost(ips)
     return {
       ips: ips.map(formatIp),
@@ -199,7 +199,7 @@ class Convergence {
       this.#allocator.mayCombinePools(this.#service, request?.pool)
     if (missing.length === 0 || !isAllowed) return ips
     this.#allocator.keep(this.#service, all)
-    // They stay invalid, so that the others on a shared address are not.
+    // Invalid addresses keep their mark. Without it, the other Services on a shared address would count as invalid.
     if (keptUntil !== undefined) this.#allocator.keep(this.#service, all, keptUntil)
     return all
   }

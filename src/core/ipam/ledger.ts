@@ -61,8 +61,10 @@ export class Ledger {
   #overlaps: readonly IpRange[] = []
   /** Names of the pools whose usage may have changed. */
   #changedPools = new Set<string>()
-  /** Above 0: a Service has lost an address, or shares it by other rules. */
+  /** By use (`useOf`) since the last `takeFreed`. Above 0: a Service has lost an address, or shares it by other rules. */
   #released = new Counts()
+  /** Since the last `takeFreed`. An address that was special may be free now. */
+  #hasOtherSpecial = false
 
   /** `namespaces`: labels by name, kept up to date by the caller. */
   constructor(namespaces: ReadonlyMap<string, Labels> = new Map()) {
@@ -101,8 +103,7 @@ export class Ledger {
   /** Changes no allocation, even if its addresses are special now. */
   setSpecial(special: SpecialAddresses): void {
     this.#special = special
-    // They may have lost an address, too.
-    this.#released.add('', 1)
+    this.#hasOtherSpecial = true
     this.#buildIndex()
   }
 
@@ -127,9 +128,10 @@ export class Ledger {
 
   /** Returns whether there may be addresses for waiting Services that they could not get at the last call. */
   takeFreed(): boolean {
-    const released = this.#released
+    const isFreed = this.#hasOtherSpecial || this.#released.max > 0
     this.#released = new Counts()
-    return released.max > 0
+    this.#hasOtherSpecial = false
+    return isFreed
   }
 
   /** Addresses that only Services that request them get. */

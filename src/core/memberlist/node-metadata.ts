@@ -44,8 +44,8 @@ const STABLE = 0x01
 /** Set by version 1 only. */
 const VERSION_1 = 0x02
 /** Both are absent in releases that do not know the feature, and until the speaker has found out. */
-const CAN_SERVE = 0x04
-const CANNOT_SERVE = 0x08
+const ALL_NODES_READY = 0x04
+const ALL_NODES_NOT_READY = 0x08
 /** Absent in earlier releases. */
 const ELECTS_LAST_OWNER = 0x10
 const TAG_AT = FLAGS_AT + 1
@@ -77,7 +77,7 @@ export interface NodeState {
   /** MACs with which this node announces. */
   readonly macs?: readonly Mac[]
   /** This node can serve addresses together with others; undefined: not known yet. */
-  readonly canServe?: boolean
+  readonly allNodesReady?: boolean
   readonly servingState?: ServingState
   /** One in each network in which this node announces. Published with `servingState`. */
   readonly addresses?: readonly Ip[]
@@ -89,12 +89,19 @@ export interface NodeState {
 export function encodeNodeMetadata(
   stable: boolean,
   verificationTag: number,
-  { interfaceStates = new Map(), macs = [], canServe, servingState, addresses }: NodeState = {},
+  {
+    interfaceStates = new Map(),
+    macs = [],
+    allNodesReady,
+    servingState,
+    addresses,
+  }: NodeState = {},
   { revision, startedAt }: Rollout = { revision: 0, startedAt: 0 },
 ): Uint8Array {
   const trailer = servingState ? [...encodeServingState(servingState)] : []
-  const serving = canServe === undefined ? 0 : canServe ? CAN_SERVE : CANNOT_SERVE
-  const flags = ELECTS_LAST_OWNER | serving | (stable ? STABLE : 0)
+  const allNodes =
+    allNodesReady === undefined ? 0 : allNodesReady ? ALL_NODES_READY : ALL_NODES_NOT_READY
+  const flags = ELECTS_LAST_OWNER | allNodes | (stable ? STABLE : 0)
   const bytes = [...MAGIC, flags, ...bigEndian(verificationTag, TAG_BYTES)]
   const sent = macs.slice(0, MAX_MACS)
   bytes.push(sent.length, ...sent.flatMap((mac) => [...mac]))
@@ -149,9 +156,9 @@ export const isStable = (meta: Uint8Array): boolean =>
   !isBellwether(meta) || ((meta[FLAGS_AT] ?? 0) & STABLE) !== 0
 
 /** Returns whether the node can serve addresses together with others; undefined: not known. */
-export function decodeCanServe(meta: Uint8Array): boolean | undefined {
+export function decodeAllNodesReady(meta: Uint8Array): boolean | undefined {
   const flags = isBellwether(meta) ? (meta[FLAGS_AT] ?? 0) : 0
-  return flags & CAN_SERVE ? true : flags & CANNOT_SERVE ? false : undefined
+  return flags & ALL_NODES_READY ? true : flags & ALL_NODES_NOT_READY ? false : undefined
 }
 
 export const electsLastOwner = (meta: Uint8Array): boolean =>

@@ -5,7 +5,9 @@ import { SUPPRESSION_REASONS, suppressionReason } from './guard-rails.ts'
 import type { Situation, GuardRail } from './guard-rails.ts'
 
 const report = (aliveSpeakers: number, allSpeakers: number) => ({
-  ...{ sequence: 1, aliveSpeakers, allSpeakers },
+  sequence: 1,
+  aliveSpeakers,
+  allSpeakers,
   nodes: [{ node: 'w3', cause: 'nodeGone' as const, silentMs: 700 }],
 })
 

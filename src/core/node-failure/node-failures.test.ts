@@ -6,13 +6,17 @@ import { NodeFailures } from './node-failures.ts'
 import type { ClusterState } from './node-failures.ts'
 
 const slice = {
-  ...{ service: 'd/s', addressType: 'IPv4', isManaged: true },
+  service: 'd/s',
+  addressType: 'IPv4',
+  isManaged: true,
   endpoints: ['w1', 'w2', 'w3', 'w4', 'w5'].map((node) => {
     return { node, ready: true, pod: { namespace: 'd', name: node, uid: node } }
   }),
 }
 const STATE: ClusterState = {
-  ...{ allNodes: 5, readyMs: 1e9, kubeletsAlive: true },
+  allNodes: 5,
+  readyMs: 1e9,
+  kubeletsAlive: true,
   slices: [slice],
 }
 

@@ -1,6 +1,6 @@
 /** Checks that all nodes with ready pods serve an address for which this is enabled (docs/all-nodes.md). */
 import type { Service } from '../../core/config/model.ts'
-import { findSharedCandidates } from '../../core/data-path/shared-services.ts'
+import { findAllNodesCandidates } from '../../core/data-path/all-nodes-candidates.ts'
 import { formatList } from '../../core/format-list.ts'
 import { ok, unknown, warning } from '../findings.ts'
 import type { Findings } from '../findings.ts'
@@ -15,7 +15,7 @@ const HIDDEN_CLIENTS =
 export function checkShares(index: SnapshotIndex, service: Service): Findings {
   const { snapshot, speakerViews } = index
   const owner = index.statuses(service.key)[0]?.node
-  const candidates = findSharedCandidates(toEligibilityInput(snapshot, service))
+  const candidates = findAllNodesCandidates(toEligibilityInput(snapshot, service))
   if (owner === undefined || candidates.length === 0) return undefined
   if (!speakerViews.available.has(owner)) return unknown(speakerViews.explainMissing(owner))
   const addresses = candidates.map(({ ip, pods }) => {

@@ -37,7 +37,9 @@ const packet = (state: BfdState) =>
   encodeBfd({
     diagnostic: 0,
     state,
-    ...{ isPoll: false, isFinal: false, isDemand: false },
+    isPoll: false,
+    isFinal: false,
+    isDemand: false,
     detectMultiplier: 255,
     discriminator: 1,
     yourDiscriminator: 2,

@@ -17,8 +17,13 @@ const file = (name: string, content: string): string => {
 const tuned = file(
   'tuned.json',
   JSON.stringify({
-    ...{ TCPTimeout: '10s', PushPullInterval: '30s', ProbeTimeout: '500ms', ProbeInterval: '2s' },
-    ...{ GossipInterval: '200ms', GossipToTheDeadTime: '30s', QueueCheckInterval: '30s' },
+    TCPTimeout: '10s',
+    PushPullInterval: '30s',
+    ProbeTimeout: '500ms',
+    ProbeInterval: '2s',
+    GossipInterval: '200ms',
+    GossipToTheDeadTime: '30s',
+    QueueCheckInterval: '30s',
     EnableCompression: false,
   }),
 )

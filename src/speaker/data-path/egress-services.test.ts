@@ -13,7 +13,8 @@ function start() {
   let changes = 0
   const clock = new FakeClock()
   const services = new EgressServices({
-    ...{ clock, self: 'w1' },
+    clock,
+    self: 'w1',
     table: {
       find() {
         const annotations = { 'bellwether.io/egress': state.value }

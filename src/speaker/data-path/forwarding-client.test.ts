@@ -30,7 +30,11 @@ function setUp(stored: readonly string[] = []) {
   const problems: (string | undefined)[] = []
   /** `filtered`: addresses to which the network carries no packets of clients. */
   const state = {
-    ...{ testMs: 0, error: '', prepared: 0, canServe: false, hasLink: true },
+    testMs: 0,
+    error: '',
+    prepared: 0,
+    allNodesReady: false,
+    hasLink: true,
     filtered: [] as string[],
   }
   const client = new ForwardingClient({
@@ -58,10 +62,10 @@ function setUp(stored: readonly string[] = []) {
       return subnet.ok && name === 'eth0' && state.hasLink ? [subnet.value] : []
     },
     onPrepared: () => state.prepared++,
-    onCanServe: (canServe) => (state.canServe = canServe),
+    onAllNodesReady: (allNodesReady) => (state.allNodesReady = allNodesReady),
     onProblem: (detail) => problems.push(detail),
   })
-  client.setShared([])
+  client.setAllNodes([])
   const setOwner = async (owner: string) => {
     const view = { service: 'default/web', ip: VIP, owner, why: '', state: 'none' } as const
     client.setOwners([{ ip: VIP, owners: [view] }])
@@ -269,7 +273,7 @@ test('speaker/forwarding-client: an address without an owner for a moment keeps 
   assert.deepEqual(tables.at(-1)?.routes, [])
 })
 
-test('speaker/forwarding-client: all nodes with ready pods serve a shared address', async () => {
+test('speaker/forwarding-client: all nodes with ready pods serve an address', async () => {
   const { client, clock, tables, setOwner } = setUp()
   client.setInterfaces(['eth0'])
   await setOwner('w2')
@@ -278,7 +282,7 @@ test('speaker/forwarding-client: all nodes with ready pods serve a shared addres
     ['w2', 1],
     ['w3', 1],
   ])
-  client.setShared([{ ip: VIP, weights, byClient: false }])
+  client.setAllNodes([{ ip: VIP, weights, byClient: false }])
   await clock.advance(2000)
   const shares = client.shares.get(VIP)
   assert.deepEqual([...(shares?.values() ?? [])].sort(), [85, 85, 86])
@@ -287,7 +291,7 @@ test('speaker/forwarding-client: all nodes with ready pods serve a shared addres
   assert.deepEqual([...(address?.nodes ?? [])].sort(), [ADDRESSES.w2, ADDRESSES.w3])
   // No pod is ready for a moment: the connections on all nodes go on.
   client.setOwners([{ ip: VIP, owners: [] }])
-  client.setShared([])
+  client.setAllNodes([])
   await clock.advance(5000)
   assert.deepEqual(tables.at(-1)?.allNodes, tables.at(-2)?.allNodes)
   // Switched off: the owner serves alone, and asks the others about their connections.

@@ -43,13 +43,13 @@ export interface ForwardingClientDeps extends Pick<
   /** The kernel has the routes: called after each change. */
   readonly onPrepared: () => void
   /** Takes whether this node can serve addresses together with others. */
-  readonly onCanServe: (canServe: boolean) => void
+  readonly onAllNodesReady: (allNodesReady: boolean) => void
   /** Takes the reason why connections break when an address moves; undefined: they do not. */
   readonly onProblem: (detail: string | undefined) => void
 }
 
 /** An address that all nodes serve, without its owners. */
-export type SharedAddress = Omit<ServedAddress, 'owner' | 'formerOwners'>
+export type WeightedAddress = Omit<ServedAddress, 'owner' | 'formerOwners'>
 
 /** Number of buckets of each node, by address that all nodes serve. */
 type Shares = ReadonlyMap<string, ReadonlyMap<string, number>>
@@ -64,7 +64,7 @@ export class ForwardingClient {
   readonly #tested = new TestedNodes()
   #isTesting = false
   /** Undefined: not known yet. */
-  #shared: readonly SharedAddress[] | undefined
+  #allNodes: readonly WeightedAddress[] | undefined
   #dead: ReadonlySet<string> = new Set()
   readonly #neighbors: NeighborNodes
   /** Of the last plan. */
@@ -101,8 +101,8 @@ export class ForwardingClient {
   }
 
   /** Takes all addresses that all nodes serve. */
-  setShared(addresses: readonly SharedAddress[]): void {
-    this.#shared = addresses
+  setAllNodes(addresses: readonly WeightedAddress[]): void {
+    this.#allNodes = addresses
     this.#updates.trigger()
   }
 
@@ -166,7 +166,7 @@ export class ForwardingClient {
     this.#known.update(this.#interfaces, subnetsOf, clock.now())
     const interfaces = this.#known.names
     // Until all is known, the routes of the previous start stay.
-    if (interfaces.length === 0 || !this.#shared) return
+    if (interfaces.length === 0 || !this.#allNodes) return
     if (!this.#state && this.#owners.size === 0) return
     try {
       this.#state ??= await this.#restore()
@@ -176,13 +176,13 @@ export class ForwardingClient {
       this.#neighbors.expire(now, this.#members)
       const hops = this.#findHops()
       this.#hops = hops
-      const reachable = this.#shared.map((address) => withNeighbors(address, hops))
+      const reachable = this.#allNodes.map((address) => withNeighbors(address, hops))
       planner.makeRoom(new Set(reachable.map(({ ip }) => ip)), now)
       planner.setAddresses(this.#findServed(reachable, history, planner), now)
       const nextStep = Math.min(planner.advance(now) ?? Infinity, this.#neighbors.deadline)
       const allNodes = planner.plan(hops, now)
-      const shared = new Set(allNodes.map(({ ip }) => ip))
-      const routes = planRoutes(history, hops, now).filter(({ ip }) => !shared.has(ip))
+      const allNodesIps = new Set(allNodes.map(({ ip }) => ip))
+      const routes = planRoutes(history, hops, now).filter(({ ip }) => !allNodesIps.has(ip))
       const nodes = this.#neighbors.findSenders(this.#known.subnets)
       await setTable({ routes, allNodes, nodes, interfaces })
       const shares = allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)] as const)
@@ -198,11 +198,11 @@ export class ForwardingClient {
 
   /** Once all nodes have served an address, it stays with the planner while there is room: connections can be open on each of them. */
   #findServed(
-    shared: readonly SharedAddress[],
+    wanted: readonly WeightedAddress[],
     history: OwnerHistory,
     planner: AllNodesPlanner,
   ): ServedAddress[] {
-    const addresses = new Map(shared.map((address) => [address.ip, address]))
+    const addresses = new Map(wanted.map((address) => [address.ip, address]))
     return [...new Set([...addresses.keys(), ...planner.addresses])].flatMap((ip) => {
       const owner = this.#owners.get(ip)
       if (owner === undefined) return []
@@ -223,7 +223,7 @@ export class ForwardingClient {
   }
 
   #reportFailure(error: unknown): void {
-    this.#deps.onCanServe(false)
+    this.#deps.onAllNodesReady(false)
     this.#deps.onProblem(
       `its container does not work: ${error instanceof Error ? error.message : String(error)}`,
     )
@@ -256,8 +256,8 @@ export class ForwardingClient {
   #reportProblem(hops: NextHops, speakers: ReadonlySet<string>): void {
     const { nodes } = hops
     const now = this.#deps.clock.now()
-    const canServe = this.#tested.reachesAny([...nodes.keys()], now)
-    if (canServe !== undefined) this.#deps.onCanServe(canServe)
+    const allNodesReady = this.#tested.reachesAny([...nodes.keys()], now)
+    if (allNodesReady !== undefined) this.#deps.onAllNodesReady(allNodesReady)
     const lost = [...nodes].flatMap(([address, node]) =>
       speakers.has(address) && this.#tested.isLost(address, now) ? node : [],
     )
@@ -301,7 +301,7 @@ export class ForwardingClient {
 }
 
 /** The owner would serve the buckets of other nodes itself, and the next owner would not ask it about their connections. */
-const withNeighbors = (address: SharedAddress, hops: NextHops): SharedAddress => ({
+const withNeighbors = (address: WeightedAddress, hops: NextHops): WeightedAddress => ({
   ...address,
   weights: new Map([...address.weights].filter(([node]) => hops.isNeighbor(address.ip, node))),
 })

@@ -40,7 +40,7 @@ function setUp(stored: readonly string[] = []) {
       return subnet.ok ? [subnet.value] : []
     },
     onPrepared: () => undefined,
-    onCanServe: () => undefined,
+    onAllNodesReady: () => undefined,
     onProblem: (detail) => (state.problem = detail),
   })
   /** `inVlan`: the members that have an address there. */
@@ -58,13 +58,13 @@ function setUp(stored: readonly string[] = []) {
   }
   const serveByAll = async () => {
     const weights = new Map(NAMES.map((name) => [name, 1]))
-    client.setShared([{ ip: VIP, weights, byClient: false }])
+    client.setAllNodes([{ ip: VIP, weights, byClient: false }])
     await flushPromises()
     await clock.advance(5000)
     return Object.fromEntries(client.shares.get(VIP) ?? [])
   }
   setMembers(NAMES)
-  client.setShared([])
+  client.setAllNodes([])
   client.setInterfaces(Object.keys(SUBNETS))
   return { client, clock, state, setMembers, setOwner, serveByAll }
 }

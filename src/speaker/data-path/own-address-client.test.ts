@@ -13,7 +13,11 @@ test('speaker/own-address-client: sends changes at once, and all again before th
     clock,
     read: () => ({
       announced,
-      ...{ routes: [], nodeAddresses: [], interfaces: [], egress: [], cluster: [] },
+      routes: [],
+      nodeAddresses: [],
+      interfaces: [],
+      egress: [],
+      cluster: [],
     }),
     send({ addresses }) {
       if (!isRunning) return Promise.reject(new Error('connect ENOENT'))

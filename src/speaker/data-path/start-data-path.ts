@@ -3,7 +3,7 @@ import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { findClusterNetworks } from '../../core/data-path/egress.ts'
 import type { OwnAddressesInput } from '../../core/data-path/plan-own-addresses.ts'
-import { findAllNodesIps, mayBeShared } from '../../core/data-path/shared-services.ts'
+import { findAllNodesIps, mayBeShared } from '../../core/data-path/all-nodes-candidates.ts'
 import { KUBE_PROXY_PORT, NOT_RESPONDING, REPLACED } from '../../core/diagnosis/kube-proxy.ts'
 import type { KubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import { DETECTOR_PROFILES } from '../../core/failure-detector/detector-profiles.ts'
@@ -21,7 +21,7 @@ import type { EgressServicesDeps } from './egress-services.ts'
 import { ForwardingClient } from './forwarding-client.ts'
 import type { ForwardingClientDeps } from './forwarding-client.ts'
 import { sendOwnAddresses } from './own-address-client.ts'
-import { SharedAddresses } from './shared-addresses.ts'
+import { AllNodesAddresses } from './all-nodes-addresses.ts'
 
 const PROXY_TIMEOUT_MS = 5000
 const PROBE_TIMEOUT_MS = 500
@@ -39,7 +39,7 @@ export interface DataPath {
   readonly forwardingClient: ForwardingClient | undefined
   /** Undefined: the connection filter does not run. */
   readonly updateOwnAddresses: (() => void) | undefined
-  readonly sharedAddresses: SharedAddresses
+  readonly allNodesAddresses: AllNodesAddresses
   readonly egress: EgressServices
 }
 
@@ -60,9 +60,9 @@ export function startDataPath(deps: SpeakerDeps, context: DataPathContext): Data
   const socketPath = options.connectionFilter
   const filter = socketPath === '' ? undefined : host.connectionFilter(socketPath)
   let canForward: boolean | undefined
-  const updateCanServe = () => {
+  const updateAllNodesReady = () => {
     const isProxied = kubeProxy.state !== REPLACED && kubeProxy.state !== NOT_RESPONDING
-    if (canForward !== undefined) sharedAddresses.setCanServe(canForward && isProxied)
+    if (canForward !== undefined) allNodesAddresses.setAllNodesReady(canForward && isProxied)
   }
   const kubeProxy = monitorKubeProxy({
     clock,
@@ -72,21 +72,24 @@ export function startDataPath(deps: SpeakerDeps, context: DataPathContext): Data
       diagnosis.setProblem('KubeProxyNotResponding', detail, options.node)
       reportServing({ isProxyHanging: kubeProxy.isHanging })
       threads.toPacket({ kind: 'kubeProxy', isReplaced: state === REPLACED })
-      updateCanServe()
+      updateAllNodesReady()
     },
   })
   const filterClient = filter && startFilterClient(deps, context, filter)
   const forwardingClient = startForwarding(deps, context.table, filter, {
     onPrepared: () => threads.toGossip({ kind: 'prepared' }),
     onProblem: (detail) => diagnosis.setProblem('ConnectionForwardingInactive', detail),
-    onCanServe(value) {
+    onAllNodesReady(value) {
       canForward = value
-      updateCanServe()
+      updateAllNodesReady()
     },
   })
-  const sharedAddresses = startSharedAddresses(deps, context, forwardingClient)
+  const allNodesAddresses = startAllNodesAddresses(deps, context, forwardingClient)
   const egress = new EgressServices({
-    ...{ clock, self: options.node, table: context.table, owners: context.owners },
+    clock,
+    self: options.node,
+    table: context.table,
+    owners: context.owners,
     findAnnounced: context.findOwned,
     explainInactive(service) {
       if (!forwardingClient) return FORWARDING_OFF
@@ -99,7 +102,14 @@ export function startDataPath(deps: SpeakerDeps, context: DataPathContext): Data
       context.recordEvent(service, 'Warning', 'EgressInactive', reason),
   })
   const updateOwnAddresses = filter && startOwnAddresses(deps, context, filter, egress)
-  return { kubeProxy, filterClient, forwardingClient, updateOwnAddresses, sharedAddresses, egress }
+  return {
+    kubeProxy,
+    filterClient,
+    forwardingClient,
+    updateOwnAddresses,
+    allNodesAddresses,
+    egress,
+  }
 }
 
 function startFilterClient(
@@ -130,7 +140,7 @@ function startForwarding(
   { clock, host, options }: SpeakerDeps,
   { nodes }: CandidateTable,
   filter: ConnectionFilter | undefined,
-  callbacks: Pick<ForwardingClientDeps, 'onPrepared' | 'onProblem' | 'onCanServe'>,
+  callbacks: Pick<ForwardingClientDeps, 'onPrepared' | 'onProblem' | 'onAllNodesReady'>,
 ): ForwardingClient | undefined {
   const { onProblem } = callbacks
   const { connectionForwarding, detection, profile, node: self } = options
@@ -155,15 +165,15 @@ function startForwarding(
   return new ForwardingClient({ clock, self, nodes, subnetsOf, ...filter, ...callbacks })
 }
 
-function startSharedAddresses(
+function startAllNodesAddresses(
   { clock, threads, options }: SpeakerDeps,
   { table, owners, recordEvent }: DataPathContext,
   forwardingClient: ForwardingClient | undefined,
-): SharedAddresses {
+): AllNodesAddresses {
   const { node: self, ignoreExcludeLabel, releaseCordoned } = options
-  return new SharedAddresses({
+  return new AllNodesAddresses({
     clock,
-    canServe: forwardingClient !== undefined,
+    allNodesReady: forwardingClient !== undefined,
     self,
     find(key) {
       const { config } = table
@@ -173,8 +183,8 @@ function startSharedAddresses(
       return { ...found, config, nodes, self, ignoreExcludeLabel, releaseCordoned }
     },
     isNeighbor: (ip, node) => forwardingClient?.isNeighbor(ip, node) ?? true,
-    onChange: (addresses) => forwardingClient?.setShared(addresses),
-    publishCanServe: (value) => threads.toGossip({ kind: 'canServe', value }),
+    onChange: (addresses) => forwardingClient?.setAllNodes(addresses),
+    publishAllNodesReady: (value) => threads.toGossip({ kind: 'allNodesReady', value }),
     onInactive(service, nodes) {
       // One report is enough.
       if (!owners.ofService(service).some(({ owner }) => owner === self)) return

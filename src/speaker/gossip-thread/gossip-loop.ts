@@ -170,8 +170,8 @@ export class GossipLoop {
         return
       case 'prepared':
         return this.#membership?.shell.run((node, now) => node.holdDown.prepared(now))
-      case 'canServe':
-        return this.#setNodeState({ canServe: message.value })
+      case 'allNodesReady':
+        return this.#setNodeState({ allNodesReady: message.value })
       case 'serving':
         return this.#nodeState.setServing(message)
       case 'ownersApplied':

@@ -2,7 +2,7 @@
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import {
   decodeAddresses,
-  decodeCanServe,
+  decodeAllNodesReady,
   decodeMacs,
   decodeServing,
 } from '../../core/memberlist/node-metadata.ts'
@@ -156,12 +156,14 @@ export class Membership {
     const members = this.usable
       .map(({ name, addr, port, state, meta }) => {
         const address = `${formatIpBytes(addr)}:${port}`
-        const canServe = decodeCanServe(meta)
+        const allNodesReady = decodeAllNodesReady(meta)
         const problem = decodeServing(meta)?.problem
         const addresses = decodeAddresses(meta)?.map(formatIp)
         return {
-          ...{ name, address, state: state === 'suspect' ? state : ('alive' as const) },
-          ...(canServe !== undefined && { canServe }),
+          name,
+          address,
+          state: state === 'suspect' ? state : ('alive' as const),
+          ...(allNodesReady !== undefined && { allNodesReady }),
           ...(problem && { problem }),
           ...(addresses && { addresses }),
         }

@@ -17,8 +17,11 @@ async function setUp() {
   const cluster = new FakeCluster()
   const clock = new FakeClock()
   const recorder = new EventRecorder({
-    ...{ cluster, clock, log: new MemoryLog() },
-    ...{ component: 'metallb-speaker', host: 'w1' },
+    cluster,
+    clock,
+    log: new MemoryLog(),
+    component: 'metallb-speaker',
+    host: 'w1',
   })
   const metadata = { namespace: 'metallb-system', name: 'speaker-1' }
   await cluster.create(PODS, { metadata })

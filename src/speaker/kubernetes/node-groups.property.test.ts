@@ -19,8 +19,13 @@ const NODES = Array.from({ length: 14 }, (_, i) => `w${i}`)
 const OPTIONS = { self: 'w1', ignoreExcludeLabel: false, releaseCordoned: true }
 
 const advertisement = (name: string, over: Partial<L2Advertisement> = {}): L2Advertisement => ({
-  ...{ name, pools: ['p', 'q'], nodeSelectors: [], interfaces: [] },
-  ...{ serviceSelectors: [], preferredNodeSelectors: [], ...over },
+  name,
+  pools: ['p', 'q'],
+  nodeSelectors: [],
+  interfaces: [],
+  serviceSelectors: [],
+  preferredNodeSelectors: [],
+  ...over,
 })
 const zone = (value: string) => ({ matchLabels: { zone: value }, matchExpressions: [] })
 const CONFIGS: readonly Config[] = [

@@ -1,4 +1,4 @@
-/** Which speakers are ready, which are gossip members, and which Services have an owner. Reports that depend on it read it. */
+/** Combines ready speaker pods, gossip members and owners, and passes the result to the reports that need several of them. */
 import type { L2StatusWriter } from './l2-status-writer.ts'
 import type { ServiceReporter } from './service-reporter.ts'
 import type { UnannouncedServices } from './unannounced-services.ts'

@@ -59,7 +59,7 @@ export type MainToGossip =
   /** Open connections survive if this node takes addresses over now. */
   | { readonly kind: 'prepared' }
   /** Whether this node can serve addresses together with others. */
-  | { readonly kind: 'canServe'; readonly value: boolean }
+  | { readonly kind: 'allNodesReady'; readonly value: boolean }
   | ServingMessage
   /** The last `owners` have been processed. */
   | { readonly kind: 'ownersApplied' }
@@ -106,7 +106,7 @@ export interface MemberSummary {
   readonly address: string
   readonly state: 'alive' | 'suspect'
   /** It can serve addresses together with others; absent: not known. */
-  readonly canServe?: boolean
+  readonly allNodesReady?: boolean
   /** Why its node should own no addresses if others can. */
   readonly problem?: NodeProblem
   /** Of its node, one in each network; absent: not known. */

@@ -13,7 +13,8 @@ const STATE = { namespace: 'metallb-system', name: 'speaker-w1' }
 
 const dead = (monitored = true): DeadNodes => ({
   nodes: [{ node: 'w3', cause: 'nodeGone', silentSince: Date.now() - 700, monitored }],
-  ...{ aliveSpeakers: 2, allSpeakers: 3 },
+  aliveSpeakers: 2,
+  allSpeakers: 3,
 })
 
 async function start() {

@@ -76,8 +76,13 @@ for (const security of SECURITIES) {
 
 const SOURCE = { sourceAddr: Uint8Array.of(10, 9, 9, 9), sourceNode: 'x', sourcePort: 7946 }
 const alive = (node: string, incarnation: number): Message => ({
-  ...{ kind: 'alive', node, incarnation, addr: Uint8Array.of(10, 0, 0, 1), port: 7946 },
-  ...{ meta: Uint8Array.of(0x62, 0x77, 1), vsn: VSN },
+  kind: 'alive',
+  node,
+  incarnation,
+  addr: Uint8Array.of(10, 0, 0, 1),
+  port: 7946,
+  meta: Uint8Array.of(0x62, 0x77, 1),
+  vsn: VSN,
 })
 /**
  * Valid messages in large numbers: memory must not grow with them. `stored`: maximum number of
@@ -106,15 +111,22 @@ const FLOODS: readonly [what: string, max: number, one: (i: number, random: Rand
       'indirect pings',
       4000,
       (i) => ({
-        ...{ kind: 'indirectPing', nack: true, node: 'm', port: 7946, seqNo: i },
-        ...{ target: Uint8Array.of(10, 0, 0, 1), ...SOURCE },
+        kind: 'indirectPing',
+        nack: true,
+        node: 'm',
+        port: 7946,
+        seqNo: i,
+        target: Uint8Array.of(10, 0, 0, 1),
+        ...SOURCE,
       }),
     ],
     [
       'unexpected acks',
       40,
       (_, random) => ({
-        ...{ kind: 'ackResp', payload: new Uint8Array(), seqNo: below(random, 2 ** 32) },
+        kind: 'ackResp',
+        payload: new Uint8Array(),
+        seqNo: below(random, 2 ** 32),
       }),
     ],
   ]

@@ -19,12 +19,20 @@ function cpuMs(): number {
 }
 
 const alive = (part: object): Message => ({
-  ...{ kind: 'alive', node: 'w1', addr: Uint8Array.of(10, 0, 0, 1), port: 7946, incarnation: 1 },
-  ...{ meta: EMPTY, vsn: VSN },
+  kind: 'alive',
+  node: 'w1',
+  addr: Uint8Array.of(10, 0, 0, 1),
+  port: 7946,
+  incarnation: 1,
+  meta: EMPTY,
+  vsn: VSN,
   ...part,
 })
 const suspect = (part: object): Message => ({
-  ...{ kind: 'suspect', node: 'w1', from: 'w2', incarnation: 1 },
+  kind: 'suspect',
+  node: 'w1',
+  from: 'w2',
+  incarnation: 1,
   ...part,
 })
 const long = (length: number): string => 'x'.repeat(length)
@@ -148,8 +156,13 @@ test('memberlist/limits: an encrypted stream of more than 20 MiB is dropped at i
 
 test('memberlist/limits: decoding a long push/pull byte by byte takes linear time', () => {
   const node = (i: number): PushNodeState => ({
-    ...{ name: `w${i}`, addr: Uint8Array.of(10, 0, i >> 8, i & 255), port: 7946, incarnation: 1 },
-    ...{ meta: EMPTY, vsn: VSN, state: 0 },
+    name: `w${i}`,
+    addr: Uint8Array.of(10, 0, i >> 8, i & 255),
+    port: 7946,
+    incarnation: 1,
+    meta: EMPTY,
+    vsn: VSN,
+    state: 0,
   })
   const nodes = Array.from({ length: 2000 }, (_, i) => node(i))
   const message = {

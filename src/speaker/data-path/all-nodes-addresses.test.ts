@@ -5,13 +5,17 @@ import type { Endpoint } from '../../core/config/model.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
 import { parseNode, parseService } from '../../core/config/kubernetes-objects.ts'
 import { parseIp } from '../../core/net/ip.ts'
-import type { SharedAddress } from './forwarding-client.ts'
-import { SharedAddresses } from './shared-addresses.ts'
+import type { WeightedAddress } from './forwarding-client.ts'
+import { AllNodesAddresses } from './all-nodes-addresses.ts'
 
 const NAMES = ['w1', 'w2', 'w3']
 const nodes = NAMES.flatMap((name) => parseNode({ metadata: { name } }) ?? [])
 const endpoint = (nodeName: string): Endpoint => ({
-  ...{ nodeName, family: 4, ready: true, serving: true, terminating: false },
+  nodeName,
+  family: 4,
+  ready: true,
+  serving: true,
+  terminating: false,
 })
 
 /** The key of a Service can be its address. */
@@ -27,7 +31,8 @@ function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } =
   const config = parsed.ok ? parsed.config : undefined
   const service = parseService({
     metadata: {
-      ...{ name: 'web', namespace: 'default' },
+      name: 'web',
+      namespace: 'default',
       annotations: ofService ? { 'bellwether.io/all-nodes': ofService } : {},
     },
     spec: { type: 'LoadBalancer', externalTrafficPolicy: 'Local', sessionAffinity: affinity },
@@ -35,16 +40,17 @@ function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } =
   })
   const state = {
     endpoints: ['w1', 'w1', 'w2', 'w3'].map(endpoint),
-    addresses: undefined as readonly SharedAddress[] | undefined,
+    addresses: undefined as readonly WeightedAddress[] | undefined,
     updates: 0,
     /** A node in another network. */
     distant: '',
     published: [] as boolean[],
     inactive: [] as string[],
   }
-  const shared = new SharedAddresses({
+  const addresses = new AllNodesAddresses({
     clock,
-    ...{ self: 'w1', canServe: true },
+    self: 'w1',
+    allNodesReady: true,
     isNeighbor: (_, node) => node !== state.distant,
     find: (key) =>
       service && config
@@ -61,36 +67,38 @@ function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } =
       assert.ok(++state.updates < 1000, 'the timer fires without an end')
       state.addresses = addresses
     },
-    publishCanServe: (value) => state.published.push(value),
+    publishAllNodesReady: (value) => state.published.push(value),
     onInactive: (service, names) => state.inactive.push(`${service}: ${names.join()}`),
   })
   const setMembers = (members: Readonly<Record<string, boolean | undefined>>) =>
-    shared.setMembers(
-      Object.entries(members).map(([name, canServe]) => ({
-        ...{ name, address: '', state: 'alive' },
-        ...(canServe !== undefined && { canServe }),
+    addresses.setMembers(
+      Object.entries(members).map(([name, allNodesReady]) => ({
+        name,
+        address: '',
+        state: 'alive',
+        ...(allNodesReady !== undefined && { allNodesReady }),
       })),
     )
   const start = async (members = {}) => {
-    shared.setChanged(['default/web'])
-    shared.setSynced()
+    addresses.setChanged(['default/web'])
+    addresses.setSynced()
     setMembers({ w1: undefined, w2: true, w3: true, ...members })
-    shared.setJoined()
+    addresses.setJoined()
     await clock.advance(1)
   }
   const weights = () => Object.fromEntries(state.addresses?.[0]?.weights ?? [])
-  return { clock, shared, state, setMembers, start, weights }
+  return { clock, addresses, state, setMembers, start, weights }
 }
 
-test('speaker/shared-addresses: nothing changes until objects and members are known', async () => {
-  const { clock, shared, state } = setUp()
-  shared.setChanged(['default/web'])
-  shared.setSynced()
+test('speaker/all-nodes-addresses: nothing changes until objects and members are known', async () => {
+  const { clock, addresses, state } = setUp()
+  addresses.setChanged(['default/web'])
+  addresses.setSynced()
   await clock.advance(1000)
   assert.equal(state.addresses, undefined)
 })
 
-test('speaker/shared-addresses: the annotation of the Service comes first', async () => {
+test('speaker/all-nodes-addresses: the annotation of the Service comes first', async () => {
   for (const [ofService, ofAdvertisement, expected] of [
     ['', 'true', 1],
     ['', 'false', 0],
@@ -103,31 +111,31 @@ test('speaker/shared-addresses: the annotation of the Service comes first', asyn
   }
 })
 
-test('speaker/shared-addresses: shares by the number of ready pods, once it is stable', async () => {
-  const { clock, shared, state, start, weights } = setUp({ affinity: 'ClientIP' })
+test('speaker/all-nodes-addresses: shares by the number of ready pods, once it is stable', async () => {
+  const { clock, addresses, state, start, weights } = setUp({ affinity: 'ClientIP' })
   await start()
   assert.deepEqual(weights(), { w1: 2, w2: 1, w3: 1 })
   assert.equal(state.addresses?.[0]?.byClient, true)
   state.endpoints = ['w1', 'w2', 'w2'].map(endpoint)
-  shared.setChanged(['default/web'])
+  addresses.setChanged(['default/web'])
   await clock.advance(1)
   assert.deepEqual(weights(), { w1: 2, w2: 1 })
   await clock.advance(10_000)
   assert.deepEqual(weights(), { w1: 1, w2: 2 })
 })
 
-test('speaker/shared-addresses: a share that is not stable yet ends with its node', async () => {
-  const { clock, shared, state, setMembers, start, weights } = setUp()
+test('speaker/all-nodes-addresses: a share that is not stable yet ends with its node', async () => {
+  const { clock, addresses, state, setMembers, start, weights } = setUp()
   await start()
   state.endpoints.push(endpoint('w2'))
-  shared.setChanged(['default/web'])
+  addresses.setChanged(['default/web'])
   await clock.advance(1000)
   setMembers({ w1: true, w2: false, w3: true })
   await clock.advance(20_000)
   assert.deepEqual(weights(), { w1: 2, w3: 1 })
 })
 
-test('speaker/shared-addresses: a node that cannot take part is left out, and reported once', async () => {
+test('speaker/all-nodes-addresses: a node that cannot take part is left out, and reported once', async () => {
   const { clock, state, setMembers, start, weights } = setUp()
   await start({ w2: false, w3: undefined })
   assert.deepEqual(weights(), { w1: 2 })
@@ -138,7 +146,7 @@ test('speaker/shared-addresses: a node that cannot take part is left out, and re
   assert.deepEqual(weights(), { w1: 2, w2: 1, w3: 1 })
 })
 
-test('speaker/shared-addresses: a node goes on serving while its speaker restarts', async () => {
+test('speaker/all-nodes-addresses: a node goes on serving while its speaker restarts', async () => {
   const { clock, setMembers, start, weights } = setUp()
   await start()
   setMembers({ w1: true, w3: true })
@@ -149,21 +157,21 @@ test('speaker/shared-addresses: a node goes on serving while its speaker restart
   assert.equal(weights()['w2'], 1)
 })
 
-test('speaker/shared-addresses: publishes whether this node can serve, when that changes', async () => {
-  const { clock, shared, state, start, weights } = setUp()
+test('speaker/all-nodes-addresses: publishes whether this node can serve, when that changes', async () => {
+  const { clock, addresses, state, start, weights } = setUp()
   await start()
-  for (const canServe of [true, true, false]) shared.setCanServe(canServe)
+  for (const allNodesReady of [true, true, false]) addresses.setAllNodesReady(allNodesReady)
   await clock.advance(1)
   assert.deepEqual(state.published, [true, false])
   assert.deepEqual(weights(), { w2: 1, w3: 1 })
 })
 
-test('speaker/shared-addresses: at most 100 addresses, the same on all nodes', async () => {
+test('speaker/all-nodes-addresses: at most 100 addresses, the same on all nodes', async () => {
   const served = []
   const keys = Array.from({ length: 150 }, (_, i) => `10.0.0.${i + 1}`)
   for (const order of [keys, keys.toReversed()]) {
-    const { shared, state, start } = setUp()
-    shared.setChanged(order)
+    const { addresses, state, start } = setUp()
+    addresses.setChanged(order)
     await start()
     served.push(state.addresses?.map(({ ip }) => ip))
   }
@@ -171,7 +179,7 @@ test('speaker/shared-addresses: at most 100 addresses, the same on all nodes', a
   assert.deepEqual(served[0], served[1])
 })
 
-test('speaker/shared-addresses: reports a node with pods that is not in the network of the address', async () => {
+test('speaker/all-nodes-addresses: reports a node with pods that is not in the network of the address', async () => {
   const { clock, state, start } = setUp()
   state.distant = 'w3'
   await start()

@@ -1,19 +1,19 @@
 /**
- * Follows which addresses all nodes serve (core/data-path/shared-services.ts), and which nodes can take part. All speakers come
+ * Follows which addresses all nodes serve (core/data-path/all-nodes-candidates.ts), and which nodes can take part. All speakers come
  * to the same result, since they have the same objects and members.
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { EndpointCounts } from '../../core/bgp/endpoint-counts.ts'
 import { MAX_ALL_NODES_ADDRESSES } from '../../core/data-path/all-nodes-planner.ts'
-import { findSharedCandidates } from '../../core/data-path/shared-services.ts'
-import type { SharedCandidate } from '../../core/data-path/shared-services.ts'
+import { findAllNodesCandidates } from '../../core/data-path/all-nodes-candidates.ts'
+import type { AllNodesCandidate } from '../../core/data-path/all-nodes-candidates.ts'
 import type { EligibilityInput } from '../../core/election/eligibility.ts'
 import { LIFETIME_S } from '../../core/data-path/tables.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { MemberSummary } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
-import type { SharedAddress } from './forwarding-client.ts'
+import type { WeightedAddress } from './forwarding-client.ts'
 
 /** A speaker that has just started does not know yet whether its node can take part. */
 const REPORT_DELAY_MS = 30_000
@@ -21,50 +21,50 @@ const REPORT_DELAY_MS = 30_000
 /** Uses at most half of the thread. */
 const REST_FACTOR = 1
 
-export interface SharedAddressesDeps {
+export interface AllNodesAddressesDeps {
   readonly clock: Clock
   /** Name of this node. */
   readonly self: string
-  /** Whether it can take part, until `setCanServe`. */
-  readonly canServe: boolean
+  /** Whether it can take part, until `setAllNodesReady`. */
+  readonly allNodesReady: boolean
   /** Returns a Service with all that its candidates depend on; undefined: the feature is off for it. */
   readonly find: (service: string) => EligibilityInput | undefined
   /** Returns whether the node has an address on the segment of this address. */
   readonly isNeighbor: (ip: string, node: string) => boolean
-  readonly onChange: (addresses: readonly SharedAddress[]) => void
+  readonly onChange: (addresses: readonly WeightedAddress[]) => void
   /** Sends other speakers whether this node can take part. */
-  readonly publishCanServe: (canServe: boolean) => void
+  readonly publishAllNodesReady: (allNodesReady: boolean) => void
   /** Takes the nodes that have ready pods of a Service but cannot take part, once. */
   readonly onInactive: (service: string, nodes: readonly string[]) => void
 }
 
 interface Participant {
-  readonly canServe: boolean
+  readonly allNodesReady: boolean
   /** Undefined: it is a member. */
   readonly leftAt?: number
 }
 
-export class SharedAddresses {
-  readonly #deps: SharedAddressesDeps
+export class AllNodesAddresses {
+  readonly #deps: AllNodesAddressesDeps
   readonly #updates: Throttle
   readonly #timer: DeadlineTimer
   readonly #startedAt: number
   readonly #changed = new Set<string>()
-  readonly #services = new Map<string, readonly SharedCandidate[]>()
+  readonly #services = new Map<string, readonly AllNodesCandidate[]>()
   readonly #counts = new EndpointCounts()
   readonly #participants = new Map<string, Participant>()
-  readonly #publishCanServe: (canServe: boolean) => void
+  readonly #publishAllNodesReady: (allNodesReady: boolean) => void
   #isSynced = false
   #isJoined = false
   /** Nodes that were reported, by Service. */
   readonly #reported = new Map<string, string>()
 
-  constructor(deps: SharedAddressesDeps) {
+  constructor(deps: AllNodesAddressesDeps) {
     const { clock } = deps
     this.#deps = deps
-    this.#publishCanServe = sendChanges(deps.publishCanServe)
+    this.#publishAllNodesReady = sendChanges(deps.publishAllNodesReady)
     this.#startedAt = clock.now()
-    this.#participants.set(deps.self, { canServe: deps.canServe })
+    this.#participants.set(deps.self, { allNodesReady: deps.allNodesReady })
     this.#updates = new Throttle(clock, REST_FACTOR, () => this.#update())
     this.#timer = new DeadlineTimer(clock, () => this.#updates.trigger())
   }
@@ -88,28 +88,28 @@ export class SharedAddresses {
   }
 
   /** Takes whether this node can take part. */
-  setCanServe(canServe: boolean): void {
+  setAllNodesReady(allNodesReady: boolean): void {
     const { self } = this.#deps
-    this.#publishCanServe(canServe)
-    if (canServe === this.#participants.get(self)?.canServe) return
-    this.#participants.set(self, { canServe })
+    this.#publishAllNodesReady(allNodesReady)
+    if (allNodesReady === this.#participants.get(self)?.allNodesReady) return
+    this.#participants.set(self, { allNodesReady })
     this.#timer.setDelay(0)
   }
 
   /** Takes all gossip members. */
   setMembers(members: readonly MemberSummary[]): void {
     const now = this.#deps.clock.now()
-    for (const { name, canServe } of members) {
+    for (const { name, allNodesReady } of members) {
       if (name === this.#deps.self) continue
       const before = this.#participants.get(name)
       // A restarted speaker needs a moment until it knows. Its node goes on serving.
-      const value = canServe ?? before?.canServe
-      if (value !== undefined) this.#participants.set(name, { canServe: value })
+      const value = allNodesReady ?? before?.allNodesReady
+      if (value !== undefined) this.#participants.set(name, { allNodesReady: value })
     }
     const names = new Set(members.map(({ name }) => name))
     names.add(this.#deps.self)
-    for (const [name, { canServe, leftAt = now }] of this.#participants) {
-      if (!names.has(name)) this.#participants.set(name, { canServe, leftAt })
+    for (const [name, { allNodesReady, leftAt = now }] of this.#participants) {
+      if (!names.has(name)) this.#participants.set(name, { allNodesReady, leftAt })
     }
     this.#timer.setDelay(0)
   }
@@ -124,17 +124,17 @@ export class SharedAddresses {
     }
     for (const service of this.#changed) {
       const input = find(service)
-      const candidates = input ? findSharedCandidates(input) : []
+      const candidates = input ? findAllNodesCandidates(input) : []
       if (candidates.length > 0) this.#services.set(service, candidates)
       else this.#services.delete(service)
     }
     this.#changed.clear()
-    const addresses = new Map<string, SharedAddress>()
+    const addresses = new Map<string, WeightedAddress>()
     const counted = new Set<string>()
     for (const { ip, pods, byClient } of [...this.#services.values()].flat()) {
       const weights = new Map<string, number>()
       for (const [node, count] of pods) {
-        if (!this.#participants.get(node)?.canServe) continue
+        if (!this.#participants.get(node)?.allNodesReady) continue
         counted.add(`${ip} ${node}`)
         weights.set(node, this.#counts.update(`${ip} ${node}`, count, now))
       }
@@ -153,7 +153,7 @@ export class SharedAddresses {
   }
 
   #takesPart(ip: string, node: string): boolean {
-    return this.#participants.get(node)?.canServe === true && this.#deps.isNeighbor(ip, node)
+    return this.#participants.get(node)?.allNodesReady === true && this.#deps.isNeighbor(ip, node)
   }
 
   #report(now: number): void {

@@ -8,7 +8,7 @@ import { parseGoBoolean } from '../go-boolean.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Family } from '../net/ip.ts'
 
-export interface SharedCandidate {
+export interface AllNodesCandidate {
   readonly ip: string
   /** Number of ready pods, by eligible node. */
   readonly pods: ReadonlyMap<string, number>
@@ -34,7 +34,7 @@ export function findAllNodesIps(service: Service, config: Config): ReadonlySet<s
 }
 
 /** The same with the pods that can serve them. */
-export function findSharedCandidates(input: EligibilityInput): SharedCandidate[] {
+export function findAllNodesCandidates(input: EligibilityInput): AllNodesCandidate[] {
   const { service, config } = input
   const ips = findAllNodesIps(service, config)
   if (ips.size === 0) return []
