@@ -3,7 +3,7 @@ import { parseService } from '../core/config/kubernetes-objects.ts'
 import { EIPS, IP_ADDRESS_POOLS, NAMESPACES, NODES, SERVICES, scopeOf } from '../ports/resources.ts'
 import { parseArguments } from './arguments.ts'
 import type { Options } from './arguments.ts'
-import { findNextWord, formatCompletions } from './completion.ts'
+import { findNextWord, findValueFlag, formatCompletions } from './completion.ts'
 import type { CompletableCommand, Completion } from './completion.ts'
 import { connect, loadKubeConfig } from './connection.ts'
 import type { NameKind } from './flags.ts'
@@ -21,8 +21,9 @@ export async function complete(
   const next = findNextWord(words, commands)
   if (next.kind === 'values') return formatCompletions(typed, next.values)
   if (next.kind === 'file') return formatCompletions(typed, 'file')
-  // Flags such as --context select the cluster.
-  const { options, problems } = parseArguments([...words.slice(0, -1), ...SHORT_TIMEOUT])
+  // Flags such as --context select the cluster, except for one whose value is being typed.
+  const finished = words.slice(0, findValueFlag(words.at(-2)) ? -2 : -1)
+  const { options, problems } = parseArguments([...finished, ...SHORT_TIMEOUT])
   if (problems.length > 0) return formatCompletions(typed, [])
   try {
     const names = await readNames(next.kind, options, typed)

@@ -31,8 +31,8 @@ export function findNextWord(
 ): NextWord {
   const typed = words.at(-1) ?? ''
   const previous = words.slice(0, -1)
-  const flag = findFlag(previous.at(-1))
-  if (flag && flagSpec(flag).value !== undefined) return toNextWord(flagSpec(flag).choices)
+  const flag = findValueFlag(previous.at(-1))
+  if (flag) return toNextWord(flagSpec(flag).choices)
   const { positionals } = splitArguments(previous)
   const command = commands.find(({ name }) => name === positionals[0])
   if (typed.startsWith('-')) {
@@ -54,9 +54,11 @@ const values = (list: readonly Completion[]): NextWord => ({ kind: 'values', val
 const toNextWord = (choices: Choices = []): NextWord =>
   typeof choices === 'string' ? { kind: choices } : values(choices.map((value) => ({ value })))
 
-/** Returns the flag if its value is a separate word. */
-const findFlag = (word = ''): FlagName | undefined =>
-  FLAG_NAMES.find((name) => word === `--${name}` || word === `-${flagSpec(name).short ?? '-'}`)
+/** Returns the flag if its value is the next word. */
+export const findValueFlag = (word = ''): FlagName | undefined =>
+  FLAG_NAMES.filter((name) => flagSpec(name).value !== undefined).find(
+    (name) => word === `--${name}` || word === `-${flagSpec(name).short ?? '-'}`,
+  )
 
 /**
  * Formats the response of cobra's `__complete`: one value per line, then a directive (4: no files, 0: files).

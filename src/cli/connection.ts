@@ -10,6 +10,7 @@ import { logTo } from '../ports/log.ts'
 import type { Options } from './arguments.ts'
 import { CliError, EXIT_UNAVAILABLE, EXIT_USAGE } from './exit-codes.ts'
 import { readKubeconfig } from './kubeconfig/kubeconfig.ts'
+import { findOtherFormats } from './kubeconfig/pem-files.ts'
 import { UserConfig } from './kubeconfig/user-config.ts'
 
 export interface Connection {
@@ -37,6 +38,8 @@ export function connect(options: Options): Connection {
         : 'no cluster is configured: set --kubeconfig or KUBECONFIG, and a context (--context, kubectl config use-context)'
     throw new CliError(EXIT_UNAVAILABLE, message)
   }
+  const notPem = server.startsWith('https:') ? findOtherFormats(config) : []
+  if (notPem.length > 0) throw new CliError(EXIT_UNAVAILABLE, notPem.join('\n'))
   const requestTimeoutMs = Math.min(options.requestTimeoutMs, MAX_TIMEOUT_MS)
   const timeouts = { ...DEFAULT_TIMEOUTS, responseMs: requestTimeoutMs }
   return {

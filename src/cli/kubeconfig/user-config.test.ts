@@ -11,6 +11,8 @@ import { after, before, beforeEach, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { NODES } from '../../ports/resources.ts'
 import { parseArguments } from '../arguments.ts'
+import { COMMANDS } from '../commands.ts'
+import { complete } from '../complete.ts'
 import { connect } from '../connection.ts'
 
 const received: IncomingMessage[] = []
@@ -162,3 +164,19 @@ for (const [what, script, exec, message] of [
     assert.equal(received.length, 0)
   })
 }
+
+test('cli/kubeconfig: names a client certificate in DER', () => {
+  writeFileSync(join(folder, 'user.der'), Uint8Array.of(0x30, 0x82, 0x01, 0x0a))
+  const clusters = [{ name: 'c', cluster: { server: 'https://127.0.0.1:1' } }]
+  assert.throws(() => connectAs({ 'client-certificate': 'user.der' }, { clusters }), {
+    message: /^client-certificate \S+\/user\.der: expected PEM, .* openssl x509 -inform der /,
+  })
+})
+
+test('cli/kubeconfig: completes the values of --context and --namespace', async () => {
+  connectAs({ token: 't' })
+  const words = ['status', '--kubeconfig', join(folder, 'config')]
+  assert.equal(await complete([...words, '--context', ''], COMMANDS), 'leftover\nx\n:4\n')
+  await complete([...words, '-n', ''], COMMANDS)
+  assert.match(received[0]?.url ?? '', /^\/api\/v1\/namespaces\b/)
+})
