@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseYaml, parseYamlDocuments } from './yaml.ts'
+import { stringify } from 'yaml'
+import { KUBECTL_YAML, parseYaml, parseYamlDocuments } from './yaml.ts'
 
 const parse = (text: string) => parseYamlDocuments(Buffer.from(text))
 
@@ -20,7 +21,13 @@ for (const [what, text, documents] of [
   [
     'placeholders',
     'a: {{ x }}\nb: "{{ y | default "z" }}"',
-    [{ a: '{{ x }}', b: '{{ y | default "z" }}' }],
+    [{ a: { '{{ x }}': '' }, b: '{{ y | default "z" }}' }],
+  ],
+  ['braces in a text', "a: '{{ it''s }}'", [{ a: "{{ it's }}" }]],
+  [
+    'numbers as Go does',
+    '[e1, 1e3, 1e999, 0o17, 017, 089, 0X1f, 1_0, ., -.5, !!int "7", !!float 1]',
+    [['e1', 1000, '1e999', 15, 15, 89, 31, 10, '.', -0.5, 7, 1]],
   ],
   ['JSON objects in a row', '{"a": "}"}\n{"b": {"c": "\\""}}\n', [{ a: '}' }, { b: { c: '"' } }]],
   ['braces of YAML', '{ a: 1 }\n---\n{ b: 2 }', [{ a: 1 }, { b: 2 }]],
@@ -32,12 +39,18 @@ for (const [what, text, documents] of [
 test('yaml: numbers and booleans can stay as they are written', () => {
   const text = 'a: 0123\nb: yes\nc: "1"\nd:\ne: [1_000, x]'
   const content = { a: '0123', b: 'yes', c: '1', d: null, e: ['1_000', 'x'] }
-  assert.deepEqual(parseYamlDocuments(Buffer.from(text), true), [content])
+  assert.deepEqual(
+    parseYamlDocuments(Buffer.from(text), () => true),
+    [content],
+  )
 })
 
-test('yaml: refuses a second list with the same key, but not in files that Go reads', () => {
+test('yaml: refuses a second list with the same key, but only where MetalLB did', () => {
   const text = 'a:\n- 1\nb: 2\na:\n- 3\n'
-  assert.throws(() => parse(text), /line 4: "a" is already in line 1/)
+  assert.throws(
+    () => parseYamlDocuments(Buffer.from(text), () => true),
+    /line 4: "a" is already in line 1/,
+  )
   assert.deepEqual(parseYaml(Buffer.from(text)), { a: [3], b: 2 })
 })
 
@@ -62,4 +75,9 @@ test('yaml: errors name the line', () => {
     () => parseYamlDocuments(Buffer.from('a: Grüße', 'latin1')),
     /expected text in UTF-8/,
   )
+})
+
+test('yaml: prints texts so that kubectl reads them as texts', () => {
+  const printed = stringify(['0o17', '0X1f', 'no', 'a\u2028b\u007f', 'plain'], KUBECTL_YAML)
+  assert.equal(printed, '- "0o17"\n- "0X1f"\n- "no"\n- "a\\u2028b\\u007f"\n- plain\n')
 })

@@ -1,65 +1,89 @@
 /** Parses YAML and JSON as kubectl does: YAML 1.1 with merge keys, several documents, JSON objects one after the other. */
-import { LineCounter, isScalar, parseAllDocuments, visit } from 'yaml'
-import type { Document, Tags } from 'yaml'
+import { LineCounter, isCollection, isScalar, parseAllDocuments, visit } from 'yaml'
+import type { Document, ScalarTag, Tags } from 'yaml'
 import { NOT_UNICODE, decodeText } from '../core/text.ts'
+import { parseYamlNumber } from '../core/yaml-number.ts'
 
-/** For everything that kubectl may read: in YAML 1.1, the texts `no` and `1_000` need quotes. */
-export const KUBECTL_YAML = { version: '1.1' } as const
+const NUMBER: ScalarTag = {
+  tag: 'tag:yaml.org,2002:float',
+  default: true,
+  // The library calls only this method.
+  test: { test: (text: string) => parseYamlNumber(text) !== undefined } as RegExp,
+  resolve: parseYamlNumber,
+}
 
-/** Go's parser has neither times (`64512:10` is a text) nor dates. */
-const omitTimes = (tags: Tags): Tags =>
-  tags.filter(
-    (tag) =>
-      typeof tag === 'string' ||
-      (tag.format !== 'TIME' && tag.tag !== 'tag:yaml.org,2002:timestamp'),
-  )
+/** Go's parser has its own numbers, and neither times (`64512:10` is a text) nor dates. */
+const toGoTags = (tags: Tags): Tags => [
+  ...tags.filter((it) => typeof it === 'string' || !/:(?:int|float|timestamp)$/.test(it.tag)),
+  NUMBER,
+  { ...NUMBER, tag: 'tag:yaml.org,2002:int' },
+]
+
+/** The library prints them as they are. Go's parser refuses them, or takes them for the end of a line. */
+const NEEDS_ESCAPE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g
+const escape = (char: string): string => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
+
+const ESCAPED_TEXT: ScalarTag = {
+  tag: 'tag:yaml.org,2002:str',
+  default: true,
+  identify: (value) => typeof value === 'string' && value.search(NEEDS_ESCAPE) >= 0,
+  resolve: (text) => text,
+  stringify: ({ value }) => JSON.stringify(value).replaceAll(NEEDS_ESCAPE, escape),
+}
+
+/** Options for all output that kubectl may read: the texts `no`, `1_000` and `0o17` need quotes. */
+export const KUBECTL_YAML = {
+  version: '1.1',
+  compat: [NUMBER] as Tags,
+  customTags: (tags: Tags): Tags => [ESCAPED_TEXT, ...tags],
+} as const
 
 /** Prevents a small file from filling the memory; files of kubectl's users have hundreds. */
 const MAX_ALIASES = 100_000
 
 /**
  * Returns the content of each document, null for an empty one. Throws an error of one line that names the line.
- * `asWritten`: numbers and booleans stay texts, so that `0123` can be a password.
+ * `isStrict` selects the documents to read as MetalLB read its ConfigMap: numbers and booleans stay texts, so that `0123`
+ * can be a password, and a repeated key is an error. In the others, its last value counts.
  */
-export function parseYamlDocuments(bytes: Uint8Array, asWritten = false): unknown[] {
-  return parse(bytes, (document, lineAt) => {
-    rejectRepeatedKeys(document, lineAt)
-    if (asWritten) restoreTexts(document)
-  })
-}
-
-/** Returns the content of the first document. As in Go, the last of several values of a key counts. */
-export const parseYaml = (bytes: Uint8Array): unknown => parse(bytes)[0]
-
-/** Returns the number of the line with this offset. */
-type LineAt = (offset: number) => number
-
-function parse(
+export function parseYamlDocuments(
   bytes: Uint8Array,
-  check: (document: Document, lineAt: LineAt) => void = () => undefined,
+  isStrict: (content: unknown) => boolean = () => false,
 ): unknown[] {
   const text = decodeText(bytes)
   if (text === undefined) throw new Error(NOT_UNICODE)
   const objects = parseJsonObjects(text)
   if (objects) return objects
-  const { hidden, templates } = hideTemplates(text)
-  const lineCounter = new LineCounter()
-  const documents = parseAllDocuments(hidden, {
-    lineCounter,
-    ...KUBECTL_YAML,
-    customTags: omitTimes,
-    uniqueKeys: false,
-    logLevel: 'error',
-  })
-  const lineAt = (offset: number) => lineCounter.linePos(offset).line
+  const { documents, lineAt } = parseTemplate(text)
   return documents.map((document) => {
     const [error] = document.errors
     if (error) throw new Error([error.message.split('\n')[0], ...findCauses(text)].join(' '))
     rejectUnknownAliases(document, lineAt)
-    check(document, lineAt)
-    const content = document.toJS({ maxAliasCount: MAX_ALIASES }) as unknown
-    return templates.length > 0 ? showTemplates(content, templates) : content
+    const read = () => document.toJS({ maxAliasCount: MAX_ALIASES }) as unknown
+    const content = read()
+    if (!isStrict(content)) return content
+    rejectRepeatedKeys(document, lineAt)
+    restoreTexts(document)
+    return read()
   })
+}
+
+/** Returns the content of the first document. */
+export const parseYaml = (bytes: Uint8Array): unknown => parseYamlDocuments(bytes)[0]
+
+/** Returns the number of the line with this offset. */
+type LineAt = (offset: number) => number
+
+function parse(text: string): { documents: readonly Document[]; lineAt: LineAt } {
+  const lineCounter = new LineCounter()
+  const documents = parseAllDocuments(text, {
+    lineCounter,
+    version: '1.1',
+    customTags: toGoTags,
+    uniqueKeys: false,
+    logLevel: 'error',
+  })
+  return { documents, lineAt: (offset) => lineCounter.linePos(offset).line }
 }
 
 const TEMPLATE = /\{\{.*?\}\}|\{%.*?%\}/
@@ -81,22 +105,41 @@ const findCauses = (text: string): string[] =>
     return `line ${line}: ${found} ${problem}`
   })
 
-/** To YAML, `{{ name }}` is a map. */
-function hideTemplates(text: string) {
+/**
+ * Parses a text that can contain placeholders. To YAML, `{{ name }}` without quotes is a map. It stays one, which no
+ * field accepts, but with the placeholder as its key, for the message.
+ */
+function parseTemplate(text: string): ReturnType<typeof parse> {
+  const asYaml = parse(text)
+  if (!TEMPLATE.test(text) || asYaml.documents.every(isValid)) return asYaml
   const templates: string[] = []
   const hide = (template: string) => `\ue000${templates.push(template) - 1}\ue001`
-  return { hidden: text.replaceAll(new RegExp(TEMPLATE, 'g'), hide), templates }
+  const parsed = parse(text.replaceAll(new RegExp(TEMPLATE, 'g'), hide))
+  for (const document of parsed.documents) {
+    visit(document, {
+      Scalar: (key, node) => {
+        if (typeof node.value !== 'string') return undefined
+        const isMap = key !== 'key' && node.type === 'PLAIN' && node.value.startsWith('\ue000')
+        const shown = node.value.replace(/\ue000(\d+)\ue001/g, (_, i) => templates[Number(i)] ?? '')
+        node.value = shown
+        if (!isMap) return undefined
+        const map = document.createNode({ [shown]: '' })
+        if (node.anchor) map.anchor = node.anchor
+        return map
+      },
+    })
+  }
+  return parsed
 }
 
-function showTemplates(value: unknown, templates: readonly string[]): unknown {
-  const show = (text: string) =>
-    text.replace(/\ue000(\d+)\ue001/g, (_, index: string) => templates[Number(index)] ?? '')
-  if (typeof value === 'string') return show(value)
-  if (Array.isArray(value)) return value.map((it) => showTemplates(it, templates))
-  if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(
-    Object.entries(value).map(([key, it]) => [show(key), showTemplates(it, templates)]),
-  )
+function isValid(document: Document): boolean {
+  let hasOnlyScalarKeys = true
+  visit(document, {
+    Pair: (_, { key }) => {
+      if (isCollection(key)) hasOnlyScalarKeys = false
+    },
+  })
+  return hasOnlyScalarKeys && document.errors.length === 0
 }
 
 /** The first of two lists with the same key would be lost. */

@@ -236,11 +236,57 @@ test('cli/convert-metallb: routers of different racks can have the same address'
 })
 
 const TEXT = stringify(values.configInline)
+const ROUTER = 'my-asn: 1, peer-asn: 2, peer-address: 10.0.0.1'
+
+for (const [what, other] of [
+  ['a BGPAdvertisement with peers', { kind: 'BGPAdvertisement', spec: { peers: ['rack-switch'] } }],
+  ['a Secret with the key config', { kind: 'Secret', data: { config: 'c2VjcmV0' } }],
+  ['the ConfigMap of another program', configMap('listen: 80', 'app')],
+  ['another ConfigMap of the same name', configMap('a: [')],
+  ['a script that mentions its keys', configMap('cat <<E\naddress-pools: [\nE', 'script')],
+  ['an AddressPool of another group', { apiVersion: 'example.com/v1', kind: 'AddressPool' }],
+  ['an object with a repeated key', 'kind: Pod\nspec: {}\nspec: {}\n'],
+] as const) {
+  test(`cli/convert-metallb: ignores ${what} beside the ConfigMap`, async () => {
+    const alone = await convertObjects(configMap(TEXT))
+    assert.equal(alone.exit, 0)
+    assert.deepEqual(await convertObjects(other, configMap(TEXT)), alone)
+  })
+}
+
+test('cli/convert-metallb: prefers the ConfigMap to values in other objects, and names them', async () => {
+  const release = { kind: 'HelmRelease', metadata: { name: 'lb' }, spec: { values } }
+  const { exit, out } = await convertObjects(release, configMap(TEXT.replace('hall', 'yard')))
+  assert.equal(exit, 0)
+  assert.match(out, /^# \S+ HelmRelease\/lb spec\.values\.configInline is not converted: [^]*yard/)
+})
+
+for (const [written, expected] of [
+  ["password: 'k7${Tq}x9'", { password: 'k7${Tq}x9' }],
+  ['password: 0o17', { password: '0o17' }],
+  ['peer-port: 0, hold-time: "", bfd-profile: "", router-id: "", source-address: ""', {}],
+  ['peer-port: 0263', { peerPort: 179 }],
+  ['keepalive-time: 10s', { keepaliveTime: '10s', holdTime: '90s' }],
+  ['node-selectors: [match-labels: { edge: }]', { nodeSelectors: [{ matchLabels: { edge: '' } }] }],
+] as const) {
+  test(`cli/convert-metallb: a peer with ${written} means what it meant to MetalLB`, async () => {
+    const { exit, out } = await convertObjects(configMap(`peers:\n- { ${ROUTER}, ${written} }`))
+    assert.equal(exit, 0)
+    const [peer] = parseYamlDocuments(Buffer.from(out)) as { spec: object }[]
+    assert.deepEqual(peer?.spec, { myASN: 1, peerASN: 2, peerAddress: '10.0.0.1', ...expected })
+  })
+}
+
+test('cli/convert-metallb: values reach MetalLB as Helm reads them', async () => {
+  const { out } = await convertObjects(`configInline: { peers: [{ ${ROUTER}, password: 0123 }] }`)
+  assert.match(out, /password: "83"/)
+})
+
 for (const [what, object, message] of [
   [
     'a placeholder',
     configMap(TEXT.replace('10.0.0.0/24', '{{ lb_range }}')),
-    /^ConfigMap\/config data\.config: address-pools\[hall\]\.addresses\[0\]: {{ lb_range }} is a placeholder: render/,
+    /^\S+\.yaml: ConfigMap\/config data\.config: address-pools\[hall\]\.addresses\[0\]: {{ lb_range }} is a placeholder: render/,
   ],
   [
     'a variable',
@@ -250,12 +296,54 @@ for (const [what, object, message] of [
   [
     'an encrypted text',
     configMap('ENC[AES256_GCM,data:eA==,type:str]'),
-    /^ConfigMap\/config data\.config: the text is encrypted: decrypt the file first/,
+    /^\S+\.yaml: ConfigMap\/config data\.config: the text is encrypted: decrypt the file first/,
   ],
   [
     'two lists with the same key',
     configMap(`${TEXT}${TEXT.replace('hall', 'yard')}`),
     /data\.config: line 6: "address-pools" is already in line 1/,
+  ],
+  [
+    'a placeholder without quotes as a password',
+    configMap(`peers:\n- { ${ROUTER}, password: {{ secret }} }`),
+    /peers\[0\]\.password: {{ secret }} is a placeholder/,
+  ],
+  [
+    'a misspelled key of the whole configuration',
+    configMap(TEXT.replace('address-pools', 'adress-pools')),
+    /data\.config: unknown field "adress-pools", did you mean address-pools\?/,
+  ],
+  [
+    'an invalid pool with control characters in its name',
+    { 'address-pools': [{ ...hall, name: 'b\u001b[31mX\u202eY\nZ', protocol: 'l2' }] },
+    /^\S+\.yaml: address-pools\[b \[31mX Y Z\]\.protocol: [ -~]+\n$/,
+  ],
+  [
+    'pools that overlap',
+    { 'address-pools': [hall, { ...hall, name: 'yard' }] },
+    /IPAddressPool\/yard spec\.addresses.* overlaps /,
+  ],
+  [
+    'routes in a pool for layer 2',
+    { 'address-pools': [{ ...hall, 'bgp-advertisements': [{ localpref: 1 }] }] },
+    /address-pools\[hall\]\.bgp-advertisements: expected none with protocol layer2/,
+  ],
+  [
+    'a pool that is too long for the API server',
+    JSON.stringify({
+      'address-pools': [
+        {
+          ...hall,
+          addresses: Array.from({ length: 8193 }, (_, i) => `fd00::${i.toString(16)}/128`),
+        },
+      ],
+    }),
+    /IPAddressPool\/hall spec\.addresses: expected at most 8192 entries, got 8193: join entries/,
+  ],
+  [
+    'an AddressPool without a name',
+    { kind: 'AddressPool' },
+    /AddressPools: address-pools\[0\]\.name: /,
   ],
   [
     'two pools with the same name',
@@ -275,6 +363,6 @@ test('cli/convert-metallb: without a configuration, names what may hide it', asy
   assert.equal(exit, 2)
   assert.match(
     err,
-    /^expected one ConfigMap .*, got 0\nHelmRelease\/ spec\.values: the text is encr/,
+    /^expected one ConfigMap .*, got 0\n\S+\.yaml: HelmRelease\/ spec\.values: the text is encr/,
   )
 })

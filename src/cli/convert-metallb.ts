@@ -12,21 +12,33 @@ import type { Options } from './arguments.ts'
 import type { CommandResult } from './command-result.ts'
 import { connect } from './connection.ts'
 import { CliError, EXIT_OK, EXIT_PROBLEM, EXIT_USAGE } from './exit-codes.ts'
-import { findConfigs, findHidden } from './legacy-configs.ts'
+import { DOUBTFUL, findConfigs, findHidden, isConfig } from './legacy-configs.ts'
 import type { FoundConfig } from './legacy-configs.ts'
 import { readObjectFiles } from './object-files.ts'
+import type { FileObject } from './object-files.ts'
 
 export async function convertMetallb(options: Options): Promise<CommandResult> {
   const { filenames, metallbNamespace: namespace } = options
   const objects =
-    filenames.length > 0 ? await readObjectFiles(filenames, true) : await readCluster(options)
-  const { place, config } = selectConfig(objects, filenames.join(', ') || `namespace ${namespace}`)
-  const aliases = objects.filter(({ kind }) => kind === 'Community')
-  const { objects: translated, notes, problems } = translateLegacyConfig(config, namespace, aliases)
+    filenames.length > 0
+      ? await readObjectFiles(filenames, isConfig)
+      : (await readCluster(options)).map((object) => ({ file: '', object }))
+  const { selected, others } = selectConfig(
+    objects,
+    filenames.join(', ') || `namespace ${namespace}`,
+  )
+  const { place, config, error } = selected
+  const aliases = objects.flatMap(({ object }) => (object.kind === 'Community' ? object : []))
+  const { objects: translated, ...result } = translateLegacyConfig(config, namespace, aliases)
+  const problems = error === undefined ? result.problems : [error]
   if (problems.length > 0) {
-    const lines = problems.map((problem) => (place === '' ? problem : `${place}: ${problem}`))
+    const lines = problems.map((problem) => replaceControlCharacters(`${place}: ${problem}`))
     throw new CliError(EXIT_PROBLEM, lines.join('\n'))
   }
+  const notes = [
+    ...others.map((it) => `${it.place} is not converted: it differs from ${place}`),
+    ...result.notes,
+  ]
   const comments = notes.map((note) => `# ${replaceControlCharacters(note)}\n`).join('')
   return {
     data: { objects: translated, notes },
@@ -55,14 +67,20 @@ async function readCluster(options: Options): Promise<readonly KubeObject[]> {
     const [object] = requireAll([await tryRead(permission, read)])
     if (object) return [object]
   }
-  return requireAll([pools]).flat()
+  // With another name of the release, the chart named it RELEASE-metallb.
+  return requireAll([pools, await list(CONFIG_MAPS)]).flat()
 }
 
-function selectConfig(objects: readonly KubeObject[], place: string): FoundConfig {
-  const configs = findConfigs(objects)
-  const [first] = configs
-  if (first && configs.every(({ config }) => isDeepStrictEqual(config, first.config))) return first
-  const message = `expected one ConfigMap with the key "config", values with configInline, or AddressPools in ${place}, got ${configs.length}`
-  const details = first ? configs.map((it) => it.place) : findHidden(objects).slice(0, 5)
+/** `others`: configurations of a lower rank that differ from the selected one. */
+function selectConfig(objects: readonly FileObject[], place: string) {
+  const all = findConfigs(objects).toSorted((a, b) => a.rank - b.rank)
+  const [selected] = all
+  const differs = ({ config }: FoundConfig) => !isDeepStrictEqual(config, selected?.config)
+  const best = all.filter(({ rank }) => rank === selected?.rank)
+  if (selected && !best.some(differs)) {
+    return { selected, others: all.filter((it) => it.rank !== DOUBTFUL && differs(it)) }
+  }
+  const message = `expected one ConfigMap with the key "config", values with configInline, or AddressPools in ${place}, got ${best.length}`
+  const details = selected ? best.map((it) => it.place) : findHidden(objects).slice(0, 5)
   throw new CliError(EXIT_USAGE, [message, ...details].join('\n'))
 }

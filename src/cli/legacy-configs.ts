@@ -2,67 +2,108 @@
 import { parseYamlDocuments } from '../adapters/yaml.ts'
 import { toLegacyConfig } from '../core/config/legacy/legacy-schema.ts'
 import { findUnfinishedTexts } from '../core/config/written-values.ts'
-import type { KubeObject } from '../ports/cluster.ts'
-import { CliError, EXIT_PROBLEM } from './exit-codes.ts'
+import { describeObject } from './object-files.ts'
+import type { FileObject } from './object-files.ts'
+
+/** The ConfigMap, its content, or a file of values. */
+const DIRECT = 0
+/** AddressPools, or values in another object. */
+const EMBEDDED = 1
+/** Invalid, and perhaps of another program: counts only if there is nothing else. */
+export const DOUBTFUL = 2
 
 export interface FoundConfig {
-  /** `HelmRelease/metallb spec.values.configInline`. */
+  /** `flux.yaml: HelmRelease/metallb spec.values.configInline`. */
   readonly place: string
-  readonly config: unknown
+  /** The lowest one counts. */
+  readonly rank: typeof DIRECT | typeof EMBEDDED | typeof DOUBTFUL
+  readonly config?: unknown
+  /** Why the text is not YAML. */
+  readonly error?: string
 }
 
-export function findConfigs(objects: readonly KubeObject[]): readonly FoundConfig[] {
-  const addressPools = objects.filter(({ kind }) => kind === 'AddressPool')
-  const config = addressPools.length > 0 ? toLegacyConfig(addressPools) : undefined
+export function findConfigs(objects: readonly FileObject[]): readonly FoundConfig[] {
+  const pools = objects.filter(
+    ({ object: { kind, apiVersion } }) =>
+      kind === 'AddressPool' && (apiVersion?.startsWith('metallb.io/') ?? true),
+  )
+  const files = [...new Set(pools.map(({ file }) => file))].join(', ')
+  const place = [files, 'AddressPools'].filter(Boolean).join(': ')
+  const config = toLegacyConfig(pools.map(({ object }) => object))
   return [
-    ...(config ? [{ place: 'AddressPools', config }] : []),
-    ...objects.flatMap((object) => findIn(object, nameOf(object), '')),
+    ...(pools.length > 0 ? [{ place, rank: EMBEDDED, config } as const] : []),
+    ...objects.flatMap((it) => findInConfigMap(it) ?? findIn(it.object, describeObject(it), '')),
   ]
 }
 
 /** Returns what can hide a configuration, such as an encrypted text. */
-export const findHidden = (objects: readonly KubeObject[]): readonly string[] =>
-  objects.flatMap((object) => findUnfinishedTexts(object).map((it) => nameOf(object) + it))
+export const findHidden = (objects: readonly FileObject[]): readonly string[] =>
+  objects.flatMap((it) => findUnfinishedTexts(it.object).map((at) => `${describeObject(it)} ${at}`))
 
-const nameOf = ({ kind, metadata }: KubeObject): string =>
-  kind === undefined ? '' : `${kind}/${metadata?.name ?? ''} `
+/** Returns whether the value has the keys of a configuration. Other objects have `peers`, too. */
+export function isConfig(value: unknown): boolean {
+  if (!isMap(value)) return false
+  const { peers } = value
+  const hasRouters = Array.isArray(peers) && peers.some((it) => isMap(it) && 'peer-address' in it)
+  return (
+    hasRouters || ['address-pools', 'bgp-communities', 'bfd-profiles'].some((it) => it in value)
+  )
+}
+
+const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null
+
+/** A text with values, or with objects that contain them. */
+const CONTAINS_CONFIG = /(?:^|[{,]|- )\s*["']?(?:address-pools|configInline|peer-address)["']?\s*:/m
+
+/** Returns undefined unless the object is a ConfigMap that can be MetalLB's. */
+function findInConfigMap(found: FileObject): FoundConfig | undefined {
+  const { kind = 'ConfigMap', metadata, data } = found.object
+  const text = isMap(data) ? data['config'] : undefined
+  if (kind !== 'ConfigMap' || typeof text !== 'string') return undefined
+  const place = `${describeObject(found)} data.config`
+  const { documents: [config] = [], error } = parseText(text, () => true)
+  // MetalLB read only the first document.
+  if (isConfig(config)) return { place, rank: DIRECT, config }
+  const hasItsName = /^config$|metallb/.test(String(metadata?.name ?? 'config'))
+  if (!hasItsName) return undefined
+  if (error !== undefined) {
+    return { place, rank: CONTAINS_CONFIG.test(text) ? DIRECT : DOUBTFUL, error }
+  }
+  return config === undefined || config === null ? undefined : { place, rank: DOUBTFUL, config }
+}
 
 /** Copies of earlier versions, for example in the history of an Application of Argo CD. */
 const COPIES = ['metadata', 'status', 'operation']
-/** Keys whose value is a configuration, whatever it contains. */
-const CONFIG_PATH = /^data\.config$|(?:^|\.)configInline$/
-/** A text with values, or with objects that contain them. */
-const CONTAINS_CONFIG = /(?:^|[{,])\s*["']?(?:address-pools|configInline)["']?\s*:/m
 
-/** `object`: its kind and name, for messages. */
+/** `object`: its file, kind and name, for messages. */
 function findIn(value: unknown, object: string, path: string): readonly FoundConfig[] {
-  const isConfig = CONFIG_PATH.test(path)
-  const place = object + path
+  const isInline = /(?:^|\.)configInline$/.test(path)
+  const place = `${object} ${path}`.trim()
+  const rank = path === '' || path === 'configInline' ? DIRECT : EMBEDDED
   if (typeof value === 'string') {
-    if (!isConfig && !CONTAINS_CONFIG.test(value)) return []
-    return parseText(value, place).flatMap((it) =>
-      isConfig ? { place, config: it } : findIn(it, object, path),
-    )
+    if (!isInline && !CONTAINS_CONFIG.test(value)) return []
+    const { documents = [], error } = parseText(value, (it) => isInline || isConfig(it))
+    if (error !== undefined) return [{ place, rank: DOUBTFUL, error }]
+    return documents.flatMap((config) => {
+      if (isInline) return config === null ? [] : { place, rank, config }
+      return findIn(config, object, path)
+    })
   }
-  if (typeof value !== 'object' || value === null) return []
-  const keys = Object.keys(value)
-  if (keys.length === 0) return []
-  if (isConfig || keys.includes('address-pools') || hasRouters(value)) {
-    return [{ place, config: value }]
-  }
+  if (!isMap(value) || Object.keys(value).length === 0) return []
+  if (isInline || isConfig(value)) return [{ place, rank, config: value }]
   return Object.entries(value).flatMap(([key, it]) =>
     COPIES.includes(key) ? [] : findIn(it, object, path === '' ? key : `${path}.${key}`),
   )
 }
 
-/** Other objects have `peers`, too. */
-const hasRouters = ({ peers }: { readonly peers?: unknown }): boolean =>
-  Array.isArray(peers) && peers.some((it: object | null) => it && 'peer-address' in it)
-
-function parseText(text: string, place: string): unknown[] {
+function parseText(
+  text: string,
+  isStrict: (content: unknown) => boolean,
+): { readonly documents?: unknown[]; readonly error?: string } {
   try {
-    return parseYamlDocuments(Buffer.from(text), true).filter((it) => it !== null)
+    return { documents: parseYamlDocuments(Buffer.from(text), isStrict) }
   } catch (error) {
-    throw new CliError(EXIT_PROBLEM, `${place}: ${(error as Error).message}`)
+    return { error: (error as Error).message }
   }
 }

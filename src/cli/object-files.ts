@@ -3,29 +3,42 @@ import { readFileSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { parseYamlDocuments } from '../adapters/yaml.ts'
-import { removeEmptyKeys } from '../core/config/legacy/remove-empty-keys.ts'
 import type { KubeObject } from '../ports/cluster.ts'
 import { CliError, EXIT_USAGE } from './exit-codes.ts'
 
+export interface FileObject {
+  /** Path or `standard input`; '' for an object of the cluster. */
+  readonly file: string
+  readonly object: KubeObject
+}
+
+type IsStrict = Parameters<typeof parseYamlDocuments>[1]
+
 /**
- * `paths`: files, folders, or `-` for standard input. Ignores what is no Kubernetes object. `asWritten`: numbers and
- * booleans are texts.
+ * `paths`: files, folders, or `-` for standard input. Ignores what is no Kubernetes object. `isStrict`: see
+ * parseYamlDocuments.
  */
 export async function readObjectFiles(
   paths: readonly string[],
-  asWritten = false,
-): Promise<KubeObject[]> {
-  const objects: KubeObject[] = []
+  isStrict?: IsStrict,
+): Promise<FileObject[]> {
+  const objects: FileObject[][] = []
   for (const path of paths) {
     if (path === '-') {
       const input = await buffer(process.stdin)
-      objects.push(...parseObjects('standard input', () => input, asWritten))
+      objects.push(parseObjects('standard input', () => input, isStrict))
     } else {
-      const read = (file: string) => parseObjects(file, () => readFileSync(file), asWritten)
-      objects.push(...listFiles(path).flatMap(read))
+      const read = (file: string) => parseObjects(file, () => readFileSync(file), isStrict)
+      objects.push(listFiles(path).flatMap(read))
     }
   }
-  return objects
+  return objects.flat()
+}
+
+/** Returns `FILE: KIND/NAME`, without the parts that are unknown. */
+export function describeObject({ file, object: { kind, metadata } }: FileObject): string {
+  const name = typeof metadata?.name === 'string' ? metadata.name : ''
+  return [file, kind && `${kind}/${name}`].filter(Boolean).join(': ')
 }
 
 /** Returns the files of a folder that kubectl would read, too. */
@@ -40,9 +53,10 @@ function listFiles(path: string): string[] {
   }
 }
 
-function parseObjects(file: string, read: () => Uint8Array, asWritten: boolean): KubeObject[] {
+function parseObjects(file: string, read: () => Uint8Array, isStrict: IsStrict): FileObject[] {
   try {
-    return parseYamlDocuments(read(), asWritten).map(removeEmptyKeys).flatMap(flattenList)
+    const objects = parseYamlDocuments(read(), isStrict).flatMap(flattenList)
+    return objects.map((object) => ({ file, object }))
   } catch (error) {
     throw new CliError(EXIT_USAGE, `${file}: ${(error as Error).message}`)
   }

@@ -1,5 +1,6 @@
 /** Runs the plugin once: parses the arguments, runs the command, prints its result. */
 import { findClosest } from '../core/config/unknown-annotations.ts'
+import { replaceControlCharacters } from '../report/text/text.ts'
 import type { ApplyStyle } from '../report/text/text.ts'
 import { parseArguments } from './arguments.ts'
 import { COMMANDS } from './commands.ts'
@@ -31,7 +32,9 @@ export async function runPlugin(argv: readonly string[], terminal: Terminal): Pr
     return await runCommand(argv[0] === '--version' ? ['version'] : argv, terminal)
   } catch (error) {
     if (error instanceof CliError) {
-      terminal.writeError(`${error.message}\n`)
+      // Messages quote files and objects.
+      const lines = error.message.split('\n').map(replaceControlCharacters)
+      terminal.writeError(`${lines.join('\n')}\n`)
       return error.exitCode
     }
     const details = error instanceof Error ? error.stack : undefined

@@ -211,6 +211,8 @@ test('cli/convert: reads the YAML and JSON files of a folder', async () => {
   ])
 })
 
+const unwrap = (comments: string) => comments.replaceAll('\n# ', ' ')
+
 /** Files as users save them. */
 const input = (name: string) =>
   fileURLToPath(new URL(`../../../test/inputs/openelb/${name}`, import.meta.url))
@@ -256,7 +258,10 @@ test('cli/convert: reads a BgpPeer of the first version', async () => {
 test('cli/convert: names objects of unknown kinds', async () => {
   const { exit, out } = await run(input('other-kind.yaml'))
   assert.equal(exit, 1)
-  assert.match(out, /^# EIP\/stock is not converted: expected Eip, BgpConf, BgpPeer of /)
+  assert.match(
+    unwrap(out),
+    /^# \S+: EIP\/stock is not converted: expected Eip, BgpConf, BgpPeer of /,
+  )
   assert.match(out, /name: shop/)
 })
 
@@ -264,12 +269,12 @@ for (const [what, spec, message] of [
   [
     'unknown fields',
     { address: '10.0.0.0/24', Protocol: 'layer2', interfaces: ['eth0'] },
-    /^Eip\/yard is not converted: spec: unknown field "Protocol", did you mean protocol\?\n.* "interfaces", did you mean interface\?\n$/,
+    /^\S+: Eip\/yard is not converted: spec: unknown field "Protocol", did you mean protocol\?\n.* "interfaces", did you mean interface\?\n$/,
   ],
   [
     'a placeholder',
     '{ address: {{ .Values.range }} }',
-    /^Eip\/yard is not converted: spec\.address: {{ \.Values\.range }} is a placeholder: render/,
+    /^\S+: Eip\/yard is not converted: spec\.address: {{ \.Values\.range }} is a placeholder: render/,
   ],
 ] as const) {
   test(`cli/convert: names ${what}, which kubectl would refuse`, async () => {
@@ -282,11 +287,45 @@ for (const [what, spec, message] of [
   })
 }
 
+test('cli/convert: names fields that are indented too little', async () => {
+  const { exit, err } = await convert([{ ...EIP, protocol: 'layer2', interface: 'eth0' }])
+  assert.equal(exit, 1)
+  assert.match(
+    err,
+    /^\S+\.txt: Eip\/eip-pool .* "protocol": indent it below spec\n.* "interface": indent it below spec\n$/,
+  )
+})
+
+const { disable: _, ...storedSpec } = EIP.spec as { disable: boolean }
+for (const [what, other] of [
+  ['the same Eip', EIP],
+  [
+    'its copy from kubectl get',
+    { ...EIP, metadata: { ...EIP.metadata, uid: 'a' }, spec: storedSpec, status: { usage: 1 } },
+  ],
+  ['a BGPPeer of Calico', { apiVersion: 'projectcalico.org/v3', kind: 'BGPPeer' }],
+  ['an IPPool of KubeSphere', { apiVersion: 'network.kubesphere.io/v1alpha1', kind: 'IPPool' }],
+] as const) {
+  test(`cli/convert: ${what} beside an Eip changes nothing`, async () => {
+    assert.deepEqual(await convert([EIP, other]), await convert([EIP]))
+  })
+}
+
+test('cli/convert: the name and the label e1 are texts', async () => {
+  const eip = openElb('Eip', 'NAME', { address: '10.0.0.1', namespaceSelector: { rack: 'NAME' } })
+  const { exit, out } = await convert([stringify(eip).replaceAll('NAME', 'e1')])
+  assert.equal(exit, 0)
+  assert.match(out, /name: "?e1"?\n[^]* rack: "?e1"?\n/)
+})
+
 test('cli/convert: leaves out different objects with one name', async () => {
   const other = openElb('Eip', 'eip-pool', { address: '10.0.1.0/24' })
   const { exit, out } = await convert([EIP, other, openElb('Eip', 'a', { address: '10.0.2.1' })])
   assert.equal(exit, 1)
-  assert.match(out, /^# Eip\/eip-pool is not converted: another object has the same kind and name/)
+  assert.match(
+    unwrap(out),
+    /^# \S+: Eip\/eip-pool is not converted: another object has the same kind and name/,
+  )
   assert.deepEqual(out.match(/ name: .*/g), [' name: a', ' name: a'])
 })
 

@@ -1,9 +1,4 @@
 /** Reads the objects of OpenELB, and what else `convert` uses, from files, standard input or the cluster. */
-import { isDeepStrictEqual } from 'node:util'
-import * as z from 'zod'
-import { findUnfinishedTexts, findUnknownFields } from '../../core/config/written-values.ts'
-import { OPENELB_GROUP } from '../../core/openelb/crd/group.ts'
-import { OPENELB_RESOURCES } from '../../core/openelb/crd/resources.ts'
 import type { ExistingObjects } from '../../core/openelb/managed-objects.ts'
 import type { KubeObject, Resource } from '../../ports/cluster.ts'
 import {
@@ -25,6 +20,7 @@ import { requireAll, tryList } from '../api-reads.ts'
 import type { Connection } from '../connection.ts'
 import { readObjectFiles } from '../object-files.ts'
 import { takeSnapshot } from '../take-snapshot.ts'
+import { acceptObjects } from './accept-objects.ts'
 
 export interface ConversionInput {
   readonly openElb: ObjectsToConvert
@@ -68,7 +64,7 @@ export async function readFromFiles(
   paths: readonly string[],
   namespace: string,
 ): Promise<ConversionInput> {
-  const { objects, leftOut } = leaveOut(await readObjectFiles(paths))
+  const { objects, leftOut } = acceptObjects(await readObjectFiles(paths))
   const select = ({ group, kind }: Resource) =>
     objects.filter((object) => {
       const [version = '', objectGroup] = (object.apiVersion ?? '').split('/').reverse()
@@ -82,46 +78,4 @@ export async function readFromFiles(
     { namespace, takenAt: Date.now(), views: [] },
   )
   return toInput(KINDS.map(select), snapshot, leftOut)
-}
-
-const KIND_NAMES = OPENELB_RESOURCES.map(({ kind }) => kind)
-
-/** Leaves out the objects that a conversion would misread. */
-function leaveOut(all: readonly KubeObject[]) {
-  const leftOut = new Set<string>()
-  const objects = all.filter((object) => {
-    const reasons = isOpenElb(object) ? findFaults(object, all) : findOtherKind(object)
-    const name = `${object.kind ?? ''}/${object.metadata?.name ?? ''}`
-    for (const reason of reasons) leftOut.add(`${name} is not converted: ${reason}`)
-    return reasons.length === 0
-  })
-  return { objects, leftOut: [...leftOut] }
-}
-
-const isOpenElb = ({ apiVersion = '', kind = '' }: KubeObject): boolean =>
-  KIND_NAMES.includes(kind) && apiVersion.startsWith(`${OPENELB_GROUP}/`)
-
-/** Finds what the API server would refuse or overwrite. */
-function findFaults(object: KubeObject, all: readonly KubeObject[]): readonly string[] {
-  const { apiVersion, kind, metadata } = object
-  const isOther = (it: KubeObject) =>
-    it.kind === kind && it.metadata?.name === metadata?.name && !isDeepStrictEqual(it, object)
-  const resource = OPENELB_RESOURCES.find((it) => it.kind === kind)
-  const versions = resource ? [resource, ...(resource.deprecatedVersions ?? [])] : []
-  const spec = versions.find(({ version }) => apiVersion?.endsWith(`/${version}`))?.spec
-  return [
-    ...(all.filter(isOpenElb).some(isOther) ? ['another object has the same kind and name'] : []),
-    ...(spec ? findUnknownFields(z.object({ spec }), { spec: object['spec'] }) : []),
-    ...findUnfinishedTexts({ metadata: { name: metadata?.name }, spec: object['spec'] }),
-  ]
-}
-
-/** Finds objects that look like one of OpenELB, but have another kind or group. */
-function findOtherKind({ apiVersion = '', kind = '' }: KubeObject): readonly string[] {
-  const [group] = apiVersion.split('/')
-  const isSimilar = KIND_NAMES.some((name) => name.toLowerCase() === kind.toLowerCase())
-  if (group !== OPENELB_GROUP && (!isSimilar || group === 'metallb.io')) return []
-  return [
-    `expected ${KIND_NAMES.join(', ')} of ${OPENELB_GROUP}/v1alpha2, got ${kind || 'no kind'} of ${apiVersion}`,
-  ]
 }

@@ -14,26 +14,48 @@ function describeAt(root: unknown, path: Path, message: string): string {
   return place === '' ? message : `${place}: ${message}`
 }
 
-/** Returns `PLACE: unknown field "X", did you mean Y?` for each field that the schema does not have. */
-export function findUnknownFields(schema: z.ZodType, root: unknown): string[] {
-  const find = (part: z.core.JSONSchema._JSONSchema, value: unknown, path: Path): string[] => {
-    if (typeof part === 'boolean' || typeof value !== 'object' || value === null) return []
-    const { properties, items } = part
-    if (Array.isArray(value)) {
-      if (items === undefined || Array.isArray(items)) return []
-      return value.flatMap((it, index) => find(items, it, [...path, index]))
-    }
-    // A map of labels has no properties.
-    if (!properties) return []
-    return Object.entries(value).flatMap(([key, it]) => {
-      const field = Object.hasOwn(properties, key) ? properties[key] : undefined
-      if (field !== undefined) return find(field, it, [...path, key])
-      const closest = findClosest(key, Object.keys(properties))
-      return describeAt(root, path, `unknown field "${key}", did you mean ${closest}?`)
-    })
-  }
-  return find(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }), root, [])
+/** Returns a check that finds what the API server refuses, but zod does not: unknown fields, and long lists. */
+export function createFieldCheck(schema: z.ZodType): (root: unknown) => string[] {
+  const json = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })
+  return (root) =>
+    findRefused(json, root, []).map(([path, message]) => describeAt(root, path, message))
 }
+
+type JsonSchema = z.core.JSONSchema._JSONSchema
+
+function findRefused(schema: JsonSchema, value: unknown, path: Path): (readonly [Path, string])[] {
+  if (typeof schema === 'boolean' || typeof value !== 'object' || value === null) return []
+  const { properties, items, maxItems = Infinity } = schema
+  if (Array.isArray(value)) {
+    if (value.length > maxItems) {
+      const remedy = 'join entries, or divide them among several objects'
+      return [[path, `expected at most ${maxItems} entries, got ${value.length}: ${remedy}`]]
+    }
+    if (items === undefined || Array.isArray(items)) return []
+    return value.flatMap((it, index) => findRefused(items, it, [...path, index]))
+  }
+  // A map of labels has no properties.
+  if (!properties) return []
+  return Object.entries(value).flatMap(([key, it]) => {
+    const field = Object.hasOwn(properties, key) ? properties[key] : undefined
+    if (field !== undefined) return findRefused(field, it, [...path, key])
+    return [[path, `unknown field "${key}"${suggestField(key, properties)}`] as const]
+  })
+}
+
+function suggestField(key: string, fields: Readonly<Record<string, JsonSchema>>): string {
+  const [parent] =
+    Object.entries(fields).find(
+      ([, it]) => typeof it !== 'boolean' && Object.hasOwn(it.properties ?? {}, key),
+    ) ?? []
+  if (parent !== undefined) return `: indent it below ${parent}`
+  const closest = findClosest(key, Object.keys(fields))
+  return closest ? `, did you mean ${closest}?` : ''
+}
+
+/** Returns `PLACE: MESSAGE` for each issue. */
+export const describeIssues = (error: z.ZodError | undefined, root: unknown): string[] =>
+  (error?.issues ?? []).map(({ path, message }) => describeAt(root, path, message))
 
 const PLACEHOLDER = /\{\{.*?\}\}|\{%.*?%\}|\$\{[^}]+\}/
 /** By SOPS or Ansible. */
@@ -45,16 +67,20 @@ function describeUnfinished(text: string): string | undefined {
   return placeholder && `${placeholder} is a placeholder: render the file first`
 }
 
-/** Returns `PLACE: {{ lb_range }} is a placeholder: …` for each text without its final value. */
-export function findUnfinishedTexts(root: unknown): string[] {
+/**
+ * Returns `PLACE: {{ lb_range }} is a placeholder: …` for each text without its final value. `freeTexts`: matches the
+ * paths of fields in which every text is valid, such as a password.
+ */
+export function findUnfinishedTexts(root: unknown, freeTexts?: RegExp): string[] {
+  const check = (text: string, path: Path): string[] => {
+    const problem = describeUnfinished(text)
+    return problem === undefined ? [] : [describeAt(root, path, problem)]
+  }
   const find = (value: unknown, path: Path): string[] => {
-    if (typeof value === 'string') {
-      const problem = describeUnfinished(value)
-      return problem === undefined ? [] : [describeAt(root, path, problem)]
-    }
+    if (typeof value === 'string') return freeTexts?.test(path.join('.')) ? [] : check(value, path)
     if (typeof value !== 'object' || value === null) return []
     return Object.entries(value).flatMap(([key, it]) => [
-      ...find(key, path),
+      ...check(key, path),
       ...find(it, [...path, Array.isArray(value) ? Number(key) : key]),
     ])
   }

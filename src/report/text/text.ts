@@ -169,4 +169,4 @@ const textOf = (span: Span): string =>
 
 /** Texts from API objects must not move the cursor or add lines. */
 export const replaceControlCharacters = (text: string): string =>
-  text.replaceAll(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]+/g, ' ')
+  text.replaceAll(/[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]+/g, ' ')

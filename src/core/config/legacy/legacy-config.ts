@@ -1,12 +1,14 @@
 /** Translates the configuration of MetalLB before 0.13, a ConfigMap, to objects of `metallb.io`. */
-import { formatPath, formatProblem } from '../config-problem.ts'
+import * as z from 'zod'
+import { formatProblem } from '../config-problem.ts'
+import { ipAddressPoolSpec } from '../crd/ip-address-pool.ts'
 import { toObjectName, toObjectNames } from '../fit-name.ts'
 import type { Labels } from '../label-selector.ts'
 import { legacyConfig } from './legacy-schema.ts'
 import type { NodeSelector } from './legacy-schema.ts'
 import { parseConfig } from '../parse/config.ts'
 import { removeEmptyKeys } from './remove-empty-keys.ts'
-import { findUnfinishedTexts, findUnknownFields } from '../written-values.ts'
+import { createFieldCheck, describeIssues, findUnfinishedTexts } from '../written-values.ts'
 
 export interface ConfigObject {
   readonly apiVersion: string
@@ -23,6 +25,10 @@ export interface TranslatedConfig {
   readonly problems: readonly string[]
 }
 
+const FREE_TEXTS = /\.(?:password|name|bfd-profile)$/
+/** The default before 0.13. That of a BGPPeer depends on its keepaliveTime. */
+const HOLD_TIME = '90s'
+
 /** `written`: the parsed text of the key `config`. `aliases`: existing objects of the kind Community. */
 export function translateLegacyConfig(
   written: unknown,
@@ -30,17 +36,19 @@ export function translateLegacyConfig(
   aliases: readonly unknown[] = [],
 ): TranslatedConfig {
   const config = removeEmptyKeys(written)
-  const unfinished = findUnfinishedTexts(config)
+  const unfinished = findUnfinishedTexts(config, FREE_TEXTS)
   if (unfinished.length > 0) return { objects: [], notes: [], problems: unfinished }
   const parsed = legacyConfig.safeParse(config)
-  const unknown = findUnknownFields(legacyConfig, config)
+  const unknown = createFieldCheck(legacyConfig)(config)
   if (!parsed.success || unknown.length > 0) {
-    const issues = parsed.error?.issues ?? []
-    const problems = issues.map(({ path, message }) => `${formatPath(path, config)}: ${message}`)
-    return { objects: [], notes: [], problems: [...unknown, ...problems] }
+    return {
+      objects: [],
+      notes: [],
+      problems: [...unknown, ...describeIssues(parsed.error, config)],
+    }
   }
   const { peers, 'address-pools': pools, 'bfd-profiles': profiles } = parsed.data
-  const notes: string[] = []
+  const notes = findUnfinishedTexts(config).map((it) => `${it}, unless this text is the value`)
   const build = (kind: string, name: string, spec: object, version = 'v1beta1'): ConfigObject => ({
     apiVersion: `metallb.io/${version}`,
     kind,
@@ -64,6 +72,7 @@ export function translateLegacyConfig(
       const { 'router-id': routerID, 'bfd-profile': profile, 'node-selectors': nodes, ...it } = rest
       const spec = {
         ...{ myASN, peerASN, ...toCamelCase(it) },
+        ...(it['keepalive-time'] !== undefined && { holdTime: it['hold-time'] ?? HOLD_TIME }),
         ...(routerID !== undefined && { routerID }),
         ...(ebgpMultiHop && { ebgpMultiHop }),
         ...(profile !== undefined && { bfdProfile: profileNames.get(profile) ?? profile }),
@@ -111,12 +120,16 @@ export function translateLegacyConfig(
     // Routers of different racks can have the same address. The real nodes are unknown: assume one for each selector.
     nodes: peers.flatMap((peer) => peer['node-selectors'].map(buildNode)),
   })
+  const checkPool = createFieldCheck(z.object({ spec: ipAddressPoolSpec }))
   return {
     objects: Object.values(byKind).flat(),
     notes,
     problems: [
       ...repeated,
-      ...(checked.ok ? [] : checked.problems.map((problem) => formatProblem(problem))),
+      ...byKind.pools.flatMap(({ metadata, spec }) =>
+        checkPool({ spec }).map((it) => `IPAddressPool/${metadata.name} ${it}`),
+      ),
+      ...(checked.ok ? checked.conflicts : checked.problems).map((it) => formatProblem(it)),
     ],
   }
 }

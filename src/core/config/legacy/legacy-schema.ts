@@ -1,20 +1,23 @@
 /** Schema of MetalLB's configuration before 0.13. The values can come from a text, in which all of them are texts. */
 import * as z from 'zod'
 import { formatIp, parseIp } from '../../net/ip.ts'
+import { parseYamlNumber } from '../../yaml-number.ts'
 
 /** MetalLB accepts a number or a boolean as a text, for example as a password. */
 const text = z.preprocess(
-  (it) => (typeof it === 'number' || typeof it === 'boolean' ? String(it) : it),
+  (it) => (typeof it === 'number' || typeof it === 'boolean' ? String(it) : it === null ? '' : it),
   z.string(),
 )
+/** To Go, an empty text or 0 is the same as no value. */
+const omitZero = <T>(schema: z.ZodType<T>) => schema.optional().transform((it) => it || undefined)
+const name = text.refine((it) => it !== '', 'expected a name, got an empty text')
 /** An IPv4 address in the form of IPv6 is valid for Go, but not for the API server. */
 const address = text.transform((it) => {
   const ip = parseIp(it)
   return ip ? formatIp(ip) : it
 })
-/** Helm prints numbers above a million as 4.2e+09. */
 const number = z.preprocess(
-  (it) => (typeof it === 'string' && /^\d+(?:\.\d+)?(?:e\+?\d+)?$/i.test(it) ? Number(it) : it),
+  (it) => (typeof it === 'string' ? (parseYamlNumber(it) ?? it) : it),
   z.int(),
 )
 const flag = z.preprocess((it) => {
@@ -42,38 +45,43 @@ export const legacyConfig = z.object({
       'my-asn': number,
       'peer-asn': number,
       'peer-address': address,
-      'source-address': address.optional(),
-      'peer-port': number.optional(),
-      'hold-time': text.optional(),
-      'keepalive-time': text.optional(),
-      'router-id': text.optional(),
+      'source-address': omitZero(address),
+      'peer-port': omitZero(number),
+      'hold-time': omitZero(text),
+      'keepalive-time': omitZero(text),
+      'router-id': omitZero(text),
       'node-selectors': listOf(nodeSelector),
-      password: text.optional(),
-      'bfd-profile': text.optional(),
+      password: omitZero(text),
+      'bfd-profile': omitZero(text),
       'ebgp-multihop': flag.optional(),
     }),
   ),
   'bgp-communities': z.record(z.string(), text).optional(),
   'address-pools': listOf(
-    z.object({
-      name: text,
-      protocol: z.enum(['layer2', 'bgp']),
-      addresses: z.array(text),
-      'auto-assign': flag.optional(),
-      'avoid-buggy-ips': flag.optional(),
-      'bgp-advertisements': listOf(
-        z.object({
-          'aggregation-length': number.optional(),
-          'aggregation-length-v6': number.optional(),
-          localpref: number.optional(),
-          communities: z.array(text).optional(),
-        }),
-      ),
-    }),
+    z
+      .object({
+        name,
+        protocol: z.enum(['layer2', 'bgp']),
+        addresses: z.array(text),
+        'auto-assign': flag.optional(),
+        'avoid-buggy-ips': flag.optional(),
+        'bgp-advertisements': listOf(
+          z.object({
+            'aggregation-length': number.optional(),
+            'aggregation-length-v6': number.optional(),
+            localpref: number.optional(),
+            communities: z.array(text).optional(),
+          }),
+        ),
+      })
+      .refine((it) => it.protocol === 'bgp' || it['bgp-advertisements'].length === 0, {
+        path: ['bgp-advertisements'],
+        message: 'expected none with protocol layer2: remove them, or write protocol: bgp',
+      }),
   ),
   'bfd-profiles': listOf(
     z.object({
-      name: text,
+      name,
       'receive-interval': number.optional(),
       'transmit-interval': number.optional(),
       'detect-multiplier': number.optional(),
@@ -86,17 +94,17 @@ export const legacyConfig = z.object({
 })
 
 /** Returns the AddressPools of MetalLB 0.13 as a configuration: they are its pools with other names of the fields. */
-export const toLegacyConfig = (addressPools: readonly unknown[]): object => ({
-  'address-pools': addressPools.map((object) => {
-    const { metadata, spec } = addressPool.parse(object)
-    return { name: metadata.name, ...(toKebabCase(spec) as object) }
-  }),
+export const toLegacyConfig = (addressPools: readonly AddressPool[]): object => ({
+  'address-pools': addressPools.map(({ metadata, spec }) => ({
+    name: metadata?.name,
+    ...(toKebabCase(spec) as object),
+  })),
 })
 
-const addressPool = z.object({
-  metadata: z.object({ name: z.string() }),
-  spec: z.looseObject({}).default({}),
-})
+interface AddressPool {
+  readonly metadata?: { readonly name?: unknown }
+  readonly spec?: unknown
+}
 
 function toKebabCase(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(toKebabCase)

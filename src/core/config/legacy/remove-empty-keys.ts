@@ -6,5 +6,8 @@ export function removeEmptyKeys(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(removeEmptyKeys)
   if (typeof value !== 'object' || value === null) return value
   const entries = Object.entries(value).filter(([, it]) => it !== null)
-  return Object.fromEntries(entries.map(([key, it]) => [key, removeEmptyKeys(it)]))
+  // To MetalLB before 0.13, a label without a value has the empty text.
+  return Object.fromEntries(
+    entries.map(([key, it]) => [key, key === 'match-labels' ? it : removeEmptyKeys(it)]),
+  )
 }
