@@ -1,6 +1,6 @@
 /** `adopt`: makes the objects that the controller wrote for OpenELB's kinds independent of those. */
 import { toLabelValue } from '../core/config/fit-name.ts'
-import { MANAGED_LABELS } from '../core/openelb/annotations.ts'
+import { MANAGED_LABELS } from '../core/openelb/labels.ts'
 import type { KubeObject, Resource } from '../ports/cluster.ts'
 import {
   BGP_ADVERTISEMENTS,

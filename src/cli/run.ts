@@ -1,5 +1,5 @@
 /** Runs the plugin once: parses the arguments, runs the command, prints its result. */
-import { findClosest } from '../core/config/unknown-annotations.ts'
+import { findClosest } from '../core/closest.ts'
 import { replaceControlCharacters } from '../report/text/text.ts'
 import type { ApplyStyle } from '../report/text/text.ts'
 import { parseArguments } from './arguments.ts'

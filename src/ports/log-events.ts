@@ -87,7 +87,7 @@ export const LOG_EVENTS = {
       'peer-status-write-failed':
         'the status of a BGPPeer was not written; retried. See `error`; for 403 apply the roles of the manifest',
       'pool-annotations-invalid':
-        'a `bellwether.io/` annotation of a pool is invalid; its valid parts are used. See `problems`',
+        'a `bellwether.io/` annotation of a pool is unknown or has a wrong value. See `problems`',
       'pool-status-overwritten':
         'another program keeps changing the status of a pool; it is restored less and less often. Find the program by `metadata.managedFields`',
       'pool-status-write-failed':

@@ -86,14 +86,17 @@ test('pools: the report of one pool has no others', () => {
   assert.deepEqual([report.pools.map(({ name }) => name), report.holders], [['second'], []])
 })
 
-test('pools: names the options without effect, as status does', () => {
+test('pools: names wrong annotations, as status does', () => {
   const annotations = { 'bellwether.io/share-within-namespace': 'yes' }
   const snapshot = healthy({ pools: [annotate(pool('p', ['10.0.0.0/29']), annotations)] })
   const report = reportPools(snapshot)
-  assert.match(renderText(formatPools(report)), /^p +metadata\..* got "yes"$/m)
+  assert.match(
+    renderText(formatPools(report)),
+    /^p +metadata\..* got "yes"\. It counts as "true", /m,
+  )
   const [problem] = findProblems(snapshot)
   assert.equal(problem?.object, 'IPAddressPool/p')
-  assert.match(problem.remedy, /^correct metadata\..* got "yes"$/)
+  assert.match(problem.remedy, /^correct metadata\..* got "yes"\. It counts as "true", /)
 })
 
 test('pools: each address of a Service can be on another node', () => {

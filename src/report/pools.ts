@@ -1,5 +1,5 @@
 /** `pools`: usage of each pool, the Services that hold its addresses, and addresses outside the pools. */
-import { RESERVED_ADDRESSES } from '../core/config/parse/pool-annotations.ts'
+import { RESERVED_ADDRESSES } from '../core/config/annotations.ts'
 import { formatProblem } from '../core/config/config-problem.ts'
 import { formatRange } from '../core/net/ip-range.ts'
 import { compareIp } from '../core/net/ip.ts'
@@ -29,7 +29,7 @@ export interface PoolSummary {
   readonly ipv4?: AddressUsage
   readonly ipv6?: AddressUsage
   readonly retained: PoolObject['retained']
-  /** Options without effect. */
+  /** Wrong annotations. */
   readonly problems?: readonly string[]
 }
 
@@ -130,7 +130,7 @@ export function formatPools({ pools, holders, outsidePools }: PoolsReport): Styl
     ),
     pools.length === 0 && paragraph('there is no IPAddressPool'),
     formatTable(
-      ['POOL', 'OPTION WITHOUT EFFECT'],
+      ['POOL', 'WRONG ANNOTATION'],
       pools.flatMap(({ name, problems = [] }) =>
         problems.map((text): Span[] => [name, { style: 'warning', text }]),
       ),

@@ -202,12 +202,12 @@ function findPoolProblems({ snapshot, allocator }: SnapshotIndex): ReportedProbl
   })
 }
 
-/** Returns options of pools that have no effect. */
+/** Returns the wrong annotations of pools. */
 const findPoolOptionProblems = ({ snapshot }: SnapshotIndex): ReportedProblem[] =>
   [...snapshot.poolOptions.values()].flatMap(({ problems }) =>
     problems.map((problem) => {
       const remedy = `correct ${formatProblem(problem, problem.object)}`
-      return warn({ object: problem.object, remedy }, 'an option has no effect')
+      return warn({ object: problem.object, remedy }, 'an annotation is wrong')
     }),
   )
 

@@ -1,6 +1,6 @@
 /** `rebalance`: finds the fewest addresses to move so that all nodes have a similar number of them. */
 import { compareText } from '../core/compare.ts'
-import { HOME_NODE, parseHomeNodes } from '../core/config/annotations.ts'
+import { HOME_NODE, readAnnotation } from '../core/config/annotations.ts'
 import type { Service } from '../core/config/model.ts'
 import { findCandidates } from '../core/election/eligibility.ts'
 import { groupAddresses } from '../core/ipam/bounded-loads.ts'
@@ -47,7 +47,10 @@ export function planRebalance(snapshot: Snapshot): RebalancePlan {
   const services = snapshot.services.filter((service) => isManaged(snapshot, service))
   const groups = groupServices(services).flatMap((group): MovableGroup[] => {
     // Several addresses of a Service are on different nodes already.
-    if (group.services.some(({ annotations }) => parseHomeNodes(annotations))) return []
+    const stored = group.services.map(
+      ({ annotations }) => readAnnotation(annotations, HOME_NODE) ?? [],
+    )
+    if (stored.some((nodes) => nodes.length > 1)) return []
     const homes = group.services.flatMap(({ annotations }) => annotations[HOME_NODE] ?? [])
     const owners = group.services.flatMap(({ key }) => announcedBy.get(key) ?? [])
     const home = homes[0] ?? owners[0]

@@ -8,7 +8,7 @@ import { ROOT, readPage } from './pages.ts'
 const KEY =
   /'((?:metallb\.io|metallb\.universe\.tf|node\.kubernetes\.io|bellwether\.io)\/[a-z]+[\w-]+)'/g
 
-test('docs/annotations: each key has a comment from which its description is generated', () => {
+test('docs/annotations: each key has a row or a comment from which its description is generated', () => {
   const files = globSync('src/**/*.ts', { cwd: ROOT }).filter((file) => !file.endsWith('.test.ts'))
   const keys = files
     .flatMap((file) => [...readFileSync(join(ROOT, file), 'utf8').matchAll(KEY)])
@@ -19,6 +19,6 @@ test('docs/annotations: each key has a comment from which its description is gen
   assert.deepEqual(
     keys.filter((key) => !reference.includes(`\`${key}\``)),
     [],
-    'write a comment as those in src/core/config/annotations.ts, then run `make crds`',
+    'add a row to src/core/config/annotations.ts, or for a label a comment as in eip-labels.ts, then run `make crds`',
   )
 })

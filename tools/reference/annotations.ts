@@ -1,58 +1,71 @@
 /**
- * docs/reference/annotations.md: annotations and labels, from the comments above their constants, such as
- * "Annotation that users set on a Service: pool for the address."
+ * docs/reference/annotations.md: the table of annotations, and the labels from the comments above their constants, such as
+ * "Label of a ServiceL2Status: announcing node."
  */
 import { globSync } from 'node:fs'
 import { compareText } from '../../src/core/compare.ts'
+import { isStrictKind } from '../../src/core/config/annotation-problems.ts'
+import { ANNOTATION_ROWS, isOfOpenElb } from '../../src/core/config/annotations.ts'
 import { page, table } from './markdown.ts'
 
-const CONSTANT =
-  /\/\*\*\s(?: \* )?(Annotation|Label) (of|that users set on) an? (\w+)(?: or (\w+))?: ((?:(?!\*\/)[^])+)\*\/\n(?:export )?const \w+ =\s+'([^']+)'/g
+const LABEL =
+  /\/\*\*\s(?: \* )?Label (of|that users set on) an? (\w+): ((?:(?!\*\/)[^])+)\*\/\n(?:export )?const \w+ =\s+'([^']+)'/g
 
 interface Key {
-  readonly isForUsers: boolean
-  readonly ofOpenElb: boolean
-  readonly cells: readonly string[]
+  readonly kind: string
+  readonly type: 'annotation' | 'label'
+  readonly key: string
+  readonly meaning: string
+  readonly ifWrong?: string | undefined
+  readonly isWritten: boolean
 }
 
-function keysIn(text: string): Key[] {
-  return [...text.matchAll(CONSTANT)].flatMap(
-    ([, type = '', relation, kind, otherKind, comment = '', key = '']) =>
-      [kind, otherKind].flatMap((object) => {
-        if (object === undefined) return []
-        const meaning = comment
-          .replace(/\n \* /g, ' ')
-          .trim()
-          .replace(/\.$/, '')
-        return {
-          isForUsers: relation !== 'of',
-          ofOpenElb: /kubesphere/.test(key),
-          cells: [object, `${type.toLowerCase()} \`${key}\``, meaning],
-        }
-      }),
+const labelsIn = (text: string): Key[] =>
+  [...text.matchAll(LABEL)].map(([, relation, kind = '', comment = '', key = '']) => {
+    const meaning = comment
+      .replace(/\n \* /g, ' ')
+      .trim()
+      .replace(/\.$/, '')
+    return { kind, type: 'label', key, meaning, isWritten: relation === 'of' }
+  })
+
+const listAnnotations = (): Key[] =>
+  ANNOTATION_ROWS.flatMap(([key, { kinds, value, meaning, formerKey, isWritten = false }]) =>
+    kinds.flatMap((kind): Key[] => {
+      const ifWrong = isStrictKind(kind) ? 'The object is invalid' : value.ifWrong?.effect
+      const row = { kind, type: 'annotation', key, meaning, ifWrong, isWritten } as const
+      if (formerKey === undefined) return [row]
+      const former = `former name of \`${key}\`, used if that one is absent`
+      return [row, { ...row, key: formerKey, meaning: former }]
+    }),
   )
-}
 
-const byText = (a: readonly string[], b: readonly string[]): number =>
-  compareText(a.join(), b.join())
+const toCells = ({ kind, type, key, meaning }: Key) => [kind, `${type} \`${key}\``, meaning]
 
 export function annotationPage(read: (path: string) => string): string {
   const files = globSync('src/**/*.ts', { cwd: new URL('../../', import.meta.url) }).sort()
-  const keys = files.filter((file) => !file.endsWith('.test.ts')).flatMap((it) => keysIn(read(it)))
-  const keyTable = (isShown: (key: Key) => boolean) => {
-    const rows = keys.filter(isShown).map(({ cells }) => cells)
-    return table(['object', 'key', 'meaning'], rows.sort(byText))
-  }
+  const labels = files.filter((it) => !it.endsWith('.test.ts')).flatMap((it) => labelsIn(read(it)))
+  const keys = [...listAnnotations(), ...labels].sort((a, b) =>
+    compareText(toCells(a).join(), toCells(b).join()),
+  )
+  const head = ['object', 'key', 'meaning']
+  const userTable = (ofOpenElb: boolean) =>
+    table(
+      [...head, 'if the value is wrong'],
+      keys
+        .filter(({ key, isWritten }) => !isWritten && isOfOpenElb(key) === ofOpenElb)
+        .map((it) => [...toCells(it), it.ifWrong ?? '']),
+    )
   return page(
     'Annotations and labels',
-    'the comments above their constants',
+    'the table in src/core/config/annotations.ts, and the comments above the constants of labels',
     '## Set by users',
-    'On Services, the prefix `metallb.universe.tf/` also works. It is deprecated, and an event reports it.',
-    keyTable(({ isForUsers, ofOpenElb }) => isForUsers && !ofOpenElb),
+    'The prefix `metallb.universe.tf/` is deprecated, and an event reports it. For wrong values and keys, see docs/addresses.md#wrong-annotations.',
+    userTable(false),
     '## Written by Bellwether',
-    keyTable(({ isForUsers }) => !isForUsers),
+    table(head, keys.filter(({ isWritten }) => isWritten).map(toCells)),
     '## Of OpenELB',
     'Only with `--openelb` (docs/openelb.md).',
-    keyTable(({ ofOpenElb }) => ofOpenElb),
+    userTable(true),
   )
 }

@@ -7,13 +7,13 @@ import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import {
   ALLOCATED_FROM_POOL,
   HOME_NODE,
-  parseAddressCount,
-  parseHomeNodes,
-  prefersEndpoints,
+  NODE_AFFINITY,
+  readAnnotation,
 } from '../../core/config/annotations.ts'
 import type { Pool, Service } from '../../core/config/model.ts'
 import { limitMessage, quote } from '../../core/event-message.ts'
 import type { KubeEvent } from '../../core/event-message.ts'
+import { addressCountOf } from '../../core/ipam/address-count.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import type { ConvergeResult } from '../../core/ipam/converge.ts'
 import { HomeNodes } from '../../core/ipam/home-nodes.ts'
@@ -72,7 +72,8 @@ export class HomeNodeController {
   /** Takes a Service as stored, before any decision. */
   setService({ key, ips, annotations }: Service): void {
     // Several home nodes do not follow the owners (#spread).
-    const home = parseHomeNodes(annotations) ? undefined : annotations[HOME_NODE]
+    const homes = readAnnotation(annotations, HOME_NODE) ?? []
+    const home = homes.length > 1 ? undefined : annotations[HOME_NODE]
     this.#homes.setService(key, ips.map(formatIp), home, this.#clock.now())
     this.#schedule()
   }
@@ -106,7 +107,7 @@ export class HomeNodeController {
       isNew: !ips.some((ip) => storedIps.includes(ip)),
       // Only the speakers know the pods. Their choice becomes the home node.
       findNodes: () =>
-        prefersEndpoints(annotations) ? [] : this.#eligible.findReady(assigned, pools),
+        readAnnotation(annotations, NODE_AFFINITY) ? [] : this.#eligible.findReady(assigned, pools),
       isPossible: (node: string) =>
         !this.#lacksPod(service, node) && this.#eligible.find(assigned, pools).includes(node),
     }
@@ -137,10 +138,9 @@ export class HomeNodeController {
     const possible = this.#eligible.find(service, pools)
     const ready = this.#eligible.findReady(service, pools)
     if (ready.length === 0) return service.annotations[HOME_NODE]
-    const homes = (service.annotations[HOME_NODE] ?? '')
-      .split(',')
-      .map((it) => it.trim())
-      .map((it, i, all) => (possible.includes(it) && all.indexOf(it) === i ? it : undefined))
+    const homes = (readAnnotation(service.annotations, HOME_NODE) ?? []).map((it, i, all) =>
+      possible.includes(it) && all.indexOf(it) === i ? it : undefined,
+    )
     for (let i = 0; i < length; i++) {
       const free = ready.filter((node) => !homes.includes(node))
       homes[i] ??= free[0] ?? ready[i % ready.length]
@@ -176,9 +176,10 @@ export class HomeNodeController {
   }
 }
 
-/** With a sharing key, a Service gets no additional addresses, but keeps those that it has. */
+/** With a sharing key or a wrong count, a Service gets no additional addresses, but keeps those that it has. */
 function isSpread(service: Service): boolean {
-  if ((parseAddressCount(service.annotations) ?? 1) === 1) return false
+  const { min, max } = addressCountOf(service)
+  if (max === 1) return false
   const families = new Set(service.ips.map(({ family }) => family))
-  return sharingOf(service).key === '' || service.ips.length > families.size
+  return (min > 1 && sharingOf(service).key === '') || service.ips.length > families.size
 }

@@ -5,6 +5,7 @@
  * The ValidatingAdmissionPolicy of manifests/dead-nodes/ allows no other change. It also refuses pods that users
  * excluded, so this needs no permission to read pods.
  */
+import { DEAD_NODES } from '../../core/config/annotations.ts'
 import { parsePodEndpoints } from '../../core/node-failure/removal.ts'
 import type { PodRef } from '../../core/node-failure/removal.ts'
 import { formatTime } from '../../core/rfc3339.ts'
@@ -15,12 +16,6 @@ import { ENDPOINT_SLICES, PODS } from '../../ports/resources.ts'
 const FIELD_MANAGER = 'bellwether-dead-nodes'
 const REASON = 'NodeDead'
 const MESSAGE = 'the node does not answer the speakers of the other nodes'
-// The policy names it when it refuses a change.
-/**
- * Annotation that users set on a Pod or Namespace: `ignore`: the pods stay ready after a node failure
- * (docs/node-failure.md).
- */
-const EXCLUDED = 'bellwether.io/dead-nodes'
 
 /** A pod that was set to not ready. */
 export interface RemovedPod extends PodRef {
@@ -104,8 +99,9 @@ function withoutReadiness(slice: KubeObject, pods: ReadonlySet<string>): KubeObj
   return { ...slice, endpoints }
 }
 
+/** The policy names the annotation when it refuses a change. */
 const isExcluded = (error: unknown): boolean =>
-  error instanceof ApiError && error.status >= 400 && error.message.includes(EXCLUDED)
+  error instanceof ApiError && error.status >= 400 && error.message.includes(DEAD_NODES)
 
 /** The pod was deleted (404), changed (409) or replaced by one with another uid (422). */
 const isOutdated = (error: unknown): boolean => hasStatus(error, 404, 409, 422)

@@ -12,7 +12,7 @@ import {
   sourceOf,
   userLabelsOf,
 } from '../../core/openelb/managed-objects.ts'
-import { MANAGED_LABELS } from '../../core/openelb/annotations.ts'
+import { MANAGED_LABELS } from '../../core/openelb/labels.ts'
 import type { ExistingObjects, ManagedObject } from '../../core/openelb/managed-objects.ts'
 import { placeObjects } from '../../core/openelb/place-objects.ts'
 import type { PlacedObjects } from '../../core/openelb/place-objects.ts'

@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
 import { specChanges } from '../../adapters/kubernetes/spec-changes.ts'
+import { RESERVED_ADDRESSES, checkAnnotation } from '../../core/config/annotations.ts'
 import { formatProblem } from '../../core/config/config-problem.ts'
 import type { ConfigProblem } from '../../core/config/config-problem.ts'
 import type { Pool } from '../../core/config/model.ts'
@@ -54,6 +55,8 @@ export class ActivePools {
   readonly prefixes = new PoolPrefixes()
   #pools: ReadonlyMap<string, Pool> | undefined
   #options: ReadonlyMap<string, PoolOptions> = new Map()
+  /** Last valid reserved addresses, by pool: a wrong entry does not show which ones it meant. */
+  #validReserved: ReadonlyMap<string, PoolOptions['reserved']> = new Map()
   /** Problems of the pools as reported last, as JSON. */
   #reportedProblems = '[]'
   /** Problems of the annotations as reported last, as JSON, by pool. */
@@ -175,18 +178,24 @@ export class ActivePools {
   #parseOptions(pools: ReadonlyMap<string, Pool>): Map<string, PoolOptions> {
     const reported = new Map<string, string>()
     const options = new Map<string, PoolOptions>()
+    const validReserved = new Map<string, PoolOptions['reserved']>()
     for (const [name, { ranges, overlaps = [], prefix }] of pools) {
       const annotations = this.#findObject(name)?.metadata.annotations ?? {}
       const parsed = parsePoolOptions(name, annotations, [...ranges, ...overlaps], prefix)
-      options.set(name, parsed.options)
+      const isWrong = checkAnnotation(annotations, RESERVED_ADDRESSES).length > 0
+      const earlier = isWrong ? this.#validReserved.get(name) : undefined
+      const { reserved } = parsed.options
+      validReserved.set(name, earlier ?? reserved)
+      options.set(name, { ...parsed.options, reserved: [...reserved, ...(earlier ?? [])] })
       if (parsed.problems.length === 0) continue
       const json = JSON.stringify(parsed.problems)
       reported.set(name, json)
       if (this.#reportedAnnotations.get(name) === json) continue
       this.#log.warn('pool-annotations-invalid', { pool: name, problems: parsed.problems })
-      this.#recordProblems(parsed.problems, 'The invalid part is ignored.')
+      this.#recordProblems(parsed.problems)
     }
     this.#reportedAnnotations = reported
+    this.#validReserved = validReserved
     return options
   }
 
@@ -209,10 +218,10 @@ export class ActivePools {
     this.#recordProblems(problems, consequence)
   }
 
-  #recordProblems(problems: readonly ConfigProblem[], consequence: string): void {
+  #recordProblems(problems: readonly ConfigProblem[], consequence?: string): void {
     for (const problem of problems) {
       const [, name = ''] = problem.object.split('/')
-      const message = `${formatProblem(problem, problem.object)}. ${consequence}`
+      const message = [formatProblem(problem, problem.object), consequence ?? []].flat().join('. ')
       this.#recordEvent(name, { type: 'Warning', reason: 'ConfigurationError', message })
     }
   }

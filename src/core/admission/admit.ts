@@ -4,18 +4,22 @@
  * the next object can solve causes a warning, and no denial.
  */
 import * as z from 'zod'
-import { ALL_NODES } from '../config/annotations.ts'
+import {
+  findAnnotationWarnings,
+  isStrictKind,
+  keysOfKind,
+  toConfigProblem,
+} from '../config/annotation-problems.ts'
 import { canonicalJson, formatProblem } from '../config/config-problem.ts'
 import type { ConfigProblem } from '../config/config-problem.ts'
 import { bgpPeerSpec } from '../config/crd/bgp-peer.ts'
 import { metadata } from '../config/crd/schema.ts'
 import type { Pool } from '../config/model.ts'
-import { LINK_BANDWIDTH } from '../config/parse/bgp-advertisement.ts'
-import { TTL_SECURITY } from '../config/parse/bgp-peer.ts'
 import { parseConfig } from '../config/parse/config.ts'
 import { nameOf, parseObject } from '../config/parse/object.ts'
 import { parsePool } from '../config/parse/pool.ts'
 import { findUnsupportedFields } from '../bgp/session-settings.ts'
+import { limitMessage } from '../event-message.ts'
 import { findLoopWarnings, findMissingPools } from './advertisement-warnings.ts'
 import type { ClusterObjects, ValidatedKind } from './cluster-objects.ts'
 import { findJoinedNames } from './joined-names.ts'
@@ -54,14 +58,14 @@ export function admit(
     return toResult(findReferences(request, existing), warnings)
   }
   const warnings = [
-    ...findWarnings(kind, object),
-    ...(kind === 'IPAddressPool' ? findPoolWarnings(object, existing) : []),
+    ...(kind === 'IPAddressPool' ? findPoolWarnings(object, existing) : findWarnings(kind, object)),
     ...(/^(?:L2|BGP)Advertisement$/.test(kind)
       ? findMissingPools(object, existing.IPAddressPool)
       : []),
     ...(kind === 'BGPAdvertisement' ? findLoopWarnings(object, parsePools(existing)) : []),
   ]
-  if (isUnchanged(object, request.oldObject, SWITCHES)) return toResult([], warnings)
+  const validated = isStrictKind(kind) ? keysOfKind(kind) : []
+  if (isUnchanged(object, request.oldObject, validated)) return toResult([], warnings)
   const { denials, conflicts } = findNewProblems(request, existing)
   const joined = findJoinedNames(object, request.oldObject)
   return toResult(
@@ -77,7 +81,10 @@ const MAX_REASONS = 50
 const limit = (texts: readonly string[], max: number, what: string): readonly string[] =>
   texts.length <= max ? texts : [...texts.slice(0, max), `${texts.length - max} more ${what}`]
 
-const toResult = (reasons: readonly string[], warnings: readonly string[]): AdmissionResult => ({
+export const toResult = (
+  reasons: readonly string[],
+  warnings: readonly string[],
+): AdmissionResult => ({
   allowed: reasons.length === 0,
   message:
     reasons.length < 2
@@ -85,7 +92,7 @@ const toResult = (reasons: readonly string[], warnings: readonly string[]): Admi
       : `${reasons.length} problems: ${limit(reasons, MAX_REASONS, 'problems')
           .map((text, index) => `(${index + 1}) ${text}`)
           .join('; ')}`,
-  warnings: limit(warnings, MAX_WARNINGS, 'warnings'),
+  warnings: limit(warnings, MAX_WARNINGS, 'warnings').map(limitMessage),
 })
 
 function checkNamespace({ operation, namespace }: AdmissionRequest, expected: string): string[] {
@@ -154,10 +161,21 @@ function findReferences({ kind, name }: AdmissionRequest, existing: ClusterObjec
   })
 }
 
-/** Finds fields that have no effect. The controller also records them as events on the object. */
+const annotated = z.object({ metadata: metadata.pick({ annotations: true }) })
+
+/** Finds annotations and fields that do not have their effect. The controller also records them as events on the object. */
 export function findWarnings(kind: string, object: unknown): string[] {
-  if (kind !== 'BGPPeer') return []
-  const peer = parseObject(kind, bgpPeerSpec, object, [])
+  const annotations = annotated.safeParse(object).data?.metadata.annotations ?? {}
+  return [
+    ...findAnnotationWarnings(kind, annotations).map((it) =>
+      formatProblem(toConfigProblem('', it)),
+    ),
+    ...(kind === 'BGPPeer' ? findPeerWarnings(object) : []),
+  ]
+}
+
+function findPeerWarnings(object: unknown): string[] {
+  const peer = parseObject('BGPPeer', bgpPeerSpec, object, [])
   if (!peer) return []
   const warnings = findUnsupportedFields(peer).map((it) => formatProblem(it, it.object))
   if (peer.spec.disableMP) {
@@ -170,9 +188,6 @@ const anyObject = z.object({
   metadata: metadata.extend({ deletionTimestamp: z.string().optional() }),
   spec: z.unknown(),
 })
-
-/** Annotations whose values are validated. */
-const SWITCHES = [TTL_SECURITY, LINK_BANDWIDTH, ALL_NODES]
 
 /** Returns true if only the status or other annotations than these change, or if the object is being deleted. */
 export function isUnchanged(

@@ -74,5 +74,5 @@ test('admission/pool-warnings: options without effect', () => {
   const warnings = findPoolWarnings(object, CLUSTER)
   assert.equal(warnings.length, 2)
   assert.match(warnings[0] ?? '', /^metadata\.annotations\["bellwether\.io\/share.*got "yes"\. /)
-  assert.match(warnings[1] ?? '', /got "1d"\. This part has no effect$/)
+  assert.match(warnings[1] ?? '', /got "1d"\. It counts as 720h, /)
 })

@@ -57,10 +57,7 @@ export function findPoolWarnings(
     return warnings.map((warning) => `spec.addresses: "${text}" ${warning}`)
   })
   const { problems } = parsePoolOptions(name, annotations, ranges, prefix)
-  return [
-    ...problems.map((it) => `${formatProblem(it, it.object)}. This part has no effect`),
-    ...addressWarnings,
-  ]
+  return [...problems.map((it) => formatProblem(it, it.object)), ...addressWarnings]
 }
 
 /** Most who write an address with the length of its subnet mean one address. */

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod'
 import { nameOf } from '../config/parse/object.ts'
-import { admit } from './admit.ts'
+import { admit, toResult } from './admit.ts'
 import type { AdmissionRequest, AdmissionResult } from './admit.ts'
 import type { ClusterObjects, ValidatedKind } from './cluster-objects.ts'
 import { convertBgpPeer } from './convert.ts'
@@ -71,7 +71,7 @@ export function reviewAdmission(
   if (!kind) return { ok: false, problem: `no webhook at ${path}` }
   const admitObject = (request: AnyRequest): AdmissionResult =>
     kind === 'Service'
-      ? { allowed: true, message: '', warnings: findServiceWarnings(request.object) }
+      ? toResult([], findServiceWarnings(request.object))
       : admit({ ...request, kind }, existing, namespace)
   return answerReview(body, admitObject, kind)
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ALLOW_SHARED_IP, findUnknownServiceAnnotations, readAnnotation } from './annotations.ts'
+import { findUnknownKeys } from './annotation-problems.ts'
+import { ALLOW_SHARED_IP, readAnnotation } from './annotations.ts'
 
 test('config/annotations: ignores white space around a value', () => {
   for (const prefix of ['metallb.io', 'metallb.universe.tf']) {
@@ -30,7 +31,10 @@ for (const [key, closest] of [
   ['kube-vip.io/loadbalancerIPs', 'metallb.io/loadBalancerIPs'],
 ] as const) {
   test(`config/annotations: ${key} is unknown, and closest to ${closest}`, () => {
-    assert.deepEqual(findUnknownServiceAnnotations({ [key]: 'x' }), [{ key, closest }])
+    const message = `unknown annotation, did you mean ${closest}?`
+    assert.deepEqual(findUnknownKeys('Service', { [key]: 'x' }), [
+      { key, message, suggestion: closest },
+    ])
   })
 }
 
@@ -45,7 +49,7 @@ test('config/annotations: knows its own annotations, and ignores those of others
     'pool',
   ]
   assert.deepEqual(
-    findUnknownServiceAnnotations(Object.fromEntries(keys.map((key) => [key, 'x']))),
+    findUnknownKeys('Service', Object.fromEntries(keys.map((key) => [key, 'x']))),
     [],
   )
 })

@@ -1,111 +1,256 @@
-/** Annotations of Services: those that users set, and the one that the controller writes. */
+/**
+ * Table of all annotations. Parsing, warnings, events, suggestions, reports and docs/reference/annotations.md come from it.
+ * To add one, add a row, call `readAnnotation` in the rule that uses it, and run `make crds`.
+ */
+import * as values from './annotation-values.ts'
+import type { ValueType } from './annotation-values.ts'
 import type { Labels } from './label-selector.ts'
-import { findUnknownAnnotations } from './unknown-annotations.ts'
-import type { UnknownAnnotation } from './unknown-annotations.ts'
 
-const PREFIX = 'metallb.io/'
-/** Still accepted for existing Services. */
-const DEPRECATED_PREFIX = 'metallb.universe.tf/'
+export type AnnotatedKind =
+  | 'Service'
+  | 'IPAddressPool'
+  | 'L2Advertisement'
+  | 'BGPAdvertisement'
+  | 'BGPPeer'
+  | 'Eip'
+  | 'Node'
+  | 'Namespace'
+  | 'Pod'
+  | 'Event'
+  | 'ConfigurationState'
 
-/** Annotation that users set on a Service: pool for the address. */
+export interface Annotation<T = unknown> {
+  readonly kinds: readonly AnnotatedKind[]
+  readonly value: ValueType<T>
+  /** For the reference. */
+  readonly meaning: string
+  /** Counts if the key is absent. */
+  readonly formerKey?: string
+  /** Bellwether writes it, so no message suggests it. */
+  readonly isWritten?: true
+}
+
+// Short names. A row needs none: the compiler checks a key as text, too.
 export const ADDRESS_POOL = 'metallb.io/address-pool'
-/**
- * Annotation that users set on a Service: requested addresses, one or two of different families, separated by a comma.
- */
 export const LOAD_BALANCER_IPS = 'metallb.io/loadBalancerIPs'
-/** Annotation that users set on a Service: sharing key. Services with equal keys may share an address. */
 export const ALLOW_SHARED_IP = 'metallb.io/allow-shared-ip'
-/**
- * Annotation that users set on a Service or L2Advertisement: `true`: all nodes with ready pods serve its addresses together. That of
- * the Service comes first.
- */
 export const ALL_NODES = 'bellwether.io/all-nodes'
-/**
- * Annotation that users set on a Service: `service-endpoints`: a new address, or one that moves anyway, goes to a node with a ready
- * pod if there is one.
- */
 export const NODE_AFFINITY = 'bellwether.io/node-affinity'
-/**
- * Annotation that users set on a Service: number of its addresses of each family, 1 to 16. They are on different nodes if there are
- * enough.
- */
 export const ADDRESS_COUNT = 'bellwether.io/address-count'
-/**
- * Annotation that users set on a Service: `true`: connections from its pods on the node that announces the address to hosts outside
- * of the cluster have the address as source (docs/data-path.md#egress).
- */
 export const EGRESS = 'bellwether.io/egress'
-/** Annotation of a Service: pool of its first address. */
+export const RESERVED_ADDRESSES = 'bellwether.io/reserved-addresses'
+export const PREFIX_FROM = 'bellwether.io/prefix-from'
+export const TTL_SECURITY = 'bellwether.io/ttl-security'
+export const DEAD_NODES = 'bellwether.io/dead-nodes'
 export const ALLOCATED_FROM_POOL = 'metallb.io/ip-allocated-from-pool'
-/** Annotation of a Service: addresses that it gets back if a pool contains them again in time. */
-export const PREVIOUS_ADDRESSES = 'bellwether.io/previous-addresses'
-/**
- * Annotation of a Service: home node, which announces the addresses while it can. Users may change it. With several addresses of a
- * family, one for each, separated by commas.
- */
-export const HOME_NODE = 'bellwether.io/home-node'
-/** Annotation of a Node: when `kubectl bellwether drain` excluded it. */
-export const DRAINED_AT = 'bellwether.io/drained-at'
-/** Annotation of an Event: interfaces on which the node can announce addresses, separated by a comma. */
-export const USABLE_INTERFACES = 'bellwether.io/usable-interfaces'
-/** Annotation of a Service: pool of the address, written by old versions of MetalLB. The controller removes it. */
 export const DEPRECATED_ALLOCATED_FROM_POOL = 'metallb.universe.tf/ip-allocated-from-pool'
+export const PREVIOUS_ADDRESSES = 'bellwether.io/previous-addresses'
+export const HOME_NODE = 'bellwether.io/home-node'
+export const DRAINED_AT = 'bellwether.io/drained-at'
+export const USABLE_INTERFACES = 'bellwether.io/usable-interfaces'
+export const TAKEOVER = 'bellwether.io/takeover'
+export const NODE_FAILURE = 'bellwether.io/node-failure'
+export const DEAD_NODE_REPORT = 'bellwether.io/dead-node-report'
+export const OPENELB = 'lb.kubesphere.io/v1alpha1'
+export const EIP_NAME = 'eip.openelb.kubesphere.io/v1alpha2'
+export const EIP_ADDRESS = 'eip.openelb.kubesphere.io/v1alpha1'
+export const NODE_PROXY = 'node-proxy.openelb.kubesphere.io/type'
 
-/**
- * Returns the value under the current prefix, even if it is empty, else under the deprecated one. Without white
- * space around it: values of YAML blocks end in a line feed.
- */
-export function readAnnotation(annotations: Labels, key: string): string | undefined {
-  return (annotations[key] ?? annotations[toDeprecated(key)])?.trim()
+export const ANNOTATIONS = {
+  [ADDRESS_POOL]: {
+    kinds: ['Service'],
+    value: values.TEXT,
+    meaning: 'pool for the address',
+    formerKey: 'metallb.universe.tf/address-pool',
+  },
+  [LOAD_BALANCER_IPS]: {
+    kinds: ['Service'],
+    value: values.ADDRESS_OF_EACH_FAMILY,
+    meaning: 'requested addresses, one or two of different families, separated by a comma',
+    formerKey: 'metallb.universe.tf/loadBalancerIPs',
+  },
+  [ALLOW_SHARED_IP]: {
+    kinds: ['Service'],
+    value: values.TEXT,
+    meaning: 'sharing key. Services with equal keys may share an address',
+    formerKey: 'metallb.universe.tf/allow-shared-ip',
+  },
+  [ALL_NODES]: {
+    kinds: ['Service', 'L2Advertisement'],
+    value: values.SWITCH,
+    meaning:
+      '`true`: all nodes with ready pods serve its addresses together. That of the Service comes first',
+  },
+  [NODE_AFFINITY]: {
+    kinds: ['Service'],
+    value: values.keyword('service-endpoints'),
+    meaning:
+      '`service-endpoints`: a new address, or one that moves anyway, goes to a node with a ready pod if there is one',
+  },
+  [ADDRESS_COUNT]: {
+    kinds: ['Service'],
+    value: values.COUNT,
+    meaning:
+      'number of its addresses of each family, 1 to 16. They are on different nodes if there are enough',
+  },
+  [EGRESS]: {
+    kinds: ['Service'],
+    value: values.SWITCH,
+    meaning:
+      '`true`: connections from its pods on the node that announces the address to hosts outside of the cluster have the address as source (docs/data-path.md#egress)',
+  },
+
+  [RESERVED_ADDRESSES]: {
+    kinds: ['IPAddressPool'],
+    value: values.RANGES,
+    meaning: 'addresses and ranges that only Services that request them get',
+  },
+  'bellwether.io/share-within-namespace': {
+    kinds: ['IPAddressPool'],
+    value: values.SWITCH,
+    meaning: '`true`: only Services of the same namespace share an address',
+  },
+  'bellwether.io/retain-addresses': {
+    kinds: ['IPAddressPool'],
+    value: values.RETENTION,
+    meaning:
+      'how long, such as `24h`, the addresses of a deleted Service are retained for a new one of the same name',
+    formerKey: 'bellwether.io/keep-addresses',
+  },
+  'bellwether.io/warn-at-usage': {
+    kinds: ['IPAddressPool'],
+    value: values.PERCENTAGES,
+    meaning: 'percentages of usage at which to warn, such as `75,90`',
+  },
+  'bellwether.io/list-holders': {
+    kinds: ['IPAddressPool'],
+    value: values.SWITCH,
+    meaning: '`true`: its status lists the assigned addresses and their Services',
+  },
+  'bellwether.io/announce-classes': {
+    kinds: ['IPAddressPool'],
+    value: values.CLASSES,
+    meaning:
+      'classes of Services, separated by commas. Their own controllers assign the addresses, and the speakers announce those in this pool',
+  },
+  [PREFIX_FROM]: {
+    kinds: ['IPAddressPool'],
+    value: values.INTERFACE,
+    meaning:
+      'interface of the nodes whose global IPv6 prefix comes before its addresses that begin with `::`',
+  },
+
+  'bellwether.io/link-bandwidth': {
+    kinds: ['BGPAdvertisement'],
+    value: values.SWITCH,
+    meaning:
+      '`true`: routers send each node traffic in proportion to its pods (docs/bgp.md#fair-shares)',
+  },
+  [TTL_SECURITY]: {
+    kinds: ['BGPPeer'],
+    value: values.SWITCH,
+    meaning: '`true`: accepts only packets that no router has forwarded (docs/bgp.md#ttl-security)',
+  },
+  [DEAD_NODES]: {
+    kinds: ['Pod', 'Namespace'],
+    value: values.IGNORE,
+    meaning: '`ignore`: the pods stay ready after a node failure (docs/node-failure.md)',
+  },
+
+  // Of OpenELB (pkg/constant/constants.go).
+  [OPENELB]: {
+    kinds: ['Service'],
+    value: values.oneOf('openelb', 'porter'),
+    meaning: '`openelb` requests an address. Old releases use `porter`',
+  },
+  [EIP_NAME]: { kinds: ['Service'], value: values.TEXT, meaning: 'name of the Eip' },
+  [EIP_ADDRESS]: { kinds: ['Service'], value: values.ADDRESS, meaning: 'requested address' },
+  'protocol.openelb.kubesphere.io/v1alpha1': {
+    kinds: ['Service'],
+    value: values.oneOf('bgp', 'layer2', 'vip'),
+    meaning: '`bgp`, `layer2` or `vip`',
+  },
+  [NODE_PROXY]: {
+    kinds: ['Service'],
+    value: values.TEXT,
+    meaning: 'no effect. In OpenELB, pods forward the traffic of node addresses',
+  },
+  'eip.openelb.kubesphere.io/is-default-eip': {
+    kinds: ['Eip'],
+    value: values.OPENELB_SWITCH,
+    meaning: '`true` makes the Eip the default of all Services',
+  },
+
+  [ALLOCATED_FROM_POOL]: {
+    ...written('Service', 'pool of its first address'),
+    formerKey: DEPRECATED_ALLOCATED_FROM_POOL,
+  },
+  [HOME_NODE]: {
+    kinds: ['Service'],
+    value: values.NAMES,
+    meaning:
+      'home node, which announces the addresses while it can. Users may change it. With several addresses of a family, one for each, separated by commas',
+    isWritten: true,
+  },
+  [PREVIOUS_ADDRESSES]: written(
+    'Service',
+    'addresses that it gets back if a pool contains them again in time',
+  ),
+  [DRAINED_AT]: written('Node', 'when `kubectl bellwether drain` excluded it'),
+  [USABLE_INTERFACES]: written(
+    'Event',
+    'interfaces on which the node can announce addresses, separated by a comma',
+  ),
+  [TAKEOVER]: written('Event', 'details of a takeover as JSON, for the dashboard'),
+  [NODE_FAILURE]: written(
+    'Event',
+    'action after a node failure as JSON, for the status command and the dashboard',
+  ),
+  [DEAD_NODE_REPORT]: written('ConfigurationState', 'failed nodes that the speaker monitors'),
+} satisfies Record<string, Annotation>
+
+/** The file that writes such a value has its format. */
+function written(kind: AnnotatedKind, meaning: string): Annotation<string> {
+  return { kinds: [kind], value: values.TEXT, meaning, isWritten: true }
 }
 
-const MAX_ADDRESS_COUNT = 16
+export type AnnotationKey = keyof typeof ANNOTATIONS
+type ValueOf<K extends AnnotationKey> =
+  (typeof ANNOTATIONS)[K]['value'] extends ValueType<infer T> ? T : never
 
-/** Returns undefined for an invalid number. */
-export function parseAddressCount(annotations: Labels): number | undefined {
-  const text = annotations[ADDRESS_COUNT]?.trim() ?? '1'
-  const count = /^\d{1,2}$/.test(text) ? Number(text) : 0
-  return count >= 1 && count <= MAX_ADDRESS_COUNT ? count : undefined
+export const ANNOTATION_ROWS = Object.entries(ANNOTATIONS) as readonly (readonly [
+  AnnotationKey,
+  Annotation,
+])[]
+
+export const isOfOpenElb = (key: string): boolean => key.includes('.kubesphere.io/')
+
+/** Returns the key if the object has it, even with an empty value, else the former key. */
+export function findKeyInUse(annotations: Labels, key: AnnotationKey): string {
+  const { formerKey = key }: Annotation = ANNOTATIONS[key]
+  return annotations[key] === undefined ? formerKey : key
 }
 
-/** Returns the home nodes of a Service with several addresses of a family, in their order; undefined: it has one. */
-export function parseHomeNodes(annotations: Labels): readonly string[] | undefined {
-  const homes = (annotations[HOME_NODE] ?? '').split(',').map((it) => it.trim())
-  return homes.length > 1 ? homes : undefined
+/** Returns the value as text, without white space around it: values of YAML blocks end in a line feed. */
+export const readAnnotationText = (annotations: Labels, key: AnnotationKey): string | undefined =>
+  annotations[findKeyInUse(annotations, key)]?.trim()
+
+/** Returns the value, or what counts in place of a wrong one. Undefined: absent. */
+export function readAnnotation<K extends AnnotationKey>(
+  annotations: Labels,
+  key: K,
+): ValueOf<K> | undefined {
+  const text = readAnnotationText(annotations, key)
+  if (text === undefined) return undefined
+  const { schema, ifWrong }: ValueType<unknown> = ANNOTATIONS[key].value
+  // `read` returns the same for a valid value, and builds no messages.
+  return (ifWrong ? ifWrong.read(text) : schema.parse(text)) as ValueOf<K>
 }
 
-export const prefersEndpoints = (annotations: Labels): boolean =>
-  annotations[NODE_AFFINITY]?.trim() === 'service-endpoints'
-
-const toDeprecated = (key: string): string => key.replace(PREFIX, DEPRECATED_PREFIX)
-
-const SET_BY_USERS = [ADDRESS_POOL, LOAD_BALANCER_IPS, ALLOW_SHARED_IP]
-const NAMES = SET_BY_USERS.map((key) => key.slice(PREFIX.length))
-const KNOWN = [
-  ...SET_BY_USERS,
-  ...SET_BY_USERS.map(toDeprecated),
-  ...[ALLOCATED_FROM_POOL, DEPRECATED_ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES, HOME_NODE],
-  ...[ALL_NODES, NODE_AFFINITY, ADDRESS_COUNT, EGRESS],
-]
-
-const PREFIXES = [PREFIX, DEPRECATED_PREFIX, 'bellwether.io/']
-/** One of our names without a prefix, or with an incomplete one, such as `metallb/address-pool`. */
-export const WITHOUT_PREFIX = new RegExp(`^(?:metallb[^/]*/)?(?:${NAMES.join('|')})$`, 'i')
-
-/** Requests of an address, or of a shared one, from Cilium or kube-vip. People who come from there expect an effect. */
-export const OF_OTHERS =
-  /^(?:lbipam\.cilium\.io\/|io\.cilium\/lb-ipam-|kube-vip\.io\/loadbalancerIPs$)/
-
-/** Finds annotations of a Service that look like ours, or request an address as elsewhere, but have no effect. */
-export function findUnknownServiceAnnotations(annotations: Labels): readonly UnknownAnnotation[] {
-  const keys = Object.keys(annotations)
-  const isMeant = (key: string) => WITHOUT_PREFIX.test(key) || OF_OTHERS.test(key)
-  const prefixes = [...PREFIXES, ...keys.filter(isMeant)]
-  return findUnknownAnnotations(keys, prefixes, KNOWN, SET_BY_USERS)
+/** Returns "expected …, got …" for the value, or for each wrong entry of a list. Empty: valid or absent. */
+export function checkAnnotation(annotations: Labels, key: AnnotationKey): readonly string[] {
+  const text = readAnnotationText(annotations, key)
+  if (text === undefined) return []
+  const { schema }: ValueType<unknown> = ANNOTATIONS[key].value
+  return schema.safeParse(text).error?.issues.map(({ message }) => message) ?? []
 }
-
-/** Returns the keys with the deprecated prefix that a user set. */
-export const findDeprecatedAnnotations = (annotations: Labels): string[] =>
-  Object.keys(annotations).filter(
-    (key) => key.startsWith(DEPRECATED_PREFIX) && key !== DEPRECATED_ALLOCATED_FROM_POOL,
-  )

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod'
 import { parseIp, parseIps } from '../net/ip.ts'
-import { OF_OTHERS, WITHOUT_PREFIX } from './annotations.ts'
+import { isRelevantKey } from './annotation-problems.ts'
 import { findCondition } from './conditions.ts'
 import { metadata, labels } from './crd/schema.ts'
 import type { Labels } from './label-selector.ts'
@@ -60,16 +60,9 @@ const serviceObject = z.object({
     .prefault({}),
 })
 
-/** Prefixes of MetalLB, Bellwether and OpenELB. */
-const RELEVANT_ANNOTATION = /^(?:metallb\.(?:io|universe\.tf)|bellwether\.io|.*\.kubesphere\.io)\//
-
 /** Drops the annotations of other programs: kubectl stores the whole manifest in one, and speakers read no other. */
 const pickRelevant = (annotations: Labels): Labels =>
-  Object.fromEntries(
-    Object.entries(annotations).filter(
-      ([key]) => RELEVANT_ANNOTATION.test(key) || WITHOUT_PREFIX.test(key) || OF_OTHERS.test(key),
-    ),
-  )
+  Object.fromEntries(Object.entries(annotations).filter(([key]) => isRelevantKey(key)))
 
 export function parseService(object: unknown): Service | undefined {
   const parsed = serviceObject.safeParse(object)

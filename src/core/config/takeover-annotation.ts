@@ -1,10 +1,8 @@
 /** The takeover of a `nodeAssigned` event as data: its message is for users only. */
 import * as z from 'zod'
 import { parseJson } from '../parse-json.ts'
+import { TAKEOVER } from './annotations.ts'
 import type { Labels } from './label-selector.ts'
-
-/** Annotation of an Event: details of a takeover as JSON, for the dashboard. */
-const TAKEOVER_ANNOTATION = 'bellwether.io/takeover'
 
 const takeover = z.object({
   /** New owner. */
@@ -19,7 +17,7 @@ const takeover = z.object({
 export type TakeoverAnnotation = z.infer<typeof takeover>
 
 export const buildTakeoverAnnotation = (value: TakeoverAnnotation): Labels => ({
-  [TAKEOVER_ANNOTATION]: JSON.stringify(takeover.parse(value)),
+  [TAKEOVER]: JSON.stringify(takeover.parse(value)),
 })
 
 /** Longer than two names of nodes. Other users may create events, too. */
@@ -27,6 +25,6 @@ const MAX_LENGTH = 1024
 
 /** Returns undefined if the annotation is missing or invalid. */
 export function parseTakeoverAnnotation(annotations: Labels): TakeoverAnnotation | undefined {
-  const text = annotations[TAKEOVER_ANNOTATION] ?? ''
+  const text = annotations[TAKEOVER] ?? ''
   return text.length > MAX_LENGTH ? undefined : takeover.safeParse(parseJson(text)).data
 }

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod'
 import { formatPath } from './config-problem.ts'
-import { findClosest } from './unknown-annotations.ts'
+import { findClosest } from '../closest.ts'
 
 type Path = readonly PropertyKey[]
 

@@ -1,10 +1,9 @@
 /** Which addresses all nodes serve, and how many ready pods each node has for them. */
-import { ALL_NODES } from '../config/annotations.ts'
+import { ALL_NODES, readAnnotation } from '../config/annotations.ts'
 import type { Config, Endpoint, L2Advertisement, Service } from '../config/model.ts'
 import { findCandidates, matchingAdvertisements } from '../election/eligibility.ts'
 import type { EligibilityInput } from '../election/eligibility.ts'
 import { groupByPool } from '../election/service-pools.ts'
-import { parseGoBoolean } from '../go-boolean.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Family } from '../net/ip.ts'
 
@@ -17,7 +16,7 @@ export interface AllNodesCandidate {
 
 /** Value of the annotation; undefined: the advertisement decides. */
 const switchOf = ({ annotations }: Service): boolean | undefined =>
-  parseGoBoolean((annotations[ALL_NODES] ?? '').trim())
+  readAnnotation(annotations, ALL_NODES)
 
 /** Returns false if the feature is certainly off for the Service. */
 export const mayBeShared = (service: Service, { l2Advertisements }: Config): boolean =>

@@ -4,9 +4,8 @@
  *
  * Network plugins masquerade the same connections. The kernel translates a source once, so these rules come first.
  */
-import { EGRESS } from '../config/annotations.ts'
+import { EGRESS, readAnnotation } from '../config/annotations.ts'
 import type { Endpoint, Node, Service } from '../config/model.ts'
-import { parseGoBoolean } from '../go-boolean.ts'
 import { formatIp } from '../net/ip.ts'
 import { isOf } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
@@ -17,7 +16,7 @@ export interface EgressSource {
 }
 
 export const hasEgress = ({ annotations }: Service): boolean =>
-  parseGoBoolean(annotations[EGRESS]?.trim() ?? '') === true
+  readAnnotation(annotations, EGRESS) === true
 
 /** Returns the ready pods of this node, each with the first of these addresses in its family. */
 export const findSources = (

@@ -3,7 +3,7 @@
  * (speaker/layer2_controller.go) without the liveness of the speakers, so that it can be computed from API
  * objects ahead of time. elect-owners.ts then picks the owner among the members that are alive.
  */
-import { HOME_NODE, parseHomeNodes, prefersEndpoints } from '../config/annotations.ts'
+import { HOME_NODE, NODE_AFFINITY, readAnnotation } from '../config/annotations.ts'
 import { anySelectorMatches } from '../config/label-selector.ts'
 import type { Config, Endpoint, L2Advertisement, Node, Pool, Service } from '../config/model.ts'
 import { sharingOf } from '../ipam/sharing.ts'
@@ -193,14 +193,15 @@ function findPoolCandidates(
     interfaces: ownInterfaces(input, advertisements),
     ...(interfacesByNode && { interfacesByNode }),
     ...(preferred && { weights: preferred }),
-    ...(prefersEndpoints(service.annotations) && {
+    ...(readAnnotation(service.annotations, NODE_AFFINITY) && {
       nodesWithPods: [
         ...new Set(input.endpoints.flatMap(({ ready, nodeName }) => (ready && nodeName) || [])),
       ].sort(),
     }),
     ...(storedHome ? { storedHome } : lastOwner !== undefined && { lastOwner }),
   }
-  const homes = parseHomeNodes(service.annotations)
+  const stored = readAnnotation(service.annotations, HOME_NODE) ?? []
+  const homes = stored.length > 1 ? stored : undefined
   const candidates = servedIps.map((ip) => {
     const ofFamily = service.ips.filter(({ family }) => family === ip.family)
     const { endpoints, newNodes } = input

@@ -1,8 +1,8 @@
 /** Checks whether a Service may have an address, by the rules of the pool and of the Services that share it. */
-import { parseAddressCount } from '../config/annotations.ts'
 import type { Pool, Service } from '../config/model.ts'
 import { formatIp, formatIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
+import { addressCountOf } from './address-count.ts'
 import { checkAccess, checkDisabled } from './candidate-pools.ts'
 import type { Ledger } from './ledger.ts'
 import { isUsable } from './pool-range.ts'
@@ -56,7 +56,7 @@ export function findInvalidAddresses(
   requestedPool?: string,
 ): readonly InvalidAddress[] {
   const valid: Ip[] = []
-  const maxCount = parseAddressCount(service.annotations) ?? 1
+  const maxCount = addressCountOf(service).max
   const ports = portsOf(service)
   return ips.flatMap((ip): readonly InvalidAddress[] => {
     const text = formatIp(ip)

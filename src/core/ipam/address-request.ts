@@ -2,7 +2,13 @@
  * Parses which addresses a Service requests: families, exact addresses, a pool (as MetalLB's
  * controller/service.go).
  */
-import { ADDRESS_POOL, LOAD_BALANCER_IPS, readAnnotation } from '../config/annotations.ts'
+import {
+  ADDRESS_POOL,
+  LOAD_BALANCER_IPS,
+  checkAnnotation,
+  readAnnotation,
+  readAnnotationText,
+} from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
 import { quote } from '../event-message.ts'
 import { formatIp, formatIps, parseIp, sameIp, withHiddenFault } from '../net/ip.ts'
@@ -28,7 +34,7 @@ export type ParsedAddressRequest =
  */
 export const precedenceOf = ({ ingress, loadBalancerIP, annotations }: Service): 0 | 1 | 2 => {
   if (ingress.length > 0) return 0
-  return (loadBalancerIP ?? readAnnotation(annotations, LOAD_BALANCER_IPS)) ? 1 : 2
+  return (loadBalancerIP ?? readAnnotationText(annotations, LOAD_BALANCER_IPS)) ? 1 : 2
 }
 
 export function parseAddressRequest(service: Service): ParsedAddressRequest {
@@ -81,21 +87,9 @@ export function inFamilyOrder(service: Service, ips: readonly Ip[]): readonly Ip
 
 /** Returns the requested addresses, or the problem of the request. */
 function parseRequestedIps({ annotations, loadBalancerIP }: Service): readonly Ip[] | string {
-  const listed = readAnnotation(annotations, LOAD_BALANCER_IPS) ?? ''
-  const texts = listed.split(/[\s,]+/).filter((text) => text !== '')
-  const ips: Ip[] = []
-  for (const text of texts) {
-    const ip = parseIp(text)
-    if (!ip) {
-      const message = `invalid metallb.io/loadBalancerIPs: ${quote(text)} is not an IP address`
-      return withHiddenFault(message, text)
-    }
-    if (ips.some((other) => sameIp(other, ip))) continue
-    if (ips.some(({ family }) => family === ip.family)) {
-      return `invalid metallb.io/loadBalancerIPs ${quote(listed)}: expected one address, or two of different families`
-    }
-    ips.push(ip)
-  }
+  const [problem] = checkAnnotation(annotations, LOAD_BALANCER_IPS)
+  if (problem !== undefined) return `invalid ${LOAD_BALANCER_IPS}: ${problem}`
+  const ips = readAnnotation(annotations, LOAD_BALANCER_IPS) ?? []
   if (loadBalancerIP === undefined) return ips
   const ip = parseIp(loadBalancerIP)
   if (!ip) {

@@ -151,13 +151,13 @@ for (const [what, specs, it, message] of [
     'an invalid entry in loadBalancerIPs',
     onePool,
     service('s', requestIps('10.0.0.1,x')),
-    /"x" is not an IP address/,
+    /expected one address, or two of different families, got "x": not an IP address/,
   ],
   [
     'an invisible character in loadBalancerIPs',
     onePool,
     service('s', requestIps('10.0.0.1\u200b')),
-    /is not an IP address; it contains the invisible character U\+200B/,
+    /: not an IP address; it contains the invisible character U\+200B/,
   ],
   [
     'two addresses of one family',
@@ -350,7 +350,7 @@ test('ipam: warns of an unknown annotation and names the closest one', () => {
   const { events } = run(service('s', { annotations: { 'metallb.io/allow-shared': 'k' } }))
   assert.match(
     events.find(({ reason }) => reason === 'unknownAnnotation')?.message ?? '',
-    /metallb.io\/allow-shared is unknown .* did you mean metallb.io\/allow-shared-ip\?/,
+    /metallb.io\/allow-shared: unknown annotation, did you mean metallb.io\/allow-shared-ip\?/,
   )
 })
 

@@ -14,6 +14,7 @@
  * | it requires both families                                 | two; A while there are no two                      |
  * | … but has only one clusterIP                              | no longer A                                        |
  * | it requests several addresses of a family                 | A and others of its pool, as many as there are     |
+ * | … but the number is wrong                                 | all that it has                                    |
  * | its request is invalid, or its clusterIPs are unclear     | A                                                  |
  * | it has no clusterIP of this family, or is no LoadBalancer | no longer A                                        |
  * | several pools contain A, or a node uses A, too            | A                                                  |
@@ -39,13 +40,13 @@
  * meanwhile (previous-addresses.ts). Before the first call, a new leader records the addresses in all statuses (restore.ts),
  * and the 5 s begin again.
  */
-import { parseAddressCount } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
 import { limitMessage, quoteIps } from '../event-message.ts'
 import type { KubeEvent } from '../event-message.ts'
 import { formatList } from '../format-list.ts'
 import { formatIp, formatIps, includesIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
+import { addressCountOf } from './address-count.ts'
 import { familiesOf, inFamilyOrder } from './address-request.ts'
 import type { AddressRequest } from './address-request.ts'
 import type { Allocator, PreviousAddresses } from './allocator.ts'
@@ -233,7 +234,7 @@ class Convergence {
   #addMore(): void {
     // Shared addresses have one owner.
     if (this.#current?.sharing.key !== '') return
-    const count = parseAddressCount(this.#service.annotations) ?? 1
+    const count = addressCountOf(this.#service).min
     const hasFewer = (family: Family) =>
       this.#ips.filter((ip) => ip.family === family).length < count
     const before = this.#ips

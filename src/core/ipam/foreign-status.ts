@@ -2,9 +2,8 @@
 import {
   ADDRESS_POOL,
   ALLOCATED_FROM_POOL,
-  DEPRECATED_ALLOCATED_FROM_POOL,
   LOAD_BALANCER_IPS,
-  readAnnotation,
+  readAnnotationText,
 } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
 import { parseIps } from '../net/ip.ts'
@@ -21,16 +20,14 @@ export function hasForeignStatus(allocator: Allocator, service: Service): boolea
   if (type !== 'LoadBalancer' || ingress.length === 0) return false
   if (allocator.allocation(key) || allocator.previous.get(key)) return false
   const ips = [...service.ips, ...parseIps([loadBalancerIP])]
-  const isAssigned =
-    annotations[ALLOCATED_FROM_POOL] !== undefined ||
-    annotations[DEPRECATED_ALLOCATED_FROM_POOL] !== undefined
+  const isAssigned = readAnnotationText(annotations, ALLOCATED_FROM_POOL) !== undefined
   // OpenELB assigned the address. Its Eip may be invalid here, or the address belongs to a node proxy.
   // Only a request for a pool of metallb.io is certainly meant for this controller.
   if (service.openelb?.namesEip && !isAssigned) return !ips.some((ip) => allocator.isInPool(ip))
   const isOurs =
     isAssigned ||
-    readAnnotation(annotations, ADDRESS_POOL) !== undefined ||
-    readAnnotation(annotations, LOAD_BALANCER_IPS) !== undefined
+    readAnnotationText(annotations, ADDRESS_POOL) !== undefined ||
+    readAnnotationText(annotations, LOAD_BALANCER_IPS) !== undefined
   return !isOurs && !mayServe(allocator, service, ips)
 }
 

@@ -95,10 +95,14 @@ export class RetainedAddresses {
     return this.#sorted.filter((it) => it.pool === pool)
   }
 
-  /** Releases expired allocations. */
+  /** Releases expired allocations. Shortens the time of those whose pool now has a shorter one, as a restart does. */
   expire(now: number): void {
-    const expired = this.#sorted.filter(({ retainedUntil = 0 }) => retainedUntil <= now)
-    for (const { service } of expired) this.#ledger.release(service)
+    for (const allocation of this.#sorted) {
+      const { service, retainedUntil = 0 } = allocation
+      const latest = now + (this.#retentionOf(this.#ledger.poolNames(allocation)) ?? Infinity)
+      if (retainedUntil <= now) this.#ledger.release(service)
+      else if (retainedUntil > latest) this.#ledger.put({ ...allocation, retainedUntil: latest })
+    }
   }
 
   /** Time of the next expiry, in ms since 1970. */

@@ -1,12 +1,14 @@
 /** Warnings about a Service that do not affect which addresses it gets. `ips`: those that it has now. */
+import { describeAnnotationProblem, findAnnotationProblems } from '../config/annotation-problems.ts'
+import type { AnnotationProblem } from '../config/annotation-problems.ts'
 import {
-  ADDRESS_COUNT,
-  findDeprecatedAnnotations,
-  findUnknownServiceAnnotations,
-  parseAddressCount,
+  DEPRECATED_ALLOCATED_FROM_POOL,
+  LOAD_BALANCER_IPS,
+  findKeyInUse,
+  isOfOpenElb,
 } from '../config/annotations.ts'
+import type { Labels } from '../config/label-selector.ts'
 import type { Service } from '../config/model.ts'
-import { quote } from '../event-message.ts'
 import type { KubeEvent } from '../event-message.ts'
 import { formatList } from '../format-list.ts'
 import { formatIp, includesIp } from '../net/ip.ts'
@@ -25,9 +27,14 @@ export const findWarnings = (
     ...findUsedAddresses(allocator, service, ips, previous),
     ...warnOfExternalIps(allocator, service),
     ...findOpenElbWarnings(allocator, service, ips),
-    ...findUnknownAnnotations(service),
-    ...findInvalidCount(service),
+    ...warnOfAnnotations(service),
   ].map((warning) => ({ type: 'Warning', ...warning }))
+
+/** Returns the keys with the deprecated prefix that a user set. */
+export const findDeprecatedAnnotations = (annotations: Labels): string[] =>
+  Object.keys(annotations).filter(
+    (key) => key.startsWith('metallb.universe.tf/') && key !== DEPRECATED_ALLOCATED_FROM_POOL,
+  )
 
 /** Warns of deprecated annotations only when the addresses change, as MetalLB does. */
 export function findDeprecations(
@@ -92,20 +99,22 @@ function findOpenElbWarnings(
   return [...service.openelb.warnings, ...conflicts]
 }
 
-const findInvalidCount = ({ annotations }: Service): Warning[] =>
-  parseAddressCount(annotations) === undefined
-    ? [
-        {
-          reason: 'invalidAnnotation',
-          message: `annotation ${ADDRESS_COUNT}: expected a number from 1 to 16, got ${quote(annotations[ADDRESS_COUNT] ?? '')}. The Service has one address of each family`,
-        },
-      ]
-    : []
+/** Leaves out wrong requested addresses: they make the allocation fail, which has its own events. */
+export const findServiceAnnotationProblems = ({
+  annotations,
+}: Service): readonly AnnotationProblem[] =>
+  findAnnotationProblems('Service', annotations).filter(
+    ({ key }) => key !== findKeyInUse(annotations, LOAD_BALANCER_IPS),
+  )
 
-const findUnknownAnnotations = ({ type, annotations }: Service): Warning[] =>
-  type === 'LoadBalancer'
-    ? findUnknownServiceAnnotations(annotations).map(({ key, closest }) => ({
-        reason: 'unknownAnnotation',
-        message: `annotation ${key} is unknown and has no effect, did you mean ${closest}?`,
-      }))
-    : []
+function warnOfAnnotations(service: Service): Warning[] {
+  if (service.type !== 'LoadBalancer') return []
+  return findServiceAnnotationProblems(service).map((problem) => {
+    // Both spellings are released.
+    const invalid = isOfOpenElb(problem.key) ? 'InvalidAnnotation' : 'invalidAnnotation'
+    return {
+      reason: problem.effect === undefined ? 'unknownAnnotation' : invalid,
+      message: `${problem.key}: ${describeAnnotationProblem(problem)}`,
+    }
+  })
+}

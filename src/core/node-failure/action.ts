@@ -5,6 +5,7 @@
  * Metrics: bellwether_node_failure_actions_total{action}, bellwether_node_failure_suppressed_total{reason}.
  */
 import * as z from 'zod'
+import { NODE_FAILURE } from '../config/annotations.ts'
 import type { Labels } from '../config/label-selector.ts'
 import type { KubeEvent } from '../event-message.ts'
 import { countOf, formatList } from '../format-list.ts'
@@ -13,8 +14,6 @@ import type { GuardRail } from './guard-rails.ts'
 
 export type { GuardRail }
 
-/** Annotation of an Event: action after a node failure as JSON, for the status command and the dashboard. */
-const ACTION_ANNOTATION = 'bellwether.io/node-failure'
 const MAX_LISTED_SERVICES = 20
 
 /** Type and reason of the event for each action. */
@@ -64,7 +63,7 @@ export function buildNodeFailureEvent(
   return {
     ...NODE_FAILURE_EVENTS[value.action],
     message: MESSAGES[value.action](parsed),
-    annotations: { [ACTION_ANNOTATION]: JSON.stringify({ ...parsed, protectedServices }) },
+    annotations: { [NODE_FAILURE]: JSON.stringify({ ...parsed, protectedServices }) },
   }
 }
 
@@ -113,4 +112,4 @@ const seconds = (ms: number): string => `${Math.round(ms / 1000)} s`
 export const parseNodeFailureAnnotation = (
   annotations: Labels,
 ): NodeFailureAnnotation | undefined =>
-  nodeFailure.safeParse(parseJson(annotations[ACTION_ANNOTATION])).data
+  nodeFailure.safeParse(parseJson(annotations[NODE_FAILURE])).data

@@ -7,13 +7,12 @@
  * does not increase is therefore old: from before a restart, or of a speaker that cannot reach the API server.
  */
 import * as z from 'zod'
+import { DEAD_NODE_REPORT } from '../config/annotations.ts'
 import type { Labels } from '../config/label-selector.ts'
 import { NODE_FAILURE_CAUSES } from './dead-nodes.ts'
 import { parseJson } from '../parse-json.ts'
 import type { DeadNodes } from './dead-nodes.ts'
 
-/** Annotation of a ConfigurationState: failed nodes that the speaker monitors. */
-const REPORT_ANNOTATION = 'bellwether.io/dead-node-report'
 /** Label of a ConfigurationState: `true` while there is such a report. */
 const REPORT_LABEL = 'bellwether.io/reports-dead-nodes'
 /** Selects the ConfigurationStates with a report. */
@@ -45,7 +44,7 @@ export interface ReportMetadata {
 export function buildReport(dead: DeadNodes, sequence: number, unixMs: number): ReportMetadata {
   const nodes = dead.nodes.filter(({ monitored }) => monitored)
   if (nodes.length === 0) {
-    return { labels: { [REPORT_LABEL]: null }, annotations: { [REPORT_ANNOTATION]: null } }
+    return { labels: { [REPORT_LABEL]: null }, annotations: { [DEAD_NODE_REPORT]: null } }
   }
   const report: DeadNodeReport = {
     sequence,
@@ -57,10 +56,10 @@ export function buildReport(dead: DeadNodes, sequence: number, unixMs: number): 
   }
   return {
     labels: { [REPORT_LABEL]: 'true' },
-    annotations: { [REPORT_ANNOTATION]: JSON.stringify(report) },
+    annotations: { [DEAD_NODE_REPORT]: JSON.stringify(report) },
   }
 }
 
 /** Returns undefined if the annotation is missing or invalid. */
 export const parseReport = (annotations: Labels): DeadNodeReport | undefined =>
-  deadNodeReport.safeParse(parseJson(annotations[REPORT_ANNOTATION])).data
+  deadNodeReport.safeParse(parseJson(annotations[DEAD_NODE_REPORT])).data

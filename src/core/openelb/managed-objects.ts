@@ -8,7 +8,7 @@ import { bgpPeerSpec } from '../config/crd/bgp-peer.ts'
 import { ipAddressPoolSpec } from '../config/crd/ip-address-pool.ts'
 import { l2AdvertisementSpec } from '../config/crd/l2-advertisement.ts'
 import type { Labels } from '../config/label-selector.ts'
-import { MANAGED_LABELS, managedLabels } from './annotations.ts'
+import { MANAGED_LABELS, managedLabels } from './labels.ts'
 import type { OpenElbKind, TranslatedObject } from './translation.ts'
 
 // An object whose Eip is missing is only deleted if the definitions are still those under which it was written.

@@ -176,10 +176,14 @@ test('openelb: warns of annotations that disagree or have no effect', () => {
   assert.deepEqual(
     openelb?.warnings.map(({ reason, message }) => `${reason}: ${message}`),
     [
-      `InvalidAnnotation: ${ADDRESS} "x" has no effect: not an IP address`,
       'NodeProxyUnsupported: node-proxy.openelb.kubesphere.io/type has no effect: the Service gets an address of a pool',
       `MixedAnnotations: metallb.io/address-pool "b" takes precedence over ${EIP} "a"`,
     ],
+  )
+  const { events } = createCluster().run(openElb('s', mixed))
+  assert.equal(
+    events.find(({ reason }) => reason === 'InvalidAnnotation')?.message,
+    `${ADDRESS}: expected an IP address, got "x". The Service keeps its addresses`,
   )
 })
 

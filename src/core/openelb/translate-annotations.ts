@@ -2,11 +2,18 @@
  * Translates the annotations of OpenELB on a Service to those of `metallb.io`, which take precedence if a user
  * sets both.
  */
-import { ADDRESS_POOL, LOAD_BALANCER_IPS, readAnnotation } from '../config/annotations.ts'
+import {
+  ADDRESS_POOL,
+  EIP_ADDRESS,
+  EIP_NAME,
+  LOAD_BALANCER_IPS,
+  NODE_PROXY,
+  OPENELB,
+  checkAnnotation,
+  readAnnotation,
+  readAnnotationText,
+} from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
-import { quote } from '../event-message.ts'
-import { parseIp } from '../net/ip.ts'
-import { EIP_ADDRESS, EIP_NAME, LOAD_BALANCER, NODE_PROXY, PROTOCOL } from './annotations.ts'
 
 type Warning = NonNullable<Service['openelb']>['warnings'][number]
 
@@ -19,34 +26,34 @@ interface Source {
 /** Returns a Service without the annotation `lb.kubesphere.io/v1alpha1: openelb` unchanged. */
 export function translateOpenElbAnnotations(service: Service): Service {
   const { annotations } = service
-  const read = (key: string) => annotations[key]?.trim() || undefined
-  if (read(LOAD_BALANCER) !== 'openelb') return service
+  if (readAnnotation(annotations, OPENELB) !== 'openelb') return service
   const warnings: Warning[] = []
-  const eipAddress = read(EIP_ADDRESS)
-  const isAddress = eipAddress === undefined || parseIp(eipAddress) !== undefined
-  if (!isAddress) {
-    const message = `${EIP_ADDRESS} ${quote(eipAddress)} has no effect: not an IP address`
-    warnings.push({ reason: 'InvalidAnnotation', message })
-  }
-  if (read(NODE_PROXY) !== undefined) {
+  if (readAnnotation(annotations, NODE_PROXY)) {
     const message = `${NODE_PROXY} has no effect: the Service gets an address of a pool`
     warnings.push({ reason: 'NodeProxyUnsupported', message })
   }
   const pool = selectFirst(warnings, [
     { from: ADDRESS_POOL, value: readAnnotation(annotations, ADDRESS_POOL) },
-    { from: EIP_NAME, value: read(EIP_NAME) },
+    { from: EIP_NAME, value: readAnnotation(annotations, EIP_NAME) },
   ])
   const namesEip = !readAnnotation(annotations, ADDRESS_POOL)
   const { loadBalancerIP, ...others } = service
   // Releases of OpenELB differ in their precedence: the Service keeps the address that it has.
   const isCurrent = ({ value = '' }: Source) => service.ingress.includes(value)
+  const isWrong = checkAnnotation(annotations, EIP_ADDRESS).length > 0
+  // With a wrong annotation, the field that it took precedence over must not move the Service.
+  const isFieldUsed = !isWrong || service.ingress.length === 0
   const ips = selectFirst(warnings, [
-    { from: LOAD_BALANCER_IPS, value: readAnnotation(annotations, LOAD_BALANCER_IPS) },
+    { from: LOAD_BALANCER_IPS, value: readAnnotationText(annotations, LOAD_BALANCER_IPS) },
     ...[
-      { from: EIP_ADDRESS, value: isAddress ? eipAddress : undefined },
-      { from: 'spec.loadBalancerIP', value: loadBalancerIP },
+      {
+        from: EIP_ADDRESS,
+        value: isWrong ? undefined : readAnnotationText(annotations, EIP_ADDRESS),
+      },
+      { from: 'spec.loadBalancerIP', value: isFieldUsed ? loadBalancerIP : undefined },
     ].sort((a, b) => Number(isCurrent(b)) - Number(isCurrent(a))),
   ])
+  const protocol = readAnnotation(annotations, 'protocol.openelb.kubesphere.io/v1alpha1')
   return {
     ...others,
     annotations: {
@@ -54,7 +61,7 @@ export function translateOpenElbAnnotations(service: Service): Service {
       ...(pool !== undefined && { [ADDRESS_POOL]: pool }),
       ...(ips !== undefined && { [LOAD_BALANCER_IPS]: ips }),
     },
-    openelb: { protocol: read(PROTOCOL), namesEip, warnings },
+    openelb: { protocol, namesEip, warnings },
   }
 }
 

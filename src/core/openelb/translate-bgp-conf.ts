@@ -1,7 +1,7 @@
 /** Reads the AS numbers of a BgpConf. All other settings have no counterpart. */
 import type { ConfigProblem } from '../config/config-problem.ts'
 import { nameOf, parseObject } from '../config/parse/object.ts'
-import { SERVED_BY_CNI } from './annotations.ts'
+import { SERVED_BY_CNI } from './labels.ts'
 import { BGP_CONF_NAME, bgpConfSpec } from './crd/bgp-conf.ts'
 import type { BgpConfSpec } from './crd/bgp-conf.ts'
 import { Notes } from './translation.ts'

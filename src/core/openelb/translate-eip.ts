@@ -1,10 +1,16 @@
 /** Translates an Eip to an IPAddressPool and its advertisement. */
+import {
+  annotationPath,
+  describeAnnotationProblem,
+  findAnnotationProblems,
+} from '../config/annotation-problems.ts'
+import { readAnnotation } from '../config/annotations.ts'
 import type { ConfigProblem } from '../config/config-problem.ts'
 import { nameOf, parseObject } from '../config/parse/object.ts'
 import type { ParsedObject } from '../config/parse/object.ts'
 import { parseRange } from '../net/ip-range.ts'
 import { ADDRESS_BITS, formatIp, parseIp } from '../net/ip.ts'
-import { IS_DEFAULT_EIP, SERVED_BY_CNI } from './annotations.ts'
+import { SERVED_BY_CNI } from './labels.ts'
 import { eipSpec } from './crd/eip.ts'
 import type { EipSpec } from './crd/eip.ts'
 import { Notes } from './translation.ts'
@@ -18,6 +24,10 @@ export function translateEip(object: unknown): Translation {
   const problems: ConfigProblem[] = []
   const eip = parseObject('Eip', eipSpec, object, problems)
   notes.addProblems(problems)
+  for (const problem of findAnnotationProblems('Eip', eip?.annotations ?? {})) {
+    const message = `${problem.key}: ${describeAnnotationProblem(problem)}`
+    notes.add('ignored', annotationPath(problem.key), message)
+  }
   const address = eip && toPoolAddress(eip.spec.address, notes)
   const objects =
     eip && address !== undefined
@@ -36,9 +46,8 @@ function toPoolAddress(text: string, notes: Notes): string | undefined {
   return undefined
 }
 
-/** Any spelling of `true`: OpenELB's webhook accepts them all, its controller only one. */
 export const isDefaultEip = ({ annotations }: Pick<Eip, 'annotations'>): boolean =>
-  annotations[IS_DEFAULT_EIP]?.trim().toLowerCase() === 'true'
+  readAnnotation(annotations, 'eip.openelb.kubesphere.io/is-default-eip') ?? false
 
 function buildPool(eip: Eip, address: string, notes: Notes): TranslatedObject {
   const { disable = false, namespaces = [], namespaceSelector } = eip.spec

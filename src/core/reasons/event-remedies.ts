@@ -22,8 +22,10 @@ export const EVENTS = {
     'the Service shares its address without a sharing key, as with OpenELB. Set `metallb.io/allow-shared-ip`',
   deprecatedAnnotation: 'replace the prefix `metallb.universe.tf/` by `metallb.io/`',
   unknownAnnotation:
-    'the annotation has no effect. Correct it; the message has the closest known one',
-  InvalidAnnotation: 'the value of an annotation of OpenELB is invalid. Correct it',
+    'the annotation has no effect. Correct it; the message names a similar key, or the kind that has this one',
+  invalidAnnotation:
+    'the value of an annotation is wrong. Correct it; the message has the expected values, and what holds until then',
+  InvalidAnnotation: 'the same for an annotation of OpenELB',
   MixedAnnotations: 'two annotations request different pools or addresses. Remove one',
   NodeProxyUnsupported: 'the annotation for node addresses of OpenELB has no effect',
   HomeNodeRejected:
@@ -48,7 +50,7 @@ export const EVENTS = {
     'the nodes have different IPv6 prefixes on the interface of `bellwether.io/prefix-from`, or none. Check the router advertisements',
   ConfigurationError:
     'the object is invalid; the last valid configuration stays in use. Correct the object',
-  FieldIgnored: 'a field of the object has no effect',
+  FieldIgnored: 'a field or an annotation of the object has no effect',
   OpenElbRunning:
     'OpenELB still runs, so this controller assigns no addresses. Stop OpenELB (docs/openelb.md)',
   GossipSecretMissing:

@@ -1,5 +1,5 @@
 /** Model of the dashboard: receives API objects, and reports on them. Does not query speakers. */
-import { parseHomeNodes } from '../../core/config/annotations.ts'
+import { HOME_NODE, readAnnotation } from '../../core/config/annotations.ts'
 import { SNAPSHOT_PARTS, buildSnapshot, parseSnapshotObject } from '../snapshot/snapshot.ts'
 import type { Snapshot, SnapshotObject, SnapshotPart } from '../snapshot/snapshot.ts'
 import { reportDashboard } from './dashboard-report.ts'
@@ -28,7 +28,8 @@ export class DashboardModel {
   ) as unknown as ObjectMaps
   readonly #failovers = new FailoverHistory(({ service, from = '', to }) => {
     const { ingress = [], annotations = {} } = this.#objects.services.get(service) ?? {}
-    const homes = parseHomeNodes(annotations) ?? []
+    const stored = readAnnotation(annotations, HOME_NODE) ?? []
+    const homes = stored.length > 1 ? stored : []
     const home = homes.includes(from) ? from : to
     // Each of several addresses has its own home node.
     const moved = ingress.filter((ip) => {

@@ -1,10 +1,14 @@
 /** Checks whether a Service gets an address at all: its type and class, the configuration, the controller. */
-import { findUnknownServiceAnnotations } from '../../core/config/annotations.ts'
+import { describeAnnotationProblem } from '../../core/config/annotation-problems.ts'
 import { formatProblem } from '../../core/config/config-problem.ts'
 import { describeOtherClass } from '../../core/config/load-balancer-class.ts'
 import type { Service } from '../../core/config/model.ts'
+import { limitMessage } from '../../core/event-message.ts'
 import { formatList } from '../../core/format-list.ts'
-import { findDeadExternalIps } from '../../core/ipam/service-warnings.ts'
+import {
+  findDeadExternalIps,
+  findServiceAnnotationProblems,
+} from '../../core/ipam/service-warnings.ts'
 import { commonPorts, portsOf } from '../../core/ipam/sharing.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'
@@ -57,19 +61,20 @@ function checkOtherClass(index: SnapshotIndex, service: Service): Finding {
   return error(`${loadBalancerClass}: ${NOT_ANNOUNCED.portTaken.text}`, remedy)
 }
 
-/**
- * Returns a problem if the Service has a misspelled annotation. `works`: a node announces it, but perhaps not as
- * requested.
- */
-export function checkAnnotations(service: Service, works: boolean): Findings {
-  const unknownOnes = findUnknownServiceAnnotations(service.annotations)
-  const [first] = unknownOnes
-  if (!first) return undefined
-  const text = `no effect: ${formatList(unknownOnes.map(({ key }) => key))}`
-  const remedy = `rename the annotation ${first.key} of Service ${service.key} to ${first.closest}, or remove it`
-  const failed = works ? warning : error
-  return failed(text, remedy)
-}
+/** Returns the misspelled keys and wrong values. `works`: a node announces the Service, but perhaps not as requested. */
+export const checkAnnotations = (service: Service, works: boolean): Findings =>
+  findServiceAnnotationProblems(service).map((problem) => {
+    const { key, message, effect, suggestion } = problem
+    const annotation = `the annotation ${key} of Service ${service.key}`
+    if (effect !== undefined) {
+      const text = limitMessage(`${key}: ${describeAnnotationProblem(problem)}`)
+      return warning(text, limitMessage(`correct ${annotation}: ${message}`))
+    }
+    const failed = works ? warning : error
+    return suggestion === undefined
+      ? failed(`no effect: ${key}: ${message}`, `remove ${annotation}`)
+      : failed(`no effect: ${key}`, `rename ${annotation} to ${suggestion}, or remove it`)
+  })
 
 /** Returns a problem if clients cannot reach some external IPs of the Service. */
 export function checkExternalIps({ allocator }: SnapshotIndex, service: Service): Findings {

@@ -6,11 +6,16 @@ import {
   ADDRESS_POOL,
   ALLOW_SHARED_IP,
   LOAD_BALANCER_IPS,
+  EIP_ADDRESS,
+  EIP_NAME,
+  NODE_PROXY,
+  OPENELB,
   readAnnotation,
+  readAnnotationText,
 } from '../../core/config/annotations.ts'
+import type { AnnotationKey } from '../../core/config/annotations.ts'
 import type { Labels } from '../../core/config/label-selector.ts'
 import type { Service } from '../../core/config/model.ts'
-import { EIP_ADDRESS, EIP_NAME, LOAD_BALANCER, NODE_PROXY } from '../../core/openelb/annotations.ts'
 import { findInvalidAddresses } from '../../core/ipam/address-checks.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import type { ConvergeResult } from '../../core/ipam/converge.ts'
@@ -144,7 +149,7 @@ function describeRequests(service: Service, allocator: Allocator): Effect[] {
   if (!isServedByOpenElb(service) || (ingress.length > 0 && !current?.pool)) return []
   const eip = readRequest(annotations, EIP_NAME)
   const address = parseIp(readRequest(annotations, EIP_ADDRESS) ?? '')
-  const hasOwn = (name: string) => readAnnotation(annotations, name) !== undefined
+  const hasOwn = (name: AnnotationKey) => readAnnotationText(annotations, name) !== undefined
   // Another pool or address than the current one would move the Service.
   const pool = current?.pool ?? (eip !== undefined && allocator.pools.has(eip) ? eip : undefined)
   const isAvailable =
@@ -165,7 +170,7 @@ const readRequest = (annotations: Labels, key: string): string | undefined =>
   (annotations[key] ?? annotations[key.replace('openelb', 'porter')])?.trim()
 
 const isServedByOpenElb = ({ annotations }: Service): boolean =>
-  ['openelb', 'porter'].includes(annotations[LOAD_BALANCER]?.trim() ?? '')
+  readAnnotation(annotations, OPENELB) !== undefined
 
 function annotate(service: Service, values: Labels): string {
   const pairs = Object.entries(values).map(([key, value]) => quote(`${key}=${value}`))

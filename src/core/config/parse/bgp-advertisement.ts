@@ -4,6 +4,7 @@ import { parseRange } from '../../net/ip-range.ts'
 import type { IpRange } from '../../net/ip-range.ts'
 import { ADDRESS_BITS } from '../../net/ip.ts'
 import type { CommunityNumbers } from '../../wire/bgp/attributes.ts'
+import { readAnnotation } from '../annotations.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import { bgpAdvertisementSpec } from '../crd/bgp-advertisement.ts'
 import { checkSelectors } from '../label-selector.ts'
@@ -17,7 +18,7 @@ import {
   resolveCommunity,
   toCommunityNumbers,
 } from './community.ts'
-import { parseObject, readSwitch } from './object.ts'
+import { parseObject } from './object.ts'
 import type { ParsedObject } from './object.ts'
 import { selectAdvertisedPools } from './pool.ts'
 
@@ -29,12 +30,6 @@ export interface BgpAdvertisement
   /** Whether routes say how many endpoints the node has. */
   readonly hasLinkBandwidth: boolean
 }
-
-/**
- * Annotation that users set on a BGPAdvertisement: `true`: routers send each node traffic in proportion to its pods
- * (docs/bgp.md#fair-shares).
- */
-export const LINK_BANDWIDTH = 'bellwether.io/link-bandwidth'
 
 /** `aliases`: values of all aliases of communities, by name. */
 export function parseBgpAdvertisement(
@@ -93,7 +88,7 @@ export function parseBgpAdvertisement(
     ...toCommunityNumbers(communities),
     pools: advertised,
     unaggregatedPools: unaggregated.map(({ name }) => name),
-    hasLinkBandwidth: readSwitch(parsed, LINK_BANDWIDTH),
+    hasLinkBandwidth: readAnnotation(parsed.annotations, 'bellwether.io/link-bandwidth') ?? false,
   }
 }
 

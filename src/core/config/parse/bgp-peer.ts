@@ -2,12 +2,14 @@
 import type * as z from 'zod'
 import { parseGoDuration } from '../../go-duration.ts'
 import { parseIp, withHiddenFault } from '../../net/ip.ts'
+import { annotationPath } from '../annotation-problems.ts'
+import { TTL_SECURITY, readAnnotation } from '../annotations.ts'
 import type { ConfigProblem, ObjectProblems } from '../config-problem.ts'
 import type { bfdProfileSpec } from '../crd/bfd-profile.ts'
 import { bgpPeerSpec } from '../crd/bgp-peer.ts'
 import { anySelectorMatches, checkSelectors } from '../label-selector.ts'
 import type { LabelSelector, Labels } from '../label-selector.ts'
-import { parseObject, readSwitch, trimPassword } from './object.ts'
+import { parseObject, trimPassword } from './object.ts'
 import type { ParsedObject } from './object.ts'
 import { NOT_UNICODE, decodeText } from '../../text.ts'
 import { encodeUtf8 } from '../../wire/utf8.ts'
@@ -22,12 +24,6 @@ export interface BgpPeer extends ParsedObject<PeerSpec> {
   readonly ttlSecurity: boolean
   readonly bfdProfile: BfdProfileSpec | undefined
 }
-
-/**
- * Annotation that users set on a BGPPeer: `true`: accepts only packets that no router has forwarded
- * (docs/bgp.md#ttl-security).
- */
-export const TTL_SECURITY = 'bellwether.io/ttl-security'
 
 /** Secret with the password of a peer. */
 export interface PasswordSecret {
@@ -64,11 +60,11 @@ export function parseBgpPeer(
 }
 
 function readTtlSecurity(peer: ParsedObject<PeerSpec>): boolean {
-  const isOn = readSwitch(peer, TTL_SECURITY)
+  const isOn = readAnnotation(peer.annotations, TTL_SECURITY) ?? false
   if (isOn && peer.spec.ebgpMultiHop) {
     const message =
       'packets from a peer with ebgpMultiHop never arrive with TTL 255: remove one of the two'
-    peer.problems.add(`metadata.annotations["${TTL_SECURITY}"]`, message)
+    peer.problems.add(annotationPath(TTL_SECURITY), message)
   }
   return isOn
 }

@@ -1,10 +1,10 @@
 /** Parses and validates an L2Advertisement. */
-import { ALL_NODES } from '../annotations.ts'
+import { ALL_NODES, readAnnotation } from '../annotations.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import { l2AdvertisementSpec } from '../crd/l2-advertisement.ts'
 import { checkSelector, checkSelectors } from '../label-selector.ts'
 import type { L2Advertisement, Pool } from '../model.ts'
-import { parseObject, readSwitch } from './object.ts'
+import { parseObject } from './object.ts'
 import { selectAdvertisedPools } from './pool.ts'
 
 export function parseL2Advertisement(
@@ -33,6 +33,6 @@ export function parseL2Advertisement(
     interfaces,
     serviceSelectors,
     preferredNodeSelectors,
-    ...(readSwitch(parsed, ALL_NODES) && { allNodes: true }),
+    ...(readAnnotation(parsed.annotations, ALL_NODES) && { allNodes: true }),
   }
 }

@@ -1,6 +1,6 @@
 /** Parses one configuration object of any kind with the schema of its spec. */
 import * as z from 'zod'
-import { parseSwitch } from '../../go-boolean.ts'
+import { annotationPath, findWrongValues, isStrictKind } from '../annotation-problems.ts'
 import { ObjectProblems } from '../config-problem.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import { metadata } from '../crd/schema.ts'
@@ -32,6 +32,10 @@ export function parseObject<Spec>(
     problems.addSchemaIssues(parsed.error)
     return undefined
   }
+  const wrongValues = isStrictKind(kind)
+    ? findWrongValues(kind, parsed.data.metadata.annotations)
+    : []
+  for (const { key, message } of wrongValues) problems.add(annotationPath(key), message)
   return { ...parsed.data.metadata, spec: parsed.data.spec, problems }
 }
 
@@ -49,19 +53,6 @@ function validate<Spec>(kind: string, spec: z.ZodType<Spec>, object: unknown) {
   const parsed = parse()
   results.set(object, { kind, parsed })
   return parsed
-}
-
-/** Returns the value of an annotation that switches something on. */
-export function readSwitch(
-  { annotations, problems }: Pick<ParsedObject<unknown>, 'annotations' | 'problems'>,
-  key: string,
-): boolean {
-  const text = (annotations[key] ?? '').trim()
-  const value = parseSwitch(text)
-  if (value === undefined) {
-    problems.add(`metadata.annotations["${key}"]`, `expected "true" or "false", got "${text}"`)
-  }
-  return value ?? false
 }
 
 /** Removes white space around all texts of the spec: copied values and YAML blocks often end in a line feed. */

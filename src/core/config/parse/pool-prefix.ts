@@ -6,14 +6,9 @@ import * as z from 'zod'
 import { SUBNET_SIZE, formatRange } from '../../net/ip-range.ts'
 import type { WrittenRange } from '../../net/ip-range.ts'
 import { parsePrefix } from '../../wire/bgp/prefix.ts'
+import { PREFIX_FROM, readAnnotation } from '../annotations.ts'
 import type { Labels } from '../label-selector.ts'
 import type { Pool } from '../model.ts'
-
-/**
- * Annotation that users set on an IPAddressPool: interface of the nodes whose global IPv6 prefix comes before its addresses
- * that begin with `::`.
- */
-export const PREFIX_FROM = 'bellwether.io/prefix-from'
 
 const withPrefix = z.object({ status: z.object({ prefix: z.string() }) })
 
@@ -23,23 +18,12 @@ export function parsePoolPrefix(
   annotations: Labels,
   ranges: readonly WrittenRange[],
 ): Pool['prefix'] {
-  const name = annotations[PREFIX_FROM]?.trim() ?? ''
-  if (!isInterfaceName(name) || !ranges.some(isWithoutPrefix)) return undefined
+  const name = readAnnotation(annotations, PREFIX_FROM)
+  if (name === undefined || !ranges.some(isWithoutPrefix)) return undefined
   const stored = parsePrefix(withPrefix.safeParse(object).data?.status.prefix ?? '')
   const isValid = stored?.prefix.family === 6 && stored.length === 64
   return { interface: name, network: isValid ? stored : undefined }
 }
-
-/** Returns why the annotation has no effect on the pool; undefined: it has, or is absent. */
-export function findPrefixProblem(text: string, prefix: Pool['prefix']): string | undefined {
-  if (text === '' || prefix) return undefined
-  return isInterfaceName(text)
-    ? 'no address of the pool begins with "::", so none gets the prefix'
-    : `expected the name of an interface, such as "eth0", got "${text}"`
-}
-
-/** As the kernel accepts it. */
-const isInterfaceName = (text: string): boolean => /^[^\s/]{1,15}$/.test(text)
 
 /** Returns whether the range has only the last 64 bits of its addresses. */
 const isWithoutPrefix = ({ family, last }: WrittenRange): boolean =>

@@ -1,6 +1,7 @@
 /** Parses and validates IPAddressPools, and selects the pools of an advertisement. */
 import * as z from 'zod'
 import { parseRange } from '../../net/ip-range.ts'
+import { readAnnotation } from '../annotations.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import { ipAddressPoolSpec } from '../crd/ip-address-pool.ts'
 import { metadata } from '../crd/schema.ts'
@@ -9,7 +10,6 @@ import { checkSelectors, selectorMatches } from '../label-selector.ts'
 import type { LabelSelector } from '../label-selector.ts'
 import type { Pool } from '../model.ts'
 import { parseObject } from './object.ts'
-import { parseAnnounceClasses } from './pool-annotations.ts'
 import { addPrefix, parsePoolPrefix } from './pool-prefix.ts'
 
 /** Returns the pool without invalid ranges; undefined if it has no name. */
@@ -36,7 +36,7 @@ export function parsePool(object: unknown, all: ConfigProblem[]): Pool | undefin
     checkSelectors(`${path}.serviceSelectors`, allocation.serviceSelectors ?? [], problems)
   }
   const eip = parseEipLabels(labels)
-  const announceClasses = parseAnnounceClasses(annotations)
+  const announceClasses = readAnnotation(annotations, 'bellwether.io/announce-classes') ?? []
   const prefix = parsePoolPrefix(object, annotations, ranges)
   return {
     name,

@@ -1,21 +1,9 @@
-/** Annotations and labels of OpenELB (pkg/constant/constants.go), and the labels of the objects written for it. */
+/** Labels of OpenELB (pkg/constant/constants.go), and the labels of the objects written for it. */
 import { EIP_LABEL } from '../config/eip-labels.ts'
 import { toLabelValue } from '../config/fit-name.ts'
 import type { Labels } from '../config/label-selector.ts'
 import type { OpenElbKind } from './translation.ts'
 
-/** Annotation that users set on a Service: `openelb` requests an address. Old releases use `porter`. */
-export const LOAD_BALANCER = 'lb.kubesphere.io/v1alpha1'
-/** Annotation that users set on a Service: name of the Eip. */
-export const EIP_NAME = 'eip.openelb.kubesphere.io/v1alpha2'
-/** Annotation that users set on a Service: requested address. */
-export const EIP_ADDRESS = 'eip.openelb.kubesphere.io/v1alpha1'
-/** Annotation that users set on a Service: `bgp`, `layer2` or `vip`. */
-export const PROTOCOL = 'protocol.openelb.kubesphere.io/v1alpha1'
-/** Annotation that users set on a Service: no effect. In OpenELB, pods forward the traffic of node addresses. */
-export const NODE_PROXY = 'node-proxy.openelb.kubesphere.io/type'
-/** Annotation that users set on an Eip: `true` makes the Eip the default of all Services. */
-export const IS_DEFAULT_EIP = 'eip.openelb.kubesphere.io/is-default-eip'
 /** Label that users set on a Node: key into `asPerRack` of the BgpConf. */
 export const RACK = 'openelb.kubesphere.io/rack'
 /** Label that users set on an Eip: with any value, the network plugin serves it. Also on BgpConfs and BgpPeers. */
