@@ -1,5 +1,4 @@
-/** Handles the messages of the worker threads on the main thread, and sends them queries. */
-import type { ForwardingResults } from '../core/diagnosis/forwarding-monitor.ts'
+/** Turns the messages of the worker threads into changes (start/changes.ts), and sends them queries. */
 import { SpeakerMetrics } from './diagnostics/metrics.ts'
 import type {
   CurrentOwner,
@@ -11,10 +10,9 @@ import type {
 } from './messages/messages.ts'
 import { ThreadQuery } from './messages/thread-query.ts'
 import type { SpeakerDeps } from './deps.ts'
-import type { MainThread } from './start-main-thread.ts'
+import type { MainContext } from './start/context.ts'
 
-/** In the ConfigurationState. */
-const MAX_REFUSED_PORTS = 100
+type Context = Pick<MainContext, 'changes' | 'owners'>
 
 export class MessageHandler {
   readonly metrics = new SpeakerMetrics()
@@ -28,11 +26,11 @@ export class MessageHandler {
   /** True after the first round of gossip joins. */
   joined = false
   readonly #deps: SpeakerDeps
-  readonly #mainThread: MainThread
+  readonly #context: Context
 
-  constructor(deps: SpeakerDeps, mainThread: MainThread) {
+  constructor(deps: SpeakerDeps, context: Context) {
     this.#deps = deps
-    this.#mainThread = mainThread
+    this.#context = context
     const { clock, threads } = deps
     this.gossipView = new ThreadQuery(clock, () => threads.toGossip({ kind: 'view' }))
     this.packetCounters = new ThreadQuery(clock, () => threads.toPacket({ kind: 'counters' }))
@@ -43,45 +41,27 @@ export class MessageHandler {
 
   #onGossip(message: Exclude<GossipToMain, { kind: 'candidatesApplied' }>): void {
     const { log } = this.#deps
-    const { diagnosis, serviceReporter, unannounced, filterClient, setDeadNodes } = this.#mainThread
-    const { owners, setPeers, statusWriter, forwardingClient, allNodesAddresses, bgp } =
-      this.#mainThread
+    const { changes, owners } = this.#context
     switch (message.kind) {
       case 'joined':
         this.joined = true
-        return allNodesAddresses.setJoined()
+        return void changes.emit('joined')
       case 'members':
-        setPeers({ members: message.members.map(({ name }) => name) })
-        forwardingClient?.setMembers(message.members)
-        allNodesAddresses.setMembers(message.members)
-        bgp.announcer.setProblems(
-          new Map(
-            message.members.flatMap(({ name, problem }) => (problem ? [[name, problem]] : [])),
-          ),
-        )
-        diagnosis.setMembers(new Set(message.members.map(({ address }) => hostOf(address))))
-        return log.debug('members', { members: message.members.map(toLogged) })
+        log.debug('members', { members: message.members.map(toLogged) })
+        return void changes.emit('members', message.members)
       case 'speakerMacs':
-        return forwardingClient?.setMacs(message.macs)
+        return void changes.emit('speakerMacs', message.macs)
       case 'owners': {
-        forwardingClient?.setOwners(message.changes)
         const services = owners.apply(message.changes)
-        setPeers({ ownedServices: owners.announcedServices })
-        for (const reader of [statusWriter, unannounced, serviceReporter]) {
-          reader.ownersChanged(services)
-        }
-        return
+        return void changes.emit('owners', message.changes, services)
       }
       case 'takeovers':
         return this.metrics.recordTakeovers(message.takeovers)
       case 'faults':
-        return diagnosis.setGossipFaults(message.faults)
+        return void changes.emit('gossipFaults', message.faults)
       case 'deadNodes':
         log.info('dead-nodes-changed', message.dead)
-        filterClient?.setDeadNodes(message.dead)
-        forwardingClient?.setDeadNodes(message.dead)
-        this.#mainThread.addressMonitor.setDeadNodes(message.dead)
-        return setDeadNodes?.(message.dead)
+        return void changes.emit('deadNodes', message.dead)
       case 'view':
         return this.gossipView.resolve(message.view)
       case 'currentOwners':
@@ -95,41 +75,30 @@ export class MessageHandler {
 
   #onPacket(message: PacketToMain): void {
     const { log, setMulticastGroups } = this.#deps
-    const { serviceReporter, forwardingClient, usedAddresses } = this.#mainThread
+    const { changes } = this.#context
     switch (message.kind) {
       case 'ready':
         return
       case 'interfaces':
         log.info('interfaces-changed', { names: message.names })
-        forwardingClient?.setInterfaces(message.names)
-        return serviceReporter.setInterfaces(message.names)
+        return void changes.emit('interfaces', message.names)
       case 'groups':
         return setMulticastGroups(message.groups)
       case 'conflictChanges':
-        return serviceReporter.reportConflicts(message)
+        return void changes.emit('conflictChanges', message)
       case 'conflicts':
-        usedAddresses.setConflicts(message.conflicts)
-        return serviceReporter.setConflicts(message.conflicts)
+        return void changes.emit('conflicts', message.conflicts)
       case 'counters':
         return this.packetCounters.resolve(message.counters)
       case 'forwarding':
-        return this.#onForwarding(message.results)
+        return void changes.emit('forwardingResults', message.results)
       case 'stopped':
         return this.stopped.resolve()
       case 'log':
         return log[message.level](message.event, message.fields)
     }
   }
-
-  #onForwarding(results: ForwardingResults): void {
-    const { addressMonitor, configurationState } = this.#mainThread
-    addressMonitor.setResults(results)
-    const refused = Object.entries(addressMonitor.refusedPorts).slice(0, MAX_REFUSED_PORTS)
-    configurationState.extend({ refusedPorts: refused.map(([ip, port]) => ({ ip, port })) })
-  }
 }
-
-const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(':'))
 
 /** The field has the name that released speakers log. */
 const toLogged = ({ allNodesReady, ...member }: MemberSummary) => ({

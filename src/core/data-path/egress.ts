@@ -4,8 +4,7 @@
  *
  * Network plugins masquerade the same connections. The kernel translates a source once, so these rules come first.
  */
-import { EGRESS, readAnnotation } from '../config/annotations.ts'
-import type { Endpoint, Node, Service } from '../config/model.ts'
+import type { Endpoint, Node } from '../config/model.ts'
 import { formatIp } from '../net/ip.ts'
 import { isOf } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
@@ -14,9 +13,6 @@ export interface EgressSource {
   readonly pod: string
   readonly address: string
 }
-
-export const hasEgress = ({ annotations }: Service): boolean =>
-  readAnnotation(annotations, EGRESS) === true
 
 /** Returns the ready pods of this node, each with the first of these addresses in its family. */
 export const findSources = (

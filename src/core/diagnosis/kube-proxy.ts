@@ -58,3 +58,7 @@ export class KubeProxy {
 /** `chains`: output of `nft list chains`. Only kube-proxy creates this table and this chain, not the kubelet. */
 export const hasProxyRules = (chains: string): boolean =>
   /^table ip6? kube-proxy |^\s*chain KUBE-SERVICES /m.test(chains)
+
+/** Returns false if another program forwards to Services, or if that is not known yet. */
+export const usesKubeProxy = (state: ProxyState | undefined): boolean =>
+  state !== undefined && state !== REPLACED

@@ -4,8 +4,8 @@ import { test } from 'node:test'
 import { service } from '../../../test/fakes/services.ts'
 import { parseNode } from '../config/kubernetes-objects.ts'
 import { parseConfig } from '../config/parse/config.ts'
-import { findAllNodesIps } from '../data-path/all-nodes-candidates.ts'
 import { findCandidates } from './eligibility.ts'
+import { addressesOf } from './service-addresses.ts'
 
 const IPS = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
 
@@ -38,6 +38,6 @@ test('election/several-pools: each address of a Service has candidates after its
 })
 
 test('election/several-pools: all-nodes of an advertisement counts only for its pools', () => {
-  const found = IPS.map((ip) => findAllNodesIps(service('mail', { ingress: [ip] }), config).size)
-  assert.deepEqual(found, [1, 0, 0])
+  const found = addressesOf(service('mail', { ingress: IPS }), config).map((it) => it.allNodes)
+  assert.deepEqual(found, [true, false, false])
 })

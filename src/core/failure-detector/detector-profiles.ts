@@ -43,3 +43,16 @@ export const DETECTOR_PROFILES: Readonly<Record<DetectionMode, DetectorProfile |
   fast: FAST,
   memberlist: undefined,
 }
+
+export interface DetectionOptions {
+  /** Of memberlist; 'off': there is no gossip. */
+  readonly profile: object | 'off'
+  readonly detection: DetectionMode
+}
+
+/** Only the monitors can tell a dead node from a stopped speaker. */
+export const findsDeadNodes = ({ profile, detection }: DetectionOptions): boolean =>
+  profile !== 'off' && DETECTOR_PROFILES[detection] !== undefined
+
+/** The same for users. */
+export const DEAD_NODES_NEED = 'memberlist, and --failure-detection=steady or fast'

@@ -72,8 +72,8 @@ async function setUp(startDelayMs = 0) {
     loadBalancerClass: undefined,
     now: () => clock.now(),
     onChange: (services) => announcer.setChanged(services),
-    isAnnounced: (service) => announcer.isAnnounced(service),
   })
+  table.addProtocol({ isAnnounced: (service) => announcer.isAnnounced(service) })
   const deps = { cluster, clock, log: new MemoryLog(), signal: stop.signal }
   const announcer = new BgpAnnouncer(
     deps,

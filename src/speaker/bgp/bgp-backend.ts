@@ -5,7 +5,7 @@ import type { PeerRoutes } from '../messages/bgp-messages.ts'
 
 /**
  * A rolling update waits this long for the sessions and routes of a new speaker, then ends those of the next one. After a
- * boot, the first routes come after 10 s (start-bgp.ts).
+ * boot, the first routes come after 10 s (speaker/start/start-bgp.ts).
  */
 export const START_TIMEOUT_MS = 12_000
 

@@ -160,7 +160,7 @@ test('speaker/all-nodes-addresses: a node goes on serving while its speaker rest
 test('speaker/all-nodes-addresses: publishes whether this node can serve, when that changes', async () => {
   const { clock, addresses, state, start, weights } = setUp()
   await start()
-  for (const allNodesReady of [true, true, false]) addresses.setAllNodesReady(allNodesReady)
+  for (const canForward of [true, true, false]) addresses.setOwnState({ canForward })
   await clock.advance(1)
   assert.deepEqual(state.published, [true, false])
   assert.deepEqual(weights(), { w2: 1, w3: 1 })

@@ -8,6 +8,8 @@ import { MAX_ALL_NODES_ADDRESSES } from '../../core/data-path/all-nodes-planner.
 import { findAllNodesCandidates } from '../../core/data-path/all-nodes-candidates.ts'
 import type { AllNodesCandidate } from '../../core/data-path/all-nodes-candidates.ts'
 import type { EligibilityInput } from '../../core/election/eligibility.ts'
+import { isAllNodesReady } from '../../core/data-path/requirements.ts'
+import type { ForwardingState } from '../../core/data-path/requirements.ts'
 import { LIFETIME_S } from '../../core/data-path/tables.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
@@ -25,9 +27,9 @@ export interface AllNodesAddressesDeps {
   readonly clock: Clock
   /** Name of this node. */
   readonly self: string
-  /** Whether it can take part, until `setAllNodesReady`. */
+  /** Whether it can take part, until `setOwnState` knows better. */
   readonly allNodesReady: boolean
-  /** Returns a Service with all that its candidates depend on; undefined: the feature is off for it. */
+  /** Returns a Service with all that its candidates depend on; undefined: this cluster does not announce it. */
   readonly find: (service: string) => EligibilityInput | undefined
   /** Returns whether the node has an address on the segment of this address. */
   readonly isNeighbor: (ip: string, node: string) => boolean
@@ -54,6 +56,7 @@ export class AllNodesAddresses {
   readonly #counts = new EndpointCounts()
   readonly #participants = new Map<string, Participant>()
   readonly #publishAllNodesReady: (allNodesReady: boolean) => void
+  #ownState: ForwardingState = {}
   #isSynced = false
   #isJoined = false
   /** Nodes that were reported, by Service. */
@@ -87,8 +90,11 @@ export class AllNodesAddresses {
     this.#timer.setDelay(0)
   }
 
-  /** Takes whether this node can take part. */
-  setAllNodesReady(allNodesReady: boolean): void {
+  /** Takes what decides whether this node can take part. */
+  setOwnState(changes: ForwardingState): void {
+    this.#ownState = { ...this.#ownState, ...changes }
+    const allNodesReady = isAllNodesReady(this.#ownState)
+    if (allNodesReady === undefined) return
     const { self } = this.#deps
     this.#publishAllNodesReady(allNodesReady)
     if (allNodesReady === this.#participants.get(self)?.allNodesReady) return

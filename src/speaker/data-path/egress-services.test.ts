@@ -1,38 +1,39 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { config } from '../../../test/fakes/candidate-table.ts'
 import { FakeClock } from '../../../test/fakes/clock.ts'
+import { service } from '../../../test/fakes/services.ts'
 import { parseEndpointSlice } from '../../core/config/endpoint-slice.ts'
-import { parseService } from '../../core/config/kubernetes-objects.ts'
+import { addressesOf } from '../../core/election/service-addresses.ts'
 import { EgressServices } from './egress-services.ts'
 
 const KEY = 'default/mail'
 
-function start() {
-  const state = { value: 'true', pods: ['w1'], owned: ['10.0.0.1'], inactive: '' }
+function start(hasForwarding = true) {
+  const state = { value: 'true', pods: ['w1'], owned: ['10.0.0.1'] }
   const events: string[] = []
   let changes = 0
   const clock = new FakeClock()
+  const findService = () =>
+    service('mail', { ingress: ['10.0.0.1'], annotations: { 'bellwether.io/egress': state.value } })
   const services = new EgressServices({
     clock,
     self: 'w1',
     table: {
+      addressesOf: () => addressesOf(findService(), config('10.0.0.0/24')),
       find() {
-        const annotations = { 'bellwether.io/egress': state.value }
-        const service = parseService({
-          metadata: { name: 'mail', namespace: 'default', annotations },
-        })
         const slice = {
           metadata: { namespace: 'default', labels: { 'kubernetes.io/service-name': 'mail' } },
           addressType: 'IPv4',
           endpoints: state.pods.map((nodeName, i) => ({ nodeName, addresses: [`10.244.0.${i}`] })),
         }
         const endpoints = parseEndpointSlice(slice, 'w1')?.endpoints ?? []
-        return service && { service, endpoints }
+        return { service: findService(), endpoints }
       },
     },
     owners: { ofService: () => state.owned.map(() => ({ owner: 'w1' })) },
     findAnnounced: () => state.owned.map((ip) => ({ service: KEY, ip })),
-    explainInactive: () => state.inactive || undefined,
+    hasForwarding,
     onChange: () => changes++,
     onInactive: (service, reason) => events.push(`${service}: ${reason}`),
   })
@@ -70,7 +71,9 @@ test('speaker/egress-services: another node announces the address, or the annota
 })
 
 test('speaker/egress-services: an event has the reason why it does not work', async () => {
-  const { change, events } = start()
-  assert.deepEqual(await change({ inactive: 'connection forwarding is off' }), [])
-  assert.deepEqual(events, [`${KEY}: connection forwarding is off`])
+  const { change, events } = start(false)
+  assert.deepEqual(await change({}), [])
+  assert.deepEqual(events, [
+    `${KEY}: connection forwarding is off. Install manifests/bellwether-full.yaml, or set connectionForwarding in the chart`,
+  ])
 })

@@ -2,10 +2,10 @@
  * Follows the Services whose pods use its address as source (core/data-path/egress.ts), and reports on the node that announces
  * it which pods cannot.
  */
-import { findSources, hasEgress } from '../../core/data-path/egress.ts'
+import { findSources } from '../../core/data-path/egress.ts'
 import type { EgressSource } from '../../core/data-path/egress.ts'
+import { explainNoEgress } from '../../core/data-path/requirements.ts'
 import { formatList } from '../../core/format-list.ts'
-import type { Service } from '../../core/config/model.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { CandidateTable } from '../kubernetes/candidate-table.ts'
 import { delayReports } from '../kubernetes/delayed-reports.ts'
@@ -20,11 +20,11 @@ export interface EgressServicesDeps {
   readonly owners: {
     ofService(service: string): readonly { readonly owner?: string | undefined }[]
   }
-  readonly table: Pick<CandidateTable, 'find'>
+  readonly table: Pick<CandidateTable, 'find' | 'addressesOf'>
   /** Returns the addresses that this node announces in layer 2. */
   readonly findAnnounced: () => readonly { readonly service: string; readonly ip: string }[]
-  /** Returns why no pod of the Service can use its address, and what to do; undefined: they can. */
-  readonly explainInactive: (service: Service) => string | undefined
+  /** Connection forwarding is on. */
+  readonly hasForwarding: boolean
   readonly onChange: () => void
   readonly onInactive: (service: string, reason: string) => void
 }
@@ -46,9 +46,8 @@ export class EgressServices {
   setChanged(services: Iterable<string>): void {
     let isAffected = false
     for (const key of services) {
-      const found = this.#deps.table.find(key)
       const wasOn = this.#services.delete(key)
-      if (found && hasEgress(found.service)) this.#services.add(key)
+      if (this.#deps.table.addressesOf(key).some(({ egress }) => egress)) this.#services.add(key)
       else if (!wasOn) continue
       this.#reports(key, this.#explain(key))
       isAffected = true
@@ -57,11 +56,11 @@ export class EgressServices {
   }
 
   get sources(): EgressSource[] {
-    const { table, findAnnounced, explainInactive } = this.#deps
+    const { table, findAnnounced, hasForwarding } = this.#deps
     const announced = findAnnounced().filter(({ service }) => this.#services.has(service))
     return [...Map.groupBy(announced, ({ service }) => service)].flatMap(([key, addresses]) => {
       const found = table.find(key)
-      if (!found || explainInactive(found.service) !== undefined) return []
+      if (!found || explainNoEgress(table.addressesOf(key), hasForwarding) !== undefined) return []
       const ips = addresses.map(({ ip }) => ip)
       return findSources(found.endpoints, ips)
     })
@@ -69,12 +68,12 @@ export class EgressServices {
 
   /** Returns undefined if all pods use the address, or another node announces it. */
   #explain(key: string): string | undefined {
-    const { self, table, owners, explainInactive } = this.#deps
+    const { self, table, owners, hasForwarding } = this.#deps
     const found = this.#services.has(key) ? table.find(key) : undefined
     // A Service can have several addresses, on different nodes.
     const nodes = new Set(owners.ofService(key).flatMap(({ owner }) => owner ?? []))
     if (!found || !nodes.has(self)) return undefined
-    const reason = explainInactive(found.service)
+    const reason = explainNoEgress(table.addressesOf(key), hasForwarding)
     if (reason !== undefined) return reason
     const others = found.endpoints.flatMap(({ nodeName, ready }) =>
       ready && nodeName !== undefined && !nodes.has(nodeName) ? nodeName : [],

@@ -33,7 +33,7 @@ function setUp(stored: readonly string[] = []) {
     testMs: 0,
     error: '',
     prepared: 0,
-    allNodesReady: false,
+    canForward: false,
     hasLink: true,
     filtered: [] as string[],
   }
@@ -62,7 +62,7 @@ function setUp(stored: readonly string[] = []) {
       return subnet.ok && name === 'eth0' && state.hasLink ? [subnet.value] : []
     },
     onPrepared: () => state.prepared++,
-    onAllNodesReady: (allNodesReady) => (state.allNodesReady = allNodesReady),
+    onCanForward: (canForward) => (state.canForward = canForward),
     onProblem: (detail) => problems.push(detail),
   })
   client.setAllNodes([])

@@ -17,10 +17,11 @@ import { TestedNodes } from '../../core/data-path/tested-nodes.ts'
 import type { Node } from '../../core/config/model.ts'
 import { parseIps } from '../../core/net/ip.ts'
 import type { IpRange } from '../../core/net/ip-range.ts'
-import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { AddressOwners, DeadNodes, MemberSummary } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
+import { ForwardingProblems } from './forwarding-problems.ts'
+import type { ForwardingProblemsDeps } from './forwarding-problems.ts'
 
 /** Several times before the routes expire. Also ends the forwarding of UDP. */
 const REFRESH_MS = 60_000
@@ -29,23 +30,16 @@ const FIRST_RETRY_MS = 1000
 /** While the container does not answer: it may start later than the speaker. A script that fails costs more. */
 const MAX_UNANSWERED_RETRY_MS = 2000
 
-export interface ForwardingClientDeps extends Pick<
-  ConnectionFilter,
-  'setTable' | 'fetchRoutes' | 'testNodes' | 'countConnections'
-> {
-  readonly clock: Clock
-  /** Name of this node. */
-  readonly self: string
+export interface ForwardingClientDeps
+  extends
+    ForwardingProblemsDeps,
+    Pick<ConnectionFilter, 'setTable' | 'fetchRoutes' | 'testNodes' | 'countConnections'> {
   /** Node objects by name. */
   readonly nodes: ReadonlyMap<string, Pick<Node, 'addresses'>>
   /** Returns the subnets of an interface; none without a link. */
   readonly subnetsOf: (name: string) => readonly IpRange[]
   /** The kernel has the routes: called after each change. */
   readonly onPrepared: () => void
-  /** Takes whether this node can serve addresses together with others. */
-  readonly onAllNodesReady: (allNodesReady: boolean) => void
-  /** Takes the reason why connections break when an address moves; undefined: they do not. */
-  readonly onProblem: (detail: string | undefined) => void
 }
 
 /** An address that all nodes serve, without its owners. */
@@ -62,6 +56,7 @@ export class ForwardingClient {
   #state: { readonly history: OwnerHistory; readonly planner: AllNodesPlanner } | undefined
   readonly #owners = new Map<string, string | undefined>()
   readonly #tested = new TestedNodes()
+  readonly #problems: ForwardingProblems
   #isTesting = false
   /** Undefined: not known yet. */
   #allNodes: readonly WeightedAddress[] | undefined
@@ -79,6 +74,7 @@ export class ForwardingClient {
 
   constructor(deps: ForwardingClientDeps) {
     this.#deps = deps
+    this.#problems = new ForwardingProblems(deps, this.#tested)
     this.#neighbors = new NeighborNodes(deps.nodes)
     // One request at a time, without a pause.
     this.#updates = new Throttle(deps.clock, 0, () => this.#update())
@@ -188,11 +184,12 @@ export class ForwardingClient {
       const shares = allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)] as const)
       this.#written = { shares: new Map(shares), at: now }
       onPrepared()
-      this.#reportProblem(hops, new Set(nodes.flatMap(({ addresses }) => addresses)))
+      const speakers = new Set(nodes.flatMap(({ addresses }) => addresses))
+      this.#problems.reportNetwork(hops, speakers, this.#owners)
       void this.#testNodes([...hops.nodes.keys()], nextStep)
       this.#retryMs = FIRST_RETRY_MS
     } catch (error) {
-      this.#reportFailure(error)
+      this.#retryLater(error)
     }
   }
 
@@ -222,11 +219,8 @@ export class ForwardingClient {
     })
   }
 
-  #reportFailure(error: unknown): void {
-    this.#deps.onAllNodesReady(false)
-    this.#deps.onProblem(
-      `its container does not work: ${error instanceof Error ? error.message : String(error)}`,
-    )
+  #retryLater(error: unknown): void {
+    this.#problems.reportFailure(error)
     this.#timer.setDelay(this.#retryMs)
     const maxMs = error instanceof RequestFailed ? REFRESH_MS : MAX_UNANSWERED_RETRY_MS
     this.#retryMs = Math.min(2 * this.#retryMs, maxMs)
@@ -246,36 +240,10 @@ export class ForwardingClient {
       // Also tests nodes that have come up meanwhile.
       this.#updates.trigger()
     } catch (error) {
-      this.#reportFailure(error)
+      this.#retryLater(error)
     } finally {
       this.#isTesting = false
     }
-  }
-
-  /** `speakers`: addresses of nodes with a speaker. The others return no test packets. */
-  #reportProblem(hops: NextHops, speakers: ReadonlySet<string>): void {
-    const { nodes } = hops
-    const now = this.#deps.clock.now()
-    const allNodesReady = this.#tested.reachesAny([...nodes.keys()], now)
-    if (allNodesReady !== undefined) this.#deps.onAllNodesReady(allNodesReady)
-    const lost = [...nodes].flatMap(([address, node]) =>
-      speakers.has(address) && this.#tested.isLost(address, now) ? node : [],
-    )
-    const names = [...new Set(lost)].sort().join(', ')
-    const others = this.#findDistantOwners(hops).sort().join(', ')
-    const detail = names
-      ? `the network between this node and ${names} drops packets that have the source address of a client. Permit all source addresses on the ports of the nodes (OpenStack: port security), or switch connection forwarding off`
-      : others && `no address of ${others} is on the segment of this node`
-    this.#deps.onProblem(detail || undefined)
-  }
-
-  /** Returns the nodes whose connections would break if their addresses moved to this one. */
-  #findDistantOwners(hops: NextHops): string[] {
-    const { self, nodes } = this.#deps
-    const distant = [...this.#owners].flatMap(([ip, owner = self]) =>
-      owner !== self && nodes.has(owner) && !hops.isNeighbor(ip, owner) ? owner : [],
-    )
-    return [...new Set(distant)]
   }
 
   /** Reads what the previous process has left in the kernel. */

@@ -40,7 +40,7 @@ function setUp(stored: readonly string[] = []) {
       return subnet.ok ? [subnet.value] : []
     },
     onPrepared: () => undefined,
-    onAllNodesReady: () => undefined,
+    onCanForward: () => undefined,
     onProblem: (detail) => (state.problem = detail),
   })
   /** `inVlan`: the members that have an address there. */

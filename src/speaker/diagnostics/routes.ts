@@ -1,7 +1,7 @@
 /** HTTP routes of a speaker: `/metrics`, `/debug/view` and `/debug/connections`. */
 import type { HttpResponse, Routes } from '../../adapters/http/http-server.ts'
 import { BUCKETS } from '../../core/data-path/buckets.ts'
-import { REPLACED } from '../../core/diagnosis/kube-proxy.ts'
+import { usesKubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import type { KubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import type { BgpBackend } from '../bgp/bgp-backend.ts'
 import type { BgpReporter } from '../bgp/bgp-reporter.ts'
@@ -86,7 +86,7 @@ export function speakerRoutes(sources: RouteSources): SpeakerRoutes {
  */
 async function countMovedConnections({ kubeProxy, forwardingClient }: RouteSources) {
   // A program that has replaced kube-proxy keeps them elsewhere. The first checks find out whether there is one.
-  const isCountable = ![undefined, REPLACED].includes(kubeProxy.state)
+  const isCountable = usesKubeProxy(kubeProxy.state)
   return isCountable ? forwardingClient?.countMovedConnections() : undefined
 }
 

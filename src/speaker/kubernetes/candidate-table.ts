@@ -9,15 +9,15 @@ import type { EndpointSlice } from '../../core/config/endpoint-slice.ts'
 import type { Config, Node, Service } from '../../core/config/model.ts'
 import type { CandidateChanges, ServiceAddresses } from '../../core/election/candidate-index.ts'
 import { findCandidates } from '../../core/election/eligibility.ts'
-import { poolOf } from '../../core/election/service-pools.ts'
-import type { ServiceCandidates } from '../../core/election/eligibility.ts'
+import type { EligibilityInput, ServiceCandidates } from '../../core/election/eligibility.ts'
 import { electionOrder } from '../../core/election/order.ts'
 import { MAX_RANKED, RankedGroup } from '../../core/election/ranked-nodes.ts'
 import type { CandidatesByName, NodeGroup, RankedNodes } from '../../core/election/ranked-nodes.ts'
 import { NewAddresses } from '../../core/election/new-addresses.ts'
 import { NewEndpoints } from '../../core/election/new-endpoints.ts'
+import { addressesOf, isInPool } from '../../core/election/service-addresses.ts'
+import type { ServiceAddress } from '../../core/election/service-addresses.ts'
 import { formatIp } from '../../core/net/ip.ts'
-import type { Ip } from '../../core/net/ip.ts'
 import { NodeTable } from './node-table.ts'
 import { ServiceTable } from './service-table.ts'
 import type { ServiceWithEndpoints } from './service-table.ts'
@@ -32,8 +32,11 @@ export interface TableOptions {
   now(): number
   /** Called for each change that matters here, with the keys of the Services concerned. */
   onChange?(services: Iterable<string>): void
-  /** Returns true if this node announces the Service by another protocol. */
-  isAnnounced?(service: string): boolean
+}
+
+/** Announces Services beside layer 2. */
+interface OtherProtocol {
+  isAnnounced(service: string): boolean
 }
 
 /** Changes since the last call of `compute`. Unchanged parts are absent. */
@@ -88,6 +91,7 @@ export class CandidateTable {
   readonly #lastOwners = new Map<string, string>()
   /** Keys of Services to evaluate again. */
   #dirty = new Set<string>()
+  readonly #protocols: OtherProtocol[] = []
   readonly #newEndpoints = new NewEndpoints()
   readonly #newAddresses = new NewAddresses()
 
@@ -114,13 +118,28 @@ export class CandidateTable {
   /** Returns the Service without its new addresses; undefined if this cluster does not announce it. */
   find(key: string): ServiceWithEndpoints | undefined {
     const found = this.#services.find(key, this.#config)
-    if (!found) return undefined
+    if (!found || !this.#isOursOrPermitted(found.service)) return undefined
     const { service, endpoints } = found
-    const config = this.#config && this.#services.configFor(service, this.#config)
-    const isInPool = (ip: Ip) => config !== undefined && poolOf([ip], config) !== undefined
-    if (!this.#services.isOurs(service) && !service.ips.every(isInPool)) return undefined
     const ips = service.ips.filter((ip) => !this.#newAddresses.has(key, formatIp(ip)))
     return ips.length === service.ips.length ? found : { service: { ...service, ips }, endpoints }
+  }
+
+  /** Returns the records of all addresses, also new ones; none if this cluster does not announce the Service. */
+  addressesOf(key: string): readonly ServiceAddress[] {
+    const service = this.#services.all.get(key)
+    if (!service || !this.#config || !this.#isOursOrPermitted(service)) return []
+    return addressesOf(service, this.#services.configFor(service, this.#config))
+  }
+
+  /** Returns the result of `find` with all else that its candidates depend on. */
+  eligibilityInput(key: string): EligibilityInput | undefined {
+    const found = this.find(key)
+    return found && this.#config && this.#toInput(found, this.#config)
+  }
+
+  /** From now on, `setConfig` also protects the Services that this node announces by this protocol. */
+  addProtocol(protocol: OtherProtocol): void {
+    this.#protocols.push(protocol)
   }
 
   setService(key: string, service: Service | undefined): void {
@@ -184,14 +203,15 @@ export class CandidateTable {
     const orphans = [...this.#results]
       .filter(
         ([key, { evaluated }]) =>
-          evaluated.candidates.length > 0 || this.#options.isAnnounced?.(key) === true,
+          evaluated.candidates.length > 0 || this.#protocols.some((it) => it.isAnnounced(key)),
       )
       .flatMap(([key]) => this.#services.all.get(key) ?? [])
       // Another controller does not release its addresses for us.
       .filter((service) => this.#services.isOurs(service))
-      .filter(({ ips, annotations }) =>
-        ips.some((ip) => !poolOf([ip], config) && previous && poolOf([ip], previous, annotations)),
-      )
+      .filter((service) => {
+        const before = previous ? addressesOf(service, previous) : []
+        return before.some(({ ip, pool }) => pool !== undefined && !isInPool(ip, config))
+      })
       .map(({ key }) => key)
     if (orphans.length > 0) return orphans
     this.#config = config
@@ -249,6 +269,25 @@ export class CandidateTable {
     return next === Infinity ? undefined : next
   }
 
+  /** A Service of another controller needs a pool that lists its class for each of its addresses. */
+  #isOursOrPermitted(service: Service): boolean {
+    if (this.#services.isOurs(service)) return true
+    const config = this.#config && this.#services.configFor(service, this.#config)
+    return service.ips.every((ip) => config !== undefined && isInPool(ip, config))
+  }
+
+  #toInput(found: ServiceWithEndpoints, config: Config): EligibilityInput {
+    const { self, ignoreExcludeLabel, releaseCordoned = false } = this.#options
+    return {
+      ...found,
+      config: this.#services.configFor(found.service, config),
+      nodes: this.#nodes.list,
+      self,
+      ignoreExcludeLabel,
+      releaseCordoned,
+    }
+  }
+
   /** Only policy Local needs endpoints on the owner. */
   #findNewNodes(key: string, found: ServiceWithEndpoints | undefined): ReadonlySet<string> {
     const isLocal = found?.service.externalTrafficPolicy === 'Local'
@@ -267,15 +306,10 @@ export class CandidateTable {
       return { evaluated, age: key, ips }
     }
     const evaluated = findCandidates({
-      ...found,
+      ...this.#toInput(found, config),
       newNodes,
       lastOwner: this.#lastOwners.get(key),
       newIps: this.#newAddresses.of(service),
-      config: this.#services.configFor(service, config),
-      nodes: this.#nodes.list,
-      self: this.#options.self,
-      ignoreExcludeLabel: this.#options.ignoreExcludeLabel,
-      releaseCordoned: this.#options.releaseCordoned ?? false,
       rank: (nodes, ip, group) => this.#rank(nodes, ip, group),
     })
     const age = `${service.creationTimestamp ?? ''} ${key}`

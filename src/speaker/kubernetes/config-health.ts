@@ -4,7 +4,7 @@ import type { ConfigProblem } from '../../core/config/config-problem.ts'
 export type ConfigHealthView = Readonly<ConfigHealth['view']>
 
 /** Parts that are checked separately. `pools`: with L2Advertisements. */
-type ConfigPart = 'pools' | 'bgp'
+export type ConfigPart = 'pools' | 'bgp'
 
 export class ConfigHealth {
   readonly view = {

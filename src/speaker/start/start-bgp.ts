@@ -1,18 +1,15 @@
 /** Connects the parts that announce Services by BGP. */
 import { uptime } from 'node:os'
+import type { MainContext } from './context.ts'
 import type { MainThreadDeps } from '../deps.ts'
-import type { CandidateTable } from '../kubernetes/candidate-table.ts'
-import type { StatusWriterOptions } from '../kubernetes/service-status-writer.ts'
 import type { SessionStatus } from '../messages/bgp-messages.ts'
-import { BgpAnnouncer } from './bgp-announcer.ts'
-import type { BgpOutputs } from './bgp-announcer.ts'
-import type { BgpBackend } from './bgp-backend.ts'
-import { BgpReporter } from './bgp-reporter.ts'
-import type { BgpReporterOutputs } from './bgp-reporter.ts'
-import { BgpSessions } from './bgp-sessions.ts'
-import { writeBgpStatuses } from './bgp-status-writer.ts'
-import { formerFrrConfiguration } from './former-frr-configuration.ts'
-import { FrrK8sSessions } from './frr-k8s-sessions.ts'
+import { BgpAnnouncer } from '../bgp/bgp-announcer.ts'
+import type { BgpBackend } from '../bgp/bgp-backend.ts'
+import { BgpReporter } from '../bgp/bgp-reporter.ts'
+import { BgpSessions } from '../bgp/bgp-sessions.ts'
+import { writeBgpStatuses } from '../bgp/bgp-status-writer.ts'
+import { formerFrrConfiguration } from '../bgp/former-frr-configuration.ts'
+import { FrrK8sSessions } from '../bgp/frr-k8s-sessions.ts'
 
 /** After a boot of the node, kube-proxy starts together with the speaker, and has no rules at first. */
 const BOOT_S = 300
@@ -24,22 +21,13 @@ export interface BgpParts {
   readonly reporter: BgpReporter
 }
 
-export interface BgpContext
-  extends
-    Pick<BgpReporterOutputs, 'recordEvent' | 'publishSessions'>,
-    Pick<BgpOutputs, 'configProblems' | 'updated'> {
-  readonly table: CandidateTable
-  readonly statusOptions: StatusWriterOptions
-  /** The routes or addresses of the reporter have changed. */
-  readonly announcedChanged: () => void
-}
-
-export function startBgp(deps: MainThreadDeps, context: BgpContext): BgpParts {
+export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
   const { clock, options } = deps
   const { namespace, node: self, ignoreExcludeLabel, bgpBackend } = options
-  const { table, statusOptions, announcedChanged } = context
+  const { changes, table, recordEvent, configurationState, statusOptions } = context
   const reporter = new BgpReporter(self, clock, {
-    ...context,
+    recordEvent,
+    publishSessions: (bgpSessions) => configurationState.extend({ bgpSessions }),
     startStatusWriter: () => writeBgpStatuses(deps, statusOptions),
   })
   const onSessions = (list: readonly SessionStatus[]) => reporter.setSessions(list)
@@ -61,7 +49,8 @@ export function startBgp(deps: MainThreadDeps, context: BgpContext): BgpParts {
     deps,
     { namespace, self, ignoreExcludeLabel, readsPasswords, startDelayMs, table },
     {
-      ...context,
+      configProblems: (problems) => changes.emit('configProblems', 'bgp', problems),
+      updated: () => changes.emit('bgpEvaluated'),
       peers: (peers) => sessions.setPeers(peers),
       routes(routes) {
         sessions.setRoutes(routes)
@@ -70,9 +59,19 @@ export function startBgp(deps: MainThreadDeps, context: BgpContext): BgpParts {
       },
       announced(services) {
         reporter.setAnnounced(services)
-        announcedChanged()
+        changes.emit('bgpAnnounced')
       },
     },
   )
+  table.addProtocol(announcer)
+
+  changes
+    .on('services', (keys) => announcer.setChanged(keys))
+    .on('speakers', (_pods, readyNodes) => announcer.setSpeakers(readyNodes))
+    .on('members', (members) => {
+      announcer.setProblems(
+        new Map(members.flatMap(({ name, problem }) => (problem ? [[name, problem]] : []))),
+      )
+    })
   return { announcer, sessions, reporter }
 }

@@ -1,0 +1,66 @@
+/** Reports why connections would break when an address moves to this node, and whether it can forward at all. */
+import type { NextHops } from '../../core/data-path/forwarding-routes.ts'
+import type { TestedNodes } from '../../core/data-path/tested-nodes.ts'
+import type { Clock } from '../../ports/clock.ts'
+
+export interface ForwardingProblemsDeps {
+  readonly clock: Clock
+  /** Name of this node. */
+  readonly self: string
+  /** Node objects by name. */
+  readonly nodes: ReadonlyMap<string, unknown>
+  /** Takes whether the connection filter works, and the network carries forwarded packets to some node. */
+  readonly onCanForward: (canForward: boolean) => void
+  /** Takes the reason why connections break when an address moves; undefined: they do not. */
+  readonly onProblem: (detail: string | undefined) => void
+}
+
+/** By address. */
+type Owners = ReadonlyMap<string, string | undefined>
+
+export class ForwardingProblems {
+  readonly #deps: ForwardingProblemsDeps
+  readonly #tested: Pick<TestedNodes, 'reachesAny' | 'isLost'>
+
+  constructor(deps: ForwardingProblemsDeps, tested: TestedNodes) {
+    this.#deps = deps
+    this.#tested = tested
+  }
+
+  /** A request to the connection filter has failed. */
+  reportFailure(error: unknown): void {
+    this.#deps.onCanForward(false)
+    this.#deps.onProblem(
+      `its container does not work: ${error instanceof Error ? error.message : String(error)}`,
+    )
+  }
+
+  /** The kernel has accepted a table. `speakers`: addresses of nodes with a speaker. The others return no test packets. */
+  reportNetwork(hops: NextHops, speakers: ReadonlySet<string>, owners: Owners): void {
+    const { clock, onCanForward, onProblem } = this.#deps
+    const canForward = this.#tested.reachesAny([...hops.nodes.keys()], clock.now())
+    if (canForward !== undefined) onCanForward(canForward)
+    onProblem(this.#explainDrops(hops, speakers) ?? this.#explainDistantOwners(hops, owners))
+  }
+
+  #explainDrops(hops: NextHops, speakers: ReadonlySet<string>): string | undefined {
+    const now = this.#deps.clock.now()
+    const lost = [...hops.nodes].flatMap(([address, node]) =>
+      speakers.has(address) && this.#tested.isLost(address, now) ? node : [],
+    )
+    if (lost.length === 0) return undefined
+    return `the network between this node and ${listNames(lost)} drops packets that have the source address of a client. Permit all source addresses on the ports of the nodes (OpenStack: port security), or switch connection forwarding off`
+  }
+
+  /** Names the nodes whose connections would break if their addresses moved to this one. */
+  #explainDistantOwners(hops: NextHops, owners: Owners): string | undefined {
+    const { self, nodes } = this.#deps
+    const distant = [...owners].flatMap(([ip, owner = self]) =>
+      owner !== self && nodes.has(owner) && !hops.isNeighbor(ip, owner) ? owner : [],
+    )
+    if (distant.length === 0) return undefined
+    return `no address of ${listNames(distant)} is on the segment of this node`
+  }
+}
+
+const listNames = (nodes: readonly string[]): string => [...new Set(nodes)].sort().join(', ')

@@ -1,0 +1,226 @@
+/** The whole main thread of w1, between an API server in memory and the messages of the other threads. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { TestContext } from 'node:test'
+import { FakeClock } from '../../test/fakes/clock.ts'
+import { FakeCluster } from '../../test/fakes/cluster.ts'
+import { MemoryLog } from '../../test/fakes/memory-log.ts'
+import { ip } from '../../test/fakes/services.ts'
+import type { Host } from '../adapters/host.ts'
+import { EventRecorder } from '../adapters/kubernetes/event-recorder.ts'
+import type { ForwardingTable } from '../core/data-path/forwarding-table.ts'
+import type { OwnAddresses } from '../core/data-path/own-addresses.ts'
+import type { ProxyResponse } from '../core/diagnosis/kube-proxy.ts'
+import * as kinds from '../ports/resources.ts'
+import { parseSpeakerOptions } from './config/options.ts'
+import { MessageHandler } from './message-handler.ts'
+import type { CandidateChanges, MainToGossip } from './messages/messages.ts'
+import type { Threads } from './messages/start-threads.ts'
+import { startMainThread } from './start-main-thread.ts'
+
+const NAMESPACE = 'metallb-system'
+const ALL_NODES = 'bellwether.io/all-nodes'
+const EGRESS = { 'bellwether.io/egress': 'true' }
+/** Longer than all delays of reports. */
+const SETTLE_MS = 60_000
+
+/** All nodes serve the address of pool `web`, and only its owner that of pool `mail`. */
+const POOLS = { web: '10.0.0.100', mail: '10.0.0.101' }
+const POD = '10.244.0.5'
+
+class Speaker {
+  readonly cluster = new FakeCluster()
+  readonly clock = new FakeClock()
+  readonly toGossip: MainToGossip[] = []
+  readonly candidates: CandidateChanges[] = []
+  proxy: ProxyResponse = { mode: 'nftables' }
+  /** As the connection filter has them. */
+  table: ForwardingTable | undefined
+  own: OwnAddresses | undefined
+  fromGossip: Parameters<Threads['onGossip']>[0] = () => assert.fail('not started')
+  fromPacket: Parameters<Threads['onPacket']>[0] = () => assert.fail('not started')
+
+  async start(t: TestContext) {
+    const { cluster, clock } = this
+    await this.#createObjects()
+    const log = new MemoryLog()
+    const stop = new AbortController()
+    t.after(() => stop.abort())
+    const deps = {
+      cluster,
+      clientWithTimeout: () => cluster,
+      clock,
+      log,
+      host: this.#host(),
+      threads: this.#threads(),
+      startBgpThread: () => assert.fail('there is no BGPPeer'),
+      options: parseOptions(),
+      recorder: new EventRecorder({ cluster, clock, log, component: 'metallb-speaker' }),
+      setMulticastGroups: () => undefined,
+      restart: () => assert.fail('the node keeps its address'),
+      signal: stop.signal,
+    }
+    const mainThread = startMainThread(deps)
+    new MessageHandler(deps, mainThread)
+    this.fromPacket({ kind: 'interfaces', names: ['eth0'], networks: [], addresses: [], macs: [] })
+    const members = [{ name: 'w1', address: '10.0.0.1:7946', state: 'alive' }] as const
+    this.fromGossip({ kind: 'members', members })
+    this.fromGossip({ kind: 'joined' })
+    await clock.advance(0)
+    return mainThread
+  }
+
+  /** Creates a Service with the address of a pool and a pod on w1, and elects w1. */
+  async serve(pool: keyof typeof POOLS, annotations: Record<string, string> = {}) {
+    const { cluster, clock } = this
+    const metadata = { namespace: 'default', name: pool }
+    await cluster.create(kinds.SERVICES, {
+      metadata: { ...metadata, annotations },
+      spec: { type: 'LoadBalancer', ports: [{ port: 80 }] },
+      status: { loadBalancer: { ingress: [{ ip: POOLS[pool] }] } },
+    })
+    await cluster.create(kinds.ENDPOINT_SLICES, {
+      metadata: { ...metadata, labels: { 'kubernetes.io/service-name': pool } },
+      addressType: 'IPv4',
+      endpoints: [{ nodeName: 'w1', addresses: [POD] }],
+    })
+    await clock.advance(0)
+    await clock.advance(SETTLE_MS)
+    const ip = POOLS[pool]
+    const takeover = { cause: 'first', since: 0 } as const
+    const owner = {
+      service: `default/${pool}`,
+      ip,
+      owner: 'w1',
+      why: '',
+      state: 'owned',
+      takeover,
+    } as const
+    this.fromGossip({ kind: 'owners', changes: [{ ip, owners: [owner] }] })
+    await clock.advance(0)
+    await clock.advance(SETTLE_MS)
+  }
+
+  /** Returns the messages of the events with this reason. */
+  async events(reason: string): Promise<unknown[]> {
+    const events = await this.cluster.list(kinds.EVENTS, {})
+    return events.filter((it) => it['reason'] === reason).map((it) => it['message'])
+  }
+
+  async #createObjects(): Promise<void> {
+    const { cluster } = this
+    const status = { addresses: [{ type: 'InternalIP', address: '10.0.0.1' }] }
+    await cluster.create(kinds.NODES, { metadata: { name: 'w1' }, status })
+    await cluster.create(kinds.PODS, { metadata: { namespace: NAMESPACE, name: 'speaker' } })
+    for (const [name, address] of Object.entries(POOLS)) {
+      const metadata = { namespace: NAMESPACE, name }
+      const spec = { addresses: [`${address}/32`] }
+      await cluster.create(kinds.IP_ADDRESS_POOLS, { metadata, spec })
+      await cluster.create(kinds.L2_ADVERTISEMENTS, {
+        metadata: { ...metadata, annotations: { [ALL_NODES]: String(name === 'web') } },
+        spec: { ipAddressPools: [name] },
+      })
+    }
+  }
+
+  #host(): Host {
+    const subnet = { family: 4, first: ip('10.0.0.0').value, last: ip('10.0.0.255').value } as const
+    return {
+      connectionFilter: () => ({
+        setAddresses: () => Promise.resolve(0),
+        setTable: (table) => Promise.resolve(void (this.table = table)),
+        removeTable: () => Promise.resolve(),
+        fetchRoutes: () => Promise.resolve({ previous: {}, buckets: {} }),
+        testNodes: (addresses) => Promise.resolve(addresses),
+        countConnections: () => Promise.resolve(0),
+        setOwnAddresses: (own) => Promise.resolve(void (this.own = own)),
+      }),
+      fetchProxyMode: () => Promise.resolve(this.proxy),
+      listInterfaceAddresses: () => [{ name: 'eth0', address: ip('10.0.0.1'), subnet }],
+      probeTcpPort: () => Promise.resolve('open'),
+      readFile: () => '',
+    }
+  }
+
+  #threads(): Threads {
+    return {
+      toGossip: (message) => void this.toGossip.push(message),
+      toPacket: () => undefined,
+      applyCandidates: (changes) => Promise.resolve(void this.candidates.push(changes)),
+      onGossip: (receive) => (this.fromGossip = receive),
+      onPacket: (receive) => (this.fromPacket = receive),
+      exited: new Promise<never>(() => undefined),
+      terminate: () => Promise.resolve(),
+    }
+  }
+}
+
+function parseOptions() {
+  const parsed = parseSpeakerOptions([], {
+    METALLB_NAMESPACE: NAMESPACE,
+    METALLB_NODE_NAME: 'w1',
+    METALLB_POD_NAME: 'speaker',
+    METALLB_HOST: '10.0.0.1',
+    METALLB_ML_BIND_ADDR: '10.0.0.1',
+    METALLB_ML_LABELS: 'component=speaker',
+    BELLWETHER_CONNECTION_FILTER: 'fake',
+    BELLWETHER_CONNECTION_FORWARDING: 'true',
+  })
+  return parsed.ok ? parsed.options : assert.fail(parsed.problems.join())
+}
+
+test('speaker/main-thread: a Service gets candidates, and its owner reports it', async (t) => {
+  const speaker = new Speaker()
+  await speaker.start(t)
+  await speaker.serve('mail')
+  const [last] = speaker.candidates.at(-1)?.changed[0]?.candidates ?? []
+  assert.deepEqual([last?.ip, ...(last?.nodes ?? [])], [POOLS.mail, 'w1'])
+  assert.equal((await speaker.events('nodeAssigned')).length, 1)
+  assert.equal((await speaker.cluster.list(kinds.SERVICE_L2_STATUSES, {})).length, 1)
+  assert.deepEqual(speaker.own?.egress, [])
+})
+
+test('speaker/main-thread: egress works beside a pool that all nodes serve', async (t) => {
+  const speaker = new Speaker()
+  await speaker.start(t)
+  await speaker.serve('mail', EGRESS)
+  assert.deepEqual(speaker.own?.egress, [{ pod: POD, address: POOLS.mail }])
+  assert.deepEqual(speaker.table?.allNodes, [])
+  assert.deepEqual(await speaker.events('EgressInactive'), [])
+})
+
+test('speaker/main-thread: an address that all nodes serve has no egress, and an event says so', async (t) => {
+  const speaker = new Speaker()
+  await speaker.start(t)
+  await speaker.serve('web', EGRESS)
+  assert.deepEqual(
+    speaker.table?.allNodes.map(({ ip }) => ip),
+    [POOLS.web],
+  )
+  assert.deepEqual(speaker.own?.egress, [])
+  assert.match(String(await speaker.events('EgressInactive')), /^all nodes serve the address/)
+})
+
+test('speaker/main-thread: a node without kube-proxy stops serving with the others', async (t) => {
+  const speaker = new Speaker()
+  await speaker.start(t)
+  await speaker.serve('web')
+  const published = () =>
+    speaker.toGossip.flatMap((it) => (it.kind === 'allNodesReady' ? it.value : []))
+  assert.deepEqual(published(), [true])
+  speaker.proxy = 'ended'
+  await speaker.clock.advance(SETTLE_MS)
+  assert.deepEqual(published(), [true, false])
+  assert.match(String(await speaker.events('AllNodesInactive')), /^w1 cannot serve with the others/)
+})
+
+test('speaker/main-thread: a new listener finds the owners in their table already', async (t) => {
+  const speaker = new Speaker()
+  const { changes, owners } = await speaker.start(t)
+  const seen: unknown[] = []
+  changes.on('owners', (_changed, services) => {
+    for (const service of services) seen.push([service, owners.ofService(service)[0]?.owner])
+  })
+  await speaker.serve('mail')
+  assert.deepEqual(seen, [['default/mail', 'w1']])
+})

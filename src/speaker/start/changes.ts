@@ -1,0 +1,77 @@
+/**
+ * All that the main thread learns. Each feature subscribes in its `start-*.ts`. Listeners run at once, so the sender
+ * updates a table (context.ts) before it emits the change. No listener may depend on the order of the others.
+ */
+import type { EventEmitter } from 'node:events'
+import type { ConfigProblem } from '../../core/config/config-problem.ts'
+import type { Pod } from '../../core/config/model.ts'
+import type { ForwardingResults } from '../../core/diagnosis/forwarding-monitor.ts'
+import type { ProxyState } from '../../core/diagnosis/kube-proxy.ts'
+import type { ServiceCandidates } from '../../core/election/eligibility.ts'
+import type { ConflictChanges } from '../../core/layer2/address-conflicts.ts'
+import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
+import type { Change } from '../../ports/cluster.ts'
+import type { ConfigPart } from '../kubernetes/config-health.ts'
+import type {
+  AddressConflict,
+  AddressOwners,
+  CandidateChanges,
+  DeadNodes,
+  MemberSummary,
+  SpeakerMacsMessage,
+} from '../messages/messages.ts'
+
+export type Changes = EventEmitter<
+  FromApiServer & FromGossipThread & FromPacketThread & FromFeatures
+>
+
+interface FromApiServer {
+  /** All objects are known. Once, before the first `candidates`. */
+  synced: []
+  /** Objects have changed. Once for each burst of changes. */
+  objects: []
+  /** Keys of Services whose objects, endpoints, nodes or pools have changed. */
+  services: [keys: readonly string[]]
+  /** Of any Service, also one that is no LoadBalancer. */
+  endpointSlice: [change: Change]
+  /** `readyNodes`: names of the nodes whose pod is ready. */
+  speakers: [all: readonly Pod[], readyNodes: ReadonlySet<string>]
+  /** Result of each check. Empty: the current version of this part is in use. */
+  configProblems: [part: ConfigPart, problems: readonly ConfigProblem[]]
+  candidates: [changed: CandidateChanges]
+  /** See TableChanges. */
+  withoutCandidates: [changed: ReadonlyMap<string, ServiceCandidates | undefined>]
+}
+
+interface FromGossipThread {
+  /** All members are known. Once. */
+  joined: []
+  members: [all: readonly MemberSummary[]]
+  speakerMacs: [all: SpeakerMacsMessage['macs']]
+  /** `services`: keys of the Services on these addresses. */
+  owners: [changed: readonly AddressOwners[], services: ReadonlySet<string>]
+  gossipFaults: [all: readonly GossipFault[]]
+  deadNodes: [all: DeadNodes]
+}
+
+interface FromPacketThread {
+  /** Interfaces on which this node can announce. */
+  interfaces: [names: readonly string[]]
+  conflicts: [all: readonly AddressConflict[]]
+  conflictChanges: [changed: Pick<ConflictChanges, 'warnings' | 'resolved'>]
+  forwardingResults: [results: ForwardingResults]
+}
+
+interface FromFeatures {
+  /** This node has begun or ceased to announce an address of the Service in layer 2. */
+  layer2Announced: [service: string]
+  /** This node advertises other routes than before. */
+  bgpAnnounced: []
+  /** The reasons why BGP does not announce a Service may have changed. */
+  bgpEvaluated: []
+  kubeProxy: [state: ProxyState | undefined]
+  /** Whether connection forwarding works on this node. */
+  canForward: [canForward: boolean]
+  /** Other pods than before may use the address of a Service as their source. */
+  egressSources: []
+}

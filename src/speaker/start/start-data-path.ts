@@ -1,0 +1,156 @@
+/** Connects the clients of the connection filter: dead nodes, connection forwarding, all-nodes, own addresses and egress. */
+import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
+import { FailureLog } from '../../adapters/process/failure-log.ts'
+import { findClusterNetworks } from '../../core/data-path/egress.ts'
+import { explainNoAllNodes, explainNoForwarding } from '../../core/data-path/requirements.ts'
+import type { BgpReporter } from '../bgp/bgp-reporter.ts'
+import type { MainContext } from './context.ts'
+import type { SpeakerDeps } from '../deps.ts'
+import type { ServiceReporter } from '../kubernetes/service-reporter.ts'
+import { startFilterClient } from './start-filter-client.ts'
+import { AllNodesAddresses } from '../data-path/all-nodes-addresses.ts'
+import { EgressServices } from '../data-path/egress-services.ts'
+import { ForwardingClient } from '../data-path/forwarding-client.ts'
+import { sendOwnAddresses } from '../data-path/own-address-client.ts'
+
+const RETRY_MS = 1000
+
+/** What this node announces. */
+interface Announced {
+  readonly layer2: Pick<ServiceReporter, 'announcedAddresses'>
+  readonly bgp: Pick<BgpReporter, 'addresses' | 'routes'>
+}
+
+export function startDataPath(deps: SpeakerDeps, context: MainContext, announced: Announced) {
+  const socketPath = deps.options.connectionFilter
+  const filter = socketPath === '' ? undefined : deps.host.connectionFilter(socketPath)
+  const filterClient = filter && startFilterClient(deps, context, filter)
+  const forwardingClient = startForwarding(deps, context, filter)
+  startAllNodes(deps, context, forwardingClient)
+  const egress = startEgress(deps, context, announced, forwardingClient !== undefined)
+  if (filter) startOwnAddresses(deps, context, filter, announced, egress)
+  return { filterClient, forwardingClient }
+}
+
+/** Returns undefined if connection forwarding is off or cannot work. */
+function startForwarding(
+  { clock, host, options, threads }: SpeakerDeps,
+  { changes, table, diagnosis }: MainContext,
+  filter: ConnectionFilter | undefined,
+): ForwardingClient | undefined {
+  if (!options.connectionForwarding) {
+    // The container runs for another task. Rules from before the feature was switched off may still be there.
+    const removeRules = () =>
+      void filter?.removeTable().catch(() => clock.after(RETRY_MS, removeRules))
+    removeRules()
+    return undefined
+  }
+  const onProblem = (detail: string | undefined) =>
+    diagnosis.setProblem('ConnectionForwardingInactive', detail)
+  const problem = explainNoForwarding(options)
+  if (!filter || problem !== undefined) {
+    onProblem(problem)
+    return undefined
+  }
+  const client = new ForwardingClient({
+    ...filter,
+    clock,
+    self: options.node,
+    nodes: table.nodes,
+    subnetsOf: (name) =>
+      host.listInterfaceAddresses().flatMap((it) => (it.name === name ? it.subnet : [])),
+    onPrepared: () => threads.toGossip({ kind: 'prepared' }),
+    onProblem,
+    onCanForward: (canForward) => changes.emit('canForward', canForward),
+  })
+
+  changes
+    .on('members', (members) => client.setMembers(members))
+    .on('speakerMacs', (macs) => client.setMacs(macs))
+    .on('owners', (changed) => client.setOwners(changed))
+    .on('deadNodes', (dead) => client.setDeadNodes(dead))
+    .on('interfaces', (names) => client.setInterfaces(names))
+  return client
+}
+
+function startAllNodes(
+  { clock, threads, options }: SpeakerDeps,
+  { changes, table, owners, recordEvent }: MainContext,
+  forwarding: ForwardingClient | undefined,
+): void {
+  const self = options.node
+  const addresses = new AllNodesAddresses({
+    clock,
+    self,
+    allNodesReady: forwarding !== undefined,
+    find: (service) => table.eligibilityInput(service),
+    isNeighbor: (ip, node) => forwarding?.isNeighbor(ip, node) ?? true,
+    onChange: (all) => forwarding?.setAllNodes(all),
+    publishAllNodesReady: (value) => threads.toGossip({ kind: 'allNodesReady', value }),
+    onInactive(service, nodes) {
+      // One report is enough.
+      if (!owners.ofService(service).some(({ owner }) => owner === self)) return
+      const message = explainNoAllNodes(nodes, forwarding !== undefined)
+      recordEvent(service, 'Warning', 'AllNodesInactive', message)
+    },
+  })
+
+  changes
+    .on('synced', () => addresses.setSynced())
+    .on('joined', () => addresses.setJoined())
+    .on('services', (keys) => addresses.setChanged(keys))
+    .on('members', (members) => addresses.setMembers(members))
+    .on('canForward', (canForward) => addresses.setOwnState({ canForward }))
+    .on('kubeProxy', (kubeProxy) => addresses.setOwnState({ kubeProxy }))
+}
+
+function startEgress(
+  { clock, options }: SpeakerDeps,
+  { changes, table, owners, recordEvent }: MainContext,
+  { layer2 }: Announced,
+  hasForwarding: boolean,
+): EgressServices {
+  const egress = new EgressServices({
+    clock,
+    self: options.node,
+    table,
+    owners,
+    hasForwarding,
+    findAnnounced: () => layer2.announcedAddresses,
+    onChange: () => changes.emit('egressSources'),
+    onInactive: (service, reason) => recordEvent(service, 'Warning', 'EgressInactive', reason),
+  })
+
+  changes
+    .on('services', (keys) => egress.setChanged(keys))
+    .on('layer2Announced', (service) => egress.setChanged([service]))
+  return egress
+}
+
+function startOwnAddresses(
+  { clock, host, log, options }: SpeakerDeps,
+  { changes, table }: MainContext,
+  filter: ConnectionFilter,
+  { layer2, bgp }: Announced,
+  egress: EgressServices,
+): void {
+  const failureLog = new FailureLog(clock, log, 'own-addresses-write-failed')
+  const update = sendOwnAddresses({
+    clock,
+    read: () => ({
+      announced: [...layer2.announcedAddresses, ...bgp.addresses].map(({ ip }) => ip),
+      routes: bgp.routes,
+      nodeAddresses: table.nodes.get(options.node)?.addresses ?? [],
+      interfaces: host.listInterfaceAddresses(),
+      egress: egress.sources,
+      cluster: findClusterNetworks(table.nodes.values()),
+    }),
+    send: (own) => filter.setOwnAddresses(own),
+    onResult(error) {
+      if (error === undefined) failureLog.recovered()
+      else failureLog.failed({ error })
+    },
+  })
+
+  changes.on('layer2Announced', update).on('bgpAnnounced', update).on('egressSources', update)
+}

@@ -1,0 +1,51 @@
+/** Connects the API server with the CandidateTable, and passes its changes to the other threads and to the features. */
+import { involvedObjectOf } from '../../adapters/kubernetes/involved-object.ts'
+import { SERVICES } from '../../ports/resources.ts'
+import type { Changes } from './changes.ts'
+import type { MainThreadDeps } from '../deps.ts'
+import { CandidateTable } from '../kubernetes/candidate-table.ts'
+import { Reconciler } from '../kubernetes/reconciler.ts'
+import type { RecordEvent } from '../kubernetes/service-reporter.ts'
+
+export function startReconciler(deps: MainThreadDeps, changes: Changes) {
+  const { clock, log, options, recorder, threads } = deps
+  const { namespace, profile, labels, node: self } = options
+  const table = new CandidateTable({
+    self,
+    ...options,
+    now: () => clock.now(),
+    onChange: (services) => changes.emit('services', [...services]),
+  })
+  let isSynced = false
+  const reconciler = new Reconciler(
+    deps,
+    table,
+    { namespace, self, podLabels: profile === 'off' ? '' : labels },
+    {
+      candidates(changed) {
+        if (!isSynced) changes.emit('synced')
+        isSynced = true
+        changes.emit('candidates', changed)
+        return threads.applyCandidates(changed)
+      },
+      withoutCandidates: (services) => changes.emit('withoutCandidates', services),
+      speakers(pods) {
+        const addresses = pods.map(({ address }) => address)
+        threads.toPacket({ kind: 'speakers', addresses })
+        threads.toGossip({ kind: 'join', addresses })
+        const readyNodes = new Set(pods.flatMap(({ ready, node }) => (ready ? node : [])))
+        changes.emit('speakers', pods, readyNodes)
+      },
+      endpointSlice: (change) => changes.emit('endpointSlice', change),
+      configProblems: (problems) => changes.emit('configProblems', 'pools', problems),
+      updated: () => changes.emit('objects'),
+    },
+  )
+  const recordEvent: RecordEvent = (key, type, reason, message, ...details) => {
+    log.info(reason, { service: key, message })
+    const service = reconciler.service(key)
+    if (!service) return
+    recorder.record(involvedObjectOf(service, SERVICES), type, reason, message, ...details)
+  }
+  return { table, reconciler, recordEvent }
+}

@@ -1,0 +1,68 @@
+/** Connects the reports about Services and the configuration: events, ServiceL2Statuses and conditions. */
+import type { MainContext } from './context.ts'
+import type { MainThreadDeps } from '../deps.ts'
+import { ConfigHealth } from '../kubernetes/config-health.ts'
+import { L2StatusWriter } from '../kubernetes/l2-status-writer.ts'
+import { trackPeers } from '../kubernetes/peer-state.ts'
+import type { Reconciler } from '../kubernetes/reconciler.ts'
+import { ServiceReporter } from '../kubernetes/service-reporter.ts'
+import { UnannouncedServices } from '../kubernetes/unannounced-services.ts'
+import type { UnannouncedServicesOptions } from '../kubernetes/unannounced-services.ts'
+
+interface Features {
+  readonly reconciler: Pick<Reconciler, 'setLastOwner'>
+  readonly bgp: { readonly explainUnannounced: UnannouncedServicesOptions['explainBgp'] }
+}
+
+export function startReports(
+  deps: MainThreadDeps,
+  { changes, owners, recordEvent, configurationState, statusOptions }: MainContext,
+  { reconciler, bgp }: Features,
+) {
+  const { clock, options } = deps
+  const self = options.node
+  const statusWriter = new L2StatusWriter(deps, {
+    ...statusOptions,
+    onReported: (service, node) => reconciler.setLastOwner(service, node),
+    ownersOf: (service) => owners.ofService(service).flatMap(({ owner }) => owner ?? []),
+  })
+  const serviceReporter = new ServiceReporter({
+    self,
+    policy: options.announce.conflict,
+    clock,
+    owners,
+    record: recordEvent,
+    publish(service, announced) {
+      statusWriter.set(service, announced)
+      changes.emit('layer2Announced', service)
+    },
+  })
+  const unannounced = new UnannouncedServices({
+    self,
+    clock,
+    owners,
+    record: recordEvent,
+    explainBgp: (service) => bgp.explainUnannounced(service),
+  })
+  const configHealth = new ConfigHealth((problems) => configurationState.set(problems))
+  const setPeers = trackPeers(self, { statusWriter, serviceReporter, unannounced })
+
+  changes
+    .on('objects', () => configHealth.countUpdate())
+    .on('configProblems', (part, problems) => configHealth.setProblems(part, problems))
+    .on('candidates', (changed) => serviceReporter.setCandidates(changed))
+    .on('withoutCandidates', (changed) => unannounced.setWithoutCandidates(changed))
+    .on('bgpEvaluated', () => unannounced.update())
+    .on('speakers', (_pods, readyNodes) => setPeers({ readyNodes }))
+    .on('members', (members) => setPeers({ members: members.map(({ name }) => name) }))
+    .on('owners', (_changed, services) => {
+      setPeers({ ownedServices: owners.announcedServices })
+      for (const report of [statusWriter, unannounced, serviceReporter]) {
+        report.ownersChanged(services)
+      }
+    })
+    .on('interfaces', (names) => serviceReporter.setInterfaces(names))
+    .on('conflicts', (conflicts) => serviceReporter.setConflicts(conflicts))
+    .on('conflictChanges', (changed) => serviceReporter.reportConflicts(changed))
+  return { statusWriter, serviceReporter, unannounced, configHealth }
+}

@@ -1,0 +1,59 @@
+/** Connects the checks of what this node can serve: kube-proxy, its rules for each address, and the Node object. */
+import {
+  KUBE_PROXY_PORT,
+  NOT_RESPONDING,
+  REPLACED,
+  usesKubeProxy,
+} from '../../core/diagnosis/kube-proxy.ts'
+import type { MainContext } from './context.ts'
+import type { SpeakerDeps } from '../deps.ts'
+import { AddressMonitor } from '../diagnostics/address-monitor.ts'
+import { monitorKubeProxy } from '../diagnostics/kube-proxy-monitor.ts'
+import { createServingReporter } from '../diagnostics/serving-reporter.ts'
+
+const PROXY_TIMEOUT_MS = 5000
+/** In the ConfigurationState. */
+const MAX_REFUSED_PORTS = 100
+
+export function startServingChecks(
+  { clock, host, options, threads }: SpeakerDeps,
+  { changes, table, owners, diagnosis, configurationState }: MainContext,
+) {
+  const self = options.node
+  const reportServing = createServingReporter(self, (it) => threads.toGossip(it), diagnosis)
+  const kubeProxy = monitorKubeProxy({
+    clock,
+    fetchMode: () =>
+      host.fetchProxyMode(KUBE_PROXY_PORT, PROXY_TIMEOUT_MS, options.connectionFilter),
+    onChange(state) {
+      diagnosis.setProblem(
+        'KubeProxyNotResponding',
+        state === NOT_RESPONDING ? '' : undefined,
+        self,
+      )
+      reportServing({ isProxyHanging: kubeProxy.isHanging })
+      threads.toPacket({ kind: 'kubeProxy', isReplaced: state === REPLACED })
+      changes.emit('kubeProxy', state)
+    },
+  })
+  const addressMonitor = new AddressMonitor({
+    clock,
+    self,
+    owners,
+    table,
+    check: (vips) => threads.toPacket({ kind: 'checkForwarding', vips }),
+    isProxied: () => usesKubeProxy(kubeProxy.state),
+    onChange: (unforwarded) => reportServing({ unforwarded }),
+  })
+
+  changes
+    .on('synced', () => addressMonitor.start())
+    .on('objects', () => reportServing({ ofNode: table.nodes.get(self)?.problem }))
+    .on('deadNodes', (dead) => addressMonitor.setDeadNodes(dead))
+    .on('forwardingResults', (results) => {
+      addressMonitor.setResults(results)
+      const refused = Object.entries(addressMonitor.refusedPorts).slice(0, MAX_REFUSED_PORTS)
+      configurationState.extend({ refusedPorts: refused.map(([ip, port]) => ({ ip, port })) })
+    })
+  return { kubeProxy, addressMonitor }
+}
