@@ -2795,7 +2795,8 @@ webhooks:
         operations: [CREATE, DELETE]
         resources: [bfdprofiles]
         scope: Namespaced
-  # It only warns, so it must not block or delay a Service. The API server calls it for those with the annotation.
+  # It only warns, so it must not block or delay a Service. The API server calls it for those with our annotations
+  # or misspelled ones, not for those that have only MetalLB's and those that the controller writes.
   - name: servicewarnings.bellwether.io
     admissionReviewVersions: [v1]
     sideEffects: None
@@ -2814,8 +2815,12 @@ webhooks:
         resources: [services]
         scope: Namespaced
     matchConditions:
-      - name: all-nodes
-        expression: "'bellwether.io/all-nodes' in object.metadata.?annotations.orValue({})"
+      - name: annotations
+        expression: >-
+          object.spec.type == 'LoadBalancer' && object.metadata.?annotations.orValue({}).exists(key,
+          key.matches('^(bel+wea?ther|metal+b)[^/]*/') &&
+          !key.matches('^bellwether[.]io/(home-node|previous-addresses)$') &&
+          !key.matches('^metallb[.](io|universe[.]tf)/(address-pool|loadBalancerIPs|allow-shared-ip|ip-allocated-from-pool)$'))
 ---
 # RBAC permits only whole objects. This policy limits what the controller may change in them, in case that its token is
 # stolen (docs/security.md). The ClusterRoleBinding names the controller's service account.
@@ -3009,12 +3014,12 @@ spec:
         params.?subjects.orValue([]).exists(it, it.kind == 'ServiceAccount' &&
         request.userInfo.username == 'system:serviceaccount:' + it.namespace + ':' + it.name)
   validations:
-    # The controller recognizes this message.
+    # The controller recognizes this message. A misspelled value excludes the pod, too.
     - message: 'excluded by the annotation bellwether.io/dead-nodes'
       reason: Forbidden
       expression: >-
-        object.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('') != 'ignore' &&
-        namespaceObject.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('') != 'ignore'
+        object.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('') == '' &&
+        namespaceObject.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('') == ''
     - message: the controller may only change the condition Ready, not the metadata
       reason: Forbidden
       expression: >-

@@ -66,12 +66,12 @@ spec:
         params.?subjects.orValue([]).exists(it, it.kind == 'ServiceAccount' &&
         request.userInfo.username == 'system:serviceaccount:' + it.namespace + ':' + it.name)
   validations:
-    # The controller recognizes this message.
+    # The controller recognizes this message. A misspelled value excludes the pod, too.
     - message: 'excluded by the annotation bellwether.io/dead-nodes'
       reason: Forbidden
       expression: >-
-        object.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('') != 'ignore' &&
-        namespaceObject.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('') != 'ignore'
+        object.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('') == '' &&
+        namespaceObject.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('') == ''
     - message: the controller may only change the condition Ready, not the metadata
       reason: Forbidden
       expression: >-

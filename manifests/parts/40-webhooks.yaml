@@ -119,7 +119,8 @@ webhooks:
         operations: [CREATE, DELETE]
         resources: [bfdprofiles]
         scope: Namespaced
-  # It only warns, so it must not block or delay a Service. The API server calls it for those with the annotation.
+  # It only warns, so it must not block or delay a Service. The API server calls it for those with our annotations
+  # or misspelled ones, not for those that have only MetalLB's and those that the controller writes.
   - name: servicewarnings.bellwether.io
     admissionReviewVersions: [v1]
     sideEffects: None
@@ -138,5 +139,9 @@ webhooks:
         resources: [services]
         scope: Namespaced
     matchConditions:
-      - name: all-nodes
-        expression: "'bellwether.io/all-nodes' in object.metadata.?annotations.orValue({})"
+      - name: annotations
+        expression: >-
+          object.spec.type == 'LoadBalancer' && object.metadata.?annotations.orValue({}).exists(key,
+          key.matches('^(bel+wea?ther|metal+b)[^/]*/') &&
+          !key.matches('^bellwether[.]io/(home-node|previous-addresses)$') &&
+          !key.matches('^metallb[.](io|universe[.]tf)/(address-pool|loadBalancerIPs|allow-shared-ip|ip-allocated-from-pool)$'))

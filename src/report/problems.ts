@@ -59,7 +59,7 @@ export function findProblems(
     ...findForgottenDrains(index),
     ...findSessionProblems(index),
     ...findPoolProblems(index),
-    ...findPoolOptionProblems(index),
+    ...findWrongAnnotations(index),
   ]
   return mergeByFix(problems).sort(
     (a, b) =>
@@ -202,14 +202,11 @@ function findPoolProblems({ snapshot, allocator }: SnapshotIndex): ReportedProbl
   })
 }
 
-/** Returns the wrong annotations of pools. */
-const findPoolOptionProblems = ({ snapshot }: SnapshotIndex): ReportedProblem[] =>
-  [...snapshot.poolOptions.values()].flatMap(({ problems }) =>
-    problems.map((problem) => {
-      const remedy = `correct ${formatProblem(problem, problem.object)}`
-      return warn({ object: problem.object, remedy }, 'an annotation is wrong')
-    }),
-  )
+const findWrongAnnotations = ({ snapshot }: SnapshotIndex): ReportedProblem[] =>
+  snapshot.annotationProblems.map((problem) => {
+    const remedy = `correct ${formatProblem(problem, problem.object)}`
+    return warn({ object: problem.object, remedy }, 'an annotation is wrong')
+  })
 
 /** Combines problems that have the same object and remedy, with all affected Services. */
 function mergeByFix(problems: readonly ReportedProblem[]): ReportedProblem[] {

@@ -127,6 +127,11 @@ test('dead nodes: users can exclude a pod or a namespace', async () => {
   assert.deepEqual(result, { removed: [], excluded: 2, errors: [] })
 })
 
+test('dead nodes: a misspelled value excludes a pod, too', async () => {
+  const pod = await createPod('misspelled', { 'bellwether.io/dead-nodes': 'Ignore' })
+  assert.deepEqual(await writer.removePods([refOf(pod)]), { removed: [], excluded: 1, errors: [] })
+})
+
 for (const [what, patch] of [
   ['addresses', { status: { podIP: '10.0.0.10', podIPs: [{ ip: '10.0.0.10' }] } }],
   ['the phase', { status: { phase: 'Failed' } }],

@@ -129,7 +129,7 @@ test('webhooks: admit a pool that is split in one apply, also as a dry run, with
   await apply()
 })
 
-test('webhooks: a Service that all nodes serve with policy Cluster gets a warning', async () => {
+test('webhooks: a Service gets warnings of wrong annotations, and of all-nodes with policy Cluster', async () => {
   const apply = (annotations: object, externalTrafficPolicy: string) => {
     const spec = { type: 'LoadBalancer', externalTrafficPolicy, ports: [{ port: 80 }] }
     const metadata = { name: 'all', namespace: 'default', annotations }
@@ -141,6 +141,15 @@ test('webhooks: a Service that all nodes serve with policy Cluster gets a warnin
   assert.match(await apply(annotations, 'Cluster'), /Use Local with bellwether.io\/all-nodes/)
   assert.doesNotMatch(await apply(annotations, 'Local'), /[Ww]arning/)
   assert.doesNotMatch(await apply({}, 'Cluster'), /[Ww]arning/)
+  for (const [key, expected] of [
+    ['bellwether.io/egress', /expected "true" or "false", got "x"/],
+    ['bellweather.io/egress', /did you mean bellwether.io\/egress/],
+    ['metallb.universe.tf/adress-pool', /did you mean metallb.io\/address-pool/],
+  ] as const) {
+    assert.match(await apply({ [key]: 'x' }, 'Local'), expected)
+  }
+  // The webhook would warn of this value: it is not called for a Service with only MetalLB's annotations.
+  assert.doesNotMatch(await apply({ 'metallb.io/loadBalancerIPs': 'x' }, 'Local'), /[Ww]arning/)
 })
 
 test('webhooks: reject objects in another namespace', async () => {

@@ -12,7 +12,7 @@ import {
 import type { EventRecorder } from '../../adapters/kubernetes/event-recorder.ts'
 import { involvedObjectOf } from '../../adapters/kubernetes/involved-object.ts'
 import type { ProgramDeps } from '../../ports/cluster-deps.ts'
-import { recordBgpEvents } from '../bgp/bgp-events.ts'
+import { recordConfigEvents } from '../config-events.ts'
 import { writePeerStatuses } from '../bgp/peer-status-writer.ts'
 import type { RecordEvent } from '../events.ts'
 import type { ControllerMetrics } from '../metrics.ts'
@@ -60,7 +60,7 @@ export async function runTerm(termDeps: TermDeps, signal: AbortSignal): Promise<
     },
   )
   openElb?.onAliases((aliases) => reconciler.setPoolAliases(aliases))
-  recordBgpEvents(deps, namespace, recordEvent)
+  recordConfigEvents(deps, namespace, recordEvent)
   const peerStatuses = writePeerStatuses(deps, namespace, (sessions) =>
     openElb?.statuses.update({ sessions }),
   )

@@ -4,12 +4,7 @@
  * the next object can solve causes a warning, and no denial.
  */
 import * as z from 'zod'
-import {
-  findAnnotationWarnings,
-  isStrictKind,
-  keysOfKind,
-  toConfigProblem,
-} from '../config/annotation-problems.ts'
+import { findObjectWarnings, isStrictKind, keysOfKind } from '../config/annotation-problems.ts'
 import { canonicalJson, formatProblem } from '../config/config-problem.ts'
 import type { ConfigProblem } from '../config/config-problem.ts'
 import { bgpPeerSpec } from '../config/crd/bgp-peer.ts'
@@ -161,15 +156,10 @@ function findReferences({ kind, name }: AdmissionRequest, existing: ClusterObjec
   })
 }
 
-const annotated = z.object({ metadata: metadata.pick({ annotations: true }) })
-
 /** Finds annotations and fields that do not have their effect. The controller also records them as events on the object. */
 export function findWarnings(kind: string, object: unknown): string[] {
-  const annotations = annotated.safeParse(object).data?.metadata.annotations ?? {}
   return [
-    ...findAnnotationWarnings(kind, annotations).map((it) =>
-      formatProblem(toConfigProblem('', it)),
-    ),
+    ...findObjectWarnings(kind, object).map((it) => formatProblem(it, it.object)),
     ...(kind === 'BGPPeer' ? findPeerWarnings(object) : []),
   ]
 }

@@ -3,14 +3,15 @@
  * objects.
  */
 import * as z from 'zod'
+import { findObjectWarnings } from '../config/annotation-problems.ts'
 import { DRAINED_AT } from '../config/annotations.ts'
 import { findCondition } from '../config/conditions.ts'
+import type { ConfigProblem } from '../config/config-problem.ts'
 import { configurationStateStatus, nodeOfState } from '../config/crd/configuration-state.ts'
 import { labels, optional } from '../config/crd/schema.ts'
 import { ADDRESS_CONFLICT } from '../config/crd/service-l2-status.ts'
 import { mergeRetained } from '../config/former-retained.ts'
 import { parseNode } from '../config/kubernetes-objects.ts'
-import type { Labels } from '../config/label-selector.ts'
 import type { Node } from '../config/model.ts'
 import { parsePoolStatus } from '../ipam/stored-pool-status.ts'
 
@@ -19,6 +20,7 @@ export interface NodeObject extends Node {
   readonly ready: boolean
   /** When `kubectl bellwether drain` excluded it (RFC 3339). */
   readonly drainedAt: string | undefined
+  readonly annotationProblems: readonly ConfigProblem[]
 }
 
 const withAnnotations = z.object({ metadata: z.object({ annotations: labels }) })
@@ -27,14 +29,19 @@ export function parseNodeObject(object: unknown): NodeObject | undefined {
   const node = parseNode(object)
   if (!node) return undefined
   const drainedAt = withAnnotations.safeParse(object).data?.metadata.annotations[DRAINED_AT]
-  return { ...node, ready: findCondition(object, 'Ready')?.isTrue !== false, drainedAt }
+  return {
+    ...node,
+    ready: findCondition(object, 'Ready')?.isTrue !== false,
+    drainedAt,
+    annotationProblems: findObjectWarnings('Node', object),
+  }
 }
 
 const namespaceSchema = z.object({ metadata: z.object({ name: z.string(), labels }) })
 
-export function parseNamespace(object: unknown): readonly [name: string, Labels] | undefined {
+export function parseNamespace(object: unknown) {
   const metadata = namespaceSchema.safeParse(object).data?.metadata
-  return metadata && [metadata.name, metadata.labels]
+  return metadata && { ...metadata, annotationProblems: findObjectWarnings('Namespace', object) }
 }
 
 /** Returns a condition while it is True. */

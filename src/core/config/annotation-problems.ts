@@ -1,4 +1,5 @@
 /** Finds the wrong values and misspelled keys among the annotations of an object: Kubernetes accepts any. */
+import * as z from 'zod'
 import { findClose, toWord } from '../closest.ts'
 import {
   ADDRESS_COUNT,
@@ -12,6 +13,7 @@ import {
 } from './annotations.ts'
 import type { AnnotationKey } from './annotations.ts'
 import type { ConfigProblem } from './config-problem.ts'
+import { labels } from './crd/schema.ts'
 import type { Labels } from './label-selector.ts'
 
 export interface AnnotationProblem {
@@ -40,26 +42,30 @@ export const describeAnnotationProblem = ({ message, effect }: AnnotationProblem
 
 export const annotationPath = (key: string): string => `metadata.annotations["${key}"]`
 
-/** `object`: `IPAddressPool/first`. */
-export const toConfigProblem = (object: string, problem: AnnotationProblem): ConfigProblem => ({
-  object,
-  path: annotationPath(problem.key),
-  message: describeAnnotationProblem(problem),
-  transient: false,
-})
-
 /** On these kinds, a wrong value is an error, as in the spec: released speakers refuse the configuration with it. */
 export const isStrictKind = (kind: string): boolean =>
   ['L2Advertisement', 'BGPAdvertisement', 'BGPPeer'].includes(kind)
 
 /** Returns the problems that do not make the object invalid. */
-export const findAnnotationWarnings = (
-  kind: string,
-  annotations: Labels,
-): readonly AnnotationProblem[] =>
+const findAnnotationWarnings = (kind: string, annotations: Labels): readonly AnnotationProblem[] =>
   isStrictKind(kind)
     ? findUnknownKeys(kind, annotations)
     : findAnnotationProblems(kind, annotations)
+
+const annotated = z.object({
+  metadata: z.object({ name: z.string().default(''), annotations: labels }),
+})
+
+/** The same for an object of the API server. */
+export function findObjectWarnings(kind: string, object: unknown): readonly ConfigProblem[] {
+  const { name = '', annotations = {} } = annotated.safeParse(object).data?.metadata ?? {}
+  return findAnnotationWarnings(kind, annotations).map((problem) => ({
+    object: `${kind}/${name}`,
+    path: annotationPath(problem.key),
+    message: describeAnnotationProblem(problem),
+    transient: false,
+  }))
+}
 
 const ROWS_BY_KIND = Map.groupBy(
   ANNOTATION_ROWS.flatMap(([key, row]) => row.kinds.map((kind) => ({ key, row, kind }))),

@@ -202,15 +202,13 @@ export const CLASSES = valueType(
 /** Longer than any name of an interface. */
 const MAX_WRONG_NAME = 32
 
-/** Undefined: empty. A wrong name counts as that of an interface that no node has. */
+/** Undefined: empty. A wrong name counts as it is: while no node has such an interface, the prefix stays. */
 export const INTERFACE = valueType(
   'the name of an interface, such as "eth0"',
   'The pool keeps its prefix',
   (text, reject) => {
     if (text === '') return undefined
-    return /^[^\s/,;"'[\]]{1,15}$/.test(text)
-      ? text
-      : (reject(text) ?? text.slice(0, MAX_WRONG_NAME))
+    return /^[\w.:@+-]{1,15}$/.test(text) ? text : (reject(text) ?? text.slice(0, MAX_WRONG_NAME))
   },
 )
 

@@ -3,6 +3,7 @@
  * `unavailable` has the reason.
  */
 import { byName, compareText } from '../../core/compare.ts'
+import { findObjectWarnings } from '../../core/config/annotation-problems.ts'
 import type { ConfigProblem } from '../../core/config/config-problem.ts'
 import { parseEndpointSlice } from '../../core/config/endpoint-slice.ts'
 import type { EndpointSlice } from '../../core/config/endpoint-slice.ts'
@@ -110,6 +111,8 @@ export interface Snapshot {
   /** All valid pools and advertisements, even if `configProblems` make the speakers reject the whole. */
   readonly config: Config
   readonly configProblems: readonly ConfigProblem[]
+  /** Of all objects but Services. They do not make the configuration invalid. */
+  readonly annotationProblems: readonly ConfigProblem[]
   /** Oldest first: while an address moves, that of its previous node may still exist. */
   readonly l2Statuses: readonly L2Status[]
   /** All BGPPeers and BGPAdvertisements with a valid schema. */
@@ -159,12 +162,19 @@ export function buildSnapshot(
       flags.openelb && !ignoreOpenElb ? services.map(translateOpenElbAnnotations) : services,
     endpoints: groupEndpoints(list('endpointSlices')),
     nodes: list('nodes').toSorted(byName),
-    namespaces: new Map(list('namespaces')),
+    namespaces: new Map(list('namespaces').map(({ name, labels }) => [name, labels])),
     pods,
     controllers: controller,
     speakers: new Map(readyLast.map((pod) => [pod.node, pod])),
     flags,
     ...pools,
+    annotationProblems: [
+      ...[...pools.poolOptions.values()].flatMap(({ problems }) => problems),
+      ...list('l2Advertisements').flatMap((it) => findObjectWarnings('L2Advertisement', it)),
+      ...list('bgpAdvertisements').flatMap((it) => findObjectWarnings('BGPAdvertisement', it)),
+      ...list('bgpPeers').flatMap((it) => findObjectWarnings('BGPPeer', it)),
+      ...[...list('nodes'), ...list('namespaces')].flatMap((it) => it.annotationProblems),
+    ],
     l2Statuses: list('l2Statuses').toSorted((a, b) => compareText(startOf(a), startOf(b))),
     bgp: parseBgp(bgpObjects, [...pools.config.pools.values()], []),
     bgpStatuses: list('bgpStatuses'),

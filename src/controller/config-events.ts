@@ -1,25 +1,26 @@
 /**
- * Records events on BGPPeers and BGPAdvertisements: the problems of the object, fields without effect, and prefixes
- * with unused addresses.
+ * Records events on advertisements and BGP objects: the problems of the object, fields and annotations without effect, and
+ * prefixes with unused addresses. Those on pools: pools/active-pools.ts.
  */
-import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
-import { findLoopWarnings } from '../../core/admission/advertisement-warnings.ts'
-import { findWarnings } from '../../core/admission/admit.ts'
-import { formatProblem } from '../../core/config/config-problem.ts'
-import { parseConfig } from '../../core/config/parse/config.ts'
-import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import type { Resource, Store } from '../../ports/cluster.ts'
+import { InformerGroup } from '../adapters/kubernetes/informer-group.ts'
+import { findLoopWarnings } from '../core/admission/advertisement-warnings.ts'
+import { findWarnings } from '../core/admission/admit.ts'
+import { formatProblem } from '../core/config/config-problem.ts'
+import { parseConfig } from '../core/config/parse/config.ts'
+import type { ClusterDeps } from '../ports/cluster-deps.ts'
+import type { Resource, Store } from '../ports/cluster.ts'
 import {
   BFD_PROFILES,
   BGP_ADVERTISEMENTS,
   BGP_PEERS,
   COMMUNITIES,
   IP_ADDRESS_POOLS,
+  L2_ADVERTISEMENTS,
   NODES,
-} from '../../ports/resources.ts'
-import type { RecordEvent } from '../events.ts'
+} from '../ports/resources.ts'
+import type { RecordEvent } from './events.ts'
 
-export function recordBgpEvents(
+export function recordConfigEvents(
   deps: Pick<ClusterDeps, 'cluster' | 'signal'>,
   namespace: string,
   recordEvent: RecordEvent,
@@ -30,19 +31,20 @@ export function recordBgpEvents(
   const watch = (resource: Resource) => informers.watchSpecs(resource, { namespace })
   // Heartbeats change only the status of nodes.
   const nodes = informers.watchSpecs(NODES, {})
-  const [peers, advertisements, profiles, communities, pools] = [
+  const [peers, advertisements, profiles, communities, pools, l2Advertisements] = [
     watch(BGP_PEERS),
     watch(BGP_ADVERTISEMENTS),
     watch(BFD_PROFILES),
     watch(COMMUNITIES),
     watch(IP_ADDRESS_POOLS),
+    watch(L2_ADVERTISEMENTS),
   ]
   const list = ({ objects }: Store) => [...objects.values()]
 
   function recordChanges(): void {
     const parsed = parseConfig({
       pools: list(pools),
-      l2Advertisements: [],
+      l2Advertisements: list(l2Advertisements),
       bgpPeers: list(peers),
       bgpAdvertisements: list(advertisements),
       bfdProfiles: list(profiles),
@@ -52,7 +54,7 @@ export function recordBgpEvents(
     const problems = parsed.ok ? [] : parsed.problems
     const current = new Map<string, string>()
     const validPools = [...(parsed.ok ? parsed.config : parsed.usable).pools.values()]
-    for (const { resource, objects } of [peers, advertisements, profiles]) {
+    for (const { resource, objects } of [peers, advertisements, profiles, l2Advertisements]) {
       for (const object of objects.values()) {
         const name = `${resource.kind}/${object.metadata.name}`
         const record = (reason: string, texts: readonly string[]) => {

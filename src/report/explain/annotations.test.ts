@@ -1,0 +1,55 @@
+/** Annotations in `explain` and `status`. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { healthy, node, service } from '../../../test/fakes/snapshot.ts'
+import type { Obj, Parts } from '../../../test/fakes/snapshot.ts'
+import { findProblems } from '../problems.ts'
+import { explain } from './explain.ts'
+
+const web = (annotations: Obj): Parts => ({
+  services: [service('web', {}, { ips: ['10.0.0.1'], annotations })],
+})
+
+test('explain/annotations: each wrong value and key has its remedy, in status, too', () => {
+  const snapshot = healthy(
+    web({ 'bellwether.io/address-count': '20', 'bellwether.io/egres': '', 'metallb.io/color': '' }),
+  )
+  const { status, remedies } = explain(snapshot, 'default/web')
+  assert.equal(status, 'warning')
+  assert.deepEqual(remedies, [
+    'rename the annotation bellwether.io/egres of Service default/web to bellwether.io/egress, or remove it',
+    'remove the annotation metallb.io/color of Service default/web',
+    'correct the annotation bellwether.io/address-count of Service default/web: expected a number from 1 to 16, got "20"',
+  ])
+  assert.deepEqual(
+    findProblems(snapshot).map(({ remedy }) => remedy),
+    remedies,
+  )
+})
+
+test('explain/annotations: status names those of all other kinds', () => {
+  const named = (name: string, key: string, spec: Obj = {}) => ({
+    metadata: { name, annotations: { [`bellwether.io/${key}`]: 'yes' } },
+    spec,
+  })
+  const snapshot = healthy({
+    pools: [named('first', 'list-holders', { addresses: ['10.0.0.1-10.0.0.9'] })],
+    l2Advertisements: [named('all', 'allnodes')],
+    bgpAdvertisements: [named('ad', 'ttl-security', { ipAddressPools: ['other'] })],
+    bgpPeers: [named('p', 'ttl', { myASN: 1, peerASN: 2, peerAddress: '10.1.0.1' })],
+    nodes: [node('w1'), { ...node('w2'), ...named('w2', 'egress') }, node('w3')],
+    namespaces: [named('default', 'dead-nodes')],
+  })
+  const problems = findProblems(snapshot).filter((it) => it.reason === 'an annotation is wrong')
+  assert.deepEqual(
+    problems.map(({ object }) => object),
+    [
+      'BGPAdvertisement/ad',
+      'BGPPeer/p',
+      'IPAddressPool/first',
+      'L2Advertisement/all',
+      'Namespace/default',
+      'Node/w2',
+    ],
+  )
+})
