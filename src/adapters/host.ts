@@ -1,4 +1,5 @@
 /** What the main thread of a speaker needs from its node. A simulation passes another one. */
+import { uptime } from 'node:os'
 import { connectionFilter } from './http/connection-filter.ts'
 import { fetchProxyMode } from './http/fetch-proxy-mode.ts'
 import { readFileIfExists } from './program-flags.ts'
@@ -10,6 +11,7 @@ export const systemHost = {
   fetchProxyMode,
   listInterfaceAddresses,
   probeTcpPort,
+  uptimeS: uptime,
   /** Returns '' if the file is missing. */
   readFile: (file: string): string => readFileIfExists(file)?.toString() ?? '',
 }

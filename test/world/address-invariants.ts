@@ -1,7 +1,14 @@
 /** Which Service has which address (docs/addresses.md). */
-import { ALL_ADDRESSES, assignsAutomatically, familiesOf, familyOf, poolsOf } from './objects.ts'
+import { familiesOf, familyOf } from './objects.ts'
 import { hasStep, holdersOf, listOf, poolOf, wasEdited } from './observation.ts'
 import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
+import {
+  ALL_ADDRESSES,
+  GATEWAY_POOL,
+  assignsAutomatically,
+  poolsOf,
+  withoutPrefix,
+} from './pools.ts'
 
 /** Returns the addresses that nothing can hold. A pool that has ever retained addresses may hold any. */
 function findFree({ now, earlier }: Evidence): string[] {
@@ -22,14 +29,21 @@ const hadKey = ({ now, earlier }: Evidence, name: string, withKey: boolean): boo
 
 /** Returns false if that is not certain. */
 function canGetOthers(evidence: Evidence, { options }: ObservedService): boolean {
-  if (options.ip !== undefined || options.pool !== undefined) return false
+  if (options.ip ?? options.pool ?? options.otherClass) return false
   const free = findFree(evidence).filter((ip) => assignsAutomatically(poolOf(evidence.now, ip)))
   return familiesOf(options).every((family) => free.some((ip) => familyOf(ip) === family))
 }
 
 /** Returns whether a pool has contained the address all the time since the previous observation. */
-export const stayedInPools = ({ steps }: Observation, ip: string): boolean =>
-  steps.every((it) => it.do !== 'pools' || Object.values(poolsOf(it.layout)).flat().includes(ip))
+export const stayedInPools = (now: Observation, ip: string): boolean =>
+  now.steps.every((step) => {
+    const changes = {
+      ...(step.do === 'pools' && { layout: step.layout }),
+      ...(step.do === 'prefix' && { prefix: step.prefix }),
+      ...(step.do === 'eip' && { hasEip: step.exists }),
+    }
+    return Object.values(poolsOf({ ...now, ...changes })).some((ips) => ips.includes(ip))
+  })
 
 export const ADDRESS_INVARIANTS = {
   *'a Service has as many addresses as it asks for, if they are free'(evidence) {
@@ -73,18 +87,30 @@ export const ADDRESS_INVARIANTS = {
       // One that may no longer share it keeps it while it can get no other (core/ipam/converge.ts).
       const haveShared = holders.every(({ name }) => hadKey(evidence, name, true))
       const isWaiting = haveShared && holders.some((it) => !canGetOthers(evidence, it))
-      if (keys.size > 1 && !isWaiting) yield `${names} share ${ip}`
+      // OpenELB needs no key.
+      const isRequested = holders.some(({ options }) => options.openelb && options.ip === ip)
+      if (keys.size > 1 && !isWaiting && !isRequested) yield `${names} share ${ip}`
     }
   },
 
   *'a Service keeps its addresses'({ now, earlier }) {
     for (const { name, options, ips, mayReturn } of earlier.at(-1)?.services ?? []) {
-      if (mayReturn && hasStep(now, 'pools')) continue
+      if (mayReturn && hasStep(now, 'pools', 'eip', 'prefix')) continue
       // It may wait for what it requests, or have to leave an address to a Service that has changed.
       if (options.ip ?? options.pool ?? options.sharingKey) continue
       if (wasEdited(now, name) || !ips.every((ip) => stayedInPools(now, ip))) continue
       const lost = ips.filter((ip) => !holdersOf(now, ip).some((it) => it.name === name))
       if (lost.length > 0) yield `${name} has lost ${listOf(lost)}`
+    }
+  },
+
+  *'with a new prefix, a Service keeps the last 64 bits of its addresses'({ now, earlier }) {
+    if (hasStep(now, 'pools')) return
+    for (const { name, options, ips } of earlier.at(-1)?.services ?? []) {
+      if (wasEdited(now, name) || (options.ip ?? options.pool ?? options.sharingKey)) continue
+      const after = now.services.find((it) => it.name === name)?.ips.map(withoutPrefix) ?? []
+      const lost = ips.map(withoutPrefix).filter((ip) => ip.startsWith('::') && !after.includes(ip))
+      if (lost.length > 0) yield `${name} has ${listOf(after)}, not ${listOf(lost)}`
     }
   },
 
@@ -113,7 +139,7 @@ export const ADDRESS_INVARIANTS = {
     for (const [name, ips] of Object.entries(now.pools)) {
       const used = ips.filter((ip) => holdersOf(now, ip).length > 0).length
       const counted = now.assigned.get(name)
-      if (counted !== used) yield `${name} counts ${counted} of ${used}`
+      if (counted !== used && name !== GATEWAY_POOL) yield `${name} counts ${counted} of ${used}`
     }
   },
 } satisfies Record<string, Invariant>

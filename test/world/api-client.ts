@@ -9,10 +9,9 @@ import { ApiError, interceptRequests } from '../../src/ports/cluster.ts'
 import type { Cluster, KubeObject, RequestClient, SendRequest } from '../../src/ports/cluster.ts'
 import type { FakeCluster } from '../fakes/cluster.ts'
 import type { Process } from './process.ts'
+import { openStream } from './stream.ts'
 
 const DEFAULT_TIMEOUT_MS = 10_000
-/** TCP repeats what a cut cable has lost. */
-const RETRANSMIT_MS = 1000
 
 export interface ApiQuality {
   /** Of each way. */
@@ -29,7 +28,7 @@ export interface ApiClientDeps {
   readonly process: Process
   readonly random: Random
   readonly getQuality: () => ApiQuality
-  readonly isConnected: () => boolean
+  readonly node: { readonly isConnected: boolean }
   /** Takes a text such as `patch services`. */
   readonly onRequest: (request: string) => void
 }
@@ -57,18 +56,18 @@ const copy = <T>(value: T): T =>
   value === undefined ? value : (JSON.parse(JSON.stringify(value)) as T)
 
 function request<T>(deps: ApiClientDeps, send: SendRequest<T>, timeoutMs: number): Promise<T> {
-  const { cluster, clock, process, random, getQuality, isConnected } = deps
+  const { cluster, clock, process, random, getQuality, node } = deps
   return new Promise((resolve, reject) => {
     if (process.ended.aborted) return
     const timer = process.after(timeoutMs, () => reject(new ApiError(0, '', 'response timeout')))
     const answer = (settle: () => void) => {
-      if (!isConnected() || random() < getQuality().loss) return
+      if (!node.isConnected || random() < getQuality().loss) return
       process.deliver(drawDelay(deps), () => {
         timer.cancel()
         settle()
       })
     }
-    if (!isConnected()) return
+    if (!node.isConnected) return
     clock.after(drawDelay(deps), () => {
       send(cluster).then(
         (result) => answer(() => resolve(copy(result))),
@@ -89,7 +88,9 @@ function startWatch(
     connection = new AbortController()
     const ended = AbortSignal.any([connection.signal, signal, deps.process.ended])
     if (ended.aborted) return
-    const send = openStream(deps, ended)
+    const stream = openStream(deps.clock, () => drawDelay(deps), deps.node)
+    const send = (receive: () => void) =>
+      stream(() => deps.process.run(() => ended.aborted || receive()))
     store.beginList()
     const items: KubeObject[] = []
     deps.cluster.watch(
@@ -108,24 +109,4 @@ function startWatch(
   store.interrupt = list
   list()
   return store
-}
-
-/** Returns a function that delivers late, but in order. */
-function openStream(deps: ApiClientDeps, ended: AbortSignal): (receive: () => void) => void {
-  const { process, isConnected } = deps
-  const queue: { readonly at: number; readonly receive: () => void }[] = []
-  const deliverNext = () => {
-    const [first] = queue
-    if (!first || ended.aborted) return
-    if (!isConnected()) return void process.deliver(RETRANSMIT_MS, deliverNext)
-    process.deliver(Math.max(0, first.at - process.now()), () => {
-      if (!ended.aborted) first.receive()
-      queue.shift()
-      deliverNext()
-    })
-  }
-  return (receive) => {
-    queue.push({ at: process.now() + drawDelay(deps), receive })
-    if (queue.length === 1) deliverNext()
-  }
 }

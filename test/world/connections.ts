@@ -1,6 +1,5 @@
 /** Open TCP connections of the client. Each packet takes the way that core/data-path/unknown-chain.ts describes. */
 import { BUCKETS } from '../../src/core/data-path/buckets.ts'
-import { formatMac } from '../../src/core/net/mac.ts'
 import type { Node } from './node.ts'
 import type { World } from './world.ts'
 
@@ -69,7 +68,7 @@ export class Connections {
     for (const address of server.dataPath.findPrevious(ip, bucket)) {
       const asked = this.#nodeAt(address)
       if (asked === node || !asked?.isConnected) return false
-      if (!asked.dataPath.returnsTo(formatMac(server.mac))) return true
+      if (!asked.dataPath.returnsTo(server.macText)) return true
     }
     return true
   }

@@ -3,6 +3,9 @@ import { ADDRESS_INVARIANTS } from './address-invariants.ts'
 import { NODE_INVARIANTS, findUndisturbed } from './node-invariants.ts'
 import { hasStep } from './observation.ts'
 import type { Evidence, Invariant } from './observation.ts'
+import { REPORT_INVARIANTS } from './report-invariants.ts'
+import { ROUTE_INVARIANTS } from './route-invariants.ts'
+import { TENANT_INVARIANT } from './tenant-invariant.ts'
 
 export interface Violation {
   readonly invariant: string
@@ -12,18 +15,20 @@ export interface Violation {
 export const INVARIANTS = {
   ...ADDRESS_INVARIANTS,
   ...NODE_INVARIANTS,
+  ...ROUTE_INVARIANTS,
+  ...REPORT_INVARIANTS,
+  ...TENANT_INVARIANT,
 
   *'no open connection breaks without a failure of a node'(evidence) {
     const { now } = evidence
-    if (hasStep(now, 'cut', 'reboot', 'pauseFilter')) return
+    if (hasStep(now, 'cut', 'partition', 'reboot', 'pauseFilter')) return
     const undisturbed = new Set(findUndisturbed(evidence).map(({ name }) => name))
     for (const { service, text } of now.broken) if (undisturbed.has(service)) yield text
   },
 
-  *'at rest, only the Lease causes requests, and no program warns'({ now }) {
+  *'at rest, only the Lease causes requests, and no program logs'({ now }) {
     for (const { source, kind, text } of now.activity) {
-      const isRequest = kind === 'request' && !text.endsWith(' leases')
-      if (isRequest || kind === 'warn') yield `${source}: ${text}`
+      if (kind !== 'request' || !text.endsWith(' leases')) yield `${source}: ${text}`
     }
   },
 

@@ -1,8 +1,17 @@
 /** Which node answers for an address, and what the kernels have (docs/layer2.md, docs/data-path.md). */
 import { stayedInPools } from './address-invariants.ts'
-import { ALL_ADDRESSES, EXTRA_POOL, familyOf, podAddress } from './objects.ts'
-import { hasStep, holdersOf, listOf, ownersOf, poolOf, wasEdited } from './observation.ts'
+import { familyOf, podAddress } from './objects.ts'
+import {
+  hasStep,
+  holdersOf,
+  isAnnouncedBy,
+  listOf,
+  ownersOf,
+  poolOf,
+  wasEdited,
+} from './observation.ts'
 import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
+import { ALL_ADDRESSES, EXTRA_POOL } from './pools.ts'
 
 /** Connections may be open for 10 minutes, and the speaker writes its table once a minute. */
 const MAX_LINGER_MS = 13 * 60_000
@@ -13,12 +22,13 @@ const MAX_LEAVING = 50
 
 const isLongQuiet = ({ now }: Evidence): boolean => now.quietMs >= MAX_LINGER_MS
 
-function findEligible({ now }: Evidence, { options, pods }: ObservedService): string[] {
+export function findEligible({ now }: Evidence, { options, pods }: ObservedService): string[] {
   const nodes = options.local || pods.length === 0 ? pods : now.nodes
   return nodes.filter((node) => node !== now.drained)
 }
 
 function isOnAllNodes({ now }: Evidence, { options }: ObservedService, ip: string): boolean {
+  if (!isAnnouncedBy(now, ip, 'layer2')) return false
   return options.allNodes ?? (now.advertisesAllNodes && poolOf(now, ip) === EXTRA_POOL)
 }
 
@@ -30,6 +40,8 @@ const keptPods = ({ steps }: Observation, { name, pods }: ObservedService): bool
 
 /** Returns the Services of the previous observation that have only got more pods, and have had their addresses alone. */
 export function findUndisturbed({ now, earlier }: Evidence): ObservedService[] {
+  // With `six`, the name of a pool decides on the protocol.
+  if (hasStep(now, 'announce') || (now.announced.six && hasStep(now, 'pools'))) return []
   return (earlier.at(-1)?.services ?? []).filter((before) => {
     const { name, options, ips } = before
     const after = now.services.find((it) => it.name === name)
@@ -43,7 +55,8 @@ export const NODE_INVARIANTS = {
     const { now } = evidence
     for (const ip of ALL_ADDRESSES) {
       if (now.foreign.includes(ip)) continue
-      const eligible = holdersOf(now, ip).flatMap((it) => findEligible(evidence, it))
+      const holders = isAnnouncedBy(now, ip, 'layer2') ? holdersOf(now, ip) : []
+      const eligible = holders.flatMap((it) => findEligible(evidence, it))
       const nodes = now.answering.get(ip) ?? []
       const isRight =
         nodes.length === Math.min(1, eligible.length) && nodes.every((it) => eligible.includes(it))
@@ -70,7 +83,8 @@ export const NODE_INVARIANTS = {
   *'the home node is the owner'({ now }) {
     for (const service of now.services) {
       // One of several addresses returns to its home node.
-      if (service.options.count !== undefined || service.reported.length === 0) continue
+      const { count, otherClass } = service.options
+      if (count !== undefined || otherClass || service.reported.length === 0) continue
       const [homes, owners] = [listOf(service.homes), listOf(ownersOf(now, service))]
       if (homes !== owners) yield `${service.name}: ${homes}, not ${owners}`
     }
@@ -78,7 +92,8 @@ export const NODE_INVARIANTS = {
 
   *'no address moves without a cause'(evidence) {
     const { now, earlier } = evidence
-    if (hasStep(now, 'drain', 'kill', 'pause', 'replaceSpeakers', 'cut', 'reboot')) return
+    if (hasStep(now, 'drain', 'kill', 'pause', 'replaceSpeakers', 'cut', 'partition', 'reboot'))
+      return
     for (const { name, options, ips } of findUndisturbed(evidence)) {
       // Several addresses spread over new nodes.
       if (options.count !== undefined) continue

@@ -3,6 +3,8 @@ import type { Host } from '../../src/adapters/host.ts'
 import type { ReceivedFrame } from '../../src/adapters/sockets/af-packet.ts'
 import { networkOf, formatIp } from '../../src/core/net/ip.ts'
 import { IFF, LinkTable } from '../../src/core/net/links.ts'
+import type { LinkAddress } from '../../src/core/net/links.ts'
+import { formatMac } from '../../src/core/net/mac.ts'
 import type { Mac } from '../../src/core/net/mac.ts'
 import { toDataView } from '../../src/core/wire/ethernet.ts'
 import type { FrameSocket, FrameSockets, Kernel } from '../../src/speaker/packet-thread/kernel.ts'
@@ -10,8 +12,10 @@ import type { Readable } from '../../src/speaker/packet-thread/packet-loop.ts'
 import { ip, mac } from '../fakes/segment.ts'
 import { DataPath } from './data-path.ts'
 import type { GossipListener } from './gossip-sockets.ts'
+import { networkIn } from './pools.ts'
 import type { Process } from './process.ts'
 import type { Frame, Port, Segment } from './segment.ts'
+import type { Prefix } from './steps.ts'
 
 const INTERFACE = { index: 2, name: 'eth0' }
 const PREFIX_LENGTH = { 4: 24, 6: 64 }
@@ -27,12 +31,18 @@ export interface NodeDeps {
 export class Node implements Port {
   readonly name: string
   readonly mac: Mac
+  readonly macText: string
   /** That of gossip. */
   readonly address: string
   readonly addresses: readonly string[]
   readonly dataPath = new DataPath()
   gossip: GossipListener = {}
+  /** Until this time, pings that kube-proxy does not translate leave incomplete neighbor entries. */
+  pingedUntil = 0
+  bootedAt = -Infinity
   readonly #deps: NodeDeps
+  readonly #number: number
+  #global: LinkAddress | undefined
   readonly #links = new LinkTable()
   /** Number of faults that keep the node from the segment. */
   #cuts = 0
@@ -42,15 +52,18 @@ export class Node implements Port {
   constructor(number: number, deps: NodeDeps) {
     this.name = `w${number}`
     this.mac = mac(number.toString(16).padStart(2, '0'))
+    this.macText = formatMac(this.mac)
     this.address = `10.0.0.${number}`
     this.addresses = [this.address, `fd00::${number}`]
     this.#deps = deps
+    this.#number = number
     this.#setCarrier(true)
     for (const own of [...this.addresses, `fe80::${number}`].map(ip)) {
       const prefixLength = PREFIX_LENGTH[own.family]
       const address = { index: INTERFACE.index, ip: own, prefixLength, flags: 0 }
       this.#links.apply({ kind: 'address', address })
     }
+    this.setPrefix(1)
     deps.segment.attach(this)
   }
 
@@ -65,6 +78,14 @@ export class Node implements Port {
     return () => {
       if (--this.#cuts === 0) this.#setCarrier(true)
     }
+  }
+
+  setPrefix(prefix: Prefix): void {
+    if (this.#global) this.#links.apply({ kind: 'addressDeleted', address: this.#global })
+    const own = ip(`${networkIn(prefix)}${this.#number}`)
+    this.#global = { index: INTERFACE.index, ip: own, prefixLength: PREFIX_LENGTH[6], flags: 0 }
+    this.#links.apply({ kind: 'address', address: this.#global })
+    this.#onLinks?.()
   }
 
   receive(frame: Frame): void {
@@ -106,7 +127,7 @@ export class Node implements Port {
       },
       links: { table: this.#links, update: () => true },
       forwardingTests: {
-        findNeighbor: () => undefined,
+        findNeighbor: () => (process.now() < this.pingedUntil ? 'incomplete' : undefined),
         connect: (to) => ({
           isAnswered: () => isProxied(formatIp(to)),
           isRefused: () => false,
@@ -121,15 +142,22 @@ export class Node implements Port {
   openHost(process: Process): Host {
     const later = <T>(ms: number, result: () => T) =>
       new Promise<T>((resolve) => process.after(ms, () => resolve(result())))
+    const { nodes, segment } = this.#deps
     const reaches = (address: string) =>
       this.isConnected &&
-      this.#deps.nodes.some((it) => it.isConnected && it.addresses.includes(address))
+      nodes.some(
+        (it) => it.addresses.includes(address) && it.isConnected && segment.connects(this, it),
+      )
     return {
       connectionFilter: () => this.dataPath.connect(process, reaches),
       fetchProxyMode: () => later(1, () => ({ mode: 'nftables' })),
       probeTcpPort: (address, _, timeoutMs) =>
         reaches(address) ? later(1, () => 'open') : later(timeoutMs, () => 'silent'),
-      readFile: () => '',
+      readFile: (file) =>
+        file === '/proc/net/if_inet6'
+          ? `${this.#global?.ip.value.toString(16)} 02 40 00 00 ${INTERFACE.name}`
+          : '',
+      uptimeS: () => (process.now() - this.bootedAt) / 1000,
       listInterfaceAddresses: () =>
         this.addresses.map(ip).map((address) => {
           const { family, value: first } = networkOf(address, PREFIX_LENGTH[address.family])

@@ -1,7 +1,10 @@
 /** What can be seen from outside of the programs when the cluster is quiet, as plain data: in the simulation, and on the lab. */
 import { HOME_NODE, PREVIOUS_ADDRESSES } from '../../src/core/config/annotations.ts'
-import type { KubeObject } from '../../src/ports/cluster.ts'
+import type { KubeObject, ObjectMeta } from '../../src/ports/cluster.ts'
 import type { LogLevel } from '../../src/ports/log.ts'
+import type { Explanation } from '../../src/report/explain/explain.ts'
+import type { StatusReport } from '../../src/report/status.ts'
+import { protocolsOf } from './pools.ts'
 import type { Step } from './steps.ts'
 import type { UserService, UserState } from './users.ts'
 
@@ -21,6 +24,17 @@ export interface ObservedService extends UserService {
   readonly mayReturn: boolean
   /** Nodes with a ServiceL2Status. */
   readonly reported: readonly string[]
+  /** Nodes with a ServiceBGPStatus. */
+  readonly reportedByBgp: readonly string[]
+  /** Reasons of its events of type Warning. */
+  readonly warnings: readonly string[]
+}
+
+/** The output of the plugin. */
+export interface Reports {
+  readonly status: StatusReport
+  /** One for each Service. */
+  readonly explanations: readonly Explanation[]
 }
 
 /** The elements of the connection filter on one node. */
@@ -50,6 +64,11 @@ export interface Observation extends Omit<UserState, 'services'> {
   readonly answering: ReadonlyMap<string, readonly string[]>
   /** The node in the neighbor table of the client before it asked, by address. */
   readonly cached: ReadonlyMap<string, string | undefined>
+  /** Next hops in the router, by address. */
+  readonly routes: ReadonlyMap<string, readonly string[]>
+  /** Routes that the router has lost since the previous observation. */
+  readonly withdrawn: readonly { readonly ip: string; readonly node: string }[]
+  readonly reports: Reports
   /** By node. Empty without the connection filter. */
   readonly kernels: ReadonlyMap<string, Kernel>
   /** Connections that were opened at the previous observation, and were reset. */
@@ -77,20 +96,35 @@ export function addressesOf(service: KubeObject | undefined): string[] {
   return status?.loadBalancer?.ingress?.map(({ ip }) => ip) ?? []
 }
 
-/** `statuses`: all ServiceL2Statuses. */
+/** Of the whole cluster. */
+export interface RelatedObjects {
+  readonly l2Statuses: readonly KubeObject[]
+  readonly bgpStatuses: readonly KubeObject[]
+  readonly events: readonly KubeObject[]
+}
+
 export function observeService(
   service: UserService,
   object: KubeObject | undefined,
-  statuses: Iterable<KubeObject>,
+  { l2Statuses, bgpStatuses, events }: RelatedObjects,
 ): ObservedService {
-  const { annotations } = object?.metadata ?? {}
-  const reported = [...statuses].flatMap(({ status }) => {
+  const { annotations, uid } = object?.metadata ?? {}
+  const nodeOf = ({ status }: KubeObject) => {
     const { node, serviceNamespace, serviceName } = (status ?? {}) as Record<string, string>
     return `${serviceNamespace}/${serviceName}` === service.name ? (node ?? []) : []
-  })
-  const homes = annotations?.[HOME_NODE]?.split(',') ?? []
-  const mayReturn = annotations?.[PREVIOUS_ADDRESSES] !== undefined
-  return { ...service, ips: addressesOf(object), homes, mayReturn, reported }
+  }
+  const warnings = events.flatMap(({ type, reason, involvedObject }) =>
+    type === 'Warning' && (involvedObject as ObjectMeta).uid === uid ? String(reason) : [],
+  )
+  return {
+    ...service,
+    ips: addressesOf(object),
+    homes: annotations?.[HOME_NODE]?.split(',') ?? [],
+    mayReturn: annotations?.[PREVIOUS_ADDRESSES] !== undefined,
+    reported: l2Statuses.flatMap(nodeOf),
+    reportedByBgp: bgpStatuses.flatMap(nodeOf),
+    warnings,
+  }
 }
 
 /** Returns the number of assigned addresses in the status of a pool. */
@@ -107,6 +141,9 @@ export const ownersOf = ({ answering }: Observation, { ips }: ObservedService): 
 
 export const poolOf = ({ pools }: Observation, ip: string): string | undefined =>
   Object.keys(pools).find((name) => pools[name]?.includes(ip))
+
+export const isAnnouncedBy = (now: Observation, ip: string, protocol: 'layer2' | 'bgp'): boolean =>
+  [protocol, 'both'].includes(protocolsOf(now, poolOf(now, ip)))
 
 export const hasStep = ({ steps }: Observation, ...kinds: Step['do'][]): boolean =>
   steps.some((step) => kinds.includes(step.do))

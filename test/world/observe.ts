@@ -1,10 +1,12 @@
 /** Looks at the simulated world from outside: the API, the wire, and the kernels. */
-import { IP_ADDRESS_POOLS, SERVICES, SERVICE_L2_STATUSES } from '../../src/ports/resources.ts'
+import type { Resource } from '../../src/ports/cluster.ts'
+import * as kinds from '../../src/ports/resources.ts'
 import type { Connections } from './connections.ts'
 import type { Node } from './node.ts'
-import { ALL_ADDRESSES } from './objects.ts'
 import { countAssigned, observeService } from './observation.ts'
 import type { JournalEntry, Kernel, Observation } from './observation.ts'
+import { ALL_ADDRESSES } from './pools.ts'
+import { runReports } from './reports.ts'
 import type { Step } from './steps.ts'
 import type { World } from './world.ts'
 
@@ -18,6 +20,7 @@ export async function observe(
   world: World,
   connections: Connections,
   steps: readonly Step[],
+  hasFilter: boolean,
 ): Promise<Observation> {
   const { clock, client, journal, nodes } = world
   const quietFrom = journal.length
@@ -31,24 +34,33 @@ export async function observe(
   const findAnswering = (ip: string) =>
     [...(client.answers.get(ip) ?? [])].flatMap((mac) => nameOf(mac) ?? [])
   const { state } = world.users
-  const statuses = [...world.objects(SERVICE_L2_STATUSES).values()]
-  const pools = [...world.objects(IP_ADDRESS_POOLS).values()]
+  const list = (resource: Resource) => [...world.objects(resource).values()]
+  const related = {
+    l2Statuses: list(kinds.SERVICE_L2_STATUSES),
+    bgpStatuses: list(kinds.SERVICE_BGP_STATUSES),
+    events: list(kinds.EVENTS),
+  }
   return {
     ...state,
     steps,
     quietMs: clock.now() - (journal.findLast(isChange)?.at ?? 0),
     nodes: nodes.map(({ name }) => name),
     services: state.services.map((it) =>
-      observeService(it, world.objects(SERVICES).get(it.name), statuses),
+      observeService(it, world.objects(kinds.SERVICES).get(it.name), related),
     ),
     foreign: [...world.foreign],
-    assigned: new Map(pools.map((it) => [it.metadata.name, countAssigned(it)])),
+    assigned: new Map(
+      list(kinds.IP_ADDRESS_POOLS).map((it) => [it.metadata.name, countAssigned(it)]),
+    ),
     answering: new Map(ALL_ADDRESSES.map((ip) => [ip, findAnswering(ip)])),
     cached,
-    kernels: new Map(nodes.map((node) => [node.name, observeKernel(world, node)])),
+    routes: world.router.findRoutes(),
+    withdrawn: world.router.withdrawn.splice(0),
+    kernels: new Map(hasFilter ? nodes.map((node) => [node.name, observeKernel(world, node)]) : []),
     broken: [...connections.broken],
     activity: journal.slice(quietFrom),
     errors: journal.filter(({ kind }) => kind === 'error'),
+    reports: await runReports(world),
   }
 }
 

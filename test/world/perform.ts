@@ -4,29 +4,28 @@ import { LEASES } from '../../src/ports/resources.ts'
 import { HEALTHY_API } from './api-client.ts'
 import type { Replica } from './pod.ts'
 import { PlainHost } from './segment.ts'
-import type { FaultStep, Target, UserStep } from './steps.ts'
+import type { FaultStep, Prefix, Target, UserStep } from './steps.ts'
 import type { World } from './world.ts'
+
+/** Between the router advertisements that two nodes get. */
+const ADVERTISEMENT_SPREAD_MS = 700
+const SCAN_INTERVAL_MS = 5000
 
 /** Resolves when a fault is over; for other steps, without simulated time. */
 export async function perform(world: World, step: UserStep | FaultStep): Promise<void> {
-  const { users, clock } = world
+  const { users, clock, nodes } = world
   switch (step.do) {
-    case 'apply':
-      return users.apply(step.name, step.pods, step.options)
-    case 'scale':
-      return users.scale(step.name, step.pods)
-    case 'delete':
-      return users.delete(step.name)
-    case 'pools':
-      return users.setPools(step.layout, step.retain ?? false)
-    case 'advertise':
-      return users.advertise(step.allNodes)
-    case 'drain':
-      return users.drain(step.node)
-    case 'deleteStatuses':
-      return users.deleteStatuses()
     case 'addHost':
       return addHost(world, step.ip)
+    case 'prefix':
+      return changePrefix(world, step.prefix)
+    case 'scan':
+      return scan(world, step.ms)
+    case 'partition': {
+      const named = (names: readonly string[]) => nodes.filter(({ name }) => names.includes(name))
+      const heal = world.segment.partition(named([step.node]), named(step.others))
+      return delay(clock, step.ms).then(heal)
+    }
     case 'kill':
       return findTarget(world, step.target)?.kill()
     case 'pause':
@@ -45,6 +44,26 @@ export async function perform(world: World, step: UserStep | FaultStep): Promise
     case 'reboot':
     case 'pauseFilter':
       return disturbNode(world, step)
+    default:
+      return users.perform(step)
+  }
+}
+
+async function changePrefix({ users, nodes, clock }: World, prefix: Prefix): Promise<void> {
+  const { administrator } = users
+  administrator.settings = { ...administrator.settings, prefix }
+  for (const node of nodes) {
+    node.setPrefix(administrator.settings.prefix)
+    await delay(clock, ADVERTISEMENT_SPREAD_MS)
+  }
+}
+
+async function scan({ clock, client, nodes, users }: World, ms: number): Promise<void> {
+  const end = clock.now() + ms
+  for (const node of nodes) node.pingedUntil = end
+  while (clock.now() < end) {
+    for (const ip of Object.values(users.state.pools).flat()) client.request(ip)
+    await delay(clock, SCAN_INTERVAL_MS)
   }
 }
 
@@ -67,7 +86,7 @@ function findTarget(world: World, target: Target): Replica | undefined {
 
 async function disturbNode(
   world: World,
-  step: Extract<FaultStep, { node: string }>,
+  step: Extract<FaultStep, { do: 'cut' | 'reboot' | 'pauseFilter' }>,
 ): Promise<void> {
   const node = world.nodes.find(({ name }) => name === step.node)
   if (!node) return
@@ -78,6 +97,7 @@ async function disturbNode(
   const reconnect = node.cut(step.do === 'reboot' || step.keepsCarrier)
   if (step.do === 'reboot') {
     node.dataPath.clear()
+    node.bootedAt = world.clock.now() + step.ms
     const replicas = [...world.speakers, ...world.controllers]
     for (const replica of replicas) if (replica.node === node) replica.kill(step.ms)
   }

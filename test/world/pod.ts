@@ -23,6 +23,8 @@ export interface ReplicaDeps {
   readonly clock: Clock
   readonly random: Random
   readonly component: 'controller' | 'speaker'
+  /** Those that the plugin reads. */
+  readonly args: readonly string[]
   readonly node: Node
   /** `stop`: SIGTERM. */
   readonly start: (pod: string, process: Process, stop: AbortSignal) => Program
@@ -95,13 +97,13 @@ export class Replica {
   }
 
   async #createPod(): Promise<void> {
-    const { cluster, component, node } = this.#deps
+    const { cluster, component, args, node } = this.#deps
     this.#generation++
     this.isReady = false
     this.kill()
     await cluster.create(PODS, {
       metadata: { ...this.#ref, labels: { app: 'metallb', component } },
-      spec: { nodeName: node.name },
+      spec: { nodeName: node.name, containers: [{ args }] },
       status: { phase: 'Running', podIP: node.address },
     })
   }

@@ -5,7 +5,7 @@ import type { Violation } from './invariants.ts'
 import type { JournalEntry, Observation } from './observation.ts'
 import { observe } from './observe.ts'
 import { perform } from './perform.ts'
-import type { Step } from './steps.ts'
+import type { Installation, Step } from './steps.ts'
 import { withSimulatedTime } from './time.ts'
 import { World } from './world.ts'
 
@@ -18,7 +18,7 @@ const START_MS = 10_000
 /** Between two steps: no user is faster. */
 const STEP_MS = 20
 
-export interface Case {
+export interface Case extends Installation {
   /** Of delays, and of the random numbers of the programs. */
   readonly seed: number
   readonly nodes: number
@@ -34,9 +34,9 @@ export interface Result {
   readonly simulatedMs: number
 }
 
-export function run({ seed, nodes, steps }: Case): Promise<Result> {
+export function run(testCase: Case): Promise<Result> {
   return withSimulatedTime(async (clock) => {
-    const world = new World(clock, seed, nodes)
+    const world = new World(clock, testCase)
     await world.start()
     await clock.advance(START_MS)
     const connections = new Connections(world)
@@ -48,20 +48,22 @@ export function run({ seed, nodes, steps }: Case): Promise<Result> {
       while (faultCount > 0) await clock.advance(1000)
       const hadFaults = recent.some((it) => 'ms' in it || it.do === 'kill' || 'atOnce' in it)
       await clock.advance(hadFaults ? SETTLE_MS : SETTLE_WITHOUT_FAULTS_MS)
-      const now = await observe(world, connections, recent)
+      const now = await observe(world, connections, recent, !testCase.plain)
       const violations = findViolations({ now, earlier })
       earlier.push(now)
       recent = []
       const served = now.services.flatMap(({ name, ips }) =>
         ips.map((ip) => ({ service: name, ip })),
       )
-      connections.open(served.filter(({ ip }) => now.answering.get(ip)?.length === 1))
+      // Without the connection filter, each move resets them.
+      if (!testCase.plain)
+        connections.open(served.filter(({ ip }) => now.answering.get(ip)?.length === 1))
       return violations
     }
 
     let violations: Violation[] = []
     let stepCount = 0
-    for (const step of [...steps, { do: 'check' } as const]) {
+    for (const step of [...testCase.steps, { do: 'check' } as const]) {
       world.record('test', 'step', JSON.stringify(step))
       if (step.do === 'check') violations = await check()
       else if (step.do === 'wait') await clock.advance(step.ms)

@@ -43,6 +43,7 @@ export class Segment {
   readonly #random: Random
   /** By MAC. */
   readonly #ports = new Map<string, Port>()
+  #partitions: readonly (readonly [readonly Port[], readonly Port[]])[] = []
 
   constructor(clock: Clock, random: Random) {
     this.#clock = clock
@@ -53,11 +54,24 @@ export class Segment {
     this.#ports.set(formatMac(port.mac), port)
   }
 
+  /** Returns a function that ends the fault. */
+  partition(some: readonly Port[], others: readonly Port[]): () => void {
+    const sides = [some, others] as const
+    this.#partitions = [...this.#partitions, sides]
+    return () => (this.#partitions = this.#partitions.filter((it) => it !== sides))
+  }
+
+  connects(a: Port, b: Port): boolean {
+    const separates = ([some, others]: readonly [readonly Port[], readonly Port[]]) =>
+      (some.includes(a) && others.includes(b)) || (some.includes(b) && others.includes(a))
+    return a === b || !this.#partitions.some(separates)
+  }
+
   /** Calls `arrive` after the time that a packet takes, if both cables carry it. */
   carry(from: Port, to: Port | undefined, arrive: () => void): void {
-    if (!from.isConnected) return
+    if (!from.isConnected || !to || !this.connects(from, to)) return
     this.#clock.after(MIN_LATENCY_MS + LATENCY_SPREAD_MS * this.#random(), () => {
-      if (to?.isConnected) arrive()
+      if (to.isConnected) arrive()
     })
   }
 

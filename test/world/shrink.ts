@@ -34,11 +34,11 @@ export async function shrink(failing: Case, invariant: string): Promise<Case> {
 }
 
 /** Returns the violations, and the case as text for regressions.test.ts. */
-export function describeFailure({ seed, nodes, steps }: Case, { violations }: Result): string {
+export function describeFailure({ steps, ...settings }: Case, { violations }: Result): string {
   const format = { depth: null, breakLength: Infinity, compact: true }
   return [
     ...violations.map(({ invariant, text }) => `violated: ${invariant}: ${text}`),
-    `{ seed: ${seed}, nodes: ${nodes}, steps: [`,
+    `${inspect(settings, format).slice(0, -2)}, steps: [`,
     ...steps.map((step) => `  ${inspect(step, format)},`),
     '] }',
   ].join('\n')

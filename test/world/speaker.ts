@@ -1,12 +1,16 @@
-/** A real speaker on a simulated node. Connects its three threads as their files main.ts do. */
+/** A real speaker on a simulated node. Connects its threads as their files main.ts do. */
 import { EventRecorder } from '../../src/adapters/kubernetes/event-recorder.ts'
+import type { LogMessage } from '../../src/adapters/process/main-port.ts'
 import type { Random } from '../../src/core/random.ts'
 import { logTo } from '../../src/ports/log.ts'
 import type { Log } from '../../src/ports/log.ts'
+import { BgpLoop } from '../../src/speaker/bgp-thread/bgp-loop.ts'
 import { parseSpeakerOptions } from '../../src/speaker/config/options.ts'
 import type { SpeakerOptions } from '../../src/speaker/config/options.ts'
+import type { SpeakerDeps } from '../../src/speaker/deps.ts'
 import { GossipLoop } from '../../src/speaker/gossip-thread/gossip-loop.ts'
 import type { GossipSockets } from '../../src/speaker/gossip-thread/gossip-shell.ts'
+import type { BgpToMain, MainToBgp } from '../../src/speaker/messages/bgp-messages.ts'
 import type {
   GossipToMain,
   MainToGossip,
@@ -29,6 +33,8 @@ import type { ApiClient } from './api-client.ts'
 import type { Node } from './node.ts'
 import { NAMESPACE } from './objects.ts'
 import type { Process } from './process.ts'
+import type { Router } from './router.ts'
+import type { Installation } from './steps.ts'
 
 /** From one thread to another. */
 const MESSAGE_MS = 0.05
@@ -41,6 +47,8 @@ export interface SpeakerSetup {
   readonly sockets: GossipSockets
   readonly random: Random
   readonly log: Log
+  readonly router: Router
+  readonly installation: Installation
 }
 
 /** `stop`: SIGTERM. */
@@ -61,9 +69,7 @@ export function startSpeaker(setup: SpeakerSetup, stop: AbortSignal): Speaker {
     log,
     host: node.openHost(process),
     threads: startThreads(setup, options),
-    startBgpThread: () => {
-      throw new Error('BGP is not simulated')
-    },
+    startBgpThread: bgpThreadOf(setup),
     options,
     recorder,
     setMulticastGroups: () => undefined,
@@ -72,8 +78,8 @@ export function startSpeaker(setup: SpeakerSetup, stop: AbortSignal): Speaker {
   return runSpeaker(deps, stop)
 }
 
-/** As manifests/bellwether-full.yaml, without a gossip key and `--dead-nodes`. */
-function parseOptions({ node, pod }: SpeakerSetup): SpeakerOptions {
+/** As in the manifests, without a gossip key and `--dead-nodes`. */
+function parseOptions({ node, pod, installation }: SpeakerSetup): SpeakerOptions {
   const parsed = parseSpeakerOptions([], {
     METALLB_NAMESPACE: NAMESPACE,
     METALLB_NODE_NAME: node.name,
@@ -81,9 +87,11 @@ function parseOptions({ node, pod }: SpeakerSetup): SpeakerOptions {
     METALLB_HOST: node.address,
     METALLB_ML_BIND_ADDR: node.address,
     METALLB_ML_LABELS: 'app=metallb,component=speaker',
-    BELLWETHER_CONNECTION_FILTER: 'simulated',
-    BELLWETHER_CONNECTION_FORWARDING: 'true',
-    BELLWETHER_DEAD_NODES: 'off',
+    BELLWETHER_FAILURE_DETECTION: installation.detection,
+    ...(!installation.plain && {
+      BELLWETHER_CONNECTION_FILTER: 'simulated',
+      BELLWETHER_CONNECTION_FORWARDING: 'true',
+    }),
   })
   if (!parsed.ok) throw new Error(parsed.problems.join())
   return parsed.options
@@ -112,9 +120,7 @@ function startThreads(setup: SpeakerSetup, options: SpeakerOptions): Threads {
       clock: process,
       sockets,
       random,
-      log: logTo((level, event, fields) => {
-        if (level !== 'debug') gossipToMain.send({ kind: 'log', level, event, fields })
-      }),
+      log: logToMain(gossipToMain.send),
       unixMs: () => Date.now(),
       renewLease: (ms) => (leaseEndsAt = process.now() + ms),
       toMain: gossipToMain.send,
@@ -129,10 +135,38 @@ function startThreads(setup: SpeakerSetup, options: SpeakerOptions): Threads {
     ...connectGossip({ send: mainToGossip.send, onMessage: gossipToMain.onMessage }),
     toPacket,
     onPacket: packetToMain.onMessage,
-    exited: new Promise<never>(() => undefined),
-    terminate: () => Promise.resolve(),
+    ...endlessThread(),
   }
 }
+
+const bgpThreadOf =
+  ({ node, process, random, router }: SpeakerSetup): SpeakerDeps['startBgpThread'] =>
+  ({ node: name, hasJustBooted }, receive) => {
+    const [toBgp, toMain] = [openChannel<MainToBgp>(process), openChannel<BgpToMain>(process)]
+    const loop = new BgpLoop(name, {
+      clock: process,
+      log: logToMain(toMain.send),
+      random,
+      hasJustBooted,
+      unixMs: () => Date.now(),
+      toMain: toMain.send,
+      connect: (_, events) => router.connect(node, process, events),
+    })
+    toBgp.onMessage((message) => loop.onMain(message))
+    toMain.onMessage(receive)
+    return { send: toBgp.send, ...endlessThread() }
+  }
+
+/** Only the end of its process ends it. */
+const endlessThread = () => ({
+  exited: new Promise<never>(() => undefined),
+  terminate: () => Promise.resolve(),
+})
+
+const logToMain = (send: (message: LogMessage) => void): Log =>
+  logTo((level, event, fields) => {
+    if (level !== 'debug') send({ kind: 'log', level, event, fields })
+  })
 
 /** The receiver must be set before time goes on. */
 function openChannel<T>(process: Process) {

@@ -1,21 +1,13 @@
 /** Performs the steps of users on the API server, with the EndpointSlices that follow, and remembers what they have asked for. */
-import { ALL_NODES } from '../../src/core/config/annotations.ts'
-import { ifFound } from '../../src/ports/cluster.ts'
-import type { ObjectRef, RequestClient, Resource } from '../../src/ports/cluster.ts'
-import * as kinds from '../../src/ports/resources.ts'
-import {
-  EXTRA_POOL,
-  NAMESPACE,
-  assignsAutomatically,
-  buildService,
-  buildSlice,
-  familiesOf,
-  poolsOf,
-} from './objects.ts'
-import type { Pools } from './objects.ts'
-import type { Layout, ServiceOptions } from './steps.ts'
-
-const EXCLUDE_LABEL = 'node.kubernetes.io/exclude-from-external-load-balancers'
+import type { ObjectRef, RequestClient } from '../../src/ports/cluster.ts'
+import { ENDPOINT_SLICES, SERVICES } from '../../src/ports/resources.ts'
+import { Administrator } from './administrator.ts'
+import type { Settings } from './administrator.ts'
+import { write } from './api-writes.ts'
+import { NAMES, buildService, buildSlice, familiesOf } from './objects.ts'
+import { GATEWAYS, poolsOf } from './pools.ts'
+import type { Pools } from './pools.ts'
+import type { ApiStep, ServiceOptions } from './steps.ts'
 
 export interface UserService {
   /** `namespace/name` */
@@ -28,141 +20,81 @@ export interface UserService {
 }
 
 /** What users have asked for. */
-export interface UserState {
+export interface UserState extends Settings {
   readonly services: readonly UserService[]
   readonly pools: Pools
-  readonly retains: boolean
-  /** Whether the advertisement of the pool `extra` has all-nodes. */
-  readonly advertisesAllNodes: boolean
-  readonly drained: string | undefined
 }
 
 export class Users {
+  readonly administrator: Administrator
   readonly #services = new Map<string, UserService>()
-  #settings: Omit<UserState, 'services'> = {
-    pools: {},
-    retains: false,
-    advertisesAllNodes: false,
-    drained: undefined,
-  }
   readonly #cluster: RequestClient
   #lastId = 0
 
   constructor(cluster: RequestClient) {
     this.#cluster = cluster
+    this.administrator = new Administrator(cluster)
+  }
+
+  get services(): readonly UserService[] {
+    return [...this.#services.values()]
   }
 
   get state(): UserState {
-    return { ...this.#settings, services: [...this.#services.values()] }
+    const { settings } = this.administrator
+    return { ...settings, pools: poolsOf(settings), services: this.services }
   }
 
-  async apply(name: string, pods: readonly string[], wanted: ServiceOptions): Promise<void> {
+  perform(step: ApiStep): Promise<void> {
+    if (step.do === 'apply') return this.#apply(step.name, step.pods, step.options)
+    if (step.do === 'scale') return this.#scale(step.name, step.pods)
+    return step.do === 'delete' ? this.#delete(step.name) : this.administrator.perform(step)
+  }
+
+  async #apply(name: string, pods: readonly string[], wanted: ServiceOptions): Promise<void> {
     const before = this.#services.get(name)
-    // The API server refuses another first family.
-    const { families, ...others } = wanted
-    const isSameFirst = (families === 'IPv6') === (before?.options.families === 'IPv6')
-    const kept = before?.options.families
-    const options = !before || isSameFirst ? wanted : { ...others, ...(kept && { families: kept }) }
+    const options = toValidOptions(wanted, before?.options ?? wanted)
     const id = before?.id ?? ++this.#lastId
     this.#services.set(name, { name, id, options, pods: [] })
-    await this.#write(kinds.SERVICES, refOf(name), buildService(id, options))
-    await this.scale(name, before?.pods ?? pods)
+    await write(this.#cluster, SERVICES, refOf(name), buildService(id, options))
+    if (options.otherClass) {
+      // As the controller of that class.
+      const status = { loadBalancer: { ingress: [{ ip: GATEWAYS[NAMES.indexOf(name)] }] } }
+      await this.#cluster.patch(SERVICES, refOf(name), { status }, { subresource: 'status' })
+    }
+    await this.#scale(name, before?.pods ?? pods)
   }
 
-  async scale(name: string, pods: readonly string[]): Promise<void> {
+  async #scale(name: string, pods: readonly string[]): Promise<void> {
     const service = this.#services.get(name)
     if (!service) return
     this.#services.set(name, { ...service, pods })
     for (const family of [4, 6] as const) {
-      const ref = refOf(`${name}-${family}`)
-      const slice = buildSlice(service.id, refOf(name).name, pods, family)
-      if (!familiesOf(service.options).includes(family))
-        await this.#delete(kinds.ENDPOINT_SLICES, ref)
-      else await this.#write(kinds.ENDPOINT_SLICES, ref, slice)
+      const slice = familiesOf(service.options).includes(family)
+        ? buildSlice(service.id, refOf(name).name, pods, family)
+        : undefined
+      await write(this.#cluster, ENDPOINT_SLICES, refOf(`${name}-${family}`), slice)
     }
   }
 
-  async delete(name: string): Promise<void> {
+  async #delete(name: string): Promise<void> {
     this.#services.delete(name)
-    await this.#delete(kinds.SERVICES, refOf(name))
-    for (const family of [4, 6])
-      await this.#delete(kinds.ENDPOINT_SLICES, refOf(`${name}-${family}`))
-  }
-
-  /** In an order in which no two pools overlap: the webhook would refuse that. */
-  async setPools(layout: Layout, retains: boolean): Promise<void> {
-    const pools = poolsOf(layout)
-    for (const name of Object.keys(this.#settings.pools)) {
-      if (!pools[name]) await this.#delete(kinds.IP_ADDRESS_POOLS, { namespace: NAMESPACE, name })
-    }
-    this.#settings = { ...this.#settings, pools, retains }
-    for (const [name, ips] of Object.entries(pools)) {
-      const isExtra = name === EXTRA_POOL
-      await this.#write(
-        kinds.IP_ADDRESS_POOLS,
-        { namespace: NAMESPACE, name },
-        {
-          metadata: {
-            labels: { group: isExtra ? EXTRA_POOL : 'usual' },
-            annotations: { 'bellwether.io/retain-addresses': retains ? '24h' : null },
-          },
-          spec: {
-            addresses: ips.map((ip) => `${ip}-${ip}`),
-            autoAssign: assignsAutomatically(name),
-          },
-        },
-      )
+    await write(this.#cluster, SERVICES, refOf(name))
+    for (const family of [4, 6]) {
+      await write(this.#cluster, ENDPOINT_SLICES, refOf(`${name}-${family}`))
     }
   }
+}
 
-  async advertise(allNodes: boolean): Promise<void> {
-    this.#settings = { ...this.#settings, advertisesAllNodes: allNodes }
-    for (const group of ['usual', EXTRA_POOL]) {
-      await this.#write(
-        kinds.L2_ADVERTISEMENTS,
-        { namespace: NAMESPACE, name: group },
-        {
-          metadata: {
-            annotations: { [ALL_NODES]: allNodes && group === EXTRA_POOL ? 'true' : null },
-          },
-          spec: { ipAddressPoolSelectors: [{ matchLabels: { group } }] },
-        },
-      )
-    }
+/** The API server refuses another class, and another first family. */
+function toValidOptions(wanted: ServiceOptions, before: ServiceOptions): ServiceOptions {
+  const { families, otherClass: _, ...others } = wanted
+  if (before.otherClass) {
+    const { pool: _, ip: _ip, sharingKey: _key, count: _count, openelb: _openelb, ...rest } = others
+    return { ...rest, otherClass: true }
   }
-
-  async drain(node: string | undefined): Promise<void> {
-    const label = (name: string, value: string | null) =>
-      this.#cluster.patch(
-        kinds.NODES,
-        { name },
-        { metadata: { labels: { [EXCLUDE_LABEL]: value } } },
-      )
-    const { drained } = this.#settings
-    if (drained !== undefined && drained !== node) await label(drained, null)
-    if (node !== undefined) await label(node, '')
-    this.#settings = { ...this.#settings, drained: node }
-  }
-
-  async deleteStatuses(): Promise<void> {
-    for (const { metadata } of await this.#cluster.list(kinds.SERVICE_L2_STATUSES, {})) {
-      await this.#delete(kinds.SERVICE_L2_STATUSES, metadata)
-    }
-  }
-
-  /** Creates the object in one request, or patches it. */
-  async #write(resource: Resource, ref: ObjectRef, patch: object): Promise<void> {
-    if (await ifFound(this.#cluster.patch(resource, ref, patch))) return
-    const text = JSON.stringify(patch, (_, value: unknown) => value ?? undefined)
-    const object = JSON.parse(text) as { readonly metadata: object }
-    const creationTimestamp = new Date().toISOString().replace(/\.\d+/, '')
-    const metadata = { ...object.metadata, ...ref, creationTimestamp }
-    await this.#cluster.create(resource, { ...object, metadata })
-  }
-
-  async #delete(resource: Resource, ref: ObjectRef): Promise<void> {
-    await ifFound(this.#cluster.delete(resource, ref))
-  }
+  const kept = (families === 'IPv6') === (before.families === 'IPv6') ? families : before.families
+  return { ...others, ...(kept && { families: kept }) }
 }
 
 function refOf(key: string): Required<ObjectRef> {

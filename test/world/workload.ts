@@ -4,17 +4,15 @@
  */
 import type { Random } from '../../src/core/random.ts'
 import { seeded } from '../sim/seeded.ts'
-import { EXTRA_POOL, IPV4, LARGE_POOL, USER_NAMESPACES } from './objects.ts'
+import { NAMES } from './objects.ts'
+import { EIP, EIP_POOL, EXTRA_POOL, IPV4, LARGE_POOL, PREFIXES } from './pools.ts'
 import type { Case } from './run.ts'
-import type { ServiceOptions, Step, Target } from './steps.ts'
+import type { Installation, ServiceOptions, Step, Target } from './steps.ts'
 
 const ROUNDS = 5
 const STEPS_PER_ROUND = [1, 3, 6, 8]
 /** Longer than the product keeps anything for open connections. It takes most of the time of its case. */
 const LONG_WAIT_MS = 13 * 60_000
-const NAMES = USER_NAMESPACES.flatMap((namespace) =>
-  ['a', 'b', 'c'].map((it) => `${namespace}/${it}`),
-)
 
 class Dice {
   readonly #random: Random
@@ -48,14 +46,22 @@ const listOptions = (dice: Dice): (() => ServiceOptions)[] => [
   () => ({ allNodes: dice.chance(0.8) }),
   () => ({ egress: true }),
   () => ({ affinity: true }),
+  () => (dice.chance(0.3) ? { otherClass: true } : {}),
 ]
+
+const drawEipRequest = (dice: Dice): ServiceOptions => ({
+  openelb: true,
+  ...(dice.chance(0.6) ? { pool: EIP_POOL } : { ip: dice.pick(EIP) }),
+})
 
 function listChanges(dice: Dice, nodes: readonly string[], retains: boolean): (() => Step)[] {
   const layouts = ['one', 'renamed', 'byFamily', 'byFamily', 'split', 'split', 'shrunk'] as const
+  const protocols = () => dice.pick(['layer2', 'bgp', 'bgp', 'both'])
   return [
     () => ({ do: 'pools', layout: dice.pick(layouts), ...(retains && { retain: true }) }),
     () => ({ do: 'advertise', allNodes: dice.chance(0.7) }),
     () => ({ do: 'drain', ...(dice.chance(0.7) && { node: dice.pick(nodes) }) }),
+    () => ({ do: 'announce', by: protocols(), ...(dice.chance(0.2) && { six: protocols() }) }),
     () => ({ do: 'addHost', ip: dice.pick(IPV4.slice(0, 2)) }),
   ]
 }
@@ -69,6 +75,8 @@ function listFaults(dice: Dice, nodes: readonly `w${number}`[]): (() => Step)[] 
     () => ({ do: 'pause', target: target(), ms: ms() }),
     () => ({ do: 'replaceSpeakers', atOnce: dice.chance(0.7) }),
     () => ({ do: 'cut', node: node(), ms: ms(), keepsCarrier: dice.chance(0.5) }),
+    () => ({ do: 'partition', node: node(), others: dice.some(nodes, 0.8), ms: ms() }),
+    () => ({ do: 'scan', ms: 20_000 }),
     () => ({ do: 'reboot', node: node(), ms: dice.pick([6000, 20_000]) }),
     () => ({ do: 'pauseFilter', node: node(), ms: ms() }),
     () => ({
@@ -81,8 +89,9 @@ function listFaults(dice: Dice, nodes: readonly `w${number}`[]): (() => Step)[] 
   ]
 }
 
-function listServiceSteps(dice: Dice, nodes: readonly string[]) {
+function listServiceSteps(dice: Dice, nodes: readonly string[], hasEip: boolean) {
   const options = dice.some(listOptions(dice), 0.4)
+  if (hasEip) options.push(() => (dice.chance(0.6) ? drawEipRequest(dice) : {}))
   const density = dice.pick([0.5, 0.9])
   const apply = (name = dice.pick(NAMES)): Step => ({
     do: 'apply',
@@ -115,15 +124,30 @@ function drawLargeSteps(dice: Dice): Step[] {
 export function drawCase(seed: number): Case {
   const dice = new Dice(seed)
   if (dice.chance(0.03)) return { seed, nodes: 3, steps: drawLargeSteps(dice) }
-  const nodeCount = dice.pick([3, 3, 3, 3, 3, 3, 4, 5])
+  const nodeCount = dice.chance(0.005)
+    ? dice.pick([8, 12, 20])
+    : dice.pick([3, 3, 3, 3, 3, 3, 4, 5])
+  const installation: Installation = {
+    ...(dice.chance(0.3) && { plain: true }),
+    ...(dice.chance(0.3) && { detection: dice.chance(0.1) ? 'fast' : 'memberlist' }),
+  }
   const nodes = Array.from({ length: nodeCount }, (_, i) => `w${i + 1}` as const)
-  const services = listServiceSteps(dice, nodes)
+  const [hasEip, hasPrefix] = [dice.chance(0.15), dice.chance(0.15)]
+  const services = listServiceSteps(dice, nodes, hasEip)
   const retains = dice.chance(0.3)
   const changes = dice.some(listChanges(dice, nodes, retains), 0.4)
   const faults = dice.some(listFaults(dice, nodes), 0.35)
 
   const steps: Step[] = retains ? [{ do: 'pools', layout: 'one', retain: true }] : []
   steps.push(...changes.map((draw) => draw()))
+  if (hasEip) {
+    steps.push({ do: 'eip', exists: true })
+    changes.push(() => ({ do: 'eip', exists: dice.chance(0.6) }))
+  }
+  if (hasPrefix) {
+    steps.push({ do: 'pools', layout: 'prefixed', ...(retains && { retain: true }) })
+    changes.push(() => ({ do: 'prefix', prefix: dice.pick(PREFIXES) }))
+  }
   steps.push(...dice.some(NAMES, 0.7).map((name) => services.apply(name)))
   for (let round = 0; round < ROUNDS; round++) {
     steps.push({ do: 'check' })
@@ -137,5 +161,5 @@ export function drawCase(seed: number): Case {
     }
   }
   if (dice.chance(0.05)) steps.push({ do: 'wait', ms: LONG_WAIT_MS })
-  return { seed, nodes: nodeCount, steps }
+  return { seed, nodes: nodeCount, ...installation, steps }
 }

@@ -1,11 +1,14 @@
 /** A cluster with two real controllers and a real speaker on each node, and all that is around them. */
-import { formatMac } from '../../src/core/net/mac.ts'
+// The controller loads these on request. That would take real time.
+import '../../src/controller/openelb/openelb.ts'
+import '../../src/controller/openelb/other-controller.ts'
 import type { Random } from '../../src/core/random.ts'
 import { crc32 } from '../../src/core/wire/crc32.ts'
 import { ifFound } from '../../src/ports/cluster.ts'
 import type { KubeObject, Resource, Store } from '../../src/ports/cluster.ts'
 import { logTo } from '../../src/ports/log.ts'
 import * as kinds from '../../src/ports/resources.ts'
+import type { SpeakerRoutes } from '../../src/speaker/diagnostics/routes.ts'
 import type { SimulatedClock } from '../bench/simulated-clock.ts'
 import { FakeCluster } from '../fakes/cluster.ts'
 import { startController } from '../fakes/running-controller.ts'
@@ -19,6 +22,8 @@ import type { JournalEntry } from './observation.ts'
 import { Replica } from './pod.ts'
 import type { ReplicaDeps } from './pod.ts'
 import type { Process } from './process.ts'
+import { Router } from './router.ts'
+import type { Case } from './run.ts'
 import { PlainHost, Segment } from './segment.ts'
 import { startSpeaker } from './speaker.ts'
 import { Users } from './users.ts'
@@ -37,19 +42,25 @@ export class World {
   readonly controllers: Replica[] = []
   /** Addresses of hosts outside of the cluster. */
   readonly foreign = new Set<string>()
+  readonly router: Router
+  /** Of the latest speaker, by node. */
+  readonly speakerRoutes = new Map<string, SpeakerRoutes>()
   apiQuality = HEALTHY_API
-  readonly #seed: number
+  readonly #case: Case
+  readonly #servesOpenElb: boolean
   readonly #stores = new Map<Resource, Store>()
   #processCount = 0
 
-  constructor(clock: SimulatedClock, seed: number, nodeCount: number) {
+  constructor(clock: SimulatedClock, testCase: Case) {
     this.clock = clock
-    this.#seed = seed
+    this.#case = testCase
+    this.#servesOpenElb = testCase.steps.some((it) => it.do === 'eip')
+    this.router = new Router(clock)
     this.segment = new Segment(clock, this.randomFor('segment'))
     this.client = new PlainHost(this.segment, 'c0', ['10.0.0.250', 'fd00::250'])
     const isProxied = (ip: string) => this.holdersOf(ip).some(({ pods }) => pods.length > 0)
     const deps = { segment: this.segment, nodes: this.nodes, isProxied }
-    for (let number = 1; number <= nodeCount; number++) this.nodes.push(new Node(number, deps))
+    for (let number = 1; number <= testCase.nodes; number++) this.nodes.push(new Node(number, deps))
   }
 
   async start(): Promise<void> {
@@ -60,17 +71,28 @@ export class World {
     }
     for (const node of nodes) {
       const addresses = node.addresses.map((address) => ({ type: 'InternalIP', address }))
-      await cluster.create(kinds.NODES, { metadata: { name: node.name }, status: { addresses } })
+      const conditions = [{ type: 'Ready', status: 'True' }]
+      await cluster.create(kinds.NODES, {
+        metadata: { name: node.name },
+        status: { addresses, conditions },
+      })
     }
-    await users.setPools('one', false)
-    await users.advertise(false)
+    for (const { plural, group } of [
+      kinds.EIPS,
+      kinds.OPENELB_BGP_CONFS,
+      kinds.OPENELB_BGP_PEERS,
+    ]) {
+      const metadata = { name: `${plural}.${group}` }
+      await cluster.create(kinds.CUSTOM_RESOURCE_DEFINITIONS, { metadata })
+    }
+    await users.administrator.prepare()
     this.speakers.push(...nodes.map((node) => this.#addSpeaker(node)))
     this.controllers.push(...nodes.slice(0, 2).map((node) => this.#addController(node)))
   }
 
   /** Each part has its own numbers, so a step that is left out changes little in the others. */
   randomFor(part: string): Random {
-    return seeded(this.#seed ^ crc32(Buffer.from(part)))
+    return seeded(this.#case.seed ^ crc32(Buffer.from(part)))
   }
 
   record(source: string, kind: JournalEntry['kind'], text: string): void {
@@ -83,18 +105,22 @@ export class World {
   }
 
   holdersOf(ip: string) {
-    return this.users.state.services.filter(({ name }) =>
+    return this.users.services.filter(({ name }) =>
       addressesOf(this.objects(kinds.SERVICES).get(name)).includes(ip),
     )
   }
 
   nodeWithMac(mac: string | undefined): Node | undefined {
-    return this.nodes.find((node) => formatMac(node.mac) === mac)
+    return this.nodes.find((node) => node.macText === mac)
   }
 
   #watchObjects(): void {
     const { signal } = new AbortController()
-    const owned = [kinds.SERVICE_L2_STATUSES, kinds.CONFIGURATION_STATES]
+    const owned = [
+      kinds.SERVICE_L2_STATUSES,
+      kinds.SERVICE_BGP_STATUSES,
+      kinds.CONFIGURATION_STATES,
+    ]
     const collectGarbage = () => {
       const pods = new Set([...this.objects(kinds.PODS).values()].map((it) => it.metadata.uid))
       for (const resource of owned) {
@@ -109,7 +135,7 @@ export class World {
       const onChange = () => this.clock.after(GARBAGE_DELAY_MS, collectGarbage)
       this.#stores.set(resource, this.cluster.watch(resource, {}, onChange, signal))
     }
-    for (const resource of [kinds.SERVICES, kinds.IP_ADDRESS_POOLS, kinds.LEASES]) {
+    for (const resource of [kinds.SERVICES, kinds.IP_ADDRESS_POOLS, kinds.LEASES, kinds.EVENTS]) {
       this.#stores.set(
         resource,
         this.cluster.watch(resource, {}, () => undefined, signal),
@@ -122,7 +148,10 @@ export class World {
       const sockets = openGossipSockets(this.segment, this.nodes, node, process)
       const random = this.randomFor(`gossip of ${pod} ${++this.#processCount}`)
       const connections = this.#connect(pod, node, process)
-      return startSpeaker({ ...connections, node, pod, process, sockets, random }, stop)
+      const around = { node, pod, process, sockets, random, router: this.router }
+      const speaker = startSpeaker({ ...connections, ...around, installation: this.#case }, stop)
+      this.speakerRoutes.set(node.name, speaker.routes)
+      return speaker
     })
   }
 
@@ -134,7 +163,7 @@ export class World {
         {
           clientWithTimeout: api.clientWithTimeout,
           identity: `${pod}_${++this.#processCount}`,
-          options: { pod, secretName: '', deployment: '' },
+          options: { pod, secretName: '', deployment: '', openelb: this.#servesOpenElb },
         },
       )
       stop.addEventListener('abort', () => void running.stop())
@@ -145,7 +174,9 @@ export class World {
   #addReplica(component: ReplicaDeps['component'], node: Node, start: ReplicaDeps['start']) {
     const { cluster, clock } = this
     const random = this.randomFor(`${component} on ${node.name}`)
-    return new Replica({ cluster, clock, random, component, node, start })
+    const args = component === 'controller' && this.#servesOpenElb ? ['--openelb'] : []
+    if (component === 'speaker' && !this.#case.plain) args.push('--connection-forwarding')
+    return new Replica({ cluster, clock, random, component, args, node, start })
   }
 
   #connect(pod: string, node: Node, process: Process) {
@@ -155,7 +186,7 @@ export class World {
       process,
       random: this.randomFor(`API of ${pod}`),
       getQuality: () => this.apiQuality,
-      isConnected: () => node.isConnected,
+      node,
       onRequest: (request) => this.record(pod, 'request', request),
     })
     const describe = (_: string, value: unknown) => (value instanceof Error ? value.message : value)

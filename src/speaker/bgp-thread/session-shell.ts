@@ -3,6 +3,7 @@
  * has one, runs all the time, and can only end the BGP session, not prevent it.
  */
 import { BgpSocket } from '../../adapters/sockets/bgp-socket.ts'
+import type { BgpSocketEvents } from '../../adapters/sockets/bgp-socket.ts'
 import { hasAddress } from '../../core/bgp/peer-settings.ts'
 import type { PeerSettings } from '../../core/bgp/peer-settings.ts'
 import type { Route } from '../../core/bgp/route.ts'
@@ -15,7 +16,11 @@ import { BfdShell } from './bfd-shell.ts'
 import type { BfdShellDeps, BfdShellEvents } from './bfd-shell.ts'
 import { NeighborDiscoveryShell } from './neighbor-discovery-shell.ts'
 
+export type BgpConnection = Pick<BgpSocket, 'nextHops' | 'send' | 'close' | 'onceGone'>
+
 export interface SessionShellDeps extends BfdShellDeps {
+  /** Default: a socket of this host. */
+  readonly connect?: (settings: PeerSettings, events: BgpSocketEvents) => BgpConnection
   readonly hasJustBooted?: boolean | undefined
 }
 
@@ -25,7 +30,7 @@ export class SessionShell {
   readonly #timer: DeadlineTimer
   readonly #onChange: () => void
   #settings: PeerSettings
-  #socket: BgpSocket | undefined
+  #socket: BgpConnection | undefined
   #bfd: BfdShell | undefined
   #neighbor: NeighborDiscoveryShell | undefined
   #isEstablished = false
@@ -190,8 +195,9 @@ export class SessionShell {
     return { ...status, problems, isBfdUp: isUp }
   }
 
-  #connect(): BgpSocket {
-    return new BgpSocket(this.#settings, {
+  #connect(): BgpConnection {
+    const { connect = (...args) => new BgpSocket(...args) } = this.#deps
+    return connect(this.#settings, {
       connected: (local) => this.#run((session, now) => session.connected(local, now)),
       connectFailed: (code) => this.#run((session, now) => session.connectFailed(code, now)),
       received: (bytes) => this.#run((session, now) => session.connection?.receive(bytes, now)),

@@ -1,5 +1,4 @@
 /** Connects the parts that announce Services by BGP. */
-import { uptime } from 'node:os'
 import type { MainContext } from './context.ts'
 import type { MainThreadDeps } from '../deps.ts'
 import type { SessionStatus } from '../messages/bgp-messages.ts'
@@ -32,7 +31,7 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
   })
   const onSessions = (list: readonly SessionStatus[]) => reporter.setSessions(list)
   const frrOptions = { node: self, namespace: options.frrK8sNamespace }
-  const hasJustBooted = uptime() < BOOT_S
+  const hasJustBooted = deps.host.uptimeS() < BOOT_S
   const usesFrr = bgpBackend === 'frr-k8s'
   const hostname = () => table.nodes.get(self)?.labels['kubernetes.io/hostname'] ?? self
   const sessions = usesFrr

@@ -1,0 +1,47 @@
+/** What events, `status` and `explain` tell the user (docs/troubleshooting.md). */
+import { listOf } from './observation.ts'
+import type { Invariant, Observation, ObservedService } from './observation.ts'
+
+/** Returns whether the network finds each address of the Service, and a pod is behind it. */
+const works = ({ answering, routes }: Observation, { ips, pods }: ObservedService): boolean =>
+  pods.length > 0 &&
+  ips.length > 0 &&
+  ips.every((ip) => answering.get(ip)?.length === 1 || routes.has(ip))
+
+export const REPORT_INVARIANTS = {
+  *'a Service that has pods and does not work has a Warning'({ now }) {
+    for (const service of now.services) {
+      const { name, pods, warnings } = service
+      if (pods.length > 0 && !works(now, service) && warnings.length === 0) yield `${name} has none`
+    }
+  },
+
+  *'`explain` reports an error exactly if a client has one'({ now }) {
+    for (const service of now.services) {
+      const { name, options, ips } = service
+      const { checks = [] } = now.reports.explanations.find((it) => it.service === name) ?? {}
+      const errors = checks.filter(({ status }) => status === 'error')
+      const text = errors.map((it) => `${it.name}: ${it.text}`).join('; ')
+      if (works(now, service) !== (errors.length === 0))
+        yield `${name} with ${listOf(ips)}, ${JSON.stringify(options)}: ${text || 'no error'}`
+    }
+  },
+
+  *'`status` reports an error for exactly the Services that do not work'({ now }) {
+    const errors = now.reports.status.problems.filter(({ severity }) => severity === 'error')
+    for (const { object, reason, services } of errors) {
+      if (services.length === 0) yield `${object}: ${reason}`
+    }
+    for (const service of now.services) {
+      const error = errors.find(({ services }) => services.includes(service.name))
+      if (works(now, service) !== !error) yield `${service.name}: ${error?.reason ?? 'no error'}`
+    }
+  },
+
+  *'`status` names the owners'({ now }) {
+    for (const { ip, node } of now.reports.status.addresses) {
+      const [owner] = now.answering.get(ip) ?? []
+      if (node !== owner) yield `${ip}: ${node}, not ${owner}`
+    }
+  },
+} satisfies Record<string, Invariant>
