@@ -107,8 +107,12 @@ export const NODE_INVARIANTS = {
 
   *'a node answers pings to exactly its addresses'({ now }) {
     for (const [name, kernel] of now.kernels) {
-      const owned = listOf(ALL_ADDRESSES.filter((ip) => now.answering.get(ip)?.includes(name)))
-      const inKernel = listOf(kernel.own)
+      const has = (ip: string) =>
+        now.answering.get(ip)?.includes(name) || now.routes.get(ip)?.includes(name)
+      const owned = listOf(ALL_ADDRESSES.filter(has))
+      // A router may still send to a drained node.
+      const isOptional = (ip: string) => name === now.drained && isAnnouncedBy(now, ip, 'bgp')
+      const inKernel = listOf(kernel.own.filter((ip) => has(ip) || !isOptional(ip)))
       if (owned !== inKernel) yield `${name}: ${inKernel}, not ${owned}`
     }
   },

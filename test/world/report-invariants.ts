@@ -1,5 +1,6 @@
 /** What events, `status` and `explain` tell the user (docs/troubleshooting.md). */
-import { listOf } from './observation.ts'
+import { familyOf } from './objects.ts'
+import { listOf, poolOf } from './observation.ts'
 import type { Invariant, Observation, ObservedService } from './observation.ts'
 
 /** Returns whether the network finds each address of the Service, and a pod is behind it. */
@@ -7,6 +8,16 @@ const works = ({ answering, routes }: Observation, { ips, pods }: ObservedServic
   pods.length > 0 &&
   ips.length > 0 &&
   ips.every((ip) => answering.get(ip)?.length === 1 || routes.has(ip))
+
+/** If not, it keeps its former address. That works, but clients of the requested one have a problem. */
+function hasRequested(now: Observation, { options: { ip, pool }, ips }: ObservedService): boolean {
+  if (ip !== undefined && !(ips.includes(ip) && ips.every((it) => familyOf(it) === 4))) return false
+  return pool === undefined || ips.every((it) => poolOf(now, it) === pool)
+}
+
+/** Returns false if the presence of an error contradicts what clients see. */
+const isRight = (now: Observation, service: ObservedService, hasError: boolean): boolean =>
+  works(now, service) ? !hasError || !hasRequested(now, service) : hasError
 
 export const REPORT_INVARIANTS = {
   *'a Service that has pods and does not work has a Warning'({ now }) {
@@ -22,7 +33,7 @@ export const REPORT_INVARIANTS = {
       const { checks = [] } = now.reports.explanations.find((it) => it.service === name) ?? {}
       const errors = checks.filter(({ status }) => status === 'error')
       const text = errors.map((it) => `${it.name}: ${it.text}`).join('; ')
-      if (works(now, service) !== (errors.length === 0))
+      if (!isRight(now, service, errors.length > 0))
         yield `${name} with ${listOf(ips)}, ${JSON.stringify(options)}: ${text || 'no error'}`
     }
   },
@@ -34,7 +45,7 @@ export const REPORT_INVARIANTS = {
     }
     for (const service of now.services) {
       const error = errors.find(({ services }) => services.includes(service.name))
-      if (works(now, service) !== !error) yield `${service.name}: ${error?.reason ?? 'no error'}`
+      if (!isRight(now, service, !!error)) yield `${service.name}: ${error?.reason ?? 'no error'}`
     }
   },
 
