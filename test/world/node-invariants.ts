@@ -28,7 +28,7 @@ export function findEligible({ now }: Evidence, { options, pods }: ObservedServi
 }
 
 function isOnAllNodes({ now }: Evidence, { options }: ObservedService, ip: string): boolean {
-  if (!isAnnouncedBy(now, ip, 'layer2')) return false
+  if (!now.forwards || !isAnnouncedBy(now, ip, 'layer2')) return false
   return options.allNodes ?? (now.advertisesAllNodes && poolOf(now, ip) === EXTRA_POOL)
 }
 
@@ -122,7 +122,7 @@ export const NODE_INVARIANTS = {
     for (const [node, kernel] of now.kernels) {
       const expected = now.services.flatMap((service) => {
         const { id, options, pods, ips } = service
-        if (!options.egress || !pods.includes(node)) return []
+        if (!now.forwards || !options.egress || !pods.includes(node)) return []
         if (ips.some((ip) => isOnAllNodes(evidence, service, ip))) return []
         const owned = ips.filter((ip) => now.answering.get(ip)?.includes(node))
         return owned.map((ip) => podAddress(id, node, familyOf(ip)))

@@ -69,6 +69,8 @@ export interface Observation extends Omit<UserState, 'services'> {
   /** Routes that the router has lost since the previous observation. */
   readonly withdrawn: readonly { readonly ip: string; readonly node: string }[]
   readonly reports: Reports
+  /** Connection forwarding is on. Egress and all-nodes need it. */
+  readonly forwards: boolean
   /** By node. Empty without the connection filter. */
   readonly kernels: ReadonlyMap<string, Kernel>
   /** Connections that were opened at the previous observation, and were reset. */

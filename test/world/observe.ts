@@ -7,7 +7,7 @@ import { countAssigned, observeService } from './observation.ts'
 import type { JournalEntry, Kernel, Observation } from './observation.ts'
 import { ALL_ADDRESSES } from './pools.ts'
 import { runReports } from './reports.ts'
-import type { Step } from './steps.ts'
+import type { Installation, Step } from './steps.ts'
 import type { World } from './world.ts'
 
 /** Time in which nothing may happen. */
@@ -20,7 +20,7 @@ export async function observe(
   world: World,
   connections: Connections,
   steps: readonly Step[],
-  hasFilter: boolean,
+  { plain, detection }: Installation,
 ): Promise<Observation> {
   const { clock, client, journal, nodes } = world
   const quietFrom = journal.length
@@ -56,7 +56,8 @@ export async function observe(
     cached,
     routes: world.router.findRoutes(),
     withdrawn: world.router.withdrawn.splice(0),
-    kernels: new Map(hasFilter ? nodes.map((node) => [node.name, observeKernel(world, node)]) : []),
+    forwards: !plain && detection !== 'memberlist',
+    kernels: new Map(plain ? [] : nodes.map((node) => [node.name, observeKernel(world, node)])),
     broken: [...connections.broken],
     activity: journal.slice(quietFrom),
     errors: journal.filter(({ kind }) => kind === 'error'),

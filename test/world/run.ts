@@ -48,15 +48,15 @@ export function run(testCase: Case): Promise<Result> {
       while (faultCount > 0) await clock.advance(1000)
       const hadFaults = recent.some((it) => 'ms' in it || it.do === 'kill' || 'atOnce' in it)
       await clock.advance(hadFaults ? SETTLE_MS : SETTLE_WITHOUT_FAULTS_MS)
-      const now = await observe(world, connections, recent, !testCase.plain)
+      const now = await observe(world, connections, recent, testCase)
       const violations = findViolations({ now, earlier })
       earlier.push(now)
       recent = []
       const served = now.services.flatMap(({ name, ips }) =>
         ips.map((ip) => ({ service: name, ip })),
       )
-      // Without the connection filter, each move resets them.
-      if (!testCase.plain)
+      // Without connection forwarding, each move resets them.
+      if (now.forwards)
         connections.open(served.filter(({ ip }) => now.answering.get(ip)?.length === 1))
       return violations
     }
