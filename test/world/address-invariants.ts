@@ -1,6 +1,14 @@
 /** Which Service has which address (docs/addresses.md). */
 import { familiesOf, familyOf } from './objects.ts'
-import { hasStep, holdersOf, listOf, poolOf, wasEdited } from './observation.ts'
+import {
+  hasOtherHost,
+  hasSpeakerFault,
+  hasStep,
+  holdersOf,
+  listOf,
+  poolOf,
+  wasEdited,
+} from './observation.ts'
 import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
 import {
   ALL_ADDRESSES,
@@ -18,7 +26,7 @@ function findFree({ now, earlier }: Evidence): string[] {
   if (mayRetain) return []
   return Object.values(now.pools)
     .flat()
-    .filter((ip) => holdersOf(now, ip).length === 0 && !now.foreign.includes(ip))
+    .filter((ip) => holdersOf(now, ip).length === 0 && !hasOtherHost(now, ip))
 }
 
 /** Returns whether the Service has ever been with a sharing key, or without one. */
@@ -60,7 +68,8 @@ export const ADDRESS_INVARIANTS = {
         // With a sharing key, it gets no additional addresses, but keeps those that it has.
         const allowed = hadKey(evidence, name, false) ? (options.count ?? 1) : wanted
         if (own.length > allowed) yield `too many: ${name} has ${listOf(own)}`
-        if (first === undefined || own.length >= wanted || !isUnbound) continue
+        if (first === undefined || own.length >= wanted || !isUnbound || service.isMistyped)
+          continue
         const pools = new Set(own.map((ip) => poolOf(now, ip)))
         const more = free.filter((ip) => familyOf(ip) === family && pools.has(poolOf(now, ip)))
         if (pools.size === 1 && more.length > 0) yield `too few: ${name} has ${listOf(own)}`
@@ -118,7 +127,9 @@ export const ADDRESS_INVARIANTS = {
     const before = earlier.at(-1)
     if (!before?.retains || now.steps.some((it) => it.do === 'pools')) return
     for (const { name, options, ips } of before.services) {
-      const first = now.steps.find((it) => 'name' in it && it.name === name && it.do !== 'scale')
+      const first = now.steps.find(
+        (it) => 'name' in it && it.name === name && it.do !== 'scale' && it.do !== 'mistype',
+      )
       const isBack = now.steps.some((it) => it.do === 'apply' && it.name === name)
       if (first?.do !== 'delete' || isBack || options.sharingKey) continue
       for (const ip of ips) {
@@ -128,10 +139,16 @@ export const ADDRESS_INVARIANTS = {
     }
   },
 
-  *'no Service takes the address of another host'({ now }) {
+  *'no Service takes the address of another host'({ now, earlier }) {
+    // A node that takes an address over does not probe it. Then it is a conflict like one with a later host.
+    const mayBeUnprobed = [...earlier, now].some(
+      (it) => hasSpeakerFault(it) || hasStep(it, 'slowApi'),
+    )
     for (const ip of now.foreign) {
       const nodes = now.answering.get(ip) ?? []
-      if (nodes.length > 0) yield `${listOf(nodes)} answers for ${ip}`
+      const isReported = holdersOf(now, ip).some((it) => it.warnings.includes('AddressConflict'))
+      if (nodes.length > 0 && !(mayBeUnprobed && isReported))
+        yield `${listOf(nodes)} answers for ${ip}`
     }
   },
 

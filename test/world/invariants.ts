@@ -27,7 +27,11 @@ export const INVARIANTS = {
   },
 
   *'at rest, only the Lease causes requests, and no program logs'({ now }) {
+    // A speaker reminds of a conflict every five minutes, while it lasts.
+    const remind = now.activity.filter(({ text }) => text.startsWith('AddressConflict '))
     for (const { source, kind, text } of now.activity) {
+      if (remind.some((it) => it.source === source) && /^AddressConflict | events$/.test(text))
+        continue
       if (kind !== 'request' || !text.endsWith(' leases')) yield `${source}: ${text}`
     }
   },

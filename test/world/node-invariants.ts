@@ -2,6 +2,8 @@
 import { stayedInPools } from './address-invariants.ts'
 import { familyOf, podAddress } from './objects.ts'
 import {
+  hasOtherHost,
+  hasSpeakerFault,
   hasStep,
   holdersOf,
   isAnnouncedBy,
@@ -54,7 +56,6 @@ export const NODE_INVARIANTS = {
   *'exactly one eligible node answers for an address, and none for a free one'(evidence) {
     const { now } = evidence
     for (const ip of ALL_ADDRESSES) {
-      if (now.foreign.includes(ip)) continue
       const holders = isAnnouncedBy(now, ip, 'layer2') ? holdersOf(now, ip) : []
       const eligible = holders.flatMap((it) => findEligible(evidence, it))
       const nodes = now.answering.get(ip) ?? []
@@ -67,7 +68,7 @@ export const NODE_INVARIANTS = {
   *'the neighbor table of the client names the owner'({ now }) {
     for (const [ip, [owner]] of now.answering) {
       const cached = now.cached.get(ip)
-      if (owner && cached !== owner && !now.foreign.includes(ip))
+      if (owner && cached !== owner && !hasOtherHost(now, ip))
         yield `${ip}: ${cached}, not ${owner}`
     }
   },
@@ -92,8 +93,7 @@ export const NODE_INVARIANTS = {
 
   *'no address moves without a cause'(evidence) {
     const { now, earlier } = evidence
-    if (hasStep(now, 'drain', 'kill', 'pause', 'replaceSpeakers', 'cut', 'partition', 'reboot'))
-      return
+    if (hasStep(now, 'drain') || hasSpeakerFault(now)) return
     for (const { name, options, ips } of findUndisturbed(evidence)) {
       // Several addresses spread over new nodes.
       if (options.count !== undefined) continue

@@ -5,11 +5,13 @@ import {
   ALLOW_SHARED_IP,
   ALL_NODES,
   EGRESS,
+  EIP_ADDRESS,
+  EIP_NAME,
   LOAD_BALANCER_IPS,
   NODE_AFFINITY,
+  OPENELB,
 } from '../../src/core/config/annotations.ts'
 import type { Family } from '../../src/core/net/ip.ts'
-import { EIP_ADDRESS, EIP_NAME, LOAD_BALANCER } from '../../src/core/openelb/annotations.ts'
 import { OTHER_CLASS } from './pools.ts'
 import type { ServiceOptions } from './steps.ts'
 
@@ -37,7 +39,7 @@ export function buildService(id: number, options: ServiceOptions) {
   const annotations = {
     [ADDRESS_POOL]: openelb ? undefined : pool,
     [LOAD_BALANCER_IPS]: openelb ? undefined : ip,
-    [LOAD_BALANCER]: openelb && 'openelb',
+    [OPENELB]: openelb && 'openelb',
     [EIP_NAME]: openelb && pool,
     [EIP_ADDRESS]: openelb && ip,
     [ALLOW_SHARED_IP]: options.sharingKey,
@@ -61,6 +63,14 @@ export function buildService(id: number, options: ServiceOptions) {
     },
   }
 }
+
+/** Returns wrong values for the annotations of these options. */
+export const mistype = ({ count, allNodes, egress, affinity }: ServiceOptions) => ({
+  ...(count && { [ADDRESS_COUNT]: `${count}0` }),
+  ...(allNodes !== undefined && { [ALL_NODES]: allNodes ? 'ture' : 'fals' }),
+  ...(egress && { [EGRESS]: 'enabled' }),
+  ...(affinity && { [NODE_AFFINITY]: 'service-endpoint' }),
+})
 
 export function buildSlice(id: number, service: string, pods: readonly string[], family: Family) {
   return {

@@ -58,6 +58,8 @@ export interface Observation extends Omit<UserState, 'services'> {
   readonly services: readonly ObservedService[]
   /** Addresses of hosts outside of the cluster. */
   readonly foreign: readonly string[]
+  /** Addresses of Services that such hosts have begun to use. */
+  readonly rivals: readonly string[]
   /** Number of assigned addresses in its status, by pool. */
   readonly assigned: ReadonlyMap<string, number>
   /** Nodes that answer ARP or neighbor discovery, by address. */
@@ -147,8 +149,15 @@ export const poolOf = ({ pools }: Observation, ip: string): string | undefined =
 export const isAnnouncedBy = (now: Observation, ip: string, protocol: 'layer2' | 'bgp'): boolean =>
   [protocol, 'both'].includes(protocolsOf(now, poolOf(now, ip)))
 
+export const hasOtherHost = ({ foreign, rivals }: Observation, ip: string): boolean =>
+  foreign.includes(ip) || rivals.includes(ip)
+
 export const hasStep = ({ steps }: Observation, ...kinds: Step['do'][]): boolean =>
   steps.some((step) => kinds.includes(step.do))
+
+export const hasSpeakerFault = (now: Observation): boolean =>
+  hasStep(now, 'replaceSpeakers', 'cut', 'partition', 'reboot') ||
+  now.steps.some((it) => 'target' in it && it.target.startsWith('w'))
 
 /** Returns whether a user has changed or deleted the Service since the previous observation. */
 export const wasEdited = ({ steps }: Observation, name: string): boolean =>

@@ -1,7 +1,8 @@
 /** Performs one step of a user, or starts one fault. */
 import { delay } from '../../src/adapters/process/delay.ts'
-import { LEASES } from '../../src/ports/resources.ts'
+import { LEASES, SERVICES } from '../../src/ports/resources.ts'
 import { HEALTHY_API } from './api-client.ts'
+import { addressesOf } from './observation.ts'
 import type { Replica } from './pod.ts'
 import { PlainHost } from './segment.ts'
 import type { FaultStep, Prefix, Target, UserStep } from './steps.ts'
@@ -17,6 +18,8 @@ export async function perform(world: World, step: UserStep | FaultStep): Promise
   switch (step.do) {
     case 'addHost':
       return addHost(world, step.ip)
+    case 'addRival':
+      return addRival(world, step.service)
     case 'prefix':
       return changePrefix(world, step.prefix)
     case 'scan':
@@ -68,11 +71,21 @@ async function scan({ clock, client, nodes, users }: World, ms: number): Promise
 }
 
 function addHost(world: World, ip: string): void {
-  const { client, foreign, segment } = world
-  // Otherwise it would be a conflict, which the product only reports.
-  if (foreign.has(ip) || client.neighbors.has(ip) || world.holdersOf(ip).length > 0) return
-  foreign.add(ip)
-  new PlainHost(segment, `f${foreign.size}`, [ip])
+  // Otherwise it would be a rival.
+  if (world.client.neighbors.has(ip) || world.holdersOf(ip).length > 0) return
+  attachHost(world, ip, world.foreign)
+}
+
+function addRival(world: World, service: string): void {
+  const [ip = ''] = addressesOf(world.objects(SERVICES).get(service))
+  const isAnnounced = world.nodeWithMac(world.client.neighbors.get(ip)) !== undefined
+  if (isAnnounced) attachHost(world, ip, world.rivals)
+}
+
+function attachHost({ segment, foreign, rivals }: World, ip: string, list: Set<string>): void {
+  if (foreign.has(ip) || rivals.has(ip)) return
+  list.add(ip)
+  new PlainHost(segment, (0xe0 + foreign.size + rivals.size).toString(16), [ip])
 }
 
 function findTarget(world: World, target: Target): Replica | undefined {

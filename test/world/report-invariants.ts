@@ -1,13 +1,15 @@
 /** What events, `status` and `explain` tell the user (docs/troubleshooting.md). */
 import { familyOf } from './objects.ts'
-import { listOf, poolOf } from './observation.ts'
+import { hasOtherHost, listOf, poolOf } from './observation.ts'
 import type { Invariant, Observation, ObservedService } from './observation.ts'
 
-/** Returns whether the network finds each address of the Service, and a pod is behind it. */
-const works = ({ answering, routes }: Observation, { ips, pods }: ObservedService): boolean =>
+/** Returns whether each address of the Service leads to a node, and to no other host, and a pod is behind it. */
+const works = (now: Observation, { ips, pods }: ObservedService): boolean =>
   pods.length > 0 &&
   ips.length > 0 &&
-  ips.every((ip) => answering.get(ip)?.length === 1 || routes.has(ip))
+  ips.every((ip) =>
+    now.answering.get(ip)?.length === 1 ? !hasOtherHost(now, ip) : now.routes.has(ip),
+  )
 
 /** If not, it keeps its former address. That works, but clients of the requested one have a problem. */
 function hasRequested(now: Observation, { options: { ip, pool }, ips }: ObservedService): boolean {
@@ -24,6 +26,12 @@ export const REPORT_INVARIANTS = {
     for (const service of now.services) {
       const { name, pods, warnings } = service
       if (pods.length > 0 && !works(now, service) && warnings.length === 0) yield `${name} has none`
+    }
+  },
+
+  *'a wrong value of an annotation has a Warning'({ now }) {
+    for (const { name, isMistyped, options, warnings } of now.services) {
+      if (isMistyped && !options.otherClass && !warnings.includes('invalidAnnotation')) yield name
     }
   },
 

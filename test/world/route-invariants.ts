@@ -1,6 +1,6 @@
 /** Which nodes announce an address by BGP (docs/bgp.md). */
 import { findEligible, findUndisturbed } from './node-invariants.ts'
-import { hasStep, holdersOf, isAnnouncedBy, listOf } from './observation.ts'
+import { hasSpeakerFault, hasStep, holdersOf, isAnnouncedBy, listOf } from './observation.ts'
 import type { Invariant } from './observation.ts'
 import { ALL_ADDRESSES } from './pools.ts'
 
@@ -27,7 +27,7 @@ export const ROUTE_INVARIANTS = {
 
   *'no route is withdrawn without a cause'(evidence) {
     const { now } = evidence
-    if (hasStep(now, 'drain', 'kill', 'pause', 'replaceSpeakers', 'cut', 'reboot')) return
+    if (hasStep(now, 'drain') || hasSpeakerFault(now)) return
     for (const { name, ips } of findUndisturbed(evidence)) {
       for (const { ip, node } of now.withdrawn) {
         // Of those that it had before: a pod may have come and gone since.

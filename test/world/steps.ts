@@ -43,6 +43,8 @@ type ServiceStep =
       readonly options: ServiceOptions
     }
   | { readonly do: 'scale'; readonly name: string; readonly pods: readonly string[] }
+  /** Gives its annotations wrong values. That must take nothing away. */
+  | { readonly do: 'mistype'; readonly name: string }
   | { readonly do: 'delete'; readonly name: string }
 
 export type AdministratorStep =
@@ -63,6 +65,8 @@ export type UserStep =
   | ApiStep
   /** A host outside of the cluster takes the address, unless a Service has had it. */
   | { readonly do: 'addHost'; readonly ip: string }
+  /** A host outside of the cluster begins to use the first address of the Service. */
+  | { readonly do: 'addRival'; readonly service: string }
   /** The nodes get this IPv6 prefix, one after another. */
   | { readonly do: 'prefix'; readonly prefix: Prefix }
 

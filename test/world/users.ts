@@ -4,7 +4,7 @@ import { ENDPOINT_SLICES, SERVICES } from '../../src/ports/resources.ts'
 import { Administrator } from './administrator.ts'
 import type { Settings } from './administrator.ts'
 import { write } from './api-writes.ts'
-import { NAMES, buildService, buildSlice, familiesOf } from './objects.ts'
+import { NAMES, buildService, buildSlice, familiesOf, mistype } from './objects.ts'
 import { GATEWAYS, poolsOf } from './pools.ts'
 import type { Pools } from './pools.ts'
 import type { ApiStep, ServiceOptions } from './steps.ts'
@@ -17,6 +17,7 @@ export interface UserService {
   readonly options: ServiceOptions
   /** Their nodes. */
   readonly pods: readonly string[]
+  readonly isMistyped?: true
 }
 
 /** What users have asked for. */
@@ -48,6 +49,7 @@ export class Users {
   perform(step: ApiStep): Promise<void> {
     if (step.do === 'apply') return this.#apply(step.name, step.pods, step.options)
     if (step.do === 'scale') return this.#scale(step.name, step.pods)
+    if (step.do === 'mistype') return this.#mistype(step.name)
     return step.do === 'delete' ? this.#delete(step.name) : this.administrator.perform(step)
   }
 
@@ -75,6 +77,14 @@ export class Users {
         : undefined
       await write(this.#cluster, ENDPOINT_SLICES, refOf(`${name}-${family}`), slice)
     }
+  }
+
+  async #mistype(name: string): Promise<void> {
+    const service = this.#services.get(name)
+    const annotations = mistype(service?.options ?? {})
+    if (!service || Object.keys(annotations).length === 0) return
+    this.#services.set(name, { ...service, isMistyped: true })
+    await this.#cluster.patch(SERVICES, refOf(name), { metadata: { annotations } })
   }
 
   async #delete(name: string): Promise<void> {

@@ -62,7 +62,10 @@ function listChanges(dice: Dice, nodes: readonly string[], retains: boolean): ((
     () => ({ do: 'advertise', allNodes: dice.chance(0.7) }),
     () => ({ do: 'drain', ...(dice.chance(0.7) && { node: dice.pick(nodes) }) }),
     () => ({ do: 'announce', by: protocols(), ...(dice.chance(0.2) && { six: protocols() }) }),
-    () => ({ do: 'addHost', ip: dice.pick(IPV4.slice(0, 2)) }),
+    () =>
+      dice.chance(0.7)
+        ? { do: 'addHost', ip: dice.pick(IPV4.slice(0, 2)) }
+        : { do: 'addRival', service: dice.pick(NAMES) },
   ]
 }
 
@@ -101,7 +104,11 @@ function listServiceSteps(dice: Dice, nodes: readonly string[], hasEip: boolean)
   })
   const scale = (): Step => ({ do: 'scale', name: dice.pick(NAMES), pods: dice.some(nodes, 0.8) })
   const remove = (): Step => ({ do: 'delete', name: dice.pick(NAMES) })
-  return { apply, all: [...dice.some([apply, apply, remove], 0.7), scale] }
+  const mistype = (): Step => ({ do: 'mistype', name: dice.pick(NAMES) })
+  return {
+    apply,
+    all: [...dice.some([apply, apply, remove], 0.7), ...dice.some([mistype], 0.3), scale],
+  }
 }
 
 /** More addresses than all nodes can serve. */

@@ -42,6 +42,8 @@ export class World {
   readonly controllers: Replica[] = []
   /** Addresses of hosts outside of the cluster. */
   readonly foreign = new Set<string>()
+  /** Addresses of Services that such hosts have begun to use. */
+  readonly rivals = new Set<string>()
   readonly router: Router
   /** Of the latest speaker, by node. */
   readonly speakerRoutes = new Map<string, SpeakerRoutes>()
