@@ -139,6 +139,7 @@ class Speaker {
       listInterfaceAddresses: () => [{ name: 'eth0', address: ip('10.0.0.1'), subnet }],
       probeTcpPort: () => Promise.resolve('open'),
       readFile: () => '',
+      uptimeS: () => 3600,
     }
   }
 

@@ -5,6 +5,7 @@ import { HEALTHY_API } from './api-client.ts'
 import { addressesOf } from './observation.ts'
 import type { Replica } from './pod.ts'
 import { PlainHost } from './segment.ts'
+import { isApiStep } from './steps.ts'
 import type { FaultStep, Prefix, Target, UserStep } from './steps.ts'
 import type { World } from './world.ts'
 
@@ -15,6 +16,7 @@ const SCAN_INTERVAL_MS = 5000
 /** Resolves when a fault is over; for other steps, without simulated time. */
 export async function perform(world: World, step: UserStep | FaultStep): Promise<void> {
   const { users, clock, nodes } = world
+  if (isApiStep(step)) return users.perform(step)
   switch (step.do) {
     case 'addHost':
       return addHost(world, step.ip)
@@ -47,8 +49,6 @@ export async function perform(world: World, step: UserStep | FaultStep): Promise
     case 'reboot':
     case 'pauseFilter':
       return disturbNode(world, step)
-    default:
-      return users.perform(step)
   }
 }
 

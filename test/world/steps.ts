@@ -61,6 +61,21 @@ export type AdministratorStep =
 /** Requests to the API server (users.ts). */
 export type ApiStep = ServiceStep | AdministratorStep
 
+const API_STEPS: readonly Step['do'][] = [
+  'apply',
+  'scale',
+  'mistype',
+  'delete',
+  'pools',
+  'advertise',
+  'drain',
+  'announce',
+  'eip',
+  'deleteStatuses',
+] satisfies ApiStep['do'][]
+
+export const isApiStep = (step: Step): step is ApiStep => API_STEPS.includes(step.do)
+
 export type UserStep =
   | ApiStep
   /** A host outside of the cluster takes the address, unless a Service has had it. */

@@ -5,7 +5,7 @@ import { run } from './run.ts'
 import { describeFailure } from './shrink.ts'
 import { drawCase } from './workload.ts'
 
-const SEEDS = [1, 4, 5, 9, 10]
+const SEEDS = [4, 5, 9, 10]
 
 for (const seed of SEEDS) {
   test(`seed ${seed} violates no invariant`, async () => {
