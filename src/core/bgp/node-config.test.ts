@@ -234,27 +234,25 @@ test('bgp/node-config: a renamed peer takes over when the old one is deleted', (
   }
 })
 
-for (const [what, spec, annotations, expected] of [
-  [
-    'an unknown value of the TTL annotation',
-    {},
-    { 'bellwether.io/ttl-security': 'yes' },
-    /ttl-sec/,
-  ],
-  [
-    'TTL security over several hops',
-    { ebgpMultiHop: true },
-    { 'bellwether.io/ttl-security': 'true' },
-    /ttl-security/,
-  ],
-] as const) {
-  test(`bgp/node-config: reports ${what}`, () => {
-    const { problems, config } = parse({ bgpPeers: [peer('p', spec, annotations)] })
-    assert.equal(problems.length, 1)
-    assert.match(problems[0]?.path ?? '', expected)
-    assert.deepEqual(config.peers, [])
+test('bgp/node-config: reports a wrong value of the TTL annotation, and keeps the session after a restart', () => {
+  const { problems, config } = parse({
+    bgpPeers: [peer('p', {}, { 'bellwether.io/ttl-security': 'yes' })],
   })
-}
+  assert.deepEqual(
+    problems.map(({ path }) => path),
+    ['metadata.annotations["bellwether.io/ttl-security"]'],
+  )
+  const valid = parse({ bgpPeers: [peer('p', {}, { 'bellwether.io/ttl-security': 'true' })] })
+  assert.deepEqual([config.peers.length, config.peers], [1, valid.config.peers])
+})
+
+test('bgp/node-config: reports TTL security over several hops', () => {
+  const annotations = { 'bellwether.io/ttl-security': 'true' }
+  const { problems, config } = parse({ bgpPeers: [peer('p', { ebgpMultiHop: true }, annotations)] })
+  assert.equal(problems.length, 1)
+  assert.match(problems[0]?.message ?? '', /ttl-security/)
+  assert.deepEqual(config.peers, [])
+})
 
 test('bgp/node-config: a BFDProfile with all its fields reaches the session; FRR has the defaults', () => {
   const profile = { receiveInterval: 50, transmitInterval: 60, detectMultiplier: 5 }

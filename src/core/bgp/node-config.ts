@@ -101,10 +101,10 @@ export function parseNodeBgp(
 /**
  * Fields of which a wrong value is replaced: without its profile a session has no BFD, an unknown community becomes
  * NO_EXPORT, a prefix that is not allowed becomes one route for each address, of two local preferences or AS paths the
- * first is used, and routes have no link bandwidth.
+ * first is used, and an annotation counts as its row in the table says.
  */
 const REPLACED_FIELDS =
-  /^spec\.(?:bfdProfile|communities|aggregationLength|localPref|asPathPrepend|peers)|^metadata\..*\/link-bandwidth/
+  /^spec\.(?:bfdProfile|communities|aggregationLength|localPref|asPathPrepend|peers)|^metadata\.annotations/
 
 const withSelectors = z.object({
   spec: z.object({ nodeSelectors: labelSelectors('').default([]) }).prefault({}),

@@ -2,7 +2,6 @@
 import type * as z from 'zod'
 import { parseGoDuration } from '../../go-duration.ts'
 import { parseIp, withHiddenFault } from '../../net/ip.ts'
-import { annotationPath } from '../annotation-problems.ts'
 import { TTL_SECURITY, readAnnotation } from '../annotations.ts'
 import type { ConfigProblem, ObjectProblems } from '../config-problem.ts'
 import type { bfdProfileSpec } from '../crd/bfd-profile.ts'
@@ -62,9 +61,8 @@ export function parseBgpPeer(
 function readTtlSecurity(peer: ParsedObject<PeerSpec>): boolean {
   const isOn = readAnnotation(peer.annotations, TTL_SECURITY) ?? false
   if (isOn && peer.spec.ebgpMultiHop) {
-    const message =
-      'packets from a peer with ebgpMultiHop never arrive with TTL 255: remove one of the two'
-    peer.problems.add(annotationPath(TTL_SECURITY), message)
+    const message = `packets from such a peer never arrive with TTL 255: remove the field or the annotation ${TTL_SECURITY}`
+    peer.problems.add('spec.ebgpMultiHop', message)
   }
   return isOn
 }
