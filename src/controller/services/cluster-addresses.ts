@@ -5,6 +5,7 @@ import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { parseNode, parseServiceCidr } from '../../core/config/kubernetes-objects.ts'
 import type { Service } from '../../core/config/model.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
+import { portsOf } from '../../core/ipam/sharing.ts'
 import {
   SpecialAddresses,
   serviceCidrRange,
@@ -52,7 +53,10 @@ export class ClusterAddresses {
     const all = [...this.#nodes.values(), ...this.#services.values()].flat()
     const uses = all.filter(({ ip }) => allocator.isInPool(ip))
     const cidrs = [...[...this.#serviceCidrs.values()].flat(), ...this.#usedAddresses]
-    const texts = uses.map(({ ip, description }) => `${formatIp(ip)} ${description}`)
+    const texts = uses.map(
+      ({ ip, description, other }) =>
+        `${formatIp(ip)} ${description} ${other ? portsOf(other).join() : ''}`,
+    )
     const text = [
       ...texts.sort(),
       ...cidrs.map(({ first, purpose }) => `${first} ${purpose}`),

@@ -4,6 +4,7 @@ import { formatIp, formatIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { addressCountOf } from './address-count.ts'
 import { checkAccess, checkDisabled } from './candidate-pools.ts'
+import { describeGatewayConflict } from './gateway-ports.ts'
 import type { Ledger } from './ledger.ts'
 import { isUsable } from './pool-range.ts'
 import { claimantOf, describeConflict, findTakenPort } from './sharing-conflicts.ts'
@@ -31,7 +32,8 @@ export function rejectAddress(
     return `${formatIp(ip)} is excluded by avoidBuggyIPs of pool "${pool.name}"`
   }
   const conflict = describeConflict(ledger, ip, claimantOf(service), claim)
-  return conflict === undefined ? undefined : `${formatIp(ip)} is ${conflict}`
+  if (conflict !== undefined) return `${formatIp(ip)} is ${conflict}`
+  return describeGatewayConflict(ledger, ip, service)
 }
 
 /** Current address that a Service may not keep. */
@@ -41,7 +43,7 @@ export interface InvalidAddress {
   readonly isInPool: boolean
   /** It reaches the Service all the same: the Service keeps it until it gets another one. */
   readonly works: boolean
-  /** The Service must release the address at once: it has taken a port of another namespace, or belongs to another host. */
+  /** The Service must release the address at once: it has taken a port of another namespace or of a gateway, or belongs to another host. */
   readonly isUrgent?: boolean
 }
 
@@ -65,8 +67,7 @@ export function findInvalidAddresses(
       const reason = `a Service of another namespace uses port ${port} of ${text}`
       return [{ ip, reason, isInPool: true, works: false, isUrgent: true }]
     }
-    // No node has announced it.
-    const taken = ledger.special.rejection(ip, true)
+    const taken = describeGatewayConflict(ledger, ip, service) ?? ledger.special.rejection(ip, true)
     if (taken !== undefined) {
       return [{ ip, reason: taken, isInPool: true, works: false, isUrgent: true }]
     }

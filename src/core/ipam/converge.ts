@@ -21,6 +21,7 @@
  * | its pool or the sharing rules no longer allow A           | A for 5 s, then another; A while there is none     |
  * | … and it would take connections of another Service        | A for 5 s, then another or none                    |
  * | … and another namespace uses one of its ports at A        | at once another or none                            |
+ * | it begins to use a port that a gateway has at A           | at once another or none                            |
  * | a host outside the cluster used A before                  | at once another or none                            |
  * | the IPv6 prefix of its pool changes                       | that with the same last 64 bits                    |
  * | no pool contains A                                        | A for 5 s, then another or none                    |

@@ -2,6 +2,7 @@
 import type { Pool, Service } from '../config/model.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
+import { gatewaysAt } from './gateway-ports.ts'
 import type { Ledger } from './ledger.ts'
 import {
   NOT_SHARED,
@@ -59,13 +60,14 @@ export function describeConflict(
 
 /**
  * Returns what to record for a Service with these addresses. Backend and ports matter without a sharing key, too, while
- * others have an address as well: they had the same key before.
+ * others have an address as well: they had the same key before, or are gateways.
  */
 export function recordedSharing(ledger: Ledger, service: Service, ips: readonly Ip[]): Sharing {
   const sharing = sharingOf(service)
   if (sharing !== NOT_SHARED) return sharing
   const holders = ips.flatMap((ip) => ledger.existingAt(ip))
-  if (holders.every((it) => it.service === service.key)) return NOT_SHARED
+  const hasGateway = ips.some((ip) => gatewaysAt(ledger, ip).length > 0)
+  if (!hasGateway && holders.every((it) => it.service === service.key)) return NOT_SHARED
   return { key: '', backend: backendOf(service), ports: portsOf(service).sort() }
 }
 

@@ -12,6 +12,8 @@ import { compareIp, formatIp, sameIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import { isSubnetRouterAnycast, parseRange, rangeContains, rangesOverlap } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
+import { ipKey } from './address-index.ts'
+import type { AddressKey } from './address-index.ts'
 
 /** Addresses that no Service can use. */
 export interface UnusableRange extends IpRange {
@@ -85,6 +87,8 @@ export interface AddressUse {
   readonly by: (typeof USES)[number]
   /** `namespace/name` of the Service that uses it. */
   readonly service?: string
+  /** That Service, if another load balancer serves it. */
+  readonly other?: Service
 }
 
 /** Returns the uses of a node's addresses. */
@@ -95,10 +99,8 @@ export const usesOfNode = ({ name, addresses }: Node): readonly AddressUse[] =>
  * Returns the uses of external IPs, and of the addresses in the status if another load balancer serves the
  * Service.
  */
-export function usesOfService(
-  { key, externalIPs, ips }: Service,
-  isServedByOther: boolean,
-): readonly AddressUse[] {
+export function usesOfService(service: Service, isServedByOther: boolean): readonly AddressUse[] {
+  const { key, externalIPs, ips } = service
   return [
     ...externalIPs.map((ip) => ({
       ip,
@@ -111,6 +113,7 @@ export function usesOfService(
       description: `in use by Service ${key}, which another load balancer serves`,
       by: 'otherLoadBalancer' as const,
       service: key,
+      other: service,
     })),
   ]
 }
@@ -119,9 +122,15 @@ export class SpecialAddresses {
   readonly unusable: readonly UnusableRange[]
   /** One use for each address, in ascending order. */
   readonly uses: readonly AddressUse[]
+  /** Uses by other load balancers: several of their Services can have one address. */
+  readonly #others: ReadonlyMap<AddressKey, readonly AddressUse[]>
 
   constructor(uses: readonly AddressUse[] = [], serviceCidrs: readonly UnusableRange[] = []) {
     this.unusable = [...SPECIAL_PURPOSE, ...serviceCidrs]
+    this.#others = Map.groupBy(
+      uses.filter(({ other }) => other),
+      ({ ip }) => ipKey(ip),
+    )
     this.uses = uses
       .toSorted(
         (a, b) =>
@@ -141,6 +150,11 @@ export class SpecialAddresses {
       (it) => (!isCurrent || it.isTaken === true) && rangeContains(it, ip),
     )
     return range && `${formatIp(ip)} cannot be used by a Service (${range.purpose})`
+  }
+
+  /** Returns the Services of other load balancers that have the address. */
+  othersAt(ip: Ip): readonly Service[] {
+    return this.#others.get(ipKey(ip))?.flatMap(({ other }) => other ?? []) ?? []
   }
 
   /** Returns true if a node or another load balancer answers for the address. */
