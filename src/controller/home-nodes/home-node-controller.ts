@@ -13,7 +13,7 @@ import {
 import type { Pool, Service } from '../../core/config/model.ts'
 import { limitMessage, quote } from '../../core/event-message.ts'
 import type { KubeEvent } from '../../core/event-message.ts'
-import { addressCountOf } from '../../core/ipam/address-count.ts'
+import { addressCountOf } from '../../core/ipam/pool-limits.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import type { ConvergeResult } from '../../core/ipam/converge.ts'
 import { HomeNodes } from '../../core/ipam/home-nodes.ts'
@@ -98,7 +98,7 @@ export class HomeNodeController {
     const { pools } = this.#options.allocator
     const withPool = { ...annotations, [ALLOCATED_FROM_POOL]: pool ?? '' }
     const assigned = { ...service, ips: parseIps(ips), annotations: withPool }
-    if (isSpread(assigned)) {
+    if (isSpread(assigned, pools.get(pool ?? ''))) {
       return { homeNode: this.#spread(assigned, pools), events: [] }
     }
     const request = {
@@ -177,9 +177,9 @@ export class HomeNodeController {
 }
 
 /** With a sharing key or a wrong count, a Service gets no additional addresses, but keeps those that it has. */
-function isSpread(service: Service): boolean {
-  const { min, max } = addressCountOf(service)
-  if (max === 1) return false
+function isSpread(service: Service, pool: Pool | undefined): boolean {
+  if (addressCountOf(service, undefined).max === 1) return false
+  const { min } = addressCountOf(service, pool)
   const families = new Set(service.ips.map(({ family }) => family))
   return (min > 1 && sharingOf(service).key === '') || service.ips.length > families.size
 }

@@ -162,7 +162,8 @@ function findMeantKey(key: string): string | undefined {
   const hasPart = (name: string) => name.startsWith(word) || name.endsWith(word)
   const longer =
     word.length < MIN_PART_LENGTH ? [] : SUGGESTED.filter((it) => hasPart(toWord(nameOf(it))))
-  if (longer.length > 1) return longer.find((it) => toWord(nameOf(it)) === word)
+  // Of several, only one that lacks at most a letter is certain.
+  if (longer.length > 1) return longer.find((it) => toWord(nameOf(it)).length <= word.length + 1)
   const close = findClose(word, SUGGESTED.map(nameOf))
   return longer[0] ?? SUGGESTED.find((it) => nameOf(it) === close)
 }

@@ -40,6 +40,9 @@ export const ADDRESS_COUNT = 'bellwether.io/address-count'
 export const EGRESS = 'bellwether.io/egress'
 export const RESERVED_ADDRESSES = 'bellwether.io/reserved-addresses'
 export const PREFIX_FROM = 'bellwether.io/prefix-from'
+export const MAX_COUNT = 'bellwether.io/max-address-count'
+export const ALLOW_EGRESS = 'bellwether.io/allow-egress'
+export const ALLOW_ALL_NODES = 'bellwether.io/allow-all-nodes'
 export const TTL_SECURITY = 'bellwether.io/ttl-security'
 export const DEAD_NODES = 'bellwether.io/dead-nodes'
 export const ALLOCATED_FROM_POOL = 'metallb.io/ip-allocated-from-pool'
@@ -138,6 +141,21 @@ export const ANNOTATIONS = {
     value: values.INTERFACE,
     meaning:
       'interface of the nodes whose global IPv6 prefix comes before its addresses that begin with `::`',
+  },
+  [MAX_COUNT]: {
+    kinds: ['IPAddressPool'],
+    value: values.COUNT,
+    meaning: 'highest `address-count` of a Service in this pool, 1 to 16',
+  },
+  [ALLOW_EGRESS]: {
+    kinds: ['IPAddressPool'],
+    value: values.SWITCH,
+    meaning: '`false`: `egress` has no effect on its addresses',
+  },
+  [ALLOW_ALL_NODES]: {
+    kinds: ['IPAddressPool'],
+    value: values.SWITCH,
+    meaning: '`false`: `all-nodes` has no effect on its addresses',
   },
 
   'bellwether.io/link-bandwidth': {

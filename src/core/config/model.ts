@@ -30,6 +30,10 @@ export interface Pool {
   }
   /** Classes of Services to which other controllers assign addresses of this pool. Absent: none. */
   readonly announceClasses?: readonly string[]
+  /** Of one Service and family. `current`: the value is wrong. Absent: no limit. */
+  readonly maxAddressCount?: number | 'current'
+  readonly forbidsEgress?: true
+  readonly forbidsAllNodes?: true
   /** Set for the pool of an Eip of OpenELB. */
   readonly eip?: EipRules
 }

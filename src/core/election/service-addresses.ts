@@ -63,8 +63,8 @@ export function addressesOf(
       advertisements,
       ...storedHomeOf(service, ip),
       prefersPods,
-      allNodes: advertisements.some((it) => allNodes ?? it.allNodes),
-      egress,
+      allNodes: !pool?.forbidsAllNodes && advertisements.some((it) => allNodes ?? it.allNodes),
+      egress: egress && !pool?.forbidsEgress,
     }
   })
 }

@@ -2,7 +2,7 @@
 import type { Pool, Service } from '../config/model.ts'
 import { formatIp, formatIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
-import { addressCountOf } from './address-count.ts'
+import { addressCountOf } from './pool-limits.ts'
 import { checkAccess, checkDisabled } from './candidate-pools.ts'
 import { describeGatewayConflict } from './gateway-ports.ts'
 import type { Ledger } from './ledger.ts'
@@ -58,7 +58,6 @@ export function findInvalidAddresses(
   requestedPool?: string,
 ): readonly InvalidAddress[] {
   const valid: Ip[] = []
-  const maxCount = addressCountOf(service).max
   const ports = portsOf(service)
   return ips.flatMap((ip): readonly InvalidAddress[] => {
     const text = formatIp(ip)
@@ -85,7 +84,7 @@ export function findInvalidAddresses(
       return [{ ip, reason: rejection, isInPool: true, works }]
     }
     const others = valid.filter(({ family }) => family === ip.family)
-    if (others.length >= maxCount) {
+    if (others.length >= addressCountOf(service, pool).max) {
       const reason = `${formatIps(others)} is already its IPv${ip.family} address`
       return [{ ip, reason, isInPool: true, works: false }]
     }

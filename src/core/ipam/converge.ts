@@ -47,7 +47,7 @@ import type { KubeEvent } from '../event-message.ts'
 import { formatList } from '../format-list.ts'
 import { formatIp, formatIps, includesIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
-import { addressCountOf } from './address-count.ts'
+import { addressCountOf } from './pool-limits.ts'
 import { familiesOf, inFamilyOrder } from './address-request.ts'
 import type { AddressRequest } from './address-request.ts'
 import type { Allocator, PreviousAddresses } from './allocator.ts'
@@ -235,12 +235,10 @@ class Convergence {
   #addMore(): void {
     // Shared addresses have one owner.
     if (this.#current?.sharing.key !== '') return
-    const count = addressCountOf(this.#service).min
-    const hasFewer = (family: Family) =>
-      this.#ips.filter((ip) => ip.family === family).length < count
     const before = this.#ips
-    for (const family of new Set(before.map((ip) => ip.family))) {
-      while (hasFewer(family)) {
+    for (const [family, ips] of Map.groupBy(before, (ip) => ip.family)) {
+      const count = addressCountOf(this.#service, this.#allocator.poolOf(ips.slice(0, 1))).min
+      while (this.#ips.filter((ip) => ip.family === family).length < count) {
         const pool = this.#current?.pool
         const result = this.#allocator.addFamily(this.#service, family, pool)
         if (result.ok) continue

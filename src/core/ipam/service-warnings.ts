@@ -14,6 +14,7 @@ import { formatList } from '../format-list.ts'
 import { formatIp, includesIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import type { Allocator } from './allocator.ts'
+import { findForbiddenRequests } from './pool-limits.ts'
 import { claimantOf, describeConflict } from './sharing-conflicts.ts'
 
 /** `previous`: its addresses before. */
@@ -28,6 +29,10 @@ export const findWarnings = (
     ...warnOfExternalIps(allocator, service),
     ...findOpenElbWarnings(allocator, service, ips),
     ...warnOfAnnotations(service),
+    ...findForbiddenRequests(service, allocator.poolsOf(ips) ?? []).map(({ message }) => ({
+      reason: 'ForbiddenByPool',
+      message,
+    })),
   ].map((warning) => ({ type: 'Warning', ...warning }))
 
 /** Returns the keys with the deprecated prefix that a user set. */

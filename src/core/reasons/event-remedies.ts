@@ -26,6 +26,8 @@ export const EVENTS = {
   invalidAnnotation:
     'the value of an annotation is wrong. Correct it; the message has the expected values, and what holds until then',
   InvalidAnnotation: 'the same for an annotation of OpenELB',
+  ForbiddenByPool:
+    'the pool limits or forbids what an annotation of the Service requests. Change the annotation, or request another pool',
   MixedAnnotations: 'two annotations request different pools or addresses. Remove one',
   NodeProxyUnsupported: 'the annotation for node addresses of OpenELB has no effect',
   HomeNodeRejected:

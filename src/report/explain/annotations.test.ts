@@ -1,7 +1,7 @@
 /** Annotations in `explain` and `status`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { healthy, node, service } from '../../../test/fakes/snapshot.ts'
+import { healthy, node, pod, service, slice } from '../../../test/fakes/snapshot.ts'
 import type { Obj, Parts } from '../../../test/fakes/snapshot.ts'
 import { findProblems } from '../problems.ts'
 import { explain } from './explain.ts'
@@ -52,4 +52,33 @@ test('explain/annotations: status names those of all other kinds', () => {
       'Node/w2',
     ],
   )
+})
+
+const EGRESS = { 'bellwether.io/egress': 'true' }
+const FORWARDING = ['w1', 'w2', 'w3'].map((name) =>
+  pod('speaker', name, true, ['--connection-forwarding']),
+)
+
+const findCheck = (name: string, parts: Parts) =>
+  explain(healthy(parts), 'default/web').checks.find((it) => it.name === name)
+
+test('explain/annotations: says whether egress works', () => {
+  assert.equal(findCheck('egress', {}), undefined)
+  assert.match(findCheck('egress', web(EGRESS))?.fix?.remedy ?? '', /connection forwarding is off/)
+  const enabled = { ...web(EGRESS), pods: FORWARDING }
+  assert.equal(
+    findCheck('egress', enabled)?.text,
+    'the pods on w1 have the address of their node as source',
+  )
+  const endpointSlices = [slice('web', [{ node: 'w3' }])]
+  assert.equal(findCheck('egress', { ...enabled, endpointSlices })?.status, 'ok')
+})
+
+test('explain/annotations: names what the pool forbids', () => {
+  const metadata = { name: 'first', annotations: { 'bellwether.io/allow-egress': 'false' } }
+  const parts = { ...web(EGRESS), pools: [{ metadata, spec: { addresses: ['10.0.0.0/24'] } }] }
+  assert.deepEqual(explain(healthy(parts), 'default/web').remedies, [
+    'change the annotation bellwether.io/egress of Service default/web, or bellwether.io/allow-egress of IPAddressPool first',
+  ])
+  assert.equal(findCheck('egress', parts), undefined)
 })

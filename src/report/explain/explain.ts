@@ -15,6 +15,7 @@ import { checkAddress } from './address-checks.ts'
 import { checkBgp } from './bgp-checks.ts'
 import { listProblems, toResults } from './check-result.ts'
 import type { CheckResult } from './check-result.ts'
+import { checkEgress } from './egress-check.ts'
 import {
   checkAdvertisement,
   checkCandidates,
@@ -38,6 +39,7 @@ import {
   checkConfiguration,
   checkController,
   checkExternalIps,
+  checkPoolLimits,
   checkType,
 } from './service-checks.ts'
 
@@ -146,6 +148,7 @@ function checkService(index: SnapshotIndex, service: Service, onlyProblems: bool
     configuration: checkConfiguration(index, works, bgp !== undefined),
     controller: checkController(index, hasAddress),
     ...(isManaged(index.snapshot, service) && checkAddress(index, service)),
+    'pool limits': checkPoolLimits(index, service),
     endpoints,
     'traffic policy': checkTrafficPolicy(index, service),
   }
@@ -170,6 +173,7 @@ function checkService(index: SnapshotIndex, service: Service, onlyProblems: bool
     owner: checkOwner(index, service, election),
     shares: checkShares(index, service),
     conflicts: checkAddressConflicts(index, service),
+    egress: checkEgress(index, service),
     ...bgp,
   }
 }

@@ -9,6 +9,7 @@ import {
   findDeadExternalIps,
   findServiceAnnotationProblems,
 } from '../../core/ipam/service-warnings.ts'
+import { findForbiddenRequests } from '../../core/ipam/pool-limits.ts'
 import { commonPorts, portsOf } from '../../core/ipam/sharing.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'
@@ -75,6 +76,16 @@ export const checkAnnotations = (service: Service, works: boolean): Findings =>
       ? failed(`no effect: ${key}: ${message}`, `remove ${annotation}`)
       : failed(`no effect: ${key}`, `rename ${annotation} to ${suggestion}, or remove it`)
   })
+
+/** Returns what the pools of the Service limit or forbid. */
+export const checkPoolLimits = ({ allocator }: SnapshotIndex, service: Service): Findings =>
+  findForbiddenRequests(service, allocator.poolsOf(service.ips) ?? []).map(
+    ({ key, pool, limitKey, message }) =>
+      warning(
+        message,
+        `change the annotation ${key} of Service ${service.key}, or ${limitKey} of IPAddressPool ${pool}`,
+      ),
+  )
 
 /** Returns a problem if clients cannot reach some external IPs of the Service. */
 export function checkExternalIps({ allocator }: SnapshotIndex, service: Service): Findings {

@@ -6,6 +6,7 @@ import { findSources } from '../../core/data-path/egress.ts'
 import type { EgressSource } from '../../core/data-path/egress.ts'
 import { explainNoEgress } from '../../core/data-path/requirements.ts'
 import { formatList } from '../../core/format-list.ts'
+import { formatIp } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { CandidateTable } from '../kubernetes/candidate-table.ts'
 import { delayReports } from '../kubernetes/delayed-reports.ts'
@@ -61,7 +62,10 @@ export class EgressServices {
     return [...Map.groupBy(announced, ({ service }) => service)].flatMap(([key, addresses]) => {
       const found = table.find(key)
       if (!found || explainNoEgress(table.addressesOf(key), hasForwarding) !== undefined) return []
-      const ips = addresses.map(({ ip }) => ip)
+      const allowed = table
+        .addressesOf(key)
+        .flatMap(({ ip, egress }) => (egress ? formatIp(ip) : []))
+      const ips = addresses.map(({ ip }) => ip).filter((ip) => allowed.includes(ip))
       return findSources(found.endpoints, ips)
     })
   }

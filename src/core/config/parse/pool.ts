@@ -1,7 +1,7 @@
 /** Parses and validates IPAddressPools, and selects the pools of an advertisement. */
 import * as z from 'zod'
 import { parseRange } from '../../net/ip-range.ts'
-import { readAnnotation } from '../annotations.ts'
+import { ALLOW_ALL_NODES, ALLOW_EGRESS, MAX_COUNT, readAnnotation } from '../annotations.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import { ipAddressPoolSpec } from '../crd/ip-address-pool.ts'
 import { metadata } from '../crd/schema.ts'
@@ -37,6 +37,7 @@ export function parsePool(object: unknown, all: ConfigProblem[]): Pool | undefin
   }
   const eip = parseEipLabels(labels)
   const announceClasses = readAnnotation(annotations, 'bellwether.io/announce-classes') ?? []
+  const maxAddressCount = readAnnotation(annotations, MAX_COUNT)
   const prefix = parsePoolPrefix(object, annotations, ranges)
   return {
     name,
@@ -55,6 +56,9 @@ export function parsePool(object: unknown, all: ConfigProblem[]): Pool | undefin
       },
     }),
     ...(announceClasses.length > 0 && { announceClasses }),
+    ...(maxAddressCount !== undefined && { maxAddressCount }),
+    ...(readAnnotation(annotations, ALLOW_EGRESS) === false && { forbidsEgress: true }),
+    ...(readAnnotation(annotations, ALLOW_ALL_NODES) === false && { forbidsAllNodes: true }),
     ...(eip && { eip }),
   }
 }

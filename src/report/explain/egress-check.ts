@@ -1,0 +1,31 @@
+/** Checks that the pods of a Service with egress have its address as source (docs/data-path.md#egress). */
+import type { Service } from '../../core/config/model.ts'
+import { explainNoEgress } from '../../core/data-path/requirements.ts'
+import { addressesOf } from '../../core/election/service-addresses.ts'
+import { formatList } from '../../core/format-list.ts'
+import { ok, unknown, warning } from '../findings.ts'
+import type { Findings } from '../findings.ts'
+import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
+
+/** Returns nothing if it is disabled, or if no node announces the Service. */
+export function checkEgress(index: SnapshotIndex, service: Service): Findings {
+  const { config, endpoints, flags, unavailable } = index.snapshot
+  const addresses = addressesOf(service, config)
+  const owners = index.statuses(service.key).map(({ node }) => node)
+  if (!addresses.some(({ egress }) => egress) || owners.length === 0) return undefined
+  if (unavailable.pods !== undefined) return unknown(unavailable.pods)
+  const reason = explainNoEgress(addresses, flags.connectionForwarding)
+  if (reason !== undefined) {
+    return warning(
+      'no pod has the address as source',
+      `enable egress for Service ${service.key}: ${reason}`,
+    )
+  }
+  const others = (endpoints.get(service.key) ?? []).flatMap(({ nodeName, ready }) =>
+    ready && nodeName !== undefined && !owners.includes(nodeName) ? nodeName : [],
+  )
+  const [owning, missing] = [owners, others].map((it) => formatList([...new Set(it)].sort()))
+  if (others.length === 0) return ok(`the pods on ${owning} have the address as source`)
+  const remedy = `run one replica of Service ${service.key} with externalTrafficPolicy: Local, or all its pods on ${owning}`
+  return warning(`the pods on ${missing} have the address of their node as source`, remedy)
+}
