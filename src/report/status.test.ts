@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { healthy, pool, service, severalAddresses } from '../../test/fakes/snapshot.ts'
+import { healthy, l2Status, pool, service, severalAddresses } from '../../test/fakes/snapshot.ts'
 import { formatStatus, reportStatus } from './status.ts'
 import { renderText } from './text/text.ts'
 
@@ -19,6 +19,12 @@ test('status: lists speakers, pools and the owner of each address', () => {
   const text = renderText(formatStatus(report))
   assert.match(text, /^PROBLEMS\nno problems\n/)
   assert.match(text, /^10\.0\.0\.1 +w3 +4m5s +first +default\/web$/m)
+})
+
+test('status: the time since which a node announces an address has its milliseconds', () => {
+  const since = '2026-01-02T03:00:00.250Z'
+  const report = reportStatus(healthy({ l2Statuses: [l2Status('web', 'w3', { since })] }))
+  assert.equal(report.addresses[0]?.since, since)
 })
 
 test('status: lists pending Services, and what could not be read', () => {

@@ -9,6 +9,7 @@ import { describeConflict } from '../core/reasons/address-conflicts.ts'
 import { listProblems } from './explain/check-result.ts'
 import { runChecks } from './explain/explain.ts'
 import type { L2Status } from '../core/cluster-objects/objects.ts'
+import { formatTime, parseTime } from '../core/rfc3339.ts'
 import { addressesOf, describeAddress } from './snapshot/addresses.ts'
 import type { AssignedAddress } from './snapshot/addresses.ts'
 import { findServices, canAnnounce } from './snapshot/services.ts'
@@ -97,6 +98,7 @@ function locateAddress(index: SnapshotIndex, ip: Ip): AddressLocation {
   const address = describeAddress(index, ip)
   const { ip: text, node } = address
   const status = index.ownerStatus(text)
+  const since = parseTime(address.since)
   const service = index.holders(text).find((it) => canAnnounce(snapshot, it))
   const reported = speakerViews.reportOf(text, node)
   const next =
@@ -111,6 +113,7 @@ function locateAddress(index: SnapshotIndex, ip: Ip): AddressLocation {
   const [problem] = service ? listProblems(runChecks(index, service, { onlyProblems: true })) : []
   return {
     ...address,
+    ...(since !== undefined && { since: formatTime(since) }),
     ...(shares && { shares }),
     interfaces: status ? announcingInterfaces(index, status) : [],
     ...(why !== undefined && { why }),

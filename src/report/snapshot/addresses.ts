@@ -44,7 +44,10 @@ export function describeAddress(index: SnapshotIndex, ip: Ip): AssignedAddress {
     ...(status && { node: status.node }),
     ...(unavailable.l2Statuses !== undefined && { ownerUnknown: true }),
     ...(bgpNodes.length > 0 && { bgpNodes }),
-    ...(since !== undefined && { since: formatTime(since), age: formatAge(takenAt - since) }),
+    ...(since !== undefined && {
+      since: status?.since ?? formatTime(since),
+      age: formatAge(takenAt - since),
+    }),
   }
 }
 
