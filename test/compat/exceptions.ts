@@ -25,12 +25,6 @@ export const EXCEPTIONS: readonly Exception[] = [
     reason: 'the problems that they reported do not exist any more',
   },
   {
-    surface: 'http-routes',
-    names: /^\/events$/,
-    reason:
-      'a dashboard page that is open during an upgrade would ignore the reports, but call itself live',
-  },
-  {
     surface: 'json-keys',
     names: /^\/debug view\.gossip\.members\[\]\.kind: ours$/,
     reason: 'a key has one value, now `bellwether`',

@@ -35,8 +35,8 @@ const request = (url: string, headers: Record<string, string> = {}) =>
   })
 
 /** Reads the event stream until it matches. */
-async function readEvents(url: string, pattern: RegExp): Promise<string> {
-  const response = await request(`${url}reports`)
+async function readEvents(url: string, pattern: RegExp, path = 'reports'): Promise<string> {
+  const response = await request(url + path)
   let text = ''
   for await (const chunk of response) {
     text += String(chunk)
@@ -57,8 +57,6 @@ test('page: unknown hosts, methods and paths are rejected', async () => {
     }
     assert.equal((await fetch(url, { method: 'POST' })).status, 405)
     assert.equal((await fetch(`${url}..%2f..%2fetc/passwd`)).status, 404)
-    // A page of an earlier release that is still open shows that it has lost the connection.
-    assert.equal((await fetch(`${url}events`)).status, 404)
     const page = await fetch(url)
     assert.match(page.headers.get('content-security-policy') ?? '', /default-src 'none'/)
     assert.doesNotMatch(page.headers.get('content-security-policy') ?? '', /unsafe/)
@@ -125,6 +123,8 @@ test('page: the stream contains no other data of the objects', async () => {
     for (const shown of ['default/hiding', '172.18.0.30', '198.51.100.0']) {
       assert.ok(text.includes(shown), `${shown} is missing`)
     }
+    const former = await readEvents(url, /"Pod\/metallb-system\/hiding"/, 'events')
+    assert.ok(!former.includes(secret))
     assert.ok(!text.includes(secret), text.slice(text.indexOf(secret) - 200, text.indexOf(secret)))
   } finally {
     stop()
@@ -147,7 +147,11 @@ test('page: the number of clients is limited, and one that does not read is disc
   let text = ''
   const limits = { clients: 2, unreadMs: 100 }
   const stream = new EventStream(() => ({ text }), systemClock, limits)
-  const server = await startServer({ port: 0, assets: new Map(), stream })
+  const server = await startServer({
+    port: 0,
+    assets: new Map(),
+    streams: new Map([['/reports', stream]]),
+  })
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
   try {
     const idle = await request(`${url}reports`)

@@ -29,7 +29,7 @@ const CASES: readonly Case[] = IS_SOAK
   : [{ nodes: 6, addresses: 60, intervalMs: 8000, halted: 4 }]
 
 async function update(from: Release, to: Release, { nodes, addresses, intervalMs, halted }: Case) {
-  const storesHomes = to === 'present' || to === '8fc9966'
+  const storesHomes = to !== '3b3c75d' && to !== 'bc74c93'
   const cluster = new MixedCluster({ seed: 1, nodes, addresses, storesHomes })
   await cluster.start(from)
   await cluster.replace(cluster.names.slice(0, halted ?? nodes), to, intervalMs)

@@ -6,7 +6,7 @@ import type { Log } from '../../ports/log.ts'
 import { DashboardModel } from '../../report/dashboard/dashboard-model.ts'
 import { readAssets } from './assets.ts'
 import { startServer } from './server.ts'
-import { EventStream } from './stream.ts'
+import { EventStream, LIMITS, formatFormerEvent } from './stream.ts'
 import { watchCluster } from './watch-cluster.ts'
 
 export interface DashboardDeps {
@@ -33,15 +33,21 @@ export async function serveDashboard(
   stop: AbortSignal,
 ): Promise<number | undefined> {
   const model = new DashboardModel({ namespace, loadBalancerClass })
-  const stream = new EventStream(() => (isComplete() ? model.report(Date.now()) : undefined), clock)
+  const report = () => (isComplete() ? model.report(Date.now()) : undefined)
+  const formerState = () => (isComplete() ? model.formerState(Date.now()) : undefined)
+  const streams = new Map([
+    ['/reports', new EventStream(report, clock)],
+    ['/events', new EventStream(formerState, clock, LIMITS, formatFormerEvent)],
+  ])
   let isComplete = () => false
   try {
     const assets = readAssets(folder)
-    const server = await startServer({ port: requestedPort, assets, stream })
+    const server = await startServer({ port: requestedPort, assets, streams })
     const { port } = server.address() as AddressInfo
-    isComplete = watchCluster(cluster, namespace, model, () => stream.update(), stop)
+    const update = () => streams.forEach((stream) => stream.update())
+    isComplete = watchCluster(cluster, namespace, model, update, stop)
     const close = () => {
-      stream.close()
+      streams.forEach((stream) => stream.close())
       server.close()
       server.closeIdleConnections()
     }
@@ -49,7 +55,7 @@ export async function serveDashboard(
     log.info('dashboard-server-started', { port })
     return port
   } catch (error) {
-    stream.close()
+    streams.forEach((stream) => stream.close())
     log.error('dashboard-server-failed', { port: requestedPort, error })
     return undefined
   }

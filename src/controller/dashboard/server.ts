@@ -32,7 +32,8 @@ const SECURITY_HEADERS = {
 export interface ServerOptions {
   readonly port: number
   readonly assets: ReadonlyMap<string, Asset>
-  readonly stream: EventStream
+  /** By path. */
+  readonly streams: ReadonlyMap<string, EventStream>
 }
 
 /** Resolves when the server listens; rejects if the port is in use. */
@@ -46,7 +47,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
 }
 
 function handleRequest(
-  { assets, stream }: ServerOptions,
+  { assets, streams }: ServerOptions,
   { method = '', url = '/', headers }: IncomingMessage,
   response: ServerResponse,
 ): void {
@@ -56,7 +57,8 @@ function handleRequest(
   }
   if (method !== 'GET' && method !== 'HEAD') return sendError(response, 405, 'read-only')
   const path = url.split('?')[0] ?? ''
-  if (path === '/reports' && method === 'GET') {
+  const stream = streams.get(path)
+  if (stream && method === 'GET') {
     if (!stream.addClient(response)) {
       sendError(response, 503, 'too many clients: close the dashboard in another window')
     }

@@ -5,6 +5,8 @@ import type { Snapshot, SnapshotObject, SnapshotPart } from '../snapshot/snapsho
 import { reportDashboard } from './dashboard-report.ts'
 import type { DashboardReport } from './dashboard-report.ts'
 import { FailoverHistory } from './failover-history.ts'
+import { toFormerState } from './former-state.ts'
+import type { FormerState } from './former-state.ts'
 
 /** The oldest events are forgotten. */
 const MAX_EVENTS = 10_000
@@ -72,7 +74,17 @@ export class DashboardModel {
   }
 
   report(now: number): DashboardReport {
-    const report = reportDashboard(this.#takeSnapshot(now), this.#failovers.all)
+    return this.#report(this.#takeSnapshot(now))
+  }
+
+  formerState(now: number): FormerState {
+    const snapshot = this.#takeSnapshot(now)
+    return toFormerState(this.#report(snapshot), snapshot, [...this.#objects.pools.values()])
+  }
+
+  #report(snapshot: Snapshot): DashboardReport {
+    const now = snapshot.takenAt
+    const report = reportDashboard(snapshot, this.#failovers.all)
     const before = this.#problemsSince
     const keyOf = ({ object, remedy }: DashboardReport['problems'][number]) => `${object} ${remedy}`
     const since = new Map(
