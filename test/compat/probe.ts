@@ -2,7 +2,7 @@
  * Prints what only running code shows: flags, metrics and messages between speakers. `node probe.ts` runs in a copy of the
  * sources.
  */
-import { existsSync, globSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
 import type { Flag } from '../../src/adapters/process/flags.ts'
@@ -95,9 +95,12 @@ async function encodeMessages(): Promise<string[]> {
   const states = new Map(Object.entries(metadata.interfaces))
   const mac = Uint8Array.of(2, 0, 0, 0, 0, 1)
   const tagged = { ...metadata, tag: tags.sender, macs: ['02:00:00:00:00:01'] }
+  // Up to release 8fc9966, they are separate parameters.
+  const hasNodeState = readFileSync(metadataFile, 'utf8').includes('NodeState')
+  const state = hasNodeState ? [{ interfaceStates: states, macs: [mac] }] : [states, [mac]]
   const dead = { seq: 7, tags, nodes: [{ name: 'w2', cause: 'nodeGone', silentMs: 700 }] }
   return [
-    message('metadata', tagged, encodeNodeMetadata?.(true, tags.sender, states, [mac])),
+    message('metadata', tagged, encodeNodeMetadata?.(true, tags.sender, ...state)),
     ...handovers,
     message('deadNodes', dead, encodeDeadNodes?.(dead)),
   ]

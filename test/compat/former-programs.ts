@@ -1,0 +1,73 @@
+/** Controller and speaker of a release in memory, on the objects that the present controller has left. */
+import * as resources from '../../src/ports/resources.ts'
+import type { FakeController } from '../fakes/controller.ts'
+import { treeOf } from '../sim/releases/released-code.ts'
+
+export const FORMER_RELEASES = ['8fc9966', 'a89731b'] as const
+export type FormerRelease = (typeof FORMER_RELEASES)[number]
+
+const KINDS = [
+  ...[resources.NAMESPACES, resources.NODES, resources.SERVICES, resources.ENDPOINT_SLICES],
+  ...[resources.IP_ADDRESS_POOLS, resources.L2_ADVERTISEMENTS],
+  ...[resources.PODS, resources.CONFIGURATION_STATES],
+]
+
+type Classes = Readonly<Record<string, new (...parameters: unknown[]) => unknown>>
+
+/** `name`: of a class that the file of the release exports. */
+async function construct<T>(
+  release: FormerRelease,
+  [file, name]: readonly [string, string],
+  ...parameters: unknown[]
+): Promise<T> {
+  const { [name]: Class } = (await import(new URL(file, treeOf(release)).href)) as Classes
+  if (!Class) throw new Error(`${file} of ${release} has no ${name}`)
+  return new Class(...parameters) as T
+}
+
+/** Stops the present controller, and returns that of the release when it is idle. */
+export async function goBack(present: FakeController, release: FormerRelease) {
+  present.kill()
+  const fake = ['test/fakes/controller.ts', 'FakeController'] as const
+  const former = await construct<FakeController>(release, fake)
+  for (const kind of KINDS) {
+    for (const object of await present.cluster.list(kind, {})) {
+      await former.cluster.create(kind, object)
+    }
+  }
+  former.start()
+  await former.waitUntilIdle()
+  return former
+}
+
+interface CandidateIndex {
+  apply(changes: unknown): void
+  computeAll(): ReadonlyMap<string, unknown>
+}
+
+/** Starts a speaker of the release on w1. Returns the addresses for which it has candidates. */
+export async function listAnnounced(former: FakeController, release: FormerRelease) {
+  const { cluster, clock, log } = former
+  const stop = new AbortController()
+  const { signal } = stop
+  const options = { namespace: 'metallb-system', self: 'w1', podLabels: '', clock }
+  const [table, index] = await Promise.all([
+    construct(release, ['src/speaker/kubernetes/candidate-table.ts', 'CandidateTable'], {
+      self: 'w1',
+      now: () => clock.now(),
+    }),
+    construct<CandidateIndex>(release, ['src/core/election/candidate-index.ts', 'CandidateIndex']),
+  ])
+  const outputs = {
+    candidates: (changes: unknown) => index.apply(changes),
+    ...{ withoutCandidates() {}, speakers() {}, configProblems() {}, updated() {} },
+  }
+  const parameters =
+    release === '8fc9966'
+      ? [cluster, table, log, options, outputs, signal]
+      : [{ cluster, clock, log, signal }, table, options, outputs]
+  await construct(release, ['src/speaker/kubernetes/reconciler.ts', 'Reconciler'], ...parameters)
+  await former.waitUntilIdle()
+  stop.abort()
+  return [...index.computeAll().keys()]
+}
