@@ -26,6 +26,12 @@ export const BUCKET_MAPS = FORWARDING_MAPS.map((name) => `buckets-${name}` as co
 /** A set with one element, as long as the maps of the table have their contents (bucket-elements.ts). */
 export const FILLED = 'filled'
 
+/**
+ * Without a speaker, the buckets lead to nodes that may be down, so their addresses expire early. The speaker renews them
+ * each minute, which leaves two minutes for its replacement.
+ */
+export const ALL_NODES_LIFETIME_S = 180
+
 /** The TTL of a packet that was passed. Clients more than 30 hops away are served by the owner. */
 const PASSED_TTL = RETURN_TTL + 2
 
@@ -162,7 +168,7 @@ export const renewIngressAddresses = (
 export function allNodesElements(words: Family, addresses: readonly AllNodesAddress[]): Elements[] {
   return HASHES.map(({ vips, byClient }) => {
     const ips = addresses.filter((it) => it.byClient === byClient).map(({ ip }) => ip)
-    return addressSet(words, vips, ips)
+    return addressSet(words, vips, ips, ALL_NODES_LIFETIME_S)
   })
 }
 

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
+import { renewIngressAddresses } from '../../core/data-path/all-nodes-rules.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
+import { buildMovedConnections } from '../../core/data-path/moved-connections.ts'
 import { parseIp } from '../../core/net/ip.ts'
 import { parseRange } from '../../core/net/ip-range.ts'
 import { ForwardingClient } from './forwarding-client.ts'
@@ -300,6 +302,28 @@ test('speaker/forwarding-client: all nodes with ready pods serve an address', as
   assert.deepEqual([...(client.shares.get(VIP) ?? [])], [['w2', 256]])
   await clock.advance(0)
   assert.ok(tables.at(-1)?.allNodes[0]?.previous[0]?.some((number) => number > 0))
+})
+
+test('speaker/forwarding-client: an all-nodes address is renewed each minute, and expires after three', async () => {
+  const { client, clock, tables, state, setOwner } = setUp()
+  client.setInterfaces(['eth0'])
+  await setOwner('w2')
+  client.setAllNodes([{ ip: VIP, weights: new Map([['w2', 1]]), byClient: false }])
+  await clock.advance(2000)
+  for (let minute = 0; minute < 15; minute++) {
+    tables.length = 0
+    await clock.advance(60_000)
+    const [table] = tables
+    assert.ok(table, `no table in minute ${minute}`)
+    assert.ok(buildMovedConnections(table).includes(`all-nodes { ${VIP} timeout 180s }`))
+    const ingress = renewIngressAddresses(new Map([['eth0', table.allNodes]]))
+    assert.ok(ingress.includes(`"eth0" . ${VIP} timeout 180s`))
+  }
+  state.error = 'no answer'
+  await clock.advance(119_000)
+  assert.equal(client.shares.size, 1)
+  await clock.advance(61_000)
+  assert.equal(client.shares.size, 0)
 })
 
 test('speaker/forwarding-client: the routes are there within seconds after a late start of the container', async () => {

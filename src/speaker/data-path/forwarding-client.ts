@@ -8,11 +8,11 @@ import { RequestFailed } from '../../adapters/http/local-request.ts'
 import { ownerOfAddress } from '../../core/election/elect-owners.ts'
 import { AllNodesPlanner, countBuckets } from '../../core/data-path/all-nodes-planner.ts'
 import type { ServedAddress } from '../../core/data-path/all-nodes-planner.ts'
+import { ALL_NODES_LIFETIME_S } from '../../core/data-path/all-nodes-rules.ts'
 import { NextHops, planRoutes } from '../../core/data-path/forwarding-routes.ts'
 import { KnownInterfaces } from '../../core/data-path/known-interfaces.ts'
 import { NeighborNodes } from '../../core/data-path/neighbor-nodes.ts'
 import { OwnerHistory } from '../../core/data-path/owner-history.ts'
-import { LIFETIME_S } from '../../core/data-path/tables.ts'
 import { TestedNodes } from '../../core/data-path/tested-nodes.ts'
 import type { Node } from '../../core/config/model.ts'
 import { parseIps } from '../../core/net/ip.ts'
@@ -142,7 +142,7 @@ export class ForwardingClient {
   /** As the kernel has them. */
   get shares(): Shares {
     const { shares = new Map(), at = -Infinity } = this.#written ?? {}
-    return this.#deps.clock.now() - at < LIFETIME_S * 1000 ? shares : new Map()
+    return this.#deps.clock.now() - at < ALL_NODES_LIFETIME_S * 1000 ? shares : new Map()
   }
 
   /** Returns whether the node has an address on the segment of this address; true until that is known. */
