@@ -100,7 +100,7 @@ test('tenants: the largest request that the API server accepts causes a short ev
     })
     assert.match(
       String(event['message']),
-      /^invalid metallb.io\/loadBalancerIPs "10\.107.*expected one/,
+      /^invalid metallb.io\/loadBalancerIPs: expected one .*got "10\.107/,
     )
     assert.ok(String(event['message']).length <= 1024)
     await create('other-tenant')

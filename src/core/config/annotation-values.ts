@@ -58,7 +58,19 @@ export const NAMES: ValueType<readonly string[]> = {
 }
 
 const ON_WORDS = ['true', 'yes', 'on', 'enabled']
-const OFF_WORDS = ['false', 'no', 'off', 'disabled', 'none', 'never', 'deny', 'n', 'f', '0']
+const OFF_WORDS = [
+  'false',
+  'no',
+  'off',
+  'disabled',
+  'none',
+  'never',
+  'deny',
+  'forbidden',
+  'n',
+  'f',
+  '0',
+]
 const UNLESS_OFF = 'unless it resembles "false", "no", "off" or "disabled"'
 
 const meansOff = (text: string): boolean =>
