@@ -131,11 +131,8 @@ async function isRetransmitting(lab: Lab, host: string): Promise<boolean> {
   return /timer:\(on,[^,]*,[1-9]/.test(stdout)
 }
 
-/**
- * Waits until all nodes have recovered from earlier faults. Addresses move to their home nodes at the end of a hold-down,
- * which must not happen in the middle of a test or a measurement.
- */
-export async function allStable(lab: Lab): Promise<void> {
+/** Waits until no speaker sees another one as dead, or in hold-down. */
+export async function membersStable(lab: Lab): Promise<void> {
   await until(
     'all speakers to be stable members',
     async () => {
@@ -146,6 +143,14 @@ export async function allStable(lab: Lab): Promise<void> {
     },
     { timeoutMs: 120_000 },
   )
+}
+
+/**
+ * Waits until all nodes have recovered from earlier faults. Addresses move to their home nodes at the end of a hold-down,
+ * which must not happen in the middle of a test or a measurement.
+ */
+export async function allStable(lab: Lab): Promise<void> {
+  await membersStable(lab)
   await until(
     'all connections to the API server to catch up',
     async () => {

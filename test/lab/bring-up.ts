@@ -23,6 +23,7 @@ export interface LabOptions {
   readonly nodes: number
   readonly proxyMode: ProxyMode
   readonly secondControlPlane: boolean
+  readonly auditsRequests: boolean
 }
 
 /** Removes what is left of an earlier lab with this prefix, then starts the lab. `images`: archives. */
@@ -45,7 +46,7 @@ export async function bringUp(
     const pki = new Pki(join(state, 'pki'))
     await pki.createAuthority()
     const parts = { binaries: paths, daemons, pki }
-    const lab = { prefix, state, nodes, proxyMode, secondControlPlane, ...parts }
+    const lab = { ...options, nodes, ...parts }
     await Promise.all([startApi(lab, kubeconfig), startRuntimes(lab, images)])
     await startNodes(lab, kubeconfig)
     if (secondControlPlane) await leadOnWorker(lab, kubeconfig)

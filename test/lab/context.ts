@@ -13,6 +13,8 @@ export interface LabContext {
   readonly proxyMode: ProxyMode
   /** The last node also has an API server and a controller manager, which fail with it. */
   readonly secondControlPlane: boolean
+  /** The API server writes the requests of Bellwether to an audit log. */
+  readonly auditsRequests: boolean
   readonly binaries: Binaries
   readonly daemons: Daemons
   readonly pki: Pki

@@ -3,6 +3,7 @@
  * manager on a worker if the lab has that option.
  */
 import { join } from 'node:path'
+import { prepareAudit } from './audit.ts'
 import type { LabContext } from './context.ts'
 import { must, run } from '../../tools/host/processes.ts'
 import { CONTROL_PLANE, SERVICE_CIDRS, inHost, ipv4 } from './topology.ts'
@@ -83,6 +84,7 @@ export function startApiServer(lab: LabContext, host = CONTROL_PLANE): void {
     'kubelet-preferred-address-types': 'InternalIP',
     'kubelet-client-certificate': pki.cert('admin'),
     'kubelet-client-key': pki.key('admin'),
+    ...(lab.auditsRequests && prepareAudit(lab.state)),
   })
 }
 

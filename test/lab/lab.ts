@@ -5,6 +5,7 @@
  */
 import { join } from 'node:path'
 import { ApiReader } from './api-reader.ts'
+import { auditLogIn } from './audit.ts'
 import { binaries } from './binaries.ts'
 import type { Binaries } from './binaries.ts'
 import { bringUp, loadImages } from './bring-up.ts'
@@ -50,17 +51,27 @@ export class Lab {
   /** `prefix`: of everything the machine sees of it, so that labs can run side by side. */
   constructor(options: Partial<Omit<LabOptions, 'state'>> = {}) {
     const { prefix = process.env['LAB'] ?? 'bw', nodes = 3, proxyMode = 'nftables' } = options
-    const { secondControlPlane = false } = options
+    const { secondControlPlane = false, auditsRequests = false } = options
     if (!/^[a-z][a-z0-9]{0,7}$/.test(prefix)) {
       throw new Error(`lab prefix: up to 8 lower-case letters and digits expected, got "${prefix}"`)
     }
     const state = `/var/lib/bellwether-lab/${prefix}`
-    this.#options = { prefix, state, nodes, proxyMode, secondControlPlane }
+    this.#options = { prefix, state, nodes, proxyMode, secondControlPlane, auditsRequests }
     this.#daemons = new Daemons(this.#options.state)
   }
 
   get prefix(): string {
     return this.#options.prefix
+  }
+
+  /** Of all its files. */
+  get folder(): string {
+    return this.#options.state
+  }
+
+  /** With `auditsRequests`: one JSON line for each request of Bellwether. */
+  get auditLog(): string {
+    return auditLogIn(this.#options.state)
   }
 
   /** The administrator's, for clients outside the lab: it names a port of 127.0.0.1. */
