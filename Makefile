@@ -77,6 +77,11 @@ soak: deps ## run long simulations, long fuzzing with random seeds, floods, long
 seeds: deps ## simulate the whole product with new seeds, and shrink the first failure: COUNT=200 SEED=first
 	@node test/world/search.ts $(if $(SEED),--seed '$(SEED)') $(if $(COUNT),--count '$(COUNT)')
 
+.PHONY: chaos
+chaos: deps ## run the cases of the simulation on a cluster: SEED=first MINUTES=60 MANIFEST=manifests/bellwether-full.yaml (root)
+	@node test/chaos/main.ts $(if $(SEED),--seed '$(SEED)') $(if $(MINUTES),--minutes '$(MINUTES)') \
+	  $(if $(MANIFEST),--manifest '$(MANIFEST)')
+
 .PHONY: bench-all-nodes
 bench-all-nodes: deps ## compare an address that all nodes serve with one on a single node (root)
 	@node test/bench/all-nodes.ts

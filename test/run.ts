@@ -48,7 +48,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   // A single long file.
   kernel: { files: ['test/kernels/debian-12.test.ts'], prepare: labPackages },
   unit: {
-    files: ['src/**/*.test.ts', 'test/{arch,bench,compat,docs,lab}/!(supply).test.ts'],
+    files: ['src/**/*.test.ts', 'test/{arch,bench,chaos,compat,docs,lab}/!(supply).test.ts'],
     // Most files take less time than the start of Node.js.
     processes: 6,
   },

@@ -11,7 +11,7 @@ const EXTRA = numbered('10.0.0.', 201, 2)
 export const EIP = numbered('10.0.0.', 211, 3)
 /** One for each name of a Service. */
 export const GATEWAYS = numbered('10.0.0.', 221, 6)
-const LARGE = [...numbered('10.0.0.', 31, 64), ...numbered('fd00::', 1001, 64)]
+export const LARGE = [...numbered('10.0.0.', 31, 64), ...numbered('fd00::', 1001, 64)]
 
 export const PREFIXES = [1, 2, 3] as const
 /** Returns the beginning of the addresses in a prefix of the nodes. */

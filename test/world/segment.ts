@@ -127,7 +127,7 @@ export class PlainHost implements Port {
   }
 }
 
-function decodeFrame(bytes: Uint8Array): Frame {
+export function decodeFrame(bytes: Uint8Array): Frame {
   const packet = bytes.subarray(ETHERNET_OFFSET.payload)
   const isMulticast = ((bytes[0] ?? 0) & 1) === 1
   const ethernet = {
