@@ -136,6 +136,9 @@ const VALUES: Readonly<Record<string, string>> = {
   'retain-addresses': '1h',
   'reserved-addresses': '10.0.0.0/30',
   'warn-at-usage': '1',
+  'max-address-count': '1',
+  'allow-all-nodes': 'false',
+  'allow-egress': 'false',
   'node-affinity': 'service-endpoints',
   'home-node': 'w2,w1,w3',
 }
