@@ -1,8 +1,8 @@
 /** `rebalance`: finds the fewest addresses to move so that all nodes have a similar number of them. */
 import { compareText } from '../core/compare.ts'
-import { HOME_NODE, readAnnotation } from '../core/config/annotations.ts'
 import type { Service } from '../core/config/model.ts'
 import { findCandidates } from '../core/election/eligibility.ts'
+import { storedHomeOf } from '../core/election/service-addresses.ts'
 import { groupAddresses } from '../core/ipam/bounded-loads.ts'
 import { formatIp } from '../core/net/ip.ts'
 import { addressesOf } from './snapshot/addresses.ts'
@@ -46,12 +46,10 @@ export function planRebalance(snapshot: Snapshot): RebalancePlan {
   const announcedBy = new Map(snapshot.l2Statuses.map(({ service, node }) => [service, node]))
   const services = snapshot.services.filter((service) => isManaged(snapshot, service))
   const groups = groupServices(services).flatMap((group): MovableGroup[] => {
+    const stored = group.services.flatMap((it) => it.ips.map((ip) => storedHomeOf(it, ip)))
     // Several addresses of a Service are on different nodes already.
-    const stored = group.services.map(
-      ({ annotations }) => readAnnotation(annotations, HOME_NODE) ?? [],
-    )
-    if (stored.some((nodes) => nodes.length > 1)) return []
-    const homes = group.services.flatMap(({ annotations }) => annotations[HOME_NODE] ?? [])
+    if (stored.some(({ spread }) => spread)) return []
+    const homes = stored.flatMap(({ home }) => home ?? [])
     const owners = group.services.flatMap(({ key }) => announcedBy.get(key) ?? [])
     const home = homes[0] ?? owners[0]
     return home === undefined ? [] : [{ ...group, home, targets: findTargets(snapshot, group) }]

@@ -1,15 +1,15 @@
 /** Nodes that can announce a Service by layer 2, from advertisements, nodes and the pods of the speakers. */
 import { isDeepStrictEqual } from 'node:util'
+import { sha256 } from '../../adapters/process/sha256.ts'
 import { byName } from '../../core/compare.ts'
 import type { Pool, Service } from '../../core/config/model.ts'
 import { parseL2Advertisement } from '../../core/config/parse/l2-advertisement.ts'
-import {
-  findCandidates,
-  ineligibleNodes,
-  matchingAdvertisements,
-} from '../../core/election/eligibility.ts'
-import { poolsOf } from '../../core/election/service-pools.ts'
+import { findCandidates, ineligibleNodes } from '../../core/election/eligibility.ts'
 import type { EligibilityInput } from '../../core/election/eligibility.ts'
+import type { RankedNodes } from '../../core/election/ranked-nodes.ts'
+import { rankOnDemand } from '../../core/election/ranking.ts'
+import { addressesOf, advertisementsOf } from '../../core/election/service-addresses.ts'
+import type { ServiceAddress } from '../../core/election/service-addresses.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import type { Store } from '../../ports/cluster.ts'
 import { withParsed } from '../../ports/cluster.ts'
@@ -52,14 +52,18 @@ export class EligibleNodes {
     cluster.watch(NODES, {}, onNode, signal)
   }
 
+  addressesOf(service: Service, pools: Pools): readonly ServiceAddress[] {
+    return addressesOf(service, this.#inputFor(pools).config)
+  }
+
   /** Returns the nodes that can be the home node of the Service, best first. */
-  find(service: Service, pools: Pools): readonly string[] {
+  find(service: Service, pools: Pools): RankedNodes {
     const { homeCandidates } = findCandidates({ service, ...this.#inputFor(pools) })
-    return preferred([...homeCandidates], (node) => this.#speakerNodes.has(node))
+    return preferred(homeCandidates, (node) => this.#speakerNodes.has(node))
   }
 
   /** The same without nodes that have failed or will be removed, unless none is left. */
-  findReady(service: Service, pools: Pools): readonly string[] {
+  findReady(service: Service, pools: Pools): RankedNodes {
     return preferred(this.find(service, pools), (name) => {
       const node = this.#nodes.get(name)
       return node?.ready === true && node.problem === undefined
@@ -71,8 +75,7 @@ export class EligibleNodes {
     if (!this.#nodes.has(node)) return 'there is no such node'
     if (this.#speakerNodes.size > 0 && !this.#speakerNodes.has(node)) return 'it has no speaker'
     const input = this.#inputFor(allPools)
-    const pools = poolsOf(service.ips, input.config, service.annotations) ?? []
-    const advertisements = pools.flatMap((it) => matchingAdvertisements(service, it, input.config))
+    const advertisements = advertisementsOf(addressesOf(service, input.config))
     // The endpoints are not known here.
     const anyEndpoint = { ...service, externalTrafficPolicy: 'Cluster' } as const
     return ineligibleNodes({ ...input, service: anyEndpoint }, advertisements)[node]
@@ -90,6 +93,7 @@ export class EligibleNodes {
       nodes: [...this.#nodes.values()],
       self: '',
       ignoreExcludeLabel,
+      rank: rankOnDemand(sha256),
     })
   }
 
@@ -102,10 +106,7 @@ export class EligibleNodes {
 }
 
 /** Returns the nodes that fulfil the condition, or all if none does. */
-function preferred(
-  nodes: readonly string[],
-  condition: (node: string) => boolean,
-): readonly string[] {
-  const filtered = nodes.filter(condition)
-  return filtered.length > 0 ? filtered : nodes
+function preferred(nodes: RankedNodes, condition: (node: string) => boolean): RankedNodes {
+  const isMixed = nodes.some(condition) && nodes.some((node) => !condition(node))
+  return isMixed ? nodes.filter(condition) : nodes
 }

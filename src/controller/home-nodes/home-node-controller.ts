@@ -4,12 +4,7 @@
  */
 import { identityOf } from '../../adapters/kubernetes/reflector-store.ts'
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
-import {
-  ALLOCATED_FROM_POOL,
-  HOME_NODE,
-  NODE_AFFINITY,
-  readAnnotation,
-} from '../../core/config/annotations.ts'
+import { ALLOCATED_FROM_POOL, HOME_NODE, readAnnotation } from '../../core/config/annotations.ts'
 import type { Pool, Service } from '../../core/config/model.ts'
 import { limitMessage, quote } from '../../core/event-message.ts'
 import type { KubeEvent } from '../../core/event-message.ts'
@@ -107,7 +102,9 @@ export class HomeNodeController {
       isNew: !ips.some((ip) => storedIps.includes(ip)),
       // Only the speakers know the pods. Their choice becomes the home node.
       findNodes: () =>
-        readAnnotation(annotations, NODE_AFFINITY) ? [] : this.#eligible.findReady(assigned, pools),
+        this.#eligible.addressesOf(assigned, pools).some(({ prefersPods }) => prefersPods)
+          ? []
+          : this.#eligible.findReady(assigned, pools),
       isPossible: (node: string) =>
         !this.#lacksPod(service, node) && this.#eligible.find(assigned, pools).includes(node),
     }
@@ -136,7 +133,7 @@ export class HomeNodeController {
     const counts = Map.groupBy(service.ips, ({ family }) => family).values()
     const length = Math.max(...[...counts].map((ips) => ips.length))
     const possible = this.#eligible.find(service, pools)
-    const ready = this.#eligible.findReady(service, pools)
+    const ready = [...this.#eligible.findReady(service, pools)]
     if (ready.length === 0) return service.annotations[HOME_NODE]
     const homes = (readAnnotation(service.annotations, HOME_NODE) ?? []).map((it, i, all) =>
       possible.includes(it) && all.indexOf(it) === i ? it : undefined,

@@ -7,7 +7,8 @@ import type { Config, Endpoint, Node, Pool, Service } from '../config/model.ts'
 import type { BgpAdvertisement } from '../config/parse/bgp-advertisement.ts'
 import type { BgpPeer } from '../config/parse/bgp-peer.ts'
 import { EXCLUDE_LABEL } from '../election/eligibility.ts'
-import { groupByPool } from '../election/service-pools.ts'
+import { addressesOf, groupByPool } from '../election/service-addresses.ts'
+import type { ServiceAddress } from '../election/service-addresses.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import { haveConflict, toRoutes } from './advertised-routes.ts'
@@ -64,10 +65,15 @@ export interface ServiceRoutesInput {
 export function findServiceRoutes(input: ServiceRoutesInput): ServiceRoutes {
   const { service, config } = input
   if (service.type !== 'LoadBalancer') return noRoutes('notLoadBalancer')
-  const { ips } = service
-  if (ips.length === 0) return noRoutes('noAddress')
-  const results = groupByPool(ips, config, service.annotations).map(([pool, ofPool]) =>
-    pool ? findPoolRoutes(input, pool, ofPool) : noRoutes('noPool'),
+  if (service.ips.length === 0) return noRoutes('noAddress')
+  const results = groupByPool(addressesOf(service, config)).map(({ pool, addresses }) =>
+    pool
+      ? findPoolRoutes(
+          input,
+          pool,
+          addresses.map(({ ip }) => ip),
+        )
+      : noRoutes('noPool'),
   )
   const found = results.filter(({ reason }) => reason === undefined)
   if (found.length === 0) {
@@ -115,19 +121,14 @@ const noRoutes = (reason: NoRouteReason): ServiceRoutes => ({ ips: [], routes: [
 const selectsService = ({ spec }: BgpAdvertisement, { labels }: Service): boolean =>
   anySelectorMatches(spec.serviceSelectors ?? [], labels)
 
-/** Returns true if one of the advertisements selects both the Service and the pool of one of its addresses. */
-export function isAdvertised(
+/** Returns true if one of the advertisements selects both the Service and the pool of this address. */
+export const isAdvertised = (
   service: Service,
-  config: Config,
+  { pool }: ServiceAddress,
   advertisements: readonly BgpAdvertisement[],
-): boolean {
-  const pools = groupByPool(service.ips, config, service.annotations).flatMap(
-    ([pool]) => pool ?? [],
-  )
-  return advertisements.some(
-    (it) => selectsService(it, service) && pools.some((pool) => includesPool(it.pools, pool)),
-  )
-}
+): boolean =>
+  pool !== undefined &&
+  advertisements.some((it) => selectsService(it, service) && includesPool(it.pools, pool))
 
 /** By name: the advertisements may have been parsed with an earlier version of the pool. */
 const includesPool = (pools: readonly Pool[], { name }: Pool): boolean =>

@@ -1,13 +1,11 @@
 /** Finds out why a node, or no node at all, announces a Service by BGP. */
 import { anySelectorMatches } from '../config/label-selector.ts'
-import type { Config, Node, Service } from '../config/model.ts'
+import type { Node } from '../config/model.ts'
 import type { BgpPeer } from '../config/parse/bgp-peer.ts'
-import { matchingAdvertisements } from '../election/eligibility.ts'
-import { groupByPool } from '../election/service-pools.ts'
+import { addressesOf } from '../election/service-addresses.ts'
 import { formatList } from '../format-list.ts'
 import { formatIp } from '../net/ip.ts'
-import type { Ip } from '../net/ip.ts'
-import { NO_BGP_PEER, describeUnadvertised } from '../reasons/not-announced.ts'
+import { NO_BGP_PEER, describeSkipped } from '../reasons/not-announced.ts'
 import { isRouteFor } from './advertised-routes.ts'
 import { findServiceRoutes, isAdvertised } from './service-routes.ts'
 import type { NoRouteReason, ServiceRoutesInput } from './service-routes.ts'
@@ -47,24 +45,15 @@ export function findNodeReason(
  * does, undefined if no BGPAdvertisement selects one of them.
  */
 export function explainUnannounced(all: UnannouncedInput): string | undefined {
-  const { config, allAdvertisements } = all
-  const service = withoutLayer2(all.service, config)
-  const isUnadvertised = (ip: Ip) =>
-    !isAdvertised({ ...service, ips: [ip] }, config, allAdvertisements)
-  const unadvertised = service.ips.filter(isUnadvertised)
-  if (unadvertised.length === service.ips.length) return undefined
-  const reason = explainNodes({ ...all, service })
+  const { service, config, allAdvertisements } = all
+  const withoutLayer2 = addressesOf(service, config).filter((it) => it.advertisements.length === 0)
+  const unadvertised = withoutLayer2.filter((it) => !isAdvertised(service, it, allAdvertisements))
+  if (unadvertised.length === withoutLayer2.length) return undefined
+  const ips = withoutLayer2.map(({ ip }) => ip)
+  const reason = explainNodes({ ...all, service: { ...service, ips } })
   if (reason !== undefined) return reason
-  return unadvertised.length > 0 ? describeUnadvertised(unadvertised.map(formatIp)) : ''
-}
-
-/** Returns the Service with the addresses that no L2Advertisement selects. */
-function withoutLayer2(service: Service, config: Config): Service {
-  const groups = groupByPool(service.ips, config, service.annotations)
-  const ips = groups.flatMap(([pool, ofPool]) =>
-    pool && matchingAdvertisements(service, pool, config).length > 0 ? [] : ofPool,
-  )
-  return { ...service, ips }
+  const skipped = unadvertised.map(({ ip }) => formatIp(ip))
+  return skipped.length > 0 ? describeSkipped(skipped, 'noMatchingAdvertisement') : ''
 }
 
 /** Returns undefined if a node announces the Service. */

@@ -154,7 +154,7 @@ for (const [what, over, expected] of [
   test(`election/eligibility: candidates are ${what}`, () => {
     const { candidates, reason } = findCandidates(input(over))
     assert.equal(reason, undefined)
-    assert.deepEqual(candidates[0]?.nodes, expected)
+    assert.deepEqual([...(candidates[0]?.nodes ?? assert.fail())], expected)
   })
 }
 
@@ -208,7 +208,7 @@ for (const [what, over, expected] of [
 ] as const) {
   test(`election/eligibility: NetworkUnavailable excludes no node if ${what}`, () => {
     const { candidates } = findCandidates(input(over))
-    assert.deepEqual(candidates[0]?.nodes, expected)
+    assert.deepEqual([...(candidates[0]?.nodes ?? assert.fail())], expected)
   })
 }
 
@@ -242,7 +242,7 @@ for (const [what, over, expected] of [
   ['none without an advertisement', { config: config() }, []],
 ] as const) {
   test(`election/eligibility: home candidates are ${what}`, () => {
-    assert.deepEqual(findCandidates(input(over)).homeCandidates, expected)
+    assert.deepEqual([...findCandidates(input(over)).homeCandidates], expected)
   })
 }
 
@@ -344,7 +344,7 @@ test('election/eligibility: both IP families have the same candidates, by the ha
   const endpoints = [on('w1'), { ...on('w1'), family: 6 as const }]
   const { candidates } = findCandidates(input({ service: service(DUAL), endpoints }))
   assert.deepEqual(
-    candidates.map((address) => address.nodes),
+    candidates.map((address) => [...address.nodes]),
     [all, all],
   )
 })

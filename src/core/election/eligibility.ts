@@ -3,9 +3,7 @@
  * (speaker/layer2_controller.go) without the liveness of the speakers, so that it can be computed from API
  * objects ahead of time. elect-owners.ts then picks the owner among the members that are alive.
  */
-import { HOME_NODE, NODE_AFFINITY, readAnnotation } from '../config/annotations.ts'
-import { anySelectorMatches } from '../config/label-selector.ts'
-import type { Config, Endpoint, L2Advertisement, Node, Pool, Service } from '../config/model.ts'
+import type { Endpoint, L2Advertisement, Node, Service } from '../config/model.ts'
 import { sharingOf } from '../ipam/sharing.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
@@ -13,8 +11,9 @@ import type { HomeNode } from '../ipam/bounded-loads.ts'
 import { findEndpointGaps } from './endpoint-gaps.ts'
 import type { EndpointGap } from './endpoint-gaps.ts'
 import { addressKey, indexNodes } from './node-index.ts'
-import { electionOrder } from './order.ts'
 import type { CandidatesByName, RankedNodes } from './ranked-nodes.ts'
+import { rankOnDemand } from './ranking.ts'
+import type { Rank } from './ranking.ts'
 import {
   EXCLUDE_LABEL,
   interfacesOn,
@@ -23,7 +22,8 @@ import {
   withoutNodes,
 } from './selected-nodes.ts'
 import type { NotSelectedReason, SelectionInput } from './selected-nodes.ts'
-import { groupByPool } from './service-pools.ts'
+import { addressesOf, groupByPool } from './service-addresses.ts'
+import type { PoolAddresses, ServiceAddress, Spread } from './service-addresses.ts'
 
 export { EXCLUDE_LABEL }
 
@@ -45,10 +45,10 @@ export interface AddressCandidates {
   readonly weights?: Readonly<Record<string, number>>
   /** Computed by protocol version 2 (bounded-loads.ts). */
   readonly home?: HomeNode
-  /** The home node that the controller stored with the Service. */
+  /** The home node that the controller stored with the Service. With `spread`, all of them: this names no node. */
   readonly storedHome?: string
   /** Only if the Service has several addresses of this family: the home node of each, and the index of this one. */
-  readonly spread?: { readonly homes: readonly string[]; readonly index: number }
+  readonly spread?: Spread
   /** Only without a stored home node, such as when another program has removed the annotation. */
   readonly lastOwner?: string
   /** Nodes with a ready pod, only if the Service prefers them (NODE_AFFINITY) for an address that moves. */
@@ -72,11 +72,11 @@ export type NoCandidateReason =
 export type IneligibleReason = NotSelectedReason | 'nodeNetworkUnavailable' | 'noLocalEndpoints'
 
 export interface ServiceCandidates {
-  /** One for each address whose IP family has endpoints; empty if there is a `reason`. */
+  /** One for each address that is not `skipped`; empty if there is a `reason`. */
   readonly candidates: readonly AddressCandidates[]
   readonly reason?: NoCandidateReason
-  /** Addresses whose pool no L2Advertisement selects, if others have candidates. */
-  readonly unadvertised?: readonly string[]
+  /** Only if other addresses have candidates: the reason of each one that has none. */
+  readonly skipped?: Readonly<Record<string, NoCandidateReason>>
   /** By node, with reason `noEligibleNode`. */
   readonly ineligible?: Readonly<Record<string, IneligibleReason>>
   /**
@@ -102,11 +102,8 @@ export interface EligibilityInput extends SelectionInput {
   readonly self: string
   /** `--release-cordoned`: a cordoned node announces only what no other node can. */
   readonly releaseCordoned?: boolean
-  /**
-   * Returns the nodes in election order; default: computes it at once. `group`: the same for all Services with these nodes;
-   * undefined: they depend on the Service.
-   */
-  readonly rank?: (nodes: CandidatesByName, ip: string, group: string | undefined) => RankedNodes
+  /** Default: on demand, with the hash that any platform has. */
+  readonly rank?: Rank
 }
 
 /** Returns the candidates of each address of a Service, or the reason why there are none. */
@@ -121,18 +118,22 @@ export function findCandidates(input: EligibilityInput): ServiceCandidates {
   const knownIps = newIps?.size ? ips.filter((ip) => isKnown(formatIp(ip))) : ips
   // The pool of a new address may not be known yet.
   const relevantIps = knownIps.length > 0 ? knownIps : ips
-  const groups = groupByPool(relevantIps, config, service.annotations)
-  const results = groups.map(([pool, ofPool]) =>
-    findPoolCandidates(input, pool, first, knownIps.length > 0 ? ofPool : []),
-  )
-  const [result = noCandidates('noPool'), second] = results
-  if (!second) return result
-  const unadvertised = groups.flatMap(([, ofPool], index) =>
-    results[index]?.reason === 'noMatchingAdvertisement' ? ofPool.map(formatIp) : [],
+  const groups = groupByPool(addressesOf(service, config, relevantIps))
+  const results = groups.map((group) =>
+    findPoolCandidates(input, first, knownIps.length > 0 ? group : { ...group, addresses: [] }),
   )
   const merged = results.reduce(mergePools)
-  const isPartial = merged.candidates.length > 0 && unadvertised.length > 0
-  return isPartial ? { ...merged, unadvertised } : merged
+  const { candidates } = merged
+  if (candidates.length === 0 || candidates.length === relevantIps.length) return merged
+  const skipped = groups.flatMap(({ addresses }, i) => {
+    // In a pool that has candidates, an address lacks only endpoints of its family.
+    const reason = results[i]?.reason ?? 'noEndpoints'
+    const texts = addresses.map(({ ip }) => formatIp(ip))
+    return texts.flatMap((ip) =>
+      candidates.some((it) => it.ip === ip) ? [] : [[ip, reason] as const],
+    )
+  })
+  return { ...merged, skipped: Object.fromEntries(skipped) }
 }
 
 /** Merges the results for addresses of different pools. One node should announce all if possible. */
@@ -150,16 +151,14 @@ function findCommon(first: RankedNodes, second: RankedNodes): RankedNodes {
   return common.length > 0 ? common : first
 }
 
-/** `first`: first address of the Service; `knownIps`: those of the pool that can have candidates. */
+/** `first`: first address of the Service; `addresses`: those of the pool that can have candidates. */
 function findPoolCandidates(
   input: EligibilityInput,
-  pool: Pool | undefined,
   first: Ip,
-  knownIps: readonly Ip[],
+  { pool, advertisements, addresses }: PoolAddresses,
 ): ServiceCandidates {
-  const { service, config } = input
+  const { service, endpoints, newNodes, rank = rankOnDemand() } = input
   if (!pool) return noCandidates('noPool')
-  const advertisements = matchingAdvertisements(service, pool, config)
   if (advertisements.length === 0) return noCandidates('noMatchingAdvertisement')
   const isSelective = advertisements.some((ad) => ad.serviceSelectors.length > 0)
   if (isSelective && sharingOf(service).key !== '') {
@@ -169,14 +168,13 @@ function findPoolCandidates(
   const selection = selectNodes(input, advertisements)
   const { key, heaviest, preferred, interfacesByNode } = selection
   // MetalLB hashes the first address for both families, so that one node announces both.
-  const rank = (nodes: CandidatesByName, group?: string) =>
-    input.rank?.(nodes, formatIp(first), group) ?? electionOrder(nodes.values(), formatIp(first))
-  const homeCandidates = rank(heaviest, `${key} home`)
+  const hashed = formatIp(first)
+  const homeCandidates = rank(heaviest, hashed, `${key} home`)
 
-  if (knownIps.length === 0) return noCandidates('noAddress', homeCandidates)
-  const serving = input.endpoints.filter((endpoint) => endpoint.serving)
-  const servedIps = knownIps.filter((ip) => serving.some(({ family }) => family === ip.family))
-  if (servedIps.length === 0) return noCandidates('noEndpoints', homeCandidates)
+  if (addresses.length === 0) return noCandidates('noAddress', homeCandidates)
+  const serving = endpoints.filter((endpoint) => endpoint.serving)
+  const served = addresses.filter(({ ip }) => serving.some(({ family }) => family === ip.family))
+  if (served.length === 0) return noCandidates('noEndpoints', homeCandidates)
   const eligible = findEligible(input, selection.nodes)
   if (eligible.size === 0) {
     const ineligible = ineligibleNodes(input, advertisements)
@@ -184,27 +182,15 @@ function findPoolCandidates(
   }
   const isLocal = service.externalTrafficPolicy === 'Local'
   const group = isLocal ? undefined : `${key} eligible`
-  const nodes = eligible === heaviest ? homeCandidates : rank(eligible, group)
-  const storedHome = service.annotations[HOME_NODE]?.trim()
-  const { lastOwner } = input
+  const nodes = eligible === heaviest ? homeCandidates : rank(eligible, hashed, group)
   const common = {
     service: service.key,
-    nodes,
     interfaces: ownInterfaces(input, advertisements),
     ...(interfacesByNode && { interfacesByNode }),
     ...(preferred && { weights: preferred }),
-    ...(readAnnotation(service.annotations, NODE_AFFINITY) && {
-      nodesWithPods: [
-        ...new Set(input.endpoints.flatMap(({ ready, nodeName }) => (ready && nodeName) || [])),
-      ].sort(),
-    }),
-    ...(storedHome ? { storedHome } : lastOwner !== undefined && { lastOwner }),
   }
-  const stored = readAnnotation(service.annotations, HOME_NODE) ?? []
-  const homes = stored.length > 1 ? stored : undefined
-  const candidates = servedIps.map((ip) => {
-    const ofFamily = service.ips.filter(({ family }) => family === ip.family)
-    const { endpoints, newNodes } = input
+  const candidates = served.map((address) => {
+    const { ip } = address
     const endpointGaps = isLocal
       ? findEndpointGaps(endpoints, newNodes, eligible, ip.family)
       : undefined
@@ -214,12 +200,26 @@ function findPoolCandidates(
       ...common,
       ip: text,
       nodes: nodesForAddress(input, nodes, ip),
-      ...(homes && { spread: { homes, index: ofFamily.indexOf(ip) } }),
+      ...findPreferences(address, input),
       ...(endpointGaps && { endpointGaps }),
       ...(checkPort !== undefined && { checkPort }),
     }
   })
   return { candidates, homeCandidates }
+}
+
+/** Returns the nodes that the election prefers to the order of the candidates. */
+function findPreferences(
+  { home, spread, prefersPods }: ServiceAddress,
+  { endpoints, lastOwner }: EligibilityInput,
+): Pick<AddressCandidates, 'storedHome' | 'spread' | 'lastOwner' | 'nodesWithPods'> {
+  const storedHome = spread?.homes.join(',') ?? home
+  const withPods = () => endpoints.flatMap(({ ready, nodeName }) => (ready && nodeName) || [])
+  return {
+    ...(storedHome ? { storedHome } : lastOwner !== undefined && { lastOwner }),
+    ...(spread && { spread }),
+    ...(prefersPods && { nodesWithPods: [...new Set(withPods())].sort() }),
+  }
 }
 
 /** `selected`: by labels. */
@@ -255,17 +255,6 @@ const noCandidates = (
   reason: NoCandidateReason,
   homeCandidates: RankedNodes = [],
 ): ServiceCandidates => ({ candidates: [], reason, homeCandidates })
-
-/** Returns the advertisements of the pool that select the Service. */
-export function matchingAdvertisements(
-  service: Service,
-  pool: Pool,
-  config: Config,
-): L2Advertisement[] {
-  return config.l2Advertisements.filter(
-    (ad) => ad.pools.includes(pool.name) && anySelectorMatches(ad.serviceSelectors, service.labels),
-  )
-}
 
 /** Returns the nodes that are not eligible, by name. `advertisements`: those that match the Service. */
 export function ineligibleNodes(

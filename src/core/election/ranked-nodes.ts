@@ -14,6 +14,8 @@ export interface RankedNodes extends Iterable<string> {
   some(condition: (node: string) => boolean): boolean
   /** Returns the first node that fulfils the condition. */
   find(condition: (node: string) => boolean): string | undefined
+  /** Keeps the order. */
+  filter(condition: (node: string) => boolean): RankedNodes
   /** In any order. */
   forEach(visit: (node: string) => void): void
 }
@@ -82,12 +84,18 @@ export class RankedGroup implements RankedNodes {
     return this.rank().find(condition) ?? this.#order(others(), 1)[0]
   }
 
+  filter(condition: (node: string) => boolean): RankedNodes {
+    const nodes = new Map([...this.group.nodes].filter(([name]) => condition(name)))
+    return new RankedGroup({ nodes }, this.ip, this.#sha256)
+  }
+
   forEach(visit: (node: string) => void): void {
     for (const name of this.group.nodes.keys()) visit(name)
   }
 
   *[Symbol.iterator](): Iterator<string> {
     yield* this.rank()
+    if (this.#first.length === this.length) return
     yield* this.#order(this.group.nodes.values()).slice(this.#first.length)
   }
 

@@ -5,6 +5,7 @@
  * Services that share an address are one group with all their addresses. It has one home node and counts once.
  */
 import { NodeLoads, maxLoad } from './bounded-loads.ts'
+import type { HomeRequest } from './bounded-loads.ts'
 
 interface Home {
   /** Addresses in canonical form. */
@@ -51,8 +52,10 @@ export class HomeNodeLedger {
   }
 
   /** Returns the first node whose load is below the limit, else the least loaded. `nodes`: best first. */
-  choose(nodes: readonly string[]): string | undefined {
-    const count = nodes.reduce((sum, node) => sum + this.#loads.get(node), 1)
+  choose(nodes: HomeRequest['nodes']): string | undefined {
+    // Without an order, which costs a hash for each node.
+    let count = 1
+    nodes.forEach((node) => (count += this.#loads.get(node)))
     return this.#loads.choose(nodes, maxLoad(count, nodes.length))
   }
 

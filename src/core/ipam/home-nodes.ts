@@ -4,6 +4,7 @@
  *
  * The home node is stored in an annotation, which users may change to move the address.
  */
+import type { HomeRequest } from './bounded-loads.ts'
 import { HomeNodeLedger } from './home-node-ledger.ts'
 
 /**
@@ -28,7 +29,7 @@ export interface HomeNodeRequest {
   /** No node can have announced the addresses yet. */
   readonly isNew: boolean
   /** Returns the nodes that can announce the Service now, best first. */
-  readonly findNodes: () => readonly string[]
+  readonly findNodes: () => HomeRequest['nodes']
   /** Returns whether the node can announce the Service when its speaker runs. */
   readonly isPossible: (node: string) => boolean
 }

@@ -17,11 +17,11 @@ import { SpecialAddresses } from './special-addresses.ts'
 export interface Allocation {
   /** Key of the Service. */
   readonly service: string
-  /** Pool of the first address. */
+  /** Pool of the first address, as written to the Service. It stays while the Service keeps addresses that are not allowed. */
   readonly pool: string
-  /** Pool of the second address if it is another one; set by the ledger. */
-  readonly otherPool?: string | undefined
   readonly ips: readonly Ip[]
+  /** Pool of each address when the allocation was recorded. */
+  readonly pools: readonly string[]
   readonly sharing: Sharing
   /**
    * Set if pools or sharing rules no longer allow the addresses. The Service keeps them until then (ms since 1970),
@@ -35,6 +35,9 @@ export interface Allocation {
   /** End of the event about these addresses, if the Service has not converged since it got them. */
   readonly unreported?: string
 }
+
+/** The ledger finds the pools. */
+export type NewAllocation = Omit<Allocation, 'pools'>
 
 /** Options of a pool that decide who gets an address. */
 export type AllocationOptions = Partial<
@@ -167,9 +170,9 @@ export class Ledger {
   }
 
   /** Replaces the allocation of the Service. */
-  put(added: Allocation): void {
+  put(added: NewAllocation): void {
     const { service, ips, sharing } = added
-    const allocation = { ...added, otherPool: this.poolsOf(ips)?.[1]?.name }
+    const allocation = { ...added, pools: this.#findPools(added) }
     const previous = this.#allocations.get(service)
     if (previous && sameAllocation(previous, allocation)) return
     this.release(service)
@@ -201,7 +204,7 @@ export class Ledger {
 
   #count(allocation: Allocation, change: 1 | -1): void {
     const { service, ips, retainedUntil } = allocation
-    const pools = this.poolNames(allocation)
+    const pools = new Set(allocation.pools)
     // A Service can keep an address that another pool contains now.
     const current = ips.flatMap((ip) => this.#addresses.poolOf(ip)?.name ?? [])
     for (const pool of [...pools, ...current]) this.#changedPools.add(pool)
@@ -210,9 +213,10 @@ export class Ledger {
     this.servicesByNamespace.add(namespaceOf(service), change)
   }
 
-  /** Returns the pools of a recorded allocation: a dual-stack Service can have addresses from two. */
-  poolNames({ pool, otherPool = pool }: Allocation): readonly string[] {
-    return [...new Set([pool, otherPool])]
+  /** Addresses in the pool of the first one, and those in no pool, count for the recorded pool. */
+  #findPools({ ips, pool }: NewAllocation): readonly string[] {
+    const current = ips.map((ip) => this.#addresses.poolOf(ip)?.name)
+    return current.map((name) => (name === undefined || name === current[0] ? pool : name))
   }
 
   /** Returns the pools of the addresses, that of the first one first; undefined if one is in no pool. */
@@ -262,7 +266,7 @@ const useOf = (ip: Ip, { service, sharing }: Allocation): string =>
 
 const sameAllocation = (a: Allocation, b: Allocation): boolean =>
   a.pool === b.pool &&
-  a.otherPool === b.otherPool &&
+  a.pools.every((pool, i) => pool === b.pools[i]) &&
   a.keptUntil === b.keptUntil &&
   a.move === b.move &&
   a.unreported === b.unreported &&

@@ -6,7 +6,7 @@
  * as it has had at the same time. So a quota for Services also limits what it retains.
  */
 import type { Ip } from '../net/ip.ts'
-import type { Allocation, Ledger } from './ledger.ts'
+import type { Allocation, Ledger, NewAllocation } from './ledger.ts'
 import { describeConflict } from './sharing-conflicts.ts'
 import { NOT_SHARED, namespaceOf } from './sharing.ts'
 
@@ -45,7 +45,7 @@ export class RetainedAddresses {
   retainOrRelease(service: string, now: number): void {
     const allocation = this.#ledger.get(service)
     if (!allocation || allocation.retainedUntil !== undefined) return
-    const retainMs = this.#retentionOf(this.#ledger.poolNames(allocation))
+    const retainMs = this.#retentionOf(allocation.pools)
     const { sharing } = allocation
     const isShared = sharing.key !== '' && JSON.stringify(sharing).length <= MAX_SHARING_LENGTH
     const retained = isShared ? allocation : { ...allocation, sharing: NOT_SHARED }
@@ -61,7 +61,7 @@ export class RetainedAddresses {
    * Restores a retained allocation after a restart, unless its pool retains nothing or another Service has
    * the addresses now. `until`: absent if the Service was deleted while no controller was running.
    */
-  restore(allocation: Omit<Allocation, 'retainedUntil'>, now: number, until?: number): void {
+  restore(allocation: Omit<NewAllocation, 'retainedUntil'>, now: number, until?: number): void {
     const { service, ips, pool } = allocation
     const pools = this.#ledger.poolsOf(ips)?.map(({ name }) => name) ?? [pool]
     const retainMs = this.#retentionOf(pools)
@@ -99,7 +99,7 @@ export class RetainedAddresses {
   expire(now: number): void {
     for (const allocation of this.#sorted) {
       const { service, retainedUntil = 0 } = allocation
-      const latest = now + (this.#retentionOf(this.#ledger.poolNames(allocation)) ?? Infinity)
+      const latest = now + (this.#retentionOf(allocation.pools) ?? Infinity)
       if (retainedUntil <= now) this.#ledger.release(service)
       else if (retainedUntil > latest) this.#ledger.put({ ...allocation, retainedUntil: latest })
     }
@@ -121,7 +121,7 @@ export class RetainedAddresses {
   }
 
   /** Returns true if the Service gets its addresses back when it is created again. */
-  #canReturn(allocation: Allocation): boolean {
+  #canReturn(allocation: NewAllocation): boolean {
     return allocation.ips.every(
       (ip) => describeConflict(this.#ledger, ip, allocation) === undefined,
     )
@@ -136,7 +136,7 @@ export class RetainedAddresses {
   }
 
   /** Call it after each added allocation. */
-  #releaseExcess({ service, pool }: Allocation): void {
+  #releaseExcess({ service, pool }: NewAllocation): void {
     const namespace = namespaceOf(service)
     const others = this.#sorted.filter((it) => it.service !== service)
     const own = others.filter((it) => namespaceOf(it.service) === namespace)

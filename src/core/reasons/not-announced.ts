@@ -105,5 +105,5 @@ export function describeNotAnnounced(code: NotAnnouncedCode): string {
 }
 
 /** `ips`: addresses of a Service, of which others are announced. */
-export const describeUnadvertised = (ips: readonly string[]): string =>
-  `${ips.join(', ')}: ${describeNotAnnounced('noMatchingAdvertisement')}`
+export const describeSkipped = (ips: readonly string[], code: NotAnnouncedCode): string =>
+  `${ips.join(', ')}: ${describeNotAnnounced(code)}`

@@ -1,5 +1,7 @@
 /** Model of the dashboard: receives API objects, and reports on them. Does not query speakers. */
-import { HOME_NODE, readAnnotation } from '../../core/config/annotations.ts'
+import type { Service } from '../../core/config/model.ts'
+import { storedHomeOf } from '../../core/election/service-addresses.ts'
+import { formatIp } from '../../core/net/ip.ts'
 import { SNAPSHOT_PARTS, buildSnapshot, parseSnapshotObject } from '../snapshot/snapshot.ts'
 import type { Snapshot, SnapshotObject, SnapshotPart } from '../snapshot/snapshot.ts'
 import { reportDashboard } from './dashboard-report.ts'
@@ -29,16 +31,8 @@ export class DashboardModel {
     SNAPSHOT_PARTS.map((part) => [part, new Map()]),
   ) as unknown as ObjectMaps
   readonly #failovers = new FailoverHistory(({ service, from = '', to }) => {
-    const { ingress = [], annotations = {} } = this.#objects.services.get(service) ?? {}
-    const stored = readAnnotation(annotations, HOME_NODE) ?? []
-    const homes = stored.length > 1 ? stored : []
-    const home = homes.includes(from) ? from : to
-    // Each of several addresses has its own home node.
-    const moved = ingress.filter((ip) => {
-      const ofFamily = ingress.filter((it) => it.includes(':') === ip.includes(':'))
-      return homes[ofFamily.indexOf(ip)] === home
-    })
-    return moved.length > 0 ? moved : ingress
+    const found = this.#objects.services.get(service)
+    return found ? findMoved(found, from, to) : []
   })
   /** When each current problem appeared; undefined before the first report. */
   #problemsSince: ReadonlyMap<string, number> | undefined
@@ -107,4 +101,13 @@ export class DashboardModel {
     const snapshot = buildSnapshot(Object.fromEntries(results), { namespace, takenAt, views: [] })
     return { ...snapshot, flags: { ...snapshot.flags, loadBalancerClass } }
   }
+}
+
+/** Returns the addresses that a failover has moved. Each of several addresses has its own home node. */
+function findMoved(service: Service, from: string, to: string): readonly string[] {
+  const stored = service.ips.map((ip) => ({ ip, ...storedHomeOf(service, ip) }))
+  const homes = stored[0]?.spread?.homes ?? []
+  const node = homes.includes(from) ? from : to
+  const moved = stored.filter(({ home, spread }) => spread && home === node)
+  return moved.length > 0 ? moved.map(({ ip }) => formatIp(ip)) : service.ingress
 }

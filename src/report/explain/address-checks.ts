@@ -1,6 +1,6 @@
 /** Checks the address of a Service: allowed pools, sharing, and the allocation. */
 import type { Pool, Service } from '../../core/config/model.ts'
-import { poolsOf } from '../../core/election/service-pools.ts'
+import { addressesOf, poolsOf } from '../../core/election/service-addresses.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { AddressRequest } from '../../core/ipam/address-request.ts'
 import { candidatePools } from '../../core/ipam/candidate-pools.ts'
@@ -131,7 +131,7 @@ function checkRequestedIps(
   { ips, pool: requestedPool }: AddressRequest,
 ): Finding {
   const requested = formatIps(ips)
-  const pools = poolsOf(ips, config, service.annotations)
+  const pools = poolsOf(addressesOf(service, config, ips))
   if (!pools) {
     const remedy = `request an address of an IPAddressPool for Service ${service.key}, or add ${requested} to a pool`
     return error(`the requested ${requested} is not in a pool`, remedy)
@@ -175,7 +175,7 @@ function checkAssignedAddress(index: SnapshotIndex, service: ServiceObject): Fin
   const texts = formatIps(ips)
   const nodeIps = index.snapshot.nodes.flatMap(({ addresses }) => addresses)
   const isForeign = ips.every((ip) => nodeIps.some((it) => sameIp(it, ip)))
-  const pools = poolsOf(ips, index.snapshot.config, service.annotations) ?? []
+  const pools = poolsOf(addressesOf(service, index.snapshot.config, ips)) ?? []
   const [pool] = pools
   if (!pool && isForeign) return overwritten(service, service.ingress.join(', '))
   if (!pool) {

@@ -2,6 +2,7 @@
 import { isFailing } from '../../core/bgp/peer-status.ts'
 import { isAdvertised } from '../../core/bgp/service-routes.ts'
 import type { Service } from '../../core/config/model.ts'
+import { addressesOf } from '../../core/election/service-addresses.ts'
 import { formatList } from '../../core/format-list.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
@@ -17,7 +18,9 @@ import { includeNode, repairNode, speakerLog } from './node-fixes.ts'
 export function checkBgp(index: SnapshotIndex, service: Service): Checks | undefined {
   const { snapshot } = index
   const { bgp, config, unavailable } = snapshot
-  if (bgp.peers.length === 0 || !isAdvertised(service, config, bgp.advertisements)) return undefined
+  if (bgp.peers.length === 0) return undefined
+  const addresses = addressesOf(service, config)
+  if (!addresses.some((it) => isAdvertised(service, it, bgp.advertisements))) return undefined
   const missing = unavailable.bgpStatuses ?? unavailable.nodes
   if (missing !== undefined) return { 'BGP routes': unknown(missing) }
   const announcements = findAnnouncements(index, service)

@@ -3,10 +3,9 @@
  * labels.
  */
 import { isAdvertised as isAdvertisedByBgp } from '../../core/bgp/service-routes.ts'
-import type { L2Advertisement, Pool, Service } from '../../core/config/model.ts'
+import type { L2Advertisement, Service } from '../../core/config/model.ts'
 import { findCandidates, ineligibleNodes } from '../../core/election/eligibility.ts'
 import type { IneligibleReason } from '../../core/election/eligibility.ts'
-import { groupByPool } from '../../core/election/service-pools.ts'
 import { formatList } from '../../core/format-list.ts'
 import { sharingOf } from '../../core/ipam/sharing.ts'
 import { formatIp } from '../../core/net/ip.ts'
@@ -74,12 +73,12 @@ export function checkTrafficPolicy({ snapshot }: SnapshotIndex, service: Service
 export function checkAdvertisement(
   { snapshot }: SnapshotIndex,
   service: Service,
-  { pools, advertisements }: ServiceElection,
+  { addresses, pools, advertisements }: ServiceElection,
 ): Finding {
   const { bgp, config, unavailable } = snapshot
   if (unavailable.l2Advertisements !== undefined) return unknown(unavailable.l2Advertisements)
-  const isAdvertised = ({ name }: Pool) => advertisements.some((ad) => ad.pools.includes(name))
-  const pool = pools.find((it) => !isAdvertised(it)) ?? pools[0]
+  const withoutLayer2 = addresses.find((it) => it.advertisements.length === 0)
+  const pool = withoutLayer2?.pool ?? pools[0]
   const others = config.l2Advertisements.filter((ad) => !advertisements.includes(ad))
   const details = others.map((ad) => `${ad.name}: ${explainMismatch(ad, pool.name)}`)
   const text = `${NOT_ANNOUNCED.noMatchingAdvertisement.text}: pool ${pool.name}`
@@ -89,7 +88,7 @@ export function checkAdvertisement(
   }
   if (advertisements.length === 0) {
     // Otherwise, the BGP checks replace this one.
-    if (isAdvertisedByBgp(service, config, bgp.advertisements)) {
+    if (addresses.some((it) => isAdvertisedByBgp(service, it, bgp.advertisements))) {
       return error(NO_BGP_PEER, { object: 'BGPPeer', remedy: 'create a BGPPeer' })
     }
     if (bgp.peers.length + bgp.advertisements.length > 0 && others.length === 0) {
@@ -109,10 +108,9 @@ export function checkAdvertisement(
     const remedy = `remove spec.serviceSelectors from L2Advertisement ${selective.name}, or metallb.io/allow-shared-ip from Service ${service.key}`
     return error(text, { object, remedy })
   }
-  const groups = groupByPool(service.ips, config, service.annotations)
-  const ips = groups.find(([it]) => it === pool)?.[1] ?? []
-  const ofBgp = isAdvertisedByBgp({ ...service, ips }, config, bgp.advertisements)
-  if (!isAdvertised(pool) && !ofBgp) return warning(text, creation, details)
+  if (withoutLayer2 && !isAdvertisedByBgp(service, withoutLayer2, bgp.advertisements)) {
+    return warning(text, creation, details)
+  }
   return ok(formatList(advertisements.map((ad) => ad.name)), details)
 }
 

@@ -1,6 +1,5 @@
 /** Checks which node announces a Service, according to the speakers, the API server and the segment. */
 import type { L2Status } from '../../core/cluster-objects/objects.ts'
-import { HOME_NODE, readAnnotation } from '../../core/config/annotations.ts'
 import type { Service } from '../../core/config/model.ts'
 import { describeTakeover, explainUnserved } from '../../core/election/ownership-text.ts'
 import { formatList } from '../../core/format-list.ts'
@@ -110,7 +109,7 @@ export function checkOwner(
   const statuses = [...byNode.values()].flatMap((its) => its.slice(0, 1))
   const [newest] = statuses
   if (!newest) return checkMissingOwner(index, service, election)
-  if (statuses.length > (readAnnotation(service.annotations, HOME_NODE)?.length || 1)) {
+  if (statuses.length > (election.addresses[0]?.spread?.homes.length ?? 1)) {
     const nodes = [...byNode.keys()]
     const text = nodes.length === 2 ? `both ${nodes.join(' and ')}` : formatList(nodes)
     const remedy = `wait a moment, the address is moving; if this persists, ${OPEN_GOSSIP_PORT}`

@@ -4,11 +4,12 @@ import { withoutMember } from '../../core/election/available-nodes.ts'
 import type { EligibleMembers } from '../../core/election/available-nodes.ts'
 import { electOwners } from '../../core/election/elect-owners.ts'
 import type { ElectedOwner } from '../../core/election/elect-owners.ts'
-import { findCandidates, matchingAdvertisements } from '../../core/election/eligibility.ts'
+import { findCandidates } from '../../core/election/eligibility.ts'
 import type { EligibilityInput, ServiceCandidates } from '../../core/election/eligibility.ts'
 import { RankedGroup } from '../../core/election/ranked-nodes.ts'
 import type { CandidatesByName } from '../../core/election/ranked-nodes.ts'
-import { poolsOf } from '../../core/election/service-pools.ts'
+import { addressesOf, advertisementsOf, poolsOf } from '../../core/election/service-addresses.ts'
+import type { ServiceAddress } from '../../core/election/service-addresses.ts'
 import { groupByAddress } from '../../core/election/shared-address.ts'
 import type { VipCandidatesByIp } from '../../core/election/shared-address.ts'
 import { assignHomeNodes } from '../../core/ipam/bounded-loads.ts'
@@ -18,7 +19,8 @@ import type { Snapshot } from './snapshot.ts'
 
 /** Candidates of a Service whose address is in a pool. */
 export interface ServiceElection extends ServiceCandidates {
-  /** One, or two if the addresses of both families are in different ones. */
+  readonly addresses: readonly ServiceAddress[]
+  /** Of all addresses, each once. */
   readonly pools: readonly [Pool, ...Pool[]]
   /** Advertisements of the pools that select the Service. */
   readonly advertisements: readonly L2Advertisement[]
@@ -47,22 +49,18 @@ export class Elections {
 
   #elect(service: Service): ServiceElection | undefined {
     const { config } = this.#snapshot
-    const [pool, ...others] = poolsOf(service.ips, config, service.annotations) ?? []
+    const addresses = addressesOf(service, config)
+    const [pool, ...others] = poolsOf(addresses) ?? []
     if (!pool) return undefined
     const pools = [pool, ...others] as const
-    const matching = pools.flatMap((it) => matchingAdvertisements(service, it, config))
-    const advertisements = [...new Set(matching)]
-    const found = findCandidates({
-      ...toEligibilityInput(this.#snapshot, service),
-      // Ranks the nodes only for those who ask for their order: most checks need only the names.
-      rank: (nodes, ip) => new RankedGroup({ nodes }, ip),
-    })
+    const advertisements = advertisementsOf(addresses)
+    const found = findCandidates(toEligibilityInput(this.#snapshot, service))
     const ranked = found.candidates[0]?.nodes ?? []
     const nodes =
       ranked instanceof RankedGroup
         ? this.#listNodes(ranked.group.nodes, advertisements)
         : [...ranked]
-    return { ...found, pools, advertisements, nodes }
+    return { ...found, addresses, pools, advertisements, nodes }
   }
 
   #listNodes(

@@ -1,7 +1,7 @@
 /** Queries about the Services of a snapshot. */
 import type { Service } from '../../core/config/model.ts'
 import { withPermittedPools } from '../../core/election/other-classes.ts'
-import { poolsOf } from '../../core/election/service-pools.ts'
+import { isInPool } from '../../core/election/service-addresses.ts'
 import { parseIp, sameIp } from '../../core/net/ip.ts'
 import type { Snapshot } from './snapshot.ts'
 
@@ -17,7 +17,7 @@ export const canAnnounce = (
   isManaged(snapshot, service) ||
   (service.type === 'LoadBalancer' &&
     service.ips.length > 0 &&
-    poolsOf(service.ips, withPermittedPools(snapshot.config, service), {}) !== undefined)
+    service.ips.every((ip) => isInPool(ip, withPermittedPools(snapshot.config, service))))
 
 /** Type before the name, as kubectl accepts it. */
 const TYPE = /^(?:svc|services?)\//

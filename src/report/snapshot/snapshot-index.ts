@@ -1,6 +1,6 @@
 /** Lookups over a snapshot, and what follows from it. Computed once for all checks. */
 import type { Service } from '../../core/config/model.ts'
-import { poolOf } from '../../core/election/service-pools.ts'
+import { addressesOf } from '../../core/election/service-addresses.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
@@ -153,7 +153,7 @@ export class SnapshotIndex {
 
   /** Returns the name of the pool that contains the address of the Service. */
   poolOf(ip: Ip, service: Service): string | undefined {
-    return poolOf([ip], this.snapshot.config, service.annotations)?.name
+    return addressesOf(service, this.snapshot.config, [ip])[0]?.pool?.name
   }
 }
 

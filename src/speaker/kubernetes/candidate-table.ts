@@ -10,9 +10,7 @@ import type { Config, Node, Service } from '../../core/config/model.ts'
 import type { CandidateChanges, ServiceAddresses } from '../../core/election/candidate-index.ts'
 import { findCandidates } from '../../core/election/eligibility.ts'
 import type { EligibilityInput, ServiceCandidates } from '../../core/election/eligibility.ts'
-import { electionOrder } from '../../core/election/order.ts'
-import { MAX_RANKED, RankedGroup } from '../../core/election/ranked-nodes.ts'
-import type { CandidatesByName, NodeGroup, RankedNodes } from '../../core/election/ranked-nodes.ts'
+import { NodeGroups } from '../../core/election/ranking.ts'
 import { NewAddresses } from '../../core/election/new-addresses.ts'
 import { NewEndpoints } from '../../core/election/new-endpoints.ts'
 import { addressesOf, isInPool } from '../../core/election/service-addresses.ts'
@@ -71,8 +69,8 @@ function toAddresses(
 
 /** Why there are no candidates, or none for one address. Undefined: there are all, or the Service needs none. */
 const noCandidateReason = (result: ServiceResult | undefined): unknown => {
-  const { reason, ineligible, unadvertised } = result?.evaluated ?? {}
-  if (unadvertised) return unadvertised
+  const { reason, ineligible, skipped } = result?.evaluated ?? {}
+  if (skipped) return skipped
   return reason === undefined || reason === 'notLoadBalancer' ? undefined : [reason, ineligible]
 }
 
@@ -80,9 +78,7 @@ export class CandidateTable {
   readonly #options: TableOptions
   readonly #services: ServiceTable
   readonly #nodes = new NodeTable()
-  readonly #groups = new Map<string, NodeGroup>()
-  /** Groups with other nodes than at the last `compute`. */
-  #changedGroups = new Set<NodeGroup>()
+  readonly #groups = new NodeGroups(sha256)
   readonly #results = new Map<string, ServiceResult>()
   /** `compute` has returned candidates. */
   #isComputed = false
@@ -161,10 +157,10 @@ export class CandidateTable {
    * node.
    */
   setLastOwner(key: string, node: string | undefined): boolean {
-    const service = this.#services.all.get(key)
     const isSame = this.#lastOwners.get(key) === node
     if (node === undefined) this.#lastOwners.delete(key)
     else this.#lastOwners.set(key, node)
+    const service = this.#services.all.get(key)
     if (isSame || !service || service.annotations[HOME_NODE] !== undefined) return false
     this.#markDirty([key])
     return true
@@ -248,8 +244,7 @@ export class CandidateTable {
       withoutCandidates.set(key, reason === undefined ? undefined : result?.evaluated)
     }
     this.#dirty = new Set()
-    const groups = [...this.#changedGroups]
-    this.#changedGroups = new Set()
+    const groups = this.#groups.takeChanged()
     const hasCandidates = !this.#isComputed || changed.length + removed.length + groups.length > 0
     this.#isComputed = true
     return {
@@ -310,22 +305,10 @@ export class CandidateTable {
       newNodes,
       lastOwner: this.#lastOwners.get(key),
       newIps: this.#newAddresses.of(service),
-      rank: (nodes, ip, group) => this.#rank(nodes, ip, group),
+      rank: this.#groups.rank,
     })
     const age = `${service.creationTimestamp ?? ''} ${key}`
     return { evaluated, age, ips }
-  }
-
-  /** `name`: of the group; undefined: only this Service has these nodes. */
-  #rank(nodes: CandidatesByName, ip: string, name: string | undefined): RankedNodes {
-    if (name === undefined || nodes.size <= MAX_RANKED) {
-      return electionOrder(nodes.values(), ip, { sha256 })
-    }
-    const group = this.#groups.get(name) ?? { nodes }
-    this.#groups.set(name, group)
-    if (group.nodes !== nodes) this.#changedGroups.add(group)
-    group.nodes = nodes
-    return new RankedGroup(group, ip, sha256)
   }
 
   #markDirty(services: Iterable<string>): void {

@@ -58,7 +58,11 @@ test('speaker/unannounced-services: a Service with only a BGPAdvertisement needs
 
 test('speaker/unannounced-services: records that one of two addresses is not advertised', async () => {
   const { services, events, hold, bgp } = setUp()
-  const partial = { candidates: [], homeCandidates: ['w1'], unadvertised: ['fd00::1'] }
+  const partial = {
+    candidates: [],
+    homeCandidates: ['w1'],
+    skipped: { 'fd00::1': 'noMatchingAdvertisement' },
+  } as const
   bgp.set(SERVICE, '')
   await hold(partial)
   assert.deepEqual([events, services.current.size], [[], 0])
@@ -72,7 +76,11 @@ test('speaker/unannounced-services: records that one of two addresses is not adv
 
 test('speaker/unannounced-services: records the failure of the only advertised address', async () => {
   const { clock, events, hold, own } = setUp()
-  await hold({ candidates: [], homeCandidates: ['w1'], unadvertised: ['fd00::1'] })
+  await hold({
+    candidates: [],
+    homeCandidates: ['w1'],
+    skipped: { 'fd00::1': 'noMatchingAdvertisement' },
+  })
   own({ service: SERVICE, owner: undefined, why: 'all candidates failed' })
   await clock.advance(5000)
   assert.equal(events.length, 2)

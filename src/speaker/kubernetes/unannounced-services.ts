@@ -5,7 +5,7 @@
 import type { NoCandidateReason, ServiceCandidates } from '../../core/election/eligibility.ts'
 import { electionOrder } from '../../core/election/order.ts'
 import { formatList } from '../../core/format-list.ts'
-import { describeNotAnnounced, describeUnadvertised } from '../../core/reasons/not-announced.ts'
+import { describeNotAnnounced, describeSkipped } from '../../core/reasons/not-announced.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { delayReports } from './delayed-reports.ts'
 import type { OwnerTable } from './owner-table.ts'
@@ -141,12 +141,9 @@ export class UnannouncedServices {
 function explainNoCandidates({
   reason,
   ineligible = {},
-  unadvertised,
+  skipped,
 }: ServiceCandidates): UnannouncedCause | undefined {
-  if (unadvertised) {
-    const reason = 'noMatchingAdvertisement'
-    return { reason, cause: reason, message: describeUnadvertised(unadvertised) }
-  }
+  if (skipped) return explainSkipped(skipped)
   if (reason === undefined) return undefined
   const nodesByReason = Object.groupBy(Object.entries(ineligible), ([, reason]) => reason)
   const details = Object.entries(nodesByReason).map(
@@ -158,4 +155,16 @@ function explainNoCandidates({
     cause: [reason, ...Object.keys(nodesByReason).sort()].join(),
     message: details.length === 0 ? text : `${text}: ${details.join(', ')}`,
   }
+}
+
+/** Pods often have only one IP family on purpose: that is no cause for an event, and `explain` shows it. */
+function explainSkipped(
+  skipped: Readonly<Record<string, NoCandidateReason>>,
+): UnannouncedCause | undefined {
+  const reasons = Object.values(skipped).filter((it) => it !== 'noEndpoints')
+  // BGP may announce the addresses without an L2Advertisement, and must not hide another reason.
+  const reason = reasons.find((it) => it !== 'noMatchingAdvertisement') ?? reasons[0]
+  if (reason === undefined) return undefined
+  const ips = Object.keys(skipped).filter((ip) => skipped[ip] === reason)
+  return { reason, cause: reason, message: describeSkipped(ips, reason) }
 }

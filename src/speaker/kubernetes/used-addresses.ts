@@ -6,7 +6,7 @@ import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { readFileIfExists } from '../../adapters/program-flags.ts'
 import type { UsedAddress } from '../../core/config/crd/configuration-state.ts'
 import type { Config } from '../../core/config/model.ts'
-import { poolOf } from '../../core/election/service-pools.ts'
+import { isInPool } from '../../core/election/service-addresses.ts'
 import { parseDefaultGateways } from '../../core/net/default-gateways.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
@@ -91,7 +91,7 @@ export class UsedAddresses {
       this.#gateways = parseDefaultGateways(read('/proc/net/route'), read('/proc/net/ipv6_route'))
     }
     const config = getConfig()
-    const inPools = this.#gateways.filter((ip) => config && poolOf([ip], config))
+    const inPools = this.#gateways.filter((ip) => config && isInPool(ip, config))
     return [...new Set(inPools.map(formatIp))].sort()
   }
 }

@@ -8,7 +8,7 @@ import type { Endpoint, Node } from '../config/model.ts'
 import { parseBgp } from '../config/parse/bgp.ts'
 import { parseConfig } from '../config/parse/config.ts'
 import { findCandidates } from './eligibility.ts'
-import { poolsOf } from './service-pools.ts'
+import { poolsOf } from './service-addresses.ts'
 
 const named = (name: string, spec: object = {}) => ({ metadata: { name }, spec })
 const pools = [
@@ -53,18 +53,18 @@ const candidatesOf = (...l2Advertisements: readonly ReturnType<typeof named>[]) 
     ignoreExcludeLabel: false,
   })
 
-test('election/service-pools: one advertisement of both pools: the same nodes in the same order', () => {
+test('election/two-pools: one advertisement of both pools: the same nodes in the same order', () => {
   const { candidates, homeCandidates } = candidatesOf(
     named('both', { ipAddressPools: ['four', 'six'] }),
   )
   assert.deepEqual(
-    candidates.map(({ ip, nodes }) => [ip, nodes]),
-    [FOUR, SIX].map((ip) => [ip, homeCandidates]),
+    candidates.map(({ ip, nodes }) => [ip, [...nodes]]),
+    [FOUR, SIX].map((ip) => [ip, [...homeCandidates]]),
   )
   assert.equal(homeCandidates.length, 3)
 })
 
-test('election/service-pools: each address has the nodes of its pool; a common one is preferred', () => {
+test('election/two-pools: each address has the nodes of its pool; a common one is preferred', () => {
   const { candidates, homeCandidates } = candidatesOf(
     named('a', { ipAddressPools: ['four'], ...on('w1', 'w2'), interfaces: ['eth0'] }),
     named('b', { ipAddressPools: ['six'], ...on('w2', 'w3') }),
@@ -79,14 +79,14 @@ test('election/service-pools: each address has the nodes of its pool; a common o
   assert.deepEqual(homeCandidates, ['w2'])
 })
 
-test('election/service-pools: an address is announced although the pool of the other one is not', () => {
-  const { candidates, reason, unadvertised } = candidatesOf(named('b', { ipAddressPools: ['six'] }))
+test('election/two-pools: an address is announced although the pool of the other one is not', () => {
+  const { candidates, reason, skipped } = candidatesOf(named('b', { ipAddressPools: ['six'] }))
   assert.deepEqual([candidates.map(({ ip }) => ip), reason], [[SIX], undefined])
-  assert.deepEqual(unadvertised, [FOUR])
+  assert.deepEqual(skipped, { [FOUR]: 'noMatchingAdvertisement' })
   assert.equal(candidatesOf().reason, 'noMatchingAdvertisement')
 })
 
-test('election/service-pools: explains which address neither BGP nor layer 2 advertises', () => {
+test('election/two-pools: explains which address neither BGP nor layer 2 advertises', () => {
   const explain = (l2: readonly string[], bgp: readonly string[]) => {
     const config = parse(l2.map((pool) => named(pool, { ipAddressPools: [pool] })))
     const bgpPeers = [named('p', { myASN: 1, peerASN: 2, peerAddress: '10.9.0.1' })]
@@ -114,11 +114,11 @@ test('election/service-pools: explains which address neither BGP nor layer 2 adv
   assert.equal(explain([], ['four', 'six']), '')
 })
 
-test('election/service-pools: no address is in no pool', () => {
-  assert.deepEqual(poolsOf([], parse([]), {}), [])
+test('election/two-pools: no address is in no pool', () => {
+  assert.deepEqual(poolsOf([]), [])
 })
 
-test('election/service-pools: BGP advertises each address by the its own advertisements pool', () => {
+test('election/two-pools: BGP advertises each address by the its own advertisements pool', () => {
   const config = parse([])
   const routesOf = (...bgpAdvertisements: readonly ReturnType<typeof named>[]) => {
     const { advertisements } = parseBgp({ bgpAdvertisements }, [...config.pools.values()], [])
