@@ -24,6 +24,7 @@ import type { ActivePoolsOutputs } from '../pools/active-pools.ts'
 import { ClusterAddresses } from './cluster-addresses.ts'
 import { ServiceDecisions } from './service-decisions.ts'
 import { ServiceRecords } from './service-records.ts'
+import type { ServiceRecord } from './service-records.ts'
 import { ServiceWriter } from './service-writer.ts'
 import type { ServiceWriterCallbacks } from './service-writer.ts'
 import { UnservedClasses } from './unserved-classes.ts'
@@ -33,6 +34,11 @@ import { UnservedClasses } from './unserved-classes.ts'
  * Lease: after so many rounds, other work comes first.
  */
 const MAX_ROUNDS = 10
+/** Thousands of Services take seconds. After so long, other work comes first, too. */
+const MAX_TURN_MS = 100
+
+/** One reconciliation. It can pause after each Service. */
+type Pass = Generator<void, void>
 
 export interface ReconcilerOptions {
   readonly namespace: string
@@ -62,6 +68,9 @@ export class Reconciler {
   #restored = false
   #allDirty = true
   #dirty = new Set<string>()
+  #paused: Pass | undefined
+  /** Something has changed during a pause. */
+  #needsAnotherPass = false
 
   constructor(deps: ClusterDeps, options: ReconcilerOptions, outputs: ReconcilerOutputs) {
     const { clock, log } = deps
@@ -71,7 +80,7 @@ export class Reconciler {
     this.#options = options
     this.#recordEvent = recordEvent
     this.#clock = clock
-    this.#timer = new DeadlineTimer(clock, () => this.#reconcile())
+    this.#timer = new DeadlineTimer(clock, () => this.#run(this.#paused ?? this.#newPass()))
     this.#unservedClasses = new UnservedClasses(loadBalancerClass)
     this.#allocator.combinesPools = false
     this.#speakers = new Speakers(deps, namespace, () => this.#onSpeakerChange())
@@ -165,7 +174,25 @@ export class Reconciler {
     return !this.#services.namespaces.has(namespace) && this.#selectsNamespaces()
   }
 
+  /** A paused pass ends first: its order decides who gets an address, and no stream of changes may keep it from its end. */
   #reconcile(): void {
+    if (this.#paused) this.#needsAnotherPass = true
+    else this.#run(this.#newPass())
+  }
+
+  #run(pass: Pass): void {
+    const pausesAt = this.#clock.now() + MAX_TURN_MS
+    this.#paused = undefined
+    while (!pass.next().done) {
+      if (this.#clock.now() < pausesAt) continue
+      this.#paused = pass
+      return this.#timer.setDelay(0)
+    }
+    if (this.#needsAnotherPass) this.#timer.setDelay(0)
+    this.#needsAnotherPass = false
+  }
+
+  *#newPass(): Pass {
     if (this.#pools.update()) this.#allDirty = true
     if (!this.#pools.isLoaded) return
     const isFirst = !this.#restored
@@ -179,27 +206,47 @@ export class Reconciler {
       .inOrder(changed)
       .filter(({ service }) => !this.#lacksNamespace(service))
     for (const { service } of records) {
-      this.#clusterAddresses.setService(service, decisions.isServedByOther(service))
-      if (decisions.isOurs(service)) this.#homeNodes.setService(service)
+      this.#setService(service)
       this.#unservedClasses.setService(service, now, isFirst)
     }
     this.#reportUnservedClasses(now)
     this.#clusterAddresses.apply(this.#allocator)
     this.#allDirty = false
     this.#dirty = new Set()
-    for (const { service } of records) {
-      if (decisions.isOurs(service)) giveBackPrevious(this.#allocator, service, now)
-    }
-    for (const record of records) decisions.converge(record, now)
+    for (const { service } of records) this.#giveBackPrevious(service, now)
+    yield* this.#convergeAll(records, now)
     let rounds = 0
     while (rounds < MAX_ROUNDS && this.#allocator.takeFreed()) {
-      decisions.convergeWaiting(now)
+      yield* this.#convergeAll(decisions.nextWaiting(), now)
       rounds++
     }
     if (isFirst) this.#log.info('initial-reconcile-done', { services: records.length })
     this.#pools.publish(now, isFirst)
     if (rounds === MAX_ROUNDS) this.#timer.setDelay(0)
     else this.#setTimer()
+  }
+
+  #setService(service: Service): void {
+    this.#clusterAddresses.setService(service, this.#decisions.isServedByOther(service))
+    if (this.#decisions.isOurs(service)) this.#homeNodes.setService(service)
+  }
+
+  #giveBackPrevious(service: Service, now: number): void {
+    if (this.#decisions.isOurs(service)) giveBackPrevious(this.#allocator, service, now)
+  }
+
+  *#convergeAll(records: Iterable<ServiceRecord>, now: number): Pass {
+    for (const { service } of records) {
+      // During a pause, a Service can be changed or deleted.
+      const current = this.#services.byKey.get(service.key)
+      if (!current) continue
+      if (this.#dirty.has(service.key)) {
+        this.#setService(current.service)
+        this.#giveBackPrevious(current.service, now)
+      }
+      this.#decisions.converge(current, now)
+      yield
+    }
   }
 
   #reportUnservedClasses(now: number): void {

@@ -74,16 +74,16 @@ export class ServiceDecisions {
   }
 
   /**
-   * Converges the waiting Services again. Thousands can wait for an exhausted pool: those that would take any address are
+   * Yields the waiting Services, which the caller converges one by one. Thousands can wait for an exhausted pool: those that would take any address are
    * skipped while there is none.
    */
-  convergeWaiting(now: number): void {
+  *nextWaiting(): Generator<ServiceRecord, void> {
     const { allocator, services } = this.#deps
     let isExhausted = allocator.isExhausted()
     for (const record of services.inOrder(this.waiting)) {
       const { service } = record
       if (isExhausted && allocator.takesAny(service)) continue
-      this.converge(record, now)
+      yield record
       if (!this.waiting.has(service.key)) isExhausted = allocator.isExhausted()
     }
   }
