@@ -1,8 +1,10 @@
 /** Candidates as the speakers compute them from the API, for addresses that every node may announce. */
 import { assignHomeNodes } from '../../src/core/ipam/bounded-loads.ts'
+import type { EligibleMembers } from '../../src/core/election/available-nodes.ts'
 import type { CandidateChanges } from '../../src/core/election/candidate-index.ts'
 import type { AddressCandidates } from '../../src/core/election/eligibility.ts'
 import { electionOrder } from '../../src/core/election/order.ts'
+import { ServingNodes } from '../../src/core/election/serving-nodes.ts'
 import type { VipOwners } from '../../src/core/election/vip-owners.ts'
 
 /** Returns one Service per address, oldest first, named like its address. */
@@ -51,3 +53,14 @@ export function setAllCandidates(
   )
   owners.setCandidates(changes)
 }
+
+/** Returns stable members of this release that can serve all addresses. */
+export const currentMembers = (names: readonly string[]): EligibleMembers => ({
+  protocolVersion: 3,
+  usable: new Set(names),
+  stable: new Set(names),
+  electsLastOwner: true,
+  serving: ServingNodes.of(
+    names.map((name) => [name, { problem: undefined, networks: [], unforwarded: [] }]),
+  ),
+})

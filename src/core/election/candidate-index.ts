@@ -1,11 +1,13 @@
 /**
  * Candidates of all addresses. A change of one Service computes only its own addresses again, except while owners
- * depend on the home nodes of all Services: beside speakers of protocol version 2, and for Services without a stored
- * home node.
+ * depend on the home nodes of all Services: beside speakers of protocol version 2, and while an address has neither
+ * a stored home node nor a last owner.
  */
 import { assignHomeNodes } from '../ipam/bounded-loads.ts'
 import type { EligibleMembers } from './available-nodes.ts'
+import { needsComputedHome } from './choose-owner.ts'
 import type { AddressCandidates } from './eligibility.ts'
+import { asKnownTo, findFormerRule } from './former-rules.ts'
 import type { NodeGroup, RankedNodes } from './ranked-nodes.ts'
 import { groupByAddress, mergeServices } from './shared-address.ts'
 import type { VipCandidates, VipCandidatesByIp } from './shared-address.ts'
@@ -36,12 +38,12 @@ export class CandidateIndex {
   readonly #services = new Map<string, ServiceAddresses>()
   readonly #addresses = new Map<string, VipCandidates>()
   /** Addresses of Services without a stored home node. */
-  readonly #withoutHome = new Set<string>()
+  readonly #withoutHome = new Map<string, VipCandidates>()
   #changed = new Set<string>()
   /** Result of `computeAll` since the last change. */
   #all: VipCandidatesByIp | undefined
 
-  /** Without home nodes of protocol version 2. */
+  /** Without computed home nodes. */
   get addresses(): VipCandidatesByIp {
     return this.#addresses
   }
@@ -62,11 +64,13 @@ export class CandidateIndex {
 
   /** Returns whether the owners depend on the home nodes that `computeAll` assigns. */
   dependsOnAll(members: EligibleMembers | undefined): boolean {
-    if (!members?.stable || members.protocolVersion === 1) return false
-    return members.protocolVersion === 2 || this.#withoutHome.size > 0
+    if (!members) return false
+    const former = findFormerRule(members)
+    if (former) return former.dependsOnAll
+    return [...this.#withoutHome.values()].some((it) => needsComputedHome(asKnownTo(members, it)))
   }
 
-  /** Returns all addresses, those of the oldest Service first, with the home nodes of protocol version 2. */
+  /** Returns all addresses, those of the oldest Service first, with computed home nodes. */
   computeAll(): VipCandidatesByIp {
     if (this.#all) return this.#all
     const byAge = [...this.#services.values()].sort((a, b) => (a.age < b.age ? -1 : 1))
@@ -111,7 +115,7 @@ export class CandidateIndex {
     const address = services.length > 0 ? mergeServices(ip, services) : undefined
     if (address) this.#addresses.set(ip, address)
     else this.#addresses.delete(ip)
-    if (address && address.storedHome === undefined) this.#withoutHome.add(ip)
+    if (address && address.storedHome === undefined) this.#withoutHome.set(ip, address)
     else this.#withoutHome.delete(ip)
   }
 

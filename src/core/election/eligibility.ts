@@ -43,7 +43,7 @@ export interface AddressCandidates {
   readonly interfacesByNode?: Readonly<Record<string, readonly string[]>>
   /** Sums of the preferredNodeSelectors weights, for nodes above 0. */
   readonly weights?: Readonly<Record<string, number>>
-  /** Computed by protocol version 2 (bounded-loads.ts). */
+  /** Computed from all Services (bounded-loads.ts). Counts while no home node is known, and in protocol version 2. */
   readonly home?: HomeNode
   /** The home node that the controller stored with the Service. With `spread`, all of them: this names no node. */
   readonly storedHome?: string

@@ -6,8 +6,10 @@ import { withoutMember } from './available-nodes.ts'
 import type { EligibleMembers } from './available-nodes.ts'
 import { CandidateIndex } from './candidate-index.ts'
 import type { CandidateChanges } from './candidate-index.ts'
-import { electAddresses, homeOf, ownerOfAddress } from './elect-owners.ts'
+import { homeOf } from './choose-owner.ts'
+import { electAddresses, ownerOfAddress } from './elect-owners.ts'
 import type { ElectedOwner } from './elect-owners.ts'
+import { asKnownTo } from './former-rules.ts'
 import type { VipCandidates, VipCandidatesByIp } from './shared-address.ts'
 
 /** By address; undefined: no candidate is alive. */
@@ -95,7 +97,8 @@ export class OwnerElection {
       const owner = ownerOfAddress(elected, this.#self)
       this.#owners.set(ip, owner)
       const address = addresses.get(ip)
-      const isAwaited = address && homeOf(address, members) === this.#self && owner !== this.#self
+      const isAwaited =
+        owner !== this.#self && address && homeOf(asKnownTo(members, address)) === this.#self
       if (isAwaited) this.#awaited.add(ip)
       else this.#awaited.delete(ip)
       owners.set(ip, owner)

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { currentMembers } from '../../../test/fakes/address-candidates.ts'
 import { electOwners } from './elect-owners.ts'
 import { describeTakeover, explainOwner } from './ownership-text.ts'
 import { groupByAddress } from './shared-address.ts'
@@ -62,6 +63,45 @@ for (const [usable, why] of [
     const nodes = ['a', 'b', 'c']
     const addresses = groupByAddress([
       { service: 's', ip: '10.0.0.1', nodes, interfaces: 'all', storedHome: 'c' },
+    ])
+    const [address] = addresses.values()
+    const [ownership] = electOwners(addresses, members)
+    assert.ok(address && ownership)
+    assert.equal(
+      explainOwner(address, ownership, members, () => 'gone'),
+      why,
+    )
+  })
+}
+
+for (const [what, fields, newest, why] of [
+  ['node affinity', { nodesWithPods: ['b'] }, [], '2nd of 3 candidates: a (no ready pod)'],
+  ['a rolling update', {}, ['b'], '2nd of 3 candidates: a (speaker not updated yet)'],
+  [
+    'both',
+    { nodesWithPods: ['a', 'c'] },
+    ['b', 'c'],
+    '3rd of 3 candidates: a (speaker not updated yet), b (no ready pod)',
+  ],
+  [
+    'several addresses',
+    { storedHome: 'a,gone', spread: { homes: ['a', 'gone'], index: 1 } },
+    [],
+    '3rd of 3 candidates: a (left for other addresses of the Service), b (left for other addresses of the Service)',
+  ],
+  [
+    'a computed home node',
+    { home: { group: '', node: 'b' } },
+    [],
+    '2nd of 3 candidates: a (at its load limit)',
+  ],
+  ['the last owner', { lastOwner: 'b' }, [], 'home node, 2nd of 3 candidates'],
+] as const) {
+  test(`election/ownership-text: names the rule that chose the owner: ${what}`, () => {
+    const nodes = ['a', 'b', 'c']
+    const members = { ...currentMembers(nodes), newest: new Set<string>(newest) }
+    const addresses = groupByAddress([
+      { service: 's', ip: '10.0.0.1', nodes, interfaces: 'all', ...fields },
     ])
     const [address] = addresses.values()
     const [ownership] = electOwners(addresses, members)

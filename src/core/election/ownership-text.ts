@@ -4,7 +4,10 @@ import { SERVING_PROBLEMS } from '../reasons/serving-problems.ts'
 import { TAKEOVER_CAUSES, describeCause } from '../reasons/takeover-causes.ts'
 import { interfaceStateOf, isStable, servingProblemOf } from './available-nodes.ts'
 import type { EligibleMembers } from './available-nodes.ts'
+import type { OwnerReason } from './choose-owner.ts'
+import { reasonOfOwner } from './elect-owners.ts'
 import type { ElectedOwner } from './elect-owners.ts'
+import { findFormerRule } from './former-rules.ts'
 import { RankedGroup } from './ranked-nodes.ts'
 import { canServe } from './shared-address.ts'
 import type { VipCandidates } from './shared-address.ts'
@@ -39,23 +42,21 @@ export function explainOwner(
     const { text, remedy } = explainUnserved(address, owner)
     return `${text}; ${remedy}`
   }
-  const usesMetallbRule = members && !members.stable
-  const candidates = usesMetallbRule
+  const candidates = findFormerRule(members)?.isByService
     ? address.services.find((it) => it.service === service)
     : address
   const nodes = candidates?.nodes ?? []
   if (nodes.length === 0) return `no eligible node has an endpoint for ${address.ip}`
-  const { spread, storedHome = address.lastOwner } = address
-  const home = spread?.homes[spread.index] ?? storedHome
-  const isHome = owner !== undefined && owner === home && !usesMetallbRule
   // Later places would need many hashes.
   const first = nodes instanceof RankedGroup ? nodes.rank() : [...nodes]
   const index = owner === undefined ? -1 : first.indexOf(owner)
   const skipped = index < 0 ? first : first.slice(0, index)
-  const available = isHome ? undefined : 'at its load limit'
+  const why = reasonOfOwner(address, members)
   const reasons = skipped
     .flatMap((node) => {
-      const reason = explainSkipped(node, address, members, describeAbsent) ?? available
+      const reason =
+        explainSkipped(node, address, members, describeAbsent) ??
+        explainPassedOver(node, why, members)
       return reason === undefined ? [] : `${node} (${reason})`
     })
     .join(', ')
@@ -65,7 +66,8 @@ export function explainOwner(
   }
   if (skipped.length > 0) {
     const place = `${index < 0 ? 'one' : ordinal(index + 1)} of ${nodes.length} candidates`
-    return reasons === '' ? `home node, ${place}` : `${place}: ${reasons}`
+    if (reasons !== '') return `${place}: ${reasons}`
+    return why === 'home' ? `home node, ${place}` : place
   }
   return nodes.length === 1 ? 'only candidate' : `first of ${nodes.length} candidates`
 }
@@ -98,6 +100,28 @@ function explainSkipped(
   if (state === 'down') return TAKEOVER_CAUSES.interfaceDown
   if (!isStable(node, members)) return 'in hold-down'
   return state === 'holdDown' ? 'interface in hold-down' : undefined
+}
+
+/** Returns why a node that could own the address is not the owner; undefined: it lacks nothing. */
+function explainPassedOver(
+  node: string,
+  why: OwnerReason,
+  members: EligibleMembers | undefined,
+): string | undefined {
+  switch (why) {
+    case 'home':
+    case 'first':
+      return undefined
+    case 'load':
+      return 'at its load limit'
+    case 'spread':
+      return 'left for other addresses of the Service'
+    case 'updated':
+      // Among the updated nodes, one with a pod comes first.
+      return members?.newest?.has(node) ? 'no ready pod' : 'speaker not updated yet'
+    case 'pods':
+      return 'no ready pod'
+  }
 }
 
 const ORDINALS = new Intl.PluralRules('en', { type: 'ordinal' })

@@ -12,6 +12,7 @@ import type { EligibleMembers } from './available-nodes.ts'
 import type { CandidateChanges } from './candidate-index.ts'
 import { nextOwners } from './elect-owners.ts'
 import type { ElectedOwner } from './elect-owners.ts'
+import { allReadStoredHomes } from './former-rules.ts'
 import { Handover } from './handover.ts'
 import type { HandoverCount, HandoverEffects } from './handover-context.ts'
 import { describeMember, peerKindOf } from './member-info.ts'
@@ -192,7 +193,7 @@ export class VipOwners {
   /** True if an address would return to this node after its hold-down: another one owns it for the time being. */
   get awaitsReturn(): boolean {
     const { members, awaitsReturn } = this.#election
-    return !this.#hasCandidates || (members?.protocolVersion ?? 0) < 3 || awaitsReturn
+    return !this.#hasCandidates || !allReadStoredHomes(members) || awaitsReturn
   }
 
   /** True if the packet thread answers for no address, by the last effects. */

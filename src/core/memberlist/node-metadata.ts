@@ -8,7 +8,7 @@
  * - The interfaces on which it cannot announce (core/layer2/interface-states.ts).
  * - The rolling update that created it (core/election/eligible-members.ts).
  * - Whether its node can serve addresses together with others (core/data-path/all-nodes-rules.ts).
- * - That it elects the last owner of an address without a stored home node (core/election/elect-owners.ts).
+ * - That it elects the last owner of an address without a stored home node (core/election/choose-owner.ts).
  * - Which addresses its node can serve at all, and its own ones (serving-state.ts).
  *
  *     "bw" 1 | flags | 4 bytes tag | number of MACs | 6 bytes each
@@ -16,7 +16,7 @@
  *            | 0 | protocol version | 4 bytes revision | 4 bytes start time in Unix seconds | serving state
  *
  * Protocol versions: speakers of different releases work together during an upgrade because all of them elect
- * owners by the rule of the oldest version present (core/election/elect-owners.ts), and send each member messages in
+ * owners by the rule of the oldest version present (core/election/former-rules.ts), and send each member messages in
  * the form of its version (core/wire/handover.ts). A release that changes a rule or a message gets a new
  * version, appends its bytes at the end, and keeps the older rules and forms.
  *

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { currentMembers } from '../../../test/fakes/address-candidates.ts'
+import type { ServiceAddresses } from './candidate-index.ts'
+import type { AddressCandidates } from './eligibility.ts'
+import { OwnerElection } from './owner-election.ts'
+
+const NODES = ['w1', 'w2']
+const MEMBERS = currentMembers(NODES)
+
+function service(n: number, fields: Partial<AddressCandidates>): ServiceAddresses {
+  const [service, ip] = [`d/s${n}`, `10.0.0.${n}`]
+  const candidates = [{ service, ip, nodes: NODES, interfaces: 'all' as const, ...fields }]
+  return { service, age: service, ips: [ip], candidates, homeCandidates: NODES }
+}
+
+for (const [what, fields, members, isComplete] of [
+  ['a last owner', { lastOwner: 'w2' }, MEMBERS, false],
+  ['node affinity', { nodesWithPods: ['w2'] }, MEMBERS, false],
+  ['no owner yet', {}, MEMBERS, true],
+  [
+    'a last owner that some member ignores',
+    { lastOwner: 'w2' },
+    { ...MEMBERS, electsLastOwner: false },
+    true,
+  ],
+] as const) {
+  const extent = isComplete ? 'all addresses' : 'only its own address'
+  test(`election/owner-election: beside a Service without a home node and with ${what}, a change elects ${extent}`, () => {
+    const election = new OwnerElection('w1')
+    const changed = [
+      service(1, fields),
+      service(2, { storedHome: 'w1' }),
+      service(3, { storedHome: 'w1' }),
+    ]
+    election.setCandidates({ changed, removed: [] })
+    election.update(members)
+    election.setCandidates({ changed: [service(3, { storedHome: 'w2' })], removed: [] })
+    const result = election.update(members)
+    assert.deepEqual([result.isComplete, result.owners.size], [isComplete, isComplete ? 3 : 1])
+    assert.equal(result.owners.get('10.0.0.3'), 'w2')
+  })
+}
