@@ -41,3 +41,13 @@ for (const [what, fields, members, isComplete] of [
     assert.equal(result.owners.get('10.0.0.3'), 'w2')
   })
 }
+
+test('election/owner-election: the last owner awaits its address as soon as all members know that rule', () => {
+  const election = new OwnerElection('w1')
+  election.setCandidates({ changed: [service(1, { lastOwner: 'w1' })], removed: [] })
+  const inHoldDown = { ...MEMBERS, stable: new Set(['w2']) }
+  election.update({ ...inHoldDown, protocolVersion: 1, electsLastOwner: false })
+  assert.deepEqual([election.owners.get('10.0.0.1'), election.awaitsReturn], ['w2', false])
+  election.update(inHoldDown)
+  assert.deepEqual([election.owners.get('10.0.0.1'), election.awaitsReturn], ['w2', true])
+})

@@ -91,16 +91,17 @@ export class OwnerElection {
     const again = isPartial ? pick(addresses, changed) : [...addresses.values()]
     const owners = new Map<string, string | undefined>()
     for (const [i, elected] of electAddresses(again, members).entries()) {
-      const ip = again[i]?.ip ?? ''
-      if (isSameTable && !changed.has(ip) && this.#isElected(ip, elected)) continue
-      this.#elected.set(ip, elected)
+      const address = again[i]
+      if (!address) continue
+      const { ip } = address
       const owner = ownerOfAddress(elected, this.#self)
-      this.#owners.set(ip, owner)
-      const address = addresses.get(ip)
-      const isAwaited =
-        owner !== this.#self && address && homeOf(asKnownTo(members, address)) === this.#self
+      // With other members, the same owner can have another home node.
+      const isAwaited = owner !== this.#self && homeOf(asKnownTo(members, address)) === this.#self
       if (isAwaited) this.#awaited.add(ip)
       else this.#awaited.delete(ip)
+      if (isSameTable && !changed.has(ip) && this.#isElected(ip, elected)) continue
+      this.#elected.set(ip, elected)
+      this.#owners.set(ip, owner)
       owners.set(ip, owner)
     }
     return { owners, removed, isComplete: !isPartial }
