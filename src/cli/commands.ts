@@ -265,7 +265,10 @@ async function runDrain({
   if (plan.movable.length > 0) reportProgress(moveEffect)
   const speaker = snapshot.pods.find((it) => it.component === 'speaker' && it.node === node)
   return drain(connection, {
-    ...{ node, plan, options, moveEffect },
+    node,
+    plan,
+    options,
+    moveEffect,
     countConnections:
       speaker && snapshot.flags.connectionForwarding
         ? () => fetchOpenConnections(connection, speaker.name)

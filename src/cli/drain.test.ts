@@ -161,8 +161,12 @@ test('cli/drain: stores when the node was drained, until undrain', async () => {
   const drainedAt = async () =>
     (await cluster.get(NODES, { name: 'w1' })).metadata.annotations?.['bellwether.io/drained-at']
   await drain(connection as unknown as Connection, {
-    ...{ node: 'w1', plan: { movable: [], unmovable: [] }, options, moveEffect: '' },
-    ...{ countConnections: undefined, onProgress: () => undefined },
+    node: 'w1',
+    plan: { movable: [], unmovable: [] },
+    options,
+    moveEffect: '',
+    countConnections: undefined,
+    onProgress: () => undefined,
   })
   assert.match((await drainedAt()) ?? '', /^20\d\d-.*Z$/)
   await undrain(connection as unknown as Connection, 'w1', options)

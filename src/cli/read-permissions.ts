@@ -37,7 +37,10 @@ export async function readMissingPermissions(
         user: `system:serviceaccount:${namespace}:${account}`,
         groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`],
         resourceAttributes: {
-          ...{ verb, group, resource, subresource },
+          verb,
+          group,
+          resource,
+          subresource,
           ...(scope === undefined && { namespace }),
         },
       },

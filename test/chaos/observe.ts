@@ -106,7 +106,16 @@ export async function observe(testbed: Testbed, round: Round, rest: Rest): Promi
   const starved = findStarved(testbed, round)
   return {
     ...state,
-    ...{ at, round, rest, starved, services, answering, kernels, probes, connections, containers },
+    at,
+    round,
+    rest,
+    starved,
+    services,
+    answering,
+    kernels,
+    probes,
+    connections,
+    containers,
     steps: [...round.steps, ...starved],
     quietMs: at - round.changedAt,
     nodes: lab.nodes,

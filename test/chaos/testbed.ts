@@ -67,7 +67,11 @@ export async function startTestbed(
   await lab.apply(readFileSync(OPENELB, 'utf8'))
   await ready(lab)
   return {
-    ...{ lab, api, gateway, journal, names },
+    lab,
+    api,
+    gateway,
+    journal,
+    names,
     client: startClient(lab),
     backends: new Backends(api, lab.nodes),
     hasFilter: manifest.includes('name: connection-filter'),

@@ -60,7 +60,10 @@ export async function listAnnounced(former: FakeController, release: FormerRelea
   ])
   const outputs = {
     candidates: (changes: unknown) => index.apply(changes),
-    ...{ withoutCandidates() {}, speakers() {}, configProblems() {}, updated() {} },
+    withoutCandidates() {},
+    speakers() {},
+    configProblems() {},
+    updated() {},
   }
   const parameters =
     release === '8fc9966'

@@ -142,7 +142,10 @@ test('convert: converts a file as the API server would store it, or refuses it, 
 test('convert: the API server gets the passwords that MetalLB had', async () => {
   const passwords = fc.sample(anyText, { seed: 1, numRuns: 200 })
   const peers = passwords.map((password, i) => ({
-    ...{ 'my-asn': 1, 'peer-asn': 2, 'peer-address': `10.0.0.${i + 1}`, 'peer-port': 0 },
+    'my-asn': 1,
+    'peer-asn': 2,
+    'peer-address': `10.0.0.${i + 1}`,
+    'peer-port': 0,
     password,
   }))
   // The name that the chart gave it in the release `lb`.

@@ -59,9 +59,19 @@ function mergeCopies<T>(first: T, last: T): T {
 const texts = z.record(z.string(), z.string()).optional()
 const anything = z.unknown().optional()
 const UNUSED_METADATA = [
-  ...['namespace', 'generateName', 'uid', 'selfLink', 'resourceVersion', 'generation'],
-  ...['creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds'],
-  ...['ownerReferences', 'finalizers', 'managedFields', 'clusterName'],
+  'namespace',
+  'generateName',
+  'uid',
+  'selfLink',
+  'resourceVersion',
+  'generation',
+  'creationTimestamp',
+  'deletionTimestamp',
+  'deletionGracePeriodSeconds',
+  'ownerReferences',
+  'finalizers',
+  'managedFields',
+  'clusterName',
 ]
 const DNS_SUBDOMAIN = /^[a-z\d](?:[-a-z\d]*[a-z\d])?(?:\.[a-z\d](?:[-a-z\d]*[a-z\d])?)*$/
 const objectMeta = z.object({
@@ -76,8 +86,11 @@ const CHECKS = new Map<string, (object: KubeObject) => string[]>(
   OPENELB_RESOURCES.flatMap((resource) =>
     [resource, ...(resource.deprecatedVersions ?? [])].map(({ version, spec = anything }) => {
       const schema = z.object({
-        ...{ apiVersion: anything, kind: anything, metadata: objectMeta },
-        ...{ spec: spec.optional(), status: anything },
+        apiVersion: anything,
+        kind: anything,
+        metadata: objectMeta,
+        spec: spec.optional(),
+        status: anything,
       })
       let checkFields: ReturnType<typeof createFieldCheck> | undefined
       const check = (object: KubeObject) => [

@@ -34,8 +34,13 @@ export interface ConversionInput {
 
 /** Secrets are not read: a reader of Eips need not see them. */
 const KINDS = [
-  ...[EIPS, OPENELB_BGP_CONFS, OPENELB_BGP_PEERS],
-  ...[IP_ADDRESS_POOLS, L2_ADVERTISEMENTS, BGP_ADVERTISEMENTS, BGP_PEERS],
+  EIPS,
+  OPENELB_BGP_CONFS,
+  OPENELB_BGP_PEERS,
+  IP_ADDRESS_POOLS,
+  L2_ADVERTISEMENTS,
+  BGP_ADVERTISEMENTS,
+  BGP_PEERS,
 ]
 
 /** `lists`: in the order of KINDS. */

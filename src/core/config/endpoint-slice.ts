@@ -86,7 +86,10 @@ export function parseEndpointSlice(object: unknown, self?: string): EndpointSlic
     endpoints: slice.endpoints.map(({ nodeName, address, ready, serving, terminating }) => ({
       ...(nodeName && { nodeName }),
       ...(nodeName && nodeName === self && { address }),
-      ...{ family, ready, serving, terminating },
+      family,
+      ready,
+      serving,
+      terminating,
     })),
   }
 }

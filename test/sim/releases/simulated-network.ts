@@ -104,6 +104,7 @@ export class SimulatedNetwork {
     const probeHost = () => new Promise<boolean>((resolve) => this.deliver(() => resolve(true)))
     return {
       probeHost,
+      // A spread, since the present type does not have this key.
       ...{ [FORMER_PROBE_HOST]: probeHost },
       exchange: <T>(
         to: SocketAddress,

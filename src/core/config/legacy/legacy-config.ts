@@ -71,7 +71,9 @@ export function translateLegacyConfig(
       const { 'my-asn': myASN, 'peer-asn': peerASN, 'ebgp-multihop': ebgpMultiHop, ...rest } = peer
       const { 'router-id': routerID, 'bfd-profile': profile, 'node-selectors': nodes, ...it } = rest
       const spec = {
-        ...{ myASN, peerASN, ...toCamelCase(it) },
+        myASN,
+        peerASN,
+        ...toCamelCase(it),
         ...(it['keepalive-time'] !== undefined && { holdTime: it['hold-time'] ?? HOLD_TIME }),
         ...(routerID !== undefined && { routerID }),
         ...(ebgpMultiHop && { ebgpMultiHop }),
