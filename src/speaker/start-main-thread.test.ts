@@ -130,7 +130,7 @@ class Speaker {
         setAddresses: () => Promise.resolve(0),
         setTable: (table) => Promise.resolve(void (this.table = table)),
         removeTable: () => Promise.resolve(),
-        fetchRoutes: () => Promise.resolve({ previous: {}, buckets: {} }),
+        fetchRoutes: () => Promise.resolve({ previous: {}, buckets: {}, senders: {} }),
         testNodes: (addresses) => Promise.resolve(addresses),
         countConnections: () => Promise.resolve(0),
         setOwnAddresses: (own) => Promise.resolve(void (this.own = own)),

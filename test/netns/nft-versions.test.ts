@@ -95,8 +95,9 @@ async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks)
 async function expectStoredRoutes(): Promise<void> {
   const commands = LIST_TABLES.filter((args) => args.includes(TABLE))
   const outputs = await Promise.all(commands.map((args) => nft(IMAGE, ...args)))
-  const { previous, buckets } = parseStoredRoutes(outputs)
+  const { previous, buckets, senders } = parseStoredRoutes(outputs)
   assert.deepEqual(previous['192.0.2.1'], ['192.0.2.11'])
+  assert.deepEqual(senders, { '02:00:00:00:00:11': 'fd00::11' })
   assert.deepEqual([buckets['192.0.2.2 1'], buckets['fd00::2 1']], ['192.0.2.11', 'fd00::11'])
 }
 

@@ -81,7 +81,7 @@ export class DataPath {
   }
 
   #readRoutes(): StoredRoutes {
-    const { routes = [], allNodes = [] } = this.table ?? {}
+    const { routes = [], allNodes = [], nodes = [] } = this.table ?? {}
     const previous: Record<string, readonly string[]> = {}
     const buckets: Record<string, string> = {}
     for (const { ip, nodes } of routes) if (nodes.length > 0) previous[ip] = nodes
@@ -94,7 +94,8 @@ export class DataPath {
         if (server !== undefined) buckets[key] = server
       }
     }
-    return { previous, buckets }
+    const senders = nodes.map(({ mac, addresses: [address = ''] }) => [mac, address] as const)
+    return { previous, buckets, senders: Object.fromEntries(senders) }
   }
 }
 

@@ -91,6 +91,7 @@ test('data-path/moved-connections: reads its own routes from the output of nft',
   assert.deepEqual(parseStoredRoutes([own, 'Error: No such file or directory']), {
     previous: { '10.0.0.9': ['10.0.0.1', '10.0.0.2'], '10.0.0.8 5': ['10.0.0.1'] },
     buckets: { '10.0.0.8 5': '10.0.0.3' },
+    senders: { '02:00:00:00:00:01': '10.0.0.1' },
   })
 })
 
@@ -100,5 +101,5 @@ test('data-path/moved-connections: reads the routes of a former release', () => 
     'from-nodes': [element('10.0.0.9', '10.0.0.1'), element('10.0.0.8', '10.0.0.2')],
   })
   const previous = { '10.0.0.9': ['10.0.0.1'], '10.0.0.8': ['10.0.0.2'] }
-  assert.deepEqual(parseStoredRoutes([former]), { previous, buckets: {} })
+  assert.deepEqual(parseStoredRoutes([former]), { previous, buckets: {}, senders: {} })
 })

@@ -34,6 +34,13 @@ export class NeighborNodes {
     for (const [mac, address] of macs) this.#macs.set(mac, { address })
   }
 
+  /** Takes an address by MAC from the rules of the previous process. Those nodes may ask before their speakers are members again. */
+  restore(senders: Readonly<Record<string, string>>, now: number): void {
+    for (const [mac, address] of Object.entries(senders)) {
+      if (!this.#macs.has(mac)) this.#macs.set(mac, { address, leftAt: now })
+    }
+  }
+
   /** Takes the addresses that the speaker of a node publishes. Returns whether they have changed. */
   setAddresses(node: string, addresses: readonly Ip[], now: number): boolean {
     const before = this.#published.get(node) ?? []

@@ -6,6 +6,7 @@ import { FORWARDING_MAPS } from './forwarding-table.ts'
 import { parseJson } from '../parse-json.ts'
 import { FAMILIES, TABLE, deletePart, deleteTable } from './tables.ts'
 import type { Elements, Family } from './tables.ts'
+import { NODES_MAP } from './unknown-chain.ts'
 
 /** Table of the releases up to 8fc99668, with the same maps. */
 const FORMER_TABLE = 'bellwether-moved'
@@ -59,11 +60,13 @@ function formerBucketMaps({ family }: Family): Elements[] {
 
 /**
  * Addresses of the nodes that get the packets of unknown connections, the first one first. The key is an address, or one with its
- * bucket, such as `10.0.0.1 5`. `buckets`: the node that serves each one, if it is another one.
+ * bucket, such as `10.0.0.1 5`. `buckets`: the node that serves each one, if it is another one. `senders`: an address of
+ * each node, by its MAC.
  */
 export const storedRoutes = z.strictObject({
   previous: z.record(z.string(), z.array(z.string()).readonly()),
   buckets: z.record(z.string(), z.string()),
+  senders: z.record(z.string(), z.string()),
 })
 export type StoredRoutes = Readonly<z.infer<typeof storedRoutes>>
 
@@ -93,6 +96,7 @@ export function parseStoredRoutes(outputs: readonly string[]): StoredRoutes {
   return {
     previous: Object.fromEntries(previous),
     buckets: Object.fromEntries(pairsOf(TABLE, isFormer ? FORMER_BUCKETS_MAP : BUCKETS_MAP)),
+    senders: Object.fromEntries(pairsOf(TABLE, NODES_MAP)),
   }
 }
 

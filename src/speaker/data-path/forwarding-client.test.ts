@@ -50,7 +50,11 @@ function setUp(stored: readonly string[] = []) {
     },
     fetchRoutes() {
       if (state.error) return Promise.reject(new Error(state.error))
-      return Promise.resolve({ previous: stored.length > 0 ? { [VIP]: stored } : {}, buckets: {} })
+      return Promise.resolve({
+        previous: stored.length > 0 ? { [VIP]: stored } : {},
+        buckets: {},
+        senders: {},
+      })
     },
     testNodes: (addresses) =>
       new Promise((resolve) => {

@@ -249,7 +249,8 @@ export class ForwardingClient {
   /** Reads what the previous process has left in the kernel. */
   async #restore(): Promise<{ history: OwnerHistory; planner: AllNodesPlanner }> {
     const { self, clock, fetchRoutes } = this.#deps
-    const { previous, buckets } = await fetchRoutes()
+    const { previous, buckets, senders } = await fetchRoutes()
+    this.#neighbors.restore(senders, clock.now())
     const { names } = this.#neighbors
     // The previous process has tested these nodes.
     this.#tested.restore(Object.values(previous).flat(), clock.now())

@@ -32,7 +32,7 @@ function setUp(stored: readonly string[] = []) {
       state.table = table
       return Promise.resolve()
     },
-    fetchRoutes: () => Promise.resolve({ previous: { [VIP]: stored }, buckets: {} }),
+    fetchRoutes: () => Promise.resolve({ previous: { [VIP]: stored }, buckets: {}, senders: {} }),
     testNodes: (ips) => Promise.resolve(ips.filter((it) => !state.filtered.includes(it))),
     countConnections: () => Promise.resolve(0),
     subnetsOf(name) {
