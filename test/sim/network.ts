@@ -357,6 +357,7 @@ export class Network {
       case 'membersChanged':
         this.#hasChanged = true
         return
+      case 'refuted':
       case 'userMessage':
         return // Handover has its own tests.
     }

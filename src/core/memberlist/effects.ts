@@ -43,6 +43,8 @@ export type Effect =
   | { readonly kind: 'userMessage'; readonly from: SocketAddress; readonly payload: Uint8Array }
   /** The state or the metadata of a member changed, or a lost host was found dead or alive. */
   | { readonly kind: 'membersChanged' }
+  /** Others have suspected this member, or declared it dead. */
+  | { readonly kind: 'refuted' }
   | {
       readonly kind: 'log'
       readonly level: 'debug' | 'info' | 'warn'

@@ -229,6 +229,7 @@ export class MembershipState {
     stats.counters.refutations++
     outbox.log('info', 'suspicion-refuted', { incarnation: this.#own.incarnation })
     this.broadcastAlive(now)
+    outbox.emit({ kind: 'refuted' })
   }
 
   #publishHoldDown(now: number): void {

@@ -42,7 +42,10 @@ export interface GossipLoopOptions extends Omit<
   readonly security: Security
 }
 
-export interface GossipLoopDeps extends Omit<MembershipDeps, 'onChange' | 'userMessage'> {
+export interface GossipLoopDeps extends Omit<
+  MembershipDeps,
+  'onChange' | 'refuted' | 'userMessage'
+> {
   readonly toPacket: (message: GossipToPacket) => void
   /** Allows the packet thread to answer for this long. */
   readonly renewLease: (ms: number) => void
@@ -140,6 +143,10 @@ export class GossipLoop {
         onChange: (isJoin) => {
           this.#members = undefined
           this.#elect(isJoin)
+        },
+        // Without handovers, a member that took this node for dead does not tell it that it has announced its addresses.
+        refuted: () => {
+          if (this.#members?.stable === undefined) this.#elect(true)
         },
         userMessage: (payload, from) => this.#onUserMessage(payload, from),
       },

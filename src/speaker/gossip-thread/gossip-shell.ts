@@ -36,6 +36,8 @@ export interface GossipShellDeps {
   readonly random: () => number
   /** A member joined, left, failed, or changed its state or metadata. */
   membersChanged(): void
+  /** Others have suspected this member, or declared it dead. */
+  refuted?(): void
   /** A member sent a memberlist user message. */
   userMessage?(payload: Uint8Array, from: SocketAddress): void
 }
@@ -100,14 +102,17 @@ export class GossipShell {
     input(this.node, this.#deps.clock.now())
     this.node.tick(this.#startOfTurn())
     let membersChanged = false
+    let hasRefuted = false
     const userMessages: Extract<Effect, { kind: 'userMessage' }>[] = []
     for (const effect of this.node.takeEffects()) {
       if (effect.kind === 'membersChanged') membersChanged = true
+      else if (effect.kind === 'refuted') hasRefuted = true
       else if (effect.kind === 'userMessage') userMessages.push(effect)
       else this.#perform(effect)
     }
     this.#timer.set(this.node.nextDeadline())
     if (membersChanged) this.#deps.membersChanged()
+    if (hasRefuted) this.#deps.refuted?.()
     // Afterwards, because a message may refer to the change.
     for (const { payload, from } of userMessages) this.#deps.userMessage?.(payload, from)
   }
@@ -140,7 +145,7 @@ export class GossipShell {
     this.#streams?.close()
   }
 
-  #perform(effect: Exclude<Effect, { kind: 'membersChanged' | 'userMessage' }>): void {
+  #perform(effect: Exclude<Effect, { kind: 'membersChanged' | 'refuted' | 'userMessage' }>): void {
     switch (effect.kind) {
       case 'send':
         if (effect.connected) return this.#datagrams?.sendConnected(effect.to, effect.bytes)
