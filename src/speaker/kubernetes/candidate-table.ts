@@ -85,6 +85,8 @@ export class CandidateTable {
   #config: Config | undefined
   /** Nodes that last reported to announce a Service, by key. */
   readonly #lastOwners = new Map<string, string>()
+  /** Services that a node has announced, or may have before this process started: their statuses go with the pods. */
+  readonly #announced = new Set<string>()
   /** Keys of Services to evaluate again. */
   #dirty = new Set<string>()
   readonly #protocols: OtherProtocol[] = []
@@ -142,7 +144,9 @@ export class CandidateTable {
     const { ips: previous = [] } = this.#services.all.get(key) ?? {}
     const { ips = [] } = service ?? {}
     this.#services.set(key, service)
-    if (!service) this.#lastOwners.delete(key)
+    if (!service) for (const it of [this.#lastOwners, this.#announced]) it.delete(key)
+    else if (this.#lastOwners.has(key) || (!this.#isComputed && ips.length > 0))
+      this.#announced.add(key)
     // Before the first result, the addresses may be old.
     if (this.#isComputed) {
       this.#newAddresses.update(key, previous, ips, this.#options.now())
@@ -161,16 +165,17 @@ export class CandidateTable {
     if (node === undefined) this.#lastOwners.delete(key)
     else this.#lastOwners.set(key, node)
     const service = this.#services.all.get(key)
+    if (service && node !== undefined) this.#announced.add(key)
     if (isSame || !service || service.annotations[HOME_NODE] !== undefined) return false
     this.#markDirty([key])
     return true
   }
 
-  /** Returns whether a node has announced the address for a Service, and not only a moment ago. */
+  /** Returns whether a node may have announced the address for a Service, and not only a moment ago. */
   wasAnnounced(ip: string): boolean {
     return [...this.#services.all].some(
       ([key, { ips }]) =>
-        this.#lastOwners.has(key) &&
+        this.#announced.has(key) &&
         ips.some((it) => formatIp(it) === ip) &&
         !this.#newAddresses.isRecent(key, ip),
     )
