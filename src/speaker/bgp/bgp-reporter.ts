@@ -73,8 +73,12 @@ export class BgpReporter {
     // After a restart, the sessions of the previous process no longer exist.
     if (!this.#sessions) this.#outputs.publishSessions(sessions.map(toSessionState))
     this.#sessions = sessions
-    // Also without announcements: it deletes the status objects of the previous process.
-    this.#writeStatuses ??= this.#outputs.startStatusWriter()
+    this.deleteFormerStatuses()
     this.#publishSessions()
+  }
+
+  /** Deletes the status objects of the previous process for Services that this one does not announce. */
+  deleteFormerStatuses(): void {
+    this.#writeStatuses ??= this.#outputs.startStatusWriter()
   }
 }

@@ -9,6 +9,9 @@ import { ServiceStatusWriter } from '../kubernetes/service-status-writer.ts'
 import type { StatusWriterOptions } from '../kubernetes/service-status-writer.ts'
 import type { BgpAnnouncement } from './bgp-announcer.ts'
 
+/** Returns the label selector for the statuses of a node. */
+export const ofNode = (node: string): string => `${NODE_LABEL}=${toLabelValue(node)}`
+
 /** Returns a function that takes all Services that this node announces, by key. */
 export function writeBgpStatuses(
   deps: ClusterDeps,
@@ -20,7 +23,7 @@ export function writeBgpStatuses(
     ...options,
     resource: SERVICE_BGP_STATUSES,
     namePrefix: 'bgp-',
-    labelSelector: `${NODE_LABEL}=${toLabelValue(options.self)}`,
+    labelSelector: ofNode(options.self),
     rate: new TokenBucket(Infinity, 1),
     failureLog: new FailureLog(clock, log, 'bgp-status-write-failed'),
     onOverwritten: (service) => log.warn('bgp-status-overwritten', { service }),

@@ -8,6 +8,7 @@ import { BgpReporter } from '../bgp/bgp-reporter.ts'
 import { BgpSessions } from '../bgp/bgp-sessions.ts'
 import { writeBgpStatuses } from '../bgp/bgp-status-writer.ts'
 import { formerFrrConfiguration } from '../bgp/former-frr-configuration.ts'
+import { mayHaveBgpStatuses } from '../bgp/former-statuses.ts'
 import { FrrK8sSessions } from '../bgp/frr-k8s-sessions.ts'
 
 /** After a boot of the node, kube-proxy starts together with the speaker, and has no rules at first. */
@@ -63,6 +64,11 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
     },
   )
   table.addProtocol(announcer)
+
+  // Before that, it is not known which of them are still true.
+  changes.once('bgpAnnounced', () => {
+    void mayHaveBgpStatuses(deps, statusOptions).then((it) => it && reporter.deleteFormerStatuses())
+  })
 
   changes
     .on('services', (keys) => announcer.setChanged(keys))
