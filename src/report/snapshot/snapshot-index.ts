@@ -85,8 +85,13 @@ export class SnapshotIndex {
     const isServed = ({ key }: Service) =>
       unavailable.endpointSlices !== undefined ||
       endpoints.get(key)?.some((it) => it.serving && it.family === family)
+    // Its other addresses can be in a pool that layer 2 announces, and this one in a pool for BGP.
+    const isAdvertised = (service: Service) => {
+      const { candidates = [] } = this.elections.of(service) ?? {}
+      return candidates.length === 0 || candidates.some((it) => it.ip === ip)
+    }
     const [status] = this.holders(ip)
-      .filter(isServed)
+      .filter((service) => isServed(service) && isAdvertised(service))
       .flatMap(({ key }) => this.statusOf(key, ip) ?? [])
     return status
   }
@@ -94,9 +99,8 @@ export class SnapshotIndex {
   /** Returns the status of the node that announces this address: each address of a Service can be on another node. */
   statusOf(service: string, ip: string): L2Status | undefined {
     const statuses = this.statuses(service)
-    const spread = statuses.length > 1 && this.elections.addresses.get(ip)?.spread
-    if (!spread) return statuses[0]
-    const { homes, index } = spread
+    if (statuses.length <= 1) return statuses[0]
+    const { homes = [], index = 0 } = this.elections.addresses.get(ip)?.spread ?? {}
     const reported = this.speakerViews.owners(ip).find((it) => it.owner === it.reportedBy)
     const owner = reported?.owner ?? homes[index]
     return (
