@@ -82,6 +82,7 @@ export const NODE_INVARIANTS = {
   },
 
   *'the home node is the owner'({ now }) {
+    if (now.electsAsMetalLb) return
     for (const service of now.services) {
       // One of several addresses returns to its home node.
       const { count, otherClass } = service.options
@@ -97,6 +98,9 @@ export const NODE_INVARIANTS = {
     for (const { name, options, ips } of findUndisturbed(evidence)) {
       // Several addresses spread over new nodes.
       if (options.count !== undefined) continue
+      // Without a home node, an address follows its ServiceL2Status, or the hash of MetalLB.
+      if (options.otherClass && hasStep(now, 'deleteStatuses')) continue
+      if (now.electsAsMetalLb && options.local && hasStep(now, 'scale')) continue
       for (const ip of ips) {
         const [from] = earlier.at(-1)?.answering.get(ip) ?? []
         const [to] = now.answering.get(ip) ?? []

@@ -73,6 +73,8 @@ export interface Observation extends Omit<UserState, 'services'> {
   readonly reports: Reports
   /** Connection forwarding is on. Egress and all-nodes need it. */
   readonly forwards: boolean
+  /** `--failure-detection=memberlist`: home nodes have no effect. */
+  readonly electsAsMetalLb?: boolean
   /** By node. Empty without the connection filter. */
   readonly kernels: ReadonlyMap<string, Kernel>
   /** Connections that were opened at the previous observation, and were reset. */

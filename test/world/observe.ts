@@ -58,6 +58,7 @@ export async function observe(
     routes: world.router.findRoutes(),
     withdrawn: world.router.withdrawn.splice(0),
     forwards: !plain && detection !== 'memberlist',
+    electsAsMetalLb: detection === 'memberlist',
     kernels: new Map(plain ? [] : nodes.map((node) => [node.name, observeKernel(world, node)])),
     broken: [...connections.broken],
     activity: journal.slice(quietFrom),

@@ -85,7 +85,7 @@ function addRival(world: World, service: string): void {
 function attachHost({ segment, foreign, rivals }: World, ip: string, list: Set<string>): void {
   if (foreign.has(ip) || rivals.has(ip)) return
   list.add(ip)
-  new PlainHost(segment, (0xe0 + foreign.size + rivals.size).toString(16), [ip])
+  new PlainHost(segment, (0xe0 + foreign.size + rivals.size).toString(16), [ip]).announce(ip)
 }
 
 function findTarget(world: World, target: Target): Replica | undefined {

@@ -6,7 +6,7 @@ import type { Case } from './run.ts'
 
 const LARGE = { pool: 'large', families: 'both', count: 16 } as const
 
-const MENDED: Readonly<Record<string, Case>> = {
+const CASES: Readonly<Record<string, Case>> = {
   'with policy Local, the first owner becomes the home node': {
     seed: 6,
     nodes: 3,
@@ -131,10 +131,6 @@ const MENDED: Readonly<Record<string, Case>> = {
       { do: 'wait', ms: 3 * 60_000 },
     ],
   },
-}
-
-/** These still fail. Move a case up with its mend. */
-const OPEN: Readonly<Record<string, Case>> = {
   'a connection survives two restarts of all speakers at once': {
     seed: 11,
     nodes: 5,
@@ -147,19 +143,59 @@ const OPEN: Readonly<Record<string, Case>> = {
       { do: 'replaceSpeakers', atOnce: true },
     ],
   },
-  'no Service takes the address of another host if all speakers restart during its probe': {
-    seed: 73,
-    nodes: 5,
+  'a Service keeps its address beside another host when all speakers restart': {
+    seed: 178,
+    nodes: 3,
     steps: [
-      { do: 'addHost', ip: '10.0.0.102' },
-      { do: 'apply', name: 'red/a', pods: ['w1', 'w2'], options: { count: 2 } },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: {} },
+      { do: 'check' },
+      { do: 'addRival', service: 'red/a' },
       { do: 'replaceSpeakers', atOnce: true },
+    ],
+  },
+  'a Service keeps its address beside another host that came while it had no pods': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: {} },
+      { do: 'check' },
+      { do: 'scale', name: 'red/a', pods: [] },
+      { do: 'addRival', service: 'red/a' },
+      { do: 'check' },
+      { do: 'scale', name: 'red/a', pods: ['w1'] },
+    ],
+  },
+  'an address is probed if its owner changes during the first probe': {
+    seed: 24,
+    nodes: 3,
+    steps: [
+      { do: 'addHost', ip: '10.0.0.101' },
+      { do: 'apply', name: 'red/a', pods: ['w2'], options: { local: true } },
+      { do: 'scale', name: 'red/a', pods: ['w3'] },
+    ],
+  },
+  'after a reboot, a speaker deletes its ServiceBGPStatuses although BGP was removed': {
+    seed: 77,
+    nodes: 3,
+    steps: [
+      { do: 'announce', by: 'bgp' },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: {} },
+      { do: 'check' },
+      { do: 'reboot', node: 'w3', ms: 20_000 },
+      { do: 'announce', by: 'layer2' },
+    ],
+  },
+  '`status` names no owner for the address of a Service that only BGP announces': {
+    seed: 66,
+    nodes: 3,
+    steps: [
+      { do: 'announce', by: 'layer2', six: 'bgp' },
+      { do: 'pools', layout: 'byFamily' },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { families: 'both' } },
     ],
   },
 }
 
-for (const [name, failing] of Object.entries({ ...MENDED, ...OPEN })) {
-  const skip =
-    name in OPEN && process.env['OPEN_CASES'] !== '1' && 'not mended: OPEN_CASES=1 runs it'
-  test(name, { skip }, async () => assert.deepEqual((await run(failing)).violations, []))
+for (const [name, failing] of Object.entries(CASES)) {
+  test(name, async () => assert.deepEqual((await run(failing)).violations, []))
 }

@@ -1,6 +1,5 @@
 /** What events, `status` and `explain` tell the user (docs/troubleshooting.md). */
-import { familyOf } from './objects.ts'
-import { hasOtherHost, listOf, poolOf } from './observation.ts'
+import { hasOtherHost, holdersOf, listOf, poolOf } from './observation.ts'
 import type { Invariant, Observation, ObservedService } from './observation.ts'
 
 /** Returns whether each address of the Service leads to a node, and to no other host, and a pod is behind it. */
@@ -12,8 +11,13 @@ const works = (now: Observation, { ips, pods }: ObservedService): boolean =>
   )
 
 /** If not, it keeps its former address. That works, but clients of the requested one have a problem. */
-function hasRequested(now: Observation, { options: { ip, pool }, ips }: ObservedService): boolean {
-  if (ip !== undefined && !(ips.includes(ip) && ips.every((it) => familyOf(it) === 4))) return false
+function hasRequested(
+  now: Observation,
+  { options: { ip, pool, families, sharingKey }, ips }: ObservedService,
+): boolean {
+  if (ip !== undefined && (!ips.includes(ip) || families !== undefined)) return false
+  const others = ips.flatMap((it) => holdersOf(now, it))
+  if (others.some(({ options }) => options.sharingKey !== sharingKey)) return false
   return pool === undefined || ips.every((it) => poolOf(now, it) === pool)
 }
 

@@ -118,6 +118,13 @@ export class PlainHost implements Port {
     this.#segment.send(this, encode(target, own, this.mac))
   }
 
+  /** As a host does when it gets an address. */
+  announce(address: string): void {
+    const own = ip(address)
+    const encode = own.family === 4 ? encodeArpRequest : encodeAdvertisement
+    this.#segment.send(this, encode(own, own, this.mac))
+  }
+
   receive(frame: Frame): void {
     this.#segment.answer(this, this.#addresses, frame)
     if (frame.claims === undefined) return
