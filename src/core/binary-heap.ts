@@ -47,7 +47,8 @@ export class BinaryHeap<T> {
     const item = items[from]
     let at = from
     while (item !== undefined) {
-      const [left, right] = [items[2 * at + 1], items[2 * at + 2]]
+      const left = items[2 * at + 1]
+      const right = items[2 * at + 2]
       const isRight = left !== undefined && right !== undefined && this.#isBefore(right, left)
       const child = isRight ? right : left
       if (child === undefined || !this.#isBefore(child, item)) break

@@ -1,6 +1,7 @@
 /**
  * Statistics of a member since its start: counters for metrics, and the faults that it observes.
  */
+import { addressKey } from './address-key.ts'
 import { LruMap } from '../lru-map.ts'
 import { formatIpBytes } from '../net/ip.ts'
 import type { DatagramDropReason, DecodedPacket } from '../wire/memberlist/packet.ts'
@@ -34,7 +35,7 @@ export class GossipStats {
   }
 
   lastReceivedAt(ip: Uint8Array): number | undefined {
-    return this.#lastReceived.get(keyOf(ip))
+    return this.#lastReceived.get(addressKey(ip))
   }
 
   faults(now: number): GossipFault[] {
@@ -51,7 +52,7 @@ export class GossipStats {
 
   /** Records a valid message from this address. */
   recordReceived(ip: Uint8Array, now: number): void {
-    const key = keyOf(ip)
+    const key = addressKey(ip)
     this.#keyMismatches.delete(key)
     this.#lastReceived.set(key, now)
   }
@@ -61,7 +62,7 @@ export class GossipStats {
     const mismatch = KEY_MISMATCH_REASONS.find((it) => it === reason)
     if (!mismatch) return
     const fault = { kind: 'keyMismatch', address: formatIpBytes(ip), reason: mismatch } as const
-    this.#keyMismatches.add(keyOf(ip), fault, now, MISMATCH_HOLD_MS)
+    this.#keyMismatches.add(addressKey(ip), fault, now, MISMATCH_HOLD_MS)
   }
 
   /** Counts a drop without looking for faults. */
@@ -99,13 +100,16 @@ export class GossipStats {
   recordUdpBlocked(ip: Uint8Array, n: number, now: number): void {
     // Lasts beyond the next probe of the member.
     const holdMs = 2.5 * this.#profile.probeIntervalMs * (n + 1)
-    this.#udpBlocked.add(keyOf(ip), { kind: 'udpBlocked', address: formatIpBytes(ip) }, now, holdMs)
+    this.#udpBlocked.add(
+      addressKey(ip),
+      { kind: 'udpBlocked', address: formatIpBytes(ip) },
+      now,
+      holdMs,
+    )
   }
 
   /** Records an ack received by UDP. */
   recordAck(ip: Uint8Array): void {
-    this.#udpBlocked.delete(keyOf(ip))
+    this.#udpBlocked.delete(addressKey(ip))
   }
 }
-
-const keyOf = (ip: Uint8Array): string => ip.join('.')

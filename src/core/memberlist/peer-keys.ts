@@ -5,6 +5,7 @@
  * A host without the key can replay recorded packets, so only an answer to this node sets a key: the ack of
  * the last ping to that address, or a reply by TCP. Other packets can at most make a key unknown again.
  */
+import { addressKey } from './address-key.ts'
 import { LruMap } from '../lru-map.ts'
 import type { KeyDerivation } from '../wire/memberlist/security.ts'
 import type { Member } from './members.ts'
@@ -20,16 +21,16 @@ export class PeerKeys {
   readonly #lastPings = new LruMap<string, number>(MAX_PEERS)
 
   get(ip: Uint8Array): KeyDerivation | undefined {
-    return this.#known.get(keyOf(ip))
+    return this.#known.get(addressKey(ip))
   }
 
   recordPing(ip: Uint8Array, seqNo: number): void {
-    const address = keyOf(ip)
+    const address = addressKey(ip)
     if (!this.#known.has(address)) this.#lastPings.set(address, seqNo)
   }
 
   recordAck(ip: Uint8Array, seqNo: number, derivation: KeyDerivation): void {
-    if (this.#lastPings.get(keyOf(ip)) === seqNo) this.set(ip, derivation)
+    if (this.#lastPings.get(addressKey(ip)) === seqNo) this.set(ip, derivation)
   }
 
   /** A speaker that has just started joins by TCP. It may have another key than the one before it. */
@@ -48,14 +49,12 @@ export class PeerKeys {
   }
 
   set(ip: Uint8Array, derivation: KeyDerivation): void {
-    this.#known.set(keyOf(ip), derivation)
-    this.#lastPings.delete(keyOf(ip))
+    this.#known.set(addressKey(ip), derivation)
+    this.#lastPings.delete(addressKey(ip))
   }
 
   forget(ip: Uint8Array): void {
-    this.#known.delete(keyOf(ip))
-    this.#lastPings.delete(keyOf(ip))
+    this.#known.delete(addressKey(ip))
+    this.#lastPings.delete(addressKey(ip))
   }
 }
-
-const keyOf = (ip: Uint8Array): string => ip.join('.')

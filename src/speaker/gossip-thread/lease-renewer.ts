@@ -28,9 +28,9 @@ export class LeaseRenewer {
 
   constructor(options: LeaseRenewerOptions) {
     this.#options = options
-    this.#timer = new DeadlineTimer(options.clock, () => void this.#renew())
+    this.#timer = new DeadlineTimer(options.clock, () => this.#onDue())
     this.#renewedAt = this.#timedAt = options.clock.now()
-    void this.#renew()
+    this.#renew()
   }
 
   close(): void {
@@ -38,10 +38,15 @@ export class LeaseRenewer {
     this.#timer.cancel()
   }
 
-  async #renew(): Promise<void> {
-    const { clock, leaseMs, renew, resync } = this.#options
+  #onDue(): void {
+    const { clock, leaseMs, resync } = this.#options
     const pausedMs = clock.now() - this.#renewedAt
-    if (pausedMs > leaseMs) await resync(pausedMs)
+    if (pausedMs > leaseMs) void resync(pausedMs).then(() => this.#renew())
+    else this.#renew()
+  }
+
+  #renew(): void {
+    const { clock, leaseMs, renew } = this.#options
     if (this.#closed) return
     this.#renewedAt = this.#timedAt = clock.now()
     renew(leaseMs)

@@ -73,11 +73,10 @@ export interface User {
 export type Message = Ping | IndirectPing | Ack | Nack | Suspect | Dead | Alive | User
 
 export function encodeMessage(message: Message): Uint8Array {
-  const type = Uint8Array.of(TYPE[message.kind])
-  if (message.kind === 'user') return concat(type, message.payload)
+  if (message.kind === 'user') return concat(Uint8Array.of(TYPE.user), message.payload)
   // The compiler cannot see that a kind's codec takes the messages of that kind.
-  const struct = STRUCTS[message.kind] as { encode(value: object): Uint8Array }
-  return concat(type, struct.encode(message))
+  const struct = STRUCTS[message.kind] as { encode(value: object, type: number): Uint8Array }
+  return struct.encode(message, TYPE[message.kind])
 }
 
 const KIND_OF = new Map(

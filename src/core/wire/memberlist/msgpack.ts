@@ -5,8 +5,8 @@
  */
 import type { Decoded } from '../../decoded.ts'
 import { decoded, drop } from '../../decoded.ts'
-import { EMPTY, bigEndian, concat, copyOf, readBigEndian } from '../bytes.ts'
-import { decodeUtf8, encodeUtf8 } from '../utf8.ts'
+import { EMPTY, copyOf, readBigEndian } from '../bytes.ts'
+import { decodeUtf8, encodeUtf8, isAscii } from '../utf8.ts'
 
 /** `int` is Go's signed int; `?` marks fields that are omitted when zero. */
 export type FieldKind = 'str' | 'bytes' | 'u8' | 'u16' | 'u32' | 'int' | 'bool'
@@ -33,7 +33,8 @@ const zeroOf = (kind: FieldKind): Value =>
   kind === 'str' ? '' : kind === 'bytes' ? EMPTY : kind === 'bool' ? false : 0
 
 export interface Codec<S extends Schema> {
-  encode(value: Struct<S>): Uint8Array
+  /** `type`: a byte before the struct. */
+  encode(value: Struct<S>, type?: number): Uint8Array
   /** Decodes the struct at `at`; `end` is the offset after it. */
   decode(
     bytes: Uint8Array,
@@ -45,28 +46,30 @@ export function codec<const S extends Schema>(schema: S): Codec<S> {
   const fields = Object.entries(schema)
     .map(([key, field]) => {
       const wire = key.charAt(0).toUpperCase() + key.slice(1)
-      const encoded = encodeRaw(encodeUtf8(wire))
-      return { key, wire, encoded, kind: kindOf(field), optional: field.endsWith('?') }
+      return { key, wire, kind: kindOf(field), optional: field.endsWith('?') }
     })
     .sort((a, b) => (a.wire < b.wire ? -1 : 1))
   const byWire = new Map(fields.map((field) => [field.wire, field]))
+  const zeros = Object.fromEntries(fields.map(({ key, kind }) => [key, zeroOf(kind)]))
   return {
-    encode(struct) {
+    encode(struct, type) {
       const values = struct as Readonly<Record<string, Value>>
-      const parts: Uint8Array[] = []
+      const bytes = type === undefined ? [0] : [type, 0]
+      const countAt = bytes.length - 1
       let count = 0
-      for (const { key, encoded, kind, optional } of fields) {
+      for (const { key, wire, kind, optional } of fields) {
         const value = values[key] ?? zeroOf(kind)
         if (optional && isZero(value)) continue
         count++
-        parts.push(encoded, encodeValue(kind, value))
+        writeText(bytes, wire)
+        writeValue(bytes, kind, value)
       }
-      return concat(Uint8Array.of(0x80 | count), ...parts)
+      bytes[countAt] = 0x80 | count
+      return new Uint8Array(bytes)
     },
     decode(bytes, at) {
       const reader = new Reader(bytes, at)
-      const values: Record<string, Value> = {}
-      for (const { key, kind } of fields) values[key] = zeroOf(kind)
+      const values = { ...zeros }
       const count = reader.mapLength()
       // Every pair takes at least two bytes, so a forged count ends with the bytes.
       for (let i = 0; i < count && !reader.failed; i++) {
@@ -84,30 +87,46 @@ export function codec<const S extends Schema>(schema: S): Codec<S> {
 const isZero = (value: Value): boolean =>
   value instanceof Uint8Array ? value.length === 0 : !value
 
-function encodeValue(kind: FieldKind, value: Value): Uint8Array {
-  if (typeof value === 'boolean') return Uint8Array.of(value ? 0xc3 : 0xc2)
-  if (typeof value === 'string') return encodeRaw(encodeUtf8(value))
-  if (value instanceof Uint8Array) {
-    return value.length === 0 ? Uint8Array.of(0xc0) : encodeRaw(value)
-  }
-  if (value < 0x80) return Uint8Array.of(value)
-  // Go encodes int as signed.
-  if (kind === 'int') {
-    return value < 0x8000
-      ? concat(Uint8Array.of(0xd1), bigEndian(value, 2))
-      : concat(Uint8Array.of(0xd2), bigEndian(value, 4))
-  }
-  if (value <= 0xff) return Uint8Array.of(0xcc, value)
-  return value <= 0xffff
-    ? concat(Uint8Array.of(0xcd), bigEndian(value, 2))
-    : concat(Uint8Array.of(0xce), bigEndian(value, 4))
+// These append to a plain array: each typed array for a part would cost more than the whole ping.
+
+function writeValue(to: number[], kind: FieldKind, value: Value): void {
+  if (typeof value === 'boolean') to.push(value ? 0xc3 : 0xc2)
+  else if (typeof value === 'string') writeText(to, value)
+  else if (typeof value === 'number') writeInteger(to, kind, value)
+  else if (value.length === 0) to.push(0xc0)
+  else writeRaw(to, value)
 }
 
-function encodeRaw(bytes: Uint8Array): Uint8Array {
-  if (bytes.length < 32) return concat(Uint8Array.of(0xa0 | bytes.length), bytes)
-  return bytes.length <= 0xffff
-    ? concat(Uint8Array.of(0xda), bigEndian(bytes.length, 2), bytes)
-    : concat(Uint8Array.of(0xdb), bigEndian(bytes.length, 4), bytes)
+function writeInteger(to: number[], kind: FieldKind, value: number): void {
+  if (value < 0x80) to.push(value)
+  // Go encodes int as signed.
+  else if (kind === 'int' && value < 0x8000) writeSized(to, 0xd1, value, 2)
+  else if (kind === 'int') writeSized(to, 0xd2, value, 4)
+  else if (value <= 0xff) writeSized(to, 0xcc, value, 1)
+  else if (value <= 0xffff) writeSized(to, 0xcd, value, 2)
+  else writeSized(to, 0xce, value, 4)
+}
+
+function writeText(to: number[], text: string): void {
+  if (!isAscii(text)) return writeRaw(to, encodeUtf8(text))
+  writeLength(to, text.length)
+  for (let i = 0; i < text.length; i++) to.push(text.charCodeAt(i))
+}
+
+function writeRaw(to: number[], bytes: Uint8Array): void {
+  writeLength(to, bytes.length)
+  for (const byte of bytes) to.push(byte)
+}
+
+function writeLength(to: number[], length: number): void {
+  if (length < 32) to.push(0xa0 | length)
+  else if (length <= 0xffff) writeSized(to, 0xda, length, 2)
+  else writeSized(to, 0xdb, length, 4)
+}
+
+function writeSized(to: number[], lead: number, value: number, size: 1 | 2 | 4): void {
+  to.push(lead)
+  for (let shift = 8 * (size - 1); shift >= 0; shift -= 8) to.push((value >>> shift) & 0xff)
 }
 
 /** `unused`: types that no schema has, such as floats. */
@@ -156,7 +175,9 @@ class Reader {
   }
 
   text(): string {
-    const text = decodeUtf8(this.#raw())
+    const length = this.#read('raw')
+    if (!this.#advance(length)) return ''
+    const text = decodeUtf8(this.#bytes, this.at - length, this.at)
     if (text === undefined) this.#fail('notUtf8')
     return text ?? ''
   }
@@ -179,14 +200,17 @@ class Reader {
     for (let pending = 1; pending > 0 && !this.failed; pending--) {
       const { form } = FORMS[this.#bytes[this.at] ?? 0] ?? {}
       const value = this.#read(form)
-      if (form === 'raw') this.#take(value)
+      if (form === 'raw') this.#advance(value)
       else if (form === 'array') pending += value
       else if (form === 'map') pending += 2 * value
     }
   }
 
   #raw(): Uint8Array {
-    return this.#take(this.#read('raw'))
+    const length = this.#read('raw')
+    return this.#advance(length) && length > 0
+      ? this.#bytes.subarray(this.at - length, this.at)
+      : EMPTY
   }
 
   /** Reads a number, or the length of what follows. */
@@ -201,17 +225,14 @@ class Reader {
   }
 
   #number(size: number): number {
-    return readBigEndian(this.#take(size), 0, size)
+    return this.#advance(size) ? readBigEndian(this.#bytes, this.at - size, size) : 0
   }
 
-  #take(length: number): Uint8Array {
-    if (this.failed) return EMPTY
-    if (this.at + length > this.#bytes.length) {
-      this.#fail('truncated')
-      return EMPTY
-    }
-    this.at += length
-    return this.#bytes.subarray(this.at - length, this.at)
+  /** Returns false if the bytes are missing. */
+  #advance(length: number): boolean {
+    if (this.at + length > this.#bytes.length) this.#fail('truncated')
+    if (!this.failed) this.at += length
+    return !this.failed
   }
 
   #fail(reason: MsgpackDropReason): void {
