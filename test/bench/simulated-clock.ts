@@ -3,14 +3,28 @@ import { Timers } from '../../src/core/timers.ts'
 import type { Clock } from '../../src/ports/clock.ts'
 import { flushPromises } from '../fakes/clock.ts'
 
+export interface EventLoop {
+  /** Runs all that is ready before time goes on. */
+  flush(): Promise<void>
+  /** Runs timers. Returns false if they have left nothing to flush. */
+  run(fire: () => void): boolean
+}
+
+const REAL_LOOP: EventLoop = {
+  flush: flushPromises,
+  run(fire) {
+    fire()
+    return true
+  },
+}
+
 export class SimulatedClock implements Clock {
   readonly #timers = new Timers()
-  readonly #flush: () => Promise<void>
+  readonly #loop: EventLoop
   #now = 0
 
-  /** `flush`: runs all that is ready before time goes on. */
-  constructor(flush = flushPromises) {
-    this.#flush = flush
+  constructor(loop = REAL_LOOP) {
+    this.#loop = loop
   }
 
   now(): number {
@@ -23,12 +37,12 @@ export class SimulatedClock implements Clock {
 
   async advance(ms: number): Promise<void> {
     const end = this.#now + ms
-    for (;;) {
-      await this.#flush()
+    for (let isBusy = true; ;) {
+      if (isBusy) await this.#loop.flush()
       const next = this.#timers.next()
       if (next === undefined || next > end) break
       this.#now = Math.max(this.#now, next)
-      this.#timers.run(next)
+      isBusy = this.#loop.run(() => this.#timers.run(next))
     }
     this.#now = end
   }

@@ -58,7 +58,7 @@ const copy = <T>(value: T): T =>
 function request<T>(deps: ApiClientDeps, send: SendRequest<T>, timeoutMs: number): Promise<T> {
   const { cluster, clock, process, random, getQuality, node } = deps
   return new Promise((resolve, reject) => {
-    if (process.ended.aborted) return
+    if (process.isKilled) return
     const timer = process.after(timeoutMs, () => reject(new ApiError(0, '', 'response timeout')))
     const answer = (settle: () => void) => {
       if (!node.isConnected || random() < getQuality().loss) return

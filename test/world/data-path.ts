@@ -1,5 +1,6 @@
 /** The connection filter of a node and its elements in the kernel, as data. They outlast the speaker, and expire. */
 import type { ConnectionFilter } from '../../src/adapters/http/connection-filter.ts'
+import { ALL_NODES_LIFETIME_S } from '../../src/core/data-path/all-nodes-rules.ts'
 import type { AllNodesAddress, ForwardingTable } from '../../src/core/data-path/forwarding-table.ts'
 import { OWN_LIFETIME_S } from '../../src/core/data-path/own-addresses.ts'
 import type { OwnAddresses } from '../../src/core/data-path/own-addresses.ts'
@@ -28,6 +29,7 @@ export class DataPath {
   /** The connection filter answers nothing before this time. */
   pausedUntil = 0
   #table: Expiring<ForwardingTable> | undefined
+  #allNodes: Expiring<ReadonlyMap<string, AllNodesAddress>> | undefined
   #own: Expiring<OwnAddresses> | undefined
 
   get table(): ForwardingTable | undefined {
@@ -39,18 +41,18 @@ export class DataPath {
   }
 
   clear(): void {
-    this.#table = this.#own = undefined
+    this.#table = this.#allNodes = this.#own = undefined
   }
 
   /** Returns the address of the node to which this one passes the packets of a bucket; undefined: it keeps them. */
   findServer(ip: string, bucket: number): string | undefined {
-    const shared = this.table?.allNodes.find((it) => it.ip === ip)
+    const shared = this.#findAllNodes(ip)
     return shared && nodeOf(shared, shared.current, bucket)
   }
 
   /** Returns the addresses of the nodes that this one asks about an unknown connection. */
   findPrevious(ip: string, bucket: number): readonly string[] {
-    const shared = this.table?.allNodes.find((it) => it.ip === ip)
+    const shared = this.#findAllNodes(ip)
     if (shared) return previousOf(shared, bucket)
     return this.table?.routes.find((it) => it.ip === ip)?.nodes ?? []
   }
@@ -70,14 +72,24 @@ export class DataPath {
         } else process.after(ms, () => resolve(work()))
       })
     return {
-      setTable: (table) => request(() => void (this.#table = expiring(table, LIFETIME_S))),
-      removeTable: () => request(() => void (this.#table = undefined)),
+      setTable: (table) => request(() => this.#setTable(table)),
+      removeTable: () => request(() => void (this.#table = this.#allNodes = undefined)),
       setOwnAddresses: (own) => request(() => void (this.#own = expiring(own, OWN_LIFETIME_S))),
       fetchRoutes: () => request(() => this.#readRoutes()),
       testNodes: (addresses) => request(() => addresses.filter(reaches)),
       setAddresses: () => request(() => 0),
       countConnections: () => request(() => 0),
     }
+  }
+
+  #findAllNodes(ip: string): AllNodesAddress | undefined {
+    return unexpired(this.#allNodes)?.get(ip)
+  }
+
+  #setTable(table: ForwardingTable): void {
+    this.#table = expiring(table, LIFETIME_S)
+    const byIp = new Map(table.allNodes.map((it) => [it.ip, it]))
+    this.#allNodes = expiring(byIp, ALL_NODES_LIFETIME_S)
   }
 
   #readRoutes(): StoredRoutes {

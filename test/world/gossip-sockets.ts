@@ -36,7 +36,7 @@ export function openGossipSockets(
     arrive: (listener: GossipListener, answer: (work: () => void) => void) => void,
   ) => {
     const host = hosts[(to.ip[3] ?? 0) - 1]
-    if (!host || process.ended.aborted) return
+    if (!host || process.isKilled) return
     const answer = (work: () => void) => segment.carry(host, self, () => process.run(work))
     segment.carry(self, host, () => arrive(host.gossip, answer))
   }

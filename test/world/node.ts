@@ -103,7 +103,7 @@ export class Node implements Port {
     }
     this.#onLinks = () => wake('links')
     this.#onFrame = (frame) => {
-      if (process.ended.aborted) return
+      if (process.isKilled) return
       const isReply = !frame.isRequest && frame.destination !== undefined
       if (frame.family === 4) queues[isReply ? 'arpReplies' : 'arpRequests'].push(received(frame))
       else queues[isReply ? 'advertisements' : 'solicitations'].push(received(frame))

@@ -2,6 +2,7 @@
 import type { Clock } from '../../src/ports/clock.ts'
 
 export class Process implements Clock {
+  isKilled = false
   readonly #clock: Clock
   readonly #killed = new AbortController()
   /** Work that has arrived during a pause; undefined: it runs. */
@@ -42,7 +43,7 @@ export class Process implements Clock {
 
   /** Runs the work now, after the pause, or never. */
   run(work: () => void): void {
-    if (this.ended.aborted) return
+    if (this.isKilled) return
     if (this.#backlog) this.#backlog.push(work)
     else work()
   }
@@ -59,6 +60,7 @@ export class Process implements Clock {
   }
 
   kill(): void {
+    this.isKilled = true
     this.#killed.abort()
   }
 }

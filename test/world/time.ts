@@ -2,6 +2,7 @@
  * Simulated time for the whole process. The product reads the time directly where a port would cost time for each frame, or
  * where it only writes a timestamp. So a run replaces these globals, and restores them at its end.
  */
+import { promiseHooks } from 'node:v8'
 import { SimulatedClock } from '../bench/simulated-clock.ts'
 
 const START = Date.UTC(2026, 0)
@@ -12,12 +13,27 @@ export async function withSimulatedTime<T>(
 ): Promise<T> {
   const real = { Date, setImmediate }
   const immediates: (() => void)[] = []
-  const clock = new SimulatedClock(async () => {
-    await flushMicrotasks()
-    while (immediates.length > 0) {
-      for (const callback of immediates.splice(0)) callback()
+  // Most events are gossip, which needs no promise. Waiting for microtasks after each would take longer than the event.
+  let hasMicrotasks = true
+  const notice = () => void (hasMicrotasks = true)
+  const stopHooks = promiseHooks.createHook({ init: notice, settled: notice }) as () => void
+  const runImmediates = () => {
+    for (const callback of immediates.splice(0)) callback()
+  }
+  const clock = new SimulatedClock({
+    async flush() {
       await flushMicrotasks()
-    }
+      while (immediates.length > 0) {
+        runImmediates()
+        await flushMicrotasks()
+      }
+    },
+    run(fire) {
+      hasMicrotasks = false
+      fire()
+      while (!hasMicrotasks && immediates.length > 0) runImmediates()
+      return hasMicrotasks
+    },
   })
   const unixMs = () => START + Math.floor(clock.now())
   class SimulatedDate extends real.Date {
@@ -35,6 +51,7 @@ export async function withSimulatedTime<T>(
   try {
     return await work(clock)
   } finally {
+    stopHooks()
     Object.assign(globalThis, real)
     Reflect.deleteProperty(performance, 'now')
   }
