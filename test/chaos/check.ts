@@ -32,7 +32,7 @@ export async function check(
     await delay(REST_MS)
     const now = await observe(testbed, round, rest)
     for (const { process } of now.containers) {
-      if (process && !firstSeen.has(process.pid)) firstSeen.set(process.pid, process)
+      if (process && !firstSeen.has(process.id)) firstSeen.set(process.id, process)
     }
     const violations = judge({ now, earlier })
     if (violations.length === 0 || isLast) return { now, violations }

@@ -36,6 +36,8 @@ export interface Container {
 }
 
 export interface ProcessState {
+  /** Of its container: the kernel uses a pid again. */
+  readonly id: string
   readonly pid: number
   readonly memoryMib: number
   readonly openFiles: number
@@ -56,26 +58,27 @@ export async function listContainers(lab: Lab): Promise<Container[]> {
     (status.containerStatuses ?? []).map(({ name, containerID = '', restartCount }) => {
       const id = containerID.replace('containerd://', '')
       const task = `${lab.folder}/${node}/run/io.containerd.runtime.v2.task/k8s.io/${id}`
-      const process = readProcess(`${task}/init.pid`)
+      const process = readProcess(id, `${task}/init.pid`)
       return { key: `${pod}/${name}`, pod, name, node, restarts: restartCount, process }
     }),
   )
 }
 
-function readProcess(pidFile: string): ProcessState | undefined {
+function readProcess(id: string, pidFile: string): ProcessState | undefined {
   try {
     const pid = Number(readFileSync(pidFile, 'utf8'))
     const read = (file: string) => readFileSync(`/proc/${pid}/${file}`, 'utf8')
     const field = (file: string, name: string) =>
       Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(read(file))?.[1])
-    const threads = readdirSync(`/proc/${pid}/task`).map((id) => {
+    const threads = readdirSync(`/proc/${pid}/task`).map((thread) => {
       // After the name in parentheses: the times in user mode and in the kernel.
-      const ticks = read(`task/${id}/stat`).split(') ').at(-1)?.split(' ').slice(11, 13) ?? []
+      const ticks = read(`task/${thread}/stat`).split(') ').at(-1)?.split(' ').slice(11, 13) ?? []
       const busyMs = ticks.reduce((sum, it) => sum + Number(it) * TICK_MS, 0)
-      const wakeUps = field(`task/${id}/status`, 'voluntary_ctxt_switches')
-      return [id, { busyMs, wakeUps }] as const
+      const wakeUps = field(`task/${thread}/status`, 'voluntary_ctxt_switches')
+      return [thread, { busyMs, wakeUps }] as const
     })
     return {
+      id,
       pid,
       memoryMib: Math.round(field('status', 'RssAnon') / 1024),
       openFiles: readdirSync(`/proc/${pid}/fd`).length,

@@ -24,7 +24,7 @@ const probe: Probe = {
 
 function speaker({ restarts = 0, memoryMib = 50, openFiles = 30, busyMs = 0 } = {}): Container {
   const threads = new Map([['1', { busyMs, wakeUps: 0 }]])
-  const process = { pid: 1, memoryMib, openFiles, threads }
+  const process = { id: 'a', pid: 1, memoryMib, openFiles, threads }
   return {
     key: 'speaker-a/speaker',
     pod: 'speaker-a',
@@ -49,7 +49,7 @@ const HEALTHY = {
   connections: [flow],
   udpFlows: [flow],
   containers: [speaker()],
-  firstSeen: new Map([[1, speaker().process]]),
+  firstSeen: new Map([['a', speaker().process]]),
 } as unknown as LabObservation
 
 type Name = keyof typeof LAB_INVARIANTS

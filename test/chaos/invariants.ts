@@ -128,7 +128,7 @@ export const LAB_INVARIANTS = {
 
   *'memory and open files stay bounded'({ now }) {
     for (const { key, process } of now.containers) {
-      const first = process && now.firstSeen.get(process.pid)
+      const first = process && now.firstSeen.get(process.id)
       if (!first) continue
       if (process.memoryMib > first.memoryMib + MAX_MORE_MIB)
         yield `${key}: from ${first.memoryMib} to ${process.memoryMib} MiB`

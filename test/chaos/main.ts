@@ -32,18 +32,19 @@ const { data: options, error } = numbers.safeParse(values)
 if (!options) throw new Error(z.prettifyError(error))
 const manifest = readFileSync(values.manifest, 'utf8')
 
-const lab = new Lab({ prefix: 'chaos', auditsRequests: true })
+/** Each start needs a new one: it keeps its connection to the API server. */
+const createLab = () => new Lab({ prefix: 'chaos', auditsRequests: true })
 const summary = new Summary()
 const undo: (() => unknown)[] = []
 
 async function stop(): Promise<void> {
   for (const it of undo.splice(0)) await it()
-  await lab.down()
+  await createLab().down()
 }
 
 async function startAfresh(): Promise<Testbed> {
   await stop()
-  return startTestbed(lab, manifest, undo)
+  return startTestbed(createLab(), manifest, undo)
 }
 
 function printViolations(violations: readonly Violation[]): void {
@@ -59,7 +60,7 @@ async function runCases(first: number, minutes: number): Promise<void> {
   for (let seed = first; ; seed++) {
     const testCase = drawCase(seed)
     const { nodes, detection = 'steady' } = testCase
-    if (nodes !== lab.nodes.length) continue
+    if (nodes !== testbed.lab.nodes.length) continue
     console.log(`seed ${seed}, ${values.manifest}, --failure-detection=${detection}`)
     const run = new Run(testbed, testCase, summary)
     testbed.journal.forgetBefore(run.startedAt)

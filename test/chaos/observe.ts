@@ -57,7 +57,7 @@ export interface LabObservation extends Observation {
   readonly connections: readonly Flow[]
   readonly udpFlows: readonly Flow[]
   readonly containers: readonly Container[]
-  readonly firstSeen: ReadonlyMap<number, ProcessState>
+  readonly firstSeen: ReadonlyMap<string, ProcessState>
 }
 
 export async function observe(testbed: Testbed, round: Round, rest: Rest): Promise<LabObservation> {

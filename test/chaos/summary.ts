@@ -25,7 +25,7 @@ export class Summary {
       (now.rest.at - now.round.recoveredAt) / 1000,
     )
     for (const { process } of now.containers) {
-      const first = process && now.firstSeen.get(process.pid)
+      const first = process && now.firstSeen.get(process.id)
       if (!first) continue
       this.#raise('most MiB that a process has gained', process.memoryMib - first.memoryMib)
       this.#raise('most open files that a process has gained', process.openFiles - first.openFiles)

@@ -41,8 +41,8 @@ export interface Testbed {
   /** Of the nodes, by MAC and by address. */
   readonly names: ReadonlyMap<string, string>
   readonly hasFilter: boolean
-  /** Each process when it was first seen at rest, by pid. */
-  readonly firstSeen: Map<number, ProcessState>
+  /** Each process when it was first seen at rest, by its ID. */
+  readonly firstSeen: Map<string, ProcessState>
 }
 
 /** `manifest`: its text. `undo`: gets what must be stopped beside the lab. */
