@@ -130,6 +130,7 @@ export async function observe(testbed: Testbed, round: Round, rest: Rest): Promi
     activity,
     routes,
     forwards,
+    electsAsMetalLb: round.detection === 'memberlist',
     withdrawn: gateway.withdrawn.filter((it) => it.at >= startedAt),
     reports,
     errors: journal.since(startedAt).filter(({ kind }) => kind === 'error'),
