@@ -24,6 +24,10 @@ export interface NodeDeps {
   readonly segment: Segment
   /** All nodes. */
   readonly nodes: readonly Node[]
+  /** Returns the node that has last announced the address. */
+  readonly ownerOf: (address: string) => Node | undefined
+  /** Returns whether kube-proxy knows the address. */
+  readonly hasRules: (address: string) => boolean
   /** Returns whether kube-proxy has an endpoint for the address. */
   readonly isProxied: (address: string) => boolean
 }
@@ -117,7 +121,10 @@ export class Node implements Port {
         return 0
       },
     })
-    const { isProxied } = this.#deps
+    const { hasRules, isProxied, ownerOf } = this.#deps
+    /** Without rules, the kernel looks for the address on the segment. The SYN waits unless another node replies. */
+    const isUnresolved = (address: string) =>
+      !hasRules(address) && (ownerOf(address) ?? this) === this
     return {
       sockets: {
         arpRequests: open(queues.arpRequests),
@@ -127,11 +134,14 @@ export class Node implements Port {
       },
       links: { table: this.#links, update: () => true },
       forwardingTests: {
-        findNeighbor: () => (process.now() < this.pingedUntil ? 'incomplete' : undefined),
+        findNeighbor: (to) => {
+          if (!hasRules(formatIp(to))) return isUnresolved(formatIp(to)) ? 'incomplete' : 'valid'
+          return process.now() < this.pingedUntil ? 'incomplete' : undefined
+        },
         connect: (to) => ({
           isAnswered: () => isProxied(formatIp(to)),
           isRefused: () => false,
-          isQueued: () => false,
+          isQueued: () => isUnresolved(formatIp(to)),
           close: () => undefined,
         }),
       },

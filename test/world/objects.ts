@@ -50,7 +50,10 @@ export function buildService(id: number, options: ServiceOptions) {
   }
   const entries = Object.entries(annotations).map(([key, it]) => [key, it?.toString() ?? null])
   return {
-    metadata: { annotations: Object.fromEntries(entries) as Record<string, string | null> },
+    metadata: {
+      labels: { 'service.kubernetes.io/service-proxy-name': options.otherProxy ? 'other' : null },
+      annotations: Object.fromEntries(entries) as Record<string, string | null>,
+    },
     spec: {
       type: 'LoadBalancer',
       ...(options.otherClass && { loadBalancerClass: OTHER_CLASS }),

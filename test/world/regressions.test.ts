@@ -99,6 +99,23 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'wait', ms: 13 * 60_000 },
     ],
   },
+  'a Service of another proxy drives no address off its node': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'blue/a', pods: ['w1'], options: { local: true } },
+      { do: 'wait', ms: 8000 },
+      { do: 'scale', name: 'blue/a', pods: ['w1', 'w2'] },
+      { do: 'check' },
+      {
+        do: 'apply',
+        name: 'red/a',
+        pods: ['w1'],
+        options: { pool: 'large', families: 'IPv6', count: 5, local: true, otherProxy: true },
+      },
+      { do: 'wait', ms: 20_000 },
+    ],
+  },
   'a Service that changes its sharing key gets the home node of its new address': {
     seed: 93,
     nodes: 3,

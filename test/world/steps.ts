@@ -16,6 +16,8 @@ export interface ServiceOptions {
   readonly openelb?: true
   /** Another controller gives it one IPv4 address. */
   readonly otherClass?: true
+  /** Has the label `service-proxy-name`: kube-proxy ignores it, and another proxy serves only clients outside. */
+  readonly otherProxy?: true
 }
 
 /** The same addresses in different pools, except in `shrunk` and `prefixed` (pools.ts). */

@@ -47,6 +47,7 @@ const listOptions = (dice: Dice): (() => ServiceOptions)[] => [
   () => ({ egress: true }),
   () => ({ affinity: true }),
   () => (dice.chance(0.3) ? { otherClass: true } : {}),
+  () => (dice.chance(0.5) ? { otherProxy: true } : {}),
 ]
 
 const drawEipRequest = (dice: Dice): ServiceOptions => ({

@@ -60,8 +60,14 @@ export class World {
     this.router = new Router(clock)
     this.segment = new Segment(clock, this.randomFor('segment'))
     this.client = new PlainHost(this.segment, 'c0', ['10.0.0.250', 'fd00::250'])
-    const isProxied = (ip: string) => this.holdersOf(ip).some(({ pods }) => pods.length > 0)
-    const deps = { segment: this.segment, nodes: this.nodes, isProxied }
+    const proxied = (ip: string) => this.holdersOf(ip).filter((it) => !it.options.otherProxy)
+    const deps = {
+      segment: this.segment,
+      nodes: this.nodes,
+      hasRules: (ip: string) => proxied(ip).length > 0,
+      isProxied: (ip: string) => proxied(ip).some(({ pods }) => pods.length > 0),
+      ownerOf: (ip: string) => this.nodeWithMac(this.client.neighbors.get(ip)),
+    }
     for (let number = 1; number <= testCase.nodes; number++) this.nodes.push(new Node(number, deps))
   }
 

@@ -17,13 +17,12 @@ function run(
   for (let now = from; now < until; now += monitor.intervalMs) {
     const round = monitor.nextRound(now, own, (ip) => IPS.includes(ip))
     checks += round.length
-    if (
-      monitor.update(
-        now,
-        round.map((ip) => [ip, resultOf(ip, now)] as const),
-      )
+    const before = new Set(monitor.unforwarded)
+    monitor.update(
+      now,
+      round.map((ip) => [ip, resultOf(ip, now)] as const),
     )
-      changes.push(now)
+    if (before.symmetricDifference(monitor.unforwarded).size > 0) changes.push(now)
   }
   return { changes, checks }
 }

@@ -3,6 +3,7 @@
  * `nft flush ruleset`. A check is a half-open TCP connection (speaker/packet-thread/forwarding-probe.ts). Only a check that
  * shows that there are no rules counts: pods that do not answer would not answer on another node either.
  */
+import type { Family } from '../net/ip.ts'
 
 /**
  * `refused`: there are rules, but the pod refuses the port. `unanswered`: there are rules, but no pod answers this node, for example
@@ -22,7 +23,7 @@ const LATE_MS = 30_000
 /** Time between two checks of an address that another node has: the kernel then no longer uses its neighbor entry. */
 const RECHECK_MS = 60_000
 const ROUND_SIZE = 8
-/** With more addresses of a family, the node has lost all rules. The metadata have room for these. */
+/** The metadata have room for these. With more addresses of a family, the node may have lost all rules (lost-rules.ts). */
 export const MAX_UNFORWARDED = { 4: 12, 6: 4 } as const
 
 interface Missing {
@@ -34,17 +35,26 @@ interface Missing {
   count: number
 }
 
+const familyOf = (ip: string): Family => (ip.includes(':') ? 6 : 4)
+
 export class ForwardingMonitor {
   /** Addresses that have answered. */
   readonly #known = new Set<string>()
   readonly #missing = new Map<string, Missing>()
-  #unforwarded: ReadonlySet<string> = new Set()
+  readonly #unforwarded = new Set<string>()
   /** Address after which the next round begins. */
   #last = ''
+  /** Last time at which a pod answered. */
+  readonly #answeredAt = { 4: -Infinity, 6: -Infinity }
 
   /** Addresses that this node should forward, but does not. */
   get unforwarded(): ReadonlySet<string> {
     return this.#unforwarded
+  }
+
+  /** Returns whether another address of the family has answered since this one lost its rules. */
+  isException(ip: string): boolean {
+    return this.#answeredAt[familyOf(ip)] >= (this.#missing.get(ip)?.since ?? Infinity)
   }
 
   get intervalMs(): number {
@@ -52,8 +62,8 @@ export class ForwardingMonitor {
   }
 
   /**
-   * Returns the addresses to check now: some of `own`, and those without rules. `exists`: returns false if no Service has the
-   * address any more.
+   * Returns the addresses to check now: some of `own`, and those without rules. `exists`: returns false if the earlier
+   * results of the address no longer count.
    */
   nextRound(now: number, own: readonly string[], exists: (ip: string) => boolean): string[] {
     for (const ip of [...this.#known, ...this.#missing.keys()]) if (!exists(ip)) this.#forget(ip)
@@ -68,26 +78,25 @@ export class ForwardingMonitor {
     return [...turn, ...due.slice(0, MAX_UNFORWARDED[4] + ROUND_SIZE).map(([ip]) => ip)]
   }
 
-  /** Takes the results of the last round. Returns whether `unforwarded` has changed. */
-  update(now: number, results: ForwardingResults): boolean {
+  /** Takes the results of the last round. */
+  update(now: number, results: ForwardingResults): void {
     for (const [ip, result] of results) {
       this.#forgetUnconfirmed(ip, now)
       const missing = this.#missing.get(ip)
       if (missing) missing.checkedAt = now
+      if (result === 'forwarded' || result === 'refused') this.#answeredAt[familyOf(ip)] = now
       if (result === 'missing') {
         if (missing) Object.assign(missing, { lastAt: now, count: missing.count + 1 })
         else this.#missing.set(ip, { since: now, lastAt: now, checkedAt: now, count: 1 })
       } else if (result !== 'unknown') {
+        this.#forget(ip)
         this.#known.add(ip)
-        this.#missing.delete(ip)
       }
     }
-    const before = this.#unforwarded
-    const isLost = ([ip, { since, lastAt, count }]: readonly [string, Missing]) =>
-      before.has(ip) ||
-      (count >= MIN_CHECKS && lastAt - since >= (this.#known.has(ip) ? LOST_MS : LATE_MS))
-    this.#unforwarded = new Set([...this.#missing].filter(isLost).map(([ip]) => ip))
-    return this.#unforwarded.symmetricDifference(before).size > 0
+    for (const [ip, { since, lastAt, count }] of this.#missing) {
+      const minMs = this.#known.has(ip) ? LOST_MS : LATE_MS
+      if (count >= MIN_CHECKS && lastAt - since >= minMs) this.#unforwarded.add(ip)
+    }
   }
 
   /** Single results must not add up: beside the pings of a client, those between them may show nothing. */
@@ -98,6 +107,7 @@ export class ForwardingMonitor {
 
   #forget(ip: string): void {
     this.#known.delete(ip)
+    this.#unforwarded.delete(ip)
     this.#missing.delete(ip)
   }
 }

@@ -12,9 +12,14 @@ export const NEW_ADDRESS_MS = 1500
 /** If the owner can check the address (core/layer2/forwarding-checks.ts): kube-proxy can be late with thousands of Services. */
 export const CHECKED_ADDRESS_MS = 60_000
 
+/** kube-proxy ignores Services with one of these labels (cmd/kube-proxy/app/server.go). */
+const NOT_PROXIED = ['service.kubernetes.io/service-proxy-name', 'service.kubernetes.io/headless']
+
 /** Returns the TCP port at which a node can check whether it forwards the addresses; undefined: it cannot. */
-export const findCheckPort = ({ ports, sourceRanges }: Service): number | undefined =>
-  sourceRanges ? undefined : ports.find(({ protocol }) => protocol === 'TCP')?.port
+export const findCheckPort = ({ labels, ports, sourceRanges }: Service): number | undefined =>
+  sourceRanges || NOT_PROXIED.some((key) => key in labels)
+    ? undefined
+    : ports.find(({ protocol }) => protocol === 'TCP')?.port
 
 export class NewAddresses {
   /** By Service and address, for NEW_ADDRESS_MS. */

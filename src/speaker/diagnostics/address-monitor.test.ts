@@ -4,6 +4,7 @@ import { FakeClock } from '../../../test/fakes/clock.ts'
 import { service } from '../../../test/fakes/services.ts'
 import type { Endpoint } from '../../core/config/model.ts'
 import type { ForwardingResult } from '../../core/diagnosis/forwarding-monitor.ts'
+import { formatIp } from '../../core/net/ip.ts'
 import type { OwnerView } from '../messages/messages.ts'
 import { AddressMonitor } from './address-monitor.ts'
 
@@ -34,7 +35,7 @@ function setUp(owner: string | undefined, resultOf: (ip: string) => ForwardingRe
       monitor.setResults(vips.map(({ ip }) => [ip, resultOf(ip)]))
     },
     isProxied: () => true,
-    onChange: (ips) => lost.push([...ips]),
+    onChange: ({ unforwarded }) => lost.push(unforwarded.map(formatIp)),
   })
   monitor.start()
   return { clock, checked, lost, monitor }

@@ -1,6 +1,9 @@
 /** Checks regularly whether this node forwards its addresses (core/diagnosis/forwarding-monitor.ts). */
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { ForwardingMonitor } from '../../core/diagnosis/forwarding-monitor.ts'
 import type { ForwardingResults } from '../../core/diagnosis/forwarding-monitor.ts'
+import { NO_LOST_RULES, judgeLostRules } from '../../core/diagnosis/lost-rules.ts'
+import type { LostRules } from '../../core/diagnosis/lost-rules.ts'
 import { findCheckPort } from '../../core/election/new-addresses.ts'
 import type { AnnouncedVip } from '../../core/layer2/vip-table.ts'
 import { formatIp } from '../../core/net/ip.ts'
@@ -20,7 +23,14 @@ export interface AddressMonitorDeps {
   /** False if another program than kube-proxy forwards to Services, or not known yet. */
   readonly isProxied: () => boolean
   /** Takes the addresses that this node does not forward. */
-  readonly onChange: (unforwarded: ReadonlySet<string>) => void
+  readonly onChange: (lost: LostRules) => void
+}
+
+interface Checked {
+  /** Of the Service. */
+  readonly key: string
+  readonly namespace: string
+  readonly port: number
 }
 
 export class AddressMonitor {
@@ -29,13 +39,15 @@ export class AddressMonitor {
   readonly #timer: DeadlineTimer
   /** One of the addresses has answered this node. */
   #isReachable = false
-  /** Ports by address. */
-  readonly #checkedPorts = new Map<string, number>()
+  /** By address. */
+  readonly #checked = new Map<string, Checked>()
+  readonly #report: (lost: LostRules) => void
   readonly #refused = new Set<string>()
   #dead: ReadonlySet<string> = new Set()
 
   constructor(deps: AddressMonitorDeps) {
     this.#deps = deps
+    this.#report = sendChanges(deps.onChange, NO_LOST_RULES)
     this.#timer = new DeadlineTimer(deps.clock, () => this.#check())
   }
 
@@ -43,7 +55,7 @@ export class AddressMonitor {
   get refusedPorts(): Readonly<Record<string, number>> {
     const own = this.#ownServices()
     const refused = [...this.#refused].filter((ip) => own.has(ip))
-    return Object.fromEntries(refused.map((ip) => [ip, this.#checkedPorts.get(ip) ?? 0]))
+    return Object.fromEntries(refused.map((ip) => [ip, this.#checked.get(ip)?.port ?? 0]))
   }
 
   /** The Services are known. */
@@ -56,37 +68,68 @@ export class AddressMonitor {
   }
 
   setResults(results: ForwardingResults): void {
-    const { clock, isProxied, onChange } = this.#deps
+    const { clock, isProxied } = this.#deps
     for (const [ip, result] of results) {
       if (result === 'refused') this.#refused.add(ip)
       else this.#refused.delete(ip)
       this.#isReachable ||= result === 'forwarded' || result === 'refused'
     }
     if (!isProxied()) return
-    if (this.#monitor.update(clock.now(), results)) onChange(this.#monitor.unforwarded)
+    this.#monitor.update(clock.now(), results)
+    const lost = [...this.#monitor.unforwarded].map((ip) => ({
+      ip,
+      namespace: this.#checked.get(ip)?.namespace ?? '',
+      isException: this.#monitor.isException(ip),
+    }))
+    this.#report(judgeLostRules(lost, () => this.#hasOneNamespace()))
     this.#timer.setDelay(this.#monitor.intervalMs)
   }
 
   #check(): void {
-    const { clock, owners, table, check } = this.#deps
+    const { clock, owners, check } = this.#deps
     const services = this.#ownServices()
-    const round = this.#monitor.nextRound(
-      clock.now(),
-      [...services.keys()],
-      (ip) => owners.onAddress(ip).length > 0,
-    )
+    // Results for another Service or port say nothing about this one.
+    const isSame = (ip: string) => {
+      const [before, now] = [this.#checked.get(ip), this.#findTarget(ip)]
+      return now !== undefined && now.key === before?.key && now.port === before.port
+    }
+    const round = this.#monitor.nextRound(clock.now(), [...services.keys()], isSame)
+    for (const ip of this.#checked.keys()) {
+      if (!services.has(ip) && owners.onAddress(ip).length === 0) this.#checked.delete(ip)
+    }
     const vips = round.flatMap((ip): AnnouncedVip[] => {
-      const key = services.get(ip) ?? owners.onAddress(ip)[0]?.service ?? ''
-      const { service, endpoints = [] } = table.find(key) ?? {}
-      const checkPort = service && findCheckPort(service)
-      if (checkPort === undefined) return []
+      const target = this.#findTarget(ip, services.get(ip))
+      if (!target) return []
+      const { endpoints, ...checked } = target
       // A SYN to a pod on a dead node waits in the kernel, like one without rules.
       if (endpoints.some(({ ready, nodeName = '' }) => ready && this.#dead.has(nodeName))) return []
-      this.#checkedPorts.set(ip, checkPort)
-      return [{ ip, interfaces: 'all', checkPort }]
+      this.#checked.set(ip, checked)
+      return [{ ip, interfaces: 'all', checkPort: target.port }]
     })
-    if (vips.length > 0) check(vips)
     this.#timer.setDelay(this.#monitor.intervalMs)
+    if (vips.length > 0) check(vips)
+    // The last address without rules may be gone.
+    else this.setResults([])
+  }
+
+  /** Returns the first Service on the address that can be checked. `other`: counts if the address has no owner. */
+  #findTarget(ip: string, other?: string) {
+    const { owners, table } = this.#deps
+    for (const key of [...owners.onAddress(ip).map(({ service }) => service), other ?? '']) {
+      const { service, endpoints = [] } = table.find(key) ?? {}
+      const port = service && findCheckPort(service)
+      if (service && port !== undefined)
+        return { key, namespace: service.namespace, port, endpoints }
+    }
+    return undefined
+  }
+
+  #hasOneNamespace(): boolean {
+    const { table } = this.#deps
+    const services = [...table.keys()].flatMap((key) => table.find(key)?.service ?? [])
+    return (
+      new Set(services.flatMap(({ namespace, ips }) => (ips.length > 0 ? namespace : []))).size <= 1
+    )
   }
 
   /** Returns a Service for each address of this node. Until one has answered, any will do: it may have none yet. */

@@ -3,16 +3,15 @@
  * thread, which publishes it.
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
-import { MAX_UNFORWARDED } from '../../core/diagnosis/forwarding-monitor.ts'
+import { NO_LOST_RULES } from '../../core/diagnosis/lost-rules.ts'
+import type { LostRules } from '../../core/diagnosis/lost-rules.ts'
 import type { NodeProblem } from '../../core/reasons/serving-problems.ts'
-import { parseIps } from '../../core/net/ip.ts'
 import type { MainToGossip } from '../messages/messages.ts'
 import type { Diagnosis } from './diagnosis.ts'
 
 interface Causes {
   readonly isProxyHanging: boolean
-  /** All addresses for which this node has no rules. */
-  readonly unforwarded: ReadonlySet<string>
+  readonly lost: LostRules
   /** Of the Node object. */
   readonly ofNode: NodeProblem | undefined
 }
@@ -25,18 +24,13 @@ export function createServingReporter(
   toGossip: (message: MainToGossip) => void,
   diagnosis: Pick<Diagnosis, 'setProblem'>,
 ): ReportServing {
-  let causes: Causes = { isProxyHanging: false, unforwarded: new Set(), ofNode: undefined }
+  let causes: Causes = { isProxyHanging: false, lost: NO_LOST_RULES, ofNode: undefined }
   const send = sendChanges(toGossip, { kind: 'serving', problem: undefined, unforwarded: [] })
   return (changes) => {
     causes = { ...causes, ...changes }
-    const { isProxyHanging, ofNode } = causes
-    const list = [...causes.unforwarded].sort()
-    const ips = parseIps(list)
-    const counts = Map.groupBy(ips, ({ family }) => family)
-    const hasLostRules = [...counts].some(([family, ips]) => ips.length > MAX_UNFORWARDED[family])
-    const detail = hasLostRules ? `${list.length} addresses` : list.join(', ')
-    diagnosis.setProblem('KubeProxyRulesMissing', detail || undefined, self)
-    const problem = isProxyHanging || hasLostRules ? 'kubeProxy' : ofNode
-    send({ kind: 'serving', problem, unforwarded: hasLostRules ? [] : ips })
+    const { isProxyHanging, lost, ofNode } = causes
+    diagnosis.setProblem('KubeProxyRulesMissing', lost.detail, self)
+    const problem = isProxyHanging || lost.isBroken ? 'kubeProxy' : ofNode
+    send({ kind: 'serving', problem, unforwarded: lost.unforwarded })
   }
 }

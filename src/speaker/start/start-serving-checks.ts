@@ -43,7 +43,7 @@ export function startServingChecks(
     table,
     check: (vips) => threads.toPacket({ kind: 'checkForwarding', vips }),
     isProxied: () => usesKubeProxy(kubeProxy.state),
-    onChange: (unforwarded) => reportServing({ unforwarded }),
+    onChange: (lost) => reportServing({ lost }),
   })
 
   changes

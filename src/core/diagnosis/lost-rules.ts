@@ -1,0 +1,59 @@
+/**
+ * What a node publishes about the addresses that it does not forward (forwarding-monitor.ts). Users can make the check of
+ * their own Services fail, for example by a forged EndpointSlice. So one namespace never decides about the whole node, and
+ * does not fill the list of single addresses alone.
+ */
+import { compareText } from '../compare.ts'
+import { parseIp } from '../net/ip.ts'
+import type { Ip } from '../net/ip.ts'
+import { MAX_UNFORWARDED } from './forwarding-monitor.ts'
+
+export interface LostAddress {
+  readonly ip: string
+  /** Of its Service. */
+  readonly namespace: string
+  /** The node has forwarded another address of this family since. */
+  readonly isException: boolean
+}
+
+export interface LostRules {
+  /** The node can serve no address. */
+  readonly isBroken: boolean
+  /** Those that fit into the metadata; none if the node is broken. */
+  readonly unforwarded: readonly Ip[]
+  /** For the event; undefined: nothing is lost. */
+  readonly detail: string | undefined
+}
+
+export const NO_LOST_RULES: LostRules = { isBroken: false, unforwarded: [], detail: undefined }
+
+/** `hasOneNamespace`: returns whether all addresses of the cluster belong to the same namespace. */
+export function judgeLostRules(
+  lost: readonly LostAddress[],
+  hasOneNamespace: () => boolean,
+): LostRules {
+  const sorted = lost.toSorted((a, b) => compareText(a.ip, b.ip))
+  const families = ([4, 6] as const).map((family) => ({
+    max: MAX_UNFORWARDED[family],
+    addresses: sorted.filter(({ ip }) => parseIp(ip)?.family === family),
+  }))
+  const isBroken = families.some(({ max, addresses }) => {
+    const counted = addresses.filter(({ isException }) => !isException)
+    if (counted.length <= max) return false
+    return new Set(counted.map(({ namespace }) => namespace)).size > 1 || hasOneNamespace()
+  })
+  const listed = families.flatMap(({ max, addresses }) => takeTurns(addresses).slice(0, max))
+  const names = sorted.map(({ ip }) => ip).join(', ')
+  return {
+    isBroken,
+    unforwarded: isBroken ? [] : listed.flatMap(({ ip }) => parseIp(ip) ?? []),
+    detail: listed.length < lost.length ? `${lost.length} addresses` : names || undefined,
+  }
+}
+
+/** Returns the first address of each namespace, then the second one, and so on. */
+const takeTurns = (addresses: readonly LostAddress[]): LostAddress[] =>
+  [...Map.groupBy(addresses, ({ namespace }) => namespace).values()]
+    .flatMap((group) => group.map((address, turn) => ({ address, turn })))
+    .sort((a, b) => a.turn - b.turn)
+    .map(({ address }) => address)
