@@ -114,17 +114,20 @@ function listServiceSteps(dice: Dice, nodes: readonly string[], hasEip: boolean)
 
 /** More addresses than all nodes can serve. */
 function drawLargeSteps(dice: Dice): Step[] {
-  const apply = (name: string): Step => ({
+  const apply = (name: string, allNodes: boolean): Step => ({
     do: 'apply',
     name,
     pods: ['w1', 'w2'],
-    options: { pool: LARGE_POOL, families: 'both', count: 16, allNodes: dice.chance(0.5) },
+    options: { pool: LARGE_POOL, families: 'both', count: 16, allNodes },
   })
   const names = NAMES.slice(0, 4)
   return [
-    ...names.map(apply),
+    // One namespace fills the places, and the other one must not displace it.
+    ...names.slice(0, 3).map((name) => apply(name, true)),
     { do: 'check' },
-    ...names.map(apply),
+    ...names.slice(3).map((name) => apply(name, true)),
+    { do: 'check' },
+    ...names.map((name) => apply(name, dice.chance(0.5))),
     { do: 'wait', ms: LONG_WAIT_MS },
   ]
 }

@@ -1,4 +1,5 @@
 /** Which addresses all nodes serve, and how many ready pods each node has for them. */
+import { compareText } from '../compare.ts'
 import type { Endpoint, Service } from '../config/model.ts'
 import { findCandidates } from '../election/eligibility.ts'
 import type { EligibilityInput } from '../election/eligibility.ts'
@@ -26,6 +27,40 @@ export function findAllNodesCandidates(input: EligibilityInput): AllNodesCandida
     nodes.forEach((node) => pods.set(node, countPods(endpoints, node, family)))
     return { ip, pods, byClient: hasClientAffinity(service) }
   })
+}
+
+/** What one Service asks for. */
+export interface AllNodesRequest {
+  /** Creation time and key. */
+  readonly age: string
+  /** Also those without a ready pod, in the order of the status. */
+  readonly ips: readonly string[]
+  readonly candidates: readonly AllNodesCandidate[]
+}
+
+/** Returns undefined if the feature is off for all addresses of the Service. */
+export function findAllNodesRequest(input: EligibilityInput): AllNodesRequest | undefined {
+  const { service, config } = input
+  const ips = addressesOf(service, config).flatMap(({ ip, allNodes }) =>
+    allNodes ? formatIp(ip) : [],
+  )
+  if (ips.length === 0 || service.type !== 'LoadBalancer') return undefined
+  const age = `${service.creationTimestamp ?? ''} ${service.key}`
+  return { age, ips, candidates: findAllNodesCandidates(input) }
+}
+
+/**
+ * Returns each address once, in an order that is the same on all speakers: the oldest Service first. With policy Cluster,
+ * Services that share an address can have different pods. Those of the oldest one count, and the session affinity of any.
+ */
+export function mergeRequests(requests: Iterable<AllNodesRequest>): Omit<AllNodesRequest, 'age'> {
+  const sorted = [...requests].sort((a, b) => compareText(a.age, b.age))
+  const merged = new Map<string, AllNodesCandidate>()
+  for (const candidate of sorted.flatMap(({ candidates }) => candidates)) {
+    const oldest = merged.get(candidate.ip) ?? candidate
+    merged.set(candidate.ip, { ...oldest, byClient: oldest.byClient || candidate.byClient })
+  }
+  return { ips: [...new Set(sorted.flatMap(({ ips }) => ips))], candidates: [...merged.values()] }
 }
 
 const countPods = (endpoints: readonly Endpoint[], node: string, family: Family): number =>

@@ -18,7 +18,7 @@ const SWITCH_MS = 1000
  * connection filter would not answer in time, and connection forwarding would end for all addresses.
  */
 export const MAX_ALL_NODES_ADDRESSES = 100
-/** Beyond that, for KEPT_MS: a new Service must not end the connections of one that it displaces. */
+/** Beyond that, for KEPT_MS: a new address must not end the connections of one that has left its place. */
 const MAX_LEAVING = 50
 
 export interface ServedAddress {

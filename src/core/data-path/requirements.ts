@@ -4,6 +4,8 @@ import type { ProxyState } from '../diagnosis/kube-proxy.ts'
 import type { ServiceAddress } from '../election/service-addresses.ts'
 import { DEAD_NODES_NEED, findsDeadNodes } from '../failure-detector/detector-profiles.ts'
 import type { DetectionOptions } from '../failure-detector/detector-profiles.ts'
+import { formatList } from '../format-list.ts'
+import { MAX_ALL_NODES_ADDRESSES } from './all-nodes-planner.ts'
 
 const FORWARDING_OFF =
   'connection forwarding is off. Install manifests/bellwether-full.yaml, or set connectionForwarding in the chart'
@@ -27,8 +29,20 @@ export interface ForwardingState {
 export const isAllNodesReady = ({ canForward, kubeProxy }: ForwardingState): boolean | undefined =>
   canForward && kubeProxy !== REPLACED && kubeProxy !== NOT_RESPONDING
 
-/** `nodes`: have ready pods, but do not serve the address. */
-export function explainNoAllNodes(nodes: readonly string[], hasForwarding: boolean): string {
+export interface AllNodesInactive {
+  /** Addresses without a place (all-nodes-places.ts). */
+  readonly waiting: readonly string[]
+  /** Have ready pods, but cannot take part. */
+  readonly nodes: readonly string[]
+}
+
+export function explainNoAllNodes(
+  { waiting, nodes }: AllNodesInactive,
+  hasForwarding: boolean,
+): string {
+  if (waiting.length > 0) {
+    return `only the owner serves ${formatList(waiting)}: all nodes already serve ${MAX_ALL_NODES_ADDRESSES} other addresses, which is the limit. Set the annotation bellwether.io/all-nodes of other Services to false`
+  }
   const reason = hasForwarding
     ? 'the node has no address in the network of the Service, the connection filter or kube-proxy does not work there, or the network drops packets of clients. See the events of its speaker'
     : FORWARDING_OFF

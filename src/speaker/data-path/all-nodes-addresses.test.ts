@@ -4,7 +4,6 @@ import { FakeClock } from '../../../test/fakes/clock.ts'
 import type { Endpoint } from '../../core/config/model.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
 import { parseNode, parseService } from '../../core/config/kubernetes-objects.ts'
-import { parseIp } from '../../core/net/ip.ts'
 import type { WeightedAddress } from './forwarding-client.ts'
 import { AllNodesAddresses } from './all-nodes-addresses.ts'
 
@@ -17,9 +16,6 @@ const endpoint = (nodeName: string): Endpoint => ({
   serving: true,
   terminating: false,
 })
-
-/** The key of a Service can be its address. */
-const ipsOf = (key: string) => [parseIp(key)].flatMap((ip) => ip ?? [])
 
 function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } = {}) {
   const clock = new FakeClock()
@@ -52,10 +48,11 @@ function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } =
     self: 'w1',
     allNodesReady: true,
     isNeighbor: (_, node) => node !== state.distant,
-    find: (key) =>
+    isWaiting: () => false,
+    find: () =>
       service && config
         ? {
-            service: key === 'default/web' ? service : { ...service, ips: ipsOf(key) },
+            service,
             config,
             nodes,
             endpoints: state.endpoints,
@@ -68,7 +65,7 @@ function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } =
       state.addresses = addresses
     },
     publishAllNodesReady: (value) => state.published.push(value),
-    onInactive: (service, names) => state.inactive.push(`${service}: ${names.join()}`),
+    onInactive: (service, { nodes }) => state.inactive.push(`${service}: ${nodes.join()}`),
   })
   const setMembers = (members: Readonly<Record<string, boolean | undefined>>) =>
     addresses.setMembers(
@@ -164,19 +161,6 @@ test('speaker/all-nodes-addresses: publishes whether this node can serve, when t
   await clock.advance(1)
   assert.deepEqual(state.published, [true, false])
   assert.deepEqual(weights(), { w2: 1, w3: 1 })
-})
-
-test('speaker/all-nodes-addresses: at most 100 addresses, the same on all nodes', async () => {
-  const served = []
-  const keys = Array.from({ length: 150 }, (_, i) => `10.0.0.${i + 1}`)
-  for (const order of [keys, keys.toReversed()]) {
-    const { addresses, state, start } = setUp()
-    addresses.setChanged(order)
-    await start()
-    served.push(state.addresses?.map(({ ip }) => ip))
-  }
-  assert.equal(served[0]?.length, 100)
-  assert.deepEqual(served[0], served[1])
 })
 
 test('speaker/all-nodes-addresses: reports a node with pods that is not in the network of the address', async () => {

@@ -4,12 +4,11 @@
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { EndpointCounts } from '../../core/bgp/endpoint-counts.ts'
-import { MAX_ALL_NODES_ADDRESSES } from '../../core/data-path/all-nodes-planner.ts'
-import { findAllNodesCandidates } from '../../core/data-path/all-nodes-candidates.ts'
-import type { AllNodesCandidate } from '../../core/data-path/all-nodes-candidates.ts'
+import { findAllNodesRequest, mergeRequests } from '../../core/data-path/all-nodes-candidates.ts'
+import type { AllNodesRequest } from '../../core/data-path/all-nodes-candidates.ts'
 import type { EligibilityInput } from '../../core/election/eligibility.ts'
 import { isAllNodesReady } from '../../core/data-path/requirements.ts'
-import type { ForwardingState } from '../../core/data-path/requirements.ts'
+import type { AllNodesInactive, ForwardingState } from '../../core/data-path/requirements.ts'
 import { LIFETIME_S } from '../../core/data-path/tables.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
@@ -33,11 +32,14 @@ export interface AllNodesAddressesDeps {
   readonly find: (service: string) => EligibilityInput | undefined
   /** Returns whether the node has an address on the segment of this address. */
   readonly isNeighbor: (ip: string, node: string) => boolean
-  readonly onChange: (addresses: readonly WeightedAddress[]) => void
+  /** Returns whether the address has no place (core/data-path/all-nodes-places.ts). */
+  readonly isWaiting: (ip: string) => boolean
+  /** `requested`: also those without a ready pod, the oldest Service first. */
+  readonly onChange: (addresses: readonly WeightedAddress[], requested: readonly string[]) => void
   /** Sends other speakers whether this node can take part. */
   readonly publishAllNodesReady: (allNodesReady: boolean) => void
-  /** Takes the nodes that have ready pods of a Service but cannot take part, once. */
-  readonly onInactive: (service: string, nodes: readonly string[]) => void
+  /** Takes why not all nodes with ready pods serve a Service, once. */
+  readonly onInactive: (service: string, inactive: AllNodesInactive) => void
 }
 
 interface Participant {
@@ -52,14 +54,14 @@ export class AllNodesAddresses {
   readonly #timer: DeadlineTimer
   readonly #startedAt: number
   readonly #changed = new Set<string>()
-  readonly #services = new Map<string, readonly AllNodesCandidate[]>()
+  readonly #services = new Map<string, AllNodesRequest>()
   readonly #counts = new EndpointCounts()
   readonly #participants = new Map<string, Participant>()
   readonly #publishAllNodesReady: (allNodesReady: boolean) => void
   #ownState: ForwardingState = {}
   #isSynced = false
   #isJoined = false
-  /** Nodes that were reported, by Service. */
+  /** Nodes or addresses that were reported, by Service. */
   readonly #reported = new Map<string, string>()
 
   constructor(deps: AllNodesAddressesDeps) {
@@ -130,28 +132,25 @@ export class AllNodesAddresses {
     }
     for (const service of this.#changed) {
       const input = find(service)
-      const candidates = input ? findAllNodesCandidates(input) : []
-      if (candidates.length > 0) this.#services.set(service, candidates)
+      const request = input && findAllNodesRequest(input)
+      if (request) this.#services.set(service, request)
       else this.#services.delete(service)
     }
     this.#changed.clear()
-    const addresses = new Map<string, WeightedAddress>()
+    const { ips, candidates } = mergeRequests(this.#services.values())
     const counted = new Set<string>()
-    for (const { ip, pods, byClient } of [...this.#services.values()].flat()) {
+    const addresses = candidates.map(({ ip, pods, byClient }) => {
       const weights = new Map<string, number>()
       for (const [node, count] of pods) {
         if (!this.#participants.get(node)?.allNodesReady) continue
         counted.add(`${ip} ${node}`)
         weights.set(node, this.#counts.update(`${ip} ${node}`, count, now))
       }
-      // Services that share an address have the same pods.
-      addresses.set(ip, { ip, weights, byClient })
-    }
+      return { ip, weights, byClient }
+    })
     // Otherwise, the change of a node or address that is gone would be due again and again.
     for (const key of this.#counts.keys()) if (!counted.has(key)) this.#counts.update(key, 0, now)
-    // The same ones on all nodes.
-    const sorted = [...addresses.values()].sort((a, b) => (a.ip < b.ip ? -1 : 1))
-    onChange(sorted.slice(0, MAX_ALL_NODES_ADDRESSES))
+    onChange(addresses, ips)
     this.#report(now)
     if (this.#services.size > 0) {
       this.#timer.set(Math.min(this.#counts.nextDeadline ?? Infinity, now + REPORT_DELAY_MS))
@@ -167,14 +166,16 @@ export class AllNodesAddresses {
       if (!this.#services.has(service)) this.#reported.delete(service)
     }
     if (now - this.#startedAt < REPORT_DELAY_MS) return
-    for (const [service, candidates] of this.#services) {
+    for (const [service, { candidates }] of this.#services) {
+      const waiting = candidates.flatMap(({ ip }) => (this.#deps.isWaiting(ip) ? ip : []))
       const nodes = candidates.flatMap(({ ip, pods }) =>
         [...pods].flatMap(([node, count]) => (count > 0 && !this.#takesPart(ip, node) ? node : [])),
       )
-      const names = [...new Set(nodes)].sort()
-      if (names.join() === (this.#reported.get(service) ?? '')) continue
-      this.#reported.set(service, names.join())
-      if (names.length > 0) this.#deps.onInactive(service, names)
+      const inactive = { waiting, nodes: [...new Set(nodes)].sort() }
+      const text = [...waiting, ...inactive.nodes].join()
+      if (text === (this.#reported.get(service) ?? '')) continue
+      this.#reported.set(service, text)
+      if (text !== '') this.#deps.onInactive(service, inactive)
     }
   }
 }

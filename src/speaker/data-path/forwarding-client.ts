@@ -6,6 +6,7 @@
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { RequestFailed } from '../../adapters/http/local-request.ts'
 import { ownerOfAddress } from '../../core/election/elect-owners.ts'
+import { AllNodesPlaces } from '../../core/data-path/all-nodes-places.ts'
 import { AllNodesPlanner, countBuckets } from '../../core/data-path/all-nodes-planner.ts'
 import type { ServedAddress } from '../../core/data-path/all-nodes-planner.ts'
 import { ALL_NODES_LIFETIME_S } from '../../core/data-path/all-nodes-rules.ts'
@@ -48,18 +49,25 @@ export type WeightedAddress = Omit<ServedAddress, 'owner' | 'formerOwners'>
 /** Number of buckets of each node, by address that all nodes serve. */
 type Shares = ReadonlyMap<string, ReadonlyMap<string, number>>
 
+interface RestoredState {
+  readonly history: OwnerHistory
+  readonly planner: AllNodesPlanner
+  readonly places: AllNodesPlaces
+}
+
 export class ForwardingClient {
   readonly #deps: ForwardingClientDeps
   readonly #updates: Throttle
   readonly #timer: DeadlineTimer
   /** Undefined until the routes of the previous start have been read. */
-  #state: { readonly history: OwnerHistory; readonly planner: AllNodesPlanner } | undefined
+  #state: RestoredState | undefined
   readonly #owners = new Map<string, string | undefined>()
   readonly #tested = new TestedNodes()
   readonly #problems: ForwardingProblems
   #isTesting = false
   /** Undefined: not known yet. */
   #allNodes: readonly WeightedAddress[] | undefined
+  #requested: readonly string[] = []
   #dead: ReadonlySet<string> = new Set()
   readonly #neighbors: NeighborNodes
   /** Of the last plan. */
@@ -96,8 +104,12 @@ export class ForwardingClient {
     this.#updates.trigger()
   }
 
-  /** Takes all addresses that all nodes serve. */
-  setAllNodes(addresses: readonly WeightedAddress[]): void {
+  /** Takes all addresses that all nodes should serve. `requested`: also those without a ready pod, the oldest first. */
+  setAllNodes(
+    addresses: readonly WeightedAddress[],
+    requested: readonly string[] = addresses.map(({ ip }) => ip),
+  ): void {
+    this.#requested = requested
     this.#allNodes = addresses
     this.#updates.trigger()
   }
@@ -150,6 +162,11 @@ export class ForwardingClient {
     return this.#hops?.isNeighbor(ip, node) ?? true
   }
 
+  /** Returns whether the owner serves the address alone, because all nodes serve too many others. */
+  isWaiting(ip: string): boolean {
+    return this.#state?.places.isWaiting(ip) ?? false
+  }
+
   /** Returns the number of open connections that end with this node although their address is on another one. */
   countMovedConnections(): Promise<number> {
     const { self, countConnections } = this.#deps
@@ -166,14 +183,17 @@ export class ForwardingClient {
     if (!this.#state && this.#owners.size === 0) return
     try {
       this.#state ??= await this.#restore()
-      const { history, planner } = this.#state
+      const { history, planner, places } = this.#state
       const now = clock.now()
       history.expire(now)
       this.#neighbors.expire(now, this.#members)
       const hops = this.#findHops()
       this.#hops = hops
-      const reachable = this.#allNodes.map((address) => withNeighbors(address, hops))
-      planner.makeRoom(new Set(reachable.map(({ ip }) => ip)), now)
+      const placed = places.assign(this.#requested, now)
+      const reachable = this.#allNodes.flatMap((it) =>
+        placed.has(it.ip) ? withNeighbors(it, hops) : [],
+      )
+      planner.makeRoom(placed, now)
       planner.setAddresses(this.#findServed(reachable, history, planner), now)
       const nextStep = Math.min(planner.advance(now) ?? Infinity, this.#neighbors.deadline)
       const allNodes = planner.plan(hops, now)
@@ -247,7 +267,7 @@ export class ForwardingClient {
   }
 
   /** Reads what the previous process has left in the kernel. */
-  async #restore(): Promise<{ history: OwnerHistory; planner: AllNodesPlanner }> {
+  async #restore(): Promise<RestoredState> {
     const { self, clock, fetchRoutes } = this.#deps
     const { previous, buckets, senders } = await fetchRoutes()
     this.#neighbors.restore(senders, clock.now())
@@ -265,7 +285,7 @@ export class ForwardingClient {
     history.setDeadNodes(this.#dead)
     history.setOwners(this.#owners, clock.now())
     planner.setDeadNodes(this.#dead, clock.now())
-    return { history, planner }
+    return { history, planner, places: new AllNodesPlaces({ previous, buckets }) }
   }
 }
 

@@ -85,12 +85,13 @@ function startAllNodes(
     allNodesReady: forwarding !== undefined,
     find: (service) => table.eligibilityInput(service),
     isNeighbor: (ip, node) => forwarding?.isNeighbor(ip, node) ?? true,
-    onChange: (all) => forwarding?.setAllNodes(all),
+    isWaiting: (ip) => forwarding?.isWaiting(ip) ?? false,
+    onChange: (all, requested) => forwarding?.setAllNodes(all, requested),
     publishAllNodesReady: (value) => threads.toGossip({ kind: 'allNodesReady', value }),
-    onInactive(service, nodes) {
+    onInactive(service, inactive) {
       // One report is enough.
       if (!owners.ofService(service).some(({ owner }) => owner === self)) return
-      const message = explainNoAllNodes(nodes, forwarding !== undefined)
+      const message = explainNoAllNodes(inactive, forwarding !== undefined)
       recordEvent(service, 'Warning', 'AllNodesInactive', message)
     },
   })
