@@ -2524,7 +2524,7 @@ spec:
             - name: METALLB_ML_BIND_ADDR
               valueFrom:
                 fieldRef:
-                  fieldPath: status.podIP
+                  fieldPath: status.hostIP
             - name: METALLB_ML_LABELS
               value: app=metallb,component=speaker
             - name: METALLB_ML_SECRET_KEY_PATH

@@ -2466,8 +2466,9 @@ spec:
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['controller-revision-hash']" } }
             - name: METALLB_HOST
               valueFrom: { fieldRef: { fieldPath: status.hostIP } }
+            # status.podIP can stay old when the node gets another address.
             - name: METALLB_ML_BIND_ADDR
-              valueFrom: { fieldRef: { fieldPath: status.podIP } }
+              valueFrom: { fieldRef: { fieldPath: status.hostIP } }
             - { name: METALLB_ML_LABELS, value: 'app=metallb,component=speaker' }
             - { name: METALLB_ML_SECRET_KEY_PATH, value: /etc/ml_secret_key }
           ports:

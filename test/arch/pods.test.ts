@@ -12,6 +12,7 @@ interface PodSpec {
   readonly securityContext?: Readonly<Record<string, unknown>>
   readonly volumes?: readonly Readonly<Record<string, unknown>>[]
   readonly containers: readonly {
+    readonly env?: readonly { readonly name: string; readonly valueFrom?: object }[]
     readonly securityContext?: Readonly<Record<string, unknown>>
     readonly volumeMounts?: readonly { readonly readOnly?: boolean; readonly mountPath?: string }[]
   }[]
@@ -63,6 +64,12 @@ for (const [file, kind, capabilities, hostNetwork] of [
     }
   })
 }
+
+test('the gossip address is that of the node, since that of the pod can stay old', () => {
+  const [speaker] = podOf('manifests/bellwether.yaml', 'DaemonSet').containers
+  const variable = speaker?.env?.find(({ name }) => name === 'METALLB_ML_BIND_ADDR')
+  assert.deepEqual(variable?.valueFrom, { fieldRef: { fieldPath: 'status.hostIP' } })
+})
 
 test('manifests/connection-filter: only the connection filter has NET_ADMIN, and nothing else', () => {
   const { containers, volumes } = podOf(
