@@ -142,7 +142,7 @@ test('pool-prefixes: while nodes disagree or have none, addresses stay, and one 
   await it.clock.advance(60_000)
   assert.deepEqual(await it.addresses(), { a: ['2001:db8:1:1::10:0'] })
   assert.deepEqual(problems(it), [
-    `p PrefixUnclear the nodes have different IPv6 prefixes on eth0: ${FIRST} (w1), ${SECOND} (w2). The pool keeps ${FIRST}. Check the router advertisements: nodes that forward need net.ipv6.conf.eth0.accept_ra=2`,
+    `p PrefixUnclear the nodes have different IPv6 prefixes on eth0: ${FIRST} (w1), ${SECOND} (w2). The pool keeps ${FIRST}. Check the router advertisements: nodes that forward need net.ipv6.conf.eth0.accept_ra=2, or IPv6AcceptRA=yes with systemd-networkd`,
   ])
   // A speaker that restarts changes nothing, but a dead node does not count for ever.
   for (const name of ['w1', 'w2', 'w1']) {

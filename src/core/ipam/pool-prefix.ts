@@ -34,7 +34,7 @@ export function choosePrefix(
       : `the nodes have different IPv6 prefixes on ${name}: ${list.sort().join(', ')}`
   const prefix = network && formatPrefix(network)
   const consequence = prefix ? `The pool keeps ${prefix}` : 'The pool has no IPv6 addresses'
-  const remedy = `Check the router advertisements: nodes that forward need net.ipv6.conf.${name}.accept_ra=2`
+  const remedy = `Check the router advertisements: nodes that forward need net.ipv6.conf.${name}.accept_ra=2, or IPv6AcceptRA=yes with systemd-networkd`
   return { prefix, problem: `${problem}. ${consequence}. ${remedy}` }
 }
 
