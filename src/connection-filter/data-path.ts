@@ -29,7 +29,7 @@ export function startDataPath(clock: Clock, log: Log): DataPath {
       return movedConnections.setTable(table)
     },
   })
-  const ownRules = new OwnAddressRules()
+  const ownRules = new OwnAddressRules(log)
   const ownAddresses = new PartWriter<OwnAddresses>({
     ...common,
     part: 'pings, closed ports and egress',

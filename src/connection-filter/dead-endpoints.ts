@@ -9,7 +9,7 @@ import {
 } from '../core/data-path/dead-endpoints.ts'
 import { LIST_SETS, buildAffinityReset } from '../core/data-path/session-affinity.ts'
 import type { Log } from '../ports/log.ts'
-import { runScript, runTool } from './run-tool.ts'
+import { deleteConntrackEntries, runScript, runTool } from './run-tool.ts'
 
 /**
  * conntrack entries that keep a client at the same endpoint: those of TCP connections without a reply, and all of
@@ -73,15 +73,8 @@ export class DeadEndpoints {
       const { output: list } = await runTool('conntrack', ['-L', ...entries])
       for (const address of addresses) {
         if (!list.includes(`src=${address} `)) continue
-        const { code, output } = await runTool('conntrack', [
-          '-D',
-          ...entries,
-          '--reply-src',
-          address,
-        ])
-        // Also fails if no entry matches any more.
-        const isFailure = code !== 0 && !output.includes('0 flow entries')
-        if (isFailure) this.#log.warn('conntrack-delete-failed', { address, error: output })
+        const error = await deleteConntrackEntries([...entries, '--reply-src', address])
+        if (error !== undefined) this.#log.warn('conntrack-delete-failed', { address, error })
       }
     }
   }

@@ -16,7 +16,7 @@ const [path = '/run/bellwether/connection-filter.sock'] = process.argv.slice(2)
 const log = createLog('info', 'connection-filter')
 const stop = stopSignal()
 const dataPath = startDataPath(systemClock, log)
-const server = await serveConnectionFilter(path, dataPath)
+const server = await serveConnectionFilter(path, dataPath, log)
 log.info('started', { path })
 
 if (!stop.aborted) await once(stop, 'abort')

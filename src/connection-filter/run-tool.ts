@@ -33,3 +33,12 @@ export async function runScript(script: string): Promise<void> {
   const { code, output } = await runTool('nft', ['-f', '-'], script)
   if (code !== 0) throw new Error(describeNftError(output, release()))
 }
+
+/** Deletes the conntrack entries that match. Returns the error, if any. */
+export async function deleteConntrackEntries(
+  filter: readonly string[],
+): Promise<string | undefined> {
+  const { code, output } = await runTool('conntrack', ['-D', ...filter])
+  // It also fails if no entry matches any more.
+  return code === 0 || output.includes(' 0 flow entries') ? undefined : output
+}

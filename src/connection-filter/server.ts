@@ -8,43 +8,70 @@
  *   PUT /own-addresses  OwnAddresses
  *   GET /kube-proxy     returns whether kube-proxy has rules in the kernel
  *   POST /connections   returns the number of open connections to these addresses, one per line
+ *
+ * An invalid entry of a message is left out, and logged.
  */
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import * as z from 'zod'
 import { forwardingTable } from '../core/data-path/forwarding-table.ts'
+import { ipAddress } from '../core/data-path/message-values.ts'
 import { ownAddresses } from '../core/data-path/own-addresses.ts'
+import { parseValidEntries } from '../core/data-path/valid-entries.ts'
 import { hasProxyRules } from '../core/diagnosis/kube-proxy.ts'
-import { formatIp, parseIp } from '../core/net/ip.ts'
-import type { Ip } from '../core/net/ip.ts'
+import { parseIps } from '../core/net/ip.ts'
+import type { Log } from '../ports/log.ts'
 import type { DataPath } from './data-path.ts'
 import { countOpenConnections } from './open-connections.ts'
 import { runTool } from './run-tool.ts'
 
 /** More than 10,000 addresses. */
 const MAX_REQUEST_BYTES = 1 << 22
+const MAX_LOGGED_PROBLEMS = 10
 
-export async function serveConnectionFilter(path: string, dataPath: DataPath): Promise<Server> {
+const addressLines = z.object({ lines: z.array(ipAddress) })
+
+export async function serveConnectionFilter(
+  path: string,
+  dataPath: DataPath,
+  log: Log,
+): Promise<Server> {
   const { deadEndpoints, movedConnections } = dataPath
+  /** Of the last message, by path: the speaker repeats its messages. */
+  const reported = new Map<string | undefined, string>()
+  const parse = <T>({ url }: IncomingMessage, schema: z.ZodType<T>, input: unknown): T => {
+    const { message, skipped } = parseValidEntries(schema, input)
+    const problems = skipped.slice(0, MAX_LOGGED_PROBLEMS)
+    if (problems.length > 0 && reported.get(url) !== problems.join()) {
+      log.warn('entries-skipped', { path: url, problems })
+    }
+    reported.set(url, problems.join())
+    return message
+  }
+  const readJson = async <T>(request: IncomingMessage, schema: z.ZodType<T>) =>
+    parse(request, schema, JSON.parse(await readBody(request)))
+  const readAddresses = async (request: IncomingMessage) => {
+    const lines = (await readBody(request)).split('\n').filter((line) => line !== '')
+    return parse(request, addressLines, { lines }).lines
+  }
   const handle = async (request: IncomingMessage): Promise<unknown> => {
     switch (`${request.method} ${request.url}`) {
       case 'PUT /':
-        return deadEndpoints.setAddresses(parseAddresses(await readBody(request)))
+        return deadEndpoints.setAddresses(parseIps(await readAddresses(request)))
       case 'PUT /forwarding':
-        return dataPath.forwarding.set(
-          forwardingTable.nullable().parse(JSON.parse(await readBody(request))),
-        )
+        return dataPath.forwarding.set(await readJson(request, forwardingTable.nullable()))
       case 'GET /forwarding':
         return movedConnections.readRoutes()
       case 'POST /network-test':
-        return movedConnections.testNodes(parseAddresses(await readBody(request)).map(formatIp))
+        return movedConnections.testNodes(await readAddresses(request))
       case 'PUT /own-addresses':
-        return dataPath.ownAddresses.set(ownAddresses.parse(JSON.parse(await readBody(request))))
+        return dataPath.ownAddresses.set(await readJson(request, ownAddresses))
       case 'GET /kube-proxy':
         return hasProxyRules((await runTool('nft', ['list', 'chains'])).output)
       case 'POST /connections':
-        return countOpenConnections(parseAddresses(await readBody(request)))
+        return countOpenConnections(parseIps(await readAddresses(request)))
       default:
         throw new Error(`no such request: ${request.method} ${request.url}`)
     }
@@ -72,14 +99,4 @@ async function readBody(request: IncomingMessage): Promise<string> {
     if (body.length > MAX_REQUEST_BYTES) throw new Error('request too long')
   }
   return body
-}
-
-/** Throws if a line is not an address: it becomes part of an nftables script. */
-function parseAddresses(body: string): Ip[] {
-  const lines = body.split('\n').filter((line) => line !== '')
-  return lines.map((line) => {
-    const ip = parseIp(line)
-    if (!ip) throw new Error(`expected an IP address, got "${line}"`)
-    return ip
-  })
 }

@@ -278,7 +278,10 @@ export const LOG_EVENTS = {
   },
   connectionFilter: {
     warn: {
-      'conntrack-delete-failed': 'connections that began before the filter may fail. See `error`',
+      'conntrack-delete-failed':
+        'flows of this `address` that began before a change of the rules may fail, or keep their former source. See `error`',
+      'entries-skipped':
+        'a message of the speaker has invalid entries, see `problems`. All others are in effect',
       'rules-restored':
         'another program has deleted the rules of this `part`, for example by `nft flush ruleset`; they are back. Let your firewall flush only its own tables',
       'rules-restore-failed':

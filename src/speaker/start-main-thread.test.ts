@@ -76,11 +76,17 @@ class Speaker {
     const metadata = { namespace: 'default', name: pool }
     await cluster.create(kinds.SERVICES, {
       metadata: { ...metadata, annotations },
-      spec: { type: 'LoadBalancer', ports: [{ port: 80 }] },
+      spec: { type: 'LoadBalancer', selector: { app: pool }, ports: [{ port: 80 }] },
       status: { loadBalancer: { ingress: [{ ip: POOLS[pool] }] } },
     })
     await cluster.create(kinds.ENDPOINT_SLICES, {
-      metadata: { ...metadata, labels: { 'kubernetes.io/service-name': pool } },
+      metadata: {
+        ...metadata,
+        labels: {
+          'kubernetes.io/service-name': pool,
+          'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
+        },
+      },
       addressType: 'IPv4',
       endpoints: [{ nodeName: 'w1', addresses: [POD] }],
     })
@@ -185,7 +191,7 @@ test('speaker/main-thread: egress works beside a pool that all nodes serve', asy
   const speaker = new Speaker()
   await speaker.start(t)
   await speaker.serve('mail', EGRESS)
-  assert.deepEqual(speaker.own?.egress, [{ pod: POD, address: POOLS.mail }])
+  assert.deepEqual(speaker.own?.egress, [{ pod: POD, address: POOLS.mail, interfaces: ['eth0'] }])
   assert.deepEqual(speaker.table?.allNodes, [])
   assert.deepEqual(await speaker.events('EgressInactive'), [])
 })

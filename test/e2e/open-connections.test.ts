@@ -93,6 +93,42 @@ test('e2e/open-connections: pods on the owner have the address of the Service as
   await whileDrained(ip, async () => void (await onlyOn(await owner(lab, ip, before))))
 })
 
+test('e2e/open-connections: the only pod has the address as source all through a rolling update of the speakers', async () => {
+  const server = `dgram.createSocket('udp4').on('message', (n, { address }) => console.log(n + ' ' + address)).bind(8082)`
+  const receiver = lab.spawn('client', [process.execPath, '-e', server])
+  // Each datagram is a new flow, and has a number: the client may drop those from the address of a pod.
+  const sender = `let n = 0; setInterval(() => { const s = dgram.createSocket('udp4'); s.send(String(n++), 8082, '${ipv4Of(CLIENT)}', () => s.close()) }, 100)`
+  const labels = { app: 'mail' }
+  const containers = [{ ...backendContainer(), command: ['node', '--eval', sender] }]
+  await lab.apply({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { namespace: vips.namespace, name: 'mail', labels },
+    spec: { containers, terminationGracePeriodSeconds: 0 },
+  })
+  const ip = await vips.expose('mail', {
+    annotations: { 'bellwether.io/egress': 'true' },
+    spec: {
+      selector: labels,
+      externalTrafficPolicy: 'Local',
+      ports: [{ port: 80, protocol: 'UDP' }],
+    },
+  })
+  const received = () => receiver.stdout.split('\n').slice(0, -1)
+  await until('the address as source', () => received().at(-1)?.endsWith(` ${ip}`))
+  const start = received().length - 1
+  await lab.kubectl('-n', NAMESPACE, 'rollout', 'restart', 'daemonset/speaker')
+  await ready(lab)
+  await speakersReady(lab)
+  await allStable(lab)
+  const { length } = received()
+  await until('another datagram', () => received().length > length)
+  const lines = received().slice(start)
+  const first = Number.parseInt(lines[0] ?? '')
+  assert.deepEqual(new Set(lines), new Set(lines.map((_, i) => `${first + i} ${ip}`)))
+  await lab.kubectl('-n', vips.namespace, 'delete', 'service/mail', 'pod/mail')
+})
+
 /** Sets a condition in the status of some objects, for example `nodes w1 w2`. */
 const setCondition = (objects: readonly string[], type: string, status: 'True' | 'False') =>
   lab.kubectl(

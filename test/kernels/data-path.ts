@@ -126,7 +126,11 @@ for (const mode of MODES) {
     await setOwnAddresses('a', {
       addresses: vips,
       prefixes: ['10.96.0.0/24', 'fd96::/64'],
-      egress: ([4, 6] as const).map((it, i) => ({ pod: podOf('a', it), address: vips[i] ?? '' })),
+      egress: ([4, 6] as const).map((it, i) => ({
+        pod: podOf('a', it),
+        address: vips[i] ?? '',
+        interfaces: ['eth0'],
+      })),
       cluster: NODES.flatMap(addressesOf),
     })
     for (const vip of vips) await exec('client', 'ping', '-c1', '-W30', vip)
@@ -138,8 +142,8 @@ for (const mode of MODES) {
       vips,
     )
     await speakers.setOwner('b')
-    await setOwnAddresses('a', {})
     await assertSamePaths([{ ask, replies }])
+    await setOwnAddresses('a', {})
   })
 
   for (const network of [FIRST_NETWORK, VLAN]) {

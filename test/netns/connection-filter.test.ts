@@ -90,7 +90,10 @@ const setAddresses = async (...addresses: string[]): Promise<number> => {
 async function startFilter(): Promise<ChildProcess> {
   rmSync(socketPath(), { force: true })
   const child = start(NODE, FILTER, socketPath())
-  const isListening = () => setAddresses('?').catch((error: Error) => error.message.includes('"?"'))
+  const isListening = () =>
+    localRequest({ socketPath: socketPath(), method: 'GET', path: '/unknown' }, 5000).catch(
+      (error: Error) => error.message.includes('no such request'),
+    )
   await until('the filter', async () => (await isListening()) === true, { everyMs: 50 })
   return child
 }
@@ -269,9 +272,10 @@ test('netns/connection-filter: leaves no table behind when it stops, or when no 
   assert.equal(await table(), '')
 })
 
-test('netns/connection-filter: refuses text that is not an address', async () => {
+test('netns/connection-filter: leaves out text that is not an address', async () => {
   filter = await startFilter()
-  await assert.rejects(setAddresses('10.0.0.1 }; flush ruleset'), /expected an IP address/)
+  await setAddresses('10.0.0.1 }; flush ruleset', '010.244.1.9', FAMILIES[0].dead)
+  assert.deepEqual((await table()).match(/[\d.]+(?= timeout)/g), [FAMILIES[0].dead])
 })
 
 /** Rules as kube-proxy writes them in mode `iptables`. Last test of the file: they stay. */

@@ -227,8 +227,13 @@ test('netns/connection-forwarding: a kernel without the statement dup copies pac
   assert.doesNotMatch(await exec('b', 'iptables', '-t', 'mangle', '-S'), /BELLWETHER/)
 })
 
-test('netns/connection-forwarding: refuses a table with text that is not an address', async () => {
-  const routes = [{ ip: '10.98.0.200', nodes: ['10.98.0.1 }; flush ruleset'], udp: true }]
+test('netns/connection-forwarding: leaves out a route with text that is not an address', async () => {
+  const routes = [
+    { ip: '10.98.0.200', nodes: ['10.98.0.1 }; flush ruleset'], udp: true },
+    { ip: '10.98.0.201', nodes: ['10.98.0.2'], udp: true },
+  ]
   const table = { ...SEGMENT, routes, allNodes: [] }
-  await assert.rejects(request('a', 'PUT', table), /expected an IP address/)
+  await request('a', 'PUT', table)
+  const { previous } = JSON.parse(await request('a', 'GET')) as { previous: unknown }
+  assert.deepEqual(previous, { '10.98.0.201': ['10.98.0.2'] })
 })

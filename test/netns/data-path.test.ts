@@ -245,6 +245,7 @@ for (const { family, ip, vip, unused } of FAMILIES) {
     assert.equal(await ping(), false)
     await own('a', { addresses: [vip] })
     assert.equal(await ping(), true)
+    await exec('a', 'ping', '-c1', '-W10', vip)
   })
 
   test(`netns/data-path: a ping that began before the rules gets answers, IPv${family}`, async () => {

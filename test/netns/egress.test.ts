@@ -1,12 +1,32 @@
 /** Pods use the address of their Service as source (core/data-path/egress.ts), beside a network plugin that masquerades. */
 import assert from 'node:assert/strict'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
 import type { EgressSource } from '../../src/core/data-path/egress.ts'
 import type { Running } from '../lab/running.ts'
 import { until } from '../lab/until.ts'
-import { NODES, VIPS, addressesOf, exec, inHost } from './forwarding-network.ts'
+import {
+  NODES,
+  VIPS,
+  addressesOf,
+  exec,
+  hostName,
+  inHost,
+  ip as runIp,
+} from './forwarding-network.ts'
 import type { Node } from './forwarding-network.ts'
-import { move, removeNodes, reset, send, start, startNodes } from './forwarding-nodes.ts'
+import {
+  filters,
+  folder,
+  move,
+  removeNodes,
+  reset,
+  send,
+  start,
+  startFilter,
+  startNodes,
+} from './forwarding-nodes.ts'
 import { must } from '../../tools/host/processes.ts'
 
 const FAMILIES = [
@@ -14,6 +34,7 @@ const FAMILIES = [
   { i: 1, ip: 'ip6', vip: VIPS[6], client: 'fd97::2', pods: ['fd98:1::2', 'fd98:2::2'] },
 ] as const
 const OTHER_POD = ['10.98.1.3', 'fd98:1::3'] as const
+const SECOND_MAC = '02:95:00:00:00:01'
 const POD_NETWORKS = {
   ip: ['10.98.1.0/24', '10.98.2.0/24', '10.98.3.0/24'],
   ip6: ['fd98:1::/64', 'fd98:2::/64', 'fd98:3::/64'],
@@ -71,7 +92,31 @@ afterEach(async () => {
 const sourceOf = (pod: string, host: string, from: string): Promise<string> =>
   answer(connect(pod, host, from))
 
-const setSources = (node: Node, egress: readonly EgressSource[] = []): Promise<string> => {
+/** Sends on the flow until the host sees this source. */
+const untilSource = (client: Running, source: string | undefined) =>
+  until(
+    `the source ${source}`,
+    () => {
+      process.kill(client.pid ?? 0, 'SIGUSR2')
+      return client.stdout.trim().split('\n').at(-1)?.replace('::ffff:', '') === source
+    },
+    { everyMs: 50 },
+  )
+
+/** `path`: folder with other tools. */
+async function restartFilter(path?: string): Promise<Running> {
+  await filters.get('a')?.stop()
+  const filter = await startFilter('a', path)
+  filters.set('a', filter)
+  return filter
+}
+
+const setSources = (
+  node: Node,
+  sources: readonly Omit<EgressSource, 'interfaces'>[] = [],
+  interfaces = ['eth0'],
+): Promise<string> => {
+  const egress = sources.map((it) => ({ ...it, interfaces }))
   const cluster = [...NODES.flatMap(addressesOf), ...Object.values(POD_NETWORKS).flat()]
   const own = { addresses: Object.values(VIPS), prefixes: [], node: addressesOf(node) }
   const message = { ...own, interfaces: ['eth0'], egress, cluster }
@@ -124,4 +169,63 @@ for (const { i, ip, vip, client, pods } of FAMILIES) {
     assert.equal(await sourceOf('pod-a', client, podA), nodeOf('a'))
     assert.equal(await sourceOf('pod-b', client, podB), vip)
   })
+
+  test(`netns/egress: a UDP flow from a fixed port follows the source of its pod, also after a restart of the filter, ${ip}`, async () => {
+    await resetAll()
+    await setSources('a')
+    const [flow, tcp] = [connect('pod-a', client, podA, UDP_CLIENT), connect('pod-a', client, podA)]
+    for (const it of [flow, tcp]) assert.equal(await answer(it), nodeOf('a'))
+    await setSources('a', [{ pod: podA, address: vip }])
+    await untilSource(flow, vip)
+    await restartFilter()
+    await setSources('a')
+    await untilSource(flow, nodeOf('a'))
+    const { length } = tcp.stdout
+    process.kill(tcp.pid ?? 0, 'SIGUSR2')
+    assert.equal(await answer(tcp, length), nodeOf('a'))
+  })
+
+  test(`netns/egress: a new filter keeps the source, and an invalid entry costs only itself, ${ip}`, async () => {
+    await resetAll()
+    const source = { pod: podA, address: vip }
+    await setSources('a', [{ pod: '010.244.1.9', address: vip }, source])
+    await until('the warning', () => filters.get('a')?.stdout.includes('entries-skipped'))
+    await restartFilter()
+    assert.equal(await sourceOf('pod-a', client, podA), vip)
+  })
+
+  test(`netns/egress: an address of a second network is the source only there, ${ip}`, async () => {
+    await resetAll()
+    const [network, length] = ip === 'ip' ? ['10.95.0.', 24] : ['fd95::', 64]
+    const [node, host, address] = [`${network}1`, `${network}2`, `${network}200`]
+    const add = (it: string) => `addr add ${it}/${length} dev eth1${ip === 'ip' ? '' : ' nodad'}`
+    const link = `link add eth1 type veth peer name eth1 netns ${hostName('client')}`
+    await runIp('a', link, `link set eth1 address ${SECOND_MAC} up`, add(node))
+    try {
+      const neighbor = `neighbor replace ${address} lladdr ${SECOND_MAC} dev eth1 nud permanent`
+      await runIp('client', 'link set eth1 up', add(host), neighbor)
+      await setSources('a', [{ pod: podA, address }], ['eth1'])
+      assert.equal(await sourceOf('pod-a', host, podA), address)
+      assert.equal(await sourceOf('pod-a', client, podA), nodeOf('a'))
+    } finally {
+      await runIp('a', 'link del eth1')
+    }
+  })
 }
+
+test('netns/egress: if conntrack fails, the filter logs it, and tries again with the next message', async () => {
+  const [{ vip, client, pods }] = FAMILIES
+  const sources = [{ pod: pods[0], address: vip }]
+  await resetAll()
+  const tools = join(folder, 'tools')
+  mkdirSync(tools)
+  writeFileSync(join(tools, 'conntrack'), '#!/bin/sh\necho broken; exit 1\n', { mode: 0o755 })
+  const filter = await restartFilter(tools)
+  const flow = connect('pod-a', client, pods[0], UDP_CLIENT)
+  assert.equal(await answer(flow), addressesOf('a')[0])
+  await setSources('a', sources)
+  await until('the warning', () => /broken.*conntrack-delete-failed/.test(filter.stdout))
+  rmSync(tools, { recursive: true })
+  await setSources('a', sources)
+  await untilSource(flow, vip)
+})

@@ -85,7 +85,7 @@ async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks)
       prefixes: ['198.51.100.0/24'],
       node: ['192.0.2.10', 'fd00::10'],
       interfaces,
-      egress: [{ pod: '10.244.0.2', address: '192.0.2.1' }],
+      egress: [{ pod: '10.244.0.2', address: '192.0.2.1', interfaces: ['eth0'] }],
       cluster: ['192.0.2.10/32', '10.244.0.0/16'],
     }),
   ]

@@ -6,6 +6,7 @@ import { OWN_LIFETIME_S } from '../../src/core/data-path/own-addresses.ts'
 import type { OwnAddresses } from '../../src/core/data-path/own-addresses.ts'
 import type { StoredRoutes } from '../../src/core/data-path/stored-routes.ts'
 import { LIFETIME_S } from '../../src/core/data-path/tables.ts'
+import type { LostSource } from './observation.ts'
 import type { Process } from './process.ts'
 
 /** Time that `nft` takes. */
@@ -28,6 +29,8 @@ const unexpired = <T>(it: Expiring<T> | undefined): T | undefined =>
 export class DataPath {
   /** The connection filter answers nothing before this time. */
   pausedUntil = 0
+  /** Pods whose source the speaker has removed or replaced, until the observer takes them. */
+  readonly lostSources: LostSource[] = []
   #table: Expiring<ForwardingTable> | undefined
   #allNodes: Expiring<ReadonlyMap<string, AllNodesAddress>> | undefined
   #own: Expiring<OwnAddresses> | undefined
@@ -74,7 +77,7 @@ export class DataPath {
     return {
       setTable: (table) => request(() => this.#setTable(table)),
       removeTable: () => request(() => void (this.#table = this.#allNodes = undefined)),
-      setOwnAddresses: (own) => request(() => void (this.#own = expiring(own, OWN_LIFETIME_S))),
+      setOwnAddresses: (own) => request(() => this.#setOwn(own)),
       fetchRoutes: () => request(() => this.#readRoutes()),
       testNodes: (addresses) => request(() => addresses.filter(reaches)),
       setAddresses: () => request(() => 0),
@@ -90,6 +93,14 @@ export class DataPath {
     this.#table = expiring(table, LIFETIME_S)
     const byIp = new Map(table.allNodes.map((it) => [it.ip, it]))
     this.#allNodes = expiring(byIp, ALL_NODES_LIFETIME_S)
+  }
+
+  #setOwn(own: OwnAddresses): void {
+    for (const { pod, address } of this.#own?.value.egress ?? []) {
+      const isKept = this.own && own.egress.some((it) => it.pod === pod && it.address === address)
+      if (!isKept) this.lostSources.push({ pod, address, at: performance.now() })
+    }
+    this.#own = expiring(own, OWN_LIFETIME_S)
   }
 
   #readRoutes(): StoredRoutes {

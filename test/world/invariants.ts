@@ -1,5 +1,6 @@
 /** All invariants. The simulation and the lab are judged by them. */
 import { ADDRESS_INVARIANTS } from './address-invariants.ts'
+import { EGRESS_INVARIANT } from './egress-invariant.ts'
 import { NODE_INVARIANTS, findUndisturbed } from './node-invariants.ts'
 import { hasStep } from './observation.ts'
 import type { Evidence, Invariant } from './observation.ts'
@@ -15,6 +16,7 @@ export interface Violation {
 export const INVARIANTS = {
   ...ADDRESS_INVARIANTS,
   ...NODE_INVARIANTS,
+  ...EGRESS_INVARIANT,
   ...ROUTE_INVARIANTS,
   ...REPORT_INVARIANTS,
   ...TENANT_INVARIANT,

@@ -77,7 +77,12 @@ export const mistype = ({ count, allNodes, egress, affinity }: ServiceOptions) =
 
 export function buildSlice(id: number, service: string, pods: readonly string[], family: Family) {
   return {
-    metadata: { labels: { 'kubernetes.io/service-name': service } },
+    metadata: {
+      labels: {
+        'kubernetes.io/service-name': service,
+        'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
+      },
+    },
     addressType: `IPv${family}`,
     endpoints: pods.map((nodeName) => ({
       addresses: [podAddress(id, nodeName, family)],

@@ -49,6 +49,13 @@ export interface Kernel {
   readonly moved: readonly string[]
 }
 
+/** A pod has ceased to send from this address. */
+export interface LostSource {
+  readonly pod: string
+  readonly address: string
+  readonly at: number
+}
+
 export interface Observation extends Omit<UserState, 'services'> {
   /** Since the previous observation. */
   readonly steps: readonly Step[]
@@ -79,6 +86,8 @@ export interface Observation extends Omit<UserState, 'services'> {
   readonly kernels: ReadonlyMap<string, Kernel>
   /** Connections that were opened at the previous observation, and were reset. */
   readonly broken: readonly { readonly service: string; readonly text: string }[]
+  /** Since the previous observation. Only the simulation sees each change. */
+  readonly lostSources?: readonly LostSource[]
   /** What the programs have done at rest. */
   readonly activity: readonly JournalEntry[]
   /** Log lines since the previous observation. */

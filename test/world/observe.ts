@@ -61,6 +61,7 @@ export async function observe(
     electsAsMetalLb: detection === 'memberlist',
     kernels: new Map(plain ? [] : nodes.map((node) => [node.name, observeKernel(world, node)])),
     broken: [...connections.broken],
+    lostSources: nodes.flatMap(({ dataPath }) => dataPath.lostSources.splice(0)),
     activity: journal.slice(quietFrom),
     errors: journal.filter(({ kind }) => kind === 'error'),
     reports: await runReports(world),

@@ -27,6 +27,29 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'blue/b', pods: ['w1', 'w2', 'w3'], options: { egress: true } },
     ],
   },
+  'the only pod keeps its source while speakers are replaced': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w2'], options: { egress: true, local: true } },
+      {
+        do: 'apply',
+        name: 'red/b',
+        pods: ['w3'],
+        options: { egress: true, local: true, families: 'both' },
+      },
+      {
+        do: 'apply',
+        name: 'blue/a',
+        pods: ['w1', 'w2', 'w3'],
+        options: { egress: true, count: 3 },
+      },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: false },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: true },
+    ],
+  },
   'a ServiceL2Status is written again if its deletion overtakes an answer': {
     seed: 12,
     nodes: 3,

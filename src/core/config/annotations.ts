@@ -100,7 +100,7 @@ export const ANNOTATIONS = {
     kinds: ['Service'],
     value: values.SWITCH,
     meaning:
-      '`true`: connections from its pods on the node that announces the address to hosts outside of the cluster have the address as source (docs/data-path.md#egress)',
+      '`true`: connections from its pods on the node that announces the address to hosts outside of the cluster have the address as source (docs/egress.md)',
   },
 
   [RESERVED_ADDRESSES]: {

@@ -3,6 +3,8 @@
  * election, core/node-failure/ for dead nodes.
  */
 import * as z from 'zod'
+import { formatIp, parseIp } from '../net/ip.ts'
+import type { Family } from '../net/ip.ts'
 import { listOf } from './crd/schema.ts'
 import type { Endpoint } from './model.ts'
 
@@ -76,7 +78,7 @@ export interface EndpointSlice {
   readonly endpoints: readonly Endpoint[]
 }
 
-/** `self`: node whose endpoints keep their addresses. */
+/** `self`: node whose endpoints keep their addresses, if Kubernetes manages the slice. */
 export function parseEndpointSlice(object: unknown, self?: string): EndpointSlice | undefined {
   const slice = parseSliceObject(object)
   if (!slice) return undefined
@@ -85,11 +87,17 @@ export function parseEndpointSlice(object: unknown, self?: string): EndpointSlic
     service: slice.service,
     endpoints: slice.endpoints.map(({ nodeName, address, ready, serving, terminating }) => ({
       ...(nodeName && { nodeName }),
-      ...(nodeName && nodeName === self && { address }),
+      ...(nodeName && nodeName === self && slice.isManaged && parseAddress(address, family)),
       family,
       ready,
       serving,
       terminating,
     })),
   }
+}
+
+/** API servers before 1.36 also accept addresses such as 010.244.1.9. */
+function parseAddress(text: string, family: Family): Pick<Endpoint, 'address'> {
+  const ip = parseIp(text)
+  return ip?.family === family ? { address: formatIp(ip) } : {}
 }

@@ -133,7 +133,7 @@ export interface Pod {
 /** Endpoint of a Service, from an EndpointSlice. */
 export interface Endpoint {
   readonly nodeName?: string
-  /** Known only to the speaker of its node. */
+  /** Canonical. Known only to the speaker of its node, and only from a slice that Kubernetes manages. */
   readonly address?: string
   /** Family of its address: it serves only the Service's addresses of this family. */
   readonly family: Family

@@ -1,28 +1,30 @@
 /**
  * Connections from the pods of a Service to hosts outside of the cluster get the address of the Service as their source
- * (annotation EGRESS), on the node that announces it: replies arrive there.
+ * (annotation EGRESS), on the node that announces it: replies arrive there. docs/egress.md describes it for users.
  *
  * Network plugins masquerade the same connections. The kernel translates a source once, so these rules come first.
  */
-import type { Endpoint, Node } from '../config/model.ts'
+import * as z from 'zod'
+import type { Node } from '../config/model.ts'
 import { formatIp } from '../net/ip.ts'
+import { interfaceName, ipAddress } from './message-values.ts'
 import { isOf } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
 
-export interface EgressSource {
-  readonly pod: string
-  readonly address: string
-}
+/** Source of each pod. */
+export const EGRESS_MAP = 'egress'
 
-/** Returns the ready pods of this node, each with the first of these addresses in its family. */
-export const findSources = (
-  endpoints: readonly Endpoint[],
-  addresses: readonly string[],
-): EgressSource[] =>
-  endpoints.flatMap(({ address: pod, family, ready }) => {
-    const address = addresses.find((ip) => ip.includes(':') === (family === 6))
-    return ready && pod !== undefined && address !== undefined ? { pod, address } : []
+export const egressSource = z
+  .strictObject({
+    pod: ipAddress,
+    address: ipAddress,
+    /** To the network of the address. Another network may drop packets with this source. */
+    interfaces: z.array(interfaceName).readonly(),
   })
+  .refine(({ pod, address }) => pod.includes(':') === address.includes(':'), {
+    message: 'expected a pod of the same family as the address',
+  })
+export type EgressSource = Readonly<z.infer<typeof egressSource>>
 
 /** Returns the addresses of nodes, and the networks of their pods. */
 export const findClusterNetworks = (nodes: Iterable<Node>): string[] =>
@@ -32,11 +34,17 @@ export const egressChain = ({ family }: Family): Chain => ({
   name: 'egress',
   hook: 'nat hook postrouting priority srcnat - 10',
   rules: [
-    ['oifname != @network-interfaces accept', 'to this node, or into a tunnel to another one'],
+    [
+      `oifname . ${family} saddr != @egress-interfaces accept`,
+      'from another pod, or not into the network of the address',
+    ],
     ['ct status & dnat == dnat accept', 'to a Service'],
     [`${family} daddr @cluster accept`, 'to a node or a pod'],
     [`rt ${family} nexthop @cluster accept`, 'to a pod on another node'],
-    [`snat to ${family} saddr map @egress`, 'out of the cluster, with the address of the Service'],
+    [
+      `snat to ${family} saddr map @${EGRESS_MAP}`,
+      'out of the cluster, with the address of the Service',
+    ],
   ],
 })
 
@@ -47,14 +55,19 @@ export function egressElements(
   lifetimeS: number,
 ): Elements[] {
   const { address } = words
+  const ofFamily = sources.filter(({ pod }) => isOf(words)(pod))
   return [
     {
       kind: 'map',
-      name: 'egress',
+      name: EGRESS_MAP,
       type: `type ${address} : ${address}; flags timeout;`,
-      values: sources
-        .filter(({ pod }) => isOf(words)(pod))
-        .map((it) => `${it.pod} timeout ${lifetimeS}s : ${it.address}`),
+      values: ofFamily.map((it) => `${it.pod} timeout ${lifetimeS}s : ${it.address}`),
+    },
+    {
+      kind: 'set',
+      name: 'egress-interfaces',
+      type: `type ifname . ${address};`,
+      values: ofFamily.flatMap(({ pod, interfaces }) => interfaces.map((it) => `"${it}" . ${pod}`)),
     },
     {
       kind: 'set',

@@ -10,7 +10,7 @@
  */
 import * as z from 'zod'
 import { formatRange, parseAddressOrRange } from '../net/ip-range.ts'
-import { egressChain, egressElements } from './egress.ts'
+import { egressChain, egressElements, egressSource } from './egress.ts'
 import { canonical, interfaceName, ipAddress } from './message-values.ts'
 import { FAMILIES, addressSet, interfaceSet, isOf, replacePart } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
@@ -37,7 +37,7 @@ export const ownAddresses = z.strictObject({
   /** Interfaces to the network, not those of pods. */
   interfaces: z.array(interfaceName).readonly(),
   /** Pods of this node, with the source of their connections to hosts outside of the cluster. Each pod once. */
-  egress: z.array(z.strictObject({ pod: ipAddress, address: ipAddress })).readonly(),
+  egress: z.array(egressSource).readonly(),
   /** Addresses of all nodes, and the networks of their pods. */
   cluster: z.array(prefix).readonly(),
 })
@@ -52,6 +52,9 @@ function chainsOf(words: Family, own: OwnAddresses): Chain[] {
   const { family, echoRequest, hostUnreachable, portUnreachable } = words
   const node = own.node.find(isOf(words))
   const isPing = `${echoRequest} ${family} daddr @own-addresses`
+  const pings = node
+    ? [[`${isPing} dnat to ${node}`, 'the node answers for its addresses'] as const]
+    : []
   return [
     {
       name: 'limit-pings',
@@ -66,8 +69,10 @@ function chainsOf(words: Family, own: OwnAddresses): Chain[] {
     {
       name: 'pings',
       hook: 'nat hook prerouting priority dstnat - 10',
-      rules: node ? [[`${isPing} dnat to ${node}`, 'the node answers for its addresses']] : [],
+      rules: pings,
     },
+    // nft 1.0.6 does not know the name `dstnat` in this hook.
+    { name: 'local-pings', hook: 'nat hook output priority -110', rules: pings },
     {
       name: 'refuse',
       rules: [

@@ -9,7 +9,7 @@ export const MAX_PREVIOUS = 4
  * UDP has no flag for a new flow, so the other nodes are asked for each one, for a limited time. Old flows without a packet have
  * expired by then (`nf_conntrack_udp_timeout_stream`).
  */
-const UDP_MS = 120_000
+export const UDP_MS = 120_000
 /**
  * An address without an owner keeps its history for this time: a Service can be without a ready pod for a moment, while its
  * connections are open.

@@ -57,14 +57,17 @@ test('data-path/plan-own-addresses: the message becomes a script', () => {
   assert.equal(ownAddresses.safeParse(injected).success, false)
 })
 
-test('data-path/plan-own-addresses: each pod has one source, and the node keeps its own', () => {
+test('data-path/plan-own-addresses: each pod has one source, and the nodes keep their own', () => {
   const egress = [
     { pod: '10.244.1.7', address: '172.18.0.11' },
     { pod: '10.244.1.7', address: '172.18.0.10' },
     { pod: 'fd00:1::7', address: 'fd00::10' },
     // With `hostNetwork`.
     { pod: '172.18.0.3', address: '172.18.0.10' },
-  ]
+    // Forged: a gateway of pods, and another node.
+    { pod: '10.244.1.1', address: '172.18.0.10' },
+    { pod: '172.18.0.4', address: '172.18.0.10' },
+  ].map((it) => ({ ...it, interfaces: ['eth0'] }))
   const scripts = [egress, egress.toReversed()].map((egress) =>
     buildOwnAddresses(ownAddresses.parse(planOwnAddresses({ ...INPUT, egress }))),
   )

@@ -24,6 +24,7 @@ export interface OwnAddressesInput {
   /** One entry for each address of an interface. */
   readonly interfaces: readonly NodeInterface[]
   readonly egress: readonly EgressSource[]
+  /** Addresses of all nodes, and the networks of their pods. */
   readonly cluster: readonly string[]
 }
 
@@ -38,15 +39,16 @@ export function planOwnAddresses(input: OwnAddressesInput): OwnAddresses {
   )
   // The kernel refuses two sources for a pod. A pod in the network of the node has all connections of the node.
   const egress = input.egress.toSorted((a, b) => (a.address < b.address ? -1 : 1))
-  const sources = new Map(egress.map(({ pod, address }) => [pod, address] as const))
+  const sources = new Map(egress.map((it) => [it.pod, it]))
   for (const { address } of interfaces) sources.delete(formatIp(address))
+  for (const address of input.cluster) sources.delete(address)
   return {
     addresses,
     prefixes: findPrefixes(input.routes),
     // An external address is often not on the node itself.
     node: interfaces.filter(isNodeAddress).map(({ address }) => formatIp(address)),
     interfaces: [...new Set(external.map(({ name }) => name))].sort(),
-    egress: Array.from(sources, ([pod, address]) => ({ pod, address })),
+    egress: [...sources.values()],
     cluster: sources.size > 0 ? input.cluster : [],
   }
 }

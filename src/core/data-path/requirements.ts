@@ -1,4 +1,5 @@
 /** What connection forwarding, all-nodes and egress need, and the texts for users if it is missing. */
+import type { Service } from '../config/model.ts'
 import { NOT_RESPONDING, REPLACED } from '../diagnosis/kube-proxy.ts'
 import type { ProxyState } from '../diagnosis/kube-proxy.ts'
 import type { ServiceAddress } from '../election/service-addresses.ts'
@@ -6,6 +7,7 @@ import { DEAD_NODES_NEED, findsDeadNodes } from '../failure-detector/detector-pr
 import type { DetectionOptions } from '../failure-detector/detector-profiles.ts'
 import { formatList } from '../format-list.ts'
 import { MAX_ALL_NODES_ADDRESSES } from './all-nodes-planner.ts'
+import { selectsPods } from './egress-pods.ts'
 
 const FORWARDING_OFF =
   'connection forwarding is off. Install manifests/bellwether-full.yaml, or set connectionForwarding in the chart'
@@ -51,10 +53,13 @@ export function explainNoAllNodes(
 
 /** Returns why no pod of a Service can use its addresses as source; undefined: they can. */
 export function explainNoEgress(
+  service: Service,
   addresses: readonly ServiceAddress[],
   hasForwarding: boolean,
 ): string | undefined {
   if (!hasForwarding) return FORWARDING_OFF
+  if (!selectsPods(service))
+    return 'the Service has no selector, so its endpoints may be pods of others. Add spec.selector'
   if (!addresses.some(({ allNodes }) => allNodes)) return undefined
   return 'all nodes serve the address. Set the annotation bellwether.io/all-nodes of the Service to false'
 }

@@ -11,6 +11,7 @@
  *   prerouting   mangle        moved-connections.ts   of connections that only a previous owner of the address knows
  *   prerouting   dstnat - 10   own-addresses.ts       pings to an address of this node
  *   prerouting   dstnat        (kube-proxy)           new connections to Services get an endpoint
+ *   output       dstnat - 10   own-addresses.ts       pings of the node itself
  *   output       around IPVS   copies.ts              copies for other nodes, which these parts have made
  *   forward      filter - 10   dead-endpoints.ts      new connections to an endpoint on a dead node
  *   forward      filter        (kube-proxy, CNI)      what they refuse

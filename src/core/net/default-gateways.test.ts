@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { parseDefaultGateways } from './default-gateways.ts'
+import { parseDefaultGateways, parseDefaultInterfaces } from './default-gateways.ts'
 import { formatIp } from './ip.ts'
 
 const ROUTES = `Iface	Destination	Gateway 	Flags	RefCnt	Use	Metric	Mask		MTU	Window	IRTT
@@ -22,6 +22,12 @@ const IPV6_ROUTES = [
 test('net/default-gateways: finds the routers of all default routes', () => {
   const found = parseDefaultGateways(ROUTES, IPV6_ROUTES).map(formatIp)
   assert.deepEqual(found, ['172.18.0.1', '172.18.48.129', 'fd00:18::1'])
+})
+
+test('net/default-gateways: finds the interfaces of the best default routes', () => {
+  assert.deepEqual(parseDefaultInterfaces(4, ROUTES), ['eth0'])
+  assert.deepEqual(parseDefaultInterfaces(6, IPV6_ROUTES), ['eth0'])
+  assert.deepEqual(parseDefaultInterfaces(6, ''), [])
 })
 
 test('net/default-gateways: accepts any text', () => {

@@ -41,7 +41,7 @@ export const EVENTS = {
   AllNodesInactive:
     'a node with ready pods does not serve the address together with the others, for the reason in the message (docs/all-nodes.md)',
   EgressInactive:
-    'connections from some pods have the address of their node as source, for the reason in the message (docs/data-path.md#egress)',
+    'connections from some pods have the address of their node as source, for the reason in the message (docs/egress.md)',
   AddressConflict:
     'another host (`ForeignHost`) uses the address. Change the address of that host, or exclude it from the pool',
   DuplicateAnnouncement:

@@ -1,4 +1,4 @@
-/** Checks that the pods of a Service with egress have its address as source (docs/data-path.md#egress). */
+/** Checks that the pods of a Service with egress have its address as source (docs/egress.md). */
 import type { Service } from '../../core/config/model.ts'
 import { explainNoEgress } from '../../core/data-path/requirements.ts'
 import { addressesOf } from '../../core/election/service-addresses.ts'
@@ -14,7 +14,7 @@ export function checkEgress(index: SnapshotIndex, service: Service): Findings {
   const owners = index.statuses(service.key).map(({ node }) => node)
   if (!addresses.some(({ egress }) => egress) || owners.length === 0) return undefined
   if (unavailable.pods !== undefined) return unknown(unavailable.pods)
-  const reason = explainNoEgress(addresses, flags.connectionForwarding)
+  const reason = explainNoEgress(service, addresses, flags.connectionForwarding)
   if (reason !== undefined) {
     return warning(
       'no pod has the address as source',

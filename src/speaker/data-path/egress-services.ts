@@ -2,17 +2,29 @@
  * Follows the Services whose pods use its address as source (core/data-path/egress.ts), and reports on the node that announces
  * it which pods cannot.
  */
-import { findSources } from '../../core/data-path/egress.ts'
+import type { Endpoint, Service } from '../../core/config/model.ts'
 import type { EgressSource } from '../../core/data-path/egress.ts'
+import { findEgressInterfaces } from '../../core/data-path/egress-interfaces.ts'
+import type { NodeNetworks } from '../../core/data-path/egress-interfaces.ts'
+import { EgressPods } from '../../core/data-path/egress-pods.ts'
+import { UDP_MS } from '../../core/data-path/owner-history.ts'
 import { explainNoEgress } from '../../core/data-path/requirements.ts'
+import { findCandidates } from '../../core/election/eligibility.ts'
 import { formatList } from '../../core/format-list.ts'
 import { formatIp } from '../../core/net/ip.ts'
+import type { Family } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
+import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { CandidateTable } from '../kubernetes/candidate-table.ts'
 import { delayReports } from '../kubernetes/delayed-reports.ts'
 
 /** An address follows its pods, but not at once. */
 const REPORT_DELAY_MS = 30_000
+/**
+ * While a speaker is replaced, its addresses are on no node, or on another one. The pods keep those that will come back for this
+ * time, in which another owner forwards all replies to this node.
+ */
+const KEEP_MS = UDP_MS
 
 export interface EgressServicesDeps {
   readonly clock: Clock
@@ -21,22 +33,39 @@ export interface EgressServicesDeps {
   readonly owners: {
     ofService(service: string): readonly { readonly owner?: string | undefined }[]
   }
-  readonly table: Pick<CandidateTable, 'find' | 'addressesOf'>
+  readonly table: Pick<CandidateTable, 'find' | 'addressesOf' | 'eligibilityInput'>
   /** Returns the addresses that this node announces in layer 2. */
   readonly findAnnounced: () => readonly { readonly service: string; readonly ip: string }[]
+  readonly readNetworks: () => NodeNetworks
+  /** Returns the interfaces of the default routes. */
+  readonly readDefaultInterfaces: (family: Family) => readonly string[]
   /** Connection forwarding is on. */
   readonly hasForwarding: boolean
   readonly onChange: () => void
   readonly onInactive: (service: string, reason: string) => void
 }
 
+/** An address with egress that this node may announce. */
+interface EgressAddress {
+  readonly ip: string
+  readonly family: Family
+  readonly interfaces: readonly string[]
+  /** It comes back to this node: that is its home node, or its only candidate. */
+  readonly belongsHere: boolean
+}
+
 export class EgressServices {
   readonly #deps: EgressServicesDeps
   readonly #reports: ReturnType<typeof delayReports>
+  readonly #timer: DeadlineTimer
   readonly #services = new Set<string>()
+  readonly #pods = new EgressPods()
+  /** By address; Infinity: this node announces it. Undefined before the first call of `updateSources`. */
+  #keptUntil: ReadonlyMap<string, number> | undefined
 
   constructor(deps: EgressServicesDeps) {
     this.#deps = deps
+    this.#timer = new DeadlineTimer(deps.clock, deps.onChange)
     this.#reports = delayReports(deps.clock, REPORT_DELAY_MS, (service) => {
       const reason = this.#explain(service)
       if (reason !== undefined) deps.onInactive(service, reason)
@@ -45,28 +74,87 @@ export class EgressServices {
 
   /** Takes the keys of Services that have changed, or their endpoints or owners. */
   setChanged(services: Iterable<string>): void {
+    const { table, onChange } = this.#deps
     let isAffected = false
     for (const key of services) {
+      const { service, endpoints = [] } = table.find(key) ?? {}
+      if (this.#pods.set(key, service, endpoints) && this.#services.size > 0) isAffected = true
       const wasOn = this.#services.delete(key)
-      if (this.#deps.table.addressesOf(key).some(({ egress }) => egress)) this.#services.add(key)
+      if (table.addressesOf(key).some(({ egress }) => egress)) this.#services.add(key)
       else if (!wasOn) continue
       this.#reports(key, this.#explain(key))
       isAffected = true
     }
-    if (isAffected) this.#deps.onChange()
+    if (isAffected) onChange()
   }
 
-  get sources(): EgressSource[] {
+  /** Returns the source of each pod. The first call must come after all objects are known. */
+  updateSources(): EgressSource[] {
     const { table, findAnnounced, hasForwarding } = this.#deps
     const announced = findAnnounced().filter(({ service }) => this.#services.has(service))
-    return [...Map.groupBy(announced, ({ service }) => service)].flatMap(([key, addresses]) => {
+    const kept = this.#updateKept(announced.map(({ ip }) => ip))
+    const byService = Map.groupBy(announced, ({ service }) => service)
+    return [...this.#services].flatMap((key) => {
       const found = table.find(key)
-      if (!found || explainNoEgress(table.addressesOf(key), hasForwarding) !== undefined) return []
-      const allowed = table
-        .addressesOf(key)
-        .flatMap(({ ip, egress }) => (egress ? formatIp(ip) : []))
-      const ips = addresses.map(({ ip }) => ip).filter((ip) => allowed.includes(ip))
-      return findSources(found.endpoints, ips)
+      const pods = found ? this.#findPods(found.service, found.endpoints) : []
+      if (!found || pods.length === 0) return []
+      if (explainNoEgress(found.service, table.addressesOf(key), hasForwarding)) return []
+      const isAnnounced = (ip: string) => byService.get(key)?.some((it) => it.ip === ip)
+      // An address that is here only while another speaker is replaced comes last.
+      const usable = this.#findAddresses(key)
+        .filter(({ ip, belongsHere }) => isAnnounced(ip) || (belongsHere && kept.has(ip)))
+        .sort((a, b) => Number(b.belongsHere) - Number(a.belongsHere))
+      return pods.flatMap(({ pod, family }) => {
+        const first = usable.find((it) => it.family === family)
+        return first ? { pod, address: first.ip, interfaces: first.interfaces } : []
+      })
+    })
+  }
+
+  /** Returns the addresses that this node announces, or has announced a short time ago. */
+  #updateKept(announced: readonly string[]): ReadonlyMap<string, number> {
+    const { clock, table } = this.#deps
+    const now = clock.now()
+    // The previous speaker may have announced any of them.
+    const before =
+      this.#keptUntil ??
+      [...this.#services]
+        .flatMap((key) => table.addressesOf(key))
+        .map(({ ip }) => [formatIp(ip), Infinity] as const)
+    const kept = new Map<string, number>()
+    for (const [ip, until] of before) if (until > now) kept.set(ip, Math.min(until, now + KEEP_MS))
+    for (const ip of announced) kept.set(ip, Infinity)
+    const next = Math.min(...kept.values())
+    this.#timer.set(next === Infinity ? undefined : next)
+    this.#keptUntil = kept
+    return kept
+  }
+
+  /** Returns the pods on this node, also those that terminate: they may still send. */
+  #findPods(service: Service, endpoints: readonly Endpoint[]) {
+    return endpoints.flatMap(({ address: pod, family, serving }) =>
+      serving && pod !== undefined && this.#pods.isPodOf(service, pod) ? { pod, family } : [],
+    )
+  }
+
+  #findAddresses(key: string): EgressAddress[] {
+    const { self, table, readNetworks } = this.#deps
+    const input = table.eligibilityInput(key)
+    if (!input) return []
+    // Also the new addresses, which the input lacks: this node may announce them already.
+    const addresses = table.addressesOf(key)
+    const service = { ...input.service, ips: addresses.map(({ ip }) => ip) }
+    const { candidates } = findCandidates({ ...input, service })
+    const networks = readNetworks()
+    return addresses.flatMap(({ ip, egress, home }) => {
+      const found = candidates.find((it) => it.ip === formatIp(ip))
+      if (!egress || !found?.nodes.includes(self)) return []
+      return {
+        ip: found.ip,
+        family: ip.family,
+        interfaces: findEgressInterfaces(ip, found.interfaces, networks),
+        belongsHere: home === self || found.nodes.length === 1,
+      }
     })
   }
 
@@ -77,13 +165,40 @@ export class EgressServices {
     // A Service can have several addresses, on different nodes.
     const nodes = new Set(owners.ofService(key).flatMap(({ owner }) => owner ?? []))
     if (!found || !nodes.has(self)) return undefined
-    const reason = explainNoEgress(table.addressesOf(key), hasForwarding)
-    if (reason !== undefined) return reason
-    const others = found.endpoints.flatMap(({ nodeName, ready }) =>
-      ready && nodeName !== undefined && !nodes.has(nodeName) ? nodeName : [],
+    return (
+      explainNoEgress(found.service, table.addressesOf(key), hasForwarding) ??
+      this.#explainOtherNetwork(key) ??
+      this.#explainOtherNodes(key, found.endpoints, nodes) ??
+      this.#explainOtherAddresses(found.service, found.endpoints)
+    )
+  }
+
+  #explainOtherNetwork(key: string): string | undefined {
+    for (const { ip, family, interfaces } of this.#findAddresses(key)) {
+      const defaults = this.#deps.readDefaultInterfaces(family)
+      if (defaults.length === 0 || defaults.some((it) => interfaces.includes(it))) continue
+      return `connections by the default route of ${this.#deps.self} have the address of the node as source: they leave through ${formatList(defaults)}, but the network of ${ip} is on ${formatList(interfaces) || 'no interface'}. Route their destinations through that network, or use a pool in the network of the default route`
+    }
+    return undefined
+  }
+
+  #explainOtherNodes(key: string, endpoints: readonly Endpoint[], owners: ReadonlySet<string>) {
+    // The pods on a home node keep the address while its speaker is replaced.
+    const homes = this.#deps.table.addressesOf(key).map(({ home }) => home)
+    const others = endpoints.flatMap(({ nodeName: node, ready }) =>
+      ready && node !== undefined && !owners.has(node) && !homes.includes(node) ? node : [],
     )
     if (others.length === 0) return undefined
-    const [owning, missing] = [nodes, new Set(others)].map((it) => formatList([...it].sort()))
+    const [owning, missing] = [owners, new Set(others)].map((it) => formatList([...it].sort()))
     return `connections from the pods on ${missing} have the address of their node as source: only those on ${owning} have that of the Service, which is announced there. Run one replica with externalTrafficPolicy: Local, or all pods on ${owning}`
+  }
+
+  #explainOtherAddresses(service: Service, endpoints: readonly Endpoint[]): string | undefined {
+    const { self, readNetworks } = this.#deps
+    const ofNode = readNetworks().interfaces.map(({ address }) => formatIp(address))
+    const local = endpoints.filter(({ nodeName, serving }) => serving && nodeName === self)
+    const pods = this.#findPods(service, local).filter(({ pod }) => !ofNode.includes(pod))
+    if (pods.length === local.length) return undefined
+    return `some endpoints on ${self} keep their source: a pod has hostNetwork, Kubernetes does not manage its EndpointSlice, or another namespace has listed its address first`
   }
 }

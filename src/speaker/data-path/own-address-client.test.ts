@@ -11,6 +11,7 @@ test('speaker/own-address-client: sends changes at once, and all again before th
   let isRunning = false
   const trigger = sendOwnAddresses({
     clock,
+    isSynced: () => true,
     read: () => ({
       announced,
       routes: [],
@@ -49,6 +50,7 @@ test('speaker/own-address-client: a slow answer does not delay the next change',
   let announced = ['10.0.0.1']
   const trigger = sendOwnAddresses({
     clock,
+    isSynced: () => true,
     read: () => ({
       announced,
       routes: [],

@@ -21,6 +21,8 @@ const MAX_REST_MS = 1000
 
 export interface OwnAddressClientDeps {
   readonly clock: Clock
+  /** All objects are known. Until then, the rules of the previous speaker stay. */
+  readonly isSynced: () => boolean
   readonly read: () => OwnAddressesInput
   readonly send: (addresses: OwnAddresses) => Promise<void>
   /** Takes the error of the last attempt; undefined: it succeeded. */
@@ -32,6 +34,7 @@ export function sendOwnAddresses(deps: OwnAddressClientDeps): () => void {
   const { clock, read, send, onResult } = deps
   let sent: OwnAddresses | undefined
   const update = async () => {
+    if (!deps.isSynced()) return
     const addresses = planOwnAddresses(read())
     if (isDeepStrictEqual(addresses, sent)) return
     timer.setDelay(REFRESH_MS)
@@ -49,6 +52,5 @@ export function sendOwnAddresses(deps: OwnAddressClientDeps): () => void {
     sent = undefined
     updates.trigger()
   })
-  timer.setDelay(REFRESH_MS)
   return () => updates.trigger()
 }

@@ -172,7 +172,11 @@ test('speaker/combined-features: all-nodes and egress follow the pool of each ad
         addresses.map((it) => it.egress),
         ips.map(() => egress),
       )
-      assert.equal(explainNoEgress(addresses, true) !== undefined, ips.some(isOn))
+      assert.equal(
+        explainNoEgress({ ...input.service, selector: { app: 'web' } }, addresses, true) !==
+          undefined,
+        ips.some(isOn),
+      )
     }
   }
   fc.assert(fc.property(...cases, check), RUNS)

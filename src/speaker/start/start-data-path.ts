@@ -3,6 +3,7 @@ import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { findClusterNetworks } from '../../core/data-path/egress.ts'
 import { explainNoAllNodes, explainNoForwarding } from '../../core/data-path/requirements.ts'
+import { parseDefaultInterfaces } from '../../core/net/default-gateways.ts'
 import type { BgpReporter } from '../bgp/bgp-reporter.ts'
 import type { MainContext } from './context.ts'
 import type { SpeakerDeps } from '../deps.ts'
@@ -14,6 +15,7 @@ import { ForwardingClient } from '../data-path/forwarding-client.ts'
 import { sendOwnAddresses } from '../data-path/own-address-client.ts'
 
 const RETRY_MS = 1000
+const ROUTE_FILES = { 4: '/proc/net/route', 6: '/proc/net/ipv6_route' } as const
 
 /** What this node announces. */
 interface Announced {
@@ -106,7 +108,7 @@ function startAllNodes(
 }
 
 function startEgress(
-  { clock, options }: SpeakerDeps,
+  { clock, host, options }: SpeakerDeps,
   { changes, table, owners, recordEvent }: MainContext,
   { layer2 }: Announced,
   hasForwarding: boolean,
@@ -118,6 +120,12 @@ function startEgress(
     owners,
     hasForwarding,
     findAnnounced: () => layer2.announcedAddresses,
+    readNetworks: () => ({
+      nodeAddresses: table.nodes.get(options.node)?.addresses ?? [],
+      interfaces: host.listInterfaceAddresses(),
+    }),
+    readDefaultInterfaces: (family) =>
+      parseDefaultInterfaces(family, host.readFile(ROUTE_FILES[family])),
     onChange: () => changes.emit('egressSources'),
     onInactive: (service, reason) => recordEvent(service, 'Warning', 'EgressInactive', reason),
   })
@@ -136,14 +144,16 @@ function startOwnAddresses(
   egress: EgressServices,
 ): void {
   const failureLog = new FailureLog(clock, log, 'own-addresses-write-failed')
+  let isSynced = false
   const update = sendOwnAddresses({
     clock,
+    isSynced: () => isSynced,
     read: () => ({
       announced: [...layer2.announcedAddresses, ...bgp.addresses].map(({ ip }) => ip),
       routes: bgp.routes,
       nodeAddresses: table.nodes.get(options.node)?.addresses ?? [],
       interfaces: host.listInterfaceAddresses(),
-      egress: egress.sources,
+      egress: egress.updateSources(),
       cluster: findClusterNetworks(table.nodes.values()),
     }),
     send: (own) => filter.setOwnAddresses(own),
@@ -154,4 +164,8 @@ function startOwnAddresses(
   })
 
   changes.on('layer2Announced', update).on('bgpAnnounced', update).on('egressSources', update)
+  changes.on('synced', () => {
+    isSynced = true
+    update()
+  })
 }
