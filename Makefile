@@ -68,9 +68,10 @@ test: check ## run all checks and tests: K8S=1.31 on another version of Kubernet
 	@node test/run.ts
 
 .PHONY: soak
-soak: deps ## run long simulations, long fuzzing with random seeds, floods, long faults: FUZZ_RUNS=100000 BFD_MINUTES=60 (root)
+soak: deps ## run long simulations, long fuzzing with random seeds, floods, long faults: COUNT=1000 FUZZ_RUNS=100000 BFD_MINUTES=60 (root)
 	@node test/run.ts floods
 	@node test/run.ts faults
+	@node test/world/search.ts --count '$(or $(COUNT),1000)'
 	@BELLWETHER_SOAK=1 FUZZ_RUNS='$(or $(FUZZ_RUNS),100000)' node test/run.ts soak
 
 .PHONY: seeds

@@ -13,10 +13,13 @@ import type { Evidence, Invariant, Observation, ObservedService } from './observ
 import {
   ALL_ADDRESSES,
   GATEWAY_POOL,
+  MAX_COUNT,
+  isLimited,
   assignsAutomatically,
   poolsOf,
   withoutPrefix,
 } from './pools.ts'
+import type { ServiceOptions } from './steps.ts'
 
 /** Returns the addresses that nothing can hold. A pool that has ever retained addresses may hold any. */
 function findFree({ now, earlier }: Evidence): string[] {
@@ -53,20 +56,25 @@ export const stayedInPools = (now: Observation, ip: string): boolean =>
     return Object.values(poolsOf({ ...now, ...changes })).some((ips) => ips.includes(ip))
   })
 
+const mayBeLimited = (now: Observation, { count = 1 }: ServiceOptions): boolean =>
+  count > MAX_COUNT && hasStep(now, 'limit')
+
 export const ADDRESS_INVARIANTS = {
   *'a Service has as many addresses as it asks for, if they are free'(evidence) {
     const { now } = evidence
     const free = findFree(evidence)
     for (const service of now.services) {
       const { name, options, ips } = service
-      const wanted = options.sharingKey === undefined ? (options.count ?? 1) : 1
+      const limit = ips.some((ip) => isLimited(now, poolOf(now, ip))) ? MAX_COUNT : Infinity
+      const count = Math.min(options.count ?? 1, limit)
+      const wanted = options.sharingKey === undefined ? count : 1
       const isUnbound = options.ip === undefined && options.pool === undefined
       if (ips.length === 0 && canGetOthers(evidence, service)) yield `${name} has none`
       for (const family of familiesOf(options)) {
         const own = ips.filter((ip) => familyOf(ip) === family)
         const [first] = own
         // With a sharing key, it gets no additional addresses, but keeps those that it has.
-        const allowed = hadKey(evidence, name, false) ? (options.count ?? 1) : wanted
+        const allowed = hadKey(evidence, name, false) ? count : wanted
         if (own.length > allowed) yield `too many: ${name} has ${listOf(own)}`
         if (first === undefined || own.length >= wanted || !isUnbound || service.isMistyped)
           continue
@@ -107,6 +115,7 @@ export const ADDRESS_INVARIANTS = {
       if (mayReturn && hasStep(now, 'pools', 'eip', 'prefix')) continue
       // It may wait for what it requests, or have to leave an address to a Service that has changed.
       if (options.ip ?? options.pool ?? options.sharingKey) continue
+      if (mayBeLimited(now, options)) continue
       if (wasEdited(now, name) || !ips.every((ip) => stayedInPools(now, ip))) continue
       const lost = ips.filter((ip) => !holdersOf(now, ip).some((it) => it.name === name))
       if (lost.length > 0) yield `${name} has lost ${listOf(lost)}`
@@ -116,6 +125,7 @@ export const ADDRESS_INVARIANTS = {
   *'with a new prefix, a Service keeps the last 64 bits of its addresses'({ now, earlier }) {
     if (hasStep(now, 'pools')) return
     for (const { name, options, ips } of earlier.at(-1)?.services ?? []) {
+      if (mayBeLimited(now, options)) continue
       if (wasEdited(now, name) || (options.ip ?? options.pool ?? options.sharingKey)) continue
       const after = now.services.find((it) => it.name === name)?.ips.map(withoutPrefix) ?? []
       const lost = ips.map(withoutPrefix).filter((ip) => ip.startsWith('::') && !after.includes(ip))

@@ -25,6 +25,7 @@ export class Administrator {
     announced: { by: 'layer2' },
     prefix: 1,
     hasEip: false,
+    hasLimits: false,
     advertisesAllNodes: false,
     drained: undefined,
   }
@@ -57,6 +58,9 @@ export class Administrator {
       case 'eip':
         set({ hasEip: step.exists })
         return this.#writeEip(step.exists)
+      case 'limit':
+        set({ hasLimits: step.isOn })
+        return this.#writePools()
       case 'drain':
         set({ drained: step.node })
         if (before.drained !== step.node) await this.#labelNode(before.drained, null)

@@ -13,7 +13,7 @@ import {
   wasEdited,
 } from './observation.ts'
 import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
-import { ALL_ADDRESSES, EXTRA_POOL } from './pools.ts'
+import { ALL_ADDRESSES, EXTRA_POOL, isLimited } from './pools.ts'
 
 /** Connections may be open for 10 minutes, and the speaker writes its table once a minute. */
 const MAX_LINGER_MS = 13 * 60_000
@@ -31,6 +31,7 @@ export function findEligible({ now }: Evidence, { options, pods }: ObservedServi
 
 function isOnAllNodes({ now }: Evidence, { options }: ObservedService, ip: string): boolean {
   if (!now.forwards || !isAnnouncedBy(now, ip, 'layer2')) return false
+  if (isLimited(now, poolOf(now, ip))) return false
   return options.allNodes ?? (now.advertisesAllNodes && poolOf(now, ip) === EXTRA_POOL)
 }
 
@@ -128,7 +129,8 @@ export const NODE_INVARIANTS = {
         const { id, options, pods, ips } = service
         if (!now.forwards || !options.egress || !pods.includes(node)) return []
         if (ips.some((ip) => isOnAllNodes(evidence, service, ip))) return []
-        const owned = ips.filter((ip) => now.answering.get(ip)?.includes(node))
+        const allowed = ips.filter((ip) => !isLimited(now, poolOf(now, ip)))
+        const owned = allowed.filter((ip) => now.answering.get(ip)?.includes(node))
         return owned.map((ip) => podAddress(id, node, familyOf(ip)))
       })
       const inKernel = listOf(kernel.egress)

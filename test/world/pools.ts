@@ -44,6 +44,7 @@ export interface PoolSettings {
   /** That of the nodes. */
   readonly prefix: Prefix
   readonly hasEip: boolean
+  readonly hasLimits: boolean
 }
 
 /** Addresses by pool. */
@@ -76,10 +77,16 @@ export function protocolsOf({ announced: { by, six } }: PoolSettings, pool = '')
   return pool === 'six' ? (six ?? by) : by
 }
 
+export const MAX_COUNT = 2
+
+export const isLimited = ({ hasLimits }: PoolSettings, pool?: string): boolean =>
+  hasLimits && assignsAutomatically(pool)
+
 /** Returns a merge patch. The advertisements select pools by their labels. */
 export function buildPool(settings: PoolSettings, name: string) {
   const protocols = protocolsOf(settings, name)
   const hasPrefix = settings.layout === 'prefixed' && name === 'six'
+  const limit = (value: string) => (isLimited(settings, name) ? value : null)
   const ips = poolsOf(settings)[name] ?? []
   return {
     metadata: {
@@ -92,6 +99,9 @@ export function buildPool(settings: PoolSettings, name: string) {
         'bellwether.io/retain-addresses': settings.retains ? '24h' : null,
         'bellwether.io/prefix-from': hasPrefix ? 'eth0' : null,
         'bellwether.io/announce-classes': name === GATEWAY_POOL ? OTHER_CLASS : null,
+        'bellwether.io/max-address-count': limit(`${MAX_COUNT}`),
+        'bellwether.io/allow-egress': limit('false'),
+        'bellwether.io/allow-all-nodes': limit('false'),
       },
     },
     spec: {

@@ -58,6 +58,8 @@ export type AdministratorStep =
   | ({ readonly do: 'announce' } & Announced)
   /** In a case with this step, the controllers serve the objects of OpenELB. */
   | { readonly do: 'eip'; readonly exists: boolean }
+  /** The pools that assign automatically allow two addresses, and neither egress nor all-nodes. */
+  | { readonly do: 'limit'; readonly isOn: boolean }
   | { readonly do: 'deleteStatuses' }
 
 /** Requests to the API server (users.ts). */
@@ -73,6 +75,7 @@ const API_STEPS: readonly Step['do'][] = [
   'drain',
   'announce',
   'eip',
+  'limit',
   'deleteStatuses',
 ] satisfies ApiStep['do'][]
 

@@ -60,6 +60,7 @@ function listChanges(dice: Dice, nodes: readonly string[], retains: boolean): ((
   const protocols = () => dice.pick(['layer2', 'bgp', 'bgp', 'both'])
   return [
     () => ({ do: 'pools', layout: dice.pick(layouts), ...(retains && { retain: true }) }),
+    () => ({ do: 'limit', isOn: dice.chance(0.6) }),
     () => ({ do: 'advertise', allNodes: dice.chance(0.7) }),
     () => ({ do: 'drain', ...(dice.chance(0.7) && { node: dice.pick(nodes) }) }),
     () => ({ do: 'announce', by: protocols(), ...(dice.chance(0.2) && { six: protocols() }) }),
