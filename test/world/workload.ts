@@ -133,6 +133,18 @@ function drawLargeSteps(dice: Dice): Step[] {
   ]
 }
 
+/** MetalLB's election has one owner for each Service, so Services must share all their addresses or none (docs/layer2.md). */
+function withoutPartlyShared(steps: readonly Step[]): readonly Step[] {
+  const hasSeveral = steps.some(
+    (it) => it.do === 'apply' && (it.options.families === 'both' || it.options.count),
+  )
+  return steps.map((step) => {
+    if (!hasSeveral || step.do !== 'apply') return step
+    const { sharingKey: _, openelb: _openelb, ...options } = step.options
+    return { ...step, options }
+  })
+}
+
 export function drawCase(seed: number): Case {
   const dice = new Dice(seed)
   if (dice.chance(0.03)) return { seed, nodes: 3, steps: drawLargeSteps(dice) }
@@ -173,5 +185,6 @@ export function drawCase(seed: number): Case {
     }
   }
   if (dice.chance(0.05)) steps.push({ do: 'wait', ms: LONG_WAIT_MS })
-  return { seed, nodes: nodeCount, ...installation, steps }
+  const valid = installation.detection === 'memberlist' ? withoutPartlyShared(steps) : steps
+  return { seed, nodes: nodeCount, ...installation, steps: valid }
 }
