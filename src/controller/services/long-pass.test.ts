@@ -42,3 +42,13 @@ test('controller/long-pass: Services that change during a pause count as they ar
   assert.deepEqual([s19, a, s21], [['10.0.0.9'], ['10.0.0.10'], ['10.0.0.100']])
   assert.equal((await it.poolStatus('p'))['assignedIPv4'], NAMES.length)
 })
+
+test('controller/long-pass: a Service that changes after a pool gets no address that the pool reserves by then', async (t) => {
+  const { it } = await start(t)
+  const reserved = { 'bellwether.io/reserved-addresses': '10.0.0.11' }
+  await it.pool('p', { addresses: ['10.0.0.0/24'] }, reserved)
+  await it.service('s21', { ports: [{ port: 81 }] })
+  await flushPromises()
+  await it.waitUntilIdle()
+  assert.deepEqual((await it.addresses())['s21'], ['10.0.0.12'])
+})

@@ -237,13 +237,9 @@ export class Reconciler {
 
   *#convergeAll(records: Iterable<ServiceRecord>, now: number): Pass {
     for (const { service } of records) {
-      // During a pause, a Service can be changed or deleted.
+      // The next pass takes a Service that has changed during a pause: the pools may have changed before it.
       const current = this.#services.byKey.get(service.key)
-      if (!current) continue
-      if (this.#dirty.has(service.key)) {
-        this.#setService(current.service)
-        this.#giveBackPrevious(current.service, now)
-      }
+      if (!current || (current.service !== service && this.#dirty.has(service.key))) continue
       this.#decisions.converge(current, now)
       yield
     }
