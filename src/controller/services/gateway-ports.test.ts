@@ -77,3 +77,10 @@ test('gateway-ports: a Service of a class that the pool does not list blocks not
   await addGateway(it, 80)
   assert.deepEqual(await request(it, 80), [IP])
 })
+
+test('gateway-ports: a Service that was there first cannot add the port of the gateway', async () => {
+  const it = await start()
+  await request(it, 81)
+  await addGateway(it, 80)
+  assert.deepEqual(await request(it, 81, 80), [])
+})

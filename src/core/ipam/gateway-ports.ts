@@ -10,7 +10,7 @@ import { checkServiceAllocation } from './candidate-pools.ts'
 import type { Ledger } from './ledger.ts'
 import { commonPorts, portsOf } from './sharing.ts'
 
-export function gatewaysAt(ledger: Ledger, ip: Ip): readonly Service[] {
+function gatewaysAt(ledger: Ledger, ip: Ip): readonly Service[] {
   return ledger.special.othersAt(ip).filter((other) => {
     const pool = ledger.poolOf([ip])
     if (!pool?.announceClasses?.includes(other.loadBalancerClass ?? '')) return false
@@ -29,7 +29,7 @@ export function describeGatewayConflict(
   const allocation = ledger.get(service.key)
   const recorded =
     allocation && includesIp(allocation.ips, ip) ? allocation.sharing.ports : undefined
-  // It had the address before the gateway, or before this controller started.
+  // It had the address before the pool listed a class.
   if (recorded?.length === 0) return undefined
   const added = [...new Set(portsOf(service)).difference(new Set(recorded))]
   for (const gateway of gateways) {

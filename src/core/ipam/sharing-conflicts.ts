@@ -2,7 +2,6 @@
 import type { Pool, Service } from '../config/model.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
-import { gatewaysAt } from './gateway-ports.ts'
 import type { Ledger } from './ledger.ts'
 import {
   NOT_SHARED,
@@ -66,8 +65,9 @@ export function recordedSharing(ledger: Ledger, service: Service, ips: readonly 
   const sharing = sharingOf(service)
   if (sharing !== NOT_SHARED) return sharing
   const holders = ips.flatMap((ip) => ledger.existingAt(ip))
-  const hasGateway = ips.some((ip) => gatewaysAt(ledger, ip).length > 0)
-  if (!hasGateway && holders.every((it) => it.service === service.key)) return NOT_SHARED
+  // Also before a gateway is there: it must be known which ports were first.
+  const mayHaveGateway = ips.some((ip) => ledger.poolOf([ip])?.announceClasses !== undefined)
+  if (!mayHaveGateway && holders.every((it) => it.service === service.key)) return NOT_SHARED
   return { key: '', backend: backendOf(service), ports: portsOf(service).sort() }
 }
 
