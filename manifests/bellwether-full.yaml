@@ -3018,8 +3018,8 @@ spec:
     - message: 'excluded by the annotation bellwether.io/dead-nodes'
       reason: Forbidden
       expression: >-
-        object.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('') == '' &&
-        namespaceObject.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('') == ''
+        !object.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('').matches('(?i)^ *ign') &&
+        !namespaceObject.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('').matches('(?i)^ *ign')
     - message: the controller may only change the condition Ready, not the metadata
       reason: Forbidden
       expression: >-

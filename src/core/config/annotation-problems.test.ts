@@ -105,11 +105,10 @@ for (const [kind, key, texts, expected, counts] of [
   [
     'Service',
     'bellwether.io/node-affinity',
-    ['service-endpoint', 'Service-Endpoints', 'true'],
+    ['service-endpoint', 'Service-Endpoints', 'true', 'none', 'false'],
     '"service-endpoints"',
-    true,
+    false,
   ],
-  ['Service', 'bellwether.io/node-affinity', ['none', 'false'], '"service-endpoints"', false],
   [
     'Service',
     'bellwether.io/address-count',
@@ -145,7 +144,8 @@ for (const [kind, key, texts, expected, counts] of [
   ['IPAddressPool', 'bellwether.io/announce-classes', ['*'], 'classes', []],
   ['IPAddressPool', 'bellwether.io/prefix-from', ['eth0,eth1'], 'the name of an', 'eth0,eth1'],
   ['IPAddressPool', 'bellwether.io/prefix-from', ['"eth0"'], 'the name of an', '"eth0"'],
-  ['Namespace', 'bellwether.io/dead-nodes', ['Ignore'], '"ignore"', true],
+  ['Namespace', 'bellwether.io/dead-nodes', ['Ignore', 'ignored'], '"ignore"', true],
+  ['Namespace', 'bellwether.io/dead-nodes', ['protect', 'false'], '"ignore"', false],
 ] as const) {
   for (const text of texts) {
     test(`config/annotation-problems: ${key}: ${text} is wrong, and counts as ${JSON.stringify(counts)}`, () => {

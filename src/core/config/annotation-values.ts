@@ -50,11 +50,15 @@ function valueType<T>(
 
 export const TEXT: ValueType<string> = { schema: z.string() }
 
-/** Empty entries keep their place. */
+export const MAX_ADDRESS_COUNT = 16
+
+/** One for each address. Empty entries keep their place. */
 export const NAMES: ValueType<readonly string[]> = {
   schema: z
     .string()
-    .transform((text) => (text === '' ? [] : text.split(',').map((it) => it.trim()))),
+    .transform((text) =>
+      text === '' ? [] : text.split(',', MAX_ADDRESS_COUNT).map((it) => it.trim()),
+    ),
 }
 
 const ON_WORDS = ['true', 'yes', 'on', 'enabled']
@@ -65,7 +69,13 @@ const OFF_WORDS = [
   'disabled',
   'none',
   'never',
+  'inactive',
+  'null',
   'deny',
+  'denied',
+  'disallow',
+  'block',
+  'forbid',
   'forbidden',
   'n',
   'f',
@@ -84,18 +94,22 @@ export const SWITCH = valueType(
     text === '' ? undefined : (parseGoBoolean(text) ?? reject(text) ?? !meansOff(text)),
 )
 
-/** Switch with one word for on. */
+/** Switch with one word for on. For the election: speakers of earlier releases know only this word, and all must agree. */
 export const keyword = (word: string): ValueType<boolean> =>
-  valueType(`"${word}"`, `It counts as "${word}", ${UNLESS_OFF}`, (text, reject) => {
+  valueType(`"${word}"`, 'It has no effect. The address stays where it is', (text, reject) => {
     if (text === word || text === '') return text === word
-    return reject(text) ?? !meansOff(text)
+    return reject(text) ?? false
   })
 
 /** The policy of manifests/dead-nodes/ reads it in the same way. */
-export const IGNORE = valueType('"ignore"', 'It counts as "ignore"', (text, reject) => {
-  if (text !== 'ignore' && text !== '') reject(text)
-  return text !== ''
-})
+export const IGNORE = valueType(
+  '"ignore"',
+  'It counts as "ignore" if it begins with "ign", or else has no effect',
+  (text, reject) => {
+    if (text !== 'ignore' && text !== '') reject(text)
+    return /^ign/i.test(text)
+  },
+)
 
 /** A misspelled word counts as the right one. Undefined: empty, or none of them. */
 export const oneOf = (...words: readonly string[]): ValueType<string | undefined> =>
@@ -117,8 +131,6 @@ export const OPENELB_SWITCH = valueType(
     return text.toLowerCase() === 'true'
   },
 )
-
-export const MAX_ADDRESS_COUNT = 16
 
 /** `current`: as many addresses as a Service has. */
 export const COUNT = valueType(
