@@ -1,6 +1,6 @@
 /** Queries speakers for their views, each through a port-forward. take-snapshot.ts lists their pods. */
-import { HOME_NODE } from '../core/config/annotations.ts'
 import type { Service } from '../core/config/model.ts'
+import { storedHomesOf } from '../core/election/service-addresses.ts'
 import { ApiError } from '../ports/cluster.ts'
 import { PODS } from '../ports/resources.ts'
 import type { L2Status } from '../core/cluster-objects/objects.ts'
@@ -48,7 +48,7 @@ export function findRelevantNodes(
   return new Set([
     query.replace(/^(?:no|nodes?)\//, ''),
     ...statuses.flatMap(({ service, node }) => (keys.has(service) ? [node] : [])),
-    ...found.flatMap(({ annotations }) => annotations[HOME_NODE]?.split(',') ?? []),
+    ...found.flatMap(storedHomesOf),
   ])
 }
 

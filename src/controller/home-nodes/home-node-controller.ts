@@ -4,8 +4,9 @@
  */
 import { identityOf } from '../../adapters/kubernetes/reflector-store.ts'
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
-import { ALLOCATED_FROM_POOL, HOME_NODE, readAnnotation } from '../../core/config/annotations.ts'
+import { ALLOCATED_FROM_POOL, HOME_NODE } from '../../core/config/annotations.ts'
 import type { Pool, Service } from '../../core/config/model.ts'
+import { storedHomesOf } from '../../core/election/service-addresses.ts'
 import { limitMessage, quote } from '../../core/event-message.ts'
 import type { KubeEvent } from '../../core/event-message.ts'
 import { addressCountOf } from '../../core/ipam/pool-limits.ts'
@@ -65,10 +66,10 @@ export class HomeNodeController {
   }
 
   /** Takes a Service as stored, before any decision. */
-  setService({ key, ips, annotations }: Service): void {
+  setService(service: Service): void {
+    const { key, ips, annotations } = service
     // Several home nodes do not follow the owners (#spread).
-    const homes = readAnnotation(annotations, HOME_NODE) ?? []
-    const home = homes.length > 1 ? undefined : annotations[HOME_NODE]
+    const home = storedHomesOf(service).length > 1 ? undefined : annotations[HOME_NODE]
     this.#homes.setService(key, ips.map(formatIp), home, this.#clock.now())
     this.#schedule()
   }
@@ -135,7 +136,7 @@ export class HomeNodeController {
     const possible = this.#eligible.find(service, pools)
     const ready = [...this.#eligible.findReady(service, pools)]
     if (ready.length === 0) return service.annotations[HOME_NODE]
-    const homes = (readAnnotation(service.annotations, HOME_NODE) ?? []).map((it, i, all) =>
+    const homes = storedHomesOf(service).map((it, i, all) =>
       possible.includes(it) && all.indexOf(it) === i ? it : undefined,
     )
     for (let i = 0; i < length; i++) {

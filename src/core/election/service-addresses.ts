@@ -69,9 +69,14 @@ export function addressesOf(
   })
 }
 
+/** Returns one home node, one for each address of a family, or none. */
+export const storedHomesOf = ({ annotations }: Pick<Service, 'annotations'>): readonly string[] =>
+  readAnnotation(annotations, HOME_NODE) ?? []
+
 /** The part of the record that needs no configuration. */
-export function storedHomeOf({ annotations, ips }: Service, ip: Ip): StoredHome {
-  const homes = readAnnotation(annotations, HOME_NODE) ?? []
+export function storedHomeOf(service: Service, ip: Ip): StoredHome {
+  const { ips } = service
+  const homes = storedHomesOf(service)
   if (homes.length < 2) return { home: homes[0] || undefined, spread: undefined }
   const index = ips.filter(({ family }) => family === ip.family).findIndex((it) => sameIp(it, ip))
   return { home: homes[index], spread: { homes, index } }

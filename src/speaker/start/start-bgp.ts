@@ -1,4 +1,5 @@
 /** Connects the parts that announce Services by BGP. */
+import { isAfterBoot, routeDelayMs } from '../../core/bgp/boot.ts'
 import type { MainContext } from './context.ts'
 import type { MainThreadDeps } from '../deps.ts'
 import type { SessionStatus } from '../messages/bgp-messages.ts'
@@ -10,10 +11,6 @@ import { writeBgpStatuses } from '../bgp/bgp-status-writer.ts'
 import { formerFrrConfiguration } from '../bgp/former-frr-configuration.ts'
 import { mayHaveBgpStatuses } from '../bgp/former-statuses.ts'
 import { FrrK8sSessions } from '../bgp/frr-k8s-sessions.ts'
-
-/** After a boot of the node, kube-proxy starts together with the speaker, and has no rules at first. */
-const BOOT_S = 300
-const KUBE_PROXY_START_MS = 10_000
 
 export interface BgpParts {
   readonly announcer: BgpAnnouncer
@@ -32,7 +29,7 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
   })
   const onSessions = (list: readonly SessionStatus[]) => reporter.setSessions(list)
   const frrOptions = { node: self, namespace: options.frrK8sNamespace }
-  const hasJustBooted = deps.host.uptimeS() < BOOT_S
+  const hasJustBooted = isAfterBoot(deps.host.uptimeS())
   const usesFrr = bgpBackend === 'frr-k8s'
   const hostname = () => table.nodes.get(self)?.labels['kubernetes.io/hostname'] ?? self
   const sessions = usesFrr
@@ -43,7 +40,7 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
         onSessions,
       })
   const deleteFormer = formerFrrConfiguration(deps, frrOptions)
-  const startDelayMs = hasJustBooted ? KUBE_PROXY_START_MS : 0
+  const startDelayMs = routeDelayMs(hasJustBooted)
   const readsPasswords = !usesFrr
   const announcer = new BgpAnnouncer(
     deps,
