@@ -53,6 +53,9 @@ export class AllNodesPlanner {
   readonly #buckets = new Map<string, Buckets>()
   /** Since when all nodes should not serve an address any more, the earliest first. */
   readonly #leftAt = new Map<string, number>()
+  /** Addresses of `#restored` that this process has not served yet. */
+  readonly #former: Set<string>
+  #formerEndsAt: number | undefined
   #dead: ReadonlySet<string> = new Set()
 
   /** `restored`: nodes of each bucket, the latest first. The key is an address with a bucket, such as `10.0.0.1 5`. */
@@ -60,6 +63,7 @@ export class AllNodesPlanner {
     this.#self = self
     this.#restored = restored
     this.#history = new OwnerHistory(self, restored)
+    this.#former = new Set([...restored.keys()].flatMap((key) => /^(\S+) /.exec(key)?.[1] ?? []))
   }
 
   /** Returns the address as it was last set, also without an owner. */
@@ -67,8 +71,9 @@ export class AllNodesPlanner {
     return this.#buckets.get(ip)?.address
   }
 
+  /** Also those of the previous process: connections to them can be open on all nodes. */
   get addresses(): Iterable<string> {
-    return this.#buckets.keys()
+    return [...this.#buckets.keys(), ...this.#former]
   }
 
   /** Takes all addresses that have an owner. The others keep their nodes for a while: connections can be open. */
@@ -86,7 +91,7 @@ export class AllNodesPlanner {
    */
   makeRoom(wanted: ReadonlySet<string>, now: number): void {
     for (const ip of wanted) this.#leftAt.delete(ip)
-    for (const ip of this.#buckets.keys()) {
+    for (const ip of this.addresses) {
       if (!wanted.has(ip) && !this.#leftAt.has(ip)) this.#leftAt.set(ip, now)
     }
     for (const [ip, leftAt] of this.#leftAt) {
@@ -111,6 +116,8 @@ export class AllNodesPlanner {
     for (const [ip, { unownedSince = now }] of this.#buckets) {
       if (now - unownedSince >= KEPT_MS) this.#remove(ip)
     }
+    this.#formerEndsAt ??= now + KEPT_MS
+    if (now >= this.#formerEndsAt) for (const ip of this.#former) this.#remove(ip)
     const deadlines = [...this.#buckets].flatMap(([ip, buckets]) => {
       if (buckets.current === buckets.next) return []
       if (buckets.switchAt > now) return buckets.switchAt
@@ -168,6 +175,7 @@ export class AllNodesPlanner {
 
   /** Until now, the owner has served the address alone, or the previous process has served it. */
   #start({ ip, owner, formerOwners }: ServedAddress, now: number): Omit<Buckets, 'address'> {
+    this.#former.delete(ip)
     const restored = fill(owner).map((_, i) => this.#restored.get(keyOf(ip, i))?.[0])
     if (restored.every((it) => it === undefined)) {
       for (const former of [...formerOwners].reverse()) this.#setHistory(ip, fill(former), now)
@@ -179,6 +187,7 @@ export class AllNodesPlanner {
 
   #remove(ip: string): void {
     this.#buckets.delete(ip)
+    this.#former.delete(ip)
     this.#leftAt.delete(ip)
     this.#history.remove(fill(ip).map((_, i) => keyOf(ip, i)))
   }
