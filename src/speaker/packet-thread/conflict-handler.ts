@@ -150,8 +150,8 @@ export class ConflictHandler {
     for (const ip of changed) {
       if (this.#prior.getByText(ip) && !this.#conflicts.hasForeignHost(ip)) this.#prior.delete(ip)
     }
-    // Neighbors may still have the MAC of that host.
-    for (const { ip, kind } of resolved) if (kind === 'foreignHost') announcer.announce(now, ip)
+    // Neighbors may still have the MAC of that host, or of a node that took this one for dead for a moment.
+    for (const { ip } of resolved) announcer.announce(now, ip)
     if (warnings.length > 0 || resolved.length > 0) {
       toMain({ kind: 'conflictChanges', warnings: this.#markPrior(warnings), resolved })
     }
