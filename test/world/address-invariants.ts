@@ -75,7 +75,9 @@ export const ADDRESS_INVARIANTS = {
         const [first] = own
         // With a sharing key, it gets no additional addresses, but keeps those that it has.
         const allowed = hadKey(evidence, name, false) ? count : wanted
-        if (own.length > allowed) yield `too many: ${name} has ${listOf(own)}`
+        // A wrong count keeps what it finds.
+        if (own.length > allowed && !service.isMistyped)
+          yield `too many: ${name} has ${listOf(own)}`
         if (first === undefined || own.length >= wanted || !isUnbound || service.isMistyped)
           continue
         const pools = new Set(own.map((ip) => poolOf(now, ip)))

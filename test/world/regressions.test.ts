@@ -234,6 +234,28 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/a', pods: ['w1'], options: { families: 'both' } },
     ],
   },
+  'a connection survives a restart of all speakers after all-nodes was switched off': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { allNodes: true } },
+      { do: 'wait', ms: 8000 },
+      { do: 'apply', name: 'red/a', pods: [], options: {} },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: true },
+    ],
+  },
+  'clients return to an owner that was taken for dead for a moment': {
+    seed: 2,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { count: 2 } },
+      { do: 'drain', node: 'w2' },
+      { do: 'wait', ms: 8000 },
+      { do: 'cut', node: 'w3', ms: 1000, keepsCarrier: false },
+      { do: 'partition', node: 'w2', others: ['w1'], ms: 3000 },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
