@@ -8,5 +8,6 @@ test('bench/requests: after the start, idle speakers only renew their watches', 
   assert.deepEqual(Object.keys(perMinute).sort(), ['get', 'update', 'watch'])
   assert.equal(Math.round(perMinute['update'] ?? 0), 60)
   assert.ok((start['list'] ?? 0) >= 4 * 10, JSON.stringify(start))
-  assert.equal(start['list'], start['watch'])
+  // Without BGP, each speaker lists its ServiceBGPStatuses once, and does not watch them.
+  assert.equal(start['list'], (start['watch'] ?? 0) + 4)
 })

@@ -41,6 +41,9 @@ export async function countIdleRequests(idle: IdleCluster): Promise<RequestSumma
   const ofOthers = ofSpeaker
     .filter(({ verb }) => verb !== 'list' && verb !== 'watch')
     .map((requests) => ({ ...requests, count: others }))
+  // `runWatches` counts only the lists that a watch follows.
+  const lists = ofSpeaker.filter(({ verb, second }) => verb === 'list' && second < 60).length
+  ofOthers.push({ second: 0, verb: 'list', count: others * (lists - watches.length) })
   const ofWatches = await runWatches(watches, others, idle.minutes)
   return summarizeRequests(
     [...ofControllers, ...ofSpeaker, ...ofOthers, ...ofWatches],
