@@ -19,7 +19,14 @@ const options = JSON.parse(process.argv[2] ?? '') as Options
 const profile = { profile: LAN, securityOptions: DEFAULT_SECURITY }
 const keys = options.keys.map((key) => Buffer.from(key, 'hex'))
 const threads = await startThreads({ ...options, ...profile, keys })
-threads.onGossip((message) => console.log(JSON.stringify(message)))
+const speakers = new Set<string>()
+threads.onGossip((message) => {
+  console.log(JSON.stringify(message))
+  if (message.kind !== 'members') return
+  // In place of the pods. Otherwise, the reply of another speaker to a probe counts as that of a foreign host.
+  for (const { address } of message.members) speakers.add(address.replace(/:\d+$/, ''))
+  threads.toPacket({ kind: 'speakers', addresses: [...speakers] })
+})
 for await (const line of createInterface(process.stdin)) {
   threads.toGossip(JSON.parse(line) as MainToGossip)
 }
