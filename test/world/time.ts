@@ -48,10 +48,13 @@ export async function withSimulatedTime<T>(
   }
   Object.assign(globalThis, simulated)
   performance.now = () => clock.now()
+  const realAny = AbortSignal.any.bind(AbortSignal)
+  AbortSignal.any = combineSignals
   try {
     return await work(clock)
   } finally {
     stopHooks()
+    AbortSignal.any = realAny
     Object.assign(globalThis, real)
     Reflect.deleteProperty(performance, 'now')
   }
@@ -60,3 +63,13 @@ export async function withSimulatedTime<T>(
 /** Node.js runs the next tick after the last microtask. That costs no system call, unlike a turn of the event loop. */
 const flushMicrotasks = (): Promise<void> =>
   new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)))
+
+/** Node.js keeps a signal of `AbortSignal.any` until it aborts. Those of killed programs never do, and would keep each world. */
+function combineSignals(signals: readonly AbortSignal[]): AbortSignal {
+  const any = new AbortController()
+  for (const signal of signals) {
+    if (signal.aborted) any.abort(signal.reason)
+    else signal.addEventListener('abort', () => any.abort(signal.reason), { once: true })
+  }
+  return any.signal
+}
