@@ -25,7 +25,7 @@ const ENDPOINT = { family: 4, ready: true, serving: true, terminating: false } a
 const range = (network: number, length: number) =>
   Array.from({ length }, (_, i) => `10.0.${network}.${i + 1}`)
 
-interface Wish extends Partial<Service> {
+interface ServiceInput extends Partial<Service> {
   readonly year: number
   readonly ingress: readonly string[]
   readonly isOff?: true
@@ -33,9 +33,9 @@ interface Wish extends Partial<Service> {
 }
 
 /** Starts the speaker of w1, which owns all addresses. `kernel`: what the previous one has left. */
-async function start(first: Record<string, Wish>, kernel: readonly AllNodesAddress[] = []) {
+async function start(first: Record<string, ServiceInput>, kernel: readonly AllNodesAddress[] = []) {
   const clock = new FakeClock()
-  const wishes = new Map<string, Wish>()
+  const inputs = new Map<string, ServiceInput>()
   const state = { kernel, events: [] as string[] }
   const buckets = kernel.flatMap(({ ip, current, nodes }) =>
     current.flatMap((number, i) =>
@@ -61,7 +61,7 @@ async function start(first: Record<string, Wish>, kernel: readonly AllNodesAddre
     self: 'w1',
     allNodesReady: true,
     find(name) {
-      const { year, isOff, pods = NAMES, ...rest } = wishes.get(name) ?? assert.fail()
+      const { year, isOff, pods = NAMES, ...rest } = inputs.get(name) ?? assert.fail()
       const annotations = { 'bellwether.io/all-nodes': String(!isOff) }
       return {
         service: service(name, {
@@ -82,11 +82,11 @@ async function start(first: Record<string, Wish>, kernel: readonly AllNodesAddre
     publishAllNodesReady: () => undefined,
     onInactive: (name, it) => state.events.push(`${name}: ${explainNoAllNodes(it, true)}`),
   })
-  const apply = async (changes: Record<string, Wish>, ms = 12_000) => {
-    for (const [service, wish] of Object.entries(changes)) {
-      wishes.set(service, wish)
+  const apply = async (changes: Record<string, ServiceInput>, ms = 12_000) => {
+    for (const [service, input] of Object.entries(changes)) {
+      inputs.set(service, input)
       const view = { service, owner: 'w1', why: '', state: 'owned' } as const
-      client.setOwners(wish.ingress.map((ip) => ({ ip, owners: [{ ...view, ip }] })))
+      client.setOwners(input.ingress.map((ip) => ({ ip, owners: [{ ...view, ip }] })))
     }
     addresses.setChanged(Object.keys(changes))
     await clock.advance(ms)
@@ -102,9 +102,9 @@ async function start(first: Record<string, Wish>, kernel: readonly AllNodesAddre
 }
 
 // Its addresses sort last.
-const RUNNING: Wish = { year: 2020, ingress: range(9, 98) }
-const NEWER: Wish = { year: 2021, ingress: range(2, 3) }
-const OLDER: Wish = { year: 2019, ingress: range(1, 16) }
+const RUNNING: ServiceInput = { year: 2020, ingress: range(9, 98) }
+const NEWER: ServiceInput = { year: 2021, ingress: range(2, 3) }
+const OLDER: ServiceInput = { year: 2019, ingress: range(1, 16) }
 
 test('speaker/all-nodes-limit: the oldest Services get the places, in any order, and the others an event', async () => {
   const expected = new Set([...RUNNING.ingress, ...range(2, 2)])
@@ -155,10 +155,10 @@ test('speaker/all-nodes-limit: switching on and off leaves at most 50 former add
   await clock.advance(10_000)
   const sizes = []
   for (let i = 1; i <= 4; i++) {
-    const wish = { ...OLDER, ingress: range(i, 32) }
-    await apply({ [i]: wish }, 2000)
+    const input = { ...OLDER, ingress: range(i, 32) }
+    await apply({ [i]: input }, 2000)
     sizes.push(state.kernel.length)
-    await apply({ [i]: { ...wish, isOff: true } }, 2000)
+    await apply({ [i]: { ...input, isOff: true } }, 2000)
   }
   assert.deepEqual(sizes, [92, 124, 150, 150])
   await clock.advance(11 * 60_000)
@@ -168,13 +168,13 @@ test('speaker/all-nodes-limit: switching on and off leaves at most 50 former add
 
 test('speaker/all-nodes-limit: Services that share an address have the same buckets in any order', async () => {
   const ingress = range(1, 1)
-  const older: Wish = { year: 2019, ingress, pods: ['w2'] }
-  const newer: Wish = { year: 2020, ingress, pods: ['w1'], sessionAffinity: 'ClientIP' }
-  for (const wishes of [
+  const older: ServiceInput = { year: 2019, ingress, pods: ['w2'] }
+  const newer: ServiceInput = { year: 2020, ingress, pods: ['w1'], sessionAffinity: 'ClientIP' }
+  for (const inputs of [
     { older, newer },
     { newer, older },
   ]) {
-    const [address] = (await start(wishes)).state.kernel
+    const [address] = (await start(inputs)).state.kernel
     assert.deepEqual([new Set(address?.current), address?.byClient], [new Set([1]), true])
   }
 })
