@@ -123,7 +123,7 @@ export class Faults {
     }
   }
 
-  /** Without the network, nobody hears the programs say goodbye. */
+  /** Without the network, no last message of its programs arrives. */
   async #reboot({ node, ms }: StepOf<'reboot'>): Promise<boolean> {
     if (this.#off.has(node)) return false
     this.#off.add(node)

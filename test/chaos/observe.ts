@@ -32,7 +32,7 @@ export interface Round {
   readonly detection: Installation['detection']
   readonly state: UserState
   readonly foreign: readonly string[]
-  readonly rivals: readonly string[]
+  readonly conflicts: readonly string[]
   readonly killed: readonly string[]
   /** At its start. */
   readonly containers: readonly Container[]
@@ -88,7 +88,7 @@ export async function observe(testbed: Testbed, round: Round, rest: Rest): Promi
   const isOnWire = (ip: string) => answering.get(ip)?.length === 1
   await gateway.routeClient([...routes.keys()].filter((ip) => !isOnWire(ip)))
   const isServed = ({ ip }: Target) =>
-    (isOnWire(ip) || routes.has(ip)) && ![...round.foreign, ...round.rivals].includes(ip)
+    (isOnWire(ip) || routes.has(ip)) && ![...round.foreign, ...round.conflicts].includes(ip)
   const served = listTargets(services).filter(isServed)
   const probes = await client('probe', served)
   const reports = await runReports(
@@ -101,7 +101,7 @@ export async function observe(testbed: Testbed, round: Round, rest: Rest): Promi
   const hasMoved = ({ ip }: Flow) => announcements.some((it) => it.ip === ip && it.at >= startedAt)
   // So does each change of the next hops in the router.
   const connections = flows.tcp
-    .filter(({ ip }) => !round.rivals.includes(ip) && (!routes.has(ip) || isOnWire(ip)))
+    .filter(({ ip }) => !round.conflicts.includes(ip) && (!routes.has(ip) || isOnWire(ip)))
     .filter((it) => forwards || !hasMoved(it))
   const starved = findStarved(testbed, round)
   return {
@@ -120,7 +120,7 @@ export async function observe(testbed: Testbed, round: Round, rest: Rest): Promi
     quietMs: at - round.changedAt,
     nodes: lab.nodes,
     foreign: round.foreign,
-    rivals: round.rivals,
+    conflicts: round.conflicts,
     assigned: new Map(pools.map((it) => [it.metadata.name, countAssigned(it)])),
     cached: new Map(announcements.map(({ ip, mac }) => [ip, names.get(mac)])),
     broken: connections.flatMap(({ service, end, ...flow }) =>

@@ -7,7 +7,7 @@ import type { Testbed } from './testbed.ts'
 
 export class OtherHosts {
   readonly foreign: string[] = []
-  readonly rivals: string[] = []
+  readonly conflicts: string[] = []
   readonly #testbed: Testbed
 
   constructor(testbed: Testbed) {
@@ -15,19 +15,19 @@ export class OtherHosts {
   }
 
   get addresses(): string[] {
-    return [...this.foreign, ...this.rivals]
+    return [...this.foreign, ...this.conflicts]
   }
 
   async addHost(ip: string): Promise<void> {
     const assigned = (await this.#testbed.api.list(SERVICES, {})).flatMap(addressesOf)
-    // Otherwise it would be a rival.
+    // Otherwise it would be a conflict.
     if (!assigned.includes(ip) && !(await this.#wasAnnounced(ip))) await this.#add(ip, this.foreign)
   }
 
-  async addRival(service: string): Promise<void> {
+  async addConflict(service: string): Promise<void> {
     const services = await this.#testbed.api.list(SERVICES, {})
     const [ip = ''] = addressesOf(services.find((it) => keyOf(it) === service))
-    if (await this.#wasAnnounced(ip)) await this.#add(ip, this.rivals)
+    if (await this.#wasAnnounced(ip)) await this.#add(ip, this.conflicts)
   }
 
   async remove(): Promise<void> {

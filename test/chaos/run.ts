@@ -95,7 +95,7 @@ export class Run {
   #start(step: UserStep | FaultStep): Promise<boolean | void> {
     if (isApiStep(step)) return this.#users.perform(step)
     if (step.do === 'addHost') return this.#hosts.addHost(step.ip)
-    if (step.do === 'addRival') return this.#hosts.addRival(step.service)
+    if (step.do === 'addConflict') return this.#hosts.addConflict(step.service)
     return step.do === 'prefix' ? this.#changePrefix(step.prefix) : this.#faults.start(step)
   }
 
@@ -119,7 +119,7 @@ export class Run {
       detection: this.#case.detection,
       state: this.#users.state,
       foreign: [...this.#hosts.foreign],
-      rivals: [...this.#hosts.rivals],
+      conflicts: [...this.#hosts.conflicts],
       containers: this.#containers,
       killed: this.#faults.killed.splice(0),
     }

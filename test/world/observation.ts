@@ -66,7 +66,7 @@ export interface Observation extends Omit<UserState, 'services'> {
   /** Addresses of hosts outside of the cluster. */
   readonly foreign: readonly string[]
   /** Addresses of Services that such hosts have begun to use. */
-  readonly rivals: readonly string[]
+  readonly conflicts: readonly string[]
   /** Number of assigned addresses in its status, by pool. */
   readonly assigned: ReadonlyMap<string, number>
   /** Nodes that answer ARP or neighbor discovery, by address. */
@@ -160,8 +160,8 @@ export const poolOf = ({ pools }: Observation, ip: string): string | undefined =
 export const isAnnouncedBy = (now: Observation, ip: string, protocol: 'layer2' | 'bgp'): boolean =>
   [protocol, 'both'].includes(protocolsOf(now, poolOf(now, ip)))
 
-export const hasOtherHost = ({ foreign, rivals }: Observation, ip: string): boolean =>
-  foreign.includes(ip) || rivals.includes(ip)
+export const hasOtherHost = ({ foreign, conflicts }: Observation, ip: string): boolean =>
+  foreign.includes(ip) || conflicts.includes(ip)
 
 export const hasStep = ({ steps }: Observation, ...kinds: Step['do'][]): boolean =>
   steps.some((step) => kinds.includes(step.do))

@@ -49,7 +49,7 @@ export async function observe(
       observeService(it, world.objects(kinds.SERVICES).get(it.name), related),
     ),
     foreign: [...world.foreign],
-    rivals: [...world.rivals],
+    conflicts: [...world.conflicts],
     assigned: new Map(
       list(kinds.IP_ADDRESS_POOLS).map((it) => [it.metadata.name, countAssigned(it)]),
     ),

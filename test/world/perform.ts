@@ -20,8 +20,8 @@ export async function perform(world: World, step: UserStep | FaultStep): Promise
   switch (step.do) {
     case 'addHost':
       return addHost(world, step.ip)
-    case 'addRival':
-      return addRival(world, step.service)
+    case 'addConflict':
+      return addConflict(world, step.service)
     case 'prefix':
       return changePrefix(world, step.prefix)
     case 'scan':
@@ -71,21 +71,21 @@ async function scan({ clock, client, nodes, users }: World, ms: number): Promise
 }
 
 function addHost(world: World, ip: string): void {
-  // Otherwise it would be a rival.
+  // Otherwise it would be a conflict.
   if (world.client.neighbors.has(ip) || world.holdersOf(ip).length > 0) return
   attachHost(world, ip, world.foreign)
 }
 
-function addRival(world: World, service: string): void {
+function addConflict(world: World, service: string): void {
   const [ip = ''] = addressesOf(world.objects(SERVICES).get(service))
   const isAnnounced = world.nodeWithMac(world.client.neighbors.get(ip)) !== undefined
-  if (isAnnounced) attachHost(world, ip, world.rivals)
+  if (isAnnounced) attachHost(world, ip, world.conflicts)
 }
 
-function attachHost({ segment, foreign, rivals }: World, ip: string, list: Set<string>): void {
-  if (foreign.has(ip) || rivals.has(ip)) return
+function attachHost({ segment, foreign, conflicts }: World, ip: string, list: Set<string>): void {
+  if (foreign.has(ip) || conflicts.has(ip)) return
   list.add(ip)
-  new PlainHost(segment, (0xe0 + foreign.size + rivals.size).toString(16), [ip]).announce(ip)
+  new PlainHost(segment, (0xe0 + foreign.size + conflicts.size).toString(16), [ip]).announce(ip)
 }
 
 function findTarget(world: World, target: Target): Replica | undefined {

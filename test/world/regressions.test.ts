@@ -189,7 +189,7 @@ const CASES: Readonly<Record<string, Case>> = {
     steps: [
       { do: 'apply', name: 'red/a', pods: ['w1'], options: {} },
       { do: 'check' },
-      { do: 'addRival', service: 'red/a' },
+      { do: 'addConflict', service: 'red/a' },
       { do: 'replaceSpeakers', atOnce: true },
     ],
   },
@@ -200,7 +200,7 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/a', pods: ['w1'], options: {} },
       { do: 'check' },
       { do: 'scale', name: 'red/a', pods: [] },
-      { do: 'addRival', service: 'red/a' },
+      { do: 'addConflict', service: 'red/a' },
       { do: 'check' },
       { do: 'scale', name: 'red/a', pods: ['w1'] },
     ],

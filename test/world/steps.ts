@@ -86,7 +86,7 @@ export type UserStep =
   /** A host outside of the cluster takes the address, unless a Service has had it. */
   | { readonly do: 'addHost'; readonly ip: string }
   /** A host outside of the cluster begins to use the first address of the Service. */
-  | { readonly do: 'addRival'; readonly service: string }
+  | { readonly do: 'addConflict'; readonly service: string }
   /** The nodes get this IPv6 prefix, one after another. */
   | { readonly do: 'prefix'; readonly prefix: Prefix }
 

@@ -67,7 +67,7 @@ function listChanges(dice: Dice, nodes: readonly string[], retains: boolean): ((
     () =>
       dice.chance(0.7)
         ? { do: 'addHost', ip: dice.pick(IPV4.slice(0, 2)) }
-        : { do: 'addRival', service: dice.pick(NAMES) },
+        : { do: 'addConflict', service: dice.pick(NAMES) },
   ]
 }
 

@@ -43,7 +43,7 @@ export class World {
   /** Addresses of hosts outside of the cluster. */
   readonly foreign = new Set<string>()
   /** Addresses of Services that such hosts have begun to use. */
-  readonly rivals = new Set<string>()
+  readonly conflicts = new Set<string>()
   readonly router: Router
   /** Of the latest speaker, by node. */
   readonly speakerRoutes = new Map<string, SpeakerRoutes>()

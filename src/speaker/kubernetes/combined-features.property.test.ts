@@ -49,7 +49,7 @@ const endpoint: fc.Arbitrary<Endpoint> = fc
     terminating: false,
   }))
 
-const wish = fc.record({
+const drawnService = fc.record({
   ips: fc.shuffledSubarray(IPS, { minLength: 1 }),
   endpoints: fc.array(endpoint, { maxLength: 5, size: 'max' }),
   isLocal: fc.boolean(),
@@ -62,7 +62,7 @@ const wish = fc.record({
 
 type ValueOf<T> = T extends fc.Arbitrary<infer V> ? V : never
 type Layout = ValueOf<typeof layout>
-type Wish = ValueOf<typeof wish>
+type DrawnService = ValueOf<typeof drawnService>
 
 function toConfig({ poolOf, listsClass, advertisements }: Layout): Config {
   const pools = POOLS.map((name, i) => {
@@ -83,7 +83,10 @@ function toConfig({ poolOf, listsClass, advertisements }: Layout): Config {
   return parsed.ok ? parsed.config : assert.fail(JSON.stringify(parsed.problems))
 }
 
-function toService({ ips, isLocal, hasOtherClass, port, ...options }: Wish, i: number): Service {
+function toService(
+  { ips, isLocal, hasOtherClass, port, ...options }: DrawnService,
+  i: number,
+): Service {
   const count = Math.max(...[...Map.groupBy(ips, isIpv6).values()].map(({ length }) => length))
   return service(`s${i}`, {
     ingress: ips,
@@ -103,32 +106,32 @@ function toService({ ips, isLocal, hasOtherClass, port, ...options }: Wish, i: n
 
 const isIpv6 = (ip: string): boolean => ip.includes(':')
 
-function evaluate(layout: Layout, wishes: readonly Wish[]) {
+function evaluate(layout: Layout, drawnServices: readonly DrawnService[]) {
   const options = { self: 'w1', ignoreExcludeLabel: false, loadBalancerClass: undefined }
   const table = new CandidateTable({ ...options, now: () => 0 })
   for (const name of NODES) table.setNode(name, { ...node(name), labels: { node: name } })
   table.setConfig(toConfig(layout))
-  const services = wishes.map((wish, i) => {
-    const it = toService(wish, i)
+  const services = drawnServices.map((drawnService, i) => {
+    const it = toService(drawnService, i)
     table.setService(it.key, it)
-    table.setEndpointSlice(it.key, { service: it.key, endpoints: wish.endpoints })
-    return { ...wish, key: it.key }
+    table.setEndpointSlice(it.key, { service: it.key, endpoints: drawnService.endpoints })
+    return { ...drawnService, key: it.key }
   })
   // Services of a class that no pool lists belong to another load balancer.
   const known = services.filter((it) => !it.hasOtherClass || layout.listsClass.length > 0)
   return { table, known, ...table.compute() }
 }
 
-const cases = [layout, fc.array(wish, { minLength: 1, maxLength: 3 })] as const
+const cases = [layout, fc.array(drawnService, { minLength: 1, maxLength: 3 })] as const
 const RUNS = { numRuns: 500 }
 
 test('speaker/combined-features: each address in a status has candidates or a reason', () => {
-  const check = (layout: Layout, wishes: readonly Wish[]) => {
+  const check = (layout: Layout, drawnServices: readonly DrawnService[]) => {
     const {
       known,
       candidates,
       withoutCandidates = new Map<string, undefined>(),
-    } = evaluate(layout, wishes)
+    } = evaluate(layout, drawnServices)
     const reports = new UnannouncedServices({
       self: 'w1',
       clock: new FakeClock(),
@@ -152,8 +155,8 @@ test('speaker/combined-features: each address in a status has candidates or a re
 })
 
 test('speaker/combined-features: all-nodes and egress follow the pool of each address', () => {
-  const check = (layout: Layout, wishes: readonly Wish[]) => {
-    const { table, known, candidates } = evaluate(layout, wishes)
+  const check = (layout: Layout, drawnServices: readonly DrawnService[]) => {
+    const { table, known, candidates } = evaluate(layout, drawnServices)
     for (const { key, ips, allNodes, egress } of known) {
       const input = table.eligibilityInput(key)
       const announced = candidates?.changed.find(({ service }) => service === key)?.candidates ?? []
