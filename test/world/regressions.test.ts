@@ -351,6 +351,19 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'kill', target: 'leader' },
     ],
   },
+  'addresses of several pools are retained for a Service that was deleted without a leader': {
+    seed: 44422,
+    nodes: 3,
+    detection: 'memberlist',
+    steps: [
+      { do: 'pools', layout: 'split', retain: true },
+      { do: 'apply', name: 'blue/b', pods: ['w2'], options: { families: 'both' } },
+      { do: 'check' },
+      { do: 'reboot', node: 'w1', ms: 6000 },
+      { do: 'delete', name: 'blue/b' },
+      { do: 'apply', name: 'red/a', pods: ['w3'], options: { families: 'both' } },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

@@ -112,13 +112,12 @@ export class ActivePools {
    * `now`: ms since 1970.
    */
   restore(now: number): void {
-    for (const name of this.#options.keys()) {
+    const pools = [...this.#options.keys()].flatMap((name) => {
       const object = this.#findObject(name)
-      if (!object) continue
-      const status = parsePoolStatus(object['status'])
-      this.#thresholds.set(name, reportedThreshold(status))
-      restoreRetained(this.#allocator.retained, name, status, now)
-    }
+      return object ? { name, status: parsePoolStatus(object['status']) } : []
+    })
+    for (const { name, status } of pools) this.#thresholds.set(name, reportedThreshold(status))
+    restoreRetained(this.#allocator.retained, pools, now)
   }
 
   /** Call it after each reconciliation. Writes the statuses that may have changed. `now`: ms since 1970. */

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { ipAddressPoolStatus } from '../config/crd/ip-address-pool.ts'
 import { mergeRetained } from '../config/former-retained.ts'
-import { parseIp, parseIps } from '../net/ip.ts'
+import { compareIp, parseIp, parseIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import type { RetainedAddresses } from './retained-addresses.ts'
 import { NOT_SHARED } from './sharing.ts'
@@ -14,6 +14,11 @@ const storedPoolStatus = ipAddressPoolStatus
   .partial()
 export type StoredPoolStatus = z.infer<typeof storedPoolStatus>
 
+export interface StoredPool {
+  readonly name: string
+  readonly status: StoredPoolStatus
+}
+
 /** Returns an empty status if the stored one is invalid. */
 export function parsePoolStatus(status: unknown): StoredPoolStatus {
   const parsed = storedPoolStatus.safeParse(status ?? {})
@@ -21,30 +26,34 @@ export function parsePoolStatus(status: unknown): StoredPoolStatus {
 }
 
 /**
- * Restores the retained addresses of a pool after a restart, and retains those of Services that were deleted
+ * Restores the retained addresses after a restart, and retains those of Services that were deleted
  * while no controller was running. Existing Services must have their addresses already. `now`: ms since 1970.
  */
 export function restoreRetained(
   addresses: RetainedAddresses,
-  pool: string,
-  status: StoredPoolStatus,
+  pools: readonly StoredPool[],
   now: number,
 ): void {
-  for (const entry of mergeRetained(status)) {
-    const { service, addresses: texts, sharing = NOT_SHARED, until } = entry
-    const ips = parseIps(texts)
-    addresses.restore({ service, pool, ips, sharing }, now, Date.parse(until))
-  }
-  const byService = new Map<string, Ip[]>()
-  for (const { address, services } of status.holders ?? []) {
-    const ip = parseIp(address)
-    if (!ip) continue
-    for (const service of services) {
-      byService.set(service, [...(byService.get(service) ?? []), ip])
+  for (const { name: pool, status } of pools) {
+    for (const entry of mergeRetained(status)) {
+      const { service, addresses: texts, sharing = NOT_SHARED, until } = entry
+      const ips = parseIps(texts)
+      addresses.restore({ service, pool, ips, sharing }, now, Date.parse(until))
     }
   }
-  // `holders` has no sharing rules: an address that another Service holds now is not retained.
-  for (const [service, ips] of byService) {
-    addresses.restore({ service, pool, ips, sharing: NOT_SHARED }, now)
+  // Each pool lists only its own addresses, and a Service can have some of several pools.
+  const held = pools.flatMap(listHeld).sort((a, b) => compareIp(a.ip, b.ip))
+  for (const [service, all] of Map.groupBy(held, (it) => it.service)) {
+    const [first] = all
+    const ips = all.map(({ ip }) => ip)
+    // `holders` has no sharing rules: an address that another Service holds now is not retained.
+    if (first) addresses.restore({ service, pool: first.pool, ips, sharing: NOT_SHARED }, now)
   }
+}
+
+function listHeld({ name: pool, status }: StoredPool): { service: string; pool: string; ip: Ip }[] {
+  return (status.holders ?? []).flatMap(({ address, services }) => {
+    const ip = parseIp(address)
+    return ip ? services.map((service) => ({ service, pool, ip })) : []
+  })
 }

@@ -34,7 +34,7 @@ export function rebuildAllocator(snapshot: Snapshot): Allocator {
   for (const service of services) {
     if (isManaged(snapshot, service)) restoreAllocation(allocator, service, takenAt)
   }
-  for (const { name, status } of pools) restoreRetained(allocator.retained, name, status, takenAt)
+  restoreRetained(allocator.retained, pools, takenAt)
   const uses = services.flatMap((service) =>
     usesOfService(service, isServedByOther(allocator, service, isManaged(snapshot, service))),
   )
