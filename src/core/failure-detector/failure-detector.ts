@@ -89,6 +89,7 @@ export class FailureDetector {
     const monitored = this.#monitored.get(name)
     if (member && isUsable(member.state)) this.hostMonitor.memberReturned(name, now)
     else {
+      this.#resetAfterPause(now)
       this.#remove(name)
       if (monitored) this.hostMonitor.memberGone(monitored, now)
     }
@@ -151,6 +152,7 @@ export class FailureDetector {
 
   /** Returns the cause of a death that others declared, as seen by this node. */
   likelyCause(name: string, now: number): FailureCause | undefined {
+    this.#resetAfterPause(now)
     return this.#monitored.get(name)?.likelyCause(now)
   }
 
@@ -225,10 +227,14 @@ export class FailureDetector {
     return this.#deps.timers.overdueMs(now) > this.#options.profile.pauseThresholdMs
   }
 
-  /** Restarts the timeouts of all members: answers may have been missed. */
+  /** Messages that have waited in the socket can come before the timers. */
+  #resetAfterPause(now: number): void {
+    if (this.#isPaused(now)) this.#resetTimeouts('processPause', now)
+  }
+
+  /** Restarts the timeouts of all members: answers may have been missed, and a host that got no probe was not silent. */
   #resetTimeouts(reason: SuppressionReason, now: number): void {
     for (const monitored of this.#monitored.values()) {
-      if (!monitored.isUnanswered) continue
       if (monitored.needsFastProbe(now)) this.#suppress(monitored, reason)
       monitored.resetTimeouts(now)
     }

@@ -149,7 +149,7 @@ export class MonitoredMember {
 
   /** Restarts all timeouts. */
   resetTimeouts(now: number): void {
-    this.#reset(now, now)
+    this.#reset(now, this.isUnanswered ? now : undefined)
   }
 
   recordSuspicion(monitor: string, now: number): void {
