@@ -96,6 +96,17 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'wait', ms: 40_000 },
     ],
   },
+  'a Service of another class that is created again leaves its address to the other host': {
+    seed: 49421,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'blue/a', pods: ['w2'], options: { otherClass: true } },
+      { do: 'wait', ms: 500 },
+      { do: 'addConflict', service: 'blue/a' },
+      { do: 'delete', name: 'blue/a' },
+      { do: 'apply', name: 'blue/a', pods: ['w1', 'w2'], options: { otherClass: true } },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

@@ -54,6 +54,19 @@ export function findUndisturbed({ now, earlier }: Evidence): ObservedService[] {
   })
 }
 
+/** For a Service that was created again, the other host was first. Only the controller of its class can give it another address. */
+const mayBeLeftToHost = (
+  { now, earlier }: Evidence,
+  service: ObservedService,
+  ip: string,
+): boolean =>
+  service.options.otherClass === true &&
+  hasOtherHost(now, ip) &&
+  service.warnings.includes('AddressConflict') &&
+  [...earlier, now].some(({ steps }) =>
+    steps.some((it) => it.do === 'delete' && it.name === service.name),
+  )
+
 export const NODE_INVARIANTS = {
   *'exactly one eligible node answers for an address, and none for a free one'(evidence) {
     const { now } = evidence
@@ -61,6 +74,7 @@ export const NODE_INVARIANTS = {
       const holders = isAnnouncedBy(now, ip, 'layer2') ? holdersOf(now, ip) : []
       const eligible = holders.flatMap((it) => findEligible(evidence, it))
       const nodes = now.answering.get(ip) ?? []
+      if (nodes.length === 0 && holders.some((it) => mayBeLeftToHost(evidence, it, ip))) continue
       const isRight =
         nodes.length === Math.min(1, eligible.length) && nodes.every((it) => eligible.includes(it))
       if (!isRight) yield `${listOf(nodes)} answers for ${ip}; eligible: ${listOf(eligible)}`
