@@ -10,6 +10,7 @@ import { NAMESPACE } from '../world/objects.ts'
 import type { FaultStep, Target } from '../world/steps.ts'
 import { isReady, listContainers, listPods } from './containers.ts'
 import type { Container } from './containers.ts'
+import { setDetection } from './testbed.ts'
 import type { Testbed } from './testbed.ts'
 
 const REPLACEMENT_MS = 300_000
@@ -137,8 +138,9 @@ export class Faults {
     return true
   }
 
-  async #replaceSpeakers({ atOnce }: StepOf<'replaceSpeakers'>): Promise<boolean> {
+  async #replaceSpeakers({ atOnce, detection }: StepOf<'replaceSpeakers'>): Promise<boolean> {
     const { lab, api } = this.#testbed
+    if (detection) await setDetection(lab, detection)
     const listSpeakers = async (nodes: readonly string[]) =>
       (await listPods(lab)).filter(
         ({ metadata, spec }) =>

@@ -28,6 +28,7 @@ export class Run {
   readonly #users: Users
   readonly #faults: Faults
   readonly #hosts: OtherHosts
+  #detection: Case['detection']
   #recent: Step[] = []
   #containers: readonly Container[] = []
   #checkedAt = Date.now()
@@ -35,6 +36,7 @@ export class Run {
 
   constructor(testbed: Testbed, testCase: Case, summary: Summary) {
     this.#case = testCase
+    this.#detection = testCase.detection
     this.#testbed = testbed
     this.#summary = summary
     this.#users = new Users(forRealPods(testbed.api))
@@ -94,6 +96,7 @@ export class Run {
   /** Resolves with false if the lab cannot perform the step now. */
   #start(step: UserStep | FaultStep): Promise<boolean | void> {
     if (isApiStep(step)) return this.#users.perform(step)
+    if (step.do === 'replaceSpeakers') this.#detection = step.detection ?? this.#detection
     if (step.do === 'addHost') return this.#hosts.addHost(step.ip)
     if (step.do === 'addConflict') return this.#hosts.addConflict(step.service)
     return step.do === 'prefix' ? this.#changePrefix(step.prefix) : this.#faults.start(step)
@@ -116,7 +119,7 @@ export class Run {
       steps: this.#recent,
       changedAt: this.#changedAt,
       recoveredAt: Date.now(),
-      detection: this.#case.detection,
+      detection: this.#detection,
       state: this.#users.state,
       foreign: [...this.#hosts.foreign],
       conflicts: [...this.#hosts.conflicts],

@@ -79,19 +79,31 @@ export async function startTestbed(
   }
 }
 
+/** Resolves with whether the value has changed. That starts a rolling update. */
+async function setVariable(
+  lab: Lab,
+  object: string,
+  name: string,
+  value?: string,
+): Promise<boolean> {
+  const variable = value === undefined ? `${name}-` : `${name}=${value}`
+  const [, container = ''] = object.split('/')
+  const output = await lab.kubectl('-n', NAMESPACE, 'set', 'env', object, '-c', container, variable)
+  return output.includes('updated')
+}
+
+export const setDetection = (lab: Lab, detection: Case['detection']): Promise<boolean> =>
+  setVariable(lab, 'daemonset/speaker', 'BELLWETHER_FAILURE_DETECTION', detection)
+
 /** Gives the programs the options of a case. The manifest decides on the connection filter. */
 export async function configure(testbed: Testbed, { detection, steps }: Case): Promise<void> {
-  const set = (object: string, container: string, name: string, value: string | undefined) => {
-    const variable = value === undefined ? `${name}-` : `${name}=${value}`
-    return testbed.lab.kubectl('-n', NAMESPACE, 'set', 'env', object, '-c', container, variable)
-  }
   const openElb = steps.some((it) => it.do === 'eip') ? 'true' : undefined
-  const outputs = [
-    await set('deployment/controller', 'controller', 'BELLWETHER_OPENELB', openElb),
-    await set('daemonset/speaker', 'speaker', 'BELLWETHER_FAILURE_DETECTION', detection),
+  const changes = [
+    await setVariable(testbed.lab, 'deployment/controller', 'BELLWETHER_OPENELB', openElb),
+    await setDetection(testbed.lab, detection),
   ]
   // Faster than a rolling update.
-  if (outputs.some((it) => it.includes('updated'))) await restartPrograms(testbed)
+  if (changes.includes(true)) await restartPrograms(testbed)
 }
 
 /** Waits until all pods are ready, and no speaker is in hold-down. */

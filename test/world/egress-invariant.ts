@@ -1,12 +1,13 @@
 /** The source of a pod outlives the speaker of its node (docs/egress.md). */
 import { findEligible } from './node-invariants.ts'
 import { familyOf, podAddress } from './objects.ts'
+import { hasNewDetection } from './observation.ts'
 import type { Invariant } from './observation.ts'
 
 export const EGRESS_INVARIANT = {
   *'no pod loses its source while speakers are replaced'(evidence) {
     const { now, earlier } = evidence
-    if (now.steps.some((it) => it.do !== 'replaceSpeakers')) return
+    if (now.steps.some((it) => it.do !== 'replaceSpeakers') || hasNewDetection(now)) return
     for (const service of earlier.at(-1)?.services ?? []) {
       const [node, ...others] = findEligible(evidence, service)
       // Another node that takes the address over may keep it.

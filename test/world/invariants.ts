@@ -2,7 +2,7 @@
 import { ADDRESS_INVARIANTS } from './address-invariants.ts'
 import { EGRESS_INVARIANT } from './egress-invariant.ts'
 import { NODE_INVARIANTS, findUndisturbed } from './node-invariants.ts'
-import { hasStep } from './observation.ts'
+import { hasNewDetection, hasStep } from './observation.ts'
 import type { Evidence, Invariant } from './observation.ts'
 import { REPORT_INVARIANTS } from './report-invariants.ts'
 import { ROUTE_INVARIANTS } from './route-invariants.ts'
@@ -23,7 +23,7 @@ export const INVARIANTS = {
 
   *'no open connection breaks without a failure of a node'(evidence) {
     const { now } = evidence
-    if (hasStep(now, 'cut', 'partition', 'reboot', 'pauseFilter')) return
+    if (hasStep(now, 'cut', 'partition', 'reboot', 'pauseFilter') || hasNewDetection(now)) return
     const undisturbed = new Set(findUndisturbed(evidence).map(({ name }) => name))
     for (const { service, text } of now.broken) if (undisturbed.has(service)) yield text
   },

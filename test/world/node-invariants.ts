@@ -183,6 +183,14 @@ export const NODE_INVARIANTS = {
     }
   },
 
+  *'without connection forwarding, no kernel passes packets to another node'({ now }) {
+    if (now.forwards) return
+    for (const [name, { moved, servers }] of now.kernels) {
+      const ips = [...moved, ...servers.keys()]
+      if (ips.length > 0) yield `${name} has ${listOf(ips)}`
+    }
+  },
+
   *'an address that is gone leaves the kernels'(evidence) {
     const { now } = evidence
     if (!isLongQuiet(evidence)) return

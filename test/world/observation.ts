@@ -170,6 +170,10 @@ export const hasSpeakerFault = (now: Observation): boolean =>
   hasStep(now, 'replaceSpeakers', 'cut', 'partition', 'reboot') ||
   now.steps.some((it) => 'target' in it && it.target.startsWith('w'))
 
+/** Returns whether connection forwarding has ended since the previous observation. */
+export const hasNewDetection = ({ steps }: Observation): boolean =>
+  steps.some((it) => it.do === 'replaceSpeakers' && it.detection)
+
 /** Returns whether a user has changed or deleted the Service since the previous observation. */
 export const wasEdited = ({ steps }: Observation, name: string): boolean =>
   steps.some((step) => (step.do === 'apply' || step.do === 'delete') && step.name === name)

@@ -7,7 +7,7 @@ import { countAssigned, observeService } from './observation.ts'
 import type { JournalEntry, Kernel, Observation } from './observation.ts'
 import { ALL_ADDRESSES } from './pools.ts'
 import { runReports } from './reports.ts'
-import type { Installation, Step } from './steps.ts'
+import type { Step } from './steps.ts'
 import type { World } from './world.ts'
 
 /** Time in which nothing may happen. */
@@ -20,9 +20,9 @@ export async function observe(
   world: World,
   connections: Connections,
   steps: readonly Step[],
-  { plain, detection }: Installation,
 ): Promise<Observation> {
   const { clock, client, journal, nodes } = world
+  const { plain, detection } = world.installation
   const quietFrom = journal.length
   await clock.advance(REST_MS)
   const nameOf = (mac: string | undefined) => world.nodeWithMac(mac)?.name

@@ -37,6 +37,7 @@ export async function perform(world: World, step: UserStep | FaultStep): Promise
       findTarget(world, step.target)?.pause(step.ms)
       return delay(clock, step.ms)
     case 'replaceSpeakers':
+      if (step.detection) world.installation = { ...world.installation, detection: step.detection }
       if (step.atOnce) await Promise.all(world.speakers.map((it) => it.replace()))
       else for (const speaker of world.speakers) await speaker.replace()
       return

@@ -56,7 +56,7 @@ export function run(testCase: Case): Promise<Result> {
       const isReplaced = recent.some((it) => it.do === 'replaceSpeakers')
       if (isReplaced && world.foreign.size > 0) await clock.advance(FORMER_HOSTS_MS)
       await clock.advance(recent.some(takesLong) ? SETTLE_MS : SETTLE_WITHOUT_FAULTS_MS)
-      const now = await observe(world, connections, recent, testCase)
+      const now = await observe(world, connections, recent)
       const violations = findViolations({ now, earlier })
       earlier.push(now)
       recent = []

@@ -93,8 +93,8 @@ export type UserStep =
 export type FaultStep =
   | { readonly do: 'kill'; readonly target: Target }
   | { readonly do: 'pause'; readonly target: Target; readonly ms: number }
-  /** Deletes the pods of all speakers: at once, or one after another. */
-  | { readonly do: 'replaceSpeakers'; readonly atOnce: boolean }
+  /** Deletes the pods of all speakers: at once, or one after another. `detection`: that of the new ones, if it differs. */
+  | { readonly do: 'replaceSpeakers'; readonly atOnce: boolean; readonly detection?: 'memberlist' }
   | {
       readonly do: 'cut'
       readonly node: string

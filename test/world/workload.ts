@@ -185,6 +185,12 @@ export function drawCase(seed: number): Case {
     }
   }
   if (dice.chance(0.05)) steps.push({ do: 'wait', ms: LONG_WAIT_MS })
-  const valid = installation.detection === 'memberlist' ? withoutPartlyShared(steps) : steps
+  const switches = installation.detection !== 'memberlist' && dice.chance(0.05)
+  if (switches) {
+    const atOnce = dice.chance(0.5)
+    steps.push({ do: 'check' }, { do: 'replaceSpeakers', atOnce, detection: 'memberlist' })
+  }
+  const electsAsMetalLb = switches || installation.detection === 'memberlist'
+  const valid = electsAsMetalLb ? withoutPartlyShared(steps) : steps
   return { seed, nodes: nodeCount, ...installation, steps: valid }
 }

@@ -26,6 +26,7 @@ import { Router } from './router.ts'
 import type { Case } from './run.ts'
 import { PlainHost, Segment } from './segment.ts'
 import { startSpeaker } from './speaker.ts'
+import type { Installation } from './steps.ts'
 import { Users } from './users.ts'
 
 const GARBAGE_DELAY_MS = 200
@@ -48,6 +49,8 @@ export class World {
   /** Of the latest speaker, by node. */
   readonly speakerRoutes = new Map<string, SpeakerRoutes>()
   apiQuality = HEALTHY_API
+  /** For speakers that start. */
+  installation: Installation
   readonly #case: Case
   readonly #servesOpenElb: boolean
   readonly #stores = new Map<Resource, Store>()
@@ -56,6 +59,7 @@ export class World {
   constructor(clock: SimulatedClock, testCase: Case) {
     this.clock = clock
     this.#case = testCase
+    this.installation = testCase
     this.#servesOpenElb = testCase.steps.some((it) => it.do === 'eip')
     this.router = new Router(clock)
     this.segment = new Segment(clock, this.randomFor('segment'))
@@ -157,7 +161,8 @@ export class World {
       const random = this.randomFor(`gossip of ${pod} ${++this.#processCount}`)
       const connections = this.#connect(pod, node, process)
       const around = { node, pod, process, sockets, random, router: this.router }
-      const speaker = startSpeaker({ ...connections, ...around, installation: this.#case }, stop)
+      const { installation } = this
+      const speaker = startSpeaker({ ...connections, ...around, installation }, stop)
       this.speakerRoutes.set(node.name, speaker.routes)
       return speaker
     })

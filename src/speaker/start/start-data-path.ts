@@ -50,18 +50,15 @@ function startForwarding(
   { changes, table, diagnosis }: MainContext,
   filter: ConnectionFilter | undefined,
 ): ForwardingClient | undefined {
-  if (!options.connectionForwarding) {
-    // The container runs for another task. Rules from before the feature was switched off may still be there.
+  const onProblem = (detail: string | undefined) =>
+    diagnosis.setProblem('ConnectionForwardingInactive', detail)
+  const problem = findNoForwarding(options)
+  if (!filter || problem !== undefined) {
+    if (options.connectionForwarding) onProblem(problem && formatAdvice(problem))
+    // The container runs for another task. Rules of a speaker with other options may still be there.
     const removeRules = () =>
       void filter?.removeTable().catch(() => clock.after(RETRY_MS, removeRules))
     removeRules()
-    return undefined
-  }
-  const onProblem = (detail: string | undefined) =>
-    diagnosis.setProblem('ConnectionForwardingInactive', detail)
-  const problem = explainNoForwarding(options)
-  if (!filter || problem !== undefined) {
-    onProblem(problem && formatAdvice(problem))
     return undefined
   }
   const client = new ForwardingClient({
