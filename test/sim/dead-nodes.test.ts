@@ -73,22 +73,22 @@ for (const count of [3, 4, 20]) {
   }
 }
 
-for (const fault of ['leave', 'crash'] as const) {
-  simulate(`dead nodes: none after ${fault} of a speaker while a monitor was paused`, (seed) => {
-    const network = cluster(seed, 4, STEADY)
+simulate(
+  'dead nodes: none after the last other speaker left while its monitor was paused',
+  (seed) => {
+    const network = cluster(seed, 2, STEADY)
     network.run(5000)
     network.pause('w1')
     network.run(3000)
-    if (fault === 'leave') leave(network)
-    else network.crash('w2')
+    leave(network)
     network.run(2000)
     network.resume('w1')
     assert.equal(
       network.run(5000, () => reports(network).length > 0),
       undefined,
     )
-  })
-}
+  },
+)
 
 simulate('dead nodes: none with 5 % loss while speakers leave and return', (seed) => {
   const network = cluster(seed, 5, STEADY)
