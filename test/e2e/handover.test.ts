@@ -9,6 +9,7 @@ import { SegmentWatch } from '../bench/segment-watch.ts'
 import { NAMESPACE, allStable, ready, speakerOn, speakersReady } from '../lab/bellwether.ts'
 import { lateness } from '../lab/lateness.ts'
 import { events, l2Status, requestHome, storedHome } from '../lab/services.ts'
+import { stopped } from '../lab/stopped.ts'
 import { until } from '../lab/until.ts'
 import { forwarded } from '../lab/vip.ts'
 import { PREEMPT_DELAY_S, debugView, fixture, lab } from './harness.ts'
@@ -123,10 +124,11 @@ test('e2e/handover: a paused owner that was replaced answers no request when it 
   const mac = await watch.rest()
   const speaker = await speakerOn(lab, await lab.nodeByMac(mac))
   lab.pause(speaker.pid)
-  // Not earlier: it may have been writing an answer.
-  const pausedMs = Date.now() + 1
-  let resumedMs = 0
+  let [pausedMs, resumedMs] = [0, 0]
   try {
+    await stopped(speaker.pid)
+    // Date.now() rounds down. A reply to an earlier request may have been half written.
+    pausedMs = Date.now() + 1
     await watch.rest(mac)
   } finally {
     resumedMs = Date.now()

@@ -4,7 +4,7 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcessByStdio } from 'node:child_process'
 import { once } from 'node:events'
-import { globSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
@@ -14,6 +14,7 @@ import type {
   MainToGossip,
 } from '../../src/speaker/messages/messages.ts'
 import { must, run } from '../../tools/host/processes.ts'
+import { stopped } from '../lab/stopped.ts'
 import { until } from '../lab/until.ts'
 
 const SWITCH = `bws-switch-${process.pid}`
@@ -151,11 +152,7 @@ export class Speaker {
   /** Sends SIGSTOP; returns when all threads are stopped. */
   async pause(): Promise<void> {
     this.signal('SIGSTOP')
-    await until(`${this.name} to stop`, () => {
-      return globSync(`/proc/${this.#child.pid}/task/*/stat`).every((file) => {
-        return readFileSync(file, 'utf8').includes(') T ')
-      })
-    })
+    await stopped(this.#child.pid ?? 0)
   }
 
   async stop(): Promise<void> {
