@@ -71,6 +71,12 @@ export class RetainedAddresses {
     this.#releaseExcess(allocation)
   }
 
+  /** Returns whether the pool has the address, and retains addresses. */
+  canRetain(pool: string, ip: Ip): boolean {
+    const isInPool = this.#ledger.poolOf([ip])?.name === pool || this.#ledger.isInSeveralPools(ip)
+    return isInPool && this.#ledger.retainMs(pool) !== undefined
+  }
+
   /** Takes the addresses that an existing Service keeps. Deleted Services that cannot share them lose them. */
   releaseLost(ips: readonly Ip[]): void {
     const holders = ips.flatMap((ip) => [...this.#ledger.holders(ip)])

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { ipAddressPoolStatus } from '../config/crd/ip-address-pool.ts'
 import { mergeRetained } from '../config/former-retained.ts'
-import { compareIp, parseIp, parseIps } from '../net/ip.ts'
+import { compareIp, formatIp, parseIp, parseIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import type { RetainedAddresses } from './retained-addresses.ts'
 import { NOT_SHARED } from './sharing.ts'
@@ -41,11 +41,14 @@ export function restoreRetained(
       addresses.restore({ service, pool, ips, sharing }, now, Date.parse(until))
     }
   }
-  // Each pool lists only its own addresses, and a Service can have some of several pools.
-  const held = pools.flatMap(listHeld).sort((a, b) => compareIp(a.ip, b.ip))
+  // A Service can have addresses of several pools. Their statuses are written one by one, so some may be outdated.
+  const held = pools
+    .flatMap(listHeld)
+    .filter(({ pool, ip }) => addresses.canRetain(pool, ip))
+    .sort((a, b) => compareIp(a.ip, b.ip))
   for (const [service, all] of Map.groupBy(held, (it) => it.service)) {
     const [first] = all
-    const ips = all.map(({ ip }) => ip)
+    const ips = [...new Map(all.map(({ ip }) => [formatIp(ip), ip])).values()]
     // `holders` has no sharing rules: an address that another Service holds now is not retained.
     if (first) addresses.restore({ service, pool: first.pool, ips, sharing: NOT_SHARED }, now)
   }
