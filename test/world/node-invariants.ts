@@ -55,17 +55,21 @@ export function findUndisturbed({ now, earlier }: Evidence): ObservedService[] {
 }
 
 /** For a Service that was created again, the other host was first. Only the controller of its class can give it another address. */
-const mayBeLeftToHost = (
+function mayBeLeftToHost(
   { now, earlier }: Evidence,
   service: ObservedService,
   ip: string,
-): boolean =>
-  service.options.otherClass === true &&
-  hasOtherHost(now, ip) &&
-  service.warnings.includes('AddressConflict') &&
-  [...earlier, now].some(({ steps }) =>
-    steps.some((it) => it.do === 'delete' && it.name === service.name),
+): boolean {
+  const { name, options, warnings } = service
+  if (!options.otherClass || !hasOtherHost(now, ip) || !warnings.includes('AddressConflict'))
+    return false
+  const deletedAt = [...earlier, now].findLastIndex(({ steps }) =>
+    steps.some((it) => it.do === 'delete' && it.name === name),
   )
+  const wasAnswered = (check: Observation) =>
+    holdersOf(check, ip).some((it) => it.name === name) && check.answering.get(ip)?.length === 1
+  return deletedAt >= 0 && !earlier.slice(deletedAt).some(wasAnswered)
+}
 
 export const NODE_INVARIANTS = {
   *'exactly one eligible node answers for an address, and none for a free one'(evidence) {
