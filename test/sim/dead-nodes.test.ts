@@ -90,6 +90,23 @@ simulate(
   },
 )
 
+simulate('dead nodes: a paused monitor does not blame the host of a silent speaker', (seed) => {
+  const network = cluster(seed, 4, STEADY)
+  network.run(5000)
+  network.pause('w2')
+  network.run(2 * STEADY.pingIntervalMs)
+  network.pause('w1')
+  network.run(10_000)
+  network.resume('w1')
+  const member = () => network.host('w1').node.members.get('w2')
+  assert.notEqual(
+    network.run(5000, () => member()?.state === 'dead'),
+    undefined,
+  )
+  assert.notEqual(member()?.deathCause, 'nodeGone')
+  assert.deepEqual(reports(network), [])
+})
+
 simulate('dead nodes: none with 5 % loss while speakers leave and return', (seed) => {
   const network = cluster(seed, 5, STEADY)
   network.setLinkQuality({ loss: 0.05 })
