@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
 import type { EgressSource } from '../../src/core/data-path/egress.ts'
 import type { Running } from '../lab/running.ts'
+import { stopped } from '../lab/stopped.ts'
 import { until } from '../lab/until.ts'
 import {
   NODES,
@@ -61,10 +62,11 @@ const UDP_CLIENT = `
   socket.on('message', (data) => process.stdout.write(data)).bind(0, localAddress, ask)
   process.on('SIGUSR2', ask)`
 
+const servers = new Map<string, Running>()
 before(async () => {
   await startNodes()
   for (const host of ['client', 'pod-b', 'b']) {
-    start(host, process.execPath, '-e', SERVER)
+    servers.set(host, start(host, process.execPath, '-e', SERVER))
     const isListening = async () => (await exec(host, 'ss', '-Hltn', 'sport = :81')) !== ''
     await until('the server', isListening, { everyMs: 50 })
   }
@@ -183,6 +185,31 @@ for (const { i, ip, vip, client, pods } of FAMILIES) {
     const { length } = tcp.stdout
     process.kill(tcp.pid ?? 0, 'SIGUSR2')
     assert.equal(await answer(tcp, length), nodeOf('a'))
+  })
+
+  test(`netns/egress: a late answer to the former source does not keep a UDP flow there, ${ip}`, async () => {
+    await resetAll()
+    await setSources('a', [{ pod: podA, address: vip }])
+    const flow = connect('pod-a', client, podA, UDP_CLIENT)
+    assert.equal(await answer(flow), vip)
+    const server = servers.get('client')?.pid
+    assert.ok(server !== undefined && flow.pid !== undefined)
+    const isQueued = async () =>
+      /^UNCONN +[1-9]/.test(await exec('client', 'ss', '-Hlun', 'sport = :81'))
+    const entries = () => exec('a', 'conntrack', '-L', '-p', 'udp', '--reply-dst', vip)
+    process.kill(server, 'SIGSTOP')
+    try {
+      await stopped(server)
+      process.kill(flow.pid, 'SIGUSR2')
+      await until('the request', isQueued, { everyMs: 50 })
+      await setSources('a')
+      await until('the deletion', async () => (await entries()) === '', { everyMs: 50 })
+    } finally {
+      process.kill(server, 'SIGCONT')
+    }
+    // The server answers in order: when this returns, the late answer has passed the node.
+    await answer(connect('pod-a', client, OTHER_POD[i], UDP_CLIENT))
+    await untilSource(flow, nodeOf('a'))
   })
 
   test(`netns/egress: a new filter keeps the source, and an invalid entry costs only itself, ${ip}`, async () => {

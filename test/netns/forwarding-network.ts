@@ -144,7 +144,7 @@ export async function startProxies(
         table ${ip} proxy {
           chain services {
             type nat hook prerouting priority dstnat
-            ${ip} daddr ${VIPS[family]} ${choose}
+            ${ip} daddr ${VIPS[family]} meta l4proto { tcp, udp } th dport ${PORT} ${choose}
           }
           chain masquerading {
             type nat hook postrouting priority srcnat
