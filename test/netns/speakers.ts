@@ -8,6 +8,7 @@ import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
+import type { MemberlistProfile } from '../../src/core/memberlist/memberlist-profiles.ts'
 import type {
   GossipThreadView,
   GossipToMain,
@@ -34,6 +35,8 @@ export interface SpeakerOptions {
   readonly preemptDelayMs?: number
   /** 32 bytes in hexadecimal; undefined: gossip is not encrypted. */
   readonly key?: string
+  /** Replaces parts of the LAN profile. */
+  readonly profile?: Partial<MemberlistProfile>
 }
 
 /** `at`: time by `performance.now()`. */
@@ -50,7 +53,7 @@ export class Speaker {
     name: string,
     netns: string,
     address: string,
-    { preemptDelayMs = 0, key }: SpeakerOptions,
+    { preemptDelayMs = 0, key, profile }: SpeakerOptions,
   ) {
     this.name = name
     this.netns = netns
@@ -61,6 +64,7 @@ export class Speaker {
       bindPort: PORT,
       detection: 'steady',
       preemptDelayMs,
+      profile,
       keys: key === undefined ? [] : [key],
       excludeInterfaces: [],
       announce: { refreshMs: undefined, packetsPerSecond: 5000, conflict: 'report' },

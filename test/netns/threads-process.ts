@@ -7,6 +7,7 @@
  */
 import { createInterface } from 'node:readline'
 import { LAN } from '../../src/core/memberlist/memberlist-profiles.ts'
+import type { MemberlistProfile } from '../../src/core/memberlist/memberlist-profiles.ts'
 import type { MainToGossip } from '../../src/speaker/messages/messages.ts'
 import { DEFAULT_SECURITY } from '../../src/speaker/config/memberlist-file.ts'
 import { startThreads } from '../../src/speaker/messages/start-threads.ts'
@@ -14,9 +15,11 @@ import type { ThreadOptions } from '../../src/speaker/messages/start-threads.ts'
 
 type Options = Omit<ThreadOptions, 'keys' | 'profile' | 'securityOptions'> & {
   readonly keys: string[]
+  /** Replaces parts of the LAN profile. */
+  readonly profile?: Partial<MemberlistProfile>
 }
 const options = JSON.parse(process.argv[2] ?? '') as Options
-const profile = { profile: LAN, securityOptions: DEFAULT_SECURITY }
+const profile = { profile: { ...LAN, ...options.profile }, securityOptions: DEFAULT_SECURITY }
 const keys = options.keys.map((key) => Buffer.from(key, 'hex'))
 const threads = await startThreads({ ...options, ...profile, keys })
 const speakers = new Set<string>()
