@@ -174,8 +174,7 @@ class Convergence {
   #describeReturn(ips: readonly Ip[]): readonly KubeEvent[] {
     const { returned = [] } = this.#confirmed
     if (returned.length === 0 || !returned.every((ip) => includesIp(ips, ip))) return []
-    const { pool, service } = this.#before ?? {}
-    const message = `Assigned IP ${quoteIps(returned)} from pool "${pool}", retained since "${service}" was deleted`
+    const message = `${this.#describeAssigned(returned)}, retained since "${this.#service.key}" was deleted`
     return [{ type: 'Normal', reason: 'IPAllocated', message }]
   }
 
@@ -291,10 +290,13 @@ class Convergence {
   }
 
   #reportAssigned(suffix = ''): void {
-    const pools = new Set(this.#ips.flatMap((ip) => this.#allocator.poolOf([ip])?.name ?? []))
+    this.#addEvent('Normal', 'IPAllocated', `${this.#describeAssigned(this.#ips)}${suffix}`)
+  }
+
+  #describeAssigned(ips: readonly Ip[]): string {
+    const pools = new Set(ips.flatMap((ip) => this.#allocator.poolOf([ip])?.name ?? []))
     const names = [...pools].map((name) => `"${name}"`).join(' and ')
-    const message = `Assigned IP ${quoteIps(this.#ips)} from ${pools.size > 1 ? 'pools' : 'pool'} ${names}${suffix}`
-    this.#addEvent('Normal', 'IPAllocated', message)
+    return `Assigned IP ${quoteIps(ips)} from ${pools.size > 1 ? 'pools' : 'pool'} ${names}`
   }
 
   #fail(reason: string, message: string): void {

@@ -42,7 +42,10 @@ export function confirmAddresses(
   const families = familiesOf(service)
   const isOfFamily = ({ family }: Ip) => families.includes(family)
   if (current.length === 0) {
-    const returned = allocator.retained.get(key)?.ips.filter(isOfFamily) ?? []
+    // The deleted Service may have had addresses of two pools.
+    const isOfPool = (ip: Ip) =>
+      request?.pool === undefined || allocator.poolOf([ip])?.name === request.pool
+    const returned = allocator.retained.get(key)?.ips.filter(isOfFamily).filter(isOfPool) ?? []
     const isReturned = returned.length > 0 && allocator.assign(service, returned).ok
     if (!isReturned) allocator.release(key)
     return { working: [], losses: [], ...(isReturned && { returned }) }

@@ -7,6 +7,7 @@ import {
   ip,
   onePool,
   pools,
+  requestIps,
   requestPool,
   requireDualStack,
   retain,
@@ -261,3 +262,38 @@ test('ipam/retained: a Service that is created again with RequireDualStack gets 
     ['AllocationFailed'],
   )
 })
+
+const RETAINED = ', retained since "default/s" was deleted'
+for (const [pool, expected, messages] of [
+  [
+    '',
+    ['10.0.0.0', 'fd00::1'],
+    [`Assigned IP ["10.0.0.0","fd00::1"] from pools "a" and "b"${RETAINED}`],
+  ],
+  [
+    'a',
+    ['10.0.0.0', 'fd00:a::1'],
+    [`Assigned IP ["10.0.0.0"] from pool "a"${RETAINED}`, 'Assigned additional IP ["fd00:a::1"]'],
+  ],
+  [
+    'b',
+    ['10.0.1.0', 'fd00::1'],
+    [`Assigned IP ["fd00::1"] from pool "b"${RETAINED}`, 'Assigned additional IP ["10.0.1.0"]'],
+  ],
+] as const) {
+  test(`ipam/retained: of addresses in two pools, a Service gets back those in ${pool ? `the requested pool ${pool}` : 'both'}`, () => {
+    const { run, allocator } = createAllocator({
+      a: [['10.0.0.0/30', 'fd00:a::/126']],
+      b: [['10.0.1.0/30', 'fd00::/126']],
+    })
+    retain(allocator, { a: 1000, b: 1000 })
+    run(service('s', { ...requireDualStack, ...requestIps('10.0.0.0,fd00::1') }))
+    allocator.retained.retainOrRelease('default/s', 0)
+    const { ips, events } = run(service('s', { ...requireDualStack, ...requestPool(pool) }))
+    assert.deepEqual(ips, expected)
+    assert.deepEqual(
+      events.map(({ message }) => message),
+      messages,
+    )
+  })
+}
