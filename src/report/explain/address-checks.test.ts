@@ -363,3 +363,21 @@ for (const [what, own, others, key, status] of [
     assert.equal(checks.find(({ name }) => name === 'sharing')?.status, status)
   })
 }
+
+test('explain: a Service with both families that may no longer share an address is not told to add a family', () => {
+  const both = {
+    clusterIPs: ['10.96.0.7', 'fd00:96::7'],
+    ipFamilies: ['IPv4', 'IPv6'],
+    ipFamilyPolicy: 'RequireDualStack',
+  }
+  const shared = { annotations: { 'metallb.io/allow-shared-ip': 'k' }, ips: ['10.0.0.1'] }
+  const snapshot = healthy({
+    pools: [pool('first', ['10.0.0.1/32', 'fd00::1/128'])],
+    services: [
+      service('other', { ports: [{ protocol: 'TCP', port: 443 }] }, shared),
+      service('web', both, { ips: ['10.0.0.1', 'fd00::1'] }),
+    ],
+  })
+  const check = explain(snapshot, 'default/web').checks.find(({ name }) => name === 'address')
+  assert.match(check?.text ?? '', /is not allowed any more: .* is in use by default\/other/)
+})

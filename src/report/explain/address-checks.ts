@@ -197,7 +197,8 @@ function checkAssignedAddress(index: SnapshotIndex, service: ServiceObject): Fin
     return overwritten(service, texts)
   }
   const result = simulateAllocation(index.allocator, index.snapshot, service)
-  if (result.waiting && service.ipFamilyPolicy === 'RequireDualStack') {
+  const hasOneFamily = ips.every(({ family }) => family === ips[0]?.family)
+  if (result.waiting && service.ipFamilyPolicy === 'RequireDualStack' && hasOneFamily) {
     const [reason = ''] = result.events.map(({ message }) => message)
     const remedy: Remedy = `add addresses of both families to IPAddressPool ${pool.name}`
     return warning(`only ${texts}: ${reason}`, remedy)
