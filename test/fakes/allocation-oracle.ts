@@ -121,7 +121,9 @@ export function expectedIps(
   const keyOf = (it: Service) => annotationOf(it, 'allow-shared-ip')
   /** A Service that has dropped its sharing key must leave the address to the others. */
   const mustLeave = (it: Service) =>
-    state.intruders.has(it.key) || (keyOf(it) === '' && keyOf(service) !== '')
+    (keyOf(it) === '') === (keyOf(service) === '')
+      ? state.intruders.has(it.key) && it.namespace === service.namespace
+      : keyOf(it) === ''
   const mayKeep = (ip: string) =>
     holders.every((it) => !it.ingress.includes(ip) || mayShare(it, service) || mustLeave(it))
   const allowed = (ips: readonly string[], mayHave = (ip: string) => isFree(ip)) =>

@@ -65,7 +65,7 @@ export interface ConvergeResult {
   /** Previous addresses, to store in an annotation of the Service. */
   readonly previous: PreviousAddresses | undefined
   readonly events: readonly KubeEvent[]
-  /** The request is not fulfilled: converge again when addresses or pools become available. */
+  /** The request is not fulfilled, or an address is not allowed: converge again when addresses or pools become available. */
   readonly waiting: boolean
   /** Converge again at this time (ms since 1970), even if nothing changes. */
   readonly deadline: number | undefined
@@ -165,7 +165,8 @@ class Convergence {
         ...this.#events,
         ...findWarnings(this.#allocator, this.#service, ips, before),
       ].map((event) => ({ ...event, message: limitMessage(event.message) })),
-      waiting: this.#waiting,
+      // An address that only works may stop to work when another Service there changes.
+      waiting: this.#waiting || keptUntil === 0,
       deadline: this.#confirmed.deadline ?? previous?.until,
     }
   }

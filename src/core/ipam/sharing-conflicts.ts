@@ -2,7 +2,7 @@
 import type { Pool, Service } from '../config/model.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
-import type { Ledger } from './ledger.ts'
+import type { Allocation, Ledger } from './ledger.ts'
 import {
   NOT_SHARED,
   backendOf,
@@ -85,7 +85,7 @@ export function findTakenPort(
   if (!before) return undefined
   for (const holder of ledger.holders(ip)) {
     if (namespaceOf(holder.service) === namespaceOf(service)) continue
-    if ((holder.keptUntil ?? holder.retainedUntil) !== undefined) continue
+    if (holder.retainedUntil !== undefined || givesWay(holder, service)) continue
     const common = new Set(commonPorts(holder.sharing.ports, ports))
     const [taken] = common.difference(new Set(before.sharing.ports))
     if (taken !== undefined) return taken
@@ -119,10 +119,7 @@ function findConflict(ledger: Ledger, ip: Ip, claimant: Claimant, claim: Claim) 
     if (holder.service === service) continue
     const isOfNamespace = namespaceOf(holder.service) === namespaceOf(service)
     if (claim === 'requested' && holder.retainedUntil !== undefined && isOfNamespace) continue
-    if (isCurrent && (holder.keptUntil ?? holder.retainedUntil) !== undefined) continue
-    if (isCurrent && keepsSharedAddress(holder.sharing, sharing)) continue
-    // Both had the same key when they began to share: the one without a key has changed, and must move.
-    if (isCurrent && holder.sharing.key === '' && sharing.key !== '') continue
+    if (isCurrent && staysBeside(holder, claimant)) continue
     const problem = isCurrent
       ? sharingConflict(holder.sharing, sharing)
       : newSharingConflict(ledger, ip, holder, claimant)
@@ -130,6 +127,19 @@ function findConflict(ledger: Ledger, ip: Ip, claimant: Claimant, claim: Claim) 
   }
   return undefined
 }
+
+/** Returns whether the Service keeps a current address, whatever the sharing rules say about this holder. */
+function staysBeside(holder: Allocation, { service, sharing }: Claimant): boolean {
+  if (holder.retainedUntil !== undefined || keepsSharedAddress(holder.sharing, sharing)) return true
+  // Both had the same key when they began to share: the one without a key has changed, and must move. This comes first,
+  // or each of the two could expect the other one to move.
+  if ((holder.sharing.key === '') !== (sharing.key === '')) return sharing.key !== ''
+  return givesWay(holder, service)
+}
+
+/** A holder with an invalid address must leave. When its time is over, it may stay for good: then other namespaces respect it. */
+const givesWay = ({ service: key, keptUntil }: Allocation, service: string): boolean =>
+  keptUntil === 0 ? namespaceOf(key) === namespaceOf(service) : keptUntil !== undefined
 
 /** The rules for namespaces only prevent new sharing: Services that share an address already keep it. */
 function newSharingConflict(

@@ -1,0 +1,65 @@
+/** Services that keep an address which they may no longer share, because that does no harm and there is no other one. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { startController } from '../../../test/fakes/controller.ts'
+
+const SIX = { clusterIPs: ['fd00:96::3'], ipFamilies: ['IPv6'] }
+const BOTH = {
+  clusterIPs: ['10.96.0.2', 'fd00:96::2'],
+  ipFamilies: ['IPv4', 'IPv6'],
+  ipFamilyPolicy: 'PreferDualStack',
+}
+/** It has all that it requests, also without an IPv6 address. */
+const bothAt = (loadBalancerIP: string) => ({ ...BOTH, loadBalancerIP })
+
+/** `four`: the IPv4 addresses of the pool. `apply` returns the addresses of all Services afterwards. */
+async function start(four: string) {
+  const it = await startController({ p: [{ addresses: [four, 'fd00::1/128'] }] })
+  await it.speaker('w1')
+  await it.namespace('e')
+  async function apply(name: string, spec: object, port: number, key = '', namespace = 'd') {
+    const annotations = key === '' ? {} : { 'metallb.io/allow-shared-ip': key }
+    await it.service(
+      name,
+      { ...spec, ports: [{ protocol: 'TCP', port }] },
+      { namespace, annotations },
+    )
+    await it.waitUntilIdle()
+    return it.addresses()
+  }
+  return { it, apply }
+}
+
+test('tolerated: a Service loses its second address when the rightful one there takes its port', async () => {
+  const { apply } = await start('10.0.0.0/32')
+  await apply('a', BOTH, 80, 'k')
+  await apply('b', SIX, 81, 'k')
+  assert.deepEqual(await apply('a', bothAt('10.0.0.0'), 80), {
+    a: ['10.0.0.0', 'fd00::1'],
+    b: ['fd00::1'],
+  })
+  assert.deepEqual(await apply('b', SIX, 80, 'k'), { a: ['10.0.0.0'], b: ['fd00::1'] })
+})
+
+test('tolerated: two Services that each expect the other to leave do not keep the same port', async () => {
+  const { apply } = await start('10.0.0.0/31')
+  await apply('a', BOTH, 80, 'k')
+  await apply('b', BOTH, 81, 'k')
+  await apply('c', {}, 82, 'k')
+  await apply('a', bothAt('10.0.0.1'), 83)
+  assert.deepEqual(await apply('b', bothAt('10.0.0.0'), 83, 'j'), {
+    a: ['10.0.0.1'],
+    b: ['10.0.0.0', 'fd00::1'],
+    c: ['10.0.0.0'],
+  })
+})
+
+test('tolerated: another namespace cannot take the port of the address that a Service may keep', async () => {
+  const { it, apply } = await start('10.0.0.0/32')
+  await apply('a', BOTH, 80, 'k')
+  await it.pool('p', { avoidBuggyIPs: true })
+  await it.waitUntilIdle()
+  const a = ['10.0.0.0', 'fd00::1']
+  assert.deepEqual(await apply('b', SIX, 81, 'k', 'e'), { a, b: ['fd00::1'] })
+  assert.deepEqual(await apply('b', SIX, 80, 'k', 'e'), { a, b: [] })
+})
