@@ -6,6 +6,7 @@ import type { Service } from '../../src/core/config/model.ts'
 import { parsePoolOptions } from '../../src/core/config/parse/pool-annotations.ts'
 import { Allocator } from '../../src/core/ipam/allocator.ts'
 import { converge } from '../../src/core/ipam/converge.ts'
+import { EXCHANGED } from '../../src/core/ipam/exchange.ts'
 import {
   GIVE_BACK_DELETED_MS,
   forgetService,
@@ -246,14 +247,16 @@ export class SimulatedCluster {
     }
   }
 
-  /** Converges all Services again whenever an address was freed, as the controller does. */
+  /** Converges the waiting Services again whenever an address was freed, as the controller does. */
   #convergeFrom(keys: Iterable<string>): void {
     let rounds = 0
     for (let next = [...keys]; next.length > 0;) {
       assert.ok(rounds++ < 100, 'the Services never settle')
       for (const key of next) this.#giveBack(key)
       for (const key of next) this.#convergeOne(key)
-      next = this.#allocator.takeFreed() ? [...this.services.keys()] : []
+      next = this.#allocator.takeFreed()
+        ? [...this.services.keys()].filter((key) => this.waiting.has(key))
+        : []
     }
   }
 
@@ -270,17 +273,31 @@ export class SimulatedCluster {
   #convergeOne(key: string): void {
     const service = this.services.get(key)
     assert.ok(service)
-    const expected = this.#expected(service)
+    const expectedAlone = this.#expected(service)
+    const wasIntruder = this.isIntruder(key)
     const result = converge(this.#allocator, service, this.#now)
-    const { ips, pool, previous, deadline } = result
+    // The naive allocator knows no exchange: it judges each of the two Services after the other one has moved.
+    const hasPartner = [...this.services.keys()].some((it) => this.#takeExchanged(it))
+    const expected = hasPartner ? this.#expected(service) : expectedAlone
+    if (hasPartner) assert.notDeepEqual(result.ips, expectedAlone, `${key} needs no exchange`)
+    const { ips, pool, previous } = result
+    // The controller sees its own write, and judges the Service again.
+    const isRenamed = pool !== (service.annotations[ALLOCATED_FROM_POOL] ?? pool)
+    const deadline =
+      result.deadline ??
+      (isRenamed && ips.length > 1 && ips.join() === service.ingress.join() ? this.#now : undefined)
     if (result.waiting) this.waiting.add(key)
     else this.waiting.delete(key)
     const hadDeadlines = this.#deadlines.size > 0
     if (deadline === undefined) this.#deadlines.delete(key)
     else this.#deadlines.set(key, deadline)
     // While a Service has a deadline, it and others can have addresses that are invalid or were lost.
-    if (!hadDeadlines && deadline === undefined) {
-      assert.deepEqual(ips, expected, `${key}: ${JSON.stringify(result.events)}`)
+    if (!this.#allocator.hasHadPools)
+      assert.deepEqual(ips, service.ingress, `${key} waits for a pool`)
+    else if (!hadDeadlines && deadline === undefined) {
+      // An exchange orders the addresses by family, not as requested.
+      const ordered = (texts: readonly string[]) => (hasPartner ? texts.toSorted() : texts)
+      assert.deepEqual(ordered(ips), ordered(expected), `${key}: ${JSON.stringify(result.events)}`)
     }
     const annotations = {
       ...pickAnnotations(service, 'user'),
@@ -290,10 +307,25 @@ export class SimulatedCluster {
     this.services.set(key, { ...service, ...withAddresses(ips), annotations })
     if (ips.length > 0 || !result.waiting) this.#deleted.delete(key)
     this.retained.delete(key)
-    if (this.#allocator.allocation(key)?.keptUntil === undefined) {
-      const isBeside = (it: Service) => it.ingress.some((text) => ips.includes(text))
-      this.retained.keepAddresses((it) => (isBeside(it) ? this.#findReturnable(it) : it.ingress))
+    if (this.isIntruder(key)) return
+    const isBeside = (it: Service) => it.ingress.some((text) => ips.includes(text))
+    this.retained.keepAddresses((it) => (isBeside(it) ? this.#findReturnable(it) : it.ingress))
+    // As the controller does: the others on its addresses were judged as if it would leave.
+    for (const other of wasIntruder ? this.services.values() : []) {
+      if (other.key !== key && isBeside(other)) this.#deadlines.set(other.key, this.#now)
     }
+  }
+
+  /** Gives the Service the addresses that it has just got in an exchange. Returns whether there are any. */
+  #takeExchanged(key: string): boolean {
+    const service = this.services.get(key)
+    const { ips = [], unreported } = this.#allocator.allocation(key) ?? {}
+    const texts = ips.map(formatIp)
+    if (!service || unreported !== EXCHANGED || texts.join() === service.ingress.join())
+      return false
+    assert.ok(this.waiting.has(key), `${key} did not wait for other addresses`)
+    this.services.set(key, { ...service, ...withAddresses(texts) })
+    return true
   }
 
   #expected(service: Service): readonly string[] {
