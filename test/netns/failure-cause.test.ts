@@ -13,8 +13,8 @@ import type { Speaker } from './speakers.ts'
 before(ensureLabPackages)
 
 /**
- * On a busy machine the monitors restart their timeouts after each process pause. So that memberlist's own suspicion does not
- * end first, which names no cause, it lasts longer than the test.
+ * On a busy machine the monitors restart their timeouts after each process pause. The suspicion timeout of memberlist
+ * could then end first, without a cause. Here it is longer than the test.
  */
 const profile = { suspicionMult: 1000 }
 

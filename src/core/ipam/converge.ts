@@ -165,7 +165,7 @@ class Convergence {
         ...this.#events,
         ...findWarnings(this.#allocator, this.#service, ips, before),
       ].map((event) => ({ ...event, message: limitMessage(event.message) })),
-      // An address that only works may stop to work when another Service there changes.
+      // It must release an invalid address as soon as another Service there uses one of its ports.
       waiting: this.#waiting || keptUntil === 0,
       deadline: this.#confirmed.deadline ?? previous?.until,
     }

@@ -85,7 +85,7 @@ export function findTakenPort(
   if (!before) return undefined
   for (const holder of ledger.holders(ip)) {
     if (namespaceOf(holder.service) === namespaceOf(service)) continue
-    if (holder.retainedUntil !== undefined || givesWay(holder, service)) continue
+    if (holder.retainedUntil !== undefined || countsAsLeaving(holder, service)) continue
     const common = new Set(commonPorts(holder.sharing.ports, ports))
     const [taken] = common.difference(new Set(before.sharing.ports))
     if (taken !== undefined) return taken
@@ -134,11 +134,14 @@ function staysBeside(holder: Allocation, { service, sharing }: Claimant): boolea
   // Both had the same key when they began to share: the one without a key has changed, and must move. This comes first,
   // or each of the two could expect the other one to move.
   if ((holder.sharing.key === '') !== (sharing.key === '')) return sharing.key !== ''
-  return givesWay(holder, service)
+  return countsAsLeaving(holder, service)
 }
 
-/** A holder with an invalid address must leave. When its time is over, it may stay for good: then other namespaces respect it. */
-const givesWay = ({ service: key, keptUntil }: Allocation, service: string): boolean =>
+/**
+ * Returns whether the Service may ignore a holder with an invalid address. After its 5 s, the holder stays while there is no
+ * other address: from then on, only its own namespace may ignore it.
+ */
+const countsAsLeaving = ({ service: key, keptUntil }: Allocation, service: string): boolean =>
   keptUntil === 0 ? namespaceOf(key) === namespaceOf(service) : keptUntil !== undefined
 
 /** The rules for namespaces only prevent new sharing: Services that share an address already keep it. */

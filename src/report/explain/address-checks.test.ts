@@ -364,7 +364,7 @@ for (const [what, own, others, key, status] of [
   })
 }
 
-test('explain: a Service with both families that may no longer share an address is not told to add a family', () => {
+test('explain: a Service with both families that may no longer share an address gets the conflict as the reason', () => {
   const both = {
     clusterIPs: ['10.96.0.7', 'fd00:96::7'],
     ipFamilies: ['IPv4', 'IPv6'],

@@ -30,7 +30,7 @@ async function start(four: string) {
   return { it, apply }
 }
 
-test('tolerated: a Service loses its second address when the rightful one there takes its port', async () => {
+test('invalid addresses: a Service loses its second address when a Service that may have it takes its port', async () => {
   const { apply } = await start('10.0.0.0/32')
   await apply('a', BOTH, 80, 'k')
   await apply('b', SIX, 81, 'k')
@@ -41,7 +41,7 @@ test('tolerated: a Service loses its second address when the rightful one there 
   assert.deepEqual(await apply('b', SIX, 80, 'k'), { a: ['10.0.0.0'], b: ['fd00::1'] })
 })
 
-test('tolerated: two Services that each expect the other to leave do not keep the same port', async () => {
+test('invalid addresses: two Services that each expect the other to leave do not keep the same port', async () => {
   const { apply } = await start('10.0.0.0/31')
   await apply('a', BOTH, 80, 'k')
   await apply('b', BOTH, 81, 'k')
@@ -54,7 +54,7 @@ test('tolerated: two Services that each expect the other to leave do not keep th
   })
 })
 
-test('tolerated: another namespace cannot take the port of the address that a Service may keep', async () => {
+test('invalid addresses: another namespace cannot take the port of the address that a Service may keep', async () => {
   const { it, apply } = await start('10.0.0.0/32')
   await apply('a', BOTH, 80, 'k')
   await it.pool('p', { avoidBuggyIPs: true })
