@@ -13,6 +13,7 @@ import { formatPrefix } from '../../../test/fakes/bgp-peer.ts'
 import type { PeerOptions } from '../../../test/fakes/bgp-peer.ts'
 import { prefix, route } from '../../../test/fakes/bgp-routes.ts'
 import { below, noise, pick, withFlippedBit } from '../../../test/fuzz/mutate.ts'
+import { SEEDS } from '../../../test/sim/cluster.ts'
 import { seeded } from '../../../test/sim/seeded.ts'
 import type { Random } from '../random.ts'
 import { NO_CAPABILITIES } from '../wire/bgp/capabilities.ts'
@@ -27,9 +28,6 @@ import { toRouteTable } from './route-table.ts'
 
 const RUNS = Number(process.env['FUZZ_RUNS'] ?? 600)
 const STEPS_PER_SESSION = 100
-const given = process.env['SEED']
-const fresh = Number(given ?? Math.floor(Math.random() * 2 ** 31))
-const SEEDS = given === undefined ? [1, fresh] : [fresh]
 
 const GOOD_PEER: PeerOptions = { asn: 64501 }
 
@@ -108,7 +106,8 @@ const STEPS: readonly ((link: BgpLink, random: Random) => void)[] = [
   },
 ]
 
-for (const seed of SEEDS) {
+// With FUZZ_RUNS, each seed takes long.
+for (const seed of SEEDS.slice(-2)) {
   test(`bgp/fuzz: a session survives and recovers, SEED=${seed} FUZZ_RUNS=${RUNS}`, () => {
     const random = seeded(seed)
     const errors = new Set<string>()
