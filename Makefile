@@ -96,7 +96,7 @@ bench-arp: deps ## compare ARP latency with the kernel at 10, 1,000 and 5,000 ad
 	@node test/bench/arp-ratio.ts
 
 .PHONY: bench
-bench: bench-all-nodes bench-arp bench-bgp bench-bgp-failover bench-memory bench-node-failure bench-open-connections bench-scale bench-sim ## also measure ARP, failover and updates on a cluster (root)
+bench: bench-all-nodes bench-arp bench-bgp bench-bgp-failover bench-limits bench-memory bench-node-failure bench-open-connections bench-scale bench-sim ## also measure ARP, failover and updates on a cluster (root)
 	@node test/bench/bench.ts
 
 .PHONY: bench-bgp
@@ -110,6 +110,10 @@ bench-bgp-failover: deps ## measure failures, updates and reboots of nodes behin
 .PHONY: bench-failover
 bench-failover: deps ## measure failovers at the client: RUNS=20 DETECTION=fast JSON=file (root)
 	@node test/bench/failover.ts $(if $(RUNS),--runs '$(RUNS)') $(if $(DETECTION),--detection '$(DETECTION)') $(if $(JSON),--json '$(JSON)')
+
+.PHONY: bench-limits
+bench-limits: deps ## run the tests that measure a time, one by one, and check their limits (root)
+	@BELLWETHER_BENCH=1 node test/run.ts $$(grep -rl --include='*.test.ts' lab/time-limit.ts test | sort)
 
 .PHONY: bench-memory
 bench-memory: deps ## measure memory and idle processor time of the full manifest, with 2 Services and with 1,000: SERVICES=1000 (root)

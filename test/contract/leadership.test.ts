@@ -7,7 +7,7 @@ import type { Cluster } from '../../src/ports/cluster.ts'
 import { LEASES, SERVICES } from '../../src/ports/resources.ts'
 import { ingressOf } from '../fakes/controller.ts'
 import { freePorts } from '../lab/free-ports.ts'
-import { contention } from '../lab/lateness.ts'
+import { timeLimit } from '../lab/time-limit.ts'
 import { until } from '../lab/until.ts'
 import type { ApiServer } from './api-server.ts'
 import { NAMESPACE, startInstalledApiServer } from './installed-manifest.ts'
@@ -104,7 +104,7 @@ const waitForAddress = (name: string) =>
     { everyMs: 20 },
   )
 
-test('leadership: the standby takes over from a leader that is killed, stopped or paused, and no address moves', async () => {
+test('leadership: the standby takes over from a leader that is killed, stopped or paused, and no address moves', async (t) => {
   const one = await start('one')
   await one.waitForEvent('leadership-acquired')
   const two = await start('two')
@@ -116,23 +116,22 @@ test('leadership: the standby takes over from a leader that is killed, stopped o
 
   // Killed: the Lease must expire.
   await waitForShortLease()
-  const lateAfterKill = contention(5000)
+  const checkKill = timeLimit(t, 'address after SIGKILL', 5000)
   const killedAt = performance.now()
   await one.end('SIGKILL')
   await create('second')
   await waitForAddress('second')
-  const killMs = performance.now() - killedAt
-  assert.ok(killMs <= 5000 + lateAfterKill(), `address after ${Math.round(killMs)} ms`)
+  checkKill(performance.now() - killedAt)
 
   // Stopped: it releases the Lease.
   const three = await start('three')
   await three.waitForEvent('standby')
-  const lateAfterStop = contention(1000)
+  const checkStop = timeLimit(t, 'leader after SIGTERM', 1000)
   const stoppedAt = performance.now()
   two.signal('SIGTERM')
   await three.waitForEvent('leadership-acquired')
-  const stopMs = performance.now() - stoppedAt
-  assert.ok(stopMs <= 1000 + lateAfterStop(), `leader after ${Math.round(stopMs)} ms`)
+  checkStop(performance.now() - stoppedAt)
+  await two.waitForEvent('lease-released')
   await two.end('SIGTERM')
   await create('third')
   await waitForAddress('third')

@@ -4,10 +4,12 @@
  */
 import assert from 'node:assert/strict'
 import { after, beforeEach, test } from 'node:test'
+import type { TestContext } from 'node:test'
 import { EXCLUDE_LABEL } from '../../src/core/election/eligibility.ts'
 import { SegmentWatch } from '../bench/segment-watch.ts'
 import { NAMESPACE, allStable, ready, speakerOn, speakersReady } from '../lab/bellwether.ts'
 import { lateness } from '../lab/lateness.ts'
+import { timeLimit } from '../lab/time-limit.ts'
 import { events, l2Status, requestHome, storedHome } from '../lab/services.ts'
 import { stopped } from '../lab/stopped.ts'
 import { until } from '../lab/until.ts'
@@ -43,22 +45,26 @@ test('e2e/handover: a new address has one owner', async () => {
   await watch.rest()
 })
 
-/** Checks that no connection failed since then, and that the owner and its successor did not both answer for long. */
-function assertHandedOver(mac: string, fromMs: number, lateMs: number): void {
-  const { tcp, arp } = watch.figures(mac, { fromMs, toMs: Infinity })
-  assert.equal(tcp.failed, 0, JSON.stringify(tcp))
-  assert.ok(arp.doubleMs <= MAX_DOUBLE_MS + lateMs, `two nodes answered for ${arp.doubleMs} ms`)
+/** Returns a check that no connection has failed from now on, and that two nodes did not both answer for long. */
+function watchHandover(t: TestContext, mac: string): () => void {
+  const fromMs = Date.now()
+  const checkTime = timeLimit(t, 'two nodes answered', MAX_DOUBLE_MS)
+  return () => {
+    const { tcp, arp } = watch.figures(mac, { fromMs, toMs: Infinity })
+    assert.equal(tcp.failed, 0, JSON.stringify(tcp))
+    checkTime(arp.doubleMs)
+  }
 }
 
-test('e2e/handover: a node excluded by its label releases the address, and gets it back on request; no connection fails', async () => {
+test('e2e/handover: a node excluded by its label releases the address, and gets it back on request; no connection fails', async (t) => {
   const owner = await lab.nodeByMac(await watch.rest())
   for (const label of [`${EXCLUDE_LABEL}=`, `${EXCLUDE_LABEL}-`]) {
     const mac = await watch.rest()
-    const [fromMs, late] = [Date.now(), lateness()]
+    const assertHandedOver = watchHandover(t, mac)
     await lab.kubectl('label', 'node', owner, label)
     if (label.endsWith('-')) await requestHome(lab, vips.key('vip'), owner)
     const next = await lab.nodeByMac(await watch.rest(mac))
-    assertHandedOver(mac, fromMs, late())
+    assertHandedOver()
     const previous = await lab.nodeByMac(mac)
     await until('an event with the reason', async () => {
       const lines = await events(lab, 'Service', vips.key('vip'))
@@ -110,14 +116,13 @@ test('e2e/handover: repeated crashes of another speaker do not move the address'
   assert.equal(tcp.failed, 0, JSON.stringify({ ip, owner, node, tcp, arp }))
 })
 
-test('e2e/handover: a rolling update of all speakers fails no connection', async () => {
-  const mac = await watch.rest()
-  const [fromMs, late] = [Date.now(), lateness()]
+test('e2e/handover: a rolling update of all speakers fails no connection', async (t) => {
+  const assertHandedOver = watchHandover(t, await watch.rest())
   await lab.kubectl('-n', NAMESPACE, 'rollout', 'restart', 'daemonset/speaker')
   await ready(lab)
   await speakersReady(lab)
   await watch.rest()
-  assertHandedOver(mac, fromMs, late())
+  assertHandedOver()
 })
 
 test('e2e/handover: a paused owner that was replaced answers no request when it resumes', async () => {

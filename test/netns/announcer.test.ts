@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, afterEach, before, beforeEach, test } from 'node:test'
 import { IDENTIFY_MS } from '../../src/core/layer2/address-conflicts.ts'
-import { contention } from '../lab/lateness.ts'
+import { timeLimit } from '../lab/time-limit.ts'
 import { ensureLabPackages } from '../../tools/host/packages.ts'
 import { must, run } from '../../tools/host/processes.ts'
 import { until } from '../lab/until.ts'
@@ -47,9 +47,9 @@ for (const [what, ips, frames] of [
   // Far more packets than are sent before the first announcement.
   ['the first of a thousand new VIPs', MANY, 1500],
 ] as const) {
-  test(`netns/announcer: announces ${what} within 200 ms after the first probe`, async (t) => {
+  test(`netns/announcer: announces ${what} after its probes`, async (t) => {
     await start({ packetsPerSecond: 5000 })
-    const late = contention(200)
+    const checkTime = timeLimit(t, 'announcement after the first probe', 200)
     const captured = await captureAtPeer(frames, 'arp', () =>
       thread.announce(ips, { probeFirst: ips }),
     )
@@ -58,8 +58,8 @@ for (const [what, ips, frames] of [
       return Number(line?.split(' ')[0]) * 1000
     }
     const tookMs = timeOf(/who-has (\S+) .*tell \1,/) - timeOf(/tell 0\.0\.0\.0,/)
-    t.diagnostic(`${tookMs.toFixed(1)} ms`)
-    assert.ok(tookMs >= IDENTIFY_MS && tookMs <= 200 + late(), captured)
+    assert.ok(tookMs >= IDENTIFY_MS, captured)
+    checkTime(tookMs)
   })
 }
 
@@ -91,13 +91,17 @@ test('netns/announcer: announces a requested VIP ahead of its turn, then answers
   await assertAnswered(LAST)
 })
 
-test('netns/announcer: sends all announcements at once without a rate limit', async () => {
+test('netns/announcer: sends all announcements at once without a rate limit', async (t) => {
   await start({})
   await thread.announce(MANY)
-  await until('all announcements', async () => (await countPackets()) >= 2 * MANY.length, {
-    timeoutMs: 1000,
-    everyMs: 10,
-  })
+  const checkTime = timeLimit(t, 'a thousand announcements', 1000)
+  const started = performance.now()
+  const isAnnounced = async () => {
+    const { vips } = await thread.counters()
+    return vips.filter(({ gratuitousSent }) => gratuitousSent >= 2).length === MANY.length
+  }
+  await until('all announcements', isAnnounced, { everyMs: 10 })
+  checkTime(performance.now() - started)
 })
 
 test('netns/announcer: repeats the announcement of a VIP for as long as this node owns it', async () => {

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { after, afterEach, before, beforeEach, test } from 'node:test'
 import type { AnnouncedVip } from '../../src/core/layer2/vip-table.ts'
 import { parseArpEvents } from '../lab/arp-timeline.ts'
-import { contention } from '../lab/lateness.ts'
+import { timeLimit } from '../lab/time-limit.ts'
 import { ensureLabPackages } from '../../tools/host/packages.ts'
 import { must, run } from '../../tools/host/processes.ts'
 import { until } from '../lab/until.ts'
@@ -56,7 +56,7 @@ async function assertAnswersOn(name: string, mac: string): Promise<void> {
   assert.deepEqual(macs, [mac])
 }
 
-test('netns/announcing-interfaces: a new interface answers within 100 ms', async (t) => {
+test('netns/announcing-interfaces: a new interface answers', async (t) => {
   await thread.announce([VIP])
   const ends = ['peer', 'name', 'plug0', 'netns', NODE]
   await peer('link', 'add', 'plug0', 'address', '02:00:00:00:77:08', 'type', 'veth', ...ends)
@@ -67,17 +67,15 @@ test('netns/announcing-interfaces: a new interface answers within 100 ms', async
   let lines = ''
   client.stdout.setEncoding('utf8').on('data', (text: string) => (lines += text))
   await until('requests', () => lines.includes('"seq":50'), { everyMs: 20 })
-  const late = contention(100)
+  const checkTime = timeLimit(t, 'answer after the interface came up', 100)
   await node('link', 'set', 'plug0', 'up')
   const upMs = performance.timeOrigin + performance.now()
   const answer = () => parseArpEvents(lines).find(({ mac }) => mac !== undefined)
   const first = await until('an answer', answer, { timeoutMs: 10_000, everyMs: 20 })
   client.kill()
   await once(client, 'exit')
-  const tookMs = first.atMs - upMs
-  t.diagnostic(`answered ${tookMs.toFixed(1)} ms after the interface came up`)
   assert.equal(first.mac, PLUG_MAC)
-  assert.ok(tookMs < 100 + late(), `${tookMs} ms`)
+  checkTime(first.atMs - upMs)
 })
 
 test('netns/announcing-interfaces: a renamed interface counts as a new one', async () => {

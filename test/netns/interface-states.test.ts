@@ -1,7 +1,7 @@
 /** Nodes on two segments, one for gossip and one for a VIP: what happens when the second fails. */
 import assert from 'node:assert/strict'
 import { before, test } from 'node:test'
-import { contention } from '../lab/lateness.ts'
+import { timeLimit } from '../lab/time-limit.ts'
 import { ensureLabPackages } from '../../tools/host/packages.ts'
 import { passes } from '../lab/until.ts'
 import { SecondSegment, nowMs, sendCandidates, setPort } from './second-segment.ts'
@@ -15,7 +15,7 @@ for (const [what, interfaces] of [
   ['the only listed interface', ['eth1']],
   ['one of two listed interfaces, of which the other is missing,', ['eth1', 'eth9']],
 ] as const) {
-  test(`netns/interface-states: ${what} loses its carrier: another node takes over at once, and no member is lost`, async (t) => {
+  test(`netns/interface-states: ${what} loses its carrier: another node takes over, and no member is lost`, async (t) => {
     const two = [1, 2].map(() => ({ family: 4, firewall: false }) as const)
     await withSpeakers(two, (speakers) =>
       SecondSegment.with(speakers, VIP, async (segment) => {
@@ -23,14 +23,11 @@ for (const [what, interfaces] of [
         sendCandidates(speakers, VIP, interfaces)
         await segment.answer(1, 0)
 
-        const late = contention(500)
+        const checkTime = timeLimit(t, 'answer of the other node after the port went down', 500)
         const downMs = nowMs()
         await setPort(1, 'down')
         const { atMs } = await segment.answer(2, downMs)
-        t.diagnostic(
-          `the other node answered ${(atMs - downMs).toFixed(1)} ms after the port went down`,
-        )
-        assert.ok(atMs - downMs < 500 + late(), `${atMs - downMs} ms`)
+        checkTime(atMs - downMs)
         for (const { members } of speakers) assert.deepEqual([...members].sort(), names)
 
         const upMs = nowMs()

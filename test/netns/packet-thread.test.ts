@@ -5,7 +5,7 @@ import { encodeGratuitousFrames } from '../../src/core/layer2/announcement-frame
 import { encodeArpRequest } from '../../src/core/wire/arp.ts'
 import { encodeSolicitation } from '../../src/core/wire/ndp.ts'
 import { eth0, ip, mac } from '../fakes/segment.ts'
-import { contention } from '../lab/lateness.ts'
+import { timeLimit } from '../lab/time-limit.ts'
 import { ensureLabPackages } from '../../tools/host/packages.ts'
 import { must, run } from '../../tools/host/processes.ts'
 import { until } from '../lab/until.ts'
@@ -199,10 +199,10 @@ test('netns/packet-thread: answers for a released VIP until the new owner announ
 
 const count = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].length
 
-test('netns/packet-thread: announces a new VIP five times within 5 s, by request and reply', async () => {
+test('netns/packet-thread: announces a new VIP five times, by request and reply', async (t) => {
   // Excludes the probe, which has no sender address.
   const filter = `arp and ether src ${NODE_MAC} and arp[14:4] != 0`
-  const late = contention(1000)
+  const checkTime = timeLimit(t, 'five announcements', 5000)
   const captured = await captureAtPeer(10, filter, () => thread.announce([V4]))
   assert.equal(
     count(captured, /> ff:ff:ff:ff:ff:ff.*\n?.*Request who-has 10\.77\.0\.9/g),
@@ -212,7 +212,8 @@ test('netns/packet-thread: announces a new VIP five times within 5 s, by request
   assert.equal(count(captured, /> ff:ff:ff:ff:ff:ff.*\n?.*Reply 10\.77\.0\.9 is-at/g), 5, captured)
   const atMs = [...captured.matchAll(/^\d+\.\d+/gm)].map(([seconds]) => Number(seconds) * 1000)
   const tookMs = (atMs.at(-1) ?? 0) - (atMs[0] ?? 0)
-  assert.ok(tookMs > 4000 && tookMs < 5000 + late(), `${tookMs} ms: ${captured}`)
+  assert.ok(tookMs > 4000, `${tookMs} ms: ${captured}`)
+  checkTime(tookMs)
 })
 
 test('netns/packet-thread: announces a new IPv6 VIP to all nodes, by unsolicited, overriding advertisements', async () => {
@@ -230,10 +231,7 @@ test('netns/packet-thread: announces known VIPs again only if `reannounce` is se
   await thread.announce([V4, V6])
   assert.equal(await gratuitous(), 10)
   await thread.announce([V4, V6], { reannounce: true })
-  await until('an announcement', async () => (await gratuitous()) > 10, {
-    timeoutMs: 1000,
-    everyMs: 10,
-  })
+  await until('an announcement', async () => (await gratuitous()) > 10, { everyMs: 10 })
 })
 
 test('netns/packet-thread: still answers after a flood of invalid frames', async () => {
