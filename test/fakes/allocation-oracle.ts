@@ -19,8 +19,8 @@ export interface AllocationState {
   readonly separated: readonly string[]
   /** All other Services. */
   readonly holders: readonly Service[]
-  /** Those of them that keep an address which they may not share, until they get another one. */
-  readonly intruders: ReadonlySet<string>
+  /** Returns true if the holder keeps this address although it may not share it, until it gets another one. */
+  readonly breaksSharingRules: (holder: string, ip: string) => boolean
   /** Deleted Services whose addresses are retained. */
   readonly deleted: readonly Service[]
   readonly namespaceLabels: Labels
@@ -120,12 +120,13 @@ export function expectedIps(
     isFree(ip, [...holders, ...deleted.filter((it) => it.namespace !== service.namespace)])
   const keyOf = (it: Service) => annotationOf(it, 'allow-shared-ip')
   /** A Service that has dropped its sharing key must leave the address to the others. */
-  const mustLeave = (it: Service) =>
+  const mustLeave = (it: Service, ip: string) =>
     (keyOf(it) === '') === (keyOf(service) === '')
-      ? state.intruders.has(it.key) && it.namespace === service.namespace
+      ? state.breaksSharingRules(it.key, ip) && it.namespace === service.namespace
       : keyOf(it) === ''
-  const mayKeep = (ip: string) =>
-    holders.every((it) => !it.ingress.includes(ip) || mayShare(it, service) || mustLeave(it))
+  const conflictsAt = (ip: string) =>
+    holders.filter((it) => it.ingress.includes(ip) && !mayShare(it, service))
+  const mayKeep = (ip: string) => conflictsAt(ip).every((it) => mustLeave(it, ip))
   const allowed = (ips: readonly string[], mayHave = (ip: string) => isFree(ip)) =>
     ips.every((ip) => {
       const pool = poolWith([ip])
@@ -166,10 +167,7 @@ export function expectedIps(
     (ip) =>
       hasFamily(ip) &&
       pools.some((pool) => addressesOf({ ...pool, avoidBuggyIPs: false }).includes(ip)) &&
-      (mayKeep(ip) ||
-        holders.every(
-          (it) => !it.ingress.includes(ip) || mayShare(it, service) || mayStay(service, it),
-        )),
+      (mayKeep(ip) || conflictsAt(ip).every((it) => mayStay(service, it))),
   )
   /** Adds the current addresses of families for which there is no other one. */
   const orWorking = (found: readonly string[]) => {

@@ -157,6 +157,10 @@ export class SimulatedCluster {
     return this.#allocator.allocation(key)?.keptUntil !== undefined
   }
 
+  #conflictingIps(key: string): readonly string[] {
+    return this.#allocator.allocation(key)?.conflictingIps?.map(formatIp) ?? []
+  }
+
   /** Returns false if the Service has addresses that it would not get as a new one, and only keeps them. */
   couldGetAgain(service: Service): boolean {
     const { key } = service
@@ -274,7 +278,7 @@ export class SimulatedCluster {
     const service = this.services.get(key)
     assert.ok(service)
     const expectedAlone = this.#expected(service)
-    const wasIntruder = this.isIntruder(key)
+    const wereConflicting = this.#conflictingIps(key)
     const result = converge(this.#allocator, service, this.#now)
     // The naive allocator knows no exchange: it judges each of the two Services after the other one has moved.
     const hasPartner = [...this.services.keys()].some((it) => this.#takeExchanged(it))
@@ -307,13 +311,17 @@ export class SimulatedCluster {
     this.services.set(key, { ...service, ...withAddresses(ips), annotations })
     if (ips.length > 0 || !result.waiting) this.#deleted.delete(key)
     this.retained.delete(key)
+    // As the controller does: the others on these addresses were judged as if it would leave.
+    const allowed = wereConflicting.filter(
+      (it) => ips.includes(it) && !this.#conflictingIps(key).includes(it),
+    )
+    for (const other of this.services.values()) {
+      if (other.key !== key && other.ingress.some((it) => allowed.includes(it)))
+        this.#deadlines.set(other.key, this.#now)
+    }
     if (this.isIntruder(key)) return
     const isBeside = (it: Service) => it.ingress.some((text) => ips.includes(text))
     this.retained.keepAddresses((it) => (isBeside(it) ? this.#findReturnable(it) : it.ingress))
-    // As the controller does: the others on its addresses were judged as if it would leave.
-    for (const other of wasIntruder ? this.services.values() : []) {
-      if (other.key !== key && isBeside(other)) this.#deadlines.set(other.key, this.#now)
-    }
   }
 
   /** Gives the Service the addresses that it has just got in an exchange. Returns whether there are any. */
@@ -339,7 +347,7 @@ export class SimulatedCluster {
       nodes: new Set(usedBy('node')).difference(new Set(usedBy('otherLoadBalancer'))),
       separated: SEPARATED,
       holders: others,
-      intruders: new Set(others.map(({ key }) => key).filter((key) => this.isIntruder(key))),
+      breaksSharingRules: (key, ip) => this.#conflictingIps(key).includes(ip),
       deleted: this.retained.services.filter(({ key }) => key !== service.key),
       namespaceLabels: this.#namespaces.get('d') ?? {},
     }

@@ -63,3 +63,64 @@ test('invalid addresses: another namespace cannot take the port of the address t
   assert.deepEqual(await apply('b', SIX, 81, 'k', 'e'), { a, b: ['fd00::1'] })
   assert.deepEqual(await apply('b', SIX, 80, 'k', 'e'), { a, b: [] })
 })
+
+test('invalid addresses: of two Services that keep an excluded address, the one that takes the port of the other loses it', async () => {
+  const { it, apply } = await start('10.0.0.0/32')
+  await apply('a', {}, 80, 'k')
+  await apply('b', {}, 81, 'k')
+  await it.pool('p', { avoidBuggyIPs: true })
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), { a: ['10.0.0.0'], b: ['10.0.0.0'] })
+  assert.deepEqual(await apply('b', {}, 80, 'k'), { a: ['10.0.0.0'], b: [] })
+})
+
+test('invalid addresses: an invalid address does not cost a Service its valid one when a sharer takes its port', async () => {
+  const { it, apply } = await start('10.0.0.0/32')
+  await apply('a', BOTH, 80, 'k')
+  await apply('b', SIX, 81, 'k')
+  await it.pool('p', { avoidBuggyIPs: true })
+  await it.waitUntilIdle()
+  assert.deepEqual(await apply('b', SIX, 80, 'k'), { a: ['10.0.0.0', 'fd00::1'], b: [] })
+})
+
+test('invalid addresses: sharers are checked again when one of two invalid addresses becomes valid', async () => {
+  const { it, apply } = await start('10.0.0.0/32')
+  await apply('b', SIX, 82, 'k')
+  await apply('a', BOTH, 80, 'k')
+  await apply('a', BOTH, 80)
+  await apply('b', SIX, 82)
+  await it.pool('p', { avoidBuggyIPs: true })
+  await it.waitUntilIdle()
+  assert.deepEqual(await apply('a', BOTH, 82, 'k'), { a: ['10.0.0.0', 'fd00::1'], b: [] })
+})
+
+test('invalid addresses: of two Services that request a missing pool, the one that takes the port of the other loses the address', async () => {
+  const { it } = await start('10.0.0.0/32')
+  const annotations = { 'metallb.io/allow-shared-ip': 'k', 'metallb.io/address-pool': 'p' }
+  const apply = (name: string, port: number) =>
+    it.service(name, { ports: [{ protocol: 'TCP', port }] }, { annotations })
+  await apply('a', 80)
+  await apply('b', 81)
+  await it.waitUntilIdle()
+  await it.deletePool('p')
+  await it.pool('q', { addresses: ['10.0.0.0/32'] })
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), { a: ['10.0.0.0'], b: ['10.0.0.0'] })
+  await apply('b', 80)
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), { a: ['10.0.0.0'], b: [] })
+})
+
+test('invalid addresses: a new sharing key costs another namespace no address while the pool is renamed', async () => {
+  const { it, apply } = await start('10.0.0.0/32')
+  await apply('a', {}, 80, 'k')
+  await apply('b', {}, 81, 'k', 'e')
+  const annotations = { 'metallb.io/allow-shared-ip': 'j' }
+  await it.service('a', { ports: [{ protocol: 'TCP', port: 80 }] }, { annotations })
+  await it.clock.advance(1000)
+  await it.deletePool('p')
+  await it.clock.advance(200)
+  await it.pool('q', { addresses: ['10.0.0.0/32'] })
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), { a: [], b: ['10.0.0.0'] })
+})

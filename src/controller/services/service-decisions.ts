@@ -4,6 +4,8 @@ import type { Service } from '../../core/config/model.ts'
 import { Deadlines } from '../../core/deadlines.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import { converge } from '../../core/ipam/converge.ts'
+import { includesIp } from '../../core/net/ip.ts'
+import type { Ip } from '../../core/net/ip.ts'
 import type { KubeEvent } from '../../core/event-message.ts'
 import { isServedByOther } from '../../core/ipam/foreign-status.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
@@ -54,9 +56,9 @@ export class ServiceDecisions {
       allocator.release(key)
       return this.forget(key)
     }
-    const wasKept = allocator.allocation(key)?.keptUntil !== undefined
+    const { conflictingIps = [] } = allocator.allocation(key) ?? {}
     const result = converge(allocator, service, now)
-    if (wasKept) this.#checkSharers(key, now)
+    this.#checkSharers(key, conflictingIps, now)
     if (result.waiting) this.waiting.add(key)
     else this.waiting.delete(key)
     this.deadlines.set(key, result.deadline)
@@ -67,11 +69,13 @@ export class ServiceDecisions {
   }
 
   /** While a Service seemed to leave an address, the others there were allowed changes that conflict with it. */
-  #checkSharers(key: string, now: number): void {
+  #checkSharers(key: string, wereConflicting: readonly Ip[], now: number): void {
     const { allocator } = this.#deps
-    const { ips = [], keptUntil } = allocator.allocation(key) ?? {}
-    if (keptUntil !== undefined) return
-    for (const { service } of ips.flatMap((ip) => allocator.existingAt(ip))) {
+    const { ips = [], conflictingIps = [] } = allocator.allocation(key) ?? {}
+    const allowed = wereConflicting.filter(
+      (ip) => includesIp(ips, ip) && !includesIp(conflictingIps, ip),
+    )
+    for (const { service } of allowed.flatMap((ip) => allocator.existingAt(ip))) {
       if (service !== key) this.deadlines.set(service, now)
     }
   }

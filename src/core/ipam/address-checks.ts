@@ -7,7 +7,12 @@ import { checkAccess, checkDisabled } from './candidate-pools.ts'
 import { describeGatewayConflict } from './gateway-ports.ts'
 import type { Ledger } from './ledger.ts'
 import { isUsable } from './pool-range.ts'
-import { claimantOf, describeConflict, findTakenPort } from './sharing-conflicts.ts'
+import {
+  breaksSharingRules,
+  claimantOf,
+  describeConflict,
+  findTakenPort,
+} from './sharing-conflicts.ts'
 import type { Claim } from './sharing-conflicts.ts'
 import { backendOf, commonPorts, namespaceOf, portsOf } from './sharing.ts'
 
@@ -79,10 +84,12 @@ export function findInvalidAddresses(
       requestedPool !== undefined && pool.name !== requestedPool
         ? `${text} is in pool "${pool.name}", but pool "${requestedPool}" is requested`
         : rejectAddress(ledger, pool, ip, service, 'current')
-    if (reason !== undefined) {
-      const mayShare = describeConflict(ledger, ip, claimantOf(service), 'current') === undefined
-      if (!mayShare && disturbsOthers(ledger, ip, service))
-        return [{ ip, reason, isInPool: true, works: false }]
+    if (
+      reason !== undefined &&
+      breaksSharingRules(ledger, ip, service) &&
+      disturbsOthers(ledger, ip, service)
+    ) {
+      return [{ ip, reason, isInPool: true, works: false }]
     }
     const kept = reason === undefined ? valid : working
     const others = kept.filter(({ family }) => family === ip.family)

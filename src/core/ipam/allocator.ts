@@ -145,15 +145,20 @@ export class Allocator extends Ledger {
     return { ok: true, skipped: [] }
   }
 
-  /** Records current addresses of the Service. `keptUntil`: as in `Allocation`. */
-  keep(service: Service, ips: readonly Ip[], keptUntil?: number): void {
+  /** Records current addresses of the Service. `keptUntil`, `conflictingIps`: as in `Allocation`. */
+  keep(
+    service: Service,
+    ips: readonly Ip[],
+    keptUntil?: number,
+    conflictingIps: readonly Ip[] = [],
+  ): void {
     if (ips.length === 0) return void this.release(service.key)
     const before = this.allocation(service.key)?.pool ?? service.annotations[ALLOCATED_FROM_POOL]
     const now = this.poolOf(ips.slice(0, 1))?.name
     const pool = (keptUntil === undefined ? (now ?? before) : (before ?? now)) ?? ''
     const sharing = recordedSharing(this, service, ips)
     const allocation = { service: service.key, pool, ips, sharing }
-    this.put({ ...allocation, ...(keptUntil !== undefined && { keptUntil }) })
+    this.put({ ...allocation, ...(keptUntil !== undefined && { keptUntil, conflictingIps }) })
   }
 
   /** Returns the pools that may serve the Service. */

@@ -194,7 +194,7 @@ class Convergence {
   /** Gives back what works if the Service got no address of the same family. Returns all that it has then. */
   #restore(request?: AddressRequest): readonly Ip[] {
     const ips = this.#ips
-    const { working, keptUntil } = this.#confirmed
+    const { working, keptUntil, conflictingIps } = this.#confirmed
     const missing = working.filter(({ family }) => !ips.some((ip) => ip.family === family))
     const all = inFamilyOrder(this.#service, [...ips, ...missing])
     const isAllowed =
@@ -204,7 +204,13 @@ class Convergence {
     if (missing.length === 0 || !isAllowed) return ips
     this.#allocator.keep(this.#service, all)
     // Invalid addresses keep their mark. Without it, the other Services on a shared address would count as invalid.
-    if (keptUntil !== undefined) this.#allocator.keep(this.#service, all, keptUntil)
+    if (keptUntil !== undefined)
+      this.#allocator.keep(
+        this.#service,
+        all,
+        keptUntil,
+        conflictingIps?.filter((ip) => includesIp(all, ip)),
+      )
     return all
   }
 

@@ -9,6 +9,7 @@ import { familiesOf } from './address-request.ts'
 import type { AddressRequest } from './address-request.ts'
 import type { Allocator } from './allocator.ts'
 import { GIVE_BACK_MS } from './previous-addresses.ts'
+import { breaksSharingRules } from './sharing-conflicts.ts'
 
 /** Time for which a Service keeps an address that pools or sharing rules no longer allow. */
 export const KEEP_INVALID_MS = 5000
@@ -20,6 +21,8 @@ export interface CurrentAddresses {
   readonly working: readonly Ip[]
   /** Set if pools or sharing rules do not allow them, as in `Allocation`. */
   readonly keptUntil?: number
+  /** As in `Allocation`. */
+  readonly conflictingIps?: readonly Ip[]
   /** Until then (ms since 1970), it keeps them although there may be others. */
   readonly deadline?: number
   /** Retained since a Service of this name was deleted: a new Service gets nothing else that it does not request. */
@@ -57,8 +60,10 @@ export function confirmAddresses(
   const pool = request?.pool === allocation?.pool ? request?.pool : undefined
   const found = findInvalidAddresses(allocator, service, ips, pool)
   const invalid = found.length > 0 ? found : findMissingPool(allocator, service, ips, request?.pool)
+  const invalidIps = invalid.map(({ ip }) => ip)
+  const conflictingIps = invalidIps.filter((ip) => breaksSharingRules(allocator, ip, service))
   if (invalid.length === 0 || !allocator.hasHadPools) {
-    allocator.keep(service, ips, invalid.length > 0 ? Infinity : undefined)
+    allocator.keep(service, ips, invalid.length > 0 ? Infinity : undefined, conflictingIps)
     return { working: ips, losses }
   }
   const isOutside = invalid.some(({ isInPool }) => !isInPool)
@@ -67,24 +72,24 @@ export function confirmAddresses(
   const until = (isNew ? undefined : allocation?.keptUntil) ?? now + KEEP_INVALID_MS
   const keptUntil = until === Infinity ? now + (isOutside ? AWAIT_POOL_MS : KEEP_INVALID_MS) : until
   if (allocation && now < keptUntil && !invalid.some(({ isUrgent }) => isUrgent)) {
-    allocator.keep(service, ips, keptUntil)
-    return { working: ips, keptUntil, deadline: keptUntil, losses }
+    allocator.keep(service, ips, keptUntil, conflictingIps)
+    return { working: ips, keptUntil, conflictingIps, deadline: keptUntil, losses }
   }
   if (allocation && isOutside) {
     const before = allocator.previous.get(key)?.ips ?? ips
     allocator.previous.set(key, { ips: before, until: now + GIVE_BACK_MS })
   }
-  const remaining = ips.filter((ip) => !invalid.some((it) => it.ip === ip))
+  const remaining = ips.filter((ip) => !invalidIps.includes(ip))
   allocator.keep(service, remaining)
   const isComplete = request?.families.every((it) => remaining.some(({ family }) => family === it))
   // Tools match the text of MetalLB.
   const next =
     remaining.length > 0 && isComplete !== false ? '' : ', will attempt for new IP assignment'
   const reasons = invalid.map(({ reason }) => reason).join('; ')
-  const lost = formatIps(invalid.map(({ ip }) => ip))
+  const lost = formatIps(invalidIps)
   const loss = `current IP ${lost} for "${key}" not allowed by config${next}: ${reasons}`
   const working = ips.filter((ip) => !invalid.some((it) => it.ip === ip && !it.works))
-  return { working, keptUntil: 0, losses: [...losses, loss] }
+  return { working, keptUntil: 0, conflictingIps, losses: [...losses, loss] }
 }
 
 /** A tool that renames a pool may change the Services before it creates the pool. */

@@ -24,11 +24,16 @@ export interface Allocation {
   readonly pools: readonly string[]
   readonly sharing: Sharing
   /**
-   * Set if pools or sharing rules no longer allow the addresses. The Service keeps them until then (ms since 1970),
+   * Set if pools or sharing rules no longer allow an address. The Service keeps all until then (ms since 1970),
    * because another change may allow them again, and until there are others. Infinity: there has been no pool yet.
    * 0: the time is over, but they work, and there are no others.
    */
   readonly keptUntil?: number
+  /**
+   * With `keptUntil`: the addresses at which this Service is the one that breaks the sharing rules, so that the others there
+   * stay valid. A pool rule alone puts no address here: it can apply to all sharers, and each would expect the others to move.
+   */
+  readonly conflictingIps?: readonly Ip[]
   /** Set after the Service was deleted: its addresses are retained until then (ms since 1970). */
   readonly retainedUntil?: number
   /** Set if the Service keeps its addresses only until it gets those that it requests. */
@@ -279,6 +284,9 @@ const sameAllocation = (a: Allocation, b: Allocation): boolean =>
   a.move === b.move &&
   a.unreported === b.unreported &&
   a.retainedUntil === b.retainedUntil &&
-  a.ips.length === b.ips.length &&
-  a.ips.every((ip, i) => b.ips[i] !== undefined && sameIp(ip, b.ips[i])) &&
+  sameIps(a.ips, b.ips) &&
+  sameIps(a.conflictingIps ?? [], b.conflictingIps ?? []) &&
   sameSharing(a.sharing, b.sharing)
+
+const sameIps = (a: readonly Ip[], b: readonly Ip[]): boolean =>
+  a.length === b.length && a.every((ip, i) => b[i] !== undefined && sameIp(ip, b[i]))

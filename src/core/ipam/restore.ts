@@ -19,7 +19,9 @@ export function restoreAllocation(allocator: Allocator, service: Service, now: n
   const ips = allocator.withCurrentPrefix(service)
   const stays =
     findInvalidAddresses(allocator, service, ips).length === 0 && !givesWay(allocator, service, ips)
-  allocator.keep(service, ips, stays ? undefined : now + KEEP_INVALID_MS)
+  if (stays) return allocator.keep(service, ips)
+  // Which sharer has changed is not stored: if a later one conflicts with this Service, it must not be the one to move.
+  allocator.keep(service, ips, now + KEEP_INVALID_MS, ips)
 }
 
 /** If two Services have dropped their sharing keys, one that requests another address gives way: the order of their changes is not stored. */

@@ -1,6 +1,6 @@
 /** Why a Service cannot have an address that others hold already. */
 import type { Pool, Service } from '../config/model.ts'
-import { formatIp } from '../net/ip.ts'
+import { formatIp, includesIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import type { Allocation, Ledger } from './ledger.ts'
 import {
@@ -57,6 +57,10 @@ export function describeConflict(
     : `in use by ${holder.service}: ${problem}`
 }
 
+/** Returns true if the sharing rules no longer allow the Service an address that it has. */
+export const breaksSharingRules = (ledger: Ledger, ip: Ip, service: Service): boolean =>
+  findConflict(ledger, ip, claimantOf(service), 'current') !== undefined
+
 /**
  * Returns what to record for a Service with these addresses. Backend and ports matter without a sharing key, too, while
  * others have an address as well: they had the same key before, or are gateways.
@@ -85,7 +89,7 @@ export function findTakenPort(
   if (!before) return undefined
   for (const holder of ledger.holders(ip)) {
     if (namespaceOf(holder.service) === namespaceOf(service)) continue
-    if (holder.retainedUntil !== undefined || countsAsLeaving(holder, service)) continue
+    if (holder.retainedUntil !== undefined || countsAsLeaving(holder, ip, service)) continue
     const common = new Set(commonPorts(holder.sharing.ports, ports))
     const [taken] = common.difference(new Set(before.sharing.ports))
     if (taken !== undefined) return taken
@@ -119,7 +123,7 @@ function findConflict(ledger: Ledger, ip: Ip, claimant: Claimant, claim: Claim) 
     if (holder.service === service) continue
     const isOfNamespace = namespaceOf(holder.service) === namespaceOf(service)
     if (claim === 'requested' && holder.retainedUntil !== undefined && isOfNamespace) continue
-    if (isCurrent && staysBeside(holder, claimant)) continue
+    if (isCurrent && staysBeside(holder, ip, claimant)) continue
     const problem = isCurrent
       ? sharingConflict(holder.sharing, sharing)
       : newSharingConflict(ledger, ip, holder, claimant)
@@ -129,20 +133,22 @@ function findConflict(ledger: Ledger, ip: Ip, claimant: Claimant, claim: Claim) 
 }
 
 /** Returns whether the Service keeps a current address, whatever the sharing rules say about this holder. */
-function staysBeside(holder: Allocation, { service, sharing }: Claimant): boolean {
+function staysBeside(holder: Allocation, ip: Ip, { service, sharing }: Claimant): boolean {
   if (holder.retainedUntil !== undefined || keepsSharedAddress(holder.sharing, sharing)) return true
   // Both had the same key when they began to share: the one without a key has changed, and must move. This comes first,
   // or each of the two could expect the other one to move.
   if ((holder.sharing.key === '') !== (sharing.key === '')) return sharing.key !== ''
-  return countsAsLeaving(holder, service)
+  return countsAsLeaving(holder, ip, service)
 }
 
 /**
- * Returns whether the Service may ignore a holder with an invalid address. After its 5 s, the holder stays while there is no
- * other address: from then on, only its own namespace may ignore it.
+ * Returns whether the Service may ignore a holder that breaks the sharing rules at this address. After its 5 s, the holder
+ * stays while there is no other address: from then on, only its own namespace may ignore it.
  */
-const countsAsLeaving = ({ service: key, keptUntil }: Allocation, service: string): boolean =>
-  keptUntil === 0 ? namespaceOf(key) === namespaceOf(service) : keptUntil !== undefined
+function countsAsLeaving(holder: Allocation, ip: Ip, service: string): boolean {
+  if (!includesIp(holder.conflictingIps ?? [], ip)) return false
+  return holder.keptUntil !== 0 || namespaceOf(holder.service) === namespaceOf(service)
+}
 
 /** The rules for namespaces only prevent new sharing: Services that share an address already keep it. */
 function newSharingConflict(
