@@ -24,7 +24,7 @@ export class RetainedModel {
     return this.#retained.get(key)?.service
   }
 
-  /** `others`: the existing Services. */
+  /** `others`: the existing Services. A Service that can retain none of its addresses still counts for the limit. */
   add(service: Service, others: readonly Service[], until: number): void {
     const { key, namespace } = service
     const own = () =>
@@ -33,6 +33,7 @@ export class RetainedModel {
       1 + others.filter((it) => it.namespace === namespace && it.ingress.length > 0).length
     const before = own().length > 0 ? (this.#sizes.get(namespace) ?? 0) : 0
     this.#sizes.set(namespace, Math.max(before, size))
+    if (service.ingress.length === 0) return
     this.#retained.set(key, { service, until })
     if (own().length <= Math.max(before, size)) return
     const [first] = own()

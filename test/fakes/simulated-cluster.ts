@@ -112,9 +112,8 @@ export class SimulatedCluster {
         this.#deadlines.delete(it.key)
         this.waiting.delete(it.key)
         forgetService(this.#allocator, it.key, this.#now)
-        const ips = service && this.#retain ? this.#findReturnable(service) : []
-        if (service && ips.length > 0) {
-          const retained = { ...service, ...withAddresses(ips) }
+        if (service && this.#retain && service.ingress.length > 0) {
+          const retained = { ...service, ...withAddresses(this.#findReturnable(service)) }
           this.retained.add(retained, [...this.services.values()], this.#now + RETAIN_MS)
         }
         this.#deleted.delete(it.key)
