@@ -73,14 +73,15 @@ export const ADDRESS_INVARIANTS = {
     const free = findFree(evidence)
     for (const service of now.services) {
       const { name, options, ips } = service
-      const limit = ips.some((ip) => isLimited(now, poolOf(now, ip))) ? MAX_COUNT : Infinity
-      const count = Math.min(options.count ?? 1, limit)
-      const wanted = options.sharingKey === undefined ? count : 1
       const isUnbound = options.ip === undefined && options.pool === undefined
       if (ips.length === 0 && canGetOthers(evidence, service)) yield `${name} has none`
       for (const family of familiesOf(options)) {
         const own = ips.filter((ip) => familyOf(ip) === family)
         const [first] = own
+        // The two families can come from pools with different limits.
+        const limit = own.some((ip) => isLimited(now, poolOf(now, ip))) ? MAX_COUNT : Infinity
+        const count = Math.min(options.count ?? 1, limit)
+        const wanted = options.sharingKey === undefined ? count : 1
         // With a sharing key, it gets no additional addresses, but keeps those that it has.
         const allowed = historyOf(evidence, name).some((it) => !it.sharingKey) ? count : wanted
         // A wrong count keeps what it finds.

@@ -364,6 +364,17 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/a', pods: ['w3'], options: { families: 'both' } },
     ],
   },
+  'the limit of a pool applies only to the family that comes from it': {
+    seed: 130218,
+    nodes: 3,
+    steps: [
+      { do: 'limit', isOn: true },
+      { do: 'eip', exists: true },
+      { do: 'apply', name: 'red/c', pods: ['w2'], options: { pool: 'eip' } },
+      { do: 'wait', ms: 2000 },
+      { do: 'apply', name: 'red/c', pods: ['w1'], options: { families: 'both', count: 3 } },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
