@@ -5,6 +5,8 @@ import type { World } from './world.ts'
 
 const PER_ADDRESS = 8
 const PACKET_INTERVAL_MS = 500
+/** The manual promises no more (docs/open-connections.md). */
+const MAX_LATER_OWNERS = 4
 
 interface Connection {
   readonly service: string
@@ -12,6 +14,8 @@ interface Connection {
   readonly bucket: number
   /** Its conntrack has the connection. */
   readonly node: Node
+  /** False if the node got the connection from the owner of an address that all nodes serve. */
+  readonly wasOwner: boolean
 }
 
 export class Connections {
@@ -36,7 +40,8 @@ export class Connections {
       Array.from({ length: PER_ADDRESS }, (_, i) => (i * BUCKETS) / PER_ADDRESS).flatMap(
         (bucket) => {
           const node = this.findServer(ip, bucket)
-          return node ? { service, ip, bucket, node } : []
+          const wasOwner = node?.macText === this.#world.client.neighbors.get(ip)
+          return node ? { service, ip, bucket, node, wasOwner } : []
         },
       ),
     )
@@ -56,6 +61,8 @@ export class Connections {
       const server = this.findServer(ip, bucket)
       // The client repeats a packet that is lost.
       if (!server?.isConnected || !this.#isReset(server, connection)) return true
+      const laterOwners = this.#world.client.owners.get(ip)?.indexOf(node.macText) ?? 0
+      if (connection.wasOwner && laterOwners > MAX_LATER_OWNERS) return false
       const at = (clock.now() / 1000).toFixed(1)
       const text = `at ${at} s, ${server.name} resets a connection to ${ip} that ${node.name} has`
       this.#broken.push({ service, ip, text })

@@ -375,6 +375,19 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/c', pods: ['w1'], options: { families: 'both', count: 3 } },
     ],
   },
+  'only connections with more than four later owners break when all speakers are replaced': {
+    seed: 132068,
+    nodes: 12,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w5'], options: {} },
+      { do: 'apply', name: 'red/b', pods: ['w4'], options: {} },
+      { do: 'apply', name: 'red/c', pods: ['w1'], options: {} },
+      { do: 'apply', name: 'red/a', pods: ['w2'], options: { count: 3 } },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: true },
+      { do: 'apply', name: 'red/b', pods: ['w10'], options: { count: 2 } },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

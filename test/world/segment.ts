@@ -97,6 +97,8 @@ export class PlainHost implements Port {
   readonly isConnected = true
   /** MAC by address. */
   readonly neighbors = new Map<string, string>()
+  /** MACs that have had each address, the latest first. */
+  readonly owners = new Map<string, readonly string[]>()
   /** MACs that have answered since the last request, by address. */
   readonly answers = new Map<string, Set<string>>()
   readonly #segment: Segment
@@ -131,6 +133,8 @@ export class PlainHost implements Port {
     if (frame.claims === undefined) return
     const source = formatMac(frame.source)
     this.neighbors.set(frame.claims, source)
+    const before = this.owners.get(frame.claims) ?? []
+    if (before[0] !== source) this.owners.set(frame.claims, [...new Set([source, ...before])])
     if (frame.destination) this.answers.get(frame.claims)?.add(source)
   }
 }
