@@ -91,7 +91,7 @@ test('netns/announcer: announces a requested VIP ahead of its turn, then answers
   await assertAnswered(LAST)
 })
 
-test('netns/announcer: sends all announcements at once without a rate limit', async (t) => {
+test('netns/announcer: announces each of a thousand VIPs without a rate limit', async (t) => {
   await start({})
   await thread.announce(MANY)
   const checkTime = timeLimit(t, 'a thousand announcements', 1000)
