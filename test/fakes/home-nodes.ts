@@ -37,6 +37,19 @@ export class ControllerWithNodes extends FakeController {
     await this.cluster.create(SERVICE_L2_STATUSES, { metadata: { namespace, name }, status })
   }
 
+  /** These nodes announce the several addresses of the Service from now on. */
+  async announceOn(service: string, nodes: readonly string[]): Promise<void> {
+    for (const { metadata } of await this.cluster.list(SERVICE_L2_STATUSES, { namespace })) {
+      if (!metadata.name.startsWith(`l2-${service}-`)) continue
+      await this.cluster.delete(SERVICE_L2_STATUSES, { namespace, name: metadata.name })
+    }
+    for (const node of nodes) {
+      const metadata = { namespace, name: `l2-${service}-${node}` }
+      const status = { node, serviceName: service, serviceNamespace: 'd' }
+      await this.cluster.create(SERVICE_L2_STATUSES, { metadata, status })
+    }
+  }
+
   async setHomeNode(service: string, node: string | null): Promise<void> {
     const patch = { metadata: { annotations: { [HOME_NODE]: node } } }
     await this.cluster.patch(SERVICES, { namespace: 'd', name: service }, patch)

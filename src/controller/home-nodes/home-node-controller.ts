@@ -13,6 +13,7 @@ import { addressCountOf } from '../../core/ipam/pool-limits.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import type { ConvergeResult } from '../../core/ipam/converge.ts'
 import { HomeNodes } from '../../core/ipam/home-nodes.ts'
+import { chooseHomes } from '../../core/ipam/several-homes.ts'
 import { sharingOf } from '../../core/ipam/sharing.ts'
 import { formatIp, parseIps } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -134,20 +135,18 @@ export class HomeNodeController {
     return false
   }
 
-  /** Returns a home node for each address of a family: different ones, and those of before if they can be. */
+  /** Returns the annotation with a home node for each address of a family. */
   #spread(service: Service, pools: ReadonlyMap<string, Pool>): string | undefined {
-    const counts = Map.groupBy(service.ips, ({ family }) => family).values()
-    const length = Math.max(...[...counts].map((ips) => ips.length))
-    const possible = this.#eligible.find(service, pools)
     const ready = this.#eligible.findReady(service, pools)
     if (ready.length === 0) return service.annotations[HOME_NODE]
-    const homes = storedHomesOf(service).map((it, i, all) =>
-      possible.includes(it) && all.indexOf(it) === i ? it : undefined,
-    )
-    for (let i = 0; i < length; i++) {
-      homes[i] ??= ready.find((node) => !homes.includes(node)) ?? [...ready][i % ready.length]
-    }
-    return homes.slice(0, length).join(',')
+    const families = Map.groupBy(service.ips, ({ family }) => family).values()
+    return chooseHomes({
+      count: Math.max(...[...families].map((ips) => ips.length)),
+      stored: storedHomesOf(service),
+      owners: this.#homes.ownersOf(service.key),
+      possible: this.#eligible.find(service, pools),
+      ready,
+    }).join(',')
   }
 
   #onStatusChange(change: Change): void {

@@ -72,6 +72,12 @@ export class HomeNodes {
     if (home && this.#ownerOf(service)?.node === home.node) home.isRequested = false
   }
 
+  /** Returns the nodes that report to announce an address of the Service. */
+  ownersOf(service: string): ReadonlySet<string> {
+    const owners = this.#owners.get(service)?.values() ?? []
+    return new Set([...owners].map(({ node }) => node))
+  }
+
   /** Takes a Service as stored. `ips`: canonical; `stored`: its annotation. */
   setService(
     service: string,
@@ -115,7 +121,9 @@ export class HomeNodes {
       const home = this.#homes.get(service)
       if (!home) return false
       const owner = this.#ownerOf(service)?.node
-      return home.node === undefined || (owner !== undefined && owner !== home.node)
+      // Without a stored one, it may have several home nodes, which depend on all owners (several-homes.ts).
+      if (home.node === undefined || home.stored === undefined) return true
+      return owner !== undefined && owner !== home.node
     })
   }
 

@@ -1,0 +1,34 @@
+/** Home nodes of a Service with several addresses. The API server is in memory. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { startWithNodes } from '../../../test/fakes/home-nodes.ts'
+import { SERVICES } from '../../ports/resources.ts'
+
+for (const restarts of [false, true]) {
+  test(`several-homes: a new address gets its own home node when all others are back${restarts ? ', after a restart' : ''}`, async () => {
+    const it = await startWithNodes()
+    const homes = async () => {
+      await it.clock.advance(20_000)
+      await it.waitUntilIdle()
+      return (await it.homeNode('s'))?.split(',') ?? []
+    }
+    const request = async (count: number) => {
+      const annotations = { 'bellwether.io/address-count': `${count}` }
+      await it.cluster.patch(SERVICES, { namespace: 'd', name: 's' }, { metadata: { annotations } })
+      return homes()
+    }
+    await it.service('s')
+    await it.announceOn('s', await homes())
+    const [first = '', second = ''] = await request(2)
+    const third = ['w1', 'w2', 'w3'].find((node) => node !== first && node !== second) ?? ''
+    await it.announceOn('s', [first, third])
+    assert.deepEqual(await request(3), [first, second, second])
+    if (restarts) {
+      it.kill()
+      it.start()
+    }
+    assert.deepEqual(await homes(), [first, second, second])
+    await it.announceOn('s', [first, second])
+    assert.deepEqual(await homes(), [first, second, third])
+  })
+}

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { chooseOwner } from '../election/choose-owner.ts'
+import { groupByAddress } from '../election/shared-address.ts'
+import { chooseHomes } from './several-homes.ts'
+
+const NODES = ['a', 'b', 'c', 'd', 'e', 'f']
+
+const choose = (count: number, stored: string[], owners: string[], nodes = NODES) =>
+  chooseHomes({ count, stored, owners: new Set(owners), possible: nodes, ready: nodes })
+
+/** Returns the owners that the speakers elect if only `able` can serve the Service. */
+function elect(homes: string[], able: string[]): string[] {
+  return homes.flatMap((_, index) => {
+    const address = { service: 'd/s', ip: '10.0.0.1', nodes: able, interfaces: 'all' } as const
+    const spread = { storedHome: homes.join(), spread: { homes, index } }
+    return [...groupByAddress([{ ...address, ...spread }]).values()].flatMap(
+      (it) => chooseOwner(it, { usable: new Set(able), stable: undefined }).owner ?? [],
+    )
+  })
+}
+
+// One letter is one node.
+for (const [what, count, stored, owners, expected] of [
+  ['a new Service gets the best nodes', 3, '', '', 'abc'],
+  ['with too few nodes, they take turns', 8, '', '', 'abcdefab'],
+  ['with too few nodes, a failure changes nothing', 8, 'abcdefab', 'bdef', 'abcdefab'],
+  ['a new address gets a node without one', 3, 'da', 'da', 'dab'],
+  ['the same if no node reports an address', 3, 'da', '', 'dab'],
+  ['a node that cannot announce is replaced', 2, 'xa', 'ab', 'ba'],
+  ['a new address joins a home node that is away', 3, 'da', 'db', 'daa'],
+  ['it stays there if another one fails', 3, 'daa', 'bce', 'daa'],
+  ['it stays there if the reports are missing', 3, 'daa', '', 'daa'],
+  ['it gets its own when all are back', 3, 'daa', 'da', 'dab'],
+  ['it joins the next one if only its own is back', 3, 'daa', 'ab', 'dad'],
+] as const) {
+  test(`ipam/several-homes: ${what}`, () => {
+    assert.equal(choose(count, [...stored], [...owners]).join(''), expected)
+  })
+}
+
+const services = fc.record({
+  stored: fc.shuffledSubarray(NODES, { minLength: 2, maxLength: 5 }),
+  able: fc.subarray(NODES, { minLength: 1 }),
+  added: fc.integer({ min: 1, max: 3 }),
+})
+
+test('ipam/several-homes: more addresses move none of the others, and the result is stable', () => {
+  const property = fc.property(services, ({ stored, able, added }) => {
+    const count = Math.min(stored.length + added, NODES.length)
+    const before = elect(stored, able)
+    const homes = choose(count, stored, before)
+    const after = elect(homes, able)
+    assert.deepEqual(after.slice(0, before.length), before)
+    assert.deepEqual(choose(count, homes, after), homes)
+  })
+  fc.assert(property, { numRuns: 2000 })
+})
+
+test('ipam/several-homes: each address has its own node again when all nodes are back', () => {
+  const property = fc.property(services, ({ stored, able, added }) => {
+    const count = Math.min(stored.length + added, NODES.length)
+    const during = choose(count, stored, elect(stored, able))
+    const homes = choose(count, during, elect(during, NODES))
+    assert.deepEqual(homes.slice(0, stored.length), stored)
+    assert.equal(new Set(elect(homes, NODES)).size, count)
+  })
+  fc.assert(property, { numRuns: 2000 })
+})
