@@ -72,7 +72,7 @@ export class HomeNodeController {
   /** Takes a Service as stored, before any decision. */
   setService(service: Service): void {
     const { key, ips, annotations } = service
-    // Several home nodes do not follow the owners (#spread).
+    // Several home nodes stay after a failover (#spread).
     const home = storedHomesOf(service).length > 1 ? undefined : annotations[HOME_NODE]
     this.#homes.setService(key, ips.map(formatIp), home, this.#clock.now())
     this.#schedule()

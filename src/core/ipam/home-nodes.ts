@@ -72,8 +72,9 @@ export class HomeNodes {
     if (home && this.#ownerOf(service)?.node === home.node) home.isRequested = false
   }
 
-  /** Returns the nodes that report to announce an address of the Service. */
-  ownersOf(service: string): ReadonlySet<string> {
+  /** Returns the nodes that report to announce an address of the Service; undefined: not known yet. */
+  ownersOf(service: string): ReadonlySet<string> | undefined {
+    if (!this.ownersKnown) return undefined
     const owners = this.#owners.get(service)?.values() ?? []
     return new Set([...owners].map(({ node }) => node))
   }
@@ -121,7 +122,7 @@ export class HomeNodes {
       const home = this.#homes.get(service)
       if (!home) return false
       const owner = this.#ownerOf(service)?.node
-      // Without a stored one, it may have several home nodes, which depend on all owners (several-homes.ts).
+      // Several home nodes count as none stored here, and depend on all owners (several-homes.ts).
       if (home.node === undefined || home.stored === undefined) return true
       return owner !== undefined && owner !== home.node
     })

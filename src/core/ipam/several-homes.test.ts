@@ -7,8 +7,14 @@ import { chooseHomes } from './several-homes.ts'
 
 const NODES = ['a', 'b', 'c', 'd', 'e', 'f']
 
-const choose = (count: number, stored: string[], owners: string[], nodes = NODES) =>
-  chooseHomes({ count, stored, owners: new Set(owners), possible: nodes, ready: nodes })
+const choose = (count: number, stored: string[], owners: Iterable<string> | undefined) =>
+  chooseHomes({
+    count,
+    stored,
+    owners: owners === undefined ? undefined : new Set(owners),
+    possible: NODES,
+    ready: NODES,
+  })
 
 /** Returns the owners that the speakers elect if only `able` can serve the Service. */
 function elect(homes: string[], able: string[]): string[] {
@@ -28,15 +34,18 @@ for (const [what, count, stored, owners, expected] of [
   ['with too few nodes, a failure changes nothing', 8, 'abcdefab', 'bdef', 'abcdefab'],
   ['a new address gets a node without one', 3, 'da', 'da', 'dab'],
   ['the same if no node reports an address', 3, 'da', '', 'dab'],
+  ['the same if a report is late', 3, 'da', 'd', 'dab'],
+  ['the same until the owners are known', 3, 'da', undefined, 'dab'],
+  ['new nodes get addresses that nobody announces yet', 3, 'aaa', '', 'abc'],
   ['a node that cannot announce is replaced', 2, 'xa', 'ab', 'ba'],
   ['a new address joins a home node that is away', 3, 'da', 'db', 'daa'],
   ['it stays there if another one fails', 3, 'daa', 'bce', 'daa'],
-  ['it stays there if the reports are missing', 3, 'daa', '', 'daa'],
+  ['it stays there until the owners are known', 3, 'daa', undefined, 'daa'],
   ['it gets its own when all are back', 3, 'daa', 'da', 'dab'],
   ['it joins the next one if only its own is back', 3, 'daa', 'ab', 'dad'],
 ] as const) {
   test(`ipam/several-homes: ${what}`, () => {
-    assert.equal(choose(count, [...stored], [...owners]).join(''), expected)
+    assert.equal(choose(count, [...stored], owners).join(''), expected)
   })
 }
 

@@ -1,6 +1,9 @@
 /**
- * Home nodes of a Service with several addresses of a family. They do not follow the owners: while a home node is away,
- * the speakers give its address to a node that is no home node (core/election/choose-owner.ts).
+ * Home nodes of a Service with several addresses of a family. They stay after a failover: while a home node is away, the
+ * speakers give its address to a substitute, which is no home node (core/election/choose-owner.ts).
+ *
+ * Any new home node can change the substitutes, and so move their addresses. So while there are substitutes, an address
+ * that needs a home node gets the one that is away. It gets its own when all are back.
  */
 import type { RankedNodes } from '../election/ranked-nodes.ts'
 
@@ -8,29 +11,33 @@ export interface SeveralHomesInput {
   /** Number of addresses in the larger family. */
   readonly count: number
   readonly stored: readonly string[]
-  /** Nodes that report to announce an address of the Service. */
-  readonly owners: ReadonlySet<string>
+  /** Nodes that report to announce an address of the Service. Undefined: not known yet. */
+  readonly owners: ReadonlySet<string> | undefined
   /** Nodes that can stay a home node. */
   readonly possible: RankedNodes
   /** Nodes that can become one, best first. At least one. */
   readonly ready: RankedNodes
 }
 
-/** Returns a home node for each address: those of before if they can be, and different ones unless one is away. */
+/** Returns a home node for each address: those of before if they can be. With too few nodes, they take turns. */
 export function chooseHomes(input: SeveralHomesInput): string[] {
   const { count, stored, owners, possible, ready } = input
-  const kept = stored.map((node, i) => {
-    const hasTwoAddresses = stored.indexOf(node) < i && owners.has(node)
-    return possible.includes(node) && !hasTwoAddresses ? node : undefined
-  })
-  // One more home node would move the addresses of this one again, so a new address joins them.
-  const away = owners.size > 0 ? kept.find((node) => node && !owners.has(node)) : undefined
+  const away = findAway(input)
+  const mayRepeat = (node: string) => !owners || away.includes(node)
+  const kept = stored.map((node, i) =>
+    possible.includes(node) && (stored.indexOf(node) === i || mayRepeat(node)) ? node : undefined,
+  )
   const homes: string[] = []
+  const choose = (index: number) => {
+    const free = ready.find((node) => !kept.includes(node) && !homes.includes(node))
+    return free === undefined ? ([...ready][index % ready.length] ?? '') : (away[0] ?? free)
+  }
   for (let i = 0; i < count; i++) homes.push(kept[i] ?? choose(i))
   return homes
+}
 
-  function choose(index: number): string {
-    const free = ready.find((node) => !kept.includes(node) && !homes.includes(node))
-    return free === undefined ? ([...ready][index % ready.length] ?? '') : (away ?? free)
-  }
+/** Without a substitute, a home node that reports nothing may only be late. */
+function findAway({ stored, owners = new Set(), possible }: SeveralHomesInput): string[] {
+  const hasSubstitute = [...owners].some((node) => !stored.includes(node))
+  return hasSubstitute ? stored.filter((node) => !owners.has(node) && possible.includes(node)) : []
 }
