@@ -347,6 +347,23 @@ spec:
                       - service
                       - addresses
                       - until
+                retainedLimits:
+                  description: For how many deleted Services each namespace can have retained addresses. Bellwether
+                    extension.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      namespace:
+                        type: string
+                        description: Namespace with retained addresses.
+                      services:
+                        type: integer
+                        format: int64
+                        description: Highest number of Services with an address that it had at the same time.
+                    required:
+                      - namespace
+                      - services
                 kept:
                   description: Copy of retained for earlier releases. Bellwether extension.
                   type: array

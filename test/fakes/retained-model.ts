@@ -61,10 +61,4 @@ export class RetainedModel {
       return ips.length > 0
     })
   }
-
-  /** The status of the pools does not contain the sizes. */
-  restart(): void {
-    const namespaces = Map.groupBy(this.services, ({ namespace }) => namespace)
-    for (const [namespace, services] of namespaces) this.#sizes.set(namespace, services.length)
-  }
 }

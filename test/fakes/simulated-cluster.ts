@@ -190,10 +190,10 @@ export class SimulatedCluster {
 
   /** Restores current addresses first, then retained ones. */
   #restart(): void {
-    this.retained.restart()
     this.#deleted.clear()
     const { retained } = this.#allocator
     const stored = [...this.pools.keys()].flatMap((pool) => retained.list(pool))
+    const limits = [...this.pools.keys()].flatMap((pool) => retained.listLimits(pool))
     this.#allocator = new Allocator(this.#namespaces)
     this.#allocator.setSpecial(new SpecialAddresses(this.#uses))
     this.#setPools()
@@ -203,6 +203,7 @@ export class SimulatedCluster {
     for (const { retainedUntil, ...holding } of stored) {
       this.#allocator.retained.restore(holding, this.#now, retainedUntil)
     }
+    for (const it of limits) this.#allocator.retained.restoreLimit(it.namespace, it.services)
     // All Services converge next in any case.
     this.#allocator.takeFreed()
   }

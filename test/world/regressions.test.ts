@@ -65,23 +65,6 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'deleteStatuses' },
     ],
   },
-  'addresses are retained if their Service is deleted while no controller leads': {
-    seed: 51,
-    nodes: 3,
-    steps: [
-      { do: 'pools', layout: 'one', retain: true },
-      { do: 'apply', name: 'red/c', pods: ['w1', 'w2', 'w3'], options: { count: 3 } },
-      {
-        do: 'apply',
-        name: 'blue/b',
-        pods: ['w1', 'w2', 'w3'],
-        options: { ip: '10.0.0.102', count: 3 },
-      },
-      { do: 'check' },
-      { do: 'cut', node: 'w2', ms: 6000, keepsCarrier: true },
-      { do: 'delete', name: 'red/c' },
-    ],
-  },
   'additional addresses come from the pool of their family': {
     seed: 38,
     nodes: 4,
@@ -211,18 +194,6 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'replaceSpeakers', atOnce: true },
     ],
   },
-  'a deleted Service retains its other addresses when one of them is requested': {
-    seed: 1,
-    nodes: 3,
-    steps: [
-      { do: 'pools', layout: 'one', retain: true },
-      { do: 'apply', name: 'red/a', pods: ['w1'], options: { count: 2 } },
-      { do: 'check' },
-      { do: 'delete', name: 'red/a' },
-      { do: 'apply', name: 'red/b', pods: ['w1'], options: { ip: '10.0.0.101' } },
-      { do: 'apply', name: 'blue/a', pods: ['w1'], options: {} },
-    ],
-  },
   'two Services that change their sharing keys at once cease to share': {
     seed: 1,
     nodes: 3,
@@ -276,18 +247,6 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/b', pods: ['w1'], options: { openelb: true, ip: '10.0.0.211' } },
       { do: 'check' },
       { do: 'apply', name: 'red/b', pods: ['w1'], options: {} },
-    ],
-  },
-  'a Service keeps an address that it had to share with a deleted one': {
-    seed: 1,
-    nodes: 3,
-    steps: [
-      { do: 'pools', layout: 'one', retain: true },
-      { do: 'apply', name: 'red/b', pods: ['w1'], options: { pool: 'extra', sharingKey: 'y' } },
-      { do: 'apply', name: 'red/c', pods: ['w1'], options: { pool: 'extra', sharingKey: 'y' } },
-      { do: 'apply', name: 'red/b', pods: ['w1'], options: { pool: 'extra', ip: '10.0.0.101' } },
-      { do: 'check' },
-      { do: 'delete', name: 'red/b' },
     ],
   },
   'a limit that lasts for some seconds takes an address and its routes': {
@@ -349,19 +308,6 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'pause', target: 'leader', ms: 3000 },
       { do: 'wait', ms: 8000 },
       { do: 'kill', target: 'leader' },
-    ],
-  },
-  'addresses of several pools are retained for a Service that was deleted without a leader': {
-    seed: 44422,
-    nodes: 3,
-    detection: 'memberlist',
-    steps: [
-      { do: 'pools', layout: 'split', retain: true },
-      { do: 'apply', name: 'blue/b', pods: ['w2'], options: { families: 'both' } },
-      { do: 'check' },
-      { do: 'reboot', node: 'w1', ms: 6000 },
-      { do: 'delete', name: 'blue/b' },
-      { do: 'apply', name: 'red/a', pods: ['w3'], options: { families: 'both' } },
     ],
   },
   'the limit of a pool applies only to the family that comes from it': {

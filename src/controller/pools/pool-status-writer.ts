@@ -135,6 +135,7 @@ function buildPatch(object: KubeObject, { condition, ...status }: DesiredPoolSta
     holders: null,
     holdersOmitted: null,
     retained: null,
+    retainedLimits: null,
     [FORMER_RETAINED]: null,
     usageThreshold: null,
     prefix: null,

@@ -91,7 +91,8 @@ function listHolders(pool: string, allocator: Allocator) {
 function listRetained(pool: string, allocator: Allocator) {
   const retained = allocator.retained.list(pool).map(formatRetained)
   const copy = retained.filter((entry) => JSON.stringify(entry).length <= MAX_COPIED_LENGTH)
-  return { retained, [FORMER_RETAINED]: copy }
+  const retainedLimits = allocator.retained.listLimits(pool)
+  return { retained, [FORMER_RETAINED]: copy, ...(retained.length > 0 && { retainedLimits }) }
 }
 
 function formatRetained({ service, ips, sharing, retainedUntil = 0 }: Allocation) {

@@ -71,6 +71,19 @@ export class RetainedAddresses {
     this.#releaseExcess(allocation)
   }
 
+  /** Raises the limit of a namespace after its allocations are restored: it has had so many Services at the same time. */
+  restoreLimit(namespace: string, services: number): void {
+    const limit = this.#limits.get(namespace)
+    if (limit !== undefined && limit < services) this.#limits.set(namespace, services)
+  }
+
+  /** The same for Services that were deleted while no controller was running: the existing ones were there, too. */
+  countDeleted(services: readonly string[]): void {
+    for (const [namespace, { length }] of Map.groupBy(services, namespaceOf)) {
+      this.restoreLimit(namespace, length + this.#ledger.servicesByNamespace.get(namespace))
+    }
+  }
+
   /** Returns whether the pool has the address, and retains addresses. */
   canRetain(pool: string, ip: Ip): boolean {
     const isInPool = this.#ledger.poolOf([ip])?.name === pool || this.#ledger.isInSeveralPools(ip)
@@ -91,6 +104,12 @@ export class RetainedAddresses {
   /** Returns the retained allocations of the pool, the next to expire first. */
   list(pool: string): readonly Allocation[] {
     return this.#sorted.filter((it) => it.pool === pool)
+  }
+
+  /** Returns the limits of the namespaces that retain addresses of the pool. */
+  listLimits(pool: string): { namespace: string; services: number }[] {
+    const namespaces = new Set(this.list(pool).map(({ service }) => namespaceOf(service)))
+    return [...namespaces].map((it) => ({ namespace: it, services: this.#limits.get(it) ?? 0 }))
   }
 
   /** Releases expired allocations. Shortens the time of those whose pool now has a shorter one, as a restart does. */

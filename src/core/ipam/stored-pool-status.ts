@@ -46,11 +46,18 @@ export function restoreRetained(
     .flatMap(listHeld)
     .filter(({ pool, ip }) => addresses.canRetain(pool, ip))
     .sort((a, b) => compareIp(a.ip, b.ip))
+  const deleted: string[] = []
   for (const [service, all] of Map.groupBy(held, (it) => it.service)) {
     const [first] = all
+    if (!first || addresses.get(service)) continue
     const ips = [...new Map(all.map(({ ip }) => [formatIp(ip), ip])).values()]
     // `holders` has no sharing rules: an address that another Service holds now is not retained.
-    if (first) addresses.restore({ service, pool: first.pool, ips, sharing: NOT_SHARED }, now)
+    addresses.restore({ service, pool: first.pool, ips, sharing: NOT_SHARED }, now)
+    if (addresses.get(service)) deleted.push(service)
+  }
+  addresses.countDeleted(deleted)
+  for (const { namespace, services } of pools.flatMap((it) => it.status.retainedLimits ?? [])) {
+    addresses.restoreLimit(namespace, services)
   }
 }
 

@@ -95,6 +95,11 @@ const retained = z.object({
     .describe('Properties of the Service that decide who may share the addresses.'),
 })
 
+const retainedLimit = z.object({
+  namespace: requiredText('Namespace with retained addresses.'),
+  services: count('Highest number of Services with an address that it had at the same time.'),
+})
+
 export const ipAddressPoolStatus = z.object({
   assignedIPv4: count('Number of assigned IPv4 addresses.'),
   assignedIPv6: count('Number of assigned IPv6 addresses.'),
@@ -115,6 +120,10 @@ export const ipAddressPoolStatus = z.object({
   retained: optionalList(
     'Addresses that are retained for deleted Services. Only with annotation bellwether.io/retain-addresses. Bellwether extension.',
     retained,
+  ),
+  retainedLimits: optionalList(
+    'For how many deleted Services each namespace can have retained addresses. Bellwether extension.',
+    retainedLimit,
   ),
   [FORMER_RETAINED]: optionalList(
     'Copy of retained for earlier releases. Bellwether extension.',

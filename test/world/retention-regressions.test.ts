@@ -1,0 +1,81 @@
+/** As regressions.test.ts, for the addresses of deleted Services. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { run } from './run.ts'
+import type { Case } from './run.ts'
+
+const CASES: Readonly<Record<string, Case>> = {
+  'addresses are retained if their Service is deleted while no controller leads': {
+    seed: 51,
+    nodes: 3,
+    steps: [
+      { do: 'pools', layout: 'one', retain: true },
+      { do: 'apply', name: 'red/c', pods: ['w1', 'w2', 'w3'], options: { count: 3 } },
+      {
+        do: 'apply',
+        name: 'blue/b',
+        pods: ['w1', 'w2', 'w3'],
+        options: { ip: '10.0.0.102', count: 3 },
+      },
+      { do: 'check' },
+      { do: 'cut', node: 'w2', ms: 6000, keepsCarrier: true },
+      { do: 'delete', name: 'red/c' },
+    ],
+  },
+  'a deleted Service retains its other addresses when one of them is requested': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'pools', layout: 'one', retain: true },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { count: 2 } },
+      { do: 'check' },
+      { do: 'delete', name: 'red/a' },
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: { ip: '10.0.0.101' } },
+      { do: 'apply', name: 'blue/a', pods: ['w1'], options: {} },
+    ],
+  },
+  'a Service keeps an address that it had to share with a deleted one': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'pools', layout: 'one', retain: true },
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: { pool: 'extra', sharingKey: 'y' } },
+      { do: 'apply', name: 'red/c', pods: ['w1'], options: { pool: 'extra', sharingKey: 'y' } },
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: { pool: 'extra', ip: '10.0.0.101' } },
+      { do: 'check' },
+      { do: 'delete', name: 'red/b' },
+    ],
+  },
+  'addresses of several pools are retained for a Service that was deleted without a leader': {
+    seed: 44422,
+    nodes: 3,
+    detection: 'memberlist',
+    steps: [
+      { do: 'pools', layout: 'split', retain: true },
+      { do: 'apply', name: 'blue/b', pods: ['w2'], options: { families: 'both' } },
+      { do: 'check' },
+      { do: 'reboot', node: 'w1', ms: 6000 },
+      { do: 'delete', name: 'blue/b' },
+      { do: 'apply', name: 'red/a', pods: ['w3'], options: { families: 'both' } },
+    ],
+  },
+  'an address stays retained when a new leader sees the next deletion in its namespace': {
+    seed: 163518,
+    nodes: 3,
+    steps: [
+      { do: 'pools', layout: 'one', retain: true },
+      { do: 'apply', name: 'blue/c', pods: ['w1'], options: {} },
+      { do: 'apply', name: 'blue/a', pods: ['w2'], options: {} },
+      { do: 'check' },
+      { do: 'pause', target: 'leader', ms: 3000 },
+      { do: 'delete', name: 'blue/a' },
+      { do: 'wait', ms: 8000 },
+      { do: 'delete', name: 'blue/c' },
+      { do: 'apply', name: 'blue/b', pods: ['w3'], options: {} },
+    ],
+  },
+}
+
+for (const [name, failing] of Object.entries(CASES)) {
+  test(name, async () => assert.deepEqual((await run(failing)).violations, []))
+}
