@@ -370,7 +370,8 @@ spec:
                       services:
                         type: integer
                         format: int64
-                        description: Highest number of Services with an address that it had at the same time.
+                        description: Highest number of Services with an address of any pool that it has had at the same
+                          time, since it began to retain addresses.
                     required:
                       - namespace
                       - services

@@ -203,7 +203,7 @@ export class SimulatedCluster {
     for (const { retainedUntil, ...holding } of stored) {
       this.#allocator.retained.restore(holding, this.#now, retainedUntil)
     }
-    for (const it of limits) this.#allocator.retained.restoreLimit(it.namespace, it.services)
+    for (const it of limits) this.#allocator.retained.setLimit(it.namespace, it.services)
     // All Services converge next in any case.
     this.#allocator.takeFreed()
   }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeController } from '../../../test/fakes/controller.ts'
+import { IP_ADDRESS_POOLS } from '../../ports/resources.ts'
 
 /** Starts a controller with the Services a, b and c. */
 async function start() {
@@ -51,6 +52,28 @@ test('retained-limits: restarts do not raise the limit', async () => {
     await settled(it.deleteService(`s${i}`))
   }
   assert.deepEqual(await retained(), ['d/s3', 'd/s4', 'd/s5'])
+})
+
+test('retained-limits: nor do deletions while no controller runs', async () => {
+  const { it, settled, restart, retained } = await start()
+  await restart(() => it.deleteService('c'))
+  for (let i = 0; i < 6; i++) {
+    await settled(it.service(`s${i}`))
+    await restart(() => it.deleteService(`s${i}`))
+  }
+  assert.deepEqual(await retained(), ['d/s3', 'd/s4', 'd/s5'])
+})
+
+test('retained-limits: all stays retained if an earlier release has stored no limit', async () => {
+  const { it, settled, restart, retained } = await start()
+  for (const name of ['a', 'b']) await settled(it.deleteService(name))
+  await restart(async () => {
+    const ref = { namespace: 'metallb-system', name: 'p' }
+    const patch = { status: { retainedLimits: null } }
+    await it.cluster.patch(IP_ADDRESS_POOLS, ref, patch, { subresource: 'status' })
+    await it.deleteService('c')
+  })
+  assert.deepEqual(await retained(), ['d/a', 'd/b', 'd/c'])
 })
 
 test('retained-limits: the status has a limit only while the namespace retains addresses', async () => {

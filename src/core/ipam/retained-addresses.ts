@@ -71,17 +71,11 @@ export class RetainedAddresses {
     this.#releaseExcess(allocation)
   }
 
-  /** Raises the limit of a namespace after its allocations are restored: it has had so many Services at the same time. */
-  restoreLimit(namespace: string, services: number): void {
-    const limit = this.#limits.get(namespace)
-    if (limit !== undefined && limit < services) this.#limits.set(namespace, services)
-  }
-
-  /** The same for Services that were deleted while no controller was running: the existing ones were there, too. */
-  countDeleted(services: readonly string[]): void {
-    for (const [namespace, { length }] of Map.groupBy(services, namespaceOf)) {
-      this.restoreLimit(namespace, length + this.#ledger.servicesByNamespace.get(namespace))
-    }
+  /** Call it after `restore`, which counts each allocation for the limit. Releases those above the limit, the next to expire first. */
+  setLimit(namespace: string, services: number): void {
+    this.#limits.set(namespace, services)
+    const own = this.#sorted.filter((it) => namespaceOf(it.service) === namespace)
+    for (const { service } of own.slice(0, -services)) this.#ledger.release(service)
   }
 
   /** Returns whether the pool has the address, and retains addresses. */

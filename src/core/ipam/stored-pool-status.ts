@@ -5,7 +5,7 @@ import { mergeRetained } from '../config/former-retained.ts'
 import { compareIp, formatIp, parseIp, parseIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import type { RetainedAddresses } from './retained-addresses.ts'
-import { NOT_SHARED } from './sharing.ts'
+import { NOT_SHARED, namespaceOf } from './sharing.ts'
 
 /** Status written by any controller, also by MetalLB's: each field may be missing. */
 const storedPoolStatus = ipAddressPoolStatus
@@ -46,18 +46,33 @@ export function restoreRetained(
     .flatMap(listHeld)
     .filter(({ pool, ip }) => addresses.canRetain(pool, ip))
     .sort((a, b) => compareIp(a.ip, b.ip))
-  const deleted: string[] = []
   for (const [service, all] of Map.groupBy(held, (it) => it.service)) {
     const [first] = all
-    if (!first || addresses.get(service)) continue
     const ips = [...new Map(all.map(({ ip }) => [formatIp(ip), ip])).values()]
     // `holders` has no sharing rules: an address that another Service holds now is not retained.
-    addresses.restore({ service, pool: first.pool, ips, sharing: NOT_SHARED }, now)
-    if (addresses.get(service)) deleted.push(service)
+    if (first) addresses.restore({ service, pool: first.pool, ips, sharing: NOT_SHARED }, now)
   }
-  addresses.countDeleted(deleted)
-  for (const { namespace, services } of pools.flatMap((it) => it.status.retainedLimits ?? [])) {
-    addresses.restoreLimit(namespace, services)
+  restoreLimits(addresses, pools, held)
+}
+
+/** A namespace has had at least as many Services at the same time as are stored as its limit, as retained, or as holders. */
+function restoreLimits(
+  addresses: RetainedAddresses,
+  pools: readonly StoredPool[],
+  held: readonly { service: string }[],
+): void {
+  const entries = pools.flatMap(({ status }) => mergeRetained(status))
+  const lists = [entries, held].map((list) =>
+    Map.groupBy(new Set(list.map(({ service }) => service)), namespaceOf),
+  )
+  const limits = pools.flatMap(({ status }) => status.retainedLimits ?? [])
+  const stored = Map.groupBy(limits, ({ namespace }) => namespace)
+  for (const restored of pools.flatMap(({ name }) => addresses.listLimits(name))) {
+    const { namespace } = restored
+    // Earlier releases store no limit: all that is restored stays.
+    const known = (stored.get(namespace) ?? [restored]).map(({ services }) => services)
+    const counts = lists.map((list) => list.get(namespace)?.length ?? 0)
+    addresses.setLimit(namespace, Math.max(...known, ...counts))
   }
 }
 

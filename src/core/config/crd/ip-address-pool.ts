@@ -97,7 +97,9 @@ const retained = z.object({
 
 const retainedLimit = z.object({
   namespace: requiredText('Namespace with retained addresses.'),
-  services: count('Highest number of Services with an address that it had at the same time.'),
+  services: count(
+    'Highest number of Services with an address of any pool that it has had at the same time, since it began to retain addresses.',
+  ),
 })
 
 export const ipAddressPoolStatus = z.object({
