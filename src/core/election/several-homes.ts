@@ -1,11 +1,11 @@
 /**
  * Home nodes of a Service with several addresses of a family. They stay after a failover: while a home node is away, the
- * speakers give its address to a substitute, which is no home node (core/election/choose-owner.ts).
+ * speakers give its address to a substitute, which is no home node (choose-owner.ts).
  *
  * Any new home node can change the substitutes, and so move their addresses. So while there are substitutes, an address
  * that needs a home node gets the one that is away. It gets its own when all are back.
  */
-import type { RankedNodes } from '../election/ranked-nodes.ts'
+import type { RankedNodes } from './ranked-nodes.ts'
 
 export interface SeveralHomesInput {
   /** Number of addresses in the larger family. */
