@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { BgpPeerStatus } from '../../src/core/config/crd/bgp-peer.ts'
 import { NAMESPACE, pods, speakersReady } from '../lab/bellwether.ts'
 import { startGatewayRouter } from '../lab/gateway-router.ts'
+import { countUnexpected } from '../lab/outage.ts'
 import type { Router } from '../lab/routers.ts'
 import { events, statusLabels } from '../lab/services.ts'
 import { ipv4, workers } from '../lab/topology.ts'
@@ -114,20 +115,26 @@ test('e2e/bgp: with policy Local and an endpoint on each node, all nodes announc
   await forwardedByAll(ip)
 })
 
-/** Probes during `work`, which must fail no connection. `step`: notes when something happened, for the message. */
-async function failsNoConnection(work: (step: (name: string) => void) => Promise<void>) {
+/**
+ * Probes during `work`, which must fail no new connection. `moves`: how often it changes the next hops. `step`: notes when
+ * something happened, for the message.
+ */
+async function failsNoConnection(
+  moves: number,
+  work: (step: (name: string) => void) => Promise<void>,
+) {
   const probing = await probe(lab, ip)
   const startMs = Date.now()
   const steps: string[] = []
   await work((name) => steps.push(`${name} after ${Date.now() - startMs} ms`))
   await probing.answered()
   const outage = await probing.stop()
-  assert.equal(outage.failed, 0, JSON.stringify({ steps, outage }))
+  assert.equal(countUnexpected(outage, moves), 0, JSON.stringify({ steps, outage }))
 }
 
-test('e2e/bgp: a drained node withdraws its routes; no connection fails', async () => {
+test('e2e/bgp: a drained node withdraws its routes; no new connection fails', async () => {
   const [node = '', ...others] = lab.nodes
-  await failsNoConnection(async (step) => {
+  await failsNoConnection(2, async (step) => {
     const { exit, out, err } = await plugin('drain', node)
     assert.equal(exit, 0, out + err)
     await nextHops(ip, others)
@@ -138,10 +145,10 @@ test('e2e/bgp: a drained node withdraws its routes; no connection fails', async 
   })
 })
 
-test('e2e/bgp: a speaker withdraws its routes before it stops; no connection fails', async () => {
+test('e2e/bgp: a speaker withdraws its routes before it stops; no new connection fails', async () => {
   const [node = '', ...others] = lab.nodes
   const pod = (await pods(lab, 'speaker')).get(node) ?? ''
-  await failsNoConnection(async (step) => {
+  await failsNoConnection(2, async (step) => {
     const deleted = lab.kubectl('-n', NAMESPACE, 'delete', 'pod', pod)
     await nextHops(ip, others)
     step('withdrawn')
@@ -153,12 +160,12 @@ test('e2e/bgp: a speaker withdraws its routes before it stops; no connection fai
   await speakersReady(lab)
 })
 
-test('e2e/bgp: the router drops the routes of a dead node; then no connection fails', async () => {
+test('e2e/bgp: the router drops the routes of a dead node; then no new connection fails', async () => {
   const [node = '', ...others] = lab.nodes
   await lab.cut(node)
   try {
     await nextHops(ip, others)
-    await failsNoConnection(async (step) => {
+    await failsNoConnection(1, async (step) => {
       await lab.heal(node)
       step('node back')
       await nextHops(ip, lab.nodes)

@@ -9,6 +9,7 @@ import { EXCLUDE_LABEL } from '../../src/core/election/eligibility.ts'
 import { SegmentWatch } from '../bench/segment-watch.ts'
 import { NAMESPACE, allStable, ready, speakerOn, speakersReady } from '../lab/bellwether.ts'
 import { lateness } from '../lab/lateness.ts'
+import { countUnexpected } from '../lab/outage.ts'
 import { timeLimit } from '../lab/time-limit.ts'
 import { events, l2Status, requestHome, storedHome } from '../lab/services.ts'
 import { stopped } from '../lab/stopped.ts'
@@ -45,22 +46,22 @@ test('e2e/handover: a new address has one owner', async () => {
   await watch.rest()
 })
 
-/** Returns a check that no connection has failed from now on, and that two nodes did not both answer for long. */
-function watchHandover(t: TestContext, mac: string): () => void {
+/** Returns a check that no new connection has failed from now on, and that two nodes did not both answer for long. */
+function watchHandover(t: TestContext, mac: string, moves: number): () => void {
   const fromMs = Date.now()
   const checkTime = timeLimit(t, 'two nodes answered', MAX_DOUBLE_MS)
   return () => {
     const { tcp, arp } = watch.figures(mac, { fromMs, toMs: Infinity })
-    assert.equal(tcp.failed, 0, JSON.stringify(tcp))
+    assert.equal(countUnexpected(tcp, moves), 0, JSON.stringify(tcp))
     checkTime(arp.doubleMs)
   }
 }
 
-test('e2e/handover: a node excluded by its label releases the address, and gets it back on request; no connection fails', async (t) => {
+test('e2e/handover: a node excluded by its label releases the address, and gets it back on request; no new connection fails', async (t) => {
   const owner = await lab.nodeByMac(await watch.rest())
   for (const label of [`${EXCLUDE_LABEL}=`, `${EXCLUDE_LABEL}-`]) {
     const mac = await watch.rest()
-    const assertHandedOver = watchHandover(t, mac)
+    const assertHandedOver = watchHandover(t, mac, 1)
     await lab.kubectl('label', 'node', owner, label)
     if (label.endsWith('-')) await requestHome(lab, vips.key('vip'), owner)
     const next = await lab.nodeByMac(await watch.rest(mac))
@@ -116,8 +117,9 @@ test('e2e/handover: repeated crashes of another speaker do not move the address'
   assert.equal(tcp.failed, 0, JSON.stringify({ ip, owner, node, tcp, arp }))
 })
 
-test('e2e/handover: a rolling update of all speakers fails no connection', async (t) => {
-  const assertHandedOver = watchHandover(t, await watch.rest())
+test('e2e/handover: a rolling update of all speakers fails no new connection', async (t) => {
+  // Each speaker can give the address away, and take it back.
+  const assertHandedOver = watchHandover(t, await watch.rest(), 2 * lab.nodes.length)
   await lab.kubectl('-n', NAMESPACE, 'rollout', 'restart', 'daemonset/speaker')
   await ready(lab)
   await speakersReady(lab)

@@ -4,6 +4,7 @@ import type { TestContext } from 'node:test'
 import { SegmentWatch } from '../bench/segment-watch.ts'
 import { logLines } from '../lab/bellwether.ts'
 import type { RunResult } from '../lab/failover-summary.ts'
+import { countUnexpected } from '../lab/outage.ts'
 import { wasStarved } from '../lab/starved-speakers.ts'
 import { until } from '../lab/until.ts'
 import { lab } from './harness.ts'
@@ -116,7 +117,8 @@ function assertResult({ tcp, arp }: RunResult, move: Move): void {
   const results = JSON.stringify({ tcp, arp })
   const outageMs = tcp.silentMs - tcp.lateMs
   if (move === 'restart') assert.ok(tcp.recovered && outageMs <= MAX_OUTAGE_MS, results)
-  else assert.equal(tcp.failed, 0, results)
+  // A handover can go to another node and back.
+  else assert.equal(countUnexpected(tcp, move === 'none' ? 0 : 2), 0, results)
   if (move === 'none') assert.deepEqual([arp.takeoverMs, arp.doubles], [null, 0], results)
   else assert.ok(arp.doubleMs <= MAX_DOUBLE_MS, results)
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { countFailed, longestOutage, parseProbes } from './outage.ts'
+import { countFailed, countUnexpected, longestOutage, parseProbes } from './outage.ts'
 
 const probe = (atMs: number, ok: boolean, tookMs = 1) => ({
   atMs,
@@ -15,6 +15,7 @@ test('lab/outage: an outage lasts from the last success before it to the first o
     silentMs: 60,
     lateMs: 0,
     failed: 2,
+    reset: 0,
     errors: ['20: ETIMEDOUT', '40: ETIMEDOUT'],
     total: 4,
     recovered: true,
@@ -32,6 +33,18 @@ test('lab/outage: time in which the prober did not run is reported separately', 
 
 test('lab/outage: not recovered if the last probe failed', () => {
   assert.equal(longestOutage([probe(0, true), probe(20, false)]).recovered, false)
+})
+
+test('lab/outage: each move explains one reset, and no other failure', () => {
+  const count = (moves: number, ...errors: string[]) => {
+    const probes = errors.map((error, i) => ({ ...probe(20 * i, false), error }))
+    return countUnexpected(longestOutage(probes), moves)
+  }
+  assert.equal(count(1), 0)
+  assert.equal(count(1, 'ECONNRESET'), 0)
+  assert.equal(count(0, 'ECONNRESET'), 1)
+  assert.equal(count(1, 'ECONNRESET', 'ECONNRESET'), 1)
+  assert.equal(count(4, 'ECONNRESET', 'ECONNREFUSED', 'ETIMEDOUT', 'EHOSTUNREACH'), 3)
 })
 
 test('lab/outage: an incomplete last line is ignored', () => {

@@ -16,6 +16,8 @@ export interface Outage {
   /** Part of it in which the prober itself did not run, because the machine was overloaded. */
   readonly lateMs: number
   readonly failed: number
+  /** Those of them that a pod had accepted: a reset in reply to the SYN is `ECONNREFUSED`. */
+  readonly reset: number
   /** The first ten failures: ms since the first probe, and the reason. */
   readonly errors: readonly string[]
   readonly total: number
@@ -58,6 +60,7 @@ export function longestOutage(probes: readonly Probe[]): Outage {
     silentMs: Math.round(to - from),
     lateMs: Math.round(lateness(probes, from, to)),
     failed: probes.filter((probe) => !probe.ok).length,
+    reset: probes.filter(({ error }) => error === 'ECONNRESET').length,
     errors: probes
       .filter((probe) => !probe.ok)
       .slice(0, MAX_ERRORS)
@@ -66,6 +69,13 @@ export function longestOutage(probes: readonly Probe[]): Outage {
     recovered: probes.at(-1)?.ok ?? false,
   }
 }
+
+/**
+ * Counts the failures that these moves do not explain. Each move can come between the SYN and the ACK of one probe. That
+ * connection is open, so the next node resets it, unless there is connection forwarding.
+ */
+export const countUnexpected = ({ failed, reset }: Outage, moves: number): number =>
+  failed - Math.min(reset, moves)
 
 export interface FailedConnections {
   readonly total: number

@@ -19,6 +19,7 @@ import {
   releaseManifest,
 } from '../../lab/former-releases.ts'
 import type { Release } from '../../lab/former-releases.ts'
+import { countUnexpected } from '../../lab/outage.ts'
 import type { Router } from '../../lab/routers.ts'
 import { lab } from '../harness.ts'
 import { addresses, createServices, getsAddressBack, removeServices } from './upgrade-services.ts'
@@ -44,6 +45,8 @@ function print(cells: readonly string[]): void {
   process.stderr.write(`${line}\n`)
 }
 
+const countMoves = ({ owners }: AddressResult['arp']): number => Math.max(0, owners.length - 1)
+
 /** Changes the version while clients connect; prints a row of the table, and fails if a client noticed. */
 async function measure(
   t: TestContext,
@@ -66,7 +69,7 @@ async function measure(
   print([
     `${release.commit}: ${title}`,
     `${total(({ tcp }) => tcp.failed)} of ${total(({ tcp }) => tcp.total)}`,
-    `${total(({ arp }) => Math.max(0, arp.owners.length - 1))}`,
+    `${total(({ arp }) => countMoves(arp))}`,
     `${total(({ arp }) => Number(arp.owners[0] !== arp.owners.at(-1)))}`,
     `${(total(({ arp }) => arp.withoutOwnerMs) / 1000).toFixed(2)} s`,
     `${(total(({ arp }) => arp.severalOwnersMs) / 1000).toFixed(2)} s`,
@@ -78,7 +81,9 @@ async function measure(
   t.diagnostic(JSON.stringify({ since, left, faults }))
   const maxMs = MAX_DOUBLE_MS + late()
   const noticed = results.filter(
-    ({ tcp, arp }) => tcp.failed > 0 || Math.max(arp.withoutOwnerMs, arp.severalOwnersMs) > maxMs,
+    ({ tcp, arp }) =>
+      countUnexpected(tcp, countMoves(arp)) > 0 ||
+      Math.max(arp.withoutOwnerMs, arp.severalOwnersMs) > maxMs,
   )
   const message = JSON.stringify({ since, noticed, changed, isRetained }, null, 1)
   assert.ok(noticed.length + changed.length === 0 && isRetained, message)
