@@ -59,6 +59,8 @@ function watchHandover(t: TestContext, mac: string, moves: number): () => void {
 
 test('e2e/handover: a node excluded by its label releases the address, and gets it back on request; no new connection fails', async (t) => {
   const owner = await lab.nodeByMac(await watch.rest())
+  // After a failure, the node would stay excluded for all later tests on this lab.
+  t.after(() => lab.kubectl('label', 'node', owner, `${EXCLUDE_LABEL}-`))
   for (const label of [`${EXCLUDE_LABEL}=`, `${EXCLUDE_LABEL}-`]) {
     const mac = await watch.rest()
     const assertHandedOver = watchHandover(t, mac, 1)
