@@ -129,7 +129,6 @@ test('e2e/failover: another node answers while the kube-proxy of the owner hangs
     lab.resume(`proxy-${before}`)
   }
   const outage = await probing.stop()
-  // The address may have returned.
-  assert.equal(countUnexpected(outage, 2), 0, JSON.stringify(outage))
+  assert.equal(countUnexpected(outage, 1), 0, JSON.stringify(outage))
   await allStable(lab)
 })
