@@ -19,7 +19,7 @@ const ARP_REQUESTS = 3000
 const LINK_FAILURES = 3
 const ROLLING_UPDATES = 20
 
-const lab = new Lab({ prefix: 'bwbench' })
+const lab = new Lab({ prefix: 'bwbench', proxyMode: 'nftables' })
 const rows: Row[] = []
 
 async function measureArp(ip: string): Promise<{ p50Us: number; p99Us: number; lost: number }> {

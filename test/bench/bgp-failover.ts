@@ -107,7 +107,7 @@ async function reportFalseAlarms(): Promise<void> {
 }
 
 async function measureInLab(): Promise<void> {
-  const lab = new Lab({ prefix: process.env['LAB'] ?? 'bwbench' })
+  const lab = new Lab({ prefix: process.env['LAB'] ?? 'bwbench', proxyMode: 'nftables' })
   await lab.up()
   try {
     const router = await startGatewayRouter(lab, frrWithBfd(50))

@@ -47,7 +47,7 @@ const scenarios = values.only.split(',').map((name): [string, Scenario] => {
   throw new Error(`--only: expected some of ${Object.keys(SCENARIOS).join()}, got ${name}`)
 })
 
-const lab = new Lab({ prefix: process.env['LAB'] ?? 'bwbench' })
+const lab = new Lab({ prefix: process.env['LAB'] ?? 'bwbench', proxyMode: 'nftables' })
 /** Results of each phase by its title, one per run. */
 const results = new Map<string, RunResult[]>()
 

@@ -23,7 +23,7 @@ const SETTLE_MS = 70_000
 const MEASURE_MS = 60_000
 
 const [services = '1000', manifest, ...images] = process.argv.slice(2)
-const lab = new Lab({ prefix: process.env['LAB'] ?? 'bwbench' })
+const lab = new Lab({ prefix: process.env['LAB'] ?? 'bwbench', proxyMode: 'nftables' })
 const rows: string[][] = [['pods', 'Services', 'resident', 'working set', 'processor']]
 
 const toMiB = (bytes: number) => Math.round(bytes / 2 ** 20)

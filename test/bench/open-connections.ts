@@ -105,7 +105,7 @@ const scenarios = values.only.split(',').map((name): Scenario => {
   throw new Error(`--only: expected some of ${Object.keys(SCENARIOS).join()}, got ${name}`)
 })
 
-const lab = new Lab({ prefix: process.env['LAB'] ?? 'bwbench' })
+const lab = new Lab({ prefix: process.env['LAB'] ?? 'bwbench', proxyMode: 'nftables' })
 
 interface Result extends OpenConnectionsResult {
   readonly doubles: number

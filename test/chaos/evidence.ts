@@ -52,6 +52,9 @@ export async function saveEvidence(
   await save('observations.txt', () => observations)
   for (const node of lab.nodes) {
     await save(`${node}-nftables.txt`, () => output(node, 'nft list ruleset'))
+    await save(`${node}-iptables.txt`, () =>
+      output(node, 'iptables-legacy-save; ip6tables-legacy-save'),
+    )
     await save(`${node}-speaker.txt`, () => debugView(lab, node))
     await save(`${node}-kube-proxy.txt`, () =>
       output(node, `tail -200 ${lab.folder}/log/proxy-${node}.log`),

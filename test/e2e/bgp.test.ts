@@ -9,6 +9,7 @@ import type { BgpPeerStatus } from '../../src/core/config/crd/bgp-peer.ts'
 import { NAMESPACE, pods, speakersReady } from '../lab/bellwether.ts'
 import { startGatewayRouter } from '../lab/gateway-router.ts'
 import { countUnexpected } from '../lab/outage.ts'
+import { proxyVerdict } from '../lab/proxy-rules.ts'
 import type { Router } from '../lab/routers.ts'
 import { events, statusLabels } from '../lab/services.ts'
 import { ipv4, workers } from '../lab/topology.ts'
@@ -99,9 +100,7 @@ const forwardedByAll = (ip: string) =>
   Promise.all(
     lab.nodes.map((node) =>
       until(`${node} to forward ${ip}`, async () => {
-        const { stdout } = await lab.exec(node, ['nft', 'list', 'table', 'ip', 'kube-proxy'])
-        const verdicts = stdout.split('\n').filter((line) => line.includes(`${ip} . tcp . 80 :`))
-        return verdicts.length > 0 && verdicts.every((line) => line.includes(': goto '))
+        return (await proxyVerdict(lab, node, ip)) === 'forwarded'
       }),
     ),
   )

@@ -1,7 +1,7 @@
 /**
  * Command line of the lab:
  *
- *   node test/lab/cli.ts up [--nodes 3] [--proxy-mode nftables|iptables|ipvs] [--second-control-plane]
+ *   node test/lab/cli.ts up [--nodes 3] [--proxy-mode mixed|iptables|nftables|ipvs] [--second-control-plane]
  *   node test/lab/cli.ts down | status
  *   node test/lab/cli.ts exec HOST COMMAND…     (a single argument is run by the shell)
  *   node test/lab/cli.ts load COMMIT            (the image of a former release)
@@ -52,7 +52,7 @@ function parseOptions(args: string[]): ConstructorParameters<typeof Lab>[0] {
     args,
     options: {
       nodes: { type: 'string', default: '3' },
-      'proxy-mode': { type: 'string', default: 'nftables' },
+      'proxy-mode': { type: 'string', default: 'mixed' },
       'second-control-plane': { type: 'boolean', default: false },
     },
   })

@@ -20,10 +20,19 @@ export interface LabContext {
   readonly pki: Pki
 }
 
-export type ProxyMode = 'nftables' | 'iptables' | 'ipvs'
+const PROXY_MODES = ['mixed', 'iptables', 'nftables', 'ipvs'] as const
+/** `mixed`: kube-proxy's default, `iptables`, but `nftables` on the third node. */
+export type ProxyMode = (typeof PROXY_MODES)[number]
+export type NodeProxyMode = Exclude<ProxyMode, 'mixed'>
+
+export function proxyModeOf(mode: ProxyMode, node: string): NodeProxyMode {
+  if (mode !== 'mixed') return mode
+  return node === 'w3' ? 'nftables' : 'iptables'
+}
 
 /** Parses the option `--proxy-mode`. */
 export function parseProxyMode(text: string): ProxyMode {
-  if (text === 'nftables' || text === 'iptables' || text === 'ipvs') return text
-  throw new Error(`--proxy-mode: expected nftables, iptables or ipvs, got ${text}`)
+  const mode = PROXY_MODES.find((it) => it === text)
+  if (mode !== undefined) return mode
+  throw new Error(`--proxy-mode: expected one of ${PROXY_MODES.join(', ')}, got ${text}`)
 }

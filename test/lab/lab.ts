@@ -11,7 +11,8 @@ import type { Binaries } from './binaries.ts'
 import { bringUp, loadImages } from './bring-up.ts'
 import type { LabOptions } from './bring-up.ts'
 import { locked } from '../../tools/host/cache.ts'
-import type { LabContext } from './context.ts'
+import { proxyModeOf } from './context.ts'
+import type { LabContext, NodeProxyMode } from './context.ts'
 import {
   CONTROLLERS,
   apiServerReady,
@@ -50,7 +51,7 @@ export class Lab {
 
   /** `prefix`: of everything the machine sees of it, so that labs can run side by side. */
   constructor(options: Partial<Omit<LabOptions, 'state'>> = {}) {
-    const { prefix = process.env['LAB'] ?? 'bw', nodes = 3, proxyMode = 'nftables' } = options
+    const { prefix = process.env['LAB'] ?? 'bw', nodes = 3, proxyMode = 'mixed' } = options
     const { secondControlPlane = false, auditsRequests = false } = options
     if (!/^[a-z][a-z0-9]{0,7}$/.test(prefix)) {
       throw new Error(`lab prefix: up to 8 lower-case letters and digits expected, got "${prefix}"`)
@@ -82,6 +83,10 @@ export class Lab {
   /** Names of the worker nodes, in Kubernetes and as hosts. */
   get nodes(): string[] {
     return workers(this.#options.nodes).map(({ name }) => name)
+  }
+
+  proxyModeOf(node: string): NodeProxyMode {
+    return proxyModeOf(this.#options.proxyMode, node)
   }
 
   /**

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { cgroupPath } from './cgroups.ts'
+import { proxyModeOf } from './context.ts'
 import type { LabContext } from './context.ts'
 import { componentKubeconfig } from './control-plane.ts'
 import { PAUSE_IMAGE } from './image-names.ts'
@@ -118,7 +119,7 @@ export function kubeProxyConfig(lab: LabContext, node: Host): string {
     kind: 'KubeProxyConfiguration',
     clientConnection: { kubeconfig: componentKubeconfig(lab, 'proxy', 'balancer') },
     clusterCIDR: POD_CIDRS,
-    mode: lab.proxyMode,
+    mode: proxyModeOf(lab.proxyMode, node.name),
     // In that mode, every node has the addresses of all Services, and would answer ARP for them.
     ipvs: { strictARP: true },
     hostnameOverride: node.name,

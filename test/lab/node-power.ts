@@ -9,6 +9,7 @@ import { inHost } from './topology.ts'
 
 /** systemd gives them up to 90 s, but most end sooner. */
 const STOP_MS = 5000
+const EMPTY_IPTABLES = ['filter', 'nat', 'mangle'].map((it) => `*${it}\nCOMMIT\n`).join('')
 
 const daemonsOf = (node: string): string[] => [`kubelet-${node}`, `proxy-${node}`]
 
@@ -25,6 +26,9 @@ export async function shutDownNode(lab: LabContext, node: string): Promise<void>
   await Promise.all(daemonsOf(node).map((name) => lab.daemons.stop(name)))
   signalPods('SIGKILL')
   await must(inHost(lab.prefix, node, ['nft', 'flush', 'ruleset']))
+  for (const program of ['iptables-legacy-restore', 'ip6tables-legacy-restore']) {
+    await must(inHost(lab.prefix, node, [program, '--wait']), { input: EMPTY_IPTABLES })
+  }
 }
 
 /** Connects the node and starts its kubelet, which starts the pods. */

@@ -2,6 +2,7 @@
 import type { Lab } from './lab.ts'
 import { longestOutage, parseProbes } from './outage.ts'
 import type { Outage } from './outage.ts'
+import { proxyVerdict } from './proxy-rules.ts'
 import { until } from './until.ts'
 
 /** Sends ARP requests, one each 100 ms, and returns the nodes that answer. */
@@ -36,9 +37,7 @@ export const forwarded = (lab: Lab, ip: string, port = 80): Promise<unknown> =>
   Promise.all(
     lab.nodes.map((node) =>
       until(`kube-proxy on ${node} to know ${ip}`, async () => {
-        const family = ip.includes(':') ? 'ip6' : 'ip'
-        const map = ['nft', 'list', 'map', family, 'kube-proxy', 'service-ips']
-        return (await lab.exec(node, map)).stdout.includes(`${ip} . tcp . ${port} :`)
+        return (await proxyVerdict(lab, node, ip, port)) !== 'unknown'
       }),
     ),
   )
