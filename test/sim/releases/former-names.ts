@@ -107,5 +107,6 @@ export const NAMES: Readonly<Record<Release, Names>> = {
   bc74c93: SECOND_RELEASE,
   '8fc9966': THIRD_RELEASE,
   a89731b: THIRD_RELEASE,
+  '2e7463e': THIRD_RELEASE,
   present: THIRD_RELEASE,
 }
