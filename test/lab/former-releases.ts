@@ -20,13 +20,24 @@ export interface Release {
   /** Annotation of a pool that retains the addresses of deleted Services. */
   readonly retainAnnotation: string
   readonly hasBgp: boolean
+  /** Path of the manifest that its README installs. */
+  readonly manifest: string
 }
 
 type Commit = Pick<Release, 'commit'>
 
+const PLAIN = {
+  retainAnnotation: 'bellwether.io/retain-addresses',
+  hasBgp: true,
+  manifest: 'manifests/bellwether.yaml',
+}
+const FULL = { ...PLAIN, manifest: 'manifests/bellwether-full.yaml' }
+
 export const RELEASES: readonly Release[] = [
-  { commit: '3b3c75d', retainAnnotation: 'bellwether.io/keep-addresses', hasBgp: false },
-  { commit: 'bc74c93', retainAnnotation: 'bellwether.io/retain-addresses', hasBgp: true },
+  { ...PLAIN, commit: '3b3c75d', retainAnnotation: 'bellwether.io/keep-addresses', hasBgp: false },
+  { ...PLAIN, commit: 'bc74c93' },
+  { ...FULL, commit: 'a89731bc' },
+  { ...FULL, commit: '2e7463e0' },
 ]
 
 /** Returns false in a shallow clone, and in sources without a git history. */
@@ -38,10 +49,14 @@ export const imageOf = ({ commit }: Commit): string => `localhost/bellwether:${c
 
 /** Returns the manifest of the release with the name of its image. */
 export async function releaseManifest(release: Release): Promise<string> {
-  const path = `${release.commit}:manifests/bellwether.yaml`
+  const path = `${release.commit}:${release.manifest}`
   const text = await must(['git', '-C', REPOSITORY, 'show', path])
   return text.replaceAll(projectImage(), imageOf(release))
 }
+
+/** Returns the present manifest to which users of the release upgrade. */
+export const presentManifest = ({ manifest }: Release): string =>
+  readFileSync(join(REPOSITORY, manifest), 'utf8')
 
 /** Builds the image with the release's own Dockerfile, unless the cache has it. Returns its docker-archive. */
 export function releaseImage(release: Commit): Promise<string> {

@@ -23,12 +23,9 @@ export const remove = (text: string): Promise<string> =>
 
 /** Installs only the present image: CustomResourceDefinitions, roles and flags stay. */
 export async function setImage(): Promise<void> {
-  const set = (object: string, container: string) =>
-    lab.kubectl('-n', NAMESPACE, 'set', 'image', object, `${container}=${projectImage()}`)
-  await Promise.all([
-    set('deployment/controller', 'controller'),
-    set('daemonset/speaker', 'speaker'),
-  ])
+  const set = (object: string) =>
+    lab.kubectl('-n', NAMESPACE, 'set', 'image', object, `*=${projectImage()}`)
+  await Promise.all([set('deployment/controller'), set('daemonset/speaker')])
   await ready(lab)
 }
 

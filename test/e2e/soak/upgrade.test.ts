@@ -1,6 +1,8 @@
 /**
  * Upgrades from earlier versions and back, on a running cluster with clients: by `kubectl apply` of the manifest, by the
  * image alone, and halted after the first speaker. Part of `make soak`. Builds the earlier versions from the git history.
+ *
+ * One release alone: node test/run.ts test/e2e/soak/upgrade.test.ts --only 'from 2e7463e0'
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -8,13 +10,13 @@ import type { TestContext } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import { AddressWatch } from '../../lab/address-watch.ts'
 import type { AddressResult } from '../../lab/address-watch.ts'
-import { manifest } from '../../lab/bellwether.ts'
 import { startGatewayRouter } from '../../lab/gateway-router.ts'
 import { contention } from '../../lab/lateness.ts'
 import {
   RELEASES,
   allReleasesStable,
   isInHistory,
+  presentManifest,
   releaseImage,
   releaseManifest,
 } from '../../lab/former-releases.ts'
@@ -93,7 +95,7 @@ print(COLUMNS)
 for (const release of RELEASES) {
   const skip = !isInHistory(release) && `${release.commit} is not in the git history`
   describe(`e2e/upgrade from ${release.commit}`, { skip }, () => {
-    const now = manifest()
+    const now = presentManifest(release)
     let old = ''
     let router: Router | undefined
 
