@@ -41,19 +41,28 @@ export const KUBECTL_YAML = {
 /** Prevents a small file from filling the memory; files of kubectl's users have hundreds. */
 const MAX_ALIASES = 100_000
 
+const AS_OTHERS = 'as in kubectl and Helm'
+
+export interface NotedDocument {
+  /** Null: empty. */
+  readonly content: unknown
+  /** Where the content differs from what is written: `line 3: 0123 counts as 83 …`. */
+  readonly notes: readonly string[]
+}
+
 /**
- * Returns the content of each document, null for an empty one. Throws an error of one line that names the line.
+ * Returns each document. Throws an error of one line that names the line.
  * `isStrict` selects the documents to read as MetalLB read its ConfigMap: numbers and booleans stay texts, so that `0123`
  * can be a password, and a repeated key is an error. In the others, its last value counts.
  */
-export function parseYamlDocuments(
+export function parseNotedDocuments(
   bytes: Uint8Array,
   isStrict: (content: unknown) => boolean = () => false,
-): unknown[] {
+): NotedDocument[] {
   const text = decodeText(bytes)
   if (text === undefined) throw new Error(NOT_UNICODE)
   const objects = parseJsonObjects(text)
-  if (objects) return objects
+  if (objects) return objects.map((content) => ({ content, notes: [] }))
   const { documents, lineAt } = parseTemplate(text)
   return documents.map((document) => {
     const [error] = document.errors
@@ -61,12 +70,20 @@ export function parseYamlDocuments(
     rejectUnknownAliases(document, lineAt)
     const read = () => document.toJS({ maxAliasCount: MAX_ALIASES }) as unknown
     const content = read()
-    if (!isStrict(content)) return content
-    rejectRepeatedKeys(document, lineAt)
+    const repeated = findRepeatedKeys(document, lineAt)
+    if (!isStrict(content)) {
+      const lost = repeated.map((it) => `${it}: the last value counts, ${AS_OTHERS}`)
+      return { content, notes: [...lost, ...findChangedTexts(document, lineAt)] }
+    }
+    if (repeated.length > 0) throw new Error(`${repeated[0]}: write both values below one of them`)
     restoreTexts(document)
-    return read()
+    return { content: read(), notes: [] }
   })
 }
+
+/** Returns the content of each document. */
+export const parseYamlDocuments = (...input: Parameters<typeof parseNotedDocuments>): unknown[] =>
+  parseNotedDocuments(...input).map(({ content }) => content)
 
 /** Returns the content of the first document. */
 export const parseYaml = (bytes: Uint8Array): unknown => parseYamlDocuments(bytes)[0]
@@ -143,7 +160,8 @@ function isValid(document: Document): boolean {
 }
 
 /** The first of two lists with the same key would be lost. */
-function rejectRepeatedKeys(document: Document, lineAt: LineAt): void {
+function findRepeatedKeys(document: Document, lineAt: LineAt): string[] {
+  const found: string[] = []
   visit(document, {
     Map: (_, { items }) => {
       const offsets = new Map<unknown, number>()
@@ -152,14 +170,30 @@ function rejectRepeatedKeys(document: Document, lineAt: LineAt): void {
         const offset = key.range?.[0] ?? 0
         const first = offsets.get(key.value)
         if (first !== undefined) {
-          throw new Error(
-            `line ${lineAt(offset)}: "${String(key.value)}" is already in line ${lineAt(first)}: write both values below one of them`,
+          found.push(
+            `line ${lineAt(offset)}: "${String(key.value)}" is already in line ${lineAt(first)}`,
           )
         }
         offsets.set(key.value, offset)
       }
     },
   })
+  return found
+}
+
+/** Finds numbers and booleans that become another text in a field such as a password. */
+function findChangedTexts(document: Document, lineAt: LineAt): string[] {
+  const found: string[] = []
+  visit(document, {
+    Scalar: (_, { value, source, range }) => {
+      if (typeof value !== 'number' && typeof value !== 'boolean') return
+      if (source === String(value)) return
+      found.push(
+        `line ${lineAt(range?.[0] ?? 0)}: ${source} counts as ${value}, ${AS_OTHERS}: quote it if it is a text`,
+      )
+    },
+  })
+  return found
 }
 
 function restoreTexts(document: Document): void {

@@ -280,6 +280,19 @@ for (const [written, expected] of [
 test('cli/convert-metallb: values reach MetalLB as Helm reads them', async () => {
   const { out } = await convertObjects(`configInline: { peers: [{ ${ROUTER}, password: 0123 }] }`)
   assert.match(out, /password: "83"/)
+  assert.match(out, /^# \S+ line 1: 0123 counts as 83, as in kubectl and Helm/)
+})
+
+test('cli/convert-metallb: has a comment for each value that is not read as written, also in embedded values', async () => {
+  const text = `configInline:\n  peers: []\n  peers: [{ ${ROUTER}, password: yes }]`
+  const application = { kind: 'Application', metadata: { name: 'lb' }, spec: { values: text } }
+  const { out } = await convertObjects(application, 'kind: Pod\nmode: 0644\n')
+  assert.match(
+    out,
+    /^# .* spec\.values: line 3: "peers" is already in line 2.*\n# .* yes counts as true.*\napiVersion/,
+  )
+  const literal = await convertObjects(configMap(`peers: [{ ${ROUTER}, password: 0123 }]`))
+  assert.doesNotMatch(literal.out, /counts as/)
 })
 
 for (const [what, object, message] of [

@@ -37,6 +37,7 @@ export async function convertMetallb(options: Options): Promise<CommandResult> {
   }
   const notes = [
     ...others.map((it) => `${it.place} is not converted: it differs from ${place}`),
+    ...new Set(selected.notes),
     ...result.notes,
   ]
   const comments = notes.map((note) => `# ${replaceControlCharacters(note)}\n`).join('')

@@ -1,5 +1,6 @@
 /** Finds the configuration of MetalLB before 0.13 wherever it is: in a ConfigMap, or in values for its chart. */
-import { parseYamlDocuments } from '../adapters/yaml.ts'
+import { parseNotedDocuments } from '../adapters/yaml.ts'
+import type { NotedDocument } from '../adapters/yaml.ts'
 import { toLegacyConfig } from '../core/config/legacy/legacy-schema.ts'
 import { findUnfinishedTexts } from '../core/config/written-values.ts'
 import { describeObject } from './object-files.ts'
@@ -20,7 +21,12 @@ export interface FoundConfig {
   readonly config?: unknown
   /** Why the text is not YAML. */
   readonly error?: string
+  /** Of the documents that contain it. */
+  readonly notes?: readonly string[]
 }
+
+const addNotes = (found: readonly FoundConfig[], notes: readonly string[] = []): FoundConfig[] =>
+  found.map((it) => ({ ...it, notes: [...notes, ...(it.notes ?? [])] }))
 
 export function findConfigs(objects: readonly FileObject[]): readonly FoundConfig[] {
   const pools = objects.filter(
@@ -30,9 +36,13 @@ export function findConfigs(objects: readonly FileObject[]): readonly FoundConfi
   const files = [...new Set(pools.map(({ file }) => file))].join(', ')
   const place = [files, 'AddressPools'].filter(Boolean).join(': ')
   const config = toLegacyConfig(pools.map(({ object }) => object))
+  const notes = pools.flatMap((it) => it.notes ?? [])
   return [
-    ...(pools.length > 0 ? [{ place, rank: EMBEDDED, config } as const] : []),
-    ...objects.flatMap((it) => findInConfigMap(it) ?? findIn(it.object, describeObject(it), '')),
+    ...(pools.length > 0 ? [{ place, rank: EMBEDDED, config, notes } as const] : []),
+    ...objects.flatMap((it) => {
+      const found = findInConfigMap(it) ?? findIn(it.object, describeObject(it), '')
+      return addNotes([found].flat(), it.notes)
+    }),
   ]
 }
 
@@ -62,8 +72,9 @@ function findInConfigMap(found: FileObject): FoundConfig | undefined {
   const text = isMap(data) ? data['config'] : undefined
   if (kind !== 'ConfigMap' || typeof text !== 'string') return undefined
   const place = `${describeObject(found)} data.config`
-  const { documents: [config] = [], error } = parseText(text, () => true)
+  const { documents, error } = parseText(text, () => true)
   // MetalLB read only the first document.
+  const config = documents?.[0]?.content
   if (isConfig(config)) return { place, rank: DIRECT, config }
   const hasItsName = /^config$|metallb/.test(String(metadata?.name ?? 'config'))
   if (!hasItsName) return undefined
@@ -85,9 +96,10 @@ function findIn(value: unknown, object: string, path: string): readonly FoundCon
     if (!isInline && !CONTAINS_CONFIG.test(value)) return []
     const { documents = [], error } = parseText(value, (it) => isInline || isConfig(it))
     if (error !== undefined) return [{ place, rank: DOUBTFUL, error }]
-    return documents.flatMap((config) => {
+    return documents.flatMap(({ content: config, notes }) => {
       if (isInline) return config === null ? [] : { place, rank, config }
-      return findIn(config, object, path)
+      const placed = notes.map((note) => `${place}: ${note}`)
+      return addNotes(findIn(config, object, path), placed)
     })
   }
   if (!isMap(value) || Object.keys(value).length === 0) return []
@@ -100,9 +112,9 @@ function findIn(value: unknown, object: string, path: string): readonly FoundCon
 function parseText(
   text: string,
   isStrict: (content: unknown) => boolean,
-): { readonly documents?: unknown[]; readonly error?: string } {
+): { readonly documents?: NotedDocument[]; readonly error?: string } {
   try {
-    return { documents: parseYamlDocuments(Buffer.from(text), isStrict) }
+    return { documents: parseNotedDocuments(Buffer.from(text), isStrict) }
   } catch (error) {
     return { error: (error as Error).message }
   }

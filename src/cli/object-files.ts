@@ -2,7 +2,8 @@
 import { readFileSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { parseYamlDocuments } from '../adapters/yaml.ts'
+import { parseNotedDocuments } from '../adapters/yaml.ts'
+import { decodeText } from '../core/text.ts'
 import type { KubeObject } from '../ports/cluster.ts'
 import { CliError, EXIT_USAGE } from './exit-codes.ts'
 
@@ -10,13 +11,15 @@ export interface FileObject {
   /** Path or `standard input`; '' for an object of the cluster. */
   readonly file: string
   readonly object: KubeObject
+  /** Where its document is not read as it is written. */
+  readonly notes?: readonly string[]
 }
 
-type IsStrict = Parameters<typeof parseYamlDocuments>[1]
+type IsStrict = Parameters<typeof parseNotedDocuments>[1]
 
 /**
  * `paths`: files, folders, or `-` for standard input. Ignores what is no Kubernetes object. `isStrict`: see
- * parseYamlDocuments.
+ * parseNotedDocuments.
  */
 export async function readObjectFiles(
   paths: readonly string[],
@@ -55,11 +58,31 @@ function listFiles(path: string): string[] {
 
 function parseObjects(file: string, read: () => Uint8Array, isStrict: IsStrict): FileObject[] {
   try {
-    const objects = parseYamlDocuments(read(), isStrict).flatMap(flattenList)
-    return objects.map((object) => ({ file, object }))
+    const bytes = read()
+    rejectJsonComments(decodeText(bytes) ?? '')
+    return parseNotedDocuments(bytes, isStrict).flatMap((document) => {
+      const notes = document.notes.map((note) => `${file}: ${note}`)
+      return flattenList(document.content).map((object) => ({ file, object, notes }))
+    })
   } catch (error) {
     throw new CliError(EXIT_USAGE, `${file}: ${(error as Error).message}`)
   }
+}
+
+const JSON_START = /^\s*(?:\/[/*]|\{\s*["/])/
+/** Other programs allow comments in their files, which can be in the same folder. */
+const OUR_JSON_KEY = /"(?:apiVersion|configInline|address-pools)"\s*:/
+const STRING_OR_COMMENT = /"(?:[^"\\]|\\.)*"|#.*|(?<![^\s,{[])\/[/*]/g
+
+/** To YAML, a comment of JavaScript is a part of the next key, which then seems to be missing. */
+function rejectJsonComments(text: string): void {
+  if (!JSON_START.test(text) || !OUR_JSON_KEY.test(text)) return
+  const comment = [...text.matchAll(STRING_OR_COMMENT)].find(([token]) => token.startsWith('/'))
+  if (!comment) return
+  const line = text.slice(0, comment.index).split('\n').length
+  throw new Error(
+    `line ${line}: JSON has no comments: delete the one that begins with ${comment[0]}`,
+  )
 }
 
 /** Returns the items of a List, as `kubectl get -o yaml` prints it. */

@@ -29,7 +29,10 @@ export function acceptObjects(written: readonly FileObject[]) {
       return reasons.length > 0 ? [] : [copies.map(({ object }) => object).reduce(mergeCopies)]
     },
   )
-  return { objects, leftOut: [...leftOut] }
+  const notes = all.flatMap(({ object, notes = [] }) =>
+    CHECKS.has(`${object.apiVersion} ${object.kind}`) ? notes : [],
+  )
+  return { objects, leftOut: [...leftOut], notes: [...new Set(notes)] }
 }
 
 /** The kinds of OpenELB have no namespace: kubectl ignores one. */

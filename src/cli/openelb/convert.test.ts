@@ -352,3 +352,32 @@ for (const [what, objects, message] of [
     assert.match(err, message)
   })
 }
+
+test('cli/convert: the last of two values counts, with a comment', async () => {
+  const { exit, out } = await convert([`${stringify(EIP)}  address: 10.0.7.0/24\n`])
+  assert.equal(exit, 0)
+  assert.match(
+    unwrap(out),
+    /^# \S+ line 10: "address" is already in line 6: the last value counts[^]*10\.0\.7\.0/,
+  )
+})
+
+test('cli/convert: suggests no distant field', async () => {
+  assert.match((await convert([{ ...EIP, sops: { version: '3' } }])).err, /unknown field "sops"\n$/)
+})
+
+test('cli/convert: names a comment in JSON, except in files of other programs', async () => {
+  const json = JSON.stringify(EIP, null, 2)
+  for (const [text, line] of [
+    [`// pool\n${json}`, 1],
+    [json.replace('\n', '\n  // pool\n'), 2],
+    [json.replace('"Eip",', '"Eip", /* pool */'), 3],
+  ] as const) {
+    const { exit, err } = await convert([text])
+    assert.equal(exit, 2)
+    assert.match(err, new RegExp(`line ${line}: JSON has no comments`))
+  }
+  assert.match((await convert(['{\n  // rules\n  "extends": []\n}'])).err, /^no Eip/)
+  const metadata = { name: 'a', annotations: { url: 'https://example.com/*' } }
+  assert.equal((await convert([JSON.stringify({ ...EIP, metadata })])).exit, 0)
+})

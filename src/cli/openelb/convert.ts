@@ -10,10 +10,15 @@ import { formatConversion } from './yaml.ts'
 
 export async function convert(options: Options): Promise<CommandResult> {
   const { filenames, metallbNamespace: namespace } = options
-  const { openElb, snapshot, existing, leftOut } =
-    filenames.length === 0
-      ? await readFromCluster(connect(options))
-      : await readFromFiles(filenames, namespace)
+  const {
+    openElb,
+    snapshot,
+    existing,
+    leftOut,
+    notes = [],
+  } = filenames.length === 0
+    ? await readFromCluster(connect(options))
+    : await readFromFiles(filenames, namespace)
   if (Object.values(openElb).every((objects: readonly unknown[]) => objects.length === 0)) {
     if (leftOut.length > 0) throw new CliError(EXIT_PROBLEM, leftOut.join('\n'))
     const place = filenames.join(', ') || 'the cluster'
@@ -30,9 +35,12 @@ export async function convert(options: Options): Promise<CommandResult> {
     conversion.services.every(({ change }) => change === 'requests') &&
     conversion.translations.every(({ notes }) => notes.every(({ effect }) => effect !== 'invalid'))
   return {
-    data: { ...conversion, leftOut },
+    data: { ...conversion, leftOut, notes },
     text: [],
-    document: formatConversion(conversion, namespace, snapshot.services.length > 0, leftOut),
+    document: formatConversion(conversion, namespace, snapshot.services.length > 0, [
+      ...leftOut,
+      ...notes,
+    ]),
     exitCode: isComplete ? EXIT_OK : EXIT_PROBLEM,
   }
 }

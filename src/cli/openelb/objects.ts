@@ -30,6 +30,8 @@ export interface ConversionInput {
   readonly existing: ExistingObjects
   /** Why objects of the files are not converted. */
   readonly leftOut: readonly string[]
+  /** Where the files are not read as they are written. */
+  readonly notes?: readonly string[]
 }
 
 /** Secrets are not read: a reader of Eips need not see them. */
@@ -69,7 +71,7 @@ export async function readFromFiles(
   paths: readonly string[],
   namespace: string,
 ): Promise<ConversionInput> {
-  const { objects, leftOut } = acceptObjects(await readObjectFiles(paths))
+  const { objects, leftOut, notes } = acceptObjects(await readObjectFiles(paths))
   const select = ({ group, kind }: Resource) =>
     objects.filter((object) => {
       const [version = '', objectGroup] = (object.apiVersion ?? '').split('/').reverse()
@@ -82,5 +84,5 @@ export async function readFromFiles(
     },
     { namespace, takenAt: Date.now(), views: [] },
   )
-  return toInput(KINDS.map(select), snapshot, leftOut)
+  return { ...toInput(KINDS.map(select), snapshot, leftOut), notes }
 }

@@ -9,17 +9,17 @@ import { replaceControlCharacters, wrap } from '../../report/text/text.ts'
 const MAX_WIDTH = 100
 
 /**
- * `namespace`: that of Bellwether. `hasServices`: false if the Services of the cluster are unknown. `leftOut`: why
- * objects are not converted.
+ * `namespace`: that of Bellwether. `hasServices`: false if the Services of the cluster are unknown. `fileNotes`: about
+ * the input, such as why objects are not converted.
  */
 export function formatConversion(
   { translations, services }: Conversion,
   namespace: string,
   hasServices: boolean,
-  leftOut: readonly string[],
+  fileNotes: readonly string[],
 ): string {
   const header = [
-    ...leftOut.flatMap((it) => [it, '']),
+    ...fileNotes.flatMap((it) => [it, '']),
     ...(hasServices ? describeServices(services) : [SERVICES_UNKNOWN, '']),
     ...translations
       .filter(({ objects, notes }) => objects.length === 0 && notes.length > 0)

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod'
 import { formatPath } from './config-problem.ts'
-import { findClosest } from '../closest.ts'
+import { findClose } from '../closest.ts'
 
 type Path = readonly PropertyKey[]
 
@@ -49,7 +49,7 @@ function suggestField(key: string, fields: Readonly<Record<string, JsonSchema>>)
       ([, it]) => typeof it !== 'boolean' && Object.hasOwn(it.properties ?? {}, key),
     ) ?? []
   if (parent !== undefined) return `: indent it below ${parent}`
-  const closest = findClosest(key, Object.keys(fields))
+  const closest = findClose(key, Object.keys(fields))
   return closest ? `, did you mean ${closest}?` : ''
 }
 
