@@ -87,16 +87,16 @@ test('pools: the report of one pool has no others', () => {
 })
 
 test('pools: names wrong annotations, as status does', () => {
-  const annotations = { 'bellwether.io/share-within-namespace': 'yes' }
+  const annotations = { 'bellwether.io/share-within-namespace': 'team-a' }
   const snapshot = healthy({ pools: [annotate(pool('p', ['10.0.0.0/29']), annotations)] })
   const report = reportPools(snapshot)
   assert.match(
     renderText(formatPools(report)),
-    /^p +metadata\..* got "yes"\. It counts as "true", /m,
+    /^p +metadata\..* got "team-a"\. It counts as "true"/m,
   )
   const [problem] = findProblems(snapshot)
   assert.equal(problem?.object, 'IPAddressPool/p')
-  assert.match(problem.remedy, /^correct metadata\..* got "yes"\. It counts as "true", /)
+  assert.match(problem.remedy, /^correct metadata\..* got "team-a"\. It counts as "true"/)
 })
 
 test('pools: each address of a Service can be on another node', () => {

@@ -71,7 +71,7 @@ export function buildService(id: number, options: ServiceOptions) {
 export const mistype = ({ count, allNodes, egress, affinity }: ServiceOptions) => ({
   ...(count && { [ADDRESS_COUNT]: `${count}0` }),
   ...(allNodes !== undefined && { [ALL_NODES]: allNodes ? 'ture' : 'fals' }),
-  ...(egress && { [EGRESS]: 'enabled' }),
+  ...(egress && { [EGRESS]: '${EGRESS}' }),
   ...(affinity && { [NODE_AFFINITY]: 'service-endpoint' }),
 })
 

@@ -45,7 +45,7 @@ type ServiceStep =
       readonly options: ServiceOptions
     }
   | { readonly do: 'scale'; readonly name: string; readonly pods: readonly string[] }
-  /** Gives its annotations wrong values. That must take nothing away. */
+  /** Gives its annotations wrong values. That switches features off, but must take no address away. */
   | { readonly do: 'mistype'; readonly name: string }
   | { readonly do: 'delete'; readonly name: string }
 

@@ -83,7 +83,9 @@ export class Users {
     const service = this.#services.get(name)
     const annotations = mistype(service?.options ?? {})
     if (!service || Object.keys(annotations).length === 0) return
-    this.#services.set(name, { ...service, isMistyped: true })
+    const { egress: _, ...others } = service.options
+    const options = { ...others, ...(others.allNodes && { allNodes: false }) }
+    this.#services.set(name, { ...service, options, isMistyped: true })
     await this.#cluster.patch(SERVICES, refOf(name), { metadata: { annotations } })
   }
 

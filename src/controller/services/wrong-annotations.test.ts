@@ -66,15 +66,13 @@ test('wrong-annotations: count.yaml keeps its addresses with count.next.yaml, un
   assert.deepEqual((await it.addresses())['web'], THREE.slice(0, 2))
 })
 
-test('wrong-annotations: switches.yaml gets an event for each value', async () => {
+test('wrong-annotations: switches.yaml gets an event only for the unknown word', async () => {
   const it = await startController({ p: [POOL] })
   await apply(it, 'web', readInput('switches.yaml').metadata.annotations)
   assert.deepEqual(
     eventsOf(it, 'invalidAnnotation').map((text) => text.split('. ')[0]),
     [
-      'web invalidAnnotation bellwether.io/all-nodes: expected "true" or "false", got "yes"',
       'web invalidAnnotation bellwether.io/node-affinity: expected "service-endpoints", got "service-endpoint"',
-      'web invalidAnnotation bellwether.io/egress: expected "true" or "false", got "enabled"',
     ],
   )
 })
@@ -93,7 +91,7 @@ test('wrong-annotations: both classes of two-classes.yaml count', () => {
   assert.deepEqual(pool?.announceClasses, ['example.com/a', 'example.com/b'])
 })
 
-test('wrong-annotations: retain-addresses releases nothing, and the corrected value shortens the time', async () => {
+test('wrong-annotations: retain-addresses of two days releases nothing, and a lower value shortens the time', async () => {
   const it = await startController({ p: [POOL, { [RETAIN]: '24h' }] })
   for (const name of ['before', 'meanwhile']) await apply(it, name, {})
   await it.deleteService('before')
@@ -107,6 +105,25 @@ test('wrong-annotations: retain-addresses releases nothing, and the corrected va
   await it.pool('p', POOL, { [RETAIN]: '1m' })
   await it.waitUntilIdle()
   await it.clock.advance(61_000)
+  await apply(it, 'last', {})
+  assert.deepEqual((await it.addresses())['last'], ['10.0.0.1'])
+})
+
+test('wrong-annotations: with a wrong retain-addresses, retained addresses stay until they expire, and no others join', async () => {
+  const it = await startController({ p: [POOL, { [RETAIN]: '1h' }] })
+  for (const name of ['back', 'gone', 'meanwhile', 'unseen']) await apply(it, name, {})
+  for (const name of ['back', 'gone']) await it.deleteService(name)
+  await it.waitUntilIdle()
+  await it.pool('p', POOL, { [RETAIN]: 'a while' })
+  await it.waitUntilIdle()
+  await it.deleteService('meanwhile')
+  await it.waitUntilIdle()
+  it.kill()
+  await it.deleteService('unseen')
+  await restart(it)
+  for (const name of ['a', 'b', 'back']) await apply(it, name, {})
+  assert.deepEqual(await it.addresses(), { a: ['10.0.0.2'], b: ['10.0.0.3'], back: ['10.0.0.0'] })
+  await it.clock.advance(3_600_000)
   await apply(it, 'last', {})
   assert.deepEqual((await it.addresses())['last'], ['10.0.0.1'])
 })

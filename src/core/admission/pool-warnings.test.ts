@@ -66,13 +66,13 @@ test('admission/pool-warnings: with BGP, a pool can be in any network', () => {
 
 test('admission/pool-warnings: options without effect', () => {
   const annotations = {
-    'bellwether.io/share-within-namespace': 'yes',
-    'bellwether.io/retain-addresses': '1d',
+    'bellwether.io/share-within-namespace': 'team-a',
+    'bellwether.io/retain-addresses': '1 day',
     'bellwether.io/list-holders': 'True',
   }
   const object = { metadata: { name: 'p', annotations }, spec: { addresses: ['10.0.0.0/24'] } }
   const warnings = findPoolWarnings(object, CLUSTER)
   assert.equal(warnings.length, 2)
-  assert.match(warnings[0] ?? '', /^metadata\.annotations\["bellwether\.io\/share.*got "yes"\. /)
-  assert.match(warnings[1] ?? '', /got "1d"\. It counts as 720h, /)
+  assert.match(warnings[0] ?? '', /^metadata\.annotations\["bellwether\.io\/share.*got "team-a"\. /)
+  assert.match(warnings[1] ?? '', /got "1 day"\. The pool retains no more/)
 })

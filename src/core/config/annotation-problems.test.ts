@@ -85,23 +85,25 @@ for (const [kind, key, expected] of [
 }
 
 const HOUR = 3_600_000
+const NO_WORDS = [
+  'team-a',
+  'not-allowed',
+  '${EGRESS}',
+  '<no value>',
+  '关闭',
+  'one',
+  'ture',
+  'fasle',
+]
 
 for (const [kind, key, texts, expected, counts] of [
-  [
-    'Service',
-    'bellwether.io/all-nodes',
-    ['yes', 'ture', '"true"', 'on'],
-    '"true" or "false"',
-    true,
-  ],
-  ['Service', 'bellwether.io/egress', ['yes', 'enabled', '172.18.1.77'], '"true" or "false"', true],
-  [
-    'Service',
-    'bellwether.io/egress',
-    ['no', 'Off', 'disable', 'fasle', 'flase', '"false"'],
-    '"true"',
-    false,
-  ],
+  ['Service', 'bellwether.io/all-nodes', NO_WORDS, '"true" or "false"', false],
+  ['Service', 'bellwether.io/egress', NO_WORDS, '"true" or "false"', false],
+  ['IPAddressPool', 'bellwether.io/list-holders', NO_WORDS, '"true" or "false"', false],
+  ['IPAddressPool', 'bellwether.io/allow-egress', NO_WORDS, '"true" or "false"', false],
+  ['IPAddressPool', 'bellwether.io/allow-all-nodes', NO_WORDS, '"true" or "false"', false],
+  ['IPAddressPool', 'bellwether.io/share-within-namespace', NO_WORDS, '"true" or "false"', 'new'],
+  ['BGPPeer', 'bellwether.io/ttl-security', NO_WORDS, '"true" or "false"', true],
   [
     'Service',
     'bellwether.io/node-affinity',
@@ -116,24 +118,17 @@ for (const [kind, key, texts, expected, counts] of [
     'a number from 1 to 16',
     'current',
   ],
-  ['Service', 'lb.kubesphere.io/v1alpha1', ['openlb', 'OpenELB'], '"openelb" or', 'openelb'],
-  ['Service', 'protocol.openelb.kubesphere.io/v1alpha1', ['layer-2'], '"bgp" or', 'layer2'],
+  ['Service', 'lb.kubesphere.io/v1alpha1', ['openlb', 'OpenELB'], '"openelb" or', undefined],
+  ['Service', 'protocol.openelb.kubesphere.io/v1alpha1', ['layer-2'], '"bgp" or', undefined],
   ['Eip', 'eip.openelb.kubesphere.io/is-default-eip', ['yes'], '"true" or "false"', false],
   [
     'IPAddressPool',
     'bellwether.io/retain-addresses',
-    ['1d', '1000h', '24'],
+    ['31d', '1000h', '24', '-1d', '1 day', 'true', '.d', '10mins'],
     'a duration',
-    720 * HOUR,
+    'current',
   ],
-  [
-    'IPAddressPool',
-    'bellwether.io/retain-addresses',
-    ['0', '0s', 'false'],
-    'a duration',
-    undefined,
-  ],
-  ['IPAddressPool', 'bellwether.io/warn-at-usage', ['yes'], '"true", or', [75, 90, 100]],
+  ['IPAddressPool', 'bellwether.io/warn-at-usage', NO_WORDS, '"true", or', []],
   [
     'IPAddressPool',
     'bellwether.io/announce-classes',
@@ -189,3 +184,19 @@ test('config/annotation-problems: huge annotations give few and short messages',
   assert.equal(problems.length, 21)
   assert.ok(problems.every(({ message }) => message.length < 400))
 })
+
+for (const [kind, key, texts, expected] of [
+  ['Service', 'bellwether.io/egress', ['yes', 'On', '1', 'ENABLED', 't'], true],
+  ['IPAddressPool', 'bellwether.io/share-within-namespace', ['no', 'Off', '0', 'disabled'], false],
+  ['IPAddressPool', 'bellwether.io/retain-addresses', ['1d', '0.5d12h', '23h60min'], 24 * HOUR],
+  ['IPAddressPool', 'bellwether.io/retain-addresses', ['10min'], HOUR / 6],
+  ['IPAddressPool', 'bellwether.io/retain-addresses', ['0', '0s', 'false', 'off'], undefined],
+  ['IPAddressPool', 'bellwether.io/warn-at-usage', ['yes'], [75, 90, 100]],
+] as const) {
+  test(`config/annotation-problems: ${key} accepts ${texts.join(', ')}`, () => {
+    for (const text of texts) {
+      assert.deepEqual(readAnnotation({ [key]: text }, key), expected, text)
+      assert.deepEqual(findAnnotationProblems(kind, { [key]: text }), [])
+    }
+  })
+}

@@ -77,7 +77,7 @@ export const keysOfKind = (kind: string): readonly AnnotationKey[] =>
 
 export const findWrongValues = (kind: string, annotations: Labels): readonly AnnotationProblem[] =>
   (ROWS_BY_KIND.get(kind) ?? []).flatMap(({ key, row }) =>
-    checkAnnotation(annotations, key).map((message) => ({
+    checkAnnotation(annotations, key, isStrictKind(kind)).map((message) => ({
       key: findKeyInUse(annotations, key),
       message,
       effect: row.value.ifWrong?.effect ?? '',

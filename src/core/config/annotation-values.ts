@@ -1,8 +1,7 @@
 /** Types of the values of annotations: the schema of each, and what counts while a value is wrong. */
 import * as z from 'zod'
-import { findClose } from '../closest.ts'
 import { quote } from '../event-message.ts'
-import { parseGoBoolean } from '../go-boolean.ts'
+import { parseSwitch } from '../go-boolean.ts'
 import { parseGoDuration } from '../go-duration.ts'
 import { parseAddressOrRange } from '../net/ip-range.ts'
 import type { WrittenRange } from '../net/ip-range.ts'
@@ -12,10 +11,15 @@ import type { Ip } from '../net/ip.ts'
 export interface ValueType<T> {
   /** Gets the text without white space around it. Its messages are "expected …, got …". */
   readonly schema: z.ZodType<T, string>
+  /**
+   * Replaces `schema` where a wrong value makes the object invalid. It accepts no more than released speakers do: they would
+   * keep their last valid configuration, and elect other owners.
+   */
+  readonly strictSchema?: z.ZodType<T, string>
   /** Absent: the schema accepts each text. */
   readonly ifWrong?: {
     /**
-     * Returns the value of a valid text, or else one that takes nothing away. It depends only on the text, so all programs
+     * Returns the value of a valid text, or else one that takes no address away. It depends only on the text, so all programs
      * agree on it, also after a restart.
      */
     readonly read: (text: string) => T
@@ -61,38 +65,34 @@ export const NAMES: ValueType<readonly string[]> = {
     ),
 }
 
-const ON_WORDS = ['true', 'yes', 'on', 'enabled']
-const OFF_WORDS = [
-  'false',
-  'no',
-  'off',
-  'disabled',
-  'none',
-  'never',
-  'inactive',
-  'null',
-  'deny',
-  'denied',
-  'disallow',
-  'block',
-  'forbid',
-  'forbidden',
-  'n',
-  'f',
-  '0',
-]
-const UNLESS_OFF = 'unless it resembles "false", "no", "off" or "disabled"'
+const ON_WORDS = ['true', 't', '1', 'yes', 'y', 'on', 'enable', 'enabled']
+const OFF_WORDS = ['false', 'f', '0', 'no', 'n', 'off', 'disable', 'disabled']
 
-const meansOff = (text: string): boolean =>
-  OFF_WORDS.includes(findClose(text, [...ON_WORDS, ...OFF_WORDS]) ?? '')
+function parseWord(text: string): boolean | undefined {
+  const word = text.toLowerCase()
+  if (ON_WORDS.includes(word)) return true
+  return OFF_WORDS.includes(word) ? false : undefined
+}
+
+const BOOLEAN = '"true" or "false"'
 
 /** Undefined: empty, which is the same as absent. */
-export const SWITCH = valueType(
-  '"true" or "false"',
-  `It counts as "true", ${UNLESS_OFF}`,
-  (text, reject) =>
-    text === '' ? undefined : (parseGoBoolean(text) ?? reject(text) ?? !meansOff(text)),
-)
+const switchOr = <const T>(ifWrong: T, effect: string): ValueType<boolean | T | undefined> => ({
+  ...valueType(BOOLEAN, effect, (text, reject) =>
+    text === '' ? undefined : (parseWord(text) ?? reject(text) ?? ifWrong),
+  ),
+  strictSchema: valueType(BOOLEAN, effect, (text, reject) => parseSwitch(text) ?? reject(text))
+    .schema,
+})
+
+/** Switches a feature on, or allows one. A wrong value does neither. */
+export const SWITCH = switchOr(false, 'It counts as "false"')
+
+/** Switches a protection on. A wrong value does so, too. */
+export const GUARD = switchOr(true, 'It counts as "true"')
+
+/** `new`: it applies to new addresses, but not to retained ones. */
+export const SHARING_GUARD = switchOr('new', 'It counts as "true", but retained addresses stay')
 
 /** Switch with one word for on. For the election: speakers of earlier releases know only this word, and all must agree. */
 export const keyword = (word: string): ValueType<boolean> =>
@@ -111,20 +111,20 @@ export const IGNORE = valueType(
   },
 )
 
-/** A misspelled word counts as the right one. Undefined: empty, or none of them. */
+/** Undefined: empty, or none of them. */
 export const oneOf = (...words: readonly string[]): ValueType<string | undefined> =>
   valueType(
     words.map(quote).join(' or '),
-    'It counts as the value that it resembles, or else has no effect',
+    'It has no effect. The Service keeps its addresses',
     (text, reject) => {
       if (text === '') return undefined
-      return words.includes(text) ? text : (reject(text) ?? findClose(text, words))
+      return words.includes(text) ? text : reject(text)
     },
   )
 
 /** Any spelling of `true`: OpenELB's webhook accepts them all, its controller only one. */
 export const OPENELB_SWITCH = valueType(
-  '"true" or "false"',
+  BOOLEAN,
   'It counts as "false", as in OpenELB. Services keep their addresses',
   (text, reject) => {
     if (!/^(?:true|false|)$/i.test(text)) reject(text)
@@ -176,18 +176,22 @@ export const RANGES = valueType(
     }),
 )
 
-const MAX_RETENTION_MS = 720 * 3_600_000
+export const MAX_RETENTION_MS = 720 * 3_600_000
 
-/** In ms. Undefined: none. */
+/** Go's durations, with two more units: `d`, which comes first, and `min`. */
+const parseDuration = (text: string): number | undefined =>
+  parseGoDuration(
+    text.replace(/^([\d.]+)d/, (_, days) => `${Number(days) * 24}h`).replace(/min(?!s)/, 'm'),
+  )
+
+/** In ms. Undefined: none. `current`: only what is retained already. */
 export const RETENTION = valueType(
-  'a duration like "1h30m", more than 0 and at most 720h',
-  'It counts as 720h, unless it is 0 or resembles "false", "no", "off" or "disabled"',
-  (text, reject) => {
-    if (text === '') return undefined
-    const ms = parseGoDuration(text)
-    if (ms !== undefined && ms > 0 && ms <= MAX_RETENTION_MS) return ms
-    reject(text)
-    return ms === 0 || meansOff(text) ? undefined : MAX_RETENTION_MS
+  'a duration like "1h30m", "10min" or "2d", from 0 to 30d',
+  'The pool retains no more addresses. Retained ones stay until they expire',
+  (text, reject): number | 'current' | undefined => {
+    const ms = parseDuration(text)
+    if (text === '' || ms === 0 || parseWord(text) === false) return undefined
+    return ms !== undefined && ms > 0 && ms <= MAX_RETENTION_MS ? ms : (reject(text) ?? 'current')
   },
 )
 
@@ -196,17 +200,15 @@ const DEFAULT_PERCENTAGES = [75, 90, 100]
 /** In ascending order. */
 export const PERCENTAGES = valueType(
   '"true", or percentages from 1 to 100 like "75,90,100"',
-  `The other entries count. Without any, it counts as "true", ${UNLESS_OFF}`,
+  'The other entries count. Without any, the pool does not warn',
   (text, reject): readonly number[] => {
     // `1` is a percentage.
-    const isOn = /^\d+$/.test(text) ? undefined : parseGoBoolean(text)
+    const isOn = text === '1' ? undefined : parseWord(text)
     if (isOn !== undefined) return isOn ? DEFAULT_PERCENTAGES : []
-    const entries = split(text)
-    const valid = entries.flatMap((entry) => {
+    const valid = split(text).flatMap((entry) => {
       const percent = Number(/^(\d{1,3}) ?%?$/.exec(entry)?.[1])
       return percent >= 1 && percent <= 100 ? percent : (reject(entry) ?? [])
     })
-    if (valid.length === 0 && entries.length > 0 && !meansOff(text)) return DEFAULT_PERCENTAGES
     return [...new Set(valid)].sort((a, b) => a - b)
   },
 )

@@ -110,14 +110,14 @@ export const ANNOTATIONS = {
   },
   'bellwether.io/share-within-namespace': {
     kinds: ['IPAddressPool'],
-    value: values.SWITCH,
+    value: values.SHARING_GUARD,
     meaning: '`true`: only Services of the same namespace share an address',
   },
   'bellwether.io/retain-addresses': {
     kinds: ['IPAddressPool'],
     value: values.RETENTION,
     meaning:
-      'how long, such as `24h`, the addresses of a deleted Service are retained for a new one of the same name',
+      'how long, such as `10min`, `12h` or `2d`, the addresses of a deleted Service are retained for a new one of the same name',
     formerKey: 'bellwether.io/keep-addresses',
   },
   'bellwether.io/warn-at-usage': {
@@ -166,7 +166,7 @@ export const ANNOTATIONS = {
   },
   [TTL_SECURITY]: {
     kinds: ['BGPPeer'],
-    value: values.SWITCH,
+    value: values.GUARD,
     meaning: '`true`: accepts only packets that no router has forwarded (docs/bgp.md#ttl-security)',
   },
   [DEAD_NODES]: {
@@ -266,9 +266,14 @@ export function readAnnotation<K extends AnnotationKey>(
 }
 
 /** Returns "expected …, got …" for the value, or for each wrong entry of a list. Empty: valid or absent. */
-export function checkAnnotation(annotations: Labels, key: AnnotationKey): readonly string[] {
+export function checkAnnotation(
+  annotations: Labels,
+  key: AnnotationKey,
+  isStrict = false,
+): readonly string[] {
   const text = readAnnotationText(annotations, key)
   if (text === undefined) return []
-  const { schema }: ValueType<unknown> = ANNOTATIONS[key].value
-  return schema.safeParse(text).error?.issues.map(({ message }) => message) ?? []
+  const { schema, strictSchema = schema }: ValueType<unknown> = ANNOTATIONS[key].value
+  const { error } = (isStrict ? strictSchema : schema).safeParse(text)
+  return error?.issues.map(({ message }) => message) ?? []
 }

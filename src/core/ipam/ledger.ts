@@ -155,8 +155,8 @@ export class Ledger {
     return this.#options.get(pool)?.reserved ?? []
   }
 
-  /** Returns how long the pool retains the addresses of a deleted Service; undefined: not at all. */
-  retainMs(pool: string): number | undefined {
+  /** Returns how long the pool retains the addresses of a deleted Service; undefined: not at all; `current`: no new ones. */
+  retainMs(pool: string): PoolOptions['retainMs'] {
     return this.#options.get(pool)?.retainMs
   }
 
@@ -253,10 +253,11 @@ export class Ledger {
     return this.#overlaps.some((range) => rangeContains(range, ip))
   }
 
-  /** Returns whether only Services of one namespace share the address. */
-  separatesNamespaces(ip: Ip): boolean {
+  /** Returns whether only Services of one namespace share the address. `isRetained`: for the Service that claims it. */
+  separatesNamespaces(ip: Ip, isRetained = false): boolean {
     const pool = this.#addresses.poolOf(ip)?.name ?? ''
-    return this.#options.get(pool)?.shareWithinNamespace ?? false
+    const separates = this.#options.get(pool)?.shareWithinNamespace ?? false
+    return separates === 'new' ? !isRetained : separates
   }
 
   /** Returns the allocations of existing and deleted Services that contain the address. */

@@ -14,6 +14,7 @@ import {
   service,
   sharing,
 } from '../../../test/fakes/services.ts'
+import { parsePoolOptions } from '../config/parse/pool-annotations.ts'
 import { NOT_SHARED } from './sharing.ts'
 
 test('ipam/retained: no other Service gets a retained address before it expires', () => {
@@ -297,3 +298,25 @@ for (const [pool, expected, messages] of [
     )
   })
 }
+
+test('ipam/retained: a wrong share-within-namespace keeps others out, but releases no retained address', () => {
+  const specs = { p: [['10.0.0.0/30']] } as const
+  const { run, allocator } = createAllocator(specs)
+  const of = (namespace: string, port: number) =>
+    service('s', {
+      key: `${namespace}/s`,
+      namespace,
+      annotations: { 'metallb.io/allow-shared-ip': 'k' },
+      ports: [{ protocol: 'TCP', port }],
+    })
+  retain(allocator, { p: 1000 })
+  for (const it of [of('red', 1), of('blue', 2)]) assert.deepEqual(run(it).ips, ['10.0.0.0'])
+  allocator.retained.retainOrRelease('blue/s', 0)
+  const annotations = {
+    'bellwether.io/retain-addresses': '1s',
+    'bellwether.io/share-within-namespace': 'team-a',
+  }
+  allocator.setPools(pools(specs), new Map([['p', parsePoolOptions('p', annotations, []).options]]))
+  assert.deepEqual(run(of('green', 3)).ips, ['10.0.0.1'])
+  assert.deepEqual(run(of('blue', 2)).ips, ['10.0.0.0'])
+})

@@ -5,6 +5,7 @@
  * Limits keep a namespace from taking the addresses of others: it retains addresses for at most as many Services
  * as it has had at the same time. So a quota for Services also limits what it retains.
  */
+import { MAX_RETENTION_MS } from '../config/annotation-values.ts'
 import type { Ip } from '../net/ip.ts'
 import type { Allocation, Ledger, NewAllocation } from './ledger.ts'
 import { describeConflict } from './sharing-conflicts.ts'
@@ -43,7 +44,7 @@ export class RetainedAddresses {
   retainOrRelease(service: string, now: number): void {
     const allocation = this.#ledger.get(service)
     if (!allocation || allocation.retainedUntil !== undefined) return
-    const retainMs = this.#retentionOf(allocation.pools)
+    const retainMs = this.#retentionOf(allocation.pools, undefined)
     const { sharing } = allocation
     const isShared = sharing.key !== '' && JSON.stringify(sharing).length <= MAX_SHARING_LENGTH
     const retained = isShared ? allocation : { ...allocation, sharing: NOT_SHARED }
@@ -59,7 +60,7 @@ export class RetainedAddresses {
   restore(allocation: Omit<NewAllocation, 'retainedUntil'>, now: number, until?: number): void {
     const { service, ips, pool } = allocation
     const pools = this.#ledger.poolsOf(ips)?.map(({ name }) => name) ?? [pool]
-    const retainMs = this.#retentionOf(pools)
+    const retainMs = this.#retentionOf(pools, until)
     if (retainMs === undefined || ips.length === 0 || this.#ledger.get(service)) return
     const isInPool =
       this.#ledger.poolOf(ips.slice(0, 1))?.name === pool ||
@@ -110,7 +111,7 @@ export class RetainedAddresses {
   expire(now: number): void {
     for (const allocation of this.#sorted) {
       const { service, retainedUntil = 0 } = allocation
-      const latest = now + (this.#retentionOf(allocation.pools) ?? Infinity)
+      const latest = now + (this.#retentionOf(allocation.pools, retainedUntil) ?? Infinity)
       if (retainedUntil <= now) this.#ledger.release(service)
       else if (retainedUntil > latest) this.#ledger.put({ ...allocation, retainedUntil: latest })
     }
@@ -125,9 +126,16 @@ export class RetainedAddresses {
     return [...this.#ledger.deleted.values()].sort(byExpiry)
   }
 
-  /** Returns the shortest retention time of the pools; undefined if one of them retains nothing. */
-  #retentionOf(pools: readonly string[]): number | undefined {
-    const times = pools.flatMap((pool) => this.#ledger.retainMs(pool) ?? [])
+  /**
+   * Returns the shortest retention time of the pools; undefined if one of them does not retain the addresses.
+   * `until`: only if they are retained already, which a wrong value does not end.
+   */
+  #retentionOf(pools: readonly string[], until: number | undefined): number | undefined {
+    const times = pools.flatMap((pool) => {
+      const retainMs = this.#ledger.retainMs(pool)
+      if (retainMs === 'current') return until === undefined ? [] : MAX_RETENTION_MS
+      return retainMs ?? []
+    })
     return times.length === pools.length ? Math.min(...times) : undefined
   }
 

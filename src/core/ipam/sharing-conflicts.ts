@@ -28,6 +28,8 @@ export interface Claimant {
   /** Its key. */
   readonly service: string
   readonly sharing: Sharing
+  /** Only of a deleted Service, as in `Allocation`. */
+  readonly retainedUntil?: number
 }
 
 export const claimantOf = (service: Service): Claimant => ({
@@ -167,5 +169,9 @@ function newSharingConflict(
 }
 
 /** Returns true if the pool keeps the two Services apart: neither may learn anything about the other. */
-const isSeparated = (ledger: Ledger, ip: Ip, a: Claimant, b: Claimant): boolean =>
-  ledger.separatesNamespaces(ip) && namespaceOf(a.service) !== namespaceOf(b.service)
+const isSeparated = (ledger: Ledger, ip: Ip, holder: Claimant, claimant: Claimant): boolean =>
+  ledger.separatesNamespaces(ip, isRetainedFor(ledger, ip, claimant)) &&
+  namespaceOf(holder.service) !== namespaceOf(claimant.service)
+
+const isRetainedFor = (ledger: Ledger, ip: Ip, { service, retainedUntil }: Claimant): boolean =>
+  retainedUntil !== undefined || includesIp(ledger.deleted.get(service)?.ips ?? [], ip)

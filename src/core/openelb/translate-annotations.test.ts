@@ -201,3 +201,17 @@ test('openelb/annotations: a dual-stack Service of OpenELB gets the one address 
   const request = { ...preferDualStack, annotations, loadBalancerIP: '10.0.0.2' }
   assert.deepEqual(run(translateOpenElbAnnotations(service('web', request))).ips, ['10.0.0.2'])
 })
+
+test('openelb/annotations: a misspelled "openelb" requests nothing, and takes no address away', () => {
+  const { run } = createCluster()
+  const wrong = { 'lb.kubesphere.io/v1alpha1': 'openlb' }
+  assert.deepEqual(run(openElb('new', { ...wrong, [EIP]: 'plain' })).ips, ['10.0.2.0'])
+  // Only Services of OpenELB share without a key, and have addresses of the Eip of another namespace.
+  const ingress = ['10.0.3.0']
+  const request = { [ADDRESS]: '10.0.3.0' }
+  const own = { ports: [{ protocol: 'TCP', port: 81 }], loadBalancerIP: '10.0.0.1' }
+  run(openElb('a', request))
+  assert.deepEqual(run(openElb('b', request, own)).ips, ingress)
+  const { ips, deadline } = run(openElb('b', { ...request, ...wrong }, { ...own, ingress }))
+  assert.deepEqual([ips, deadline], [ingress, undefined])
+})

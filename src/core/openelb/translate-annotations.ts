@@ -23,9 +23,10 @@ interface Source {
   readonly value: string | undefined
 }
 
-/** Returns a Service without the annotation `lb.kubesphere.io/v1alpha1: openelb` unchanged. */
+/** Returns a Service without the annotation `lb.kubesphere.io/v1alpha1` unchanged. */
 export function translateOpenElbAnnotations(service: Service): Service {
   const { annotations } = service
+  if (checkAnnotation(annotations, OPENELB).length > 0) return keepAddresses(service)
   if (readAnnotation(annotations, OPENELB) !== 'openelb') return service
   const warnings: Warning[] = []
   if (readAnnotation(annotations, NODE_PROXY)) {
@@ -63,6 +64,17 @@ export function translateOpenElbAnnotations(service: Service): Service {
     },
     openelb: { protocol, namesEip, warnings },
   }
+}
+
+/** For a wrong value: translates no request, but leaves the Service the addresses that only the rules of OpenELB allow. */
+function keepAddresses(service: Service): Service {
+  if (service.ingress.length === 0) return service
+  const { loadBalancerIP: _, ...others } = service
+  const isFieldOverridden = service.ingress.includes(
+    readAnnotationText(service.annotations, EIP_ADDRESS) ?? '',
+  )
+  const openelb = { protocol: undefined, namesEip: false, warnings: [] }
+  return { ...(isFieldOverridden ? others : service), openelb }
 }
 
 /** Returns the first value. Warns of others that differ from it. */

@@ -29,7 +29,7 @@ test('explain/annotations: each wrong value and key has its remedy, in status, t
 
 test('explain/annotations: status names those of all other kinds', () => {
   const named = (name: string, key: string, spec: Obj = {}) => ({
-    metadata: { name, annotations: { [`bellwether.io/${key}`]: 'yes' } },
+    metadata: { name, annotations: { [`bellwether.io/${key}`]: 'maybe' } },
     spec,
   })
   const snapshot = healthy({

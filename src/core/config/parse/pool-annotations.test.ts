@@ -86,10 +86,10 @@ for (const [key, value, message] of [
   ['reserved-addresses', '10.0.0.250-10.0.1.2', /is not completely in the addresses of the pool/],
   ['retain-addresses', 'a while', /expected a duration like "1h30m".*got "a while"/],
   ['keep-addresses', 'a while', /expected a duration like "1h30m".*got "a while"/],
-  ['retain-addresses', '-5m', /more than 0/],
-  ['retain-addresses', '1000h', /at most 720h/],
+  ['retain-addresses', '-5m', /from 0 to 30d/],
+  ['retain-addresses', '1000h', /from 0 to 30d/],
   ['warn-at-usage', '75,110', /percentages from 1 to 100.*got "110"/],
-  ['list-holders', 'yes', /expected "true" or "false", got "yes"/],
+  ['list-holders', 'all', /expected "true" or "false", got "all"/],
   [
     'reserved-adresses',
     '10.0.0.1',

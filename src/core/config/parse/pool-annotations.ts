@@ -48,7 +48,7 @@ export function parsePoolOptions(
     reserved,
     shareWithinNamespace:
       readAnnotation(annotations, 'bellwether.io/share-within-namespace') ?? false,
-    /** Undefined: the addresses of a deleted Service are available at once. */
+    /** Undefined: the addresses of a deleted Service are available at once. `current`: the same, but retained ones stay. */
     retainMs: readAnnotation(annotations, 'bellwether.io/retain-addresses'),
     /** Percentages in ascending order. Empty: no warnings. */
     usageThresholds: readAnnotation(annotations, 'bellwether.io/warn-at-usage') ?? [],
