@@ -48,12 +48,12 @@ function ProblemList({ problems }: Props) {
   return (
     <>
       <ul>
-        {problems.slice(0, count).map(({ object, reason, remedy, affected }) => {
+        {problems.slice(0, count).map(({ object, reason, symptom, remedy, affected }) => {
           const service = /^Service\/(.+)/.exec(object)?.[1]
           return (
             <li key={`${object} ${remedy}`}>
               <b>{service === undefined ? object : <a href={linkTo(service)}>{object}</a>}</b>{' '}
-              <span>{reason}</span>
+              <span>{symptom === undefined ? reason : `${reason}: ${symptom}`}</span>
               <p>
                 Fix: {remedy}
                 {affected && ` (${affected})`}

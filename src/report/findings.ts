@@ -1,5 +1,6 @@
 /** Findings of the checks of `explain` and `doctor`. The table that lists the checks gives them their names. */
 import type { Remedy } from '../core/reasons/advice.ts'
+import type { Symptom } from './text/symptom.ts'
 import type { CheckStatus } from './text/text.ts'
 
 export interface Fix {
@@ -8,7 +9,7 @@ export interface Fix {
   readonly remedy: Remedy
 }
 
-export interface Finding extends Partial<Fix> {
+export interface Finding extends Partial<Fix>, Symptom {
   /** `unknown`: the data is unavailable, and the text says why. `warning`: it works, but not as it should. */
   readonly status: CheckStatus
   /** One line. */

@@ -153,7 +153,9 @@ test('problems: a blocked gossip port belongs to the node that no other one reac
     {
       severity: 'warning',
       object: 'Node/w3',
-      reason: 'GossipPortBlocked, reported by w1, w2, w3: cannot connect to w3 (172.18.0.3)',
+      reason: 'GossipPortBlocked, reported by w1, w2, w3',
+      code: 'GossipPortBlocked',
+      symptom: 'cannot connect to w3 (172.18.0.3)',
       remedy: 'allow TCP',
       services: [],
     },

@@ -20,13 +20,15 @@ import {
 import { checkConfiguration, checkController } from './explain/service-checks.ts'
 import type { Fix } from './findings.ts'
 import { NODE_NOT_READY } from './snapshot/bgp-sessions.ts'
-import { describeProblem } from './snapshot/network-problems.ts'
+import { describeProblem, symptomOf } from './snapshot/network-problems.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
+import { pickSymptom, withSymptom } from './text/symptom.ts'
+import type { Symptom } from './text/symptom.ts'
 import { checkList, paragraph } from './text/text.ts'
 import type { StyledText } from './text/text.ts'
 
-export interface ReportedProblem {
+export interface ReportedProblem extends Symptom {
   /** `error`: something does not work. `warning`: it works in part, or may soon stop. */
   readonly severity: 'error' | 'warning'
   /** Object to change, `IPAddressPool/first`. */
@@ -125,16 +127,17 @@ const toProblems = (
   checks: readonly CheckResult[],
   services: readonly string[] = [],
 ): ReportedProblem[] =>
-  listProblems(checks).map(({ name, status, text, fix }) => {
+  listProblems(checks).map(({ name, status, text, fix, ...rest }) => {
     const severity = status === 'error' ? 'error' : 'warning'
-    return { severity, ...fix, reason: `${name}: ${text}`, services }
+    return { severity, ...fix, reason: `${name}: ${text}`, ...pickSymptom(rest), services }
   })
 
 /** Returns the problems that the speakers detect in the network. */
 const findReportedProblems = (index: SnapshotIndex): ReportedProblem[] =>
-  index.networkProblems.map((problem) =>
-    warn(fixNetwork(index.snapshot, problem), describeProblem(problem)),
-  )
+  index.networkProblems.map((problem) => ({
+    ...warn(fixNetwork(index.snapshot, problem), describeProblem(problem)),
+    ...symptomOf(problem),
+  }))
 
 /** Time for the maintenance: nothing shows whether a node was cordoned since its drain. */
 const MAX_DRAIN_MS = 3_600_000
@@ -230,7 +233,7 @@ export function formatProblems(problems: readonly ReportedProblem[]): StyledText
   const lines = problems.map((problem) => ({
     status: problem.severity,
     subject: problem.object,
-    text: problem.reason,
+    text: withSymptom(problem.reason, problem.symptom),
     details: [`fix: ${problem.remedy}`, formatAffectedServices(problem) ?? []].flat(),
   }))
   return [checkList(lines)]

@@ -80,7 +80,8 @@ export function reportDashboard(
     problems: problems.map((problem) => {
       const { services: _, ...others } = problem
       const [reason, remedy] = [hide(others.reason), hide(others.remedy)]
-      return { ...others, reason, remedy, affected: formatAffectedServices(problem) }
+      const symptom = others.symptom !== undefined && { symptom: hide(others.symptom) }
+      return { ...others, reason, ...symptom, remedy, affected: formatAffectedServices(problem) }
     }),
     speakers,
     pools,

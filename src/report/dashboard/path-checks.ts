@@ -5,6 +5,7 @@
 import { listProblems } from '../explain/check-result.ts'
 import type { CheckResult } from '../explain/check-result.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
+import { withSymptom } from '../text/symptom.ts'
 import { hideOtherServices } from './other-services.ts'
 
 export type PathStep = 'client' | 'address' | 'nodes' | 'pods'
@@ -64,7 +65,8 @@ export function toPathChecks(index: SnapshotIndex, checks: readonly CheckResult[
   const problems = new Set<CheckResult>(listProblems(checks))
   const hide = hideOtherServices(index)
   return checks.map((check) => {
-    const { name, status, text, fix, details = [] } = check
+    const { name, status, fix, details = [] } = check
+    const text = withSymptom(check.text, check.symptom)
     const rule = RULES.get(name) ?? OTHER_CHECK
     return {
       step: rule.step,

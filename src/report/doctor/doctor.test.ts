@@ -53,7 +53,7 @@ const HEALTHY: ClusterEnvironment = {
 const problems = (changes: Partial<ClusterEnvironment>, parts: Parts = {}): string[] =>
   runDoctor(healthy(parts), { ...HEALTHY, ...changes })
     .filter(({ status }) => status !== 'ok')
-    .map(({ name, status, text }) => `${name} ${status}: ${text}`)
+    .map((it) => `${it.name} ${it.status}: ${it.text}${it.symptom ? ` (${it.symptom})` : ''}`)
 
 test('doctor: IPVS with strictARP is ok, and has one sentence about its limit', () => {
   const kubeProxy = { value: parseKubeProxy({ mode: 'ipvs', ipvs: { strictARP: true } }) }
@@ -284,19 +284,19 @@ const CASES: readonly (readonly [
   [
     'a connection filter without effect',
     {},
-    /^connection filter error: ConnectionFilterInactive, reported by w1: its container does not work$/,
+    /^connection filter error: ConnectionFilterInactive, reported by w1 \(its container does not work\)$/,
     { views: withProblem('ConnectionFilterInactive', 'its container does not work') },
   ],
   [
     'a blocked gossip port',
     {},
-    /^gossip port error: GossipPortBlocked, reported by w1: no TCP$/,
+    /^gossip port error: GossipPortBlocked, reported by w1 \(no TCP\)$/,
     { views: withProblem('GossipPortBlocked', 'no TCP') },
   ],
   [
     'an MTU that is too small',
     {},
-    /^MTU error: GossipMtuTooSmall, reported by w1: datagrams are lost$/,
+    /^MTU error: GossipMtuTooSmall, reported by w1 \(datagrams are lost\)$/,
     { views: withProblem('GossipMtuTooSmall', 'datagrams are lost') },
   ],
   [

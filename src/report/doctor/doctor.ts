@@ -11,6 +11,7 @@ import { reportPools } from '../pools.ts'
 import { findFailedPrograms } from '../problems.ts'
 import { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
+import { withSymptom } from '../text/symptom.ts'
 import { STATUSES, checkList } from '../text/text.ts'
 import type { StyledText } from '../text/text.ts'
 import { checkSpeakerBgp } from './bgp-checks.ts'
@@ -74,10 +75,11 @@ function findReported(
 ): Finding | undefined {
   const problems = index.networkProblems.filter(({ reason }) => reasons.some((it) => it === reason))
   if (problems.length === 0) return undefined
-  return error(
+  const finding = error(
     problems.map(describeProblem).join('; '),
     joinRemedies(problems.map((it) => it.remedy)),
   )
+  return { ...finding, symptom: problems.map(({ text }) => text).join('; ') }
 }
 
 /** `text` is true as far as the speakers were queried. */
@@ -154,10 +156,10 @@ function checkImages({ pods, unavailable }: Snapshot): Finding {
 /** Prints errors last, next to the prompt. */
 export function formatDoctor(checks: readonly NamedFinding[]): StyledText {
   const sorted = STATUSES.flatMap((status) => checks.filter((it) => it.status === status))
-  const lines = sorted.map(({ name, status, text, remedy }) => ({
+  const lines = sorted.map(({ name, status, text, symptom, remedy }) => ({
     status,
     subject: name,
-    text,
+    text: withSymptom(text, symptom),
     ...(remedy !== undefined && { details: [remedy] }),
   }))
   return [checkList(lines)]

@@ -2,6 +2,7 @@
 import { WARNING_CHECKS } from '../../core/diagnosis/path-warnings.ts'
 import { listFindings } from '../findings.ts'
 import type { Checks, Fix, NamedFinding } from '../findings.ts'
+import { pickSymptom } from '../text/symptom.ts'
 
 export interface CheckResult extends Omit<NamedFinding, keyof Fix> {
   /** Present for errors and warnings. */
@@ -12,13 +13,16 @@ export type FailedCheck = CheckResult & { readonly fix: Fix }
 
 /** `checked`: the object to change, unless a finding names another one. */
 export const toResults = (checks: Checks, checked = ''): CheckResult[] =>
-  listFindings(checks).map(({ name, status, text, object = checked, remedy, details }) => ({
-    name,
-    status,
-    text: status === 'unknown' ? `not checked: ${text}` : text,
-    ...(remedy !== undefined && { fix: { object, remedy } }),
-    ...(details && { details }),
-  }))
+  listFindings(checks).map(
+    ({ name, status, text, object = checked, remedy, details, ...rest }) => ({
+      name,
+      status,
+      text: status === 'unknown' ? `not checked: ${text}` : text,
+      ...pickSymptom(rest),
+      ...(remedy !== undefined && { fix: { object, remedy } }),
+      ...(details && { details }),
+    }),
+  )
 
 /** Returns the first error, or else the first warning: later problems are often its consequences. */
 export const firstProblem = <T extends Pick<CheckResult, 'status'>>(

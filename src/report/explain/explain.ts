@@ -10,6 +10,7 @@ import type { Checks, Finding, Findings } from '../findings.ts'
 import { canAnnounce, findServices, isManaged } from '../snapshot/services.ts'
 import { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
+import { withSymptom } from '../text/symptom.ts'
 import { STATUSES, checkList, heading, paragraph } from '../text/text.ts'
 import type { CheckStatus, StyledText } from '../text/text.ts'
 import { checkAddress } from './address-checks.ts'
@@ -197,7 +198,13 @@ export function formatExplanation(explanation: Explanation): StyledText {
   const title = [object, ...(addresses.length > 0 ? [addresses.join(', ')] : [])]
   return [
     heading(title.join(': ')),
-    checkList(checks.map(({ name, ...check }) => ({ subject: name, ...check }))),
+    checkList(
+      checks.map(({ name, ...check }) => ({
+        subject: name,
+        ...check,
+        text: withSymptom(check.text, check.symptom),
+      })),
+    ),
     ...(remedies.length === 0
       ? [paragraph({ style: 'ok', text: advice })]
       : remedies.map((remedy) => paragraph({ style: 'error', text: 'Fix: ' }, remedy))),

@@ -65,7 +65,7 @@ function checkView({ speakerViews }: SnapshotIndex, { name }: NodeObject): Findi
   const [problem] = view.problems
   if (problem) {
     const { text, remedy } = toAdvice(problem.message)
-    return warning(`${problem.reason}: ${text}`, remedy)
+    return { ...warning(problem.reason, remedy), code: problem.reason, symptom: text }
   }
   const interfaces = view.interfaces?.map((it) => it.name)
   if (interfaces?.length === 0) {

@@ -9,7 +9,7 @@ import { parseTime } from '../../core/rfc3339.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
-import { describeProblem } from '../snapshot/network-problems.ts'
+import { describeProblem, symptomOf } from '../snapshot/network-problems.ts'
 import type { NetworkProblem } from '../snapshot/network-problems.ts'
 import { perNodes } from '../snapshot/snapshot-index.ts'
 import type { ServiceElection } from '../snapshot/elections.ts'
@@ -94,7 +94,8 @@ export function checkGossip(
   const problem = breaking ?? problems[0]
   if (problem) {
     const report = breaking ? error : warning
-    return report(describeProblem(problem), fixNetwork(snapshot, problem), missing)
+    const finding = report(describeProblem(problem), fixNetwork(snapshot, problem), missing)
+    return { ...finding, ...symptomOf(problem) }
   }
   if (available.size === 0) return unknown(speakerViews.explainMissing())
   if ([...available.values()].every(({ gossip }) => gossip === undefined)) {

@@ -12,8 +12,8 @@ import {
   view,
 } from '../../../test/fakes/snapshot.ts'
 import type { Obj, Parts } from '../../../test/fakes/snapshot.ts'
-import { findProblems } from '../problems.ts'
-import { explain } from './explain.ts'
+import { findProblems, formatProblems } from '../problems.ts'
+import { explain, formatExplanation } from './explain.ts'
 
 const MESSAGE = 'it fails. Add what is missing'
 const warnings = (...reasons: string[]) =>
@@ -78,13 +78,6 @@ testExplain([
     name: 'the speaker knows why not all nodes serve',
     parts: { ...reports('AllNodesInactive'), ...annotated({ 'bellwether.io/all-nodes': 'true' }) },
     check: 'shares',
-  },
-  {
-    ...common,
-    name: 'an annotation is deprecated',
-    parts: annotated({ 'metallb.universe.tf/address-pool': 'first' }),
-    check: 'warnings',
-    advice: /^rename these annotations/,
   },
   {
     ...common,
@@ -189,4 +182,32 @@ test('explain: the event counts if a ConfigurationState has no room for the Serv
   }
   assert.match(explainAmong(49), /^nothing to fix/)
   assert.equal(explainAmong(50), 'add what is missing')
+})
+
+const PREFERS_BOTH = { ipFamilyPolicy: 'PreferDualStack', clusterIPs: ['10.96.0.1', 'fd00:96::1'] }
+
+for (const [parts, remark] of [
+  [annotated({ 'metallb.universe.tf/address-pool': 'first' }), 'are deprecated'],
+  [{ services: [web(PREFERS_BOTH)] }, 'no IPv6 address'],
+] as const) {
+  test(`explain: "${remark}" is only a remark on a healthy Service`, () => {
+    const { fix, checks } = explainWeb(parts)
+    assert.deepEqual(
+      [fix, checks.find(({ text }) => text.includes(remark))?.status],
+      [undefined, 'ok'],
+    )
+  })
+}
+
+test('explain: scripts get the code and the symptom of a problem separately, people in one line', () => {
+  const snapshot = healthy({ views: { w3: view('w3', { problems: [HANGING] }) } })
+  const [problems, explanation] = [findProblems(snapshot), explain(snapshot, 'default/web')]
+  const text = 'KubeProxyNotResponding, reported by w3'
+  assert.deepEqual(
+    problems.map(({ reason, code, symptom }) => [reason, code, symptom]),
+    [[`gossip: ${text}`, HANGING.reason, 'it hangs']],
+  )
+  for (const output of [formatProblems(problems), formatExplanation(explanation)]) {
+    assert.ok(JSON.stringify(output).includes(`${text}: it hangs`))
+  }
 })

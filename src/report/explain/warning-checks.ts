@@ -2,10 +2,11 @@
 import type { Service } from '../../core/config/model.ts'
 import { WARNING_CHECKS } from '../../core/diagnosis/path-warnings.ts'
 import type { WarningReason } from '../../core/diagnosis/path-warnings.ts'
+import { addressCountOf } from '../../core/ipam/pool-limits.ts'
 import { findDeprecations, findWarnings } from '../../core/ipam/service-warnings.ts'
 import { parseAdvice } from '../../core/reasons/advice.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
-import { warning } from '../findings.ts'
+import { ok, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import { simulateAllocation } from '../snapshot/allocator.ts'
 import { isManaged } from '../snapshot/services.ts'
@@ -56,8 +57,12 @@ const REMEDIES: Readonly<Record<string, (key: string) => Remedy>> = {
   NodeProxyUnsupported: (key) => `remove this annotation from Service ${key}`,
   AdditionalAssignFailed: (key) =>
     `add addresses to the pool of Service ${key}, or let the Service request fewer`,
-  deprecatedAnnotation: (key) => `rename these annotations of Service ${key}`,
 }
+
+/** Returns true if the Service has all that it requires despite the event: PreferDualStack needs only one family. */
+const isRemark = (service: Service, reason: string): boolean =>
+  reason === 'deprecatedAnnotation' ||
+  (reason === 'AdditionalAssignFailed' && addressCountOf(service, undefined).min === 1)
 
 /** `onlyProblems`: leaves out those that many Services have on purpose. */
 export function checkOtherWarnings(
@@ -88,6 +93,7 @@ export function checkOtherWarnings(
   return [
     ...ofNewerRelease,
     ...events.flatMap(({ reason, message }) => {
+      if (isRemark(service, reason)) return ok(message)
       const remedy = REMEDIES[reason]?.(key)
       return remedy ? warning(message, remedy) : []
     }),

@@ -5,6 +5,7 @@
 import { formatList } from '../../core/format-list.ts'
 import { parseAdvice } from '../../core/reasons/advice.ts'
 import type { Advice } from '../../core/reasons/advice.ts'
+import type { Symptom } from '../text/symptom.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { SpeakerViews } from './speaker-views.ts'
 
@@ -16,8 +17,13 @@ export interface NetworkProblem extends Advice {
   readonly reportedBy: readonly string[]
 }
 
-export const describeProblem = ({ reason, reportedBy, text }: NetworkProblem): string =>
-  `${reason}, reported by ${formatList(reportedBy)}: ${text}`
+export const describeProblem = ({ reason, reportedBy }: NetworkProblem): string =>
+  `${reason}, reported by ${formatList(reportedBy)}`
+
+export const symptomOf = ({ reason, text }: NetworkProblem): Symptom => ({
+  code: reason,
+  symptom: text,
+})
 
 /** Splits the message of a speaker. */
 export const toAdvice = (message: string): Advice =>
