@@ -15,6 +15,14 @@ export interface PodObject extends Pod {
   /** Command and arguments of all containers, and the variables that replace flags. */
   readonly args: readonly string[]
   readonly images: readonly string[]
+  readonly limits: readonly ContainerLimits[]
+}
+
+/** Quantities of `resources.limits`, such as `128Mi`. */
+export interface ContainerLimits {
+  readonly container: string
+  readonly cpu?: string | undefined
+  readonly memory?: string | undefined
 }
 
 const containerState = z
@@ -31,9 +39,15 @@ export const container = z.object({
   env: listOf(z.object({ name: z.string(), value: optional(z.string()) })),
 })
 
+const limits = z.object({ cpu: optional(z.string()), memory: optional(z.string()) })
+const containerWithLimits = container.extend({
+  name: z.string().default(''),
+  resources: optional(z.object({ limits: optional(limits) })),
+})
+
 const podSchema = z.object({
   metadata: z.object({ labels, deletionTimestamp: optional(z.string()) }),
-  spec: z.object({ containers: listOf(container) }).prefault({}),
+  spec: z.object({ containers: listOf(containerWithLimits) }).prefault({}),
   status: z
     .object({
       phase: z.string().default('Unknown'),
@@ -63,6 +77,7 @@ export function parsePodObject(object: unknown): PodObject | undefined {
         .map(({ name, value = '' }) => `--${FLAGS_BY_VARIABLE[name]}=${value}`),
     ]),
     images: spec.containers.map(({ image }) => image),
+    limits: spec.containers.map((it) => ({ container: it.name, ...it.resources?.limits })),
   }
 }
 

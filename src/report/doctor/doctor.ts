@@ -29,6 +29,7 @@ import type { ClusterEnvironment } from './environment.ts'
 import { checkFrrConfigurations } from './frr-checks.ts'
 import { checkKubeProxy } from './kube-proxy-check.ts'
 import { checkOpenElb } from './openelb-checks.ts'
+import { checkResourceLimits } from './resource-limits.ts'
 
 export function runDoctor(snapshot: Snapshot, environment: ClusterEnvironment): NamedFinding[] {
   const { namespace } = snapshot
@@ -63,6 +64,7 @@ export function runDoctor(snapshot: Snapshot, environment: ClusterEnvironment): 
     'webhook reachable': checkWebhookProbe(environment),
     OpenELB: checkOpenElb(environment, snapshot),
     pods: checkPods(index),
+    'resource limits': checkResourceLimits(snapshot),
     permissions: checkPermissions(environment),
     images: checkImages(snapshot),
   })
