@@ -33,7 +33,7 @@ export class UnclaimedVips {
     this.#new.delete(ip)
   }
 
-  /** Takes elected owners by address. */
+  /** Takes elected owners by address. The first call must have the addresses that are older than this process. */
   update(owners: ReadonlyMap<string, string | undefined>, now: number): void {
     this.#updatedAt = now
     this.#startedAt ??= now

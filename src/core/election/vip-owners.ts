@@ -103,7 +103,7 @@ export class VipOwners {
     this.#returnsToOthers = false
     if (isComplete) this.#onMembersChanged(now)
     this.#handover.update(owners, now)
-    this.#unclaimed.update(owners, now)
+    if (this.#hasCandidates) this.#unclaimed.update(owners, now)
     for (const [ip, owner] of owners) {
       this.#markChanged(ip)
       const address = this.#election.address(ip)
@@ -230,7 +230,7 @@ export class VipOwners {
     const all = own.length > 0 ? this.#election.electWithoutSelf() : owners
     const others = new Map(own.map((ip) => [ip, all.get(ip)]))
     this.#handover.update(others, now)
-    if (this.#isStarting) {
+    if (this.#isStarting && this.#hasCandidates) {
       this.#unclaimed.update(others, now)
       this.#takeovers.update(others, this.#handover, now, 0)
     }
