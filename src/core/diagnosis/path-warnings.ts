@@ -60,6 +60,6 @@ export function explainUnanswered(
   return {
     text: `node ${node} announces the address, but does not reach the pods on ${formatList([...new Set(others)].sort())}: its test connections get no answer`,
     remedy:
-      'allow the traffic of the pod network between the nodes, such as the UDP port of VXLAN; if a NetworkPolicy selects the pods, allow the addresses of the nodes in it; or set externalTrafficPolicy to Local',
+      'allow the traffic of the pod network between the nodes, such as the UDP port of VXLAN; if a NetworkPolicy selects the pods, allow the addresses of the nodes in it, or with Cilium the entity remote-node in a CiliumNetworkPolicy; or set externalTrafficPolicy to Local',
   }
 }
