@@ -1,7 +1,7 @@
 /** Services and pools for tests of the allocator. */
 import assert from 'node:assert/strict'
 import type { Labels } from '../../src/core/config/label-selector.ts'
-import type { Pool, Service } from '../../src/core/config/model.ts'
+import type { Endpoint, Pool, Service } from '../../src/core/config/model.ts'
 import { parseConfig } from '../../src/core/config/parse/config.ts'
 import { parseIp, parseIps } from '../../src/core/net/ip.ts'
 import type { Ip } from '../../src/core/net/ip.ts'
@@ -52,6 +52,14 @@ export const service = (name: string, over: Partial<Service> = {}): Service => (
 export const withAddresses = (ingress: readonly string[]) => ({ ingress, ips: parseIps(ingress) })
 
 export const DUAL = { clusterIPs: [ip('10.96.0.7'), ip('fd00:96::7')], ipFamilies: [4, 6] } as const
+/** A ready endpoint of each family. */
+export const PODS = DUAL.ipFamilies.map((family): Endpoint => ({
+  nodeName: 'w2',
+  family,
+  ready: true,
+  serving: true,
+  terminating: false,
+}))
 export const preferDualStack = { ...DUAL, ipFamilyPolicy: 'PreferDualStack' } as const
 export const requireDualStack = { ...DUAL, ipFamilyPolicy: 'RequireDualStack' } as const
 export const requestPool = (pool: string) => ({ annotations: { 'metallb.io/address-pool': pool } })

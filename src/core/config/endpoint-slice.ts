@@ -10,6 +10,11 @@ import type { Endpoint } from './model.ts'
 
 const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by'
 const HEADLESS = 'service.kubernetes.io/headless'
+const PROXY_NAME = 'service.kubernetes.io/service-proxy-name'
+
+/** kube-proxy does not watch objects with one of these labels (cmd/kube-proxy/app/server.go). */
+export const isProxyIgnoring = (labels: object): boolean =>
+  HEADLESS in labels || PROXY_NAME in labels
 
 const text = z.string().default('')
 /** Unset `ready` and `serving` mean true. */
@@ -24,6 +29,12 @@ const endpoint = z.object({
   targetRef: z.object({ kind: text, name: text, uid: text }).nullish(),
 })
 
+const slicePort = z.object({
+  name: text,
+  protocol: z.string().default('TCP'),
+  port: z.number().nullish(),
+})
+
 const sliceObject = z
   .object({
     metadata: z.object({
@@ -32,10 +43,11 @@ const sliceObject = z
         'kubernetes.io/service-name': z.string(),
         [MANAGED_BY]: z.string().optional(),
         [HEADLESS]: z.string().optional(),
+        [PROXY_NAME]: z.string().optional(),
       }),
     }),
     addressType: z.enum(['IPv4', 'IPv6']),
-    ports: z.array(z.unknown()).nullish(),
+    ports: z.array(slicePort).nullish(),
     endpoints: listOf(endpoint),
   })
   .transform(({ metadata: { namespace, labels }, addressType, endpoints, ports }) => {
@@ -50,6 +62,9 @@ const sliceObject = z
       isManaged: labels[MANAGED_BY] === 'endpointslice-controller.k8s.io',
       /** Whether the Service is headless: kube-proxy does not forward to it. */
       isHeadless: labels[HEADLESS] !== undefined,
+      tcpPorts: isProxyIgnoring(labels)
+        ? []
+        : ports?.filter(({ protocol, port }) => protocol === 'TCP' && port).map(({ name }) => name),
       endpoints: endpoints.map(({ addresses, nodeName, conditions, targetRef }) => {
         const ready = hasPorts && conditions.ready !== false
         const terminating = conditions.terminating === true
@@ -89,6 +104,7 @@ export function parseEndpointSlice(object: unknown, self?: string): EndpointSlic
       ...(nodeName && { nodeName }),
       ...(nodeName && nodeName === self && slice.isManaged && parseAddress(address, family)),
       family,
+      ...(slice.tcpPorts && { tcpPorts: slice.tcpPorts }),
       ready,
       serving,
       terminating,

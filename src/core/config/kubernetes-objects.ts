@@ -43,7 +43,13 @@ const serviceObject = z.object({
       selector: labels,
       loadBalancerSourceRanges: z.array(z.string()).default([]).catch([]),
       ports: z
-        .array(z.object({ protocol: z.string().default('TCP'), port: z.number() }))
+        .array(
+          z.object({
+            name: z.string().optional(),
+            protocol: z.string().default('TCP'),
+            port: z.number(),
+          }),
+        )
         .default([]),
     })
     .prefault({}),
@@ -52,7 +58,13 @@ const serviceObject = z.object({
       loadBalancer: z
         .object({
           ingress: z
-            .array(z.object({ ip: z.string().optional(), hostname: z.string().optional() }))
+            .array(
+              z.object({
+                ip: z.string().optional(),
+                hostname: z.string().optional(),
+                ipMode: z.string().nullish(),
+              }),
+            )
             .default([]),
         })
         .prefault({}),
@@ -70,6 +82,7 @@ export function parseService(object: unknown): Service | undefined {
   const { metadata, spec, status } = parsed.data
   const clusterIPs = spec.clusterIPs ?? (spec.clusterIP === undefined ? [] : [spec.clusterIP])
   const ingress = status.loadBalancer.ingress.flatMap(({ ip, hostname }) => ip ?? hostname ?? [])
+  const proxyMode = status.loadBalancer.ingress.filter(({ ipMode }) => ipMode === 'Proxy')
   return {
     key: `${metadata.namespace}/${metadata.name}`,
     ...metadata,
@@ -92,6 +105,7 @@ export function parseService(object: unknown): Service | undefined {
     // Copied as in `parseIps`: without spare memory.
     ingress: ingress.slice(),
     ips: parseIps(ingress),
+    ...(proxyMode.length > 0 && { proxyModeIps: parseIps(proxyMode.map(({ ip = '' }) => ip)) }),
   }
 }
 

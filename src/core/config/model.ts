@@ -86,7 +86,11 @@ export interface Service {
   /** Absent: None. */
   readonly sessionAffinity?: 'ClientIP'
   readonly selector: Labels
-  readonly ports: readonly { readonly protocol: string; readonly port: number }[]
+  readonly ports: readonly {
+    readonly name?: string | undefined
+    readonly protocol: string
+    readonly port: number
+  }[]
   /** `spec.loadBalancerSourceRanges` is set: kube-proxy drops connections from other hosts, also from nodes. */
   readonly sourceRanges?: readonly string[]
   /**
@@ -96,6 +100,8 @@ export interface Service {
   readonly ingress: readonly string[]
   /** The IP addresses among them. */
   readonly ips: readonly Ip[]
+  /** Those with `ipMode: Proxy`: kube-proxy has no rules for them. */
+  readonly proxyModeIps?: readonly Ip[]
   /** Set if the annotations of OpenELB apply (core/openelb/translate-annotations.ts). */
   readonly openelb?: {
     /** Protocol for which it requests an Eip. */
@@ -137,6 +143,8 @@ export interface Endpoint {
   readonly address?: string
   /** Family of its address: it serves only the Service's addresses of this family. */
   readonly family: Family
+  /** Names of the TCP ports of the Service that kube-proxy forwards to it. Absent: all. */
+  readonly tcpPorts?: readonly string[]
   /** Gets new connections. Also true of every endpoint with `publishNotReadyAddresses`. */
   readonly ready: boolean
   /**

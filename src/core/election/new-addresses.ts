@@ -2,24 +2,16 @@
  * Addresses that Services got a moment ago. kube-proxy may not know them yet, and a connection that arrives now would
  * hang for minutes (docs/design.md#new-addresses).
  */
-import type { Service } from '../config/model.ts'
+import type { Endpoint, Service } from '../config/model.ts'
+import { findProxiedPort } from '../config/proxied-ports.ts'
 import { Deadlines } from '../deadlines.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 
 /** kube-proxy usually takes up to 1 s, and the time for its rules. */
 export const NEW_ADDRESS_MS = 1500
-/** If the owner can check the address (core/layer2/forwarding-checks.ts): kube-proxy can be late with thousands of Services. */
+/** An address that gets its first owner within this time is checked (core/layer2/forwarding-checks.ts): pods start later. */
 export const CHECKED_ADDRESS_MS = 60_000
-
-/** kube-proxy ignores Services with one of these labels (cmd/kube-proxy/app/server.go). */
-const NOT_PROXIED = ['service.kubernetes.io/service-proxy-name', 'service.kubernetes.io/headless']
-
-/** Returns the TCP port at which a node can check whether it forwards the addresses; undefined: it cannot. */
-export const findCheckPort = ({ labels, ports, sourceRanges }: Service): number | undefined =>
-  sourceRanges || NOT_PROXIED.some((key) => key in labels)
-    ? undefined
-    : ports.find(({ protocol }) => protocol === 'TCP')?.port
 
 export class NewAddresses {
   /** By Service and address, for NEW_ADDRESS_MS. */
@@ -61,14 +53,16 @@ export class NewAddresses {
     return this.has(service, ip) || this.#checked.has(`${service} ${ip}`)
   }
 
-  /** Returns the new addresses of a Service, each with its `findCheckPort`. */
-  of(service: Service): ReadonlyMap<string, number | undefined> {
+  /** Returns the new addresses of a Service, each with the port at which its owner can check it. */
+  of(service: Service, endpoints: readonly Endpoint[]): ReadonlyMap<string, number | undefined> {
     const { key, ips } = service
-    const port = findCheckPort(service)
     const found = new Map<string, number | undefined>()
-    for (const ip of ips.map(formatIp)) {
-      if (port !== undefined && this.#checked.has(`${key} ${ip}`)) found.set(ip, port)
-      else if (this.has(key, ip)) found.set(ip, undefined)
+    for (const ip of ips) {
+      const text = formatIp(ip)
+      const first = this.#checked.has(`${key} ${text}`)
+        ? findProxiedPort(service, endpoints, ip)
+        : undefined
+      if (first || this.has(key, text)) found.set(text, first?.port)
     }
     return found
   }

@@ -1,13 +1,13 @@
 /** Checks regularly whether this node forwards its addresses (core/diagnosis/forwarding-monitor.ts). */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
+import { findProxiedPort } from '../../core/config/proxied-ports.ts'
 import { ForwardingMonitor } from '../../core/diagnosis/forwarding-monitor.ts'
 import type { ForwardingResults } from '../../core/diagnosis/forwarding-monitor.ts'
 import { NO_LOST_RULES, judgeLostRules } from '../../core/diagnosis/lost-rules.ts'
 import type { LostRules } from '../../core/diagnosis/lost-rules.ts'
 import { UnansweredAddresses } from '../../core/diagnosis/unanswered-addresses.ts'
-import { findCheckPort } from '../../core/election/new-addresses.ts'
 import type { AnnouncedVip } from '../../core/layer2/vip-table.ts'
-import { formatIp } from '../../core/net/ip.ts'
+import { formatIp, parseIp } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { CandidateTable } from '../kubernetes/candidate-table.ts'
@@ -115,7 +115,7 @@ export class AddressMonitor {
       if (!target) return []
       const { endpoints, ...checked } = target
       // A SYN to a pod on a dead node waits in the kernel, like one without rules.
-      if (endpoints.some(({ ready, nodeName = '' }) => ready && this.#dead.has(nodeName))) {
+      if (endpoints.some(({ nodeName = '' }) => this.#dead.has(nodeName))) {
         this.#unanswered.forget(ip)
         return []
       }
@@ -131,11 +131,11 @@ export class AddressMonitor {
   /** Returns the first Service on the address that can be checked. `other`: counts if the address has no owner. */
   #findTarget(ip: string, other?: string) {
     const { owners, table } = this.#deps
+    const parsed = parseIp(ip)
     for (const key of [...owners.onAddress(ip).map(({ service }) => service), other ?? '']) {
       const { service, endpoints = [] } = table.find(key) ?? {}
-      const port = service && findCheckPort(service)
-      if (service && port !== undefined)
-        return { key, namespace: service.namespace, port, endpoints }
+      const first = service && parsed ? findProxiedPort(service, endpoints, parsed) : undefined
+      if (service && first) return { key, namespace: service.namespace, ...first }
     }
     return undefined
   }

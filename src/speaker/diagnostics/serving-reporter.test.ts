@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
-import { service } from '../../../test/fakes/services.ts'
+import { DUAL, PODS, service } from '../../../test/fakes/services.ts'
 import type { Service } from '../../core/config/model.ts'
 import type { ForwardingResult } from '../../core/diagnosis/forwarding-monitor.ts'
 import { formatIp } from '../../core/net/ip.ts'
@@ -54,8 +54,8 @@ async function run(tenants: Record<string, Tenant>) {
       keys: () => Object.keys(tenants),
       find: (namespace) =>
         tenants[namespace] && {
-          service: service('web', { ...tenants[namespace], namespace }),
-          endpoints: [],
+          service: service('web', { ...DUAL, ...tenants[namespace], namespace }),
+          endpoints: PODS,
         },
     },
     check(vips) {

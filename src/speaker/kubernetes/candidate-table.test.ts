@@ -101,7 +101,11 @@ test('speaker/candidate-table: the owner can check a new address with a TCP port
   const it = table(undefined, () => now)
   compute(it)
   const ports = [{ protocol: 'TCP', port: 80 }]
-  it.setService('default/a', { ...service('a', '10.0.0.1'), ports })
+  it.setService('default/a', {
+    ...service('a', '10.0.0.1'),
+    ports,
+    clusterIPs: parseIps(['10.96.0.1']),
+  })
   it.setEndpointSlice('default/a-slice', slice('a'))
   const checkPorts = () => compute(it).candidates?.map(({ checkPort }) => checkPort)
   assert.deepEqual(checkPorts(), [80])

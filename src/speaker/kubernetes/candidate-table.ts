@@ -291,7 +291,7 @@ export class CandidateTable {
       nodes,
       newNodes,
       lastOwner: this.#lastOwners.get(key),
-      newIps: this.#newAddresses.of(service),
+      newIps: this.#newAddresses.of(service, found.endpoints),
       rank: this.#groups.rank,
     })
     const age = `${service.creationTimestamp ?? ''} ${key}`

@@ -1,4 +1,5 @@
 /** Connects the checks of the path from a client to the pods and back (core/diagnosis/path-warnings.ts). */
+import { findProxiedPort } from '../../core/config/proxied-ports.ts'
 import { hasSubnet } from '../../core/data-path/egress-interfaces.ts'
 import {
   explainDetour,
@@ -16,6 +17,7 @@ import type { AddressMonitor } from '../diagnostics/address-monitor.ts'
 import { ReturnPathMonitor } from '../diagnostics/return-path-monitor.ts'
 import type { ServiceWarnings } from '../diagnostics/service-warnings.ts'
 import type { ServiceReporter } from '../kubernetes/service-reporter.ts'
+import type { ServiceWithEndpoints } from '../kubernetes/service-table.ts'
 import type { UnannouncedServices } from '../kubernetes/unannounced-services.ts'
 import type { MainContext } from './context.ts'
 
@@ -79,12 +81,19 @@ function startPodCheck(
   { table }: MainContext,
   { warnings, addressMonitor }: Features,
 ): void {
-  warnings.add('EndpointsUnreachable', () =>
-    toMessages(addressMonitor.unanswered.values(), (key) => {
+  warnings.add('EndpointsUnreachable', () => {
+    const ips = new Map([...addressMonitor.unanswered].map(([ip, key]) => [key, ip]))
+    return toMessages(ips.keys(), (key) => {
       const found = table.find(key)
-      return found && explainUnanswered(options.node, found.service, found.endpoints)
-    }),
-  )
+      const checked = findPort(found, ips.get(key) ?? '')
+      return found && checked && explainUnanswered(options.node, found.service, checked.endpoints)
+    })
+  })
+}
+
+function findPort(found: ServiceWithEndpoints | undefined, address: string, only?: number) {
+  const ip = parseIp(address)
+  return found && ip && findProxiedPort(found.service, found.endpoints, ip, only)
 }
 
 function startReturnPathCheck(
@@ -94,9 +103,10 @@ function startReturnPathCheck(
 ): void {
   const isServed = (ip: string, port: number) =>
     owners.onAddress(ip).some(({ service: key }) => {
-      const { ports = [], sourceRanges } = table.find(key)?.service ?? {}
-      // kube-proxy drops the packets of other clients than the listed ones.
-      return !sourceRanges && ports.some((it) => it.protocol === 'TCP' && it.port === port)
+      const found = table.find(key)
+      const { endpoints = [] } = findPort(found, ip, port) ?? {}
+      const isLocal = found?.service.externalTrafficPolicy === 'Local'
+      return endpoints.some(({ nodeName }) => !isLocal || nodeName === options.node)
     })
   const monitor = new ReturnPathMonitor({ clock, host, isServed })
   warnings.add('AsymmetricRouting', () => {
