@@ -64,13 +64,10 @@ const isAnnounced = (vip: string) =>
   thread.messages.some((message) => message.kind === 'announced' && message.ips.includes(vip))
 
 /** Without rules, the kernel looks for the VIP once a second: the second time is long after the address probes. */
-async function staySilent(
-  { vip, other, kernelAsks }: (typeof FAMILIES)[number],
-  seconds = 2,
-): Promise<void> {
+async function staySilent({ vip, other, kernelAsks }: (typeof FAMILIES)[number]): Promise<void> {
   const ips = [other, vip]
   const vips = ips.map((ip) => ({ ip, interfaces: 'all' as const, checkPort: 80 }))
-  const captured = await captureAtPeer(seconds, kernelAsks, () =>
+  const captured = await captureAtPeer(2, kernelAsks, () =>
     thread.announce(vips, { probeFirst: ips }),
   )
   assert.match(captured, new RegExp(`who.has ${vip}`))
@@ -109,31 +106,7 @@ test('netns/forwarding-checks: stays silent while the node itself rejects connec
   assert.ok(!isAnnounced(vip))
 })
 
-for (const family of FAMILIES) {
-  const { name, vip, backend } = family
-  test(`netns/forwarding-checks: ${vip} waits for late rules, but not for pods that the node cannot reach`, async () => {
-    const nat = 'chain output { type nat hook output priority -100;'
-    // The node itself can connect to VIPs with rules.
-    const established = {
-      ip: name === 'ip' ? '10.77.0.7' : 'fd77::7',
-      interfaces: 'all' as const,
-      checkPort: 80,
-    }
-    const known = `${name} daddr ${established.ip} tcp dport 80 dnat to ${backend}`
-    await must(inNamespace(NODE, 'nft', `table ${name} known { ${nat} ${known}; }; }`))
-    thread.send({ kind: 'checkForwarding', vips: [established] })
-    await staySilent(family, 2 + SILENT_MS / 1000)
-    const hidden = 'chain hidden { type filter hook output priority 0; tcp dport 8080 drop; };'
-    const rule = `${name} daddr ${vip} tcp dport 80 dnat to ${backend}`
-    await must(inNamespace(NODE, 'nft', `table ${name} proxy { ${nat} ${rule}; }; ${hidden} }`))
-    await thread.waitFor('announced', ({ ips }) => ips.includes(vip))
-  })
-}
-
 test('netns/forwarding-checks: where no VIP ever answers its own node, each waits for a few seconds only', async () => {
-  // Another node answers for this one.
-  const established = { ip: '10.77.0.2', interfaces: 'all', checkPort: PORT } as const
-  thread.send({ kind: 'checkForwarding', vips: [established] })
   const ips = ['10.77.0.8', '10.77.0.9']
   for (const [i, ip] of ips.entries()) {
     const vips = ips

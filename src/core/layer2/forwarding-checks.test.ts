@@ -38,6 +38,10 @@ function run(
       answered.map(({ text }) => text),
     )
     count += round.length
+    assert.ok(
+      round.length === 0 || checks.deadline - now < 150,
+      'applications would notice the check',
+    )
   }
   return { found, checks: count }
 }
@@ -74,18 +78,6 @@ test('layer2/forwarding-checks: a thousand VIPs need few checks until kube-proxy
   assert.ok(after < 1000 + MAX_CHECKED)
 })
 
-test('layer2/forwarding-checks: the longer kube-proxy needs, the rarer are the checks', () => {
-  const checks = new ForwardingChecks()
-  const [first, second] = vips(2)
-  assert.ok(first && second)
-  checks.update(0, [first])
-  run(checks, 100, () => true)
-  checks.update(1000, [second])
-  const { found, checks: count } = run(checks, 61_000, (now) => now >= 31_000)
-  assert.ok(count < 300, `${count} checks`)
-  assert.ok((found[0] ?? NaN) < 33_000, `${found[0]} ms`)
-})
-
 test('layer2/forwarding-checks: VIPs whose pods do not answer this node delay no others', () => {
   const checks = new ForwardingChecks()
   const all = vips(20)
@@ -94,10 +86,6 @@ test('layer2/forwarding-checks: VIPs whose pods do not answer this node delay no
   const { found } = run(checks, SILENT_MS - 1, (_, vip) => !hidden.has(vip))
   assert.equal(found.length, 10)
   assert.ok((found.at(-1) ?? NaN) < 500, `${found.at(-1)} ms`)
-  for (const vip of all) {
-    assert.equal(checks.isSilent(SILENT_MS - 1, vip), false)
-    assert.equal(checks.isSilent(SILENT_MS, vip), hidden.has(vip))
-  }
 })
 
 test('layer2/forwarding-checks: the few VIPs that kube-proxy knows do not wait for thousands of newer ones', () => {
@@ -108,20 +96,6 @@ test('layer2/forwarding-checks: the few VIPs that kube-proxy knows do not wait f
   const { found } = run(checks, 4000, (now, vip) => now >= 3000 && known.has(vip))
   assert.equal(found.length, 5)
   assert.ok((found.at(-1) ?? NaN) < 3500, `${found.at(-1)} ms`)
-})
-
-test('layer2/forwarding-checks: rules can be late if others exist, but none of a newer VIP', () => {
-  const checks = new ForwardingChecks()
-  const [first, second, third] = vips(3)
-  assert.ok(first && second && third)
-  checks.update(0, [first])
-  checks.update(10, [first, second])
-  const onlySecond = (_: number, vip: Vip) => vip === second
-  run(checks, 1000, onlySecond)
-  checks.update(1010, [first, third])
-  run(checks, 2 * SILENT_MS, onlySecond)
-  assert.equal(checks.isPending(first), false)
-  assert.equal(checks.isPending(third), true)
 })
 
 test('layer2/forwarding-checks: where no VIP ever answers its own node, each waits for a few seconds only', () => {
@@ -140,45 +114,30 @@ test('layer2/forwarding-checks: where no VIP ever answers its own node, each wai
   }
 })
 
-test('layer2/forwarding-checks: without kube-proxy, a VIP waits for a few seconds only, also if others have answered', () => {
+test('layer2/forwarding-checks: a VIP waits for a few seconds only, also if others have answered', () => {
   const checks = new ForwardingChecks()
   const [first, second] = vips(2)
   assert.ok(first && second)
   checks.update(0, [first])
   run(checks, 100, () => true)
   checks.update(1000, [first, second])
-  run(checks, 1000 + 2 * SILENT_MS, () => false)
+  run(checks, 1000 + SILENT_MS - 1, () => false)
   assert.ok(checks.isPending(second))
-  checks.isProxyReplaced = true
-  run(checks, 1000 + 2.1 * SILENT_MS, () => false)
+  run(checks, 1000 + 1.1 * SILENT_MS, () => false)
   assert.equal(checks.isPending(second), false)
 })
 
-test('layer2/forwarding-checks: after a start, rules can be late if an older VIP answers', () => {
+test('layer2/forwarding-checks: a VIP that moves here while it is new waits only for the rest of its time', () => {
   const checks = new ForwardingChecks()
-  const [added] = vips(1)
-  assert.ok(added)
-  checks.hasAnswer = true
-  checks.update(0, [added])
-  run(checks, 3 * SILENT_MS, () => false)
-  assert.equal(checks.isPending(added), true)
-})
-
-test('layer2/forwarding-checks: a VIP that moves here while it is new waits only if its rules may be late', () => {
-  const checks = new ForwardingChecks()
-  const [own, moved] = vips(2)
-  assert.ok(own && moved)
+  const [moved] = vips(1)
+  assert.ok(moved)
   const isPending = (now: number, ageMs: number) => {
     checks.update(now, [])
     checks.update(now, [{ ...moved, ageMs }])
     return checks.isPending(moved)
   }
   assert.ok(isPending(1000, 100), 'the first owner may not have announced it')
-  assert.ok(!isPending(SILENT_MS, SILENT_MS), 'no VIP ever answers')
-  checks.update(10_000, [own])
-  run(checks, 10_100, () => true)
-  assert.ok(!isPending(20_000, 15_000), 'there are rules for a newer one')
-  assert.ok(isPending(20_000, 9000))
+  assert.ok(!isPending(SILENT_MS, SILENT_MS))
 })
 
 test('layer2/forwarding-checks: a VIP that is not new any more waits for nothing', () => {

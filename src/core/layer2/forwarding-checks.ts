@@ -12,9 +12,9 @@ import type { Vip } from './vip-table.ts'
 
 /** Pods on all nodes answer within this time. */
 export const CHECK_INTERVAL_MS = 20
-/** After this silence, the pods may not answer this node at all, for example because of a NetworkPolicy. */
+/** Longest wait. Silence does not show that clients fail, too: a NetworkPolicy may block only the node. */
 export const SILENT_MS = 5000
-/** The interval grows with the time since the last answer, by this part of it. */
+/** The interval grows with the time since the last answer, by this part of it. After 200 ms, applications would notice a check. */
 const INTERVAL_GROWTH = 0.02
 /**
  * VIPs in one round. While there are no rules, the kernel looks for the VIP on the segment: thousands of such neighbors
@@ -23,16 +23,10 @@ const INTERVAL_GROWTH = 0.02
 export const MAX_CHECKED = 128
 
 export class ForwardingChecks {
-  /** Another program than kube-proxy forwards to Services. It is never late, but may serve only connections from outside. */
-  isProxyReplaced = false
-  /** A VIP has answered this node. */
-  hasAnswer = false
   /** New VIPs that this node has not announced yet, by address. */
   #vips: ReadonlyMap<string, Vip> = new Map()
   /** Those of them that did not answer yet, with the time since when. The next ones to check come first. */
   readonly #pending = new Map<string, number>()
-  /** Time at which the newest VIP that answered was new: kube-proxy knows all older ones. */
-  #knownUpTo = -Infinity
   /** Checks are running. */
   #isChecking = false
   #nextAt = 0
@@ -64,19 +58,9 @@ export class ForwardingChecks {
     return this.#pending.has(text)
   }
 
-  /** Returns whether the pods of a pending VIP may not answer this node at all. */
-  isSilent(now: number, { text }: Vip): boolean {
-    return now - (this.#pending.get(text) ?? now) >= SILENT_MS
-  }
-
-  /**
-   * Removes the silent VIPs, except those whose rules may be late. They are not late if those of a newer VIP exist, or if no
-   * VIP has ever answered.
-   */
   #giveUp(now: number): void {
     for (const [text, since] of this.#pending) {
-      const canBeLate = !this.isProxyReplaced && this.hasAnswer && since >= this.#knownUpTo
-      if (now - since >= SILENT_MS && !canBeLate) this.#pending.delete(text)
+      if (now - since >= SILENT_MS) this.#pending.delete(text)
     }
   }
 
@@ -87,11 +71,7 @@ export class ForwardingChecks {
 
   /** Takes the addresses that this node forwards, by the last round. Returns the VIPs to check until the next one. */
   nextRound(now: number, forwarded: readonly string[]): readonly Vip[] {
-    for (const text of forwarded) {
-      this.#knownUpTo = Math.max(this.#knownUpTo, this.#pending.get(text) ?? -Infinity)
-      this.#pending.delete(text)
-    }
-    this.hasAnswer ||= forwarded.length > 0
+    for (const text of forwarded) this.#pending.delete(text)
     this.#giveUp(now)
     if (forwarded.length > 0) this.#progressAt = now
     const size = Math.min(Math.max(2, 2 * forwarded.length), MAX_CHECKED)

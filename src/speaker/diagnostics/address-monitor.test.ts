@@ -54,13 +54,6 @@ test('speaker/address-monitor: checks the addresses of this node again and again
   assert.deepEqual(lost, [['10.0.0.2']])
 })
 
-test('speaker/address-monitor: a node without addresses tries those of others until one answers', async () => {
-  const { clock, checked, monitor } = setUp(undefined, () => 'refused')
-  await clock.advance(60_000)
-  assert.equal(checked.length, 2)
-  assert.deepEqual(monitor.refusedPorts, {})
-})
-
 test('speaker/address-monitor: does not check an address with a pod on a dead node', async () => {
   const { clock, lost, monitor } = setUp('w1', () => 'missing')
   const node = { node: 'w2', cause: 'nodeGone', silentSince: 0, monitored: true } as const

@@ -7,7 +7,7 @@ import { NO_LOST_RULES, judgeLostRules } from '../../core/diagnosis/lost-rules.t
 import type { LostRules } from '../../core/diagnosis/lost-rules.ts'
 import { UnansweredAddresses } from '../../core/diagnosis/unanswered-addresses.ts'
 import type { AnnouncedVip } from '../../core/layer2/vip-table.ts'
-import { formatIp, parseIp } from '../../core/net/ip.ts'
+import { parseIp } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { CandidateTable } from '../kubernetes/candidate-table.ts'
@@ -39,8 +39,6 @@ export class AddressMonitor {
   readonly #monitor = new ForwardingMonitor()
   readonly #unanswered = new UnansweredAddresses()
   readonly #timer: DeadlineTimer
-  /** One of the addresses has answered this node. */
-  #isReachable = false
   /** By address. */
   readonly #checked = new Map<string, Checked>()
   readonly #report: (lost: LostRules) => void
@@ -55,7 +53,7 @@ export class AddressMonitor {
 
   /** TCP ports that the pods refuse, by address of this node. */
   get refusedPorts(): Readonly<Record<string, number>> {
-    const own = this.#ownServices()
+    const own = this.#ownAddresses()
     const refused = [...this.#refused].filter((ip) => own.has(ip))
     return Object.fromEntries(refused.map((ip) => [ip, this.#checked.get(ip)?.port ?? 0]))
   }
@@ -81,7 +79,6 @@ export class AddressMonitor {
     for (const [ip, result] of results) {
       if (result === 'refused') this.#refused.add(ip)
       else this.#refused.delete(ip)
-      this.#isReachable ||= result === 'forwarded' || result === 'refused'
     }
     if (!isProxied()) return
     this.#monitor.update(clock.now(), results)
@@ -97,21 +94,21 @@ export class AddressMonitor {
 
   #check(): void {
     const { clock, owners, check } = this.#deps
-    const services = this.#ownServices()
+    const own = this.#ownAddresses()
     // Results for another Service or port say nothing about this one.
     const isSame = (ip: string) => {
       const [before, now] = [this.#checked.get(ip), this.#findTarget(ip)]
       return now !== undefined && now.key === before?.key && now.port === before.port
     }
     const round = new Set([
-      ...this.#monitor.nextRound(clock.now(), [...services.keys()], isSame),
-      ...this.#unanswered.nextRound((ip) => services.has(ip) && isSame(ip)),
+      ...this.#monitor.nextRound(clock.now(), [...own], isSame),
+      ...this.#unanswered.nextRound((ip) => own.has(ip) && isSame(ip)),
     ])
     for (const ip of this.#checked.keys()) {
-      if (!services.has(ip) && owners.onAddress(ip).length === 0) this.#checked.delete(ip)
+      if (owners.onAddress(ip).length === 0) this.#checked.delete(ip)
     }
     const vips = [...round].flatMap((ip): AnnouncedVip[] => {
-      const target = this.#findTarget(ip, services.get(ip))
+      const target = this.#findTarget(ip)
       if (!target) return []
       const { endpoints, ...checked } = target
       // A SYN to a pod on a dead node waits in the kernel, like one without rules.
@@ -128,11 +125,11 @@ export class AddressMonitor {
     else this.setResults([])
   }
 
-  /** Returns the first Service on the address that can be checked. `other`: counts if the address has no owner. */
-  #findTarget(ip: string, other?: string) {
+  /** Returns the first Service on the address that can be checked. */
+  #findTarget(ip: string) {
     const { owners, table } = this.#deps
     const parsed = parseIp(ip)
-    for (const key of [...owners.onAddress(ip).map(({ service }) => service), other ?? '']) {
+    for (const { service: key } of owners.onAddress(ip)) {
       const { service, endpoints = [] } = table.find(key) ?? {}
       const first = service && parsed ? findProxiedPort(service, endpoints, parsed) : undefined
       if (service && first) return { key, namespace: service.namespace, ...first }
@@ -148,16 +145,8 @@ export class AddressMonitor {
     )
   }
 
-  /** Returns a Service for each address of this node. Until one has answered, any will do: it may have none yet. */
-  #ownServices(): ReadonlyMap<string, string> {
-    const { owners, table, self } = this.#deps
-    const own = owners.all.filter(({ owner }) => owner === self)
-    if (own.length > 0 || this.#isReachable) {
-      return new Map(own.map(({ ip, service }) => [ip, service]))
-    }
-    const addresses = [...table.keys()].flatMap((key) =>
-      (table.find(key)?.service.ips ?? []).map((ip) => [formatIp(ip), key] as const),
-    )
-    return new Map(addresses)
+  #ownAddresses(): ReadonlySet<string> {
+    const { owners, self } = this.#deps
+    return new Set(owners.all.flatMap(({ ip, owner }) => (owner === self ? ip : [])))
   }
 }

@@ -190,8 +190,6 @@ export type MainToPacket =
   | { readonly kind: 'checkForwarding'; readonly vips: readonly AnnouncedVip[] }
   /** Addresses of conflicts with `isPrior` that a node did announce, before this process started. */
   | { readonly kind: 'servedVips'; readonly ips: readonly string[] }
-  /** `isReplaced`: another program than kube-proxy forwards to Services. */
-  | { readonly kind: 'kubeProxy'; readonly isReplaced: boolean }
   /** Answered by `stopped`. */
   | { readonly kind: 'stop' }
 

@@ -17,7 +17,7 @@ export interface AnnouncedVipsDeps {
   readonly answered: AnsweredVipTable
   readonly conflicts: Pick<ConflictHandler, 'yielded'>
   readonly announcer: Announcer
-  readonly interfaces: Pick<NodeInterfaces, 'announcing' | 'links'>
+  readonly interfaces: Pick<NodeInterfaces, 'announcing'>
   readonly forwardingTests: ForwardingTests
   readonly setGroups: (groups: readonly GroupMembership[]) => void
 }
@@ -38,8 +38,7 @@ export class AnnouncedVips {
 
   /** Announces new VIPs that this node forwards by now. */
   checkForwarding(now: number): void {
-    const { announcer, interfaces } = this.#deps
-    if (this.forwarding.run(now, interfaces.links)) announcer.releaseHeld(now)
+    if (this.forwarding.run(now)) this.#deps.announcer.releaseHeld(now)
   }
 
   /** After a change of interfaces, or of unknown VIPs. */

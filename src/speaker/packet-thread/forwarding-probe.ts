@@ -11,7 +11,7 @@ import type { NeighborState } from '../../core/wire/neighbor.ts'
 import type { ForwardingTests, TestConnection } from './kernel.ts'
 
 /** After 200 ms, the kernel would complete the connection, and the application notice it. */
-export const MAX_OPEN_MS = 150
+const MAX_OPEN_MS = 150
 
 export class ForwardingProbe {
   #open: readonly { readonly vip: Vip; readonly connection: TestConnection }[] = []
@@ -52,10 +52,8 @@ export class ForwardingProbe {
  * Without rules, the kernel looks for the address on the segment, and the SYN waits for that. The neighbor entry alone shows
  * nothing: each packet of a client that kube-proxy does not translate, such as a ping, makes the same entry.
  */
-export const isUntranslated = (
-  connection: TestConnection,
-  neighbor: NeighborState | undefined,
-): boolean => neighbor === 'incomplete' && connection.isQueued() && !connection.isAnswered()
+const isUntranslated = (connection: TestConnection, neighbor: NeighborState | undefined): boolean =>
+  neighbor === 'incomplete' && connection.isQueued() && !connection.isAnswered()
 
 function readResult(
   connection: TestConnection,

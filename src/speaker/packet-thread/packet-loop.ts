@@ -190,8 +190,6 @@ export class PacketLoop {
 
   #reportForwarding(): void {
     const results = this.#forwardingProbe.finish(this.#interfaces.links)
-    const isReachable = results.some(([, it]) => it === 'forwarded' || it === 'refused')
-    if (isReachable) this.#announced.forwarding.checks.hasAnswer = true
     this.#ports.toMain({ kind: 'forwarding', results })
   }
 
@@ -268,9 +266,6 @@ export class PacketLoop {
       case 'servedVips':
         this.#conflicts.setServed(message.ips)
         return this.#announced.updateAll(performance.now())
-      case 'kubeProxy':
-        this.#announced.forwarding.checks.isProxyReplaced = message.isReplaced
-        return
       case 'stop':
         this.#answered.clear()
         this.#announced.updateAll(performance.now())

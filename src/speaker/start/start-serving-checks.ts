@@ -1,10 +1,5 @@
 /** Connects the checks of what this node can serve: kube-proxy, its rules for each address, and the Node object. */
-import {
-  KUBE_PROXY_PORT,
-  NOT_RESPONDING,
-  REPLACED,
-  usesKubeProxy,
-} from '../../core/diagnosis/kube-proxy.ts'
+import { KUBE_PROXY_PORT, NOT_RESPONDING, usesKubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import type { MainContext } from './context.ts'
 import type { SpeakerDeps } from '../deps.ts'
 import { AddressMonitor } from '../diagnostics/address-monitor.ts'
@@ -32,7 +27,6 @@ export function startServingChecks(
         self,
       )
       reportServing({ isProxyHanging: kubeProxy.isHanging })
-      threads.toPacket({ kind: 'kubeProxy', isReplaced: state === REPLACED })
       changes.emit('kubeProxy', state)
     },
   })
