@@ -14,6 +14,8 @@ const tests: readonly [string, readonly ProxyResponse[], string | undefined][] =
   ['not responding if it hangs', ['silent', 'silent'], 'notResponding'],
   ['not responding if it was ended because it hung', ['silent', 'refused'], 'notResponding'],
   ['unchanged while it restarts', [nftables, 'refused', nftables, 'refused'], 'nftables'],
+  ['running if its metrics have moved', [nftables, 'healthOnly', 'healthOnly'], 'unknown'],
+  ['replaced if only a health port has ever answered', ['healthOnly', 'healthOnly'], 'replaced'],
   ['its mode again', [nftables, 'refused', 'refused', { mode: 'iptables' }], 'iptables'],
 ]
 

@@ -5,15 +5,28 @@
 
 /** Port on which kube-proxy reports its mode at `/proxyMode` (cmd/kube-proxy/app/server.go, serveMetrics). */
 export const KUBE_PROXY_PORT = 10249
+export const KUBE_PROXY_HEALTH_PORT = 10256
+
+/** `body`: of `/healthz`. Cilium and OVN-Kubernetes serve the same port, but without this field. */
+export const isProxyHealth = (body: string): boolean => body.includes('"nodeEligible"')
 
 /**
  * `silent`: it hangs. `ended`: it does not run, but has left its rules. `refused`: it does not run. `unknown`: the kernel drops
- * the connection, for example because clients have filled the table of conntrack.
+ * the connection, for example because clients have filled the table of conntrack. `healthOnly`: the health port answers, but no
+ * rules were seen; a replacement may use the code of kube-proxy for this port.
  */
-export type ProxyResponse = { readonly mode: string } | 'silent' | 'ended' | 'refused' | 'unknown'
+export type ProxyResponse =
+  | { readonly mode: string }
+  | 'silent'
+  | 'ended'
+  | 'refused'
+  | 'unknown'
+  | 'healthOnly'
 
 /** A mode of kube-proxy, such as `nftables`, or one of these. */
 export type ProxyState = string
+/** kube-proxy answers only on its health port. */
+export const UNKNOWN_MODE = 'unknown'
 export const REPLACED = 'replaced'
 export const NOT_RESPONDING = 'notResponding'
 
@@ -40,6 +53,8 @@ export class KubeProxy {
   /** Takes the result of a check. Returns true if the state has changed, or whether it hangs. */
   update(response: ProxyResponse): boolean {
     if (response === 'unknown') return false
+    if (response === 'healthOnly')
+      return this.update(this.#exists ? { mode: UNKNOWN_MODE } : 'refused')
     const previous = this.#state
     const wasHanging = this.isHanging
     this.#exists ||= response !== 'refused'

@@ -8,6 +8,7 @@ import { formatList } from '../format-list.ts'
 import type { GossipFault } from '../memberlist/gossip-faults.ts'
 import { formatAdvice, parseAdvice } from '../reasons/advice.ts'
 import type { Advice } from '../reasons/advice.ts'
+import { KUBE_PROXY_PORT } from './kube-proxy.ts'
 
 /** Event reasons; a resolved problem is reported as `…Resolved`. */
 export type ProblemReason = keyof typeof RESOLVED_MESSAGES
@@ -152,8 +153,8 @@ function explain(first: SpeakerProblem, problems: readonly SpeakerProblem[], por
       }
     case 'KubeProxyNotResponding':
       return {
-        text: `kube-proxy on ${peers} does not answer: connections through this node go to old pods. Other nodes take its layer 2 addresses over if they can`,
-        remedy: `restart kube-proxy on ${peers}. If another program has replaced it, run kube-proxy --cleanup there, and restart the speaker`,
+        text: `kube-proxy on ${peers} does not answer on port ${KUBE_PROXY_PORT}: if it has stopped, connections through this node go to old pods. Other nodes take its layer 2 addresses over if they can`,
+        remedy: `restart kube-proxy on ${peers}. If it works, give its metricsBindAddress this port. If another program has replaced it, run kube-proxy --cleanup there, and restart the speaker`,
       }
     case 'KubeProxyRulesMissing':
       return {

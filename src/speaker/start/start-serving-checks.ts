@@ -1,5 +1,11 @@
 /** Connects the checks of what this node can serve: kube-proxy, its rules for each address, and the Node object. */
-import { KUBE_PROXY_PORT, NOT_RESPONDING, usesKubeProxy } from '../../core/diagnosis/kube-proxy.ts'
+import {
+  KUBE_PROXY_HEALTH_PORT,
+  KUBE_PROXY_PORT,
+  NOT_RESPONDING,
+  usesKubeProxy,
+} from '../../core/diagnosis/kube-proxy.ts'
+import { formatIp } from '../../core/net/ip.ts'
 import type { MainContext } from './context.ts'
 import type { SpeakerDeps } from '../deps.ts'
 import { AddressMonitor } from '../diagnostics/address-monitor.ts'
@@ -16,10 +22,21 @@ export function startServingChecks(
 ) {
   const self = options.node
   const reportServing = createServingReporter(self, (it) => threads.toGossip(it), diagnosis)
+  // An external address of the Node object may belong to a NAT gateway.
+  const listNodeAddresses = () => {
+    const listed = [options.bindAddress, ...(table.nodes.get(self)?.addresses.map(formatIp) ?? [])]
+    return host
+      .listInterfaceAddresses()
+      .map(({ address }) => formatIp(address))
+      .filter((it) => listed.includes(it))
+  }
   const kubeProxy = monitorKubeProxy({
     clock,
     fetchMode: () =>
-      host.fetchProxyMode(KUBE_PROXY_PORT, PROXY_TIMEOUT_MS, options.connectionFilter),
+      host.fetchProxyMode(KUBE_PROXY_PORT, PROXY_TIMEOUT_MS, options.connectionFilter, {
+        addresses: listNodeAddresses(),
+        healthPort: KUBE_PROXY_HEALTH_PORT,
+      }),
     onChange(state) {
       diagnosis.setProblem(
         'KubeProxyNotResponding',
