@@ -1,6 +1,8 @@
 /** An address is on a node that can serve it: in the network of the address, and with rules of kube-proxy. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { TestContext } from 'node:test'
+import { must } from '../../tools/host/processes.ts'
 import { NAMESPACE, allStable, poolYaml } from '../lab/bellwether.ts'
 import { countUnexpected } from '../lab/outage.ts'
 import { l2Status, storedHome } from '../lab/services.ts'
@@ -31,12 +33,27 @@ test('e2e/serving: addresses of a network that only one node has are on this nod
   }
 })
 
-test('e2e/serving: another node answers when the rules of kube-proxy are gone, and `status` names them', async () => {
+async function removeRules(t: TestContext, node: string, ip: string): Promise<void> {
+  if (lab.proxyModeOf(node) === 'nftables') {
+    const element = `{ ${ip} . tcp . 80 }`
+    await must(
+      lab.commandIn(node, ['nft', 'delete', 'element', 'ip', 'kube-proxy', 'service-ips', element]),
+    )
+    return
+  }
+  // In mode iptables, each sync would restore a deleted rule. So the packets bypass the chain.
+  for (const chain of ['PREROUTING', 'OUTPUT']) {
+    const rule = `${chain} -d ${ip} -j ACCEPT`
+    await must(lab.commandIn(node, `iptables-legacy -w -t nat -I ${rule}`))
+    t.after(() => lab.exec(node, `iptables-legacy -w -t nat -D ${rule}`))
+  }
+}
+
+test('e2e/serving: another node answers when the rules of kube-proxy are gone, and `status` names them', async (t) => {
   const ip = await vips.expose('lost')
   const before = await owner(lab, ip)
   const probing = await probe(lab, ip)
-  const element = `{ ${ip} . tcp . 80 }`
-  await lab.exec(before, ['nft', 'delete', 'element', 'ip', 'kube-proxy', 'service-ips', element])
+  await removeRules(t, before, ip)
   await owner(lab, ip, before)
   await probing.answered()
   await probing.stop()
