@@ -71,6 +71,24 @@ test('e2e/serving: `explain` names a port that the pods refuse', async () => {
   })
 })
 
+test('e2e/serving: in mode iptables, a port without endpoints is not taken for lost rules', async () => {
+  const node = lab.nodes.find((it) => lab.proxyModeOf(it) === 'iptables') ?? 'w1'
+  const ports = [
+    { name: 'empty', port: 9000, targetPort: 'undeclared' },
+    // The report of this port shows which one the owner checks.
+    { name: 'refused', port: 81, targetPort: 8081 },
+    { name: 'http', port: 80 },
+  ]
+  const annotations = { 'bellwether.io/home-node': node }
+  const ip = await vips.expose('empty-port', { annotations, spec: { ports } })
+  assert.equal(await owner(lab, ip), node)
+  await until('a check of the second port', async () => {
+    const { out } = await plugin('explain', vips.key('empty-port'))
+    return out.includes('the pods refuse connections to port 81')
+  })
+  assert.deepEqual(await arpResponders(lab, ip), [node])
+})
+
 test('e2e/serving: a new address goes to the node of a pod on request, and stays when the pod is gone', async () => {
   const annotations = { 'bellwether.io/node-affinity': 'service-endpoints' }
   const selector = { app: 'single' }
