@@ -91,10 +91,16 @@ for (const [what, ip, nodes, expected] of [
     NODES,
   ],
   [
-    'a node with many networks may be in all',
+    'a node with many networks is in each of them',
     '10.9.0.1',
     { w1: { networks: Array.from({ length: 40 }, (_, i) => `10.${i}.0.0/24`) } },
     ['w1'],
+  ],
+  [
+    'a node with many networks does not attract the addresses of others',
+    '192.0.2.1',
+    { w1: { networks: [...LAN, ...Array.from({ length: 40 }, (_, i) => `10.${i}.0.0/24`)] } },
+    NODES,
   ],
 ] as const) {
   test(`election/serving-nodes: ${what}`, () => {

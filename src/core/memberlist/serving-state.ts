@@ -8,7 +8,7 @@
  * Two more lists follow, except in earlier releases: the own IPv4 and IPv6 addresses of the node in these networks. Other nodes
  * forward packets to them (core/data-path/neighbor-nodes.ts).
  */
-import { ADDRESS_BITS } from '../net/ip.ts'
+import { ADDRESS_BITS, networkOf } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import type { NodeProblem } from '../reasons/serving-problems.ts'
 import { decodePrefixes, encodePrefixes, encodedPrefixLength } from '../wire/bgp/prefix.ts'
@@ -29,7 +29,6 @@ export interface ServingState {
 const FAMILIES = [4, 6] as const
 /** Of each list. IPv6 addresses have 17 bytes. */
 const MAX_LIST_BYTES = 68
-const EVERYWHERE: IpPrefix['length'] = 0
 
 const toPrefix = (ip: Ip): IpPrefix => ({ prefix: ip, length: ADDRESS_BITS[ip.family] })
 
@@ -37,15 +36,28 @@ export function encodeServingState({ problem, networks, unforwarded }: ServingSt
   const addresses = unforwarded.map(toPrefix)
   const lists = [networks, addresses].flatMap((prefixes, i) =>
     FAMILIES.map((family) => {
-      const encoded = encodePrefixes(prefixes.filter(({ prefix }) => prefix.family === family))
+      const ofFamily = prefixes.filter(({ prefix }) => prefix.family === family)
+      const encoded = encodePrefixes(ofFamily)
       if (encoded.length <= MAX_LIST_BYTES) return encoded
-      // A node with that many networks counts as connected to all.
-      if (i === 0) return Uint8Array.of(EVERYWHERE)
+      if (i === 0) return encodeSupernets(ofFamily)
       return encoded.subarray(0, MAX_LIST_BYTES - (MAX_LIST_BYTES % (1 + ADDRESS_BITS[family] / 8)))
     }),
   )
   const code = problem === undefined ? 0 : NODE_PROBLEMS.indexOf(problem) + 1
   return Uint8Array.from([code, ...lists.flatMap((list) => [list.length, ...list])])
+}
+
+/** Shortens the prefixes until they fit, but no further: the node attracts the addresses in them. */
+function encodeSupernets(networks: readonly IpPrefix[]): Uint8Array {
+  const max = Math.max(...networks.map(({ length }) => length)) - 1
+  const shortened = networks.map((it) =>
+    it.length > max ? { prefix: networkOf(it.prefix, max), length: max } : it,
+  )
+  const unique = [
+    ...new Map(shortened.map((it) => [`${it.prefix.value}/${it.length}`, it])).values(),
+  ]
+  const encoded = encodePrefixes(unique)
+  return encoded.length <= MAX_LIST_BYTES ? encoded : encodeSupernets(unique)
 }
 
 /** Returns the bytes that follow the state. Leaves out the addresses that exceed `maxBytes`. */
