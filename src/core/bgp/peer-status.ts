@@ -45,3 +45,21 @@ export function buildPeerStatus(sessions: readonly NodeSession[]) {
       })),
   } satisfies BgpPeerStatus
 }
+
+/** What the status of a BGPPeer shows about single nodes. */
+export interface ReportedSessions {
+  /** Number of nodes that have reported. */
+  readonly nodes: number
+  /** Includes all of them without an established session. */
+  readonly failing: readonly string[]
+}
+
+/** Returns undefined if the status does not name all nodes whose session is down. */
+export function toReportedSessions({
+  nodes = 0,
+  establishedNodes,
+  failingNodes,
+}: BgpPeerStatus): ReportedSessions | undefined {
+  const failing = establishedNodes === nodes ? [] : (failingNodes ?? []).map(({ node }) => node)
+  return failing.length < MAX_FAILING_NODES ? { nodes, failing } : undefined
+}

@@ -13,6 +13,7 @@ import { formatIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import { haveConflict, toRoutes } from './advertised-routes.ts'
 import type { ServiceRoute } from './advertised-routes.ts'
+import type { HasSession } from './established-sessions.ts'
 
 export type NoRouteReason =
   | 'notLoadBalancer'
@@ -54,6 +55,8 @@ export interface ServiceRoutesInput {
   readonly allPeers: readonly Pick<BgpPeer, 'name' | 'spec'>[]
   /** Names of the nodes with a ready speaker. Undefined: not known, so all nodes count. */
   readonly speakers: ReadonlySet<string> | undefined
+  /** Absent: all configured sessions count. */
+  readonly hasSession?: HasSession | undefined
   /** All nodes, by name. */
   readonly nodes: ReadonlyMap<string, Node>
   /** Name of this node. */
@@ -156,8 +159,10 @@ function ownReason(
   const servingNodes = new Set(serving.map(({ nodeName }) => nodeName))
   const canServe = ({ name }: Node) =>
     service.externalTrafficPolicy === 'Cluster' || servingNodes.has(name)
+  // MetalLB always withdraws for this condition, so it needs no evidence.
+  const others = node.networkUnavailable ? { ...input, hasSession: undefined } : input
   const isReplaced = [...nodes.values()].some(
-    (it) => canServe(it) && canAnnounce(it, input, advertisements),
+    (it) => canServe(it) && canAnnounce(it, others, advertisements),
   )
   return nodeReason(isReplaced ? node : withoutProblems(node), input)
 }
@@ -226,7 +231,7 @@ function isServedEverywhere(
   )
   const names = new Set(serving.map(({ nodeName }) => nodeName))
   // A speaker announces before its pod is ready, as long as it runs, and sometimes without network (ownReason).
-  const all = { ...input, speakers: undefined }
+  const all = { ...input, speakers: undefined, hasSession: undefined }
   return [...input.nodes.values()].every(
     (node) =>
       (names.has(node.name) && !input.newNodes?.has(node.name)) ||
@@ -242,19 +247,21 @@ function canAnnounce(
   return (
     nodeReason(node, input) === undefined &&
     (input.speakers?.has(node.name) ?? true) &&
-    hasPeer(node, input.allPeers, advertisements)
+    hasPeer(node, input, advertisements)
   )
 }
 
 /** Returns true if one of the advertisements selects the node and one of its peers. */
 function hasPeer(
-  { labels }: Node,
-  peers: ServiceRoutesInput['allPeers'],
+  { name: node, labels }: Node,
+  { allPeers, hasSession }: ServiceRoutesInput,
   advertisements: readonly BgpAdvertisement[],
 ): boolean {
   const isSelected = ({ spec }: { readonly spec: Pick<BgpPeer['spec'], 'nodeSelectors'> }) =>
     anySelectorMatches(spec.nodeSelectors ?? [], labels)
-  const names = peers.filter(isSelected).map(({ name }) => name)
+  const names = allPeers
+    .filter((it) => isSelected(it) && hasSession?.(node, it) !== false)
+    .map(({ name }) => name)
   return advertisements
     .filter(isSelected)
     .some(({ spec }) => names.some((name) => !spec.peers?.length || spec.peers.includes(name)))

@@ -30,6 +30,8 @@ const namespace = 'metallb-system'
 
 const ready = (nodeName: string) => ({ nodeName, conditions: { ready: true } })
 
+const ESTABLISHED = { nodes: 2, establishedNodes: 2, failingNodes: [] }
+
 async function setUp(startDelayMs = 0, clock = new FakeClock()) {
   const cluster = new FakeCluster()
   const stop = new AbortController()
@@ -120,6 +122,8 @@ async function setUp(startDelayMs = 0, clock = new FakeClock()) {
     announcer,
     create,
     addService,
+    setPeerStatus: (status: object) =>
+      cluster.patch(BGP_PEERS, { namespace, name: 'p' }, { status }, { subresource: 'status' }),
     addPeer: (name: string, spec: object = {}) =>
       create(BGP_PEERS, name, {
         myASN: 1,
@@ -229,6 +233,7 @@ test('speaker/bgp-announcer: announces a new local endpoint once kube-proxy know
   const it = await setUp()
   await it.addPeer('p')
   await it.addAdvertisement('ad')
+  await it.setPeerStatus(ESTABLISHED)
   const endpoints = (...list: object[]) =>
     it.patch(ENDPOINT_SLICES, 'web', { endpoints: list }, 'default')
   await it.patch(SERVICES, 'web', { spec: { externalTrafficPolicy: 'Local' } }, 'default')
@@ -303,6 +308,7 @@ test('speaker/bgp-announcer: a node without a speaker does not announce in place
   await it.addPeer('p')
   await it.addAdvertisement('ad')
   await it.patch(SERVICES, 'web', { spec: { externalTrafficPolicy: 'Local' } }, 'default')
+  await it.setPeerStatus(ESTABLISHED)
   const terminating = { nodeName: 'w1', conditions: { serving: true, terminating: true } }
   await it.patch(ENDPOINT_SLICES, 'web', { endpoints: [terminating, ready('w2')] }, 'default')
   await it.clock.advance(2000)
@@ -310,6 +316,25 @@ test('speaker/bgp-announcer: a node without a speaker does not announce in place
   it.announcer.setSpeakers(new Set(['w1']))
   await flushPromises()
   assert.deepEqual(it.routes(), { p: ['10.0.0.1'] })
+})
+
+test('speaker/bgp-announcer: a node withdraws in favor of another one only if that reports a session', async () => {
+  const it = await setUp()
+  await it.addPeer('p')
+  await it.addAdvertisement('ad')
+  it.announcer.setProblems(new Map([['w1', 'removal']]))
+  const failingNodes = [{ node: 'w2', since: '2026-01-01T00:00:00Z', error: 'refused' }]
+  for (const [status, expected] of [
+    [{ nodes: 1, establishedNodes: 1 }, ['10.0.0.1']],
+    [{ nodes: 2, establishedNodes: 1, failingNodes }, ['10.0.0.1']],
+    [ESTABLISHED, []],
+    [{ nodes: 2, establishedNodes: 1, failingNodes }, ['10.0.0.1']],
+  ] as const) {
+    await it.setPeerStatus(status)
+    await flushPromises()
+    await it.clock.advance(2 * LEAVING_MS)
+    assert.deepEqual(it.routes(), { p: expected })
+  }
 })
 
 test('speaker/bgp-announcer: a changed Secret changes the password of the session', async () => {

@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { oncePerTurn } from '../../adapters/process/once-per-turn.ts'
 import { runInSlices } from '../../adapters/process/slices.ts'
 import type { Steps } from '../../adapters/process/slices.ts'
+import { findSessions } from '../../core/bgp/established-sessions.ts'
 import { parseNodeBgp } from '../../core/bgp/node-config.ts'
 import type { NodeBgpConfig, NodePeer } from '../../core/bgp/node-config.ts'
 import { isRouteFor, routesTo } from '../../core/bgp/advertised-routes.ts'
@@ -87,6 +88,7 @@ export class BgpAnnouncer {
   readonly #explanations = new Map<string, string | undefined>()
   /** Names of the nodes with a ready speaker. Undefined: without gossip, the pods are not watched. */
   #speakers: ReadonlySet<string> | undefined
+  #sessions: WatchedBgpObjects['sessions'] = new Map()
   /** By node, as the speakers report them. */
   #problems: ReadonlyMap<string, NodeProblem> = new Map()
   /** With their problems; undefined after a change. */
@@ -170,6 +172,7 @@ export class BgpAnnouncer {
       self,
       ignoreExcludeLabel,
       speakers: this.#speakers,
+      hasSession: findSessions(this.#sessions, nodes, this.#speakers),
     }
   }
 
@@ -204,6 +207,10 @@ export class BgpAnnouncer {
     const objects = this.#objects.read(labels)
     if (!objects) return
     this.#inputs = inputs
+    const { sessions } = this.#objects
+    if (!isDeepStrictEqual(sessions, this.#sessions))
+      this.#services.setChanged(this.#options.table.keys())
+    this.#sessions = sessions
     const previous = this.#bgp
     const parsed = parseNodeBgp(objects, [...config.pools.values()], labels, previous)
     this.#outputs.configProblems(parsed.problems)

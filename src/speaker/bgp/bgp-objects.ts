@@ -4,6 +4,8 @@
  */
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
 import { selectsNode } from '../../core/bgp/node-config.ts'
+import { toReportedSessions } from '../../core/bgp/peer-status.ts'
+import type { ReportedSessions } from '../../core/bgp/peer-status.ts'
 import { bgpAdvertisementSpec } from '../../core/config/crd/bgp-advertisement.ts'
 import { bgpPeerSpec, bgpPeerStatus } from '../../core/config/crd/bgp-peer.ts'
 import type { Labels } from '../../core/config/label-selector.ts'
@@ -33,6 +35,16 @@ export class WatchedBgpObjects {
     this.#peers = this.#watch(BGP_PEERS)
     this.#advertisements = this.#watch(BGP_ADVERTISEMENTS)
     if (readsPasswords) this.#readSecrets = watchPasswordSecrets(deps, namespace, onChange)
+  }
+
+  /** By name of the BGPPeer. */
+  get sessions(): ReadonlyMap<string, ReportedSessions | undefined> {
+    return new Map(
+      list(this.#peers).map(({ metadata, status }) => {
+        const { data } = bgpPeerStatus.safeParse(status)
+        return [metadata.name, data && toReportedSessions(data)]
+      }),
+    )
   }
 
   /** Returns the BGPPeers without an established session on any node, with the error of one node. */
