@@ -1,6 +1,7 @@
 /** The parts of the data path of this node (core/data-path/tables.ts). */
 import type { ForwardingTable } from '../core/data-path/forwarding-table.ts'
 import type { OwnAddresses } from '../core/data-path/own-addresses.ts'
+import type { Ip } from '../core/net/ip.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Log } from '../ports/log.ts'
 import { DeadEndpoints } from './dead-endpoints.ts'
@@ -13,6 +14,7 @@ const CHECK_INTERVAL_MS = 2000
 
 export interface DataPath {
   readonly deadEndpoints: DeadEndpoints
+  readonly deadAddresses: PartWriter<readonly Ip[]>
   readonly movedConnections: MovedConnections
   readonly forwarding: PartWriter<ForwardingTable | null>
   readonly ownAddresses: PartWriter<OwnAddresses>
@@ -35,6 +37,12 @@ export function startDataPath(clock: Clock, log: Log): DataPath {
     part: 'pings, closed ports and egress',
     write: (own, isLost) => ownRules.write(own, isLost),
   })
+  const deadEndpoints = new DeadEndpoints(log)
+  const deadAddresses = new PartWriter<readonly Ip[]>({
+    ...common,
+    part: 'endpoints on dead nodes',
+    write: (addresses) => deadEndpoints.write(addresses),
+  })
   // The speaker repeats dead endpoints every few seconds anyway.
   const check = () => {
     void ownAddresses.restore()
@@ -42,5 +50,5 @@ export function startDataPath(clock: Clock, log: Log): DataPath {
     clock.after(CHECK_INTERVAL_MS, check)
   }
   check()
-  return { deadEndpoints: new DeadEndpoints(log), movedConnections, forwarding, ownAddresses }
+  return { deadEndpoints, deadAddresses, movedConnections, forwarding, ownAddresses }
 }

@@ -9,6 +9,7 @@ import {
 } from '../core/data-path/dead-endpoints.ts'
 import { LIST_SETS, buildAffinityReset } from '../core/data-path/session-affinity.ts'
 import type { Log } from '../ports/log.ts'
+import { coalesce } from './coalesce.ts'
 import { deleteConntrackEntries, runScript, runTool } from './run-tool.ts'
 
 /**
@@ -24,20 +25,21 @@ export class DeadEndpoints {
   readonly #log: Log
   #addresses: ReadonlySet<string> = new Set()
   #droppedPackets = 0
-  #lastChange: Promise<unknown> = Promise.resolve()
+  /** Filtered since the last release of clients began. */
+  #added: ReadonlySet<string> = new Set()
+  readonly #scheduleRelease = coalesce(() => this.#releaseClients())
 
   constructor(log: Log) {
     this.#log = log
   }
 
-  /** Replaces all addresses. Returns the number of packets dropped since the start. Rejects if `nft` fails. */
-  setAddresses(addresses: readonly Ip[]): Promise<number> {
-    const change = this.#lastChange.then(() => this.#replace(addresses))
-    this.#lastChange = change.catch(() => undefined)
-    return change
+  /** Since the start, as of the last write. */
+  get droppedPackets(): number {
+    return this.#droppedPackets
   }
 
-  async #replace(addresses: readonly Ip[]): Promise<number> {
+  /** Replaces all addresses. Rejects if `nft` fails. */
+  async write(addresses: readonly Ip[]): Promise<void> {
     if (this.#addresses.size > 0) {
       for (const command of RESET_COUNTERS) {
         this.#droppedPackets += parseDroppedPackets((await runTool('nft', [command])).output)
@@ -49,12 +51,14 @@ export class DeadEndpoints {
     if (this.#addresses.symmetricDifference(previous).size > 0) {
       this.#log.info('endpoints-filtered', { addresses: [...this.#addresses] })
     }
-    void this.#releaseClients(this.#addresses.difference(previous))
-    return this.#droppedPackets
+    this.#added = this.#added.union(this.#addresses.difference(previous))
+    void this.#scheduleRelease()
   }
 
-  /** Lets clients that kube-proxy keeps at one of the endpoints choose again. `added`: addresses filtered since now. */
-  async #releaseClients(added: ReadonlySet<string>): Promise<void> {
+  /** Lets clients that kube-proxy keeps at one of the endpoints choose again. */
+  async #releaseClients(): Promise<void> {
+    const added = this.#added.intersection(this.#addresses)
+    this.#added = new Set()
     if (this.#addresses.size === 0) return
     // Each time: a client may have chosen the same endpoint again.
     const sets = await runTool('nft', LIST_SETS)

@@ -16,6 +16,7 @@ import {
 import type { StoredRoutes } from '../core/data-path/stored-routes.ts'
 import { Marks } from '../core/data-path/tee-rules.ts'
 import { BucketElements, bucketContents } from '../core/data-path/bucket-elements.ts'
+import { coalesce, serialize } from './coalesce.ts'
 import { IngressRules, runWithElements } from './ingress-rules.ts'
 import { testNetwork } from './network-test.ts'
 import { runScript, runTool } from './run-tool.ts'
@@ -28,8 +29,9 @@ export class MovedConnections {
   #ingress = new IngressRules()
   /** Script that removes them, until it has run. */
   #formerTables = DELETE_FORMER_TABLES
-  #reading: Promise<StoredRoutes> | undefined
-  #lastChange: Promise<unknown> = Promise.resolve()
+  readonly #inTurn = serialize()
+  /** Tests share their elements in the kernel. */
+  readonly #afterTests = serialize()
 
   /** Replaces all routes; null: removes the rules. Rejects if `nft` fails. */
   setTable(table: ForwardingTable | null): Promise<void> {
@@ -46,29 +48,20 @@ export class MovedConnections {
       for (const address of addresses) marks.of(address)
       await this.#inTurn(() => setTeeRules(marks))
     }
-    return testNetwork(addresses, marks)
+    return this.#afterTests(() => testNetwork(addresses, marks))
   }
 
   /** Returns the routes in the kernel; none without the tables. */
-  readRoutes(): Promise<StoredRoutes> {
-    // The speaker asks again after a timeout: more runs of nft would only slow each other.
-    this.#reading ??= Promise.all(LIST_TABLES.map((args) => runTool('nft', args)))
-      .then((lists) => parseStoredRoutes(lists.map(({ output }) => output)))
-      .finally(() => (this.#reading = undefined))
-    return this.#reading
-  }
+  readonly readRoutes = coalesce(async (): Promise<StoredRoutes> => {
+    const lists = await Promise.all(LIST_TABLES.map((args) => runTool('nft', args)))
+    return parseStoredRoutes(lists.map(({ output }) => output))
+  })
 
   /** Another program has changed the tables: the next `setTable` writes everything. */
   forgetKernel(): void {
     this.#buckets = new BucketElements()
     this.#ingress = new IngressRules()
     this.#formerTables = DELETE_FORMER_TABLES
-  }
-
-  #inTurn<T>(change: () => Promise<T>): Promise<T> {
-    const result = this.#lastChange.then(change)
-    this.#lastChange = result.catch(() => undefined)
-    return result
   }
 
   async #replace(table: ForwardingTable | null): Promise<void> {

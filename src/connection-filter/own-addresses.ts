@@ -3,6 +3,7 @@ import { buildOwnAddresses } from '../core/data-path/own-addresses.ts'
 import type { OwnAddresses } from '../core/data-path/own-addresses.ts'
 import { FAMILIES, isOf } from '../core/data-path/tables.ts'
 import type { Log } from '../ports/log.ts'
+import { coalesce } from './coalesce.ts'
 import { EgressFlows } from './egress-flows.ts'
 import { deleteConntrackEntries, runScript, runTool } from './run-tool.ts'
 
@@ -14,7 +15,10 @@ export class OwnAddressRules {
   #addresses: ReadonlySet<string> = new Set()
   /** Added since the last search for pings began. */
   #added = new Set<string>()
-  #lastSearch: Promise<void> = Promise.resolve()
+  readonly #scheduleSearch = coalesce(async () => {
+    await this.#egressFlows.deleteStale()
+    await this.#forgetPings()
+  })
 
   constructor(log: Log) {
     this.#log = log
@@ -27,9 +31,7 @@ export class OwnAddressRules {
     for (const ip of own.addresses) if (isLost || !this.#addresses.has(ip)) this.#added.add(ip)
     this.#addresses = new Set(own.addresses)
     // `conntrack` reads the whole table: the speaker does not wait for it.
-    this.#lastSearch = this.#lastSearch
-      .then(() => this.#egressFlows.deleteStale())
-      .then(() => this.#forgetPings())
+    void this.#scheduleSearch()
   }
 
   /** conntrack translates a flow at its first packet. A ping that began before the rules would fail for as long as it runs. */

@@ -1,20 +1,21 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FakeClock } from '../../test/fakes/clock.ts'
+import { FakeClock, flushPromises } from '../../test/fakes/clock.ts'
 import { PartWriter } from './part-writer.ts'
 
 function setUp() {
   const clock = new FakeClock()
-  const kernel = { handles: '1,2', isRefusing: false }
+  const kernel = { handles: '1,2', isRefusing: false, writeMs: 0 }
   const written: string[] = []
   const logged: string[] = []
   const writer = new PartWriter<string>({
     clock,
-    log: { warn: (event) => logged.push(event) },
+    log: { warn: (event) => logged.push(event), info: (event) => logged.push(event) },
     part: 'test',
     readHandles: () => kernel.handles,
     write(message, isLost) {
       written.push(isLost ? `${message} again` : message)
+      if (kernel.writeMs > 0) return new Promise((resolve) => clock.after(kernel.writeMs, resolve))
       return kernel.isRefusing ? Promise.reject(new Error('refused')) : Promise.resolve()
     },
   })
@@ -49,4 +50,21 @@ test('connection-filter/part-writer: does not repeat a message that the kernel h
   await writer.restore()
   assert.deepEqual(logged, ['rules-restore-failed'])
   await assert.rejects(writer.set('b'), /refused/)
+})
+
+test('connection-filter/part-writer: logs a slow write while it runs, and then writes only the newest message', async () => {
+  const { clock, kernel, written, logged, writer } = setUp()
+  kernel.writeMs = 30_000
+  const writes = []
+  for (const message of ['a', 'b', 'c']) {
+    writes.push(writer.set(message))
+    await flushPromises()
+    await clock.advance(6000)
+  }
+  assert.deepEqual(logged, ['rules-write-slow'])
+  kernel.writeMs = 0
+  await clock.advance(60_000)
+  await Promise.all(writes)
+  assert.deepEqual(written, ['a', 'c'])
+  assert.deepEqual(logged, ['rules-write-slow', 'rules-write-ended'])
 })

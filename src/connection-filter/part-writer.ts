@@ -4,13 +4,16 @@
  */
 import type { Clock } from '../ports/clock.ts'
 import type { Log } from '../ports/log.ts'
+import { coalesce } from './coalesce.ts'
 
 /** The speaker repeats its messages each minute. Without one, the rules must expire. */
 const MAX_AGE_MS = 90_000
+/** The largest table takes 1.5 s on an idle node. */
+const SLOW_MS = 5000
 
 export interface PartWriterDeps<T> {
-  readonly clock: Pick<Clock, 'now'>
-  readonly log: Pick<Log, 'warn'>
+  readonly clock: Pick<Clock, 'now' | 'after'>
+  readonly log: Pick<Log, 'warn' | 'info'>
   /** For the log. */
   readonly part: string
   /** Returns another text when a table is gone, or was created again. */
@@ -24,9 +27,7 @@ export class PartWriter<T> {
   #latest: { readonly message: T; readonly at: number } | undefined
   /** After the last write; undefined: it runs, or has failed. */
   #handles: string | undefined
-  #lastWrite: Promise<unknown> = Promise.resolve()
-  /** A write that has not begun yet. */
-  #nextWrite: Promise<void> | undefined
+  readonly #schedule = coalesce(() => this.#writeLatest())
 
   constructor(deps: PartWriterDeps<T>) {
     this.#deps = deps
@@ -54,17 +55,19 @@ export class PartWriter<T> {
     return this.#handles !== undefined && this.#handles !== this.#deps.readHandles()
   }
 
-  #schedule(): Promise<void> {
-    this.#nextWrite ??= this.#lastWrite.then(() => this.#writeLatest())
-    this.#lastWrite = this.#nextWrite.catch(() => undefined)
-    return this.#nextWrite
-  }
-
   async #writeLatest(): Promise<void> {
+    const { clock, log, part, write, readHandles } = this.#deps
     const isLost = this.#isLost()
-    this.#nextWrite = undefined
     this.#handles = undefined
-    if (this.#latest) await this.#deps.write(this.#latest.message, isLost)
-    this.#handles = this.#deps.readHandles()
+    const startedAt = clock.now()
+    const timer = clock.after(SLOW_MS, () => log.warn('rules-write-slow', { part }))
+    try {
+      if (this.#latest) await write(this.#latest.message, isLost)
+      this.#handles = readHandles()
+    } finally {
+      timer.cancel()
+      const durationMs = Math.round(clock.now() - startedAt)
+      if (durationMs >= SLOW_MS) log.info('rules-write-ended', { part, durationMs })
+    }
   }
 }

@@ -23,6 +23,7 @@ import { parseValidEntries } from '../core/data-path/valid-entries.ts'
 import { hasProxyRules } from '../core/diagnosis/kube-proxy.ts'
 import { parseIps } from '../core/net/ip.ts'
 import type { Log } from '../ports/log.ts'
+import { coalesce } from './coalesce.ts'
 import type { DataPath } from './data-path.ts'
 import { countOpenConnections } from './open-connections.ts'
 import { runTool } from './run-tool.ts'
@@ -56,10 +57,12 @@ export async function serveConnectionFilter(
     const lines = (await readBody(request)).split('\n').filter((line) => line !== '')
     return parse(request, addressLines, { lines }).lines
   }
+  const listChains = coalesce(() => runTool('nft', ['list', 'chains']))
   const handle = async (request: IncomingMessage): Promise<unknown> => {
     switch (`${request.method} ${request.url}`) {
       case 'PUT /':
-        return deadEndpoints.setAddresses(parseIps(await readAddresses(request)))
+        await dataPath.deadAddresses.set(parseIps(await readAddresses(request)))
+        return deadEndpoints.droppedPackets
       case 'PUT /forwarding':
         return dataPath.forwarding.set(await readJson(request, forwardingTable.nullable()))
       case 'GET /forwarding':
@@ -69,7 +72,7 @@ export async function serveConnectionFilter(
       case 'PUT /own-addresses':
         return dataPath.ownAddresses.set(await readJson(request, ownAddresses))
       case 'GET /kube-proxy':
-        return hasProxyRules((await runTool('nft', ['list', 'chains'])).output)
+        return hasProxyRules((await listChains()).output)
       case 'POST /connections':
         return countOpenConnections(parseIps(await readAddresses(request)))
       default:

@@ -286,8 +286,11 @@ export const LOG_EVENTS = {
         'another program has deleted the rules of this `part`, for example by `nft flush ruleset`; they are back. Let your firewall flush only its own tables',
       'rules-restore-failed':
         'deleted rules were not written again; retried within a minute. See `error`',
+      'rules-write-slow':
+        'writing the rules of this `part` takes more than 5 s; the previous ones stay in effect. Raise the CPU request of the container, and remove its CPU limit',
     },
     info: {
+      'rules-write-ended': 'a slow write of this `part` has ended after `durationMs`',
       'endpoints-filtered':
         'new connections to these `addresses` are dropped, so that clients reach other endpoints; empty: no node is dead',
     },

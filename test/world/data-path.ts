@@ -1,4 +1,5 @@
 /** The connection filter of a node and its elements in the kernel, as data. They outlast the speaker, and expire. */
+import { REQUEST_TIMEOUT_MS } from '../../src/adapters/http/connection-filter.ts'
 import type { ConnectionFilter } from '../../src/adapters/http/connection-filter.ts'
 import { ALL_NODES_LIFETIME_S } from '../../src/core/data-path/all-nodes-rules.ts'
 import type { AllNodesAddress, ForwardingTable } from '../../src/core/data-path/forwarding-table.ts'
@@ -11,7 +12,6 @@ import type { Process } from './process.ts'
 
 /** Time that `nft` takes. */
 const WRITE_MS = 20
-const REQUEST_TIMEOUT_MS = 5000
 
 interface Expiring<T> {
   readonly value: T

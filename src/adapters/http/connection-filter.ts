@@ -1,19 +1,31 @@
 /** Requests to the connection filter on this node (connection-filter/server.ts). */
 import * as z from 'zod'
+import { ALL_NODES_LIFETIME_S } from '../../core/data-path/all-nodes-rules.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import type { OwnAddresses } from '../../core/data-path/own-addresses.ts'
 import { storedRoutes } from '../../core/data-path/stored-routes.ts'
 import type { StoredRoutes } from '../../core/data-path/stored-routes.ts'
 import { localRequest } from './local-request.ts'
 
-const REQUEST_TIMEOUT_MS = 5000
+/**
+ * A large table takes seconds of processor time, and a busy node many times as long. Meanwhile the previous rules work. So the
+ * speaker waits until the first of them expire: it renews them each minute.
+ */
+export const REQUEST_TIMEOUT_MS = (ALL_NODES_LIFETIME_S - 60) * 1000
+/** A user waits for the count of connections. */
+const COUNT_TIMEOUT_MS = 5000
 
 /** All its functions reject if the container does not run. */
 export type ConnectionFilter = ReturnType<typeof connectionFilter>
 
 export function connectionFilter(socketPath: string) {
-  const send = async (method: string, path: string, body?: string): Promise<unknown> =>
-    JSON.parse(await localRequest({ socketPath, method, path }, REQUEST_TIMEOUT_MS, body))
+  const send = async (
+    method: string,
+    path: string,
+    body?: string,
+    timeoutMs = REQUEST_TIMEOUT_MS,
+  ): Promise<unknown> =>
+    JSON.parse(await localRequest({ socketPath, method, path }, timeoutMs, body))
   return {
     /** Replaces the addresses of endpoints on dead nodes. Returns the number of dropped packets. */
     async setAddresses(addresses: readonly string[]): Promise<number> {
@@ -35,7 +47,7 @@ export function connectionFilter(socketPath: string) {
     },
     /** Returns the number of open connections to these addresses that the kernel of this node forwards. */
     async countConnections(ips: readonly string[]): Promise<number> {
-      return Number(await send('POST', '/connections', ips.join('\n')))
+      return Number(await send('POST', '/connections', ips.join('\n'), COUNT_TIMEOUT_MS))
     },
     async setOwnAddresses(addresses: OwnAddresses): Promise<void> {
       await send('PUT', '/own-addresses', JSON.stringify(addresses))

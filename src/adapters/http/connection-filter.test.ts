@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { ServerResponse } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
+import { connectionFilter } from './connection-filter.ts'
+
+test('http/connection-filter: waits for a slow filter until its rules expire', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'bellwether-filter-'))
+  const path = join(folder, 'socket')
+  const server = createServer().listen(path)
+  t.after(() => {
+    server.close()
+    rmSync(folder, { recursive: true })
+  })
+  await once(server, 'listening')
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  const answerAfter = async (ms: number) => {
+    const [, response] = (await once(server, 'request')) as [unknown, ServerResponse]
+    t.mock.timers.tick(ms)
+    await setImmediate()
+    response.end('null')
+  }
+  const table = { interfaces: [], nodes: [], routes: [], allNodes: [] }
+  const write = (ms: number) =>
+    Promise.all([connectionFilter(path).setTable(table), answerAfter(ms)])
+  await write(119_000)
+  await assert.rejects(write(120_000), /no answer within 120 s/)
+})
