@@ -6,25 +6,45 @@
  *   node connection-filter.js SOCKET
  */
 import { once } from 'node:events'
+import type { Server } from 'node:http'
 import { systemClock } from '../adapters/process/clock.ts'
+import { FailureLog } from '../adapters/process/failure-log.ts'
 import { returnFreedMemory } from '../adapters/process/freed-memory.ts'
 import { collectGarbageAtRest } from '../adapters/process/garbage.ts'
 import { createLog } from '../adapters/process/log.ts'
 import { stopSignal } from '../adapters/process/stop-signal.ts'
+import { describeSocketError } from '../core/data-path/filter-failures.ts'
 import { startDataPath } from './data-path.ts'
 import { serveConnectionFilter } from './server.ts'
+
+const RETRY_MS = 2000
 
 const [path = '/run/bellwether/connection-filter.sock'] = process.argv.slice(2)
 const log = createLog('info', 'connection-filter')
 const stop = stopSignal()
 const dataPath = startDataPath(systemClock, log)
-const server = await serveConnectionFilter(path, dataPath, log)
+const failures = new FailureLog(systemClock, log, 'socket-listen-failed')
+let server: Server | undefined
+
+/** Never ends the program: the pod of the speaker would not be ready, which stops a rolling update. */
+async function listen(): Promise<void> {
+  try {
+    server = await serveConnectionFilter(path, dataPath, log)
+    failures.recovered()
+    log.info('started', { path })
+  } catch (error) {
+    failures.failed({ error: describeSocketError(error) })
+    systemClock.after(RETRY_MS, () => void listen())
+  }
+}
+
+await listen()
 collectGarbageAtRest(systemClock)
 returnFreedMemory()
-log.info('started', { path })
 
 if (!stop.aborted) await once(stop, 'abort')
 log.info('stopping')
-server.close()
-await dataPath.deadAddresses.set([])
+server?.close()
+// If that fails, the addresses expire within seconds.
+await dataPath.deadAddresses.set([]).catch(() => undefined)
 process.exit()

@@ -1,9 +1,9 @@
 /** Counts the open TCP connections to addresses that the kernel of this node forwards. Runs `conntrack`. */
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { formatIp } from '../core/net/ip.ts'
 import type { Ip } from '../core/net/ip.ts'
+import { startTool } from './run-tool.ts'
 
 const LIST = ['-L', '-p', 'tcp', '--state', 'ESTABLISHED']
 
@@ -13,7 +13,8 @@ const LIST = ['-L', '-p', 'tcp', '--state', 'ESTABLISHED']
  */
 export async function countOpenConnections(addresses: readonly Ip[]): Promise<number> {
   const texts = new Set(addresses.map(formatIp))
-  const child = spawn('conntrack', LIST, { stdio: ['ignore', 'pipe', 'ignore'] })
+  const child = await startTool('conntrack', LIST)
+  child.stderr.resume()
   const ended = once(child, 'close')
   let count = 0
   // The first destination is that of the client's packets.

@@ -1,5 +1,7 @@
 /** Runs `nft`, `conntrack` and `iptables`. */
 import { spawn } from 'node:child_process'
+import type { ChildProcessWithoutNullStreams } from 'node:child_process'
+import { once } from 'node:events'
 import { release } from 'node:os'
 import { text } from 'node:stream/consumers'
 import { describeNftError } from '../core/data-path/nft-errors.ts'
@@ -11,21 +13,37 @@ export interface ToolResult {
   readonly output: string
 }
 
+/** Rejects if the tool does not start. */
+export async function startTool(
+  file: string,
+  args: readonly string[],
+): Promise<ChildProcessWithoutNullStreams> {
+  const child = spawn(file, args)
+  // After a failed start, the pipes are missing, or fail, too.
+  for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe?.on('error', () => undefined)
+  await once(child, 'spawn')
+  return child
+}
+
 /** Never rejects. */
 export async function runTool(
   file: string,
   args: readonly string[],
   input = '',
 ): Promise<ToolResult> {
-  const child = spawn(file, args)
-  const ended = new Promise<number | string>((resolve) => {
-    child.on('error', ({ message }) => resolve(message))
-    child.on('close', (code, signal) => resolve(code ?? `ended by ${signal}`))
-  })
-  child.stdin.on('error', () => undefined).end(input)
-  const [end, ...output] = await Promise.all([ended, text(child.stdout), text(child.stderr)])
-  if (typeof end === 'string') return { code: null, output: end }
-  return { code: end, output: output.join('').trim() }
+  try {
+    const child = await startTool(file, args)
+    child.stdin.end(input)
+    const [, ...output] = await Promise.all([
+      once(child, 'close'),
+      text(child.stdout),
+      text(child.stderr),
+    ])
+    const { exitCode: code, signalCode } = child
+    return { code, output: code === null ? `ended by ${signalCode}` : output.join('').trim() }
+  } catch (error) {
+    return { code: null, output: error instanceof Error ? error.message : String(error) }
+  }
 }
 
 /** Runs a script of nftables as one transaction. Rejects if the kernel refuses it. */

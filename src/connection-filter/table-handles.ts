@@ -11,12 +11,13 @@ import { decodeTableHandle, encodeTableRequest } from '../core/wire/nftables-tab
 
 const MAX_REPLY_BYTES = 1024
 
-/** Returns a function that reads all handles, as one text. */
+/** Returns a function that reads all handles, as one text. It throws if the kernel refuses the socket. */
 export function openTableHandles(): () => string {
-  const fd = openNetlink(0, NETLINK_NETFILTER)
+  let fd: number | undefined
   const reply = new Uint8Array(MAX_REPLY_BYTES)
   const requests = FAMILIES.map(({ family }) => encodeTableRequest(family, TABLE))
   const readHandle = (request: Uint8Array) => {
+    fd ??= openNetlink(0, NETLINK_NETFILTER)
     // The kernel replies before this call returns.
     sendto(fd, request, netlinkAddress(0))
     return decodeTableHandle(reply.subarray(0, Math.max(0, receiveNetlink(fd, reply))))

@@ -288,8 +288,11 @@ export const LOG_EVENTS = {
         'deleted rules were not written again; retried within a minute. See `error`',
       'rules-write-slow':
         'writing the rules of this `part` takes more than 5 s; the previous ones stay in effect. Raise the CPU request of the container, and remove its CPU limit',
+      'socket-listen-failed':
+        'the UNIX socket for the speaker cannot be opened, see `error`; retried every 2 s. Addresses work without the connection filter',
     },
     info: {
+      'socket-listen-recovered': 'the UNIX socket for the speaker is open',
       'rules-write-ended': 'a slow write of this `part` has ended after `durationMs`',
       'endpoints-filtered':
         'new connections to these `addresses` are dropped, so that clients reach other endpoints; empty: no node is dead',

@@ -34,22 +34,24 @@ function setUp(stored: readonly string[] = []) {
   const state = {
     testMs: 0,
     error: '',
+    code: '',
     prepared: 0,
     canForward: false,
     hasLink: true,
     filtered: [] as string[],
   }
+  const fail = () => Promise.reject(Object.assign(new Error(state.error), { code: state.code }))
   const client = new ForwardingClient({
     clock,
     self: 'w1',
     nodes: NODES,
     setTable(table) {
-      if (state.error) return Promise.reject(new Error(state.error))
+      if (state.error) return fail()
       tables.push(table)
       return Promise.resolve()
     },
     fetchRoutes() {
-      if (state.error) return Promise.reject(new Error(state.error))
+      if (state.error) return fail()
       return Promise.resolve({
         previous: stored.length > 0 ? { [VIP]: stored } : {},
         buckets: {},
@@ -164,10 +166,12 @@ test('speaker/forwarding-client: knows the MACs of members for good, and of othe
 
 test('speaker/forwarding-client: retries until the container runs, and reports why it does not', async () => {
   const { client, clock, problems, state, setOwner, next } = setUp()
-  state.error = 'connect ENOENT'
+  Object.assign(state, { error: 'connect ENOENT', code: 'ENOENT' })
   client.setInterfaces(['eth0'])
   await setOwner('w2')
-  await clock.advance(5000)
+  await clock.advance(55_000)
+  assert.equal(problems.length, 0)
+  await clock.advance(10_000)
   assert.equal(next(), undefined)
   assert.match(problems.at(-1) ?? '', /does not work: connect ENOENT/)
   state.error = ''
@@ -351,4 +355,27 @@ test('speaker/forwarding-client: an equal table is not written again at once, bu
   assert.equal(tables.length, length)
   await clock.advance(51_000)
   assert.equal(tables.length, length + 1)
+})
+
+test('speaker/forwarding-client: forwarding stays on while the container restarts', async () => {
+  const { client, clock, problems, state, setOwner } = setUp()
+  client.setInterfaces(['eth0'])
+  await setOwner('w2')
+  for (const owner of ['w3', 'w2']) {
+    Object.assign(state, { error: 'connect ECONNREFUSED', code: 'ECONNREFUSED' })
+    await setOwner(owner)
+    await clock.advance(40_000)
+    assert.ok(state.canForward)
+    state.error = ''
+    await clock.advance(5000)
+  }
+  assert.deepEqual([...new Set(problems)], [undefined])
+})
+
+test('speaker/forwarding-client: says what to do if UNIX sockets are denied', async () => {
+  const { client, problems, state, setOwner } = setUp()
+  Object.assign(state, { error: 'connect EACCES', code: 'EACCES' })
+  client.setInterfaces(['eth0'])
+  await setOwner('w2')
+  assert.match(problems.at(-1) ?? '', /connect EACCES\. Allow UNIX sockets/)
 })

@@ -1,4 +1,5 @@
 /** Reports why connections would break when an address moves to this node, and whether it can forward at all. */
+import { FilterFailures } from '../../core/data-path/filter-failures.ts'
 import type { NextHops } from '../../core/data-path/forwarding-routes.ts'
 import type { TestedNodes } from '../../core/data-path/tested-nodes.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -21,6 +22,7 @@ type Owners = ReadonlyMap<string, string | undefined>
 export class ForwardingProblems {
   readonly #deps: ForwardingProblemsDeps
   readonly #tested: Pick<TestedNodes, 'reachesAny' | 'isLost'>
+  readonly #failures = new FilterFailures()
 
   constructor(deps: ForwardingProblemsDeps, tested: TestedNodes) {
     this.#deps = deps
@@ -29,15 +31,16 @@ export class ForwardingProblems {
 
   /** A request to the connection filter has failed. */
   reportFailure(error: unknown): void {
+    const problem = this.#failures.recordFailure(error, this.#deps.clock.now())
+    if (problem === undefined) return
     this.#deps.onCanForward(false)
-    this.#deps.onProblem(
-      `its container does not work: ${error instanceof Error ? error.message : String(error)}`,
-    )
+    this.#deps.onProblem(problem)
   }
 
   /** The kernel has accepted a table. `speakers`: addresses of nodes with a speaker. The others return no test packets. */
   reportNetwork(hops: NextHops, speakers: ReadonlySet<string>, owners: Owners): void {
     const { clock, onCanForward, onProblem } = this.#deps
+    this.#failures.recordSuccess()
     const canForward = this.#tested.reachesAny([...hops.nodes.keys()], clock.now())
     if (canForward !== undefined) onCanForward(canForward)
     onProblem(this.#explainDrops(hops, speakers) ?? this.#explainDistantOwners(hops, owners))

@@ -5,6 +5,7 @@
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { ADDRESS_TIMEOUT_S } from '../../core/data-path/dead-endpoints.ts'
+import { FilterFailures } from '../../core/data-path/filter-failures.ts'
 import {
   filteredNodes,
   findFilteredAddresses,
@@ -47,6 +48,7 @@ export class FilterClient {
   readonly #slices = new Map<string, SliceAddresses>()
   readonly #updates: Throttle
   readonly #timer: DeadlineTimer
+  readonly #failures = new FilterFailures()
   #dead: DeadNodes = { nodes: [], aliveSpeakers: 0, allSpeakers: 0 }
   /** Time at which each dead node became known. */
   #deadSince: ReadonlyMap<string, number> = new Map()
@@ -105,11 +107,11 @@ export class FilterClient {
       const droppedPackets = await setAddresses(addresses)
       if (this.#view.addresses === 0 && addresses.length > 0) this.#timer.setDelay(REFRESH_MS)
       this.#view = { addresses: addresses.length, droppedPackets }
+      this.#failures.recordSuccess()
       onProblem(undefined)
     } catch (error) {
-      onProblem(
-        `its container does not work: ${error instanceof Error ? error.message : String(error)}`,
-      )
+      const problem = this.#failures.recordFailure(error, this.#deps.clock.now())
+      if (problem !== undefined) onProblem(problem)
     }
   }
 }
