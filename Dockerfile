@@ -43,6 +43,7 @@ COPY --from=runtime /usr/local/bin/node /image/usr/local/bin/node
 # configuration files that glibc reads.
 RUN node tools/debian-files.ts /image /usr/sbin/nft /usr/sbin/conntrack /usr/sbin/xtables-nft-multi \
       /usr/lib/*/xtables/libxt_TEE.so /usr/lib/*/xtables/libxt_mark.so /usr/lib/*/xtables/libxt_standard.so \
+      /usr/lib/*/xtables/libxt_pkttype.so \
  && echo 'root:x:0:0:root:/:/none' > /image/etc/passwd \
  && echo 'nobody:x:65534:65534:nobody:/:/none' >> /image/etc/passwd \
  && echo 'hosts: files dns' > /image/etc/nsswitch.conf

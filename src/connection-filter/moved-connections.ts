@@ -79,9 +79,12 @@ export class MovedConnections {
     }
     const rules = buildMovedConnections(table, marks)
     const contents = bucketContents(table.allNodes, marks)
-    // First: a marked packet without a rule takes its normal way.
-    if (marks) await setTeeRules(marks)
-    await runWithElements(this.#buckets, contents, rules + this.#formerTables)
+    const writeTee = async () => marks && (await setTeeRules(marks))
+    const write = () => runWithElements(this.#buckets, contents, rules + this.#formerTables)
+    // iptables comes first: a marked packet without a rule takes its normal way. But the tables of a former release do not set
+    // the packet type that these rules require.
+    const isFirstWrite = this.#formerTables !== ''
+    await (isFirstWrite ? write().finally(writeTee) : writeTee().then(write))
     this.#formerTables = ''
     await this.#ingress.setAddresses(table.interfaces, table.allNodes)
   }

@@ -1,65 +1,58 @@
 /** Rules of iptables that copy marked packets to nodes, for kernels without the nftables statement `dup`. */
-import { TEE_CHAIN, TEE_JUMPS } from '../core/data-path/tee-rules.ts'
+import { deleteMangleObjects, parseMangleTable } from '../core/data-path/mangle-table.ts'
+import type { MangleObjects } from '../core/data-path/mangle-table.ts'
+import { describeTeeError } from '../core/data-path/nft-errors.ts'
+import { TEE_CHAIN, TEE_JUMP } from '../core/data-path/tee-rules.ts'
 import type { Marks } from '../core/data-path/tee-rules.ts'
 import { runTool } from './run-tool.ts'
 
-/** Of releases up to 8fc99668. */
-const FORMER_CHAIN = 'BELLWETHER-MOVED'
-const FORMER_JUMP = ['PREROUTING', '-j', FORMER_CHAIN]
+const TOOLS = [
+  ['iptables', 'ip'],
+  ['ip6tables', 'ip6'],
+] as const
 
 /** Last rules that the kernel has accepted, by tool. */
 const written = new Map<string, string>()
 
 /** Rejects if the kernel refuses the rules. */
 export async function setTeeRules(marks: Marks): Promise<void> {
-  for (const [tool, rules] of Object.entries(marks.teeRules)) {
-    if (written.get(tool) === rules && (await isComplete(tool, rules))) continue
-    written.delete(tool)
-    await runXtables([`${tool}-restore`, '--noflush'], rules)
-    for (const jump of TEE_JUMPS) {
-      if (!(await succeeds(tool, '-C', ...jump))) await runMangle(tool, '-I', ...jump)
+  for (const [tool, family] of TOOLS) {
+    const output = await listTable(family)
+    const table = parseMangleTable(output)
+    if (!table) throw new Error(describeTeeError(output))
+    const rules = marks.teeRules[tool]
+    // Another program may have deleted a rule or the jump.
+    const isComplete = table.hasJump && table.ruleCount === rules.length
+    if (!isComplete || written.get(tool) !== rules.join()) {
+      await replaceChain(tool, table.hasJump ? rules : [...rules, TEE_JUMP])
+      written.set(tool, rules.join())
     }
-    await removeChain(tool, FORMER_CHAIN, [FORMER_JUMP])
-    written.set(tool, rules)
+    await remove(family, table.unused)
   }
 }
 
-/** Returns whether no other program has deleted a rule or a jump. It starts one program, and writing them four. */
-async function isComplete(tool: string, rules: string): Promise<boolean> {
-  const { code, output } = await runTool('xtables-nft-multi', [tool, '-t', 'mangle', '-S'])
-  const count = (text: string) =>
-    text.split('\n').filter((line) => line.startsWith('-A ') && line.includes(TEE_CHAIN)).length
-  return code === 0 && count(output) === count(rules) + TEE_JUMPS.length
-}
-
+/** Never rejects. */
 export async function removeTeeRules(): Promise<void> {
-  written.clear()
-  for (const tool of ['iptables', 'ip6tables']) {
-    await removeChain(tool, TEE_CHAIN, TEE_JUMPS)
-    await removeChain(tool, FORMER_CHAIN, [FORMER_JUMP])
+  for (const [, family] of TOOLS) {
+    const table = parseMangleTable(await listTable(family))
+    if (table) await remove(family, table.all)
   }
 }
 
-async function removeChain(
-  tool: string,
-  chain: string,
-  jumps: readonly (readonly string[])[],
-): Promise<void> {
-  if (!(await succeeds(tool, '-S', chain))) return
-  const changes = [...jumps.map((jump) => ['-D', ...jump]), ['-F', chain], ['-X', chain]]
-  for (const change of changes) await succeeds(tool, ...change)
+const listTable = async (family: string): Promise<string> =>
+  (await runTool('nft', ['-j', 'list', 'table', family, 'mangle'])).output
+
+async function replaceChain(tool: string, lines: readonly string[]): Promise<void> {
+  const script = ['*mangle', `:${TEE_CHAIN} - [0:0]`, ...lines, 'COMMIT\n'].join('\n')
+  const { code, output } = await runTool(
+    'xtables-nft-multi',
+    [`${tool}-restore`, '--noflush'],
+    script,
+  )
+  if (code !== 0) throw new Error(describeTeeError(output))
 }
 
-const succeeds = async (tool: string, ...args: readonly string[]): Promise<boolean> =>
-  runMangle(tool, ...args).then(
-    () => true,
-    () => false,
-  )
-
-const runMangle = (tool: string, ...args: readonly string[]): Promise<void> =>
-  runXtables([tool, '-t', 'mangle', ...args])
-
-async function runXtables(args: readonly string[], input = ''): Promise<void> {
-  const { code, output } = await runTool('xtables-nft-multi', args, input)
-  if (code !== 0) throw new Error(`${args[0]}: ${output}`)
+async function remove(family: string, objects: MangleObjects): Promise<void> {
+  const script = deleteMangleObjects(family, objects)
+  if (script !== '') await runTool('nft', ['-f', '-'], script)
 }

@@ -80,9 +80,9 @@ export const countConnections = async (node: Node): Promise<number> =>
   Number(await send(node, 'POST', '/connections', Object.values(VIPS).join('\n')))
 
 /** `path`: folder with other tools. */
-export async function startFilter(node: Node, path = ''): Promise<Running> {
+export async function startFilter(node: Node, path = '', program = FILTER): Promise<Running> {
   const environment = ['env', `PATH=${path}:${process.env['PATH']}`]
-  const filter = start(node, ...environment, process.execPath, FILTER, join(folder, node))
+  const filter = start(node, ...environment, process.execPath, program, join(folder, node))
   await until('the filter', () => request(node, 'GET'), { everyMs: 50 })
   return filter
 }

@@ -26,6 +26,7 @@ import {
   replacePart,
 } from './tables.ts'
 import type { Chain, Elements, Family, Part } from './tables.ts'
+import { IS_MARKED, NOT_COPIED } from './tee-rules.ts'
 import type { Marks } from './tee-rules.ts'
 import { NETWORKS_MAP, NODES_MAP, NODE_MACS, toSenderChain, unknownChain } from './unknown-chain.ts'
 
@@ -50,6 +51,7 @@ const partOf = (family: Family, table: ForwardingTable, marks?: Marks): Part => 
     ...movedChains(family, marks),
     ...copyChains(family, ['addresses', ...ALL_NODES_SETS]),
     ...testChains(family, marks),
+    ...(marks ? [NOT_COPIED] : []),
   ],
   elements: [
     ...movedElements(family, table, marks),
@@ -70,7 +72,7 @@ function movedChains(family: Family, marks?: Marks): Chain[] {
       name: 'moved-connections',
       hook: `filter hook prerouting priority mangle${marks ? ' - 1' : ''}`,
       rules: [
-        ...(marks ? [['meta mark & 0x30ff != 0 accept', 'has got its node already'] as const] : []),
+        ...(marks ? [[`${IS_MARKED} accept`, 'has got its node already'] as const] : []),
         ['ct state { established, related, untracked } accept', 'this node knows the connection'],
         ['iifname != @interfaces accept', 'not from the network'],
         ...allNodesRules(family),

@@ -10,6 +10,7 @@
  */
 import { FAMILIES, TABLE, isOf, replaceElements } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
+import { markBy } from './tee-rules.ts'
 import type { Marks } from './tee-rules.ts'
 import { NODE_MACS } from './unknown-chain.ts'
 
@@ -29,17 +30,17 @@ export interface TestedNode {
 export function testChains({ family }: Family, marks?: Marks): Chain[] {
   const source = SOURCES[family]
   const send = marks
-    ? 'meta mark set udp dport map @tested-marks accept'
+    ? `${markBy('tested', 'udp dport')} accept`
     : 'dup to udp dport map @tested drop'
   const sendBack = marks ? 'jump to-sender' : `dup to ${family} daddr drop`
   const isTest = `${IS_TEST} ${family} saddr ${source} ether saddr @${NODE_MACS}`
   return [
     {
       name: 'send-tests',
-      hook: `filter hook output priority mangle${marks ? ' - 1' : ''}`,
+      hook: 'filter hook prerouting priority raw - 1',
       rules: [
         [
-          `oifname "lo" ${IS_TEST} ${family} saddr set ${source} ${send}`,
+          `iifname "lo" ${IS_TEST} ${family} saddr set ${source} ${send}`,
           'does the network carry packets of clients between nodes?',
         ],
       ],

@@ -11,7 +11,7 @@ for (const [what, output, expected] of [
   [
     'the first of many refused rules',
     REFUSAL.repeat(200),
-    'Linux 6.1.0 refuses the nftables rule "ether saddr @nodes accept" (Invalid argument): it needs Linux 5.10 or newer, with the modules of nftables',
+    'Linux 6.1.0 refuses the nftables rule "ether saddr @nodes accept" (Invalid argument)',
   ],
   [
     'a script that nft does not understand',
@@ -32,4 +32,10 @@ for (const [what, output, expected] of [
 test('data-path/nft-errors: shortens a line with thousands of elements', () => {
   const output = REFUSAL.replace('accept', '10.0.0.1, '.repeat(5000))
   assert.ok(describeNftError(output, '6.1.0').length < 250)
+})
+
+test('data-path/nft-errors: asks for a newer kernel only on an old one, and otherwise for the modules', () => {
+  const output = REFUSAL.replace('Invalid argument', 'No such file or directory')
+  assert.match(describeNftError(output, '5.4.0-216-generic'), /\)\. Use Linux 5\.10 or newer$/)
+  assert.match(describeNftError(output, '5.14.0-284.el9'), /\)\. Let .* modules .* SELinux/)
 })

@@ -3,12 +3,13 @@
  * has these chains, in the order in which a packet passes them:
  *
  *   hook         priority      part                   packets
- *   output       mangle        network-test.ts        test packets to other nodes
  *   ingress      0             all-nodes-rules.ts     to an address that all nodes serve (in a table `netdev`)
+ *   prerouting   raw - 1       network-test.ts        test packets to other nodes
  *   prerouting   raw           network-test.ts        test packets from other nodes, and those that come back
  *   prerouting   raw           own-addresses.ts       too many pings
  *   prerouting   raw           all-nodes-rules.ts     what `ingress` has left: fragments, or all without `fwd`
  *   prerouting   mangle        moved-connections.ts   of connections that only a previous owner of the address knows
+ *   prerouting   mangle + 1    tee-rules.ts           without `dup`: those that iptables should have copied
  *   prerouting   dstnat - 10   own-addresses.ts       pings to an address of this node
  *   prerouting   dstnat        (kube-proxy)           new connections to Services get an endpoint
  *   output       dstnat - 10   own-addresses.ts       pings of the node itself

@@ -21,20 +21,16 @@ test('data-path/tee-rules: two rules for each node, whatever the number of addre
   const marks = new Marks()
   const script = buildMovedConnections(TABLE, marks)
   const mark = marks.of('10.0.0.1')
-  assert.equal(
-    marks.teeRules.iptables,
-    `*mangle
-:BELLWETHER - [0:0]
--A BELLWETHER -m mark --mark ${mark}/0x30ff -j TEE --gateway 10.0.0.1
--A BELLWETHER -m mark --mark ${mark}/0x30ff -j DROP
-COMMIT
-`,
-  )
+  assert.deepEqual(marks.teeRules.iptables, [
+    '-A BELLWETHER -m pkttype ! --pkt-type otherhost -j RETURN',
+    `-A BELLWETHER -m mark --mark ${mark}/0x30ff -j TEE --gateway 10.0.0.1`,
+    `-A BELLWETHER -m mark --mark ${mark}/0x30ff -j DROP`,
+  ])
   assert.ok(script.includes(`fd00::9 timeout 600s : ${marks.of('fd00::1')} }`))
   assert.doesNotMatch(script, /dup to/)
 })
 
-test('data-path/tee-rules: marks that no other program uses, and no two nodes with the same', () => {
+test('data-path/tee-rules: marks without the bits of kube-proxy, and no two nodes with the same', () => {
   const nodes = fc.uniqueArray(fc.ipV4(), { maxLength: 300 })
   fc.assert(
     fc.property(nodes, (nodes) => {
@@ -57,7 +53,9 @@ test('data-path/tee-rules: with too many nodes, the one not needed for the longe
   marks.of('10.1.0.0')
   const { iptables } = marks.teeRules
   assert.deepEqual(
-    ['10.0.0.0', '10.0.0.1', '10.1.0.0'].map((node) => iptables.includes(`--gateway ${node}\n`)),
+    ['10.0.0.0', '10.0.0.1', '10.1.0.0'].map((node) =>
+      iptables.some((it) => it.endsWith(` ${node}`)),
+    ),
     [true, false, true],
   )
 })

@@ -1,14 +1,36 @@
 /**
  * Rules for kernels without the nftables statement `dup`, such as that of Talos Linux: nftables marks a packet with the node
  * that gets it, and iptables sends the copy (target TEE). So these rules change only when there is a new node.
+ *
+ * No bit of the mark is free: Cilium, KubeSpan and others use them all. So our packets also get the packet type "for another
+ * host". No other packet has it here: the kernel drops those before the hook `prerouting`.
  */
 import { crc32 } from '../wire/crc32.ts'
 import { encodeUtf8 } from '../wire/utf8.ts'
+import type { Chain } from './tables.ts'
 
 export const TEE_CHAIN = 'BELLWETHER'
-/** kube-proxy uses 0xc000, Calico 0xffff0000, and Cilium 0x0f00 besides. */
-const FREE_BITS = 0x30ff
+/** A copy keeps its mark, so it avoids the bits for which kube-proxy (0xc000) and Calico (0xffff0000) have rules. */
+const MARK_BITS = 0x30ff
 const MAX_NODES = 1023
+
+export const IS_MARKED = 'meta pkttype other'
+
+/** Returns statements that choose the node of a packet, only in the hook `prerouting`. Without an element, the rule ends. */
+export const markBy = (map: string, key: string): string =>
+  `meta mark set ${key} map @${map}-marks meta pkttype set other`
+
+/** Uses no set and no other chain: a former release could not delete those. */
+export const NOT_COPIED: Chain = {
+  name: 'not-copied',
+  hook: 'filter hook prerouting priority mangle + 1',
+  rules: [
+    [
+      `${IS_MARKED} meta pkttype set host meta mark set 0`,
+      'iptables has no rule for it: the normal way',
+    ],
+  ],
+}
 
 /** A mark for each node, by its address. No two nodes share one. */
 export class Marks {
@@ -34,17 +56,17 @@ export class Marks {
     return number
   }
 
-  /** Returns scripts for iptables-restore and ip6tables-restore. */
-  get teeRules(): Readonly<Record<TeeTool, string>> {
+  /** Returns the rules of the chain, as lines for iptables-restore. */
+  get teeRules(): Readonly<Record<TeeTool, readonly string[]>> {
     const build = (isIpv6: boolean) => {
       const rules = [...this.#numbers]
         .filter(([node]) => node.includes(':') === isIpv6)
         .sort(([a], [b]) => (a < b ? -1 : 1))
         .flatMap(([node, number]) => {
-          const match = `-A ${TEE_CHAIN} -m mark --mark ${toMark(number)}/${toHex(FREE_BITS)} -j`
-          return [`${match} TEE --gateway ${node}\n`, `${match} DROP\n`]
+          const match = `-A ${TEE_CHAIN} -m mark --mark ${toMark(number)}/${toHex(MARK_BITS)} -j`
+          return [`${match} TEE --gateway ${node}`, `${match} DROP`]
         })
-      return `*mangle\n:${TEE_CHAIN} - [0:0]\n${rules.join('')}COMMIT\n`
+      return [`-A ${TEE_CHAIN} -m pkttype ! --pkt-type otherhost -j RETURN`, ...rules]
     }
     return { iptables: build(false), ip6tables: build(true) }
   }
@@ -52,17 +74,13 @@ export class Marks {
 
 const toHex = (value: number): string => `0x${value.toString(16)}`
 
-/** Spreads 1 to 1023 over the free bits. */
+/** Spreads 1 to 1023 over MARK_BITS. */
 function toMark(number: number): string {
   const value = number + 1
   return toHex((value & 0xff) | ((value & 0x300) << 4))
 }
 
-const JUMP = ['-m', 'mark', '!', '--mark', `0/${toHex(FREE_BITS)}`, '-j', TEE_CHAIN]
-/** Jumps to the chain, for packets with a mark. The second one is for test packets, and must not match their copies. */
-export const TEE_JUMPS = [
-  ['PREROUTING', ...JUMP],
-  ['OUTPUT', '-o', 'lo', ...JUMP],
-] as const
+/** The same as in former releases, which find it after a rollback. */
+export const TEE_JUMP = `-I PREROUTING -m mark ! --mark 0/${toHex(MARK_BITS)} -j ${TEE_CHAIN}`
 
 export type TeeTool = 'iptables' | 'ip6tables'

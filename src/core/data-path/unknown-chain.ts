@@ -9,6 +9,7 @@
  */
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import type { Chain, Family } from './tables.ts'
+import { markBy } from './tee-rules.ts'
 import type { Marks } from './tee-rules.ts'
 
 /** Address of each node by its MAC. */
@@ -45,7 +46,7 @@ export const forwardBy = (
   counter: 'forwarded' | 'passed' = 'forwarded',
 ): string =>
   marks
-    ? `meta mark set ${key} map @${map}-marks counter name ${counter} accept`
+    ? `${markBy(map, key)} counter name ${counter} accept`
     : `dup to ${key} map @${map} counter name ${counter} drop`
 
 /** The packet goes back through the network from which it came: the other node may check the reverse path. */
