@@ -8,6 +8,7 @@ import {
   buildMovedConnections,
   deleteMovedConnections,
 } from '../core/data-path/moved-connections.ts'
+import type { TestResults } from '../core/data-path/network-test.ts'
 import {
   DELETE_FORMER_TABLES,
   LIST_TABLES,
@@ -39,10 +40,10 @@ export class MovedConnections {
   }
 
   /**
-   * Returns those of the nodes to which the network carries packets with the address of a client, and back. Does not delay
+   * Tests to which of the nodes the network carries packets with the address of a client, and back. Does not delay
    * `setTable`. Needs its rules.
    */
-  async testNodes(addresses: readonly string[]): Promise<string[]> {
+  async testNodes(addresses: readonly string[]): Promise<TestResults> {
     const marks = this.#marks
     if (marks) {
       for (const address of addresses) marks.of(address)

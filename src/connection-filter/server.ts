@@ -4,7 +4,8 @@
  *   PUT /               all addresses to filter, one per line; returns the number of packets dropped since the start
  *   PUT /forwarding     a ForwardingTable, or null to remove its rules
  *   GET /forwarding     returns the routes in the kernel
- *   POST /network-test  returns those of these nodes to which the network carries packets of clients, one address per line
+ *   POST /test-packets  tests the network to these nodes, one address per line; returns TestResults
+ *   POST /network-test  the same for speakers of former releases; returns only the reached nodes
  *   PUT /own-addresses  OwnAddresses
  *   GET /kube-proxy     returns whether kube-proxy has rules in the kernel
  *   POST /connections   returns the number of open connections to these addresses, one per line
@@ -18,6 +19,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import * as z from 'zod'
 import { forwardingTable } from '../core/data-path/forwarding-table.ts'
 import { ipAddress } from '../core/data-path/message-values.ts'
+import { FORMER_TEST_PATH } from '../core/data-path/network-test.ts'
 import { ownAddresses } from '../core/data-path/own-addresses.ts'
 import { parseValidEntries } from '../core/data-path/valid-entries.ts'
 import { hasProxyRules } from '../core/diagnosis/kube-proxy.ts'
@@ -67,7 +69,9 @@ export async function serveConnectionFilter(
         return dataPath.forwarding.set(await readJson(request, forwardingTable.nullable()))
       case 'GET /forwarding':
         return movedConnections.readRoutes()
-      case 'POST /network-test':
+      case `POST ${FORMER_TEST_PATH}`:
+        return (await movedConnections.testNodes(await readAddresses(request))).reached
+      case 'POST /test-packets':
         return movedConnections.testNodes(await readAddresses(request))
       case 'PUT /own-addresses':
         return dataPath.ownAddresses.set(await readJson(request, ownAddresses))

@@ -137,7 +137,7 @@ class Speaker {
         setTable: (table) => Promise.resolve(void (this.table = table)),
         removeTable: () => Promise.resolve(),
         fetchRoutes: () => Promise.resolve({ previous: {}, buckets: {}, senders: {} }),
-        testNodes: (addresses) => Promise.resolve(addresses),
+        testNodes: (reached) => Promise.resolve({ reached, dropped: [] }),
         countConnections: () => Promise.resolve(0),
         setOwnAddresses: (own) => Promise.resolve(void (this.own = own)),
       }),

@@ -17,6 +17,7 @@ import {
   send,
   start,
   startNodes,
+  testFilteredNetwork,
 } from '../netns/forwarding-nodes.ts'
 import { Clients } from './clients.ts'
 import type { Ask, Target } from './clients.ts'
@@ -157,6 +158,11 @@ for (const mode of MODES) {
   }
 }
 
+test('control packets of the network test come back', async () => {
+  await new Speakers(FIRST_NETWORK).setOwner('a')
+  assert.deepEqual(await testFilteredNetwork(), { reached: [], dropped: addressesOf('b') })
+})
+
 test('the scripts for dead endpoints, session affinity and the removal of all rules load', async () => {
   await send('a', 'PUT', '/', '10.98.9.9\nfd98:9::9')
   await send('a', 'PUT', '/', '')
@@ -170,6 +176,7 @@ test('ipvs, without dup: iptables sends the copies', async () => {
   await restartFilters('dup to')
   await checkMoves('ipvs', VLAN)
   assert.match(await exec('b', 'iptables', '-t', 'mangle', '-S'), /-j TEE/)
+  assert.deepEqual(await testFilteredNetwork(), { reached: [], dropped: addressesOf('b') })
   await restartFilters()
 })
 

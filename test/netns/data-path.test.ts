@@ -9,15 +9,18 @@ import { AllNodesSpeakers } from './all-nodes-speakers.ts'
 import { NODES, VIPS, addressesOf, exec, inHost, macOf } from './forwarding-network.ts'
 import type { Node } from './forwarding-network.ts'
 import {
+  SEGMENT,
   createNodes,
   filters,
   histories,
   move,
+  request,
   reset,
   send,
   sendTable,
   start,
   startManualClient,
+  testFilteredNetwork,
 } from './forwarding-nodes.ts'
 
 const FAMILIES = [
@@ -59,10 +62,28 @@ test('netns/data-path: test packets show to which nodes the network carries pack
     }`,
   )
   try {
-    assert.deepEqual(await testNodes('b', others), addressesOf('c'))
+    assert.deepEqual(JSON.parse(await send('b', 'POST', '/test-packets', others.join('\n'))), {
+      reached: addressesOf('c'),
+      dropped: addressesOf('a'),
+    })
     assert.deepEqual(await testNodes('a', [...addressesOf('b'), ...addressesOf('c')]), [])
   } finally {
     await exec('router', 'nft', 'delete', 'table', 'bridge', 'guard')
+  }
+})
+
+test('netns/data-path: lost test packets count as dropped only if both nodes have their rules', async () => {
+  await reset('a')
+  assert.deepEqual(await testFilteredNetwork(), { reached: [], dropped: addressesOf('b') })
+  const withoutMacs = { ...SEGMENT, nodes: [], routes: [], allNodes: [] }
+  for (const [node, table] of [
+    ['b', null],
+    ['b', withoutMacs],
+    ['a', withoutMacs],
+  ] as const) {
+    await move('a')
+    await request(node, 'PUT', table)
+    assert.deepEqual(await testFilteredNetwork(), { reached: [], dropped: [] })
   }
 })
 

@@ -79,6 +79,18 @@ export const request = (node: Node, method: string, body?: unknown): Promise<str
 export const countConnections = async (node: Node): Promise<number> =>
   Number(await send(node, 'POST', '/connections', Object.values(VIPS).join('\n')))
 
+/** Returns the results of a network test from node a to node b, while the switch drops packets with the source of the test. */
+export async function testFilteredNetwork(): Promise<unknown> {
+  const rules = 'ip saddr 198.18.0.1 drop; ip6 saddr 2001:2::1 drop'
+  const hook = 'type filter hook ingress device to-a priority 0'
+  await exec('router', 'nft', `table netdev guard { chain port { ${hook}; ${rules}; }; }`)
+  try {
+    return JSON.parse(await send('a', 'POST', '/test-packets', addressesOf('b').join('\n')))
+  } finally {
+    await exec('router', 'nft', 'delete table netdev guard')
+  }
+}
+
 /** `path`: folder with other tools. */
 export async function startFilter(node: Node, path = '', program = FILTER): Promise<Running> {
   const environment = ['env', `PATH=${path}:${process.env['PATH']}`]

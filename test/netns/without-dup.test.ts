@@ -8,7 +8,7 @@ import { Marks } from '../../src/core/data-path/tee-rules.ts'
 import { must } from '../../tools/host/processes.ts'
 import { closeConnections } from '../bench/open-connections-run.ts'
 import { RELEASES, treeOf } from '../sim/releases/released-code.ts'
-import { VIPS, addressesOf, exec, inHost } from './forwarding-network.ts'
+import { NODES, VIPS, addressesOf, exec, inHost } from './forwarding-network.ts'
 import type { Node } from './forwarding-network.ts'
 import {
   filters,
@@ -24,6 +24,7 @@ import {
   someRequests,
   startFilter,
   startNodes,
+  testFilteredNetwork,
 } from './forwarding-nodes.ts'
 
 before(async () => {
@@ -97,6 +98,31 @@ test('netns/without-dup: one jump, also behind a rule that our iptables cannot r
   const rules = await mangle('-S')
   assert.doesNotMatch(rules, /BELLWETHER/)
   assert.match(rules, /of the network plugin/)
+})
+
+test('netns/without-dup: test packets come back where packets to nodes go into a tunnel', async () => {
+  await reset('a')
+  // KubeSpan sends them into WireGuard, which refuses foreign sources.
+  for (const node of NODES) {
+    const peers = (i: number) =>
+      NODES.flatMap((it) => (it === node ? [] : addressesOf(it)[i])).join()
+    await nft(
+      node,
+      `table inet tunnel {
+        chain output {
+          type filter hook output priority filter
+          ip daddr { ${peers(0)} } ip saddr != 10.98.0.0/16 drop
+          meta l4proto udp ip6 daddr { ${peers(1)} } ip6 saddr != fd98::/16 drop
+        }
+      }`,
+    )
+  }
+  await assertTestPasses('a', 'b')
+})
+
+test('netns/without-dup: control packets come back', async () => {
+  await reset('a')
+  assert.deepEqual(await testFilteredNetwork(), { reached: [], dropped: addressesOf('b') })
 })
 
 for (const release of RELEASES.slice(RELEASES.indexOf('a89731b'))) {

@@ -79,7 +79,8 @@ export class DataPath {
       removeTable: () => request(() => void (this.#table = this.#allNodes = undefined)),
       setOwnAddresses: (own) => request(() => this.#setOwn(own)),
       fetchRoutes: () => request(() => this.#readRoutes()),
-      testNodes: (addresses) => request(() => addresses.filter(reaches)),
+      testNodes: (addresses) =>
+        request(() => ({ reached: addresses.filter(reaches), dropped: [] })),
       setAddresses: () => request(() => 0),
       countConnections: () => request(() => 0),
     }

@@ -1,7 +1,8 @@
 /** Requests to the connection filter on this node (connection-filter/server.ts). */
-import * as z from 'zod'
 import { ALL_NODES_LIFETIME_S } from '../../core/data-path/all-nodes-rules.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
+import { testResults } from '../../core/data-path/network-test.ts'
+import type { TestResults } from '../../core/data-path/network-test.ts'
 import type { OwnAddresses } from '../../core/data-path/own-addresses.ts'
 import { storedRoutes } from '../../core/data-path/stored-routes.ts'
 import type { StoredRoutes } from '../../core/data-path/stored-routes.ts'
@@ -41,9 +42,9 @@ export function connectionFilter(socketPath: string) {
     async fetchRoutes(): Promise<StoredRoutes> {
       return storedRoutes.parse(await send('GET', '/forwarding'))
     },
-    /** Returns those of these nodes to which the network carries packets with the address of a client. */
-    async testNodes(addresses: readonly string[]): Promise<readonly string[]> {
-      return z.array(z.string()).parse(await send('POST', '/network-test', addresses.join('\n')))
+    /** Tests to which of these nodes the network carries packets with the address of a client. */
+    async testNodes(addresses: readonly string[]): Promise<TestResults> {
+      return testResults.parse(await send('POST', '/test-packets', addresses.join('\n')))
     },
     /** Returns the number of open connections to these addresses that the kernel of this node forwards. */
     async countConnections(ips: readonly string[]): Promise<number> {

@@ -7,18 +7,41 @@
  *
  * The packet is a datagram to an address of this node, with a foreign source. Its port is the number of the other node. Rules on
  * the other node return it; a node with another release forwards it as a router, which firewalls may refuse.
+ *
+ * A lost packet says little: the other node may have no rules yet, or one of the two does not know the MAC of the other. So a
+ * control packet follows, which needs the same rules, but has the addresses of the nodes. Only if that one comes back, it is the
+ * network that drops packets.
  */
-import { FAMILIES, TABLE, isOf, replaceElements } from './tables.ts'
+import * as z from 'zod'
+import { FAMILIES, LIFETIME_S, TABLE, isOf, replaceElements } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
 import { markBy } from './tee-rules.ts'
 import type { Marks } from './tee-rules.ts'
-import { NODE_MACS } from './unknown-chain.ts'
+import { NODES_MAP, NODE_MACS } from './unknown-chain.ts'
 
-/** Contents of the datagram. */
-export const TEST_PAYLOAD = 'bellweth'
+/** Contents of the datagram. Former releases send only the first 8 bytes, and expect the packet back with its destination. */
+export const TEST_PAYLOAD = 'bellwether'
+const IS_NOT_FORMER = 'udp length > 16'
 const IS_TEST = 'meta l4proto udp @th,64,64 0x62656c6c77657468'
 /** Reserved for tests of networks (RFC 2544, RFC 5180), so that no host has it. */
 const SOURCES = { ip: '198.18.0.1', ip6: '2001:2::1' }
+/** Destination on the way back. As in a packet of a client, it is no node: KubeSpan of Talos sends those into a tunnel. */
+const RETURN_ADDRESSES = { ip: '198.18.0.2', ip6: '2001:2::2' }
+/** Plus the number of the node. Above the ephemeral ports of Linux: without rules, no socket gets the packet. */
+export const CONTROL_PORTS = 61000
+/** Source port of a control packet on its way back. */
+const RETURN_PORT = 9
+
+/** Addresses of nodes. From those in neither list, nothing has come back. */
+export const testResults = z.object({
+  reached: z.array(z.string()).readonly(),
+  /** Only the control packet has come back. */
+  dropped: z.array(z.string()).readonly(),
+})
+export type TestResults = Readonly<z.infer<typeof testResults>>
+
+/** Speakers of former releases request this path of the connection filter, and expect only `reached`. */
+export const FORMER_TEST_PATH = '/network-test'
 
 export interface TestedNode {
   /** Address of this node. */
@@ -32,8 +55,12 @@ export function testChains({ family }: Family, marks?: Marks): Chain[] {
   const send = marks
     ? `${markBy('tested', 'udp dport')} accept`
     : 'dup to udp dport map @tested drop'
-  const sendBack = marks ? 'jump to-sender' : `dup to ${family} daddr drop`
+  const back = RETURN_ADDRESSES[family]
   const isTest = `${IS_TEST} ${family} saddr ${source} ether saddr @${NODE_MACS}`
+  const isControl = `${IS_TEST} udp dport > ${CONTROL_PORTS} ether saddr @${NODE_MACS}`
+  const swap = `${family} saddr set ${family} daddr ${family} daddr set ether saddr map @${NODES_MAP}`
+  // A busy node reads the set late. Each test empties it first.
+  const record = `update @returned { udp dport timeout ${LIFETIME_S}s } drop`
   return [
     {
       name: 'send-tests',
@@ -49,17 +76,25 @@ export function testChains({ family }: Family, marks?: Marks): Chain[] {
       name: 'return-tests',
       hook: 'filter hook prerouting priority raw',
       rules: [
+        ['meta l4proto != udp accept', 'no test packet'],
+        [`${isTest} ${family} daddr ${back} ${record}`, 'the test packet has come back'],
+        [`${isTest} ${family} daddr @test-addresses ${record}`, 'the same, from a former release'],
         [
-          `${isTest} ${family} daddr @test-addresses update @returned { udp dport timeout 10s } drop`,
-          'the test packet has come back',
+          `${isTest} ${IS_NOT_FORMER} ${family} daddr set ${back}`,
+          'not to a node, as packets of clients',
         ],
-        [`${isTest} ${sendBack}`, 'returns the test packet of another node'],
+        [`${isTest} jump to-sender`, 'returns the test packet of another node'],
+        [`${isControl} udp sport ${RETURN_PORT} ${record}`, 'the control packet has come back'],
+        [
+          `${isControl} udp sport set ${RETURN_PORT} ${swap} jump to-sender`,
+          'returns the control packet of another node',
+        ],
       ],
     },
   ]
 }
 
-/** Commands whose output has the numbers of the nodes through which a packet has come back. */
+/** Commands whose output has the ports of the packets that have come back. */
 export const LIST_RETURNED = FAMILIES.map(({ family }) => [
   ...['-j', 'list', 'set', family, TABLE, 'returned'],
 ])

@@ -1,21 +1,29 @@
 /** Results of the network tests (network-test.ts): to which nodes may this one forward packets of clients? */
+import type { TestResults } from './network-test.ts'
+import { LIFETIME_S } from './tables.ts'
 
 /** A node that was reached stays usable for this time: tests fail also while a node restarts. */
 const REACHED_MS = 10 * 60_000
 /** After a success. A test starts three programs. */
 const REACHED_INTERVAL_MS = 3 * 60_000
 const FAILED_INTERVAL_MS = 60_000
-/** After the first failure: the other node may have no rules yet. */
+/** After the first failure, then doubled: the other node may have no rules yet. */
 const RETRY_MS = 5000
+/** Longer than any start of a speaker. The MAC of a speaker that has left is known for the same time. */
+export const SILENT_MS = LIFETIME_S * 1000
 
 interface TestResult {
   readonly reachedAt: number
   readonly testedAt: number
   /** In a row. */
   readonly failures: number
+  /** Failures in a row in which the control packet came back. */
+  readonly drops: number
+  /** First of the failures since the speakers last changed. */
+  readonly failingSince?: number | undefined
 }
 
-const NEVER: TestResult = { reachedAt: -Infinity, testedAt: -Infinity, failures: 0 }
+const NEVER: TestResult = { reachedAt: -Infinity, testedAt: -Infinity, failures: 0, drops: 0 }
 
 export class TestedNodes {
   readonly #results = new Map<string, TestResult>()
@@ -29,21 +37,28 @@ export class TestedNodes {
     return now - this.#get(address).reachedAt < REACHED_MS
   }
 
-  /** Returns true if the tests have failed again and again. */
-  isLost(address: string, now: number): boolean {
-    return !this.isUsable(address, now) && this.#get(address).failures > 1
+  /** Returns true if the node returns control packets, but again and again no test packet. */
+  isDropped(address: string, now: number): boolean {
+    return !this.isUsable(address, now) && this.#get(address).drops > 1
+  }
+
+  /** Returns true if all tests have failed for SILENT_MS. */
+  isSilent(address: string): boolean {
+    const { testedAt, failingSince = Infinity } = this.#get(address)
+    return testedAt - failingSince > SILENT_MS
   }
 
   /** Returns whether packets of clients reach any of these nodes; undefined: not known yet. */
   reachesAny(addresses: readonly string[], now: number): boolean | undefined {
     if (addresses.length === 0 || addresses.some((it) => this.isUsable(it, now))) return true
-    return addresses.some((it) => this.isLost(it, now)) ? false : undefined
+    return addresses.some((it) => this.#get(it).failures > 1) ? false : undefined
   }
 
   /** A node is back, or this one: tests those that have failed again at once. */
   retryFailed(): void {
     for (const [address, result] of this.#results) {
-      if (result.failures > 0) this.#results.set(address, { ...result, testedAt: -Infinity })
+      if (result.failures > 0)
+        this.#results.set(address, { ...result, testedAt: -Infinity, failingSince: undefined })
     }
   }
 
@@ -60,21 +75,25 @@ export class TestedNodes {
     return Math.min(...addresses.map((address) => this.#dueAt(address)))
   }
 
-  /** `reached`: those of the addresses that passed the test. */
-  record(addresses: readonly string[], reached: readonly string[], now: number): void {
+  record(addresses: readonly string[], { reached, dropped }: TestResults, now: number): void {
     for (const address of addresses) {
-      const { reachedAt, failures } = this.#get(address)
+      const { reachedAt, failures, drops, failingSince = now } = this.#get(address)
       const result = reached.includes(address)
-        ? { reachedAt: now, failures: 0 }
-        : { reachedAt, failures: failures + 1 }
+        ? { ...NEVER, reachedAt: now }
+        : {
+            reachedAt,
+            failingSince,
+            failures: failures + 1,
+            drops: dropped.includes(address) ? drops + 1 : 0,
+          }
       this.#results.set(address, { ...result, testedAt: now })
     }
   }
 
   #dueAt(address: string): number {
-    const { testedAt, failures } = this.#get(address)
+    const { testedAt, failures, failingSince = 0 } = this.#get(address)
     if (failures === 0) return testedAt + REACHED_INTERVAL_MS
-    return testedAt + (failures === 1 ? RETRY_MS : FAILED_INTERVAL_MS)
+    return testedAt + Math.min(testedAt - failingSince + RETRY_MS, FAILED_INTERVAL_MS)
   }
 
   #get(address: string): TestResult {

@@ -50,7 +50,7 @@ async function start(first: Record<string, ServiceInput>, kernel: readonly AllNo
     nodes: new Map(NAMES.map((name, i) => [name, { addresses: [ip(`10.0.0.${i + 1}`)] }])),
     setTable: ({ allNodes }) => Promise.resolve(void (state.kernel = allNodes)),
     fetchRoutes: () => Promise.resolve(stored),
-    testNodes: (addresses) => Promise.resolve([...addresses]),
+    testNodes: (reached) => Promise.resolve({ reached, dropped: [] }),
     countConnections: () => Promise.resolve(0),
     subnetsOf: () => (subnet.ok ? [subnet.value] : []),
     onPrepared: () => undefined,

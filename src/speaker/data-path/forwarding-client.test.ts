@@ -38,6 +38,8 @@ function setUp(stored: readonly string[] = []) {
     prepared: 0,
     canForward: false,
     hasLink: true,
+    /** Addresses of nodes without rules. */
+    silent: [] as string[],
     filtered: [] as string[],
   }
   const fail = () => Promise.reject(Object.assign(new Error(state.error), { code: state.code }))
@@ -60,9 +62,10 @@ function setUp(stored: readonly string[] = []) {
     },
     testNodes: (addresses) =>
       new Promise((resolve) => {
-        const reached = addresses.filter((it) => !state.filtered.includes(it))
-        if (state.testMs > 0) clock.after(state.testMs, () => resolve(reached))
-        else resolve(reached)
+        const reached = addresses.filter((it) => ![...state.filtered, ...state.silent].includes(it))
+        if (state.testMs > 0)
+          clock.after(state.testMs, () => resolve({ reached, dropped: state.filtered }))
+        else resolve({ reached, dropped: state.filtered })
       }),
     countConnections: (ips) => Promise.resolve(ips.length),
     subnetsOf(name) {
@@ -200,7 +203,7 @@ test('speaker/forwarding-client: a node gets packets only after a test packet ha
   await setOwner('w2')
   assert.equal(next(), ADDRESSES.w3)
   await clock.advance(10_000)
-  assert.match(problems.at(-1) ?? '', /between this node and w2 drops packets/)
+  assert.match(problems.at(-1) ?? '', /come back from w2 only with the addresses of the nodes/)
   state.filtered = []
   await clock.advance(61_000)
   assert.equal(next(), ADDRESSES.w2)
@@ -267,7 +270,7 @@ test('speaker/forwarding-client: reports no problem with the network to a node w
   await setOwner('w1')
   // The rules of both nodes have expired.
   await clock.advance(9 * 60_000)
-  state.filtered = [ADDRESSES.w2]
+  state.silent = [ADDRESSES.w2]
   await clock.advance(30 * 60_000)
   assert.deepEqual([...new Set(problems)], [undefined])
 })
@@ -378,4 +381,31 @@ test('speaker/forwarding-client: says what to do if UNIX sockets are denied', as
   client.setInterfaces(['eth0'])
   await setOwner('w2')
   assert.match(problems.at(-1) ?? '', /connect EACCES\. Allow UNIX sockets/)
+})
+
+test('speaker/forwarding-client: no report while a node changes from MetalLB to a speaker whose filter starts slowly', async () => {
+  const { client, clock, problems, state, setOwner, next } = setUp()
+  client.setInterfaces(['eth0'])
+  state.silent = [ADDRESSES.w2]
+  await setOwner('w2')
+  await clock.advance(20 * 60_000)
+  client.setMacs([['02:00:00:00:00:02', ADDRESSES.w2]])
+  await flushPromises()
+  await clock.advance(12_000)
+  assert.deepEqual([...new Set(problems)], [undefined])
+  state.silent = []
+  await clock.advance(4000)
+  assert.equal(next(), ADDRESSES.w2)
+})
+
+test('speaker/forwarding-client: reports a speaker that returns nothing after ten minutes, and does not blame the network', async () => {
+  const { client, clock, problems, state, setOwner } = setUp()
+  client.setInterfaces(['eth0'])
+  client.setMacs([['02:00:00:00:00:02', ADDRESSES.w2]])
+  state.silent = [ADDRESSES.w2]
+  await setOwner('w2')
+  await clock.advance(9 * 60_000)
+  assert.deepEqual([...new Set(problems)], [undefined])
+  await clock.advance(2 * 60_000)
+  assert.match(problems.at(-1) ?? '', /^no test packet has come back from w2 for 10 minutes/)
 })

@@ -262,8 +262,8 @@ export class ForwardingClient {
     if (due.length === 0 || this.#isTesting) return
     this.#isTesting = true
     try {
-      const reached = await testNodes(due)
-      this.#tested.record(due, reached, clock.now())
+      const results = await testNodes(due)
+      this.#tested.record(due, results, clock.now())
       // Also tests nodes that have come up meanwhile.
       this.#updates.trigger()
     } catch (error) {

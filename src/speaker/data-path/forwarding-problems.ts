@@ -1,6 +1,7 @@
 /** Reports why connections would break when an address moves to this node, and whether it can forward at all. */
 import { FilterFailures } from '../../core/data-path/filter-failures.ts'
 import type { NextHops } from '../../core/data-path/forwarding-routes.ts'
+import { SILENT_MS } from '../../core/data-path/tested-nodes.ts'
 import type { TestedNodes } from '../../core/data-path/tested-nodes.ts'
 import type { Clock } from '../../ports/clock.ts'
 
@@ -21,7 +22,7 @@ type Owners = ReadonlyMap<string, string | undefined>
 
 export class ForwardingProblems {
   readonly #deps: ForwardingProblemsDeps
-  readonly #tested: Pick<TestedNodes, 'reachesAny' | 'isLost'>
+  readonly #tested: Pick<TestedNodes, 'reachesAny' | 'isDropped' | 'isSilent'>
   readonly #failures = new FilterFailures()
 
   constructor(deps: ForwardingProblemsDeps, tested: TestedNodes) {
@@ -43,16 +44,22 @@ export class ForwardingProblems {
     this.#failures.recordSuccess()
     const canForward = this.#tested.reachesAny([...hops.nodes.keys()], clock.now())
     if (canForward !== undefined) onCanForward(canForward)
-    onProblem(this.#explainDrops(hops, speakers) ?? this.#explainDistantOwners(hops, owners))
+    onProblem(this.#explainTests(hops, speakers) ?? this.#explainDistantOwners(hops, owners))
   }
 
-  #explainDrops(hops: NextHops, speakers: ReadonlySet<string>): string | undefined {
+  #explainTests(hops: NextHops, speakers: ReadonlySet<string>): string | undefined {
     const now = this.#deps.clock.now()
-    const lost = [...hops.nodes].flatMap(([address, node]) =>
-      speakers.has(address) && this.#tested.isLost(address, now) ? node : [],
-    )
-    if (lost.length === 0) return undefined
-    return `the network between this node and ${listNames(lost)} drops packets that have the source address of a client. Allow all source addresses on the ports of the nodes (OpenStack: port security), or switch connection forwarding off`
+    const find = (matches: (address: string) => boolean) =>
+      listNames(
+        [...hops.nodes].flatMap(([it, node]) => (speakers.has(it) && matches(it) ? node : [])),
+      )
+    const dropped = find((it) => this.#tested.isDropped(it, now))
+    if (dropped !== '') {
+      return `test packets come back from ${dropped} only with the addresses of the nodes, not with that of a client. Allow all addresses on the ports of the nodes, in the switch or hypervisor, or switch connection forwarding off`
+    }
+    const silent = find((it) => this.#tested.isSilent(it))
+    if (silent === '') return undefined
+    return `no test packet has come back from ${silent} for ${SILENT_MS / 60_000} minutes. Check that connection forwarding runs there, and that the network between the nodes carries UDP from any address`
   }
 
   /** Names the nodes whose connections would break if their addresses moved to this one. */

@@ -33,7 +33,8 @@ function setUp(stored: readonly string[] = []) {
       return Promise.resolve()
     },
     fetchRoutes: () => Promise.resolve({ previous: { [VIP]: stored }, buckets: {}, senders: {} }),
-    testNodes: (ips) => Promise.resolve(ips.filter((it) => !state.filtered.includes(it))),
+    testNodes: (ips) =>
+      Promise.resolve({ reached: ips.filter((it) => !state.filtered.includes(it)), dropped: [] }),
     countConnections: () => Promise.resolve(0),
     subnetsOf(name) {
       const subnet = parseRange(SUBNETS[name] ?? '')

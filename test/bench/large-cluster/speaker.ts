@@ -197,7 +197,7 @@ export class MeteredSpeaker {
         setOwnAddresses: put,
         removeTable: () => put({}),
         fetchRoutes: () => answer({ previous: {}, buckets: {}, senders: {} }),
-        testNodes: answer,
+        testNodes: (reached) => answer({ reached, dropped: [] }),
         setAddresses: () => answer(0),
         countConnections: () => answer(0),
       }),
