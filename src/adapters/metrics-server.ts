@@ -15,6 +15,7 @@ import { RequestAuthorizer } from './kubernetes/request-authorizer.ts'
 import { readChangedTlsKeyPair, readTlsKeyPair } from './http/secret-files.ts'
 import type { TlsSettings } from './http/tls-settings.ts'
 import type { TlsKeyPair } from './http/x509.ts'
+import { retry } from './process/retry.ts'
 import { watchFiles } from './process/watched-files.ts'
 
 /** Longer than any process runs: the certificate is made at each start. */
@@ -41,18 +42,34 @@ interface Closable {
   close(): void
 }
 
-/** Resolves when the server listens. Logs a failure to start; the program runs without metrics then. */
+/** Resolves after the first attempt. After a failure, the program runs without metrics until a retry succeeds. */
 export async function serveMetrics(deps: MetricsServerDeps, routes: Routes): Promise<Closable> {
+  const { clock, log } = deps
   const { port } = deps.options
-  const nothing = { close: () => undefined }
-  if (port === 0) return nothing
-  try {
-    return await serve(deps, routes)
-  } catch (error) {
-    const remedy = 'choose another --port or check --metrics-cert-dir, then restart'
-    deps.log.error('metrics-server-failed', { port, error, remedy })
-    return nothing
+  if (port === 0) return { close: () => undefined }
+  const closed = new AbortController()
+  const start = async () => {
+    const server = await serve(deps, routes)
+    if (closed.signal.aborted) return server.close()
+    closed.signal.addEventListener('abort', () => server.close(), { once: true })
+    log.info('metrics-server-started', { port })
   }
+  await new Promise<void>((resolve) => {
+    void retry(clock, closed.signal, start, (error, retryMs) => {
+      const remedy = findRemedy(error, deps.options)
+      log.error('metrics-server-failed', { port, error, remedy, retryMs })
+      resolve()
+    }).then(resolve)
+  })
+  return { close: () => closed.abort() }
+}
+
+function findRemedy(error: unknown, { certificateDirectory }: MetricsOptions): string {
+  const { syscall } = error as NodeJS.ErrnoException
+  if (syscall === 'listen') return 'free the port, or choose another --port'
+  return certificateDirectory === ''
+    ? 'check the limits of the pod, or provide a certificate by --metrics-cert-dir'
+    : 'check the files in --metrics-cert-dir'
 }
 
 async function serve(deps: MetricsServerDeps, routes: Routes): Promise<Closable> {
@@ -63,6 +80,7 @@ async function serve(deps: MetricsServerDeps, routes: Routes): Promise<Closable>
   const certificate =
     directory === ''
       ? await createCertificate(
+          log,
           'newSelfSignedCertificate',
           hostname(),
           new Date(),

@@ -69,7 +69,7 @@ if (dashboardPort > 0) {
   // tools/bundle.ts puts the page next to the bundle.
   const folder = fileURLToPath(new URL('page/', import.meta.url))
   const { loadBalancerClass } = options
-  startDashboard(log, { namespace, loadBalancerClass, port: dashboardPort, folder })
+  startDashboard(deps, { namespace, loadBalancerClass, port: dashboardPort, folder }, stop)
 }
 // Under a CPU limit, the collection of a larger heap would delay the renewal of the Lease.
 collectGarbageAtRest(clock, { maxBytes: 32 * 2 ** 20 })

@@ -12,11 +12,13 @@ export const LOG_EVENTS = {
   common: {
     error: {
       'metrics-server-failed':
-        'the metrics endpoint did not start, because of its port or certificate; the program works without it. Choose another `--port` or check `--metrics-cert-dir`, then restart',
+        'the metrics endpoint did not start, because of its port or certificate; the program works without it, and retries after 5 s to 5 min. See `remedy` in the line',
     },
     warn: {
       'api-unreachable':
         'the API server does not respond or returns errors; the known objects stay in use, and requests are retried. Check the API server and the network',
+      'certificate-process-failed':
+        'the process that creates a certificate failed or was too slow; a thread does it instead. With `EACCES`, check whether AppArmor denies UNIX sockets',
       'configuration-state-overwritten':
         'another program keeps changing the ConfigurationState; it is restored less and less often. Find it by `metadata.managedFields`; for `bgpSessions`, apply the manifest',
       'configuration-state-write-failed':
@@ -40,6 +42,7 @@ export const LOG_EVENTS = {
       'event-write-recovered': 'events are written again',
       'metrics-certificate-read-recovered': 'the certificate is valid again',
       'metrics-certificate-reloaded': 'a changed certificate in `--metrics-cert-dir` is in use',
+      'metrics-server-started': 'the metrics endpoint listens on this port',
       started: 'the program has started and serves its health endpoints',
       stopping: 'SIGTERM or SIGINT received',
       'token-review-recovered': 'tokens are checked again',
@@ -49,7 +52,7 @@ export const LOG_EVENTS = {
   controller: {
     error: {
       'dashboard-server-failed':
-        'the dashboard does not run; the controller works without it. If its port is in use, choose another `--dashboard-port`; then restart',
+        'the dashboard does not run; the controller works without it, and retries after 5 s to 5 min. If its port is in use, choose another `--dashboard-port`',
       'pools-invalid':
         'the pools are invalid; the last valid ones stay in use. See `problems`, or the events of the pools',
       'webhook-certificate-read-failed':

@@ -24,6 +24,5 @@ export async function startDashboard(fill: (objects: SegmentObjects) => Promise<
     { namespace: NAMESPACE, loadBalancerClass: undefined, port: 0, folder },
     stop.signal,
   )
-  if (port === undefined) throw new Error(JSON.stringify(log.lines))
   return { objects, url: `http://127.0.0.1:${port}/`, port, stop: () => stop.abort() }
 }

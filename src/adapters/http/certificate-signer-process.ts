@@ -1,4 +1,4 @@
-/** Entry point of the child process of certificate-signer.ts: calls a function of x509.ts, and writes its result. */
+/** Entry point of the process or thread of certificate-signer.ts: calls a function of x509.ts, and writes its result. */
 import { buffer } from 'node:stream/consumers'
 import { deserialize } from 'node:v8'
 import type { SigningRequest } from './certificate-signer.ts'

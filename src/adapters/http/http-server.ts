@@ -63,6 +63,8 @@ export async function serveHttp(options: HttpServerOptions): Promise<Server | Se
   limitConnections(server, MAX_CONNECTIONS)
   server.listen(port, ...(address === '' ? [] : [address]))
   await once(server, 'listening')
+  // A failed accept(2) loses one connection. Without a listener, it would end the program.
+  server.on('error', () => undefined)
   return server
 }
 

@@ -27,15 +27,12 @@ export interface DashboardOptions {
   readonly folder: string
 }
 
-/**
- * Returns the port. Logs an error and returns undefined if the server cannot start: the controller works
- * without it.
- */
+/** Returns the port. Rejects if the server cannot start. */
 export async function serveDashboard(
   { cluster, clock, log }: DashboardDeps,
   { namespace, loadBalancerClass, port: requestedPort, folder }: DashboardOptions,
   stop: AbortSignal,
-): Promise<number | undefined> {
+): Promise<number> {
   const model = new DashboardModel({ namespace, loadBalancerClass })
   const indexTimer = new DeadlineTimer(clock, () => model.dropIndex())
   const ifComplete = (build: (now: number) => object) => () => {
@@ -55,24 +52,18 @@ export async function serveDashboard(
     ['/events', new EventStream(formerState, clock, LIMITS, formatFormerEvent)],
   ])
   let isComplete = () => false
-  try {
-    const assets = readAssets(folder)
-    const server = await startServer({ port: requestedPort, assets, streams, findPath })
-    const { port } = server.address() as AddressInfo
-    const update = () => streams.forEach((stream) => stream.update())
-    isComplete = watchCluster(cluster, namespace, model, update, stop)
-    const close = () => {
-      indexTimer.cancel()
-      streams.forEach((stream) => stream.close())
-      server.close()
-      server.closeIdleConnections()
-    }
-    stop.addEventListener('abort', close, { once: true })
-    log.info('dashboard-server-started', { port })
-    return port
-  } catch (error) {
+  const assets = readAssets(folder)
+  const server = await startServer({ port: requestedPort, assets, streams, findPath })
+  const { port } = server.address() as AddressInfo
+  const update = () => streams.forEach((stream) => stream.update())
+  isComplete = watchCluster(cluster, namespace, model, update, stop)
+  const close = () => {
+    indexTimer.cancel()
     streams.forEach((stream) => stream.close())
-    log.error('dashboard-server-failed', { port: requestedPort, error })
-    return undefined
+    server.close()
+    server.closeIdleConnections()
   }
+  stop.addEventListener('abort', close, { once: true })
+  log.info('dashboard-server-started', { port })
+  return port
 }

@@ -61,7 +61,7 @@ export function maintainCertificates(
     }
     const waitMs = restores.waitMs(secret, renewal)
     if (waitMs > 0) return waitMs
-    const renewed = await renewCertificates(renewal, stored, names, currentDate())
+    const renewed = await renewCertificates(log, renewal, stored, names, currentDate())
     try {
       await write(object, renewed)
     } catch (error) {

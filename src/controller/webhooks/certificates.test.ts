@@ -2,14 +2,16 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { test } from 'node:test'
+import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { checkRenewal, renewCertificates } from './certificates.ts'
 import type { Certificates } from './certificates.ts'
 
 const NAMES = ['metallb-webhook-service.metallb-system.svc']
 const NOW = new Date('2026-06-01T00:00:00Z')
 const later = (days: number) => new Date(NOW.getTime() + days * 86_400_000)
-const valid = await renewCertificates('all', undefined, NAMES, NOW)
-const other = await renewCertificates('all', undefined, NAMES, NOW)
+const log = new MemoryLog()
+const valid = await renewCertificates(log, 'all', undefined, NAMES, NOW)
+const other = await renewCertificates(log, 'all', undefined, NAMES, NOW)
 
 test('certificates: new certificates are valid for their names only', () => {
   assert.equal(checkRenewal(valid, NAMES, NOW), 'none')
@@ -42,17 +44,17 @@ for (const [what, invalidate, renewal] of [
 test('certificates: renews the server certificate before it expires, with the same authority', async () => {
   assert.equal(checkRenewal(valid, NAMES, later(270)), 'none')
   assert.equal(checkRenewal(valid, NAMES, later(280)), 'server')
-  const renewed = await renewCertificates('server', valid, NAMES, later(280))
+  const renewed = await renewCertificates(log, 'server', valid, NAMES, later(280))
   assert.deepEqual(renewed.authority, valid.authority)
   assert.equal(checkRenewal(renewed, NAMES, later(280)), 'none')
 })
 
 test('certificates: the previous authority stays trusted until it expires', async () => {
   assert.equal(checkRenewal(valid, NAMES, later(3600)), 'all')
-  const renewed = await renewCertificates('all', valid, NAMES, later(3600))
+  const renewed = await renewCertificates(log, 'all', valid, NAMES, later(3600))
   assert.equal(checkRenewal(renewed, NAMES, later(3600)), 'none')
   assert.equal(renewed.authority.cert.match(/BEGIN CERTIFICATE/g)?.length, 2)
-  const after = await renewCertificates('all', renewed, NAMES, later(8000))
+  const after = await renewCertificates(log, 'all', renewed, NAMES, later(8000))
   assert.equal(after.authority.cert.match(/BEGIN CERTIFICATE/g)?.length, 1)
 })
 
@@ -68,7 +70,7 @@ test('certificates: keeps an RSA authority of MetalLB', async () => {
   const now = new Date()
   assert.equal(checkRenewal(before, NAMES, now), 'server')
   assert.equal(
-    checkRenewal(await renewCertificates('server', before, NAMES, now), NAMES, now),
+    checkRenewal(await renewCertificates(log, 'server', before, NAMES, now), NAMES, now),
     'none',
   )
 })

@@ -2,6 +2,7 @@
 import { X509Certificate, createPrivateKey } from 'node:crypto'
 import { createCertificate } from '../../adapters/http/certificate-signer.ts'
 import type { TlsKeyPair } from '../../adapters/http/x509.ts'
+import type { Log } from '../../ports/log.ts'
 
 export interface Certificates {
   /** May also contain previous authorities, which stay trusted after a renewal. */
@@ -47,6 +48,7 @@ function parseKeyPair({ cert, key }: TlsKeyPair): X509Certificate | undefined {
 
 /** Issues new certificates. A previous authority stays in use (`server`) or trusted (`all`). */
 export async function renewCertificates(
+  log: Log,
   renewal: Exclude<Renewal, 'none'>,
   previous: Certificates | undefined,
   names: readonly string[],
@@ -57,6 +59,7 @@ export async function renewCertificates(
       ? previous.authority
       : withPreviousAuthority(
           await createCertificate(
+            log,
             'newCertificateAuthority',
             'metallb-webhook-ca',
             now,
@@ -66,7 +69,7 @@ export async function renewCertificates(
           now,
         )
   const days = SERVER_DAYS
-  const server = await createCertificate('issueServerCertificate', authority, names, now, days)
+  const server = await createCertificate(log, 'issueServerCertificate', authority, names, now, days)
   return { authority, server }
 }
 
