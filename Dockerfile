@@ -1,12 +1,20 @@
-# Two stages: `build` has a compiler and all packages, the last one only the runtime files, without a shell or a package
+# The stage `build` has a compiler and all packages, the last one only the runtime files, without a shell or a package
 # manager. `build` runs on this machine and cross-compiles for the target platform (linux/amd64, linux/arm64):
 #   docker buildx build --platform linux/amd64,linux/arm64 .
 # Pinned by digest, since a tag can change. `make base-image` writes the newest one.
 ARG BASE=docker.io/library/node:24-bookworm-slim@sha256:873f586f3794f52281bd039bf02c048a0be08fde619338f9941bad1eb6b34530
+
+# Docker's legacy builder sets neither BUILDPLATFORM nor TARGETARCH; `linux` alone means this machine. It cannot build for
+# another processor: then this COPY fails at once, and the error has the name of the stage. Other builders skip both stages.
+FROM --platform=${BUILDPLATFORM:-linux} ${BASE} AS another-processor-needs-docker-buildx-or-buildkit
+RUN touch /native
+FROM scratch AS platform-check
+COPY --from=another-processor-needs-docker-buildx-or-buildkit /native /
+
 # Only for its Node.js. No command runs in this stage, so that it needs no emulator.
 FROM ${BASE} AS runtime
 
-FROM --platform=$BUILDPLATFORM ${BASE} AS build
+FROM --platform=${BUILDPLATFORM:-linux} ${BASE} AS build
 ENV DEBIAN_FRONTEND=noninteractive
 RUN apt-get update \
  && apt-get install -y --no-install-recommends python3 make g++ ca-certificates \
@@ -21,20 +29,23 @@ RUN if [ -d /usr/local/include/node ]; then export npm_config_nodedir=/usr/local
  && rm -rf /root/.npm
 # From here on, each platform has its own layers.
 ARG TARGETARCH
-RUN if [ "$TARGETARCH" != "$(dpkg --print-architecture)" ]; then \
-      dpkg --add-architecture "$TARGETARCH"; \
-      case "$TARGETARCH" in arm64) compiler=g++-aarch64-linux-gnu;; amd64) compiler=g++-x86-64-linux-gnu;; esac; \
-    fi \
+RUN arch=${TARGETARCH:-$(dpkg --print-architecture)} && echo "$arch" > /target-arch \
+ && case "$arch" in \
+      arm64) compiler=g++-aarch64-linux-gnu;; \
+      amd64) compiler=g++-x86-64-linux-gnu;; \
+      *) echo "Bellwether does not run on $arch. Use a 64-bit system: linux/amd64 or linux/arm64." >&2; exit 1;; \
+    esac \
+ && if [ "$arch" = "$(dpkg --print-architecture)" ]; then compiler=; else dpkg --add-architecture "$arch"; fi \
  && apt-get update \
  && apt-get install -y --no-install-recommends \
-      $compiler "nftables:$TARGETARCH" "conntrack:$TARGETARCH" "iptables:$TARGETARCH" "libstdc++6:$TARGETARCH" \
+      $compiler "nftables:$arch" "conntrack:$arch" "iptables:$arch" "libstdc++6:$arch" \
  && rm -rf /var/lib/apt/lists/*
 COPY tools ./tools
 COPY src ./src
 COPY LICENSE ./
-RUN node tools/bundle.ts /image/app --arch "$TARGETARCH" && cp LICENSE /image/app/
+RUN node tools/bundle.ts /image/app --arch "$(cat /target-arch)" && cp LICENSE /image/app/
 # Lets nft work beside newer versions on the node. The other programs load it, too, which changes nothing for them.
-RUN case "$TARGETARCH" in arm64) cc=aarch64-linux-gnu-gcc;; amd64) cc=x86_64-linux-gnu-gcc;; esac \
+RUN case "$(cat /target-arch)" in arm64) cc=aarch64-linux-gnu-gcc;; amd64) cc=x86_64-linux-gnu-gcc;; esac \
  && mkdir -p /image/etc /image/usr/local/lib \
  && $cc -O2 -Wall -Wextra -Werror -shared -fPIC -s -o /image/usr/local/lib/nft-preload.so tools/nft-preload.c \
  && echo /usr/local/lib/nft-preload.so > /image/etc/ld.so.preload

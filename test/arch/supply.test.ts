@@ -44,7 +44,7 @@ test('supply: the base image is pinned by digest, and `make base-image` replaces
   const pinned = pinnedBaseImage(dockerfile)
   for (const file of FILES) assert.ok(readFileSync(join(ROOT, file), 'utf8').includes(pinned), file)
   const images = [...dockerfile.matchAll(/^FROM (?:--platform=\S+ )?(\S+)/gm)].map(([, it]) => it)
-  assert.deepEqual(images, ['${BASE}', '${BASE}', 'scratch'])
+  assert.deepEqual(new Set(images), new Set(['${BASE}', 'scratch']))
   const digest = `sha256:${'0'.repeat(64)}`
   const registry = (url: string) =>
     Promise.resolve(
@@ -54,6 +54,11 @@ test('supply: the base image is pinned by digest, and `make base-image` replaces
     )
   const renewed = await renewBaseImage(dockerfile, registry)
   assert.equal(pinnedBaseImage(renewed), pinned.replace(/sha256:.*/, digest))
+})
+
+test("supply: the Dockerfile has a default for each argument that Docker's legacy builder does not set", () => {
+  const dockerfile = readFileSync(join(ROOT, 'Dockerfile'), 'utf8')
+  assert.equal(dockerfile.match(/\$\{?(BUILD|TARGET)(PLATFORM|OS|ARCH|VARIANT)(?!:-)/g), null)
 })
 
 /** Files of the Docker build context, and the installed packages. */
