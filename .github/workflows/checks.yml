@@ -11,7 +11,10 @@ jobs:
     # Debian; `make base-image` replaces it.
     container:
       image: docker.io/library/node:24-bookworm-slim@sha256:873f586f3794f52281bd039bf02c048a0be08fde619338f9941bad1eb6b34530
-      options: --privileged
+      # The runner's first process does not reap the daemons of a lab that have ended.
+      options: --privileged --init
+      # containerd cannot put its overlays on that of the container.
+      volumes: [/var/lib/bellwether-lab]
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
@@ -23,7 +26,8 @@ jobs:
     timeout-minutes: 90
     container:
       image: docker.io/library/node:24-bookworm-slim@sha256:873f586f3794f52281bd039bf02c048a0be08fde619338f9941bad1eb6b34530
-      options: --privileged
+      options: --privileged --init
+      volumes: [/var/lib/bellwether-lab]
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2

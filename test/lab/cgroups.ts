@@ -40,7 +40,30 @@ export function createCgroup(path: string): void {
 function enableControllers(root: string): void {
   const controllers = readFileSync(join(root, 'cgroup.controllers'), 'utf8').match(/\S+/g) ?? []
   const changes = controllers.map((name) => `+${name}`).join(' ')
-  if (changes) writeFileSync(join(root, 'cgroup.subtree_control'), changes)
+  if (changes === '') return
+  // The top cgroup of a container has this file, that of a machine does not.
+  if (existsSync(join(root, 'cgroup.type'))) moveProcesses(root, join(root, 'init'))
+  writeFileSync(join(root, 'cgroup.subtree_control'), changes)
+}
+
+/**
+ * Empties a cgroup: only the top cgroup of the machine may have both processes and controllers for its children
+ * (cgroups(7)). A later `docker exec` joins the cgroup of the first process.
+ */
+function moveProcesses(from: string, to: string): void {
+  mkdirSync(to, { recursive: true })
+  // 0 stands for a process of another PID namespace, which cannot be moved from here.
+  const remaining = () => readPids(join(from, 'cgroup.procs')).filter((pid) => pid > 0)
+  // Processes start and end meanwhile.
+  for (let pids = remaining(); pids.length > 0; pids = remaining()) {
+    for (const pid of pids) {
+      try {
+        writeFileSync(join(to, 'cgroup.procs'), `${pid}`)
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
+      }
+    }
+  }
 }
 
 /** Returns the folders of all cgroups of a lab, also of one that crashed. */
