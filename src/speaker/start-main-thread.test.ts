@@ -10,7 +10,10 @@ import type { Host } from '../adapters/host.ts'
 import { EventRecorder } from '../adapters/kubernetes/event-recorder.ts'
 import type { ForwardingTable } from '../core/data-path/forwarding-table.ts'
 import type { OwnAddresses } from '../core/data-path/own-addresses.ts'
+import type { ForwardingResult } from '../core/diagnosis/forwarding-monitor.ts'
 import type { ProxyResponse } from '../core/diagnosis/kube-proxy.ts'
+import { NO_CHECK_RESULTS } from '../core/memberlist/check-results.ts'
+import type { CheckResults } from '../core/memberlist/check-results.ts'
 import * as kinds from '../ports/resources.ts'
 import { parseSpeakerOptions } from './config/options.ts'
 import { MessageHandler } from './message-handler.ts'
@@ -34,6 +37,7 @@ class Speaker {
   readonly toGossip: MainToGossip[] = []
   readonly candidates: CandidateChanges[] = []
   proxy: ProxyResponse = { mode: 'nftables' }
+  forwarding: ForwardingResult = 'forwarded'
   /** As the connection filter has them. */
   table: ForwardingTable | undefined
   own: OwnAddresses | undefined
@@ -70,13 +74,38 @@ class Speaker {
     return mainThread
   }
 
-  /** Creates a Service with the address of a pool and a pod on w1, and elects w1. */
-  async serve(pool: keyof typeof POOLS, annotations: Record<string, string> = {}) {
+  /** w2 is a member, and publishes these results. Undefined: its release publishes none. */
+  async setOther(results?: Partial<CheckResults>) {
+    const checks = results && { ...NO_CHECK_RESULTS, ...results }
+    const members = [
+      { name: 'w1', address: '10.0.0.1:7946', state: 'alive' },
+      { name: 'w2', address: '10.0.0.2:7946', state: 'alive', checks },
+    ] as const
+    this.fromGossip({ kind: 'members', members })
+    await this.clock.advance(SETTLE_MS)
+  }
+
+  /** The last input of the election that this node has published. */
+  get serving() {
+    return this.toGossip.findLast((it) => it.kind === 'serving')
+  }
+
+  get checks() {
+    return this.toGossip.findLast((it) => it.kind === 'checks')?.checks
+  }
+
+  /** Creates a Service with the address of a pool and a pod on w1, and elects `node`. */
+  async serve(pool: keyof typeof POOLS, annotations: Record<string, string> = {}, node = 'w1') {
     const { cluster, clock } = this
     const metadata = { namespace: 'default', name: pool }
     await cluster.create(kinds.SERVICES, {
       metadata: { ...metadata, annotations },
-      spec: { type: 'LoadBalancer', selector: { app: pool }, ports: [{ port: 80 }] },
+      spec: {
+        type: 'LoadBalancer',
+        clusterIP: '10.96.0.1',
+        selector: { app: pool },
+        ports: [{ port: 80 }],
+      },
       status: { loadBalancer: { ingress: [{ ip: POOLS[pool] }] } },
     })
     await cluster.create(kinds.ENDPOINT_SLICES, {
@@ -97,7 +126,7 @@ class Speaker {
     const owner = {
       service: `default/${pool}`,
       ip,
-      owner: 'w1',
+      owner: node,
       why: '',
       state: 'owned',
       takeover,
@@ -153,7 +182,11 @@ class Speaker {
   #threads(): Threads {
     return {
       toGossip: (message) => void this.toGossip.push(message),
-      toPacket: () => undefined,
+      toPacket: (message) => {
+        if (message.kind !== 'checkForwarding') return
+        const results = message.vips.map(({ ip }) => [ip, this.forwarding] as const)
+        this.clock.after(150, () => this.fromPacket({ kind: 'forwarding', results }))
+      },
       applyCandidates: (changes) => Promise.resolve(void this.candidates.push(changes)),
       onGossip: (receive) => (this.fromGossip = receive),
       onPacket: (receive) => (this.fromPacket = receive),
@@ -222,6 +255,8 @@ test('speaker/main-thread: a node without kube-proxy stops serving with the othe
   assert.deepEqual(published(), [true])
   speaker.proxy = 'ended'
   await speaker.clock.advance(SETTLE_MS)
+  assert.deepEqual(published(), [true], 'no other node does better')
+  await speaker.setOther({ proxyAnswers: true })
   assert.deepEqual(published(), [true, false])
   assert.match(String(await speaker.events('AllNodesInactive')), /^w1 cannot serve with the others/)
 })
@@ -235,4 +270,67 @@ test('speaker/main-thread: a new listener finds the owners in their table alread
   })
   await speaker.serve('mail')
   assert.deepEqual(seen, [['default/mail', 'w1']])
+})
+
+test('speaker/main-thread: a hanging kube-proxy moves addresses only if that of another node answers', async (t) => {
+  const speaker = new Speaker()
+  await speaker.start(t)
+  await speaker.serve('mail')
+  speaker.proxy = 'silent'
+  await speaker.setOther()
+  await speaker.setOther({ proxyAnswers: false })
+  assert.ok(!speaker.toGossip.some(({ kind }) => kind === 'serving'))
+  assert.equal(speaker.checks?.proxyAnswers, false)
+  await speaker.setOther({ proxyAnswers: true })
+  assert.equal(speaker.serving?.problem, 'kubeProxy')
+  await speaker.setOther({ proxyAnswers: false })
+  assert.equal(speaker.serving?.problem, 'kubeProxy', 'no address returns before the repair')
+  speaker.proxy = { mode: 'iptables' }
+  await speaker.clock.advance(SETTLE_MS)
+  assert.deepEqual([speaker.serving?.problem, speaker.checks?.proxyAnswers], [undefined, true])
+})
+
+test('speaker/main-thread: missing rules move an address only if another node forwards it', async (t) => {
+  const speaker = new Speaker()
+  await speaker.start(t)
+  await speaker.serve('mail')
+  speaker.forwarding = 'missing'
+  await speaker.setOther()
+  await speaker.setOther({ proxyAnswers: true, forwarded: [POOLS.web] })
+  assert.ok(!speaker.toGossip.some(({ kind }) => kind === 'serving'))
+  assert.deepEqual(speaker.checks?.missing, [POOLS.mail])
+  await speaker.setOther({ forwarded: [POOLS.mail] })
+  await speaker.setOther({})
+  assert.deepEqual([speaker.serving?.unforwarded, speaker.checks?.missing], [[ip(POOLS.mail)], []])
+})
+
+test('speaker/main-thread: an address stays if its rules return on all nodes together', async (t) => {
+  const speaker = new Speaker()
+  await speaker.start(t)
+  await speaker.serve('mail')
+  speaker.forwarding = 'missing'
+  await speaker.setOther({})
+  speaker.forwarding = 'forwarded'
+  await speaker.setOther({ forwarded: [POOLS.mail] })
+  assert.equal(speaker.serving, undefined)
+})
+
+test('speaker/main-thread: checks an address that its owner does not forward, and publishes only a success', async (t) => {
+  const speaker = new Speaker()
+  await speaker.start(t)
+  await speaker.serve('mail', {}, 'w2')
+  for (const result of [
+    'forwarded',
+    'unknown',
+    'unanswered',
+    'refused',
+    'missing',
+    'forwarded',
+  ] as const) {
+    speaker.forwarding = result
+    await speaker.setOther({ missing: [POOLS.mail] })
+    assert.deepEqual(speaker.checks?.forwarded, result === 'forwarded' ? [POOLS.mail] : [], result)
+  }
+  await speaker.setOther({})
+  assert.deepEqual([speaker.checks?.forwarded, speaker.serving], [[], undefined])
 })

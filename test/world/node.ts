@@ -43,6 +43,7 @@ export class Node implements Port {
   gossip: GossipListener = {}
   /** Until this time, pings that kube-proxy does not translate leave incomplete neighbor entries. */
   pingedUntil = 0
+  proxy: 'works' | 'hangs' | 'has no rules' = 'works'
   bootedAt = -Infinity
   readonly #deps: NodeDeps
   readonly #number: number
@@ -121,7 +122,9 @@ export class Node implements Port {
         return 0
       },
     })
-    const { hasRules, isProxied, ownerOf } = this.#deps
+    const { isProxied, ownerOf } = this.#deps
+    const hasRules = (address: string) =>
+      this.proxy !== 'has no rules' && this.#deps.hasRules(address)
     /** Without rules, the kernel looks for the address on the segment. The SYN waits unless another node replies. */
     const isUnresolved = (address: string) =>
       !hasRules(address) && (ownerOf(address) ?? this) === this
@@ -139,7 +142,7 @@ export class Node implements Port {
           return process.now() < this.pingedUntil ? 'incomplete' : undefined
         },
         connect: (to) => ({
-          isAnswered: () => isProxied(formatIp(to)),
+          isAnswered: () => !isUnresolved(formatIp(to)) && isProxied(formatIp(to)),
           isRefused: () => false,
           isQueued: () => isUnresolved(formatIp(to)),
           close: () => undefined,
@@ -160,7 +163,10 @@ export class Node implements Port {
       )
     return {
       connectionFilter: () => this.dataPath.connect(process, reaches),
-      fetchProxyMode: () => later(1, () => ({ mode: 'nftables' })),
+      fetchProxyMode: (_, timeoutMs) =>
+        this.proxy === 'hangs'
+          ? later(timeoutMs, () => 'silent')
+          : later(1, () => ({ mode: 'nftables' })),
       probeTcpPort: (address, _, timeoutMs) =>
         reaches(address) ? later(1, () => 'open') : later(timeoutMs, () => 'silent'),
       readFile: (file) =>

@@ -4,7 +4,7 @@
  * does not fill the list of single addresses alone.
  */
 import { compareText } from '../compare.ts'
-import { parseIp } from '../net/ip.ts'
+import { parseIp, parseIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { MAX_UNFORWARDED } from './forwarding-monitor.ts'
 
@@ -14,18 +14,27 @@ export interface LostAddress {
   readonly namespace: string
   /** The node has forwarded another address of this family since. */
   readonly isException: boolean
+  /** `confirmed`: another node forwards it (peer-evidence.ts). `moved`: not confirmed, and no longer of this node. */
+  readonly state: 'unconfirmed' | 'confirmed' | 'moved'
 }
 
 export interface LostRules {
   /** The node can serve no address. */
   readonly isBroken: boolean
-  /** Those that fit into the metadata; none if the node is broken. */
+  /** The confirmed ones that fit into the metadata; none if the node is broken. */
   readonly unforwarded: readonly Ip[]
+  /** Those that other nodes should check. */
+  readonly unconfirmed: readonly string[]
   /** For the event; undefined: nothing is lost. */
   readonly detail: string | undefined
 }
 
-export const NO_LOST_RULES: LostRules = { isBroken: false, unforwarded: [], detail: undefined }
+export const NO_LOST_RULES: LostRules = {
+  isBroken: false,
+  unforwarded: [],
+  unconfirmed: [],
+  detail: undefined,
+}
 
 /** `hasOneNamespace`: returns whether all addresses of the cluster belong to the same namespace. */
 export function judgeLostRules(
@@ -38,21 +47,30 @@ export function judgeLostRules(
     addresses: sorted.filter(({ ip }) => parseIp(ip)?.family === family),
   }))
   const isBroken = families.some(({ max, addresses }) => {
-    const counted = addresses.filter(({ isException }) => !isException)
+    const counted = addresses.filter(
+      ({ isException, state }) => state === 'confirmed' && !isException,
+    )
     if (counted.length <= max) return false
     return new Set(counted.map(({ namespace }) => namespace)).size > 1 || hasOneNamespace()
   })
-  const listed = families.flatMap(({ max, addresses }) => takeTurns(addresses).slice(0, max))
+  const list = (state: LostAddress['state']) =>
+    families
+      .flatMap(({ max, addresses }) =>
+        takeTurns(addresses.filter((it) => it.state === state)).slice(0, max),
+      )
+      .map(({ ip }) => ip)
+  const areMany = families.some(({ max, addresses }) => addresses.length > max)
   const names = sorted.map(({ ip }) => ip).join(', ')
   return {
     isBroken,
-    unforwarded: isBroken ? [] : listed.flatMap(({ ip }) => parseIp(ip) ?? []),
-    detail: listed.length < lost.length ? `${lost.length} addresses` : names || undefined,
+    unforwarded: isBroken ? [] : parseIps(list('confirmed')),
+    unconfirmed: isBroken ? [] : list('unconfirmed'),
+    detail: areMany ? `${lost.length} addresses` : names || undefined,
   }
 }
 
 /** Returns the first address of each namespace, then the second one, and so on. */
-const takeTurns = (addresses: readonly LostAddress[]): LostAddress[] =>
+export const takeTurns = <T extends { readonly namespace: string }>(addresses: readonly T[]): T[] =>
   [...Map.groupBy(addresses, ({ namespace }) => namespace).values()]
     .flatMap((group) => group.map((address, turn) => ({ address, turn })))
     .sort((a, b) => a.turn - b.turn)

@@ -153,12 +153,12 @@ function explain(first: SpeakerProblem, problems: readonly SpeakerProblem[], por
       }
     case 'KubeProxyNotResponding':
       return {
-        text: `kube-proxy on ${peers} does not answer on port ${KUBE_PROXY_PORT}: if it has stopped, connections through this node go to old pods. Other nodes take its layer 2 addresses over if they can`,
+        text: `kube-proxy on ${peers} does not answer on port ${KUBE_PROXY_PORT}: if it has stopped, connections through this node go to old pods. If it hangs, and that of another node answers, the addresses move`,
         remedy: `restart kube-proxy on ${peers}. If it works, give its metricsBindAddress this port. If another program has replaced it, run kube-proxy --cleanup there, and restart the speaker`,
       }
     case 'KubeProxyRulesMissing':
       return {
-        text: `kube-proxy on ${peers} has no rules for ${first.detail}. Other nodes take its layer 2 addresses over if they can`,
+        text: `kube-proxy on ${peers} has no rules for ${first.detail}. An address moves if another node forwards it`,
         remedy: `restart kube-proxy on ${peers}, and find out what removes its rules, such as "nft flush ruleset" or a reload of the firewall`,
       }
     case 'ConnectionFilterInactive':

@@ -10,10 +10,11 @@
  * - Whether its node can serve addresses together with others (core/data-path/all-nodes-rules.ts).
  * - That it elects the last owner of an address without a stored home node (core/election/choose-owner.ts).
  * - Which addresses its node can serve at all, and its own ones (serving-state.ts).
+ * - The results of its checks of kube-proxy (check-results.ts).
  *
  *     "bw" 1 | flags | 4 bytes tag | number of MACs | 6 bytes each
  *            | per interface: 1 byte state and name length | name, Latin-1
- *            | 0 | protocol version | 4 bytes revision | 4 bytes start time in Unix seconds | serving state
+ *            | 0 | protocol version | 4 bytes revision | 4 bytes start time in Unix seconds | serving state | check results
  *
  * Protocol versions: speakers of different releases work together during an upgrade because all of them elect
  * owners by the rule of the oldest version present (core/election/former-rules.ts), and send each member messages in
@@ -30,10 +31,12 @@ import type { Ip } from '../net/ip.ts'
 import type { Mac } from '../net/mac.ts'
 import { bigEndian, readBigEndian } from '../wire/bytes.ts'
 import { MAX_META_BYTES } from '../wire/memberlist/messages.ts'
+import { decodeCheckResults, encodeCheckResults } from './check-results.ts'
+import type { CheckResults } from './check-results.ts'
 import {
   decodeOwnAddresses,
   decodeServingState,
-  encodeOwnAddresses,
+  encodeAddresses,
   encodeServingState,
 } from './serving-state.ts'
 import type { ServingState } from './serving-state.ts'
@@ -81,6 +84,8 @@ export interface NodeState {
   readonly servingState?: ServingState
   /** One in each network in which this node announces. Published with `servingState`. */
   readonly addresses?: readonly Ip[]
+  /** Published with `addresses`. */
+  readonly checks?: CheckResults
 }
 
 /**
@@ -95,6 +100,7 @@ export function encodeNodeMetadata(
     allNodesReady,
     servingState,
     addresses,
+    checks,
   }: NodeState = {},
   { revision, startedAt }: Rollout = { revision: 0, startedAt: 0 },
 ): Uint8Array {
@@ -113,7 +119,8 @@ export function encodeNodeMetadata(
   bytes.push(END_OF_INTERFACES, PROTOCOL_VERSION)
   bytes.push(...bigEndian(revision, 4), ...bigEndian(startedAt, 4), ...trailer)
   if (servingState && addresses) {
-    bytes.push(...encodeOwnAddresses(addresses, MAX_META_BYTES - bytes.length))
+    bytes.push(...encodeAddresses(addresses, MAX_META_BYTES - bytes.length))
+    if (checks) bytes.push(...encodeCheckResults(checks, MAX_META_BYTES - bytes.length))
   }
   return Uint8Array.from(bytes)
 }
@@ -145,6 +152,10 @@ export const decodeServing = (meta: Uint8Array): ServingState | undefined =>
 /** Returns undefined for members whose release does not publish them, and while a speaker starts. */
 export const decodeAddresses = (meta: Uint8Array): Ip[] | undefined =>
   decodeOwnAddresses(servingBytesOf(meta))
+
+/** Returns undefined in the same cases. */
+export const decodeChecks = (meta: Uint8Array): CheckResults | undefined =>
+  decodeCheckResults(servingBytesOf(meta))
 
 const servingBytesOf = (meta: Uint8Array): Uint8Array =>
   meta.subarray(

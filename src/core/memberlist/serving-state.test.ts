@@ -4,6 +4,7 @@ import { parseIps } from '../net/ip.ts'
 import { MAX_META_BYTES } from '../wire/memberlist/messages.ts'
 import {
   decodeAddresses,
+  decodeChecks,
   decodeInterfaceStates,
   decodeServing,
   encodeNodeMetadata,
@@ -41,5 +42,19 @@ test('memberlist/serving-state: addresses take only the room that is left', () =
     )
     const sent = decodeAddresses(meta) ?? []
     assert.deepEqual(sent, many.slice(0, sent.length))
+  }
+})
+
+test('memberlist/serving-state: results of checks change no byte that earlier releases read', () => {
+  const checks = { proxyAnswers: true, missing: ['10.5.0.9', 'fd05::9'], forwarded: ['fd05::8'] }
+  for (let count = 0; count < 130; count++) {
+    const names = Array.from({ length: count }, (_, i) => [`e${i}`, 'down'] as const)
+    const state = { servingState, addresses, interfaceStates: new Map(names) }
+    const former = encodeNodeMetadata(true, 1, state)
+    const meta = encodeNodeMetadata(true, 1, { ...state, checks })
+    assert.ok(meta.length <= MAX_META_BYTES)
+    assert.deepEqual(meta.subarray(0, former.length), former)
+    assert.equal(decodeChecks(former), undefined)
+    if (count < 50) assert.deepEqual(decodeChecks(meta), checks)
   }
 })

@@ -60,8 +60,8 @@ function encodeSupernets(networks: readonly IpPrefix[]): Uint8Array {
   return encoded.length <= MAX_LIST_BYTES ? encoded : encodeSupernets(unique)
 }
 
-/** Returns the bytes that follow the state. Leaves out the addresses that exceed `maxBytes`. */
-export function encodeOwnAddresses(addresses: readonly Ip[], maxBytes: number): Uint8Array {
+/** Returns a list of each family. Leaves out the addresses that exceed `maxBytes`. */
+export function encodeAddresses(addresses: readonly Ip[], maxBytes: number): Uint8Array {
   let free = Math.min(maxBytes, 0xff) - FAMILIES.length
   if (free < 0) return new Uint8Array()
   const sent = addresses.map(toPrefix).filter((it) => (free -= encodedPrefixLength(it)) >= 0)
@@ -73,7 +73,7 @@ export function encodeOwnAddresses(addresses: readonly Ip[], maxBytes: number): 
 
 /** Returns undefined if the bytes are invalid, or if there are none, as in earlier releases. */
 export function decodeServingState(bytes: Uint8Array): ServingState | undefined {
-  const [networks, unforwarded] = readLists(bytes, 2) ?? []
+  const [networks, unforwarded] = readLists(bytes, 2)?.lists ?? []
   if (!networks || !unforwarded) return undefined
   return {
     problem: NODE_PROBLEMS[(bytes[0] ?? 0) - 1],
@@ -84,10 +84,13 @@ export function decodeServingState(bytes: Uint8Array): ServingState | undefined 
 
 /** As `decodeServingState`, from the same bytes. */
 export const decodeOwnAddresses = (bytes: Uint8Array): Ip[] | undefined =>
-  readLists(bytes, 3)?.[2]?.map(({ prefix }) => prefix)
+  readLists(bytes, 3)?.lists[2]?.map(({ prefix }) => prefix)
 
-/** Returns the first lists, with IPv4 and IPv6 joined. */
-function readLists(bytes: Uint8Array, count: number): IpPrefix[][] | undefined {
+/** Returns the first lists, with IPv4 and IPv6 joined, and the offset of the next byte. */
+export function readLists(
+  bytes: Uint8Array,
+  count: number,
+): { lists: IpPrefix[][]; end: number } | undefined {
   const lists = Array.from({ length: count }, (): IpPrefix[] => [])
   let at = 1
   for (const list of lists) {
@@ -100,5 +103,5 @@ function readLists(bytes: Uint8Array, count: number): IpPrefix[][] | undefined {
       at += 1 + length
     }
   }
-  return lists
+  return { lists, end: at }
 }

@@ -1,10 +1,11 @@
-/** Checks regularly whether this node forwards its addresses (core/diagnosis/forwarding-monitor.ts). */
+/** Checks regularly whether this node forwards its addresses (core/diagnosis/forwarding-monitor.ts), and those that others have lost. */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { findProxiedPort } from '../../core/config/proxied-ports.ts'
 import { ForwardingMonitor } from '../../core/diagnosis/forwarding-monitor.ts'
 import type { ForwardingResults } from '../../core/diagnosis/forwarding-monitor.ts'
-import { NO_LOST_RULES, judgeLostRules } from '../../core/diagnosis/lost-rules.ts'
-import type { LostRules } from '../../core/diagnosis/lost-rules.ts'
+import { NO_LOST_RULES, judgeLostRules, takeTurns } from '../../core/diagnosis/lost-rules.ts'
+import type { LostAddress, LostRules } from '../../core/diagnosis/lost-rules.ts'
+import type { PeerEvidence } from '../../core/diagnosis/peer-evidence.ts'
 import { UnansweredAddresses } from '../../core/diagnosis/unanswered-addresses.ts'
 import type { AnnouncedVip } from '../../core/layer2/vip-table.ts'
 import { parseIp } from '../../core/net/ip.ts'
@@ -14,17 +15,25 @@ import type { CandidateTable } from '../kubernetes/candidate-table.ts'
 import type { OwnerTable } from '../kubernetes/owner-table.ts'
 import type { DeadNodes } from '../messages/messages.ts'
 
+/** Longer than a round, which the next one would abort. */
+const SOON_MS = 500
+/** Addresses of other nodes in one round. */
+const MAX_REQUESTED = 32
+
 export interface AddressMonitorDeps {
   readonly clock: Clock
   readonly self: string
   readonly owners: Pick<OwnerTable, 'all' | 'onAddress'>
   readonly table: Pick<CandidateTable, 'find' | 'keys'>
+  readonly evidence: Pick<PeerEvidence, 'requested' | 'isForwardedElsewhere'>
   /** Answered by `setResults`. */
   readonly check: (vips: readonly AnnouncedVip[]) => void
   /** False if another program than kube-proxy forwards to Services, or not known yet. */
   readonly isProxied: () => boolean
   /** Takes the addresses that this node does not forward. */
   readonly onChange: (lost: LostRules) => void
+  /** Takes the addresses that it forwards, but their owners do not. */
+  readonly onForwarded: (ips: readonly string[]) => void
 }
 
 interface Checked {
@@ -44,6 +53,12 @@ export class AddressMonitor {
   readonly #report: (lost: LostRules) => void
   readonly #refused = new Set<string>()
   #dead: ReadonlySet<string> = new Set()
+  #lost = NO_LOST_RULES
+  /** Lost addresses that another node has forwarded. They stay here until their rules are back, so that none returns. */
+  #confirmed = new Set<string>()
+  /** Addresses of the last round that this node checks for their owners. */
+  #requested: ReadonlySet<string> = new Set()
+  #isDueSoon = false
 
   constructor(deps: AddressMonitorDeps) {
     this.#deps = deps
@@ -70,12 +85,23 @@ export class AddressMonitor {
     this.#timer.setDelay(0)
   }
 
+  /** Another node waits for a check, or has published one. */
+  checkSoon(): void {
+    if (!this.#isDueSoon) this.#timer.setDelay(SOON_MS)
+    this.#isDueSoon = true
+  }
+
   setDeadNodes({ nodes }: DeadNodes): void {
     this.#dead = new Set(nodes.map(({ node }) => node))
   }
 
-  setResults(results: ForwardingResults): void {
-    const { clock, isProxied } = this.#deps
+  setResults(all: ForwardingResults): void {
+    const { clock, isProxied, onForwarded } = this.#deps
+    const isRequested = (ip: string) => this.#requested.has(ip)
+    onForwarded(
+      all.flatMap(([ip, result]) => (isRequested(ip) && result === 'forwarded' ? ip : [])),
+    )
+    const results = all.filter(([ip]) => !isRequested(ip) || this.#monitor.unforwarded.has(ip))
     for (const [ip, result] of results) {
       if (result === 'refused') this.#refused.add(ip)
       else this.#refused.delete(ip)
@@ -83,13 +109,26 @@ export class AddressMonitor {
     if (!isProxied()) return
     this.#monitor.update(clock.now(), results)
     this.#unanswered.update(clock.now(), results)
-    const lost = [...this.#monitor.unforwarded].map((ip) => ({
+    this.#lost = judgeLostRules(this.#confirmLost(results), () => this.#hasOneNamespace())
+    this.#report(this.#lost)
+    if (!this.#isDueSoon) this.#timer.setDelay(this.#monitor.intervalMs)
+  }
+
+  /** Returns all lost addresses. Only a current result confirms one: rules may have returned on all nodes. */
+  #confirmLost(results: ForwardingResults): LostAddress[] {
+    const { evidence, owners, self } = this.#deps
+    const { unforwarded } = this.#monitor
+    for (const [ip, result] of results) {
+      if (result === 'missing' && evidence.isForwardedElsewhere(ip)) this.#confirmed.add(ip)
+    }
+    this.#confirmed = this.#confirmed.intersection(unforwarded)
+    const isOwn = (ip: string) => owners.onAddress(ip).some(({ owner }) => owner === self)
+    return [...unforwarded].map((ip) => ({
       ip,
       namespace: this.#checked.get(ip)?.namespace ?? '',
       isException: this.#monitor.isException(ip),
+      state: this.#confirmed.has(ip) ? 'confirmed' : isOwn(ip) ? 'unconfirmed' : 'moved',
     }))
-    this.#report(judgeLostRules(lost, () => this.#hasOneNamespace()))
-    this.#timer.setDelay(this.#monitor.intervalMs)
   }
 
   #check(): void {
@@ -100,7 +139,11 @@ export class AddressMonitor {
       const [before, now] = [this.#checked.get(ip), this.#findTarget(ip)]
       return now !== undefined && now.key === before?.key && now.port === before.port
     }
+    this.#isDueSoon = false
+    this.#requested = this.#findRequested().difference(own)
     const round = new Set([
+      ...this.#requested,
+      ...this.#lost.unconfirmed,
       ...this.#monitor.nextRound(clock.now(), [...own], isSame),
       ...this.#unanswered.nextRound((ip) => own.has(ip) && isSame(ip)),
     ])
@@ -123,6 +166,18 @@ export class AddressMonitor {
     if (vips.length > 0) check(vips)
     // The last address without rules may be gone.
     else this.setResults([])
+  }
+
+  #findRequested(): ReadonlySet<string> {
+    const { clock, evidence } = this.#deps
+    const all = evidence
+      .requested(clock.now())
+      .map((ip) => ({ ip, namespace: this.#findTarget(ip)?.namespace ?? '' }))
+    return new Set(
+      takeTurns(all)
+        .slice(0, MAX_REQUESTED)
+        .map(({ ip }) => ip),
+    )
   }
 
   /** Returns the first Service on the address that can be checked. */

@@ -10,12 +10,21 @@ export interface KubeProxyMonitorDeps {
   /** Never rejects. */
   readonly fetchMode: () => Promise<ProxyResponse>
   readonly onChange: (state: ProxyState | undefined) => void
+  /** Called after each check. */
+  readonly onCheck?: (proxy: KubeProxy, hasAnswered: boolean) => void
 }
 
-export function monitorKubeProxy({ clock, fetchMode, onChange }: KubeProxyMonitorDeps): KubeProxy {
+export function monitorKubeProxy({
+  clock,
+  fetchMode,
+  onChange,
+  onCheck,
+}: KubeProxyMonitorDeps): KubeProxy {
   const proxy = new KubeProxy()
   const check = async () => {
-    if (proxy.update(await fetchMode())) onChange(proxy.state)
+    const response = await fetchMode()
+    if (proxy.update(response)) onChange(proxy.state)
+    onCheck?.(proxy, typeof response === 'object')
     clock.after(CHECK_INTERVAL_MS, () => void check())
   }
   clock.after(0, () => void check())

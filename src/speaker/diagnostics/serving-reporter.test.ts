@@ -30,10 +30,13 @@ async function run(tenants: Record<string, Tenant>) {
       ingress.map((ip): OwnerView => ({ service, ip, owner, state: 'owned', why: '' })),
     )
   const onAddress = (ip: string) => owners().filter((it) => it.ip === ip)
+  /** Another node forwards each address that it is asked to check. */
+  let missing: readonly string[] = []
   const report = createServingReporter(
     'w1',
     (message) => {
-      assert.ok(message.kind === 'serving')
+      if (message.kind === 'checks') missing = message.checks.missing
+      if (message.kind !== 'serving') return
       state.isBroken = message.problem === 'kubeProxy'
       state.wasBroken ||= state.isBroken
       state.unforwarded = message.unforwarded.map(formatIp)
@@ -62,6 +65,8 @@ async function run(tenants: Record<string, Tenant>) {
       state.checks += vips.length
       monitor.setResults(vips.map(({ ip }) => [ip, resultOf(ip)]))
     },
+    evidence: { requested: () => [], isForwardedElsewhere: (ip) => missing.includes(ip) },
+    onForwarded: () => undefined,
     isProxied: () => true,
     onChange: (lost) => report({ lost }),
   })

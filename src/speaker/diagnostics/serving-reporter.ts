@@ -5,11 +5,14 @@
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { NO_LOST_RULES } from '../../core/diagnosis/lost-rules.ts'
 import type { LostRules } from '../../core/diagnosis/lost-rules.ts'
+import { NO_CHECK_RESULTS } from '../../core/memberlist/check-results.ts'
+import type { CheckResults } from '../../core/memberlist/check-results.ts'
 import type { NodeProblem } from '../../core/reasons/serving-problems.ts'
 import type { MainToGossip } from '../messages/messages.ts'
 import type { Diagnosis } from './diagnosis.ts'
 
-interface Causes {
+interface Causes extends Omit<CheckResults, 'missing'> {
+  /** And that of another node has answered meanwhile. */
   readonly isProxyHanging: boolean
   readonly lost: LostRules
   /** Of the Node object. */
@@ -24,13 +27,20 @@ export function createServingReporter(
   toGossip: (message: MainToGossip) => void,
   diagnosis: Pick<Diagnosis, 'setProblem'>,
 ): ReportServing {
-  let causes: Causes = { isProxyHanging: false, lost: NO_LOST_RULES, ofNode: undefined }
+  let causes: Causes = {
+    ...NO_CHECK_RESULTS,
+    isProxyHanging: false,
+    lost: NO_LOST_RULES,
+    ofNode: undefined,
+  }
   const send = sendChanges(toGossip, { kind: 'serving', problem: undefined, unforwarded: [] })
+  const sendChecks = sendChanges(toGossip, { kind: 'checks', checks: NO_CHECK_RESULTS })
   return (changes) => {
     causes = { ...causes, ...changes }
-    const { isProxyHanging, lost, ofNode } = causes
+    const { isProxyHanging, lost, ofNode, proxyAnswers, forwarded } = causes
     diagnosis.setProblem('KubeProxyRulesMissing', lost.detail, self)
     const problem = isProxyHanging || lost.isBroken ? 'kubeProxy' : ofNode
     send({ kind: 'serving', problem, unforwarded: lost.unforwarded })
+    sendChecks({ kind: 'checks', checks: { proxyAnswers, missing: lost.unconfirmed, forwarded } })
   }
 }

@@ -182,6 +182,8 @@ export class GossipLoop {
         return this.#setNodeState({ allNodesReady: message.value })
       case 'serving':
         return this.#nodeState.setServing(message)
+      case 'checks':
+        return this.#setNodeState({ checks: message.checks })
       case 'ownersApplied':
         return this.#publisher.ownersApplied()
       case 'view': {

@@ -3,6 +3,7 @@ import { sendChanges } from '../../adapters/process/send-changes.ts'
 import {
   decodeAddresses,
   decodeAllNodesReady,
+  decodeChecks,
   decodeMacs,
   decodeServing,
 } from '../../core/memberlist/node-metadata.ts'
@@ -166,6 +167,7 @@ export class Membership {
           ...(allNodesReady !== undefined && { allNodesReady }),
           ...(problem && { problem }),
           ...(addresses && { addresses }),
+          checks: decodeChecks(meta),
         }
       })
       .sort((a, b) => (a.name < b.name ? -1 : 1))

@@ -10,6 +10,7 @@ import type { EndpointSlice } from '../../core/config/endpoint-slice.ts'
 import type { Config, Node, Service } from '../../core/config/model.ts'
 import { findCandidates } from '../../core/election/eligibility.ts'
 import type { EligibilityInput } from '../../core/election/eligibility.ts'
+import type { RankedNodes } from '../../core/election/ranked-nodes.ts'
 import { NodeGroups } from '../../core/election/ranking.ts'
 import { NewAddresses } from '../../core/election/new-addresses.ts'
 import { NewEndpoints } from '../../core/election/new-endpoints.ts'
@@ -95,6 +96,11 @@ export class CandidateTable {
     const service = this.#services.all.get(key)
     if (!service || !this.#config || !this.#isOursOrPermitted(service)) return []
     return addressesOf(service, this.#services.configFor(service, this.#config))
+  }
+
+  /** Returns the nodes that may announce an address of the Service, by the last computation. */
+  candidatesOf(key: string, ip: string): RankedNodes {
+    return this.#results.all.get(key)?.evaluated.candidates.find((it) => it.ip === ip)?.nodes ?? []
   }
 
   /** Returns the result of `find` with all else that its candidates depend on. */

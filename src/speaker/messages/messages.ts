@@ -16,6 +16,7 @@ import type { CandidateChanges } from '../../core/election/candidate-index.ts'
 import type { HandoverCount } from '../../core/election/handover-context.ts'
 import type { AddressOwners, CurrentOwner, OwnerView } from '../../core/election/owner-view.ts'
 import type { Takeover } from '../../core/election/takeover.ts'
+import type { CheckResults } from '../../core/memberlist/check-results.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
 import type { Keyring } from '../../core/wire/memberlist/security.ts'
 import type { GossipView } from '../../core/gossip/view.ts'
@@ -61,6 +62,7 @@ export type MainToGossip =
   /** Whether this node can serve addresses together with others. */
   | { readonly kind: 'allNodesReady'; readonly value: boolean }
   | ServingMessage
+  | { readonly kind: 'checks'; readonly checks: CheckResults }
   /** The last `owners` have been processed. */
   | { readonly kind: 'ownersApplied' }
   /** Queries, each answered by a message of the same kind. */
@@ -111,6 +113,8 @@ export interface MemberSummary {
   readonly problem?: NodeProblem
   /** Of its node, one in each network; absent: not known. */
   readonly addresses?: readonly string[]
+  /** Undefined for earlier releases. */
+  readonly checks?: CheckResults | undefined
 }
 
 export interface GossipThreadView extends GossipView {

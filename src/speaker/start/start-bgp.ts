@@ -1,5 +1,6 @@
 /** Connects the parts that announce Services by BGP. */
 import { isAfterBoot, routeDelayMs } from '../../core/bgp/boot.ts'
+import { problemsSeenBy } from '../../core/diagnosis/peer-evidence.ts'
 import type { MainContext } from './context.ts'
 import type { MainThreadDeps } from '../deps.ts'
 import type { SessionStatus } from '../messages/bgp-messages.ts'
@@ -71,10 +72,6 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
   changes
     .on('services', (keys) => announcer.setChanged(keys))
     .on('speakers', (_pods, readyNodes) => announcer.setSpeakers(readyNodes))
-    .on('members', (members) => {
-      announcer.setProblems(
-        new Map(members.flatMap(({ name, problem }) => (problem ? [[name, problem]] : []))),
-      )
-    })
+    .on('members', (members) => announcer.setProblems(problemsSeenBy(self, members)))
   return { announcer, sessions, reporter }
 }

@@ -1,27 +1,69 @@
 /** Connects the checks of what this node can serve: kube-proxy, its rules for each address, and the Node object. */
+import { sendChanges } from '../../adapters/process/send-changes.ts'
 import {
   KUBE_PROXY_HEALTH_PORT,
   KUBE_PROXY_PORT,
   NOT_RESPONDING,
   usesKubeProxy,
 } from '../../core/diagnosis/kube-proxy.ts'
+import type { ProxyState } from '../../core/diagnosis/kube-proxy.ts'
+import { PeerEvidence } from '../../core/diagnosis/peer-evidence.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { MainContext } from './context.ts'
 import type { SpeakerDeps } from '../deps.ts'
 import { AddressMonitor } from '../diagnostics/address-monitor.ts'
 import { monitorKubeProxy } from '../diagnostics/kube-proxy-monitor.ts'
 import { createServingReporter } from '../diagnostics/serving-reporter.ts'
+import type { ReportServing } from '../diagnostics/serving-reporter.ts'
 
 const PROXY_TIMEOUT_MS = 5000
 /** In the ConfigurationState. */
 const MAX_REFUSED_PORTS = 100
 
-export function startServingChecks(
-  { clock, host, options, threads }: SpeakerDeps,
-  { changes, table, owners, diagnosis, configurationState }: MainContext,
-) {
+export function startServingChecks(deps: SpeakerDeps, context: MainContext) {
+  const { clock, options, threads } = deps
+  const { changes, table, owners, diagnosis, configurationState } = context
   const self = options.node
   const reportServing = createServingReporter(self, (it) => threads.toGossip(it), diagnosis)
+  const evidence = new PeerEvidence(self, (ip) =>
+    table.candidatesOf(owners.onAddress(ip)[0]?.service ?? '', ip),
+  )
+  const kubeProxy = startProxyCheck(deps, context, evidence, reportServing)
+  const addressMonitor = new AddressMonitor({
+    clock,
+    self,
+    owners,
+    table,
+    evidence,
+    check: (vips) => threads.toPacket({ kind: 'checkForwarding', vips }),
+    isProxied: () => usesKubeProxy(kubeProxy.state),
+    onChange: (lost) => reportServing({ lost }),
+    onForwarded: (forwarded) => reportServing({ forwarded }),
+  })
+
+  changes
+    .on('synced', () => addressMonitor.start())
+    .on('objects', () => reportServing({ ofNode: table.nodes.get(self)?.problem }))
+    .on('members', (members) => {
+      if (evidence.update(members, clock.now())) addressMonitor.checkSoon()
+    })
+    .on('deadNodes', (dead) => addressMonitor.setDeadNodes(dead))
+    .on('forwardingResults', (results) => {
+      addressMonitor.setResults(results)
+      const refused = Object.entries(addressMonitor.refusedPorts).slice(0, MAX_REFUSED_PORTS)
+      configurationState.extend({ refusedPorts: refused.map(([ip, port]) => ({ ip, port })) })
+    })
+  return { kubeProxy, addressMonitor }
+}
+
+/** Compares with other nodes only right after a check: kube-proxy may have recovered on all of them. */
+function startProxyCheck(
+  { clock, host, options }: SpeakerDeps,
+  { changes, table, owners, diagnosis }: MainContext,
+  evidence: PeerEvidence,
+  reportServing: ReportServing,
+) {
+  const self = options.node
   // An external address of the Node object may belong to a NAT gateway.
   const listNodeAddresses = () => {
     const listed = [options.bindAddress, ...(table.nodes.get(self)?.addresses.map(formatIp) ?? [])]
@@ -30,41 +72,28 @@ export function startServingChecks(
       .map(({ address }) => formatIp(address))
       .filter((it) => listed.includes(it))
   }
-  const kubeProxy = monitorKubeProxy({
+  const listOwned = () => owners.all.flatMap(({ ip, owner }) => (owner === self ? ip : []))
+  const emit = sendChanges((state: ProxyState | undefined) => void changes.emit('kubeProxy', state))
+  let isProxyHanging = false
+  return monitorKubeProxy({
     clock,
     fetchMode: () =>
       host.fetchProxyMode(KUBE_PROXY_PORT, PROXY_TIMEOUT_MS, options.connectionFilter, {
         addresses: listNodeAddresses(),
         healthPort: KUBE_PROXY_HEALTH_PORT,
       }),
-    onChange(state) {
+    onChange: (state) =>
       diagnosis.setProblem(
         'KubeProxyNotResponding',
         state === NOT_RESPONDING ? '' : undefined,
         self,
-      )
-      reportServing({ isProxyHanging: kubeProxy.isHanging })
-      changes.emit('kubeProxy', state)
+      ),
+    onCheck({ state, isHanging }, proxyAnswers) {
+      // Lasts until the repair, so that no address returns.
+      isProxyHanging = isHanging && (isProxyHanging || evidence.hasWorkingProxy(listOwned()))
+      reportServing({ isProxyHanging, proxyAnswers })
+      // This state takes the node's share of the addresses that all nodes serve.
+      if (state !== NOT_RESPONDING || evidence.hasWorkingProxy()) emit(state)
     },
   })
-  const addressMonitor = new AddressMonitor({
-    clock,
-    self,
-    owners,
-    table,
-    check: (vips) => threads.toPacket({ kind: 'checkForwarding', vips }),
-    isProxied: () => usesKubeProxy(kubeProxy.state),
-    onChange: (lost) => reportServing({ lost }),
-  })
-
-  changes
-    .on('synced', () => addressMonitor.start())
-    .on('objects', () => reportServing({ ofNode: table.nodes.get(self)?.problem }))
-    .on('deadNodes', (dead) => addressMonitor.setDeadNodes(dead))
-    .on('forwardingResults', (results) => {
-      addressMonitor.setResults(results)
-      const refused = Object.entries(addressMonitor.refusedPorts).slice(0, MAX_REFUSED_PORTS)
-      configurationState.extend({ refusedPorts: refused.map(([ip, port]) => ({ ip, port })) })
-    })
-  return { kubeProxy, addressMonitor }
 }

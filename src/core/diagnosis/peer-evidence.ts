@@ -1,0 +1,81 @@
+/**
+ * Evidence that another node does better, from the results that its speaker publishes (memberlist/check-results.ts). A check can be
+ * wrong, or fail on all nodes. So a node publishes a failure as an input of the election only with such evidence.
+ */
+import type { RankedNodes } from '../election/ranked-nodes.ts'
+import type { CheckResults } from '../memberlist/check-results.ts'
+import type { NodeProblem } from '../reasons/serving-problems.ts'
+
+export interface Peer {
+  readonly name: string
+  readonly problem?: NodeProblem
+  readonly checks?: CheckResults | undefined
+}
+
+/** Candidates that check an address at first: each result is gossip for all members. */
+const FIRST_WITNESSES = 3
+/** Then their number doubles. The first ones may lack the rules, too, or be in another network. */
+const DOUBLING_MS = 10_000
+
+export class PeerEvidence {
+  readonly #self: string
+  readonly #candidatesOf: (ip: string) => RankedNodes
+  /** Other members that can take addresses over, by name. */
+  #others: ReadonlyMap<string, CheckResults | undefined> = new Map()
+  /** Addresses for which they find no rules, with the time since when. */
+  #missing: ReadonlyMap<string, number> = new Map()
+  #forwarded: ReadonlySet<string> = new Set()
+
+  constructor(self: string, candidatesOf: (ip: string) => RankedNodes) {
+    this.#self = self
+    this.#candidatesOf = candidatesOf
+  }
+
+  /** Takes the live members. Returns true if they name a new address. */
+  update(members: readonly Peer[], now: number): boolean {
+    const others = members.filter(({ name, problem }) => name !== this.#self && !problem)
+    const missing = new Set(others.flatMap(({ checks }) => checks?.missing ?? []))
+    const forwarded = new Set(others.flatMap(({ checks }) => checks?.forwarded ?? []))
+    const isKnown = missing.isSubsetOf(this.#missing) && forwarded.isSubsetOf(this.#forwarded)
+    this.#others = new Map(others.map(({ name, checks }) => [name, checks]))
+    this.#missing = new Map([...missing].map((ip) => [ip, this.#missing.get(ip) ?? now]))
+    this.#forwarded = forwarded
+    return !isKnown
+  }
+
+  /** Returns the addresses that this node should check for their owners. */
+  requested(now: number): string[] {
+    return [...this.#missing].flatMap(([ip, since]) => {
+      let left = FIRST_WITNESSES * 2 ** Math.floor((now - since) / DOUBLING_MS)
+      const last = this.#candidatesOf(ip).find(
+        (node) => node === this.#self || (this.#others.has(node) && --left === 0),
+      )
+      return last === this.#self ? ip : []
+    })
+  }
+
+  isForwardedElsewhere(ip: string): boolean {
+    return this.#forwarded.has(ip)
+  }
+
+  /** Returns whether kube-proxy answers on another node, and on a candidate of each of these addresses that could move. */
+  hasWorkingProxy(ips: readonly string[] = []): boolean {
+    const answers = (node: string) => this.#others.get(node)?.proxyAnswers === true
+    const isSafe = (nodes: RankedNodes) =>
+      nodes.some(answers) || !nodes.some((node) => this.#others.has(node))
+    return (
+      [...this.#others.keys()].some(answers) && ips.every((ip) => isSafe(this.#candidatesOf(ip)))
+    )
+  }
+}
+
+/** Returns the problems by node, for the routes of `self`: if its kube-proxy fails, only one that answers is better. */
+export function problemsSeenBy(self: string, members: readonly Peer[]): Map<string, NodeProblem> {
+  const isFailing = members.some(({ name, problem }) => name === self && problem === 'kubeProxy')
+  return new Map(
+    members.flatMap(({ name, problem, checks }) => {
+      const found = problem ?? (isFailing && !checks?.proxyAnswers ? 'kubeProxy' : undefined)
+      return found ? [[name, found]] : []
+    }),
+  )
+}

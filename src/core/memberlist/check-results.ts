@@ -1,0 +1,40 @@
+/**
+ * Results of a node's checks, in its metadata (node-metadata.ts). They are no input of the election, only evidence for other
+ * nodes (core/diagnosis/peer-evidence.ts).
+ *
+ *     lists as in serving-state.ts, after its own: `forwarded`, `missing` | 1 byte `proxyAnswers`
+ */
+import { formatIp, parseIps } from '../net/ip.ts'
+import { encodeAddresses, readLists } from './serving-state.ts'
+
+export interface CheckResults {
+  /** kube-proxy has answered the last request. */
+  readonly proxyAnswers: boolean
+  /** Own addresses for which the node finds no rules. Other nodes should check them. */
+  readonly missing: readonly string[]
+  /** Those of other nodes at which a pod has accepted the last check of this node. */
+  readonly forwarded: readonly string[]
+}
+
+export const NO_CHECK_RESULTS: CheckResults = { proxyAnswers: false, missing: [], forwarded: [] }
+
+const EMPTY_LIST_BYTES = 2
+
+/** Leaves out the addresses that exceed `maxBytes`. */
+export function encodeCheckResults(results: CheckResults, maxBytes: number): number[] {
+  const free = maxBytes - 1
+  if (free < 2 * EMPTY_LIST_BYTES) return []
+  const forwarded = encodeAddresses(parseIps(results.forwarded), free - EMPTY_LIST_BYTES)
+  const missing = encodeAddresses(parseIps(results.missing), free - forwarded.length)
+  return [...forwarded, ...missing, Number(results.proxyAnswers)]
+}
+
+/** `bytes`: from the start of the serving state. */
+export function decodeCheckResults(bytes: Uint8Array): CheckResults | undefined {
+  const read = readLists(bytes, 5)
+  if (!read) return undefined
+  const [forwarded = [], missing = []] = read.lists
+    .slice(3)
+    .map((list) => list.map(({ prefix }) => formatIp(prefix)))
+  return { proxyAnswers: bytes[read.end] === 1, missing, forwarded }
+}
