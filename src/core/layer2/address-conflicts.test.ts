@@ -16,6 +16,13 @@ const MAC = '02:00:00:00:00:99'
 const foreignHost = { ip: IP, mac: MAC, interface: 'eth0', kind: 'foreignHost', speaker: undefined }
 const speaker = { ...foreignHost, kind: 'speaker', speaker: '10.0.0.2' }
 
+/** Runs until `endMs`, while the other host answers each probe. */
+function answerProbes(conflicts: AddressConflicts, endMs: number): void {
+  for (let now = conflicts.deadline; now < endMs; now = conflicts.deadline) {
+    if (conflicts.update(now).ipsToProbe.length > 0) conflicts.observe(IP, MAC, 'eth0', now)
+  }
+}
+
 test('layer2/address-conflicts: a MAC that no speaker has belongs to a foreign host, which is reported', () => {
   const conflicts = new AddressConflicts()
   assert.equal(conflicts.observe(IP, MAC, 'eth0', 0), 'unidentified')
@@ -50,10 +57,20 @@ test('layer2/address-conflicts: a conflict with a speaker is reported only if it
   conflicts.setSpeakerMac('10.0.0.2', MAC, 5)
   const { detected, warnings } = conflicts.update(IDENTIFY_MS)
   assert.deepEqual([detected, warnings], [[speaker], []])
+  answerProbes(conflicts, DUPLICATE_AFTER_MS)
   conflicts.observe(IP, MAC, 'eth0', DUPLICATE_AFTER_MS - 1)
   assert.deepEqual(conflicts.update(DUPLICATE_AFTER_MS).warnings, [])
   conflicts.observe(IP, MAC, 'eth0', DUPLICATE_AFTER_MS)
   assert.deepEqual(conflicts.update(DUPLICATE_AFTER_MS).warnings, [speaker])
+})
+
+test('layer2/address-conflicts: two short overlaps, when a speaker stops and when it is back, are no lasting one', () => {
+  const conflicts = new AddressConflicts()
+  conflicts.setSpeakerMac('10.0.0.2', MAC, 0)
+  for (let now = 0; now < CONFLICT_TIMEOUT_MS; now += 100) {
+    if (now === 0 || now === 12_000) conflicts.observe(IP, MAC, 'eth0', now)
+    assert.deepEqual(conflicts.update(now).warnings, [])
+  }
 })
 
 test('layer2/address-conflicts: a speaker whose kernel replies late is no foreign host any more', () => {
@@ -75,6 +92,7 @@ test('layer2/address-conflicts: confirmed are foreign hosts at once, speakers af
   conflicts.setSpeakerMac('10.0.0.2', MAC, 200)
   conflicts.update(200)
   assert.deepEqual([conflicts.confirmed, conflicts.all], [[], [speaker]])
+  answerProbes(conflicts, DUPLICATE_AFTER_MS)
   conflicts.observe(IP, MAC, 'eth0', DUPLICATE_AFTER_MS)
   assert.deepEqual(conflicts.confirmed, [speaker])
   conflicts.update(DUPLICATE_AFTER_MS + CONFLICT_TIMEOUT_MS)

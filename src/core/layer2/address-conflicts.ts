@@ -37,6 +37,10 @@ export interface ConflictChanges {
 export const IDENTIFY_MS = 100
 /** A speaker that still uses the VIP after this time is reported, too. */
 export const DUPLICATE_AFTER_MS = 5000
+/** Until then, it is probed at this interval. */
+const DUPLICATE_PROBE_INTERVAL_MS = 1000
+/** A speaker that misses two of these probes has withdrawn. A later overlap, as in a rolling update, is a new one. */
+const WITHDRAWN_AFTER_MS = 2.5 * DUPLICATE_PROBE_INTERVAL_MS
 /** Between two warnings about the same conflict. */
 export const REMINDER_MS = 300_000
 /** Between warnings about any conflict: a flood of forged frames must not become a flood of events. */
@@ -53,7 +57,7 @@ const MAX_SPEAKER_MACS = 1024
 interface TrackedConflict {
   readonly ip: string
   readonly mac: string
-  readonly firstAt: number
+  firstAt: number
   interface: string
   lastAt: number
   probedAt: number
@@ -83,6 +87,7 @@ export class AddressConflicts {
     const key = conflictKey(ip, mac)
     const known = this.#conflicts.get(key)
     if (known) {
+      if (!isConfirmed(known) && now - known.lastAt > WITHDRAWN_AFTER_MS) known.firstAt = now
       known.lastAt = now
       known.interface = interfaceName
       return 'known'
@@ -152,7 +157,7 @@ export class AddressConflicts {
         this.#warningBucket.take(now)
         warnings.push(...toAddressConflicts(conflict))
       }
-      if (now >= conflict.probedAt + CONFLICT_PROBE_INTERVAL_MS) {
+      if (now >= nextProbeAt(conflict)) {
         conflict.probedAt = now
         ipsToProbe.add(conflict.ip)
       }
@@ -166,11 +171,11 @@ export class AddressConflicts {
     if (this.#conflicts.size === 0) return Infinity
     let earliest = Infinity
     for (const conflict of this.#conflicts.values()) {
-      const { kind, firstAt, lastAt, probedAt } = conflict
+      const { kind, firstAt, lastAt } = conflict
       const at = kind
         ? Math.min(
             lastAt + CONFLICT_TIMEOUT_MS,
-            probedAt + CONFLICT_PROBE_INTERVAL_MS,
+            nextProbeAt(conflict),
             this.#nextWarningAt(conflict),
           )
         : firstAt + IDENTIFY_MS
@@ -209,6 +214,12 @@ const conflictKey = (ip: string, mac: string): string => `${ip} ${mac}`
 
 const isConfirmed = ({ kind, firstAt, lastAt }: TrackedConflict): boolean =>
   kind !== 'speaker' || lastAt - firstAt >= DUPLICATE_AFTER_MS
+
+function nextProbeAt(conflict: TrackedConflict): number {
+  const soon = conflict.probedAt + DUPLICATE_PROBE_INTERVAL_MS
+  const isUndecided = !isConfirmed(conflict) && soon - conflict.lastAt <= WITHDRAWN_AFTER_MS
+  return isUndecided ? soon : conflict.probedAt + CONFLICT_PROBE_INTERVAL_MS
+}
 
 /** Returns an empty list while the kind is unknown. */
 const toAddressConflicts = (conflict: TrackedConflict): AddressConflict[] => {
