@@ -65,11 +65,13 @@ const joiner = new Joiner({
   log,
   self,
   members,
+  pull: (address) => shell.pull(address, PORT),
   join: (address) => shell.join(address, PORT),
   onJoined: () => undefined,
 })
 if (peer !== '') {
   diagnosis.setSpeakers([{ name: 'speaker-peer', node: 'peer', address: peer, ready: true }])
   joiner.setAddresses([peer])
+  joiner.start()
 }
 write({ ready: true })

@@ -22,3 +22,17 @@ export function withTimeout<T>(clock: Clock, ms: number, work: Promise<T>): Prom
     work.then(resolve, reject).finally(() => timer.cancel())
   })
 }
+
+/** Resolves when one attempt has succeeded, all have failed, or `ms` have passed. */
+export async function firstSuccess(
+  clock: Clock,
+  ms: number,
+  attempts: readonly Promise<boolean>[],
+): Promise<void> {
+  const all = Promise.all(attempts)
+  await withTimeout(
+    clock,
+    ms,
+    Promise.race([all, ...attempts.map(async (it) => (await it) || all)]),
+  )
+}

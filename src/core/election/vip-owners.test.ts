@@ -360,12 +360,10 @@ test('election/vip-owners: a new address is reported as taken when it is announc
   assert.deepEqual(a.currentOwners(0)[0]?.takeover, { cause: 'first', since: 1000 })
 })
 
-test('election/vip-owners: no address is new to a speaker that joins others, and then reads the Services', () => {
+test('election/vip-owners: no address is new to a speaker that joins others', () => {
   const { a, setCandidates } = setUp()
-  a.update(stable('a', 'b'), -500)
   setCandidates(a, 'a', 'b')
-  a.tick(60_000)
-  assert.deepEqual(tableOf(a), { vips: [VIP], releasing: [], probeFirst: [] })
+  assert.deepEqual(tableOf(a).probeFirst, [], 'b may have owned it')
 })
 
 test('election/vip-owners: a process pause before the first election changes nothing', () => {

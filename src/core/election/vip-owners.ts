@@ -47,9 +47,7 @@ export class VipOwners {
   readonly #takeovers: TakeoverTracker
   readonly #unclaimed: UnclaimedVips
   readonly #answered = new AnsweredVips()
-  /** The API has been read. */
-  #hasCandidates = false
-  /** Until the first election with candidates. */
+  /** Until the first election. */
   #isStarting = true
   /** Set after a process pause, until the next election. */
   #isPaused = false
@@ -75,7 +73,6 @@ export class VipOwners {
   /** Changes the candidates for the next `update`. */
   setCandidates(changes: CandidateChanges): void {
     this.#election.setCandidates(changes)
-    this.#hasCandidates = true
   }
 
   /** Gives up all addresses after a process pause: other nodes have taken them over. */
@@ -103,7 +100,7 @@ export class VipOwners {
     this.#returnsToOthers = false
     if (isComplete) this.#onMembersChanged(now)
     this.#handover.update(owners, now)
-    if (this.#hasCandidates) this.#unclaimed.update(owners, now)
+    this.#unclaimed.update(owners, now)
     for (const [ip, owner] of owners) {
       this.#markChanged(ip)
       const address = this.#election.address(ip)
@@ -192,7 +189,7 @@ export class VipOwners {
   /** True if an address would return to this node after its hold-down: another one owns it for the time being. */
   get awaitsReturn(): boolean {
     const { members, awaitsReturn } = this.#election
-    return !this.#hasCandidates || !allReadStoredHomes(members) || awaitsReturn
+    return !allReadStoredHomes(members) || awaitsReturn
   }
 
   /** True if the packet thread answers for no address, by the last effects. */
@@ -230,12 +227,12 @@ export class VipOwners {
     const all = own.length > 0 ? this.#election.electWithoutSelf() : owners
     const others = new Map(own.map((ip) => [ip, all.get(ip)]))
     this.#handover.update(others, now)
-    if (this.#isStarting && this.#hasCandidates) {
+    if (this.#isStarting) {
       this.#unclaimed.update(others, now)
       this.#takeovers.update(others, this.#handover, now, 0)
     }
     this.#isPaused = false
-    this.#isStarting = !this.#hasCandidates
+    this.#isStarting = false
   }
 
   /** Gives up the addresses that stable members own without this node. They have announced them all the time. */

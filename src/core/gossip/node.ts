@@ -179,6 +179,11 @@ export class GossipNode {
     this.#parts.pushPull.join(to, now, onEnd)
   }
 
+  /** As `join`, but the other speaker does not learn of this node. */
+  pull(to: SocketAddress, now: number, onEnd: (ok: boolean) => void): void {
+    this.#parts.pushPull.pull(to, now, onEnd)
+  }
+
   /** Leaves the cluster. From then on the node only answers. */
   leave(now: number): void {
     this.#parts.membership.leave(now)

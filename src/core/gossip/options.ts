@@ -12,6 +12,4 @@ export interface GossipNodeOptions extends Omit<MembershipOptions, 'holdDown'> {
   readonly preemptDelayMs?: number
   /** Without a hold-down: longest time to wait for `prepared`; default: 0. */
   readonly startDelayMs?: number
-  /** The hold-down ends only after `informed`. */
-  readonly needsAddresses?: boolean
 }

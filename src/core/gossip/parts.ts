@@ -80,13 +80,12 @@ function holdDownTimings({
   detectorProfile,
   preemptDelayMs = 0,
   startDelayMs = 0,
-  needsAddresses = false,
 }: GossipNodeOptions): HoldDownTimings | undefined {
   if (!detectorProfile) return undefined
   const { nodeTimeoutMs, speakerTimeoutMs, pingIntervalMs } = detectorProfile
   // The others count from their last ack, which may be one ping interval before the pause.
   const maxPauseMs = speakerTimeoutMs - pingIntervalMs
-  return { preemptDelayMs, startDelayMs, nodeTimeoutMs, maxPauseMs, needsAddresses }
+  return { preemptDelayMs, startDelayMs, nodeTimeoutMs, maxPauseMs }
 }
 
 const observerOf = (detector: FailureDetector, reconnector: Reconnector): MembershipObserver => ({

@@ -28,14 +28,6 @@ test('gossip/hold-down: without a delay, a member is stable at once', () => {
   assert.ok(start(0).holdDown.isStable)
 })
 
-test('gossip/hold-down: without a delay, a member is stable as soon as it knows the addresses', () => {
-  const { holdDown, timers } = start(0, { needsAddresses: true })
-  timers.run(100)
-  assert.ok(!holdDown.isStable, 'others would leave addresses to it that it does not know')
-  holdDown.informed(100)
-  assert.ok(holdDown.isStable)
-})
-
 test('gossip/hold-down: a member that must prepare itself waits until it has', () => {
   const { holdDown } = start(START_DELAY_MS)
   assert.ok(!holdDown.isStable)
@@ -53,27 +45,10 @@ test('gossip/hold-down: the preparation is bounded, and only needed at the start
   assert.ok(holdDown.isStable)
 })
 
-for (const [when, informedMs, stableMs] of [
-  ['soon', 100, START_DELAY_MS],
-  ['late', 2 * START_DELAY_MS, 2 * START_DELAY_MS],
-] as const) {
-  test(`gossip/hold-down: a member that learns the addresses ${when} is stable after both`, () => {
-    const { holdDown, timers } = start(0, { preemptDelayMs: START_DELAY_MS, needsAddresses: true })
-    timers.run(informedMs)
-    holdDown.informed(informedMs)
-    timers.run(stableMs - 1)
-    assert.equal(holdDown.isStable, stableMs === informedMs)
-    timers.run(stableMs)
-    assert.ok(holdDown.isStable)
-    holdDown.start(stableMs)
-    assert.ok(!holdDown.isStable, 'a later hold-down waits again')
-  })
-}
-
-test('gossip/hold-down: a member that is prepared first is stable as soon as it knows the addresses', () => {
-  const { holdDown } = start(START_DELAY_MS, { needsAddresses: true })
-  holdDown.prepared(100)
-  assert.ok(!holdDown.isStable)
-  holdDown.informed(200)
+test('gossip/hold-down: a later hold-down waits again', () => {
+  const { holdDown, timers } = start(0, { preemptDelayMs: START_DELAY_MS })
+  timers.run(START_DELAY_MS)
   assert.ok(holdDown.isStable)
+  holdDown.start(START_DELAY_MS)
+  assert.ok(!holdDown.isStable)
 })

@@ -7,10 +7,8 @@
  *   ----------|-----------|---------------------------------------------------------------------------------
  *   joining   | waiting   | this node knows the other members, and one of them is stable
  *             | isolated  | none is stable, and this node is more likely to be the isolated one
- *             | stable    | none is stable, and this node knows the addresses
+ *             | stable    | none is stable; or a member is MetalLB, by whose election this node owns addresses at once
  *   waiting   | stable    | after `preemptDelayMs`, or if no address waits for this node
- *             | informing | the same, but this node does not know the addresses yet
- *   informing | stable    | it knows them. Before that, others would leave addresses to a node that answers for none
  *   isolated  | waiting   | a stable member is back
  *             | stable    | most members are back, or only the carrier was lost
  *   stable    | joining   | a stable member has declared this node dead, and others have taken over its addresses
@@ -37,11 +35,9 @@ export interface HoldDownTimings {
   readonly nodeTimeoutMs: number | undefined
   /** Length of a process pause after which they may have; undefined: never. */
   readonly maxPauseMs: number | undefined
-  /** The hold-down ends only after `informed`. */
-  readonly needsAddresses?: boolean
 }
 
-type State = 'joining' | 'waiting' | 'informing' | 'isolated' | 'stable'
+type State = 'joining' | 'waiting' | 'isolated' | 'stable'
 
 /** Shorter than the time limit of a resync (speaker/gossip-thread/membership.ts): until then the node answers for nothing. */
 const CONFIRMATION_MS = 1000
@@ -53,8 +49,6 @@ export class HoldDown {
   #state: State
   /** What this node knows of the other members. `outdated`: they may have changed since. */
   #knowledge: 'none' | 'outdated' | 'current' = 'none'
-  /** This node knows the addresses. */
-  #isInformed: boolean
   /** This node is more likely to be isolated than the others. */
   #isIsolated = false
   /** A member died or left since this node last saw a majority. */
@@ -78,10 +72,9 @@ export class HoldDown {
     this.#timings = timings
     this.#members = members
     this.#onChange = onChange
-    this.#isInformed = timings.needsAddresses !== true
     const isOff = timings.preemptDelayMs + timings.startDelayMs === 0
-    this.#state = isOff && this.#isInformed ? 'stable' : 'joining'
-    this.#end = new Deadline(timers, (now) => this.#finish(now))
+    this.#state = isOff ? 'stable' : 'joining'
+    this.#end = new Deadline(timers, (now) => this.#becomeStable(now))
     this.#carrierTimeout = new Deadline(timers, (now) => this.#isolate(now))
     this.#confirmation = new Deadline(timers, (now) => this.#restart(now))
   }
@@ -99,14 +92,6 @@ export class HoldDown {
   initialJoinDone(now: number): void {
     this.#knowledge = 'current'
     this.#evaluate(now)
-  }
-
-  /** This node knows the addresses. */
-  informed(now: number): void {
-    if (this.#isInformed) return
-    this.#isInformed = true
-    if (this.#state === 'informing') this.#becomeStable(now)
-    else this.#evaluate(now)
   }
 
   /**
@@ -132,9 +117,7 @@ export class HoldDown {
 
   /** No address would return to this node after its hold-down. */
   nothingReturns(now: number): void {
-    if (!this.#end.isSet) return
-    this.#end.cancel()
-    this.#finish(now)
+    if (this.#end.isSet) this.#becomeStable(now)
   }
 
   /** This node can own addresses from now on. */
@@ -202,28 +185,21 @@ export class HoldDown {
     if (this.isStable) {
       this.start(now)
       if (!this.isStable) this.#onChange(now)
-    } else {
-      if (this.#state === 'informing') this.#enter('joining')
-      this.#evaluate(now)
-    }
+    } else this.#evaluate(now)
   }
 
   /** Follows the table, by what this node knows now. */
   #evaluate(now: number): void {
-    if (this.isStable || this.#state === 'informing') return
+    if (this.isStable) return
     if (this.#knowledge !== 'current') this.#enter('joining')
+    else if (this.#hasStablePeer() && this.#hasPlainMember()) this.#becomeStable(now)
     // Isolated members are all in hold-down: beside a stable one, this node is not isolated any more.
     else if (this.#hasStablePeer()) {
       const { preemptDelayMs, startDelayMs } = this.#timings
       this.#state = 'waiting'
       if (!this.#end.isSet) this.#end.set(now + (preemptDelayMs || startDelayMs))
     } else if (this.#isIsolated) this.#enter('isolated')
-    else if (this.#isInformed) this.#becomeStable(now)
-  }
-
-  #finish(now: number): void {
-    if (this.#isInformed) this.#becomeStable(now)
-    else this.#enter('informing')
+    else this.#becomeStable(now)
   }
 
   #becomeStable(now: number): void {
@@ -241,6 +217,10 @@ export class HoldDown {
     return this.#members.usable().some(({ name, meta }) => {
       return name !== this.#members.self && isBellwether(meta) && isStable(meta)
     })
+  }
+
+  #hasPlainMember(): boolean {
+    return this.#members.usable().some(({ meta }) => !isBellwether(meta))
   }
 
   #countMembers(): { dead: number; usable: number } {

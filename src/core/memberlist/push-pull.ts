@@ -44,6 +44,14 @@ export class PushPullSync {
     })
   }
 
+  /** Requests the state of a node in exchange for an empty one. */
+  pull(to: SocketAddress, requestedAt: number, onEnd: (ok: boolean) => void): void {
+    const request: PushPull = { kind: 'pushPull', join: false, nodes: [], userState: EMPTY }
+    this.#deps.outbox.request(to, request, this.#timeoutMs, (reply, now) => {
+      onEnd(reply?.kind === 'pushPull' && this.#merge(reply, now, requestedAt))
+    })
+  }
+
   syncWithRandomMember(requestedAt: number): void {
     const { members, outbox } = this.#deps
     const [member] = members.chooseRandom(1, this.#random, ({ state, name }) => {

@@ -1,7 +1,6 @@
 /**
  * The gossip thread: elects the owners of all addresses after each change of members or candidates, and sends the
- * result straight to the packet thread. A new speaker owns nothing until it has tried to join the others;
- * otherwise it would take every address.
+ * result straight to the packet thread.
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import type { EligibleMembers } from '../../core/election/available-nodes.ts'
@@ -133,7 +132,6 @@ export class GossipLoop {
         name,
         profile,
         incarnation: Math.floor(unixMs() / 1000),
-        needsAddresses: true,
         ...(detectorProfile && { detectorProfile }),
         probeHost: (ip) => toPacket({ kind: 'probeHost', ip }),
       },
@@ -229,8 +227,7 @@ export class GossipLoop {
     for (const changes of parts) this.#vips.setCandidates(changes)
     // Publishes metadata, and so can start an election.
     for (const changes of parts) this.#nodeState.setCandidates(changes)
-    this.#membership?.joiner.startAloneTimeout()
-    this.#membership?.shell.run((node, now) => node.holdDown.informed(now))
+    this.#membership?.joiner.start()
     this.#elect()
   }
 
@@ -260,7 +257,7 @@ export class GossipLoop {
     this.#leaseRenewer?.renewEarly()
     if (this.#options.profile === 'off') this.#vips.update(undefined, now)
     else {
-      if (!this.#membership?.joiner.joined) return
+      if (!this.#membership?.canElect) return
       this.#vips.setAlone(this.#membership.isAlone)
       this.#members ??= this.#eligibility.update(this.#membership.usable, now)
       this.#vips.update(this.#members, now)
@@ -297,7 +294,7 @@ export class GossipLoop {
     clock.after(isAlone ? 0 : MIN_LEAVE_MS, () => {
       this.#stage = 'leaving'
       // Before its first join a speaker owns nothing.
-      if (this.#membership && !this.#membership.joiner.joined) this.#finishLeave()
+      if (this.#membership && !this.#membership.canElect) this.#finishLeave()
       else this.#elect()
     })
     clock.after(timeoutMs, () => this.#finishLeave())

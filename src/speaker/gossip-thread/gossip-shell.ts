@@ -36,6 +36,8 @@ export interface GossipShellDeps {
   readonly clock: Clock
   readonly log: Log
   readonly random: () => number
+  /** While this returns true, the node ignores all that it receives, so that no other node makes it a member. */
+  isHidden?(): boolean
   /** A member joined, left, failed, or changed its state or metadata. */
   membersChanged(): void
   /** The timer of the node has fired: other periodic work can share the wake-up. */
@@ -92,7 +94,7 @@ export class GossipShell {
       profile.tcpTimeoutMs,
       (from) => {
         const reader = new StreamReader(security)
-        return (received) => shell.#serve(reader, received, from)
+        return (received) => (deps.isHidden?.() ? 'close' : shell.#serve(reader, received, from))
       },
       (reason) => shell.node.stats.countDrop(reason),
     )
@@ -100,7 +102,9 @@ export class GossipShell {
       bindAddress,
       bindPort,
       deps.log,
-      (bytes, from) => shell.run((node, now) => node.receiveDatagram(bytes, from, now)),
+      (bytes, from) => {
+        if (!deps.isHidden?.()) shell.run((node, now) => node.receiveDatagram(bytes, from, now))
+      },
       (from) => shell.run((node, now) => node.portUnreachable(from, now)),
     )
     shell.run(() => undefined)
@@ -149,6 +153,13 @@ export class GossipShell {
     const to = addressFrom(host, port)
     if (!to) return Promise.resolve(false)
     return new Promise((resolve) => this.run((node, now) => node.join(to, now, resolve)))
+  }
+
+  /** As `join`, but the speaker does not learn of this node. */
+  pull(host: string, port: number): Promise<boolean> {
+    const to = addressFrom(host, port)
+    if (!to) return Promise.resolve(false)
+    return new Promise((resolve) => this.run((node, now) => node.pull(to, now, resolve)))
   }
 
   leave(): void {

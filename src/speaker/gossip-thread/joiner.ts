@@ -1,7 +1,17 @@
 /**
  * Joins the speakers that the API lists until each is a member. Retries often at first, because a whole cluster
  * may be starting, then less often, to repair network partitions.
+ *
+ * MetalLB's speakers hand nothing over: they stop answering for the VIPs of a member as soon as they learn of it. So a
+ * new speaker first learns VIPs and members, and only then makes itself known.
+ *
+ *   state   | this node                                                    | until
+ *   --------|--------------------------------------------------------------|-----------------------------------
+ *   hidden  | neither joins other speakers nor lets them join              | it knows the VIPs
+ *   joining | pulls the members from a few speakers, then joins each one   | each speaker has replied or failed
+ *   joined  | joins those that are no members                              |
  */
+import { firstSuccess } from '../../adapters/process/delay.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { Log } from '../../ports/log.ts'
@@ -11,6 +21,9 @@ const FAST_RETRY_PERIOD_MS = 60_000
 const RETRY_MS = 10_000
 /** If the API lists no speakers within this time after the first candidates, this node is alone. */
 const ALONE_TIMEOUT_MS = 3000
+/** Speakers from which the members are pulled; the first reply is enough. */
+const PULL_SPEAKERS = 3
+const PULL_TIMEOUT_MS = 2000
 
 export interface JoinerDeps {
   readonly clock: Clock
@@ -19,6 +32,8 @@ export interface JoinerDeps {
   readonly self: string
   /** Returns the addresses of all members. */
   readonly members: () => ReadonlySet<string>
+  /** Resolves with true if the speaker has sent its members. It does not learn of this node. */
+  readonly pull: (address: string) => Promise<boolean>
   /** Resolves with true if the speaker accepted the join. */
   readonly join: (address: string) => Promise<boolean>
   /** Called once, after the first round: every speaker that is reachable knows this node. */
@@ -27,22 +42,26 @@ export interface JoinerDeps {
 
 export class Joiner {
   readonly #deps: JoinerDeps
-  readonly #startedAt: number
   readonly #timer: DeadlineTimer
   readonly #pending = new Set<string>()
-  #addresses: readonly string[] = []
-  #joined = false
+  /** Undefined until the API has listed the speakers. */
+  #addresses: readonly string[] | undefined
+  #state: 'hidden' | 'joining' | 'joined' = 'hidden'
+  #startedAt = 0
+  #pulled: Promise<void> | undefined
   #closed = false
 
   constructor(deps: JoinerDeps) {
     this.#deps = deps
-    this.#startedAt = deps.clock.now()
     this.#timer = new DeadlineTimer(deps.clock, () => void this.#joinMissing())
   }
 
-  /** True after the first round. */
+  get isHidden(): boolean {
+    return this.#state === 'hidden'
+  }
+
   get joined(): boolean {
-    return this.#joined
+    return this.#state === 'joined'
   }
 
   setAddresses(addresses: readonly string[]): void {
@@ -50,9 +69,14 @@ export class Joiner {
     void this.#joinMissing()
   }
 
-  /** Counts this node as joined after a while even if the API lists no speakers. */
-  startAloneTimeout(): void {
-    if (!this.#joined) this.#deps.clock.after(ALONE_TIMEOUT_MS, () => this.#finishFirstRound())
+  /** Starts to join: this node knows the VIPs. */
+  start(): void {
+    if (!this.isHidden || this.#closed) return
+    const { clock } = this.#deps
+    this.#state = 'joining'
+    this.#startedAt = clock.now()
+    clock.after(ALONE_TIMEOUT_MS, () => this.#finishFirstRound())
+    void this.#joinMissing()
   }
 
   close(): void {
@@ -61,13 +85,16 @@ export class Joiner {
   }
 
   async #joinMissing(): Promise<void> {
+    if (this.isHidden || !this.#addresses) return
     this.#timer.cancel()
-    const { clock, log, join } = this.#deps
+    const { clock, log, pull, join } = this.#deps
     const members = this.#deps.members()
     const missing = this.#addresses.filter((it) => !members.has(it) && !this.#pending.has(it))
+    this.#pulled ??= firstSuccess(clock, PULL_TIMEOUT_MS, missing.slice(0, PULL_SPEAKERS).map(pull))
     await Promise.all(
       missing.map(async (address) => {
         this.#pending.add(address)
+        await this.#pulled
         const joined = await join(address)
         this.#pending.delete(address)
         log[joined ? 'info' : 'debug'](joined ? 'gossip-joined' : 'gossip-join-failed', { address })
@@ -80,8 +107,8 @@ export class Joiner {
   }
 
   #finishFirstRound(): void {
-    if (this.#joined || this.#closed) return
-    this.#joined = true
+    if (this.joined || this.#closed) return
+    this.#state = 'joined'
     this.#deps.onJoined()
   }
 }

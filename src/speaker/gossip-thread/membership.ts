@@ -6,8 +6,9 @@ import {
   decodeChecks,
   decodeMacs,
   decodeServing,
+  isBellwether,
 } from '../../core/memberlist/node-metadata.ts'
-import { withTimeout } from '../../adapters/process/delay.ts'
+import { firstSuccess } from '../../adapters/process/delay.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
 import { isUsable } from '../../core/memberlist/members.ts'
 import type { Member } from '../../core/memberlist/members.ts'
@@ -27,7 +28,7 @@ const FAULT_INTERVAL_MS = 1000
 /** If no member replies within this time, this node is alone or isolated. */
 const RESYNC_TIMEOUT_MS = 2000
 
-export interface MembershipDeps extends Omit<GossipShellDeps, 'membersChanged'> {
+export interface MembershipDeps extends Omit<GossipShellDeps, 'isHidden' | 'membersChanged'> {
   /** Returns the Unix time. */
   readonly unixMs: () => number
   readonly toMain: (message: GossipToMain) => void
@@ -44,6 +45,8 @@ export class Membership {
   #names: ReadonlySet<string> = new Set()
   /** Number of speaker pods; 0 if unknown. */
   #speakerCount = 0
+  /** A member of the cluster was MetalLB, or a speaker that behaves like it. */
+  #hasMetPlainMember = false
   /** An address conflict with another speaker resolves itself, one with a foreign host does not. */
   readonly #sendMacs = sendChanges(
     (message: SpeakerMacsMessage) => {
@@ -73,6 +76,7 @@ export class Membership {
       log,
       self: bindAddress,
       members: () => new Set(this.usable.map(({ addr }) => formatIpBytes(addr))),
+      pull: (address) => shell.pull(address, bindPort),
       join: (address) => shell.join(address, bindPort),
       onJoined: () => {
         shell.run((node, now) => node.holdDown.initialJoinDone(now))
@@ -94,20 +98,28 @@ export class Membership {
 
   /** Rejects if the address cannot be bound. */
   static async start(options: GossipShellOptions, deps: MembershipDeps): Promise<Membership> {
-    let onMembersChanged = () => undefined as void
+    let membership: Membership | undefined = undefined
     const shell = await GossipShell.open(options, {
       ...deps,
-      membersChanged: () => onMembersChanged(),
+      isHidden: () => membership?.joiner.isHidden ?? true,
+      membersChanged: () => membership && membership.#onMembersChanged(),
     })
-    const membership = new Membership(options, deps, shell)
-    onMembersChanged = () => membership.#onMembersChanged()
-    onMembersChanged()
+    membership = new Membership(options, deps, shell)
+    membership.#onMembersChanged()
     return membership
   }
 
   /** Members that are alive or suspect, this node among them. */
   get usable(): Member[] {
     return this.shell.node.members.usable()
+  }
+
+  /**
+   * False while this node may not know the other members: it would take every address. Beside MetalLB, the first list of members
+   * must do: this node has to answer before MetalLB learns of it (joiner.ts).
+   */
+  get canElect(): boolean {
+    return this.joiner.joined || this.#hasMetPlainMember
   }
 
   /** True if the API lists other speakers, but this node reaches none. */
@@ -136,14 +148,8 @@ export class Membership {
         random,
         ({ name, state }) => isUsable(state) && name !== members.self,
       )
-      .map(async ({ addr, port }) => {
-        if (!(await this.shell.join(formatIpBytes(addr), port))) throw new Error('no reply')
-      })
-    await withTimeout(
-      clock,
-      RESYNC_TIMEOUT_MS,
-      Promise.any(replies).catch(() => undefined),
-    )
+      .map(({ addr, port }) => this.shell.join(formatIpBytes(addr), port))
+    await firstSuccess(clock, RESYNC_TIMEOUT_MS, replies)
   }
 
   /** Sends the leave message; gossip goes on until the shell is closed. */
@@ -177,6 +183,8 @@ export class Membership {
       decodeMacs(meta).map((mac) => [formatMac(mac), formatIpBytes(addr)] as const),
     )
     this.#sendMacs({ kind: 'speakerMacs', macs })
+    this.#hasMetPlainMember ||=
+      members.length > 1 && this.usable.some(({ meta }) => !isBellwether(meta))
     const before = this.#names
     this.#names = new Set(members.map(({ name }) => name))
     this.#deps.onChange(!this.#names.isSubsetOf(before))

@@ -129,7 +129,7 @@ export class Reconciler {
     if (this.#table.setLastOwner(service, node) && this.synced) this.#timer.setDelay(0)
   }
 
-  /** Does not wait for the other kinds: members must find each other first. */
+  /** Apart from the other kinds: a change of pods needs no reconciliation. */
   #watchSpeakers({ cluster, signal }: ClusterDeps, namespace: string, labelSelector: string) {
     const pods = new Map<string, Pod>()
     const setPod = parseInto(pods, parsePod)

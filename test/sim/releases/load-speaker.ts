@@ -11,6 +11,8 @@ import type { Release } from './released-code.ts'
 export interface SpeakerOptions {
   readonly node: string
   readonly address: string
+  /** Default: `steady`. */
+  readonly detection?: 'steady' | 'memberlist'
   readonly clock: Clock
   readonly random: () => number
   /** Identifies the pod template. */
@@ -49,7 +51,7 @@ const silent = { debug() {}, info() {}, warn() {}, error() {} }
 
 export async function startSpeaker(
   release: Release,
-  { node, address, clock, random, revision, onTable, onLeft }: SpeakerOptions,
+  { node, address, detection = 'steady', clock, random, revision, onTable, onLeft }: SpeakerOptions,
 ): Promise<SimulatedSpeaker> {
   const names = NAMES[release]
   const module = (await import(new URL(names.file, treeOf(release)).href)) as LoopModule
@@ -59,7 +61,7 @@ export async function startSpeaker(
     bindAddress: address,
     bindPort: 7946,
     profile: LAN,
-    detection: 'steady',
+    detection,
     [names.preemptDelay]: HOLD_DOWN_MS,
     // Released speakers expect a label.
     security: { ...NO_ENCRYPTION, label: new Uint8Array() },
