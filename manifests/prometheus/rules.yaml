@@ -123,8 +123,16 @@ groups:
         annotations:
           message: kube-proxy beside the speaker at {{ $labels.instance }} does not answer
           runbook: docs/alerts.md#bellwetherkubeproxynotresponding
+      - alert: BellwetherAPIServerLost
+        expr: max by (member) (bellwether_gossip_member_api_server_lost) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          message: the speaker on {{ $labels.member }} has lost the API server
+          runbook: docs/alerts.md#bellwetherapiserverlost
       - alert: BellwetherNetworkProblem
-        expr: max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding"}) > 0
+        expr: max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost"}) > 0
         for: 1m
         labels:
           severity: warning

@@ -88,6 +88,8 @@ export interface Store {
   readonly synced: boolean
   /** The API server does not serve the kind: its CustomResourceDefinition is missing. */
   readonly missing: boolean
+  /** A list or watch has failed, and no watch has lasted since: `objects` may be old. */
+  readonly isFailing?: boolean
   /**
    * Resolves after a list that the API server produced after this call. `objects` then contains every earlier
    * write, even if the watch had stopped without an error.

@@ -46,7 +46,7 @@ export function startMainThread(deps: MainThreadDeps) {
 
   const bgp = startBgp(deps, context)
   const reports = startReports(deps, context, { reconciler, bgp: bgp.announcer })
-  const serving = startServingChecks(deps, context)
+  const serving = startServingChecks(deps, context, reconciler)
   const dataPath = startDataPath(deps, context, {
     layer2: reports.serviceReporter,
     bgp: bgp.reporter,

@@ -15,6 +15,7 @@ import {
 } from './cluster-series.ts'
 import { exhausted, familyFull, soonFull, usage } from './pool-alerts.ts'
 import type { Firing } from './pool-alerts.ts'
+import { NO_LEADER, down, duplicate, failover, partition } from './program-alerts.ts'
 
 export interface Fault {
   readonly name: string
@@ -35,35 +36,6 @@ const nodeFailures = (action: string) =>
 
 const conflict = (mac: string, kind: string) =>
   speakerSeries('bellwether_address_conflicts', 1, { ip: '172.18.0.10', mac, kind })
-const duplicate = (ip: string): Firing => ({
-  alert: 'BellwetherDuplicateAnnouncement',
-  labels: { ip },
-  message: `${ip} is announced by more than one node for more than a minute`,
-})
-
-const partition = (node: number, known: number): Firing => ({
-  alert: 'BellwetherGossipPartition',
-  labels: { instance: `10.0.0.${node}:9120` },
-  message: `the speaker at 10.0.0.${node}:9120 knows only ${known} members; another speaker knows more`,
-})
-
-const failover = (count: number, cause: string): Firing => ({
-  alert: 'BellwetherFailover',
-  labels: { cause },
-  message: `failovers in the last 10 min: ${count}, cause ${cause}`,
-})
-
-const NO_LEADER: Firing = {
-  alert: 'BellwetherNoLeader',
-  labels: {},
-  message: 'no leading controller for more than a minute: new Services get no address',
-}
-
-const down = (labels: Readonly<Record<string, string>>): Firing => ({
-  alert: 'BellwetherSpeakerDown',
-  labels,
-  message: `no metrics from the speaker at ${labels['instance']} for more than 2 min`,
-})
 const CHART = { job: 'metallb', container: 'speaker', instance: '10.0.0.9:9120' }
 
 export const FAULTS: readonly Fault[] = [
@@ -269,6 +241,21 @@ export const FAULTS: readonly Fault[] = [
         alert: 'BellwetherKubeProxyNotResponding',
         labels: { instance: '10.0.0.2:9120' },
         message: 'kube-proxy beside the speaker at 10.0.0.2:9120 does not answer',
+      },
+    ],
+  },
+  {
+    name: 'a speaker without the API server',
+    changes: {
+      [speakerSeries('bellwether_gossip_member_api_server_lost', 1, { member: 'w3' })]: constant(1),
+      [speakerSeries('bellwether_problems', 1, { reason: 'APIServerLost' })]: constant(1),
+    },
+    at: '2m',
+    firing: [
+      {
+        alert: 'BellwetherAPIServerLost',
+        labels: { member: 'w3' },
+        message: 'the speaker on w3 has lost the API server',
       },
     ],
   },

@@ -174,8 +174,15 @@ export const BELLWETHER: readonly Alert[] = [
     message: 'kube-proxy beside the speaker at {{ $labels.instance }} does not answer',
   },
   {
+    alert: 'BellwetherAPIServerLost',
+    expr: 'max by (member) (bellwether_gossip_member_api_server_lost) > 0',
+    for: '1m',
+    labels: { severity: 'warning' },
+    message: 'the speaker on {{ $labels.member }} has lost the API server',
+  },
+  {
     alert: 'BellwetherNetworkProblem',
-    expr: 'max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding"}) > 0',
+    expr: 'max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost"}) > 0',
     for: '1m',
     labels: { severity: 'warning' },
     message: 'speakers report {{ $labels.reason }}',

@@ -22,6 +22,11 @@ export class InformerGroup {
     return this.#stores.every(({ synced }) => synced)
   }
 
+  /** True while the objects of a kind may be old. */
+  get isFailing(): boolean {
+    return this.#stores.some(({ isFailing }) => isFailing)
+  }
+
   /**
    * `handle` gets each change at once, before the reconciliation; if it returns 'unchanged', there is none.
    * The first reconciliation does not wait for optional kinds.

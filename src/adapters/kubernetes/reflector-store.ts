@@ -16,6 +16,7 @@ export class ReflectorStore implements Store {
   readonly objects = new Map<string, KubeObject>()
   synced = false
   missing = false
+  isFailing = false
   /** Version to resume the watch from; '': a list is needed first. */
   resourceVersion = ''
   /** Ends the current watch, or the delay after a failure; set by the reflector. */

@@ -235,3 +235,14 @@ test('kube/reflector: asks seldom for an optional kind, without a warning, but a
   assert.deepEqual([store.missing, store.synced], [false, true])
   stop.abort()
 })
+
+test('kube/reflector: the store is failing from an error until a watch lasts', async () => {
+  const { server, clock, stop, store } = start()
+  server.error = new ApiError(401, '', 'Unauthorized')
+  await flushPromises()
+  assert.equal(store.isFailing, true)
+  server.error = undefined
+  await clock.advance(10_000)
+  assert.equal(store.isFailing, false)
+  stop.abort()
+})

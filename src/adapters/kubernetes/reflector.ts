@@ -70,6 +70,7 @@ export class Reflector {
     let failures = 0
     const recovered = () => {
       failures = 0
+      this.#store.isFailing = false
       failureLog.recovered(this.#plural)
     }
     while (!this.#signal.aborted) {
@@ -83,6 +84,7 @@ export class Reflector {
       } catch (error) {
         if (this.#signal.aborted) return
         failures++
+        this.#store.isFailing = true
         const status = error instanceof ApiError ? error.status : 0
         if (error instanceof ApiError) this.#store.watchFailed(status)
         const isUnserved = this.#optional && status === 404

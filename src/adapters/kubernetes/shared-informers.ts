@@ -71,6 +71,9 @@ function subscribe(
     get missing() {
       return store.missing
     },
+    get isFailing() {
+      return store.isFailing === true
+    },
     relist: () => store.relist(),
   }
   const notify = (change: Change) => {

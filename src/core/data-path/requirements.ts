@@ -34,14 +34,26 @@ export function explainNoForwarding(
 export interface ForwardingState {
   readonly canForward?: boolean
   readonly kubeProxy?: ProxyState | undefined
+  /** The speaker has lost the API server, so it does not know the buckets of the others. */
+  readonly isOutdated?: boolean
 }
 
 /** Returns whether the node can serve addresses together with others; undefined: not known yet. */
-export const isAllNodesReady = ({ canForward, kubeProxy }: ForwardingState): boolean | undefined =>
-  canForward && kubeProxy !== REPLACED && kubeProxy !== NOT_RESPONDING
+export const isAllNodesReady = ({
+  canForward,
+  kubeProxy,
+  isOutdated,
+}: ForwardingState): boolean | undefined =>
+  canForward && !isOutdated && kubeProxy !== REPLACED && kubeProxy !== NOT_RESPONDING
 
 /** Why a node cannot take part. */
-export type AbsenceCause = 'noSpeaker' | 'otherNetwork' | 'kubeProxy' | 'replaced' | 'forwarding'
+export type AbsenceCause =
+  | 'noSpeaker'
+  | 'otherNetwork'
+  | 'kubeProxy'
+  | 'apiServer'
+  | 'replaced'
+  | 'forwarding'
 
 export interface AllNodesInactive {
   /** Addresses without a place (all-nodes-places.ts). */
@@ -64,6 +76,10 @@ const ABSENCES: Readonly<Record<AbsenceCause, (node: string) => Advice>> = {
   kubeProxy: (node) => ({
     text: 'kube-proxy does not work there',
     remedy: `restart kube-proxy on ${node}`,
+  }),
+  apiServer: (node) => ({
+    text: 'its speaker has lost the API server',
+    remedy: `check the log of the speaker on ${node}`,
   }),
   replaced: () => ({
     text: 'another program has replaced kube-proxy',

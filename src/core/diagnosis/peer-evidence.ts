@@ -25,6 +25,7 @@ export class PeerEvidence {
   /** Addresses for which they find no rules, with the time since when. */
   #missing: ReadonlyMap<string, number> = new Map()
   #forwarded: ReadonlySet<string> = new Set()
+  #isApiRequested = false
 
   constructor(self: string, candidatesOf: (ip: string) => RankedNodes) {
     this.#self = self
@@ -40,6 +41,7 @@ export class PeerEvidence {
     this.#others = new Map(others.map(({ name, checks }) => [name, checks]))
     this.#missing = new Map([...missing].map((ip) => [ip, this.#missing.get(ip) ?? now]))
     this.#forwarded = forwarded
+    this.#isApiRequested = members.some(({ checks }) => checks?.api === 'lost')
     return !isKnown
   }
 
@@ -60,7 +62,21 @@ export class PeerEvidence {
 
   /** Returns whether kube-proxy answers on another node, and on a candidate of each of these addresses that could move. */
   hasWorkingProxy(ips: readonly string[] = []): boolean {
-    const answers = (node: string) => this.#others.get(node)?.proxyAnswers === true
+    return this.#passesElsewhere(ips, (checks) => checks?.proxyAnswers === true)
+  }
+
+  /** The same for the API server. */
+  hasApiAccess(ips: readonly string[]): boolean {
+    return this.#passesElsewhere(ips, (checks) => checks?.api === 'answers')
+  }
+
+  /** True if this node should try the API server for a speaker that has lost it. */
+  get isApiRequested(): boolean {
+    return this.#isApiRequested
+  }
+
+  #passesElsewhere(ips: readonly string[], passes: (checks?: CheckResults) => boolean): boolean {
+    const answers = (node: string) => passes(this.#others.get(node))
     const isSafe = (nodes: RankedNodes) =>
       nodes.some(answers) || !nodes.some((node) => this.#others.has(node))
     return (
@@ -74,8 +90,17 @@ export function problemsSeenBy(self: string, members: readonly Peer[]): Map<stri
   const isFailing = members.some(({ name, problem }) => name === self && problem === 'kubeProxy')
   return new Map(
     members.flatMap(({ name, problem, checks }) => {
+      // Routes need no agreement, and old objects do not show whether another node has a session.
+      if (name === self && problem === 'apiServer') return []
       const found = problem ?? (isFailing && !checks?.proxyAnswers ? 'kubeProxy' : undefined)
       return found ? [[name, found]] : []
     }),
   )
+}
+
+/** Returns the outdated speakers that `self` reports. They cannot write events, so the first other member does. */
+export function listOutdated(self: string, members: readonly Peer[]): string[] {
+  const outdated = members.flatMap(({ name, checks }) => (checks?.api === 'outdated' ? name : []))
+  const reporter = members.find(({ checks }) => checks && (checks.api ?? 'answers') === 'answers')
+  return reporter?.name === self ? outdated : []
 }

@@ -37,12 +37,14 @@ export interface Observations {
   readonly gossipFaults: readonly GossipFault[]
   /** The memberlist secret exists but has no content. */
   readonly secretEmpty: boolean
+  /** Nodes whose speakers have lost the API server. */
+  readonly outdated?: readonly string[]
   /** Found by other parts of this speaker, about its own node. */
   readonly ofNode?: readonly SpeakerProblem[]
 }
 
 export function findSpeakerProblems(observations: Observations): SpeakerProblem[] {
-  const { speakers, gossipFaults, secretEmpty, ofNode = [] } = observations
+  const { speakers, gossipFaults, secretEmpty, ofNode = [], outdated = [] } = observations
   const nodes = new Map(speakers.map(({ address, node }) => [address, node]))
   const peerName = (address: string) => {
     const node = nodes.get(address)
@@ -60,7 +62,18 @@ export function findSpeakerProblems(observations: Observations): SpeakerProblem[
     .filter((fault) => fault.kind !== 'keyMismatch' || nodes.has(fault.address))
     .map((fault) => toProblem(fault, peerName))
   const notEncrypted = { reason: 'GossipNotEncrypted', subject: '', detail: '' } as const
-  return [...ofNode, ...blockedPorts, ...faults, ...(secretEmpty ? [notEncrypted] : [])]
+  const withoutApi = outdated.map((subject): SpeakerProblem => ({
+    reason: 'APIServerLost',
+    subject,
+    detail: '',
+  }))
+  return [
+    ...ofNode,
+    ...withoutApi,
+    ...blockedPorts,
+    ...faults,
+    ...(secretEmpty ? [notEncrypted] : []),
+  ]
 }
 
 const FAULT_REASONS = {
@@ -161,6 +174,11 @@ function explain(first: SpeakerProblem, problems: readonly SpeakerProblem[], por
         text: `kube-proxy on ${peers} has no rules for ${first.detail}. An address moves if another node forwards it`,
         remedy: `restart kube-proxy on ${peers}, and find out what removes its rules, such as "nft flush ruleset" or a reload of the firewall`,
       }
+    case 'APIServerLost':
+      return {
+        text: `the speaker on ${peers} has lost the API server, which answers other nodes. It owns only addresses that no other node can serve`,
+        remedy: `check the error of api-unreachable or watch-rejected in the log of that speaker, and the way from its node to the API server`,
+      }
     case 'ConnectionFilterInactive':
       return parseAdvice(
         `new connections to pods of a dead node are not sent to others: ${first.detail}`,
@@ -185,6 +203,7 @@ export const RESOLVED_MESSAGES = {
   GossipMtuTooSmall: 'large datagrams reach all members',
   KubeProxyNotResponding: 'kube-proxy answers again',
   KubeProxyRulesMissing: 'kube-proxy has rules for all addresses of this node',
+  APIServerLost: 'this speaker no longer reports others that have lost the API server',
   ConnectionFilterInactive: 'the connection filter works',
   ConnectionForwardingInactive: 'open connections survive when an address moves to this node',
 }

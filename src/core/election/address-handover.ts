@@ -233,6 +233,10 @@ export class AddressHandover {
       this.#retransmitAt = Infinity
       return
     }
+    if (this.#state === 'yielded' && !this.#context.isReclaiming) {
+      this.#expiresAt = now + RELEASE_TIMEOUT_MS
+      return
+    }
     if (this.#state === 'yielded') this.#reclaimMs = Math.min(2 * this.#reclaimMs, MAX_RECLAIM_MS)
     this.#take(this.#peer)
   }

@@ -16,7 +16,7 @@ export interface AnsweredVipChanges {
   readonly changed: readonly AnsweredVip[]
   /** Addresses that are no longer answered. */
   readonly removed: readonly string[]
-  /** This node has lost all other members: it was perhaps cut off itself, and another node answers, too. */
+  /** This node has lost all other members, or it alone has lost the API server: another node may answer, too. */
   readonly isAlone: boolean
 }
 

@@ -101,3 +101,15 @@ for (const [what, members, expected] of [
     assert.deepEqual([...newestSpeakers(members)], expected)
   })
 }
+
+test('eligible-members: the problem apiServer counts only if all members know it', () => {
+  const publish = (problem?: 'apiServer') =>
+    encodeNodeMetadata(true, 0, { servingState: { problem, networks: [], unforwarded: [] } })
+  const problemBeside = (meta: Uint8Array) =>
+    new EligibilityDebouncer()
+      .update([member('a', publish('apiServer')), member('b', meta)], 0)
+      .serving?.problemOf('a', '10.0.0.1', ['a', 'b'])
+  assert.equal(problemBeside(publish()), 'apiServer')
+  const formerFlags = 0x11
+  assert.equal(problemBeside(publish().with(3, formerFlags)), undefined)
+})

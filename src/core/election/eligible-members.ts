@@ -8,16 +8,21 @@ import {
   decodeServing,
   isStable,
   electsLastOwner,
+  knowsApiProblem,
   protocolVersionOf,
 } from '../memberlist/node-metadata.ts'
 import type { ProtocolVersion } from '../memberlist/node-metadata.ts'
 import { sameBytes } from '../wire/bytes.ts'
+import { withoutApiProblem } from './former-rules.ts'
 import { ServingNodes } from './serving-nodes.ts'
 
 /** `usable`: alive and suspect members, including this node. */
 export function toEligibleMembers(usable: readonly Member[]): EligibleMembers {
   const names = (members: readonly Member[]) => new Set(members.map(({ name }) => name))
   const protocolVersion = oldestVersion(usable)
+  const servingOf = usable.every(({ meta }) => knowsApiProblem(meta))
+    ? decodeServing
+    : (meta: Uint8Array) => withoutApiProblem(decodeServing(meta))
   return {
     protocolVersion,
     usable: names(usable),
@@ -25,7 +30,7 @@ export function toEligibleMembers(usable: readonly Member[]): EligibleMembers {
     electsLastOwner: usable.every(({ meta }) => electsLastOwner(meta)),
     newest: newestSpeakers(usable),
     interfaceStates: new Map(usable.map(({ name, meta }) => [name, decodeInterfaceStates(meta)])),
-    serving: ServingNodes.of(usable.map(({ name, meta }) => [name, decodeServing(meta)])),
+    serving: ServingNodes.of(usable.map(({ name, meta }) => [name, servingOf(meta)])),
   }
 }
 

@@ -8,6 +8,7 @@
  */
 import { NodeLoads, maxLoad } from '../ipam/bounded-loads.ts'
 import type { OrderedNodes } from '../ipam/bounded-loads.ts'
+import type { ServingState } from '../memberlist/serving-state.ts'
 import { bestNodes, isBest, isStable } from './available-nodes.ts'
 import type { EligibleMembers } from './available-nodes.ts'
 import type { OwnerReason } from './choose-owner.ts'
@@ -61,6 +62,10 @@ export function asKnownTo(
     ...(electsLastOwner && lastOwner !== undefined && { lastOwner }),
   }
 }
+
+/** Earlier releases see only that the interfaces of such a node are down, as far as it knows their names. */
+export const withoutApiProblem = (state: ServingState | undefined): ServingState | undefined =>
+  state?.problem === 'apiServer' ? { ...state, problem: undefined } : state
 
 /** Returns false if a member computes home nodes itself, or has none: any address may then move to a returning node. */
 export const allReadStoredHomes = (members: EligibleMembers | undefined): boolean =>

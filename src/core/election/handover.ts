@@ -98,6 +98,10 @@ export class Handover {
     this.#context.leaving = true
   }
 
+  setReclaiming(isReclaiming: boolean): void {
+    this.#context.isReclaiming = isReclaiming
+  }
+
   /** Gives up all addresses: after a process pause other nodes may have taken them. */
   reset(): void {
     for (const ip of this.#addresses.keys()) this.#change(ip, (address) => address.reset())

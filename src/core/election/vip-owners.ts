@@ -52,6 +52,7 @@ export class VipOwners {
   /** Set after a process pause, until the next election. */
   #isPaused = false
   #isAlone = false
+  #isOutdated = false
   /** Set when this node sees other members again, until the next election. */
   #returnsToOthers = false
   /** Addresses whose owner or handover state may have changed since the last `takeEffects`. */
@@ -85,6 +86,15 @@ export class VipOwners {
   setAlone(isAlone: boolean): void {
     this.#returnsToOthers ||= this.#isAlone && !isAlone
     this.#isAlone = isAlone
+  }
+
+  /**
+   * Sets whether this node has older objects than the others. By these, it may be the only candidate of an address that another
+   * node owns by now. So it answers only if no other node does, as if it were alone, and takes no address back.
+   */
+  setOutdated(isOutdated: boolean): void {
+    this.#isOutdated = isOutdated
+    this.#handover.setReclaiming(!isOutdated)
   }
 
   /**
@@ -146,7 +156,10 @@ export class VipOwners {
     for (const ip of changed) this.#markChanged(ip)
     const vips = Array.from(this.#changed, (ip) => [ip, this.#answeredVip(ip)] as const)
     this.#changed = new Set()
-    return { vips: this.#answered.publish(vips, this.#isAlone, force), ...effects }
+    return {
+      vips: this.#answered.publish(vips, this.#isAlone || this.#isOutdated, force),
+      ...effects,
+    }
   }
 
   /** Returns the changes after which this node answers for no address. */

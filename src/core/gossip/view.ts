@@ -7,6 +7,7 @@ import type { GossipFault } from '../memberlist/gossip-faults.ts'
 import type { GossipStats } from '../memberlist/gossip-stats.ts'
 import type { Member, Members } from '../memberlist/members.ts'
 import {
+  decodeChecks,
   decodeInterfaceStates,
   decodeServing,
   isBellwether,
@@ -64,6 +65,8 @@ export function viewMembers(
           unforwarded: serving.unforwarded.map(formatIp),
         },
       }),
+      /** Its speaker has lost the API server, and others have not. */
+      ...(decodeChecks(meta)?.api === 'outdated' && { outdated: true }),
       deathCause,
       /** Time since the last valid datagram or stream from its address; undefined: none arrived. */
       lastReceivedMs: lastReceivedAt === undefined ? undefined : Math.round(now - lastReceivedAt),

@@ -2,12 +2,22 @@
  * Results of a node's checks, in its metadata (node-metadata.ts). They are no input of the election, only evidence for other
  * nodes (core/diagnosis/peer-evidence.ts).
  *
- *     lists as in serving-state.ts, after its own: `forwarded`, `missing` | 1 byte `proxyAnswers`
+ *     lists as in serving-state.ts, after its own: `forwarded`, `missing` | 1 byte `proxyAnswers` | 1 byte `api`
  */
 import { formatIp, parseIps } from '../net/ip.ts'
 import { encodeAddresses, readLists } from './serving-state.ts'
 
+/**
+ * The position is the code (core/diagnosis/api-access.ts).
+ * - `lost`: the watches of the speaker fail. Other speakers should try the API server.
+ * - `answers`: it has answered such a request.
+ * - `outdated`: the watches have gone on failing while it answered others.
+ */
+const API_STATES = [undefined, 'lost', 'answers', 'outdated'] as const
+export type ApiState = NonNullable<(typeof API_STATES)[number]>
+
 export interface CheckResults {
+  readonly api?: ApiState | undefined
   /** kube-proxy has answered the last request. */
   readonly proxyAnswers: boolean
   /** Own addresses for which the node finds no rules. Other nodes should check them. */
@@ -22,11 +32,11 @@ const EMPTY_LIST_BYTES = 2
 
 /** Leaves out the addresses that exceed `maxBytes`. */
 export function encodeCheckResults(results: CheckResults, maxBytes: number): number[] {
-  const free = maxBytes - 1
+  const free = maxBytes - 2
   if (free < 2 * EMPTY_LIST_BYTES) return []
   const forwarded = encodeAddresses(parseIps(results.forwarded), free - EMPTY_LIST_BYTES)
   const missing = encodeAddresses(parseIps(results.missing), free - forwarded.length)
-  return [...forwarded, ...missing, Number(results.proxyAnswers)]
+  return [...forwarded, ...missing, Number(results.proxyAnswers), API_STATES.indexOf(results.api)]
 }
 
 /** `bytes`: from the start of the serving state. */
@@ -36,5 +46,6 @@ export function decodeCheckResults(bytes: Uint8Array): CheckResults | undefined 
   const [forwarded = [], missing = []] = read.lists
     .slice(3)
     .map((list) => list.map(({ prefix }) => formatIp(prefix)))
-  return { proxyAnswers: bytes[read.end] === 1, missing, forwarded }
+  const api = API_STATES[bytes[read.end + 1] ?? 0]
+  return { proxyAnswers: bytes[read.end] === 1, missing, forwarded, ...(api && { api }) }
 }

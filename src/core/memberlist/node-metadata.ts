@@ -10,7 +10,7 @@
  * - Whether its node can serve addresses together with others (core/data-path/all-nodes-rules.ts).
  * - That it elects the last owner of an address without a stored home node (core/election/choose-owner.ts).
  * - Which addresses its node can serve at all, and its own ones (serving-state.ts).
- * - The results of its checks of kube-proxy (check-results.ts).
+ * - The results of its checks of kube-proxy and the API server (check-results.ts).
  *
  *     "bw" 1 | flags | 4 bytes tag | number of MACs | 6 bytes each
  *            | per interface: 1 byte state and name length | name, Latin-1
@@ -51,6 +51,8 @@ const ALL_NODES_READY = 0x04
 const ALL_NODES_NOT_READY = 0x08
 /** Absent in earlier releases. */
 const ELECTS_LAST_OWNER = 0x10
+/** Absent in releases that do not know the problem `apiServer`. */
+const KNOWS_API_PROBLEM = 0x20
 const TAG_AT = FLAGS_AT + 1
 const TAG_BYTES = 4
 const MACS_AT = TAG_AT + TAG_BYTES + 1
@@ -107,7 +109,7 @@ export function encodeNodeMetadata(
   const trailer = servingState ? [...encodeServingState(servingState)] : []
   const allNodes =
     allNodesReady === undefined ? 0 : allNodesReady ? ALL_NODES_READY : ALL_NODES_NOT_READY
-  const flags = ELECTS_LAST_OWNER | allNodes | (stable ? STABLE : 0)
+  const flags = ELECTS_LAST_OWNER | KNOWS_API_PROBLEM | allNodes | (stable ? STABLE : 0)
   const bytes = [...MAGIC, flags, ...bigEndian(verificationTag, TAG_BYTES)]
   const sent = macs.slice(0, MAX_MACS)
   bytes.push(sent.length, ...sent.flatMap((mac) => [...mac]))
@@ -174,6 +176,9 @@ export function decodeAllNodesReady(meta: Uint8Array): boolean | undefined {
 
 export const electsLastOwner = (meta: Uint8Array): boolean =>
   isBellwether(meta) && ((meta[FLAGS_AT] ?? 0) & ELECTS_LAST_OWNER) !== 0
+
+export const knowsApiProblem = (meta: Uint8Array): boolean =>
+  isBellwether(meta) && ((meta[FLAGS_AT] ?? 0) & KNOWS_API_PROBLEM) !== 0
 
 /** Returns undefined for other programs and for version 1. */
 export const decodeVerificationTag = (meta: Uint8Array): number | undefined =>

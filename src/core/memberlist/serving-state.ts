@@ -15,7 +15,7 @@ import { decodePrefixes, encodePrefixes, encodedPrefixLength } from '../wire/bgp
 import type { IpPrefix } from '../wire/bgp/prefix.ts'
 
 /** The position is the code. */
-const NODE_PROBLEMS: readonly NodeProblem[] = ['kubeProxy', 'removal']
+const NODE_PROBLEMS: readonly NodeProblem[] = ['kubeProxy', 'removal', 'apiServer']
 
 export interface ServingState {
   /** The interfaces of the node count as down, which earlier releases understand, too. */

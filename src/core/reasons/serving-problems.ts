@@ -2,10 +2,11 @@
 export const SERVING_PROBLEMS = {
   kubeProxy: 'kube-proxy does not work',
   removal: 'an autoscaler is about to remove the node',
+  apiServer: 'its speaker has lost the API server',
   notForwarded: 'kube-proxy has no rules for the address',
   otherNetwork: 'not in the network of the address',
 } as const
 
 export type ServingProblem = keyof typeof SERVING_PROBLEMS
 /** Those that concern all addresses. */
-export type NodeProblem = Extract<ServingProblem, 'kubeProxy' | 'removal'>
+export type NodeProblem = Extract<ServingProblem, 'kubeProxy' | 'removal' | 'apiServer'>

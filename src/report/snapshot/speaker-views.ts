@@ -49,7 +49,7 @@ const member = z.object({
   serving: optional(
     z
       .object({
-        problem: optional(z.enum(['kubeProxy', 'removal'])),
+        problem: optional(z.enum(['kubeProxy', 'removal', 'apiServer'])),
         networks: listOf(z.string()),
         unforwarded: listOf(z.string()),
       })

@@ -67,8 +67,8 @@ export class AllNodesAddresses {
   #ownState: ForwardingState = {}
   #isSynced = false
   #isJoined = false
-  /** Nodes on which kube-proxy does not work. */
-  #withoutProxy: ReadonlySet<string> = new Set()
+  /** By node, as its speaker publishes them. */
+  #problems: ReadonlyMap<string, AbsenceCause> = new Map()
   readonly #reported = new Map<string, AllNodesInactive>()
 
   constructor(deps: AllNodesAddressesDeps) {
@@ -126,8 +126,10 @@ export class AllNodesAddresses {
       const value = allNodesReady ?? before?.allNodesReady
       if (value !== undefined) this.#participants.set(name, { allNodesReady: value })
     }
-    this.#withoutProxy = new Set(
-      members.flatMap((it) => (it.problem === 'kubeProxy' ? it.name : [])),
+    this.#problems = new Map(
+      members.flatMap(({ name, problem }) =>
+        problem && problem !== 'removal' ? [[name, problem]] : [],
+      ),
     )
     const names = new Set(members.map(({ name }) => name))
     names.add(this.#deps.self)
@@ -180,7 +182,7 @@ export class AllNodesAddresses {
       return this.#deps.isNeighbor(ip, node) ? undefined : 'otherNetwork'
     // The network plugin is the same on all nodes.
     if (this.#ownState.kubeProxy === REPLACED) return 'replaced'
-    return this.#withoutProxy.has(node) ? 'kubeProxy' : 'forwarding'
+    return this.#problems.get(node) ?? 'forwarding'
   }
 
   #report(now: number): void {

@@ -38,6 +38,7 @@ export class Diagnosis {
   readonly #ports: PortCheck
   #speakers: readonly Pod[] = []
   #gossipFaults: readonly GossipFault[] = []
+  #outdated: readonly string[] = []
   readonly #ofNode = new Map<ProblemReason, SpeakerProblem>()
   /** Addresses of the current members. */
   #members: ReadonlySet<string> = new Set()
@@ -68,6 +69,10 @@ export class Diagnosis {
     this.#members = addresses
   }
 
+  setOutdated(nodes: readonly string[]): void {
+    this.#outdated = nodes
+  }
+
   setGossipFaults(faults: readonly GossipFault[]): void {
     this.#gossipFaults = faults
   }
@@ -91,6 +96,7 @@ export class Diagnosis {
       tcpPorts: this.#ports.states(now),
       lastMemberMs: (address) => this.#lastMemberMs(address, now),
       secretEmpty,
+      outdated: this.#outdated,
       ofNode: [...this.#ofNode.values()],
     })
     const events = this.#tracker.update(problems, now)

@@ -1,5 +1,6 @@
 /** Metrics of the gossip thread. */
 import { familiesOf } from '../../adapters/process/metric-family.ts'
+import { isUsable } from '../../core/memberlist/members.ts'
 import { countKeys } from './metric-family.ts'
 import type { MetricsInput } from './metric-family.ts'
 
@@ -13,6 +14,14 @@ export const GOSSIP_FAMILIES = [
       ({ gossip }) => {
         const states = gossip?.members.map(({ state }) => state)
         return states && countKeys(states, MEMBER_STATES)
+      },
+    ],
+    bellwether_gossip_member_api_server_lost: [
+      'member',
+      '1 for each node whose speaker has lost the API server while others reach it',
+      ({ gossip }) => {
+        const lost = gossip?.members.filter(({ state, outdated }) => outdated && isUsable(state))
+        return lost && countKeys(lost.map(({ name }) => name))
       },
     ],
     bellwether_gossip_health_score: [

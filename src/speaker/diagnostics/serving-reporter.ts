@@ -1,6 +1,6 @@
 /**
- * Finds out what this node can serve: kube-proxy must work and have its rules, and the node must stay. Reports it to the gossip
- * thread, which publishes it.
+ * Finds out what this node can serve: kube-proxy must work and have its rules, the node must stay, and its speaker must
+ * have current objects. Reports it to the gossip thread, which publishes it.
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { NO_LOST_RULES } from '../../core/diagnosis/lost-rules.ts'
@@ -37,10 +37,14 @@ export function createServingReporter(
   const sendChecks = sendChanges(toGossip, { kind: 'checks', checks: NO_CHECK_RESULTS })
   return (changes) => {
     causes = { ...causes, ...changes }
-    const { isProxyHanging, lost, ofNode, proxyAnswers, forwarded } = causes
+    const { isProxyHanging, lost, ofNode, proxyAnswers, forwarded, api } = causes
     diagnosis.setProblem('KubeProxyRulesMissing', lost.detail, self)
-    const problem = isProxyHanging || lost.isBroken ? 'kubeProxy' : ofNode
+    const ofSpeaker = api === 'outdated' ? 'apiServer' : undefined
+    const problem = isProxyHanging || lost.isBroken ? 'kubeProxy' : (ofNode ?? ofSpeaker)
     send({ kind: 'serving', problem, unforwarded: lost.unforwarded })
-    sendChecks({ kind: 'checks', checks: { proxyAnswers, missing: lost.unconfirmed, forwarded } })
+    sendChecks({
+      kind: 'checks',
+      checks: { proxyAnswers, missing: lost.unconfirmed, forwarded, ...(api && { api }) },
+    })
   }
 }

@@ -181,6 +181,7 @@ export class GossipLoop {
       case 'serving':
         return this.#nodeState.setServing(message)
       case 'checks':
+        this.#vips.setOutdated(message.checks.api === 'outdated')
         return this.#setNodeState({ checks: message.checks })
       case 'ownersApplied':
         return this.#publisher.ownersApplied()

@@ -119,6 +119,11 @@ export class Reconciler {
     return this.#informers.synced
   }
 
+  /** True while the objects of a kind may be old. */
+  get isFailing(): boolean {
+    return this.#informers.isFailing
+  }
+
   /** Returns the Service to record events on. */
   service(key: string): KubeObject | undefined {
     return this.#services.objects.get(key)

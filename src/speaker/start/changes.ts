@@ -28,6 +28,8 @@ export type Changes = EventEmitter<
 interface FromApiServer {
   /** All objects are known. Once, before the first `candidates`. */
   synced: []
+  /** This speaker has lost the API server, and others have not. */
+  outdated: [isOutdated: boolean]
   /** Objects have changed. Once for each burst of changes. */
   objects: []
   /** Keys of Services whose objects, endpoints, nodes or pools have changed. */

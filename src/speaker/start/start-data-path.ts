@@ -118,6 +118,7 @@ function startAllNodes(
     .on('services', (keys) => addresses.setChanged(keys))
     .on('members', (members) => addresses.setMembers(members))
     .on('canForward', (canForward) => addresses.setOwnState({ canForward }))
+    .on('outdated', (isOutdated) => addresses.setOwnState({ isOutdated }))
     .on('kubeProxy', (kubeProxy) => addresses.setOwnState({ kubeProxy }))
 }
 

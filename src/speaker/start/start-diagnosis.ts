@@ -1,6 +1,7 @@
 /** Connects the reports of this speaker's problems: events on its pod, and its ConfigurationState. */
 import type { ConfigurationStateWriter } from '../../adapters/kubernetes/configuration-state.ts'
 import { involvedObjectOf } from '../../adapters/kubernetes/involved-object.ts'
+import { listOutdated } from '../../core/diagnosis/peer-evidence.ts'
 import { PODS } from '../../ports/resources.ts'
 import type { Changes } from './changes.ts'
 import type { SpeakerDeps } from '../deps.ts'
@@ -35,6 +36,7 @@ export function startDiagnosis(
   changes
     .on('speakers', (pods) => diagnosis.setSpeakers(pods))
     .on('members', (members) => diagnosis.setMembers(new Set(members.map(hostOf))))
+    .on('members', (members) => diagnosis.setOutdated(listOutdated(options.node, members)))
     .on('gossipFaults', (faults) => diagnosis.setGossipFaults(faults))
   return diagnosis
 }

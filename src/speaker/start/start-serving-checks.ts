@@ -1,4 +1,4 @@
-/** Connects the checks of what this node can serve: kube-proxy, its rules for each address, and the Node object. */
+/** Connects the checks of what this node can serve: kube-proxy, its rules for each address, the Node object, and the API server. */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import {
   KUBE_PROXY_HEALTH_PORT,
@@ -9,9 +9,11 @@ import {
 import type { ProxyState } from '../../core/diagnosis/kube-proxy.ts'
 import { PeerEvidence } from '../../core/diagnosis/peer-evidence.ts'
 import { formatIp } from '../../core/net/ip.ts'
+import { PODS } from '../../ports/resources.ts'
 import type { MainContext } from './context.ts'
 import type { SpeakerDeps } from '../deps.ts'
 import { AddressMonitor } from '../diagnostics/address-monitor.ts'
+import { monitorApi } from '../diagnostics/api-monitor.ts'
 import { monitorKubeProxy } from '../diagnostics/kube-proxy-monitor.ts'
 import { createServingReporter } from '../diagnostics/serving-reporter.ts'
 import type { ReportServing } from '../diagnostics/serving-reporter.ts'
@@ -20,7 +22,11 @@ const PROXY_TIMEOUT_MS = 5000
 /** In the ConfigurationState. */
 const MAX_REFUSED_PORTS = 100
 
-export function startServingChecks(deps: SpeakerDeps, context: MainContext) {
+export function startServingChecks(
+  deps: SpeakerDeps,
+  context: MainContext,
+  watches: { readonly isFailing: boolean },
+) {
   const { clock, options, threads } = deps
   const { changes, table, owners, diagnosis, configurationState } = context
   const self = options.node
@@ -40,6 +46,17 @@ export function startServingChecks(deps: SpeakerDeps, context: MainContext) {
     onChange: (lost) => reportServing({ lost }),
     onForwarded: (forwarded) => reportServing({ forwarded }),
   })
+  monitorApi({
+    clock,
+    evidence,
+    isFailing: () => watches.isFailing,
+    request: () => deps.cluster.get(PODS, { namespace: options.namespace, name: options.pod }),
+    listOwned: () => listOwned(owners, self),
+    onChange(api) {
+      reportServing({ api })
+      changes.emit('outdated', api === 'outdated')
+    },
+  })
 
   changes
     .on('synced', () => addressMonitor.start())
@@ -55,6 +72,9 @@ export function startServingChecks(deps: SpeakerDeps, context: MainContext) {
     })
   return { kubeProxy, addressMonitor }
 }
+
+const listOwned = ({ all }: MainContext['owners'], self: string): string[] =>
+  all.flatMap(({ ip, owner }) => (owner === self ? ip : []))
 
 /** Compares with other nodes only right after a check: kube-proxy may have recovered on all of them. */
 function startProxyCheck(
@@ -72,7 +92,6 @@ function startProxyCheck(
       .map(({ address }) => formatIp(address))
       .filter((it) => listed.includes(it))
   }
-  const listOwned = () => owners.all.flatMap(({ ip, owner }) => (owner === self ? ip : []))
   const emit = sendChanges((state: ProxyState | undefined) => void changes.emit('kubeProxy', state))
   let isProxyHanging = false
   return monitorKubeProxy({
@@ -90,7 +109,8 @@ function startProxyCheck(
       ),
     onCheck({ state, isHanging }, proxyAnswers) {
       // Lasts until the repair, so that no address returns.
-      isProxyHanging = isHanging && (isProxyHanging || evidence.hasWorkingProxy(listOwned()))
+      isProxyHanging =
+        isHanging && (isProxyHanging || evidence.hasWorkingProxy(listOwned(owners, self)))
       reportServing({ isProxyHanging, proxyAnswers })
       // This state takes the node's share of the addresses that all nodes serve.
       if (state !== NOT_RESPONDING || evidence.hasWorkingProxy()) emit(state)

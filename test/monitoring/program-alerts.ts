@@ -1,0 +1,32 @@
+/** Alerts about speakers and controllers that several faults fire. */
+import type { Firing } from './pool-alerts.ts'
+
+export const duplicate = (ip: string): Firing => ({
+  alert: 'BellwetherDuplicateAnnouncement',
+  labels: { ip },
+  message: `${ip} is announced by more than one node for more than a minute`,
+})
+
+export const partition = (node: number, known: number): Firing => ({
+  alert: 'BellwetherGossipPartition',
+  labels: { instance: `10.0.0.${node}:9120` },
+  message: `the speaker at 10.0.0.${node}:9120 knows only ${known} members; another speaker knows more`,
+})
+
+export const failover = (count: number, cause: string): Firing => ({
+  alert: 'BellwetherFailover',
+  labels: { cause },
+  message: `failovers in the last 10 min: ${count}, cause ${cause}`,
+})
+
+export const NO_LEADER: Firing = {
+  alert: 'BellwetherNoLeader',
+  labels: {},
+  message: 'no leading controller for more than a minute: new Services get no address',
+}
+
+export const down = (labels: Readonly<Record<string, string>>): Firing => ({
+  alert: 'BellwetherSpeakerDown',
+  labels,
+  message: `no metrics from the speaker at ${labels['instance']} for more than 2 min`,
+})
