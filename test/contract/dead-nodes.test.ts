@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { EndpointWriter } from '../../src/controller/node-failure/endpoint-writer.ts'
-import { checkLeases } from '../../src/controller/node-failure/kubelet-leases.ts'
+import { systemClock } from '../../src/adapters/process/clock.ts'
+import { KubeletLeases } from '../../src/controller/node-failure/kubelet-leases.ts'
 import { ApiError } from '../../src/ports/cluster.ts'
 import type { Cluster, KubeObject } from '../../src/ports/cluster.ts'
 import { CONFIGURATION_STATES, ENDPOINT_SLICES, NODES, PODS } from '../../src/ports/resources.ts'
@@ -173,7 +174,7 @@ test('dead nodes: the controller changes the readiness of endpoints, and nothing
 test('dead nodes: the controller cannot read pods, and reads the Leases of the kubelets', async () => {
   const pod = refOf(await createPod('secret'))
   assert.match((await refusalOf(controller.get(PODS, pod))) ?? '', /cannot get/)
-  assert.deepEqual(await checkLeases(controller, 'w3'), {
+  assert.deepEqual(await new KubeletLeases(systemClock).check(controller, 'w3'), {
     renewTime: undefined,
     kubeletsAlive: false,
   })

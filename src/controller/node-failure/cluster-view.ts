@@ -7,7 +7,8 @@ import type { ClusterState } from '../../core/node-failure/node-failures.ts'
 import { parsePodEndpoints } from '../../core/node-failure/removal.ts'
 import type { PodEndpoints } from '../../core/node-failure/removal.ts'
 import { parseTime } from '../../core/rfc3339.ts'
-import type { Cluster, KubeObject, Store } from '../../ports/cluster.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Change, Cluster, KubeObject, Store } from '../../ports/cluster.ts'
 import { ENDPOINT_SLICES, NODES, SERVICES } from '../../ports/resources.ts'
 
 export class ClusterView {
@@ -16,15 +17,20 @@ export class ClusterView {
   readonly #services: Store
   /** By key of the EndpointSlice. */
   readonly #slices = new Map<string, PodEndpoints>()
+  readonly #clock: Clock
+  /** When each ready node became ready: by the date of its kubelet, and by the clock of this controller. */
+  readonly #ready = new Map<string, { readonly date: number; readonly at: number }>()
 
   constructor(
     cluster: Pick<Cluster, 'watch'>,
     informers: Pick<SharedInformers, 'watch'>,
+    clock: Clock,
     signal: AbortSignal,
   ) {
+    this.#clock = clock
     const store = identityOf
     const setSlice = parseInto(this.#slices, parsePodEndpoints)
-    this.#nodes = informers.watch(NODES, {}, () => undefined, signal)
+    this.#nodes = informers.watch(NODES, {}, (...change) => this.#setNode(...change), signal)
     this.#services = informers.watch(SERVICES, {}, () => undefined, signal)
     const slices = cluster.watch(ENDPOINT_SLICES, { store }, setSlice, signal)
     this.#stores = [this.#nodes, this.#services, slices]
@@ -40,8 +46,8 @@ export class ClusterView {
 
   /** Returns for how long the node has been ready; undefined: it is not. */
   readyMs(node: string): number | undefined {
-    const readySince = readySinceOf(this.node(node))
-    return readySince === undefined ? undefined : Date.now() - readySince
+    const ready = this.#ready.get(node)
+    return ready && this.#clock.now() - ready.at
   }
 
   /** Different after each boot of the node. */
@@ -69,6 +75,16 @@ export class ClusterView {
       const isReady = endpoints.some(({ pod, ready }) => ready && uids.has(pod.uid))
       return isReady && isManaged && this.#usesReadiness(service) ? key : []
     })
+  }
+
+  #setNode(change: Change, { synced }: Store): void {
+    if (change.kind === 'synced') return
+    const date = change.kind === 'delete' ? undefined : readySinceOf(change.object)
+    if (date === undefined) return void this.#ready.delete(change.key)
+    if (date === this.#ready.get(change.key)?.date) return
+    // Of the time before the start of this controller, the date is all that is known.
+    const ageMs = synced ? 0 : Math.max(0, Date.now() - date)
+    this.#ready.set(change.key, { date, at: this.#clock.now() - ageMs })
   }
 
   /** Returns false if all endpoints count as ready, whatever the state of their pods. */

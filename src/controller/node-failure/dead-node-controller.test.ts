@@ -33,6 +33,8 @@ class TestCluster {
   /** `removed w3: …`. */
   readonly events: string[] = []
   isLeader = true
+  /** Of the kubelets on w1 and w2; undefined: they do not renew their Leases. */
+  dateErrorMs: number | undefined = 0
   /** Creates a second replica of the controller. */
   startStandby = (): void => undefined
   readonly #stop = new AbortController()
@@ -95,6 +97,13 @@ class TestCluster {
         },
       },
     }
+    const renew = () => {
+      const { dateErrorMs } = this
+      if (dateErrorMs === undefined) return
+      for (const name of ['w1', 'w2']) void this.renewLease(name, dateErrorMs)
+      this.clock.after(10_000, renew)
+    }
+    renew()
     handleDeadNodes(deps, this.#stop.signal)
     this.startStandby = () => {
       handleDeadNodes({ ...deps, isLeader: () => false }, this.#stop.signal)
@@ -162,8 +171,8 @@ class TestCluster {
     await flushPromises()
   }
 
-  async renewLease(name: string): Promise<void> {
-    const renewTime = new Date(Date.now() + this.#sequence++).toISOString()
+  async renewLease(name: string, dateErrorMs = 0): Promise<void> {
+    const renewTime = new Date(Date.now() + dateErrorMs + this.#sequence++).toISOString()
     const ref = { namespace: 'kube-node-lease', name }
     await this.cluster.patch(LEASES, ref, { spec: { renewTime } })
   }
@@ -383,3 +392,35 @@ test('controller/dead-nodes: pods behind a Service of type LoadBalancer come fir
   await it.clock.advance(50)
   assert.equal(await it.notReady(), 'a-w3,b-w3')
 })
+
+for (const dateErrorMs of [-3_600_000, 3_600_000, undefined]) {
+  const what = dateErrorMs
+    ? `acts if clocks of kubelets are ${dateErrorMs} ms off`
+    : 'waits if Leases do not change'
+  test(`controller/dead-nodes: ${what}`, async (t) => {
+    const it = await new TestCluster().start({ a: WORKERS })
+    t.after(() => it.stop())
+    it.dateErrorMs = dateErrorMs
+    await it.clock.advance(40_000)
+    await it.report('w3')
+    assert.equal(await it.notReady(), dateErrorMs ? 'a-w3' : '')
+  })
+}
+
+for (const [year, waitMs, notReady] of [
+  [2000, 5000, ''],
+  [2999, 61_000, 'a-w3'],
+] as const) {
+  test(`controller/dead-nodes: measures itself for how long a node in the year ${year} is ready`, async (t) => {
+    const it = await new TestCluster().start({ a: WORKERS })
+    t.after(() => it.stop())
+    const conditions = [
+      { type: 'Ready', status: 'True', lastTransitionTime: `${year}-01-01T00:00:00Z` },
+    ]
+    await it.cluster.patch(NODES, { name: 'w3' }, { status: { conditions } })
+    await flushPromises()
+    await it.clock.advance(waitMs)
+    await it.report('w3')
+    assert.equal(await it.notReady(), notReady)
+  })
+}

@@ -19,7 +19,7 @@ import { NODES } from '../../ports/resources.ts'
 import type { ControllerMetrics } from '../metrics.ts'
 import { ClusterView } from './cluster-view.ts'
 import { EndpointRemover } from './endpoint-remover.ts'
-import { checkLeases } from './kubelet-leases.ts'
+import { KubeletLeases } from './kubelet-leases.ts'
 import { readReports } from './report-reader.ts'
 
 /** The leader acts first. */
@@ -44,7 +44,8 @@ export function handleDeadNodes(deps: DeadNodeControllerDeps, signal: AbortSigna
   const { cluster, informers, clock, log, recorder, metrics, isLeader, mode } = deps
   const client = createUrgentClient(clock, cluster, deps.clientWithTimeout)
   const failures = new NodeFailures()
-  const view = new ClusterView(cluster, informers, signal)
+  const view = new ClusterView(cluster, informers, clock, signal)
+  const leases = new KubeletLeases(clock)
   const failureLog = new FailureLog(clock, log, 'dead-node-failed')
   let retryMs = MIN_RETRY_MS
   /** Nodes that are being handled. */
@@ -88,7 +89,7 @@ export function handleDeadNodes(deps: DeadNodeControllerDeps, signal: AbortSigna
     const isReady = view.readyMs(node) !== undefined
     if (!isReady && first.silentMs > KUBERNETES_NOTICES_MS) return failures.handled(node)
     if (isSuppressed(node, first)) return
-    const { kubeletsAlive, renewTime } = await checkLeases(client, node)
+    const { kubeletsAlive, renewTime } = await leases.check(client, node)
     // Looks again, because reports may have become old during the request.
     const assessment = assess(node, kubeletsAlive)
     if (isSuppressed(node, assessment)) return
@@ -118,5 +119,6 @@ export function handleDeadNodes(deps: DeadNodeControllerDeps, signal: AbortSigna
     return true
   }
 
+  void leases.poll(cluster, signal)
   readReports({ ...deps, client, reports: failures.reports, onUpdate: update }, signal)
 }

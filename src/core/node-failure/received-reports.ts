@@ -9,11 +9,16 @@ import type { DeadNodeReport } from './report.ts'
 
 /** Speakers repeat a report after half of this time. */
 export const REPORT_TTL_MS = 2000
+/** An API server gives a request up after a minute. A lower sequence after this time is of a speaker whose date was set back. */
+const MAX_DELAY_MS = 120_000
 
 interface ReceivedReport {
   /** Undefined: the speaker reports no node any more. */
   report: DeadNodeReport | undefined
   readonly sequence: number
+  /** Of the last report that was seen, also a late one: each list repeats it. */
+  seenSequence: number
+  readonly acceptedAt: number
   receivedAt: number
 }
 
@@ -25,8 +30,19 @@ export class ReceivedReports {
   /** Reports may arrive twice, and in another order. */
   set(speaker: string, report: DeadNodeReport, now: number): void {
     const { sequence } = report
-    if (sequence <= (this.#reports.get(speaker)?.sequence ?? -Infinity)) return
-    this.#reports.set(speaker, { report, sequence, receivedAt: now })
+    const last = this.#reports.get(speaker)
+    if (last && sequence <= last.sequence) {
+      const isRepeated = sequence === last.sequence || sequence === last.seenSequence
+      last.seenSequence = sequence
+      if (isRepeated || now - last.acceptedAt < MAX_DELAY_MS) return
+    }
+    this.#reports.set(speaker, {
+      report,
+      sequence,
+      seenSequence: sequence,
+      acceptedAt: now,
+      receivedAt: now,
+    })
   }
 
   /** The speaker has removed its report. */

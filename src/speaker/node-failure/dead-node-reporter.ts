@@ -37,12 +37,14 @@ export function reportDeadNodes(
   let isReporting = true
   let remainingWrites = 0
   let sequence = 0
+  /** The date at time 0 of the clock, as in `current`: a later step of the wall clock changes no duration. */
+  let origin = 0
   const failureLog = new FailureLog(clock, log, 'dead-node-report-failed')
   const options = { clock, failureLog, signal, maxRetryMs: MAX_RETRY_MS }
   const queue = new WorkQueue(options, async () => {
     // Increases also after a restart, and if the clock is set back.
     sequence = Math.max(sequence + 1, Date.now())
-    const metadata = buildReport(current, sequence, Date.now())
+    const metadata = buildReport(current, sequence, origin + clock.now())
     try {
       await cluster.patch(CONFIGURATION_STATES, state, { metadata })
     } catch (error) {
@@ -52,6 +54,7 @@ export function reportDeadNodes(
   })
   const report = (dead: DeadNodes) => {
     current = dead
+    origin = Date.now() - clock.now()
     const isReport = dead.nodes.some(({ monitored }) => monitored)
     // Most speakers have nothing to report. Hundreds of them must not load the API server during a failure.
     if (!isReport && !isReporting) return
