@@ -1,4 +1,5 @@
 /** Headers and connections for the API server, from client-node's KubeConfig. */
+import { readFileSync } from 'node:fs'
 import type { AgentOptions, RequestOptions } from 'node:https'
 import type { KubeConfig } from '@kubernetes/client-node'
 // The bundle contains only these parts of undici: tools/tree-shaking.ts.
@@ -19,14 +20,31 @@ export async function readCredentials(config: KubeConfig): Promise<Credentials> 
   const options: RequestOptions = {}
   await config.applyToHTTPSOptions(options)
   const { headers, auth, cert } = options
+  const token = readTokenFile(config)
   const basic = Buffer.from(auth ?? '').toString('base64')
   return {
     headers: {
       ...(headers as Credentials['headers'] | undefined),
+      ...(token !== '' && { Authorization: `Bearer ${token}` }),
       ...(basic !== '' && { Authorization: `Basic ${basic}` }),
     },
     certificate: String(cert ?? ''),
     createDispatcher: () => createDispatcher(config, options),
+  }
+}
+
+/**
+ * Returns the token of the service account, from a file in memory; '': client-node's applies. Its cache expires by the wall
+ * clock, so it keeps an expired token after the date was set back.
+ */
+function readTokenFile(config: KubeConfig): string {
+  const user = config.getCurrentUser()
+  const provider = user?.authProvider as { config?: { tokenFile?: string } } | undefined
+  const file = provider?.config?.tokenFile
+  try {
+    return file && !user?.token ? readFileSync(file, 'utf8').trim() : ''
+  } catch {
+    return ''
   }
 }
 
