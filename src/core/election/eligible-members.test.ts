@@ -113,3 +113,8 @@ test('eligible-members: the problem apiServer counts only if all members know it
   const formerFlags = 0x11
   assert.equal(problemBeside(publish().with(3, formerFlags)), undefined)
 })
+
+test('eligible-members: equal start times give the same newest speakers in any order', () => {
+  const members = [speaker('a', 1, 100), speaker('b', 2, 100)]
+  assert.deepEqual(newestSpeakers(members), newestSpeakers(members.toReversed()))
+})

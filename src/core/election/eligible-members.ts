@@ -36,7 +36,8 @@ export function toEligibleMembers(usable: readonly Member[]): EligibleMembers {
 
 /**
  * Returns the members that a rolling update has already replaced; empty if all have the same pod template. An address that must
- * move during the update goes to one of them, so that it does not have to move again.
+ * move during the update goes to one of them, so that it does not have to move again. The start times are dates of different nodes,
+ * but all speakers compare the same numbers: a wrong clock costs only that second move.
  */
 export function newestSpeakers(members: readonly Member[]): ReadonlySet<string> {
   const rollouts = members.flatMap(({ name, meta }) => {
@@ -44,7 +45,7 @@ export function newestSpeakers(members: readonly Member[]): ReadonlySet<string> 
     return rollout && rollout.revision !== 0 ? [{ name, ...rollout }] : []
   })
   const last = rollouts.reduce<(typeof rollouts)[number] | undefined>(
-    (a, b) => (a && a.startedAt >= b.startedAt ? a : b),
+    (a, b) => (a && (a.startedAt - b.startedAt || a.revision - b.revision) >= 0 ? a : b),
     undefined,
   )
   const newest = rollouts.filter(({ revision }) => revision === last?.revision)
