@@ -164,3 +164,13 @@ test('data-path/all-nodes-planner: plans an address again only if its nodes or t
     ['C,B', true],
   )
 })
+
+test('data-path/all-nodes-planner: forgets a deleted address in time while nodes come and go', () => {
+  const planner = new AllNodesPlanner('a')
+  const weights = new Map([['a', 1]])
+  planner.setAddresses([{ ip: VIP, owner: 'a', formerOwners: [], weights, byClient: false }], 0)
+  planner.setAddresses([], 0)
+  planner.setDeadNodes(new Set(['b']), 300_000)
+  planner.advance(600_000)
+  assert.deepEqual([...planner.addresses], [])
+})

@@ -98,9 +98,7 @@ export class AllNodesPlanner {
   /** Takes all addresses that have an owner. The others keep their nodes for a while: connections can be open. */
   setAddresses(addresses: readonly ServedAddress[], now: number): void {
     const ips = new Set(addresses.map(({ ip }) => ip))
-    for (const [ip, buckets] of this.#buckets) {
-      if (!ips.has(ip)) this.#buckets.set(ip, { unownedSince: now, ...buckets })
-    }
+    for (const ip of this.#buckets.keys()) if (!ips.has(ip)) this.#setUnowned(ip, now)
     for (const address of addresses) this.setAddress(address, now)
   }
 
@@ -127,10 +125,11 @@ export class AllNodesPlanner {
     for (const [ip, { hops }] of this.#planned) {
       if (dead.has(this.#self) || !dead.isDisjointFrom(hops)) this.#planned.delete(ip)
     }
-    for (const { address, next } of [...this.#buckets.values()]) {
+    for (const { address, next, unownedSince } of [...this.#buckets.values()]) {
       // A node that is back may have kept its buckets.
       if (next.some((node) => before.has(node))) this.#setHistory(address.ip, next, now)
       this.setAddress(address, now)
+      if (unownedSince !== undefined) this.#setUnowned(address.ip, unownedSince)
     }
   }
 
@@ -223,6 +222,12 @@ export class AllNodesPlanner {
     const current = restored.map((node) => node ?? owner)
     this.#setHistory(ip, current, now)
     return { current, next: current, switchAt: now }
+  }
+
+  /** Keeps an earlier time. */
+  #setUnowned(ip: string, unownedSince: number): void {
+    const buckets = this.#buckets.get(ip)
+    if (buckets) this.#buckets.set(ip, { unownedSince, ...buckets })
   }
 
   #remove(ip: string): void {

@@ -93,11 +93,7 @@ export class ServiceStatusWriter<T> {
   set(service: string, announced: T | undefined): void {
     const previous = this.#announced.get(service)
     if (announced !== undefined) this.#announced.set(service, announced)
-    else {
-      this.#announced.delete(service)
-      this.#written.delete(service)
-      this.#restores.forget(service)
-    }
+    else this.#withdraw(service)
     const [before, after] = [previous, announced].map((it) => it && this.#deps.contentOf(it))
     // The first list adds all Services.
     if (this.synced && before !== after) this.#queue.add(service)
@@ -120,6 +116,12 @@ export class ServiceStatusWriter<T> {
     for (const service of services) {
       if (this.#findObsolete(service).length > 0) this.#queue.add(service)
     }
+  }
+
+  #withdraw(service: string): void {
+    this.#announced.delete(service)
+    this.#written.delete(service)
+    this.#restores.forget(service)
   }
 
   #onChange(change: Change, { synced, objects }: Store): void {
@@ -246,6 +248,8 @@ export class ServiceStatusWriter<T> {
     }
     // Without a response, another program has deleted the new object.
     if (response || isNew) this.#restores.written(service, content)
+    // The announcement may have ended during the requests.
+    if (!this.#announced.has(service)) this.#withdraw(service)
   }
 
   async #create(metadata: OwnedMetadata): Promise<KubeObject> {
