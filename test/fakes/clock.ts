@@ -3,11 +3,17 @@ import { SLICE_MS } from '../../src/adapters/process/slices.ts'
 import type { Clock } from '../../src/ports/clock.ts'
 
 export class FakeClock implements Clock {
+  /** By how much the date is wrong. */
+  dateErrorMs = 0
   #now = 0
   readonly #timers = new Set<{ readonly at: number; fire(): void }>()
 
   now(): number {
     return this.#now
+  }
+
+  unixMs(): number {
+    return performance.timeOrigin + this.#now + this.dateErrorMs
   }
 
   after(ms: number, fire: () => void): { cancel(): void } {

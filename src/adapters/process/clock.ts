@@ -1,4 +1,5 @@
 /** Clock of the operating system. */
+import { readUnixMs } from '../../ports/clock.ts'
 import type { Clock } from '../../ports/clock.ts'
 
 export const systemClock: Clock = {
@@ -16,6 +17,7 @@ export function clockUntil(signal: AbortSignal, clock: Clock): Clock {
   signal.addEventListener('abort', cancelAll, { once: true })
   return {
     now: () => clock.now(),
+    unixMs: () => readUnixMs(clock),
     after(ms, fire) {
       if (signal.aborted) return { cancel: () => undefined }
       const timer = clock.after(ms, () => {

@@ -76,6 +76,7 @@ export class ActivePools {
     const isRelevant = specChanges()
     this.#store = informers.watch(IP_ADDRESS_POOLS, { namespace }, (change) => {
       if (change.kind === 'synced') return
+      if (change.kind === 'delete') this.statusWriter.forget(change.object.metadata.name)
       this.#changed.add(change.object.metadata.name)
       if (isRelevant(change)) this.#isSpecChanged = true
     })
@@ -118,6 +119,11 @@ export class ActivePools {
     })
     for (const { name, status } of pools) this.#thresholds.set(name, reportedThreshold(status))
     restoreRetained(this.#allocator.retained, pools, now)
+  }
+
+  /** The next `publish` calculates all statuses. */
+  markAllChanged(): void {
+    for (const name of this.#options.keys()) this.#changed.add(name)
   }
 
   /** Call it after each reconciliation. Writes the statuses that may have changed. `now`: ms since 1970. */

@@ -64,6 +64,13 @@ export class PoolStatusWriter {
     this.#enqueueSoon()
   }
 
+  /** The pool was deleted. */
+  forget(pool: string): void {
+    this.#desired.delete(pool)
+    this.#written.delete(pool)
+    this.#restores.forget(pool)
+  }
+
   /** Resolves when no write is in progress. */
   idle(): Promise<void> {
     return this.#queue.idle()
@@ -112,6 +119,7 @@ export class PoolStatusWriter {
       const result = await this.#deps.cluster.patch(IP_ADDRESS_POOLS, base.metadata, patch, {
         subresource: 'status',
       })
+      if (!this.#desired.has(pool)) return
       this.#written.set(pool, { status, base, stored: result['status'] })
       this.#restores.written(pool, content)
     } catch (error) {

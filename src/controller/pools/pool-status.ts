@@ -89,17 +89,22 @@ function listHolders(pool: string, allocator: Allocator) {
 
 /** The copy keeps the addresses retained after a rollback to an earlier release. */
 function listRetained(pool: string, allocator: Allocator) {
-  const retained = allocator.retained.list(pool).map(formatRetained)
+  const retained = allocator.retained
+    .list(pool)
+    .map((it) => formatRetained(it, allocator.dateOffsetMs))
   const copy = retained.filter((entry) => JSON.stringify(entry).length <= MAX_COPIED_LENGTH)
   const retainedLimits = allocator.retained.listLimits(pool)
   return { retained, [FORMER_RETAINED]: copy, ...(retained.length > 0 && { retainedLimits }) }
 }
 
-function formatRetained({ service, ips, sharing, retainedUntil = 0 }: Allocation) {
+function formatRetained(
+  { service, ips, sharing, retainedUntil = 0 }: Allocation,
+  dateOffsetMs: number,
+) {
   return {
     service,
     addresses: ips.map(formatIp),
-    until: new Date(retainedUntil).toISOString(),
+    until: new Date(retainedUntil + dateOffsetMs).toISOString(),
     ...(sharing.key !== '' && { sharing: { ...sharing, ports: [...sharing.ports] } }),
   }
 }

@@ -83,3 +83,17 @@ test('retained-limits: the status has a limit only while the namespace retains a
   await settled(it.service('a'))
   assert.equal((await it.poolStatus('p'))['retainedLimits'], undefined)
 })
+
+for (const days of [-2, 2]) {
+  test(`retained-limits: addresses stay retained when a date that is ${days} days off is corrected`, async () => {
+    const { it, settled, restart, retained } = await start()
+    await settled(it.deleteService('a'))
+    it.clock.dateErrorMs -= days * 86_400_000
+    await settled(it.clock.advance(60_000))
+    const [entry] = (await it.poolStatus('p'))['retained'] as { until: string }[]
+    assert.equal(Math.round((Date.parse(entry?.until ?? '') - it.clock.unixMs()) / 3_600_000), 24)
+    await settled(it.deleteService('b'))
+    await restart()
+    assert.deepEqual(await retained(), ['d/a', 'd/b'])
+  })
+}

@@ -29,6 +29,7 @@ import { ServiceRecords } from './service-records.ts'
 import type { ServiceRecord } from './service-records.ts'
 import { ServiceWriter } from './service-writer.ts'
 import type { ServiceWriterCallbacks } from './service-writer.ts'
+import { DATE_CHECK_INTERVAL_MS, TermTime } from './term-time.ts'
 import { UnservedClasses } from './unserved-classes.ts'
 
 /**
@@ -55,6 +56,7 @@ export class Reconciler {
   readonly #options: ReconcilerOptions
   readonly #recordEvent: RecordEvent
   readonly #clock: Clock
+  readonly #time: TermTime
   readonly #services = new ServiceRecords()
   readonly #allocator = new Allocator(this.#services.namespaces)
   readonly #pools: ActivePools
@@ -82,6 +84,7 @@ export class Reconciler {
     this.#options = options
     this.#recordEvent = recordEvent
     this.#clock = clock
+    this.#time = new TermTime(clock)
     this.#timer = new DeadlineTimer(clock, () => this.#run(this.#paused ?? this.#newPass()))
     this.#unservedClasses = new UnservedClasses(loadBalancerClass)
     this.#allocator.combinesPools = false
@@ -146,14 +149,14 @@ export class Reconciler {
     this.#clusterAddresses.deleteService(key)
     this.#unservedClasses.deleteService(key)
     if (!this.#services.byKey.delete(key)) return
-    forgetService(this.#allocator, key, this.#now())
+    forgetService(this.#allocator, key, this.#time.now())
     this.#decisions.forget(key)
   }
 
   /** During an upgrade, speakers of earlier releases run, too. */
   #onSpeakerChange(): void {
     const { combinesPools, usedAddresses, prefixes } = this.#speakers
-    const hasPrefixes = this.#pools.prefixes.setNodes(prefixes, this.#now())
+    const hasPrefixes = this.#pools.prefixes.setNodes(prefixes, this.#time.now())
     const isChanged = this.#clusterAddresses.setUsedAddresses(usedAddresses)
     if (combinesPools !== this.#allocator.combinesPools || isChanged) this.#allDirty = true
     else if (!hasPrefixes) return
@@ -202,7 +205,8 @@ export class Reconciler {
     const isFirst = !this.#restored
     const heldChanges: Change[] = (this.#heldChanges = [])
     if (isFirst) yield* this.#restore()
-    const now = this.#now()
+    this.#followDate()
+    const now = this.#time.now()
     const decisions = this.#decisions
     this.#allocator.retained.expire(now)
     for (const key of decisions.deadlines.takeDue(now)) this.#dirty.add(key)
@@ -262,20 +266,24 @@ export class Reconciler {
   }
 
   #setTimer(): void {
+    const { nextExpiry } = this.#allocator.retained
     const next = Math.min(
-      this.#allocator.retained.nextExpiry ?? Infinity,
+      nextExpiry === undefined
+        ? Infinity
+        : Math.min(nextExpiry, this.#time.now() + DATE_CHECK_INTERVAL_MS),
       this.#unservedClasses.nextDeadline,
       this.#decisions.deadlines.next ?? Infinity,
       this.#pools.prefixes.nextDeadline,
     )
     if (next === Infinity) this.#timer.cancel()
-    else this.#timer.setDelay(next - this.#now())
+    else this.#timer.setDelay(next - this.#time.now())
   }
 
   /** Assigns all current addresses again, then the retained ones. */
   *#restore(): Pass {
     this.#restored = true
-    const now = this.#now()
+    this.#time.setToDate()
+    const now = this.#time.now()
     for (const { service } of this.#services.inOrder(this.#services.byKey.keys())) {
       if (this.#decisions.isOurs(service)) restoreAllocation(this.#allocator, service, now)
       yield
@@ -283,8 +291,12 @@ export class Reconciler {
     this.#pools.restore(now)
   }
 
-  /** Returns ms since 1970 from the monotonic clock: it ignores changes of the wall clock. */
-  #now(): number {
-    return performance.timeOrigin + this.#clock.now()
+  /** Writes all stored times again after a step of the wall clock. */
+  #followDate(): void {
+    const offsetMs = this.#time.readDateOffset(this.#allocator.dateOffsetMs)
+    if (offsetMs === this.#allocator.dateOffsetMs) return
+    this.#allocator.dateOffsetMs = offsetMs
+    this.#allDirty = true
+    this.#pools.markAllChanged()
   }
 }

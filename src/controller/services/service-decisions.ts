@@ -62,7 +62,11 @@ export class ServiceDecisions {
     if (result.waiting) this.waiting.add(key)
     else this.waiting.delete(key)
     this.deadlines.set(key, result.deadline)
-    const { ips, pool, previous } = result
+    const { ips, pool } = result
+    const previous = result.previous && {
+      ...result.previous,
+      until: result.previous.until + allocator.dateOffsetMs,
+    }
     const { homeNode, events } = homeNodes.decide(service, result)
     writer.write(key, object, { ips, pool, previous, homeNode })
     this.#recordNew(key, object, [...result.events, ...events])

@@ -46,6 +46,8 @@ export class Allocator extends Ledger {
   #aliases: ReadonlyMap<string, string> = new Map()
   /** A Service may get its two addresses from two pools. */
   combinesPools = true
+  /** Added to times that are stored: the steps of the wall clock since the allocator was restored. */
+  dateOffsetMs = 0
 
   override setPools(...args: Parameters<Ledger['setPools']>): void {
     const before = this.pools
