@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setAllCandidates } from '../../../test/fakes/address-candidates.ts'
+import type { Member } from '../memberlist/members.ts'
+import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'
+import { VipOwners } from './vip-owners.ts'
+
+test('election: an outdated speaker probes before it answers, and takes no address back', () => {
+  const [ip, names] = ['172.18.0.10', new Set(['a', 'b'])]
+  const member = (name: string) =>
+    ({ name, state: 'alive', meta: encodeNodeMetadata(true, 0) }) as Member
+  const a = new VipOwners({ self: 'a', seq: 0, member })
+  setAllCandidates(a, [{ service: 'default/web', nodes: ['a'], ip, interfaces: ['eth0'] }])
+  a.update({ usable: names, stable: names }, 0)
+  a.setOutdated(true)
+  assert.equal(a.takeEffects().vips?.isAlone, true)
+  a.receive({ kind: 'taken', from: 'b', seq: 1, ips: [ip], tags: { receiver: 0, sender: 0 } }, 0)
+  a.tick(600_000)
+  assert.equal(a.answered.length, 0)
+  a.setOutdated(false)
+  a.tick(610_000)
+  assert.equal(a.answered.length, 1)
+})
