@@ -6,6 +6,9 @@ import { release } from 'node:os'
 import { text } from 'node:stream/consumers'
 import { describeNftError } from '../core/data-path/nft-errors.ts'
 
+/** Later runs wait for a tool that hangs. Longer than a request of the speaker, which must not take an aborted listing for empty. */
+const MAX_RUN_MS = 60_000
+
 export interface ToolResult {
   /** Null: it did not start, or a signal ended it. */
   readonly code: number | null
@@ -13,7 +16,7 @@ export interface ToolResult {
   readonly output: string
 }
 
-/** Rejects if the tool does not start. */
+/** Rejects if the tool does not start. Kills it if it hangs. */
 export async function startTool(
   file: string,
   args: readonly string[],
@@ -22,6 +25,8 @@ export async function startTool(
   // After a failed start, the pipes are missing, or fail, too.
   for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe?.on('error', () => undefined)
   await once(child, 'spawn')
+  const timer = setTimeout(() => child.kill('SIGKILL'), MAX_RUN_MS)
+  child.once('exit', () => clearTimeout(timer))
   return child
 }
 

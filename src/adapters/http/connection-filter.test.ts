@@ -9,7 +9,7 @@ import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { connectionFilter } from './connection-filter.ts'
 
-test('http/connection-filter: waits for a slow filter until its rules expire', async (t) => {
+test('http/connection-filter: waits for a slow filter, but gives up well before its rules expire', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'bellwether-filter-'))
   const path = join(folder, 'socket')
   const server = createServer().listen(path)
@@ -28,6 +28,6 @@ test('http/connection-filter: waits for a slow filter until its rules expire', a
   const table = { interfaces: [], nodes: [], routes: [], allNodes: [] }
   const write = (ms: number) =>
     Promise.all([connectionFilter(path).setTable(table), answerAfter(ms)])
-  await write(119_000)
-  await assert.rejects(write(120_000), /no answer within 120 s/)
+  await write(44_000)
+  await assert.rejects(write(45_000), /no answer within 45 s/)
 })

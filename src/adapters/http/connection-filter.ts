@@ -9,10 +9,10 @@ import type { StoredRoutes } from '../../core/data-path/stored-routes.ts'
 import { localRequest } from './local-request.ts'
 
 /**
- * A large table takes seconds of processor time, and a busy node many times as long. Meanwhile the previous rules work. So the
- * speaker waits until the first of them expire: it renews them each minute.
+ * A large table takes seconds of processor time, and a busy node many times as long. Meanwhile the previous rules work. But other
+ * nodes must take the share of this one before they expire, also after a minute until their renewal and one for a restart.
  */
-export const REQUEST_TIMEOUT_MS = (ALL_NODES_LIFETIME_S - 60) * 1000
+export const REQUEST_TIMEOUT_MS = (ALL_NODES_LIFETIME_S / 4) * 1000
 /** A user waits for the count of connections. */
 const COUNT_TIMEOUT_MS = 5000
 

@@ -20,9 +20,9 @@ export function describeSocketError(error: unknown): string {
 export class FilterFailures {
   #failingSince: number | undefined
 
-  /** Returns the problem; undefined: the container may be starting. */
-  recordFailure(error: unknown, now: number): string | undefined {
-    this.#failingSince ??= now
+  /** Returns the problem; undefined: the container may be starting. `startedAt`: of the request, which may have hung. */
+  recordFailure(error: unknown, startedAt: number, now: number): string | undefined {
+    this.#failingSince ??= startedAt
     if (NOT_RUNNING.includes(codeOf(error)) && now - this.#failingSince < START_MS) return undefined
     return `its container does not work: ${describeSocketError(error)}`
   }

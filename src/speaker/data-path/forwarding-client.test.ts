@@ -33,6 +33,8 @@ function setUp(stored: readonly string[] = []) {
   /** `filtered`: addresses to which the network carries no packets of clients. */
   const state = {
     testMs: 0,
+    /** Until a write fails. */
+    hangMs: 0,
     error: '',
     code: '',
     prepared: 0,
@@ -48,6 +50,8 @@ function setUp(stored: readonly string[] = []) {
     self: 'w1',
     nodes: NODES,
     setTable(table) {
+      if (state.hangMs > 0)
+        return new Promise<void>((end) => clock.after(state.hangMs, end)).then(fail)
       if (state.error) return fail()
       tables.push(table)
       return Promise.resolve()
@@ -373,6 +377,19 @@ test('speaker/forwarding-client: forwarding stays on while the container restart
     await clock.advance(5000)
   }
   assert.deepEqual([...new Set(problems)], [undefined])
+})
+
+test('speaker/forwarding-client: a container that hangs and is killed has failed since the request', async () => {
+  const { client, clock, state, setOwner } = setUp()
+  client.setInterfaces(['eth0'])
+  await setOwner('w2')
+  Object.assign(state, { error: 'socket hang up', code: 'ECONNRESET', hangMs: 40_000 })
+  await setOwner('w3')
+  state.hangMs = 0
+  await clock.advance(55_000)
+  assert.equal(state.canForward, true)
+  await clock.advance(10_000)
+  assert.equal(state.canForward, false)
 })
 
 test('speaker/forwarding-client: says what to do if UNIX sockets are denied', async () => {

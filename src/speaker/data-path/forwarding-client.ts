@@ -179,12 +179,13 @@ export class ForwardingClient {
     // Until all is known, the routes of the previous start stay.
     if (interfaces.length === 0 || !this.#allNodes) return
     if (!this.#state && this.#owners.size === 0) return
+    const startedAt = clock.now()
     try {
       this.#state ??= await this.#restore()
       await runInSlices(clock, this.#plan(this.#state, this.#allNodes, interfaces))
       this.#retryMs = FIRST_RETRY_MS
     } catch (error) {
-      this.#retryLater(error)
+      this.#retryLater(error, startedAt)
     }
   }
 
@@ -246,8 +247,8 @@ export class ForwardingClient {
     })
   }
 
-  #retryLater(error: unknown): void {
-    this.#problems.reportFailure(error)
+  #retryLater(error: unknown, startedAt: number): void {
+    this.#problems.reportFailure(error, startedAt)
     this.#timer.setDelay(this.#retryMs)
     const maxMs = error instanceof RequestFailed ? REFRESH_MS : MAX_UNANSWERED_RETRY_MS
     this.#retryMs = Math.min(2 * this.#retryMs, maxMs)
@@ -261,13 +262,14 @@ export class ForwardingClient {
     this.#timer.set(Math.min(nextTest, nextStep))
     if (due.length === 0 || this.#isTesting) return
     this.#isTesting = true
+    const startedAt = clock.now()
     try {
       const results = await testNodes(due)
       this.#tested.record(due, results, clock.now())
       // Also tests nodes that have come up meanwhile.
       this.#updates.trigger()
     } catch (error) {
-      this.#retryLater(error)
+      this.#retryLater(error, startedAt)
     } finally {
       this.#isTesting = false
     }

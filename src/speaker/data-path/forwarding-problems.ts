@@ -31,8 +31,8 @@ export class ForwardingProblems {
   }
 
   /** A request to the connection filter has failed. */
-  reportFailure(error: unknown): void {
-    const problem = this.#failures.recordFailure(error, this.#deps.clock.now())
+  reportFailure(error: unknown, startedAt: number): void {
+    const problem = this.#failures.recordFailure(error, startedAt, this.#deps.clock.now())
     if (problem === undefined) return
     this.#deps.onCanForward(false)
     this.#deps.onProblem(problem)

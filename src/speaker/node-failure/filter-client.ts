@@ -103,6 +103,7 @@ export class FilterClient {
     const nodes = filteredNodes(this.#dead, this.#answering)
     const dead = new Map(this.#dead.nodes.map(({ node }) => [node, addressesOf(node)]))
     const addresses = findFilteredAddresses(this.#slices.values(), nodes, dead, this.#longDead)
+    const startedAt = this.#deps.clock.now()
     try {
       const droppedPackets = await setAddresses(addresses)
       if (this.#view.addresses === 0 && addresses.length > 0) this.#timer.setDelay(REFRESH_MS)
@@ -110,7 +111,7 @@ export class FilterClient {
       this.#failures.recordSuccess()
       onProblem(undefined)
     } catch (error) {
-      const problem = this.#failures.recordFailure(error, this.#deps.clock.now())
+      const problem = this.#failures.recordFailure(error, startedAt, this.#deps.clock.now())
       if (problem !== undefined) onProblem(problem)
     }
   }
