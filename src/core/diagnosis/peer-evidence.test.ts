@@ -41,3 +41,12 @@ test('diagnosis/peer-evidence: a node without kube-proxy leaves its routes only 
   assert.deepEqual([...problemsSeenBy('w1', members).keys()], ['w1', 'w2'])
   assert.deepEqual([...problemsSeenBy('w2', members).keys()], ['w1'])
 })
+
+test('diagnosis/peer-evidence: an address without a better candidate holds no other back', () => {
+  const evidence = new PeerEvidence('w1', (nodes) => nodes.split(' '))
+  evidence.update([peer('w2'), peer('w3', { ...WORKS, api: 'answers' })], 0)
+  const judge = (...ips: string[]) => [evidence.hasWorkingProxy(ips), evidence.hasApiAccess(ips)]
+  assert.deepEqual(judge('w1 w2', 'w1 w3'), [true, true])
+  assert.deepEqual(judge('w1 w2', 'w1'), [false, false])
+  assert.deepEqual(judge('w1'), [true, true])
+})

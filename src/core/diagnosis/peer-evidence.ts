@@ -56,11 +56,16 @@ export class PeerEvidence {
     })
   }
 
+  /** Returns whether another candidate is alive, and can take addresses over. */
+  canMove(ip: string): boolean {
+    return this.#candidatesOf(ip).some((node) => this.#others.has(node))
+  }
+
   isForwardedElsewhere(ip: string): boolean {
     return this.#forwarded.has(ip)
   }
 
-  /** Returns whether kube-proxy answers on another node, and on a candidate of each of these addresses that could move. */
+  /** Returns whether kube-proxy answers on another node, and on a candidate of one of these addresses if any can move. */
   hasWorkingProxy(ips: readonly string[] = []): boolean {
     return this.#passesElsewhere(ips, (checks) => checks?.proxyAnswers === true)
   }
@@ -77,10 +82,10 @@ export class PeerEvidence {
 
   #passesElsewhere(ips: readonly string[], passes: (checks?: CheckResults) => boolean): boolean {
     const answers = (node: string) => passes(this.#others.get(node))
-    const isSafe = (nodes: RankedNodes) =>
-      nodes.some(answers) || !nodes.some((node) => this.#others.has(node))
+    if (![...this.#others.keys()].some(answers)) return false
+    // One address is enough: a Service with few candidates must not hold those of other tenants back.
     return (
-      [...this.#others.keys()].some(answers) && ips.every((ip) => isSafe(this.#candidatesOf(ip)))
+      ips.some((ip) => this.#candidatesOf(ip).some(answers)) || !ips.some((ip) => this.canMove(ip))
     )
   }
 }
