@@ -14,8 +14,10 @@ export interface LostAddress {
   readonly namespace: string
   /** The node has forwarded another address of this family since. */
   readonly isException: boolean
-  /** `confirmed`: another node forwards it (peer-evidence.ts). `moved`: not confirmed, and no longer of this node. */
-  readonly state: 'unconfirmed' | 'confirmed' | 'moved'
+  /** `confirmed`: another node forwards it (peer-evidence.ts). `idle`: not confirmed, and has moved or cannot move. */
+  readonly state: 'unconfirmed' | 'confirmed' | 'idle'
+  /** When its last turn in `unconfirmed` has ended. */
+  readonly askedAt: number | undefined
 }
 
 export interface LostRules {
@@ -23,7 +25,7 @@ export interface LostRules {
   readonly isBroken: boolean
   /** The confirmed ones that fit into the metadata; none if the node is broken. */
   readonly unforwarded: readonly Ip[]
-  /** Those that other nodes should check. */
+  /** Those that other nodes should check. They take turns: some may never be confirmed. */
   readonly unconfirmed: readonly string[]
   /** For the event; undefined: nothing is lost. */
   readonly detail: string | undefined
@@ -56,7 +58,11 @@ export function judgeLostRules(
   const list = (state: LostAddress['state']) =>
     families
       .flatMap(({ max, addresses }) =>
-        takeTurns(addresses.filter((it) => it.state === state)).slice(0, max),
+        takeTurns(
+          addresses
+            .filter((it) => it.state === state)
+            .sort((a, b) => (a.askedAt ?? 0) - (b.askedAt ?? 0)),
+        ).slice(0, max),
       )
       .map(({ ip }) => ip)
   const areMany = families.some(({ max, addresses }) => addresses.length > max)

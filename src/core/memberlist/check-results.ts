@@ -22,7 +22,7 @@ export interface CheckResults {
   readonly proxyAnswers: boolean
   /** Own addresses for which the node finds no rules. Other nodes should check them. */
   readonly missing: readonly string[]
-  /** Those of other nodes at which a pod has accepted the last check of this node. */
+  /** Those of other nodes for which the last check of this node has found rules. */
   readonly forwarded: readonly string[]
 }
 

@@ -34,7 +34,7 @@ function setUp(owner: string | undefined, resultOf: (ip: string) => ForwardingRe
       checked.push(...vips.map(({ ip, checkPort }) => `${ip}:${checkPort}`))
       monitor.setResults(vips.map(({ ip }) => [ip, resultOf(ip)]))
     },
-    evidence: { requested: () => [], isForwardedElsewhere: () => true },
+    evidence: { requested: () => [], canMove: () => true, isForwardedElsewhere: () => true },
     onForwarded: () => undefined,
     isProxied: () => true,
     onChange: ({ unforwarded }) => lost.push(unforwarded.map(formatIp)),

@@ -2,7 +2,10 @@
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { findProxiedPort } from '../../core/config/proxied-ports.ts'
 import { ForwardingMonitor } from '../../core/diagnosis/forwarding-monitor.ts'
-import type { ForwardingResults } from '../../core/diagnosis/forwarding-monitor.ts'
+import type {
+  ForwardingResult,
+  ForwardingResults,
+} from '../../core/diagnosis/forwarding-monitor.ts'
 import { NO_LOST_RULES, judgeLostRules, takeTurns } from '../../core/diagnosis/lost-rules.ts'
 import type { LostAddress, LostRules } from '../../core/diagnosis/lost-rules.ts'
 import type { PeerEvidence } from '../../core/diagnosis/peer-evidence.ts'
@@ -19,20 +22,22 @@ import type { DeadNodes } from '../messages/messages.ts'
 const SOON_MS = 500
 /** Addresses of other nodes in one round. */
 const MAX_REQUESTED = 32
+/** For so long, other nodes check the same addresses of this one. About 100 candidates join in meanwhile (peer-evidence.ts). */
+const TURN_MS = 60_000
 
 export interface AddressMonitorDeps {
   readonly clock: Clock
   readonly self: string
   readonly owners: Pick<OwnerTable, 'all' | 'onAddress'>
   readonly table: Pick<CandidateTable, 'find' | 'keys'>
-  readonly evidence: Pick<PeerEvidence, 'requested' | 'isForwardedElsewhere'>
+  readonly evidence: Pick<PeerEvidence, 'requested' | 'canMove' | 'isForwardedElsewhere'>
   /** Answered by `setResults`. */
   readonly check: (vips: readonly AnnouncedVip[]) => void
   /** False if another program than kube-proxy forwards to Services, or not known yet. */
   readonly isProxied: () => boolean
   /** Takes the addresses that this node does not forward. */
   readonly onChange: (lost: LostRules) => void
-  /** Takes the addresses that it forwards, but their owners do not. */
+  /** Takes the addresses for which it has rules, but their owners do not. */
   readonly onForwarded: (ips: readonly string[]) => void
 }
 
@@ -58,6 +63,11 @@ export class AddressMonitor {
   #confirmed = new Set<string>()
   /** Addresses of the last round that this node checks for their owners. */
   #requested: ReadonlySet<string> = new Set()
+  /** Those of them that were unanswered. */
+  #silent: ReadonlySet<string> = new Set()
+  /** End of the last turn, by lost address. */
+  readonly #askedAt = new Map<string, number>()
+  #turnEndsAt = 0
   #isDueSoon = false
 
   constructor(deps: AddressMonitorDeps) {
@@ -96,11 +106,9 @@ export class AddressMonitor {
   }
 
   setResults(all: ForwardingResults): void {
-    const { clock, isProxied, onForwarded } = this.#deps
+    const { clock, isProxied } = this.#deps
     const isRequested = (ip: string) => this.#requested.has(ip)
-    onForwarded(
-      all.flatMap(([ip, result]) => (isRequested(ip) && result === 'forwarded' ? ip : [])),
-    )
+    this.#publishEvidence(all.filter(([ip]) => isRequested(ip)))
     const results = all.filter(([ip]) => !isRequested(ip) || this.#monitor.unforwarded.has(ip))
     for (const [ip, result] of results) {
       if (result === 'refused') this.#refused.add(ip)
@@ -109,9 +117,31 @@ export class AddressMonitor {
     if (!isProxied()) return
     this.#monitor.update(clock.now(), results)
     this.#unanswered.update(clock.now(), results)
+    this.#rotateUnconfirmed(clock.now())
     this.#lost = judgeLostRules(this.#confirmLost(results), () => this.#hasOneNamespace())
     this.#report(this.#lost)
     if (!this.#isDueSoon) this.#timer.setDelay(this.#monitor.intervalMs)
+  }
+
+  /** Rules are enough: a NetworkPolicy can admit clients, but not nodes. */
+  #publishEvidence(results: ForwardingResults): void {
+    const having = (wanted: ForwardingResult) =>
+      results.flatMap(([ip, result]) => (result === wanted ? ip : []))
+    // Without rules, one check can be unanswered, too: if the kernel gives up its search for the neighbor just then.
+    const silent = new Set(having('unanswered'))
+    const twice = silent.intersection(this.#silent)
+    this.#silent = silent
+    if (twice.size < silent.size) this.checkSoon()
+    this.#deps.onForwarded([...having('forwarded'), ...having('refused'), ...twice])
+  }
+
+  #rotateUnconfirmed(now: number): void {
+    if (now < this.#turnEndsAt) return
+    this.#turnEndsAt = now + TURN_MS
+    for (const ip of this.#lost.unconfirmed) this.#askedAt.set(ip, now)
+    for (const ip of this.#askedAt.keys()) {
+      if (!this.#monitor.unforwarded.has(ip)) this.#askedAt.delete(ip)
+    }
   }
 
   /** Returns all lost addresses. Only a current result confirms one: rules may have returned on all nodes. */
@@ -122,12 +152,14 @@ export class AddressMonitor {
       if (result === 'missing' && evidence.isForwardedElsewhere(ip)) this.#confirmed.add(ip)
     }
     this.#confirmed = this.#confirmed.intersection(unforwarded)
-    const isOwn = (ip: string) => owners.onAddress(ip).some(({ owner }) => owner === self)
+    const canMove = (ip: string) =>
+      evidence.canMove(ip) && owners.onAddress(ip).some(({ owner }) => owner === self)
     return [...unforwarded].map((ip) => ({
       ip,
       namespace: this.#checked.get(ip)?.namespace ?? '',
       isException: this.#monitor.isException(ip),
-      state: this.#confirmed.has(ip) ? 'confirmed' : isOwn(ip) ? 'unconfirmed' : 'moved',
+      state: this.#confirmed.has(ip) ? 'confirmed' : canMove(ip) ? 'unconfirmed' : 'idle',
+      askedAt: this.#askedAt.get(ip),
     }))
   }
 

@@ -65,7 +65,11 @@ async function run(tenants: Record<string, Tenant>) {
       state.checks += vips.length
       monitor.setResults(vips.map(({ ip }) => [ip, resultOf(ip)]))
     },
-    evidence: { requested: () => [], isForwardedElsewhere: (ip) => missing.includes(ip) },
+    evidence: {
+      requested: () => [],
+      canMove: () => true,
+      isForwardedElsewhere: (ip) => missing.includes(ip),
+    },
     onForwarded: () => undefined,
     isProxied: () => true,
     onChange: (lost) => report({ lost }),
