@@ -23,16 +23,13 @@ export function withTimeout<T>(clock: Clock, ms: number, work: Promise<T>): Prom
   })
 }
 
-/** Resolves when one attempt has succeeded, all have failed, or `ms` have passed. */
-export async function firstSuccess(
+/** Resolves with true at the first success; with false when all attempts have failed, or `ms` have passed. */
+export async function anySucceeds(
   clock: Clock,
   ms: number,
   attempts: readonly Promise<boolean>[],
-): Promise<void> {
-  const all = Promise.all(attempts)
-  await withTimeout(
-    clock,
-    ms,
-    Promise.race([all, ...attempts.map(async (it) => (await it) || all)]),
-  )
+): Promise<boolean> {
+  const last = Promise.all(attempts).then((results) => results.includes(true))
+  const first = Promise.race([last, ...attempts.map(async (it) => (await it) || last)])
+  return (await withTimeout(clock, ms, first)) ?? false
 }

@@ -11,7 +11,7 @@
  *   joining | pulls the members from a few speakers, then joins each one   | each speaker has replied or failed
  *   joined  | joins those that are no members                              |
  */
-import { firstSuccess } from '../../adapters/process/delay.ts'
+import { anySucceeds } from '../../adapters/process/delay.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { Log } from '../../ports/log.ts'
@@ -19,9 +19,11 @@ import type { Log } from '../../ports/log.ts'
 const FAST_RETRY_MS = 2000
 const FAST_RETRY_PERIOD_MS = 60_000
 const RETRY_MS = 10_000
-/** If the API lists no speakers within this time after the first candidates, this node is alone. */
-const ALONE_TIMEOUT_MS = 3000
-/** Speakers from which the members are pulled; the first reply is enough. */
+/** Longest wait for the API's list of speakers. Within RETRY_MS, those that run join this node themselves. */
+const LIST_TIMEOUT_MS = 15_000
+/** Longest wait for their replies. */
+const FIRST_ROUND_MS = 3000
+/** Speakers from which the members are pulled first; one reply is enough. */
 const PULL_SPEAKERS = 3
 const PULL_TIMEOUT_MS = 2000
 
@@ -43,6 +45,7 @@ export interface JoinerDeps {
 export class Joiner {
   readonly #deps: JoinerDeps
   readonly #timer: DeadlineTimer
+  readonly #firstRoundEnd: DeadlineTimer
   readonly #pending = new Set<string>()
   /** Undefined until the API has listed the speakers. */
   #addresses: readonly string[] | undefined
@@ -54,6 +57,7 @@ export class Joiner {
   constructor(deps: JoinerDeps) {
     this.#deps = deps
     this.#timer = new DeadlineTimer(deps.clock, () => void this.#joinMissing())
+    this.#firstRoundEnd = new DeadlineTimer(deps.clock, () => this.#finishFirstRound())
   }
 
   get isHidden(): boolean {
@@ -72,25 +76,25 @@ export class Joiner {
   /** Starts to join: this node knows the VIPs. */
   start(): void {
     if (!this.isHidden || this.#closed) return
-    const { clock } = this.#deps
     this.#state = 'joining'
-    this.#startedAt = clock.now()
-    clock.after(ALONE_TIMEOUT_MS, () => this.#finishFirstRound())
+    this.#startedAt = this.#deps.clock.now()
+    this.#firstRoundEnd.setDelay(LIST_TIMEOUT_MS)
     void this.#joinMissing()
   }
 
   close(): void {
     this.#closed = true
+    this.#firstRoundEnd.cancel()
     this.#timer.cancel()
   }
 
   async #joinMissing(): Promise<void> {
     if (this.isHidden || !this.#addresses) return
     this.#timer.cancel()
-    const { clock, log, pull, join } = this.#deps
+    const { clock, log, join } = this.#deps
     const members = this.#deps.members()
     const missing = this.#addresses.filter((it) => !members.has(it) && !this.#pending.has(it))
-    this.#pulled ??= firstSuccess(clock, PULL_TIMEOUT_MS, missing.slice(0, PULL_SPEAKERS).map(pull))
+    this.#pulled ??= this.#startFirstRound(missing)
     await Promise.all(
       missing.map(async (address) => {
         this.#pending.add(address)
@@ -104,6 +108,15 @@ export class Joiner {
     if (this.#pending.size === 0) this.#finishFirstRound()
     const isStarting = clock.now() - this.#startedAt < FAST_RETRY_PERIOD_MS
     this.#timer.setDelay(isStarting ? FAST_RETRY_MS : RETRY_MS)
+  }
+
+  /** Resolves when a speaker has sent its members, or none does. */
+  async #startFirstRound(addresses: readonly string[]): Promise<void> {
+    const { clock, pull } = this.#deps
+    this.#firstRoundEnd.setDelay(FIRST_ROUND_MS)
+    for (const group of [addresses.slice(0, PULL_SPEAKERS), addresses.slice(PULL_SPEAKERS)]) {
+      if (await anySucceeds(clock, PULL_TIMEOUT_MS, group.map(pull))) return
+    }
   }
 
   #finishFirstRound(): void {

@@ -8,7 +8,7 @@ import {
   decodeServing,
   isBellwether,
 } from '../../core/memberlist/node-metadata.ts'
-import { firstSuccess } from '../../adapters/process/delay.ts'
+import { anySucceeds } from '../../adapters/process/delay.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
 import { isUsable } from '../../core/memberlist/members.ts'
 import type { Member } from '../../core/memberlist/members.ts'
@@ -149,7 +149,7 @@ export class Membership {
         ({ name, state }) => isUsable(state) && name !== members.self,
       )
       .map(({ addr, port }) => this.shell.join(formatIpBytes(addr), port))
-    await firstSuccess(clock, RESYNC_TIMEOUT_MS, replies)
+    await anySucceeds(clock, RESYNC_TIMEOUT_MS, replies)
   }
 
   /** Sends the leave message; gossip goes on until the shell is closed. */
