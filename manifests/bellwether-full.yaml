@@ -3060,12 +3060,12 @@ spec:
         params.?subjects.orValue([]).exists(it, it.kind == 'ServiceAccount' &&
         request.userInfo.username == 'system:serviceaccount:' + it.namespace + ':' + it.name)
   validations:
-    # The controller recognizes this message. A misspelled value excludes the pod, too.
+    # The controller recognizes this message. Any other value excludes the pod, too.
     - message: 'excluded by the annotation bellwether.io/dead-nodes'
       reason: Forbidden
       expression: >-
-        !object.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('').matches('(?i)^ *ign') &&
-        !namespaceObject.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('').matches('(?i)^ *ign')
+        !object.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('').matches('[^[:space:]]') &&
+        !namespaceObject.metadata.?annotations[?'bellwether.io/dead-nodes'].orValue('').matches('[^[:space:]]')
     - message: the controller may only change the condition Ready, not the metadata
       reason: Forbidden
       expression: >-

@@ -128,8 +128,8 @@ test('dead nodes: users can exclude a pod or a namespace', async () => {
   assert.deepEqual(result, { removed: [], excluded: 2, errors: [] })
 })
 
-test('dead nodes: a misspelled value excludes a pod, too', async () => {
-  const pod = await createPod('misspelled', { 'bellwether.io/dead-nodes': 'Ignore' })
+test('dead nodes: a wrong value excludes a pod, too', async () => {
+  const pod = await createPod('wrong', { 'bellwether.io/dead-nodes': 'skip' })
   assert.deepEqual(await writer.removePods([refOf(pod)]), { removed: [], excluded: 1, errors: [] })
 })
 

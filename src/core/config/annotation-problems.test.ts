@@ -139,8 +139,7 @@ for (const [kind, key, texts, expected, counts] of [
   ['IPAddressPool', 'bellwether.io/announce-classes', ['*'], 'classes', []],
   ['IPAddressPool', 'bellwether.io/prefix-from', ['eth0,eth1'], 'the name of an', 'eth0,eth1'],
   ['IPAddressPool', 'bellwether.io/prefix-from', ['"eth0"'], 'the name of an', '"eth0"'],
-  ['Namespace', 'bellwether.io/dead-nodes', ['Ignore', 'ignored'], '"ignore"', true],
-  ['Namespace', 'bellwether.io/dead-nodes', ['protect', 'false'], '"ignore"', false],
+  ['Namespace', 'bellwether.io/dead-nodes', ['Ignore', 'skip', 'false'], '"ignore"', true],
 ] as const) {
   for (const text of texts) {
     test(`config/annotation-problems: ${key}: ${text} is wrong, and counts as ${JSON.stringify(counts)}`, () => {

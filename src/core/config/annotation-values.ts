@@ -101,15 +101,11 @@ export const keyword = (word: string): ValueType<boolean> =>
     return reject(text) ?? false
   })
 
-/** The policy of manifests/dead-nodes/ reads it in the same way. */
-export const IGNORE = valueType(
-  '"ignore"',
-  'It counts as "ignore" if it begins with "ign", or else has no effect',
-  (text, reject) => {
-    if (text !== 'ignore' && text !== '') reject(text)
-    return /^ign/i.test(text)
-  },
-)
+/** A guard. The policy of manifests/dead-nodes/ reads it in the same way. */
+export const IGNORE = valueType('"ignore"', 'It counts as "ignore"', (text, reject) => {
+  if (text !== 'ignore' && text !== '') reject(text)
+  return text !== ''
+})
 
 /** Undefined: empty, or none of them. */
 export const oneOf = (...words: readonly string[]): ValueType<string | undefined> =>
