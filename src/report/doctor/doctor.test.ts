@@ -130,7 +130,7 @@ const CASES: readonly (readonly [
   [
     'a kube-proxy that does not answer',
     {},
-    /^kube-proxy error: does not answer on w1: connections through these nodes go to old pods$/,
+    /^kube-proxy error: does not answer on w1: if it has stopped, connections through these nodes go to old pods$/,
     { views: withProblem('KubeProxyNotResponding', 'restart it') },
   ],
   [
@@ -148,7 +148,7 @@ const CASES: readonly (readonly [
   [
     'a kube-proxy that runs on some nodes only',
     {},
-    /^kube-proxy warning: does not run on w1, but on other nodes$/,
+    /^kube-proxy warning: does not answer on port 10249 of w1, but on other nodes$/,
     { views: withProxies('replaced', 'nftables') },
   ],
   [

@@ -1,5 +1,5 @@
 /** Checks kube-proxy: its state according to the speakers, and its configuration. */
-import { NOT_RESPONDING, REPLACED } from '../../core/diagnosis/kube-proxy.ts'
+import { NOT_RESPONDING, REPLACED, UNKNOWN_MODE } from '../../core/diagnosis/kube-proxy.ts'
 import { formatList } from '../../core/format-list.ts'
 import { joinRemedies } from '../../core/reasons/advice.ts'
 import { error, ok, warning } from '../findings.ts'
@@ -16,7 +16,7 @@ export function checkKubeProxy(environment: ClusterEnvironment, index: SnapshotI
   const failed = problems.filter(({ reason }) => reason === 'KubeProxyNotResponding')
   if (failed.length > 0) {
     const nodes = formatList(failed.flatMap(({ reportedBy }) => reportedBy))
-    const text = `does not answer on ${nodes}: connections through these nodes go to old pods`
+    const text = `does not answer on ${nodes}: if it has stopped, connections through these nodes go to old pods`
     const remedy =
       'restart it; until then: kubectl bellwether drain NODE. If another program has replaced it, run kube-proxy --cleanup there, and restart the speakers'
     return error(text, remedy)
@@ -36,7 +36,7 @@ export function checkKubeProxy(environment: ClusterEnvironment, index: SnapshotI
   )
   const replaced = known.filter(({ kubeProxy }) => kubeProxy === REPLACED).map(({ node }) => node)
   if (replaced.length > 0 && replaced.length < known.length) {
-    const text = `does not run on ${formatList(replaced)}, but on other nodes`
+    const text = `does not answer on port 10249 of ${formatList(replaced)}, but on other nodes`
     const remedy = 'start it there, unless another program has replaced it on these nodes'
     return warning(text, remedy)
   }
@@ -44,7 +44,9 @@ export function checkKubeProxy(environment: ClusterEnvironment, index: SnapshotI
   if (replaced.length > 0 || cilium?.['kube-proxy-replacement'] === 'true') {
     return ok(`replaced by another program: ${NO_FILTER}`)
   }
-  const mode = known.find(({ kubeProxy }) => kubeProxy !== NOT_RESPONDING)?.kubeProxy
+  const mode = known.find(
+    ({ kubeProxy }) => kubeProxy !== NOT_RESPONDING && kubeProxy !== UNKNOWN_MODE,
+  )?.kubeProxy
   return checkValue(environment.kubeProxy, (proxy) => checkConfiguration(proxy, mode))
 }
 
