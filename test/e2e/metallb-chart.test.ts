@@ -157,7 +157,7 @@ test('e2e/metallb-chart: an upgrade of the release and a migration of its nodes 
     [...vips.values()].map(async (ip) => ({ ip, probing: await probe(lab, ip) })),
   )
 
-  await runGuide('Upgrade the release')
+  await runGuide('Upgrade the release node by node')
   assert.deepEqual(await uids(), before.uids)
   assert.deepEqual(await speakers(), before.speakers, 'the speakers must not be replaced')
   await assertAddresses()

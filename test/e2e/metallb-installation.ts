@@ -63,8 +63,13 @@ export async function installMetallb(folder: string): Promise<void> {
 /** Removes everything except the Services and their namespace. */
 export async function removeMetallb(): Promise<void> {
   await lab.kubectl('delete', 'namespace', NAMESPACE, '--ignore-not-found')
-  await lab.kubectl('delete', 'validatingwebhookconfiguration', WEBHOOK_CONFIGURATION)
-  await lab.kubectl('delete', 'crd', ...metallbDefinitions().map(nameOf))
+  await lab.kubectl(
+    'delete',
+    'validatingwebhookconfiguration',
+    WEBHOOK_CONFIGURATION,
+    '--ignore-not-found',
+  )
+  await lab.kubectl('delete', 'crd', '--ignore-not-found', ...metallbDefinitions().map(nameOf))
 }
 
 /** Creates the certificate and adds the CA bundle to the webhooks, as MetalLB's controller does. */

@@ -31,8 +31,8 @@ export interface Suite {
 export const SUITES: Readonly<Record<string, Suite>> = {
   e2e: {
     files: [
-      // The longest, in an empty lab. Then those with components, the same ones in a row: each change restarts all speakers.
-      ...e2e('migration', 'all-nodes', 'open-connections', 'node-failure', 'handover'),
+      // Those that need an empty lab. Then those with components, the same ones in a row: each change restarts all speakers.
+      ...e2e('migration', 'switch', 'all-nodes', 'open-connections', 'node-failure', 'handover'),
       ...e2e(`!(${[...INSTALLING, 'port-floods'].join('|')})`),
     ],
     prepare: labImages,

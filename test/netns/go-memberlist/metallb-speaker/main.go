@@ -28,8 +28,8 @@ const (
 	// MetalLB's values for the announcement of a new address.
 	announceFor   = 5 * time.Second
 	announceEvery = 1100 * time.Millisecond
-	// MetalLB joins at the start, at each update of its Node, and every minute.
-	joinEvery = 2 * time.Second
+	// MetalLB joins at the start, when the labels of its Node change, and every minute.
+	joinEvery = time.Minute
 )
 
 type speaker struct {
@@ -40,7 +40,7 @@ type speaker struct {
 	vips   []netip.Addr
 
 	mu sync.Mutex
-	// Owned addresses, with the time of the takeover.
+	// Owned addresses, with the end of their announcements.
 	owned map[netip.Addr]time.Time
 }
 
@@ -80,13 +80,16 @@ func (s *speaker) elect() {
 	for _, ip := range s.vips {
 		wins := s.wins(ip)
 		s.mu.Lock()
-		_, owns := s.owned[ip]
+		end, owns := s.owned[ip]
 		switch {
-		case wins && !owns:
-			s.owned[ip] = time.Now()
-			log.Printf("announcing %v", ip)
-			go s.announce(ip)
-		case !wins && owns:
+		case wins:
+			// After each event of a member, MetalLB also announces the addresses that it has already.
+			s.owned[ip] = time.Now().Add(announceFor)
+			if time.Now().After(end) {
+				log.Printf("announcing %v", ip)
+				go s.announce(ip)
+			}
+		case owns:
 			delete(s.owned, ip)
 			log.Printf("withdrawing %v", ip)
 		}
@@ -101,8 +104,14 @@ func (s *speaker) owns(ip netip.Addr) bool {
 	return owns
 }
 
+func (s *speaker) isAnnouncing(ip netip.Addr) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return time.Now().Before(s.owned[ip])
+}
+
 func (s *speaker) announce(ip netip.Addr) {
-	for end := time.Now().Add(announceFor); time.Now().Before(end) && s.owns(ip); {
+	for s.isAnnouncing(ip) {
 		for _, operation := range []arp.Operation{arp.OperationRequest, arp.OperationReply} {
 			packet, err := arp.NewPacket(operation, s.mac, ip, ethernet.Broadcast, ip)
 			if err == nil {
