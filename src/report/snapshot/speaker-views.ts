@@ -155,7 +155,14 @@ export class SpeakerViews {
     const owners = views.flatMap(([reportedBy, view]) =>
       view.owners.map((it) => ({ ...it, reportedBy })),
     )
-    this.#owners = Map.groupBy(owners, ({ ip }) => ip)
+    // A speaker without the API server elects by old objects, and answers only if no other node does.
+    const isCurrent = ({ reportedBy }: ObservedOwner) =>
+      this.#members.get(reportedBy)?.serving?.problem !== 'apiServer'
+    const current = new Set(owners.filter(isCurrent).map(({ ip }) => ip))
+    this.#owners = Map.groupBy(
+      owners.filter((it) => isCurrent(it) || !current.has(it.ip)),
+      ({ ip }) => ip,
+    )
     const conflicts = views.flatMap(([detectedBy, { packet }]) =>
       (packet?.conflicts ?? []).map((it) => ({ ...it, detectedBy })),
     )
