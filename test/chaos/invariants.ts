@@ -8,8 +8,9 @@ import type { Flow } from './flows.ts'
 import { formatTime } from './journal.ts'
 import { clientAddressFor } from './network.ts'
 import { describeFlow } from './observe.ts'
-import type { LabObservation } from './observe.ts'
+import type { LabEvidence, LabObservation } from './observe.ts'
 import type { Outcome, Probe } from './probes.ts'
+import { ROUND_INVARIANTS } from './round-invariants.ts'
 
 /** The client sends twice a second. */
 const MAX_SILENCE_MS = 5000
@@ -19,11 +20,6 @@ const MAX_MORE_MIB = 64
 const MAX_MORE_FILES = 24
 const MAX_BUSY_SHARE = 0.15
 const MAX_WAKE_UPS_PER_S = 500
-
-export interface LabEvidence {
-  readonly now: LabObservation
-  readonly earlier: readonly LabObservation[]
-}
 
 const describe = ({ service, ip, port }: Probe): string => `${ip} port ${port} of ${service}`
 
@@ -100,7 +96,7 @@ export const LAB_INVARIANTS = {
       .filter(({ end, answeredAt }) => !end && answeredAt < now.at - MAX_SILENCE_MS)
       .map((it) => ({ service: it.service, text: describeSilent(it) }))
     const evidence = { now: { ...now, broken }, earlier }
-    return INVARIANTS['no open connection breaks without a failure of a node'](evidence)
+    return ROUND_INVARIANTS['no open connection breaks without a failure of a node'](evidence)
   },
 
   'a UDP client that keeps its port is served': ({ now }) =>
@@ -163,13 +159,13 @@ const FINAL: readonly string[] = [
   'no program logs an error',
   'no container restarts by itself',
   'a UDP client that keeps its port is served again within 30 s',
-] satisfies (keyof typeof INVARIANTS | keyof typeof LAB_INVARIANTS)[]
+] satisfies (
+  | keyof typeof INVARIANTS
+  | keyof typeof ROUND_INVARIANTS
+  | keyof typeof LAB_INVARIANTS
+)[]
 
 export const isFinal = ({ invariant }: Violation): boolean => FINAL.includes(invariant)
 
-export const judge = (evidence: LabEvidence): Violation[] => [
-  ...findViolations(evidence),
-  ...Object.entries(LAB_INVARIANTS).flatMap(([invariant, find]) =>
-    Array.from(new Set(find(evidence)), (text) => ({ invariant, text })),
-  ),
-]
+export const judge = (evidence: LabEvidence): Violation[] =>
+  findViolations({ ...INVARIANTS, ...ROUND_INVARIANTS, ...LAB_INVARIANTS }, evidence)

@@ -13,6 +13,7 @@ import { Lab } from '../lab/lab.ts'
 import type { Violation } from '../world/invariants.ts'
 import { drawCase } from '../world/workload.ts'
 import { saveEvidence } from './evidence.ts'
+import { toLabCase } from './lab-case.ts'
 import { Run } from './run.ts'
 import { Summary } from './summary.ts'
 import { startTestbed } from './testbed.ts'
@@ -58,7 +59,7 @@ async function runCases(first: number, minutes: number): Promise<void> {
   let testbed = await startAfresh()
   const endAt = Date.now() + minutes * 60_000
   for (let seed = first; ; seed++) {
-    const testCase = drawCase(seed)
+    const testCase = toLabCase(drawCase(seed))
     const { nodes, detection = 'steady' } = testCase
     if (nodes !== testbed.lab.nodes.length) continue
     console.log(`seed ${seed}, ${values.manifest}, --failure-detection=${detection}`)

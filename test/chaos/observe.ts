@@ -55,9 +55,18 @@ export interface LabObservation extends Observation {
   readonly probes: readonly Probe[]
   /** Open TCP connections that should have survived, unless a node has failed. */
   readonly connections: readonly Flow[]
+  /** Those of them that were reset. */
+  readonly broken: readonly { readonly service: string; readonly text: string }[]
+  /** Routes that the router has lost since the previous observation. */
+  readonly withdrawn: readonly { readonly ip: string; readonly node: string }[]
   readonly udpFlows: readonly Flow[]
   readonly containers: readonly Container[]
   readonly firstSeen: ReadonlyMap<string, ProcessState>
+}
+
+export interface LabEvidence {
+  readonly now: LabObservation
+  readonly earlier: readonly LabObservation[]
 }
 
 export async function observe(testbed: Testbed, round: Round, rest: Rest): Promise<LabObservation> {

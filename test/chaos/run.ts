@@ -3,7 +3,6 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { checkInterrupted } from '../../tools/host/processes.ts'
 import { notReady } from '../lab/not-ready.ts'
 import type { Violation } from '../world/invariants.ts'
-import type { Case } from '../world/run.ts'
 import { isApiStep } from '../world/steps.ts'
 import type { FaultStep, Prefix, Step, UserStep } from '../world/steps.ts'
 import { Users } from '../world/users.ts'
@@ -12,6 +11,7 @@ import { check } from './check.ts'
 import { listContainers } from './containers.ts'
 import type { Container } from './containers.ts'
 import { Faults } from './faults.ts'
+import type { LabCase } from './lab-case.ts'
 import { changePrefix } from './network.ts'
 import type { LabObservation } from './observe.ts'
 import { OtherHosts } from './other-hosts.ts'
@@ -23,18 +23,18 @@ export class Run {
   readonly startedAt = Date.now()
   readonly observations: LabObservation[] = []
   readonly #testbed: Testbed
-  readonly #case: Case
+  readonly #case: LabCase
   readonly #summary: Summary
   readonly #users: Users
   readonly #faults: Faults
   readonly #hosts: OtherHosts
-  #detection: Case['detection']
+  #detection: LabCase['detection']
   #recent: Step[] = []
   #containers: readonly Container[] = []
   #checkedAt = Date.now()
   #changedAt = Date.now()
 
-  constructor(testbed: Testbed, testCase: Case, summary: Summary) {
+  constructor(testbed: Testbed, testCase: LabCase, summary: Summary) {
     this.#case = testCase
     this.#detection = testCase.detection
     this.#testbed = testbed

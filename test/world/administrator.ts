@@ -1,14 +1,17 @@
 /** Performs the steps of the administrator on the API server, and remembers what they have set. */
 import { ALL_NODES } from '../../src/core/config/annotations.ts'
+import { ifFound } from '../../src/ports/cluster.ts'
 import type { RequestClient, Resource } from '../../src/ports/cluster.ts'
 import * as kinds from '../../src/ports/resources.ts'
 import { write } from './api-writes.ts'
 import { NAMESPACE } from './objects.ts'
-import { EIP, EIP_POOL, EXTRA_POOL, buildPool, poolsOf } from './pools.ts'
+import { EIP, EIP_POOL, EXTRA_POOL, RETAIN_MS, buildPool, poolsOf } from './pools.ts'
 import type { PoolSettings } from './pools.ts'
 import type { AdministratorStep, Layout } from './steps.ts'
 
 const EXCLUDE_LABEL = 'node.kubernetes.io/exclude-from-external-load-balancers'
+const UNSELECTED_LABEL = 'example.com/unselected'
+const nodeSelectors = [{ matchExpressions: [{ key: UNSELECTED_LABEL, operator: 'DoesNotExist' }] }]
 
 export const ROUTER = { address: '10.0.0.254', asn: 64501, holdTimeS: 9 }
 
@@ -21,7 +24,7 @@ export interface Settings extends PoolSettings {
 export class Administrator {
   settings: Settings = {
     layout: 'one',
-    retains: false,
+    retainMs: 0,
     announced: { by: 'layer2' },
     prefix: 1,
     hasEip: false,
@@ -46,8 +49,11 @@ export class Administrator {
     const set = (changes: Partial<Settings>) => (this.settings = { ...before, ...changes })
     switch (step.do) {
       case 'pools':
-        set({ layout: step.layout, retains: step.retain ?? false })
+        set({ layout: step.layout, retainMs: RETAIN_MS[`${step.retain ?? false}`] })
         return this.#writePools(before.layout)
+      case 'restrict':
+        set({ rule: step.rule })
+        return this.#writePools()
       case 'advertise':
         set({ advertisesAllNodes: step.allNodes })
         return this.#writeAdvertisements()
@@ -63,8 +69,8 @@ export class Administrator {
         return this.#writePools()
       case 'drain':
         set({ drained: step.node })
-        if (before.drained !== step.node) await this.#labelNode(before.drained, null)
-        return this.#labelNode(step.node, '')
+        if (before.drained !== step.node) await this.#labelNode(before.drained)
+        return this.#labelNode(step.node, step.bySelector ? UNSELECTED_LABEL : EXCLUDE_LABEL)
       case 'deleteStatuses':
         return this.#deleteStatuses()
     }
@@ -87,7 +93,10 @@ export class Administrator {
       const hasAllNodes = this.settings.advertisesAllNodes && group === EXTRA_POOL
       await this.#write(kinds.L2_ADVERTISEMENTS, group, {
         metadata: { annotations: { [ALL_NODES]: hasAllNodes ? 'true' : null } },
-        spec: { ipAddressPoolSelectors: [{ matchLabels: { group, layer2: 'true' } }] },
+        spec: {
+          nodeSelectors,
+          ipAddressPoolSelectors: [{ matchLabels: { group, layer2: 'true' } }],
+        },
       })
     }
   }
@@ -102,7 +111,11 @@ export class Administrator {
       withSpec({ ...peer, dualStackAddressFamily: true }),
     )
     const ipAddressPoolSelectors = [{ matchLabels: { bgp: 'true' } }]
-    await this.#write(kinds.BGP_ADVERTISEMENTS, 'usual', withSpec({ ipAddressPoolSelectors }))
+    await this.#write(
+      kinds.BGP_ADVERTISEMENTS,
+      'usual',
+      withSpec({ nodeSelectors, ipAddressPoolSelectors }),
+    )
   }
 
   #writeEip(exists: boolean): Promise<void> {
@@ -110,10 +123,12 @@ export class Administrator {
     return write(this.#cluster, kinds.EIPS, { name: EIP_POOL }, exists ? { spec } : undefined)
   }
 
-  async #labelNode(name: string | undefined, value: string | null): Promise<void> {
+  async #labelNode(name: string | undefined, label?: string): Promise<void> {
     if (name === undefined) return
-    const metadata = { labels: { [EXCLUDE_LABEL]: value } }
-    await this.#cluster.patch(kinds.NODES, { name }, { metadata })
+    const metadata = {
+      labels: { [EXCLUDE_LABEL]: null, [UNSELECTED_LABEL]: null, ...(label && { [label]: '' }) },
+    }
+    await ifFound(this.#cluster.patch(kinds.NODES, { name }, { metadata }))
   }
 
   async #deleteStatuses(): Promise<void> {

@@ -19,6 +19,8 @@ export interface ApiQuality {
   readonly maxDelayMs: number
   /** Share of requests that have their effect, but get no answer. */
   readonly loss: number
+  /** Share of requests that get the answer 429 or 500. */
+  readonly refusals?: number
 }
 
 export const HEALTHY_API: ApiQuality = { maxDelayMs: 10, loss: 0 }
@@ -30,8 +32,12 @@ export interface ApiClientDeps {
   readonly random: Random
   readonly getQuality: () => ApiQuality
   readonly node: { readonly isConnected: boolean }
+  /** Watches fail at once. They do not notice a short loss of the link. */
+  readonly isRefused: () => boolean
   /** Takes a text such as `patch services`. */
   readonly onRequest: (request: string) => void
+  /** Has a function for each open watch, which makes it list again. */
+  readonly watches: Set<() => void>
 }
 
 export interface ApiClient {
@@ -66,6 +72,14 @@ function request<T>(deps: ApiClientDeps, send: SendRequest<T>, timeoutMs: number
     }
     if (!node.isConnected) return
     clock.after(drawDelay(deps), () => {
+      const { refusals } = getQuality()
+      if (refusals && random() < refusals) {
+        const error =
+          random() < 0.5
+            ? new ApiError(429, 'TooManyRequests', 'too many requests', { retryAfterMs: 1000 })
+            : new ApiError(500, 'InternalError', 'etcdserver: leader changed')
+        return answer(() => reject(error))
+      }
       send(cluster).then(
         (result) => answer(() => resolve(copyAsJson(result))),
         (error: Error) => answer(() => reject(error)),
@@ -79,12 +93,13 @@ function startWatch(
   ...[resource, { store: toStored, ...scope }, onChange, signal]: Parameters<Cluster['watch']>
 ): ReflectorStore {
   const store = new ReflectorStore(resource, onChange, toStored)
+  Object.defineProperty(store, 'isFailing', { get: deps.isRefused })
   let connection = new AbortController()
   const list = () => {
     connection.abort()
     connection = new AbortController()
     const ended = AbortSignal.any([connection.signal, signal, deps.process.ended])
-    if (ended.aborted) return
+    if (ended.aborted) return void deps.watches.delete(list)
     const stream = openStream(deps.clock, () => drawDelay(deps), deps.node)
     const send = (receive: () => void) =>
       stream(() => deps.process.run(() => ended.aborted || receive()))
@@ -104,6 +119,7 @@ function startWatch(
     )
   }
   store.interrupt = list
+  deps.watches.add(list)
   list()
   return store
 }

@@ -2,12 +2,13 @@
 import { REQUEST_TIMEOUT_MS } from '../../src/adapters/http/connection-filter.ts'
 import type { ConnectionFilter } from '../../src/adapters/http/connection-filter.ts'
 import { ALL_NODES_LIFETIME_S } from '../../src/core/data-path/all-nodes-rules.ts'
+import { ADDRESS_TIMEOUT_S } from '../../src/core/data-path/dead-endpoints.ts'
 import type { AllNodesAddress, ForwardingTable } from '../../src/core/data-path/forwarding-table.ts'
 import { OWN_LIFETIME_S } from '../../src/core/data-path/own-addresses.ts'
 import type { OwnAddresses } from '../../src/core/data-path/own-addresses.ts'
 import type { StoredRoutes } from '../../src/core/data-path/stored-routes.ts'
 import { LIFETIME_S } from '../../src/core/data-path/tables.ts'
-import type { LostSource } from './observation.ts'
+import type { LostSource } from './history.ts'
 import type { Process } from './process.ts'
 
 /** Time that `nft` takes. */
@@ -29,11 +30,17 @@ const unexpired = <T>(it: Expiring<T> | undefined): T | undefined =>
 export class DataPath {
   /** The connection filter answers nothing before this time. */
   pausedUntil = 0
-  /** Pods whose source the speaker has removed or replaced, until the observer takes them. */
+  /** Pods whose source the speaker has removed or replaced. */
   readonly lostSources: LostSource[] = []
   #table: Expiring<ForwardingTable> | undefined
   #allNodes: Expiring<ReadonlyMap<string, AllNodesAddress>> | undefined
   #own: Expiring<OwnAddresses> | undefined
+  #dropped: Expiring<readonly string[]> | undefined
+
+  /** Endpoints to which it drops new connections. */
+  get dropped(): readonly string[] {
+    return unexpired(this.#dropped) ?? []
+  }
 
   get table(): ForwardingTable | undefined {
     return unexpired(this.#table)
@@ -44,7 +51,7 @@ export class DataPath {
   }
 
   clear(): void {
-    this.#table = this.#allNodes = this.#own = undefined
+    this.#table = this.#allNodes = this.#own = this.#dropped = undefined
   }
 
   /** Returns the address of the node to which this one passes the packets of a bucket; undefined: it keeps them. */
@@ -81,7 +88,11 @@ export class DataPath {
       fetchRoutes: () => request(() => this.#readRoutes()),
       testNodes: (addresses) =>
         request(() => ({ reached: addresses.filter(reaches), dropped: [] })),
-      setAddresses: () => request(() => 0),
+      setAddresses: (addresses) =>
+        request(() => {
+          this.#dropped = expiring(addresses, ADDRESS_TIMEOUT_S)
+          return 0
+        }),
       countConnections: () => request(() => 0),
     }
   }

@@ -44,6 +44,7 @@ export function openGossipSockets(
     openDatagrams(_, port, _log, onDatagram, onRefused) {
       listener.onDatagram = (bytes, from) => process.run(() => onDatagram(bytes, from))
       const send = (to: SocketAddress, bytes: Uint8Array, isConnected: boolean) => {
+        if (segment.dropsDatagram()) return
         sendTo(to, ({ onDatagram }, answer) => {
           if (onDatagram) onDatagram(bytes, { ip: ownIp, port })
           else if (isConnected) answer(() => onRefused?.(to))

@@ -1,9 +1,14 @@
-/** All invariants. The simulation and the lab are judged by them. */
+/** All invariants. */
 import { ADDRESS_INVARIANTS } from './address-invariants.ts'
-import { EGRESS_INVARIANT } from './egress-invariant.ts'
-import { NODE_INVARIANTS, findUndisturbed } from './node-invariants.ts'
-import { hasNewDetection, hasStep } from './observation.ts'
-import type { Evidence, Invariant } from './observation.ts'
+import { ALLOCATION_INVARIANTS } from './allocation-invariants.ts'
+import { CONNECTION_INVARIANT } from './connection-invariant.ts'
+import { COST_INVARIANTS } from './cost-invariants.ts'
+import { KERNEL_INVARIANTS } from './kernel-invariants.ts'
+import { MOVE_INVARIANT } from './move-invariant.ts'
+import { NODE_INVARIANTS } from './node-invariants.ts'
+import type { Invariant, Verdict } from './observation.ts'
+import { OWNER_INVARIANTS } from './owner-invariants.ts'
+import { RETAIN_MS } from './pools.ts'
 import { REPORT_INVARIANTS } from './report-invariants.ts'
 import { ROUTE_INVARIANTS } from './route-invariants.ts'
 import { TENANT_INVARIANT } from './tenant-invariant.ts'
@@ -13,34 +18,37 @@ export interface Violation {
   readonly text: string
 }
 
+/** Of a cluster at rest. The lab is judged by them, too. */
 export const INVARIANTS = {
   ...ADDRESS_INVARIANTS,
   ...NODE_INVARIANTS,
-  ...EGRESS_INVARIANT,
   ...ROUTE_INVARIANTS,
   ...REPORT_INVARIANTS,
   ...TENANT_INVARIANT,
 
-  *'no open connection breaks without a failure of a node'(evidence) {
-    const { now } = evidence
-    if (hasStep(now, 'cut', 'partition', 'reboot', 'pauseFilter') || hasNewDetection(now)) return
-    const undisturbed = new Set(findUndisturbed(evidence).map(({ name }) => name))
-    for (const { service, text } of now.broken) if (undisturbed.has(service)) yield text
-  },
-
   *'at rest, only the Lease causes requests, and no program logs'({ now }) {
+    // Programs retry, and remind of a failure.
+    if (now.failure && now.failure.part !== 'kubelet') return
+    // A retention has expired, and a Service may have waited for that.
+    if (
+      now.retainMs === RETAIN_MS.briefly &&
+      now.activity.some(({ text }) => text.endsWith(' ipaddresspools'))
+    )
+      return
     // A speaker reminds of a conflict every five minutes, while it lasts.
     const remind = now.activity.filter(({ text }) => text.startsWith('AddressConflict '))
     for (const { source, kind, text } of now.activity) {
       if (remind.some((it) => it.source === source) && /^AddressConflict | events$/.test(text))
         continue
+      if (kind === 'step') continue
       // Once, a minute after a new leader has taken a long Lease over. The way there is logged, too.
       if (/^lease-duration-changed .*in time/.test(text)) continue
-      if (kind !== 'request' || !text.endsWith(' leases')) yield `${source}: ${text}`
+      yield (kind !== 'request' || !text.endsWith(' leases')) && `${source}: ${text}`
     }
   },
 
   *'no program logs an error'({ now }) {
+    if (now.errors.length === 0) yield false
     for (const { source, text } of now.errors) {
       // As in MetalLB, while no pool contains an address that is in use.
       if (!text.startsWith('config-rejected')) yield `${source}: ${text}`
@@ -48,7 +56,26 @@ export const INVARIANTS = {
   },
 } satisfies Record<string, Invariant>
 
-export const findViolations = (evidence: Evidence): Violation[] =>
-  Object.entries(INVARIANTS).flatMap(([invariant, find]) =>
-    Array.from(new Set(find(evidence)), (text) => ({ invariant, text })),
-  )
+/** With those that need a history. */
+export const ALL_INVARIANTS = {
+  ...INVARIANTS,
+  ...ALLOCATION_INVARIANTS,
+  ...COST_INVARIANTS,
+  ...MOVE_INVARIANT,
+  ...CONNECTION_INVARIANT,
+  ...OWNER_INVARIANTS,
+  ...KERNEL_INVARIANTS,
+}
+
+/** Adds the number of things that each invariant has judged to `judged`. */
+export function findViolations<E>(
+  invariants: Readonly<Record<string, (evidence: E) => Iterable<Verdict>>>,
+  evidence: E,
+  judged = new Map<string, number>(),
+): Violation[] {
+  return Object.entries(invariants).flatMap(([invariant, judge]) => {
+    const verdicts = [...judge(evidence)]
+    judged.set(invariant, (judged.get(invariant) ?? 0) + verdicts.length)
+    return [...new Set(verdicts)].flatMap((text) => (text === false ? [] : { invariant, text }))
+  })
+}

@@ -1,16 +1,14 @@
 /** Which node answers for an address, and what the kernels have (docs/layer2.md, docs/data-path.md). */
-import { mayBeLimited, stayedInPools } from './address-invariants.ts'
 import { familyOf, podAddress } from './objects.ts'
 import {
+  dependsOnOutdated,
   hasOtherHost,
-  hasSpeakerFault,
-  hasStep,
   holdersOf,
   isAnnouncedBy,
   listOf,
   ownersOf,
   poolOf,
-  wasEdited,
+  withApi,
 } from './observation.ts'
 import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
 import { ALL_ADDRESSES, EXTRA_POOL, isLimited } from './pools.ts'
@@ -21,6 +19,10 @@ const MAX_LINGER_MS = 13 * 60_000
 const MAX_ALL_NODES = 100
 /** Beyond that limit, while their connections may be open (core/data-path/all-nodes-planner.ts). */
 const MAX_LEAVING = 50
+
+/** Without the API server, a speaker has old objects. */
+const currentKernelsOf = (now: Observation) =>
+  [...now.kernels].filter(([name]) => withApi(now, [name]).length > 0)
 
 const isLongQuiet = ({ now }: Evidence): boolean => now.quietMs >= MAX_LINGER_MS
 
@@ -33,25 +35,6 @@ function isOnAllNodes({ now }: Evidence, { options }: ObservedService, ip: strin
   if (!now.forwards || !isAnnouncedBy(now, ip, 'layer2')) return false
   if (isLimited(now, poolOf(now, ip))) return false
   return options.allNodes ?? (now.advertisesAllNodes && poolOf(now, ip) === EXTRA_POOL)
-}
-
-/** Returns whether the Service has had these pods all the time since the previous observation. */
-const keptPods = ({ steps }: Observation, { name, pods }: ObservedService): boolean =>
-  steps.every(
-    (it) => it.do !== 'scale' || it.name !== name || pods.every((pod) => it.pods.includes(pod)),
-  )
-
-/** Returns the Services of the previous observation that have only got more pods, and have had their addresses alone. */
-export function findUndisturbed({ now, earlier }: Evidence): ObservedService[] {
-  // With `six`, the name of a pool decides on the protocol.
-  if (hasStep(now, 'announce') || (now.announced.six && hasStep(now, 'pools'))) return []
-  return (earlier.at(-1)?.services ?? []).filter((before) => {
-    const { name, options, ips } = before
-    const after = now.services.find((it) => it.name === name)
-    if (wasEdited(now, name) || options.sharingKey || !keptPods(now, before)) return false
-    if (mayBeLimited(now, options)) return false
-    return ips.every((ip) => stayedInPools(now, ip) && after?.ips.includes(ip))
-  })
 }
 
 /** For a Service that was created again, the other host was first. Only the controller of its class can give it another address. */
@@ -71,6 +54,11 @@ function mayBeLeftToHost(
   return deletedAt >= 0 && !earlier.slice(deletedAt).some(wasAnswered)
 }
 
+/** Returns whether the home node had the addresses at the previous check, and its failure is all that has happened since. */
+const hasOwned = ({ now, earlier }: Evidence, service: ObservedService): boolean =>
+  now.steps.length === 1 &&
+  earlier.slice(-1).some((it) => listOf(ownersOf(it, service)) === listOf(service.homes))
+
 export const NODE_INVARIANTS = {
   *'exactly one eligible node answers for an address, and none for a free one'(evidence) {
     const { now } = evidence
@@ -79,74 +67,88 @@ export const NODE_INVARIANTS = {
       const eligible = holders.flatMap((it) => findEligible(evidence, it))
       const nodes = now.answering.get(ip) ?? []
       if (nodes.length === 0 && holders.some((it) => mayBeLeftToHost(evidence, it, ip))) continue
+      if (nodes.length === 0 && (holders.length === 0 || (now.yields && hasOtherHost(now, ip))))
+        continue
+      // A speaker without the API server answers for what no other node does, as far as it knows it.
+      if (now.failure?.part === 'api' && withApi(now, [...eligible, ...nodes]).length === 0)
+        continue
+      if (nodes.length === 1 && holders.some((it) => dependsOnOutdated(now, it))) continue
       const isRight =
         nodes.length === Math.min(1, eligible.length) && nodes.every((it) => eligible.includes(it))
-      if (!isRight) yield `${listOf(nodes)} answers for ${ip}; eligible: ${listOf(eligible)}`
+      yield !isRight && `${listOf(nodes)} answers for ${ip}; eligible: ${listOf(eligible)}`
+    }
+  },
+
+  *'with `yield`, no node answers beside another host'({ now }) {
+    for (const ip of now.yields ? now.conflicts : []) {
+      const nodes = now.answering.get(ip) ?? []
+      yield nodes.length > 0 && `${listOf(nodes)} answers for ${ip}`
     }
   },
 
   *'the neighbor table of the client names the owner'({ now }) {
     for (const [ip, [owner]] of now.answering) {
       const cached = now.cached.get(ip)
-      if (owner && cached !== owner && !hasOtherHost(now, ip))
-        yield `${ip}: ${cached}, not ${owner}`
+      if (owner && withApi(now, [owner]).length > 0 && !hasOtherHost(now, ip))
+        yield cached !== owner && `${ip}: ${cached}, not ${owner}`
     }
   },
 
   *'ServiceL2Status names the owners'({ now }) {
     for (const service of now.services) {
-      const [reported, owners] = [listOf(service.reported), listOf(ownersOf(now, service))]
-      if (service.pods.length > 0 && reported !== owners)
-        yield `${service.name}: ${reported}, not ${owners}`
+      const [reported, owners] = [service.reported, ownersOf(now, service)].map((it) =>
+        listOf(withApi(now, it)),
+      )
+      // A Service without pods on a shared address may be reported or not.
+      const isOptional = service.ips.some(
+        (ip) =>
+          (service.pods.length === 0 && holdersOf(now, ip).length > 1) ||
+          (now.yields && hasOtherHost(now, ip)),
+      )
+      if (!isOptional && !dependsOnOutdated(now, service))
+        yield reported !== owners && `${service.name}: ${reported}, not ${owners}`
     }
   },
 
-  *'the home node is the owner'({ now }) {
+  *'the home node is the owner'(evidence) {
+    const { now } = evidence
     if (now.electsAsMetalLb) return
     for (const service of now.services) {
       // One of several addresses returns to its home node.
       const { count, otherClass } = service.options
-      if (count !== undefined || otherClass || service.reported.length === 0) continue
+      if (
+        count !== undefined ||
+        otherClass ||
+        withApi(now, service.reported).length === 0 ||
+        ownersOf(now, service).length === 0
+      )
+        continue
+      // An address that has never been on its home node waits for it.
+      if (service.homes.includes(now.failure?.node ?? '') && !hasOwned(evidence, service)) continue
       const [homes, owners] = [listOf(service.homes), listOf(ownersOf(now, service))]
       // An address follows the oldest Service that has it, but there is one home node for both families.
       const holders = service.ips.map((ip) => listOf(holdersOf(now, ip).map(({ name }) => name)))
       const isPartlyShared = new Set(holders).size > 1 && new Set(ownersOf(now, service)).size > 1
-      if (homes !== owners && !isPartlyShared) yield `${service.name}: ${homes}, not ${owners}`
-    }
-  },
-
-  *'no address moves without a cause'(evidence) {
-    const { now, earlier } = evidence
-    if (hasStep(now, 'drain') || hasSpeakerFault(now)) return
-    for (const { name, options, ips } of findUndisturbed(evidence)) {
-      // Several addresses spread over new nodes.
-      if (options.count !== undefined) continue
-      // Without a home node, an address follows its ServiceL2Status, or the hash of MetalLB.
-      if (options.otherClass && hasStep(now, 'deleteStatuses')) continue
-      if (now.electsAsMetalLb && options.local && hasStep(now, 'scale')) continue
-      for (const ip of ips) {
-        const [from] = earlier.at(-1)?.answering.get(ip) ?? []
-        const [to] = now.answering.get(ip) ?? []
-        if (from && to && from !== to) yield `${ip} of ${name}: from ${from} to ${to}`
-      }
+      if (!isPartlyShared) yield homes !== owners && `${service.name}: ${homes}, not ${owners}`
     }
   },
 
   *'a node answers pings to exactly its addresses'({ now }) {
-    for (const [name, kernel] of now.kernels) {
+    for (const [name, kernel] of currentKernelsOf(now)) {
       const has = (ip: string) =>
         now.answering.get(ip)?.includes(name) || now.routes.get(ip)?.includes(name)
-      const owned = listOf(ALL_ADDRESSES.filter(has))
+      const isKnown = (ip: string) => !holdersOf(now, ip).some((it) => dependsOnOutdated(now, it))
+      const owned = listOf(ALL_ADDRESSES.filter(has).filter(isKnown))
       // A router may still send to a drained node.
       const isOptional = (ip: string) => name === now.drained && isAnnouncedBy(now, ip, 'bgp')
-      const inKernel = listOf(kernel.own.filter((ip) => has(ip) || !isOptional(ip)))
-      if (owned !== inKernel) yield `${name}: ${inKernel}, not ${owned}`
+      const inKernel = listOf(kernel.own.filter(isKnown).filter((ip) => has(ip) || !isOptional(ip)))
+      yield owned !== inKernel && `${name}: ${inKernel}, not ${owned}`
     }
   },
 
   *'egress has the address of the Service'(evidence) {
     const { now } = evidence
-    for (const [node, kernel] of now.kernels) {
+    for (const [node, kernel] of currentKernelsOf(now)) {
       const expected = now.services.flatMap((service) => {
         const { id, options, pods, ips } = service
         if (!now.forwards || !options.egress || !pods.includes(node)) return []
@@ -156,7 +158,17 @@ export const NODE_INVARIANTS = {
         return owned.map((ip) => podAddress(id, node, familyOf(ip)))
       })
       const inKernel = listOf(kernel.egress)
-      if (inKernel !== listOf(expected)) yield `${node}: ${inKernel}, not ${listOf(expected)}`
+      if (expected.length + kernel.egress.length === 0) continue
+      yield inKernel !== listOf(expected) && `${node}: ${inKernel}, not ${listOf(expected)}`
+      for (const [i, ip] of kernel.sources?.entries() ?? []) {
+        const isOwn = holdersOf(now, ip).some(
+          ({ id }) => podAddress(id, node, familyOf(ip)) === kernel.egress[i],
+        )
+        yield (
+          !(isOwn && now.answering.get(ip)?.includes(node)) &&
+          `${kernel.egress[i]} on ${node} sends from ${ip}`
+        )
+      }
     }
   },
 
@@ -167,14 +179,18 @@ export const NODE_INVARIANTS = {
     )
     if (wanted.length > MAX_ALL_NODES) return
     for (const service of now.services) {
-      const expected = findEligible(evidence, service).filter((it) => service.pods.includes(it))
+      const expected = withApi(now, findEligible(evidence, service)).filter((it) =>
+        service.pods.includes(it),
+      )
       for (const ip of service.ips.filter((ip) => isOnAllNodes(evidence, service, ip))) {
         const [owner = ''] = now.answering.get(ip) ?? []
         const kernel = now.kernels.get(owner)
         if (!kernel || expected.length === 0 || holdersOf(now, ip).length > 1) continue
         const servers = kernel.servers.get(ip) ?? [owner]
-        if (listOf(servers) !== listOf(expected))
-          yield `${ip}: ${listOf(servers)}, not ${listOf(expected)}`
+        yield (
+          listOf(servers) !== listOf(expected) &&
+          `${ip}: ${listOf(servers)}, not ${listOf(expected)}`
+        )
       }
     }
   },
@@ -183,7 +199,7 @@ export const NODE_INVARIANTS = {
     const { now } = evidence
     const limit = MAX_ALL_NODES + (isLongQuiet(evidence) ? 0 : MAX_LEAVING)
     for (const [name, { servers }] of now.kernels) {
-      if (servers.size > limit) yield `${name} has those of ${servers.size}`
+      if (servers.size > 0) yield servers.size > limit && `${name} has those of ${servers.size}`
     }
   },
 
@@ -191,17 +207,16 @@ export const NODE_INVARIANTS = {
     if (now.forwards) return
     for (const [name, { moved, servers }] of now.kernels) {
       const ips = [...moved, ...servers.keys()]
-      if (ips.length > 0) yield `${name} has ${listOf(ips)}`
+      yield ips.length > 0 && `${name} has ${listOf(ips)}`
     }
   },
 
   *'an address that is gone leaves the kernels'(evidence) {
     const { now } = evidence
     if (!isLongQuiet(evidence)) return
-    for (const [name, { moved, servers }] of now.kernels) {
-      for (const ip of [...moved, ...servers.keys()]) {
-        if (holdersOf(now, ip).length === 0) yield `${name} has ${ip}`
-      }
+    for (const [name, { moved, servers }] of currentKernelsOf(now)) {
+      const gone = [...moved, ...servers.keys()].filter((ip) => holdersOf(now, ip).length === 0)
+      yield gone.length > 0 && `${name} has ${listOf(gone)}`
     }
   },
 } satisfies Record<string, Invariant>

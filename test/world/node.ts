@@ -15,9 +15,10 @@ import type { GossipListener } from './gossip-sockets.ts'
 import { networkIn } from './pools.ts'
 import type { Process } from './process.ts'
 import type { Frame, Port, Segment } from './segment.ts'
-import type { Prefix } from './steps.ts'
+import type { Failure, Prefix } from './steps.ts'
 
 const INTERFACE = { index: 2, name: 'eth0' }
+const SECOND_INTERFACE = { index: 3, name: 'eth1' }
 const PREFIX_LENGTH = { 4: 24, 6: 64 }
 
 export interface NodeDeps {
@@ -45,6 +46,12 @@ export class Node implements Port {
   pingedUntil = 0
   proxy: 'works' | 'hangs' | 'has no rules' = 'works'
   bootedAt = -Infinity
+  clockOffsetMs = 0
+  failure: Failure['part'] | undefined
+  /** Its condition in the API. */
+  isReady = true
+  /** Number of faults that keep its pods from the API server. */
+  apiCuts = 0
   readonly #deps: NodeDeps
   readonly #number: number
   #global: LinkAddress | undefined
@@ -74,6 +81,28 @@ export class Node implements Port {
 
   get isConnected(): boolean {
     return this.#cuts === 0
+  }
+
+  get reachesApi(): boolean {
+    return this.isConnected && this.apiCuts === 0
+  }
+
+  addInterface(): void {
+    const flags = IFF.up | IFF.broadcast | IFF.running | IFF.lowerUp
+    const link = {
+      ...SECOND_INTERFACE,
+      mac: mac((0x40 + this.#number).toString(16)),
+      flags,
+      master: 0,
+    }
+    const address = {
+      index: link.index,
+      ip: ip(`192.168.9.${this.#number}`),
+      prefixLength: PREFIX_LENGTH[4],
+      flags: 0,
+    }
+    this.#links.apply({ kind: 'link', link })
+    this.#links.apply({ kind: 'address', address })
   }
 
   /** Returns a function that ends the fault. `keepsCarrier`: the fault is behind the switch port. */
@@ -115,10 +144,14 @@ export class Node implements Port {
       wake(isReply ? 'replies' : undefined)
     }
     const open = (queue: ReceivedFrame[]): FrameSocket => ({
-      receive: () => queue.shift(),
+      receive() {
+        // As poll(2): a turn reads only some frames.
+        if (queue.length > 1) wake()
+        return queue.shift()
+      },
       takeDropCount: () => 0,
-      send: (_, bytes) => {
-        this.#deps.segment.send(this, bytes)
+      send: (index, bytes) => {
+        if (index === INTERFACE.index) this.#deps.segment.send(this, bytes)
         return 0
       },
     })
@@ -159,7 +192,11 @@ export class Node implements Port {
     const reaches = (address: string) =>
       this.isConnected &&
       nodes.some(
-        (it) => it.addresses.includes(address) && it.isConnected && segment.connects(this, it),
+        (it) =>
+          it.addresses.includes(address) &&
+          it.isConnected &&
+          segment.connects(this, it) &&
+          segment.connects(it, this),
       )
     return {
       connectionFilter: () => this.dataPath.connect(process, reaches),

@@ -22,6 +22,8 @@ export const NAMES = USER_NAMESPACES.flatMap((namespace) =>
   ['a', 'b', 'c'].map((it) => `${namespace}/${it}`),
 )
 
+export const namespaceOf = (name: string): string => name.split('/')[0] ?? ''
+
 export const familyOf = (ip: string): Family => (ip.includes(':') ? 6 : 4)
 
 export function familiesOf({ families }: ServiceOptions): readonly Family[] {
@@ -57,11 +59,12 @@ export function buildService(id: number, options: ServiceOptions) {
     spec: {
       type: 'LoadBalancer',
       ...(options.otherClass && { loadBalancerClass: OTHER_CLASS }),
-      selector: { app: `app-${id}` },
-      ports: [{ protocol: 'TCP', port: 8000 + id }],
+      selector: { app: options.commonPods ? 'common' : `app-${id}` },
+      ports: [{ protocol: 'TCP', port: options.port ?? 8000 + id }],
       clusterIPs: families.map((it) => (it === 4 ? `10.96.0.${id}` : `fd96::${id}`)),
       ipFamilies: families.map((it) => `IPv${it}`),
-      ipFamilyPolicy: families.length > 1 ? 'RequireDualStack' : 'SingleStack',
+      ipFamilyPolicy:
+        families.length > 1 ? `${options.prefers ? 'Prefer' : 'Require'}DualStack` : 'SingleStack',
       externalTrafficPolicy: options.local ? 'Local' : 'Cluster',
     },
   }
@@ -75,7 +78,20 @@ export const mistype = ({ count, allNodes, egress, affinity }: ServiceOptions) =
   ...(affinity && { [NODE_AFFINITY]: 'service-endpoint' }),
 })
 
-export function buildSlice(id: number, service: string, pods: readonly string[], family: Family) {
+/** All lists have the nodes of pods. `pods`: the ready ones. */
+export function buildSlice(
+  id: number,
+  service: string,
+  pods: readonly string[],
+  family: Family,
+  others: { readonly terminating?: readonly string[]; readonly unready?: readonly string[] } = {},
+) {
+  const list = (nodes: readonly string[] = [], conditions: object) =>
+    nodes.map((nodeName) => ({
+      addresses: [podAddress(id, nodeName, family)],
+      nodeName,
+      conditions,
+    }))
   return {
     metadata: {
       labels: {
@@ -84,10 +100,10 @@ export function buildSlice(id: number, service: string, pods: readonly string[],
       },
     },
     addressType: `IPv${family}`,
-    endpoints: pods.map((nodeName) => ({
-      addresses: [podAddress(id, nodeName, family)],
-      nodeName,
-      conditions: { ready: true },
-    })),
+    endpoints: [
+      ...list(pods, { ready: true }),
+      ...list(others.terminating, { ready: false, serving: true, terminating: true }),
+      ...list(others.unready, { ready: false, serving: false }),
+    ],
   }
 }

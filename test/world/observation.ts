@@ -5,7 +5,7 @@ import type { LogLevel } from '../../src/ports/log.ts'
 import type { Explanation } from '../../src/report/explain/explain.ts'
 import type { StatusReport } from '../../src/report/status.ts'
 import { protocolsOf } from './pools.ts'
-import type { Step } from './steps.ts'
+import type { Failure, Step } from './steps.ts'
 import type { UserService, UserState } from './users.ts'
 
 /** Something that a program has done, or a step. */
@@ -26,7 +26,7 @@ export interface ObservedService extends UserService {
   readonly reported: readonly string[]
   /** Nodes with a ServiceBGPStatus. */
   readonly reportedByBgp: readonly string[]
-  /** Reasons of its events of type Warning. */
+  /** Reasons of its events of type Warning, once for each time. */
   readonly warnings: readonly string[]
 }
 
@@ -43,17 +43,12 @@ export interface Kernel {
   readonly own: readonly string[]
   /** Addresses of the pods that send from the address of their Service. */
   readonly egress: readonly string[]
+  /** The sources of these pods. Only the simulation reads them. */
+  readonly sources?: readonly string[]
   /** Nodes that have buckets, by all-nodes address. */
   readonly servers: ReadonlyMap<string, readonly string[]>
   /** Addresses that have previous owners. */
   readonly moved: readonly string[]
-}
-
-/** A pod has ceased to send from this address. */
-export interface LostSource {
-  readonly pod: string
-  readonly address: string
-  readonly at: number
 }
 
 export interface Observation extends Omit<UserState, 'services'> {
@@ -61,7 +56,11 @@ export interface Observation extends Omit<UserState, 'services'> {
   readonly steps: readonly Step[]
   /** Since the last step that changed something. */
   readonly quietMs: number
+  /** Those that have power. */
   readonly nodes: readonly string[]
+  readonly failure?: Failure | undefined
+  /** `--address-conflict=yield` */
+  readonly yields?: boolean
   readonly services: readonly ObservedService[]
   /** Addresses of hosts outside of the cluster. */
   readonly foreign: readonly string[]
@@ -75,8 +74,7 @@ export interface Observation extends Omit<UserState, 'services'> {
   readonly cached: ReadonlyMap<string, string | undefined>
   /** Next hops in the router, by address. */
   readonly routes: ReadonlyMap<string, readonly string[]>
-  /** Routes that the router has lost since the previous observation. */
-  readonly withdrawn: readonly { readonly ip: string; readonly node: string }[]
+
   readonly reports: Reports
   /** Connection forwarding is on. Egress and all-nodes need it. */
   readonly forwards: boolean
@@ -84,10 +82,7 @@ export interface Observation extends Omit<UserState, 'services'> {
   readonly electsAsMetalLb?: boolean
   /** By node. Empty without the connection filter. */
   readonly kernels: ReadonlyMap<string, Kernel>
-  /** Connections that were opened at the previous observation, and were reset. */
-  readonly broken: readonly { readonly service: string; readonly text: string }[]
-  /** Since the previous observation. Only the simulation sees each change. */
-  readonly lostSources?: readonly LostSource[]
+
   /** What the programs have done at rest. */
   readonly activity: readonly JournalEntry[]
   /** Log lines since the previous observation. */
@@ -98,10 +93,14 @@ export interface Evidence {
   readonly now: Observation
   /** Oldest first. */
   readonly earlier: readonly Observation[]
+  /** Addresses without a Service that may not be free. Undefined: not known, as on the lab. */
+  readonly blocked?: readonly string[]
 }
 
-/** Yields a text for each violation. */
-export type Invariant = (evidence: Evidence) => Iterable<string>
+/** Of one thing that an invariant has judged: the text of a violation, or false. */
+export type Verdict = string | false
+
+export type Invariant = (evidence: Evidence) => Iterable<Verdict>
 
 /** Returns the addresses in the status of a Service. */
 export function addressesOf(service: KubeObject | undefined): string[] {
@@ -128,8 +127,10 @@ export function observeService(
     const { node, serviceNamespace, serviceName } = (status ?? {}) as Record<string, string>
     return `${serviceNamespace}/${serviceName}` === service.name ? (node ?? []) : []
   }
-  const warnings = events.flatMap(({ type, reason, involvedObject }) =>
-    type === 'Warning' && (involvedObject as ObjectMeta).uid === uid ? String(reason) : [],
+  const warnings = events.flatMap(({ type, reason, involvedObject, count = 1 }) =>
+    type === 'Warning' && (involvedObject as ObjectMeta).uid === uid
+      ? Array<string>(Number(count)).fill(String(reason))
+      : [],
   )
   return {
     ...service,
@@ -148,35 +149,41 @@ export function countAssigned({ status }: KubeObject): number {
   return assignedIPv4 + assignedIPv6
 }
 
-export const holdersOf = ({ services }: Observation, ip: string): ObservedService[] =>
-  services.filter(({ ips }) => ips.includes(ip))
+export const holdersOf = <T extends { readonly ips: readonly string[] }>(
+  { services }: { readonly services: readonly T[] },
+  ip: string,
+): T[] => services.filter(({ ips }) => ips.includes(ip))
 
 export const ownersOf = ({ answering }: Observation, { ips }: ObservedService): string[] =>
   ips.flatMap((ip) => answering.get(ip) ?? [])
 
-export const poolOf = ({ pools }: Observation, ip: string): string | undefined =>
+export const poolOf = ({ pools }: UserState, ip: string): string | undefined =>
   Object.keys(pools).find((name) => pools[name]?.includes(ip))
 
-export const isAnnouncedBy = (now: Observation, ip: string, protocol: 'layer2' | 'bgp'): boolean =>
+export const isAnnouncedBy = (now: UserState, ip: string, protocol: 'layer2' | 'bgp'): boolean =>
   [protocol, 'both'].includes(protocolsOf(now, poolOf(now, ip)))
 
-export const hasOtherHost = ({ foreign, conflicts }: Observation, ip: string): boolean =>
-  foreign.includes(ip) || conflicts.includes(ip)
+export const hasOtherHost = (
+  { foreign, conflicts }: Pick<Observation, 'foreign' | 'conflicts'>,
+  ip: string,
+): boolean => foreign.includes(ip) || conflicts.includes(ip)
+
+/** Returns the nodes whose speakers can read and write the API. */
+export const withApi = ({ failure }: Observation, nodes: Iterable<string>): string[] =>
+  [...nodes].filter((it) => it !== failure?.node || failure.part === 'kubelet')
+
+/** Returns whether only the node without the API server may announce the Service. The former owner answers until that one does. */
+export const dependsOnOutdated = (now: Observation, { options, pods }: ObservedService): boolean =>
+  now.failure?.part === 'api' &&
+  !!options.local &&
+  pods.filter((it) => it !== now.drained).join() === now.failure.node
 
 export const hasStep = ({ steps }: Observation, ...kinds: Step['do'][]): boolean =>
   steps.some((step) => kinds.includes(step.do))
 
 export const hasSpeakerFault = (now: Observation): boolean =>
-  hasStep(now, 'replaceSpeakers', 'cut', 'partition', 'reboot') ||
+  hasStep(now, 'replaceSpeakers', 'cut', 'partition', 'reboot', 'fail', 'repair', 'powerFailure') ||
   now.steps.some((it) => 'target' in it && it.target.startsWith('w'))
-
-/** Returns whether connection forwarding has ended since the previous observation. */
-export const hasNewDetection = ({ steps }: Observation): boolean =>
-  steps.some((it) => it.do === 'replaceSpeakers' && it.detection)
-
-/** Returns whether a user has changed or deleted the Service since the previous observation. */
-export const wasEdited = ({ steps }: Observation, name: string): boolean =>
-  steps.some((step) => (step.do === 'apply' || step.do === 'delete') && step.name === name)
 
 /** Returns the distinct items in order, as text. */
 export const listOf = (items: Iterable<string>): string => `[${[...new Set(items)].sort().join()}]`

@@ -1,7 +1,6 @@
 /** Looks at the simulated world from outside: the API, the wire, and the kernels. */
 import type { Resource } from '../../src/ports/cluster.ts'
 import * as kinds from '../../src/ports/resources.ts'
-import type { Connections } from './connections.ts'
 import type { Node } from './node.ts'
 import { countAssigned, observeService } from './observation.ts'
 import type { JournalEntry, Kernel, Observation } from './observation.ts'
@@ -12,18 +11,22 @@ import type { World } from './world.ts'
 
 /** Time in which nothing may happen. */
 const REST_MS = 12_000
+/** A long wait is such a time, too: it shows what repeats once in minutes. */
+const LONG_REST_AFTER_MS = 6 * 60_000
 const ANSWER_MS = 300
 
 const isChange = ({ kind, text }: JournalEntry) => kind === 'step' && !/"wait"|"check"/.test(text)
 
 export async function observe(
   world: World,
-  connections: Connections,
+
   steps: readonly Step[],
 ): Promise<Observation> {
-  const { clock, client, journal, nodes } = world
-  const { plain, detection } = world.installation
-  const quietFrom = journal.length
+  const { clock, client, journal } = world
+  const nodes = world.nodes.filter((it) => it.failure !== 'power')
+  const { plain, detection, onConflict } = world.installation
+  const changedAt = journal.findLast(isChange)?.at ?? 0
+  const restsFrom = Math.min(clock.now(), changedAt + LONG_REST_AFTER_MS)
   await clock.advance(REST_MS)
   const nameOf = (mac: string | undefined) => world.nodeWithMac(mac)?.name
   const cached = new Map(ALL_ADDRESSES.map((ip) => [ip, nameOf(client.neighbors.get(ip))]))
@@ -43,7 +46,9 @@ export async function observe(
   return {
     ...state,
     steps,
-    quietMs: clock.now() - (journal.findLast(isChange)?.at ?? 0),
+    quietMs: clock.now() - changedAt,
+    failure: world.failures.current,
+    yields: onConflict === 'yield',
     nodes: nodes.map(({ name }) => name),
     services: state.services.map((it) =>
       observeService(it, world.objects(kinds.SERVICES).get(it.name), related),
@@ -56,13 +61,10 @@ export async function observe(
     answering: new Map(ALL_ADDRESSES.map((ip) => [ip, findAnswering(ip)])),
     cached,
     routes: world.router.findRoutes(),
-    withdrawn: world.router.withdrawn.splice(0),
     forwards: !plain && detection !== 'memberlist',
     electsAsMetalLb: detection === 'memberlist',
     kernels: new Map(plain ? [] : nodes.map((node) => [node.name, observeKernel(world, node)])),
-    broken: [...connections.broken],
-    lostSources: nodes.flatMap(({ dataPath }) => dataPath.lostSources.splice(0)),
-    activity: journal.slice(quietFrom),
+    activity: journal.filter(({ at }) => at > restsFrom),
     errors: journal.filter(({ kind }) => kind === 'error'),
     reports: await runReports(world),
   }
@@ -74,6 +76,7 @@ function observeKernel({ nodes }: World, node: Node): Kernel {
   return {
     own: own?.addresses ?? [],
     egress: own?.egress.map(({ pod }) => pod) ?? [],
+    sources: own?.egress.map(({ address }) => address) ?? [],
     servers: new Map(
       table?.allNodes.map((it) => [
         it.ip,

@@ -2,6 +2,7 @@
 import { delay, withTimeout } from '../../src/adapters/process/delay.ts'
 import type { Random } from '../../src/core/random.ts'
 import type { Clock } from '../../src/ports/clock.ts'
+import { ifFound } from '../../src/ports/cluster.ts'
 import { PODS } from '../../src/ports/resources.ts'
 import type { FakeCluster } from '../fakes/cluster.ts'
 import type { Node } from './node.ts'
@@ -45,6 +46,8 @@ export class Replica {
   /** No container starts before this time. */
   #startsAt = Infinity
   #isReplacing = false
+  /** `off`: the node has no power. `deleted`: nor does the pod exist. */
+  #state: 'on' | 'off' | 'deleted' = 'on'
 
   constructor(deps: ReplicaDeps) {
     this.#deps = deps
@@ -54,6 +57,29 @@ export class Replica {
 
   get pod(): string {
     return `${this.#deps.component}-${this.node.name}-${this.#generation}`
+  }
+
+  /** The program runs, is ready, and has got no SIGTERM. */
+  get isWorking(): boolean {
+    const { process, stop, program } = this.#container ?? {}
+    return !!process?.isRunning && !stop?.signal.aborted && program?.notReady().length === 0
+  }
+
+  powerOff(): void {
+    this.#state = 'off'
+    this.kill()
+  }
+
+  async powerOn(): Promise<void> {
+    if (this.#state === 'deleted') await this.#createPod()
+    this.#state = 'on'
+    this.kill()
+  }
+
+  /** After `powerOff`. */
+  async delete(): Promise<void> {
+    this.#state = 'deleted'
+    await ifFound(this.#deps.cluster.delete(PODS, this.#ref))
   }
 
   pause(ms: number): void {
@@ -72,6 +98,7 @@ export class Replica {
   /** Deletes the pod. Resolves when its replacement is ready. */
   async replace(): Promise<void> {
     const { cluster, clock } = this.#deps
+    if (this.node.failure) return
     if (!this.#isReplacing) {
       this.#isReplacing = true
       const metadata = { deletionTimestamp: new Date().toISOString() }
@@ -81,8 +108,10 @@ export class Replica {
       container?.process.run(() => container.stop.abort())
       if (container) await withTimeout(clock, GRACE_PERIOD_MS, container.program.done)
       this.kill()
-      await cluster.delete(PODS, this.#ref)
-      await this.#createPod()
+      if (this.#state !== 'deleted') {
+        await cluster.delete(PODS, this.#ref)
+        await this.#createPod()
+      }
       this.#isReplacing = false
     }
     await this.#waitUntil(() => !this.#isReplacing && this.isReady)
@@ -93,7 +122,7 @@ export class Replica {
   }
 
   async #waitUntil(isDone: () => boolean): Promise<void> {
-    while (!isDone()) await delay(this.#deps.clock, PROBE_INTERVAL_MS)
+    while (!isDone() && !this.node.failure) await delay(this.#deps.clock, PROBE_INTERVAL_MS)
   }
 
   async #createPod(): Promise<void> {
@@ -111,14 +140,17 @@ export class Replica {
   #sync(): void {
     const { cluster, clock, random, start } = this.#deps
     clock.after(PROBE_INTERVAL_MS * (0.5 + random()), () => this.#sync())
-    if (this.#isReplacing) return
-    if (!this.#container && clock.now() >= this.#startsAt) {
-      const process = new Process(clock)
+    if (this.#isReplacing || this.#state === 'deleted') return
+    if (this.#state === 'on' && !this.#container && clock.now() >= this.#startsAt) {
+      const process = new Process(clock, this.node)
       const stop = new AbortController()
-      this.#container = { process, stop, program: start(this.pod, process, stop.signal) }
+      process.run(() => {
+        this.#container = { process, stop, program: start(this.pod, process, stop.signal) }
+      })
     }
-    const isReady = this.#container?.program.notReady().length === 0
-    if (isReady === this.isReady || !this.node.isConnected) return
+    // The control plane marks the pods of a node that is not ready.
+    const isReady = this.node.isReady && this.#container?.program.notReady().length === 0
+    if (isReady === this.isReady || (this.node.isReady && !this.node.isConnected)) return
     this.isReady = isReady
     const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'False' }]
     void cluster.patch(PODS, this.#ref, { status: { conditions } })

@@ -1,5 +1,5 @@
 /** The pools of the workload, and their addresses. */
-import type { Announced, Layout, Prefix, Protocols } from './steps.ts'
+import type { Announced, Layout, PoolRule, Prefix, Protocols } from './steps.ts'
 
 const numbered = (prefix: string, first: number, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${prefix}${first + i}`)
@@ -39,7 +39,9 @@ export const assignsAutomatically = (pool = ''): boolean => !ON_REQUEST.includes
 
 export interface PoolSettings {
   readonly layout: Layout
-  readonly retains: boolean
+  /** 0: the pools retain no addresses. */
+  readonly retainMs: number
+  readonly rule?: PoolRule
   readonly announced: Announced
   /** That of the nodes. */
   readonly prefix: Prefix
@@ -77,6 +79,10 @@ export function protocolsOf({ announced: { by, six } }: PoolSettings, pool = '')
   return pool === 'six' ? (six ?? by) : by
 }
 
+export const RESERVED = '10.0.0.103'
+
+export const RETAIN_MS = { true: 24 * 3_600_000, briefly: 100_000, false: 0 }
+
 export const MAX_COUNT = 2
 
 export const isLimited = ({ hasLimits }: PoolSettings, pool?: string): boolean =>
@@ -96,7 +102,11 @@ export function buildPool(settings: PoolSettings, name: string) {
         bgp: `${protocols !== 'layer2'}`,
       },
       annotations: {
-        'bellwether.io/retain-addresses': settings.retains ? '24h' : null,
+        'bellwether.io/retain-addresses':
+          settings.retainMs > 0 ? `${settings.retainMs / 1000}s` : null,
+        'bellwether.io/reserved-addresses':
+          settings.rule === 'reserved' && ips.includes(RESERVED) ? RESERVED : null,
+        'bellwether.io/share-within-namespace': settings.rule === 'sharing' ? 'true' : null,
         'bellwether.io/prefix-from': hasPrefix ? 'eth0' : null,
         'bellwether.io/announce-classes': name === GATEWAY_POOL ? OTHER_CLASS : null,
         'bellwether.io/max-address-count': limit(`${MAX_COUNT}`),
@@ -107,6 +117,8 @@ export function buildPool(settings: PoolSettings, name: string) {
     spec: {
       addresses: ips.map(withoutPrefix).map((ip) => `${ip}-${ip}`),
       autoAssign: assignsAutomatically(name),
+      ...(settings.rule === 'namespace' &&
+        name === EXTRA_POOL && { serviceAllocation: { namespaces: ['red'] } }),
     },
   }
 }

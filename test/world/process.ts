@@ -1,16 +1,35 @@
 /** A process that can be paused and killed. All its timers and inputs go through it. */
 import type { Clock } from '../../src/ports/clock.ts'
+import { useWallClock } from './time.ts'
 
 export class Process implements Clock {
   isKilled = false
+  readonly startOffsetMs: number
+  readonly #node: { readonly clockOffsetMs: number }
   readonly #clock: Clock
   readonly #killed = new AbortController()
   /** Work that has arrived during a pause; undefined: it runs. */
   #backlog: (() => void)[] | undefined
   #resumesAt = 0
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, node = { clockOffsetMs: 0 }) {
     this.#clock = clock
+    this.#node = node
+    this.startOffsetMs = node.clockOffsetMs
+  }
+
+  /** Error of the wall clock. */
+  get offsetMs(): number {
+    return this.#node.clockOffsetMs
+  }
+
+  unixMs(): number {
+    useWallClock(this)
+    return Date.now()
+  }
+
+  get isRunning(): boolean {
+    return !this.isKilled && !this.#backlog
   }
 
   /** Aborts when the process ends: the kernel closes its sockets. */
@@ -44,8 +63,9 @@ export class Process implements Clock {
   /** Runs the work now, after the pause, or never. */
   run(work: () => void): void {
     if (this.isKilled) return
-    if (this.#backlog) this.#backlog.push(work)
-    else work()
+    if (this.#backlog) return void this.#backlog.push(work)
+    useWallClock(this)
+    work()
   }
 
   pause(ms: number): void {

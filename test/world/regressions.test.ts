@@ -19,6 +19,16 @@ const CASES: Readonly<Record<string, Case>> = {
       },
     ],
   },
+  '`status` and `explain` ignore the election of a speaker without the API server': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { local: true } },
+      { do: 'wait', ms: 8000 },
+      { do: 'fail', node: 'w3', part: 'api' },
+      { do: 'scale', name: 'red/a', pods: ['w2'] },
+    ],
+  },
   'egress works beside all-nodes in the advertisement of another pool': {
     seed: 8,
     nodes: 3,

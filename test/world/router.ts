@@ -6,6 +6,7 @@ import type { BgpConnection } from '../../src/speaker/bgp-thread/session-shell.t
 import { BgpPeer } from '../fakes/bgp-peer.ts'
 import { ip } from '../fakes/segment.ts'
 import { ROUTER } from './administrator.ts'
+import type { Withdrawal } from './history.ts'
 import type { Node } from './node.ts'
 import type { Process } from './process.ts'
 import { openStream } from './stream.ts'
@@ -16,7 +17,7 @@ const addressOf = (prefix: string): string => prefix.replace(/\/\d+$/, '')
 
 export class Router {
   /** Routes that have disappeared. */
-  readonly withdrawn: { readonly ip: string; readonly node: string }[] = []
+  readonly withdrawn: Withdrawal[] = []
   readonly #clock: Clock
   /** By node. A new session replaces the one before. */
   readonly #sessions = new Map<string, { readonly peer: BgpPeer; end(): void }>()
@@ -92,7 +93,9 @@ export class Router {
     const before = [...peer.routes.keys()]
     const result = work()
     const lost = before.filter((prefix) => !peer.routes.has(prefix))
-    this.withdrawn.push(...lost.map((prefix) => ({ ip: addressOf(prefix), node })))
+    this.withdrawn.push(
+      ...lost.map((prefix) => ({ ip: addressOf(prefix), node, at: this.#clock.now() })),
+    )
     return result
   }
 }

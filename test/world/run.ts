@@ -1,10 +1,13 @@
 /** Runs steps in a new world, and returns the violations of invariants. The same case gives the same run. */
-import { Connections } from './connections.ts'
-import { findViolations } from './invariants.ts'
+import { findBlocked } from './allocation-rules.ts'
+import type { Period, TimedEvidence } from './history.ts'
+import { ALL_INVARIANTS, findViolations } from './invariants.ts'
 import type { Violation } from './invariants.ts'
 import type { JournalEntry, Observation } from './observation.ts'
 import { observe } from './observe.ts'
+import { findOpenCase } from './open-cases.ts'
 import { perform } from './perform.ts'
+import { RETAIN_MS } from './pools.ts'
 import type { Installation, Step } from './steps.ts'
 import { withSimulatedTime } from './time.ts'
 import { World } from './world.ts'
@@ -17,13 +20,16 @@ const SETTLE_WITHOUT_FAULTS_MS = 50_000
 const FORMER_HOSTS_MS = 120_000
 /** Until all programs are ready. */
 const START_MS = 10_000
-/** Between two steps: no user is faster. */
 const STEP_MS = 20
 
 export interface Case extends Installation {
   /** Of delays, and of the random numbers of the programs. */
   readonly seed: number
   readonly nodes: number
+  /** Errors of the wall clocks of the nodes at the start. */
+  readonly clockOffsetsMs?: readonly number[]
+  /** Between two steps. Default: as kubectl. */
+  readonly stepMs?: number
   readonly steps: readonly Step[]
 }
 
@@ -36,36 +42,64 @@ export interface Result {
   readonly simulatedMs: number
 }
 
-/** A fault, or a change after which a Service may wait a minute for its former address, or a status for its restoration. */
-const takesLong = (step: Step): boolean =>
-  'ms' in step ||
-  ['kill', 'replaceSpeakers', 'pools', 'eip', 'prefix', 'deleteStatuses'].includes(step.do)
+export type Judge = (evidence: TimedEvidence) => Violation[]
 
-export function run(testCase: Case): Promise<Result> {
+const findNewViolations: Judge = (evidence) =>
+  findViolations(ALL_INVARIANTS, evidence).filter((it) => !findOpenCase(it))
+
+/** After other steps, a program may restart, a Service wait a minute for its former address, or a status for its restoration. */
+const QUICK_STEPS: readonly Step['do'][] = [
+  'apply',
+  'scale',
+  'rollOut',
+  'home',
+  'mistype',
+  'delete',
+  'advertise',
+  'drain',
+  'announce',
+  'limit',
+  'restrict',
+  'addHost',
+  'addConflict',
+  'setClock',
+  'expireWatches',
+]
+
+export function run(testCase: Case, judge = findNewViolations): Promise<Result> {
   return withSimulatedTime(async (clock) => {
     const world = new World(clock, testCase)
     await world.start()
     await clock.advance(START_MS)
-    const connections = new Connections(world)
     const earlier: Observation[] = []
-    let recent: Step[] = []
-    let faultCount = 0
+    const steps: (Period & { readonly step: Step })[] = []
+    let checkedAt = 0
 
     const check = async (): Promise<Violation[]> => {
-      while (faultCount > 0) await clock.advance(1000)
+      while (steps.some((it) => it.until === Infinity)) await clock.advance(1000)
+      const recent = steps.filter(({ at }) => at >= checkedAt).map(({ step }) => step)
       const isReplaced = recent.some((it) => it.do === 'replaceSpeakers')
       if (isReplaced && world.foreign.size > 0) await clock.advance(FORMER_HOSTS_MS)
-      await clock.advance(recent.some(takesLong) ? SETTLE_MS : SETTLE_WITHOUT_FAULTS_MS)
-      const now = await observe(world, connections, recent)
-      const violations = findViolations({ now, earlier })
-      earlier.push(now)
-      recent = []
-      const served = now.services.flatMap(({ name, ips }) =>
-        ips.map((ip) => ({ service: name, ip })),
+      // No retention expires while the cluster is observed.
+      if (
+        world.users.state.retainMs === RETAIN_MS.briefly &&
+        recent.some((it) => it.do === 'delete')
       )
-      // Without connection forwarding, each move resets them.
-      if (now.forwards)
-        connections.open(served.filter(({ ip }) => now.answering.get(ip)?.length === 1))
+        await clock.advance(RETAIN_MS.briefly)
+      const isQuick = recent.every((it) => QUICK_STEPS.includes(it.do))
+      await clock.advance(isQuick ? SETTLE_WITHOUT_FAULTS_MS : SETTLE_MS)
+      const now = await observe(world, recent)
+      const history = { ...world.clients.history, steps, installation: testCase }
+      const violations = judge({
+        now,
+        earlier,
+        history,
+        blocked: findBlocked(history, clock.now()),
+        round: { at: checkedAt, until: clock.now() },
+      })
+      earlier.push(now)
+      checkedAt = clock.now()
+      await clock.advance(STEP_MS)
       return violations
     }
 
@@ -76,10 +110,14 @@ export function run(testCase: Case): Promise<Result> {
       if (step.do === 'check') violations = await check()
       else if (step.do === 'wait') await clock.advance(step.ms)
       else {
-        recent.push(step)
-        faultCount++
-        void perform(world, step).then(() => faultCount--)
-        await clock.advance(STEP_MS)
+        const performed = { step, at: clock.now(), until: Infinity }
+        steps.push(performed)
+        void perform(world, step).then(() => {
+          performed.until = clock.now()
+          world.clients.noteChange()
+        })
+        world.clients.noteChange()
+        await clock.advance(testCase.stepMs ?? STEP_MS)
       }
       if (violations.length > 0) break
       stepCount++

@@ -35,10 +35,16 @@ export interface Frame {
 export interface Port {
   readonly mac: Mac
   readonly isConnected: boolean
+  /** Gets unicast frames without delay, and no others. */
+  readonly isTap?: true
   receive(frame: Frame): void
 }
 
 export class Segment {
+  /** Share of the gossip datagrams that are lost. */
+  loss = 0
+  /** By their bytes: the same few are sent again and again. */
+  readonly #frames = new Map<string, Frame>()
   readonly #clock: Clock
   readonly #random: Random
   /** By MAC. */
@@ -54,7 +60,11 @@ export class Segment {
     this.#ports.set(formatMac(port.mac), port)
   }
 
-  /** Returns a function that ends the fault. */
+  dropsDatagram(): boolean {
+    return this.loss > 0 && this.#random() < this.loss
+  }
+
+  /** Drops the frames from `some` to `others`. Returns a function that ends the fault. */
   partition(some: readonly Port[], others: readonly Port[]): () => void {
     const sides = [some, others] as const
     this.#partitions = [...this.#partitions, sides]
@@ -64,7 +74,7 @@ export class Segment {
   connects(a: Port, b: Port): boolean {
     if (this.#partitions.length === 0) return true
     const separates = ([some, others]: readonly [readonly Port[], readonly Port[]]) =>
-      (some.includes(a) && others.includes(b)) || (some.includes(b) && others.includes(a))
+      some.includes(a) && others.includes(b)
     return a === b || !this.#partitions.some(separates)
   }
 
@@ -77,10 +87,16 @@ export class Segment {
   }
 
   send(from: Port, bytes: Uint8Array): void {
-    const frame = decodeFrame(new Uint8Array(bytes))
+    const key = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
+    let frame = this.#frames.get(key)
+    if (!frame) this.#frames.set(key, (frame = decodeFrame(new Uint8Array(bytes))))
     const { destination } = frame
     const receivers = destination ? [this.#ports.get(destination)] : this.#ports.values()
-    for (const to of receivers) if (to !== from) this.carry(from, to, () => to?.receive(frame))
+    for (const to of receivers) {
+      if (to === from) continue
+      if (!to?.isTap) this.carry(from, to, () => to?.receive(frame))
+      else if (destination && from.isConnected) to.receive(frame)
+    }
   }
 
   /** Answers a request for one of these addresses, as a kernel does. */
@@ -94,7 +110,9 @@ export class Segment {
 /** A host with a neighbor table. */
 export class PlainHost implements Port {
   readonly mac: Mac
-  readonly isConnected = true
+  isConnected = true
+  /** Takes each gratuitous ARP and unsolicited advertisement. */
+  onAnnouncement: ((ip: string, mac: string) => void) | undefined
   /** MAC by address. */
   readonly neighbors = new Map<string, string>()
   /** MACs that have had each address, the latest first. */
@@ -136,6 +154,7 @@ export class PlainHost implements Port {
     const before = this.owners.get(frame.claims) ?? []
     if (before[0] !== source) this.owners.set(frame.claims, [...new Set([source, ...before])])
     if (frame.destination) this.answers.get(frame.claims)?.add(source)
+    else if (frame.claims === frame.targetIp) this.onAnnouncement?.(frame.claims, source)
   }
 }
 

@@ -50,6 +50,8 @@ export interface SpeakerSetup {
   readonly log: Log
   readonly router: Router
   readonly installation: Installation
+  /** Called when the packet thread is about to get other addresses. */
+  readonly onOwnership: () => void
 }
 
 /** `stop`: SIGTERM. */
@@ -79,7 +81,7 @@ export function startSpeaker(setup: SpeakerSetup, stop: AbortSignal): Speaker {
   return runSpeaker(deps, stop)
 }
 
-/** As in the manifests, without a gossip key and `--dead-nodes`. */
+/** As in the manifests, without a gossip key. */
 function parseOptions({ node, pod, installation }: SpeakerSetup): SpeakerOptions {
   const parsed = parseSpeakerOptions([], {
     METALLB_NAMESPACE: NAMESPACE,
@@ -89,6 +91,9 @@ function parseOptions({ node, pod, installation }: SpeakerSetup): SpeakerOptions
     METALLB_ML_BIND_ADDR: node.address,
     METALLB_ML_LABELS: 'app=metallb,component=speaker',
     BELLWETHER_FAILURE_DETECTION: installation.detection,
+    BELLWETHER_ADDRESS_CONFLICT: installation.onConflict,
+    ...(installation.protects &&
+      installation.detection !== 'memberlist' && { BELLWETHER_DEAD_NODES: 'protect' }),
     ...(!installation.plain && {
       BELLWETHER_CONNECTION_FILTER: 'simulated',
       BELLWETHER_CONNECTION_FORWARDING: 'true',
@@ -183,14 +188,16 @@ function openChannel<T>(process: Process) {
 
 /** Takes the place of run-loop.ts. Returns a function that sends the thread a message. */
 function startPacketThread(
-  { node, process }: SpeakerSetup,
+  { node, process, onOwnership }: SpeakerSetup,
   { announce }: SpeakerOptions,
   ports: Omit<PacketPorts, 'receive'>,
 ): (message: ReceivedMessage) => void {
   const messages: ReceivedMessage[] = []
   const readable = { messages: false, links: false, replies: false }
   let timer: { cancel(): void } | undefined
+  let isWoken = false
   const turn = () => {
+    isWoken = false
     if (loop.isStopped) return
     timer?.cancel()
     loop.turn(readable)
@@ -200,7 +207,8 @@ function startPacketThread(
   }
   const wake = (what?: keyof Readable) => {
     if (what) readable[what] = true
-    process.deliver(MESSAGE_MS, turn)
+    if (!isWoken) process.deliver(MESSAGE_MS, turn)
+    isWoken = true
   }
   const kernel = node.openKernel(process, wake)
   const loop = new PacketLoop({ ...ports, receive: () => messages.splice(0) }, kernel, [], announce)
@@ -209,5 +217,6 @@ function startPacketThread(
   return (message) => {
     messages.push(copyAsMessage(message))
     wake('messages')
+    if (message.kind === 'announce') onOwnership()
   }
 }

@@ -3,6 +3,12 @@
 export interface ServiceOptions {
   /** Default: IPv4. */
   readonly families?: 'IPv6' | 'both'
+  /** With both families: PreferDualStack. */
+  readonly prefers?: true
+  /** Default: one that no other Service has. */
+  readonly port?: number
+  /** Has the same selector as the other such Services of its namespace. */
+  readonly commonPods?: true
   /** externalTrafficPolicy: Local */
   readonly local?: true
   readonly pool?: string
@@ -31,6 +37,9 @@ export interface Announced {
   readonly six?: Protocols
 }
 
+/** One address is reserved; only Services of one namespace share; the pool `extra` is only for the namespace `red`. */
+export type PoolRule = 'reserved' | 'sharing' | 'namespace'
+
 export type Prefix = 1 | 2 | 3
 
 /** Controllers run on the first two nodes. */
@@ -45,16 +54,21 @@ type ServiceStep =
       readonly options: ServiceOptions
     }
   | { readonly do: 'scale'; readonly name: string; readonly pods: readonly string[] }
+  /** A user sets the home node. */
+  | { readonly do: 'home'; readonly name: string; readonly node: string }
   /** Gives its annotations wrong values. That switches features off, but must take no address away. */
   | { readonly do: 'mistype'; readonly name: string }
   | { readonly do: 'delete'; readonly name: string }
 
 export type AdministratorStep =
-  | { readonly do: 'pools'; readonly layout: Layout; readonly retain?: true }
+  /** `retain`: for a day, or briefly (pools.ts). */
+  | { readonly do: 'pools'; readonly layout: Layout; readonly retain?: true | 'briefly' }
+  /** Only before the first Service. */
+  | { readonly do: 'restrict'; readonly rule: PoolRule }
   /** Sets the annotation all-nodes of the advertisement of the pool `extra`. */
   | { readonly do: 'advertise'; readonly allNodes: boolean }
-  /** Excludes this node, and no other; absent: none. */
-  | { readonly do: 'drain'; readonly node?: string }
+  /** Excludes this node, and no other; absent: none. `bySelector`: by those of the advertisements. */
+  | { readonly do: 'drain'; readonly node?: string; readonly bySelector?: true }
   | ({ readonly do: 'announce' } & Announced)
   /** In a case with this step, the controllers serve the objects of OpenELB. */
   | { readonly do: 'eip'; readonly exists: boolean }
@@ -69,6 +83,8 @@ const API_STEPS: readonly Step['do'][] = [
   'apply',
   'scale',
   'mistype',
+  'home',
+  'restrict',
   'delete',
   'pools',
   'advertise',
@@ -106,6 +122,8 @@ export type FaultStep =
       readonly do: 'partition'
       readonly node: string
       readonly others: readonly string[]
+      /** Only the frames to `node` are lost. */
+      readonly oneWay?: true
       readonly ms: number
     }
   /** The client asks for all addresses of the pools, and pings them. */
@@ -117,13 +135,67 @@ export type FaultStep =
       readonly ms: number
       readonly maxDelayMs: number
       readonly loss: number
+      readonly refusals?: number
     }
+
+/** `api`: only the way of its pods to the API server. `kubelet`: the node becomes NotReady, and goes on working. */
+export interface Failure {
+  readonly node: string
+  readonly part: 'power' | 'api' | 'kubelet'
+}
+
+/** The lab cannot stage these. */
+export type SimulatedStep =
+  /** Lasts over checks, until `repair`. No effect while another node has failed. */
+  | ({ readonly do: 'fail' } & Failure)
+  /** Deletes the Node that has no power. With `repair`, it joins again. */
+  | { readonly do: 'deleteNode' }
+  | { readonly do: 'repair' }
+  | { readonly do: 'addNode' }
+  /** All nodes start again, in this order. They reach the API server `apiLateMs` after the first start. */
+  | {
+      readonly do: 'powerFailure'
+      readonly order: readonly string[]
+      readonly gapMs: number
+      readonly apiLateMs: number
+    }
+  | { readonly do: 'stopApi'; readonly ms: number }
+  /** All programs must list again. */
+  | { readonly do: 'expireWatches' }
+  | { readonly do: 'setClock'; readonly node: string; readonly offsetMs: number }
+  /** A part of the gossip datagrams. */
+  | { readonly do: 'loseDatagrams'; readonly ms: number }
+  /** kube-proxy has no rules on this node. */
+  | { readonly do: 'loseRules'; readonly node: string; readonly ms: number }
+  /** As `scale`, but the former pods serve for some seconds while they terminate. */
+  | { readonly do: 'rollOut'; readonly name: string; readonly pods: readonly string[] }
+  /** The hosts of `addHost` and `addConflict` leave. */
+  | { readonly do: 'removeHosts' }
+
+const SIMULATED_STEPS: readonly Step['do'][] = [
+  'fail',
+  'deleteNode',
+  'repair',
+  'addNode',
+  'powerFailure',
+  'stopApi',
+  'expireWatches',
+  'setClock',
+  'loseDatagrams',
+  'loseRules',
+  'rollOut',
+  'removeHosts',
+] satisfies SimulatedStep['do'][]
+
+export const isSimulatedStep = (step: Step): step is SimulatedStep =>
+  SIMULATED_STEPS.includes(step.do)
 
 export type Step =
   | UserStep
   | FaultStep
+  | SimulatedStep
   | { readonly do: 'wait'; readonly ms: number }
-  /** Waits until all faults are over and the cluster is quiet, and checks the invariants. A run ends with it, too. */
+  /** Waits until all faults but `fail` are over and the cluster is quiet, and checks the invariants. A run ends with it, too. */
   | { readonly do: 'check' }
 
 export interface Installation {
@@ -131,4 +203,10 @@ export interface Installation {
   readonly plain?: true
   /** `--failure-detection`. Default: steady. */
   readonly detection?: 'fast' | 'memberlist'
+  /** `--address-conflict`. Default: report. */
+  readonly onConflict?: 'defend' | 'yield'
+  /** The speakers have `--dead-nodes=protect`. */
+  readonly protects?: true
+  /** The nodes have a second interface, to a network without other hosts. */
+  readonly twoInterfaces?: true
 }

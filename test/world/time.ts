@@ -7,6 +7,20 @@ import { SimulatedClock } from '../bench/simulated-clock.ts'
 
 const START = Date.UTC(2026, 0)
 
+/** Errors of the wall clock that a process reads: now, and at its start. */
+export interface WallClock {
+  readonly offsetMs: number
+  readonly startOffsetMs: number
+}
+
+const RIGHT_CLOCK: WallClock = { offsetMs: 0, startOffsetMs: 0 }
+let wallClock = RIGHT_CLOCK
+
+/** `Date` shows this clock until the present event and its promises are done. */
+export function useWallClock(clock: WallClock): void {
+  wallClock = clock
+}
+
 /** One run at a time: nothing else may run in this process meanwhile. */
 export async function withSimulatedTime<T>(
   work: (clock: SimulatedClock) => Promise<T>,
@@ -29,15 +43,17 @@ export async function withSimulatedTime<T>(
         runImmediates()
         await flushMicrotasks()
       }
+      wallClock = RIGHT_CLOCK
     },
     run(fire) {
       hasMicrotasks = false
       fire()
       while (!hasMicrotasks && immediates.length > 0) runImmediates()
+      if (!hasMicrotasks) wallClock = RIGHT_CLOCK
       return hasMicrotasks
     },
   })
-  const unixMs = () => START + Math.floor(clock.now())
+  const unixMs = () => START + Math.floor(clock.now()) + wallClock.offsetMs
   class SimulatedDate extends real.Date {
     static override now = unixMs
     constructor(time: number | string = unixMs()) {
@@ -50,6 +66,10 @@ export async function withSimulatedTime<T>(
   }
   Object.assign(globalThis, simulated)
   performance.now = () => clock.now()
+  Object.defineProperty(performance, 'timeOrigin', {
+    get: () => START + wallClock.startOffsetMs,
+    configurable: true,
+  })
   const realAny = AbortSignal.any.bind(AbortSignal)
   AbortSignal.any = combineSignals
   try {
@@ -59,6 +79,7 @@ export async function withSimulatedTime<T>(
     AbortSignal.any = realAny
     Object.assign(globalThis, real)
     Reflect.deleteProperty(performance, 'now')
+    Reflect.deleteProperty(performance, 'timeOrigin')
   }
 }
 

@@ -1,10 +1,11 @@
 /** Performs the steps of users on the API server, with the EndpointSlices that follow, and remembers what they have asked for. */
+import { HOME_NODE } from '../../src/core/config/annotations.ts'
 import type { ObjectRef, RequestClient } from '../../src/ports/cluster.ts'
 import { ENDPOINT_SLICES, SERVICES } from '../../src/ports/resources.ts'
 import { Administrator } from './administrator.ts'
 import type { Settings } from './administrator.ts'
 import { write } from './api-writes.ts'
-import { NAMES, buildService, buildSlice, familiesOf, mistype } from './objects.ts'
+import { NAMES, buildService, buildSlice, familiesOf, mistype, namespaceOf } from './objects.ts'
 import { GATEWAYS, poolsOf } from './pools.ts'
 import type { Pools } from './pools.ts'
 import type { ApiStep, ServiceOptions } from './steps.ts'
@@ -15,8 +16,10 @@ export interface UserService {
   /** A Service that is created again has another one. */
   readonly id: number
   readonly options: ServiceOptions
-  /** Their nodes. */
+  /** Nodes of the ready ones. */
   readonly pods: readonly string[]
+  /** Nodes of pods that still serve. */
+  readonly terminating?: readonly string[]
   readonly isMistyped?: true
 }
 
@@ -31,6 +34,7 @@ export class Users {
   readonly #services = new Map<string, UserService>()
   readonly #cluster: RequestClient
   #lastId = 0
+  #unreadyNode: string | undefined
 
   constructor(cluster: RequestClient) {
     this.#cluster = cluster
@@ -38,7 +42,7 @@ export class Users {
   }
 
   get services(): readonly UserService[] {
-    return [...this.#services.values()]
+    return [...this.#services.values()].map((it) => this.#withReadyPods(it))
   }
 
   get state(): UserState {
@@ -49,8 +53,39 @@ export class Users {
   perform(step: ApiStep): Promise<void> {
     if (step.do === 'apply') return this.#apply(step.name, step.pods, step.options)
     if (step.do === 'scale') return this.#scale(step.name, step.pods)
+    if (step.do === 'home') return this.#setHome(step.name, step.node)
     if (step.do === 'mistype') return this.#mistype(step.name)
     return step.do === 'delete' ? this.#delete(step.name) : this.administrator.perform(step)
+  }
+
+  /** The pods of this node, and of no other, are not ready. */
+  async setUnreadyNode(node: string | undefined): Promise<void> {
+    this.#unreadyNode = node
+    for (const service of this.#services.values()) await this.#writeSlices(service)
+  }
+
+  /** Returns a function that ends the former pods. */
+  async rollOut(name: string, pods: readonly string[]): Promise<() => Promise<void>> {
+    const terminating = this.#services.get(name)?.pods.filter((it) => !pods.includes(it))
+    await this.#scale(name, pods, terminating)
+    return async () => {
+      for (const it of this.#services.values())
+        if (it.terminating === terminating) await this.#scale(it.name, it.pods)
+    }
+  }
+
+  #withReadyPods(service: UserService): UserService {
+    if (this.#unreadyNode === undefined) return service
+    const ready = (nodes: readonly string[] = []) => nodes.filter((it) => it !== this.#unreadyNode)
+    return { ...service, pods: ready(service.pods), terminating: ready(service.terminating) }
+  }
+
+  async #setHome(name: string, node: string): Promise<void> {
+    const { options } = this.#services.get(name) ?? {}
+    if (!options || options.count || options.otherClass) return
+    await this.#cluster.patch(SERVICES, refOf(name), {
+      metadata: { annotations: { [HOME_NODE]: node } },
+    })
   }
 
   async #apply(name: string, pods: readonly string[], wanted: ServiceOptions): Promise<void> {
@@ -64,16 +99,33 @@ export class Users {
       const status = { loadBalancer: { ingress: [{ ip: GATEWAYS[NAMES.indexOf(name)] }] } }
       await this.#cluster.patch(SERVICES, refOf(name), { status }, { subresource: 'status' })
     }
-    await this.#scale(name, before?.pods ?? pods)
+    const twin = [...this.#services.values()].find(
+      (it) => it.name !== name && haveSamePods(it, { name, options }),
+    )
+    const source = twin ?? before
+    await this.#scale(name, source?.pods ?? pods, source?.terminating)
   }
 
-  async #scale(name: string, pods: readonly string[]): Promise<void> {
-    const service = this.#services.get(name)
-    if (!service) return
-    this.#services.set(name, { ...service, pods })
+  async #scale(
+    name: string,
+    pods: readonly string[],
+    terminating: readonly string[] = [],
+  ): Promise<void> {
+    const scaled = this.#services.get(name)
+    for (const before of this.#services.values()) {
+      if (!scaled || !haveSamePods(scaled, before)) continue
+      const service = { ...before, pods, terminating }
+      this.#services.set(service.name, service)
+      await this.#writeSlices(service)
+    }
+  }
+
+  async #writeSlices(service: UserService): Promise<void> {
+    const { id, name, options, pods, terminating = [] } = this.#withReadyPods(service)
+    const unready = service.pods.filter((it) => !pods.includes(it))
     for (const family of [4, 6] as const) {
-      const slice = familiesOf(service.options).includes(family)
-        ? buildSlice(service.id, refOf(name).name, pods, family)
+      const slice = familiesOf(options).includes(family)
+        ? buildSlice(id, refOf(name).name, pods, family, { terminating, unready })
         : undefined
       await write(this.#cluster, ENDPOINT_SLICES, refOf(`${name}-${family}`), slice)
     }
@@ -97,6 +149,17 @@ export class Users {
     }
   }
 }
+
+type Selecting = Pick<UserService, 'name' | 'options'>
+
+export const haveSamePods = (a: Selecting, b: Selecting): boolean =>
+  a.name === b.name ||
+  (!!a.options.commonPods && !!b.options.commonPods && namespaceOf(a.name) === namespaceOf(b.name))
+
+export const servingPodsOf = ({ pods, terminating = [] }: UserService): string[] => [
+  ...pods,
+  ...terminating,
+]
 
 /** The API server refuses another class, and another first family. */
 function toValidOptions(wanted: ServiceOptions, before: ServiceOptions): ServiceOptions {

@@ -2,116 +2,47 @@
  * Draws a case from a seed. Each case uses only some of the options and faults, but these often (swarm testing): with all of
  * them at once, one fault would excuse what another one breaks.
  */
-import type { Random } from '../../src/core/random.ts'
-import { seeded } from '../sim/seeded.ts'
+import { Dice } from './dice.ts'
+import {
+  CLOCK_OFFSETS_MS,
+  drawEipRequest,
+  listChanges,
+  listFaults,
+  listOptions,
+  listServiceSteps,
+  wait,
+} from './draw-steps.ts'
+import type { Draw, Nodes } from './draw-steps.ts'
 import { NAMES } from './objects.ts'
-import { EIP, EIP_POOL, EXTRA_POOL, IPV4, LARGE_POOL, PREFIXES } from './pools.ts'
+import { LARGE_POOL, PREFIXES } from './pools.ts'
 import type { Case } from './run.ts'
-import type { Installation, ServiceOptions, Step, Target } from './steps.ts'
+import type { ServiceOptions, Step } from './steps.ts'
 
-const ROUNDS = 5
-const STEPS_PER_ROUND = [1, 3, 6, 8]
+const ROUNDS = 4
+const STEPS_PER_ROUND = [1, 3, 6, 10]
 /** Longer than the product keeps anything for open connections. It takes most of the time of its case. */
 const LONG_WAIT_MS = 13 * 60_000
 
-class Dice {
-  readonly #random: Random
+type Lister = typeof listOptions | typeof listChanges | typeof listFaults | typeof listServiceSteps
+type KeysOf<T> = T extends unknown ? keyof T : never
 
-  constructor(seed: number) {
-    this.#random = seeded(seed)
-  }
+/** What a case always uses, beside a few others: some mechanisms act only when several features meet. */
+const THEMES = {
+  any: [],
+  sharing: ['sharingKey', 'port', 'edit', 'killController'],
+  fullPool: ['sharingKey', 'pool', 'edit', 'delete', 'killController'],
+  localSharing: ['sharingKey', 'local', 'commonPods', 'edit', 'scale'],
+  retention: ['apply', 'delete', 'killController'],
+  pools: ['families', 'count', 'pools', 'apply', 'delete'],
+  spread: ['home', 'replace', 'powerFailure', 'reboot'],
+  requests: ['ip', 'apply', 'delete', 'hosts', 'conflicts'],
+  failover: ['families', 'cut', 'kill', 'pause', 'fail', 'powerFailure'],
+  handover: ['local', 'egress', 'rollOut', 'home', 'drain', 'replace'],
+  allNodes: ['allNodes', 'local', 'edit', 'scale', 'replace'],
+  routes: ['announce', 'local', 'scale', 'drain', 'reboot'],
+} satisfies Record<string, KeysOf<ReturnType<Lister>>[]>
 
-  chance(probability: number): boolean {
-    return this.#random() < probability
-  }
-
-  pick<const T>(items: readonly T[]): T {
-    return items[Math.floor(this.#random() * items.length)] as T
-  }
-
-  /** Returns each item with this probability. */
-  some<T>(items: readonly T[], probability = 0.5): T[] {
-    return items.filter(() => this.chance(probability))
-  }
-}
-
-/** A new option of Services joins this list. */
-const listOptions = (dice: Dice): (() => ServiceOptions)[] => [
-  () => ({ families: dice.pick(['both', 'both', 'IPv6']) }),
-  () => ({ local: true }),
-  () => ({ pool: dice.pick([EXTRA_POOL, EXTRA_POOL, 'main', 'missing']) }),
-  () => ({ ip: dice.pick([...IPV4.slice(0, 2), ...IPV4.slice(0, 4), 'invalid']) }),
-  () => ({ sharingKey: dice.pick(['x', 'x', 'y']) }),
-  () => ({ count: dice.pick([2, 3]) }),
-  () => ({ allNodes: dice.chance(0.8) }),
-  () => ({ egress: true }),
-  () => ({ affinity: true }),
-  () => (dice.chance(0.3) ? { otherClass: true } : {}),
-  () => (dice.chance(0.5) ? { otherProxy: true } : {}),
-]
-
-const drawEipRequest = (dice: Dice): ServiceOptions => ({
-  openelb: true,
-  ...(dice.chance(0.6) ? { pool: EIP_POOL } : { ip: dice.pick(EIP) }),
-})
-
-function listChanges(dice: Dice, nodes: readonly string[], retains: boolean): (() => Step)[] {
-  const layouts = ['one', 'renamed', 'byFamily', 'byFamily', 'split', 'split', 'shrunk'] as const
-  const protocols = () => dice.pick(['layer2', 'bgp', 'bgp', 'both'])
-  return [
-    () => ({ do: 'pools', layout: dice.pick(layouts), ...(retains && { retain: true }) }),
-    () => ({ do: 'limit', isOn: dice.chance(0.6) }),
-    () => ({ do: 'advertise', allNodes: dice.chance(0.7) }),
-    () => ({ do: 'drain', ...(dice.chance(0.7) && { node: dice.pick(nodes) }) }),
-    () => ({ do: 'announce', by: protocols(), ...(dice.chance(0.2) && { six: protocols() }) }),
-    () =>
-      dice.chance(0.7)
-        ? { do: 'addHost', ip: dice.pick(IPV4.slice(0, 2)) }
-        : { do: 'addConflict', service: dice.pick(NAMES) },
-  ]
-}
-
-function listFaults(dice: Dice, nodes: readonly `w${number}`[]): (() => Step)[] {
-  const node = () => dice.pick(nodes)
-  const target = (): Target => dice.pick(['leader', 'leader', 'standby', node(), node()])
-  const ms = () => dice.pick([300, 1000, 3000, 6000, 20_000])
-  return [
-    () => ({ do: 'kill', target: target() }),
-    () => ({ do: 'pause', target: target(), ms: ms() }),
-    () => ({ do: 'replaceSpeakers', atOnce: dice.chance(0.7) }),
-    () => ({ do: 'cut', node: node(), ms: ms(), keepsCarrier: dice.chance(0.5) }),
-    () => ({ do: 'partition', node: node(), others: dice.some(nodes, 0.8), ms: ms() }),
-    () => ({ do: 'scan', ms: 20_000 }),
-    () => ({ do: 'reboot', node: node(), ms: dice.pick([6000, 20_000]) }),
-    () => ({ do: 'pauseFilter', node: node(), ms: ms() }),
-    () => ({
-      do: 'slowApi',
-      ms: 20_000,
-      maxDelayMs: dice.pick([200, 2000]),
-      loss: dice.pick([0, 0.2]),
-    }),
-    () => ({ do: 'deleteStatuses' }),
-  ]
-}
-
-function listServiceSteps(dice: Dice, nodes: readonly string[], hasEip: boolean) {
-  const options = dice.some(listOptions(dice), 0.4)
-  if (hasEip) options.push(() => (dice.chance(0.6) ? drawEipRequest(dice) : {}))
-  const density = dice.pick([0.5, 0.9])
-  const apply = (name = dice.pick(NAMES)): Step => ({
-    do: 'apply',
-    name,
-    pods: dice.chance(0.6) ? [dice.pick(nodes)] : dice.some(nodes, 0.7),
-    options: dice.some(options, density).reduce((all, draw) => ({ ...all, ...draw() }), {}),
-  })
-  const scale = (): Step => ({ do: 'scale', name: dice.pick(NAMES), pods: dice.some(nodes, 0.8) })
-  const remove = (): Step => ({ do: 'delete', name: dice.pick(NAMES) })
-  const mistype = (): Step => ({ do: 'mistype', name: dice.pick(NAMES) })
-  return {
-    apply,
-    all: [...dice.some([apply, apply, remove], 0.7), ...dice.some([mistype], 0.3), scale],
-  }
-}
+type Theme = keyof typeof THEMES
 
 /** More addresses than all nodes can serve. */
 function drawLargeSteps(dice: Dice): Step[] {
@@ -145,52 +76,126 @@ function withoutPartlyShared(steps: readonly Step[]): readonly Step[] {
   })
 }
 
-export function drawCase(seed: number): Case {
-  const dice = new Dice(seed)
-  if (dice.chance(0.03)) return { seed, nodes: 3, steps: drawLargeSteps(dice) }
-  const nodeCount = dice.chance(0.005)
-    ? dice.pick([8, 12, 20])
-    : dice.pick([3, 3, 3, 3, 3, 3, 4, 5])
-  const installation: Installation = {
-    ...(dice.chance(0.3) && { plain: true }),
-    ...(dice.chance(0.3) && { detection: dice.chance(0.1) ? 'fast' : 'memberlist' }),
-  }
-  const nodes = Array.from({ length: nodeCount }, (_, i) => `w${i + 1}` as const)
-  const [hasEip, hasPrefix] = [dice.chance(0.15), dice.chance(0.15)]
-  const services = listServiceSteps(dice, nodes, hasEip)
-  const retains = dice.chance(0.3)
-  const changes = dice.some(listChanges(dice, nodes, retains), 0.4)
-  const faults = dice.some(listFaults(dice, nodes), 0.35)
+/** As in MetalLB, a speaker with `memberlist` cannot publish that it has lost the API server. */
+const withoutApiLoss = (step: Step): Step =>
+  step.do === 'fail' && step.part === 'api' ? { ...step, part: 'kubelet' } : step
 
-  const steps: Step[] = retains ? [{ do: 'pools', layout: 'one', retain: true }] : []
-  steps.push(...changes.map((draw) => draw()))
+/** A fault alone has the strictest limits. Otherwise it comes early, so that the steps of users fall into it. */
+function drawRound(dice: Dice, usual: readonly Draw[], faults: readonly Draw[]): Step[] {
+  const draw = (kinds: readonly Draw[], pauses: number) =>
+    Array.from({ length: dice.pick(STEPS_PER_ROUND) }, () => [
+      dice.pick(kinds)(),
+      dice.chance(pauses) ? wait(dice.pick([100, 500, 2000, 8000])) : [],
+    ]).flat(2)
+  const fault = () => dice.pick(faults)()
+  const shapes = [
+    () => draw(usual, 0.6),
+    () => [fault()],
+    () => [fault(), dice.pick(usual)(), dice.pick(usual)()],
+    () => [draw(usual, 0.6), wait(dice.pick([2000, 12_000])), fault()],
+    () => [fault(), draw(usual, 0.2)],
+    () => [fault(), draw([...usual, ...dice.some(faults)], 0.2)],
+  ]
+  return dice.pick(shapes)().flat()
+}
+
+function drawSteps(dice: Dice, nodes: Nodes, theme: Theme): Step[] {
+  const always: readonly string[] = THEMES[theme]
+  const share = theme === 'any' ? 0.4 : dice.pick([0.05, 0.2])
+  const select = <T>(all: Record<string, T>): T[] =>
+    Object.entries(all).flatMap(([name, it]) =>
+      always.includes(name) ? [it, it] : dice.some([it], share),
+    )
+  const [hasEip, hasPrefix] = [
+    dice.chance(share / 2),
+    dice.chance(theme === 'pools' ? 0.4 : share / 2),
+  ]
+  const retains = theme === 'retention' || dice.chance(theme === 'requests' ? 0.6 : share)
+  const retention = retains ? { retain: dice.pick([true, true, 'briefly']) } : {}
+  const options = [...new Set(select<() => ServiceOptions>(listOptions(dice)))]
+  if (hasEip) options.push(() => (dice.chance(0.6) ? drawEipRequest(dice) : {}))
+  const services = listServiceSteps(dice, nodes, options)
+  const changes = select<Draw>(listChanges(dice, nodes, { retention, hasEip }))
+  const allFaults = listFaults(dice, nodes)
+  const faults = [...select<Draw>(allFaults), dice.pick<Draw>(Object.values(allFaults))]
+  const ofUsers = [...select<Draw>(services), services.edit, services.scale]
+
+  const steps: Step[] = retains ? [{ do: 'pools', layout: 'one', ...retention }] : []
+  if (dice.chance(0.35))
+    steps.push({ do: 'restrict', rule: dice.pick(['reserved', 'sharing', 'namespace']) })
+  steps.push(...changes.flatMap((draw) => draw()))
   if (hasEip) {
     steps.push({ do: 'eip', exists: true })
     changes.push(() => ({ do: 'eip', exists: dice.chance(0.6) }))
   }
   if (hasPrefix) {
-    steps.push({ do: 'pools', layout: 'prefixed', ...(retains && { retain: true }) })
+    steps.push({ do: 'pools', layout: 'prefixed', ...retention })
     changes.push(() => ({ do: 'prefix', prefix: dice.pick(PREFIXES) }))
   }
-  steps.push(...dice.some(NAMES, 0.7).map((name) => services.apply(name)))
+  steps.push(wait(500), ...dice.some(NAMES, 0.85).map((name) => services.apply(name)))
+  // All addresses are unused for long, and then go to new Services.
+  const reusesAfter = dice.chance(theme === 'allNodes' ? 0.3 : 0.01) ? 1 : undefined
   for (let round = 0; round < ROUNDS; round++) {
     steps.push({ do: 'check' })
-    // A fault comes first, so that the steps of users fall into it.
-    const hasFaults = faults.length > 0 && dice.chance(0.6)
-    if (hasFaults) steps.push(dice.pick(faults)())
-    const kinds = [...services.all, ...dice.some(changes), ...(hasFaults ? dice.some(faults) : [])]
-    for (let left = dice.pick(STEPS_PER_ROUND); left > 0; left--) {
-      if (dice.chance(0.2)) steps.push({ do: 'wait', ms: dice.pick([100, 500, 2000, 8000]) })
-      steps.push(dice.pick(kinds)())
-    }
+    const hasFailed = steps.findLast((it) => it.do === 'fail' || it.do === 'repair')?.do === 'fail'
+    if (hasFailed && dice.chance(0.6)) steps.push({ do: 'repair' }, wait(dice.pick([100, 45_000])))
+    steps.push(...drawRound(dice, [...ofUsers, ...dice.some(changes)], faults))
+    if (round !== reusesAfter) continue
+    steps.push(wait(20_000), ...NAMES.map((name) => services.delete(name)), wait(LONG_WAIT_MS), {
+      do: 'check',
+    })
+    steps.push(
+      ...NAMES.map((name) => services.apply(name)),
+      wait(8000),
+      ...NAMES.map((name) => services.scale(name)),
+    )
   }
-  if (dice.chance(0.05)) steps.push({ do: 'wait', ms: LONG_WAIT_MS })
-  const switches = installation.detection !== 'memberlist' && dice.chance(0.05)
+  if (dice.chance(0.02)) steps.push(wait(LONG_WAIT_MS))
+  return steps
+}
+
+export function drawCase(seed: number): Case {
+  const dice = new Dice(seed)
+  if (dice.chance(0.01)) return { seed, nodes: 3, steps: drawLargeSteps(dice) }
+  const theme = dice.pick<Theme>([
+    ...(Object.keys(THEMES) as Theme[]),
+    'any',
+    'any',
+    'sharing',
+    'failover',
+  ])
+  const nodeCount = dice.chance(0.01)
+    ? dice.pick([6, 8, 12])
+    : dice.pick([3, 3, 3, 3, 3, 3, 3, 4, 4, 5])
+  const nodes = Array.from({ length: nodeCount }, (_, i) => `w${i + 1}` as const)
+  const needsFilter = theme === 'allNodes' || theme === 'handover'
+  const settings: Omit<Case, 'seed' | 'nodes' | 'steps'> = {
+    ...(!needsFilter && dice.chance(0.25)
+      ? { plain: true }
+      : dice.chance(0.5) && { protects: true }),
+    ...(!needsFilter &&
+      dice.chance(0.18) && { detection: dice.chance(0.15) ? 'fast' : 'memberlist' }),
+    ...(dice.chance(0.5) && { onConflict: dice.pick(['defend', 'yield']) }),
+    ...(dice.chance(0.15) && { twoInterfaces: true }),
+    ...(dice.chance(0.2) && { stepMs: 1 }),
+    ...(dice.chance(theme === 'retention' ? 0.6 : 0.15) && {
+      clockOffsetsMs: nodes.map(() => dice.pick(CLOCK_OFFSETS_MS)),
+    }),
+  }
+  const steps = drawSteps(dice, nodes, theme)
+  // As NTP does after a boot.
+  if (settings.clockOffsetsMs && dice.chance(0.7))
+    steps.unshift(...nodes.map((node): Step => ({ do: 'setClock', node, offsetMs: 0 })))
+  const switches = settings.detection !== 'memberlist' && dice.chance(0.04)
   if (switches) {
     const atOnce = dice.chance(0.5)
-    steps.push({ do: 'check' }, { do: 'replaceSpeakers', atOnce, detection: 'memberlist' })
+    steps.push(
+      { do: 'repair' },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce, detection: 'memberlist' },
+    )
   }
-  const electsAsMetalLb = switches || installation.detection === 'memberlist'
-  const valid = electsAsMetalLb ? withoutPartlyShared(steps) : steps
-  return { seed, nodes: nodeCount, ...installation, steps: valid }
+  const electsAsMetalLb = switches || settings.detection === 'memberlist'
+  const valid = electsAsMetalLb ? withoutPartlyShared(steps).map(withoutApiLoss) : steps
+  return { seed, nodes: nodeCount, ...settings, steps: valid }
 }

@@ -14,7 +14,11 @@ import { FakeCluster } from '../fakes/cluster.ts'
 import { startController } from '../fakes/running-controller.ts'
 import { seeded } from '../sim/seeded.ts'
 import { HEALTHY_API, connectToApi } from './api-client.ts'
+import { write } from './api-writes.ts'
+import { Clients } from './clients.ts'
+import { Failures } from './failures.ts'
 import { openGossipSockets } from './gossip-sockets.ts'
+import { KubeProxy } from './kube-proxy.ts'
 import { Node } from './node.ts'
 import { NAMESPACE, USER_NAMESPACES } from './objects.ts'
 import { addressesOf } from './observation.ts'
@@ -45,10 +49,18 @@ export class World {
   readonly foreign = new Set<string>()
   /** Addresses of Services that such hosts have begun to use. */
   readonly conflicts = new Set<string>()
+  /** The hosts with the addresses of both sets. */
+  readonly hosts: PlainHost[] = []
   readonly router: Router
+  readonly proxy = new KubeProxy()
+  readonly clients: Clients
+  readonly failures = new Failures(this)
+  readonly watches = new Set<() => void>()
   /** Of the latest speaker, by node. */
   readonly speakerRoutes = new Map<string, SpeakerRoutes>()
   apiQuality = HEALTHY_API
+  /** Of the leaders. The same process can begin another one. */
+  termCount = 0
   /** For speakers that start. */
   installation: Installation
   readonly #case: Case
@@ -64,15 +76,7 @@ export class World {
     this.router = new Router(clock)
     this.segment = new Segment(clock, this.randomFor('segment'))
     this.client = new PlainHost(this.segment, 'c0', ['10.0.0.250', 'fd00::250'])
-    const proxied = (ip: string) => this.holdersOf(ip).filter((it) => !it.options.otherProxy)
-    const deps = {
-      segment: this.segment,
-      nodes: this.nodes,
-      hasRules: (ip: string) => proxied(ip).length > 0,
-      isProxied: (ip: string) => proxied(ip).some(({ pods }) => pods.length > 0),
-      ownerOf: (ip: string) => this.nodeWithMac(this.client.neighbors.get(ip)),
-    }
-    for (let number = 1; number <= testCase.nodes; number++) this.nodes.push(new Node(number, deps))
+    this.clients = new Clients(this)
   }
 
   async start(): Promise<void> {
@@ -81,14 +85,7 @@ export class World {
     for (const name of [NAMESPACE, ...USER_NAMESPACES]) {
       await cluster.create(kinds.NAMESPACES, { metadata: { name } })
     }
-    for (const node of nodes) {
-      const addresses = node.addresses.map((address) => ({ type: 'InternalIP', address }))
-      const conditions = [{ type: 'Ready', status: 'True' }]
-      await cluster.create(kinds.NODES, {
-        metadata: { name: node.name },
-        status: { addresses, conditions },
-      })
-    }
+
     for (const { plural, group } of [
       kinds.EIPS,
       kinds.OPENELB_BGP_CONFS,
@@ -98,8 +95,48 @@ export class World {
       await cluster.create(kinds.CUSTOM_RESOURCE_DEFINITIONS, { metadata })
     }
     await users.administrator.prepare()
-    this.speakers.push(...nodes.map((node) => this.#addSpeaker(node)))
+    while (nodes.length < this.#case.nodes) await this.addNode()
     this.controllers.push(...nodes.slice(0, 2).map((node) => this.#addController(node)))
+    this.clients.start()
+  }
+
+  async addNode(): Promise<void> {
+    const { segment, nodes, proxy, client } = this
+    const proxied = (ip: string) => proxy.servicesAt(ip).filter((it) => !it.options.otherProxy)
+    const node = new Node(nodes.length + 1, {
+      segment,
+      nodes,
+      hasRules: (ip) => proxied(ip).length > 0,
+      isProxied: (ip) => proxied(ip).some(({ pods }) => pods.length > 0),
+      ownerOf: (ip) => this.nodeWithMac(client.neighbors.get(ip)),
+    })
+    if (this.#case.twoInterfaces) node.addInterface()
+    node.setPrefix(this.users.administrator.settings.prefix)
+    node.clockOffsetMs = this.#case.clockOffsetsMs?.[nodes.length] ?? 0
+    nodes.push(node)
+    await this.writeNode(node)
+    this.speakers.push(this.#addSpeaker(node))
+  }
+
+  writeNode(node: Node): Promise<void> {
+    const addresses = node.addresses.map((address) => ({ type: 'InternalIP', address }))
+    const conditions = [{ type: 'Ready', status: node.isReady ? 'True' : 'Unknown' }]
+    return write(
+      this.cluster,
+      kinds.NODES,
+      { name: node.name },
+      { status: { addresses, conditions } },
+    )
+  }
+
+  replicasOn(node: Node): Replica[] {
+    return [...this.speakers, ...this.controllers].filter((it) => it.node === node)
+  }
+
+  /** Identity in the Lease, which begins with the name of the pod. */
+  get leader(): string {
+    const [lease] = this.objects(kinds.LEASES).values()
+    return (lease?.['spec'] as { holderIdentity?: string } | undefined)?.holderIdentity ?? ''
   }
 
   /** Each part has its own numbers, so a step that is left out changes little in the others. */
@@ -109,6 +146,7 @@ export class World {
 
   record(source: string, kind: JournalEntry['kind'], text: string): void {
     this.journal.push({ at: this.clock.now(), source, kind, text })
+    if (kind !== 'request') this.clients.lookClosely()
   }
 
   /** Returns the objects in the API server, by `namespace/name`. */
@@ -147,7 +185,9 @@ export class World {
       const onChange = () => this.clock.after(GARBAGE_DELAY_MS, collectGarbage)
       this.#stores.set(resource, this.cluster.watch(resource, {}, onChange, signal))
     }
-    for (const resource of [kinds.SERVICES, kinds.IP_ADDRESS_POOLS, kinds.LEASES, kinds.EVENTS]) {
+    const onService = () => this.clients.noteChange()
+    this.#stores.set(kinds.SERVICES, this.cluster.watch(kinds.SERVICES, {}, onService, signal))
+    for (const resource of [kinds.IP_ADDRESS_POOLS, kinds.LEASES, kinds.EVENTS]) {
       this.#stores.set(
         resource,
         this.cluster.watch(resource, {}, () => undefined, signal),
@@ -162,7 +202,8 @@ export class World {
       const connections = this.#connect(pod, node, process)
       const around = { node, pod, process, sockets, random, router: this.router }
       const { installation } = this
-      const speaker = startSpeaker({ ...connections, ...around, installation }, stop)
+      const onOwnership = () => this.clients.lookSoon()
+      const speaker = startSpeaker({ ...connections, ...around, installation, onOwnership }, stop)
       this.speakerRoutes.set(node.name, speaker.routes)
       return speaker
     })
@@ -199,11 +240,18 @@ export class World {
       process,
       random: this.randomFor(`API of ${pod}`),
       getQuality: () => this.apiQuality,
-      node,
+      node: {
+        get isConnected() {
+          return node.reachesApi
+        },
+      },
+      watches: this.watches,
+      isRefused: () => node.apiCuts > 0,
       onRequest: (request) => this.record(pod, 'request', request),
     })
     const describe = (_: string, value: unknown) => (value instanceof Error ? value.message : value)
     const log = logTo((level, event, fields) => {
+      if (event === 'leadership-acquired') this.termCount++
       if (level !== 'debug') this.record(pod, level, `${event} ${JSON.stringify(fields, describe)}`)
     })
     return { api, log }

@@ -1,0 +1,183 @@
+/** Finds the events of costs.ts for one address: its changes, and what faults mean for it. */
+import {
+  RECHECK_MS,
+  ableOf,
+  aftermathOf,
+  electsAsMetalLb,
+  findFailures,
+  findFaults,
+} from './causes.ts'
+import type { Cause } from './causes.ts'
+import { findPeriods, overlaps, pairsOf, valueAt, valuesIn } from './history.ts'
+import type { History, Period } from './history.ts'
+import { poolOf } from './observation.ts'
+import { withoutPrefix } from './pools.ts'
+import type { Demand, Timeline } from './timeline.ts'
+
+/** Pods and addresses are new for this time, in which kube-proxy may lack their rules. */
+const NEW_MS = 2000
+/** Until a speaker without the API server steps back (docs/operate.md). */
+const OUTDATED_MS = 70_000
+
+const describe = ({ at: _, holders, ...rest }: Demand): string =>
+  JSON.stringify([rest, holders.map(({ homes: _, ...service }) => service)])
+
+function findChanges(history: History, demands: readonly Demand[]): Cause[] {
+  const changes = pairsOf(demands).flatMap(([before, after]): Cause[] => {
+    if (describe(before) === describe(after)) return []
+    const period = { at: after.at, until: after.at }
+    const identify = ({ holders }: Demand) => holders.map((it) => it.id).join()
+    // Several addresses spread over the nodes that they have. A shared one follows its oldest Service, and MetalLB's its hash.
+    const mayLeaveAny =
+      before.isContested ||
+      identify(before) !== identify(after) ||
+      [...before.holders, ...after.holders].some((it) => it.options.count) ||
+      electsAsMetalLb(history, after.at)
+    const left = (key: 'layer2' | 'bgp' | 'preferred') =>
+      before[key].filter((it) => !after[key].includes(it))
+    const change: Cause = {
+      kind: 'change',
+      ...period,
+      nodes: mayLeaveAny ? undefined : [...left('layer2'), ...left('bgp'), ...left('preferred')],
+    }
+    const { working } = valueAt(history.nodes, after.at)
+    const begins = (key: 'layer2' | 'bgp') =>
+      after[key].length > 0 && !before[key].some((it) => working.includes(it))
+    const hasNoneOf = ({ holders }: Demand) =>
+      holders.every((it) => after.holders.every(({ id }) => id !== it.id))
+    const isPassedOn =
+      identify(before) !== identify(after) &&
+      [before, valueAt(demands, after.at - NEW_MS)].some(hasNoneOf)
+    const isNew = begins('layer2') || begins('bgp') || !before.pool || isPassedOn
+    const policyOf = ({ holders }: Demand) => holders.some(({ options }) => options.local)
+    const ended = left('layer2').filter(
+      (node) =>
+        valuesIn(demands, after.at - NEW_MS, before.at).some((it) => it.preferred.includes(node)) &&
+        after.holders.every((it) => !it.pods.includes(node)),
+    )
+    const all = [change]
+    if (policyOf(before) !== policyOf(after) && before.holders.length > 0)
+      all.unshift({
+        kind: 'podsEnd',
+        ...period,
+        nodes: before.layer2.filter((node) => after.holders.some((it) => !it.pods.includes(node))),
+      })
+    else if (policyOf(after) && ended.length > 0)
+      all.unshift({ kind: 'podsEnd', ...period, nodes: ended })
+    if (!isNew) return all
+    const isUnanswered = valuesIn(demands, after.at, after.at + NEW_MS).some((it) =>
+      it.holders.some(({ pods }) => pods.length === 0),
+    )
+    const lacksRules = history.steps.some(
+      (it) => it.step.do === 'loseRules' && overlaps(it, { ...period, until: after.at + NEW_MS }),
+    )
+    return [
+      ...all,
+      { kind: 'newAddress', ...period },
+      ...(isUnanswered || lacksRules ? [{ kind: 'unchecked', ...period } as const] : []),
+    ]
+  })
+  const homes = history.steps.filter(({ step, at }) =>
+    valueAt(demands, at).holders.some(({ name, options }) =>
+      // Without a home node, an address follows its ServiceL2Status.
+      step.do === 'home' ? step.name === name : step.do === 'deleteStatuses' && options.otherClass,
+    ),
+  )
+  // The controller spreads the addresses of a Service again while two have the same home node.
+  const homesOf = ({ holders }: Demand) => holders[0]?.homes ?? []
+  const spreads = pairsOf(demands).flatMap(([a, b]) =>
+    new Set(homesOf(a)).size < homesOf(a).length && homesOf(a).join() !== homesOf(b).join()
+      ? b
+      : [],
+  )
+  return [
+    ...changes,
+    ...[...homes, ...spreads].map(({ at }): Cause => ({ kind: 'change', at, until: at })),
+  ]
+}
+
+/** Returns the periods in which speakers act on different objects. */
+function findLateChanges(
+  history: History,
+  changes: readonly Cause[],
+  faults: readonly Cause[],
+): Cause[] {
+  const late = (at: number, until: number): Cause => ({ kind: 'lateChange', at, until })
+  // A change is on its way for some ms.
+  const during = (period: Period, all = changes) => all.filter((it) => overlaps(it, period, 50))
+  const ofSteps = history.steps.flatMap(({ step, ...period }) => {
+    if (step.do === 'slowApi')
+      return during(period).map(({ at }) => late(at, at + 2 * step.maxDelayMs))
+    if (step.do === 'stopApi') return during(period).map(({ at }) => late(at, period.until))
+    if (step.do !== 'cut' && !(step.do === 'pause' && step.target.startsWith('w'))) return []
+    // Until the others notice the fault, and when the speaker is back.
+    const noticedAt = period.at + aftermathOf(history, period.at)
+    return during(period).flatMap(({ at }) => [
+      ...(at < noticedAt ? [late(at, at)] : []),
+      late(period.until, period.until),
+    ])
+  })
+  // After a fault, the home nodes change.
+  const all = [...changes, ...faults.filter(({ kind }) => kind !== 'apiLost')]
+  const ofLosses = findFailures(history, 'api').flatMap((loss) => {
+    const unnoticed = { at: loss.at, until: Math.min(loss.until, loss.at + OUTDATED_MS) }
+    return during(unnoticed, all).map(({ at }) => late(at, unnoticed.until))
+  })
+  // As in MetalLB, speakers keep their former configuration while no pool contains an address that is in use.
+  const rejections = findPeriods(history.states, (state) =>
+    state.services.some(({ ips }) => ips.some((ip) => !poolOf(state, ip))),
+  )
+  const ofPools = rejections.flatMap((period) =>
+    during(period).map(({ at }) => late(at, period.until)),
+  )
+  return [...ofSteps, ...ofLosses, ...ofPools]
+}
+
+/** Returns what faults mean for this address alone. */
+function findConsequences(
+  history: History,
+  { ip, moments }: Omit<Timeline, 'causes'>,
+  faults: readonly Cause[],
+): Cause[] {
+  const firstSpeakers = findPeriods(moments, (it) => ableOf(it).length > 0).map(
+    ({ at }): Cause => ({ kind: 'newAddress', at, until: at }),
+  )
+  const alone = findPeriods(moments, (it) => it.working.length === 1).map((it): Cause => ({
+    ...it,
+    kind: 'alone',
+  }))
+  const losses = faults
+    .filter(({ kind }) => kind === 'rulesLost')
+    .map((it) => ({ ...it, until: it.until - RECHECK_MS }))
+  const missed = losses.filter(
+    (loss) =>
+      electsAsMetalLb(history, loss.at) ||
+      faults.some((it) => it.at !== loss.at && overlaps(it, loss)) ||
+      valuesIn(moments, loss.at, loss.until).some(
+        (it) =>
+          it.demand.isOnAllNodes ||
+          ableOf(it).length < 2 ||
+          it.demand.holders.some(({ options, pods }) => options.otherProxy ?? pods.length === 0),
+      ),
+  )
+  // The nodes join the network of a new prefix one after another.
+  const prefixes = history.steps.filter(
+    ({ step }) => step.do === 'prefix' && withoutPrefix(ip) !== ip,
+  )
+  return [
+    ...firstSpeakers,
+    ...alone,
+    ...missed.map((it): Cause => ({ ...it, kind: 'rulesMissed' })),
+    ...prefixes.map(({ at, until }): Cause => ({ kind: 'nodeJoins', at, until })),
+  ]
+}
+
+export function findCauses(history: History, timeline: Omit<Timeline, 'causes'>): Cause[] {
+  const [faults, changes] = [findFaults(history), findChanges(history, timeline.demands)]
+  return [
+    ...faults,
+    ...changes,
+    ...findLateChanges(history, changes, faults),
+    ...findConsequences(history, timeline, faults),
+  ]
+}

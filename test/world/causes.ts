@@ -1,0 +1,128 @@
+/** The events of costs.ts in a history, each with its time and its nodes. Here are the faults; address-causes.ts adds the others. */
+import type { CostKind } from './costs.ts'
+import { findPeriods, valueAt, valuesIn } from './history.ts'
+import type { History, Period } from './history.ts'
+import type { Moment } from './timeline.ts'
+
+/** Until the kubelet has started a speaker again, and that is ready. */
+const RESTART_MS = 6000
+/** Until all speakers and kernels have followed an event. */
+export const REACTION_MS = 3000
+/** Until the speakers agree again. */
+const AFTERMATH_MS = { steady: REACTION_MS, memberlist: 30_000 }
+/** Until a node checks an address again for which it had no rules. */
+export const RECHECK_MS = 70_000
+
+export interface Cause extends Period {
+  readonly kind: CostKind
+  /** Of a fault: the nodes that have it. Of a change: those that the address may leave. Undefined: all. */
+  readonly nodes?: readonly string[] | undefined
+}
+
+export const electsAsMetalLb = ({ installation, steps }: History, at: number): boolean =>
+  installation.detection === 'memberlist' ||
+  steps.some((it) => it.at <= at && 'detection' in it.step)
+
+export const aftermathOf = (history: History, at: number): number =>
+  AFTERMATH_MS[electsAsMetalLb(history, at) ? 'memberlist' : 'steady']
+
+export const concerns = ({ nodes }: Cause, ...some: (string | undefined)[]): boolean =>
+  !nodes || nodes.some((it) => some.includes(it))
+
+export const isFault = ({ kind }: Cause): boolean =>
+  !['change', 'podsEnd', 'newAddress', 'unchecked', 'alone'].includes(kind)
+
+/** Returns the nodes that can answer for the address. */
+export const ableOf = ({ demand, working }: Moment): string[] =>
+  demand.layer2.filter((it) => working.includes(it))
+
+const joins = (node: string, at: number, ms = RESTART_MS): Cause => ({
+  kind: 'nodeJoins',
+  at,
+  until: at + ms,
+  nodes: [node],
+})
+
+function findFaultsOfStep(
+  { step, at, until }: History['steps'][number],
+  history: History,
+): Cause[] {
+  const on = (kind: CostKind, ...nodes: string[]): Cause => ({ kind, at, until, nodes })
+  if ('target' in step && step.target.startsWith('w')) {
+    return [
+      step.do === 'pause'
+        ? on('speakerHangs', step.target)
+        : { ...on('speakerKilled', step.target), until: at + RESTART_MS },
+    ]
+  }
+  if (step.do === 'cut') return [on('nodeDown', step.node), joins(step.node, until, 0)]
+  if (step.do === 'reboot') return [on('nodeDown', step.node), joins(step.node, until)]
+  if (step.do === 'partition')
+    return step.others.some((it) => it !== step.node)
+      ? [on('partition', step.node, ...step.others)]
+      : []
+  if (step.do === 'pauseFilter') return [on('filterHangs', step.node)]
+  if (step.do === 'loseRules') return [{ ...on('rulesLost', step.node), until: until + RECHECK_MS }]
+  if (step.do === 'addNode') return [joins(valueAt(history.nodes, at).all.at(-1) ?? '', at)]
+  if (step.do === 'powerFailure') return [{ kind: 'several', at, until: until + RESTART_MS }]
+  if (step.do !== 'replaceSpeakers') return []
+  return [{ kind: step.detection ? 'several' : step.atOnce ? 'restart' : 'update', at, until }]
+}
+
+export const findFailures = ({ nodes }: History, part: 'power' | 'api') =>
+  findPeriods(nodes, ({ failure }) => failure?.part === part).map((it) => ({
+    ...it,
+    node: valueAt(nodes, it.at).failure?.node ?? '',
+  }))
+
+/** A start is over when the speakers are ready, which needs the API server. */
+function untilReady({ nodes }: History, fault: Cause): Cause {
+  if (!['speakerKilled', 'nodeJoins', 'several'].includes(fault.kind)) return fault
+  const ready = valuesIn(nodes, fault.until, Infinity).find(({ all, working, failure }) =>
+    all.every((it) => working.includes(it) || it === failure?.node || !concerns(fault, it)),
+  )
+  return { ...fault, until: Math.max(fault.until, ready?.at ?? 0) }
+}
+
+export function findFaults(history: History): Cause[] {
+  // The first speakers start as in a restart.
+  const start: Cause = { kind: 'restart', at: 0, until: RESTART_MS }
+  // A node that stays down excuses nothing after its failover.
+  const groups = [
+    ...history.steps.map((it) => findFaultsOfStep(it, history)),
+    ...findFailures(history, 'api').map(({ until, node }) => [joins(node, until)]),
+    ...findFailures(history, 'power').map(({ at, until, node }): Cause[] => [
+      { kind: 'nodeDown', at, until: at, nodes: [node] },
+      joins(node, until),
+    ]),
+  ].map((group) => group.map((it) => untilReady(history, it)))
+  const isOfSpeaker = ({ kind }: Cause) => kind !== 'filterHangs' && kind !== 'rulesLost'
+  const several = groups.flatMap((group, i) =>
+    group.filter(isOfSpeaker).flatMap((a) =>
+      groups
+        .slice(0, i)
+        .flat()
+        .filter(isOfSpeaker)
+        .flatMap((b): Cause[] => {
+          const [at, until] = [Math.max(a.at, b.at), Math.min(a.until, b.until)]
+          // A speaker that starts behind a partition joins only after it.
+          const partitions = [a, b].filter(({ kind }) => kind === 'partition')
+          return at <= until + aftermathOf(history, at)
+            ? [
+                {
+                  kind: 'several',
+                  at,
+                  until: Math.max(at, until, ...partitions.map((it) => it.until)),
+                },
+              ]
+            : []
+        }),
+    ),
+  )
+  const apiLosses = findFailures(history, 'api').map(({ node, ...period }): Cause => ({
+    kind: 'apiLost',
+    ...period,
+    nodes: [node],
+  }))
+  return [start, ...groups.flat(), ...several, ...apiLosses]
+}

@@ -1,0 +1,197 @@
+/** Holds the history of each address to the table of costs.ts. The costs of events that touch it together add up. */
+import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isFault } from './causes.ts'
+import type { Cause } from './causes.ts'
+import { COSTS, MEMBERLIST_MS, OVERLAP_MS } from './costs.ts'
+import type { Symptom } from './costs.ts'
+import { findPeriods, isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
+import type { History, Period, TimedEvidence, TimedInvariant } from './history.ts'
+import { PROXY_DELAY_MS } from './kube-proxy.ts'
+import { listOf } from './observation.ts'
+import type { Verdict } from './observation.ts'
+import { timelinesOf } from './timeline.ts'
+import type { Moment, Timeline } from './timeline.ts'
+
+/** The hold-down, and the time to publish its end. */
+export const RETURN_MS = 40_000
+/** Until the owner notices that another host has left (core/layer2/address-conflicts.ts). */
+const CONFLICT_MS = 50_000
+/** Until the router ends a silent session. */
+const HOLD_TIME_MS = 10_000
+
+/** Until a node that has booted sends its routes. */
+const SESSION_MS = 15_000
+/** Until a speaker repeats a join that has failed. */
+const REJOIN_MS = 7000
+const ROUND_TRIP_MS = 2
+
+export const kindsOf = (causes: readonly Cause[]): string => listOf(causes.map(({ kind }) => kind))
+
+const isUnknownToClients = ({ answering: [owner, other], cached, outdated }: Moment): boolean =>
+  !!owner && !other && owner !== cached && owner !== outdated
+
+/** Another host may take the clients. An address without a pool is about to be replaced. */
+export const isJudged = ({ demands }: Timeline, { at, until }: Period): boolean =>
+  !valuesIn(demands, at - CONFLICT_MS, at).some((it) => it.hasOtherHost) &&
+  !valuesIn(demands, at, until).some(
+    (it) => it.hasOtherHost || it.isContested || (!it.pool && it.holders.length > 0),
+  )
+
+/** Returns the events that touch the address in this period. */
+export function findTouching(
+  history: History,
+  { moments, causes }: Timeline,
+  period: Period,
+  also: readonly string[] = [],
+): Cause[] {
+  const near = causes.filter((it) =>
+    overlaps(it, period, aftermathOf(history, period.at) + (it.kind === 'several' ? REJOIN_MS : 0)),
+  )
+  const seen = valuesIn(moments, period.at - 1, period.until)
+  const nodes = [...also, ...seen.flatMap((it) => [it.cached, ...it.answering, ...it.servers])]
+  // After a change, the address may be on its way to any node.
+  return near.some((it) => it.kind === 'change')
+    ? near
+    : near.filter((it) => concerns(it, ...nodes))
+}
+
+export function judgeDuration(
+  history: History,
+  what: string,
+  symptom: Symptom,
+  period: Period,
+  causes: readonly Cause[],
+): Verdict {
+  let allowedMs = symptom === 'wrongOwner' ? OVERLAP_MS : 0
+  for (const [kind, all] of Map.groupBy(causes, (it) => it.kind)) {
+    const { [symptom]: limit = 0, isDetected } = COSTS[kind]
+    const [lastAt, until] = [
+      Math.max(...all.map((it) => it.at)),
+      Math.max(...all.map((it) => it.until)),
+    ]
+    if (typeof limit !== 'number') allowedMs += Math.max(0, until + limit.afterMs - period.at)
+    else if (limit > 0) allowedMs += limit + (all.length > 1 ? Math.max(0, lastAt - period.at) : 0)
+    if (electsAsMetalLb(history, period.at))
+      allowedMs += MEMBERLIST_MS[kind === 'partition' ? kind : isDetected ? 'detection' : 'move']
+  }
+  const ms = period.until - period.at
+  return (
+    ms > allowedMs &&
+    `${what} at ${seconds(period.at)} for ${seconds(ms)}; ${kindsOf(causes)} may cost ${seconds(allowedMs)}${electsAsMetalLb(history, period.at) ? ' with memberlist' : ''}`
+  )
+}
+
+const findInRound = (
+  { round }: TimedEvidence,
+  { moments }: Timeline,
+  holds: (it: Moment) => boolean,
+): Period[] =>
+  findPeriods(moments, holds)
+    .filter((it) => overlaps(it, round))
+    .map(({ at, until }) => ({ at, until: Math.min(until, round.until) }))
+
+const limit = (
+  symptom: Symptom,
+  holds: (moment: Moment, timeline: Timeline) => boolean,
+  describe?: (timeline: Timeline, period: Period) => string,
+): TimedInvariant =>
+  function* (evidence) {
+    for (const timeline of timelinesOf(evidence)) {
+      for (const period of findInRound(evidence, timeline, (it) => holds(it, timeline))) {
+        if (!isJudged(timeline, period)) continue
+        // Speakers that have just met again may move an address without a handover.
+        const isInstant = period.until - period.at < ROUND_TRIP_MS
+        if (
+          isInstant &&
+          timeline.causes.some((it) => it.kind === 'several' && overlaps(it, period, RETURN_MS))
+        )
+          continue
+        const verdict = judgeDuration(
+          evidence.history,
+          timeline.ip,
+          symptom,
+          period,
+          findTouching(evidence.history, timeline, period),
+        )
+        yield verdict && verdict + (describe?.(timeline, period) ?? '')
+      }
+    }
+  }
+
+export const COST_INVARIANTS = {
+  'a node answers in time': limit(
+    'silence',
+    (it) => it.answering.length === 0 && ableOf(it).length > 0,
+  ),
+
+  'new connections succeed in time': limit('outage', (it, { demands }) => {
+    if (it.cached && (it.failing.length === 0 || isUnknownToClients(it))) return false
+    // If all pods are replaced at once, no node has rules for a moment.
+    const lately = valuesIn(demands, it.at - PROXY_DELAY_MS - 200, it.at)
+    return ableOf(it).some((node) => lately.every(({ layer2 }) => layer2.includes(node)))
+  }),
+
+  'a second owner stops in time': limit('wrongOwner', (it) => it.answering.length > 1),
+
+  'a node that is not eligible stops in time': limit('wrongOwner', (it) =>
+    // Without the API server, a speaker answers for what no other node does, and takes over nothing that it does not know.
+    it.answering.some(
+      (node) =>
+        !it.demand.layer2.includes(node) &&
+        (![node, ...it.demand.layer2].includes(it.outdated ?? '') || ableOf(it).length > 0),
+    ),
+  ),
+
+  'clients learn of the owner in time': limit(
+    'wrongOwner',
+    isUnknownToClients,
+    ({ moments }, { at }) =>
+      valuesIn(moments, at - 10, at).some((it) => it.answering.length > 1)
+        ? ', after two owners'
+        : '',
+  ),
+
+  *'routes follow in time'(evidence) {
+    const { history, round } = evidence
+    for (const timeline of timelinesOf(evidence)) {
+      for (const node of valueAt(history.nodes, round.until).all) {
+        const isMissing = ({ routes, demand, working }: Moment) =>
+          !routes.includes(node) &&
+          [demand.bgp, demand.preferred, working].every((it) => it.includes(node))
+        const isWrong = ({ routes, demand, outdated }: Moment) =>
+          routes.includes(node) && !demand.bgp.includes(node) && node !== outdated
+        for (const period of [isMissing, isWrong].flatMap((it) =>
+          findInRound(evidence, timeline, it),
+        )) {
+          const causes = timeline.causes.filter(
+            (it) =>
+              overlaps(it, period, isFault(it) ? SESSION_MS : REACTION_MS) &&
+              (it.kind === 'change' || concerns(it, node)),
+          )
+          if (isJudged(timeline, period))
+            yield judgeDuration(history, `${timeline.ip} by ${node}`, 'wrongRoute', period, causes)
+        }
+      }
+    }
+  },
+
+  *'a route is withdrawn only for an event of its node'(evidence) {
+    for (const timeline of timelinesOf(evidence)) {
+      for (const { ip, node, at } of evidence.history.withdrawals) {
+        const period = { at, until: at }
+        if (ip !== timeline.ip || !isIn(evidence.round, period) || !isJudged(timeline, period))
+          continue
+        // A node with only new pods holds its route back when a better one appears.
+        const isNeeded = valuesIn(timeline.demands, at - REACTION_MS, at).every(
+          (it) => it.bgp.includes(node) && it.preferred.includes(node),
+        )
+        const hasFault = timeline.causes.some(
+          (it) => isFault(it) && concerns(it, node) && overlaps(it, period, HOLD_TIME_MS),
+        )
+        const isNew = timeline.causes.some(
+          (it) => it.kind === 'newAddress' && overlaps(it, period, REACTION_MS),
+        )
+        yield isNeeded && !hasFault && !isNew && `${ip} at ${seconds(at)}, by ${node}`
+      }
+    }
+  },
+} satisfies Record<string, TimedInvariant>

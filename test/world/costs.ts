@@ -1,0 +1,162 @@
+/** What each kind of event may cost the clients of an address that it touches. docs/layer2.md shows this table. */
+
+/** In ms. `afterMs`: while the event lasts, and for this time after it. */
+export type Limit = number | { readonly afterMs: number }
+
+export const COLUMNS = {
+  outage: 'connections fail or hang',
+  silence: 'no node answers',
+  wrongOwner: 'two owners, or a wrong one',
+  wrongRoute: 'a BGP route is missing or wrong',
+}
+
+export type Symptom = keyof typeof COLUMNS
+
+/** What a row leaves out must not occur. */
+export interface Cost extends Partial<Record<Symptom, Limit>> {
+  readonly event: string
+  readonly moves?: number
+  /** Open connections. */
+  readonly breaks?: 'of that node' | 'through that node' | 'opened meanwhile' | 'any'
+  /** The speakers must detect it, which takes longer with `memberlist`. */
+  readonly isDetected?: true
+}
+
+const lasting = (afterMs: number) => ({ afterMs })
+const all = (limit: Limit) => ({
+  outage: limit,
+  silence: limit,
+  wrongOwner: limit,
+  wrongRoute: limit,
+})
+
+const ROWS = {
+  harmless: { event: 'controllers or API server fail; a wrong clock; 5 % loss of gossip' },
+  newAddress: {
+    event: 'a new address, or its first pod or speaker',
+    outage: 2000,
+    silence: 2000,
+    wrongRoute: 2000,
+    moves: 1,
+  },
+  unchecked: { event: 'the same, while its port does not answer', outage: 5500, silence: 5500 },
+  change: { event: 'a drain, another home node, other pods', wrongRoute: 2500, moves: 2 },
+  podsEnd: {
+    event: 'with `Local`, pods end at once; another traffic policy',
+    outage: 1500,
+    wrongOwner: 2500,
+    moves: 4,
+  },
+  nodeJoins: {
+    event: 'a node joins or returns',
+    outage: 1500,
+    silence: 1500,
+    wrongOwner: 1500,
+    wrongRoute: 15_000,
+    moves: 1,
+  },
+  update: { event: 'rolling update of the speakers', wrongRoute: 3000, moves: 4 },
+  restart: {
+    event: 'all speakers restart at once',
+    silence: 1000,
+    wrongOwner: 1000,
+    wrongRoute: 3000,
+    moves: 6,
+    breaks: 'opened meanwhile',
+  },
+  speakerKilled: {
+    event: 'a speaker is killed',
+    silence: 500,
+    wrongOwner: 500,
+    wrongRoute: 3000,
+    moves: 1,
+    isDetected: true,
+  },
+  speakerHangs: {
+    event: 'a speaker hangs',
+    silence: 2500,
+    wrongOwner: 500,
+    wrongRoute: 3000,
+    moves: 1,
+    isDetected: true,
+  },
+  nodeDown: {
+    event: 'a node or its link is down',
+    outage: 1000,
+    silence: 1000,
+    wrongOwner: 1000,
+    wrongRoute: 11_500,
+    moves: 1,
+    breaks: 'of that node',
+    isDetected: true,
+  },
+  alone: { event: 'only one speaker is left', silence: 500 },
+  rulesLost: {
+    event: 'a node loses the rules of kube-proxy',
+    outage: 45_000,
+    wrongRoute: lasting(3000),
+    moves: 2,
+  },
+  rulesMissed: {
+    event: 'the same, for an address that is not checked there, or cannot move',
+    outage: lasting(1000),
+  },
+  filterHangs: {
+    event: 'a connection filter hangs',
+    outage: lasting(5000),
+    breaks: 'through that node',
+  },
+  apiLost: {
+    event: 'one node loses the API server',
+    silence: 500,
+    wrongOwner: 500,
+    moves: 1,
+    breaks: 'through that node',
+  },
+  lateChange: {
+    event: 'a change reaches a speaker late',
+    ...all(lasting(3000)),
+    moves: Infinity,
+    breaks: 'any',
+  },
+  partition: {
+    event: 'a partition between nodes',
+    outage: lasting(2000),
+    silence: 3000,
+    wrongOwner: lasting(2000),
+    moves: Infinity,
+    breaks: 'any',
+    isDetected: true,
+  },
+  several: {
+    event: 'faults of several speakers at once; a power failure',
+    ...all(lasting(10_000)),
+    moves: Infinity,
+    breaks: 'any',
+    isDetected: true,
+  },
+} satisfies Record<string, Cost>
+
+export type CostKind = keyof typeof ROWS
+export const COSTS: Readonly<Record<CostKind, Cost>> = ROWS
+
+/** In each move, the old owner answers until it has heard the new one. */
+export const OVERLAP_MS = 250
+/** With `memberlist`: more time for the detection of a fault, and for each move, which has no handover. */
+export const MEMBERLIST_MS = { detection: 15_000, partition: 60_000, move: 1000 }
+
+function formatLimit(limit: Limit | undefined): string {
+  if (limit === undefined) return ''
+  return typeof limit === 'number' ? `${limit / 1000} s` : `T + ${limit.afterMs / 1000} s`
+}
+
+/** Returns the cells of the table in the manual, with its head. */
+export const tabulateCosts = (): string[][] => [
+  ['event', ...Object.values(COLUMNS), 'moves', 'broken connections'],
+  ...Object.values(COSTS).map((cost) => [
+    cost.event,
+    ...Object.keys(COLUMNS).map((symptom) => formatLimit(cost[symptom as Symptom])),
+    cost.moves === Infinity ? 'any' : `${cost.moves ?? ''}`,
+    cost.breaks ?? '',
+  ]),
+]

@@ -1,0 +1,131 @@
+/** What clients and users have seen since the start, as plain data. Only the simulation records it. Lists are oldest first. */
+import type { Evidence, Verdict } from './observation.ts'
+import type { Case } from './run.ts'
+import type { Failure, Step } from './steps.ts'
+import type { UserService, UserState } from './users.ts'
+
+export interface Timed {
+  readonly at: number
+}
+
+export interface Period extends Timed {
+  /** Infinity while it lasts. */
+  until: number
+}
+
+export interface AssignedService extends UserService {
+  readonly ips: readonly string[]
+  readonly homes: readonly string[]
+}
+
+export interface ApiState extends UserState, Timed {
+  readonly services: readonly AssignedService[]
+  /** As in an observation. */
+  readonly foreign: readonly string[]
+  readonly conflicts: readonly string[]
+}
+
+export interface NodeStates extends Timed {
+  readonly all: readonly string[]
+  /** Those on the segment whose speaker runs, and is ready. */
+  readonly working: readonly string[]
+  readonly failure: Failure | undefined
+  readonly termCount: number
+  /** Nodes whose controller runs, and reaches the API server. */
+  readonly controllers: readonly string[]
+  /** Endpoints to which a kernel drops new connections, by node. */
+  readonly dropped: Readonly<Record<string, readonly string[]>>
+}
+
+/** One address, as clients find it. All names are those of nodes. */
+export interface Sample extends Timed {
+  readonly answering: readonly string[]
+  /** In the neighbor table of a client that does not ask. */
+  readonly cached: string | undefined
+  /** They get its new connections. */
+  readonly servers: readonly string[]
+  /** Those of them at which a connection reaches no pod. */
+  readonly failing: readonly string[]
+  readonly routes: readonly string[]
+}
+
+export interface AddressEvent extends Timed {
+  readonly ip: string
+  readonly node: string
+}
+
+export type Withdrawal = AddressEvent
+
+/** An open connection that `node` has was reset, or got no answer in this period. */
+export interface Interruption extends AddressEvent, Period {
+  readonly kind: 'reset' | 'hang'
+  /** The node that sent the reset, or lost the packets. */
+  readonly by: string
+  readonly bucket: number
+  /** `node` got such connections in this period. */
+  readonly opened: Period
+}
+
+/** A pod has ceased to send from this address. */
+export interface LostSource extends Timed {
+  readonly pod: string
+  readonly address: string
+}
+
+export interface History {
+  readonly installation: Omit<Case, 'steps'>
+  readonly steps: readonly (Period & { readonly step: Step })[]
+  readonly states: readonly ApiState[]
+  readonly nodes: readonly NodeStates[]
+  /** By address: each change. */
+  readonly samples: ReadonlyMap<string, readonly Sample[]>
+  readonly announcements: readonly AddressEvent[]
+  readonly withdrawals: readonly Withdrawal[]
+  readonly interruptions: readonly Interruption[]
+  readonly lostSources: readonly LostSource[]
+}
+
+export interface TimedEvidence extends Evidence {
+  readonly history: History
+  /** From the previous check to this one. */
+  readonly round: Period
+}
+
+export type TimedInvariant = (evidence: TimedEvidence) => Iterable<Verdict>
+
+/** Returns the entry that holds at this time; before the first one, that. */
+export function valueAt<T extends Timed>(list: readonly T[], at: number): T {
+  const value = list.findLast((it) => it.at <= at) ?? list[0]
+  if (!value) throw new Error('empty history')
+  return value
+}
+
+/** Returns the entries that hold at some time of the period. */
+export const valuesIn = <T extends Timed>(list: readonly T[], at: number, until: number): T[] =>
+  list.filter((it, i) => it.at <= until && (list[i + 1]?.at ?? Infinity) > at)
+
+export const isIn = (period: Period, { at }: Timed): boolean => at > period.at && at <= period.until
+
+/** `afterMs`: `a` counts for this much longer. */
+export const overlaps = (a: Period, b: Period, afterMs = 0): boolean =>
+  a.at <= b.until && b.at <= a.until + afterMs
+
+/** Returns the periods in which a condition holds. */
+export function findPeriods<T extends Timed>(
+  list: readonly T[],
+  holds: (it: T) => boolean,
+): Period[] {
+  const periods: Period[] = []
+  for (const it of list) {
+    const last = periods.at(-1)
+    if (last?.until === Infinity) last.until = holds(it) ? Infinity : it.at
+    else if (holds(it)) periods.push({ at: it.at, until: Infinity })
+  }
+  return periods
+}
+
+/** Returns each entry but the first, after the one before it. */
+export const pairsOf = <T>(list: readonly T[]): (readonly [T, T])[] =>
+  list.slice(1).map((it, i) => [list[i] as T, it])
+
+export const seconds = (ms: number): string => `${Number((ms / 1000).toFixed(3))} s`

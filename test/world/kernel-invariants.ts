@@ -1,0 +1,116 @@
+/** The rules for pods over time: their sources (docs/egress.md), and endpoints on dead nodes (docs/node-failure.md). */
+import {
+  REACTION_MS,
+  concerns,
+  electsAsMetalLb,
+  findFailures,
+  findFaults,
+  isFault,
+} from './causes.ts'
+import { COSTS } from './costs.ts'
+import { findPeriods, isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
+import type { TimedInvariant } from './history.ts'
+import { familiesOf, familyOf, podAddress } from './objects.ts'
+import { timelinesOf } from './timeline.ts'
+
+/** From the failure of a node until the kernels filter its endpoints. */
+const FILTER_MS = 2500
+/** From its return until they do not; without a speaker, the elements expire. */
+const UNFILTER_MS = 25_000
+
+export const KERNEL_INVARIANTS = {
+  *'a pod keeps its source while no other node takes the address'(evidence) {
+    const { history, round, now } = evidence
+    for (const { ip, moments, causes } of timelinesOf(evidence)) {
+      for (const { pod, address, at } of history.lostSources) {
+        if (address !== ip || !isIn(round, { at }) || !now.forwards) continue
+        const { holders, layer2 } = valueAt(moments, at).demand
+        const node = now.nodes.find((node) =>
+          holders.some(({ id }) => podAddress(id, node, familyOf(ip)) === pod),
+        )
+        // One of its other addresses may come to the node, and become the source.
+        if (!node || holders.some((it) => it.options.count)) continue
+        const hasMoved = valuesIn(moments, at - REACTION_MS, at + 6000).some(
+          (it) => it.cached !== node || it.demand.hasOtherHost,
+        )
+        // A speaker that starts learns of earlier changes.
+        const since =
+          moments.findLast((it) => it.at < at - REACTION_MS && it.working.includes(node))?.at ?? at
+        const isBack = valuesIn(moments, at - REACTION_MS, at).some(
+          (it) => !it.working.includes(node),
+        )
+        if (isBack && causes.some((it) => it.kind === 'change' && it.at > since && it.at <= at))
+          continue
+        const hasCause = causes.some(
+          (it) =>
+            overlaps(it, { at, until: at }, REACTION_MS) &&
+            (it.kind === 'change' ||
+              (concerns(it, node) && COSTS[it.kind].breaks && it.kind !== 'restart') ||
+              (layer2.length > 1 && isFault(it))),
+        )
+        const isLimited = history.steps.some((it) => it.step.do === 'limit' && isIn(round, it))
+        yield !hasMoved && !hasCause && !isLimited && `${ip} at ${seconds(at)}, the pod on ${node}`
+      }
+    }
+  },
+
+  *'the kernels drop new connections to the endpoints of a dead node'({ history, round }) {
+    if (!history.installation.protects || electsAsMetalLb(history, round.until)) return
+    const faults = findFaults(history).filter(
+      (it) => overlaps(it, round) && it.kind !== 'nodeJoins',
+    )
+    const [fault] = faults
+    if (fault?.kind !== 'nodeDown' || faults.length > 1) return
+    const [dead = ''] = fault.nodes ?? []
+    const at = fault.at + FILTER_MS
+    const { working, dropped, all } = valueAt(history.nodes, at)
+    if (
+      working.includes(dead) ||
+      working.length !== all.length - 1 ||
+      (fault.until > fault.at && fault.until < at)
+    )
+      return
+    if (
+      history.steps.some(
+        (it) => it.at !== fault.at && overlaps(it, { at: fault.at, until: at }, 1000),
+      )
+    )
+      return
+    for (const { id, options, pods } of valueAt(history.states, at).services) {
+      for (const pod of pods.includes(dead)
+        ? familiesOf(options).map((it) => podAddress(id, dead, it))
+        : []) {
+        // A dropped packet does not help a Service without another pod.
+        for (const node of working)
+          yield (
+            dropped[node]?.includes(pod) !== pods.length > 1 &&
+            `${pod} at ${seconds(at)}, on ${node}`
+          )
+      }
+    }
+  },
+
+  *'no kernel drops connections to a node that works'({ history, round, now }) {
+    const faults = findFaults(history).filter((it) =>
+      ['nodeDown', 'partition', 'several', 'filterHangs'].includes(it.kind),
+    )
+    for (const node of now.nodes) {
+      const prefixes = ([4, 6] as const).map((it) => podAddress(0, node, it).slice(0, -1))
+      const isOnNode = (pod: string) => prefixes.some((it) => pod.startsWith(it))
+      const away = [
+        ...faults.filter((it) => concerns(it, node)),
+        ...findFailures(history, 'power').filter((it) => it.node === node),
+      ]
+      const periods = findPeriods(history.nodes, ({ dropped, working }) =>
+        working.some((it) => dropped[it]?.some(isOnNode)),
+      )
+      for (const period of periods.filter((it) => overlaps(it, round))) {
+        const at = Math.min(period.until, round.until)
+        yield (
+          !away.some((it) => overlaps(it, { at, until: at }, UNFILTER_MS)) &&
+          `${node} at ${seconds(at)}`
+        )
+      }
+    }
+  },
+} satisfies Record<string, TimedInvariant>

@@ -1,0 +1,89 @@
+/** Counts the moves of each address against the table of costs.ts. */
+import { REACTION_MS, aftermathOf, concerns, electsAsMetalLb, isFault } from './causes.ts'
+import type { Cause } from './causes.ts'
+import { RETURN_MS, isJudged, kindsOf } from './cost-invariants.ts'
+import { COSTS, OVERLAP_MS } from './costs.ts'
+import { isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
+import type { History, TimedInvariant } from './history.ts'
+import { timelinesOf } from './timeline.ts'
+import type { Moment, Timeline } from './timeline.ts'
+
+/** Returns whether the address may go back to a node whose hold-down has ended, or leave one that is in it. */
+function isReturn(
+  history: History,
+  { causes, moments }: Timeline,
+  from: string,
+  { at, cached, demand }: Moment,
+): boolean {
+  const recent = causes.filter(
+    (it) =>
+      isFault(it) && overlaps(it, { at, until: at }, RETURN_MS * (it.kind === 'several' ? 2 : 1)),
+  )
+  const hasNoHome =
+    demand.holders.some(({ options }) => options.count ?? options.otherClass) ||
+    electsAsMetalLb(history, at)
+  // Until the new owner is the home node, the address may go on to a node whose pods are no longer new.
+  const hasJustMoved = valueAt(moments, at - REACTION_MS).cached !== from
+  const isFlapping = ({ step, at: deletedAt }: History['steps'][number]) =>
+    step.do === 'deleteStatuses' &&
+    Math.abs(at - deletedAt) < REACTION_MS &&
+    demand.holders.some((it) => it.options.otherClass)
+  const isHome = demand.holders.some(({ homes }) => homes.includes(cached ?? ''))
+  if (
+    (isHome || hasNoHome || hasJustMoved) &&
+    !history.steps.some((it) => isFlapping(it)) &&
+    causes.some(
+      (it) =>
+        it.kind === 'change' &&
+        overlaps(it, { at, until: at }, hasNoHome ? RETURN_MS : REACTION_MS),
+    )
+  )
+    return true
+  return recent.some(
+    (it) => hasNoHome || concerns(it, from) || ((isHome || hasJustMoved) && concerns(it, cached)),
+  )
+}
+
+export const MOVE_INVARIANT = {
+  *'an address moves no more often than its events allow'(evidence) {
+    const { history, round } = evidence
+    for (const timeline of timelinesOf(evidence)) {
+      const used = new Map<Cause, number>()
+      const returns: string[] = []
+      for (const [{ cached: from }, moment] of pairsOf(timeline.moments)) {
+        const { at, cached: to } = moment
+        const period = { at, until: at }
+        if (!from || !to || from === to || !isIn(round, moment) || !isJudged(timeline, period))
+          continue
+        // Clients go back and forth between two owners, whose time has its own limit.
+        if (
+          valuesIn(timeline.moments, at - OVERLAP_MS, at - 5).every((it) => it.answering.length > 1)
+        )
+          continue
+        // The move begins when the owner stops.
+        const since = timeline.moments.findLast((it) => it.at < at && it.answering.includes(from))
+        const stoppedAt = Math.min(
+          at,
+          timeline.moments.find((it) => it.at > (since?.at ?? at))?.at ?? at,
+        )
+        const causes = timeline.causes.filter((it) =>
+          overlaps(it, { at: stoppedAt, until: at }, aftermathOf(history, at)),
+        )
+        const cause = causes.find(
+          (it) =>
+            (used.has(it) || concerns(it, from, isFault(it) ? to : from)) &&
+            (used.get(it) ?? 0) < (COSTS[it.kind].moves ?? 0),
+        )
+        if (cause) used.set(cause, (used.get(cause) ?? 0) + 1)
+        const isAllowed =
+          cause ??
+          (isReturn(history, timeline, from, moment) &&
+            returns.push(to) <= valueAt(history.nodes, at).all.length)
+        yield (
+          !isAllowed &&
+          `${timeline.ip} at ${seconds(at)}, from ${from} to ${to}, after ${kindsOf(causes)}${moment.demand.holders.some((it) => it.options.otherClass) ? ', of another class' : ''}`
+        )
+      }
+    }
+  },
+} satisfies Record<string, TimedInvariant>

@@ -1,0 +1,48 @@
+/**
+ * Known faults of the product. A run goes on after their violations, and a search counts them apart. open-cases.test.ts shows
+ * each of them: with the mend, remove its row here, and move its case to the regressions.
+ */
+import type { ALL_INVARIANTS, Violation } from './invariants.ts'
+
+const LOSS = 'a Service loses an address only for a change of its own, or of the pools'
+const RESET = 'an open connection breaks or hangs only as its events allow'
+
+export const OPEN_CASES = {
+  'allocation: a new leader gives a port to the Service that has asked for it last': [
+    LOSS,
+    /has changed its port, after a change of leader$/,
+  ],
+  'allocation: a new leader moves the Service that has not changed': [
+    LOSS,
+    /has changed its sharing, after a change of leader$/,
+  ],
+  'allocation: a deleted Service loses all retained addresses with one of them': [
+    'a retained address goes back to its Service, and to no other',
+    /has lost its pool$/,
+  ],
+  'home nodes: a power failure overwrites them': [
+    'after a power failure, each address is back on its node',
+    /no longer its home node$/,
+  ],
+  'home nodes: a restart or update of all speakers gathers the addresses on one node': [
+    'when all nodes are back, none keeps nearly all addresses',
+    /after a (power failure|replacement of all speakers)$/,
+  ],
+  'home nodes: an address of another class has none, and goes back and forth': [
+    'an address moves no more often than its events allow',
+    /change.*, of another class$/,
+  ],
+  'announcing: without a handover, the one of two owners that stays is silent': [
+    'clients learn of the owner in time',
+    /(with memberlist|apiLost,.*), after two owners$/,
+  ],
+  'data path: restored buckets outlive their Service': [RESET, /restored, from a former Service$/],
+
+  'data path: a node that returns does not know who has served meanwhile': [
+    RESET,
+    /it was away when the connection began$/,
+  ],
+} satisfies Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]>
+
+export const findOpenCase = ({ invariant, text }: Violation): string | undefined =>
+  Object.entries(OPEN_CASES).find(([, it]) => it[0] === invariant && it[1].test(text))?.[0]
