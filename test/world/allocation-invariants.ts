@@ -318,7 +318,7 @@ export const ALLOCATION_INVARIANTS = {
         !former?.ips.length ||
         was.ips.length > 0 ||
         gained.length === 0 ||
-        at - last.at > RETURN_MS
+        at - last.at > Math.min(RETURN_MS, last.retainMs || Infinity)
       )
         continue
       const states = valuesIn(history.states, last.at, at)
@@ -352,7 +352,7 @@ export const ALLOCATION_INVARIANTS = {
 
   *'a Service without an address gets a free one in time'({ history, round, now }) {
     const states = valuesIn(history.states, round.at, round.until)
-    const blocked = [round.at, round.until].flatMap((at) => findBlocked(history, at))
+    const blocked = [round, ...states].flatMap(({ at }) => findBlocked(history, at))
     for (const { id, name } of now.services) {
       const waits = (state: ApiState) =>
         state.services.some(

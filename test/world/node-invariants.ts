@@ -86,6 +86,22 @@ export const NODE_INVARIANTS = {
     }
   },
 
+  *'a speaker without the API server answers only if no other node can'(evidence) {
+    const { now } = evidence
+    if (now.failure?.part !== 'api') return
+    for (const service of now.services) {
+      if (withApi(now, findEligible(evidence, service)).length === 0) continue
+      for (const ip of service.ips.filter(
+        (it) => isAnnouncedBy(now, it, 'layer2') && !hasOtherHost(now, it),
+      )) {
+        yield (
+          !!now.answering.get(ip)?.includes(now.failure.node) &&
+          `${now.failure.node} answers for ${ip}`
+        )
+      }
+    }
+  },
+
   *'the neighbor table of the client names the owner'({ now }) {
     for (const [ip, [owner]] of now.answering) {
       const cached = now.cached.get(ip)

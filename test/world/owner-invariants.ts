@@ -119,7 +119,12 @@ export const OWNER_INVARIANTS = {
         const couldStay = valuesIn(moments, at - REACTION_MS, at - 1).every(
           (it) => it.answering.includes(from) && it.demand.preferred.includes(from),
         )
-        if (couldStay && demand.preferred.includes(from) && working.includes(from))
+        if (
+          couldStay &&
+          demand.holders.some(({ homes }) => homes.includes(cached ?? '')) &&
+          demand.preferred.includes(from) &&
+          working.includes(from)
+        )
           yield at < fault.at + HOLD_DOWN_MS && `${ip} at ${seconds(at)}: ${cached}`
       }
     }

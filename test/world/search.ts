@@ -19,7 +19,7 @@ import { drawCase } from './workload.ts'
 /** A long search may be stopped before its end. */
 const PROGRESS_SEEDS = 100
 /** Fewer seeds can miss a rare invariant by chance. */
-const MIN_COMPLETE_SEEDS = 300
+const MIN_COMPLETE_SEEDS = 500
 
 const { values } = parseArgs({
   options: {
