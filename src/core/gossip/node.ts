@@ -17,6 +17,7 @@ import type { GossipFault } from '../memberlist/gossip-faults.ts'
 import type { GossipStats } from '../memberlist/gossip-stats.ts'
 import type { Members } from '../memberlist/members.ts'
 import type { NodeState } from '../memberlist/node-metadata.ts'
+import { needsRelay } from './leave-relay.ts'
 import type { GossipNodeOptions } from './options.ts'
 import { createParts } from './parts.ts'
 import type { GossipParts } from './parts.ts'
@@ -234,9 +235,12 @@ export class GossipNode {
       case 'suspect':
         this.#parts.membership.handleSuspect(message, now)
         return this.#parts.membership.resendRefutation(message, from)
-      case 'dead':
+      case 'dead': {
+        const isRelayed = this.#parts.failureDetector && needsRelay(message, from, this.members)
         this.#parts.membership.handleDead(message, now)
+        if (isRelayed) this.#parts.outbox.sendToAll(message)
         return this.#parts.membership.resendRefutation(message, from)
+      }
       case 'user': {
         const { payload } = message
         const { outbox } = this.#parts
