@@ -60,7 +60,12 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
       all.unshift({
         kind: 'podsEnd',
         ...period,
-        nodes: before.layer2.filter((node) => after.holders.some((it) => !it.pods.includes(node))),
+        // A speaker may see the next change of the pods before this one of the policy.
+        nodes: before.layer2.filter((node) =>
+          valuesIn(demands, after.at, after.at + 50)
+            .flatMap((it) => it.holders)
+            .some((it) => !it.pods.includes(node)),
+        ),
       })
     else if (policyOf(after) && ended.length > 0)
       all.unshift({ kind: 'podsEnd', ...period, nodes: ended })
