@@ -146,6 +146,7 @@ class Speaker {
     const { cluster } = this
     const status = { addresses: [{ type: 'InternalIP', address: '10.0.0.1' }] }
     await cluster.create(kinds.NODES, { metadata: { name: 'w1' }, status })
+    await cluster.create(kinds.NODES, { metadata: { name: 'w2' } })
     await cluster.create(kinds.PODS, { metadata: { namespace: NAMESPACE, name: 'speaker' } })
     for (const [name, address] of Object.entries(POOLS)) {
       const metadata = { namespace: NAMESPACE, name }
@@ -315,7 +316,7 @@ test('speaker/main-thread: an address stays if its rules return on all nodes tog
   assert.equal(speaker.serving, undefined)
 })
 
-test('speaker/main-thread: checks an address that its owner does not forward, and publishes only a success', async (t) => {
+test('speaker/main-thread: checks an address that its owner does not forward, and publishes that it has rules', async (t) => {
   const speaker = new Speaker()
   await speaker.start(t)
   await speaker.serve('mail', {}, 'w2')
@@ -329,7 +330,8 @@ test('speaker/main-thread: checks an address that its owner does not forward, an
   ] as const) {
     speaker.forwarding = result
     await speaker.setOther({ missing: [POOLS.mail] })
-    assert.deepEqual(speaker.checks?.forwarded, result === 'forwarded' ? [POOLS.mail] : [], result)
+    const hasRules = result !== 'unknown' && result !== 'missing'
+    assert.deepEqual(speaker.checks?.forwarded, hasRules ? [POOLS.mail] : [], result)
   }
   await speaker.setOther({})
   assert.deepEqual([speaker.checks?.forwarded, speaker.serving], [[], undefined])
