@@ -216,7 +216,7 @@ test('speaker/main-thread: a Service gets candidates, and its owner reports it',
   await speaker.start(t)
   await speaker.serve('mail')
   const [last] = speaker.candidates.at(-1)?.changed[0]?.candidates ?? []
-  assert.deepEqual([last?.ip, ...(last?.nodes ?? [])], [POOLS.mail, 'w1'])
+  assert.deepEqual([last?.ip, ...[...(last?.nodes ?? [])].sort()], [POOLS.mail, 'w1', 'w2'])
   assert.equal((await speaker.events('nodeAssigned')).length, 1)
   assert.equal((await speaker.cluster.list(kinds.SERVICE_L2_STATUSES, {})).length, 1)
   assert.deepEqual(speaker.own?.egress, [])

@@ -124,8 +124,8 @@ test('convert: converts a file as the API server would store it, or refuses it, 
         out: it.out.replace(/^# \S+: [^]*?\n#\n/, ''),
       })
       assert.deepEqual(withoutFile(result), withoutFile(expected), details)
-      // No label can have some of the texts that the API server stores.
-      if (field !== 'rack') assert.doesNotMatch(result.out, /\.yaml: /, details)
+      // No label can have some of the texts that the API server stores. A comment on a line says only how it was read.
+      if (field !== 'rack') assert.doesNotMatch(result.out, /\.yaml: (?!lines? \d)/, details)
       if (result.exit === 0) outputs.push(result.out)
       continue
     }
