@@ -30,6 +30,8 @@ threads.onGossip((message) => {
   for (const { address } of message.members) speakers.add(address.replace(/:\d+$/, ''))
   threads.toPacket({ kind: 'speakers', addresses: [...speakers] })
 })
+// As in a cluster without Services. A speaker joins no others before it has read the Services.
+await threads.applyCandidates({ changed: [], removed: [] })
 for await (const line of createInterface(process.stdin)) {
   threads.toGossip(JSON.parse(line) as MainToGossip)
 }
