@@ -13,6 +13,7 @@ function toLabSteps(step: Step): LabStep[] {
   if (step.do === 'rollOut') return [{ ...step, do: 'scale' }]
   if (isSimulatedStep(step)) return []
   if (step.do === 'pools' && step.retain) return [{ ...step, retain: true }]
+  if (step.do === 'delete') return [{ do: 'delete', name: step.name }]
   if (step.do !== 'apply') return [step]
   // The client tells the Services apart by their ports and pods.
   const { port: _, commonPods: _pods, ...options } = step.options

@@ -1,6 +1,7 @@
 /** Judges each address that a Service gets or loses (docs/addresses.md). */
 import {
   canGet,
+  changesType,
   findBlocked,
   findRetentions,
   findUnused,
@@ -118,19 +119,17 @@ export const ALLOCATION_INVARIANTS = {
         findIn(state, is)?.ips.some((ip) => gained.includes(ip) && !poolOf(state, ip)),
       )
       // Another host that comes before the first announcement was first.
-      const isUnannounced = (ip: string) => {
+      const isUnannounced = (ip: string, until: number) => {
         const since =
           history.states.findLast((it) => it.at < at && !findIn(it, was)?.ips.includes(ip))?.at ?? 0
-        return !history.announcements.some(
-          (it) => it.ip === ip && isIn({ at: since, until: at }, it),
-        )
+        return !history.announcements.some((it) => it.ip === ip && isIn({ at: since, until }, it))
       }
       const isInvalid = versions.some(({ state }) =>
         was.ips.some(
           (ip) =>
             !poolOf(state, ip) ||
             state.foreign.includes(ip) ||
-            (state.conflicts.includes(ip) && isUnannounced(ip)),
+            (state.conflicts.includes(ip) && isUnannounced(ip, state.at)),
         ),
       )
       const moves =
@@ -241,8 +240,8 @@ export const ALLOCATION_INVARIANTS = {
   },
 
   *'a retained address goes back to its Service, and to no other'({ history, round }) {
-    for (const { service, ip, at, until, hasRightClocks } of findRetentions(history)) {
-      if (!hasRightClocks || holdersOf(valueAt(history.states, at), ip).length > 0) continue
+    for (const { service, ip, at, until, isCertain } of findRetentions(history)) {
+      if (!isCertain || holdersOf(valueAt(history.states, at), ip).length > 0) continue
       const states = valuesIn(history.states, at, Math.min(until, round.until))
       const successorIn = (state: ApiState) => state.services.find((it) => it.name === service.name)
       // A pool that is deleted forgets what it has retained.
@@ -318,6 +317,7 @@ export const ALLOCATION_INVARIANTS = {
         !former?.ips.length ||
         was.ips.length > 0 ||
         gained.length === 0 ||
+        changesType(history, is.name, { at: last.at, until: at }) ||
         at - last.at > Math.min(RETURN_MS, last.retainMs || Infinity)
       )
         continue
@@ -377,7 +377,9 @@ export const ALLOCATION_INVARIANTS = {
         )
           continue
         const isUsual = !steps.some((it) =>
-          ['kill', 'pause', 'cut', 'reboot', 'fail', 'prefix', 'pools', 'eip'].includes(it),
+          ['kill', 'pause', 'cut', 'reboot', 'fail', 'stopApi', 'prefix', 'pools', 'eip'].includes(
+            it,
+          ),
         )
         const ms = period.until - period.at
         yield (

@@ -1,5 +1,5 @@
 /** The rules of docs/addresses.md, written again without the code of the allocator. */
-import { pairsOf } from './history.ts'
+import { overlaps, pairsOf } from './history.ts'
 import type { ApiState, History, Period } from './history.ts'
 import { familiesOf, familyOf, namespaceOf } from './objects.ts'
 import { hasOtherHost, holdersOf, poolOf } from './observation.ts'
@@ -47,8 +47,11 @@ export interface Retention extends Period {
   /** As it was before its deletion. */
   readonly service: ApiState['services'][number]
   readonly ip: string
-  /** The end is stored as a date, so it needs the right time on the nodes of the controllers. */
-  readonly hasRightClocks: boolean
+  /**
+   * The end is stored as a date, so it needs the right time on the nodes of the controllers. A change of the type retains nothing,
+   * unless the controller sees only the deletion that follows it.
+   */
+  readonly isCertain: boolean
 }
 
 function hasRightClocks({ installation, steps }: History, from: number): boolean {
@@ -61,6 +64,12 @@ function hasRightClocks({ installation, steps }: History, from: number): boolean
     return !offsetMs && changes.every(({ at }) => at <= from)
   })
 }
+
+export const changesType = ({ steps }: History, name: string, period: Period): boolean =>
+  steps.some(
+    ({ step, ...it }) =>
+      step.do === 'delete' && step.byType && step.name === name && overlaps(it, period),
+  )
 
 /** Returns the addresses of deleted Services in pools that retain them. */
 export const findRetentions = (history: History): Retention[] =>
@@ -75,7 +84,9 @@ export const findRetentions = (history: History): Retention[] =>
             ip,
             at,
             until: at + retainMs,
-            hasRightClocks: hasRightClocks(history, at),
+            isCertain:
+              hasRightClocks(history, at) &&
+              !changesType(history, service.name, { at: before.at, until: at }),
           })),
       ),
   )
@@ -89,7 +100,7 @@ export const findUnused = (state: Omit<ApiState, 'at'>): string[] =>
 /** Returns the addresses that may be retained, or known as those of another host. */
 export const findBlocked = (history: History, at: number): string[] => [
   ...findRetentions(history)
-    .filter((it) => it.at <= at && (!it.hasRightClocks || at < it.until + LATE_DELETION_MS))
+    .filter((it) => it.at <= at && (!it.isCertain || at < it.until + LATE_DELETION_MS))
     .map(({ ip }) => ip),
   ...history.states
     .filter((it, i) => it.at <= at && (history.states[i + 1]?.at ?? at) > at - FORMER_HOST_MS)

@@ -1,16 +1,18 @@
 /**
  * Clients that ask, connect and send all the time, and record the history. One asks for each address; its requests reach all nodes
- * at the same instant. Another one only listens to announcements, so that no reply mends its neighbor table.
+ * at the same instant, the known owner by unicast. Another one only listens to announcements, so that no reply mends its
+ * neighbor table.
  */
 import { HOME_NODE } from '../../src/core/config/annotations.ts'
 import { formatMac } from '../../src/core/net/mac.ts'
 import { encodeArpRequest } from '../../src/core/wire/arp.ts'
-import { encodeSolicitation } from '../../src/core/wire/ndp.ts'
+import { encodeNeighbor, encodeSolicitation } from '../../src/core/wire/ndp.ts'
 import { SERVICES } from '../../src/ports/resources.ts'
 import { isSameJson } from '../fakes/copy.ts'
 import { ip as parseIp, mac } from '../fakes/segment.ts'
 import { Connections } from './connections.ts'
 import type { AddressEvent, ApiState, History, NodeStates, Sample, Timed } from './history.ts'
+import type { Node } from './node.ts'
 import { familyOf } from './objects.ts'
 import { addressesOf, holdersOf } from './observation.ts'
 import { decodeFrame } from './segment.ts'
@@ -27,6 +29,8 @@ const MAC = mac('c1')
 
 interface Address {
   readonly request: Frame
+  /** The latest request by unicast. */
+  refresh?: Frame
   readonly samples: Sample[]
   readonly answering: Set<string>
   /** Time of the last reply between two looks, by node. An isolated node probes before it replies. */
@@ -109,11 +113,15 @@ export class Clients {
   }
 
   #ask(): void {
-    const { nodes, clock } = this.#world
+    const { nodes, clock, client } = this.#world
     this.#phase = 'asking'
-    for (const { request, answering } of this.#addresses.values()) {
-      answering.clear()
-      for (const node of nodes) if (node.isConnected) node.receive(request)
+    for (const [ip, address] of this.#addresses) {
+      address.answering.clear()
+      const known = client.neighbors.get(ip)
+      for (const node of nodes) {
+        if (node.isConnected)
+          node.receive(node.macText === known ? refreshOf(address, node) : address.request)
+      }
     }
     this.#recordNodes()
     const at = clock.now()
@@ -188,6 +196,20 @@ export class Clients {
     list.push(entry)
     this.lookClosely()
   }
+}
+
+/** Returns the request with which a kernel confirms an entry of its neighbor table. */
+function refreshOf(address: Address, owner: Node): Frame {
+  if (address.refresh?.destination === owner.macText) return address.refresh
+  const { family, senderIp, targetIp } = address.request
+  const [source, target] = [parseIp(senderIp), parseIp(targetIp)]
+  const addresses = { source, destination: target, target, linkLayerAddress: MAC }
+  const flags = { solicited: false, override: false }
+  const bytes =
+    family === 4
+      ? Uint8Array.of(...owner.mac, ...address.request.bytes.subarray(owner.mac.length))
+      : encodeNeighbor({ kind: 'solicitation', ...addresses, ...flags }, MAC, owner.mac)
+  return (address.refresh = decodeFrame(bytes))
 }
 
 function newAddress(ip: string): Address {

@@ -31,7 +31,15 @@ function describeReset(
   const isReused = unused.some(
     (it) => it.until - Math.max(it.at, restartedAt) > KEPT_MS && it.until < at,
   )
-  return isReused ? '; its buckets are restored, from a former Service' : ''
+  if (isReused) return '; its buckets are restored, from a former Service'
+  const hasMissedBuckets = findPeriods(demands, (it) => !it.pool || it.holders.length === 0).some(
+    (gap) =>
+      valuesIn(demands, gap.at - KEPT_MS, gap.at - 1).some((it) => it.isOnAllNodes) &&
+      gap.until <= opened.at &&
+      opened.until <= gap.until + REACTION_MS &&
+      valuesIn(moments, gap.at, gap.until).some(({ working }) => !working.includes(by)),
+  )
+  return hasMissedBuckets ? '; it has started while the address was unused' : ''
 }
 
 export const CONNECTION_INVARIANT = {

@@ -123,6 +123,25 @@ export const COST_INVARIANTS = {
     (it) => it.answering.length === 0 && ableOf(it).length > 0,
   ),
 
+  *'without `yield`, an owner goes on answering when another host comes'(evidence) {
+    if (evidence.now.yields) return
+    for (const { ip, demands, moments, causes } of timelinesOf(evidence)) {
+      for (const { at } of findPeriods(demands, (it) => it.hasOtherHost)) {
+        const period = { at, until: at + REACTION_MS }
+        const [owner] = valueAt(moments, at).answering
+        // The host itself counts as one change.
+        const near = causes.filter((it) =>
+          overlaps(it, period, isFault(it) ? RETURN_MS : REACTION_MS),
+        )
+        if (!owner || !isIn(evidence.round, period) || near.length > 1) continue
+        yield (
+          valuesIn(moments, at, period.until).some((it) => !it.answering.includes(owner)) &&
+          `${ip} at ${seconds(at)}: ${owner}`
+        )
+      }
+    }
+  },
+
   'new connections succeed in time': limit('outage', (it, { demands }) => {
     if (it.cached && (it.failing.length === 0 || isUnknownToClients(it))) return false
     // If all pods are replaced at once, no node has rules for a moment.

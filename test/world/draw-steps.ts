@@ -1,6 +1,6 @@
 /** The options, changes and faults that the workload draws from. A new one joins its list here. */
 import type { Dice } from './dice.ts'
-import { NAMES } from './objects.ts'
+import { NAMES, USER_NAMESPACES, namespaceOf } from './objects.ts'
 import { EIP, EIP_POOL, EXTRA_POOL, IPV4 } from './pools.ts'
 import type { ServiceOptions, Step } from './steps.ts'
 
@@ -8,6 +8,9 @@ export type Nodes = readonly `w${number}`[]
 export type Draw = () => Step | Step[]
 
 export const CLOCK_OFFSETS_MS = [-48 * 3_600_000, -30_000, 30_000, 8 * 3_600_000]
+
+/** Longer than a handover waits for its answer. */
+const LATE_MS = 8000
 
 export const wait = (ms: number): Step => ({ do: 'wait', ms })
 
@@ -79,6 +82,12 @@ export function listFaults(dice: Dice, nodes: Nodes) {
     }),
     kill: () => ({ do: 'kill', target: node() }),
     pause: () => ({ do: 'pause', target: node(), ms: ms() }),
+    stall: () => ({ do: 'pause', target: node(), ms: dice.pick([1000, 6000]), onlyGossip: true }),
+    lateMove: () => {
+      const late = node()
+      const moves = dice.some(NAMES).map((name): Step => ({ do: 'home', name, node: late }))
+      return [{ do: 'stopApi', node: late, ms: LATE_MS }, ...moves, wait(LATE_MS + 4000)]
+    },
     replace: () => ({ do: 'replaceSpeakers', atOnce: dice.chance(0.5) }),
     cut: () => ({ do: 'cut', node: node(), ms: ms(), keepsCarrier: dice.chance(0.5) }),
     partition: () => ({
@@ -157,8 +166,31 @@ export function listServiceSteps(
     },
     scale: (name = anyName()) => ({ do: 'scale', name, pods: dice.some(nodes, 0.8) }),
     rollOut: () => ({ do: 'rollOut', name: anyName(), pods: [dice.pick(nodes)] }),
+    shutDown: () => ({ do: 'rollOut', name: anyName(), pods: [] }),
     home: () => ({ do: 'home', name: anyName(), node: dice.pick(nodes) }),
     delete: (name = anyName()) => ({ do: 'delete', name }),
+    /** Two Services with one key ask for the same port. */
+    clash: () =>
+      dice
+        .shuffle(NAMES)
+        .slice(0, 2)
+        .flatMap((name): Step[] => [
+          { do: 'delete', name },
+          write(name, { sharingKey: 'z', port: 80 }),
+        ]),
+    changeType: () => ({ do: 'delete', name: anyName(), byType: true }),
+    /** One namespace deletes its Services, and creates them again. Meanwhile, the other one asks for more addresses. */
+    reinstall: () => {
+      const namespace = dice.pick(USER_NAMESPACES)
+      const own = NAMES.filter((it) => namespaceOf(it) === namespace)
+      return [
+        ...own.map((name): Step => ({ do: 'delete', name })),
+        wait(2000),
+        ...NAMES.filter((it) => !own.includes(it)).map((it) => write(it, { count: 3 })),
+        wait(2000),
+        ...dice.shuffle(own).map((it) => write(it, written.get(it) ?? {})),
+      ]
+    },
     mistype: () => ({ do: 'mistype', name: anyName() }),
   } satisfies Record<string, Draw>
 }

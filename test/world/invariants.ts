@@ -4,7 +4,7 @@ import { ALLOCATION_INVARIANTS } from './allocation-invariants.ts'
 import { CONNECTION_INVARIANT } from './connection-invariant.ts'
 import { COST_INVARIANTS } from './cost-invariants.ts'
 import { KERNEL_INVARIANTS } from './kernel-invariants.ts'
-import { MOVE_INVARIANT } from './move-invariant.ts'
+import { MOVE_INVARIANTS } from './move-invariants.ts'
 import { NODE_INVARIANTS } from './node-invariants.ts'
 import type { Invariant, Verdict } from './observation.ts'
 import { OWNER_INVARIANTS } from './owner-invariants.ts'
@@ -61,7 +61,7 @@ export const ALL_INVARIANTS = {
   ...INVARIANTS,
   ...ALLOCATION_INVARIANTS,
   ...COST_INVARIANTS,
-  ...MOVE_INVARIANT,
+  ...MOVE_INVARIANTS,
   ...CONNECTION_INVARIANT,
   ...OWNER_INVARIANTS,
   ...KERNEL_INVARIANTS,

@@ -85,6 +85,19 @@ const CASES: Record<keyof typeof OPEN_CASES, Partial<Case> & Pick<Case, 'steps'>
       { do: 'deleteStatuses' },
     ],
   },
+  'home nodes: a new leader removes those of a Service that asks for fewer addresses': {
+    seed: 8200084,
+    plain: true,
+    steps: [
+      apply('red/a', { count: 3 }),
+      { do: 'wait', ms: 2000 },
+      apply('blue/a', { count: 3 }, ['w1', 'w2']),
+      apply('blue/c', { count: 3 }, ['w2', 'w3']),
+      apply('blue/b', {}, ALL),
+      { do: 'kill', target: 'leader' },
+      apply('red/a'),
+    ],
+  },
   'announcing: without a handover, the one of two owners that stays is silent': {
     detection: 'memberlist',
     steps: [
@@ -109,7 +122,31 @@ const CASES: Record<keyof typeof OPEN_CASES, Partial<Case> & Pick<Case, 'steps'>
       apply('red/b', { local: true, allNodes: true }),
     ],
   },
-
+  'data path: an address that returns uses its old buckets, which a new speaker does not know': {
+    seed: 8200097,
+    steps: [
+      { do: 'eip', exists: true },
+      {
+        do: 'apply',
+        name: 'red/c',
+        pods: ['w1', 'w2'],
+        options: { allNodes: true, openelb: true, pool: 'eip' },
+      },
+      { do: 'apply', name: 'blue/b', pods: ['w1', 'w2', 'w3'], options: {} },
+      { do: 'fail', node: 'w2', part: 'power' },
+      { do: 'wait', ms: 3000 },
+      { do: 'eip', exists: false },
+      { do: 'repair' },
+      { do: 'wait', ms: 45_000 },
+      {
+        do: 'apply',
+        name: 'blue/b',
+        pods: ['w1', 'w3'],
+        options: { openelb: true, ip: '10.0.0.211' },
+      },
+      { do: 'eip', exists: true },
+    ],
+  },
   'data path: a node that returns does not know who has served meanwhile': {
     seed: 2100,
     protects: true,

@@ -32,12 +32,19 @@ export const OPEN_CASES = {
     'an address moves no more often than its events allow',
     /change.*, of another class$/,
   ],
+  'home nodes: a new leader removes those of a Service that asks for fewer addresses': [
+    'an address moves no more often than its events allow',
+    /with surplus addresses and no home node$/,
+  ],
   'announcing: without a handover, the one of two owners that stays is silent': [
     'clients learn of the owner in time',
     /(with memberlist|apiLost,.*), after two owners$/,
   ],
   'data path: restored buckets outlive their Service': [RESET, /restored, from a former Service$/],
-
+  'data path: an address that returns uses its old buckets, which a new speaker does not know': [
+    RESET,
+    /it has started while the address was unused$/,
+  ],
   'data path: a node that returns does not know who has served meanwhile': [
     RESET,
     /it was away when the connection began$/,

@@ -47,7 +47,7 @@ export async function perform(
     case 'kill':
       return findTarget(world, step.target)?.kill()
     case 'pause':
-      findTarget(world, step.target)?.pause(step.ms)
+      findTarget(world, step.target)?.pause(step.ms, step.onlyGossip)
       return delay(clock, step.ms)
     case 'replaceSpeakers':
       if (step.detection) world.installation = { ...world.installation, detection: step.detection }
@@ -87,7 +87,7 @@ async function performSimulated(world: World, step: SimulatedStep): Promise<void
       return void (await Promise.all([...boots, stopApi(world, POWER_FAILURE_MS + step.apiLateMs)]))
     }
     case 'stopApi':
-      return stopApi(world, step.ms)
+      return stopApi(world, step.ms, step.node)
     case 'expireWatches':
       return world.watches.forEach((listAgain) => listAgain())
     case 'setClock':
@@ -115,8 +115,8 @@ async function performSimulated(world: World, step: SimulatedStep): Promise<void
   }
 }
 
-async function stopApi(world: World, ms: number): Promise<void> {
-  const nodes = [...world.nodes]
+async function stopApi(world: World, ms: number, only?: string): Promise<void> {
+  const nodes = world.nodes.filter(({ name }) => name === (only ?? name))
   for (const node of nodes) node.apiCuts++
   await delay(world.clock, ms)
   for (const node of nodes) node.apiCuts--

@@ -82,8 +82,10 @@ export class Replica {
     await ifFound(this.#deps.cluster.delete(PODS, this.#ref))
   }
 
-  pause(ms: number): void {
-    this.#container?.process.pause(ms)
+  pause(ms: number, onlyGossip = false): void {
+    const process = this.#container?.process
+    const paused = onlyGossip ? process?.gossipThread : process
+    paused?.pause(ms)
   }
 
   /** SIGKILL. `downMs`: time until the kubelet runs again. */

@@ -11,6 +11,9 @@ export class Process implements Clock {
   /** Work that has arrived during a pause; undefined: it runs. */
   #backlog: (() => void)[] | undefined
   #resumesAt = 0
+  #gossipThread: Process | undefined
+  /** Of a thread. */
+  #parent: Process | undefined
 
   constructor(clock: Clock, node = { clockOffsetMs: 0 }) {
     this.#clock = clock
@@ -24,12 +27,19 @@ export class Process implements Clock {
   }
 
   unixMs(): number {
-    useWallClock(this)
+    useWallClock(this.#parent ?? this)
     return Date.now()
   }
 
   get isRunning(): boolean {
-    return !this.isKilled && !this.#backlog
+    return !this.isKilled && !this.#backlog && (this.#gossipThread?.isRunning ?? true)
+  }
+
+  /** It pauses and ends with this process, and can also be paused alone. */
+  get gossipThread(): Process {
+    this.#gossipThread ??= new Process(this.#clock, this.#node)
+    this.#gossipThread.#parent = this
+    return this.#gossipThread
   }
 
   /** Aborts when the process ends: the kernel closes its sockets. */
@@ -64,6 +74,7 @@ export class Process implements Clock {
   run(work: () => void): void {
     if (this.isKilled) return
     if (this.#backlog) return void this.#backlog.push(work)
+    if (this.#parent) return this.#parent.run(work)
     useWallClock(this)
     work()
   }
@@ -81,6 +92,7 @@ export class Process implements Clock {
 
   kill(): void {
     this.isKilled = true
+    this.#gossipThread?.kill()
     this.#killed.abort()
   }
 }

@@ -105,10 +105,10 @@ function parseOptions({ node, pod, installation }: SpeakerSetup): SpeakerOptions
 
 function startThreads(setup: SpeakerSetup, options: SpeakerOptions): Threads {
   const { process, sockets, random } = setup
-  const mainToGossip = openChannel<MainToGossip>(process)
+  const mainToGossip = openChannel<MainToGossip>(process.gossipThread)
   const gossipToMain = openChannel<GossipToMain>(process)
   const packetToMain = openChannel<PacketToMain>(process)
-  const packetToGossip = openChannel<PacketToGossip>(process)
+  const packetToGossip = openChannel<PacketToGossip>(process.gossipThread)
   let leaseEndsAt = -Infinity
   const toPacket = startPacketThread(setup, options, {
     toMain: packetToMain.send,
@@ -123,7 +123,7 @@ function startThreads(setup: SpeakerSetup, options: SpeakerOptions): Threads {
   const started = GossipLoop.start(
     { ...options, security: NO_ENCRYPTION },
     {
-      clock: process,
+      clock: process.gossipThread,
       sockets,
       random,
       log: logToMain(gossipToMain.send),

@@ -58,7 +58,8 @@ type ServiceStep =
   | { readonly do: 'home'; readonly name: string; readonly node: string }
   /** Gives its annotations wrong values. That switches features off, but must take no address away. */
   | { readonly do: 'mistype'; readonly name: string }
-  | { readonly do: 'delete'; readonly name: string }
+  /** `byType`: it only becomes a ClusterIP Service, until the next step deletes or replaces it. */
+  | { readonly do: 'delete'; readonly name: string; readonly byType?: true }
 
 export type AdministratorStep =
   /** `retain`: for a day, or briefly (pools.ts). */
@@ -108,7 +109,13 @@ export type UserStep =
 
 export type FaultStep =
   | { readonly do: 'kill'; readonly target: Target }
-  | { readonly do: 'pause'; readonly target: Target; readonly ms: number }
+  /** `onlyGossip`: the other threads of a speaker go on. The lab pauses all. */
+  | {
+      readonly do: 'pause'
+      readonly target: Target
+      readonly ms: number
+      readonly onlyGossip?: true
+    }
   /** Deletes the pods of all speakers: at once, or one after another. `detection`: that of the new ones, if it differs. */
   | { readonly do: 'replaceSpeakers'; readonly atOnce: boolean; readonly detection?: 'memberlist' }
   | {
@@ -159,7 +166,8 @@ export type SimulatedStep =
       readonly gapMs: number
       readonly apiLateMs: number
     }
-  | { readonly do: 'stopApi'; readonly ms: number }
+  /** `node`: only for its pods. */
+  | { readonly do: 'stopApi'; readonly ms: number; readonly node?: string }
   /** All programs must list again. */
   | { readonly do: 'expireWatches' }
   | { readonly do: 'setClock'; readonly node: string; readonly offsetMs: number }

@@ -32,6 +32,8 @@ export interface UserState extends Settings {
 export class Users {
   readonly administrator: Administrator
   readonly #services = new Map<string, UserService>()
+  /** Names of the Services of type ClusterIP. */
+  readonly #internal = new Set<string>()
   readonly #cluster: RequestClient
   #lastId = 0
   #unreadyNode: string | undefined
@@ -55,7 +57,8 @@ export class Users {
     if (step.do === 'scale') return this.#scale(step.name, step.pods)
     if (step.do === 'home') return this.#setHome(step.name, step.node)
     if (step.do === 'mistype') return this.#mistype(step.name)
-    return step.do === 'delete' ? this.#delete(step.name) : this.administrator.perform(step)
+    if (step.do !== 'delete') return this.administrator.perform(step)
+    return step.byType ? this.#makeInternal(step.name) : this.#delete(step.name)
   }
 
   /** The pods of this node, and of no other, are not ready. */
@@ -89,6 +92,7 @@ export class Users {
   }
 
   async #apply(name: string, pods: readonly string[], wanted: ServiceOptions): Promise<void> {
+    if (this.#internal.has(name)) await this.#delete(name)
     const before = this.#services.get(name)
     const options = toValidOptions(wanted, before?.options ?? wanted)
     const id = before?.id ?? ++this.#lastId
@@ -141,7 +145,18 @@ export class Users {
     await this.#cluster.patch(SERVICES, refOf(name), { metadata: { annotations } })
   }
 
+  /** Also removes what the API server does with this change. */
+  async #makeInternal(name: string): Promise<void> {
+    if (!this.#services.delete(name)) return
+    this.#internal.add(name)
+    await this.#cluster.patch(SERVICES, refOf(name), {
+      spec: { type: 'ClusterIP', loadBalancerClass: null, externalTrafficPolicy: null },
+      status: { loadBalancer: { ingress: null } },
+    })
+  }
+
   async #delete(name: string): Promise<void> {
+    this.#internal.delete(name)
     this.#services.delete(name)
     await write(this.#cluster, SERVICES, refOf(name))
     for (const family of [4, 6]) {

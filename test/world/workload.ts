@@ -29,17 +29,19 @@ type KeysOf<T> = T extends unknown ? keyof T : never
 /** What a case always uses, beside a few others: some mechanisms act only when several features meet. */
 const THEMES = {
   any: [],
-  sharing: ['sharingKey', 'port', 'edit', 'killController'],
-  fullPool: ['sharingKey', 'pool', 'edit', 'delete', 'killController'],
+  sharing: ['sharingKey', 'port', 'clash', 'edit', 'killController'],
+  fullPool: ['sharingKey', 'pool', 'edit', 'delete', 'changeType', 'killController'],
   localSharing: ['sharingKey', 'local', 'commonPods', 'edit', 'scale'],
-  retention: ['apply', 'delete', 'killController'],
+  retention: ['apply', 'delete', 'reinstall', 'killController'],
   pools: ['families', 'count', 'pools', 'apply', 'delete'],
   spread: ['home', 'replace', 'powerFailure', 'reboot'],
-  requests: ['ip', 'apply', 'delete', 'hosts', 'conflicts'],
-  failover: ['families', 'cut', 'kill', 'pause', 'fail', 'powerFailure'],
+  requests: ['ip', 'apply', 'delete', 'hosts', 'conflicts', 'changeType'],
+  failover: ['families', 'cut', 'kill', 'pause', 'stall', 'fail', 'powerFailure'],
   handover: ['local', 'egress', 'rollOut', 'home', 'drain', 'replace'],
+  egress: ['local', 'egress', 'replace', 'kill'],
   allNodes: ['allNodes', 'local', 'edit', 'scale', 'replace'],
-  routes: ['announce', 'local', 'scale', 'drain', 'reboot'],
+  returns: ['count', 'kill', 'reboot', 'lateMove', 'shutDown'],
+  routes: ['announce', 'families', 'local', 'scale', 'drain', 'reboot'],
 } satisfies Record<string, KeysOf<ReturnType<Lister>>[]>
 
 type Theme = keyof typeof THEMES

@@ -31,7 +31,7 @@ import type { Case } from './run.ts'
 import { PlainHost, Segment } from './segment.ts'
 import { startSpeaker } from './speaker.ts'
 import type { Installation } from './steps.ts'
-import { Users } from './users.ts'
+import { Users, servingPodsOf } from './users.ts'
 
 const GARBAGE_DELAY_MS = 200
 
@@ -107,7 +107,7 @@ export class World {
       segment,
       nodes,
       hasRules: (ip) => proxied(ip).length > 0,
-      isProxied: (ip) => proxied(ip).some(({ pods }) => pods.length > 0),
+      isProxied: (ip) => proxied(ip).some((it) => servingPodsOf(it).length > 0),
       ownerOf: (ip) => this.nodeWithMac(client.neighbors.get(ip)),
     })
     if (this.#case.twoInterfaces) node.addInterface()
@@ -197,7 +197,7 @@ export class World {
 
   #addSpeaker(node: Node): Replica {
     return this.#addReplica('speaker', node, (pod, process, stop) => {
-      const sockets = openGossipSockets(this.segment, this.nodes, node, process)
+      const sockets = openGossipSockets(this.segment, this.nodes, node, process.gossipThread)
       const random = this.randomFor(`gossip of ${pod} ${++this.#processCount}`)
       const connections = this.#connect(pod, node, process)
       const around = { node, pod, process, sockets, random, router: this.router }

@@ -1,0 +1,164 @@
+/** Counts the moves of each address against the table of costs.ts, and judges how they end. */
+import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isFault } from './causes.ts'
+import type { Cause } from './causes.ts'
+import { RETURN_MS, isJudged, kindsOf } from './cost-invariants.ts'
+import { COSTS, OVERLAP_MS } from './costs.ts'
+import { isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
+import type { History, TimedInvariant } from './history.ts'
+import { familiesOf } from './objects.ts'
+import { hasStep } from './observation.ts'
+import { timelinesOf } from './timeline.ts'
+import type { Moment, Timeline } from './timeline.ts'
+
+/** Enough for a change of leader, and less than the hold-down. */
+const ADOPTION_MS = 28_000
+
+/** Returns whether the address may go back to a node whose hold-down has ended, or leave one that is in it. */
+function isReturn(
+  history: History,
+  { causes, moments }: Timeline,
+  from: string,
+  { at, cached, demand }: Moment,
+): boolean {
+  const recent = causes.filter(
+    (it) =>
+      isFault(it) && overlaps(it, { at, until: at }, RETURN_MS * (it.kind === 'several' ? 2 : 1)),
+  )
+  const hasNoHome =
+    demand.holders.some(({ options }) => options.count ?? options.otherClass) ||
+    electsAsMetalLb(history, at)
+  // Until the new owner is the home node, the address may go on to a node whose pods are no longer new.
+  const hasJustMoved = valueAt(moments, at - REACTION_MS).cached !== from
+  const isFlapping = ({ step, at: deletedAt }: History['steps'][number]) =>
+    step.do === 'deleteStatuses' &&
+    Math.abs(at - deletedAt) < REACTION_MS &&
+    demand.holders.some((it) => it.options.otherClass)
+  const isHome = demand.holders.some(({ homes }) => homes.includes(cached ?? ''))
+  if (
+    (isHome || hasNoHome || hasJustMoved) &&
+    !history.steps.some((it) => isFlapping(it)) &&
+    causes.some(
+      (it) =>
+        it.kind === 'change' &&
+        overlaps(it, { at, until: at }, hasNoHome ? RETURN_MS : REACTION_MS),
+    )
+  )
+    return true
+  return recent.some(
+    (it) => hasNoHome || concerns(it, from) || ((isHome || hasJustMoved) && concerns(it, cached)),
+  )
+}
+
+/** Open cases depend on these words. */
+function describeHolders({ demand: { holders } }: Moment): string {
+  if (holders.some(({ options }) => options.otherClass)) return ', of another class'
+  const hasLostHomes = holders.some(
+    ({ homes, ips, options }) =>
+      homes.length === 0 && !options.count && ips.length > familiesOf(options).length,
+  )
+  return hasLostHomes ? ', with surplus addresses and no home node' : ''
+}
+
+export const MOVE_INVARIANTS = {
+  *'after a failover, the new owner becomes the home node'(evidence) {
+    const { history, round } = evidence
+    if (
+      electsAsMetalLb(history, round.until) ||
+      hasStep(evidence.now, 'slowApi', 'stopApi', 'deleteStatuses')
+    )
+      return
+    for (const timeline of timelinesOf(evidence)) {
+      const { ip, moments, causes } = timeline
+      for (const [{ cached: from }, { at, cached: to, demand }] of pairsOf(moments)) {
+        const period = { at, until: at + ADOPTION_MS }
+        if (!from || !to || from === to || !isIn(round, { at }) || period.until > round.until)
+          continue
+        const near = causes.filter((it) => overlaps(it, period, REACTION_MS))
+        const isFailover =
+          near.length > 0 && near.every((it) => isFault(it) && it.nodes?.join() === from)
+        const hasOneHome =
+          demand.holders.length === 1 &&
+          demand.holders.every(({ homes, options }) => homes.join() === from && !options.count)
+        const stays = valuesIn(moments, at + REACTION_MS, period.until).every(
+          (it) => it.answering.join() === to && it.working.includes(to),
+        )
+        const hasController = valuesIn(history.nodes, at, period.until).every(
+          (it) => it.controllers.length > 0,
+        )
+        if (!isFailover || !hasOneHome || !stays || !hasController || !isJudged(timeline, period))
+          continue
+        const { holders } = valueAt(moments, period.until).demand
+        yield (
+          holders.some(({ homes }) => homes.includes(from)) &&
+          `${ip} at ${seconds(at)}, from ${from} to ${to}`
+        )
+      }
+    }
+  },
+
+  *'an owner answers until the next one has learned of the move'(evidence) {
+    const { history, round } = evidence
+    for (const { step, ...period } of history.steps) {
+      if (
+        step.do !== 'stopApi' ||
+        !step.node ||
+        !isIn(round, period) ||
+        electsAsMetalLb(history, period.until)
+      )
+        continue
+      for (const timeline of timelinesOf(evidence)) {
+        const [cause, other] = timeline.causes.filter(
+          (it) =>
+            it.kind !== 'lateChange' && overlaps(it, period, isFault(it) ? RETURN_MS : REACTION_MS),
+        )
+        if (cause?.kind !== 'change' || other || !isJudged(timeline, period)) continue
+        const moments = valuesIn(timeline.moments, period.at, period.until)
+        if (moments.some((it) => ableOf(it).length === 0)) continue
+        const silent = moments.find((it) => it.answering.length === 0)
+        yield !!silent && `${timeline.ip} at ${seconds(silent.at)}`
+      }
+    }
+  },
+
+  *'an address moves no more often than its events allow'(evidence) {
+    const { history, round } = evidence
+    for (const timeline of timelinesOf(evidence)) {
+      const used = new Map<Cause, number>()
+      const returns: string[] = []
+      for (const [{ cached: from }, moment] of pairsOf(timeline.moments)) {
+        const { at, cached: to } = moment
+        const period = { at, until: at }
+        if (!from || !to || from === to || !isIn(round, moment) || !isJudged(timeline, period))
+          continue
+        // Clients go back and forth between two owners, whose time has its own limit.
+        if (
+          valuesIn(timeline.moments, at - OVERLAP_MS, at - 5).every((it) => it.answering.length > 1)
+        )
+          continue
+        // The move begins when the owner stops.
+        const since = timeline.moments.findLast((it) => it.at < at && it.answering.includes(from))
+        const stoppedAt = Math.min(
+          at,
+          timeline.moments.find((it) => it.at > (since?.at ?? at))?.at ?? at,
+        )
+        const causes = timeline.causes.filter((it) =>
+          overlaps(it, { at: stoppedAt, until: at }, aftermathOf(history, at)),
+        )
+        const cause = causes.find(
+          (it) =>
+            (used.has(it) || concerns(it, from, isFault(it) ? to : from)) &&
+            (used.get(it) ?? 0) < (COSTS[it.kind].moves ?? 0),
+        )
+        if (cause) used.set(cause, (used.get(cause) ?? 0) + 1)
+        const isAllowed =
+          cause ??
+          (isReturn(history, timeline, from, moment) &&
+            returns.push(to) <= valueAt(history.nodes, at).all.length)
+        yield (
+          !isAllowed &&
+          `${timeline.ip} at ${seconds(at)}, from ${from} to ${to}, after ${kindsOf(causes)}${describeHolders(moment)}`
+        )
+      }
+    }
+  },
+} satisfies Record<string, TimedInvariant>
