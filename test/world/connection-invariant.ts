@@ -9,6 +9,8 @@ import type { Timeline } from './timeline.ts'
 
 /** Kernels keep what they know of an unused address for this time. */
 const KEPT_MS = 10 * 60_000
+/** Until all speakers have seen a change. */
+const WATCH_MS = 50
 
 /** Returns what the node that has sent a reset cannot have known. Open cases depend on these words. */
 function describeReset(
@@ -25,6 +27,13 @@ function describeReset(
     return '; it was away when the connection began'
   const restartedAt =
     own.findLast((it) => ['restart', 'update', 'speakerKilled'].includes(it.kind))?.at ?? Infinity
+  const isPassedOn = valuesIn(demands, opened.at - WATCH_MS, opened.at).some(
+    ({ holders }) =>
+      holders.length > 1 &&
+      holders.every(({ options }) => !(options.sharingKey ?? options.openelb)),
+  )
+  if (isPassedOn && opened.at === opened.until)
+    return '; two Services had the address when the connection began'
   if (!hasBuckets) return ''
 
   const unused = findPeriods(demands, (it) => it.holders.length === 0)

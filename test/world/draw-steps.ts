@@ -83,6 +83,7 @@ export function listFaults(dice: Dice, nodes: Nodes) {
     kill: () => ({ do: 'kill', target: node() }),
     pause: () => ({ do: 'pause', target: node(), ms: ms() }),
     stall: () => ({ do: 'pause', target: node(), ms: dice.pick([1000, 6000]), onlyGossip: true }),
+    lateHost: () => [wait(4000), { do: 'addConflict', service: dice.pick(NAMES) }, wait(4000)],
     lateMove: () => {
       const late = node()
       const moves = dice.some(NAMES).map((name): Step => ({ do: 'home', name, node: late }))

@@ -51,6 +51,18 @@ const CASES: Record<keyof typeof OPEN_CASES, Partial<Case> & Pick<Case, 'steps'>
       apply('blue/a'),
     ],
   },
+  'allocation: a Service gets an address before the former one has lost it': {
+    seed: 15,
+    steps: [
+      apply('red/a', { count: 3 }),
+      apply('red/b', { count: 3 }),
+      apply('red/c', { count: 2 }),
+      apply('blue/a', { count: 3 }),
+      // A client connects in the few ms in which a third node has the address.
+      { do: 'wait', ms: 2100 },
+      apply('red/b'),
+    ],
+  },
   'home nodes: a power failure overwrites them': {
     seed: 1056,
     nodes: 4,
@@ -85,7 +97,7 @@ const CASES: Record<keyof typeof OPEN_CASES, Partial<Case> & Pick<Case, 'steps'>
       { do: 'deleteStatuses' },
     ],
   },
-  'home nodes: a new leader removes those of a Service that asks for fewer addresses': {
+  'home nodes: a Service that asks for fewer addresses has none for some seconds': {
     seed: 8200084,
     plain: true,
     steps: [

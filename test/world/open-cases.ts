@@ -20,6 +20,10 @@ export const OPEN_CASES = {
     'a retained address goes back to its Service, and to no other',
     /has lost its pool$/,
   ],
+  'allocation: a Service gets an address before the former one has lost it': [
+    RESET,
+    /two Services had the address when the connection began$/,
+  ],
   'home nodes: a power failure overwrites them': [
     'after a power failure, each address is back on its node',
     /no longer its home node$/,
@@ -32,7 +36,7 @@ export const OPEN_CASES = {
     'an address moves no more often than its events allow',
     /change.*, of another class$/,
   ],
-  'home nodes: a new leader removes those of a Service that asks for fewer addresses': [
+  'home nodes: a Service that asks for fewer addresses has none for some seconds': [
     'an address moves no more often than its events allow',
     /with surplus addresses and no home node$/,
   ],

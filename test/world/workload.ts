@@ -35,7 +35,7 @@ const THEMES = {
   retention: ['apply', 'delete', 'reinstall', 'killController'],
   pools: ['families', 'count', 'pools', 'apply', 'delete'],
   spread: ['home', 'replace', 'powerFailure', 'reboot'],
-  requests: ['ip', 'apply', 'delete', 'hosts', 'conflicts', 'changeType'],
+  requests: ['ip', 'apply', 'delete', 'hosts', 'conflicts', 'lateHost', 'changeType'],
   failover: ['families', 'cut', 'kill', 'pause', 'stall', 'fail', 'powerFailure'],
   handover: ['local', 'egress', 'rollOut', 'home', 'drain', 'replace'],
   egress: ['local', 'egress', 'replace', 'kill'],
