@@ -8,7 +8,7 @@ import { electionOrder } from '../../src/core/election/order.ts'
 import { VipOwners } from '../../src/core/election/vip-owners.ts'
 import { withoutMember } from '../../src/core/election/available-nodes.ts'
 import type { EligibleMembers } from '../../src/core/election/available-nodes.ts'
-import { HomeNodeLedger } from '../../src/core/ipam/home-node-ledger.ts'
+import { HomeNodeLedger } from '../../src/core/home-nodes/home-node-ledger.ts'
 import type { Vip } from '../../src/core/layer2/vip-table.ts'
 import type { Cluster } from '../../src/ports/cluster.ts'
 import { DeadlineTimer } from '../../src/ports/deadline-timer.ts'
@@ -192,7 +192,7 @@ export class SpeakerInProcess {
     this.#stop.abort()
   }
 
-  /** As the controller does (core/ipam/home-nodes.ts). */
+  /** As the controller does (core/home-nodes/home-nodes.ts). */
   #chooseHome(service: string, ip: string): string {
     const candidates = this.#nodes.map((name) => ({ name, weight: 0 }))
     const home = this.#homes.choose(electionOrder(candidates, ip, { sha256 })) ?? ''

@@ -1,5 +1,5 @@
 /** Candidates as the speakers compute them from the API, for addresses that every node may announce. */
-import { assignHomeNodes } from '../../src/core/ipam/bounded-loads.ts'
+import { assignHomeNodes } from '../../src/core/home-nodes/bounded-loads.ts'
 import type { EligibleMembers } from '../../src/core/election/available-nodes.ts'
 import type { CandidateChanges } from '../../src/core/election/candidate-index.ts'
 import type { AddressCandidates } from '../../src/core/election/eligibility.ts'

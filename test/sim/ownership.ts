@@ -1,5 +1,5 @@
 /** Owners of addresses in a simulated cluster, as elected by each host. */
-import { assignHomeNodes } from '../../src/core/ipam/bounded-loads.ts'
+import { assignHomeNodes } from '../../src/core/home-nodes/bounded-loads.ts'
 import type { AddressCandidates } from '../../src/core/election/eligibility.ts'
 import { electionOrder } from '../../src/core/election/order.ts'
 import { electOwners } from '../../src/core/election/elect-owners.ts'

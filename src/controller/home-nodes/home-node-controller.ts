@@ -1,5 +1,5 @@
 /**
- * Decides on which node each Service has its addresses (core/ipam/home-nodes.ts), from the objects of the API server.
+ * Decides on which node each Service has its addresses (core/home-nodes/home-nodes.ts), from the objects of the API server.
  * The reconciler stores the result together with the addresses.
  */
 import { identityOf } from '../../adapters/kubernetes/reflector-store.ts'
@@ -7,13 +7,13 @@ import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { ALLOCATED_FROM_POOL, HOME_NODE } from '../../core/config/annotations.ts'
 import type { Pool, Service } from '../../core/config/model.ts'
 import { storedHomesOf } from '../../core/election/service-addresses.ts'
-import { chooseHomes } from '../../core/election/several-homes.ts'
+import { chooseHomes } from '../../core/home-nodes/several-homes.ts'
 import { limitMessage, quote } from '../../core/event-message.ts'
 import type { KubeEvent } from '../../core/event-message.ts'
 import { addressCountOf } from '../../core/ipam/pool-limits.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import type { ConvergeResult } from '../../core/ipam/converge.ts'
-import { HomeNodes } from '../../core/ipam/home-nodes.ts'
+import { HomeNodes } from '../../core/home-nodes/home-nodes.ts'
 import { sharingOf } from '../../core/ipam/sharing.ts'
 import { formatIp, parseIps } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'

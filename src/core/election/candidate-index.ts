@@ -3,7 +3,7 @@
  * depend on the home nodes of all Services: beside speakers of protocol version 2, and while an address has neither
  * a stored home node nor a last owner.
  */
-import { assignHomeNodes } from '../ipam/bounded-loads.ts'
+import { assignHomeNodes } from '../home-nodes/bounded-loads.ts'
 import type { EligibleMembers } from './available-nodes.ts'
 import { needsComputedHome } from './choose-owner.ts'
 import type { AddressCandidates } from './eligibility.ts'

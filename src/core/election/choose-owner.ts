@@ -11,7 +11,7 @@ import type { VipCandidates } from './shared-address.ts'
 export type OwnerReason =
   /** It is the home node, or announced the address last. */
   | 'home'
-  /** The home node is computed from the loads of all nodes (core/ipam/bounded-loads.ts). */
+  /** The home node is computed from the loads of all nodes (core/home-nodes/bounded-loads.ts). */
   | 'load'
   /** The addresses of the Service should be on different nodes. */
   | 'spread'

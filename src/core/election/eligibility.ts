@@ -7,7 +7,7 @@ import type { Endpoint, L2Advertisement, Node, Service } from '../config/model.t
 import { sharingOf } from '../ipam/sharing.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
-import type { HomeNode } from '../ipam/bounded-loads.ts'
+import type { HomeNode } from '../home-nodes/bounded-loads.ts'
 import { findEndpointGaps } from './endpoint-gaps.ts'
 import type { EndpointGap } from './endpoint-gaps.ts'
 import { addressKey, indexNodes } from './node-index.ts'

@@ -6,8 +6,8 @@
  *     version 2            balanced over all addresses
  *     early version 3      choose-owner.ts, without the fields that came later (`asKnownTo`)
  */
-import { NodeLoads, maxLoad } from '../ipam/bounded-loads.ts'
-import type { OrderedNodes } from '../ipam/bounded-loads.ts'
+import { NodeLoads, maxLoad } from '../home-nodes/bounded-loads.ts'
+import type { OrderedNodes } from '../home-nodes/bounded-loads.ts'
 import type { ServingState } from '../memberlist/serving-state.ts'
 import { bestNodes, isBest, isStable } from './available-nodes.ts'
 import type { EligibleMembers } from './available-nodes.ts'

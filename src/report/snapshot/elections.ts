@@ -12,7 +12,7 @@ import { addressesOf, advertisementsOf, poolsOf } from '../../core/election/serv
 import type { ServiceAddress } from '../../core/election/service-addresses.ts'
 import { groupByAddress } from '../../core/election/shared-address.ts'
 import type { VipCandidatesByIp } from '../../core/election/shared-address.ts'
-import { assignHomeNodes } from '../../core/ipam/bounded-loads.ts'
+import { assignHomeNodes } from '../../core/home-nodes/bounded-loads.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { canAnnounce } from './services.ts'
 import type { Snapshot } from './snapshot.ts'

@@ -2,7 +2,7 @@
  * A cluster whose speakers are replaced one by one by those of another release, as in a rolling update. Measures for
  * how long addresses are answered by no node, or by two.
  */
-import { assignHomeNodes } from '../../../src/core/ipam/bounded-loads.ts'
+import { assignHomeNodes } from '../../../src/core/home-nodes/bounded-loads.ts'
 import { electionOrder } from '../../../src/core/election/order.ts'
 import { startSpeaker } from './load-speaker.ts'
 import type { AnsweredTable, SimulatedAddress } from './former-names.ts'

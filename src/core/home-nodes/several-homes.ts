@@ -5,7 +5,12 @@
  * Any new home node can change the substitutes, and so move their addresses. So while there are substitutes, an address
  * that needs a home node gets the one that is away. It gets its own when all are back.
  */
-import type { RankedNodes } from './ranked-nodes.ts'
+import type { OrderedNodes } from './bounded-loads.ts'
+
+interface RankedNodes extends OrderedNodes, Iterable<string> {
+  readonly length: number
+  includes(node: string): boolean
+}
 
 export interface SeveralHomesInput {
   /** Number of addresses in the larger family. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { chooseOwner } from './choose-owner.ts'
-import { groupByAddress } from './shared-address.ts'
+import { chooseOwner } from '../election/choose-owner.ts'
+import { groupByAddress } from '../election/shared-address.ts'
 import { chooseHomes } from './several-homes.ts'
 
 const NODES = ['a', 'b', 'c', 'd', 'e', 'f']
@@ -44,7 +44,7 @@ for (const [what, count, stored, owners, expected] of [
   ['it gets its own when all are back', 3, 'daa', 'da', 'dab'],
   ['it joins the next one if only its own is back', 3, 'daa', 'ab', 'dad'],
 ] as const) {
-  test(`election/several-homes: ${what}`, () => {
+  test(`home-nodes/several-homes: ${what}`, () => {
     assert.equal(choose(count, [...stored], owners).join(''), expected)
   })
 }
@@ -55,7 +55,7 @@ const services = fc.record({
   added: fc.integer({ min: 1, max: 3 }),
 })
 
-test('election/several-homes: more addresses move none of the others, and the result is stable', () => {
+test('home-nodes/several-homes: more addresses move none of the others, and the result is stable', () => {
   const property = fc.property(services, ({ stored, able, added }) => {
     const count = Math.min(stored.length + added, NODES.length)
     const before = elect(stored, able)
@@ -67,7 +67,7 @@ test('election/several-homes: more addresses move none of the others, and the re
   fc.assert(property, { numRuns: 2000 })
 })
 
-test('election/several-homes: each address has its own node again when all nodes are back', () => {
+test('home-nodes/several-homes: each address has its own node again when all nodes are back', () => {
   const property = fc.property(services, ({ stored, able, added }) => {
     const count = Math.min(stored.length + added, NODES.length)
     const during = choose(count, stored, elect(stored, able))

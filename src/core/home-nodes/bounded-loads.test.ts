@@ -51,7 +51,7 @@ const clusterWithDead = clusterSize.chain(({ vips, count }) =>
   }),
 )
 
-test('ipam/bounded-loads: no live node owns more than 1.25 times the mean, rounded up', () => {
+test('home-nodes/bounded-loads: no live node owns more than 1.25 times the mean, rounded up', () => {
   fc.assert(
     fc.property(clusterWithDead, ({ vips, nodes, dead }) => {
       const alive = nodes.filter((node) => !dead.includes(node))
@@ -62,7 +62,7 @@ test('ipam/bounded-loads: no live node owns more than 1.25 times the mean, round
   )
 })
 
-test('ipam/bounded-loads: a failure moves no address from another live home node', () => {
+test('home-nodes/bounded-loads: a failure moves no address from another live home node', () => {
   fc.assert(
     fc.property(clusterWithDead, fc.nat(), ({ vips, nodes, dead }, index) => {
       const candidates = addressCandidates(addresses(vips), nodes)
@@ -80,7 +80,7 @@ test('ipam/bounded-loads: a failure moves no address from another live home node
   )
 })
 
-test('ipam/bounded-loads: with all nodes alive, a failure moves only the addresses of the failed node', () => {
+test('home-nodes/bounded-loads: with all nodes alive, a failure moves only the addresses of the failed node', () => {
   fc.assert(
     fc.property(clusterSize, fc.nat(), ({ vips, count }, index) => {
       fc.pre(count > 1)
@@ -95,7 +95,7 @@ test('ipam/bounded-loads: with all nodes alive, a failure moves only the address
   )
 })
 
-test('ipam/bounded-loads: a new Service moves others only towards their MetalLB owner', () => {
+test('home-nodes/bounded-loads: a new Service moves others only towards their MetalLB owner', () => {
   fc.assert(
     fc.property(clusterSize, ({ vips, count }) => {
       const nodes = nodeNames(count)
@@ -112,7 +112,7 @@ test('ipam/bounded-loads: a new Service moves others only towards their MetalLB 
   )
 })
 
-test('ipam/bounded-loads: in a small cluster, deleting a Service rarely moves others', () => {
+test('home-nodes/bounded-loads: in a small cluster, deleting a Service rarely moves others', () => {
   const nodes = nodeNames(3)
   const members = allStable(nodes)
   let [deletions, moves] = [0, 0]
@@ -128,7 +128,7 @@ test('ipam/bounded-loads: in a small cluster, deleting a Service rarely moves ot
   assert.ok(moves / deletions < 0.6, `${moves} moves after ${deletions} deletions`)
 })
 
-test('ipam/bounded-loads: in a large cluster, a deleted Service or a new node moves few addresses', () => {
+test('home-nodes/bounded-loads: in a large cluster, a deleted Service or a new node moves few addresses', () => {
   const [nodes, ips] = [nodeNames(10), addresses(1000)]
   const before = ownersByIp(addressCandidates(ips, nodes), allStable(nodes))
   const deleted = ownersByIp(addressCandidates(ips.slice(1), nodes), allStable(nodes))
@@ -139,14 +139,14 @@ test('ipam/bounded-loads: in a large cluster, a deleted Service or a new node mo
   assert.ok(moved.length <= 100, `${moved.length} of 1000`)
 })
 
-test('ipam/bounded-loads: most addresses are on the node that MetalLB would choose', () => {
+test('home-nodes/bounded-loads: most addresses are on the node that MetalLB would choose', () => {
   const [nodes, ips] = [nodeNames(5), addresses(1000)]
   const owners = ownersByIp(addressCandidates(ips, nodes), allStable(nodes))
   const others = ips.filter((ip) => owners.get(ip) !== metallbOrder(ip, nodes)[0])
   assert.ok(others.length < 50, `${others.length}`)
 })
 
-test('ipam/bounded-loads: the owners do not depend on the order of members and nodes', () => {
+test('home-nodes/bounded-loads: the owners do not depend on the order of members and nodes', () => {
   fc.assert(
     fc.property(clusterWithDead, ({ vips, nodes, dead }) => {
       const alive = nodes.filter((node) => !dead.includes(node))
@@ -159,7 +159,7 @@ test('ipam/bounded-loads: the owners do not depend on the order of members and n
   )
 })
 
-test('ipam/bounded-loads: with a foreign member, every address is on the node that MetalLB chooses', () => {
+test('home-nodes/bounded-loads: with a foreign member, every address is on the node that MetalLB chooses', () => {
   fc.assert(
     fc.property(clusterWithDead, ({ vips, nodes, dead }) => {
       const alive = new Set(nodes.filter((node) => !dead.includes(node)))
@@ -174,7 +174,7 @@ test('ipam/bounded-loads: with a foreign member, every address is on the node th
   )
 })
 
-test('ipam/bounded-loads: Services that share an address have one home node for all their addresses', () => {
+test('home-nodes/bounded-loads: Services that share an address have one home node for all their addresses', () => {
   const nodes = ['w1', 'w2', 'w3']
   const homes = assignHomeNodes([
     { ips: ['10.0.0.1', 'fd00::1'], nodes },
@@ -187,7 +187,7 @@ test('ipam/bounded-loads: Services that share an address have one home node for 
   assert.equal(homes.get('10.0.0.2')?.node, 'w3')
 })
 
-test('ipam/bounded-loads: an address without candidates has no home node', () => {
+test('home-nodes/bounded-loads: an address without candidates has no home node', () => {
   const homes = assignHomeNodes([
     { ips: ['10.0.0.1'], nodes: [] },
     { ips: ['10.0.0.2'], nodes: ['w1', 'w2'] },
@@ -196,7 +196,7 @@ test('ipam/bounded-loads: an address without candidates has no home node', () =>
   assert.deepEqual([...homes.keys()], ['10.0.0.2'])
 })
 
-test('ipam/bounded-loads: the limit is 1.25 times the mean, rounded up', () => {
+test('home-nodes/bounded-loads: the limit is 1.25 times the mean, rounded up', () => {
   for (const [count, nodes, limit] of [
     [1, 3, 1],
     [3, 3, 2],

@@ -12,7 +12,7 @@ const IPS = Array.from({ length: 120 }, (_, i) => `10.0.0.${i}`)
 const sha256 = (text: string) => hash('sha256', text)
 const orderOf = (ip: string) => electionOrder(NODES.values(), ip, { sha256 })
 
-test('ipam/home-node-hashes: the ledger takes the first node below the limit, and hashes no other nodes', (t) => {
+test('home-nodes/home-node-hashes: the ledger takes the first node below the limit, and hashes no other nodes', (t) => {
   const [ledger, loads, counted] = [new HomeNodeLedger(), new NodeLoads(), t.mock.fn(sha256)]
   for (const [i, ip] of IPS.entries()) {
     const below = orderOf(ip).filter((node) => loads.get(node) < maxLoad(i + 1, NODES.size))
@@ -24,7 +24,7 @@ test('ipam/home-node-hashes: the ledger takes the first node below the limit, an
   }
 })
 
-test('ipam/home-node-hashes: with all nodes at the limit, only the least loaded are hashed', (t) => {
+test('home-nodes/home-node-hashes: with all nodes at the limit, only the least loaded are hashed', (t) => {
   const [loads, counted] = [new NodeLoads(), t.mock.fn(sha256)]
   for (const ip of IPS) {
     const order = orderOf(ip)

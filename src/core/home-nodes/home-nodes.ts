@@ -122,7 +122,7 @@ export class HomeNodes {
       const home = this.#homes.get(service)
       if (!home) return false
       const owner = this.#ownerOf(service)?.node
-      // `stored` is also undefined for several home nodes, which depend on all owners (election/several-homes.ts).
+      // `stored` is also undefined for several home nodes, which depend on all owners (home-nodes/several-homes.ts).
       if (home.node === undefined || home.stored === undefined) return true
       return owner !== undefined && owner !== home.node
     })
