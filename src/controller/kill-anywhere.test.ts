@@ -19,7 +19,7 @@ import {
   SECRETS,
   SERVICES,
 } from '../ports/resources.ts'
-import { LEASE_NAME } from './leadership/leader-elector.ts'
+import { LEASE_NAME } from './leadership/lease-watch.ts'
 
 const NAMESPACE = 'metallb-system'
 interface Kill {

@@ -12,6 +12,7 @@ import { IP_ADDRESS_POOLS, NAMESPACES, SERVICES } from '../ports/resources.ts'
 import { fenceCluster } from './leadership/fenced-cluster.ts'
 import { LeaderElector } from './leadership/leader-elector.ts'
 import type { Term } from './leadership/leader-elector.ts'
+import { watchLease } from './leadership/lease-watch.ts'
 import { findPredecessor } from './leadership/predecessor.ts'
 import { runTerm } from './leadership/term.ts'
 import { startMemberlistSecret } from './memberlist-secret.ts'
@@ -58,10 +59,12 @@ export function runController(deps: ControllerDeps, stop: AbortSignal): Controll
     return runTerm({ ...deps, cluster: fencedCluster }, term.signal)
   }
   const client = clientWithTimeout(SHORT_LEASE.requestTimeoutMs)
-  const elector = options.leaderElect
+  const nextLease = options.leaderElect ? watchLease(deps, namespace, stop) : undefined
+  const elector = nextLease
     ? new LeaderElector({
         ...deps,
         leaseClient: clientWithTimeout,
+        nextLease,
         namespace,
         onStandby: () =>
           requiredKinds.forEach(([resource, scope]) => informers.start(resource, scope)),
@@ -72,7 +75,7 @@ export function runController(deps: ControllerDeps, stop: AbortSignal): Controll
   if (secretName !== '') startMemberlistSecret(deps, { namespace, name: secretName }, stop)
   const isLeader = () => elector?.isLeader ?? !stop.aborted
   if (options.deadNodes !== 'off') {
-    handleDeadNodes({ ...deps, namespace, mode: options.deadNodes, isLeader }, stop)
+    handleDeadNodes({ ...deps, namespace, mode: options.deadNodes, isLeader, nextLease }, stop)
   }
   metrics.setSources({
     isLeader,

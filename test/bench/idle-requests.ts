@@ -67,6 +67,8 @@ async function runPrograms({ speakers, services, minutes }: IdleCluster) {
         })
       for (const identity of ['a', 'b']) {
         runController(connectTo(ofControllers), clock, identity)
+        // Requests take no time here: controllers that start together would read and renew in the same instant forever.
+        await clock.advance(100)
       }
       await clock.advance(CONTROLLERS_READY_MS)
       ofControllers.length = 0

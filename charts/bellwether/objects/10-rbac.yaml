@@ -113,7 +113,7 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [bellwether-controller]
-    verbs: [get, update]
+    verbs: [get, list, watch, update]
   - apiGroups: [metallb.io]
     resources:
       - ipaddresspools

@@ -4,9 +4,11 @@ import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeCluster } from '../../../test/fakes/cluster.ts'
 import { ApiError, interceptRequests } from '../../ports/cluster.ts'
+import type { Cluster } from '../../ports/cluster.ts'
 import { DEPLOYMENTS, LEASES } from '../../ports/resources.ts'
-import { LEASE_NAME, LeaderElector } from './leader-elector.ts'
+import { LeaderElector } from './leader-elector.ts'
 import type { Term } from './leader-elector.ts'
+import { LEASE_NAME, watchLease } from './lease-watch.ts'
 import { ownerFinder } from '../owner-references.ts'
 
 const REF = { namespace: 'm', name: LEASE_NAME }
@@ -23,6 +25,8 @@ function setUp() {
     const log = new MemoryLog()
     const it = {
       api: 'ok' as Behavior,
+      isWatchSilent: false,
+      requests: 0,
       log,
       predecessorRunning: false,
       /** Delays the end of a term. */
@@ -30,6 +34,7 @@ function setUp() {
       terms: [] as Term[],
     }
     const leases = interceptRequests(async (send) => {
+      it.requests++
       if (it.api instanceof ApiError) throw it.api
       if (it.api === 'hangs') return new Promise(() => undefined)
       const result = await send(cluster)
@@ -39,7 +44,18 @@ function setUp() {
     })
     const isPredecessorRunning = () => Promise.resolve(it.predecessorRunning)
     const findOwners = ownerFinder(cluster, log, 'm', 'controller')
+    const stop = new AbortController()
+    const watch: Cluster['watch'] = (resource, options, onChange, signal) =>
+      cluster.watch(
+        resource,
+        options,
+        (...change) => {
+          if (it.api === 'ok' && !it.isWatchSilent) onChange(...change)
+        },
+        signal,
+      )
     const deps = {
+      nextLease: watchLease({ cluster: { watch }, clock }, 'm', stop.signal),
       leaseClient: () => leases,
       clock,
       log,
@@ -49,7 +65,6 @@ function setUp() {
       isPredecessorRunning,
     }
     const elector = new LeaderElector(deps)
-    const stop = new AbortController()
     const done = elector.run(async (term) => {
       it.terms.push(term)
       await new Promise<void>((resolve) => term.signal.addEventListener('abort', () => resolve()))
@@ -98,6 +113,25 @@ test('leader-elector: the second controller is on standby while the first one re
   assert.equal(b.terms.length, 0)
 })
 
+test('leader-elector: a standby sends no request while its watch shows renewals, and leads at once after a release', async () => {
+  const { clock, a, b } = await startTwo()
+  b.requests = 0
+  await clock.advance(60_100)
+  assert.equal(b.requests, 0)
+  a.stop()
+  assert.ok((await msUntilLeading(clock, b)) <= 50)
+})
+
+test('leader-elector: a standby with a silent watch reads the Lease, and leads only after it has expired', async () => {
+  const { clock, a, b } = await startTwo()
+  b.isWatchSilent = true
+  await clock.advance(60_000)
+  assert.deepEqual([a.terms.length, b.terms.length], [1, 0])
+  a.api = 'hangs'
+  const ms = await msUntilLeading(clock, b)
+  assert.ok(ms >= 3000 && ms <= 4500, `${ms} ms`)
+})
+
 test('leader-elector: the Deployment owns the new Lease', async () => {
   const { cluster, startController } = setUp()
   const { metadata } = await cluster.create(DEPLOYMENTS, {
@@ -125,6 +159,7 @@ test('leader-elector: takes over within 1 s after the leader stopped, but not be
   const { clock, a, b, holder } = await startTwo()
   const gate = Promise.withResolvers<void>()
   a.termWork = gate.promise
+  b.isWatchSilent = true
   a.stop()
   await clock.advance(10_000)
   assert.equal(await holder(), 'a', 'the Lease is renewed until the last write has ended')

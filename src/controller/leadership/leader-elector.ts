@@ -7,23 +7,25 @@ import { FailureLog } from '../../adapters/process/failure-log.ts'
 import {
   LONG_LEASE,
   LeaseState,
+  RENEWAL_OVERDUE_MS,
   SHORT_LEASE,
   parseLeaseSpec,
 } from '../../core/leader-election/lease-state.ts'
 import type { LeaseSpec } from '../../core/leader-election/lease-state.ts'
 import type { Clock } from '../../ports/clock.ts'
-import { hasStatus, ifFound } from '../../ports/cluster.ts'
+import { hasStatus, ifFound, isOlder } from '../../ports/cluster.ts'
 import type { Cluster, KubeObject } from '../../ports/cluster.ts'
 import type { Log } from '../../ports/log.ts'
 import { LEASES } from '../../ports/resources.ts'
 import type { FindOwners } from '../owner-references.ts'
+import { LEASE_NAME } from './lease-watch.ts'
+import type { NextLease } from './lease-watch.ts'
 
-export const LEASE_NAME = 'bellwether-controller'
 const RETRY_MS = 250
 
 const FORBIDDEN = 'no permission for the Lease of the leader election'
 const REMEDY =
-  'apply the Role "controller" of manifests/bellwether.yaml (leases: get, create, update), ' +
+  'apply the Role "controller" of manifests/bellwether.yaml (leases: get, list, watch, create, update), ' +
   'or run a single controller with --leader-elect=false'
 
 export interface Term {
@@ -39,13 +41,14 @@ export type RunTerm = (term: Term) => Promise<void>
 export interface LeaderElectorDeps {
   /** API client whose requests fail after `timeoutMs`. */
   readonly leaseClient: (timeoutMs: number) => Pick<Cluster, 'get' | 'create' | 'update'>
+  readonly nextLease: NextLease
   readonly clock: Clock
   readonly log: Log
   readonly namespace: string
   /** Unique to this process; different after a restart. */
   readonly identity: string
   readonly findOwners: FindOwners
-  /** Called after each read of the Lease while another controller leads. */
+  /** Called for each version of the Lease while another controller leads. */
   readonly onStandby?: () => void
   /** Returns true while a controller without leader election runs: then no first Lease is created. */
   readonly isPredecessorRunning?: () => Promise<boolean>
@@ -89,12 +92,25 @@ export class LeaderElector {
       if ((await this.#tryAcquireOrRenew()) && !stop.aborted) {
         this.#acquired(startedAt)
         await this.#lead(runTerm, stop)
-      } else {
-        this.#standBy()
-        await delay(clock, this.#state.waitMs(clock.now()), stop)
-      }
+      } else await this.#followLeader(stop)
     }
     if (this.#state.holder === this.#deps.identity) await this.#release()
+  }
+
+  /** Resolves when the Lease must be read: it is free, or the watch has shown no renewal in time. */
+  async #followLeader(stop: AbortSignal): Promise<void> {
+    const { clock, nextLease } = this.#deps
+    let timeoutMs = this.#state.waitMs(clock.now())
+    while (!stop.aborted) {
+      this.#standBy()
+      const lease = await nextLease(timeoutMs)
+      if (!lease || (this.#lease && isOlder(lease, this.#lease))) return
+      this.#lease = lease
+      this.#state.observe(parseLeaseSpec(lease), clock.now())
+      if (this.#state.canAcquire(clock.now())) return
+      this.#answered(false)
+      timeoutMs = RENEWAL_OVERDUE_MS
+    }
   }
 
   /** Runs one term and renews the Lease until it is lost, or until the work has ended after `stop`. */

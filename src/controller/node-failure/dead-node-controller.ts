@@ -16,6 +16,7 @@ import type { ProgramDeps } from '../../ports/cluster-deps.ts'
 import { isTransient } from '../../ports/cluster.ts'
 import type { RequestClient } from '../../ports/cluster.ts'
 import { NODES } from '../../ports/resources.ts'
+import type { NextLease } from '../leadership/lease-watch.ts'
 import type { ControllerMetrics } from '../metrics.ts'
 import { ClusterView } from './cluster-view.ts'
 import { EndpointRemover } from './endpoint-remover.ts'
@@ -35,6 +36,8 @@ export interface DeadNodeControllerDeps extends ProgramDeps {
   readonly recorder: Pick<EventRecorder, 'record'>
   readonly metrics: Pick<ControllerMetrics, 'countNodeFailure'>
   readonly isLeader: () => boolean
+  /** Undefined without leader election. */
+  readonly nextLease?: NextLease | undefined
   readonly namespace: string
   /** `report`: only records what `protect` would do. */
   readonly mode: 'report' | 'protect'

@@ -31,12 +31,12 @@ export interface LeaseTiming {
   readonly renewIntervalMs: number
   /** The leader stops after this time without a renewal. */
   readonly renewDeadlineMs: number
-  /** Interval at which other replicas read the Lease. */
+  /** Interval at which other replicas read the Lease while their watch shows no renewal. */
   readonly retryPeriodMs: number
   readonly requestTimeoutMs: number
 }
 
-/** Failover takes at most `durationMs` + `retryPeriodMs` after a kill, `retryPeriodMs` after a release. */
+/** Failover takes `durationMs` after a kill, and no time after a release. Without a watch, it takes `retryPeriodMs` more. */
 export const SHORT_LEASE = {
   durationMs: 4000,
   renewIntervalMs: 1000,
@@ -57,6 +57,9 @@ export const LONG_LEASE = {
   retryPeriodMs: 500,
   requestTimeoutMs: 5000,
 } as const satisfies LeaseTiming
+
+/** A watch that shows no renewal for this time may have failed. */
+export const RENEWAL_OVERDUE_MS = SHORT_LEASE.renewIntervalMs + 100
 
 /** Delay of a renewal that switches to the long Lease: half of the time until it expires. */
 const LATE_RENEWAL_MS = 1500

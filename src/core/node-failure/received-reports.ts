@@ -51,7 +51,7 @@ export class ReceivedReports {
     if (received) received.report = undefined
   }
 
-  /** The API server answered a request that was sent just before. */
+  /** The API server answered a request that was sent just before, or its watch showed a renewal of the Lease in time. */
   apiAnswered(now: number): void {
     if (now - this.#answeredAt > REPORT_TTL_MS) {
       for (const received of this.#reports.values()) received.receivedAt = -Infinity
