@@ -107,6 +107,14 @@ bench-bgp: deps ## measure 5,000 BGP routes to 4 peers beside FRR, and memory (r
 bench-bgp-failover: deps ## measure failures, updates and reboots of nodes behind a BGP router, and false alarms of BFD: RUNS=20 MINUTES=5 (root)
 	@node test/bench/bgp-failover.ts $(if $(RUNS),--runs '$(RUNS)') $(if $(MINUTES),--minutes '$(MINUTES)')
 
+# MANIFEST=file IMAGES='a.tar b.tar' measures another load balancer.
+COMPARED = $(if $(SERVICES),--services '$(SERVICES)') $(if $(RUNS),--runs '$(RUNS)') \
+  $(if $(PROXY_MODE),--proxy-mode '$(PROXY_MODE)') $(if $(MANIFEST),--manifest '$(MANIFEST)' $(IMAGES))
+
+.PHONY: bench-compare
+bench-compare: deps ## measure the README's comparison: MANIFEST=file IMAGES='a.tar b.tar' for another load balancer (root)
+	@node test/bench/compare.ts $(COMPARED)
+
 .PHONY: bench-failover
 bench-failover: deps ## measure failovers at the client: RUNS=20 DETECTION=fast JSON=file (root)
 	@node test/bench/failover.ts $(if $(RUNS),--runs '$(RUNS)') $(if $(DETECTION),--detection '$(DETECTION)') $(if $(JSON),--json '$(JSON)')
@@ -117,7 +125,7 @@ bench-limits: deps ## run the tests that measure a time, one by one, and check t
 
 .PHONY: bench-memory
 bench-memory: deps ## measure memory and idle processor time of the full manifest, with 2 Services and with 1,000: SERVICES=1000 (root)
-	@node test/bench/memory.ts $(SERVICES)
+	@node test/bench/compare.ts --only memory,services $(COMPARED)
 
 .PHONY: bench-node-failure
 bench-node-failure: deps ## measure failed connections after the failure of a node: RUNS=20 (root)
@@ -132,9 +140,8 @@ bench-large-cluster: deps ## measure the longest turn of controller and speaker 
 	@node test/bench/large-cluster.ts
 
 .PHONY: bench-scale
-bench-scale: bench-large-cluster ## measure new Services and failures beside up to 5,000 Services, and simulate 500 nodes: RUNS=60 SERVICES=1000,5000 PROXY_MODE=iptables (root)
-	@node test/bench/scale.ts $(if $(RUNS),--runs '$(RUNS)') $(if $(SERVICES),--services '$(SERVICES)') \
-	  $(if $(PROXY_MODE),--proxy-mode '$(PROXY_MODE)')
+bench-scale: $(if $(MANIFEST),deps,bench-large-cluster) ## measure new Services and failures beside up to 5,000 Services, and simulate 500 nodes: RUNS=60 SERVICES=1000,5000 PROXY_MODE=iptables (root)
+	@node test/bench/$(if $(MANIFEST),compare.ts --only services,scale.ts) $(COMPARED)
 
 .PHONY: bench-sim
 bench-sim: deps ## measure detection times and processor time in the simulation

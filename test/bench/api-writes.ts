@@ -1,9 +1,9 @@
-/** Counts the write requests of Bellwether, by the API server's metrics. Only Bellwether writes these objects. */
+/** Counts the write requests of the load balancer, by the API server's metrics. Only it writes these objects. */
 import type { Lab } from '../lab/lab.ts'
 import { until } from '../lab/until.ts'
 
 /** `status`: of Services. `reports`: ServiceL2Status objects. */
-export type WriteCounts = Readonly<Record<'status' | 'events' | 'reports', number>>
+export type WriteCounts = Readonly<Record<'status' | 'events' | 'reports' | 'pools', number>>
 
 export async function countWrites(lab: Lab): Promise<WriteCounts> {
   const text = await lab.kubectl('get', '--raw', '/metrics')
@@ -23,6 +23,7 @@ export async function countWrites(lab: Lab): Promise<WriteCounts> {
     status: count('services', 'status'),
     events: count('events'),
     reports: count('servicel2statuses'),
+    pools: count('ipaddresspools', 'status'),
   }
 }
 

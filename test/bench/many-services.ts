@@ -14,13 +14,23 @@ import { until } from '../lab/until.ts'
 import { countWrites, finalWrites } from './api-writes.ts'
 import type { WriteCounts } from './api-writes.ts'
 
-const WRITERS = 16
+export const POOL = '172.18.64.0/18'
+/** The last addresses of the pool stay free for other Services. */
+const MAX_SERVICES = 12_000
+const WRITERS = 8
 /** The range of node ports is smaller than the number of Services. */
 const WITHOUT_NODE_PORTS = { spec: { allocateLoadBalancerNodePorts: false } }
 
-/** `…S`: seconds. All but `createdS` count from the last create. */
+/** Parses the flag `--services`. */
+export function parseSizes(text: string): number[] {
+  const sizes = text.split(',').map(Number)
+  if (sizes.every((size, i) => size > (sizes[i - 1] ?? 0) && size <= MAX_SERVICES)) return sizes
+  throw new Error(`--services: expected growing numbers up to ${MAX_SERVICES}, got ${text}`)
+}
+
+/** `…S`: seconds since the first request. */
 export interface ManyServices {
-  /** From the first to the last create. */
+  /** Until the last create. */
   readonly createdS: number
   /** Until a watch has received the address of the last Service. */
   readonly assignedS: number
@@ -85,9 +95,9 @@ export async function manyServices(
   ])
   stop.abort()
 
-  const secondsAfter = (ms: number) => Math.max(0, ms - created) / 1000
+  const secondsAfter = (ms: number) => (ms - started) / 1000
   return {
-    createdS: (created - started) / 1000,
+    createdS: secondsAfter(created),
     assignedS: secondsAfter(addresses.lastMs),
     endpointsS: secondsAfter(endpoints.lastMs),
     answeredS: secondsAfter(answeredMs),
@@ -141,6 +151,7 @@ async function writesPerService(
     status: (last.status - before.status) / count,
     events: (last.events - before.events) / count,
     reports: (last.reports - before.reports) / count,
+    pools: (last.pools - before.pools) / count,
   }
 }
 

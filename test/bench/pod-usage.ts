@@ -5,33 +5,26 @@ import type { Lab } from '../lab/lab.ts'
 
 type Component = 'controller' | 'speaker'
 
-/** Returns `read` of each pod's process. */
-async function readEach(
-  lab: Lab,
-  component: Component,
-  read: (pid: number) => number,
-): Promise<number[]> {
-  const results: number[] = []
-  for (const [node, pod] of await pods(lab, component)) {
-    results.push(read(await lab.podProcess(node, NAMESPACE, pod, component)))
-  }
-  return results
-}
-
 const PAGE_BYTES = 4096
 /** Bytes of an entry in /proc/PID/pagemap (Documentation/admin-guide/mm/pagemap.rst in the kernel). */
 const ENTRY_BYTES = 8
 const PRESENT = 1n << 63n
 const FRAME = (1n << 55n) - 1n
 
-/** Returns the first process of each container, for each pod. */
-export async function containerPids(lab: Lab, component: Component): Promise<number[][]> {
+/** Returns the first process of each container, or of `only` that one, for each pod. */
+export async function containerPids(
+  lab: Lab,
+  component: Component,
+  only?: string,
+): Promise<number[][]> {
   const results: number[][] = []
   for (const [node, pod] of await pods(lab, component)) {
     const { spec } = await lab.get<{ spec: { containers: readonly { name: string }[] } }>(
       `/api/v1/namespaces/${NAMESPACE}/pods/${pod}`,
     )
-    const pids = spec.containers.map(({ name }) => lab.podProcess(node, NAMESPACE, pod, name))
+    const pids = spec.containers
+      .filter(({ name }) => name === (only ?? name))
+      .map(({ name }) => lab.podProcess(node, NAMESPACE, pod, name))
     results.push(await Promise.all(pids))
   }
   return results
@@ -87,14 +80,4 @@ function addFrames(frames: Set<bigint>, pid: number): void {
     for (const entry of entries) if (entry & PRESENT) frames.add(entry & FRAME)
   }
   closeSync(pagemap)
-}
-
-/** Returns the user and system time of all pods together, in seconds. */
-export async function processorTimeS(lab: Lab, component: Component): Promise<number> {
-  const ticks = await readEach(lab, component, (pid) => {
-    // utime and stime are fields 14 and 15 (proc_pid_stat(5)). The name in parentheses may contain spaces.
-    const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
-    return Number(fields[11]) + Number(fields[12])
-  })
-  return ticks.reduce((a, b) => a + b, 0) / 100
 }

@@ -10,25 +10,22 @@
  * `--proxy-mode`: of kube-proxy. With `nftables`, it is far slower beside thousands of Services.
  */
 import { parseArgs } from 'node:util'
-import { allStable, install, poolYaml } from '../lab/bellwether.ts'
+import { allStable, installFull, poolYaml } from '../lab/bellwether.ts'
 import { parseProxyMode } from '../lab/context.ts'
 import { Lab } from '../lab/lab.ts'
 import { step } from '../../tools/host/progress.ts'
 import { startBackendOnEachNode } from '../lab/services.ts'
+import { measureCreation } from './compare-costs.ts'
 import { measureFirstConnections } from './first-connection-run.ts'
 import type { FirstConnection } from './first-connection-run.ts'
 import { measureManyServicesFaults } from './many-services-faults.ts'
-import { manyServices } from './many-services.ts'
-import { processorTimeS } from './pod-usage.ts'
+import { POOL, parseSizes } from './many-services.ts'
 import { printTable } from './print-table.ts'
 import type { Row } from './print-table.ts'
 import { setProxyInterval } from './proxy-interval.ts'
 import { simulateAll } from './run-simulations.ts'
 
 const NAMESPACE = 'bench-scale'
-/** The first addresses of the pool are for the Services that exist before. */
-const POOL = '172.18.64.0/18'
-const MAX_SERVICES = 12_000
 /** Of kube-proxy's updates of its rules. */
 const DEFAULT_PROXY_INTERVAL = '1s'
 const SHORT_PROXY_INTERVAL = '100ms'
@@ -41,14 +38,9 @@ const { values } = parseArgs({
   },
 })
 const runs = Number(values.runs)
-const sizes = values.services.split(',').map(Number)
+const sizes = parseSizes(values.services)
 if (!(Number.isInteger(runs) && runs > 0 && runs <= 500)) {
   throw new Error(`--runs: expected 1 to 500, got ${values.runs}`)
-}
-if (!sizes.every((size, i) => size > (sizes[i - 1] ?? 0) && size <= MAX_SERVICES)) {
-  throw new Error(
-    `--services: expected growing numbers up to ${MAX_SERVICES}, got ${values.services}`,
-  )
 }
 
 /** Median and worst time to the first connection, in ms. */
@@ -102,39 +94,6 @@ async function reportFirstConnections(
   return connected
 }
 
-async function reportCreation(from: number, to: number): Promise<void> {
-  const usedS = async () => [
-    await processorTimeS(lab, 'controller'),
-    await processorTimeS(lab, 'speaker'),
-  ]
-  const before = await usedS()
-  const result = await manyServices(lab, NAMESPACE, from, to - from)
-  const after = await usedS()
-  const [controllers, speakers] = after.map((seconds, i) => {
-    const perService = (1000 * (seconds - (before[i] ?? 0))) / (to - from)
-    return `${perService.toFixed(1)} ms`
-  })
-  const { status, events, reports } = result.writes
-  const answered = result.answeredS - result.endpointsS
-  rows.push(
-    [
-      `Services ${from} to ${to} created, 16 writers`,
-      `${result.createdS.toFixed(0)} s`,
-      from === 0 && to === 1000 ? '(MetalLB, 8 writers: 44 s)' : '',
-    ],
-    ['… last address, after the last create', `${result.assignedS.toFixed(2)} s`, ''],
-    ['… last endpoints, after the last create', `${result.endpointsS.toFixed(2)} s`, ''],
-    ['… all addresses answer, after the last endpoints', `${answered.toFixed(2)} s`, '≤ 1.5 s'],
-    [
-      '… writes per Service',
-      `${status.toFixed(2)} of the status, ${events.toFixed(2)} events, ${reports.toFixed(2)} of ServiceL2Status`,
-      '',
-    ],
-    ['… processor time per Service, all controllers', `${controllers}`, ''],
-    ['… processor time per Service, all speakers', `${speakers}`, ''],
-  )
-}
-
 async function reportFaults(services: number): Promise<void> {
   const { nodeFailureMs, updateMs, lostLeases } = await measureManyServicesFaults(lab, NAMESPACE)
   rows.push(
@@ -145,7 +104,7 @@ async function reportFaults(services: number): Promise<void> {
 }
 
 async function measure(): Promise<void> {
-  await step('installing Bellwether', () => install(lab))
+  await step('installing Bellwether', () => installFull(lab))
   await lab.apply(poolYaml(NAMESPACE, [POOL]))
   await startBackendOnEachNode(lab, NAMESPACE)
   await allStable(lab)
@@ -154,7 +113,8 @@ async function measure(): Promise<void> {
   const aloneShort = await reportShortInterval(few, ALONE_GOAL)
   let created = 0
   for (const size of sizes) {
-    await step(`${size} Services`, () => reportCreation(created, size))
+    const create = () => measureCreation(lab, NAMESPACE, created, size - created)
+    rows.push(...(await step(`${size} Services`, create)))
     created = size
     await step('a node failure and an update', () => reportFaults(size))
     await reportFirstConnections(`a new Service beside ${size}`, few, besideOthers(alone))

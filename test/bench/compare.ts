@@ -1,0 +1,85 @@
+/**
+ * Measures any load balancer with MetalLB's names and objects by one method, in a new lab: only by the API, the wire and the
+ * cgroups. Without `--manifest`, it measures bellwether-full.yaml.
+ *
+ *   node test/bench/compare.ts [--only faults,memory,services] [--services 1000] [--runs 3] [--manifest FILE IMAGE…]
+ *
+ * `--only`: also `all-nodes`, which needs Bellwether. `--services`: growing numbers. IMAGE: a docker-archive.
+ */
+import { readFileSync } from 'node:fs'
+import { parseArgs } from 'node:util'
+import { installFull, poolYaml, ready } from '../lab/bellwether.ts'
+import { parseProxyMode } from '../lab/context.ts'
+import { Lab } from '../lab/lab.ts'
+import { startBackendOnEachNode } from '../lab/services.ts'
+import { until } from '../lab/until.ts'
+import { step } from '../../tools/host/progress.ts'
+import { measureAllNodesCost, measureAtRest, measureCreation } from './compare-costs.ts'
+import { measureFaults } from './compare-faults.ts'
+import { POOL, manyServices, parseSizes } from './many-services.ts'
+import { printTable } from './print-table.ts'
+import type { Row } from './print-table.ts'
+
+const NAMESPACE = 'bench-compare'
+const FEW_SERVICES = 2
+const PARTS = ['faults', 'memory', 'services', 'all-nodes']
+
+const { values, positionals: images } = parseArgs({
+  allowPositionals: true,
+  options: {
+    only: { type: 'string', default: 'faults,memory,services' },
+    services: { type: 'string', default: '1000' },
+    runs: { type: 'string', default: '3' },
+    manifest: { type: 'string' },
+    'proxy-mode': { type: 'string', default: 'iptables' },
+  },
+})
+const [parts, sizes, runs] = [
+  values.only.split(','),
+  parseSizes(values.services),
+  Number(values.runs),
+]
+if (!parts.every((part) => PARTS.includes(part)))
+  throw new Error(`--only: expected some of ${PARTS.join()}, got ${values.only}`)
+if (!(Number.isInteger(runs) && runs > 0))
+  throw new Error(`--runs: expected a positive integer, got ${values.runs}`)
+const manifest = values.manifest === undefined ? undefined : readFileSync(values.manifest, 'utf8')
+
+const proxyMode = parseProxyMode(values['proxy-mode'])
+const lab = new Lab({ prefix: process.env['LAB'] ?? 'bwbench', proxyMode })
+const rows: Row[] = []
+
+async function install(): Promise<void> {
+  if (manifest === undefined) return installFull(lab)
+  for (const image of images) await lab.loadImage(image)
+  await lab.apply(manifest)
+  await ready(lab)
+}
+
+async function measure(part: string, work: () => Promise<Row[]>): Promise<void> {
+  if (parts.includes(part)) rows.push(...(await step(part, work)))
+}
+
+await lab.up()
+try {
+  await step('installing', () => Promise.all([install(), startBackendOnEachNode(lab, NAMESPACE)]))
+  // Webhooks may answer later than their pod is ready.
+  await until('the pool', () =>
+    lab.apply(poolYaml(NAMESPACE, [POOL, 'fd00:18::4:10-fd00:18::4:30'])),
+  )
+  await manyServices(lab, NAMESPACE, 0, FEW_SERVICES)
+  await measure('memory', () => measureAtRest(lab, FEW_SERVICES))
+  await measure('all-nodes', () => measureAllNodesCost(lab, NAMESPACE))
+  await measure('faults', () => measureFaults(lab, NAMESPACE, runs))
+  for (const [i, size] of parts.includes('services') ? sizes.entries() : []) {
+    const before = sizes[i - 1] ?? 0
+    await measure('services', () =>
+      measureCreation(lab, NAMESPACE, FEW_SERVICES + before, size - before),
+    )
+    await measure('memory', () => measureAtRest(lab, FEW_SERVICES + size))
+  }
+} finally {
+  // After an error, print the results up to then.
+  printTable([[values.manifest ?? 'manifests/bellwether-full.yaml', ''], ...rows])
+  if (process.env['KEEP_LAB'] !== '1') await lab.down()
+}
