@@ -1,11 +1,10 @@
 /** Plans the data path of three nodes as their speakers do, and sends it to their connection filters. */
 import assert from 'node:assert/strict'
-import { AllNodesPlanner } from '../../src/core/data-path/all-nodes-planner.ts'
-import { NextHops, planRoutes } from '../../src/core/data-path/forwarding-routes.ts'
+import { NextHops } from '../../src/core/data-path/next-hops.ts'
 import { NeighborNodes } from '../../src/core/data-path/neighbor-nodes.ts'
-import { OwnerHistory } from '../../src/core/data-path/owner-history.ts'
 import { parseIps } from '../../src/core/net/ip.ts'
 import { parseRange } from '../../src/core/net/ip-range.ts'
+import { TestRecords } from '../fakes/address-records.ts'
 import { NODES, addressesOf, ip, macOf } from '../netns/forwarding-network.ts'
 import type { Node } from '../netns/forwarding-network.ts'
 import { request, send } from '../netns/forwarding-nodes.ts'
@@ -36,14 +35,12 @@ const hops = new NextHops({
   isUsable: () => true,
 })
 
-/** Longer than a planner waits before buckets move. */
+/** Longer than a speaker waits before buckets move. */
 const STEP_MS = 1000
 
 export class Speakers {
   readonly #network: Network
-  readonly #nodes = NODES.map((node) => {
-    return { node, history: new OwnerHistory(node), planner: new AllNodesPlanner(node) }
-  })
+  readonly #nodes = NODES.map((node) => ({ node, records: new TestRecords(node) }))
   #now = 0
 
   constructor(network: Network) {
@@ -55,17 +52,14 @@ export class Speakers {
     const { vips, routerInterface } = this.#network
     const neighbor = `lladdr ${macOf(owner)} dev ${routerInterface} nud permanent`
     await ip('router', ...vips.map((vip) => `neighbor replace ${vip} ${neighbor}`))
-    const weights = new Map(serving?.map((node) => [node, 1]))
-    const served = vips.map((ip) => ({ ip, owner, weights, byClient, formerOwners: [] }))
-    for (const { node, history, planner } of this.#nodes) {
-      if (serving) planner.setAddresses(served, this.#now)
-      else history.setOwners(new Map(vips.map((vip) => [vip, owner])), this.#now)
-      planner.advance(this.#now + STEP_MS)
+    for (const { node, records } of this.#nodes) {
+      records.setOwners(vips, owner, this.#now)
+      if (serving) records.request(vips, serving, byClient)
+      records.plan(this.#now, hops)
       await request(node, 'PUT', {
         interfaces: NETWORKS.map((it) => it.interface),
         nodes: neighbors.findSenders(SUBNETS),
-        routes: [...planRoutes(history, hops, this.#now)],
-        allNodes: [...planner.plan(hops, this.#now)],
+        ...records.plan(this.#now + STEP_MS, hops),
       })
     }
     this.#now += STEP_MS

@@ -1,13 +1,14 @@
 /** The speakers of three nodes (forwarding-nodes.ts) whose pods all serve the same addresses. */
-import { AllNodesPlanner, countBuckets } from '../../src/core/data-path/all-nodes-planner.ts'
+import { countBuckets } from '../../src/core/data-path/address-buckets.ts'
+import { TestRecords } from '../fakes/address-records.ts'
 import { NODES, VIPS, exec, moveTo } from './forwarding-network.ts'
 import type { Node } from './forwarding-network.ts'
 import { SEGMENT, hops, request, reset } from './forwarding-nodes.ts'
 
 export class AllNodesSpeakers {
-  readonly #planners = new Map(NODES.map((node) => [node, new AllNodesPlanner(node)]))
+  readonly #records = new Map(NODES.map((node) => [node, new TestRecords(node)]))
   readonly #byClient: boolean
-  /** Steps of a change take seconds: the time of the planners is that of the test. */
+  /** Steps of a change take seconds: the time of the records is that of the test. */
   #now = 0
 
   private constructor(byClient: boolean) {
@@ -28,18 +29,17 @@ export class AllNodesSpeakers {
 
   /** Number of buckets of each node. */
   get shares(): ReadonlyMap<string, number> {
-    const [[node, planner] = []] = this.#planners
-    const [address] = planner?.plan(hops, this.#now) ?? []
+    const [[node, records] = []] = this.#records
+    const [address] = records?.plan(this.#now, hops).allNodes ?? []
     return node && address ? countBuckets(address, node, hops.nodes) : new Map()
   }
 
   /** These nodes serve from now on. */
   async serve(owner: Node, nodes: readonly Node[]): Promise<void> {
-    const weights = new Map(nodes.map((node) => [node, 1]))
-    const addresses = Object.values(VIPS).map((ip) => {
-      return { ip, owner, weights, byClient: this.#byClient, formerOwners: [] }
-    })
-    for (const planner of this.#planners.values()) planner.setAddresses(addresses, this.#now)
+    for (const records of this.#records.values()) {
+      records.setOwners(Object.values(VIPS), owner, this.#now)
+      records.request(Object.values(VIPS), nodes, this.#byClient)
+    }
     for (const stepMs of [0, 1000]) {
       this.#now += stepMs
       await this.#apply()
@@ -54,17 +54,15 @@ export class AllNodesSpeakers {
 
   /** The speakers notice that the node is dead. */
   async setDead(node: Node): Promise<void> {
-    this.#planners.delete(node)
-    for (const planner of this.#planners.values()) planner.setDeadNodes(new Set([node]), this.#now)
+    this.#records.delete(node)
+    for (const records of this.#records.values()) records.setDeadNodes(new Set([node]), this.#now)
     await this.#apply()
   }
 
   /** All speakers do the steps that are due, one after another. */
   async #apply(): Promise<void> {
-    for (const [node, planner] of this.#planners) {
-      planner.advance(this.#now)
-      const allNodes = [...planner.plan(hops, this.#now)]
-      await request(node, 'PUT', { ...SEGMENT, routes: [], allNodes })
+    for (const [node, records] of this.#records) {
+      await request(node, 'PUT', { ...SEGMENT, ...records.plan(this.#now, hops) })
     }
   }
 }

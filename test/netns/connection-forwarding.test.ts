@@ -185,7 +185,7 @@ test('netns/connection-forwarding: connections through a dead node are reset', a
   try {
     for (const { pid = 0 } of clients) process.kill(pid, 'SIGUSR2')
     const history = histories.get('b') ?? assert.fail()
-    history.setDeadNodes(new Set(['a']))
+    history.setDeadNodes(new Set(['a']), performance.now())
     await sendTable('b', history)
     for (const client of clients) {
       await until('the reset', () => client.stdout.includes('ECONNRESET'), { everyMs: 50 })

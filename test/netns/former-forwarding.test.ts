@@ -44,7 +44,7 @@ async function move(owner: Node): Promise<void> {
   await moveTo(owner)
   const owners = new Map(Object.values(VIPS).map((vip) => [vip, owner]))
   for (const [node, history] of histories) {
-    history.setOwners(owners, performance.now())
+    history.setOwners(Object.values(VIPS), owner, performance.now())
     if (node !== FORMER) await sendTable(node, history)
   }
   former.setOwners(owners, performance.now())

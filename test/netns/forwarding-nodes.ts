@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { after, before } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { localRequest } from '../../src/adapters/http/local-request.ts'
-import { NextHops, planRoutes } from '../../src/core/data-path/forwarding-routes.ts'
-import { OwnerHistory } from '../../src/core/data-path/owner-history.ts'
+import { NextHops } from '../../src/core/data-path/next-hops.ts'
 import { parseIps } from '../../src/core/net/ip.ts'
 import { parseRange } from '../../src/core/net/ip-range.ts'
 import { ensureLabPackages } from '../../tools/host/packages.ts'
+import { TestRecords } from '../fakes/address-records.ts'
 import { Running } from '../lab/running.ts'
 import { until } from '../lab/until.ts'
 import {
@@ -124,7 +124,7 @@ export async function restartFilters(missing?: string): Promise<void> {
 }
 
 /** Of each speaker. */
-export const histories = new Map<Node, OwnerHistory>()
+export const histories = new Map<Node, TestRecords>()
 
 const subnets = ['10.98.0.0/24', 'fd98::/64'].flatMap((text) => {
   const parsed = parseRange(text)
@@ -146,15 +146,13 @@ export const SEGMENT = {
   nodes: NODES.map((node) => ({ mac: macOf(node), addresses: addressesOf(node) })),
 }
 
-export const sendTable = (node: Node, history: OwnerHistory): Promise<string> => {
-  const routes = [...planRoutes(history, hops, performance.now())]
-  return request(node, 'PUT', { ...SEGMENT, routes, allNodes: [] })
-}
+export const sendTable = (node: Node, history: TestRecords): Promise<string> =>
+  request(node, 'PUT', { ...SEGMENT, ...history.plan(performance.now(), hops) })
 
 /** All speakers learn of the new owner. */
 export async function setOwner(owner: Node): Promise<void> {
   for (const [node, history] of histories) {
-    history.setOwners(new Map(Object.values(VIPS).map((vip) => [vip, owner])), performance.now())
+    history.setOwners(Object.values(VIPS), owner, performance.now())
     await sendTable(node, history)
   }
 }
@@ -179,7 +177,7 @@ export async function reset(
 ): Promise<void> {
   await closePodConnections()
   await startProxies(policy, podNodes)
-  for (const node of NODES) histories.set(node, new OwnerHistory(node))
+  for (const node of NODES) histories.set(node, new TestRecords(node))
   await moveTo(owner)
   await setOwner(owner)
 }

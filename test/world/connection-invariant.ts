@@ -2,54 +2,9 @@
 import { REACTION_MS, ableOf, concerns } from './causes.ts'
 import { RETURN_MS, findTouching, isJudged, judgeDuration, kindsOf } from './cost-invariants.ts'
 import { COSTS } from './costs.ts'
-import { findPeriods, isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
-import type { Interruption, TimedInvariant } from './history.ts'
+import { isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
+import type { TimedInvariant } from './history.ts'
 import { timelinesOf } from './timeline.ts'
-import type { Timeline } from './timeline.ts'
-
-/** Kernels keep what they know of an unused address for this time. */
-const KEPT_MS = 10 * 60_000
-/** Until all speakers have seen a change. */
-const WATCH_MS = 50
-
-/** Returns what the node that has sent a reset cannot have known. Open cases depend on these words. */
-function describeReset(
-  { demands, causes, moments }: Timeline,
-  { at, by, opened }: Interruption,
-): string {
-  const hasBuckets = valuesIn(demands, opened.at - KEPT_MS, at).some((it) => it.isOnAllNodes)
-  const own = causes.filter((it) => it.at > 0 && it.at <= at && concerns(it, by))
-  const lastKnownAt = hasBuckets ? opened.at : opened.until
-  const wasAway = [opened.at, lastKnownAt].every((it) =>
-    valuesIn(moments, it - 200, it).some(({ working }) => !working.includes(by)),
-  )
-  if (wasAway || own.some((it) => it.kind === 'nodeJoins' && lastKnownAt <= it.until + REACTION_MS))
-    return '; it was away when the connection began'
-  const restartedAt =
-    own.findLast((it) => ['restart', 'update', 'speakerKilled'].includes(it.kind))?.at ?? Infinity
-  const isPassedOn = valuesIn(demands, opened.at - WATCH_MS, opened.at).some(
-    ({ holders }) =>
-      holders.length > 1 &&
-      holders.every(({ options }) => !(options.sharingKey ?? options.openelb)),
-  )
-  if (isPassedOn && opened.at === opened.until)
-    return '; two Services had the address when the connection began'
-  if (!hasBuckets) return ''
-
-  const unused = findPeriods(demands, (it) => it.holders.length === 0)
-  const isReused = unused.some(
-    (it) => it.until - Math.max(it.at, restartedAt) > KEPT_MS && it.until < at,
-  )
-  if (isReused) return '; its buckets are restored, from a former Service'
-  const hasMissedBuckets = findPeriods(demands, (it) => !it.pool || it.holders.length === 0).some(
-    (gap) =>
-      valuesIn(demands, gap.at - KEPT_MS, gap.at - 1).some((it) => it.isOnAllNodes) &&
-      gap.until <= opened.at &&
-      opened.until <= gap.until + REACTION_MS &&
-      valuesIn(moments, gap.at, gap.until).some(({ working }) => !working.includes(by)),
-  )
-  return hasMissedBuckets ? '; it has started while the address was unused' : ''
-}
 
 export const CONNECTION_INVARIANT = {
   *'an open connection breaks or hangs only as its events allow'(evidence) {
@@ -103,8 +58,7 @@ export const CONNECTION_INVARIANT = {
         if (mayBreak) yield false
         else if (kind === 'hang')
           yield judgeDuration(history, `${what} hangs at ${by}`, 'outage', interruption, causes)
-        else
-          yield `${what} is reset by ${by} at ${seconds(at)}, after ${kindsOf(causes)}${describeReset(timeline, interruption)}`
+        else yield `${what} is reset by ${by} at ${seconds(at)}, after ${kindsOf(causes)}`
       }
     }
   },

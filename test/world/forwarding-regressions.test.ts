@@ -3,6 +3,16 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
+import type { ServiceOptions, Step } from './steps.ts'
+
+const ALL = ['w1', 'w2', 'w3']
+
+const apply = (name: string, options: ServiceOptions = {}, pods = ['w1']): Step => ({
+  do: 'apply',
+  name,
+  pods,
+  options,
+})
 
 const CASES: Readonly<Record<string, Case>> = {
   'after its own pause, a speaker does not take the node of one that has left for dead': {
@@ -30,6 +40,83 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/a', pods: ['w1', 'w2'], options: { local: true, allNodes: true } },
       { do: 'check' },
       { do: 'replaceSpeakers', atOnce: true, detection: 'memberlist' },
+    ],
+  },
+  'restored buckets end with their Service': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      apply('red/a', { local: true, allNodes: true }, ['w1', 'w2']),
+      { do: 'wait', ms: 8000 },
+      { do: 'replaceSpeakers', atOnce: false },
+      { do: 'wait', ms: 30_000 },
+      { do: 'delete', name: 'red/a' },
+      { do: 'wait', ms: 13 * 60_000 },
+      apply('red/b', { local: true }, ['w3']),
+      { do: 'check' },
+      { do: 'scale', name: 'red/b', pods: ALL },
+      { do: 'wait', ms: 8000 },
+      apply('red/b', { local: true, allNodes: true }),
+    ],
+  },
+  'an address that returns does not use its old buckets, which a new speaker does not know': {
+    seed: 8200097,
+    nodes: 3,
+    steps: [
+      { do: 'eip', exists: true },
+      {
+        do: 'apply',
+        name: 'red/c',
+        pods: ['w1', 'w2'],
+        options: { allNodes: true, openelb: true, pool: 'eip' },
+      },
+      { do: 'apply', name: 'blue/b', pods: ['w1', 'w2', 'w3'], options: {} },
+      { do: 'fail', node: 'w2', part: 'power' },
+      { do: 'wait', ms: 3000 },
+      { do: 'eip', exists: false },
+      { do: 'repair' },
+      { do: 'wait', ms: 45_000 },
+      {
+        do: 'apply',
+        name: 'blue/b',
+        pods: ['w1', 'w3'],
+        options: { openelb: true, ip: '10.0.0.211' },
+      },
+      { do: 'eip', exists: true },
+    ],
+  },
+  'a node that returns asks the nodes that have served meanwhile': {
+    seed: 2100,
+    protects: true,
+    nodes: 3,
+    steps: [
+      apply('red/a', { allNodes: true }, ALL),
+      { do: 'fail', node: 'w1', part: 'power' },
+      { do: 'repair' },
+    ],
+  },
+  'the node of a bucket asks an owner that came in the moment in which all-nodes was switched on': {
+    seed: 1,
+    nodes: 5,
+    stepMs: 1,
+    steps: [
+      apply('red/a', { local: true }, ['w2']),
+      { do: 'wait', ms: 4000 },
+      apply('red/a', { local: true, allNodes: true }),
+      { do: 'scale', name: 'red/a', pods: ['w3', 'w4', 'w5'] },
+    ],
+  },
+  'a connection survives an owner that the other speakers never saw': {
+    seed: 15,
+    nodes: 3,
+    steps: [
+      apply('red/a', { count: 3 }),
+      apply('red/b', { count: 3 }),
+      apply('red/c', { count: 2 }),
+      apply('blue/a', { count: 3 }),
+      // A client connects in the few ms in which a third node has the address.
+      { do: 'wait', ms: 2100 },
+      apply('red/b'),
     ],
   },
 }

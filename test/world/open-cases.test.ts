@@ -51,18 +51,6 @@ const CASES: Record<keyof typeof OPEN_CASES, Partial<Case> & Pick<Case, 'steps'>
       apply('blue/a'),
     ],
   },
-  'allocation: a Service gets an address before the former one has lost it': {
-    seed: 15,
-    steps: [
-      apply('red/a', { count: 3 }),
-      apply('red/b', { count: 3 }),
-      apply('red/c', { count: 2 }),
-      apply('blue/a', { count: 3 }),
-      // A client connects in the few ms in which a third node has the address.
-      { do: 'wait', ms: 2100 },
-      apply('red/b'),
-    ],
-  },
   'home nodes: a power failure overwrites them': {
     seed: 1056,
     nodes: 4,
@@ -117,55 +105,6 @@ const CASES: Record<keyof typeof OPEN_CASES, Partial<Case> & Pick<Case, 'steps'>
       apply('red/b', { sharingKey: 'x' }),
       { do: 'check' },
       apply('red/a', { sharingKey: 'x', local: true }),
-    ],
-  },
-  'data path: restored buckets outlive their Service': {
-    steps: [
-      apply('red/a', { local: true, allNodes: true }, ['w1', 'w2']),
-      { do: 'wait', ms: 8000 },
-      { do: 'replaceSpeakers', atOnce: false },
-      { do: 'wait', ms: 30_000 },
-      { do: 'delete', name: 'red/a' },
-      { do: 'wait', ms: 13 * 60_000 },
-      apply('red/b', { local: true }, ['w3']),
-      { do: 'check' },
-      { do: 'scale', name: 'red/b', pods: ALL },
-      { do: 'wait', ms: 8000 },
-      apply('red/b', { local: true, allNodes: true }),
-    ],
-  },
-  'data path: an address that returns uses its old buckets, which a new speaker does not know': {
-    seed: 8200097,
-    steps: [
-      { do: 'eip', exists: true },
-      {
-        do: 'apply',
-        name: 'red/c',
-        pods: ['w1', 'w2'],
-        options: { allNodes: true, openelb: true, pool: 'eip' },
-      },
-      { do: 'apply', name: 'blue/b', pods: ['w1', 'w2', 'w3'], options: {} },
-      { do: 'fail', node: 'w2', part: 'power' },
-      { do: 'wait', ms: 3000 },
-      { do: 'eip', exists: false },
-      { do: 'repair' },
-      { do: 'wait', ms: 45_000 },
-      {
-        do: 'apply',
-        name: 'blue/b',
-        pods: ['w1', 'w3'],
-        options: { openelb: true, ip: '10.0.0.211' },
-      },
-      { do: 'eip', exists: true },
-    ],
-  },
-  'data path: a node that returns does not know who has served meanwhile': {
-    seed: 2100,
-    protects: true,
-    steps: [
-      apply('red/a', { allNodes: true }, ALL),
-      { do: 'fail', node: 'w1', part: 'power' },
-      { do: 'repair' },
     ],
   },
 }

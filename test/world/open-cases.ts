@@ -5,7 +5,6 @@
 import type { ALL_INVARIANTS, Violation } from './invariants.ts'
 
 const LOSS = 'a Service loses an address only for a change of its own, or of the pools'
-const RESET = 'an open connection breaks or hangs only as its events allow'
 
 export const OPEN_CASES = {
   'allocation: a new leader gives a port to the Service that has asked for it last': [
@@ -19,10 +18,6 @@ export const OPEN_CASES = {
   'allocation: a deleted Service loses all retained addresses with one of them': [
     'a retained address goes back to its Service, and to no other',
     /has lost its pool$/,
-  ],
-  'allocation: a Service gets an address before the former one has lost it': [
-    RESET,
-    /two Services had the address when the connection began$/,
   ],
   'home nodes: a power failure overwrites them': [
     'after a power failure, each address is back on its node',
@@ -43,15 +38,6 @@ export const OPEN_CASES = {
   'announcing: without a handover, the one of two owners that stays is silent': [
     'clients learn of the owner in time',
     /(with memberlist|apiLost,.*), after two owners$/,
-  ],
-  'data path: restored buckets outlive their Service': [RESET, /restored, from a former Service$/],
-  'data path: an address that returns uses its old buckets, which a new speaker does not know': [
-    RESET,
-    /it has started while the address was unused$/,
-  ],
-  'data path: a node that returns does not know who has served meanwhile': [
-    RESET,
-    /it was away when the connection began$/,
   ],
 } satisfies Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]>
 

@@ -20,13 +20,3 @@ export function runInSlices(
     if (clock.now() >= pausesAt) return delay(clock, 0).then(() => runInSlices(clock, steps))
   }
 }
-
-/** Takes one item of a lazy sequence in each step. */
-export function* collectInSteps<T>(items: Iterable<T>): Steps<T[]> {
-  const all: T[] = []
-  for (const item of items) {
-    all.push(item)
-    yield
-  }
-  return all
-}

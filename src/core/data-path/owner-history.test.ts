@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { OwnerHistory } from './owner-history.ts'
+import { TestRecords } from '../../../test/fakes/address-records.ts'
 
 const VIP = '172.18.0.10'
 const NODES = ['a', 'b', 'c', 'd', 'e']
 const MINUTE = 60_000
 
-type Histories = ReadonlyMap<string, OwnerHistory>
+type Histories = ReadonlyMap<string, TestRecords>
 
 const histories = (names: readonly string[] = NODES): Histories =>
-  new Map(names.map((name) => [name, new OwnerHistory(name)]))
+  new Map(names.map((name) => [name, new TestRecords(name)]))
 
 function move(nodes: Histories, owner: string | undefined, now = 0): void {
-  for (const history of nodes.values()) history.setOwners(new Map([[VIP, owner]]), now)
+  for (const history of nodes.values()) history.setOwner(VIP, owner, now)
 }
 
-const previousOf = (nodes: Histories, node: string) => nodes.get(node)?.previousOf(VIP)
+const previousOf = (nodes: Histories, node: string) => nodes.get(node)?.plan(0).routes[0]?.nodes
 
 test('data-path/owner-history: each node asks the owner before it takes over', () => {
   const nodes = histories()
@@ -47,8 +47,9 @@ test('data-path/owner-history: dead nodes get nothing until they own the address
       const nodes = histories()
       for (const owner of before) move(nodes, owner)
       for (const history of nodes.values()) {
-        history.setDeadNodes(new Set(dead))
-        history.setDeadNodes(new Set())
+        history.setDeadNodes(new Set(dead), 0)
+        history.setOwner(VIP, undefined, 0)
+        history.setDeadNodes(new Set(), 0)
       }
       for (const owner of after) move(nodes, owner)
       const alive = before.filter((node) => !dead.includes(node))
@@ -60,18 +61,19 @@ test('data-path/owner-history: dead nodes get nothing until they own the address
 
 test('data-path/owner-history: a report with a dead owner comes too late', () => {
   const [history] = histories(['b']).values()
-  history?.setOwners(new Map([[VIP, 'a']]), 0)
-  history?.setDeadNodes(new Set(['a']))
-  history?.setOwners(new Map([[VIP, 'a']]), 0)
-  history?.setOwners(new Map([[VIP, 'b']]), 0)
-  assert.deepEqual(history?.previousOf(VIP), [])
+  history?.setOwner(VIP, 'a', 0)
+  history?.setDeadNodes(new Set(['a']), 0)
+  history?.setOwner(VIP, 'a', 0)
+  history?.setOwner(VIP, 'b', 0)
+  assert.deepEqual(history?.plan(0).routes[0]?.nodes, [])
 })
 
 test('data-path/owner-history: a new owner asks for UDP flows for two minutes, the others always', () => {
   const nodes = histories()
   move(nodes, 'a', 0)
   move(nodes, 'b', 10 * MINUTE)
-  const hasUdp = (node: string, minutes: number) => nodes.get(node)?.hasUdp(VIP, minutes * MINUTE)
+  const hasUdp = (node: string, minutes: number) =>
+    nodes.get(node)?.plan(minutes * MINUTE).routes[0]?.udp
   assert.deepEqual([hasUdp('b', 11.9), hasUdp('b', 12.1), hasUdp('a', 20)], [true, false, true])
 })
 
@@ -81,20 +83,29 @@ test('data-path/owner-history: a restarted speaker goes on where the last one st
       const nodes = histories()
       for (const owner of sequence) move(nodes, owner)
       const before = previousOf(nodes, name) ?? []
-      const restarted = new OwnerHistory(name, new Map([[VIP, before]]))
-      restarted.setOwners(new Map([[VIP, sequence.at(-1)]]), 0)
-      assert.deepEqual(restarted.previousOf(VIP), before)
+      const restarted = new TestRecords(name)
+      restarted.restore([{ ip: VIP, previous: before }], 0, 0)
+      restarted.setOwner(VIP, sequence.at(-1), 0)
+      assert.deepEqual(restarted.plan(0).routes[0]?.nodes, before)
     }),
   )
 })
 
 test('data-path/owner-history: forgets an address that had no owner for ten minutes', () => {
   const [history] = histories(['a']).values()
-  history?.setOwners(new Map([[VIP, 'b']]), 0)
+  history?.setOwner(VIP, 'b', 0)
   const addressesAt = (minutes: number) => {
-    history?.release([VIP], minutes * MINUTE)
-    history?.expire(minutes * MINUTE)
-    return [...(history?.addresses ?? [])]
+    history?.setUnused(VIP, minutes * MINUTE)
+    return history?.plan(minutes * MINUTE).routes.map(({ ip }) => ip)
   }
   assert.deepEqual([addressesAt(1), addressesAt(10), addressesAt(11)], [[VIP], [VIP], []])
+})
+
+test('data-path/owner-history: peers are asked last, and not for UDP flows to an address that never moved', () => {
+  const records = new TestRecords('a')
+  records.peers = ['b', 'c']
+  records.setOwner(VIP, 'a', 0)
+  assert.deepEqual(records.plan(0).routes, [{ ip: VIP, nodes: ['b', 'c'], udp: false }])
+  for (const owner of ['c', 'a']) records.setOwner(VIP, owner, 0)
+  assert.deepEqual(records.plan(0).routes, [{ ip: VIP, nodes: ['c', 'b'], udp: true }])
 })

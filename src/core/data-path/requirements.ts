@@ -7,7 +7,7 @@ import { DEAD_NODES_NEED, findsDeadNodes } from '../failure-detector/detector-pr
 import type { DetectionOptions } from '../failure-detector/detector-profiles.ts'
 import { formatList } from '../format-list.ts'
 import type { Advice } from '../reasons/advice.ts'
-import { MAX_ALL_NODES_ADDRESSES } from './all-nodes-planner.ts'
+import { MAX_ALL_NODES_ADDRESSES } from './address-records.ts'
 import { selectsPods } from './egress-pods.ts'
 
 export const FORWARDING_OFF: Advice = {
@@ -31,7 +31,7 @@ export function explainNoForwarding(
 }
 
 /** What a speaker has found out about its node. Absent: not known yet. */
-export interface ForwardingState {
+export interface OwnReadiness {
   readonly canForward?: boolean
   readonly kubeProxy?: ProxyState | undefined
   /** The speaker has lost the API server, so it does not know the buckets of the others. */
@@ -43,7 +43,7 @@ export const isAllNodesReady = ({
   canForward,
   kubeProxy,
   isOutdated,
-}: ForwardingState): boolean | undefined =>
+}: OwnReadiness): boolean | undefined =>
   canForward && !isOutdated && kubeProxy !== REPLACED && kubeProxy !== NOT_RESPONDING
 
 /** Why a node cannot take part. */
@@ -56,7 +56,7 @@ export type AbsenceCause =
   | 'forwarding'
 
 export interface AllNodesInactive {
-  /** Addresses without a place (all-nodes-places.ts). */
+  /** Addresses without a place (address-records.ts). */
   readonly waiting: readonly string[]
   /** Have ready pods, but cannot take part. */
   readonly nodes: readonly string[]

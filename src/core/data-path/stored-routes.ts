@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { BUCKETS_MAP, BUCKET_MAPS } from './all-nodes-rules.ts'
 import { parseBucket } from './bucket-key.ts'
+import { BUCKETS } from './buckets.ts'
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import { parseJson } from '../parse-json.ts'
 import { FAMILIES, TABLE, deletePart, deleteTable } from './tables.ts'
@@ -69,6 +70,33 @@ export const storedRoutes = z.strictObject({
   senders: z.record(z.string(), z.string()),
 })
 export type StoredRoutes = Readonly<z.infer<typeof storedRoutes>>
+
+/** The elements of one address, with names of nodes. */
+export interface StoredAddress {
+  readonly ip: string
+  /** Other owners, the latest first. */
+  readonly previous: readonly string[]
+  /** The nodes of each bucket, the current one first. */
+  readonly buckets?: readonly (readonly string[])[]
+}
+
+/** `names`: the nodes by address. */
+export function groupByAddress(
+  { previous, buckets }: StoredRoutes,
+  self: string,
+  names: ReadonlyMap<string, string>,
+): StoredAddress[] {
+  const previousOf = (key: string) => (previous[key] ?? []).flatMap((it) => names.get(it) ?? [])
+  const nodesOf = (key: string) => [names.get(buckets[key] ?? '') ?? self, ...previousOf(key)]
+  const all = [...Object.keys(previous), ...Object.keys(buckets)]
+  return [...Map.groupBy(all, (key) => key.split(' ')[0] ?? key)].map(([ip, keys]) => ({
+    ip,
+    previous: previousOf(ip),
+    ...(keys.some((key) => key !== ip) && {
+      buckets: Array.from({ length: BUCKETS }, (_, i) => nodesOf(`${ip} ${i}`)),
+    }),
+  }))
+}
 
 const FORMER_MAPS = ['from-clients', 'from-nodes']
 

@@ -4,7 +4,7 @@ import { FakeClock } from '../../../test/fakes/clock.ts'
 import type { Endpoint } from '../../core/config/model.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
 import { parseNode, parseService } from '../../core/config/kubernetes-objects.ts'
-import type { WeightedAddress } from '../../core/data-path/forwarding-state.ts'
+import type { WeightedAddress } from '../../core/data-path/address-records.ts'
 import { explainNoAllNodes, explainNoForwarding } from '../../core/data-path/requirements.ts'
 import { AllNodesAddresses } from './all-nodes-addresses.ts'
 
@@ -192,4 +192,24 @@ test('speaker/all-nodes-addresses: names one cause, and the nodes that have it, 
   assert.match((await explain())?.text ?? '', /^w3 cannot .* no address in the network/)
   state.distant = ''
   assert.equal(await explain(), undefined)
+})
+
+test('speaker/all-nodes-addresses: a node begins to serve only once its present speaker is ready', async () => {
+  const { clock, addresses, state, setMembers, start, weights } = setUp()
+  const serversWith = async (members: Record<string, boolean | undefined>, ...dead: string[]) => {
+    setMembers(members)
+    const death = { cause: 'nodeGone', silentSince: 0, monitored: true } as const
+    const nodes = dead.map((node) => ({ node, ...death }))
+    addresses.setDeadNodes({ nodes, aliveSpeakers: 1, allSpeakers: 3 })
+    await clock.advance(1)
+    return Object.keys(weights()).join()
+  }
+  state.endpoints = ['w1', 'w2'].map(endpoint)
+  await start()
+  state.endpoints = NAMES.map(endpoint)
+  addresses.setChanged(['default/web'])
+  assert.equal(await serversWith({}), 'w1,w2')
+  await serversWith({}, 'w2')
+  assert.equal(await serversWith({ w2: undefined, w3: undefined }), 'w1')
+  assert.equal(await serversWith({ w2: true, w3: true }), 'w1,w2,w3')
 })

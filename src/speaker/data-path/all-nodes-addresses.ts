@@ -12,15 +12,15 @@ import { isAllNodesReady } from '../../core/data-path/requirements.ts'
 import type {
   AbsenceCause,
   AllNodesInactive,
-  ForwardingState,
+  OwnReadiness,
 } from '../../core/data-path/requirements.ts'
 import { LIFETIME_S } from '../../core/data-path/tables.ts'
 import { REPLACED } from '../../core/diagnosis/kube-proxy.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
-import type { MemberSummary } from '../messages/messages.ts'
+import type { DeadNodes, MemberSummary } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
-import type { WeightedAddress } from '../../core/data-path/forwarding-state.ts'
+import type { WeightedAddress } from '../../core/data-path/address-records.ts'
 
 /** A speaker that has just started does not know yet whether its node can take part. */
 const REPORT_DELAY_MS = 30_000
@@ -38,7 +38,7 @@ export interface AllNodesAddressesDeps {
   readonly find: (service: string) => EligibilityInput | undefined
   /** Returns whether the node has an address on the segment of this address. */
   readonly isNeighbor: (ip: string, node: string) => boolean
-  /** Returns whether the address has no place (core/data-path/all-nodes-places.ts). */
+  /** Returns whether the address has no place (core/data-path/address-records.ts). */
   readonly isWaiting: (ip: string) => boolean
   /** `requested`: also those without a ready pod, the oldest Service first. */
   readonly onChange: (addresses: readonly WeightedAddress[], requested: readonly string[]) => void
@@ -50,7 +50,9 @@ export interface AllNodesAddressesDeps {
 
 interface Participant {
   readonly allNodesReady: boolean
-  /** Undefined: it is a member. */
+  /** The value is that of a speaker that has left. The node has its old rules at most. */
+  readonly isInherited?: boolean
+  /** Undefined: the node is a member. */
   readonly leftAt?: number
 }
 
@@ -64,7 +66,8 @@ export class AllNodesAddresses {
   readonly #counts = new EndpointCounts()
   readonly #participants = new Map<string, Participant>()
   readonly #publishAllNodesReady: (allNodesReady: boolean) => void
-  #ownState: ForwardingState = {}
+  #ownState: OwnReadiness = {}
+  #dead: ReadonlySet<string> = new Set()
   #isSynced = false
   #isJoined = false
   /** By node, as its speaker publishes them. */
@@ -105,7 +108,7 @@ export class AllNodesAddresses {
   }
 
   /** Takes what decides whether this node can take part. */
-  setOwnState(changes: ForwardingState): void {
+  setOwnState(changes: OwnReadiness): void {
     this.#ownState = { ...this.#ownState, ...changes }
     const allNodesReady = isAllNodesReady(this.#ownState)
     if (allNodesReady === undefined) return
@@ -124,7 +127,8 @@ export class AllNodesAddresses {
       const before = this.#participants.get(name)
       // A restarted speaker needs a moment until it knows. Its node goes on serving.
       const value = allNodesReady ?? before?.allNodesReady
-      if (value !== undefined) this.#participants.set(name, { allNodesReady: value })
+      const isInherited = allNodesReady === undefined
+      if (value !== undefined) this.#participants.set(name, { allNodesReady: value, isInherited })
     }
     this.#problems = new Map(
       members.flatMap(({ name, problem }) =>
@@ -134,8 +138,14 @@ export class AllNodesAddresses {
     const names = new Set(members.map(({ name }) => name))
     names.add(this.#deps.self)
     for (const [name, { allNodesReady, leftAt = now }] of this.#participants) {
-      if (!names.has(name)) this.#participants.set(name, { allNodesReady, leftAt })
+      if (!names.has(name))
+        this.#participants.set(name, { allNodesReady, isInherited: true, leftAt })
     }
+    this.#timer.setDelay(0)
+  }
+
+  setDeadNodes({ nodes }: DeadNodes): void {
+    this.#dead = new Set(nodes.map(({ node }) => node))
     this.#timer.setDelay(0)
   }
 
@@ -155,11 +165,15 @@ export class AllNodesAddresses {
     }
     this.#changed.clear()
     const { ips, candidates } = mergeRequests(this.#services.values())
+    const serving = new Set(this.#counts.keys())
     const counted = new Set<string>()
     const addresses = candidates.map(({ ip, pods, byClient }) => {
       const weights = new Map<string, number>()
       for (const [node, count] of pods) {
-        if (!this.#participants.get(node)?.allNodesReady) continue
+        const { allNodesReady, isInherited } = this.#participants.get(node) ?? {}
+        if (!allNodesReady) continue
+        // Old rules suffice only for an address that the node serves already, and a dead node boots without any.
+        if (isInherited && (this.#dead.has(node) || !serving.has(`${ip} ${node}`))) continue
         counted.add(`${ip} ${node}`)
         weights.set(node, this.#counts.update(`${ip} ${node}`, count, now))
       }

@@ -6,17 +6,19 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { RequestFailed } from '../../adapters/http/local-request.ts'
-import { collectInSteps, runInSlices } from '../../adapters/process/slices.ts'
+import { runInSlices } from '../../adapters/process/slices.ts'
 import type { Steps } from '../../adapters/process/slices.ts'
 import { ownerOfAddress } from '../../core/election/elect-owners.ts'
-import { countBuckets } from '../../core/data-path/all-nodes-planner.ts'
+import { countBuckets } from '../../core/data-path/address-buckets.ts'
+import { AddressRecords } from '../../core/data-path/address-records.ts'
+import type { StepInputs, WeightedAddress } from '../../core/data-path/address-records.ts'
 import { ALL_NODES_LIFETIME_S } from '../../core/data-path/all-nodes-rules.ts'
-import { NextHops, planRoutes } from '../../core/data-path/forwarding-routes.ts'
-import { findServed, restoreState, withNeighbors } from '../../core/data-path/forwarding-state.ts'
-import type { ForwardingState, WeightedAddress } from '../../core/data-path/forwarding-state.ts'
+import { AskedPeers } from '../../core/data-path/asked-peers.ts'
+import { NextHops } from '../../core/data-path/next-hops.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import { KnownInterfaces } from '../../core/data-path/known-interfaces.ts'
 import { NeighborNodes } from '../../core/data-path/neighbor-nodes.ts'
+import { groupByAddress } from '../../core/data-path/stored-routes.ts'
 import { TestedNodes } from '../../core/data-path/tested-nodes.ts'
 import type { Node } from '../../core/config/model.ts'
 import { parseIps } from '../../core/net/ip.ts'
@@ -27,11 +29,11 @@ import { Throttle } from '../throttle.ts'
 import { ForwardingProblems } from './forwarding-problems.ts'
 import type { ForwardingProblemsDeps } from './forwarding-problems.ts'
 
-/** Several times before the routes expire. Also ends the forwarding of UDP. */
+/** The table is written several times before it expires. A write also ends the forwarding of UDP. */
 const REFRESH_MS = 60_000
 /** An equal table is not written again so soon: each write starts programs. */
 const MIN_REWRITE_MS = 10_000
-/** Doubles after each failure. */
+/** The delay doubles after each failure. */
 const FIRST_RETRY_MS = 1000
 /** While the container does not answer: it may start later than the speaker. A script that fails costs more. */
 const MAX_UNANSWERED_RETRY_MS = 2000
@@ -51,35 +53,39 @@ export interface ForwardingClientDeps
 /** Number of buckets of each node, by address that all nodes serve. */
 type Shares = ReadonlyMap<string, ReadonlyMap<string, number>>
 
+type Requests = Pick<StepInputs, 'requested' | 'weighted'>
+
 export class ForwardingClient {
   readonly #deps: ForwardingClientDeps
   readonly #updates: Throttle
   readonly #timer: DeadlineTimer
-  /** Undefined until the routes of the previous start have been read. */
-  #state: ForwardingState | undefined
-  readonly #owners = new Map<string, string | undefined>()
+  readonly #startedAt: number
+  readonly #records: AddressRecords
+  /** The records include what the previous process has left in the kernel. */
+  #isRestored = false
+  readonly #peers = new AskedPeers()
   readonly #tested = new TestedNodes()
   readonly #problems: ForwardingProblems
   #isTesting = false
   /** Undefined: not known yet. */
-  #allNodes: readonly WeightedAddress[] | undefined
-  #requested: readonly string[] = []
-  #dead: ReadonlySet<string> = new Set()
+  #requests: Requests | undefined
   readonly #neighbors: NeighborNodes
-  /** Of the last plan. */
+  /** The next hops of the last plan. */
   #hops: NextHops | undefined
   #members: ReadonlySet<string> = new Set()
-  /** Of the last table that the kernel has accepted. */
+  /** Shares and time of the last table that the kernel has accepted. */
   #written: { readonly shares: Shares; readonly at: number } | undefined
   /** Undefined during a write, and after one has failed. */
   #inKernel: ForwardingTable | undefined
-  /** With a link. */
+  /** The interfaces that have a link. */
   #interfaces: readonly string[] = []
   readonly #known = new KnownInterfaces()
   #retryMs = FIRST_RETRY_MS
 
   constructor(deps: ForwardingClientDeps) {
     this.#deps = deps
+    this.#startedAt = deps.clock.now()
+    this.#records = new AddressRecords(deps.self)
     this.#problems = new ForwardingProblems(deps, this.#tested)
     this.#neighbors = new NeighborNodes(deps.nodes)
     // One request at a time, without a pause.
@@ -89,16 +95,11 @@ export class ForwardingClient {
 
   setOwners(changes: readonly AddressOwners[]): void {
     const { self, clock } = this.#deps
-    const released = changes.flatMap(({ ip, owners }) => (owners.length === 0 ? ip : []))
-    for (const ip of released) this.#owners.delete(ip)
-    this.#state?.history.release(released, clock.now())
-    const changed = new Map(
-      changes.flatMap(({ ip, owners }) =>
-        owners.length > 0 ? [[ip, ownerOfAddress(owners, self)] as const] : [],
-      ),
-    )
-    for (const [ip, owner] of changed) this.#owners.set(ip, owner)
-    this.#state?.history.setOwners(changed, clock.now())
+    const now = clock.now()
+    for (const { ip, owners } of changes) {
+      if (owners.length === 0) this.#records.setUnused(ip, now)
+      else this.#records.setOwner(ip, ownerOfAddress(owners, self), now)
+    }
     this.#updates.trigger()
   }
 
@@ -107,24 +108,20 @@ export class ForwardingClient {
     addresses: readonly WeightedAddress[],
     requested: readonly string[] = addresses.map(({ ip }) => ip),
   ): void {
-    this.#requested = requested
-    this.#allNodes = addresses
+    this.#requests = { requested, weighted: addresses }
     this.#updates.trigger()
   }
 
   setDeadNodes({ nodes }: DeadNodes): void {
-    const now = this.#deps.clock.now()
-    this.#dead = new Set(nodes.map(({ node }) => node))
-    this.#state?.history.setDeadNodes(this.#dead)
-    // A node that is back may own the same addresses as before.
-    this.#state?.history.setOwners(this.#owners, now)
-    this.#state?.planner.setDeadNodes(this.#dead, now)
+    const dead = new Set(nodes.map(({ node }) => node))
+    this.#records.setDeadNodes(dead, this.#deps.clock.now())
+    this.#peers.forget(dead)
     this.#updates.trigger()
   }
 
   /** Takes the MACs of all speakers, each with the address of its speaker, whenever they change. */
   setMacs(macs: readonly (readonly [mac: string, address: string])[]): void {
-    // One of them may be back.
+    // A node that failed its test may be back.
     this.#tested.retryFailed()
     this.#neighbors.setMacs(macs, this.#deps.clock.now())
     this.#updates.trigger()
@@ -133,12 +130,18 @@ export class ForwardingClient {
   setMembers(members: readonly MemberSummary[]): void {
     const now = this.#deps.clock.now()
     this.#members = new Set(members.map(({ name }) => name))
+    const peers = this.#peers.list(now)
+    const ready = members.filter((it) => it.allNodesReady && it.name !== this.#deps.self)
+    this.#peers.setReady(
+      ready.map(({ name }) => name),
+      now,
+    )
     const changed = members.filter(
       ({ name, addresses }) =>
         addresses && this.#neighbors.setAddresses(name, parseIps(addresses), now),
     )
-    if (changed.length === 0) return
-    // A link may be back.
+    if (changed.length === 0 && isDeepStrictEqual(peers, this.#peers.list(now))) return
+    // A link or the rules of a node may be back.
     this.#tested.retryFailed()
     this.#updates.trigger()
   }
@@ -149,7 +152,7 @@ export class ForwardingClient {
     this.#updates.trigger()
   }
 
-  /** As the kernel has them. */
+  /** The shares that the kernel has. */
   get shares(): Shares {
     const { shares = new Map(), at = -Infinity } = this.#written ?? {}
     return this.#deps.clock.now() - at < ALL_NODES_LIFETIME_S * 1000 ? shares : new Map()
@@ -162,13 +165,13 @@ export class ForwardingClient {
 
   /** Returns whether the owner serves the address alone, because all nodes serve too many others. */
   isWaiting(ip: string): boolean {
-    return this.#state?.places.isWaiting(ip) ?? false
+    return this.#records.isWaiting(ip)
   }
 
   /** Returns the number of open connections that end with this node although their address is on another one. */
   countMovedConnections(): Promise<number> {
     const { self, countConnections } = this.#deps
-    const moved = [...this.#owners].flatMap(([ip, owner]) => (owner === self ? [] : ip))
+    const moved = [...this.#records.owners()].flatMap(([ip, owner]) => (owner === self ? [] : ip))
     return countConnections(moved)
   }
 
@@ -177,12 +180,12 @@ export class ForwardingClient {
     this.#known.update(this.#interfaces, subnetsOf, clock.now())
     const interfaces = this.#known.names
     // Until all is known, the routes of the previous start stay.
-    if (interfaces.length === 0 || !this.#allNodes) return
-    if (!this.#state && this.#owners.size === 0) return
+    if (interfaces.length === 0 || !this.#requests) return
+    if (!this.#isRestored && this.#records.owners().next().done) return
     const startedAt = clock.now()
     try {
-      this.#state ??= await this.#restore()
-      await runInSlices(clock, this.#plan(this.#state, this.#allNodes, interfaces))
+      if (!this.#isRestored) await this.#restore()
+      await runInSlices(clock, this.#plan(this.#requests, interfaces))
       this.#retryMs = FIRST_RETRY_MS
     } catch (error) {
       this.#retryLater(error, startedAt)
@@ -190,39 +193,22 @@ export class ForwardingClient {
   }
 
   /** A change during a pause can be in a part of the table. It triggers the next update, too. */
-  *#plan(
-    { history, planner, places }: ForwardingState,
-    wanted: readonly WeightedAddress[],
-    interfaces: readonly string[],
-  ): Steps<Promise<void>> {
+  *#plan(requests: Requests, interfaces: readonly string[]): Steps<Promise<void>> {
     const { clock, self, onPrepared } = this.#deps
     const now = clock.now()
-    history.expire(now)
     this.#neighbors.expire(now, this.#members)
     const hops = this.#findHops()
     this.#hops = hops
-    const placed = places.assign(this.#requested, now)
-    const reachable = wanted.flatMap((it) => (placed.has(it.ip) ? withNeighbors(it, hops) : []))
-    planner.makeRoom(placed, now)
-    const served = findServed({ history, planner }, reachable, this.#owners)
-    // Those that are not set again have no owner.
-    planner.setAddresses([], now)
-    for (const address of served) {
-      planner.setAddress(address, now)
-      yield
-    }
-    const nextStep = Math.min(planner.advance(now) ?? Infinity, this.#neighbors.deadline)
-    const allNodes = yield* collectInSteps(planner.plan(hops, now))
-    const allNodesIps = new Set(allNodes.map(({ ip }) => ip))
-    const allRoutes = yield* collectInSteps(planRoutes(history, hops, now))
-    const routes = allRoutes.filter(({ ip }) => !allNodesIps.has(ip))
+    const inputs = { ...requests, peers: this.#peers.list(now), hops }
+    const { routes, allNodes, switchAt } = yield* this.#records.step(inputs, now)
+    const nextStep = Math.min(switchAt, this.#neighbors.deadline)
     const nodes = this.#neighbors.findSenders(this.#known.subnets)
     return this.#write({ routes, allNodes, nodes, interfaces }, now).then((at) => {
       const shares = allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)] as const)
       this.#written = { shares: new Map(shares), at }
       onPrepared()
       const speakers = new Set(nodes.flatMap(({ addresses }) => addresses))
-      this.#problems.reportNetwork(hops, speakers, this.#owners)
+      this.#problems.reportNetwork(hops, speakers, this.#records.owners())
       void this.#testNodes([...hops.nodes.keys()], Math.min(nextStep, at + REFRESH_MS))
     })
   }
@@ -276,16 +262,14 @@ export class ForwardingClient {
   }
 
   /** Reads what the previous process has left in the kernel. */
-  async #restore(): Promise<ForwardingState> {
+  async #restore(): Promise<void> {
     const { self, clock, fetchRoutes } = this.#deps
-    const { previous, buckets, senders } = await fetchRoutes()
-    this.#neighbors.restore(senders, clock.now())
+    const stored = await fetchRoutes()
+    this.#neighbors.restore(stored.senders, clock.now())
     // The previous process has tested these nodes.
-    this.#tested.restore(Object.values(previous).flat(), clock.now())
-    const state = restoreState(self, { previous, buckets }, this.#neighbors.names)
-    state.history.setDeadNodes(this.#dead)
-    state.history.setOwners(this.#owners, clock.now())
-    state.planner.setDeadNodes(this.#dead, clock.now())
-    return state
+    this.#tested.restore(Object.values(stored.previous).flat(), clock.now())
+    const addresses = groupByAddress(stored, self, this.#neighbors.names)
+    this.#records.restore(addresses, this.#startedAt, clock.now())
+    this.#isRestored = true
   }
 }

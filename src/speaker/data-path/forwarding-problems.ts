@@ -1,6 +1,6 @@
 /** Reports why connections would break when an address moves to this node, and whether it can forward at all. */
 import { FilterFailures } from '../../core/data-path/filter-failures.ts'
-import type { NextHops } from '../../core/data-path/forwarding-routes.ts'
+import type { NextHops } from '../../core/data-path/next-hops.ts'
 import { SILENT_MS } from '../../core/data-path/tested-nodes.ts'
 import type { TestedNodes } from '../../core/data-path/tested-nodes.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -17,8 +17,7 @@ export interface ForwardingProblemsDeps {
   readonly onProblem: (detail: string | undefined) => void
 }
 
-/** By address. */
-type Owners = ReadonlyMap<string, string | undefined>
+type Owners = Iterable<readonly [ip: string, owner: string | undefined]>
 
 export class ForwardingProblems {
   readonly #deps: ForwardingProblemsDeps

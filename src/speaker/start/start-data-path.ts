@@ -117,6 +117,7 @@ function startAllNodes(
     .on('joined', () => addresses.setJoined())
     .on('services', (keys) => addresses.setChanged(keys))
     .on('members', (members) => addresses.setMembers(members))
+    .on('deadNodes', (dead) => addresses.setDeadNodes(dead))
     .on('canForward', (canForward) => addresses.setOwnState({ canForward }))
     .on('outdated', (isOutdated) => addresses.setOwnState({ isOutdated }))
     .on('kubeProxy', (kubeProxy) => addresses.setOwnState({ kubeProxy }))

@@ -1,10 +1,8 @@
-/** Which nodes get the packets of unknown connections: those of the history that this node reaches directly. */
+/** The addresses at which this node reaches other nodes directly, to pass them packets of clients. */
 import { formatIp, parseIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { rangeContains } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
-import type { ForwardingRoute } from './forwarding-table.ts'
-import type { OwnerHistory } from './owner-history.ts'
 
 export interface Neighborhood {
   /** Returns the addresses of a Node object. */
@@ -75,17 +73,5 @@ export class NextHops {
     this.#segments.set(key, segment)
     this.#byVip.set(vip, segment)
     return segment
-  }
-}
-
-/** Lazy: thousands of addresses take long. */
-export function* planRoutes(
-  history: Pick<OwnerHistory, 'addresses' | 'previousOf' | 'hasUdp'>,
-  hops: Pick<NextHops, 'find'>,
-  now: number,
-): Generator<ForwardingRoute, void> {
-  for (const ip of history.addresses) {
-    const nodes = history.previousOf(ip).flatMap((node) => hops.find(ip, node) ?? [])
-    yield { ip, nodes, udp: history.hasUdp(ip, now) }
   }
 }

@@ -1,0 +1,142 @@
+/**
+ * Which node serves each bucket of one address, now and before.
+ *
+ * The speakers learn of a change at different times. So a bucket first gets its new node in the history of all speakers, and
+ * SWITCH_MS later the owner of the address passes packets there. A dead node loses its buckets at once.
+ */
+import { BUCKETS, assignBuckets } from './buckets.ts'
+import { FORWARDING_MAPS } from './forwarding-table.ts'
+import type { AllNodesAddress } from './forwarding-table.ts'
+import type { OwnerHistory } from './owner-history.ts'
+
+const SWITCH_MS = 1000
+
+/** Number of ready pods, by the nodes that can serve. Without a node, the owner serves alone. */
+export type Weights = ReadonlyMap<string, number>
+
+/** Returns the address at which this node reaches another one. */
+type FindHop = (node: string) => string | undefined
+
+/** The costly part of a plan, with the inputs that can change without the buckets. */
+interface Numbered {
+  readonly further: string
+  readonly hops: ReadonlyMap<string, string | undefined>
+  readonly result: Pick<AllNodesAddress, 'current' | 'previous' | 'nodes'>
+}
+
+const fillBuckets = (node: string): string[] => Array<string>(BUCKETS).fill(node)
+
+export class AddressBuckets {
+  /** All connections of a client go to the same node. */
+  byClient = false
+  readonly #self: string
+  readonly #histories: readonly OwnerHistory[]
+  /** The node that gets the new connections of each bucket. */
+  #current: readonly string[]
+  #next: { readonly nodes: readonly string[]; readonly at: number } | undefined
+  /** The last input of `assign`, as text. Each change of any Service asks for a plan, so results are kept. */
+  #assigned: string | undefined
+  #numbered: Numbered | undefined
+
+  /** `historyOf`: returns the history of a bucket, whose latest owner serves it. */
+  constructor(self: string, historyOf: (bucket: number) => OwnerHistory) {
+    this.#self = self
+    this.#histories = Array.from({ length: BUCKETS }, (_, i) => historyOf(i))
+    this.#current = this.#histories.map(({ owners: [node = self] }) => node)
+  }
+
+  /** When `advance` moves buckets next; Infinity: never. */
+  get switchAt(): number {
+    return this.#next?.at ?? Infinity
+  }
+
+  /** Gives all buckets to the owner at once. */
+  startAt(owner: string, now: number): void {
+    this.#current = fillBuckets(owner)
+    this.#next = this.#assigned = this.#numbered = undefined
+    for (const history of this.#histories) history.add(owner, now)
+  }
+
+  forget(dead: ReadonlySet<string>): void {
+    if (!this.#histories.some(({ owners }) => owners.some((it) => dead.has(it)))) return
+    for (const history of this.#histories) history.forget(dead)
+    this.#assigned = this.#numbered = undefined
+  }
+
+  /** Chooses the next node of each bucket. `owner` and the nodes of `weights` are alive. */
+  assign(owner: string, weights: Weights, dead: ReadonlySet<string>, now: number): void {
+    const input = weights.size > 0 ? [...weights].join() : owner
+    if (input === this.#assigned) return
+    const nodes = weights.size > 0 ? assignBuckets(weights) : fillBuckets(owner)
+    const before = this.#next?.nodes ?? this.#current
+    if (nodes.some((node, i) => node !== before[i])) this.#next = { nodes, at: now + SWITCH_MS }
+    this.#current = this.#current.map((node, i) => (dead.has(node) ? (nodes[i] ?? owner) : node))
+    const substitutes = this.#findSubstitutes(weights)
+    for (const [i, history] of this.#histories.entries()) {
+      // Many changes before a switch must not push the current node out of the history.
+      history.add(this.#current[i] ?? owner, now)
+      history.add(nodes[i] ?? owner, now)
+      if (nodes[i] === this.#self) history.addEarlier(substitutes.slice(i, i + 1))
+    }
+    this.#assigned = input
+    this.#numbered = undefined
+  }
+
+  /** Switches the buckets if that is due. */
+  advance(now: number): void {
+    if (!this.#next || this.#next.at > now) return
+    this.#current = this.#next.nodes
+    this.#next = this.#numbered = undefined
+  }
+
+  /** `further`: nodes to ask after those of the history. */
+  plan(findHop: FindHop, further: readonly string[], now: number): Omit<AllNodesAddress, 'ip'> {
+    const last = this.#numbered
+    const isSame =
+      last?.further === further.join() && [...last.hops].every(([node, it]) => findHop(node) === it)
+    this.#numbered = isSame ? last : this.#number(findHop, further)
+    const udp = this.#histories.map((it) => (it.hasUdp(now) ? 1 : 0))
+    return { byClient: this.byClient, ...this.#numbered.result, udp }
+  }
+
+  /** Returns the node that serves each bucket while this one is away. This speaker never sees that, but can compute it. */
+  #findSubstitutes(weights: Weights): string[] {
+    const others = new Map(weights)
+    return others.delete(this.#self) ? assignBuckets(others) : []
+  }
+
+  #number(findHop: FindHop, further: readonly string[]): Numbered {
+    const hops = new Map<string, string | undefined>()
+    const nodes: string[] = []
+    const numbers = new Map([[this.#self, 0]])
+    const numberOf = (node: string): number => {
+      if (!numbers.has(node)) {
+        const hop = findHop(node)
+        hops.set(node, hop)
+        numbers.set(node, hop === undefined ? 0 : nodes.push(hop))
+      }
+      return numbers.get(node) ?? 0
+    }
+    // Elements in the kernel are costly, and a node asks only about the buckets that it serves.
+    const asked = this.#histories.map((history) =>
+      history
+        .findAsked(history.owners.includes(this.#self) ? further : [])
+        .map(numberOf)
+        .filter((number) => number > 0),
+    )
+    const current = this.#current.map(numberOf)
+    const previous = FORWARDING_MAPS.map((_, i) => asked.map((numbers) => numbers[i] ?? 0))
+    return { further: further.join(), hops, result: { current, previous, nodes } }
+  }
+}
+
+/** Returns the number of buckets of each node in a plan of the node `self`. `names`: the other nodes, by address. */
+export function countBuckets(
+  { current, nodes }: AllNodesAddress,
+  self: string,
+  names: ReadonlyMap<string, string>,
+): ReadonlyMap<string, number> {
+  const byNumber = [self, ...nodes.map((address) => names.get(address) ?? self)]
+  const groups = Map.groupBy(current, (number) => byNumber[number] ?? self)
+  return new Map([...groups].map(([node, { length }]) => [node, length]))
+}

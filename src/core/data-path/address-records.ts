@@ -1,0 +1,248 @@
+/**
+ * All that a speaker remembers for open connections: one record for each address. What the previous process has left in the kernel
+ * becomes ordinary records at the start. A record has two states.
+ *
+ * `use` says whether the address is announced:
+ *
+ *   use       | next      | when
+ *   ----------|-----------|---------------------------------------------------------------------------------
+ *   unused    | starting  | the election lists the address
+ *             | (none)    | after KEPT_MS: its owners and buckets are forgotten
+ *   starting  | used      | it has an owner, which gets all buckets: a speaker without the old ones does the same
+ *   any       | unused    | the election lists it no longer: its Service, its pool or its last pod is gone
+ *
+ * `place` says whether all nodes serve it. Only a placed address gets buckets. In the other states, the owner serves alone, and
+ * buckets stay while there is room, since connections can be open on each of their nodes.
+ *
+ *   place     | next      | when
+ *   ----------|-----------|---------------------------------------------------------------------------------
+ *   none      | waiting   | a Service requests all nodes
+ *   waiting   | placed    | a place is free, and no older Service waits
+ *   placed    | waiting   | an older Service needs the place within SETTLE_MS
+ *   any       | none      | no Service requests all nodes
+ */
+import { AddressBuckets } from './address-buckets.ts'
+import type { Weights } from './address-buckets.ts'
+import { ALL_NODES_LIFETIME_S } from './all-nodes-rules.ts'
+import type { AllNodesAddress, ForwardingRoute, ForwardingTable } from './forwarding-table.ts'
+import type { NextHops } from './next-hops.ts'
+import { OwnerHistory } from './owner-history.ts'
+import type { StoredAddress } from './stored-routes.ts'
+
+/**
+ * Number of places. Each address has more than a thousand elements in the kernel: with many of them, the connection filter would not
+ * answer in time, and connection forwarding would end for all addresses.
+ */
+export const MAX_ALL_NODES_ADDRESSES = 100
+/** Further addresses keep their buckets for KEPT_MS: a new address must not end the connections of one that has left its place. */
+const MAX_LEAVING = 50
+/** A Service can be without a ready pod for a moment, while its connections are open. */
+const KEPT_MS = 10 * 60_000
+/**
+ * Speakers learn of two new requests at different times, and must choose the same one. After this time, age counts no more: an old
+ * Service could displace running addresses whenever it likes.
+ */
+const SETTLE_MS = 10_000
+
+interface State<Name> {
+  readonly is: Name
+  readonly since: number
+}
+
+interface AddressRecord {
+  use: State<'unused' | 'starting' | 'used'>
+  place: State<'none' | 'waiting' | 'placed'>
+  /** Undefined: no candidate is alive, or the address is unused. */
+  owner?: string | undefined
+  history: OwnerHistory
+  buckets?: AddressBuckets | undefined
+}
+
+export interface WeightedAddress {
+  readonly ip: string
+  readonly weights: Weights
+  /** All connections of a client go to the same node. */
+  readonly byClient: boolean
+}
+
+export interface StepInputs {
+  /** The addresses that all nodes should serve, those of the oldest Service first. */
+  readonly requested: readonly string[]
+  /** The requested addresses that have pods. */
+  readonly weighted: readonly WeightedAddress[]
+  /** Nodes to ask after the known owners (asked-peers.ts). */
+  readonly peers: readonly string[]
+  readonly hops: Pick<NextHops, 'find' | 'isNeighbor'>
+}
+
+export interface Plan extends Pick<ForwardingTable, 'routes' | 'allNodes'> {
+  /** When buckets move next; Infinity: never. */
+  readonly switchAt: number
+}
+
+const byTimeOfPlace = (a: AddressRecord, b: AddressRecord) => a.place.since - b.place.since
+
+export class AddressRecords {
+  readonly #self: string
+  readonly #records = new Map<string, AddressRecord>()
+  #dead: ReadonlySet<string> = new Set()
+
+  constructor(self: string) {
+    this.#self = self
+  }
+
+  /** The addresses that the election lists, each with its owner. */
+  *owners(): Generator<readonly [ip: string, owner: string | undefined], void> {
+    for (const [ip, { use, owner }] of this.#records) if (use.is !== 'unused') yield [ip, owner]
+  }
+
+  isWaiting(ip: string): boolean {
+    return this.#records.get(ip)?.place.is === 'waiting'
+  }
+
+  /** Takes what the kernel has had since `startedAt`, before the first step. */
+  restore(stored: readonly StoredAddress[], startedAt: number, now: number): void {
+    const areBucketsInEffect = now - startedAt < ALL_NODES_LIFETIME_S * 1000
+    for (const { ip, previous, buckets } of stored) {
+      const record = this.#open(ip, startedAt)
+      const latest = record.history.owners
+      record.history = new OwnerHistory(this.#self, previous)
+      for (const owner of latest.toReversed()) record.history.add(owner, now)
+      if (!buckets) continue
+      record.buckets = new AddressBuckets(
+        this.#self,
+        (i) => new OwnerHistory(this.#self, buckets[i]),
+      )
+      if (record.use.is === 'starting' && areBucketsInEffect)
+        record.use = { is: 'used', since: now }
+      // The kernel also has the buckets of addresses without a place. So an address that several nodes serve counts as older.
+      const isSpread = new Set(buckets.map(([node]) => node)).size > 1
+      record.place = { is: 'placed', since: startedAt - SETTLE_MS * (isSpread ? 2 : 1) }
+    }
+    this.setDeadNodes(this.#dead, now)
+  }
+
+  /** `owner` is undefined if no candidate is alive. */
+  setOwner(ip: string, owner: string | undefined, now: number): void {
+    const record = this.#open(ip, now)
+    if (record.use.is === 'unused') record.use = { is: 'starting', since: now }
+    record.owner = owner
+    if (this.#isAlive(owner)) record.history.add(owner, now)
+  }
+
+  setUnused(ip: string, now: number): void {
+    const record = this.#records.get(ip)
+    if (!record || record.use.is === 'unused') return
+    record.use = { is: 'unused', since: now }
+    record.owner = undefined
+  }
+
+  /** Takes the nodes whose kernels do not answer. */
+  setDeadNodes(dead: ReadonlySet<string>, now: number): void {
+    this.#dead = dead
+    for (const { owner, history, buckets } of this.#records.values()) {
+      history.forget(dead)
+      buckets?.forget(dead)
+      // A node that is back may own the same addresses as before.
+      if (this.#isAlive(owner)) history.add(owner, now)
+    }
+  }
+
+  /** Follows the tables above, and returns what the kernel should have. Pauses after each address: thousands take long. */
+  *step({ requested, weighted, peers, hops }: StepInputs, now: number): Generator<void, Plan> {
+    this.#assignPlaces(requested, now)
+    const byIp = new Map(weighted.map((it) => [it.ip, it]))
+    const routes: ForwardingRoute[] = []
+    const allNodes: AllNodesAddress[] = []
+    let switchAt = Infinity
+    for (const [ip, record] of this.#records) {
+      if (record.use.is === 'unused' && now - record.use.since >= KEPT_MS) {
+        this.#forget(ip, record)
+        continue
+      }
+      this.#moveBuckets(record, record.place.is === 'placed' ? byIp.get(ip) : undefined, hops, now)
+      const { history, buckets } = record
+      const findHop = (node: string) => (this.#dead.has(node) ? undefined : hops.find(ip, node))
+      if (buckets) {
+        // An owner serves the buckets of the nodes that it cannot reach.
+        allNodes.push({ ip, ...buckets.plan(findHop, history.findAsked(peers), now) })
+        switchAt = Math.min(switchAt, buckets.switchAt)
+      } else {
+        const nodes = history.findAsked(peers).flatMap((node) => findHop(node) ?? [])
+        routes.push({ ip, nodes, udp: history.hasUdp(now) })
+      }
+      yield
+    }
+    return { routes, allNodes, switchAt }
+  }
+
+  #assignPlaces(ips: readonly string[], now: number): void {
+    // A request alone puts nothing into the kernel.
+    const requested = new Set(ips.map((ip) => this.#open(ip, -Infinity)))
+    const settled = [...requested]
+      .filter(({ place }) => place.is === 'placed' && now - place.since >= SETTLE_MS)
+      .sort(byTimeOfPlace)
+    const placed = new Set(
+      [...new Set([...settled, ...requested])].slice(0, MAX_ALL_NODES_ADDRESSES),
+    )
+    const leaving: AddressRecord[] = []
+    for (const record of this.#records.values()) {
+      const is = placed.has(record) ? 'placed' : requested.has(record) ? 'waiting' : 'none'
+      if (is !== record.place.is) record.place = { is, since: now }
+      if (is !== 'placed' && record.buckets) leaving.push(record)
+    }
+    for (const [i, record] of leaving.sort(byTimeOfPlace).entries()) {
+      const room = MAX_ALL_NODES_ADDRESSES + (now - record.place.since < KEPT_MS ? MAX_LEAVING : 0)
+      if (placed.size + leaving.length - i > room) record.buckets = undefined
+    }
+  }
+
+  /** Without an owner, the buckets keep their nodes: clients still send to the last one. */
+  #moveBuckets(
+    record: AddressRecord,
+    address: WeightedAddress | undefined,
+    hops: StepInputs['hops'],
+    now: number,
+  ): void {
+    const { owner, history, use } = record
+    if (this.#isAlive(owner)) {
+      if (use.is === 'starting') {
+        record.buckets?.startAt(owner, now)
+        record.use = { is: 'used', since: now }
+      }
+      if (address) record.buckets ??= new AddressBuckets(this.#self, () => history.copy())
+      record.buckets?.assign(owner, this.#findWeights(address, hops), this.#dead, now)
+    }
+    if (record.buckets && address) record.buckets.byClient = address.byClient
+    record.buckets?.advance(now)
+  }
+
+  /** Leaves out the nodes to which an owner cannot pass packets. */
+  #findWeights(address: WeightedAddress | undefined, hops: StepInputs['hops']): Weights {
+    if (!address) return new Map()
+    const { ip, weights } = address
+    return new Map([...weights].filter(([it]) => this.#isAlive(it) && hops.isNeighbor(ip, it)))
+  }
+
+  /** An address keeps its place as long as a Service requests one. */
+  #forget(ip: string, record: AddressRecord): void {
+    if (record.place.is === 'none') this.#records.delete(ip)
+    record.history = new OwnerHistory(this.#self)
+    record.buckets = undefined
+  }
+
+  /** Returns the record of an address. A new one has been unused `since` then. */
+  #open(ip: string, since: number): AddressRecord {
+    const record = this.#records.get(ip) ?? {
+      use: { is: 'unused', since },
+      place: { is: 'none', since },
+      history: new OwnerHistory(this.#self),
+    }
+    this.#records.set(ip, record)
+    return record
+  }
+
+  #isAlive(node: string | undefined): node is string {
+    return node !== undefined && !this.#dead.has(node)
+  }
+}

@@ -1,0 +1,30 @@
+/** The records of one speaker, with steps that do not pause. */
+import { AddressRecords } from '../../src/core/data-path/address-records.ts'
+import type { Plan, StepInputs } from '../../src/core/data-path/address-records.ts'
+
+/** The address of each node is its name. */
+export const NAMED_HOPS: StepInputs['hops'] = { find: (_, node) => node, isNeighbor: () => true }
+
+export class TestRecords extends AddressRecords {
+  peers: readonly string[] = []
+  #weighted: StepInputs['weighted'] = []
+
+  setOwners(ips: readonly string[], owner: string | undefined, now: number): void {
+    for (const ip of ips) this.setOwner(ip, owner, now)
+  }
+
+  /** Only these addresses request all nodes. Each of the `nodes` has one pod. */
+  request(ips: readonly string[], nodes: readonly string[], byClient = false): void {
+    const weights = new Map(nodes.map((node) => [node, 1]))
+    this.#weighted = ips.map((ip) => ({ ip, weights, byClient }))
+  }
+
+  plan(now: number, hops = NAMED_HOPS): Omit<Plan, 'switchAt'> {
+    const requested = this.#weighted.map(({ ip }) => ip)
+    const steps = this.step({ requested, weighted: this.#weighted, peers: this.peers, hops }, now)
+    for (;;) {
+      const { done, value } = steps.next()
+      if (done) return { routes: value.routes, allNodes: value.allNodes }
+    }
+  }
+}
