@@ -23,5 +23,5 @@ export const quote = (text: string): string => `"${cut(text, MAX_QUOTED_LENGTH)}
 
 export const quoteIps = (ips: readonly Ip[]): string => JSON.stringify(ips.map(formatIp))
 
-const cut = (text: string, maxLength: number): string =>
+export const cut = (text: string, maxLength: number): string =>
   text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`

@@ -11,6 +11,7 @@ import {
 } from '../../adapters/kubernetes/configuration-state.ts'
 import type { EventRecorder } from '../../adapters/kubernetes/event-recorder.ts'
 import { involvedObjectOf } from '../../adapters/kubernetes/involved-object.ts'
+import { withRemedy } from '../../core/reasons/warning-remedies.ts'
 import type { ProgramDeps } from '../../ports/cluster-deps.ts'
 import { recordConfigEvents } from '../config-events.ts'
 import { writePeerStatuses } from '../bgp/peer-status-writer.ts'
@@ -34,8 +35,10 @@ export async function runTerm(termDeps: TermDeps, signal: AbortSignal): Promise<
   const { recorder, metrics, options } = termDeps
   const deps = { ...termDeps, signal, clock: clockUntil(signal, termDeps.clock) }
   const { namespace, pod } = options
-  const recordEvent: RecordEvent = (object, resource, { type, reason, message }) =>
-    recorder.record(involvedObjectOf(object, resource), type, reason, message)
+  const recordEvent: RecordEvent = (object, resource, event) => {
+    const message = withRemedy(event, `${resource.kind} ${object.metadata.name}`)
+    recorder.record(involvedObjectOf(object, resource), event.type, event.reason, message)
+  }
   // Before the first decision: the address of an Eip must be in a pool.
   const openElb = options.openelb
     ? await import('../openelb/openelb.ts').then(({ startOpenElb }) =>

@@ -211,7 +211,7 @@ test('controller/dead-nodes: pods of a dead node, except the last endpoint of a 
   t.after(() => it.stop())
   await it.report('w3')
   assert.equal(await it.notReady(), 'a-w3,b-w3')
-  assert.match(it.events.join(), /^removed w3: .* 2 pods of 2 Services .*; .* d\/c$/)
+  assert.match(it.events.join(), /^removed w3: .* 2 pods of 2 Services .*; .* d\/c\. Check /)
   await it.keepReporting(5, 'w3')
   assert.equal(it.patchedPods, 2)
 })

@@ -10,6 +10,8 @@ import type { Labels } from '../config/label-selector.ts'
 import type { KubeEvent } from '../event-message.ts'
 import { countOf, formatList } from '../format-list.ts'
 import { parseJson } from '../parse-json.ts'
+import { formatAdvice } from '../reasons/advice.ts'
+import type { Remedy } from '../reasons/advice.ts'
 import type { GuardRail } from './guard-rails.ts'
 
 export type { GuardRail }
@@ -60,9 +62,10 @@ export function buildNodeFailureEvent(
 ): KubeEvent & { readonly annotations: Labels } {
   const parsed = nodeFailure.parse(value)
   const protectedServices = parsed.protectedServices.slice(0, MAX_LISTED_SERVICES)
+  const [text, remedy] = [MESSAGES[value.action](parsed), REMEDIES[value.action]]
   return {
     ...NODE_FAILURE_EVENTS[value.action],
-    message: MESSAGES[value.action](parsed),
+    message: remedy ? formatAdvice({ text, remedy }) : text,
     annotations: { [NODE_FAILURE]: JSON.stringify({ ...parsed, protectedServices }) },
   }
 }
@@ -78,6 +81,16 @@ const MESSAGES: Readonly<Record<NodeFailureAction, (value: NodeFailureAnnotation
   falseAlarm: ({ reason }) =>
     'the kubelet of the node works, although speakers got no answer from the node' +
     (reason === undefined ? '' : `; ${SUPPRESSION_TEXTS.falseAlarms}`),
+}
+
+const REPAIR = 'check the power and the network of the node'
+
+const REMEDIES: Readonly<Record<NodeFailureAction, Remedy | undefined>> = {
+  removed: REPAIR,
+  reported: REPAIR,
+  suppressed: REPAIR,
+  restored: undefined,
+  falseAlarm: 'check the network between the nodes, and whether the machine was paused',
 }
 
 /** Reasons why the pods of a dead node stay ready, for users. */

@@ -21,7 +21,7 @@ const isRemedy = (text: string): text is Remedy => VERBS.some((it) => text.start
 
 /** Returns the message of an event. */
 export const formatAdvice = ({ text, remedy }: Advice): string =>
-  `${text}. ${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}`
+  `${text}${text.endsWith('?') ? '' : '.'} ${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}`
 
 /** Reads what `formatAdvice` returns. `fallback`: for a message without a remedy, as earlier releases have some. */
 export function parseAdvice(message: string, fallback: Remedy): Advice {
