@@ -177,7 +177,7 @@ export class Allocator extends Ledger {
     const combinesPools = this.mayCombinePools(service, pool)
     const chooser = new AddressChooser(this, claimantOf(service))
     const ips = chooser.chooseAll(request, candidates, combinesPools)
-    if (!ips) return failed(describeFailure(request, skipped))
+    if (!ips) return failed(describeFailure(service, request, skipped))
     this.keep(service, ips)
     return { ok: true, skipped }
   }

@@ -1,8 +1,8 @@
 /** Selects the pools that may serve a Service, in order of preference. */
+import { findClose } from '../closest.ts'
 import { anySelectorMatches, selectorMatches } from '../config/label-selector.ts'
 import type { Labels } from '../config/label-selector.ts'
 import type { Pool, Service } from '../config/model.ts'
-import { formatList } from '../format-list.ts'
 
 /** A pool that cannot serve the Service, and why. */
 export interface SkippedPool {
@@ -34,7 +34,7 @@ export function candidatePools(
     const pool = all.get(requestedPool)
     const rejection = pool
       ? (checkDisabled(pool) ?? checkAccess(pool, service, namespaceLabels))
-      : unknownPool(all)
+      : unknownPool(all, requestedPool)
     if (rejection) return { pools: [], skipped: [{ pool: requestedPool, ...rejection }] }
     return { pools: pool ? [pool] : [], skipped: [] }
   }
@@ -96,9 +96,11 @@ export function checkServiceAllocation(
   return undefined
 }
 
-function unknownPool(pools: ReadonlyMap<string, Pool>): Rejection {
-  const names = formatList([...pools.keys()].map((name) => `"${name}"`)) || 'none'
-  return { cause: 'unknown', reason: `does not exist; existing pools: ${names}` }
+/** Names only a similar pool: with a list of all, each new pool would cause another event. */
+function unknownPool(pools: ReadonlyMap<string, Pool>, requested: string): Rejection {
+  const similar = findClose(requested, [...pools.keys()])
+  const hint = similar === undefined ? '' : `, but "${similar}" does`
+  return { cause: 'unknown', reason: `does not exist${hint}` }
 }
 
 /** Lowest priority number first, then 0, then pools without serviceAllocation. */

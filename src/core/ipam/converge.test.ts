@@ -199,14 +199,9 @@ for (const [what, specs, it, message] of [
     'an unknown pool',
     twoPools,
     service('s', requestPool('x')),
-    /"default\/s": pool "x": does not exist; existing pools: "a", "b"$/,
+    /"default\/s": pool "x": does not exist$/,
   ],
-  [
-    'an unknown pool if there are no pools',
-    {},
-    service('s', requestPool('x')),
-    /does not exist; existing pools: none$/,
-  ],
+  ['an unknown pool if there are no pools', {}, service('s', requestPool('x')), /does not exist$/],
   [
     'any address if there are no pools',
     {},

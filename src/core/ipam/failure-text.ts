@@ -1,17 +1,31 @@
 /** Explains why a Service gets no address from the pools. Users read it in the event AllocationFailed. */
-import type { Pool } from '../config/model.ts'
+import { OPENELB, readAnnotation } from '../config/annotations.ts'
+import type { Pool, Service } from '../config/model.ts'
 import { quote } from '../event-message.ts'
 import type { Family } from '../net/ip.ts'
+import { formatAdvice } from '../reasons/advice.ts'
+import type { Remedy } from '../reasons/advice.ts'
 import type { AddressRequest } from './address-request.ts'
 import type { SkippedPool } from './candidate-pools.ts'
 import type { Ledger } from './ledger.ts'
 import { describeSharingProblem } from './sharing-conflicts.ts'
 import type { Claimant } from './sharing-conflicts.ts'
 
+/** Returns what to do if there is no IPAddressPool. The controller sees neither other namespaces, nor Eips without its option. */
+export const fixMissingPools = ({ annotations, openelb }: Service): Remedy =>
+  !openelb && readAnnotation(annotations, OPENELB) === 'openelb'
+    ? 'set BELLWETHER_OPENELB=true for the controller, so that it reads the Eips of OpenELB (docs/openelb.md)'
+    : 'create an IPAddressPool in the namespace of the controller (kubectl get ipaddresspools -A shows misplaced ones); from a ConfigMap of MetalLB before 0.13: kubectl bellwether convert metallb'
+
 /** Describes why no pool has an address for the Service. */
-export function describeFailure(request: AddressRequest, skipped: readonly SkippedPool[]): string {
+export function describeFailure(
+  service: Service,
+  request: AddressRequest,
+  skipped: readonly SkippedPool[],
+): string {
   if (skipped.length === 0) {
-    return 'no available IPs: there is no IPAddressPool. A ConfigMap from before MetalLB 0.13 has no effect: kubectl bellwether convert metallb'
+    const text = 'no available IPs: there is no IPAddressPool'
+    return formatAdvice({ text, remedy: fixMissingPools(service) })
   }
   const list = skipped.map(({ pool, reason }) => `pool ${quote(pool)}: ${reason}`).join('; ')
   return request.pool === undefined ? `no available IPs: ${list}` : list
