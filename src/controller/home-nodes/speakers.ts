@@ -40,6 +40,8 @@ export class Speakers {
   readonly #clock: Clock
   /** Called when other nodes than before have a speaker, from the end of the first list on. */
   onNodesChange: () => void = () => undefined
+  /** Called for each pod of the namespace. Undefined: it is gone, or neither controller nor speaker. */
+  onPod: (key: string, pod: PodObject | undefined) => void = () => undefined
 
   constructor(deps: ClusterDeps, namespace: string, onChange: () => void) {
     this.#clock = deps.clock
@@ -109,6 +111,7 @@ export class Speakers {
   }
 
   #setPod(key: string, pod: PodObject | undefined): void {
+    this.onPod(key, pod)
     const before = this.#pods.get(key)?.node
     const speaker = pod?.component === 'speaker' && pod.node !== '' ? pod : undefined
     if (speaker) this.#pods.set(key, speaker)

@@ -21,6 +21,7 @@ import { STATUS_OVERWRITTEN } from '../events.ts'
 import type { RecordEvent } from '../events.ts'
 import { HomeNodeController } from '../home-nodes/home-node-controller.ts'
 import { Speakers } from '../home-nodes/speakers.ts'
+import { reportMissingSpeakers } from '../missing-speakers.ts'
 import { ActivePools } from '../pools/active-pools.ts'
 import type { ActivePoolsOutputs } from '../pools/active-pools.ts'
 import { ClusterAddresses } from './cluster-addresses.ts'
@@ -89,6 +90,11 @@ export class Reconciler {
     this.#unservedClasses = new UnservedClasses(loadBalancerClass)
     this.#allocator.combinesPools = false
     this.#speakers = new Speakers(deps, namespace, () => this.#onSpeakerChange())
+    this.#speakers.onPod = reportMissingSpeakers(
+      deps,
+      { namespace, loadBalancerClass },
+      recordEvent,
+    )
     const informers = new InformerGroup(deps, () => this.#reconcile())
     this.#homeNodes = new HomeNodeController(deps, {
       informers,

@@ -3,9 +3,13 @@ import { anySelectorMatches } from '../config/label-selector.ts'
 import type { Node } from '../config/model.ts'
 import type { BgpPeer } from '../config/parse/bgp-peer.ts'
 import { addressesOf } from '../election/service-addresses.ts'
-import { formatList } from '../format-list.ts'
 import { formatIp } from '../net/ip.ts'
-import { NO_BGP_PEER, describeSkipped } from '../reasons/not-announced.ts'
+import {
+  NO_BGP_PEER,
+  describeNodeReasons,
+  describeNotAnnounced,
+  describeSkipped,
+} from '../reasons/not-announced.ts'
 import { isRouteFor } from './advertised-routes.ts'
 import { findServiceRoutes, isAdvertised } from './service-routes.ts'
 import type { NoRouteReason, ServiceRoutesInput } from './service-routes.ts'
@@ -73,9 +77,9 @@ function explainNodes(input: UnannouncedInput): string | undefined {
     nodesByReason.set(reason, names)
     names.push(node.name)
   }
-  const reasons = [...nodesByReason].map(([reason, nodes]) => `${reason} (${formatList(nodes)})`)
+  if (nodesByReason.size === 0) return describeNotAnnounced('noSpeaker')
   const errors = nodesByReason.has('noSession')
     ? [...input.downPeers].map(([peer, error]) => `BGPPeer ${peer}: ${error}`)
     : []
-  return [reasons.join(', ') || 'no speaker is ready', ...errors].join('; ')
+  return [describeNodeReasons(nodesByReason), ...errors].join('; ')
 }

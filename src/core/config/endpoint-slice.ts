@@ -58,6 +58,7 @@ const sliceObject = z
       /** `namespace/name` of the Service. */
       service: `${namespace}/${labels['kubernetes.io/service-name']}`,
       addressType,
+      hasPorts,
       /** Whether Kubernetes manages the slice, and so restores it. */
       isManaged: labels[MANAGED_BY] === 'endpointslice-controller.k8s.io',
       /** Whether the Service is headless: kube-proxy does not forward to it. */
@@ -94,17 +95,23 @@ export interface EndpointSlice {
 }
 
 /** `self`: node whose endpoints keep their addresses, if Kubernetes manages the slice. */
-export function parseEndpointSlice(object: unknown, self?: string): EndpointSlice | undefined {
+export function parseEndpointSlice(
+  object: unknown,
+  self?: string,
+  { keepsPods = false } = {},
+): EndpointSlice | undefined {
   const slice = parseSliceObject(object)
   if (!slice) return undefined
   const family = slice.addressType === 'IPv4' ? 4 : 6
   return {
     service: slice.service,
-    endpoints: slice.endpoints.map(({ nodeName, address, ready, serving, terminating }) => ({
+    endpoints: slice.endpoints.map(({ nodeName, address, ready, serving, terminating, pod }) => ({
       ...(nodeName && { nodeName }),
       ...(nodeName && nodeName === self && slice.isManaged && parseAddress(address, family)),
       family,
       ...(slice.tcpPorts && { tcpPorts: slice.tcpPorts }),
+      ...(!slice.hasPorts && { lacksPorts: true as const }),
+      ...(keepsPods && pod && { pod: pod.name }),
       ready,
       serving,
       terminating,

@@ -48,6 +48,7 @@ const serviceObject = z.object({
             name: z.string().optional(),
             protocol: z.string().default('TCP'),
             port: z.number(),
+            targetPort: z.union([z.number(), z.string()]).optional(),
           }),
         )
         .default([]),

@@ -90,6 +90,8 @@ export interface Service {
     readonly name?: string | undefined
     readonly protocol: string
     readonly port: number
+    /** Number or name of the port of the pods. */
+    readonly targetPort?: number | string | undefined
   }[]
   /** `spec.loadBalancerSourceRanges` is set: kube-proxy drops connections from other hosts, also from nodes. */
   readonly sourceRanges?: readonly string[]
@@ -145,6 +147,10 @@ export interface Endpoint {
   readonly family: Family
   /** Names of the TCP ports of the Service that kube-proxy forwards to it. Absent: all. */
   readonly tcpPorts?: readonly string[]
+  /** Its pod has none of the named ports of the Service, so it counts as not ready. */
+  readonly lacksPorts?: true
+  /** Name of its pod. Only reports keep it. */
+  readonly pod?: string
   /** Gets new connections. Also true of every endpoint with `publishNotReadyAddresses`. */
   readonly ready: boolean
   /**

@@ -10,6 +10,8 @@ import type { Detour } from './return-path.ts'
 /** Reasons of the events, with the check of `explain` that shows them. */
 export const WARNING_CHECKS = {
   L2AdvertisementMissing: 'neighbors',
+  SubnetOnOtherInterface: 'subnet',
+  AddressOutsideSubnets: 'subnet',
   AsymmetricRouting: 'return path',
   EndpointsUnreachable: 'pod network',
   AllNodesInactive: 'shares',
@@ -41,7 +43,7 @@ export const explainDetour = (node: string, { client, arrives, leaves }: Detour)
     (leaves === undefined
       ? 'there is no route back'
       : `the route back leaves by ${leaves}, so rp_filter, a router or a firewall drops them`),
-  remedy: `add a route to the network of the client on each node: ip route add NETWORK via ROUTER dev ${arrives}; or mark the connections that arrive on ${arrives}, and route their replies by ip rule add fwmark`,
+  remedy: `add a route to the network of the client on each node: ip route add NETWORK via ROUTER dev ${arrives} (without via if the client is on that segment); or mark the connections that arrive on ${arrives}, and route their replies by ip rule add fwmark`,
 })
 
 /**
@@ -60,6 +62,6 @@ export function explainUnanswered(
   return {
     text: `node ${node} announces the address, but does not reach the pods on ${formatList([...new Set(others)].sort())}: its test connections get no answer`,
     remedy:
-      'allow the traffic of the pod network between the nodes, such as the UDP port of VXLAN; if a NetworkPolicy selects the pods, allow the addresses of the nodes in it, or with Cilium the entity remote-node in a CiliumNetworkPolicy; or set externalTrafficPolicy to Local',
+      'allow the traffic of the pod network between the nodes, such as the UDP port of VXLAN, and let their firewalls forward it; if a NetworkPolicy selects the pods, allow the addresses of the nodes in it, or with Cilium the entity remote-node in a CiliumNetworkPolicy; kubectl bellwether explain --connect shows where the packets stop',
   }
 }

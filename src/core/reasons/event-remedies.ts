@@ -44,6 +44,10 @@ export const EVENTS = {
     'connections from some pods have the address of their node as source, for the reason in the message (docs/egress.md)',
   L2AdvertisementMissing:
     'only BGP announces the address, but it is in a subnet of the nodes, whose hosts do not use the router for it. Create an L2Advertisement for the pool, or use a pool outside the subnet',
+  SubnetOnOtherInterface:
+    'the L2Advertisement lists only interfaces in other subnets than the address. List the interface that the message names',
+  AddressOutsideSubnets:
+    'the address is in no subnet of the announcing interfaces, and no host has asked for it yet. Use a pool in the network of the nodes, or route it to their segment. The type is Normal, since such a route may exist',
   AsymmetricRouting:
     'a client gets no reply, and the route to it leaves by another interface than its packets arrive on. Add a route to its network on each node',
   EndpointsUnreachable:

@@ -2,6 +2,7 @@
  * Reasons why no node, or a certain one, announces a Service. Events, metrics, `explain` and the dashboard name the code;
  * the texts stand here only. docs/reference/events.md is generated from them.
  */
+import { formatList } from '../format-list.ts'
 import type { Remedy } from './advice.ts'
 
 interface Reason {
@@ -41,6 +42,10 @@ export const NOT_ANNOUNCED = {
     text: 'no eligible node has a live speaker',
     remedy: 'check the speaker pods of these nodes',
   },
+  noSpeaker: {
+    text: 'no speaker is ready',
+    remedy: 'see the events of their DaemonSet and its pods, or run kubectl bellwether doctor',
+  },
   noEndpointOnOwner: {
     text: 'its address is shared, and the announcing node has no endpoint of this Service',
     remedy: 'run a pod on that node, or give the Service its own address',
@@ -60,7 +65,7 @@ export const NOT_ANNOUNCED = {
     remedy: 'repair the network of the node',
   },
   nodeCannotServe: {
-    text: 'kube-proxy on the node does not work, or an autoscaler is about to remove the node',
+    text: 'the kube-proxy of the node does not work, or an autoscaler is about to remove the node',
     remedy: 'see kubectl bellwether explain node/NODE',
   },
   noLocalEndpoints: {
@@ -103,6 +108,16 @@ export type NotAnnouncedCode = keyof typeof NOT_ANNOUNCED
 export function describeNotAnnounced(code: NotAnnouncedCode): string {
   const { text, remedy }: Reason = NOT_ANNOUNCED[code]
   return remedy === undefined ? text : `${text}; ${remedy}`
+}
+
+/** Returns each reason with its nodes, and then the text and remedy of each. */
+export function describeNodeReasons(
+  nodesByReason: ReadonlyMap<NotAnnouncedCode, readonly string[]>,
+): string {
+  const lists = [...nodesByReason].map(([code, nodes]) => `${code} (${formatList(nodes)})`)
+  const texts = [...nodesByReason.keys()].map(describeNotAnnounced)
+  const sentences = texts.map((it) => it.charAt(0).toUpperCase() + it.slice(1))
+  return [lists.join(', '), ...sentences].join('. ')
 }
 
 /** `ips`: addresses of a Service, of which others are announced. */

@@ -163,7 +163,7 @@ test('speaker/bgp-announcer: a node without a BGPPeer has no session and no rout
   await it.addPeer('other', { nodeSelectors: [{ matchLabels: { zone: 'b' } }] })
   assert.deepEqual([it.last.peers ?? [], it.routes()], [[], {}])
   const reasons = it.announcer.explainUnannounced('default/web')
-  assert.equal(reasons, 'noPeer (w1, w2)')
+  assert.match(reasons ?? '', /^noPeer \(w1, w2\)\. No BGPPeer/)
 })
 
 test('speaker/bgp-announcer: announces a Service to the peers of its advertisement', async () => {
@@ -195,11 +195,11 @@ test('speaker/bgp-announcer: explains why no node announces a Service', async ()
     it.patch(BGP_PEERS, 'p', { status: { nodes: 2, establishedNodes, failingNodes } }, namespace)
   const since = '2026-01-01T00:00:00Z'
   await setStatus(0, { node: 'w1', since, error: 'connection refused' })
-  assert.equal(explain(), 'noSession (w1, w2); BGPPeer p: connection refused')
+  assert.match(explain() ?? '', /^noSession \(w1, w2\).*; BGPPeer p: connection refused$/)
   await setStatus(1)
   assert.equal(explain(), '')
   await it.patch(ENDPOINT_SLICES, 'web', { endpoints: [] }, 'default')
-  assert.equal(explain(), 'noEndpoints (w1, w2)')
+  assert.match(explain() ?? '', /^noEndpoints \(w1, w2\)\. No endpoint is ready; check/)
 })
 
 test('speaker/bgp-announcer: sends nothing to the sessions for changes that do not concern them', async () => {

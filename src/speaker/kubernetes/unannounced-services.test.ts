@@ -143,7 +143,9 @@ test('speaker/unannounced-services: lists the nodes for each reason, and ignores
   await hold(noEligibleNode({ w1: 'nodeLabeledExcludeBalancers', w2: 'noLocalEndpoints' }))
   assert.deepEqual(events, [
     'default/nginx Warning notAnnounced: not announced (noEligibleNode): no node is eligible: ' +
-      'noLocalEndpoints (w1, w3), nodeLabeledExcludeBalancers (w2)',
+      'noLocalEndpoints (w1, w3), nodeLabeledExcludeBalancers (w2). ' +
+      'No endpoint on the node, and externalTrafficPolicy is Local; run a pod on an eligible node, or set externalTrafficPolicy to Cluster. ' +
+      'The node has the label node.kubernetes.io/exclude-from-external-load-balancers; remove the label; after a drain: kubectl bellwether undrain NODE',
   ])
   await hold(noEligibleNode({ w1: 'nodeNetworkUnavailable' }))
   assert.equal(events.length, 2)
@@ -153,7 +155,7 @@ test('speaker/unannounced-services: lists only some of many nodes', async () => 
   const { events, hold } = setUp()
   const nodes = Array.from({ length: 8 }, (_, i) => [`w${i}`, 'noLocalEndpoints'] as const)
   await hold(noEligibleNode(Object.fromEntries(nodes)))
-  assert.match(events[0] ?? '', /noLocalEndpoints \(w0, w1, w2, w3, w4 and 3 more\)$/)
+  assert.match(events[0] ?? '', /noLocalEndpoints \(w0, w1, w2, w3, w4 and 3 more\)\. /)
 })
 
 test('speaker/unannounced-services: only one of several speakers records the event', async () => {
@@ -178,7 +180,7 @@ test('speaker/unannounced-services: records that no candidate is alive, once eve
   owned(undefined, 'no live candidate: w2 (dead)')
   await clock.advance(5000)
   assert.deepEqual(events, [
-    'default/nginx Warning notAnnounced: not announced (noCandidateAlive): no live candidate: w2 (no speaker)',
+    'default/nginx Warning notAnnounced: not announced (noCandidateAlive): no live candidate: w2 (no speaker); check the speaker pods of these nodes',
   ])
   owned('w2', 'only candidate')
   assert.equal(services.current.size, 0)

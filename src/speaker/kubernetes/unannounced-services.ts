@@ -7,8 +7,14 @@ import { runInSlices } from '../../adapters/process/slices.ts'
 import type { Steps } from '../../adapters/process/slices.ts'
 import type { NoCandidateReason, ServiceCandidates } from '../../core/election/eligibility.ts'
 import { electionOrder } from '../../core/election/order.ts'
-import { formatList } from '../../core/format-list.ts'
-import { describeNotAnnounced, describeSkipped } from '../../core/reasons/not-announced.ts'
+import { formatAdvice } from '../../core/reasons/advice.ts'
+import type { Advice } from '../../core/reasons/advice.ts'
+import {
+  NOT_ANNOUNCED,
+  describeNodeReasons,
+  describeNotAnnounced,
+  describeSkipped,
+} from '../../core/reasons/not-announced.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { Throttle } from '../throttle.ts'
 import { delayReports } from './delayed-reports.ts'
@@ -41,6 +47,8 @@ export interface UnannouncedServicesOptions {
   readonly record: RecordEvent
   /** Returns why no node announces the Service by BGP; '' if one does, undefined if no BGPAdvertisement selects it. */
   readonly explainBgp: (service: string) => string | undefined
+  /** Returns a problem if the pods of the Service have none of its ports. */
+  readonly explainPorts?: (service: string) => Advice | undefined
 }
 
 export class UnannouncedServices {
@@ -105,7 +113,10 @@ export class UnannouncedServices {
       const failed = owners.findLast(({ owner, unserved }) => owner === undefined || unserved)
       if (failed) {
         const reason = failed.unserved ? 'noEndpointOnOwner' : 'noCandidateAlive'
-        this.#withoutOwner.set(service, { reason, cause: reason, message: failed.why })
+        const message = failed.unserved
+          ? failed.why
+          : `${failed.why}; ${NOT_ANNOUNCED[reason].remedy}`
+        this.#withoutOwner.set(service, { reason, cause: reason, message })
       } else this.#withoutOwner.delete(service)
     }
     this.#check(services)
@@ -150,7 +161,9 @@ export class UnannouncedServices {
   #report(service: string): void {
     const cause = this.#causeOf(service)
     if (!cause || !this.#isReporter(service)) return
-    const message = `not announced (${cause.reason}): ${cause.message}`
+    const lacksEndpoints = cause.reason === 'noEndpoints' || cause.reason === 'noBgpRoute'
+    const ports = lacksEndpoints ? this.#options.explainPorts?.(service) : undefined
+    const message = `not announced (${cause.reason}): ${ports ? formatAdvice(ports) : cause.message}`
     this.#options.record(service, 'Warning', 'notAnnounced', message)
   }
 
@@ -171,15 +184,13 @@ function explainNoCandidates({
 }: ServiceCandidates): UnannouncedCause | undefined {
   if (skipped) return explainSkipped(skipped)
   if (reason === undefined) return undefined
-  const nodesByReason = Object.groupBy(Object.entries(ineligible), ([, reason]) => reason)
-  const details = Object.entries(nodesByReason).map(
-    ([reason, nodes]) => `${reason} (${formatList(nodes.map(([name]) => name))})`,
-  )
+  const groups = Map.groupBy(Object.entries(ineligible), ([, reason]) => reason)
+  const nodes = new Map([...groups].map(([code, its]) => [code, its.map(([name]) => name)]))
   const text = describeNotAnnounced(reason)
   return {
     reason,
-    cause: [reason, ...Object.keys(nodesByReason).sort()].join(),
-    message: details.length === 0 ? text : `${text}: ${details.join(', ')}`,
+    cause: [reason, ...[...nodes.keys()].sort()].join(),
+    message: nodes.size === 0 ? text : `${text}: ${describeNodeReasons(nodes)}`,
   }
 }
 

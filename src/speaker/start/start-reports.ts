@@ -1,4 +1,5 @@
 /** Connects the reports about Services and the configuration: events, ServiceL2Statuses and conditions. */
+import { explainTargetPorts } from '../../core/diagnosis/target-ports.ts'
 import type { MainContext } from './context.ts'
 import type { MainThreadDeps } from '../deps.ts'
 import { ServiceWarnings } from '../diagnostics/service-warnings.ts'
@@ -55,6 +56,11 @@ export function startReports(
     owners,
     record: recordEvent,
     explainBgp: (service) => bgp.explainUnannounced(service),
+    explainPorts(key) {
+      const found = table.find(key)
+      if (!found?.endpoints.every(({ lacksPorts }) => lacksPorts)) return undefined
+      return explainTargetPorts(found.service, found.endpoints)
+    },
   })
   const warnings = new ServiceWarnings({
     clock,

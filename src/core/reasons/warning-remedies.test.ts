@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { WARNING_CHECKS } from '../diagnosis/path-warnings.ts'
+import { MAX_MESSAGE_LENGTH } from '../event-message.ts'
+import { EVENTS } from './event-remedies.ts'
+import { WARNING_REMEDIES, withRemedy } from './warning-remedies.ts'
+
+const NORMAL = ['IPAllocated', 'ClearAssignment', 'nodeAssigned', 'AddressConflictResolved']
+/** Their remedies depend on the facts. */
+const WITH_OWN_REMEDY = [
+  ...Object.keys(WARNING_CHECKS),
+  'LoadBalancerClassNotServed',
+  'ExternalIPNotAnnounced',
+  'deprecatedAnnotation',
+  'notAnnounced',
+  'announceFailed',
+  'AddressConflict',
+  'DuplicateAnnouncement',
+  'PrefixUnclear',
+  'OpenElbRunning',
+  'GossipSecretMissing',
+]
+
+test('warning-remedies: each Warning has a remedy', () => {
+  const known = [...NORMAL, ...WITH_OWN_REMEDY, ...Object.keys(WARNING_REMEDIES)]
+  assert.deepEqual(
+    Object.keys(EVENTS).filter((it) => !known.includes(it)),
+    [],
+  )
+})
+
+test('warning-remedies: a message has one remedy, however long it is', () => {
+  const complete = (message: string) =>
+    withRemedy({ type: 'Warning', reason: 'ConfigurationError', message }, 'BGPPeer a')
+  assert.equal(complete('wrong. Remove it'), 'wrong. Remove it')
+  const long = complete('x'.repeat(2000))
+  assert.equal(long.length, MAX_MESSAGE_LENGTH)
+  assert.match(long, /x…\. Correct BGPPeer a$/)
+})
