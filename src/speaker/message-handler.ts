@@ -89,6 +89,7 @@ export class MessageHandler {
       case 'conflicts':
         return void changes.emit('conflicts', message.conflicts)
       case 'counters':
+        changes.emit('requestCounts', message.counters.vips)
         return this.packetCounters.resolve(message.counters)
       case 'forwarding':
         return void changes.emit('forwardingResults', message.results)

@@ -5,6 +5,7 @@ import type { TestContext } from 'node:test'
 import { FakeClock } from '../../test/fakes/clock.ts'
 import { FakeCluster } from '../../test/fakes/cluster.ts'
 import { MemoryLog } from '../../test/fakes/memory-log.ts'
+import { packetCounters } from '../../test/fakes/packet-counters.ts'
 import { ip } from '../../test/fakes/services.ts'
 import type { Host } from '../adapters/host.ts'
 import { EventRecorder } from '../adapters/kubernetes/event-recorder.ts'
@@ -38,6 +39,8 @@ class Speaker {
   readonly candidates: CandidateChanges[] = []
   proxy: ProxyResponse = { mode: 'nftables' }
   forwarding: ForwardingResult = 'forwarded'
+  /** Of eth0, without its last byte. */
+  network = '10.0.0'
   /** As the connection filter has them. */
   table: ForwardingTable | undefined
   own: OwnAddresses | undefined
@@ -160,7 +163,8 @@ class Speaker {
   }
 
   #host(): Host {
-    const subnet = { family: 4, first: ip('10.0.0.0').value, last: ip('10.0.0.255').value } as const
+    const [first, last] = [ip(`${this.network}.0`).value, ip(`${this.network}.255`).value]
+    const subnet = { family: 4, first, last } as const
     return {
       connectionFilter: () => ({
         setAddresses: () => Promise.resolve(0),
@@ -335,4 +339,19 @@ test('speaker/main-thread: checks an address that its owner does not forward, an
   }
   await speaker.setOther({})
   assert.deepEqual([speaker.checks?.forwarded, speaker.serving], [[], undefined])
+})
+
+test('speaker/main-thread: an address outside the subnets is reported until a host asks for it', async (t) => {
+  const speaker = new Speaker()
+  speaker.network = '10.9.0'
+  const { warnings } = await speaker.start(t)
+  await speaker.serve('mail')
+  const [state] = await speaker.cluster.list(kinds.CONFIGURATION_STATES, {})
+  assert.equal(state?.metadata.annotations?.['bellwether.io/subnets'], '10.9.0.0-10.9.0.255')
+  assert.match(String(await speaker.events('AddressOutsideSubnets')), /Use a pool in the network/)
+  assert.equal(warnings.current.length, 1)
+  const vips = [{ ip: POOLS.mail, requestsReceived: 1, responsesSent: 1, gratuitousSent: 0 }]
+  speaker.fromPacket({ kind: 'counters', counters: packetCounters({ vips }) })
+  await speaker.clock.advance(SETTLE_MS)
+  assert.deepEqual(warnings.current, [])
 })

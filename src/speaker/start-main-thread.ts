@@ -52,7 +52,12 @@ export function startMainThread(deps: MainThreadDeps) {
     bgp: bgp.reporter,
     warnings: reports.warnings,
   })
-  startPathChecks(deps, context, { ...reports, ...serving, bgp: bgp.announcer })
+  startPathChecks(deps, context, {
+    ...reports,
+    ...serving,
+    bgp: bgp.announcer,
+    routed: bgp.reporter,
+  })
   startNodeChecks(deps, context, reports.statusWriter)
   startDeadNodeReports(deps, changes, state)
   return { ...context, ...reports, ...serving, ...dataPath, reconciler, bgp }

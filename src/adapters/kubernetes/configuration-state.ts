@@ -12,6 +12,8 @@ import {
   SPEAKER_STATE_PREFIX,
 } from '../../core/config/crd/configuration-state.ts'
 import { toLabelValue, toObjectName } from '../../core/config/fit-name.ts'
+import { selectorMatches } from '../../core/config/label-selector.ts'
+import type { Labels } from '../../core/config/label-selector.ts'
 import { formatTime } from '../../core/rfc3339.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import type { Cluster, Store } from '../../ports/cluster.ts'
@@ -82,6 +84,7 @@ export class ConfigurationStateWriter {
   readonly #restores: RestoreBackoff
   #problems: readonly ConfigProblem[] | undefined
   #extensions: Extensions = {}
+  #annotations: Labels | undefined
   readonly #owner: () => Promise<OwnerReference>
 
   constructor(deps: ClusterDeps, options: ConfigurationStateOptions) {
@@ -117,6 +120,11 @@ export class ConfigurationStateWriter {
     this.#enqueue()
   }
 
+  annotate(annotations: Labels): void {
+    this.#annotations = annotations
+    this.#enqueue()
+  }
+
   #enqueue(): void {
     if (this.#problems !== undefined && this.#store.synced) this.#queue.add(this.#options.name)
   }
@@ -127,12 +135,21 @@ export class ConfigurationStateWriter {
     const before = known?.['status'] as ConfigurationStatus | undefined
     const status = buildConfigurationStatus(condition, problems, before, formatTime(Date.now()))
     const ownerReferences = pod === '' ? [] : [await this.#owner()]
-    const metadata = { name, namespace, labels, ownerReferences }
-    const isComplete = hasMetadata(known, metadata)
+    const annotations = this.#annotations
+    const metadata = {
+      name,
+      namespace,
+      labels,
+      ownerReferences,
+      ...(annotations && { annotations }),
+    }
+    const isComplete =
+      hasMetadata(known, metadata) &&
+      selectorMatches({ matchLabels: annotations }, known?.metadata.annotations ?? {})
     if (isComplete && sameStatus(before, status)) {
       return this.#writeExtensions(before)
     }
-    const content = JSON.stringify(status.errorSummary)
+    const content = JSON.stringify([status.errorSummary, annotations])
     const waitMs = this.#restores.waitMs(name, content)
     if (waitMs > 0) return this.#queue.addAfter(name, waitMs)
     const ref = { namespace, name }

@@ -54,6 +54,7 @@ export const USABLE_INTERFACES = 'bellwether.io/usable-interfaces'
 export const TAKEOVER = 'bellwether.io/takeover'
 export const NODE_FAILURE = 'bellwether.io/node-failure'
 export const DEAD_NODE_REPORT = 'bellwether.io/dead-node-report'
+export const SUBNETS = 'bellwether.io/subnets'
 export const OPENELB = 'lb.kubesphere.io/v1alpha1'
 export const EIP_NAME = 'eip.openelb.kubesphere.io/v1alpha2'
 export const EIP_ADDRESS = 'eip.openelb.kubesphere.io/v1alpha1'
@@ -224,6 +225,7 @@ export const ANNOTATIONS = {
     'Event',
     'action after a node failure as JSON, for the status command and the dashboard',
   ),
+  [SUBNETS]: written('ConfigurationState', 'subnets of the node, for the warnings of the webhook'),
   [DEAD_NODE_REPORT]: written('ConfigurationState', 'failed nodes that the speaker monitors'),
 } satisfies Record<string, Annotation>
 

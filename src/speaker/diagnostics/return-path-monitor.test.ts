@@ -9,14 +9,20 @@ const toInterface = (name: string, network: string) => {
   return { name, address: ip(`${network}.1`), subnet: { family: 4, first, last } as const }
 }
 
-function setUp(port: number) {
+const LINKS = { names: ['eth0', 'eth1', 'cni0'], podCidrs: ['10.244.0.0/24'] }
+
+function setUp(port: number, address = '10.0.1.9') {
   const open = new Set<string>()
-  const syn = { client: ip('10.70.0.9'), address: ip('10.0.1.9'), port, id: '' }
+  const syn = { client: ip('10.70.0.9'), address: ip(address), port, id: '' }
   const monitor = new ReturnPathMonitor({
     clock: new FakeClock(),
     isServed: (_, port) => port === 80,
     host: {
-      listInterfaceAddresses: () => [toInterface('eth0', '10.0.0'), toInterface('eth1', '10.0.1')],
+      listInterfaceAddresses: () => [
+        toInterface('eth0', '10.0.0'),
+        toInterface('eth1', '10.0.1'),
+        toInterface('cni0', '10.244.0'),
+      ],
       readFile: () => 'eth0\t00000000\tFE00000A\t0003\t0\t0\t0\t00000000\t0\t0\t0\n',
       openSynSocket(name) {
         open.add(name)
@@ -24,7 +30,9 @@ function setUp(port: number) {
       },
     },
   })
-  const update = (address: string) => [...monitor.update([{ ip: ip(address), interfaces: 'all' }])]
+  const update = (address: string) => [
+    ...monitor.update([{ ip: ip(address), interfaces: 'all' }], LINKS),
+  ]
   return { open, update }
 }
 
@@ -41,4 +49,11 @@ test('speaker/return-path-monitor: watches only an interface with an address, bu
 
 test('speaker/return-path-monitor: a port that no Service has needs no reply', () => {
   assert.deepEqual(setUp(22).update('10.0.1.9'), [])
+})
+
+test('speaker/return-path-monitor: an address outside all subnets is watched on each second network', () => {
+  const { open, update } = setUp(80, '10.200.0.16')
+  const detour = { client: '10.70.0.0/24', arrives: 'eth1', leaves: 'eth0' }
+  assert.deepEqual(update('10.200.0.16'), [['10.200.0.16', detour]])
+  assert.deepEqual([...open], ['eth1'])
 })

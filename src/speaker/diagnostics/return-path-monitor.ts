@@ -1,10 +1,11 @@
-/** Watches new connections on interfaces without the default route, if this node announces addresses there (core/diagnosis/return-path.ts). */
+/** Watches new connections on interfaces without the default route, if clients of this node's addresses can be there (core/diagnosis/return-path.ts). */
 import type { Host } from '../../adapters/host.ts'
 import type { SynSocket } from '../../adapters/sockets/syn-socket.ts'
 import { findEgressInterfaces, hasSubnet } from '../../core/data-path/egress-interfaces.ts'
+import type { NodeInterface } from '../../core/data-path/plan-own-addresses.ts'
 import { ReturnPaths } from '../../core/diagnosis/return-path.ts'
 import type { ArrivedSyn, Detour } from '../../core/diagnosis/return-path.ts'
-import { rangeContains } from '../../core/net/ip-range.ts'
+import { parseRange, rangeContains } from '../../core/net/ip-range.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Family, Ip } from '../../core/net/ip.ts'
 import {
@@ -34,6 +35,12 @@ export interface WatchedAddress {
   readonly interfaces: readonly string[] | 'all'
 }
 
+export interface NodeLinks {
+  /** Interfaces on which the node can announce. */
+  readonly names: readonly string[]
+  readonly podCidrs: readonly string[]
+}
+
 export class ReturnPathMonitor {
   readonly #deps: ReturnPathMonitorDeps
   #paths = new ReturnPaths()
@@ -47,9 +54,9 @@ export class ReturnPathMonitor {
   }
 
   /** Call it every few seconds. Returns a client without replies by address. */
-  update(addresses: readonly WatchedAddress[]): ReadonlyMap<string, Detour> {
+  update(addresses: readonly WatchedAddress[], links: NodeLinks): ReadonlyMap<string, Detour> {
     const { clock, host, isServed } = this.#deps
-    this.#openSockets(addresses)
+    this.#openSockets(addresses, links)
     // Without a socket, nothing would show that a problem has ended.
     if (this.#sockets.size === 0) this.#paths = new ReturnPaths()
     const syns = [...this.#sockets.values()]
@@ -63,15 +70,18 @@ export class ReturnPathMonitor {
     return this.#paths.update(clock.now(), syns, (ip) => findInterfaceTo(ip, routesOf(ip.family)))
   }
 
-  #openSockets(addresses: readonly WatchedAddress[]): void {
+  #openSockets(addresses: readonly WatchedAddress[], links: NodeLinks): void {
     const { host } = this.#deps
     const all = addresses.length > 0 ? host.listInterfaceAddresses() : []
     const networks = { nodeAddresses: [], interfaces: all.filter(hasSubnet) }
+    const outer = findOuterInterfaces(links, all)
     const wanted = new Set<string>()
     for (const { ip, interfaces } of addresses) {
       const defaults = this.#findDefaults(ip.family)
       if (!defaults) continue
-      for (const name of findEgressInterfaces(ip, interfaces, networks)) {
+      const near = findEgressInterfaces(ip, interfaces, networks)
+      // Clients of an address outside all subnets can be behind any interface.
+      for (const name of near.length > 0 ? near : outer) {
         if (defaults.includes(name)) continue
         const key = `${name} ${ip.family}`
         wanted.add(key)
@@ -98,4 +108,19 @@ export class ReturnPathMonitor {
     this.#defaults.set(family, { names, at: clock.now() })
     return names
   }
+}
+
+/** A node with more has interfaces of pods among them. Each socket costs some time for each packet of its interface. */
+const MAX_OUTER_INTERFACES = 8
+
+/** Leaves out the bridges and tunnels of the pod network. */
+function findOuterInterfaces(
+  { names, podCidrs }: NodeLinks,
+  all: readonly NodeInterface[],
+): string[] {
+  const ranges = podCidrs.map(parseRange).flatMap((it) => (it.ok ? it.value : []))
+  const inner = all.filter(({ address }) => ranges.some((it) => rangeContains(it, address)))
+  return names
+    .filter((name) => !inner.some((it) => it.name === name))
+    .slice(0, MAX_OUTER_INTERFACES)
 }

@@ -93,7 +93,9 @@ export class ServiceWarnings {
       const id = `${service} ${createdAt(service)}`
       if (!recordedAt.has(id)) {
         if (++count > MAX_EVENTS) continue
-        record(service, 'Warning', reason, message, {}, () => source.found.has(service))
+        // A correct setup can have such an address, until its first client comes.
+        const type = reason === 'AddressOutsideSubnets' ? 'Normal' : 'Warning'
+        record(service, type, reason, message, {}, () => source.found.has(service))
       }
       recordedAt.set(id, now)
     }

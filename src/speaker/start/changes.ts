@@ -18,6 +18,7 @@ import type {
   CandidateChanges,
   DeadNodes,
   MemberSummary,
+  PacketCounters,
   SpeakerMacsMessage,
 } from '../messages/messages.ts'
 
@@ -61,6 +62,8 @@ interface FromPacketThread {
   interfaces: [names: readonly string[]]
   conflicts: [all: readonly AddressConflict[]]
   conflictChanges: [changed: Pick<ConflictChanges, 'warnings' | 'resolved'>]
+  /** After each message `counters` to the thread. */
+  requestCounts: [all: PacketCounters['vips']]
   forwardingResults: [results: ForwardingResults]
 }
 

@@ -1,17 +1,26 @@
 /** Connects the checks of the path from a client to the pods and back (core/diagnosis/path-warnings.ts). */
 import { findProxiedPort } from '../../core/config/proxied-ports.ts'
+import { buildSubnetsAnnotation } from '../../core/config/subnets-annotation.ts'
 import { hasSubnet } from '../../core/data-path/egress-interfaces.ts'
+import type { NodeNetworks } from '../../core/data-path/egress-interfaces.ts'
 import {
   explainDetour,
   explainNoNeighbors,
   explainUnanswered,
 } from '../../core/diagnosis/path-warnings.ts'
+import {
+  RequestEvidence,
+  SUBNET_REASONS,
+  findKnownSubnets,
+  findSubnetProblem,
+} from '../../core/diagnosis/subnets.ts'
 import { rangeContains, rangesOverlap } from '../../core/net/ip-range.ts'
 import type { IpRange } from '../../core/net/ip-range.ts'
-import { parseIp } from '../../core/net/ip.ts'
+import { parseIp, sameIp } from '../../core/net/ip.ts'
 import { formatAdvice } from '../../core/reasons/advice.ts'
 import type { Advice } from '../../core/reasons/advice.ts'
 import type { BgpAnnouncer } from '../bgp/bgp-announcer.ts'
+import type { BgpReporter } from '../bgp/bgp-reporter.ts'
 import type { SpeakerDeps } from '../deps.ts'
 import type { AddressMonitor } from '../diagnostics/address-monitor.ts'
 import { ReturnPathMonitor } from '../diagnostics/return-path-monitor.ts'
@@ -26,11 +35,13 @@ interface Features {
   readonly addressMonitor: Pick<AddressMonitor, 'unanswered'>
   readonly serviceReporter: Pick<ServiceReporter, 'announcedAddresses' | 'listedInterfaces'>
   readonly unannounced: Pick<UnannouncedServices, 'withoutLayer2'>
-  readonly bgp: Pick<BgpAnnouncer, 'explainUnannounced'>
+  readonly bgp: Pick<BgpAnnouncer, 'explainUnannounced' | 'isAnnounced'>
+  readonly routed: Pick<BgpReporter, 'addresses'>
 }
 
 export function startPathChecks(deps: SpeakerDeps, context: MainContext, features: Features): void {
   startNeighborCheck(deps, context, features)
+  startSubnetCheck(deps, context, features)
   startPodCheck(deps, context, features)
   startReturnPathCheck(deps, context, features)
 }
@@ -76,6 +87,46 @@ function startNeighborCheck(
   })
 }
 
+function startSubnetCheck(
+  { host, options, threads }: SpeakerDeps,
+  { changes, table, configurationState }: MainContext,
+  { warnings, serviceReporter, bgp }: Features,
+): void {
+  const evidence = new RequestEvidence()
+  let interfaces: NodeNetworks['interfaces'] = []
+  changes
+    .on('requestCounts', (vips) => evidence.count(vips))
+    .on('interfaces', (names) => {
+      interfaces = host.listInterfaceAddresses().filter(({ name }) => names.includes(name))
+      const subnets = findKnownSubnets(interfaces, [])
+      configurationState.annotate(buildSubnetsAnnotation(subnets.map(({ subnet }) => subnet)))
+    })
+  const findSuspects = () => {
+    const nodeAddresses = table.nodes.get(options.node)?.addresses ?? []
+    const subnets = findKnownSubnets(interfaces, nodeAddresses)
+    const all = serviceReporter.announcedAddresses.flatMap(({ service, ip }) => {
+      const parsed = parseIp(ip)
+      if (!parsed || bgp.isAnnounced(service)) return []
+      const findPool = () => table.addressesOf(service).find((it) => sameIp(it.ip, parsed))?.pool
+      const listed = serviceReporter.listedInterfaces(service)
+      const problem = findSubnetProblem(parsed, findPool, listed, subnets)
+      return problem ? { ...problem, service, ip } : []
+    })
+    const suspects = evidence.select(all)
+    // The answer comes before the next round, and a warning needs two.
+    if (suspects.length > 0) threads.toPacket({ kind: 'counters' })
+    return suspects
+  }
+  let suspects: ReturnType<typeof findSuspects> = []
+  for (const reason of SUBNET_REASONS) {
+    warnings.add(reason, () => {
+      if (reason === SUBNET_REASONS[0]) suspects = findSuspects()
+      const its = suspects.filter((it) => it.reason === reason)
+      return new Map(its.map((it) => [it.service, formatAdvice(it)]))
+    })
+  }
+}
+
 function startPodCheck(
   { options }: SpeakerDeps,
   { table }: MainContext,
@@ -98,11 +149,14 @@ function findPort(found: ServiceWithEndpoints | undefined, address: string, only
 
 function startReturnPathCheck(
   { clock, host, options }: SpeakerDeps,
-  { table, owners }: MainContext,
-  { warnings, addressMonitor, serviceReporter }: Features,
+  { changes, table }: MainContext,
+  { warnings, addressMonitor, serviceReporter, routed }: Features,
 ): void {
+  let names: readonly string[] = []
+  changes.on('interfaces', (all) => (names = all))
+  let byAddress: ReadonlyMap<string, readonly { readonly service: string }[]> = new Map()
   const isServed = (ip: string, port: number) =>
-    owners.onAddress(ip).some(({ service: key }) => {
+    (byAddress.get(ip) ?? []).some(({ service: key }) => {
       const found = table.find(key)
       const { endpoints = [] } = findPort(found, ip, port) ?? {}
       const isLocal = found?.service.externalTrafficPolicy === 'Local'
@@ -110,12 +164,16 @@ function startReturnPathCheck(
     })
   const monitor = new ReturnPathMonitor({ clock, host, isServed })
   warnings.add('AsymmetricRouting', () => {
-    const announced = serviceReporter.announcedAddresses
+    const announced = [...serviceReporter.announcedAddresses, ...routed.addresses]
+    byAddress = Map.groupBy(announced, ({ ip }) => ip)
     const detours = monitor.update(
       announced.flatMap(({ service, ip: text }) => {
         const ip = parseIp(text)
-        return ip ? { ip, interfaces: serviceReporter.listedInterfaces(service) } : []
+        const listed = serviceReporter.listedInterfaces(service)
+        // No L2Advertisement limits an address that only BGP announces.
+        return ip ? { ip, interfaces: listed.length > 0 ? listed : 'all' } : []
       }),
+      { names, podCidrs: table.nodes.get(options.node)?.podCidrs ?? [] },
     )
     const { unanswered } = addressMonitor
     return new Map(
