@@ -1,6 +1,7 @@
 /** Watches the objects that reviews are compared with, and reports their changes to the webhook thread. */
 import type { SharedInformers } from '../../adapters/kubernetes/shared-informers.ts'
 import { parseNode, parseServiceCidr } from '../../core/config/kubernetes-objects.ts'
+import { readSubnetsAnnotation } from '../../core/config/subnets-annotation.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { KubeObject, Resource, Store } from '../../ports/cluster.ts'
 import { withParsed } from '../../ports/cluster.ts'
@@ -9,6 +10,7 @@ import {
   BGP_ADVERTISEMENTS,
   BGP_PEERS,
   COMMUNITIES,
+  CONFIGURATION_STATES,
   EIPS,
   IP_ADDRESS_POOLS,
   L2_ADVERTISEMENTS,
@@ -49,6 +51,10 @@ const SOURCES: Readonly<Record<KnownKind, Source>> = {
     resource: NODES,
     select: (node) => parseNode(node)?.addresses.map(formatIp) ?? [],
   },
+  nodeSubnets: {
+    resource: CONFIGURATION_STATES,
+    select: ({ metadata }) => readSubnetsAnnotation(metadata.annotations),
+  },
   serviceCidrs: { resource: SERVICE_CIDRS, select: parseServiceCidr },
   Eip: configuration(EIPS),
   BgpConf: configuration(OPENELB_BGP_CONFS),
@@ -83,9 +89,10 @@ export class ReviewedObjects {
 
   /** A kind without a CRD has no objects: the CRDs can be older than this program. */
   get synced(): boolean {
-    // ServiceCIDRs are only for warnings: the webhooks do not wait for them.
+    // ServiceCIDRs and subnets are only for warnings: the webhooks do not wait for them.
     return [...this.#stores].every(
-      ([of, { synced, missing }]) => synced || missing || of === 'serviceCidrs',
+      ([of, { synced, missing }]) =>
+        synced || missing || of === 'serviceCidrs' || of === 'nodeSubnets',
     )
   }
 

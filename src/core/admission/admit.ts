@@ -19,6 +19,7 @@ import { findLoopWarnings, findMissingPools } from './advertisement-warnings.ts'
 import type { ClusterObjects, ValidatedKind } from './cluster-objects.ts'
 import { findJoinedNames } from './joined-names.ts'
 import { findDeletionWarnings, findPoolWarnings } from './pool-warnings.ts'
+import { findSubnetWarnings } from './subnet-warnings.ts'
 
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE'
 
@@ -53,7 +54,9 @@ export function admit(
     return toResult(findReferences(request, existing), warnings)
   }
   const warnings = [
-    ...(kind === 'IPAddressPool' ? findPoolWarnings(object, existing) : findWarnings(kind, object)),
+    ...(kind === 'IPAddressPool' ? findPoolWarnings(object, existing) : []),
+    ...findWarnings(kind, object),
+    ...findSubnetWarnings(kind, object, existing),
     ...(/^(?:L2|BGP)Advertisement$/.test(kind)
       ? findMissingPools(object, existing.IPAddressPool)
       : []),

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { findPoolWarnings } from './pool-warnings.ts'
 
 const serviceCidrs = ['10.96.0.0/16', 'fd00:96::/112']
-const CLUSTER = { serviceCidrs: [], nodeAddresses: [], BGPPeer: [] }
+const CLUSTER = { serviceCidrs: [], nodeAddresses: [] }
 
 for (const [addresses, reason] of [
   ['127.0.0.1/32', 'loopback'],
@@ -47,9 +47,7 @@ for (const [addresses, expected] of [
   ['172.18.0.3-172.18.0.9', /contains addresses of nodes \(172\.18\.0\.3, 172\.18\.0\.4\)/],
   ['172.18.54.0/24', undefined],
   ['172.0.0.0/8', /contains addresses of nodes/],
-  ['10.99.0.0/24', /not in the network of the nodes \(172\.18\.0\.3, 172\.18\.0\.4\)/],
   ['fd00:18::100-fd00:18::200', undefined],
-  ['fd00:99::/120', /not in the network of the nodes \(fd00:18::3\)/],
 ] as const) {
   test(`admission/pool-warnings: ${addresses} beside the addresses of the nodes`, () => {
     const object = { spec: { addresses: [addresses] } }
@@ -58,11 +56,6 @@ for (const [addresses, expected] of [
     else assert.deepEqual(warnings, [])
   })
 }
-
-test('admission/pool-warnings: with BGP, a pool can be in any network', () => {
-  const object = { spec: { addresses: ['10.99.0.0/24'] } }
-  assert.deepEqual(findPoolWarnings(object, { ...CLUSTER, nodeAddresses, BGPPeer: [{}] }), [])
-})
 
 test('admission/pool-warnings: options without effect', () => {
   const annotations = {

@@ -1,4 +1,4 @@
-/** Warns of addresses in a pool that no Service can use or no client reaches, or that Services get only on request. */
+/** Warns of addresses in a pool that no Service can use, or that Services get only on request. */
 import * as z from 'zod'
 import { MAX_ADDRESSES } from '../config/crd/ip-address-pool.ts'
 import { formatProblem } from '../config/config-problem.ts'
@@ -23,11 +23,7 @@ const NO_METADATA = { name: '', annotations: {} }
 /** `object`: an IPAddressPool. Invalid ranges are reported elsewhere. */
 export function findPoolWarnings(
   object: unknown,
-  {
-    serviceCidrs,
-    nodeAddresses,
-    BGPPeer,
-  }: Pick<ClusterObjects, 'serviceCidrs' | 'nodeAddresses' | 'BGPPeer'>,
+  { serviceCidrs, nodeAddresses }: Pick<ClusterObjects, 'serviceCidrs' | 'nodeAddresses'>,
 ): string[] {
   const { addresses } = pool.safeParse(object).data?.spec ?? { addresses: [] }
   const cidrs = serviceCidrs.flatMap(serviceCidrRange)
@@ -52,7 +48,7 @@ export function findPoolWarnings(
       ...(isAnycast
         ? ['is a subnet-router anycast address: only Services that request it get it']
         : []),
-      ...(unusable.length > 0 ? [] : compareWithNodes(range, nodes, BGPPeer.length > 0)),
+      ...(unusable.length > 0 ? [] : findNodeAddresses(range, nodes)),
     ]
     return warnings.map((warning) => `spec.addresses: "${text}" ${warning}`)
   })
@@ -72,25 +68,11 @@ function findHostBits({ text, family, first, last }: WrittenRange): string[] {
   ]
 }
 
-/** Length of the prefix that the addresses of a segment share. Larger segments are rare. */
-const SEGMENT_PREFIX = { 4: 16, 6: 64 } as const
-
-/** The subnets of the nodes are unknown here. By BGP, any address is reachable. */
-function compareWithNodes(range: IpRange, nodes: readonly Ip[], usesBgp: boolean): string[] {
-  const { family, first, last } = range
-  const ofFamily = nodes.filter((ip) => ip.family === family)
-  const used = ofFamily.filter((ip) => rangeContains(range, ip))
-  if (used.length > 0) {
-    return [`contains addresses of nodes (${formatList(used.map(formatIp), 3)}): exclude them`]
-  }
-  const shift = BigInt(ADDRESS_BITS[family] - SEGMENT_PREFIX[family])
-  const isNear = ({ value }: Ip) =>
-    value >> shift >= first >> shift && value >> shift <= last >> shift
-  if (usesBgp || ofFamily.length === 0 || ofFamily.some(isNear)) return []
-  const texts = formatList(ofFamily.map(formatIp), 3)
-  return [
-    `is not in the network of the nodes (${texts}), as far as the Node objects show. Ignore this if the nodes have another interface in its network, or a router sends it to their segment`,
-  ]
+function findNodeAddresses(range: IpRange, nodes: readonly Ip[]): string[] {
+  const used = nodes.filter((ip) => rangeContains(range, ip)).map(formatIp)
+  return used.length > 0
+    ? [`contains addresses of nodes (${formatList(used, 3)}): exclude them`]
+    : []
 }
 
 const count = z.number().catch(0)

@@ -25,6 +25,8 @@ export interface AnnotationProblem {
   readonly effect?: string
   /** Key that the user probably meant. */
   readonly suggestion?: string
+  /** The key is that of a label. */
+  readonly isLabel?: true
 }
 
 export const findAnnotationProblems = (
@@ -53,19 +55,39 @@ const findAnnotationWarnings = (kind: string, annotations: Labels): readonly Ann
     : findAnnotationProblems(kind, annotations)
 
 const annotated = z.object({
-  metadata: z.object({ name: z.string().default(''), annotations: labels }),
+  metadata: z.object({ name: z.string().default(''), labels, annotations: labels }),
 })
 
-/** The same for an object of the API server. */
+/** The same for an object of the API server, with its labels. */
 export function findObjectWarnings(kind: string, object: unknown): readonly ConfigProblem[] {
-  const { name = '', annotations = {} } = annotated.safeParse(object).data?.metadata ?? {}
-  return findAnnotationWarnings(kind, annotations).map((problem) => ({
+  const {
+    name = '',
+    annotations = {},
+    labels = {},
+  } = annotated.safeParse(object).data?.metadata ?? {}
+  return [
+    // The options of a pool depend on its addresses (parse/pool-annotations.ts).
+    ...(kind === 'IPAddressPool' ? [] : findAnnotationWarnings(kind, annotations)),
+    ...findMisplacedLabels(kind, labels, annotations),
+  ].map((problem) => ({
     object: `${kind}/${name}`,
-    path: annotationPath(problem.key),
+    path: problem.isLabel ? `metadata.labels["${problem.key}"]` : annotationPath(problem.key),
     message: describeAnnotationProblem(problem),
     transient: false,
   }))
 }
+
+/** Returns the labels that have the key of an annotation. Beside the annotation itself, such a label is for selectors. */
+export const findMisplacedLabels = (
+  kind: string,
+  labels: Labels,
+  annotations: Labels,
+): readonly AnnotationProblem[] =>
+  Object.keys(labels)
+    .filter((key) => belongsOn(kind, key) && !Object.hasOwn(annotations, key))
+    // OpenELB copies its annotations to labels.
+    .filter((key) => !isOfOpenElb(key) && !ROW_BY_KEY.get(key)?.isWritten)
+    .map((key) => ({ key, message: 'must be an annotation, not a label', isLabel: true }))
 
 const ROWS_BY_KIND = Map.groupBy(
   ANNOTATION_ROWS.flatMap(([key, row]) => row.kinds.map((kind) => ({ key, row, kind }))),
