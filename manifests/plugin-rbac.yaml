@@ -13,6 +13,13 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [get, list, watch]
+  # Policies that keep clients from the pods, and configuration in a wrong namespace.
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
+    verbs: [list]
+  - apiGroups: [metallb.io]
+    resources: [ipaddresspools, l2advertisements, bgpadvertisements]
+    verbs: [list]
   # doctor: whether controller and speakers have their permissions.
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]

@@ -1,11 +1,13 @@
 /** Takes the snapshot on which the commands report: lists of objects and, if needed, the speakers' views. */
 import type { ListOptions } from '../ports/cluster.ts'
 import { SERVICES, SNAPSHOT_RESOURCES, scopeOf } from '../ports/resources.ts'
+import { findServices } from '../report/snapshot/services.ts'
 import { SNAPSHOT_PARTS, buildSnapshot, parseSnapshotObjects } from '../report/snapshot/snapshot.ts'
 import type { Snapshot, SnapshotContext, SnapshotPart } from '../report/snapshot/snapshot.ts'
 import type { SpeakerViewResults } from '../report/snapshot/speaker-views.ts'
 import { describePermission, requireAll, resolveAll, tryList } from './api-reads.ts'
 import type { Connection } from './connection.ts'
+import { readClues } from './read-clues.ts'
 import { findRelevantNodes, readSpeakerViews, selectSpeakers } from './speaker-views.ts'
 
 const FILTERS: { readonly [P in SnapshotPart]?: ListOptions } = {
@@ -37,9 +39,12 @@ export async function takeSnapshot(
 ): Promise<Snapshot> {
   const { cluster, metallbNamespace: namespace } = connection
   let isPartial = false
-  const read = async <P extends SnapshotPart>(part: P) => {
+  const read = async <P extends SnapshotPart>(
+    part: P,
+    filter: ListOptions | undefined = FILTERS[part],
+  ) => {
     const resource = SNAPSHOT_RESOURCES[part]
-    const selected = { ...scopeOf(resource, namespace), ...FILTERS[part] }
+    const selected = { ...scopeOf(resource, namespace), ...filter }
     // Parses each list when it arrives: thousands of raw objects need much memory.
     const list = async (scope: ListOptions) =>
       parseSnapshotObjects(part, await tryList(cluster, resource, { ...selected, ...scope }))
@@ -73,5 +78,14 @@ export async function takeSnapshot(
   const pools = isPartial
     ? { unavailable: `no permission to ${describePermission('list', SERVICES)}` }
     : results.pools
-  return buildSnapshot({ ...results, pools }, { ...options, namespace, takenAt: Date.now(), views })
+  // For a user who cannot read the pools, only the Normal events show that a Warning is over.
+  const events =
+    pools.unavailable === undefined
+      ? results.events
+      : await read('events', { fieldSelector: 'involvedObject.kind=Service' })
+  const context = { ...options, namespace, takenAt: Date.now(), views }
+  const snapshot = buildSnapshot({ ...results, pools, events }, context)
+  if (!withSpeakerViews) return snapshot
+  const services = topic ? findServices(snapshot, topic, connection.namespace) : snapshot.services
+  return { ...snapshot, clues: await readClues(cluster, snapshot, services) }
 }

@@ -25,6 +25,7 @@ export const CONFIG_MAPS = namespaced('', 'ConfigMap')
 export const DEPLOYMENTS = namespaced('apps', 'Deployment')
 export const DAEMON_SETS = namespaced('apps', 'DaemonSet')
 export const ENDPOINT_SLICES = namespaced('discovery.k8s.io', 'EndpointSlice')
+export const NETWORK_POLICIES = namespaced('networking.k8s.io', 'NetworkPolicy')
 export const LEASES = namespaced('coordination.k8s.io', 'Lease')
 
 /** From Kubernetes 1.33 on. */

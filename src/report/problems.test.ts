@@ -109,9 +109,12 @@ test('problems: an advertisement with a misspelled interface or pool, before a S
   )
 })
 
-test('problems: an address in another network may have a route', () => {
+test('problems: an address in another network has a route if a host has asked for it', () => {
+  const packet = { vips: [{ ip: '10.0.0.1', requestsReceived: 1 }] }
   const interfaces = [{ name: 'eth0', mac: '02:00:00:00:00:01', addresses: ['10.1.0.3/16'] }]
-  const views = Object.fromEntries(['w1', 'w2', 'w3'].map((it) => [it, view(it, { interfaces })]))
+  const views = Object.fromEntries(
+    ['w1', 'w2', 'w3'].map((it) => [it, view(it, { interfaces, packet })]),
+  )
   assert.deepEqual(findProblems(healthy({ views })), [])
 })
 

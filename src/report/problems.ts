@@ -8,9 +8,11 @@ import type { Remedy } from '../core/reasons/advice.ts'
 import { fixSession } from './explain/bgp-checks.ts'
 import { listProblems, toResults } from './explain/check-result.ts'
 import type { CheckResult } from './explain/check-result.ts'
+import { checkMisplaced } from './explain/clue-checks.ts'
 import { runChecks } from './explain/explain.ts'
 import { findMissingInterfaces } from './explain/interface-checks.ts'
 import {
+  createSpeakers,
   fixNetwork,
   includeNode,
   isDrained,
@@ -57,6 +59,7 @@ export function findProblems(
     ...serviceProblems,
     ...findAdvertisementProblems(index).filter(({ object }) => !hasProblem(object)),
     ...toProblems(toResults({ configuration: checkConfiguration(index, true) })),
+    ...checkMisplaced(snapshot).flatMap((it) => toProblems(toResults({ namespace: it }))),
     ...findFailedPrograms(index),
     ...findReportedProblems(index),
     ...findForgottenDrains(index),
@@ -76,10 +79,8 @@ export function findProblems(
 const findServiceProblems = (index: SnapshotIndex): ReportedProblem[] =>
   index.services.flatMap((service) => {
     // While other speakers can announce the Service, one that is not ready or has a network problem does not affect it.
-    // An address outside the subnets may have a route.
     const checks = runChecks(index, service, { onlyProblems: true }).filter(
-      ({ name, status }) =>
-        status !== 'warning' || !['speakers', 'gossip', 'subnet'].includes(name),
+      ({ name, status }) => status !== 'warning' || !['speakers', 'gossip'].includes(name),
     )
     return toProblems(checks, [service.key])
   })
@@ -157,12 +158,17 @@ const findForgottenDrains = ({ snapshot }: SnapshotIndex): ReportedProblem[] =>
         })
 
 function findSpeakerProblems(index: SnapshotIndex): ReportedProblem[] {
-  const { namespace, nodes, speakers, unavailable } = index.snapshot
+  const { namespace, nodes, speakers, pods, unavailable, clues } = index.snapshot
+  const refusal = clues?.speakerRefusal
+  const fix = createSpeakers(index.snapshot)
+  const symptom = refusal !== undefined && { symptom: refusal }
   if (speakers.size === 0 && unavailable.pods === undefined) {
-    const object = `DaemonSet/${namespace}/speaker`
-    const remedy = 'install the speakers, or set --metallb-namespace to their namespace'
+    const remedy =
+      pods.length > 0 || symptom
+        ? fix.remedy
+        : 'install the speakers, or set --metallb-namespace to their namespace'
     const reason = `there is no speaker in namespace ${namespace}, so no address is announced`
-    return [{ ...warn({ object, remedy }, reason), severity: 'error' }]
+    return [{ ...warn({ ...fix, remedy }, reason), ...symptom, severity: 'error' }]
   }
   const failedNodes = new Set(nodes.filter((it) => !it.ready).map(({ name }) => name))
   return [...speakers.values()]
@@ -173,6 +179,7 @@ function findSpeakerProblems(index: SnapshotIndex): ReportedProblem[] {
         : `the speaker of node ${node} is not ready: ${notReadyReason}`
       return warn(repairSpeaker(index, node), reason)
     })
+    .concat(symptom ? { ...warn(fix, 'some nodes have no speaker'), ...symptom } : [])
 }
 
 /** Returns the BGPPeers without a session on some nodes. */
@@ -216,8 +223,15 @@ const findWrongAnnotations = ({ snapshot }: SnapshotIndex): ReportedProblem[] =>
 function mergeByFix(problems: readonly ReportedProblem[]): ReportedProblem[] {
   const byFix = Map.groupBy(problems, ({ object, remedy }) => `${object}\n${remedy}`)
   return [...byFix.values()].flatMap((same) => {
-    const first = same.find(({ severity }) => severity === 'error') ?? same[0]
-    return first ? [{ ...first, services: [...new Set(same.flatMap((it) => it.services))] }] : []
+    const { error = [], warning = [] } = Object.groupBy(same, ({ severity }) => severity)
+    const broken = new Set(error.flatMap((it) => it.services))
+    // Services that still work must not appear under the error of another one.
+    const others = new Set(warning.flatMap((it) => it.services)).difference(broken)
+    const needsWarning = error.length === 0 || others.size > 0
+    return [
+      ...(error[0] ? [{ ...error[0], services: [...broken] }] : []),
+      ...(warning[0] && needsWarning ? [{ ...warning[0], services: [...others] }] : []),
+    ]
   })
 }
 

@@ -33,6 +33,8 @@ export interface AddressLocation extends AssignedAddress {
   /** Interfaces on which the node announces the address, as far as known. */
   readonly interfaces: readonly { readonly name: string; readonly mac?: string }[]
   readonly why?: string
+  /** Only with `ownerUnknown`: the owner according to the last event. */
+  readonly lastNode?: string
   /** Node that takes over if the owner fails. */
   readonly next?: string
   readonly takeover?: L2Status['takeover']
@@ -111,8 +113,15 @@ function locateAddress(index: SnapshotIndex, ip: Ip): AddressLocation {
     conflicts.length > 0 ||
     (node !== undefined && speakerViews.available.get(node)?.packet !== undefined)
   const [problem] = service ? listProblems(runChecks(index, service, { onlyProblems: true })) : []
+  const event =
+    service &&
+    index
+      .lastEvents(service)
+      .find(({ reason }) => reason === 'nodeAssigned' || reason === 'notAnnounced')
+  const lastNode = address.ownerUnknown && event?.takeover?.node
   return {
     ...address,
+    ...(lastNode && { lastNode }),
     ...(since !== undefined && { since: formatTime(since) }),
     ...(shares && { shares }),
     interfaces: status ? announcingInterfaces(index, status) : [],
@@ -158,7 +167,10 @@ function formatLocation(location: AddressLocation): StyledText {
   const interfaces = location.interfaces.map(({ name, mac }) =>
     mac === undefined ? name : `${name} (MAC ${mac})`,
   )
-  const missingNode = location.ownerUnknown && 'unknown'
+  const { ownerUnknown, lastNode } = location
+  const missingNode = lastNode
+    ? `${lastNode}, according to the last event`
+    : ownerUnknown && 'unknown'
   const rows: readonly (readonly [string, Span | undefined])[] = [
     ['services', services.join(', ')],
     ['pool', pool],

@@ -1,5 +1,9 @@
 /** Warnings about a Service that do not affect which addresses it gets. `ips`: those that it has now. */
-import { describeAnnotationProblem, findAnnotationProblems } from '../config/annotation-problems.ts'
+import {
+  describeAnnotationProblem,
+  findAnnotationProblems,
+  findMisplacedLabels,
+} from '../config/annotation-problems.ts'
 import type { AnnotationProblem } from '../config/annotation-problems.ts'
 import {
   DEPRECATED_ALLOCATED_FROM_POOL,
@@ -28,7 +32,7 @@ export const findWarnings = (
     ...findUsedAddresses(allocator, service, ips, previous),
     ...warnOfExternalIps(allocator, service),
     ...findOpenElbWarnings(allocator, service, ips),
-    ...warnOfAnnotations(service),
+    ...warnOfAnnotations(allocator, service, ips),
     ...findForbiddenRequests(service, allocator.poolsOf(ips) ?? []).map(({ message }) => ({
       reason: 'ForbiddenByPool',
       message,
@@ -105,16 +109,23 @@ function findOpenElbWarnings(
 }
 
 /** Leaves out wrong requested addresses: they make the allocation fail, which has its own events. */
-export const findServiceAnnotationProblems = ({
-  annotations,
-}: Service): readonly AnnotationProblem[] =>
-  findAnnotationProblems('Service', annotations).filter(
+export const findServiceAnnotationProblems = (
+  allocator: Allocator,
+  { annotations, labels }: Service,
+  ips: readonly Ip[],
+): readonly AnnotationProblem[] => [
+  ...findAnnotationProblems('Service', annotations).filter(
     ({ key }) => key !== findKeyInUse(annotations, LOAD_BALANCER_IPS),
-  )
+  ),
+  // The serviceSelectors of a pool may select a label with its name.
+  ...findMisplacedLabels('Service', labels, annotations).filter(
+    ({ key }) => !allocator.poolsOf(ips)?.some(({ name }) => name === labels[key]),
+  ),
+]
 
-function warnOfAnnotations(service: Service): Warning[] {
+function warnOfAnnotations(allocator: Allocator, service: Service, ips: readonly Ip[]): Warning[] {
   if (service.type !== 'LoadBalancer') return []
-  return findServiceAnnotationProblems(service).map((problem) => {
+  return findServiceAnnotationProblems(allocator, service, ips).map((problem) => {
     // Both spellings are released.
     const invalid = isOfOpenElb(problem.key) ? 'InvalidAnnotation' : 'invalidAnnotation'
     return {

@@ -25,7 +25,11 @@ export const toFormerState = (
   failovers: report.failovers,
   nodeFailures: byKey(report.nodeFailures.map(toNodeFailure), ({ node, at }) => `${node} ${at}`),
   bgpSessions: byKey(report.sessions, ({ peer, node }) => `${peer} ${node}`),
-  problems: byKey(report.problems, ({ object, remedy }) => `${object} ${remedy}`),
+  // Of an error and a warning with the same key, the error stays.
+  problems: byKey(
+    [...report.problems, ...report.problems.filter(({ severity }) => severity === 'error')],
+    ({ object, remedy }) => `${object} ${remedy}`,
+  ),
 })
 
 /** Returns the changed entries, without the parts that have none. */

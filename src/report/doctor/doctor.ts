@@ -1,6 +1,8 @@
 /** `doctor`: checks the cluster for everything outside Bellwether that makes addresses unreachable. */
 import type { ProblemReason } from '../../core/diagnosis/speaker-problems.ts'
 import { countOf, formatList } from '../../core/format-list.ts'
+import { checkMisplaced } from '../explain/clue-checks.ts'
+import { checkExcludedNodes } from '../explain/node-checks.ts'
 import { error, listFindings, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings, NamedFinding } from '../findings.ts'
 import { joinRemedies } from '../../core/reasons/advice.ts'
@@ -11,7 +13,7 @@ import { reportPools } from '../pools.ts'
 import { findFailedPrograms } from '../problems.ts'
 import { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
-import { withSymptom } from '../text/symptom.ts'
+import { pickSymptom, withSymptom } from '../text/symptom.ts'
 import { STATUSES, checkList } from '../text/text.ts'
 import type { StyledText } from '../text/text.ts'
 import { checkSpeakerBgp } from './bgp-checks.ts'
@@ -57,6 +59,8 @@ export function runDoctor(snapshot: Snapshot, environment: ClusterEnvironment): 
     FRRConfigurations: checkFrrConfigurations(environment, snapshot),
     'other load balancers': checkOtherLoadBalancers(environment, namespace),
     'old configuration': checkLegacyConfig(environment, namespace),
+    namespace: checkMisplaced(snapshot),
+    'node labels': checkExcludedNodes(snapshot),
     'foreign addresses': checkOutsidePools(snapshot),
     'network plugin': checkNetworkPlugin(environment),
     CRDs: checkCrds(environment),
@@ -134,7 +138,12 @@ function checkPods(index: SnapshotIndex): Findings {
   if (pods.length === 0) return []
   const problems = findFailedPrograms(index)
   if (problems.length === 0) return ok('controller and speakers ready')
-  return problems.map(({ severity: status, reason: text, remedy }) => ({ status, text, remedy }))
+  return problems.map(({ severity: status, reason: text, remedy, ...rest }) => ({
+    status,
+    text,
+    remedy,
+    ...pickSymptom(rest),
+  }))
 }
 
 function checkImages({ pods, unavailable }: Snapshot): Finding {

@@ -5,6 +5,7 @@ import { formatList } from '../../core/format-list.ts'
 import type { AddressRequest } from '../../core/ipam/address-request.ts'
 import { candidatePools } from '../../core/ipam/candidate-pools.ts'
 import type { SkippedPool } from '../../core/ipam/candidate-pools.ts'
+import { fixMissingPools } from '../../core/ipam/failure-text.ts'
 import {
   backendOf,
   commonPorts,
@@ -78,8 +79,7 @@ function checkPools(
   request: AddressRequest,
 ): Finding {
   if (config.pools.size === 0) {
-    const remedy =
-      'create an IPAddressPool with unused addresses of the segment; from a ConfigMap of MetalLB before 0.13: kubectl bellwether convert metallb'
+    const remedy = fixMissingPools(service)
     return error('there is no IPAddressPool', { object: 'IPAddressPool', remedy })
   }
   const labels = namespaces.get(service.namespace) ?? {}
@@ -87,7 +87,7 @@ function checkPools(
   const reasons = skipped.map(({ pool, reason }) => `${pool}: ${reason}`)
   if (pools.length > 0) {
     const origin = request.pool === undefined ? 'allowed' : 'requested by the Service'
-    return ok(`${formatList(pools.map((pool) => pool.name))} (${origin})`, reasons)
+    return ok(`${formatList(pools.map((pool) => pool.name))} (${origin})`)
   }
   const text =
     request.pool === undefined

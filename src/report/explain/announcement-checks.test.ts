@@ -68,8 +68,8 @@ testExplain([
     parts: { views: withAddresses('10.1.0.3/16', 'fe80::1/64') },
     check: 'subnet',
     status: 'warning',
-    fix: 'Service/default/web',
-    advice: /^use a pool in the network of the nodes, or add a route for 10\.0\.0\.1 /,
+    fix: 'IPAddressPool/first',
+    advice: /^use a pool in the network of the nodes, or add a route for 10\.0\.0\.1-10\.0\.0\.9 /,
   },
   {
     name: 'one of two interfaces is misspelled',
@@ -215,7 +215,7 @@ testExplain([
     parts: { pods: [pod('controller', 'w1')], l2Statuses: [] },
     check: 'speakers',
     fix: 'DaemonSet/metallb-system/speaker',
-    advice: /^find out why node w1 has no speaker/,
+    advice: /^find out why there is no speaker/,
   },
   {
     name: 'one node is down',

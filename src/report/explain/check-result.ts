@@ -35,7 +35,11 @@ export const firstProblem = <T extends Pick<CheckResult, 'status'>>(
 const INDEPENDENT: readonly string[] = ['annotations', 'endpoints', 'advertisement', 'interfaces']
 
 /** Warnings that stand on the Service: only an error can be their cause. */
-const STANDING: readonly string[] = [...Object.values(WARNING_CHECKS), 'warnings']
+const STANDING: readonly string[] = [
+  ...Object.values(WARNING_CHECKS),
+  'warnings',
+  'network policies',
+]
 
 /** Returns the first problem, and all others that need another change. */
 export function listProblems(results: readonly CheckResult[]): readonly FailedCheck[] {

@@ -4,6 +4,7 @@
  */
 import { isAdvertised as isAdvertisedByBgp } from '../../core/bgp/service-routes.ts'
 import type { Endpoint, L2Advertisement, Service } from '../../core/config/model.ts'
+import { explainTargetPorts } from '../../core/diagnosis/target-ports.ts'
 import { findCandidates, ineligibleNodes } from '../../core/election/eligibility.ts'
 import type { IneligibleReason } from '../../core/election/eligibility.ts'
 import { formatList } from '../../core/format-list.ts'
@@ -47,6 +48,9 @@ export function checkEndpoints(index: SnapshotIndex, service: Service): Finding 
     const remedy: Remedy = `correct spec.ports[].targetPort of Service ${key}, or start the program that should listen there`
     return error(`the pods refuse connections to port ${refused} of the Service`, remedy)
   }
+  const ports = explainTargetPorts(service, endpoints)
+  if (ports && serving.length > 0) return warning(ports.text, ports.remedy)
+  if (ports && endpoints.every((it) => it.lacksPorts)) return error(ports.text, ports.remedy)
   if (serving.length > 0) {
     const place = nodes.length > 0 ? `, on ${formatList(nodes)}` : ''
     return ok(`${countPods(serving)} of ${countPods(endpoints)} ready or serving${place}`)
@@ -116,7 +120,7 @@ export function checkAdvertisement(
   if (withoutLayer2 && !isAdvertisedByBgp(service, withoutLayer2, bgp.advertisements)) {
     return warning(text, creation, details)
   }
-  return ok(formatList(advertisements.map((ad) => ad.name)), details)
+  return ok(formatList(advertisements.map((ad) => ad.name)))
 }
 
 const explainMismatch = (ad: L2Advertisement, pool: string): string =>

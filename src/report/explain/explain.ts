@@ -17,6 +17,7 @@ import { checkAddress } from './address-checks.ts'
 import { checkBgp } from './bgp-checks.ts'
 import { listProblems, toResults } from './check-result.ts'
 import type { CheckResult } from './check-result.ts'
+import { checkNamespaces, checkNetworkPolicies } from './clue-checks.ts'
 import { checkEgress } from './egress-check.ts'
 import {
   checkAdvertisement,
@@ -24,7 +25,8 @@ import {
   checkEndpoints,
   checkTrafficPolicy,
 } from './eligibility-checks.ts'
-import { checkInterfaces, checkSubnets } from './interface-checks.ts'
+import { checkEvents } from './event-checks.ts'
+import { checkInterfaces } from './interface-checks.ts'
 import { addressesOn, checkNode, findNode } from './node-checks.ts'
 import {
   checkAddressConflicts,
@@ -46,6 +48,7 @@ import {
   checkPoolLimits,
   checkType,
 } from './service-checks.ts'
+import { checkSubnets } from './subnet-check.ts'
 import { checkOtherWarnings, checkReported } from './warning-checks.ts'
 
 export interface Explanation {
@@ -61,6 +64,8 @@ export interface Explanation {
   readonly fix?: string
   /** Remedies of all independent problems, the first one included. */
   readonly remedies: readonly string[]
+  /** What no check can see, and the command that tests it. Only for a Service with an address and no error. */
+  readonly untested?: string
 }
 
 /** `query`: as in findServices, or `node/name`. */
@@ -68,7 +73,10 @@ export function explain(snapshot: Snapshot, query: string, namespace?: string): 
   const service = findService(snapshot, query, namespace)
   if (!('status' in service)) {
     const checks = runChecks(new SnapshotIndex(snapshot), service)
-    return toExplanation(service.key, service.ingress, checks)
+    const explanation = toExplanation(service.key, service.ingress, checks)
+    if (explanation.status === 'error' || service.ingress.length === 0) return explanation
+    const untested = `not checked: whether packets of a client reach the pods, and return. To test it: kubectl bellwether explain ${service.key} --connect`
+    return { ...explanation, untested }
   }
   const node = findNode(snapshot, query)
   if (!node) return toExplanation(query, [], toResults({ service }, `Service/${query}`))
@@ -139,7 +147,8 @@ export const runChecks = (
 function checkService(index: SnapshotIndex, service: Service, onlyProblems: boolean): Checks {
   const basics = { type: checkType(service), class: checkClass(index, service) }
   const isServed = Object.values(basics).every(({ status }) => status !== 'error')
-  if (!isServed || !canAnnounce(index.snapshot, service)) return basics
+  if (!isServed) return basics
+  if (!canAnnounce(index.snapshot, service)) return { ...basics, ...checkEvents(index, service) }
   const hasAddress = service.ingress.length > 0
   const bgp = checkBgp(index, service)
   const endpoints = checkEndpoints(index, service)
@@ -147,21 +156,24 @@ function checkService(index: SnapshotIndex, service: Service, onlyProblems: bool
   const works = hasAddress && (index.isAnnounced(service.key) || endpoints.status === 'error')
   const checks: Record<string, Findings> = {
     ...basics,
-    annotations: checkAnnotations(service, works),
+    annotations: checkAnnotations(index, service, works),
     externalIPs: checkExternalIps(index, service),
     clients: checkClients(service),
     configuration: checkConfiguration(index, works, bgp !== undefined),
     controller: checkController(index, hasAddress),
+    namespace: checkNamespaces(index, service),
     ...(isManaged(index.snapshot, service) && checkAddress(index, service)),
     'pool limits': checkPoolLimits(index, service),
     endpoints,
     'traffic policy': checkTrafficPolicy(index, service),
+    'network policies': checkNetworkPolicies(index, service),
     warnings: checkOtherWarnings(index, service, onlyProblems),
     neighbors: checkReported(index, service, 'L2AdvertisementMissing'),
     'pod network': checkReported(index, service, 'EndpointsUnreachable'),
     'return path':
       checkReported(index, service, 'AsymmetricRouting') ??
       (onlyProblems ? undefined : describeReturnPath(index, service)),
+    ...checkEvents(index, service),
   }
   const election = index.elections.of(service)
   if (!election) return checks
@@ -191,7 +203,7 @@ function checkService(index: SnapshotIndex, service: Service, onlyProblems: bool
 }
 
 export function formatExplanation(explanation: Explanation): StyledText {
-  const { service, addresses, checks, advice, remedies } = explanation
+  const { service, addresses, checks, advice, remedies, untested } = explanation
   const object = service.startsWith('node/')
     ? service.replace('node/', 'Node ')
     : `Service ${service}`
@@ -205,6 +217,7 @@ export function formatExplanation(explanation: Explanation): StyledText {
         text: withSymptom(check.text, check.symptom),
       })),
     ),
+    untested !== undefined && paragraph({ style: 'warning', text: untested }),
     ...(remedies.length === 0
       ? [paragraph({ style: 'ok', text: advice })]
       : remedies.map((remedy) => paragraph({ style: 'error', text: 'Fix: ' }, remedy))),

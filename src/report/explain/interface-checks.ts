@@ -5,12 +5,9 @@ import { indexNodes } from '../../core/election/node-index.ts'
 import { interfacesOn } from '../../core/election/selected-nodes.ts'
 import { formatList } from '../../core/format-list.ts'
 import { ALL_INTERFACES } from '../../core/layer2/interface-states.ts'
-import { parseRange, rangeContains } from '../../core/net/ip-range.ts'
-import type { WrittenRange } from '../../core/net/ip-range.ts'
-import { formatIp } from '../../core/net/ip.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
-import type { Finding, Findings, Fix } from '../findings.ts'
+import type { Finding, Fix } from '../findings.ts'
 import { perNodes } from '../snapshot/snapshot-index.ts'
 import type { ServiceElection } from '../snapshot/elections.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
@@ -122,45 +119,6 @@ const describeMissing = (
     object: `L2Advertisement/${name}`,
     remedy: `correct ${formatList(missing)} in spec.interfaces of L2Advertisement ${name}, or bring the interface up`,
   },
-})
-
-/**
- * Returns a warning if no eligible node has a subnet with the address: then a router sends no ARP request for it. A
- * static route to the segment also works, so `status` does not show it.
- */
-export function checkSubnets(
-  index: SnapshotIndex,
-  service: Service,
-  election: ServiceElection,
-): Findings {
-  const ranges = findSubnets(index, election)
-  const outside = service.ips.find(
-    (ip) =>
-      ranges.some(({ family }) => family === ip.family) &&
-      !ranges.some((it) => rangeContains(it, ip)),
-  )
-  if (!outside) return undefined
-  const own = ranges.filter(({ family }) => family === outside.family).map(({ text }) => text)
-  const address = formatIp(outside)
-  const text = `${address} is not in the network of an eligible node (${formatList([...new Set(own)])})`
-  const remedy: Remedy = `use a pool in the network of the nodes, or add a route for ${address} to their segment on the router`
-  return warning(text, remedy, [
-    'it works if the router has an address in its subnet, or such a route',
-  ])
-}
-
-/** Returns the subnets of the eligible nodes; none if one is unknown. */
-const findSubnets = perNodes(({ speakerViews }, { nodes }): readonly WrittenRange[] => {
-  const known = nodes.map((node) => speakerViews.available.get(node)?.interfaces)
-  const addresses = known.flatMap((list) => list?.map((it) => it.addresses) ?? [undefined])
-  const subnets = addresses
-    .flatMap((list) => list ?? [])
-    .filter((text) => !text.startsWith('fe80:'))
-    .map(parseRange)
-  const ranges = subnets.flatMap((subnet) => (subnet.ok ? subnet.value : []))
-  // A node with a single address instead of a subnet reaches its neighbors by routes.
-  const isUnknown = addresses.includes(undefined) || ranges.some((it) => it.first === it.last)
-  return isUnknown ? [] : ranges
 })
 
 interface NodeCheck {

@@ -82,3 +82,12 @@ function checkSessions({ sessions }: SnapshotIndex, { name }: NodeObject): Findi
     return warning(`none with ${peer}: ${error}`, fixSession(session))
   })
 }
+
+/** For `doctor`: kubeadm and Talos label each control plane node, also if there is no other node. */
+export function checkExcludedNodes({ nodes, speakers, flags }: Snapshot): Findings {
+  const able = nodes.filter(({ name }) => speakers.has(name))
+  const areAllExcluded = able.every(({ labels }) => Object.hasOwn(labels, EXCLUDE_LABEL))
+  if (!able[0] || !areAllExcluded || flags.ignoreExcludeLabel) return undefined
+  const text = `no node announces addresses: each has the label ${EXCLUDE_LABEL}`
+  return error(text, includeNode(able[0]).remedy)
+}

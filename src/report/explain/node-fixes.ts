@@ -41,7 +41,18 @@ export function repairSpeaker({ snapshot, deadNodes }: SnapshotIndex, node: stri
   if (hasFailed) return repairNode(node)
   const pod = speakers.get(node)
   if (pod) return { object: `Pod/${namespace}/${pod.name}`, remedy: podRemedy(pod, namespace) }
-  const remedy: Remedy = `find out why node ${node} has no speaker: kubectl -n ${namespace} describe daemonset speaker`
+  return createSpeakers(snapshot, speakers.size === 0 ? 'there is' : `node ${node} has`)
+}
+
+/** `subject`: of the sentence `… no speaker`. */
+export function createSpeakers({ namespace, clues }: Snapshot, subject = 'there is'): Fix {
+  const refusal = clues?.speakerRefusal
+  const remedy: Remedy =
+    refusal === undefined
+      ? `find out why ${subject} no speaker: kubectl -n ${namespace} describe daemonset speaker`
+      : refusal.includes('violates PodSecurity')
+        ? `let Pod Security admit the speakers: kubectl label --overwrite namespace ${namespace} pod-security.kubernetes.io/enforce=privileged`
+        : `let the DaemonSet create the speakers: ${refusal}`
   return { object: `DaemonSet/${namespace}/speaker`, remedy }
 }
 

@@ -78,13 +78,21 @@ function checkOtherClass(index: SnapshotIndex, service: Service): Finding {
 }
 
 /** Returns the misspelled keys and wrong values. `works`: a node announces the Service, but perhaps not as requested. */
-export const checkAnnotations = (service: Service, works: boolean): Findings =>
-  findServiceAnnotationProblems(service).map((problem) => {
+export const checkAnnotations = (
+  { allocator }: SnapshotIndex,
+  service: Service,
+  works: boolean,
+): Findings =>
+  findServiceAnnotationProblems(allocator, service, service.ips).map((problem) => {
     const { key, message, effect, suggestion } = problem
     const annotation = `the annotation ${key} of Service ${service.key}`
     if (effect !== undefined) {
       const text = limitMessage(`${key}: ${describeAnnotationProblem(problem)}`)
       return warning(text, `correct ${limitMessage(`${annotation}: ${message}`)}`)
+    }
+    if (problem.isLabel) {
+      const remedy: Remedy = `move ${key} of Service ${service.key} from metadata.labels to metadata.annotations`
+      return warning(`no effect: ${key} ${message}`, remedy)
     }
     const failed = works ? warning : error
     return suggestion === undefined

@@ -6,6 +6,7 @@ import { addressCountOf } from '../../core/ipam/pool-limits.ts'
 import { findDeprecations, findWarnings } from '../../core/ipam/service-warnings.ts'
 import { parseAdvice } from '../../core/reasons/advice.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
+import { WARNING_REMEDIES } from '../../core/reasons/warning-remedies.ts'
 import { ok, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import { simulateAllocation } from '../snapshot/allocator.ts'
@@ -32,7 +33,8 @@ export function checkReported(
   if (snapshot.unavailable.configurationStates === undefined || speakerViews.available.size > 0) {
     return undefined
   }
-  // Users of one namespace can read only the events of their Service.
+  // Without the pools, event-checks.ts shows all events.
+  if (snapshot.unavailable.pools !== undefined) return undefined
   const event = index.lastEvent(service.key, [reason])
   const details = [`according to an event of ${event?.lastSeenAt}: it may be over`]
   return event && { ...toWarning(service, event.message), details }
@@ -48,16 +50,13 @@ function objectOf(index: SnapshotIndex, service: Service, reason: WarningReason,
 }
 
 /** Events of the controller that no other check shows. */
-const REMEDIES: Readonly<Record<string, (key: string) => Remedy>> = {
-  AddressInUse: (key) =>
-    `request another address for Service ${key}, and exclude this one from the pool`,
-  AddressShared: (key) =>
-    `annotate Service ${key} and the others on its address with the same metallb.io/allow-shared-ip`,
-  MixedAnnotations: (key) => `remove one of these annotations from Service ${key}`,
-  NodeProxyUnsupported: (key) => `remove this annotation from Service ${key}`,
-  AdditionalAssignFailed: (key) =>
-    `add addresses to the pool of Service ${key}, or let the Service request fewer`,
-}
+const OTHER_REASONS = [
+  'AddressInUse',
+  'AddressShared',
+  'MixedAnnotations',
+  'NodeProxyUnsupported',
+  'AdditionalAssignFailed',
+]
 
 /** Returns true if the Service has all that it requires despite the event: PreferDualStack needs only one family. */
 const isRemark = (service: Service, reason: string): boolean =>
@@ -94,7 +93,7 @@ export function checkOtherWarnings(
     ...ofNewerRelease,
     ...events.flatMap(({ reason, message }) => {
       if (isRemark(service, reason)) return ok(message)
-      const remedy = REMEDIES[reason]?.(key)
+      const remedy = OTHER_REASONS.includes(reason) && WARNING_REMEDIES[reason]?.(`Service ${key}`)
       return remedy ? warning(message, remedy) : []
     }),
   ]

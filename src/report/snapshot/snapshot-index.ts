@@ -164,6 +164,14 @@ export class SnapshotIndex {
     return seenAt !== undefined && this.snapshot.takenAt - seenAt <= maxAgeMs ? event : undefined
   }
 
+  /** Returns the last event of each reason, but none of an earlier Service with this name. */
+  lastEvents({ key, creationTimestamp = '' }: Service): readonly ServiceEvent[] {
+    const own = this.#events.get(key)?.filter(({ lastSeenAt }) => lastSeenAt >= creationTimestamp)
+    return [...Map.groupBy(own ?? [], ({ reason }) => reason).values()].flatMap(
+      ([last]) => last ?? [],
+    )
+  }
+
   /** Returns the name of the pool that contains the address of the Service. */
   poolOf(ip: Ip, service: Service): string | undefined {
     return addressesOf(service, this.snapshot.config, [ip])[0]?.pool?.name

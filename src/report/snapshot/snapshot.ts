@@ -15,6 +15,7 @@ import { parseConfig } from '../../core/config/parse/config.ts'
 import { parsePoolOptions } from '../../core/config/parse/pool-annotations.ts'
 import type { ParsedPoolOptions } from '../../core/config/parse/pool-annotations.ts'
 import { translateOpenElbAnnotations } from '../../core/openelb/translate-annotations.ts'
+import type { Clues } from './clues.ts'
 import { parseNodeEvent, parseServiceEvent } from './events.ts'
 import type { NodeEvent, ServiceEvent } from './events.ts'
 import {
@@ -45,7 +46,7 @@ const keepRaw = (object: unknown): unknown => object
 
 const PARSERS = {
   services: parseServiceObject,
-  endpointSlices: parseEndpointSlice,
+  endpointSlices: (object: unknown) => parseEndpointSlice(object, undefined, { keepsPods: true }),
   nodes: parseNodeObject,
   namespaces: parseNamespace,
   /** Controller and speakers. */
@@ -123,6 +124,7 @@ export interface Snapshot {
   readonly events: readonly ServiceEvent[]
   readonly nodeEvents: readonly NodeEvent[]
   readonly views: SpeakerViewResults
+  readonly clues?: Clues
 }
 
 /** Parsed objects, in any order. */
@@ -170,6 +172,7 @@ export function buildSnapshot(
     ...pools,
     annotationProblems: [
       ...[...pools.poolOptions.values()].flatMap(({ problems }) => problems),
+      ...list('pools').flatMap((it) => findObjectWarnings('IPAddressPool', it)),
       ...list('l2Advertisements').flatMap((it) => findObjectWarnings('L2Advertisement', it)),
       ...list('bgpAdvertisements').flatMap((it) => findObjectWarnings('BGPAdvertisement', it)),
       ...list('bgpPeers').flatMap((it) => findObjectWarnings('BGPPeer', it)),

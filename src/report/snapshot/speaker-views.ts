@@ -88,7 +88,12 @@ const speakerView = z.object({
   unannounced: z.record(z.string(), reasonAndMessage).catch({}),
   /** Absent: memberlist is disabled, or the thread does not respond. */
   gossip: optional(z.object({ members: listOf(member) })),
-  packet: optional(z.object({ conflicts: listOf(conflict) })),
+  packet: optional(
+    z.object({
+      conflicts: listOf(conflict),
+      vips: z.array(z.object({ ip: z.string(), requestsReceived: z.number() })).optional(),
+    }),
+  ),
   /** Absent from speakers without the connection filter, and of earlier releases. */
   allNodes: listOf(allNodesAddress),
   /** TCP ports that the pods refuse, by address that the node announces. */

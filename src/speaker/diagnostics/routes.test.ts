@@ -163,7 +163,7 @@ test('speaker/routes: the plugin understands /debug/view', async () => {
       owners: [{ ...read, owner: 'w1', ownedMs: 7, next: 'w2' }],
       unannounced: { 'default/idle': { reason: 'noEndpoints', message: 'none' } },
       gossip: { members: [member] },
-      packet: { conflicts: [conflict] },
+      packet: { vips: [], conflicts: [conflict] },
       interfaces: [ETH0],
     },
   })

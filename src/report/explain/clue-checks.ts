@@ -1,0 +1,70 @@
+/** Checks of objects outside Bellwether (snapshot/clues.ts). */
+import { selectorMatches } from '../../core/config/label-selector.ts'
+import type { Service } from '../../core/config/model.ts'
+import { formatList } from '../../core/format-list.ts'
+import { ok, unknown, warning } from '../findings.ts'
+import type { Finding, Findings } from '../findings.ts'
+import type { MisplacedObject, NetworkPolicy } from '../snapshot/clues.ts'
+import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
+import type { Snapshot } from '../snapshot/snapshot.ts'
+
+/** The webhook denies such objects, but not before the controller is ready. */
+export const checkMisplaced = (
+  { clues, namespace: expected }: Snapshot,
+  isRelevant: (object: MisplacedObject) => boolean = () => true,
+): readonly Finding[] =>
+  (clues?.misplaced ?? []).filter(isRelevant).map(({ kind, namespace, name }) =>
+    warning(`${kind} ${name} has no effect in namespace ${namespace}`, {
+      object: `${kind}/${namespace}/${name}`,
+      remedy: `create ${kind} ${name} in namespace ${expected}, and delete it in ${namespace}`,
+    }),
+  )
+
+/** Returns an error for each misplaced object of a kind that the Service lacks. */
+export function checkNamespaces(index: SnapshotIndex, service: Service): Findings {
+  const { snapshot, allocator, elections } = index
+  const isMissing = ({ kind, name }: MisplacedObject) => {
+    if (kind !== 'IPAddressPool') {
+      const hasNone = elections.of(service)?.advertisements.length === 0
+      return hasNone && snapshot.bgp.advertisements.length === 0
+    }
+    if (service.ingress.length > 0 || snapshot.config.pools.has(name)) return false
+    const parsed = allocator.parseRequest(service)
+    return snapshot.config.pools.size === 0 || (parsed.ok && parsed.request.pool === name)
+  }
+  return checkMisplaced(snapshot, isMissing).map((it) => ({ ...it, status: 'error' }))
+}
+
+const namesOf = (policies: readonly NetworkPolicy[]): string =>
+  formatList([...new Set(policies.map(({ name }) => name))])
+
+/** Names the NetworkPolicies that select the pods. Policies add up: one that admits the clients is enough. */
+export function checkNetworkPolicies({ snapshot }: SnapshotIndex, service: Service): Findings {
+  const { networkPolicies, podLabels } = snapshot.clues ?? {}
+  const { key, namespace, selector, externalTrafficPolicy } = service
+  if (!networkPolicies || Object.keys(selector).length === 0) return undefined
+  if (networkPolicies.unavailable !== undefined) return unknown(networkPolicies.unavailable)
+  const policies = networkPolicies.value.filter((it) => it.namespace === namespace)
+  if (policies.length === 0) return undefined
+  const pods = podLabels?.get(key)
+  if (!pods) return unknown(`${namesOf(policies)} may select the pods, which could not be read`)
+  const byPod = pods
+    .map((labels) => policies.filter(({ podSelector }) => selectorMatches(podSelector, labels)))
+    .filter(({ length }) => length > 0)
+  if (byPod.length === 0) return undefined
+  const sources = externalTrafficPolicy === 'Local' ? 'the clients' : 'the nodes'
+  const closed = byPod.filter((its) => !its.some(({ admitsHosts }) => admitsHosts)).flat()
+  if (!closed[0]) {
+    const details = [`a rule must admit the addresses of ${sources} to the target ports`]
+    return ok(`the pods are selected by ${namesOf(byPod.flat())}`, details)
+  }
+  const { name } = closed[0]
+  return warning(
+    `the pods are selected by ${namesOf(closed)}, and no rule admits clients outside the cluster`,
+    {
+      object: `NetworkPolicy/${namespace}/${name}`,
+      remedy: `add an ingress rule for the target ports to NetworkPolicy ${namespace}/${name}: without "from", or with an ipBlock for ${sources}`,
+    },
+    ['not checked: whether the network plugin enforces it, or has its own policies'],
+  )
+}
