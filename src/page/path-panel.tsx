@@ -65,15 +65,39 @@ export function PathPanel({ service, rows, live, onClose }: Props) {
         {row && path && (
           <>
             <Verdict checks={path.checks} />
+            <ConnectCommand service={row.key} />
             <PathSteps path={path} rows={rows} />
-            <p class="sub footer">
-              The dashboard does not query the speakers. For all checks:{' '}
-              <code>kubectl bellwether explain {service}</code>
-            </p>
           </>
         )}
       </div>
     </dialog>
+  )
+}
+
+/** Browsers offer the clipboard only to HTTPS and localhost. Elsewhere, a click on the command selects it. */
+function ConnectCommand({ service }: Pick<Props, 'service'>) {
+  const command = `kubectl bellwether explain ${service} --connect`
+  const [label, setLabel] = useState('Copy')
+  const copy = () =>
+    navigator.clipboard.writeText(command).then(
+      () => setLabel('Copied'),
+      () => setLabel('Not allowed'),
+    )
+  return (
+    <p class="sub command">
+      <span>These checks see no packets. To follow a real connection:</span>
+      <code>{command}</code>
+      {isSecureContext && (
+        <button
+          type="button"
+          aria-live="polite"
+          onClick={() => void copy()}
+          onBlur={() => setLabel('Copy')}
+        >
+          {label}
+        </button>
+      )}
+    </p>
   )
 }
 

@@ -1,6 +1,6 @@
 /** Steps of a path: client, address, nodes and pods, each with its checks. */
 import type { ComponentChildren } from 'preact'
-import { countOf } from '../core/format-list.ts'
+import { countOf, formatList } from '../core/format-list.ts'
 import type {
   PathCheck,
   PathNode,
@@ -21,7 +21,7 @@ interface Props {
 }
 
 export function PathSteps({ path, rows }: Props) {
-  const { addresses, nodes, pods, checks } = path
+  const { addresses, nodes, pods, ports, checks } = path
   const hasShares = nodes.some(({ share }) => share !== undefined)
   const hasAllNodes = rows.some(({ allNodes }) => allNodes)
   const step = (name: PathStep) => ({ name, checks: checks.filter((it) => it.step === name) })
@@ -39,6 +39,7 @@ export function PathSteps({ path, rows }: Props) {
             </li>
           ))}
         </Items>
+        <Ports label="Port" ports={ports.map(({ port, protocol }) => `${port}/${protocol}`)} />
       </Step>
       <Step {...step('nodes')} title={nodes.length > 1 ? 'Nodes' : 'Node'}>
         <Items empty="not announced">
@@ -54,18 +55,32 @@ export function PathSteps({ path, rows }: Props) {
       </Step>
       <Step {...step('pods')} title="Pods">
         <Items empty={pods ? 'none' : 'unknown'}>
-          {(pods ?? []).map(({ node, ready, total }) => (
+          {(pods ?? []).map(({ node, ready, total, names }) => (
             <li key={node}>
               <b>
                 {ready < total && `${ready} of `}
                 {countOf(total, node === '' ? 'endpoint' : 'pod')} ready
               </b>
               <p class="soft">on {node || 'no node'}</p>
+              {names && <p class="soft">{formatList(names, MAX_ITEMS)}</p>}
             </li>
           ))}
         </Items>
+        <Ports
+          label="Target port"
+          ports={ports.map((it) => `${it.targetPort ?? it.port}/${it.protocol}`)}
+        />
       </Step>
     </ol>
+  )
+}
+
+function Ports({ label, ports }: { readonly label: string; readonly ports: readonly string[] }) {
+  if (ports.length === 0) return null
+  return (
+    <p class="note ports">
+      {ports.length > 1 ? `${label}s` : label} <b>{formatList(ports, MAX_ITEMS)}</b>
+    </p>
   )
 }
 

@@ -29,7 +29,17 @@ test('path: a click shows addresses, nodes with their shares, pods, and the chec
     assert.match((await items(page, 'address')).join(), /^192.0.2.17[^]+2001:db8::11/)
     const shares = await page.locator('#path .head').allTextContents()
     assert.deepEqual(shares, ['node-150 %', 'node-225 %', 'node-325 %'])
-    assert.match((await items(page, 'pods')).join(), /^2 pods ready\s+on node-1,1 pod ready/)
+    assert.match(
+      (await items(page, 'pods')).join(),
+      /^2 pods ready\s+on node-1\s+storefront-0, storefront-1,1 pod ready/,
+    )
+    const ports = await page.locator('#path .ports').allInnerTexts()
+    assert.deepEqual(ports, ['Port 443/TCP', 'Target port 8443/TCP'])
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+    await page.getByRole('button', { name: 'Copy' }).click()
+    await page.getByRole('button', { name: 'Copied' }).waitFor()
+    const copied = await page.evaluate('navigator.clipboard.readText()')
+    assert.equal(copied, 'kubectl bellwether explain shop/storefront --connect')
     const checks = { address: 'pools', nodes: 'owner', pods: 'endpoints' }
     for (const [name, check] of Object.entries(checks)) {
       assert.equal(await step(page, name).locator(`.ok[data-check=${check}]`).count(), 1, check)

@@ -143,7 +143,7 @@ test('page: streams and paths contain no other data of the objects', async () =>
   }
 })
 
-test('page: a path shows no pods, ports or client networks, and no Service that the page does not list', async () => {
+test('page: a path shows no addresses of pods or clients, and no Service that the page does not list', async () => {
   const { url, stop } = await startDashboard(async (objects) => {
     await smallSegment(objects)
     const shared = { ips: ['172.18.0.30'], annotations: { 'metallb.io/allow-shared-ip': 'hidden' } }
@@ -157,7 +157,7 @@ test('page: a path shows no pods, ports or client networks, and no Service that 
       },
     })
     const labels = { 'kubernetes.io/service-name': 'shown' }
-    const targetRef = { kind: 'Pod', name: 'hidden-pod' }
+    const targetRef = { kind: 'Pod', name: 'shown-pod' }
     await objects.cluster.create(ENDPOINT_SLICES, {
       metadata: { namespace: 'team', name: 'hidden-slice', labels },
       addressType: 'IPv4',
@@ -172,8 +172,9 @@ test('page: a path shows no pods, ports or client networks, and no Service that 
     const path = await (await fetch(`${url}services/team/shown`)).text()
     assert.match(path, /"name":"clients".*"name":"sharing".*with another Service/)
     assert.match(path, /"node":"node-2","ready":1/)
+    assert.doesNotMatch(report, /54321|shown-pod/)
     for (const text of [report, path]) {
-      assert.doesNotMatch(text, /hidden|54321|203\.0\.113|10\.244|10\.96/)
+      assert.doesNotMatch(text, /hidden|203\.0\.113|10\.244|10\.96/)
     }
     for (const key of ['hidden/other-class', 'hidden/inner', 'hidden/none', 'node/node-1', '%/%']) {
       const response = await fetch(`${url}services/${key}`)

@@ -35,7 +35,7 @@ export async function addService(
       ipFamilies,
       ipFamilyPolicy: ipFamilies.length > 1 ? 'RequireDualStack' : 'SingleStack',
       selector: { app: name },
-      ports: [{ port: 80 }],
+      ports: [{ port: 443, targetPort: 8443 }],
       ...spec,
     },
     status: { loadBalancer: { ingress: ips.map((ip) => ({ ip })) } },
@@ -45,7 +45,10 @@ export async function addService(
     await cluster.create(ENDPOINT_SLICES, {
       metadata: { namespace, name: `${name}-${addressType}`, labels },
       addressType,
-      endpoints: pods.map((nodeName) => ({ nodeName })),
+      endpoints: pods.map((nodeName, i) => ({
+        nodeName,
+        targetRef: { kind: 'Pod', name: `${name}-${i}` },
+      })),
     })
   }
   for (const node of owners) {

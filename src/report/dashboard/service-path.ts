@@ -17,10 +17,13 @@ export interface ServicePath {
   readonly addresses: readonly { readonly ip: string; readonly pool: string | undefined }[]
   /** Nodes that announce or serve an address; owners first. */
   readonly nodes: readonly PathNode[]
-  /** Only numbers: the dashboard shows neither names nor addresses of these pods. Absent: unknown. */
+  readonly ports: readonly PathPort[]
+  /** The dashboard shows no addresses of these pods. Absent: unknown. */
   readonly pods?: readonly PodCount[]
   readonly checks: readonly PathCheck[]
 }
+
+export type PathPort = Omit<Service['ports'][number], 'name'>
 
 export interface PathNode {
   readonly name: string
@@ -36,6 +39,8 @@ export interface PodCount {
   readonly node: string
   readonly ready: number
   readonly total: number
+  /** Sorted; absent if the endpoints name no pods. */
+  readonly names?: readonly string[]
 }
 
 /** Returns undefined for a Service that the dashboard does not list, whether it exists or not. */
@@ -53,6 +58,7 @@ export function findPath(index: SnapshotIndex, key: string): ServicePath | undef
   return {
     key,
     addresses: service.ingress.map((ip) => ({ ip, pool: pools.get(ip) })),
+    ports: service.ports.map(({ port, protocol, targetPort }) => ({ port, protocol, targetPort })),
     nodes: listNodes(index, service, shares),
     ...(hasEndpoints && { pods: countPods(index, service) }),
     checks: toPathChecks(index, checks),
@@ -99,7 +105,9 @@ function countPods({ snapshot }: SnapshotIndex, { key }: Service): PodCount[] {
   const counts = [...byNode].map(([node, endpoints]) => {
     const families = [...Map.groupBy(endpoints, ({ family }) => family).values()]
     const ready = Math.max(...families.map((its) => its.filter((it) => it.ready).length))
-    return { node, ready, total: Math.max(...families.map(({ length }) => length)) }
+    const total = Math.max(...families.map(({ length }) => length))
+    const names = [...new Set(endpoints.flatMap(({ pod }) => pod ?? []))].sort(compareText)
+    return { node, ready, total, ...(names.length > 0 && { names }) }
   })
   return counts.sort((a, b) => compareText(a.node, b.node))
 }
