@@ -6,6 +6,7 @@ import { sendChanges } from '../../adapters/process/send-changes.ts'
 import type { EligibleMembers } from '../../core/election/available-nodes.ts'
 import { VipOwners } from '../../core/election/vip-owners.ts'
 import { DETECTOR_PROFILES } from '../../core/failure-detector/detector-profiles.ts'
+import { PlannedStart } from '../../core/home-nodes/planned-start.ts'
 import type { SocketAddress } from '../../core/memberlist/effects.ts'
 import { EligibilityDebouncer } from '../../core/election/eligible-members.ts'
 import type { MemberlistProfile } from '../../core/memberlist/memberlist-profiles.ts'
@@ -56,6 +57,7 @@ export class GossipLoop {
   readonly #vips: VipOwners
   readonly #publisher: OwnershipPublisher
   readonly #nodeState: NodeStatePublisher
+  readonly #plannedStart: PlannedStart
   readonly #electionTimer: DeadlineTimer
   #eligibility = new EligibilityDebouncer()
   /** Its last result; undefined after a change of members. */
@@ -73,6 +75,7 @@ export class GossipLoop {
     const { clock, log } = deps
     this.#options = options
     this.#deps = deps
+    this.#plannedStart = new PlannedStart(options.node)
     this.#electionTimer = new DeadlineTimer(clock, () => {
       this.#members = undefined
       this.#elect()
@@ -147,6 +150,7 @@ export class GossipLoop {
         refuted: () => {
           if (this.#members?.stable === undefined) this.#elect(true)
         },
+        onMemberList: (nodes) => this.#plannedStart.onMemberList(nodes),
         userMessage: (payload, from) => this.#onUserMessage(payload, from),
       },
     )
@@ -175,6 +179,8 @@ export class GossipLoop {
         Object.assign(this.#options.security, message.keyring)
         return
       case 'prepared':
+        this.#plannedStart.onPrepared(message.hasJustBooted === true)
+        this.#endNeedlessHoldDown()
         return this.#membership?.shell.run((node, now) => node.holdDown.prepared(now))
       case 'allNodesReady':
         return this.#setNodeState({ allNodesReady: message.value })
@@ -267,8 +273,15 @@ export class GossipLoop {
     this.#leaseRenewer?.renewEarly()
     this.#publisher.publish(reannounce)
     this.#leaseRenewer?.renewEarly()
-    if (this.#stage !== 'running' || this.#vips.awaitsReturn) return
-    this.#membership?.shell.run((node) => node.nothingReturns(now))
+    this.#endNeedlessHoldDown()
+  }
+
+  #endNeedlessHoldDown(): void {
+    const shell = this.#membership?.shell
+    if (!shell || this.#stage !== 'running' || this.#resyncing) return
+    if (shell.node.holdDown.isStable) this.#plannedStart.onStable()
+    if (this.#plannedStart.endsHoldDown) shell.run((node, now) => node.holdDown.nothingReturns(now))
+    else if (!this.#vips.awaitsReturn) shell.run((node, now) => node.nothingReturns(now))
   }
 
   /** After a process pause: gives up all addresses until a member has sent its state. */

@@ -7,6 +7,7 @@ import { GossipNode } from '../../core/gossip/node.ts'
 import type { GossipNodeOptions } from '../../core/gossip/options.ts'
 import { StreamReader, encodeStream } from '../../core/wire/memberlist/stream.ts'
 import type { StreamDropReason, StreamMessage } from '../../core/wire/memberlist/stream.ts'
+import type { PushNodeState } from '../../core/wire/memberlist/stream.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { DatagramTransport, StreamTransport } from '../../ports/gossip-transport.ts'
@@ -40,6 +41,8 @@ export interface GossipShellDeps {
   isHidden?(): boolean
   /** A member joined, left, failed, or changed its state or metadata. */
   membersChanged(): void
+  /** Another speaker has sent its members. */
+  onMemberList?(nodes: readonly PushNodeState[]): void
   /** The timer of the node has fired: other periodic work can share the wake-up. */
   onTimer?(): void
   /** Others have suspected this member, or declared it dead. */
@@ -205,6 +208,7 @@ export class GossipShell {
       this.#dropStream(to, parsed.reason)
       return undefined
     })
+    if (reply?.kind === 'pushPull') this.#deps.onMemberList?.(reply.nodes)
     this.run((node, now) => {
       if (reply) node.stats.recordReceived(to.ip, now)
       node.handleReply(id, reply, now, reader.derivation)
@@ -224,6 +228,7 @@ export class GossipShell {
     }
     const { derivation } = reader
     let reply: StreamMessage | undefined
+    if (request.value.kind === 'pushPull') this.#deps.onMemberList?.(request.value.nodes)
     this.run((node, now) => {
       node.stats.recordReceived(from.ip, now)
       reply = node.handleRequest(request.value, now, { ...from, derivation })

@@ -26,6 +26,8 @@ const FIRST_ROUND_MS = 3000
 /** Speakers from which the members are pulled first; one reply is enough. */
 const PULL_SPEAKERS = 3
 const PULL_TIMEOUT_MS = 2000
+/** A speaker that refuses the join may still be hidden. If it follows within this time, it needs no hold-down. */
+const HIDDEN_SPREAD_MS = 100
 
 export interface JoinerDeps {
   readonly clock: Clock
@@ -95,17 +97,22 @@ export class Joiner {
     const members = this.#deps.members()
     const missing = this.#addresses.filter((it) => !members.has(it) && !this.#pending.has(it))
     this.#pulled ??= this.#startFirstRound(missing)
-    await Promise.all(
+    const results = await Promise.all(
       missing.map(async (address) => {
         this.#pending.add(address)
         await this.#pulled
         const joined = await join(address)
         this.#pending.delete(address)
         log[joined ? 'info' : 'debug'](joined ? 'gossip-joined' : 'gossip-join-failed', { address })
+        return joined
       }),
     )
     if (this.#closed) return
-    if (this.#pending.size === 0) this.#finishFirstRound()
+    if (this.#pending.size === 0 && !this.joined) {
+      const endsAt = results.includes(false) ? this.#startedAt + HIDDEN_SPREAD_MS : -Infinity
+      if (clock.now() < endsAt) this.#firstRoundEnd.set(endsAt)
+      else this.#finishFirstRound()
+    }
     const isStarting = clock.now() - this.#startedAt < FAST_RETRY_PERIOD_MS
     this.#timer.setDelay(isStarting ? FAST_RETRY_MS : RETRY_MS)
   }

@@ -57,8 +57,8 @@ export type MainToGossip =
   | { readonly kind: 'join'; readonly addresses: readonly string[] }
   /** The gossip keys from now on. */
   | { readonly kind: 'keys'; readonly keyring: Required<Keyring> }
-  /** Open connections survive if this node takes addresses over now. */
-  | { readonly kind: 'prepared' }
+  /** This node can take addresses over: with connection forwarding, open connections survive from now on. */
+  | { readonly kind: 'prepared'; readonly hasJustBooted?: boolean }
   /** Whether this node can serve addresses together with others. */
   | { readonly kind: 'allNodesReady'; readonly value: boolean }
   | ServingMessage

@@ -1,4 +1,5 @@
 /** Connects the clients of the connection filter: dead nodes, connection forwarding, all-nodes, own addresses and egress. */
+import { isAfterBoot } from '../../core/bgp/boot.ts'
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { findClusterNetworks } from '../../core/data-path/egress.ts'
@@ -52,6 +53,8 @@ function startForwarding(
 ): ForwardingClient | undefined {
   const onProblem = (detail: string | undefined) =>
     diagnosis.setProblem('ConnectionForwardingInactive', detail)
+  const onPrepared = () =>
+    threads.toGossip({ kind: 'prepared', hasJustBooted: isAfterBoot(host.uptimeS()) })
   const problem = findNoForwarding(options)
   if (!filter || problem !== undefined) {
     if (options.connectionForwarding) onProblem(problem && formatAdvice(problem))
@@ -59,6 +62,7 @@ function startForwarding(
     const removeRules = () =>
       void filter?.removeTable().catch(() => clock.after(RETRY_MS, removeRules))
     removeRules()
+    onPrepared()
     return undefined
   }
   const client = new ForwardingClient({
@@ -68,7 +72,7 @@ function startForwarding(
     nodes: table.nodes,
     subnetsOf: (name) =>
       host.listInterfaceAddresses().flatMap((it) => (it.name === name ? it.subnet : [])),
-    onPrepared: () => threads.toGossip({ kind: 'prepared' }),
+    onPrepared,
     onProblem,
     onCanForward: (canForward) => changes.emit('canForward', canForward),
   })

@@ -1,0 +1,47 @@
+/**
+ * Two starts of a speaker follow no failure, so its hold-down (memberlist/hold-down.ts) would only gather the addresses on the
+ * few stable nodes, and move them more often. The first member list that the speaker receives shows which start it is:
+ *
+ *   start       | the list                                   | the hold-down ends when the data path is prepared
+ *   ------------|--------------------------------------------|--------------------------------------------------------
+ *   together    | has no stable member                       | yes: the others are only a moment ahead
+ *   replacement | says that this node's speaker has left     | unless the node has just booted, and kube-proxy with it
+ *   other       |                                            | no
+ */
+import { isStable } from '../memberlist/node-metadata.ts'
+import { STATE } from '../wire/memberlist/stream.ts'
+import type { PushNodeState } from '../wire/memberlist/stream.ts'
+
+export class PlannedStart {
+  readonly #self: string
+  #start: 'together' | 'replacement' | 'other' | undefined
+  #prepared: { readonly hasJustBooted: boolean } | undefined
+
+  constructor(self: string) {
+    this.#self = self
+  }
+
+  get endsHoldDown(): boolean {
+    if (!this.#prepared) return false
+    return (
+      this.#start === 'together' || (this.#start === 'replacement' && !this.#prepared.hasJustBooted)
+    )
+  }
+
+  onMemberList(nodes: readonly Pick<PushNodeState, 'name' | 'state' | 'meta'>[]): void {
+    // A speaker that only pulls the members sends none.
+    if (this.#start || nodes.length === 0) return
+    const hasStable = nodes.some(({ state, meta }) => state === STATE.alive && isStable(meta))
+    const hasLeft = nodes.some(({ name, state }) => name === this.#self && state === STATE.left)
+    this.#start = !hasStable ? 'together' : hasLeft ? 'replacement' : 'other'
+  }
+
+  onPrepared(hasJustBooted: boolean): void {
+    this.#prepared = { hasJustBooted }
+  }
+
+  /** Any later hold-down follows a failure. */
+  onStable(): void {
+    this.#start = 'other'
+  }
+}
