@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import { healthy, pod, pool, service, slice } from '../../test/fakes/snapshot.ts'
 import type { Obj } from '../../test/fakes/snapshot.ts'
 import { planRebalance } from './rebalance.ts'
+import { formatStatus, reportStatus } from './status.ts'
 
 const NODES = ['w1', 'w2', 'w3']
 const range = (count: number) => Array.from({ length: count }, (_, i) => i)
@@ -69,4 +70,17 @@ test('rebalance: Services that share an address move together', () => {
   const { moves } = planRebalance(snapshot)
   assert.equal(moves.length, 1)
   assert.deepEqual(moves[0]?.services, ['default/a', 'default/b'])
+})
+
+test('rebalance: status suggests it only for an uneven spread that it can improve', () => {
+  const isSuggested = (loads: readonly number[], local = false) => {
+    const homes = NODES.flatMap((node, i) => range(loads[i] ?? 0).map(() => node))
+    const text = JSON.stringify(formatStatus(reportStatus(clusterWith(homes, local))))
+    return text.includes('kubectl bellwether rebalance')
+  }
+  assert.ok(isSuggested([11, 11, 0]))
+  assert.ok(isSuggested([0, 0, 3]))
+  assert.ok(!isSuggested([9, 8, 5]))
+  assert.ok(!isSuggested([1, 0, 0]))
+  assert.ok(!isSuggested([11, 11, 0], true), 'the pods decide')
 })

@@ -3,7 +3,7 @@ import { compareText } from '../core/compare.ts'
 import type { Service } from '../core/config/model.ts'
 import { findCandidates } from '../core/election/eligibility.ts'
 import { storedHomeOf } from '../core/election/service-addresses.ts'
-import { groupAddresses } from '../core/home-nodes/bounded-loads.ts'
+import { groupAddresses, maxLoad } from '../core/home-nodes/bounded-loads.ts'
 import { formatIp } from '../core/net/ip.ts'
 import { addressesOf } from './snapshot/addresses.ts'
 import { isManaged } from './snapshot/services.ts'
@@ -36,23 +36,19 @@ interface AddressGroup {
   readonly services: readonly Service[]
 }
 
-interface MovableGroup extends AddressGroup {
+interface PlacedGroup extends AddressGroup {
   readonly home: string
+}
+
+interface MovableGroup extends PlacedGroup {
   /** Nodes that can announce all Services of the group now, best first. */
   readonly targets: readonly string[]
 }
 
 export function planRebalance(snapshot: Snapshot): RebalancePlan {
-  const announcedBy = new Map(snapshot.l2Statuses.map(({ service, node }) => [service, node]))
-  const services = snapshot.services.filter((service) => isManaged(snapshot, service))
-  const groups = groupServices(services).flatMap((group): MovableGroup[] => {
-    const stored = group.services.flatMap((it) => it.ips.map((ip) => storedHomeOf(it, ip)))
-    // Several addresses of a Service are on different nodes already.
-    if (stored.some(({ spread }) => spread)) return []
-    const homes = stored.flatMap(({ home }) => home ?? [])
-    const owners = group.services.flatMap(({ key }) => announcedBy.get(key) ?? [])
-    const home = homes[0] ?? owners[0]
-    return home === undefined ? [] : [{ ...group, home, targets: findTargets(snapshot, group) }]
+  const groups = placeGroups(snapshot).map((group): MovableGroup => {
+    const { candidates, isTarget } = findTargets(snapshot, group)
+    return { ...group, targets: [...candidates].filter(isTarget) }
   })
   const before = Map.groupBy(groups, ({ home }) => home)
   const current = new Map<string, Set<MovableGroup>>()
@@ -75,6 +71,26 @@ export function planRebalance(snapshot: Snapshot): RebalancePlan {
   return { moves, nodes: nodes.sort((a, b) => compareText(a.node, b.node)) }
 }
 
+/**
+ * Returns the node with the most addresses if it is above the limit for new ones, and `rebalance` can relieve it. Needs no
+ * order of the nodes, which costs a hash for each node and address.
+ */
+export function findOverloadedNode(snapshot: Snapshot): string | undefined {
+  const byHome = Map.groupBy(placeGroups(snapshot), ({ home }) => home)
+  const [node, groups = []] = [...byHome].sort(([, a], [, b]) => b.length - a.length)[0] ?? []
+  const isAboveLimit = (group: PlacedGroup) => {
+    const { candidates, isTarget } = findTargets(snapshot, group)
+    const all = { load: groups.length, nodes: 1 }
+    candidates.forEach((other) => {
+      if (other === node || !isTarget(other)) return
+      all.load += byHome.get(other)?.length ?? 0
+      all.nodes++
+    })
+    return groups.length > maxLoad(all.load, all.nodes)
+  }
+  return groups.some(isAboveLimit) ? node : undefined
+}
+
 export function formatRebalance({ moves, nodes }: RebalancePlan): StyledText {
   const counts = nodes.map(({ node, before, after }) => [node, `${before}`, `${after}`])
   const rows = moves.map(({ addresses, services, from, to }) => {
@@ -88,6 +104,20 @@ export function formatRebalance({ moves, nodes }: RebalancePlan): StyledText {
   ]
 }
 
+function placeGroups(snapshot: Snapshot): PlacedGroup[] {
+  const announcedBy = new Map(snapshot.l2Statuses.map(({ service, node }) => [service, node]))
+  const services = snapshot.services.filter((service) => isManaged(snapshot, service))
+  return groupServices(services).flatMap((group): PlacedGroup[] => {
+    const stored = group.services.flatMap((it) => it.ips.map((ip) => storedHomeOf(it, ip)))
+    // Several addresses of a Service are on different nodes already.
+    if (stored.some(({ spread }) => spread)) return []
+    const homes = stored.flatMap(({ home }) => home ?? [])
+    const owners = group.services.flatMap(({ key }) => announcedBy.get(key) ?? [])
+    const home = homes[0] ?? owners[0]
+    return home === undefined ? [] : [{ ...group, home }]
+  })
+}
+
 /** Returns the Services by common addresses, directly or through others. */
 function groupServices(services: readonly Service[]): readonly AddressGroup[] {
   const groupOf = groupAddresses(services.map(({ ips }) => ({ ips: ips.map(formatIp) })))
@@ -98,18 +128,17 @@ function groupServices(services: readonly Service[]): readonly AddressGroup[] {
   })
 }
 
-function findTargets(snapshot: Snapshot, { services }: AddressGroup): readonly string[] {
-  const isReady = (node: string) => snapshot.speakers.get(node)?.ready
-  const lists = services.map((service) => {
-    const found = findCandidates(toEligibilityInput(snapshot, service))
-    return [...found.homeCandidates].filter((node) =>
-      found.candidates.every(({ nodes, endpointGaps }) => {
-        return nodes.includes(node) && endpointGaps?.[node] === undefined
-      }),
+/** `isTarget`: the candidate can announce all Services of the group now. */
+function findTargets(snapshot: Snapshot, { services }: AddressGroup) {
+  const found = services.map((service) => findCandidates(toEligibilityInput(snapshot, service)))
+  const isTarget = (node: string) =>
+    snapshot.speakers.get(node)?.ready === true &&
+    found.every(
+      ({ homeCandidates, candidates }) =>
+        homeCandidates.includes(node) &&
+        candidates.every((it) => it.nodes.includes(node) && it.endpointGaps?.[node] === undefined),
     )
-  })
-  const [first = [], ...others] = lists
-  return first.filter((node) => isReady(node) && others.every((list) => list.includes(node)))
+  return { candidates: found[0]?.homeCandidates ?? [], isTarget }
 }
 
 interface GroupMove {

@@ -8,6 +8,7 @@ import { summarizePools } from './pools.ts'
 import type { AddressUsage, PoolSummary } from './pools.ts'
 import { findProblems, formatProblems } from './problems.ts'
 import type { ReportedProblem } from './problems.ts'
+import { findOverloadedNode } from './rebalance.ts'
 import { addressesOf, describeAddress, formatNodes } from './snapshot/addresses.ts'
 import type { AssignedAddress } from './snapshot/addresses.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
@@ -24,6 +25,8 @@ export interface StatusReport {
   readonly controllers: { readonly ready: number; readonly pods: number }
   /** One row per node, and per speaker without a node. */
   readonly speakers: readonly SpeakerRow[]
+  /** Home node of too many addresses; absent unless `rebalance` would help. */
+  readonly overloadedNode?: string
   readonly pools: readonly PoolSummary[]
   readonly addresses: readonly AssignedAddress[]
   /** Services without an address, `namespace/name`. */
@@ -63,6 +66,9 @@ export function reportStatus(
     const text = `only ${queried} of ${speakers.size} were queried`
     missingViews.push(['problems of the speakers', text])
   }
+  // MetalLB's election ignores home nodes.
+  const { stable } = index.speakerViews.eligibleMembers([...speakers.keys()])
+  const overloadedNode = stable && findOverloadedNode(snapshot)
   return {
     problems: findProblems(snapshot, index),
     nodeFailures: listNodeFailures(snapshot.nodeEvents).map((failure) => {
@@ -75,6 +81,7 @@ export function reportStatus(
       pods: controllers.length,
     },
     speakers: listSpeakers(index, addresses),
+    ...(overloadedNode !== undefined && { overloadedNode }),
     pools: summarizePools(index),
     addresses,
     pending: index.services.filter(({ ingress }) => ingress.length === 0).map(({ key }) => key),
@@ -121,6 +128,11 @@ export function formatStatus(report: StatusReport): StyledText {
     nodeFailures.length > 0 && formatNodeFailures(nodeFailures),
     heading('SPEAKERS'),
     table(['NODE', 'SPEAKER', 'MEMBER', 'ADDRESSES'], speakers.map(formatSpeaker)),
+    report.overloadedNode !== undefined &&
+      paragraph(
+        { style: 'warning', text: 'uneven spread: ' },
+        `${report.overloadedNode} has more than its share; run kubectl bellwether rebalance`,
+      ),
     paragraph(
       'controller: ',
       controllers.ready > 0
