@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { AddressWatch } from '../lab/address-watch.ts'
 import { NAMESPACE, allStable, ready } from '../lab/bellwether.ts'
-import { externalIps } from '../lab/services.ts'
+import { externalIps, storedHome } from '../lab/services.ts'
 import { timeLimit } from '../lab/time-limit.ts'
 import { until } from '../lab/until.ts'
 import { owner } from '../lab/vip.ts'
@@ -44,7 +44,7 @@ async function listWarnings(namespace: string) {
   return items.map(({ reason, message }) => `${reason}: ${message}`)
 }
 
-test('e2e/switch: one command replaces MetalLB, without a changed address or a false Warning', async (t) => {
+test('e2e/switch: one command replaces MetalLB, without a changed address, another owner or a false Warning', async (t) => {
   const ips = names.map((node) => vips.get(`${node}-0`) ?? '')
   for (const ip of ips) {
     await until(
@@ -61,7 +61,9 @@ test('e2e/switch: one command replaces MetalLB, without a changed address or a f
 
   for (const [name, ip] of vips) {
     assert.deepEqual(await externalIps(lab, `${APPS}/${name}`), [ip])
-    await owner(lab, ip)
+    const node = electedByMetallb(ip)
+    await storedHome(lab, `${APPS}/${name}`, node)
+    await until(`${ip} to be on ${node} again`, async () => (await owner(lab, ip)) === node)
   }
   for (const { ip, tcp, arp } of await watch.stop()) {
     assert.ok(tcp.recovered, `${ip}: ${JSON.stringify(tcp)}`)

@@ -7,7 +7,7 @@ import {
   SERVICES,
   SERVICE_L2_STATUSES,
 } from '../../src/ports/resources.ts'
-import { FakeController } from './controller.ts'
+import { FakeController, ingressOf } from './controller.ts'
 
 const namespace = 'metallb-system'
 
@@ -27,25 +27,30 @@ export class ControllerWithNodes extends FakeController {
     await this.cluster.create(L2_ADVERTISEMENTS, { metadata, spec })
   }
 
-  /** The node announces the Service from now on. `cause`: of the takeover. */
-  async announce(service: string, node: string, cause: string): Promise<void> {
+  /** The node announces the Service from now on. `homeNode` null: it reports none, as a former release. */
+  async announce(service: string, node: string, homeNode: string | null = node): Promise<void> {
     const name = `l2-${service}`
     await this.cluster
       .delete(SERVICE_L2_STATUSES, { namespace, name })
       .catch((error: unknown) => error)
-    const status = { node, serviceName: service, serviceNamespace: 'd', takeover: { cause } }
+    const ips = ingressOf(await this.cluster.get(SERVICES, { namespace: 'd', name: service }))
+    const facts = homeNode !== null && { addresses: ips.map((ip) => ({ ip, homeNode })) }
+    const status = { node, serviceName: service, serviceNamespace: 'd', ...facts }
     await this.cluster.create(SERVICE_L2_STATUSES, { metadata: { namespace, name }, status })
   }
 
-  /** These nodes announce the several addresses of the Service from now on. */
+  /** These nodes announce the several addresses of the Service from now on, one each. */
   async announceOn(service: string, nodes: readonly string[]): Promise<void> {
     for (const { metadata } of await this.cluster.list(SERVICE_L2_STATUSES, { namespace })) {
       if (!metadata.name.startsWith(`l2-${service}-`)) continue
       await this.cluster.delete(SERVICE_L2_STATUSES, { namespace, name: metadata.name })
     }
-    for (const node of nodes) {
+    const ips = ingressOf(await this.cluster.get(SERVICES, { namespace: 'd', name: service }))
+    const homes = (await this.homeNode(service))?.split(',') ?? []
+    for (const [i, node] of nodes.entries()) {
       const metadata = { namespace, name: `l2-${service}-${node}` }
-      const status = { node, serviceName: service, serviceNamespace: 'd' }
+      const addresses = [{ ip: ips[i], homeNode: homes[i] }]
+      const status = { node, serviceName: service, serviceNamespace: 'd', addresses }
       await this.cluster.create(SERVICE_L2_STATUSES, { metadata, status })
     }
   }

@@ -1,8 +1,18 @@
-/** As regressions.test.ts, for the home nodes of a Service with several addresses. */
+/** As regressions.test.ts, for home nodes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
+import type { ServiceOptions, Step } from './steps.ts'
+
+const ALL = ['w1', 'w2', 'w3']
+
+const apply = (name: string, options: ServiceOptions = {}, pods = ['w1']): Step => ({
+  do: 'apply',
+  name,
+  pods,
+  options,
+})
 
 const CASES: Readonly<Record<string, Case>> = {
   'an address that another namespace frees moves no other address of the Service that gets it': {
@@ -27,6 +37,55 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/c', pods: ['w4'], options: { count: 2 } },
       { do: 'check' },
       { do: 'delete', name: 'blue/a' },
+    ],
+  },
+  'a power failure changes no home node': {
+    seed: 1056,
+    nodes: 4,
+    plain: true,
+    twoInterfaces: true,
+    steps: [
+      { do: 'wait', ms: 500 },
+      apply('red/b', { ip: '10.0.0.102' }, ['w2']),
+      { do: 'check' },
+      { do: 'powerFailure', order: [], gapMs: 0, apiLateMs: 0 },
+    ],
+  },
+  'an update of all speakers does not gather the addresses on one node': {
+    seed: 1105,
+    nodes: 4,
+    steps: [
+      apply('red/b', { egress: true }),
+      apply('red/c', { egress: true }, ['w2']),
+      apply('blue/a', {}, ['w2']),
+      apply('blue/b', {}, ['w3']),
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: false },
+    ],
+  },
+  'an address of another class stays when its status is deleted': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      apply('blue/a', { local: true, otherClass: true }),
+      { do: 'wait', ms: 8000 },
+      { do: 'scale', name: 'blue/a', pods: ALL },
+      { do: 'wait', ms: 30_000 },
+      { do: 'deleteStatuses' },
+    ],
+  },
+  'a Service that asks for fewer addresses keeps a home node': {
+    seed: 8200084,
+    nodes: 3,
+    plain: true,
+    steps: [
+      apply('red/a', { count: 3 }),
+      { do: 'wait', ms: 2000 },
+      apply('blue/a', { count: 3 }, ['w1', 'w2']),
+      apply('blue/c', { count: 3 }, ['w2', 'w3']),
+      apply('blue/b', {}, ALL),
+      { do: 'kill', target: 'leader' },
+      apply('red/a'),
     ],
   },
 }

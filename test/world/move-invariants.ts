@@ -5,7 +5,6 @@ import { RETURN_MS, isJudged, kindsOf } from './cost-invariants.ts'
 import { COSTS, OVERLAP_MS } from './costs.ts'
 import { isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { History, TimedInvariant } from './history.ts'
-import { familiesOf } from './objects.ts'
 import { hasStep } from './observation.ts'
 import { timelinesOf } from './timeline.ts'
 import type { Moment, Timeline } from './timeline.ts'
@@ -44,19 +43,14 @@ function isReturn(
     )
   )
     return true
+  // Until the controller has stored the new owner, or while the home node is awaited, the best stable node has the address.
+  const isSubstitute = demand.holders.every(({ homes }) => !homes.includes(from))
   return recent.some(
-    (it) => hasNoHome || concerns(it, from) || ((isHome || hasJustMoved) && concerns(it, cached)),
+    (it) =>
+      hasNoHome ||
+      concerns(it, from) ||
+      ((isHome || hasJustMoved || isSubstitute) && concerns(it, cached)),
   )
-}
-
-/** Open cases depend on these words. */
-function describeHolders({ demand: { holders } }: Moment): string {
-  if (holders.some(({ options }) => options.otherClass)) return ', of another class'
-  const hasLostHomes = holders.some(
-    ({ homes, ips, options }) =>
-      homes.length === 0 && !options.count && ips.length > familiesOf(options).length,
-  )
-  return hasLostHomes ? ', with surplus addresses and no home node' : ''
 }
 
 export const MOVE_INVARIANTS = {
@@ -156,7 +150,7 @@ export const MOVE_INVARIANTS = {
             returns.push(to) <= valueAt(history.nodes, at).all.length)
         yield (
           !isAllowed &&
-          `${timeline.ip} at ${seconds(at)}, from ${from} to ${to}, after ${kindsOf(causes)}${describeHolders(moment)}`
+          `${timeline.ip} at ${seconds(at)}, from ${from} to ${to}, after ${kindsOf(causes)}`
         )
       }
     }

@@ -8,8 +8,6 @@ import { run } from './run.ts'
 import type { Case } from './run.ts'
 import type { ServiceOptions, Step } from './steps.ts'
 
-const ALL = ['w1', 'w2', 'w3']
-
 const apply = (name: string, options: ServiceOptions = {}, pods = ['w1']): Step => ({
   do: 'apply',
   name,
@@ -49,53 +47,6 @@ const CASES: Record<keyof typeof OPEN_CASES, Partial<Case> & Pick<Case, 'steps'>
       { do: 'delete', name: 'red/a' },
       { do: 'pools', layout: 'shrunk', retain: true },
       apply('blue/a'),
-    ],
-  },
-  'home nodes: a power failure overwrites them': {
-    seed: 1056,
-    nodes: 4,
-    plain: true,
-    twoInterfaces: true,
-    steps: [
-      { do: 'wait', ms: 500 },
-      apply('red/b', { ip: '10.0.0.102' }, ['w2']),
-      { do: 'check' },
-      { do: 'powerFailure', order: [], gapMs: 0, apiLateMs: 0 },
-    ],
-  },
-  'home nodes: a restart or update of all speakers gathers the addresses on one node': {
-    seed: 1105,
-    nodes: 4,
-    steps: [
-      apply('red/b', { egress: true }),
-      apply('red/c', { egress: true }, ['w2']),
-      apply('blue/a', {}, ['w2']),
-      apply('blue/b', {}, ['w3']),
-      { do: 'check' },
-      { do: 'replaceSpeakers', atOnce: false },
-    ],
-  },
-  'home nodes: an address of another class has none, and goes back and forth': {
-    seed: 1,
-    steps: [
-      apply('blue/a', { local: true, otherClass: true }),
-      { do: 'wait', ms: 8000 },
-      { do: 'scale', name: 'blue/a', pods: ALL },
-      { do: 'wait', ms: 30_000 },
-      { do: 'deleteStatuses' },
-    ],
-  },
-  'home nodes: a Service that asks for fewer addresses has none for some seconds': {
-    seed: 8200084,
-    plain: true,
-    steps: [
-      apply('red/a', { count: 3 }),
-      { do: 'wait', ms: 2000 },
-      apply('blue/a', { count: 3 }, ['w1', 'w2']),
-      apply('blue/c', { count: 3 }, ['w2', 'w3']),
-      apply('blue/b', {}, ALL),
-      { do: 'kill', target: 'leader' },
-      apply('red/a'),
     ],
   },
   'announcing: without a handover, the one of two owners that stays is silent': {

@@ -19,22 +19,6 @@ export const OPEN_CASES = {
     'a retained address goes back to its Service, and to no other',
     /has lost its pool$/,
   ],
-  'home nodes: a power failure overwrites them': [
-    'after a power failure, each address is back on its node',
-    /no longer its home node$/,
-  ],
-  'home nodes: a restart or update of all speakers gathers the addresses on one node': [
-    'when all nodes are back, none keeps nearly all addresses',
-    /after a (power failure|replacement of all speakers)$/,
-  ],
-  'home nodes: an address of another class has none, and goes back and forth': [
-    'an address moves no more often than its events allow',
-    /change.*, of another class$/,
-  ],
-  'home nodes: a Service that asks for fewer addresses has none for some seconds': [
-    'an address moves no more often than its events allow',
-    /with surplus addresses and no home node$/,
-  ],
   'announcing: without a handover, the one of two owners that stays is silent': [
     'clients learn of the owner in time',
     /(with memberlist|apiLost,.*), after two owners$/,

@@ -232,23 +232,21 @@ export const OWNER_INVARIANTS = {
     // After a failover, an address stays. So faults of single nodes can gather all on the one that is left.
     if (faults.every((it) => it.nodes ?? it.kind === 'several') && !hasStep(now, 'powerFailure'))
       return
-    const cause = hasStep(now, 'powerFailure') ? 'a power failure' : 'a replacement of all speakers'
     yield (
       findMaxLoad(is) > Math.max(0.8 * is.length, findMaxLoad(was)) &&
-      `${was.join()} → ${is.join()}, after ${cause}`
+      `${was.join()} → ${is.join()}`
     )
   },
 
-  *'after a power failure, each address is back on its node'({ now, earlier }) {
-    if (now.steps.length !== 1 || !hasStep(now, 'powerFailure') || now.failure) return
+  *'after a power failure or new speakers, each address is back on its node'({ now, earlier }) {
+    if (now.steps.length !== 1 || !hasStep(now, 'powerFailure', 'replaceSpeakers') || now.failure)
+      return
+    if (now.electsAsMetalLb !== earlier.at(-1)?.electsAsMetalLb) return
     for (const [ip, [was]] of earlier.at(-1)?.answering ?? []) {
       const [is] = now.answering.get(ip) ?? []
       const [holder] = holdersOf(now, ip)
       if (!was || !is || hasOtherHost(now, ip) || holder?.options.otherClass) continue
-      yield (
-        is !== was &&
-        `${ip}: ${is}, not ${was}${holder?.homes.includes(is) ? ', which is no longer its home node' : ''}`
-      )
+      yield is !== was && `${ip}: ${is}, not ${was}`
     }
   },
 } satisfies Record<string, TimedInvariant>

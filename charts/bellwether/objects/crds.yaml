@@ -1734,6 +1734,22 @@ spec:
                     - rule: self == oldSelf
                       message: Value is immutable
                   type: string
+                addresses:
+                  description: Addresses that this node announces for the Service. Bellwether extension.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      ip:
+                        type: string
+                        description: Address of the Service.
+                      homeNode:
+                        type: string
+                        description: "Node where the address belongs: this node, or one that is expected to take it back.
+                          The controller stores it in the annotation bellwether.io/home-node."
+                    required:
+                      - ip
+                      - homeNode
                 interfaces:
                   description: "Interfaces on which the node announces the Service. Empty: all suitable interfaces."
                   type: array

@@ -78,13 +78,19 @@ export class EligibleNodes {
 
   /** Returns the nodes that can be the home node of the Service, best first. */
   find(service: Service, pools: Pools): RankedNodes {
-    const { homeCandidates } = findCandidates({ service, ...this.#inputFor(pools) })
-    return without(homeCandidates, this.#findAvoided().withoutSpeaker)
+    return findCandidates({ service, ...this.#inputFor(pools) }).homeCandidates
   }
 
-  /** The same without nodes that have failed or will be removed, unless none is left. */
+  /** Without any candidate, as before the advertisements are listed, nothing speaks against the node. */
+  isPossible(node: string, service: Service, pools: Pools): boolean {
+    const nodes = this.find(service, pools)
+    return nodes.length === 0 || nodes.includes(node)
+  }
+
+  /** Returns the choice for a new address: no nodes that lack a speaker, have failed or will be removed, unless none is left. */
   findReady(service: Service, pools: Pools): RankedNodes {
-    return without(this.find(service, pools), this.#findAvoided().notReady)
+    const { withoutSpeaker, notReady } = this.#findAvoided()
+    return without(without(this.find(service, pools), withoutSpeaker), notReady)
   }
 
   /** Returns why the node cannot announce the Service; undefined: for a reason that only the speakers know. */

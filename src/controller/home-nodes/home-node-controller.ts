@@ -6,7 +6,7 @@ import { identityOf } from '../../adapters/kubernetes/reflector-store.ts'
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { ALLOCATED_FROM_POOL, HOME_NODE } from '../../core/config/annotations.ts'
 import type { Pool, Service } from '../../core/config/model.ts'
-import { storedHomesOf } from '../../core/election/service-addresses.ts'
+import { storedHomeOf, storedHomesOf } from '../../core/election/service-addresses.ts'
 import { chooseHomes } from '../../core/home-nodes/several-homes.ts'
 import { limitMessage, quote } from '../../core/event-message.ts'
 import type { KubeEvent } from '../../core/event-message.ts'
@@ -19,17 +19,13 @@ import { formatIp, parseIps } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import type { Change } from '../../ports/cluster.ts'
-import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import { SERVICE_L2_STATUSES } from '../../ports/resources.ts'
 import { parseL2Status } from '../../core/cluster-objects/objects.ts'
-import { readPreemptDelayMs } from '../../core/cluster-objects/pods.ts'
 import { EligibleNodes } from './eligible-nodes.ts'
 import type { EligibleNodesOptions } from './eligible-nodes.ts'
 
 /** Interval of checks after a change, until all Services are stable. */
 const CHECK_INTERVAL_MS = 500
-/** Time after its hold-down in which a node takes its addresses back, and reports that. */
-const TAKE_BACK_MS = 10_000
 
 export interface HomeNodeOptions extends EligibleNodesOptions {
   /** Has the pools in use. */
@@ -44,8 +40,6 @@ export class HomeNodeController {
   readonly #homes = new HomeNodes()
   readonly #eligible: EligibleNodes
   readonly #checkSoon: () => void
-  readonly #timer: DeadlineTimer
-  #checkAt = Infinity
   /** Service by ServiceL2Status. */
   readonly #serviceOf = new Map<string, string>()
 
@@ -59,10 +53,6 @@ export class HomeNodeController {
       this.#homes.checkAll(clock.now())
       this.#schedule()
     }
-    this.#timer = new DeadlineTimer(clock, () => {
-      this.#checkAt = Infinity
-      onChange()
-    })
     this.#eligible = new EligibleNodes(deps, options, onChange)
     const statusOptions = { namespace, store: identityOf }
     const onStatus = (change: Change) => this.#onStatusChange(change)
@@ -105,13 +95,13 @@ export class HomeNodeController {
       service: key,
       ips,
       isNew: !ips.some((ip) => storedIps.includes(ip)),
+      keptHome: findKeptHome(service, assigned),
       // Only the speakers know the pods. Their choice becomes the home node.
       findNodes: () =>
         this.#eligible.addressesOf(assigned, pools).some(({ prefersPods }) => prefersPods)
           ? []
           : this.#eligible.findReady(assigned, pools),
-      isPossible: (node: string) =>
-        !this.#lacksPod(service, node) && this.#eligible.find(assigned, pools).includes(node),
+      isPossible: (node: string) => this.#eligible.isPossible(node, assigned, pools),
     }
     const { node, rejected } = this.#homes.decide(request, this.#clock.now())
     if (rejected === undefined) return { homeNode: node, events: [] }
@@ -122,19 +112,6 @@ export class HomeNodeController {
     return { homeNode: node, events: [{ type: 'Warning', ...event }] }
   }
 
-  /** With policy Local, a stable speaker leaves its address to another node only if its own has no pod. */
-  #lacksPod({ externalTrafficPolicy }: Service, home: string): boolean {
-    if (externalTrafficPolicy !== 'Local') return false
-    const { speakers } = this.#options
-    const now = this.#clock.now()
-    const waitMs = readPreemptDelayMs(speakers.pods) + TAKE_BACK_MS
-    const dueAt = (speakers.readySince(home) ?? now) + waitMs
-    if (now >= dueAt) return true
-    this.#checkAt = Math.min(this.#checkAt, dueAt)
-    this.#timer.set(this.#checkAt)
-    return false
-  }
-
   /** Returns the annotation with a home node for each address of a family. */
   #spread(service: Service, pools: ReadonlyMap<string, Pool>): string | undefined {
     const ready = this.#eligible.findReady(service, pools)
@@ -143,7 +120,7 @@ export class HomeNodeController {
     return chooseHomes({
       count: Math.max(...[...families].map((ips) => ips.length)),
       stored: storedHomesOf(service),
-      owners: this.#homes.ownersOf(service.key),
+      substituted: this.#homes.substitutedOf(service.key, service.ips.map(formatIp)),
       possible: this.#eligible.find(service, pools),
       ready,
     }).join(',')
@@ -160,8 +137,8 @@ export class HomeNodeController {
       if (service === undefined) return
       if (status) this.#serviceOf.set(change.key, service)
       else this.#serviceOf.delete(change.key)
-      const reported = status && { node: status.node, cause: status.takeover?.cause }
-      this.#homes.setOwner(service, change.key, reported, this.#clock.now())
+      const reported = status && { node: status.node, addresses: status.addresses }
+      this.#homes.setReport(service, change.key, reported, this.#clock.now())
     }
     this.#schedule()
   }
@@ -179,8 +156,13 @@ export class HomeNodeController {
 
 /** With a sharing key or a wrong count, a Service gets no additional addresses, but keeps those that it has. */
 function isSpread(service: Service, pool: Pool | undefined): boolean {
-  if (addressCountOf(service, undefined).max === 1) return false
   const { min } = addressCountOf(service, pool)
   const families = new Set(service.ips.map(({ family }) => family))
   return (min > 1 && sharingOf(service).key === '') || service.ips.length > families.size
+}
+
+/** Returns the home node of the first address in `assigned` if `stored` has several home nodes. */
+function findKeptHome(stored: Service, assigned: Service): string | undefined {
+  if (storedHomesOf(stored).length < 2) return undefined
+  return assigned.ips.flatMap((ip) => storedHomeOf(stored, ip).home || [])[0]
 }

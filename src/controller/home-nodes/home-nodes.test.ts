@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { startWithNodes } from '../../../test/fakes/home-nodes.ts'
 import { ApiError } from '../../ports/cluster.ts'
-import { PODS, SERVICES } from '../../ports/resources.ts'
+import { NODES as NODE_OBJECTS, SERVICES } from '../../ports/resources.ts'
 
 const NODES = ['w1', 'w2', 'w3']
 const otherThan = (node: string | undefined) => NODES.find((it) => it !== node) ?? ''
@@ -24,16 +24,16 @@ test('home-nodes: a new Service gets its home node in the same write as its addr
   assert.equal(it.writes, 12)
 })
 
-test('home-nodes: the home node follows a takeover after 2 s, but not the first announcement', async () => {
+test('home-nodes: the home node follows the report of the owner after 2 s', async () => {
   const it = await startWithNodes()
   await it.service('s')
   await flushPromises()
   const home = await it.homeNode('s')
   const other = otherThan(home)
-  await it.announce('s', other, 'first')
+  await it.announce('s', other, home)
   await it.clock.advance(60_000)
   assert.equal(await it.homeNode('s'), home)
-  await it.announce('s', other, 'nodeGone')
+  await it.announce('s', other)
   await it.clock.advance(1900)
   assert.equal(await it.homeNode('s'), home)
   await it.clock.advance(700)
@@ -41,19 +41,27 @@ test('home-nodes: the home node follows a takeover after 2 s, but not the first 
   assert.equal(it.writes, 2)
 })
 
-test('home-nodes: with policy Local, it follows the first announcement after the hold-down of its own speaker', async () => {
+test('home-nodes: an owner that reports no home node becomes it after a minute', async () => {
   const it = await startWithNodes()
-  await it.service('s', { externalTrafficPolicy: 'Local' })
+  await it.service('s')
   await flushPromises()
   const home = await it.homeNode('s')
-  await it.announce('s', otherThan(home), 'first')
-  await it.clock.advance(120_000)
-  const ref = { namespace: 'metallb-system', name: `speaker-${home}` }
-  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
-  await it.cluster.patch(PODS, ref, { status }, { subresource: 'status' })
-  await it.clock.advance(39_000)
+  await it.announce('s', otherThan(home), null)
+  await it.clock.advance(59_000)
   assert.equal(await it.homeNode('s'), home)
-  await it.clock.advance(15_000)
+  await it.clock.advance(2000)
+  assert.equal(await it.homeNode('s'), otherThan(home))
+})
+
+test('home-nodes: no address waits for a deleted node', async () => {
+  const it = await startWithNodes()
+  await it.service('s')
+  await flushPromises()
+  const home = (await it.homeNode('s')) ?? ''
+  await it.announce('s', otherThan(home), home)
+  await it.waitUntilIdle()
+  await it.cluster.delete(NODE_OBJECTS, { name: home })
+  await it.waitUntilIdle()
   assert.equal(await it.homeNode('s'), otherThan(home))
 })
 
@@ -68,7 +76,7 @@ test('home-nodes: a Service without the annotation gets the node that announces 
       }
       const spec = { type: 'LoadBalancer', clusterIPs: ['10.96.0.7'], ports: [{ port: 80 }] }
       await it.cluster.create(SERVICES, { metadata, spec, status })
-      if (name !== 'idle') await it.announce(name, 'w2', 'first')
+      if (name !== 'idle') await it.announce(name, 'w2', null)
     }
     await it.advertise()
   })
@@ -82,11 +90,11 @@ test('home-nodes: a user can move an address, but only to a node that announces 
   await it.service('s')
   await flushPromises()
   const home = (await it.homeNode('s')) ?? ''
-  await it.announce('s', home, 'first')
+  await it.announce('s', home)
   const target = otherThan(home)
   await it.setHomeNode('s', target)
   await it.clock.advance(1000)
-  await it.announce('s', target, 'handover')
+  await it.announce('s', target)
   await it.waitUntilIdle()
   assert.equal(await it.homeNode('s'), target)
   assert.deepEqual(
@@ -125,12 +133,12 @@ test('home-nodes: rejects no node that has announced the address, if another pro
   await flushPromises()
   const target = otherThan(await it.homeNode('s'))
   await it.setHomeNode('s', target)
-  await it.announce('s', target, 'handover')
+  await it.announce('s', target)
   for (let i = 0; i < 4; i++) {
     await it.setHomeNode('s', null)
     await it.clock.advance(2000)
   }
-  await it.announce('s', otherThan(target), 'nodeGone')
+  await it.announce('s', otherThan(target))
   await it.waitUntilIdle()
   await it.clock.advance(60_000)
   assert.equal(await it.homeNode('s'), otherThan(target))
@@ -154,7 +162,7 @@ test('home-nodes: writes the address without the annotation if the API server re
   for (const name of ['a', 'b', 'c']) {
     await it.service(name)
     await it.clock.advance(10)
-    await it.announce(name, 'w1', 'first')
+    await it.announce(name, 'w1')
   }
   await it.clock.advance(60_000)
   assert.deepEqual(await it.addresses(), { a: ['10.0.0.0'], b: ['10.0.0.1'], c: ['10.0.0.2'] })
@@ -186,7 +194,7 @@ test('home-nodes: after a node failure with 1,000 addresses, a new Service does 
   await it.waitUntilIdle()
   const homes = await it.homeNodes()
   for (const [name, home] of Object.entries(homes)) {
-    await it.announce(name, otherThan(home), 'nodeGone')
+    await it.announce(name, otherThan(home))
   }
   const gate = Promise.withResolvers<void>()
   const updateStatus = it.cluster.updateStatus.bind(it.cluster)
@@ -232,7 +240,7 @@ test('home-nodes: no change of one Service changes the home node of another', as
         } else if (exists) {
           if (kind === 'delete') await it.deleteService(name)
           if (kind === 'touch') await it.service(name, { loadBalancerIP: '10.0.7.7' })
-          if (kind === 'announce') await it.announce(name, node, 'handover')
+          if (kind === 'announce') await it.announce(name, node)
           if (kind === 'choose') await it.setHomeNode(name, node)
           if (kind === 'remove') await it.setHomeNode(name, null)
         }

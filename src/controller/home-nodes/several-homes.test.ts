@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startWithNodes } from '../../../test/fakes/home-nodes.ts'
-import { SERVICES } from '../../ports/resources.ts'
+import { PODS, SERVICES } from '../../ports/resources.ts'
 
 for (const restarts of [false, true]) {
   test(`several-homes: a new address gets its own home node when all others are back${restarts ? ', after a restart' : ''}`, async () => {
@@ -32,3 +32,14 @@ for (const restarts of [false, true]) {
     assert.deepEqual(await homes(), [first, second, third])
   })
 }
+
+test('several-homes: a home node stays while the pod of its speaker is replaced', async () => {
+  const it = await startWithNodes()
+  await it.service('s', {}, { annotations: { 'bellwether.io/address-count': '2' } })
+  await it.waitUntilIdle()
+  const homes = await it.homeNode('s')
+  const name = `speaker-${homes?.split(',')[0]}`
+  await it.cluster.delete(PODS, { namespace: 'metallb-system', name })
+  await it.waitUntilIdle()
+  assert.equal(await it.homeNode('s'), homes)
+})

@@ -33,8 +33,6 @@ export class Speakers {
   readonly #pods = new Map<string, PodObject>()
   /** Pods that have been ready: MetalLB's speakers may report no state. */
   readonly #started = new Set<string>()
-  /** By node: when this controller saw its speaker become ready. */
-  readonly #readySince = new Map<string, number>()
   /** With used addresses, of speakers that have just ended. */
   readonly #formerStates = new Set<ConfigurationState>()
   readonly #clock: Clock
@@ -61,11 +59,6 @@ export class Speakers {
 
   get pods(): readonly PodObject[] {
     return [...this.#pods.values()]
-  }
-
-  /** Returns since when the speaker of the node is ready; undefined: it is not. */
-  readySince(node: string): number | undefined {
-    return this.#readySince.get(node)
   }
 
   /** Whether all speakers announce Services with addresses from two pools. */
@@ -116,9 +109,6 @@ export class Speakers {
     const speaker = pod?.component === 'speaker' && pod.node !== '' ? pod : undefined
     if (speaker) this.#pods.set(key, speaker)
     else this.#pods.delete(key)
-    const node = speaker?.node ?? before ?? ''
-    if (!speaker?.ready) this.#readySince.delete(node)
-    else if (!this.#readySince.has(node)) this.#readySince.set(node, this.#clock.now())
     if (speaker?.ready) this.#started.add(key)
     else if (!speaker) this.#started.delete(key)
     if (this.#listed.synced && before !== speaker?.node) this.onNodesChange()

@@ -9,7 +9,7 @@ import { findCondition } from '../config/conditions.ts'
 import type { ConfigProblem } from '../config/config-problem.ts'
 import { configurationStateStatus, nodeOfState } from '../config/crd/configuration-state.ts'
 import { labels, optional } from '../config/crd/schema.ts'
-import { ADDRESS_CONFLICT } from '../config/crd/service-l2-status.ts'
+import { ADDRESS_CONFLICT, announcedAddresses } from '../config/crd/service-l2-status.ts'
 import { mergeRetained } from '../config/former-retained.ts'
 import { parseNode } from '../config/kubernetes-objects.ts'
 import type { Node } from '../config/model.ts'
@@ -99,6 +99,7 @@ const l2StatusSchema = z.object({
   metadata: z.object({ creationTimestamp: z.string().default('') }).prefault({}),
   status: serviceStatus.extend({
     interfaces: z.array(z.object({ name: z.string().default('') })).nullish(),
+    addresses: optional(announcedAddresses).catch(undefined),
     /** RFC 3339. */
     since: optional(z.string()).catch(undefined),
     why: optional(z.string()).catch(undefined),
@@ -119,10 +120,12 @@ export type L2Status = NonNullable<ReturnType<typeof parseL2Status>>
 export function parseL2Status(object: unknown) {
   const parsed = l2StatusSchema.safeParse(object).data
   if (!parsed) return undefined
-  const { node, interfaces, since, why, takeover } = parsed.status
+  const { node, addresses, interfaces, since, why, takeover } = parsed.status
   return {
     service: keyOf(parsed.status),
     node,
+    /** Undefined: the speaker or the CustomResourceDefinition is older than this field. */
+    addresses,
     since,
     why,
     takeover,

@@ -5,9 +5,6 @@ import { parsePod } from '../config/kubernetes-objects.ts'
 import type { Labels } from '../config/label-selector.ts'
 import type { Pod } from '../config/model.ts'
 
-/** As in speaker/config/flags.ts. */
-const DEFAULT_PREEMPT_DELAY_S = 30
-
 export interface PodObject extends Pod {
   readonly component: 'controller' | 'speaker'
   /** `CrashLoopBackOff: …`, `Pending`; undefined if the pod is ready. */
@@ -134,14 +131,6 @@ export function readComponentFlags(pods: readonly PodObject[]): ComponentFlags {
     openelb: isSet('openelb', 'controller'),
   }
 }
-
-/** Returns a time after which the hold-down of each of these speakers is over. */
-export const readPreemptDelayMs = (speakers: readonly PodObject[]): number =>
-  1000 *
-  Math.max(
-    DEFAULT_PREEMPT_DELAY_S,
-    ...speakers.map(({ args }) => Number(readFlag(args, 'preempt-delay')) || 0),
-  )
 
 /** Returns what happens to open connections when their address moves to another node. */
 export const describeMoveEffect = ({ connectionForwarding }: ComponentFlags): string =>

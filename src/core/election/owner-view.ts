@@ -8,6 +8,8 @@ export interface OwnerView extends ElectedOwner {
   readonly why: string
   /** Handover state on this node. */
   readonly state: HandoverState
+  /** Node where the address belongs (home-nodes/home-state.ts); only if this node is the owner. */
+  readonly homeNode?: string
   /** How this node took the address over; undefined if it is not the owner or has not announced it yet. */
   readonly takeover?: CompletedTakeover | undefined
 }
@@ -32,5 +34,6 @@ export const isSameOwner = (a: OwnerView, b: OwnerView | undefined): boolean =>
   a.owner === b.owner &&
   a.unserved === b.unserved &&
   a.state === b.state &&
+  a.homeNode === b.homeNode &&
   a.why === b.why &&
   a.takeover === b.takeover

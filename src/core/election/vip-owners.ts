@@ -15,6 +15,7 @@ import type { ElectedOwner } from './elect-owners.ts'
 import { allReadStoredHomes } from './former-rules.ts'
 import { Handover } from './handover.ts'
 import type { HandoverCount, HandoverEffects } from './handover-context.ts'
+import { HomeTracker } from './home-tracker.ts'
 import { describeMember, peerKindOf } from './member-info.ts'
 import { OwnerElection } from './owner-election.ts'
 import type { OwnersByIp } from './owner-election.ts'
@@ -43,6 +44,7 @@ export interface VipOwnersOptions {
 export class VipOwners {
   readonly #options: VipOwnersOptions
   readonly #election: OwnerElection
+  readonly #homes: HomeTracker
   readonly #handover: Handover
   readonly #takeovers: TakeoverTracker
   readonly #unclaimed: UnclaimedVips
@@ -66,6 +68,7 @@ export class VipOwners {
     const { self, seq, member } = options
     this.#options = options
     this.#election = new OwnerElection(self)
+    this.#homes = new HomeTracker(this.#election, member)
     this.#handover = new Handover(self, (name) => peerKindOf(member(name)), seq)
     this.#takeovers = new TakeoverTracker(self, (name, ip) => this.#previousOwner(name, ip))
     this.#unclaimed = new UnclaimedVips(self)
@@ -104,6 +107,7 @@ export class VipOwners {
   update(members: EligibleMembers | undefined, now: number): void {
     const { owners: changed, removed, isComplete } = this.#election.update(members)
     for (const ip of removed) this.#remove(ip)
+    this.#homes.update((isComplete ? this.#election.owners : changed).keys(), now)
     const owners = this.#isPaused || this.#returnsToOthers ? this.#election.owners : changed
     if (members && (this.#isStarting || this.#isPaused)) this.#requestFromOthers(owners, now)
     if (this.#returnsToOthers && members?.stable) this.#giveUp(members.stable, now)
@@ -143,11 +147,16 @@ export class VipOwners {
 
   /** Time of the next `tick`. */
   nextDeadline(): number | undefined {
-    return this.#handover.nextDeadline()
+    const next = Math.min(
+      this.#handover.nextDeadline() ?? Infinity,
+      this.#homes.nextDeadline ?? Infinity,
+    )
+    return next === Infinity ? undefined : next
   }
 
   tick(now: number): void {
     this.#handover.tick(now)
+    for (const ip of this.#homes.tick(now)) this.#unreported.add(ip)
   }
 
   /** Returns what has changed since the last call. `force`: returns `vips` even if none has changed. */
@@ -259,6 +268,7 @@ export class VipOwners {
     for (const part of [this.#handover, this.#unclaimed, this.#takeovers, this.#answered]) {
       part.remove(ip)
     }
+    this.#homes.remove(ip)
     this.#markChanged(ip)
   }
 
@@ -288,7 +298,8 @@ export class VipOwners {
       // A new VIP counts as taken when it is announced: the probe may find a conflict.
       const isOwn = elected.owner === self && !this.#unclaimed.has(ip)
       const takeover = isOwn ? this.#takeovers.get(ip) : undefined
-      return { ...elected, state: this.#handover.state(ip), why, takeover }
+      const home = elected.owner === self && { homeNode: this.#homes.homeOf(ip, self) }
+      return { ...elected, state: this.#handover.state(ip), why, takeover, ...home }
     })
   }
 

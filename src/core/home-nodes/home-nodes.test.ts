@@ -91,7 +91,12 @@ test('home-nodes: a Service follows the home node of the address that it has joi
   const [ips, nodes] = [['10.0.0.1'], nodeNames(3)]
   homes.setService('older', ips, 'w3', 0)
   homes.setService('joined', ips, 'w1', 0)
-  homes.setOwner('joined', 'status', { node: 'w3', cause: 'first' }, 0)
+  homes.setReport(
+    'joined',
+    'status',
+    { node: 'w3', addresses: [{ ip: '10.0.0.1', homeNode: 'w3' }] },
+    0,
+  )
   const { node } = homes.decide({ ...request('joined', ips, nodes), isNew: false }, 5000)
   assert.equal(node, 'w3')
 })

@@ -1,26 +1,23 @@
 /**
- * Home node of each Service: chosen with its address, then it follows the node that announces the address. So an
- * address stays where it is: no other Service moves it, and no node takes it back after a failover.
+ * Home node of each Service: chosen with its address, and from then on the node that its owner reports (home-state.ts has
+ * the states). No Service changes the home node of another one.
  *
  * The home node is stored in an annotation, which users may change to move the address.
  */
 import { HomeNodeLedger } from './home-node-ledger.ts'
 import type { HomeCandidates } from './home-node-ledger.ts'
+import { OwnerReports, homeIn } from './owner-reports.ts'
+import type { OwnerReport } from './owner-reports.ts'
 
 /**
- * Time without a change of owner or annotation after which the home node follows the owner. Much less than the
+ * Time without a change of report or annotation after which the reported home node is stored. Much less than the
  * hold-down of a restarted speaker, which would take its addresses back.
  */
 const ADOPT_DELAY_MS = 2000
 /** Time for an address to move to the node that a user has chosen. */
 const REQUEST_TIMEOUT_MS = 10_000
-
-/** Node that announces a Service, by its ServiceL2Status. */
-export interface ReportedOwner {
-  readonly node: string
-  /** Cause of the takeover (core/election/takeover.ts); undefined: MetalLB. */
-  readonly cause: string | undefined
-}
+/** An owner that reports no home node becomes it after this time, in which a replaced speaker takes its addresses back. */
+const FALLBACK_DELAY_MS = 60_000
 
 /** Service with the addresses that it has or gets now. */
 export interface HomeNodeRequest {
@@ -28,9 +25,11 @@ export interface HomeNodeRequest {
   readonly ips: readonly string[]
   /** No node can have announced the addresses yet. */
   readonly isNew: boolean
+  /** Only if the Service has stored several home nodes, and needs one now: that of the address that it keeps. */
+  readonly keptHome?: string | undefined
   /** Returns the nodes that can announce the Service now, best first. */
   readonly findNodes: () => HomeCandidates
-  /** Returns whether the node can announce the Service when its speaker runs. */
+  /** Returns false if the node does not exist, or if labels and advertisements exclude it. */
   readonly isPossible: (node: string) => boolean
 }
 
@@ -54,29 +53,22 @@ export class HomeNodes {
   ownersKnown = false
   readonly #ledger = new HomeNodeLedger()
   readonly #homes = new Map<string, ServiceHome>()
-  /** By Service, then by name of the ServiceL2Status: there can be two while an address moves. */
-  readonly #owners = new Map<string, Map<string, ReportedOwner>>()
-  /** Last change of owner or annotation, by Service. Absent after `takeStable`. */
+  readonly #reports = new OwnerReports()
+  /** Last change of report or annotation, by Service. Absent after `takeStable`. */
   readonly #changedAt = new Map<string, number>()
 
   /** `id`: name of the ServiceL2Status. Undefined: it was deleted. */
-  setOwner(service: string, id: string, owner: ReportedOwner | undefined, now: number): void {
-    const owners = this.#owners.get(service) ?? new Map<string, ReportedOwner>()
-    const previous = owners.get(id)
-    if (previous?.node === owner?.node && previous?.cause === owner?.cause) return
-    if (owner) this.#owners.set(service, owners.set(id, owner))
-    else if (owners.delete(id) && owners.size === 0) this.#owners.delete(service)
+  setReport(service: string, id: string, report: OwnerReport | undefined, now: number): void {
+    if (!this.#reports.set(service, id, report)) return
     this.#changedAt.set(service, now)
     const home = this.#homes.get(service)
     // Other programs may change the annotation again before the Service is stable.
-    if (home && this.#ownerOf(service)?.node === home.node) home.isRequested = false
+    if (home && this.#reports.ofOnlyOwner(service)?.node === home.node) home.isRequested = false
   }
 
-  /** Returns the nodes that report to announce an address of the Service; undefined: not known yet. */
-  ownersOf(service: string): ReadonlySet<string> | undefined {
-    if (!this.ownersKnown) return undefined
-    const owners = this.#owners.get(service)?.values() ?? []
-    return new Set([...owners].map(({ node }) => node))
+  /** Returns the home nodes in whose place other nodes announce these addresses; undefined: not known yet. */
+  substitutedOf(service: string, ips: readonly string[]): readonly string[] | undefined {
+    return this.ownersKnown ? this.#reports.substitutedOf(service, ips) : undefined
   }
 
   /** Takes a Service as stored. `ips`: canonical; `stored`: its annotation. */
@@ -96,7 +88,10 @@ export class HomeNodes {
       home.stored = stored
       // A removed annotation is written again.
       if (stored === undefined || stored === home.node) return
-      Object.assign(home, { node: stored, isRequested: this.#ownerOf(service)?.node !== stored })
+      Object.assign(home, {
+        node: stored,
+        isRequested: this.#reports.ofOnlyOwner(service)?.node !== stored,
+      })
     }
     if (stored !== undefined && ips.length > 0) this.#ledger.set(service, ips, stored)
   }
@@ -121,10 +116,10 @@ export class HomeNodes {
       this.#changedAt.delete(service)
       const home = this.#homes.get(service)
       if (!home) return false
-      const owner = this.#ownerOf(service)?.node
-      // `stored` is also undefined for several home nodes, which depend on all owners (home-nodes/several-homes.ts).
+      // `stored` is also undefined for several home nodes, which depend on all owners (several-homes.ts).
       if (home.node === undefined || home.stored === undefined) return true
-      return owner !== undefined && owner !== home.node
+      const { node = home.node, addresses = [] } = this.#reports.ofOnlyOwner(service) ?? {}
+      return node !== home.node || addresses.some(({ homeNode }) => homeNode !== node)
     })
   }
 
@@ -134,17 +129,19 @@ export class HomeNodes {
   }
 
   /** Returns the home node to store. Call `setService` before. */
-  decide({ service, ips, isNew, ...nodes }: HomeNodeRequest, now: number): HomeNodeDecision {
+  decide(request: HomeNodeRequest, now: number): HomeNodeDecision {
+    const { service, ips, isNew, keptHome, findNodes } = request
     const home = this.#homes.get(service)
     if (!home) return { node: undefined }
+    home.node = keptHome ?? home.node
     const isStable = this.#isStable(service, now)
-    const rejected = isStable ? this.#adoptOwner(home, { service, ips, ...nodes }) : undefined
+    const rejected = isStable ? this.#followReport(home, request) : undefined
     // A Service that joins others on their address does not bring its home node along.
     if (isNew && !home.isRequested) home.node = this.#ledger.find(ips) ?? home.node
     home.node ??= this.#ledger.find(ips)
     // Without an annotation the speakers have chosen a node, which their status reports.
     if (isNew || (isStable && this.ownersKnown)) {
-      home.node ??= this.#ledger.choose(nodes.findNodes())
+      home.node ??= this.#ledger.choose(findNodes())
     }
     if (home.node !== undefined) this.#ledger.set(service, ips, home.node)
     return { node: home.node, ...(rejected !== undefined && { rejected }) }
@@ -158,29 +155,28 @@ export class HomeNodes {
   }
 
   /** Returns the previous home node if a user had chosen it. */
-  #adoptOwner(
+  #followReport(
     home: ServiceHome,
-    { service, ips, isPossible }: Omit<HomeNodeRequest, 'isNew'>,
+    { service, ips, isPossible }: HomeNodeRequest,
   ): string | undefined {
-    const { node, stored, isRequested } = home
-    const owner = this.#ownerOf(service)
-    if (!owner || owner.node === node) return undefined
-    if (owner.cause === 'first' && !isRequested && stored !== undefined && node !== undefined) {
-      // When all nodes start, the first speaker announces all addresses until the others are there.
-      if (isPossible(node) && !this.#ledger.isHomeAt(ips, owner.node)) return undefined
-    }
-    Object.assign(home, { node: owner.node, isRequested: false })
-    return isRequested ? node : undefined
-  }
-
-  #ownerOf(service: string): ReportedOwner | undefined {
-    const owners = [...(this.#owners.get(service)?.values() ?? [])]
-    return owners.every(({ node }) => node === owners[0]?.node) ? owners[0] : undefined
+    const { node: previous, isRequested } = home
+    const report = this.#reports.ofOnlyOwner(service)
+    const reported = report && homeIn(report, ips)
+    if (!report || reported === undefined) return undefined
+    const isElsewhere = reported !== report.node && !isRequested && isPossible(reported)
+    Object.assign(home, { node: isElsewhere ? reported : report.node, isRequested: false })
+    return isRequested && previous !== home.node ? previous : undefined
   }
 
   #isStable(service: string, now: number): boolean {
-    const changedAt = this.#changedAt.get(service) ?? -Infinity
-    const isRequested = this.#homes.get(service)?.isRequested
-    return now - changedAt >= (isRequested ? REQUEST_TIMEOUT_MS : ADOPT_DELAY_MS)
+    return now - (this.#changedAt.get(service) ?? -Infinity) >= this.#delayOf(service)
+  }
+
+  #delayOf(service: string): number {
+    const { node, isRequested } = this.#homes.get(service) ?? {}
+    if (isRequested) return REQUEST_TIMEOUT_MS
+    const report = this.#reports.ofOnlyOwner(service)
+    const maySubstitute = report && !report.addresses && node !== undefined && node !== report.node
+    return maySubstitute ? FALLBACK_DELAY_MS : ADOPT_DELAY_MS
   }
 }

@@ -7,11 +7,13 @@ import { chooseHomes } from './several-homes.ts'
 
 const NODES = ['a', 'b', 'c', 'd', 'e', 'f']
 
-const choose = (count: number, stored: string[], owners: Iterable<string> | undefined) =>
+/** `owners`: of the first addresses, in their order. */
+const choose = (count: number, stored: string[], owners: ArrayLike<string> | undefined) =>
   chooseHomes({
     count,
     stored,
-    owners: owners === undefined ? undefined : new Set(owners),
+    substituted:
+      owners === undefined ? undefined : stored.filter((home, i) => (owners[i] ?? home) !== home),
     possible: NODES,
     ready: NODES,
   })
@@ -31,18 +33,18 @@ function elect(homes: string[], able: string[]): string[] {
 for (const [what, count, stored, owners, expected] of [
   ['a new Service gets the best nodes', 3, '', '', 'abc'],
   ['with too few nodes, they take turns', 8, '', '', 'abcdefab'],
-  ['with too few nodes, a failure changes nothing', 8, 'abcdefab', 'bdef', 'abcdefab'],
+  ['with too few nodes, a failure changes nothing', 8, 'abcdefab', 'bbddefeb', 'abcdefab'],
   ['a new address gets a node without one', 3, 'da', 'da', 'dab'],
   ['the same if no node reports an address', 3, 'da', '', 'dab'],
   ['the same if a report is late', 3, 'da', 'd', 'dab'],
   ['the same until the owners are known', 3, 'da', undefined, 'dab'],
   ['new nodes get addresses that nobody announces yet', 3, 'aaa', '', 'abc'],
-  ['a node that cannot announce is replaced', 2, 'xa', 'ab', 'ba'],
+  ['a node that cannot announce is replaced', 2, 'xa', 'ba', 'ba'],
   ['a new address joins a home node that is away', 3, 'da', 'db', 'daa'],
   ['it stays there if another one fails', 3, 'daa', 'bce', 'daa'],
   ['it stays there until the owners are known', 3, 'daa', undefined, 'daa'],
   ['it gets its own when all are back', 3, 'daa', 'da', 'dab'],
-  ['it joins the next one if only its own is back', 3, 'daa', 'ab', 'dad'],
+  ['it joins the next one if only its own is back', 3, 'daa', 'baa', 'dad'],
 ] as const) {
   test(`home-nodes/several-homes: ${what}`, () => {
     assert.equal(choose(count, [...stored], owners).join(''), expected)

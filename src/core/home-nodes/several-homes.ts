@@ -1,6 +1,6 @@
 /**
  * Home nodes of a Service with several addresses of a family. They stay after a failover: while a home node is away, the
- * speakers give its address to a substitute, which is no home node (choose-owner.ts).
+ * speakers give its address to a substitute, which is no home node (election/choose-owner.ts).
  *
  * Any new home node can change the substitutes, and so move their addresses. So while there are substitutes, an address
  * that needs a home node gets the one that is away. It gets its own when all are back.
@@ -16,8 +16,8 @@ export interface SeveralHomesInput {
   /** Number of addresses in the larger family. */
   readonly count: number
   readonly stored: readonly string[]
-  /** Nodes that report to announce an address of the Service. Undefined: not known yet. */
-  readonly owners: ReadonlySet<string> | undefined
+  /** Home nodes in whose place other nodes announce an address. Undefined: not known yet. */
+  readonly substituted: readonly string[] | undefined
   /** Nodes that can stay a home node. */
   readonly possible: RankedNodes
   /** Nodes that can become one, best first. At least one. */
@@ -26,9 +26,9 @@ export interface SeveralHomesInput {
 
 /** Returns a home node for each address: those of before if they can be. With too few nodes, they take turns. */
 export function chooseHomes(input: SeveralHomesInput): string[] {
-  const { count, stored, owners, possible, ready } = input
-  const away = findAway(input)
-  const mayRepeat = (node: string) => !owners || away.includes(node)
+  const { count, stored, substituted, possible, ready } = input
+  const away = stored.filter((node) => substituted?.includes(node) && possible.includes(node))
+  const mayRepeat = (node: string) => !substituted || away.includes(node)
   const kept = stored.map((node, i) =>
     possible.includes(node) && (stored.indexOf(node) === i || mayRepeat(node)) ? node : undefined,
   )
@@ -39,10 +39,4 @@ export function chooseHomes(input: SeveralHomesInput): string[] {
   }
   for (let i = 0; i < count; i++) homes.push(kept[i] ?? choose(i))
   return homes
-}
-
-/** Without a substitute, a home node that reports nothing may only be late. */
-function findAway({ stored, owners = new Set(), possible }: SeveralHomesInput): string[] {
-  const hasSubstitute = [...owners].some((node) => !stored.includes(node))
-  return hasSubstitute ? stored.filter((node) => !owners.has(node) && possible.includes(node)) : []
 }

@@ -3,6 +3,7 @@ import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { findCondition } from '../../core/config/conditions.ts'
 import { ADDRESS_CONFLICT } from '../../core/config/crd/service-l2-status.ts'
 import type { CompletedTakeover } from '../../core/election/takeover.ts'
+import type { OwnerReport } from '../../core/home-nodes/owner-reports.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
 import { SERVICE_L2_STATUSES } from '../../ports/resources.ts'
@@ -15,6 +16,7 @@ import type { StatusWriterOptions } from './service-status-writer.ts'
 export interface AnnouncedService {
   /** `namespace/name`. */
   readonly service: string
+  readonly addresses?: OwnerReport['addresses']
   /** Empty: all suitable interfaces. */
   readonly interfaces: readonly string[]
   /** Undefined: not known. */
@@ -35,8 +37,8 @@ export class L2StatusWriter extends ServiceStatusWriter<AnnouncedService> {
       rate: newReportRate(),
       failureLog: new FailureLog(clock, log, 'l2-status-write-failed'),
       onOverwritten: (service) => log.warn('l2-status-overwritten', { service }),
-      contentOf: ({ interfaces, takeover, conflict }) =>
-        JSON.stringify([interfaces, takeover?.since, conflict?.message]),
+      contentOf: ({ addresses, interfaces, takeover, conflict }) =>
+        JSON.stringify([addresses, interfaces, takeover?.since, conflict?.message]),
       build: buildStatusFields,
     })
   }
@@ -47,11 +49,12 @@ export class L2StatusWriter extends ServiceStatusWriter<AnnouncedService> {
  * object, whose condition keeps its lastTransitionTime.
  */
 export function buildStatusFields(
-  { interfaces, why, takeover, conflict }: AnnouncedService,
+  { addresses, interfaces, why, takeover, conflict }: AnnouncedService,
   stored?: KubeObject,
 ) {
   const since = findCondition(stored, ADDRESS_CONFLICT)?.since
   return {
+    ...(addresses && { addresses }),
     interfaces: interfaces.map((name) => ({ name })),
     since: takeover ? new Date(takeover.since).toISOString() : null,
     why: why ?? null,

@@ -20,6 +20,7 @@ const addressCandidates = (
 
 const TAKEOVER = { cause: 'nodeGone', from: 'w3', outageMs: 730, since: 0 } as const
 const WHY = 'first of 2 candidates'
+const ADDRESSES = [{ ip: '10.0.0.1', homeNode: 'w1' }]
 
 function setUp(policy: ConflictPolicy = 'report') {
   const clock = new FakeClock()
@@ -69,7 +70,13 @@ test('speaker/service-reporter: records a takeover once, even if the owners are 
     'default/nginx Normal nodeAssigned: announcing from node "w1" with protocol "layer2": first of 2 candidates; taken over from w3 (node or its link down), outage at most 730 ms',
   ])
   assert.deepEqual(last(), [
-    { service: 'default/nginx', interfaces: [], why: WHY, takeover: TAKEOVER },
+    {
+      service: 'default/nginx',
+      addresses: ADDRESSES,
+      interfaces: [],
+      why: WHY,
+      takeover: TAKEOVER,
+    },
   ])
 })
 
@@ -111,7 +118,13 @@ test('speaker/service-reporter: publishes only those listed interfaces that exis
   setCandidates(addressCandidates(['eth1', 'eth9']))
   own('w1')
   assert.deepEqual(last(), [
-    { service: 'default/nginx', interfaces: ['eth1'], why: WHY, takeover: TAKEOVER },
+    {
+      service: 'default/nginx',
+      addresses: ADDRESSES,
+      interfaces: ['eth1'],
+      why: WHY,
+      takeover: TAKEOVER,
+    },
   ])
 })
 
@@ -248,7 +261,13 @@ test('speaker/service-reporter: publishes a condition with the MAC address durin
   assert.equal(last()[0]?.conflict?.reason, 'DuplicateAnnouncement')
   reporter.setConflicts([])
   assert.deepEqual(last(), [
-    { service: 'default/nginx', interfaces: [], why: WHY, takeover: TAKEOVER },
+    {
+      service: 'default/nginx',
+      addresses: ADDRESSES,
+      interfaces: [],
+      why: WHY,
+      takeover: TAKEOVER,
+    },
   ])
 })
 

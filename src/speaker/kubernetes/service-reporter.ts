@@ -2,6 +2,7 @@
  * Reports what this node announces: by events on the Services, and by the content of their ServiceL2Status.
  * Combines the owners from the gossip thread with the interfaces and conflicts from the packet thread.
  */
+import { compareText } from '../../core/compare.ts'
 import { USABLE_INTERFACES } from '../../core/config/annotations.ts'
 import type { Labels } from '../../core/config/label-selector.ts'
 import { buildTakeoverAnnotation } from '../../core/config/takeover-annotation.ts'
@@ -209,6 +210,7 @@ export class ServiceReporter {
     const { self, policy } = this.#options
     this.#options.publish(service, {
       service,
+      addresses: this.#listAnnounced(service),
       interfaces: this.listedInterfaces(service) === 'all' ? [] : usable,
       why: owner.why,
       takeover: owner.takeover,
@@ -222,6 +224,16 @@ export class ServiceReporter {
     return (this.#candidates.get(service) ?? [])
       .flatMap(({ ip }) => owners.find((owner) => owner.ip === ip) ?? [])
       .find((owner) => this.#isOwn(owner) && !this.#isYielded(owner.ip))
+  }
+
+  /** Sorted, since another order would cost a write. */
+  #listAnnounced(service: string): NonNullable<AnnouncedService['addresses']> {
+    const { owners, self } = this.#options
+    return owners
+      .ofService(service)
+      .filter((it) => this.#isOwn(it) && it.takeover && !this.#isYielded(it.ip))
+      .map(({ ip, homeNode = self }) => ({ ip, homeNode }))
+      .sort((a, b) => compareText(a.ip, b.ip))
   }
 
   listedInterfaces(service: string): readonly string[] | 'all' {

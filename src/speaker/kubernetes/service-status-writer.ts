@@ -17,18 +17,24 @@ import type { TokenBucket } from '../../core/token-bucket.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { hasStatus, ifFound, isOlder } from '../../ports/cluster.ts'
 import type { Change, KubeObject, Resource, Store } from '../../ports/cluster.ts'
+import { delayReports } from './delayed-reports.ts'
 import { nodeOf, relevantFields, serviceKeyOf, statusLabels } from './status-object.ts'
 
 /** Few: after the failure of a node, many speakers write about many Services, and other clients need the API server, too. */
 const WORKERS = 4
 const MAX_RETRY_MS = 1000
+/**
+ * Time in which an owner writes a deleted status again, or the next owner its own. An address without a home node follows
+ * its status, and would move in each such gap.
+ */
+const STATUS_GAP_MS = 3000
 
 export interface StatusWriterOptions {
   readonly self: string
   readonly namespace: string
   /** Returns a reference to this speaker's pod, with which the objects are deleted. */
   ownerReference(): Promise<object>
-  /** Called with the node of each status; undefined: it was deleted. */
+  /** Called with the node of each status; undefined: the Service has had none for STATUS_GAP_MS. */
   onReported?(service: string, node: string | undefined): void
   /** Returns the nodes that own an address of the Service: several, if it has several addresses. */
   ownersOf?(service: string): readonly string[]
@@ -66,6 +72,7 @@ export class ServiceStatusWriter<T> {
    * CustomResourceDefinition lacks, and other programs may change the rest.
    */
   readonly #written = new Map<string, { readonly content: string; readonly status: unknown }>()
+  readonly #gaps: ReturnType<typeof delayReports>
   /** Values of the label. Undefined: not known. */
   #readyNodes: ReadonlySet<string> | undefined
   #ownedServices: ReadonlySet<string> = new Set()
@@ -74,6 +81,10 @@ export class ServiceStatusWriter<T> {
     const { cluster, clock, failureLog, resource, namespace, labelSelector, self, signal } = deps
     this.#deps = deps
     this.#restores = new RestoreBackoff(clock, deps.onOverwritten)
+    this.#gaps = delayReports(clock, STATUS_GAP_MS, (service) => {
+      this.#gaps(service, undefined)
+      if (!this.#objects.has(service)) deps.onReported?.(service, undefined)
+    })
     const limits = { workers: WORKERS, maxRetryMs: MAX_RETRY_MS, keyField: 'service' }
     this.#queue = new WorkQueue({ clock, failureLog, signal, ...limits }, (key) => this.#sync(key))
     const selector = labelSelector === undefined ? {} : { labelSelector }
@@ -136,8 +147,8 @@ export class ServiceStatusWriter<T> {
       if (typeof node === 'string') this.#deps.onReported?.(service, node)
     } else {
       this.#forget(service, change.object)
-      if (!this.#objects.has(service)) this.#deps.onReported?.(service, undefined)
     }
+    if (this.#deps.onReported) this.#gaps(service, this.#objects.has(service) ? undefined : '')
     if (synced) this.#queue.add(service)
   }
 

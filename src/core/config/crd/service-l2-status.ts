@@ -34,8 +34,22 @@ const takeover = z
   .optional()
   .describe('How this node took over the address. Bellwether extension.')
 
+export const announcedAddresses = z.array(
+  z.object({
+    ip: z.string().describe('Address of the Service.'),
+    homeNode: z
+      .string()
+      .describe(
+        'Node where the address belongs: this node, or one that is expected to take it back. The controller stores it in the annotation bellwether.io/home-node.',
+      ),
+  }),
+)
+
 export const serviceL2StatusStatus = z.object({
   ...announcedService,
+  addresses: announcedAddresses
+    .optional()
+    .describe('Addresses that this node announces for the Service. Bellwether extension.'),
   interfaces: z
     .array(z.object({ name: text('Name of the interface.') }))
     .optional()

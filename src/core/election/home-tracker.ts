@@ -1,0 +1,65 @@
+/** Keeps the state of the home node of each address (home-nodes/home-state.ts). Any speaker can become the one that reports it. */
+import { Deadlines } from '../deadlines.ts'
+import { nextHomeRecord, reportedHomeOf } from '../home-nodes/home-state.ts'
+import type { HomeRecord, MemberFacts } from '../home-nodes/home-state.ts'
+import { findFormerRule } from './former-rules.ts'
+import type { OwnerElection } from './owner-election.ts'
+
+export class HomeTracker {
+  readonly #election: OwnerElection
+  readonly #member: MemberFacts['member']
+  readonly #records = new Map<string, HomeRecord>()
+  readonly #deadlines = new Deadlines()
+
+  constructor(election: OwnerElection, member: MemberFacts['member']) {
+    this.#election = election
+    this.#member = member
+  }
+
+  /** Takes the addresses that have been elected again. */
+  update(ips: Iterable<string>, now: number): void {
+    const members = this.#findMemberFacts()
+    for (const ip of ips) {
+      const { storedHome, spread, services } = this.#election.address(ip) ?? {}
+      const facts = {
+        stored: spread ? spread.homes[spread.index] : storedHome,
+        owner: this.#election.owners.get(ip),
+        candidates: services?.[0]?.nodes ?? [],
+      }
+      const record = members && nextHomeRecord(this.#records.get(ip), facts, members, now)
+      if (record) this.#records.set(ip, record)
+      else this.#records.delete(ip)
+      this.#deadlines.set(ip, record?.until)
+    }
+  }
+
+  remove(ip: string): void {
+    this.#records.delete(ip)
+    this.#deadlines.set(ip, undefined)
+  }
+
+  /** Time of the next `tick`. */
+  get nextDeadline(): number | undefined {
+    return this.#deadlines.next
+  }
+
+  /** Returns the addresses that wait no longer for their home node. */
+  tick(now: number): readonly string[] {
+    const due = this.#deadlines.takeDue(now)
+    this.update(due, now)
+    return due
+  }
+
+  /** Returns the node where the address belongs. One of several addresses keeps its own (home-nodes/several-homes.ts). */
+  homeOf(ip: string, owner: string): string {
+    const spread = this.#election.address(ip)?.spread
+    return spread?.homes[spread.index] ?? reportedHomeOf(this.#records.get(ip), owner)
+  }
+
+  /** Returns undefined without membership, and beside releases that ignore stored home nodes: the owner is the home node. */
+  #findMemberFacts(): MemberFacts | undefined {
+    const { members } = this.#election
+    if (!members || (members.stable && findFormerRule(members))) return undefined
+    return { usable: members.usable, stable: members.stable, member: this.#member }
+  }
+}

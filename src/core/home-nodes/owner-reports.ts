@@ -1,0 +1,50 @@
+/** What the owners of addresses report in their ServiceL2Statuses. */
+
+export interface OwnerReport {
+  readonly node: string
+  /** Undefined: a speaker of MetalLB or of a former release, or a CustomResourceDefinition without the field. */
+  readonly addresses: readonly { readonly ip: string; readonly homeNode: string }[] | undefined
+}
+
+export class OwnerReports {
+  /** By Service, then by name of the ServiceL2Status: there can be two while an address moves. */
+  readonly #reports = new Map<string, Map<string, OwnerReport>>()
+
+  /** `report` undefined: the status was deleted. Returns whether anything has changed. */
+  set(service: string, id: string, report: OwnerReport | undefined): boolean {
+    const reports = this.#reports.get(service) ?? new Map<string, OwnerReport>()
+    if (JSON.stringify(reports.get(id)) === JSON.stringify(report)) return false
+    if (report) this.#reports.set(service, reports.set(id, report))
+    else if (reports.delete(id) && reports.size === 0) this.#reports.delete(service)
+    return true
+  }
+
+  /** Returns undefined unless exactly one node reports the Service. */
+  ofOnlyOwner(service: string): OwnerReport | undefined {
+    const reports = this.#list(service)
+    return reports.every(({ node }) => node === reports[0]?.node) ? reports.at(-1) : undefined
+  }
+
+  /** Returns the home nodes in whose place other nodes announce one of these addresses. */
+  substitutedOf(service: string, ips: readonly string[]): string[] {
+    return this.#list(service).flatMap(({ node, addresses = [] }) =>
+      addresses.flatMap(({ ip, homeNode }) =>
+        homeNode !== node && ips.includes(ip) ? homeNode : [],
+      ),
+    )
+  }
+
+  #list(service: string): OwnerReport[] {
+    return [...(this.#reports.get(service)?.values() ?? [])]
+  }
+}
+
+/** Returns the home node that the report names for these addresses; undefined: none, or several. */
+export function homeIn(
+  { node, addresses }: OwnerReport,
+  ips: readonly string[],
+): string | undefined {
+  if (!addresses) return node
+  const homes = addresses.flatMap(({ ip, homeNode }) => (ips.includes(ip) ? homeNode : []))
+  return homes.every((it) => it === homes[0]) ? homes[0] : undefined
+}
