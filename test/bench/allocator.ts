@@ -6,6 +6,9 @@ import type { Pool, Service } from '../../src/core/config/model.ts'
 import { parseConfig } from '../../src/core/config/parse/config.ts'
 import { Allocator } from '../../src/core/ipam/allocator.ts'
 import { parseAddressRequest } from '../../src/core/ipam/address-request.ts'
+import { AddressFinder } from '../../src/core/ipam/find-addresses.ts'
+import { newAllocation } from '../../src/core/ipam/ledger.ts'
+import { claimantOf } from '../../src/core/ipam/sharing-conflicts.ts'
 import { service as fakeService } from '../fakes/services.ts'
 
 export const SIZES = [100, 10_000, 100_000] as const
@@ -34,9 +37,9 @@ const pools: ReadonlyMap<string, Pool> = parsed.ok ? parsed.config.pools : new M
 
 function allocate(allocator: Allocator, service: Service): void {
   const parsed = parseAddressRequest(service)
-  if (!parsed.ok || !allocator.allocate(service, parsed.request).ok) {
-    throw new Error(`no address for ${service.key}`)
-  }
+  const found = parsed.ok ? new AddressFinder(allocator, service).findAll(parsed.request) : parsed
+  if (!found.ok) throw new Error(`no address for ${service.key}`)
+  allocator.put(newAllocation(allocator, claimantOf(service), found.ips, ''))
 }
 
 function fill(services: readonly Service[]): Allocator {

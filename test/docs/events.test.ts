@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { ROOT, readPage } from './pages.ts'
 
 const EVENT =
-  /type: '(?:Normal|Warning)',\s+reason: '(\w+)'|'(?:Normal|Warning)',\s+'(\w+)'|#fail\('([A-Z]\w+)'/g
+  /type: '(?:Normal|Warning)',\s+reason: '(\w+)'|'(?:Normal|Warning)',\s+'(\w+)'|(?:this|draft)\.fail\('([A-Z]\w+)'/g
 
 test('docs/events: the reference explains each event (if not, add it to src/core/reasons/event-remedies.ts)', () => {
   const files = globSync('src/**/*.ts', { cwd: ROOT }).filter((file) => !file.endsWith('.test.ts'))

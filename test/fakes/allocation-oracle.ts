@@ -4,6 +4,7 @@
  */
 import type { Pool, Service } from '../../src/core/config/model.ts'
 import type { LabelSelector, Labels } from '../../src/core/config/label-selector.ts'
+import type { Grant } from '../../src/core/ipam/sharing.ts'
 import { memoize } from '../../src/core/memoize.ts'
 import { formatIp } from '../../src/core/net/ip.ts'
 import type { Family } from '../../src/core/net/ip.ts'
@@ -19,8 +20,8 @@ export interface AllocationState {
   readonly separated: readonly string[]
   /** All other Services. */
   readonly holders: readonly Service[]
-  /** Returns true if the holder keeps this address although it may not share it, until it gets another one. */
-  readonly breaksSharingRules: (holder: string, ip: string) => boolean
+  /** Returns what the holder had first on this address. */
+  readonly grantOf: (holder: string, ip: string) => Grant | undefined
   /** Deleted Services whose addresses are retained. */
   readonly deleted: readonly Service[]
   readonly namespaceLabels: Labels
@@ -118,14 +119,18 @@ export function expectedIps(
   /** A request replaces a deleted Service of the namespace. */
   const canRequest = (ip: string) =>
     isFree(ip, [...holders, ...deleted.filter((it) => it.namespace !== service.namespace)])
-  const keyOf = (it: Service) => annotationOf(it, 'allow-shared-ip')
-  /** A Service that has dropped its sharing key must leave the address to the others. */
+  /** Returns the holder without the ports that it has taken from others. */
+  const asGranted = (it: Service, ip: string): Service => ({
+    ...it,
+    ports: it.ports.filter(({ port }) => state.grantOf(it.key, ip)?.ports.includes(`TCP/${port}`)),
+  })
   const mustLeave = (it: Service, ip: string) =>
-    (keyOf(it) === '') === (keyOf(service) === '')
-      ? state.breaksSharingRules(it.key, ip) && it.namespace === service.namespace
-      : keyOf(it) === ''
+    !state.grantOf(it.key, ip)?.hasKey && haveOtherPorts(it, service)
   const conflictsAt = (ip: string) =>
-    holders.filter((it) => it.ingress.includes(ip) && !mayShare(it, service))
+    holders
+      .filter((it) => it.ingress.includes(ip))
+      .map((it) => asGranted(it, ip))
+      .filter((it) => !mayShare(it, service))
   const mayKeep = (ip: string) => conflictsAt(ip).every((it) => mustLeave(it, ip))
   const allowed = (ips: readonly string[], mayHave = (ip: string) => isFree(ip)) =>
     ips.every((ip) => {
@@ -186,9 +191,7 @@ export function expectedIps(
   const orExisting = (found: readonly string[]) =>
     orWorking(found.filter((ip) => service.ingress.includes(ip)))
   let ips = service.ingress.filter((ip) => hasFamily(ip) && allowed([ip], mayKeep))
-  if (service.ingress.length === 0 && allowed(retained.filter(hasFamily))) {
-    ips = retained.filter(hasFamily)
-  }
+  if (service.ingress.length === 0) ips = retained.filter((ip) => hasFamily(ip) && allowed([ip]))
   if (isInvalidRequest) return orWorking(ips)
   const isRequestedPool = (ip: string) =>
     requestedPool === '' || poolWith([ip])?.name === requestedPool
@@ -230,9 +233,7 @@ export function expectedIps(
   const again = before.filter(hasFamily)
   const isAvailable = (ip: string) =>
     usable.some((pool) => freeIn(pool, familyOf(ip)).includes(ip)) && isOrdinary(ip)
-  // A Service that requires both families does not get one address back alone.
-  const isEnoughAgain = policy !== 'RequireDualStack' || again.length === families.length
-  if (ips.length + service.ingress.length === 0 && isEnoughAgain && again.every(isAvailable)) {
+  if (ips.length + service.ingress.length === 0 && again.every(isAvailable)) {
     ips = again
   }
   if (ips.length === 0) {

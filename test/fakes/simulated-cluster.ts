@@ -13,7 +13,9 @@ import {
   formatPreviousAddresses,
   giveBackPrevious,
 } from '../../src/core/ipam/previous-addresses.ts'
-import { restoreAllocation } from '../../src/core/ipam/restore.ts'
+import { holdOf } from '../../src/core/ipam/ledger.ts'
+import { inRestoreOrder, restoreAllocation } from '../../src/core/ipam/restore.ts'
+import { formatGrants } from '../../src/core/ipam/stored-grants.ts'
 import { SpecialAddresses } from '../../src/core/ipam/special-addresses.ts'
 import type { AddressUse } from '../../src/core/ipam/special-addresses.ts'
 import { formatIp } from '../../src/core/net/ip.ts'
@@ -63,7 +65,6 @@ export class SimulatedCluster {
   apply(it: Step): void {
     const before = new Map(this.services)
     const waited = new Set(this.waiting)
-    const hadIntruders = [...this.services.keys()].some((key) => this.isIntruder(key))
     this.change(it)
     this.wait(Infinity)
     for (const service of this.services.values()) {
@@ -74,8 +75,6 @@ export class SimulatedCluster {
         `${service.key} waits for an address that it could get`,
       )
       if (it.kind === 'pools' || it.kind === 'namespace' || it.kind === 'uses') continue
-      // The API server does not store which of two Services broke the sharing rules.
-      if (it.kind === 'restart' && hadIntruders) continue
       if (('key' in it && it.key === service.key) || waited.has(service.key)) continue
       const previous = before.get(service.key)?.ingress ?? []
       if (previous.length < service.clusterIPs.length) continue
@@ -153,11 +152,11 @@ export class SimulatedCluster {
 
   /** Returns true if the Service keeps an address that it may not have, until it gets another one. */
   isIntruder(key: string): boolean {
-    return this.#allocator.allocation(key)?.keptUntil !== undefined
+    return this.#allocator.allocation(key)?.holds.some((it) => it.state.name !== 'valid') ?? false
   }
 
-  #conflictingIps(key: string): readonly string[] {
-    return this.#allocator.allocation(key)?.conflictingIps?.map(formatIp) ?? []
+  #holdOf(key: string, text: string) {
+    return holdOf(this.#allocator.allocation(key), ip(text))
   }
 
   /** Returns false if the Service has addresses that it would not get as a new one, and only keeps them. */
@@ -197,7 +196,7 @@ export class SimulatedCluster {
     this.#allocator = new Allocator(this.#namespaces)
     this.#allocator.setSpecial(new SpecialAddresses(this.#uses))
     this.#setPools()
-    for (const service of this.services.values()) {
+    for (const service of inRestoreOrder(this.#allocator, [...this.services.values()])) {
       restoreAllocation(this.#allocator, service, this.#now)
     }
     for (const { retainedUntil, ...holding } of stored) {
@@ -211,9 +210,7 @@ export class SimulatedCluster {
   /** Retained addresses are free if their pool is gone or retains nothing, or if the Service cannot get them. */
   #dropLostRetained(): void {
     this.retained.keepAddresses((service) =>
-      this.#retain && service.ingress.every((text) => this.#poolOf(text) !== undefined)
-        ? this.#findReturnable(service)
-        : [],
+      this.#findReturnable(service).filter((text) => this.#retain && this.#poolOf(text)),
     )
   }
 
@@ -278,7 +275,6 @@ export class SimulatedCluster {
     const service = this.services.get(key)
     assert.ok(service)
     const expectedAlone = this.#expected(service)
-    const wereConflicting = this.#conflictingIps(key)
     const result = converge(this.#allocator, service, this.#now)
     // The naive allocator knows no exchange: it judges each of the two Services after the other one has moved.
     const hasPartner = [...this.services.keys()].some((it) => this.#takeExchanged(it))
@@ -308,19 +304,12 @@ export class SimulatedCluster {
       ...(pool !== undefined && { [ALLOCATED_FROM_POOL]: pool }),
       ...(previous && { [PREVIOUS_ADDRESSES]: formatPreviousAddresses(previous) }),
     }
-    this.services.set(key, { ...service, ...withAddresses(ips), annotations })
+    const storedGrants = formatGrants(this.#allocator, service) ?? ''
+    this.services.set(key, { ...service, ...withAddresses(ips), annotations, storedGrants })
     if (ips.length > 0 || !result.waiting) this.#deleted.delete(key)
     this.retained.delete(key)
-    // As the controller does: the others on these addresses were judged as if it would leave.
-    const allowed = wereConflicting.filter(
-      (it) => ips.includes(it) && !this.#conflictingIps(key).includes(it),
-    )
-    for (const other of this.services.values()) {
-      if (other.key !== key && other.ingress.some((it) => allowed.includes(it)))
-        this.#deadlines.set(other.key, this.#now)
-    }
-    if (this.isIntruder(key)) return
-    const isBeside = (it: Service) => it.ingress.some((text) => ips.includes(text))
+    const isBeside = (it: Service) =>
+      it.ingress.some((text) => this.#holdOf(key, text)?.state.name === 'valid')
     this.retained.keepAddresses((it) => (isBeside(it) ? this.#findReturnable(it) : it.ingress))
   }
 
@@ -347,7 +336,7 @@ export class SimulatedCluster {
       nodes: new Set(usedBy('node')).difference(new Set(usedBy('otherLoadBalancer'))),
       separated: SEPARATED,
       holders: others,
-      breaksSharingRules: (key, ip) => this.#conflictingIps(key).includes(ip),
+      grantOf: (key, text) => this.#holdOf(key, text)?.grant,
       deleted: this.retained.services.filter(({ key }) => key !== service.key),
       namespaceLabels: this.#namespaces.get('d') ?? {},
     }

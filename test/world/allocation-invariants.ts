@@ -1,75 +1,16 @@
 /** Judges each address that a Service gets or loses (docs/addresses.md). */
-import {
-  canGet,
-  changesType,
-  findBlocked,
-  findRetentions,
-  findUnused,
-  havePortConflict,
-  isOffered,
-  mayShare,
-} from './allocation-rules.ts'
-import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
-import type {
-  ApiState,
-  AssignedService,
-  History,
-  TimedEvidence,
-  TimedInvariant,
-} from './history.ts'
-import { familiesOf, familyOf, namespaceOf } from './objects.ts'
-import { hasOtherHost, holdersOf, listOf, poolOf } from './observation.ts'
-import { MAX_COUNT, isLimited, withoutPrefix } from './pools.ts'
+import { findChanges, findIn, isSurplus, requestsOthers } from './allocation-changes.ts'
+import { canGet, findBlocked, findUnused, isOffered, mayShare } from './allocation-rules.ts'
+import { findPeriods, isIn, overlaps, seconds, valuesIn } from './history.ts'
+import type { ApiState, AssignedService, TimedEvidence, TimedInvariant } from './history.ts'
+import { familyOf } from './objects.ts'
+import { holdersOf, listOf, poolOf } from './observation.ts'
+import { withoutPrefix } from './pools.ts'
 
 /** A Service keeps an address that no pool contains for this time. */
 const GRACE_MS = 5000
 /** Until a new Service has its address: with a leader, and if that fails. */
 const ASSIGN_MS = { usual: 1000, failover: 20_000 }
-
-const RETURN_MS = 9 * 60_000
-
-const findIn = ({ services }: ApiState, { id }: AssignedService) =>
-  services.find((it) => it.id === id)
-
-/** Yields each change of the addresses of a Service in this round, with the states on which the controller may have acted. */
-function* findChanges({ history, round }: TimedEvidence) {
-  for (const [before, after] of pairsOf(history.states)) {
-    for (const is of isIn(round, after) ? after.services : []) {
-      const was = findIn(before, is)
-      if (!was || is.options.otherClass) continue
-      const lost = was.ips.filter((ip) => !is.ips.includes(ip))
-      const gained = is.ips.filter((ip) => !was.ips.includes(ip))
-      const versions = valuesIn(history.states, round.at, before.at).flatMap((state) => {
-        const service = findIn(state, is)
-        return service ? { state, service } : []
-      })
-      yield { at: after.at, before, after, was, is, lost, gained, versions }
-    }
-  }
-}
-
-function isSurplus(
-  state: ApiState,
-  { options }: AssignedService,
-  ips: readonly string[],
-  ip: string,
-): boolean {
-  const own = ips.filter((it) => familyOf(it) === familyOf(ip))
-  const limit = own.some((it) => isLimited(state, poolOf(state, it))) ? MAX_COUNT : Infinity
-  return (
-    !familiesOf(options).includes(familyOf(ip)) || own.length > Math.min(options.count ?? 1, limit)
-  )
-}
-
-const requestsOthers = (
-  state: ApiState,
-  { options }: AssignedService,
-  ips: readonly string[],
-): boolean =>
-  (options.ip !== undefined && !ips.includes(options.ip)) ||
-  (options.pool !== undefined && ips.some((ip) => poolOf(state, ip) !== options.pool)) ||
-  (!options.prefers &&
-    familiesOf(options).some((family) => ips.every((ip) => familyOf(ip) !== family)))
 
 /** Returns the start of the round in which the Service has come into conflict with another one on its addresses. */
 function findConflict(
@@ -90,31 +31,34 @@ function findConflict(
   return start === undefined ? undefined : start > round.at ? round.at : start - 30_000
 }
 
-function hasChanged(
-  { states }: History,
+/** Returns whether the Service is in conflict with another one on the address, and has changed or come there by `until`. */
+function isIntruder(
+  evidence: TimedEvidence,
   service: AssignedService,
-  from: number,
-  until: number,
+  ip: string,
+  { at, until }: { at: number; until: number },
 ): boolean {
+  const from = findConflict(evidence, { ...service, ips: [ip] }, at)
+  if (from === undefined) return false
   const describe = (state: ApiState) => {
     const { options: it = {}, ips } = findIn(state, service) ?? {}
-    return JSON.stringify([it.sharingKey, it.openelb, it.port, it.local, it.commonPods, ips])
+    return JSON.stringify([
+      it.sharingKey,
+      it.openelb,
+      it.port,
+      it.local,
+      it.commonPods,
+      ips?.includes(ip),
+    ])
   }
-  return new Set(valuesIn(states, from, until).map(describe)).size > 1
+  return new Set(valuesIn(evidence.history.states, from, until).map(describe)).size > 1
 }
-
-const describeLeaders = ({ nodes }: History, from: number, until: number): string =>
-  new Set(valuesIn(nodes, from, until + 100).map((it) => it.termCount)).size > 1
-    ? ', after a change of leader'
-    : ''
 
 export const ALLOCATION_INVARIANTS = {
   *'a Service loses an address only for a change of its own, or of the pools'(evidence) {
     const { history } = evidence
     for (const { at, before, was, is, lost, gained, versions } of findChanges(evidence)) {
       if (lost.length === 0) continue
-      const conflictAt = findConflict(evidence, was, at)
-      const isIntruder = conflictAt !== undefined && hasChanged(history, was, conflictAt, before.at)
       const returns = valuesIn(history.states, at - 120_000, at).some((state) =>
         findIn(state, is)?.ips.some((ip) => gained.includes(ip) && !poolOf(state, ip)),
       )
@@ -124,34 +68,30 @@ export const ALLOCATION_INVARIANTS = {
           history.states.findLast((it) => it.at < at && !findIn(it, was)?.ips.includes(ip))?.at ?? 0
         return !history.announcements.some((it) => it.ip === ip && isIn({ at: since, until }, it))
       }
-      const isInvalid = versions.some(({ state }) =>
-        was.ips.some(
-          (ip) =>
+      const mustLeave = (ip: string) =>
+        isIntruder(evidence, was, ip, { at, until: before.at }) ||
+        versions.some(
+          ({ state }) =>
             !poolOf(state, ip) ||
             state.foreign.includes(ip) ||
             (state.conflicts.includes(ip) && isUnannounced(ip, state.at)),
-        ),
-      )
+        )
+      // A Service that requires both families may need a new pair when it must leave one family.
+      const staying = was.ips.filter((ip) => !mustLeave(ip))
       const moves =
         is.ips.length > 0 &&
-        versions.some(({ state, service }) => requestsOthers(state, service, was.ips))
-      const hasTooMany =
-        is.ips.length > 0 &&
-        lost.every((ip) =>
-          versions.some(({ state, service }) => isSurplus(state, service, was.ips, ip)),
+        versions.some(({ state, service }) =>
+          [was.ips, staying].some((ips) => requestsOthers(state, service, ips)),
         )
-      const takesPort = versions.some(({ state }) =>
-        lost.some((ip) =>
-          holdersOf(state, ip).some((it) => it.id !== is.id && havePortConflict(it, was)),
-        ),
-      )
-      const why =
-        conflictAt === undefined
-          ? ''
-          : ` to a Service that has changed its ${takesPort ? 'port' : 'sharing'}${describeLeaders(history, conflictAt, at)}`
+      const isTooMany = (ip: string) =>
+        is.ips.length > 0 &&
+        versions.some(({ state, service }) => isSurplus(state, service, was.ips, ip))
+      const taken = lost.filter((ip) => staying.includes(ip) && !isTooMany(ip))
       yield (
-        !(isIntruder || returns || isInvalid || moves || hasTooMany) &&
-        `${is.name} loses ${listOf(lost)} at ${seconds(at)}${why}`
+        taken.length > 0 &&
+        !returns &&
+        !moves &&
+        `${is.name} loses ${listOf(taken)} at ${seconds(at)}`
       )
     }
   },
@@ -221,7 +161,7 @@ export const ALLOCATION_INVARIANTS = {
             valuesIn(states, evidence.round.at, at).some((state) => isOffered(state, service, ip)),
           )
         yield !isAllowed && `${is.name} gets ${ip} at ${seconds(at)}`
-        // The write that takes the address from a former holder may arrive later.
+        // In an exchange, the write that takes the address from the former holder may arrive later.
         const stay = holdersOf(after, ip).filter(
           (it) => it !== is && holdersOf(evidence.now, ip).some(({ id }) => id === it.id),
         )
@@ -236,117 +176,6 @@ export const ALLOCATION_INVARIANTS = {
           yield !fits && `${is.name} joins ${other.name} on ${ip} at ${seconds(at)}`
         }
       }
-    }
-  },
-
-  *'a retained address goes back to its Service, and to no other'({ history, round }) {
-    for (const { service, ip, at, until, isCertain } of findRetentions(history)) {
-      if (!isCertain || holdersOf(valueAt(history.states, at), ip).length > 0) continue
-      const states = valuesIn(history.states, at, Math.min(until, round.until))
-      const successorIn = (state: ApiState) => state.services.find((it) => it.name === service.name)
-      // A pool that is deleted forgets what it has retained.
-      const hasPool = (state: ApiState) =>
-        service.ips.every(
-          (it) => (poolOf(valueAt(history.states, at), it) ?? 'main') in state.pools,
-        ) && poolOf(state, ip) === poolOf(valueAt(history.states, at), ip)
-      const end = states.find(
-        (it) =>
-          !hasPool(it) ||
-          it.retainMs === 0 ||
-          holdersOf(it, ip).length > 0 ||
-          successorIn(it)?.ips.length,
-      )
-      if (!end) yield false
-      if (
-        !end ||
-        !isIn(round, end) ||
-        !hasPool(end) ||
-        end.retainMs === 0 ||
-        end.foreign.includes(ip)
-      )
-        continue
-      const past = valuesIn(history.states, at - 30_000, end.at)
-      const versionsOf = (name: string) =>
-        past.flatMap((it) => it.services.filter((it) => it.name === name))
-      const isPartlyLost = states.some(
-        (it) => it.at <= end.at && service.ips.some((ip) => !poolOf(it, ip)),
-      )
-      const why = isPartlyLost
-        ? ', after another of its addresses has lost its pool'
-        : describeLeaders(history, at, end.at)
-      // It may have been about to leave the address, or ask for others now.
-      if (
-        versionsOf(service.name).some(
-          (it) =>
-            it.options.otherClass ??
-            (requestsOthers(end, it, service.ips) || isSurplus(end, it, service.ips, ip)),
-        )
-      )
-        continue
-      const [taker] = holdersOf(end, ip)
-      if (!taker) yield `${service.name} does not get ${ip} back at ${seconds(end.at)}${why}`
-      else {
-        const isRequested =
-          namespaceOf(taker.name) === namespaceOf(service.name) &&
-          versionsOf(taker.name).some((it) => it.options.ip === ip)
-        const hasShared = history.states.some(
-          (it) =>
-            it.at < at &&
-            holdersOf(it, ip).some(({ name }) => name === taker.name) &&
-            holdersOf(it, ip).length > 1,
-        )
-        yield (
-          taker.name !== service.name &&
-          !isRequested &&
-          !hasShared &&
-          !versionsOf(taker.name).some((it) => mayShare(end, it, service)) &&
-          `${taker.name} gets ${ip} of ${service.name} at ${seconds(end.at)}${why}`
-        )
-      }
-    }
-  },
-
-  *'a Service that is created again gets its former address, if that is free'(evidence) {
-    const { history } = evidence
-    for (const { at, after, was, is, gained } of findChanges(evidence)) {
-      const isFormer = (it: AssignedService) => it.name === is.name && it.id !== is.id
-      const last = history.states.findLast((it) => it.at < at && it.services.some(isFormer))
-      const former = last?.services.find(isFormer)
-      if (
-        !last ||
-        !former?.ips.length ||
-        was.ips.length > 0 ||
-        gained.length === 0 ||
-        changesType(history, is.name, { at: last.at, until: at }) ||
-        at - last.at > Math.min(RETURN_MS, last.retainMs || Infinity)
-      )
-        continue
-      const states = valuesIn(history.states, last.at, at)
-      const isUntouched = states.every((state) =>
-        former.ips.every(
-          (ip) =>
-            isOffered(state, is, ip) &&
-            !hasOtherHost(state, ip) &&
-            holdersOf(state, ip).every(({ name }) => name === is.name),
-        ),
-      )
-      const isPlain = states
-        .flatMap((it) => it.services)
-        .every(
-          ({ name, options: it }) =>
-            name !== is.name ||
-            (!(it.ip ?? it.otherClass) &&
-              it.pool === is.options.pool &&
-              it.families === is.options.families),
-        )
-      const hasFault =
-        valueAt(history.nodes, last.at).termCount !== valueAt(history.nodes, after.at).termCount ||
-        states.some((it) => it.layout !== last.layout)
-      if (isUntouched && isPlain && !hasFault)
-        yield (
-          !former.ips.includes(gained[0] ?? '') &&
-          `${is.name} gets ${listOf(gained)} at ${seconds(at)}`
-        )
     }
   },
 

@@ -1,5 +1,5 @@
 /** The rules of docs/addresses.md, written again without the code of the allocator. */
-import { overlaps, pairsOf } from './history.ts'
+import { findPeriods, overlaps, pairsOf, valueAt } from './history.ts'
 import type { ApiState, History, Period } from './history.ts'
 import { familiesOf, familyOf, namespaceOf } from './objects.ts'
 import { hasOtherHost, holdersOf, poolOf } from './observation.ts'
@@ -9,6 +9,8 @@ import type { UserService, UserState } from './users.ts'
 
 /** A new leader may be the first to notice a deletion. */
 const LATE_DELETION_MS = 90_000
+/** Until the status of a pool lists a new holder. */
+const LISTED_MS = 1000
 /** The address of a host that has left is avoided for this time. */
 const FORMER_HOST_MS = 3_600_000
 
@@ -65,6 +67,26 @@ function hasRightClocks({ installation, steps }: History, from: number): boolean
   })
 }
 
+/** Returns whether the leader may have failed before it listed the holder, and the next one has not seen it either. */
+function mayBeUnlisted(
+  { states, steps, nodes }: History,
+  { service, ip, at }: Omit<Retention, 'until' | 'isCertain'>,
+): boolean {
+  const isHeld = (state: ApiState) => holdersOf(state, ip).some(({ id }) => id === service.id)
+  const since = findPeriods(states, isHeld).at(-1)?.at ?? at
+  const termAt = (time: number) => valueAt(nodes, time).termCount
+  const hasFault = steps.some(
+    ({ step, ...it }) =>
+      ['kill', 'pause', 'cut', 'reboot', 'fail', 'stopApi', 'powerFailure'].includes(step.do) &&
+      overlaps({ at: since, until: since + LISTED_MS }, { ...it, until: it.until + LISTED_MS }),
+  )
+  return (
+    hasFault &&
+    termAt(at - LISTED_MS) <= termAt(since) &&
+    termAt(at + LATE_DELETION_MS) > termAt(since)
+  )
+}
+
 export const changesType = ({ steps }: History, name: string, period: Period): boolean =>
   steps.some(
     ({ step, ...it }) =>
@@ -86,6 +108,7 @@ export const findRetentions = (history: History): Retention[] =>
             until: at + retainMs,
             isCertain:
               hasRightClocks(history, at) &&
+              !mayBeUnlisted(history, { service, ip, at }) &&
               !changesType(history, service.name, { at: before.at, until: at }),
           })),
       ),

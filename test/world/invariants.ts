@@ -10,6 +10,7 @@ import type { Invariant, Verdict } from './observation.ts'
 import { OWNER_INVARIANTS } from './owner-invariants.ts'
 import { RETAIN_MS } from './pools.ts'
 import { REPORT_INVARIANTS } from './report-invariants.ts'
+import { RETENTION_INVARIANTS } from './retention-invariants.ts'
 import { ROUTE_INVARIANTS } from './route-invariants.ts'
 import { TENANT_INVARIANT } from './tenant-invariant.ts'
 
@@ -60,6 +61,7 @@ export const INVARIANTS = {
 export const ALL_INVARIANTS = {
   ...INVARIANTS,
   ...ALLOCATION_INVARIANTS,
+  ...RETENTION_INVARIANTS,
   ...COST_INVARIANTS,
   ...MOVE_INVARIANTS,
   ...CONNECTION_INVARIANT,

@@ -4,21 +4,7 @@
  */
 import type { ALL_INVARIANTS, Violation } from './invariants.ts'
 
-const LOSS = 'a Service loses an address only for a change of its own, or of the pools'
-
 export const OPEN_CASES = {
-  'allocation: a new leader gives a port to the Service that has asked for it last': [
-    LOSS,
-    /has changed its port, after a change of leader$/,
-  ],
-  'allocation: a new leader moves the Service that has not changed': [
-    LOSS,
-    /has changed its sharing, after a change of leader$/,
-  ],
-  'allocation: a deleted Service loses all retained addresses with one of them': [
-    'a retained address goes back to its Service, and to no other',
-    /has lost its pool$/,
-  ],
   'announcing: without a handover, the one of two owners that stays is silent': [
     'clients learn of the owner in time',
     /(with memberlist|apiLost,.*), after two owners$/,

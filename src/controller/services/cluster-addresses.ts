@@ -14,6 +14,7 @@ import {
 } from '../../core/ipam/special-addresses.ts'
 import type { AddressUse, UnusableRange } from '../../core/ipam/special-addresses.ts'
 import { formatIp } from '../../core/net/ip.ts'
+import type { Ip } from '../../core/net/ip.ts'
 import { NODES, SERVICE_CIDRS } from '../../ports/resources.ts'
 
 export class ClusterAddresses {
@@ -47,8 +48,11 @@ export class ClusterAddresses {
     this.#services.delete(key)
   }
 
-  /** Passes the addresses that are in pools to the allocator, if they have changed. */
-  apply(allocator: Allocator): void {
+  /**
+   * Passes the addresses that are in pools to the allocator, if they have changed. Returns the former and present addresses
+   * of other load balancers then: the stored grants there depend on the ports of gateways.
+   */
+  apply(allocator: Allocator): readonly Ip[] {
     // Most load balancers and nodes have addresses that are in no pool.
     const all = [...this.#nodes.values(), ...this.#services.values()].flat()
     const uses = all.filter(({ ip }) => allocator.isInPool(ip))
@@ -61,9 +65,11 @@ export class ClusterAddresses {
       ...texts.sort(),
       ...cidrs.map(({ first, purpose }) => `${first} ${purpose}`),
     ].join()
-    if (text === this.#applied) return
+    if (text === this.#applied) return []
     this.#applied = text
+    const before = allocator.special.uses
     allocator.setSpecial(new SpecialAddresses(uses, cidrs))
+    return [...before, ...uses].flatMap(({ ip, other }) => (other ? ip : []))
   }
 }
 

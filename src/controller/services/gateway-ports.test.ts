@@ -84,3 +84,21 @@ test('gateway-ports: a Service that was there first cannot add the port of the g
   await addGateway(it, 80)
   assert.deepEqual(await request(it, 81, 80), [])
 })
+
+test('gateway-ports: a Service cannot add the port of the gateway while no controller leads', async () => {
+  const it = await start()
+  await request(it, 81)
+  await addGateway(it, 80)
+  it.kill()
+  await request(it, 81, 80)
+  assert.deepEqual(await restart(it), [])
+})
+
+test('gateway-ports: a Service that had the port first can add another one while no controller leads', async () => {
+  const it = await start()
+  await request(it, 80)
+  await addGateway(it, 80)
+  it.kill()
+  await request(it, 80, 81)
+  assert.deepEqual(await restart(it), [IP])
+})

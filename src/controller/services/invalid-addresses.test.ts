@@ -30,7 +30,7 @@ async function start(four: string) {
   return { it, apply }
 }
 
-test('invalid addresses: a Service loses its second address when a Service that may have it takes its port', async () => {
+test('invalid addresses: a Service keeps its port on a tolerated address', async () => {
   const { apply } = await start('10.0.0.0/32')
   await apply('a', BOTH, 80, 'k')
   await apply('b', SIX, 81, 'k')
@@ -38,7 +38,7 @@ test('invalid addresses: a Service loses its second address when a Service that 
     a: ['10.0.0.0', 'fd00::1'],
     b: ['fd00::1'],
   })
-  assert.deepEqual(await apply('b', SIX, 80, 'k'), { a: ['10.0.0.0'], b: ['fd00::1'] })
+  assert.deepEqual(await apply('b', SIX, 80, 'k'), { a: ['10.0.0.0', 'fd00::1'], b: [] })
 })
 
 test('invalid addresses: two Services that each expect the other to leave do not keep the same port', async () => {
@@ -48,8 +48,8 @@ test('invalid addresses: two Services that each expect the other to leave do not
   await apply('c', {}, 82, 'k')
   await apply('a', bothAt('10.0.0.1'), 83)
   assert.deepEqual(await apply('b', bothAt('10.0.0.0'), 83, 'j'), {
-    a: ['10.0.0.1'],
-    b: ['10.0.0.0', 'fd00::1'],
+    a: ['10.0.0.1', 'fd00::1'],
+    b: ['10.0.0.0'],
     c: ['10.0.0.0'],
   })
 })
@@ -83,7 +83,7 @@ test('invalid addresses: an invalid address does not cost a Service its valid on
   assert.deepEqual(await apply('b', SIX, 80, 'k'), { a: ['10.0.0.0', 'fd00::1'], b: [] })
 })
 
-test('invalid addresses: sharers are checked again when one of two invalid addresses becomes valid', async () => {
+test('invalid addresses: a sharing key gives no right to the port of a Service without one', async () => {
   const { it, apply } = await start('10.0.0.0/32')
   await apply('b', SIX, 82, 'k')
   await apply('a', BOTH, 80, 'k')
@@ -91,7 +91,7 @@ test('invalid addresses: sharers are checked again when one of two invalid addre
   await apply('b', SIX, 82)
   await it.pool('p', { avoidBuggyIPs: true })
   await it.waitUntilIdle()
-  assert.deepEqual(await apply('a', BOTH, 82, 'k'), { a: ['10.0.0.0', 'fd00::1'], b: [] })
+  assert.deepEqual(await apply('a', BOTH, 82, 'k'), { a: ['10.0.0.0'], b: ['fd00::1'] })
 })
 
 test('invalid addresses: of two Services that request a missing pool, the one that takes the port of the other loses the address', async () => {

@@ -10,7 +10,7 @@ import { parseService } from '../../core/config/kubernetes-objects.ts'
 import type { Service } from '../../core/config/model.ts'
 import { Allocator } from '../../core/ipam/allocator.ts'
 import { forgetService, giveBackPrevious } from '../../core/ipam/previous-addresses.ts'
-import { restoreAllocation } from '../../core/ipam/restore.ts'
+import { inRestoreOrder, restoreAllocation } from '../../core/ipam/restore.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import type { Change } from '../../ports/cluster.ts'
@@ -155,7 +155,7 @@ export class Reconciler {
     this.#clusterAddresses.deleteService(key)
     this.#unservedClasses.deleteService(key)
     if (!this.#services.byKey.delete(key)) return
-    forgetService(this.#allocator, key, this.#time.now())
+    forgetService(this.#allocator, key, this.#time.now(), this.#decisions.waiting)
     this.#decisions.forget(key)
   }
 
@@ -228,7 +228,7 @@ export class Reconciler {
       this.#unservedClasses.setService(service, now, isFirst)
     }
     this.#reportUnservedClasses(now)
-    this.#clusterAddresses.apply(this.#allocator)
+    decisions.checkHolders(this.#clusterAddresses.apply(this.#allocator), now)
     for (const { service } of records) this.#giveBackPrevious(service, now)
     this.#heldChanges = undefined
     for (const change of heldChanges) this.#onServiceChange(change)
@@ -290,8 +290,14 @@ export class Reconciler {
     this.#restored = true
     this.#time.setToDate()
     const now = this.#time.now()
+    const ours: Service[] = []
     for (const { service } of this.#services.inOrder(this.#services.byKey.keys())) {
-      if (this.#decisions.isOurs(service)) restoreAllocation(this.#allocator, service, now)
+      if (this.#decisions.isOurs(service)) ours.push(service)
+      else this.#setService(service)
+    }
+    this.#clusterAddresses.apply(this.#allocator)
+    for (const service of inRestoreOrder(this.#allocator, ours)) {
+      restoreAllocation(this.#allocator, service, now)
       yield
     }
     this.#pools.restore(now)

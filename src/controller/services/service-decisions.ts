@@ -4,7 +4,8 @@ import type { Service } from '../../core/config/model.ts'
 import { Deadlines } from '../../core/deadlines.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import { converge } from '../../core/ipam/converge.ts'
-import { includesIp } from '../../core/net/ip.ts'
+import { giveBackPrevious } from '../../core/ipam/previous-addresses.ts'
+import { formatGrants } from '../../core/ipam/stored-grants.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import type { KubeEvent } from '../../core/event-message.ts'
 import { isServedByOther } from '../../core/ipam/foreign-status.ts'
@@ -49,16 +50,17 @@ export class ServiceDecisions {
   converge({ object, service }: ServiceRecord, now: number): void {
     const { key } = service
     const { allocator, homeNodes, writer } = this.#deps
-    const isUnknown = !allocator.allocation(key) && !hasOurAnnotation(object)
+    const isUnknown =
+      !allocator.allocation(key) && !hasOurAnnotation(object) && service.storedGrants === undefined
     if ((!this.isOurs(service) && isUnknown) || this.isServedByOther(service)) {
-      // Leave its status unchanged. It may have waited for an address before.
+      // The status stays unchanged. The Service may have waited for an address before.
       allocator.previous.delete(key)
       allocator.release(key)
       return this.forget(key)
     }
-    const { conflictingIps = [] } = allocator.allocation(key) ?? {}
+    // A waiting Service may be able to get its previous addresses only now.
+    if (this.waiting.has(key)) giveBackPrevious(allocator, service, now)
     const result = converge(allocator, service, now)
-    this.#checkSharers(key, conflictingIps, now)
     if (result.waiting) this.waiting.add(key)
     else this.waiting.delete(key)
     this.deadlines.set(key, result.deadline)
@@ -68,20 +70,15 @@ export class ServiceDecisions {
       until: result.previous.until + allocator.dateOffsetMs,
     }
     const { homeNode, events } = homeNodes.decide(service, result)
-    writer.write(key, object, { ips, pool, previous, homeNode })
+    const grants = formatGrants(allocator, service)
+    writer.write(key, object, { ips, pool, previous, grants, homeNode })
     this.#recordNew(key, object, [...result.events, ...events])
   }
 
-  /** While a Service seemed to leave an address, the others there were allowed changes that conflict with it. */
-  #checkSharers(key: string, wereConflicting: readonly Ip[], now: number): void {
-    const { allocator } = this.#deps
-    const { ips = [], conflictingIps = [] } = allocator.allocation(key) ?? {}
-    const allowed = wereConflicting.filter(
-      (ip) => includesIp(ips, ip) && !includesIp(conflictingIps, ip),
-    )
-    for (const { service } of allowed.flatMap((ip) => allocator.existingAt(ip))) {
-      if (service !== key) this.deadlines.set(service, now)
-    }
+  /** Lets the next pass decide about the Services on these addresses. */
+  checkHolders(ips: readonly Ip[], now: number): void {
+    const holders = ips.flatMap((ip) => this.#deps.allocator.existingAt(ip))
+    for (const { service } of holders) this.deadlines.set(service, now)
   }
 
   #recordNew(key: string, object: KubeObject, events: readonly KubeEvent[]): void {

@@ -1,40 +1,33 @@
 /** Writes the assigned addresses to the status and the annotation of Services. */
-import { isDeepStrictEqual } from 'node:util'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { RestoreBackoff } from '../../adapters/kubernetes/restore-backoff.ts'
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
-import {
-  ALLOCATED_FROM_POOL,
-  DEPRECATED_ALLOCATED_FROM_POOL,
-  HOME_NODE,
-  PREVIOUS_ADDRESSES,
-} from '../../core/config/annotations.ts'
-import type { PreviousAddresses } from '../../core/ipam/allocator.ts'
-import { formatPreviousAddresses } from '../../core/ipam/previous-addresses.ts'
 import { namespaceOf } from '../../core/ipam/sharing.ts'
-import { formatIp, parseIp } from '../../core/net/ip.ts'
+import { readUnixMs } from '../../ports/clock.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { hasStatus } from '../../ports/cluster.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
 import { SERVICES } from '../../ports/resources.ts'
+import {
+  hasAddresses,
+  keepGrants,
+  keepHomeNode,
+  storedIpsOf,
+  withAddresses,
+} from './service-status.ts'
+import type { AssignedAddresses } from './service-status.ts'
+import { WriteOrder } from './write-order.ts'
 
 const PARALLEL_WRITES = 32
-/** After a node failure, many home nodes change at once. New addresses must not wait for them. */
-const PARALLEL_HOME_NODE_WRITES = 8
+/** After a node failure, many home nodes change at once; after an upgrade, many grants. New addresses must not wait for them. */
+const PARALLEL_MINOR_WRITES = 8
 const MAX_RETRY_MS = 10_000
 
 /** Time until home nodes are written again in a namespace whose admission policy refuses them. */
 const REFUSED_MS = 600_000
 const REFUSED_REMEDY =
   'apply the manifest of this release, or permit the annotation bellwether.io/home-node: until then, addresses can move when other Services change'
-
-export interface AssignedAddresses {
-  readonly ips: readonly string[]
-  readonly pool: string | undefined
-  readonly previous?: PreviousAddresses | undefined
-  readonly homeNode?: string | undefined
-}
 
 interface PendingWrite {
   readonly object: KubeObject
@@ -57,8 +50,9 @@ export class ServiceWriter {
   readonly #callbacks: ServiceWriterCallbacks
   readonly #pending = new Map<string, PendingWrite>()
   readonly #queue: WorkQueue
-  /** Services of which only the home node must be written. */
-  readonly #homeNodeQueue: WorkQueue
+  /** Services of which only the home node or the grants must be written. */
+  readonly #minorQueue: WorkQueue
+  readonly #order: WriteOrder
   readonly #restores: RestoreBackoff
   /** Namespaces whose admission policy, of an older release, refuses home nodes. */
   readonly #refusing = new Set<string>()
@@ -75,6 +69,7 @@ export class ServiceWriter {
       const object = this.#pending.get(key)?.object
       if (object) callbacks.onOverwritten?.(object)
     })
+    this.#order = new WriteOrder(clock, (key) => this.#queue.add(key))
     this.#retryLater = onceWithin(clock, REFUSED_MS, () => {
       this.#refusing.clear()
       callbacks.onRetry?.()
@@ -85,7 +80,7 @@ export class ServiceWriter {
         (key) => this.#writePending(key),
       )
     this.#queue = createQueue(PARALLEL_WRITES)
-    this.#homeNodeQueue = createQueue(PARALLEL_HOME_NODE_WRITES)
+    this.#minorQueue = createQueue(PARALLEL_MINOR_WRITES)
   }
 
   /** Number of Services whose addresses are not written yet. */
@@ -98,20 +93,21 @@ export class ServiceWriter {
     const pending = this.#pending.get(key)
     if (!pending && hasAddresses(object, this.#permitted(key, object, addresses))) return
     this.#pending.set(key, { object, addresses, since: pending?.since ?? this.#deps.clock.now() })
-    const onlyHomeNode = hasAddresses(object, keepHomeNode(object, addresses))
-    const queue = onlyHomeNode ? this.#homeNodeQueue : this.#queue
+    this.#order.set(key, storedIpsOf(object), addresses.ips)
+    const queue = isMinor(object, addresses) ? this.#minorQueue : this.#queue
     queue.add(key)
   }
 
   /** Drops the pending write of a deleted Service. */
   cancel(key: string): void {
     this.#restores.forget(key)
+    this.#order.delete(key)
     if (this.#pending.delete(key)) this.#queue.add(key)
   }
 
   /** Resolves when no write is in progress. */
   async idle(): Promise<void> {
-    await Promise.all([this.#queue.idle(), this.#homeNodeQueue.idle()])
+    await Promise.all([this.#queue.idle(), this.#minorQueue.idle()])
   }
 
   async #writePending(key: string): Promise<void> {
@@ -119,17 +115,16 @@ export class ServiceWriter {
     if (!pending) return
     const { object, since } = pending
     const addresses = this.#permitted(key, object, pending.addresses)
-    const { ips, pool, homeNode } = addresses
-    const content = JSON.stringify([ips, pool, homeNode])
+    const { ips, pool, homeNode, grants } = addresses
+    const content = JSON.stringify([ips, pool, homeNode, grants])
     let latest = object
     try {
       if (!hasAddresses(object, addresses)) {
-        const waitMs = this.#restores.waitMs(key, content)
+        const waitMs = Math.max(this.#restores.waitMs(key, content), this.#order.waitMs(key))
         if (waitMs > 0) return this.#queue.addAfter(key, waitMs)
         latest = await this.#update(key, object, addresses)
         this.#restores.written(key, content)
-        const isAllocation = !hasAddresses(object, keepHomeNode(object, addresses))
-        if (isAllocation && ips.length > 0) {
+        if (!isMinor(object, addresses) && ips.length > 0) {
           this.#callbacks.onAllocated?.(this.#deps.clock.now() - since)
         }
       }
@@ -138,26 +133,38 @@ export class ServiceWriter {
       return this.#queue.addAfterWatch(key)
     }
     const newer = this.#pending.get(key)
-    if (newer === pending) this.#pending.delete(key)
-    // The next write must be based on the version that this one created.
-    else if (newer?.object === object) this.#pending.set(key, { ...newer, object: latest })
+    if (newer === pending) {
+      this.#pending.delete(key)
+      this.#order.delete(key)
+    } else if (newer?.object === object) {
+      // The next write must be based on the version that this one created.
+      this.#pending.set(key, { ...newer, object: latest })
+    }
   }
 
-  /** Writes the addresses; without the home node if the API server refuses it. */
+  /** Writes the addresses; without the home node or the grants if the API server refuses them. */
   async #update(
     key: string,
     object: KubeObject,
     addresses: AssignedAddresses,
   ): Promise<KubeObject> {
-    const { cluster, log } = this.#deps
+    const { cluster, clock, log } = this.#deps
     const { ips, pool, homeNode } = addresses
     try {
-      const written = await cluster.updateStatus(SERVICES, withAddresses(object, addresses))
+      const changed = withAddresses(object, addresses, readUnixMs(clock))
+      const written = await cluster.updateStatus(SERVICES, changed)
       log.info('service-status-written', { service: key, ips, pool, homeNode })
       return written
     } catch (error) {
       const others = keepHomeNode(object, addresses)
-      if (!isRefusal(error) || others.homeNode === homeNode) throw error
+      if (!isRefusal(error)) throw error
+      if (others.homeNode === homeNode) {
+        // A policy that refuses the grants must not keep the addresses from the Service. The queue logs the error and retries.
+        const rest = keepGrants(object, addresses)
+        if (rest.grants !== addresses.grants && !hasAddresses(object, rest))
+          await this.#update(key, object, rest)
+        throw error
+      }
       const isWritten = hasAddresses(object, others)
       const written = isWritten ? object : await this.#update(key, object, others)
       if (!this.#isRefusalLogged) {
@@ -181,64 +188,6 @@ export class ServiceWriter {
 /** Returns whether the request itself is the problem: trying it again does not help. */
 const isRefusal = (error: unknown): boolean => hasStatus(error, 400, 403, 422)
 
-/** Entry of `status.loadBalancer.ingress`. Others may set further fields, such as `ipMode`. */
-interface Ingress {
-  readonly ip?: string
-}
-
-function ingressOf(object: KubeObject): readonly Ingress[] {
-  const status = object['status'] as
-    | { readonly loadBalancer?: { readonly ingress?: readonly Ingress[] } }
-    | undefined
-  return status?.loadBalancer?.ingress ?? []
-}
-
-const hasAddresses = (object: KubeObject, addresses: AssignedAddresses): boolean =>
-  isDeepStrictEqual(ingressOf(object), buildIngress(object, addresses)) &&
-  [ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES, HOME_NODE].every(
-    (key) => object.metadata.annotations?.[key] === buildAnnotations(addresses)[key],
-  )
-
-const keepHomeNode = (object: KubeObject, addresses: AssignedAddresses): AssignedAddresses => ({
-  ...addresses,
-  homeNode: object.metadata.annotations?.[HOME_NODE],
-})
-
-/** Keeps all fields of the entries that stay, and entries without an IP that others added to ours. */
-function buildIngress(object: KubeObject, { ips }: AssignedAddresses): readonly Ingress[] {
-  const entries = ingressOf(object)
-  const isOurs = object.metadata.annotations?.[ALLOCATED_FROM_POOL] !== undefined
-  return [
-    ...ips.map((ip) => ({ ...entries.find((entry) => canonicalIp(entry) === ip), ip })),
-    ...entries.filter((entry) => isOurs && entry.ip === undefined),
-  ]
-}
-
-function canonicalIp({ ip: text = '' }: Ingress): string | undefined {
-  const ip = parseIp(text)
-  return ip && formatIp(ip)
-}
-
-const buildAnnotations = ({
-  pool,
-  previous,
-  homeNode,
-}: AssignedAddresses): Record<string, string> => ({
-  ...(pool !== undefined && { [ALLOCATED_FROM_POOL]: pool }),
-  ...(homeNode !== undefined && { [HOME_NODE]: homeNode }),
-  ...(previous && { [PREVIOUS_ADDRESSES]: formatPreviousAddresses(previous) }),
-})
-
-function withAddresses(object: KubeObject, addresses: AssignedAddresses): KubeObject {
-  const {
-    [ALLOCATED_FROM_POOL]: _pool,
-    [DEPRECATED_ALLOCATED_FROM_POOL]: _deprecated,
-    [PREVIOUS_ADDRESSES]: _previous,
-    [HOME_NODE]: _homeNode,
-    ...others
-  } = object.metadata.annotations ?? {}
-  const annotations = { ...others, ...buildAnnotations(addresses) }
-  const loadBalancer = { ingress: buildIngress(object, addresses) }
-  const status = { ...(object['status'] as object | undefined), loadBalancer }
-  return { ...object, metadata: { ...object.metadata, annotations }, status }
-}
+/** Returns whether only the home node or the grants differ: no client waits for the write. */
+const isMinor = (object: KubeObject, addresses: AssignedAddresses): boolean =>
+  hasAddresses(object, keepGrants(object, keepHomeNode(object, addresses)))

@@ -1,6 +1,9 @@
 /** Reads conditions in the status of objects: Nodes, Pods and our own kinds. */
 import * as z from 'zod'
 
+/** Condition of a Service that stores its grants (core/ipam/stored-grants.ts). */
+export const GRANTED = 'bellwether.io/Granted'
+
 const text = z
   .string()
   .nullish()

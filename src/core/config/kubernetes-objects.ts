@@ -5,7 +5,7 @@
 import * as z from 'zod'
 import { parseIp, parseIps } from '../net/ip.ts'
 import { isRelevantKey } from './annotation-problems.ts'
-import { findCondition } from './conditions.ts'
+import { GRANTED, findCondition } from './conditions.ts'
 import { metadata, labels } from './crd/schema.ts'
 import type { Labels } from './label-selector.ts'
 import type { Node, Pod, Service } from './model.ts'
@@ -56,6 +56,7 @@ const serviceObject = z.object({
     .prefault({}),
   status: z
     .object({
+      conditions: z.unknown().optional(),
       loadBalancer: z
         .object({
           ingress: z
@@ -84,6 +85,7 @@ export function parseService(object: unknown): Service | undefined {
   const clusterIPs = spec.clusterIPs ?? (spec.clusterIP === undefined ? [] : [spec.clusterIP])
   const ingress = status.loadBalancer.ingress.flatMap(({ ip, hostname }) => ip ?? hostname ?? [])
   const proxyMode = status.loadBalancer.ingress.filter(({ ipMode }) => ipMode === 'Proxy')
+  const granted = status.conditions ? findCondition(object, GRANTED) : undefined
   return {
     key: `${metadata.namespace}/${metadata.name}`,
     ...metadata,
@@ -106,6 +108,7 @@ export function parseService(object: unknown): Service | undefined {
     // Copied as in `parseIps`: without spare memory.
     ingress: ingress.slice(),
     ips: parseIps(ingress),
+    ...(granted && { storedGrants: granted.message }),
     ...(proxyMode.length > 0 && { proxyModeIps: parseIps(proxyMode.map(({ ip = '' }) => ip)) }),
   }
 }

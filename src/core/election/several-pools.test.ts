@@ -6,6 +6,7 @@ import { service } from '../../../test/fakes/services.ts'
 import { parseNode } from '../config/kubernetes-objects.ts'
 import { parseConfig } from '../config/parse/config.ts'
 import { Allocator } from '../ipam/allocator.ts'
+import { restoreAllocation } from '../ipam/restore.ts'
 import { HomeNodeLedger } from '../home-nodes/home-node-ledger.ts'
 import { findCandidates } from './eligibility.ts'
 import { electionOrder, pureSha256 } from './order.ts'
@@ -51,7 +52,7 @@ test('election/several-pools: the ledger counts a Service in the pool of each ad
   const allocator = new Allocator()
   allocator.setPools(config.pools)
   const web = service('web', { ingress: IPS })
-  allocator.keep(web, web.ips)
+  restoreAllocation(allocator, web, 0)
   assert.deepEqual(allocator.allocation(web.key)?.pools, ['p0', 'p1', 'p2'])
   assert.equal(allocator.servicesByPool.get('p2'), 1)
   allocator.release(web.key)

@@ -1,121 +1,83 @@
-/** Checks whether a Service may have an address, by the rules of the pool and of the Services that share it. */
+/** Checks the addresses that a Service has, by the rules of the pools and by the grants of the others there. */
 import type { Pool, Service } from '../config/model.ts'
+import { quote } from '../event-message.ts'
 import { formatIp, formatIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
-import { addressCountOf } from './pool-limits.ts'
-import { checkAccess, checkDisabled } from './candidate-pools.ts'
+import { checkAccess } from './candidate-pools.ts'
 import { describeGatewayConflict } from './gateway-ports.ts'
-import type { Ledger } from './ledger.ts'
+import { renewGrant } from './grants.ts'
+import type { AddressProblem } from './holds.ts'
+import { holdOf } from './ledger.ts'
+import type { LedgerView } from './ledger.ts'
+import { addressCountOf } from './pool-limits.ts'
 import { isUsable } from './pool-range.ts'
-import {
-  breaksSharingRules,
-  claimantOf,
-  describeConflict,
-  findTakenPort,
-} from './sharing-conflicts.ts'
-import type { Claim } from './sharing-conflicts.ts'
-import { backendOf, commonPorts, namespaceOf, portsOf } from './sharing.ts'
+import type { Grant } from './sharing.ts'
+import { readGrant } from './stored-grants.ts'
 
-/**
- * Returns why the Service may not have the address of the pool, or undefined.
- */
-export function rejectAddress(
-  ledger: Ledger,
-  pool: Pool,
-  ip: Ip,
-  service: Service,
-  claim: Claim,
-): string | undefined {
-  const rejection =
-    (claim !== 'current' ? checkDisabled(pool) : undefined) ??
-    checkAccess(pool, service, ledger.labelsOf(service))
-  if (rejection) return `pool "${pool.name}": ${rejection.reason}`
-  // A Service that has such an address keeps it: it may work by chance.
-  const unusable = claim !== 'current' ? ledger.special.rejection(ip) : undefined
-  if (unusable !== undefined) return unusable
-  if (!isUsable(pool, ip)) {
-    return `${formatIp(ip)} is excluded by avoidBuggyIPs of pool "${pool.name}"`
-  }
-  const conflict = describeConflict(ledger, ip, claimantOf(service), claim)
-  if (conflict !== undefined) return `${formatIp(ip)} is ${conflict}`
-  return describeGatewayConflict(ledger, ip, service)
-}
-
-/** Current address that a Service may not keep. */
-export interface InvalidAddress {
+export interface CheckedAddress {
   readonly ip: Ip
-  readonly reason: string
-  readonly isInPool: boolean
-  /** It reaches the Service all the same: the Service keeps it until it gets another one. */
-  readonly works: boolean
-  /** The Service must release the address at once: it has taken a port of another namespace or of a gateway, or belongs to another host. */
-  readonly isUrgent?: boolean
+  readonly grant: Grant
+  /** Undefined: the Service may keep the address. */
+  readonly problem: AddressProblem | undefined
 }
 
-/**
- * Finds the current addresses that the Service may not keep. The others are of different families.
- * `requestedPool`: pool from which the Service requested and got them.
- */
-export function findInvalidAddresses(
-  ledger: Ledger,
+/** `requestedPool`: pool from which the Service requested and got the addresses. */
+export function checkAddresses(
+  ledger: LedgerView,
   service: Service,
   ips: readonly Ip[],
   requestedPool?: string,
-): readonly InvalidAddress[] {
-  const valid: Ip[] = []
-  /** The number limits them, too: the Service keeps them while there are no others. */
-  const working: Ip[] = []
-  const ports = portsOf(service)
-  return ips.flatMap((ip): readonly InvalidAddress[] => {
-    const text = formatIp(ip)
-    const port = findTakenPort(ledger, ip, service.key, ports)
-    if (port !== undefined) {
-      const reason = `a Service of another namespace uses port ${port} of ${text}`
-      return [{ ip, reason, isInPool: true, works: false, isUrgent: true }]
-    }
-    const taken = describeGatewayConflict(ledger, ip, service) ?? ledger.special.rejection(ip, true)
-    if (taken !== undefined) {
-      return [{ ip, reason: taken, isInPool: true, works: false, isUrgent: true }]
-    }
-    if (ledger.isInSeveralPools(ip)) return []
-    const pool = ledger.poolOf([ip])
-    if (!pool) return [{ ip, reason: `${text} is in no pool`, isInPool: false, works: false }]
-    const reason =
-      requestedPool !== undefined && pool.name !== requestedPool
-        ? `${text} is in pool "${pool.name}", but pool "${requestedPool}" is requested`
-        : rejectAddress(ledger, pool, ip, service, 'current')
-    if (
-      reason !== undefined &&
-      breaksSharingRules(ledger, ip, service) &&
-      disturbsOthers(ledger, ip, service)
-    ) {
-      return [{ ip, reason, isInPool: true, works: false }]
-    }
-    const kept = reason === undefined ? valid : working
-    const others = kept.filter(({ family }) => family === ip.family)
-    if (others.length >= addressCountOf(service, pool).max) {
+): readonly CheckedAddress[] {
+  // Harmless addresses are counted apart: they must not displace allowed ones.
+  const counted = { allowed: [] as Ip[], harmless: [] as Ip[] }
+  return ips.map((ip): CheckedAddress => {
+    const checked = checkAddress(ledger, service, ip, requestedPool)
+    const result = checked.problem?.severity ?? 'allowed'
+    if (result === 'harmful' || result === 'urgent' || ledger.isInSeveralPools(ip)) return checked
+    const others = counted[result].filter(({ family }) => family === ip.family)
+    if (others.length >= addressCountOf(service, ledger.poolOf([ip])).max) {
       const reason = `${formatIps(others)} is already its IPv${ip.family} address`
-      return [{ ip, reason, isInPool: true, works: false }]
+      return { ...checked, problem: { severity: 'harmful', reason } }
     }
-    kept.push(ip)
-    return reason === undefined ? [] : [{ ip, reason, isInPool: true, works: true }]
+    counted[result].push(ip)
+    return checked
   })
 }
 
-/**
- * Returns true if the Service could take connections of another one on the address. Within a namespace, another sharing key
- * does no harm, nor does policy Local beside policy Cluster: the node with the local endpoint serves both.
- */
-function disturbsOthers(ledger: Ledger, ip: Ip, service: Service): boolean {
-  const backend = backendOf(service)
-  const ports = portsOf(service)
-  return ledger.existingAt(ip).some(
-    ({ service: key, sharing }) =>
-      key !== service.key &&
-      (namespaceOf(key) !== service.namespace ||
-        // Not recorded yet.
-        sharing.ports.length === 0 ||
-        (backend !== '' && sharing.backend !== '' && sharing.backend !== backend) ||
-        commonPorts(sharing.ports, ports).length > 0),
-  )
+function checkAddress(
+  ledger: LedgerView,
+  service: Service,
+  ip: Ip,
+  requestedPool: string | undefined,
+): CheckedAddress {
+  const before = holdOf(ledger.get(service.key), ip)?.grant ?? readGrant(ledger, service, ip)
+  const { grant, problem: conflict } = renewGrant(ledger, ip, service, before)
+  const result = (problem: AddressProblem | undefined) => ({ ip, grant, problem })
+  if (conflict?.severity === 'urgent') return result(conflict)
+  const taken =
+    describeGatewayConflict(ledger, ip, service, before) ?? ledger.special.rejection(ip, true)
+  if (taken !== undefined) return result({ severity: 'urgent', reason: taken })
+  if (ledger.isInSeveralPools(ip)) return result(undefined)
+  const pool = ledger.poolOf([ip])
+  if (!pool) {
+    const reason = `${formatIp(ip)} is in no pool`
+    return result({ severity: 'harmful', reason, isInNoPool: true })
+  }
+  const reason = checkPoolRules(ledger, service, { ip, pool, requestedPool })
+  return result(reason === undefined ? conflict : { severity: 'harmless', ...conflict, reason })
+}
+
+/** Returns why the Service may neither get nor keep the address of the pool, or undefined. */
+export function checkPoolRules(
+  ledger: LedgerView,
+  service: Service,
+  { ip, pool, requestedPool }: { ip: Ip; pool: Pool; requestedPool: string | undefined },
+): string | undefined {
+  if (requestedPool !== undefined && pool.name !== requestedPool) {
+    return `${formatIp(ip)} is in pool "${pool.name}", but pool ${quote(requestedPool)} is requested`
+  }
+  const rejection = checkAccess(pool, service, ledger.labelsOf(service))
+  if (rejection) return `pool "${pool.name}": ${rejection.reason}`
+  if (isUsable(pool, ip)) return undefined
+  return `${formatIp(ip)} is excluded by avoidBuggyIPs of pool "${pool.name}"`
 }

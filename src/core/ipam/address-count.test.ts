@@ -11,7 +11,7 @@ import {
   sharing,
   withAddresses,
 } from '../../../test/fakes/services.ts'
-import { KEEP_INVALID_MS } from './current-addresses.ts'
+import { KEEP_INVALID_MS } from './holds.ts'
 
 const count = (text: string) => ({ annotations: { 'bellwether.io/address-count': text } })
 

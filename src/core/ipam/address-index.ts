@@ -84,11 +84,12 @@ export class AddressIndex {
   }
 
   /** Returns the lowest address without a holder; ranges in the order of the spec. */
-  lowestAvailable(pool: Pool, family: Family): Ip | undefined {
+  lowestAvailable(pool: Pool, family: Family, except: readonly Ip[] = []): Ip | undefined {
+    const values = except.filter((ip) => ip.family === family).map(({ value }) => value)
     for (const range of this.#rangesByPool.get(pool.name) ?? []) {
       if (range.family !== family) continue
       const isInUse = (value: bigint) => this.#holders.has(ipKey({ family, value }))
-      const value = range.lowestAvailable(isInUse)
+      const value = range.lowestAvailable(isInUse, values)
       if (value !== undefined) return { family, value }
     }
     return undefined

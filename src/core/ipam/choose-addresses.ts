@@ -3,24 +3,29 @@
  * and name, addresses lowest first. Changes nothing.
  */
 import type { Pool } from '../config/model.ts'
+import { includesIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import { rangeContains } from '../net/ip-range.ts'
+import { ipKey } from './address-index.ts'
 import type { AddressRequest } from './address-request.ts'
 import type { CandidatePools } from './candidate-pools.ts'
 import { describeShortage } from './failure-text.ts'
-import type { Ledger } from './ledger.ts'
+import type { LedgerView } from './ledger.ts'
 import { isUsable } from './pool-range.ts'
-import { describeConflict } from './sharing-conflicts.ts'
+import { describeConflict, plannedHolders } from './sharing-conflicts.ts'
 import type { Claimant } from './sharing-conflicts.ts'
 import { searchSharingOf } from './sharing.ts'
 
 export class AddressChooser {
-  readonly #ledger: Ledger
+  readonly #ledger: LedgerView
   readonly #claimant: Claimant
+  /** Addresses that the plans take or leave: the indexes of the ledger do not know that yet. */
+  readonly #planned: readonly Ip[]
 
-  constructor(ledger: Ledger, { service, sharing }: Claimant) {
+  constructor(ledger: LedgerView, { service, sharing, plans = [] }: Claimant) {
     this.#ledger = ledger
-    this.#claimant = { service, sharing: searchSharingOf(sharing) }
+    this.#claimant = { service, sharing: searchSharingOf(sharing), plans }
+    this.#planned = plans.flatMap((it) => [...it.ips, ...(ledger.get(it.service)?.ips ?? [])])
   }
 
   /**
@@ -63,7 +68,14 @@ export class AddressChooser {
   }
 
   describeShortage(pool: Pool, family: Family): string {
-    return describeShortage(this.#ledger, pool, family, this.#claimant)
+    const ledger = this.#ledger
+    const planned = this.#planned.filter(
+      (ip) => ip.family === family && ledger.poolOf([ip]) === pool,
+    )
+    const count = (isHeld: (ip: Ip) => boolean) => new Set(planned.filter(isHeld).map(ipKey)).size
+    const change =
+      count((ip) => this.#isHeld(ip)) - count((ip) => [...ledger.holders(ip)].length > 0)
+    return describeShortage(ledger, pool, family, this.#claimant, change)
   }
 
   /** Returns an address of the pool that something else uses, but that the Service can get. */
@@ -98,7 +110,7 @@ export class AddressChooser {
     const found = families.map(
       (family) =>
         this.#findShareable(pool, family) ??
-        this.#ledger.addresses.lowestAvailable(pool, family) ??
+        this.#findFree(pool, family) ??
         (allowsUsed ? this.findLastResort(pool, family) : undefined),
     )
     return {
@@ -118,18 +130,39 @@ export class AddressChooser {
 
   /** Returns the lowest address that has the same sharing key and room for the Service; never a reserved one. */
   #findShareable(pool: Pool, family: Family): Ip | undefined {
-    const { addresses, shared } = this.#ledger
+    const { sharing } = this.#claimant
+    if (sharing.key === '') return undefined
+    const ips = [...this.#ledger.shared.candidates(sharing), ...this.#planned]
+    return this.#findLowest(pool, family, ips, (ip) => this.#isHeld(ip) && this.#canShare(ip))
+  }
+
+  #findFree(pool: Pool, family: Family): Ip | undefined {
+    const planned = this.#planned
+    const free = this.#ledger.addresses.lowestAvailable(pool, family, planned)
+    if (planned.length === 0) return free
+    const ips = free ? [free, ...planned] : planned
+    return this.#findLowest(pool, family, ips, (ip) => !this.#isHeld(ip))
+  }
+
+  #findLowest(pool: Pool, family: Family, ips: readonly Ip[], fits: (ip: Ip) => boolean) {
+    const { addresses } = this.#ledger
     let lowest: Ip | undefined
-    for (const ip of shared.candidates(this.#claimant.sharing)) {
+    for (const ip of ips) {
       if (ip.family !== family || addresses.poolOf(ip) !== pool) continue
       if (!addresses.isAutoAssignable(ip)) continue
       if (lowest && !addresses.precedes(ip, lowest)) continue
-      if (this.#canShare(ip)) lowest = ip
+      if (fits(ip)) lowest = ip
     }
     return lowest
   }
 
+  #isHeld(ip: Ip): boolean {
+    return !plannedHolders(this.#ledger, ip, this.#claimant).next().done
+  }
+
   #canShare(ip: Ip): boolean {
+    const { service, plans } = this.#claimant
+    if (plans?.some((it) => it.service === service && includesIp(it.ips, ip))) return false
     return describeConflict(this.#ledger, ip, this.#claimant) === undefined
   }
 }

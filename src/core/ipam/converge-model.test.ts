@@ -73,8 +73,6 @@ test('ipam/model: a restart neither loses nor moves an address', () => {
     fc.property(history(40), (steps) => {
       const cluster = new SimulatedCluster()
       for (const it of steps) cluster.apply(it)
-      // The API server does not store which of two Services broke the sharing rules.
-      if ([...cluster.services.keys()].some((key) => cluster.isIntruder(key))) return
       const addresses = () =>
         [...cluster.services.values()].map(({ key, ingress }) => [key, ...ingress])
       const before = addresses()

@@ -12,7 +12,7 @@ import {
   twoPools,
   withAddresses,
 } from '../../../test/fakes/services.ts'
-import { KEEP_INVALID_MS } from './current-addresses.ts'
+import { KEEP_INVALID_MS } from './holds.ts'
 
 test('ipam: Services with the same sharing key and different ports share an address', () => {
   const { run } = createAllocator(onePool)

@@ -14,7 +14,7 @@ import {
   twoPools,
   requestIps,
 } from '../../../test/fakes/services.ts'
-import { KEEP_INVALID_MS } from './current-addresses.ts'
+import { KEEP_INVALID_MS } from './holds.ts'
 
 for (const [what, specs, it, ips] of [
   ['the lowest address', onePool, service('s'), ['10.0.0.0']],

@@ -11,7 +11,7 @@ import {
   requireDualStack,
   service,
 } from '../../../test/fakes/services.ts'
-import { KEEP_INVALID_MS } from './current-addresses.ts'
+import { KEEP_INVALID_MS } from './holds.ts'
 
 test('ipam: a request for one address does not take the other one from a Service', () => {
   const { run } = createAllocator(dualStackPool)

@@ -3,49 +3,56 @@
  * has, neither could ever move.
  */
 import { includesIp } from '../net/ip.ts'
+import type { Ip } from '../net/ip.ts'
 import { inFamilyOrder } from './address-request.ts'
-import type { Allocator } from './allocator.ts'
+import type { AllocatorView } from './allocator.ts'
+import { AddressFinder } from './find-addresses.ts'
+import { newAllocation } from './ledger.ts'
 import type { Allocation } from './ledger.ts'
+import type { Plan } from './sharing-conflicts.ts'
 
 export const EXCHANGED = ', exchanged with another Service'
 
 /** Thousands of Services can share an address. */
 const MAX_ATTEMPTS = 10
 
-/** Lets the Service and another one have what they request, if their addresses make that possible. */
-export function exchange(allocator: Allocator, own: Allocation): boolean {
-  const wants = ({ move }: Allocation, { ips }: Allocation) =>
+type Moving = Plan & Pick<Allocation, 'move'>
+
+/** Returns the new addresses of the Service and the new allocation of its partner, or undefined. Changes nothing. */
+export function findExchange(
+  view: AllocatorView,
+  own: Moving,
+): { readonly ips: readonly Ip[]; readonly partner: Allocation } | undefined {
+  const wants = ({ move }: Moving, { ips }: Moving) =>
     move !== undefined &&
     ips.some((ip) =>
       move.request.ips.length > 0
         ? includesIp(move.request.ips, ip)
-        : allocator.poolOf([ip])?.name === move.request.pool,
+        : view.poolOf([ip])?.name === move.request.pool,
     )
-  const partners = allocator.allocations.filter((it) => wants(it, own) && wants(own, it))
-  return partners.slice(0, MAX_ATTEMPTS).some((partner) => {
-    const pair = [own, partner]
-    for (const { service } of pair) allocator.release(service)
-    const isPossible = pair.every((it) => assignRequested(allocator, it))
-    const moved = allocator.allocation(partner.service)
-    if (isPossible && moved) allocator.put({ ...moved, unreported: EXCHANGED })
-    if (isPossible) return true
-    for (const { service } of pair) allocator.release(service)
-    for (const it of pair) allocator.put(it)
-    return false
-  })
+  const partners = view.allocations.filter(
+    (it) => it.service !== own.service && wants(it, own) && wants(own, it),
+  )
+  for (const partner of partners.slice(0, MAX_ATTEMPTS)) {
+    const ips = findRequested(view, own, { ...partner, ips: [] })
+    const others = ips && findRequested(view, partner, { ...own, ips })
+    if (others) return { ips, partner: newAllocation(view, partner, others, EXCHANGED) }
+  }
+  return undefined
 }
 
 /** A request for an address does not take the one of the other family from the Service. */
-function assignRequested(allocator: Allocator, { ips, move }: Allocation): boolean {
-  if (!move) return false
+function findRequested(view: AllocatorView, { ips, move }: Moving, partner: Plan) {
+  if (!move) return undefined
   const { service, request } = move
   const { ips: requested, pool } = request
   const others = ips.filter(
     (ip) =>
       requested.length > 0 &&
       !requested.some(({ family }) => family === ip.family) &&
-      (pool === undefined || allocator.poolOf([ip])?.name === pool),
+      (pool === undefined || view.poolOf([ip])?.name === pool),
   )
   const all = { ...request, ips: inFamilyOrder(service, [...requested, ...others]) }
-  return allocator.allocate(service, all).ok
+  const found = new AddressFinder(view, service, [], partner).findAll(all)
+  return found.ok ? found.ips : undefined
 }

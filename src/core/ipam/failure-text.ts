@@ -7,7 +7,7 @@ import { formatAdvice } from '../reasons/advice.ts'
 import type { Remedy } from '../reasons/advice.ts'
 import type { AddressRequest } from './address-request.ts'
 import type { SkippedPool } from './candidate-pools.ts'
-import type { Ledger } from './ledger.ts'
+import type { LedgerView } from './ledger.ts'
 import { describeSharingProblem } from './sharing-conflicts.ts'
 import type { Claimant } from './sharing-conflicts.ts'
 
@@ -31,14 +31,16 @@ export function describeFailure(
   return request.pool === undefined ? `no available IPs: ${list}` : list
 }
 
-/** Describes why the pool has no available address of the family. */
+/** Describes why the pool has no available address of the family. `plannedChange`: of the number of addresses in use. */
 export function describeShortage(
-  ledger: Ledger,
+  ledger: LedgerView,
   pool: Pool,
   family: Family,
   claimant: Claimant,
+  plannedChange: number,
 ): string {
-  const { total, inUse } = ledger.addresses.count(pool.name, family)
+  const { total, inUse: recorded } = ledger.addresses.count(pool.name, family)
+  const inUse = recorded + plannedChange
   if (total === 0n) return `no IPv${family} addresses`
   const reserved = total - BigInt(inUse)
   const shortage =

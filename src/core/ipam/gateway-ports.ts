@@ -4,13 +4,14 @@
  * ours may use such a port only if it did so first.
  */
 import type { Service } from '../config/model.ts'
-import { formatIp, includesIp } from '../net/ip.ts'
+import { formatIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { checkServiceAllocation } from './candidate-pools.ts'
-import type { Ledger } from './ledger.ts'
-import { commonPorts, portsOf } from './sharing.ts'
+import type { LedgerView } from './ledger.ts'
+import { commonPorts, portsOf, withoutPorts } from './sharing.ts'
+import type { Grant } from './sharing.ts'
 
-function gatewaysAt(ledger: Ledger, ip: Ip): readonly Service[] {
+function gatewaysAt(ledger: LedgerView, ip: Ip): readonly Service[] {
   return ledger.special.othersAt(ip).filter((other) => {
     const pool = ledger.poolOf([ip])
     if (!pool?.announceClasses?.includes(other.loadBalancerClass ?? '')) return false
@@ -18,20 +19,19 @@ function gatewaysAt(ledger: Ledger, ip: Ip): readonly Service[] {
   })
 }
 
-/** Returns why the Service may not begin to use its ports on the address, or undefined. */
+export const gatewayPortsAt = (ledger: LedgerView, ip: Ip): readonly string[] =>
+  gatewaysAt(ledger, ip).flatMap(portsOf).sort()
+
+/** Returns why the Service may not begin to use its ports on the address, or undefined. `before`: its last grant there. */
 export function describeGatewayConflict(
-  ledger: Ledger,
+  ledger: LedgerView,
   ip: Ip,
   service: Service,
+  before: Grant | undefined,
 ): string | undefined {
   const gateways = gatewaysAt(ledger, ip)
   if (gateways.length === 0) return undefined
-  const allocation = ledger.get(service.key)
-  const recorded =
-    allocation && includesIp(allocation.ips, ip) ? allocation.sharing.ports : undefined
-  // It had the address before the pool listed a class.
-  if (recorded?.length === 0) return undefined
-  const added = [...new Set(portsOf(service)).difference(new Set(recorded))]
+  const added = withoutPorts(portsOf(service), before?.ports ?? [])
   for (const gateway of gateways) {
     const [port] = commonPorts(portsOf(gateway), added)
     if (port === undefined) continue

@@ -7,9 +7,11 @@ import { sameIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { rangeContains } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
-import { AddressIndex, ipKey } from './address-index.ts'
+import { AddressIndex } from './address-index.ts'
 import type { AddressRequest } from './address-request.ts'
-import { NOT_SHARED, SharingIndex, namespaceOf, sameSharing } from './sharing.ts'
+import { ipsOf, newHolds } from './holds.ts'
+import type { Hold } from './holds.ts'
+import { SharingIndex, namespaceOf, sameSharing } from './sharing.ts'
 import type { Sharing } from './sharing.ts'
 import { SpecialAddresses } from './special-addresses.ts'
 
@@ -17,23 +19,15 @@ import { SpecialAddresses } from './special-addresses.ts'
 export interface Allocation {
   /** Key of the Service. */
   readonly service: string
-  /** Pool of the first address, as written to the Service. It stays while the Service keeps addresses that are not allowed. */
+  /** Pool of the first address, as written to the Service. */
   readonly pool: string
+  readonly holds: readonly Hold[]
+  /** Address of each hold. */
   readonly ips: readonly Ip[]
   /** Pool of each address when the allocation was recorded. */
   readonly pools: readonly string[]
+  /** What the Service uses now. Each hold says how much of it is granted. */
   readonly sharing: Sharing
-  /**
-   * Set if pools or sharing rules no longer allow an address. The Service keeps all until then (ms since 1970),
-   * because another change may allow them again, and until there are others. Infinity: there has been no pool yet.
-   * 0: the time is over, but they work, and there are no others.
-   */
-  readonly keptUntil?: number
-  /**
-   * With `keptUntil`: the addresses at which this Service is the one that breaks the sharing rules, so that the others there
-   * stay valid. A pool rule alone puts no address here: it can apply to all sharers, and each would expect the others to move.
-   */
-  readonly conflictingIps?: readonly Ip[]
   /** Set after the Service was deleted: its addresses are retained until then (ms since 1970). */
   readonly retainedUntil?: number
   /** Set if the Service keeps its addresses only until it gets those that it requests. */
@@ -42,8 +36,27 @@ export interface Allocation {
   readonly unreported?: string
 }
 
-/** The ledger finds the pools. */
-export type NewAllocation = Omit<Allocation, 'pools'>
+/** The ledger derives the rest. */
+export type NewAllocation = Omit<Allocation, 'ips' | 'pools'>
+
+export type LedgerChanges = 'put' | 'release' | `set${string}` | `take${string}`
+/** The ledger as a decision sees it. */
+export type LedgerView = Readonly<Omit<Ledger, LedgerChanges>>
+
+export const holdOf = (allocation: Allocation | undefined, ip: Ip): Hold | undefined =>
+  allocation?.holds.find((it) => sameIp(it.ip, ip))
+
+/** Returns an allocation of addresses that a Service gets outside its own decision. `unreported`: as in `Allocation`. */
+export function newAllocation(
+  ledger: LedgerView,
+  { service, sharing }: Pick<Allocation, 'service' | 'sharing'>,
+  ips: readonly Ip[],
+  unreported: string,
+): Allocation {
+  const pools = ips.map((ip) => ledger.poolOf([ip])?.name ?? '')
+  const holds = newHolds(ips, sharing)
+  return { service, pool: pools[0] ?? '', pools, ips, holds, sharing, unreported }
+}
 
 /** Options of a pool that decide who gets an address. */
 export type AllocationOptions = Partial<
@@ -70,8 +83,6 @@ export class Ledger {
   #overlaps: readonly IpRange[] = []
   /** Names of the pools whose usage may have changed. */
   #changedPools = new Set<string>()
-  /** By use (`useOf`) since the last `commit`. Above 0: a Service has lost an address, or shares it by other rules. */
-  #released = new Counts()
   /** Since the last `takeFreed`. */
   #isFreed = false
 
@@ -136,15 +147,8 @@ export class Ledger {
     return changed
   }
 
-  /** Call it before a decision, which may wait for any address that is held now. Until then, a `put` undoes a `release`. */
-  commit(): void {
-    this.#isFreed ||= this.#released.max > 0
-    this.#released = new Counts()
-  }
-
-  /** Returns whether there may be addresses for waiting Services that they could not get at the last call. */
+  /** Returns whether there may be addresses or grants for waiting Services that they could not get at the last call. */
   takeFreed(): boolean {
-    this.commit()
     const isFreed = this.#isFreed
     this.#isFreed = false
     return isFreed
@@ -182,22 +186,24 @@ export class Ledger {
     return this.#deleted
   }
 
-  /** Replaces the allocation of the Service. */
+  /** Replaces the allocation of the Service; without holds, releases it. */
   put(added: NewAllocation): void {
-    const { service, ips, sharing } = added
-    const allocation = { ...added, pools: this.#findPools(added) }
-    const previous = this.#allocations.get(service)
-    if (previous && sameAllocation(previous, allocation)) return
-    this.release(service)
-    this.#allocations.set(service, allocation)
-    if (allocation.retainedUntil !== undefined) this.#deleted.set(service, allocation)
-    this.#count(allocation, 1)
-    for (const ip of ips) {
-      this.#addresses.assign(ip, service)
-      this.shared.add(ip, sharing)
-      // Another Service of the namespace can get a retained address.
-      if (allocation.retainedUntil === undefined) this.#released.add(useOf(ip, allocation), -1)
+    const { service, holds } = added
+    if (holds.length === 0) return void this.release(service)
+    const ips = ipsOf(holds)
+    const allocation = { ...added, ips, pools: this.#findPools(ips, added.pool) }
+    const before = this.#allocations.get(service)
+    const isMoved = !before || !samePlaces(before, allocation)
+    if (before) {
+      this.#isFreed ||= before.holds.some((hold) => this.#makesRoom(hold, before, allocation))
+      this.#indexGrants(before, 'remove')
+      if (isMoved) this.#indexAddresses(before, -1)
     }
+    this.#allocations.set(service, allocation)
+    if (allocation.retainedUntil === undefined) this.#deleted.delete(service)
+    else this.#deleted.set(service, allocation)
+    this.#indexGrants(allocation, 'add')
+    if (isMoved) this.#indexAddresses(allocation, 1)
   }
 
   /** Releases the addresses of the Service, also retained ones. Returns true if there were any. */
@@ -206,17 +212,27 @@ export class Ledger {
     if (!allocation) return false
     this.#allocations.delete(service)
     this.#deleted.delete(service)
-    this.#count(allocation, -1)
-    for (const ip of allocation.ips) {
-      this.#addresses.release(ip, service)
-      this.shared.remove(ip, allocation.sharing)
-      this.#released.add(useOf(ip, allocation), 1)
-    }
+    this.#indexGrants(allocation, 'remove')
+    this.#indexAddresses(allocation, -1)
+    this.#isFreed = true
     return true
   }
 
-  #count(allocation: Allocation, change: 1 | -1): void {
+  /** Returns whether the change can give another Service the address, or a grant on it. */
+  #makesRoom({ ip }: Hold, before: Allocation, after: Allocation): boolean {
+    // Another Service of the namespace can get a retained address.
+    if (!holdOf(after, ip) || before.retainedUntil !== after.retainedUntil) return true
+    if (sameSharing(before.sharing, after.sharing)) return false
+    return after.sharing.key !== '' || this.existingAt(ip).length > 1
+  }
+
+  #indexGrants({ holds, sharing: { key } }: Allocation, change: 'add' | 'remove'): void {
+    for (const { ip, grant } of holds) this.shared[change](ip, { key, ports: grant.ports })
+  }
+
+  #indexAddresses(allocation: Allocation, change: 1 | -1): void {
     const { service, ips, retainedUntil } = allocation
+    for (const ip of ips) this.#addresses[change > 0 ? 'assign' : 'release'](ip, service)
     const pools = new Set(allocation.pools)
     // A Service can keep an address that another pool contains now.
     const current = ips.flatMap((ip) => this.#addresses.poolOf(ip)?.name ?? [])
@@ -227,7 +243,7 @@ export class Ledger {
   }
 
   /** Addresses in the pool of the first one, and those in no pool, count for the recorded pool. */
-  #findPools({ ips, pool }: NewAllocation): readonly string[] {
+  #findPools(ips: readonly Ip[], pool: string): readonly string[] {
     const current = ips.map((ip) => this.#addresses.poolOf(ip)?.name)
     return current.map((name) => (name === undefined || name === current[0] ? pool : name))
   }
@@ -274,20 +290,11 @@ export class Ledger {
   }
 }
 
-/** Who uses the address, and by which rules others can share it. */
-const useOf = (ip: Ip, { service, sharing }: Allocation): string =>
-  `${service} ${ipKey(ip)} ${sharing === NOT_SHARED ? '' : JSON.stringify(sharing)}`
-
-const sameAllocation = (a: Allocation, b: Allocation): boolean =>
-  a.pool === b.pool &&
-  a.pools.every((pool, i) => pool === b.pools[i]) &&
-  a.keptUntil === b.keptUntil &&
-  a.move === b.move &&
-  a.unreported === b.unreported &&
+/** Returns whether the two count alike in the statuses of the pools. */
+const samePlaces = (a: Allocation, b: Allocation): boolean =>
   a.retainedUntil === b.retainedUntil &&
   sameIps(a.ips, b.ips) &&
-  sameIps(a.conflictingIps ?? [], b.conflictingIps ?? []) &&
-  sameSharing(a.sharing, b.sharing)
+  a.pools.every((pool, i) => pool === b.pools[i])
 
 const sameIps = (a: readonly Ip[], b: readonly Ip[]): boolean =>
   a.length === b.length && a.every((ip, i) => b[i] !== undefined && sameIp(ip, b[i]))

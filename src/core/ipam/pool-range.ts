@@ -98,7 +98,23 @@ export class PoolRange implements IpRange {
     if (value < this.#nextUnused) this.#released.add(value)
   }
 
-  lowestAvailable(isInUse: (value: bigint) => boolean): bigint | undefined {
+  /** `except`: addresses to pass over. They stay available. */
+  lowestAvailable(
+    isInUse: (value: bigint) => boolean,
+    except: readonly bigint[] = [],
+  ): bigint | undefined {
+    const passed: bigint[] = []
+    const lowest = this.#dropWhile((value) => {
+      if (isInUse(value)) return true
+      if (except.includes(value)) passed.push(value)
+      return except.includes(value)
+    })
+    for (const value of passed) this.#released.add(value)
+    return lowest
+  }
+
+  /** Returns the lowest address that is not in use. Later searches skip those before it, until they are released. */
+  #dropWhile(isInUse: (value: bigint) => boolean): bigint | undefined {
     for (let min = this.#released.min; min !== undefined; min = this.#released.min) {
       if (!isInUse(min)) return min
       this.#released.removeMin()

@@ -15,7 +15,7 @@ import {
 } from '../../../test/fakes/services.ts'
 import { PREVIOUS_ADDRESSES } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
-import { KEEP_INVALID_MS } from './current-addresses.ts'
+import { KEEP_INVALID_MS } from './holds.ts'
 import { GIVE_BACK_MS, formatPreviousAddresses, forgetService } from './previous-addresses.ts'
 import { restoreAllocation } from './restore.ts'
 
@@ -160,4 +160,13 @@ test('ipam/previous-addresses: a Service that is created again and requires both
   forgetService(allocator, 'default/web', 0)
   const { ips, waiting } = run(service('web', requireDualStack))
   assert.deepEqual([ips, waiting], [[], true])
+})
+
+test('ipam/previous: a Service that is created again with a lower count gets a former address that is free', () => {
+  const { allocator, run } = createAllocator(onePool)
+  run(service('first'))
+  run(service('web', { annotations: { 'bellwether.io/address-count': '3' } }))
+  for (const name of ['first', 'web']) forgetService(allocator, `default/${name}`, 0)
+  run(service('other', requestIps('10.0.0.1')))
+  assert.deepEqual(run(service('web')).ips, ['10.0.0.2'])
 })

@@ -9,9 +9,14 @@ import { PREVIOUS_ADDRESSES } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
 import { formatIp, includesIp, parseIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
-import { findInvalidAddresses } from './address-checks.ts'
-import { familiesOf } from './address-request.ts'
-import type { Allocator, PreviousAddresses } from './allocator.ts'
+import { checkAddresses } from './address-checks.ts'
+import { familiesOf, inFamilyOrder } from './address-request.ts'
+import type { Allocator, AllocatorView, PreviousAddresses } from './allocator.ts'
+import { AddressFinder } from './find-addresses.ts'
+import { ipsOf } from './holds.ts'
+import { newAllocation } from './ledger.ts'
+import type { Allocation } from './ledger.ts'
+import { claimantOf } from './sharing-conflicts.ts'
 
 /** Of one Service (ADDRESS_COUNT), with both families. */
 const MAX_ADDRESSES = 32
@@ -24,14 +29,21 @@ const MAX_DELETED = 10_000
 
 /**
  * Handles the deletion of a Service. Unless its addresses are retained, they are free for others, but a new Service of this
- * name can get them back. `now`: ms since 1970.
+ * name can get them back. `now`: ms since 1970. `waiting`: as for `retainOrRelease`.
  */
-export function forgetService(allocator: Allocator, service: string, now: number): void {
+export function forgetService(
+  allocator: Allocator,
+  service: string,
+  now: number,
+  waiting: Iterable<string> = [],
+): void {
   const { previous, retained } = allocator
   const before = allocator.allocation(service)
   previous.delete(service)
-  retained.retainOrRelease(service, now)
-  if (!before || retained.get(service)) return
+  retained.retainOrRelease(service, now, waiting)
+  if (!before) return
+  const allRetain = before.pools.every((pool) => typeof allocator.retainMs(pool) === 'number')
+  if (allRetain && retained.get(service)) return
   for (const [key, { until, isDeleted }] of previous) {
     if (!isDeleted) continue
     if (until > now && previous.size < MAX_DELETED) break
@@ -45,40 +57,82 @@ export function forgetService(allocator: Allocator, service: string, now: number
  * converges: otherwise others could get these addresses. `now`: ms since 1970.
  */
 export function giveBackPrevious(allocator: Allocator, service: Service, now: number): void {
+  const allocation = findPrevious(allocator, service, now)
+  if (!allocation) return
+  allocator.put(allocation)
+  const { previous } = allocator
+  if (allocation.ips.length === previous.get(service.key)?.ips.length) previous.delete(service.key)
+}
+
+/** Returns the allocation that `giveBackPrevious` records, or undefined. Changes nothing. */
+export function findPrevious(
+  view: AllocatorView,
+  service: Service,
+  now: number,
+): Allocation | undefined {
   const { key, type } = service
-  const previous = allocator.previous.get(key)
-  if (!previous || previous.until <= now || type !== 'LoadBalancer') return
-  const families = familiesOf(service)
-  const candidates = previous.ips.filter(({ family }) => families.includes(family))
-  const invalid = findInvalidAddresses(allocator, service, candidates)
-  const ips = candidates.filter((ip) => !invalid.some((it) => it.ip === ip))
-  const current = allocator.allocation(key)?.ips ?? []
-  if (ips.every((ip) => includesIp(current, ip))) return
-  const parsed = allocator.parseRequest(service)
+  const previous = view.previous.get(key)
+  if (!previous || previous.until <= now || type !== 'LoadBalancer') return undefined
+  const parsed = view.parseRequest(service)
   // With an invalid request, a Service keeps what it has.
   const { ips: requested, pool } = parsed.ok ? parsed.request : { ips: [], pool: undefined }
+  const families = familiesOf(service)
+  const candidates = previous.ips.filter(({ family }) => families.includes(family))
+  const offered = previous.isDeleted ? pickOffered(view, service, candidates, pool) : candidates
+  let ips = ipsOf(checkAddresses(view, service, offered).filter(({ problem }) => !problem))
+  const current = view.allocation(key)?.ips ?? []
+  if (ips.every((ip) => includesIp(current, ip))) return undefined
   const needsBoth = service.ipFamilyPolicy === 'RequireDualStack'
   if (previous.isDeleted) {
-    // A new Service gets only what it could get as any other one.
-    const { pools } = allocator.candidatePools(service, pool)
-    const isAvailable = (ip: Ip) =>
-      pools.some((it) => it === allocator.poolOf([ip])) && allocator.addresses.isAutoAssignable(ip)
     const isNew = current.length === 0 && parsed.ok && requested.length === 0
-    const isComplete = families.every((family) => ips.some((ip) => ip.family === family))
-    if (!isNew || ips.length < candidates.length || (needsBoth && !isComplete)) return
-    if (!ips.every(isAvailable)) return
+    const needed = candidates.map(({ family }) => family)
+    if (!isNew || !needed.every((it) => ips.some(({ family }) => family === it))) return undefined
+    // A Service that requires both families gets one back only together with the other.
+    const missing = needsBoth && families.find((it) => !needed.includes(it))
+    const finder = new AddressFinder(view, service, ips)
+    const added = missing && finder.findAdditional(missing, view.poolOf(ips.slice(0, 1)), pool)
+    if (added && !added.ok) return undefined
+    if (added) ips = inFamilyOrder(service, [...ips, ...added.ips])
   }
-  // It would move away again at once, to a pool with both families.
-  if (needsBoth && ips.length < current.length) return
+  // The Service would move away again at once, to a pool with both families.
+  if (needsBoth && ips.length < current.length) return undefined
   // A Service that requests one of its two addresses has kept the other one.
   const isRequested =
     ips.every((ip) => includesIp(requested, ip)) || requested.every((ip) => includesIp(ips, ip))
-  if (!isRequested) return
-  const exact = { families, oneFamilySuffices: true, ips, pool }
-  if (!allocator.allocate(service, exact).ok) return
-  if (ips.length === previous.ips.length) allocator.previous.delete(key)
-  const allocation = allocator.allocation(key)
-  if (allocation) allocator.put({ ...allocation, unreported: ' again' })
+  const isPossible =
+    isRequested && new AddressFinder(view, service).findExact(ips, 'requested', pool).ok
+  return isPossible ? newAllocation(view, claimantOf(service), ips, ' again') : undefined
+}
+
+/** Returns the addresses that the Service could get as any other new one. */
+function pickOffered(
+  view: AllocatorView,
+  service: Service,
+  ips: readonly Ip[],
+  pool: string | undefined,
+): readonly Ip[] {
+  const { pools } = view.candidatePools(service, pool)
+  const finder = new AddressFinder(view, service)
+  return ips.filter(
+    (ip) =>
+      pools.some((it) => it === view.poolOf([ip])) &&
+      view.addresses.isAutoAssignable(ip) &&
+      finder.findExact([ip], 'any', pool).ok,
+  )
+}
+
+/**
+ * Returns the previous addresses after a decision that leaves the Service with `ips`. `lost`: all that it had, if it has lost
+ * one with its pool.
+ */
+export function nextPrevious(
+  before: PreviousAddresses | undefined,
+  { lost, ips, now }: { lost: readonly Ip[] | undefined; ips: readonly Ip[]; now: number },
+): PreviousAddresses | undefined {
+  const previous = before && before.until > now ? before : undefined
+  if (lost) return { ips: previous?.ips ?? lost, until: now + GIVE_BACK_MS }
+  // A Service that was created again keeps the first addresses that it gets.
+  return previous?.isDeleted && ips.length > 0 ? undefined : previous
 }
 
 /** Restores the value of the annotation after a restart. Ignores an invalid one. `now`: ms since 1970. */

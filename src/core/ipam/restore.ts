@@ -1,34 +1,66 @@
-/** Restores the allocation of a Service after a restart of the controller, before the first decision. */
+/** Restores the allocations from the statuses of the Services, before the first decision of a new leader. */
+import { ALLOCATED_FROM_POOL } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
 import { includesIp } from '../net/ip.ts'
-import type { Ip } from '../net/ip.ts'
-import { findInvalidAddresses } from './address-checks.ts'
 import type { Allocator } from './allocator.ts'
-import { KEEP_INVALID_MS } from './current-addresses.ts'
 import { hasForeignStatus } from './foreign-status.ts'
+import { renewGrant } from './grants.ts'
+import type { Hold } from './holds.ts'
 import { restorePrevious } from './previous-addresses.ts'
-import { sharingOf } from './sharing.ts'
+import { commonPorts, fullSharingOf } from './sharing.ts'
+import { hasCurrentGrants, readGrant } from './stored-grants.ts'
 
 /**
- * Records the addresses in the status, also those that the Service may not keep: `converge` decides about
- * them. `now`: ms since 1970.
+ * Current grants come first. Services of MetalLB, OpenELB and former releases have none, nor has one whose key has changed
+ * without a leader. These are granted what is left, in the order of 2e7463e0: with a sharing key, without one, and those without
+ * one that request other addresses. `services`: by age, which decides within each rank.
+ */
+export function inRestoreOrder(
+  allocator: Allocator,
+  services: readonly Service[],
+): readonly Service[] {
+  const ranks = Map.groupBy(services, (service) => {
+    if (hasCurrentGrants(service)) return 0
+    if (fullSharingOf(service).key !== '') return 1
+    return requestsOthers(allocator, service) ? 3 : 2
+  })
+  return ([0, 1, 2, 3] as const).flatMap((rank) => ranks.get(rank) ?? [])
+}
+
+function requestsOthers(allocator: Allocator, service: Service): boolean {
+  const parsed = allocator.parseRequest(service)
+  if (!parsed.ok) return false
+  const { ips, pool } = parsed.request
+  if (pool !== undefined && pool !== allocator.poolOf(service.ips)?.name) return true
+  return ips.some((ip) => !includesIp(service.ips, ip))
+}
+
+/**
+ * Records the addresses in the status, also those that the Service may not keep. The allocator must know the gateways already.
+ * `now`: ms since 1970.
  */
 export function restoreAllocation(allocator: Allocator, service: Service, now: number): void {
   restorePrevious(allocator, service, now)
   if (service.ips.length === 0 || hasForeignStatus(allocator, service)) return
   const ips = allocator.withCurrentPrefix(service)
-  const stays =
-    findInvalidAddresses(allocator, service, ips).length === 0 && !givesWay(allocator, service, ips)
-  if (stays) return allocator.keep(service, ips)
-  // Which sharer has changed is not stored: if a later one conflicts with this Service, it must not be the one to move.
-  allocator.keep(service, ips, now + KEEP_INVALID_MS, ips)
+  const holds = ips.map((ip, index): Hold => {
+    const stored = readGrant(allocator, service, service.ips[index] ?? ip)
+    // Outdated grants can conflict with each other.
+    const { grant: possible } = renewGrant(allocator, ip, service, stored)
+    const grant = stored && {
+      hasKey: stored.hasKey && possible.hasKey,
+      ports: commonPorts(stored.ports, possible.ports),
+    }
+    return { ip, state: { name: 'restored', at: now }, grant: grant ?? possible }
+  })
+  const pool = choosePool(allocator, service, allocator.poolOf(ips.slice(0, 1))?.name)
+  allocator.put({ service: service.key, pool, holds, sharing: fullSharingOf(service) })
 }
 
-/** If two Services have dropped their sharing keys, one that requests another address gives way: the order of their changes is not stored. */
-function givesWay(allocator: Allocator, service: Service, ips: readonly Ip[]): boolean {
+/** If the addresses have left the pool that the Service requested and got, it must not look as if its request had changed. */
+function choosePool(allocator: Allocator, service: Service, present: string | undefined): string {
+  const stored = service.annotations[ALLOCATED_FROM_POOL] ?? present ?? ''
+  if (present === undefined || present === stored) return stored
   const parsed = allocator.parseRequest(service)
-  if (!parsed.ok || sharingOf(service).key !== '') return false
-  const { ips: requested, pool } = parsed.request
-  if (requested.some((ip) => !includesIp(ips, ip))) return true
-  return pool !== undefined && ips.some((ip) => allocator.poolOf([ip])?.name !== pool)
+  return parsed.ok && parsed.request.pool === stored ? stored : present
 }

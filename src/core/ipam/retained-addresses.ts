@@ -7,7 +7,9 @@
  */
 import { MAX_RETENTION_MS } from '../config/annotation-values.ts'
 import type { Ip } from '../net/ip.ts'
-import type { Allocation, Ledger, NewAllocation } from './ledger.ts'
+import { ipsOf, newHolds } from './holds.ts'
+import type { Hold } from './holds.ts'
+import type { Allocation, Ledger } from './ledger.ts'
 import { describeConflict } from './sharing-conflicts.ts'
 import { NOT_SHARED, namespaceOf } from './sharing.ts'
 
@@ -15,6 +17,8 @@ import { NOT_SHARED, namespaceOf } from './sharing.ts'
 export const MAX_RETAINED = 256
 /** The status of the pool stores sharing rules: longer ones (JSON) are replaced by `NOT_SHARED`. */
 const MAX_SHARING_LENGTH = 1024
+
+type Retained = Pick<Allocation, 'service' | 'pool' | 'ips' | 'sharing' | 'retainedUntil'>
 
 export class RetainedAddresses {
   readonly #ledger: Ledger
@@ -31,42 +35,39 @@ export class RetainedAddresses {
    */
   checkPools(): void {
     for (const allocation of this.#sorted) {
-      if (allocation.ips.some((ip) => this.#ledger.isInSeveralPools(ip))) continue
-      const pools = this.#ledger.poolsOf(allocation.ips) ?? []
-      const [pool] = pools
-      const isLost = pools.some(({ name }) => this.#ledger.retainMs(name) === undefined)
-      if (!pool || isLost) this.#ledger.release(allocation.service)
-      else this.#retain({ ...allocation, pool: pool.name })
+      const ips = allocation.ips.filter(
+        (ip) => this.#ledger.isInSeveralPools(ip) || this.canRetain(this.#poolOf(ip) ?? '', ip),
+      )
+      this.#retain({ ...allocation, ips })
     }
   }
 
-  /** Handles the deletion of a Service. `now`: ms since 1970. */
-  retainOrRelease(service: string, now: number): void {
+  /** Handles the deletion of a Service. `now`: ms since 1970. `waiting`: Services that count for the limit without an address. */
+  retainOrRelease(service: string, now: number, waiting: Iterable<string> = []): void {
     const allocation = this.#ledger.get(service)
     if (!allocation || allocation.retainedUntil !== undefined) return
-    const retainMs = this.#retentionOf(allocation.pools, undefined)
-    const { sharing } = allocation
+    const { pools, sharing } = allocation
+    const retainMs = this.#retentionOf(pools, undefined)
+    const ips = allocation.ips.filter((_, i) => this.#retentionOf(pools.slice(i, i + 1), undefined))
     const isShared = sharing.key !== '' && JSON.stringify(sharing).length <= MAX_SHARING_LENGTH
-    const retained = isShared ? allocation : { ...allocation, sharing: NOT_SHARED }
+    const retained = { ...allocation, ips, sharing: isShared ? sharing : NOT_SHARED }
     if (retainMs === undefined) return void this.#ledger.release(service)
-    this.#updateLimits(namespaceOf(service))
+    this.#updateLimits(namespaceOf(service), waiting)
     if (this.#retain({ ...retained, retainedUntil: now + retainMs })) this.#releaseExcess(retained)
   }
 
   /**
-   * Restores a retained allocation after a restart, unless its pool retains nothing or another Service has
-   * the addresses now. `until`: absent if the Service was deleted while no controller was running.
+   * Restores a retained allocation after a restart, without the addresses that no pool retains or that another Service
+   * has now. `until`: absent if the Service was deleted while no controller was running.
    */
-  restore(allocation: Omit<NewAllocation, 'retainedUntil'>, now: number, until?: number): void {
-    const { service, ips, pool } = allocation
-    const pools = this.#ledger.poolsOf(ips)?.map(({ name }) => name) ?? [pool]
-    const retainMs = this.#retentionOf(pools, until)
-    if (retainMs === undefined || ips.length === 0 || this.#ledger.get(service)) return
-    const isInPool =
-      this.#ledger.poolOf(ips.slice(0, 1))?.name === pool ||
-      ips.some((ip) => this.#ledger.isInSeveralPools(ip))
+  restore(allocation: Omit<Retained, 'retainedUntil'>, now: number, until?: number): void {
+    const { service, pool } = allocation
+    const poolOf = (ip: Ip) => (this.#ledger.isInSeveralPools(ip) ? pool : (this.#poolOf(ip) ?? ''))
+    const ips = allocation.ips.filter((ip) => this.#retentionOf([poolOf(ip)], until))
+    const retainMs = this.#retentionOf(ips.map(poolOf), until)
+    if (retainMs === undefined || this.#ledger.get(service)) return
     const retainedUntil = Math.min(until ?? Infinity, now + retainMs)
-    if (!isInPool || !this.#retain({ ...allocation, retainedUntil })) return
+    if (!this.#retain({ ...allocation, ips, retainedUntil })) return
     const namespace = namespaceOf(service)
     this.#limits.set(namespace, (this.#limits.get(namespace) ?? 0) + 1)
     this.#releaseExcess(allocation)
@@ -85,8 +86,10 @@ export class RetainedAddresses {
     return isInPool && this.#ledger.retainMs(pool) !== undefined
   }
 
-  /** Takes the addresses that an existing Service keeps. Deleted Services that cannot share them lose them. */
-  releaseLost(ips: readonly Ip[]): void {
+  /** Takes the holds of an existing Service. Deleted Services lose the addresses that they cannot share with it. */
+  releaseLost(holds: readonly Hold[]): void {
+    // In any other state, the Service may yet leave the address.
+    const ips = ipsOf(holds.filter(({ state }) => state.name === 'valid'))
     const holders = ips.flatMap((ip) => [...this.#ledger.holders(ip)])
     const beside = holders.filter((it) => it.retainedUntil !== undefined).sort(byExpiry)
     for (const it of new Set(beside)) this.#retain(it)
@@ -127,7 +130,7 @@ export class RetainedAddresses {
   }
 
   /**
-   * Returns the shortest retention time of the pools; undefined if one of them does not retain the addresses.
+   * Returns the shortest retention time of the pools; undefined if none of them retains addresses.
    * `until`: only if they are retained already, which a wrong value does not end.
    */
   #retentionOf(pools: readonly string[], until: number | undefined): number | undefined {
@@ -136,33 +139,39 @@ export class RetainedAddresses {
       if (retainMs === 'current') return until === undefined ? [] : MAX_RETENTION_MS
       return retainMs ?? []
     })
-    return times.length === pools.length ? Math.min(...times) : undefined
+    return times.length > 0 ? Math.min(...times) : undefined
   }
 
   /** Retains the addresses that the Service can get back when it is created again. Returns whether there are any. */
-  #retain(allocation: NewAllocation): boolean {
+  #retain(allocation: Retained): boolean {
     const ips = allocation.ips.filter(
       (ip) => describeConflict(this.#ledger, ip, allocation) === undefined,
     )
-    const [first] = ips
-    if (!first) this.#ledger.release(allocation.service)
-    else {
-      const pool = first === allocation.ips[0] ? undefined : this.#ledger.poolOf([first])?.name
-      this.#ledger.put({ ...allocation, ips, pool: pool ?? allocation.pool })
-    }
-    return first !== undefined
+    const { service, sharing, retainedUntil = 0 } = allocation
+    const pool = this.#ledger.poolOf(ips.slice(0, 1))?.name ?? allocation.pool
+    const holds = newHolds(ips, sharing, { name: 'retained' })
+    this.#ledger.put({ service, pool, holds, sharing, retainedUntil })
+    return ips.length > 0
+  }
+
+  #poolOf(ip: Ip): string | undefined {
+    return this.#ledger.poolOf([ip])?.name
   }
 
   /** Call it before a Service of the namespace is removed. */
-  #updateLimits(namespace: string): void {
+  #updateLimits(namespace: string, waiting: Iterable<string>): void {
     const retaining = new Set([...this.#ledger.deleted.keys()].map(namespaceOf))
     for (const it of this.#limits.keys()) if (!retaining.has(it)) this.#limits.delete(it)
-    const count = this.#ledger.servicesByNamespace.get(namespace)
+    const others = [...waiting].filter(
+      (it) => namespaceOf(it) === namespace && !this.#ledger.allocation(it),
+    )
+    const count = this.#ledger.servicesByNamespace.get(namespace) + others.length
     this.#limits.set(namespace, Math.max(this.#limits.get(namespace) ?? 0, count))
   }
 
   /** Call it after each added allocation. */
-  #releaseExcess({ service, pool }: NewAllocation): void {
+  #releaseExcess({ service }: Retained): void {
+    const pool = this.get(service)?.pool
     const namespace = namespaceOf(service)
     const others = this.#sorted.filter((it) => it.service !== service)
     const own = others.filter((it) => namespaceOf(it.service) === namespace)

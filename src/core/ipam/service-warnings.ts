@@ -17,21 +17,23 @@ import type { KubeEvent } from '../event-message.ts'
 import { formatList } from '../format-list.ts'
 import { formatIp, includesIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
-import type { Allocator } from './allocator.ts'
+import type { AllocatorView } from './allocator.ts'
 import { findForbiddenRequests } from './pool-limits.ts'
 import { claimantOf, describeConflict } from './sharing-conflicts.ts'
+import type { Plan } from './sharing-conflicts.ts'
 
-/** `previous`: its addresses before. */
+/** `before`: its addresses until this decision. `partner`: the other Service of an exchange. */
 export const findWarnings = (
-  allocator: Allocator,
+  allocator: AllocatorView,
   service: Service,
   ips: readonly Ip[],
-  previous: readonly Ip[],
+  before: readonly Ip[],
+  partner?: Plan,
 ): readonly KubeEvent[] =>
   [
-    ...findUsedAddresses(allocator, service, ips, previous),
-    ...warnOfExternalIps(allocator, service),
-    ...findOpenElbWarnings(allocator, service, ips),
+    ...findUsedAddresses(allocator, service, ips, before),
+    ...warnOfExternalIps(allocator, service, ips),
+    ...findOpenElbWarnings(allocator, service, ips, partner ? [partner] : []),
     ...warnOfAnnotations(allocator, service, ips),
     ...findForbiddenRequests(service, allocator.poolsOf(ips) ?? []).map(({ message }) => ({
       reason: 'ForbiddenByPool',
@@ -62,7 +64,7 @@ type Warning = Omit<KubeEvent, 'type'>
 
 /** Finds new addresses that something else uses. */
 const findUsedAddresses = (
-  allocator: Allocator,
+  allocator: AllocatorView,
   { key }: Service,
   ips: readonly Ip[],
   previous: readonly Ip[],
@@ -76,7 +78,7 @@ const findUsedAddresses = (
 
 /** Returns the external IPs of the Service that are in a pool, but that no Service or node has: they do not work. */
 export const findDeadExternalIps = (
-  allocator: Allocator,
+  allocator: AllocatorView,
   { externalIPs }: Service,
 ): readonly Ip[] =>
   externalIPs.filter(
@@ -87,21 +89,27 @@ export const findDeadExternalIps = (
   )
 
 /** MetalLB users often expect that it announces spec.externalIPs. */
-function warnOfExternalIps(allocator: Allocator, service: Service): Warning[] {
-  const dead = service.type === 'LoadBalancer' ? findDeadExternalIps(allocator, service) : []
+function warnOfExternalIps(
+  allocator: AllocatorView,
+  service: Service,
+  ips: readonly Ip[],
+): Warning[] {
+  if (service.type !== 'LoadBalancer') return []
+  const dead = findDeadExternalIps(allocator, service).filter((ip) => !includesIp(ips, ip))
   if (dead.length === 0) return []
   const message = `no node announces spec.externalIPs ${formatList(dead.map(formatIp))}: request an address with the annotation metallb.io/loadBalancerIPs instead`
   return [{ reason: 'ExternalIPNotAnnounced', message }]
 }
 
 function findOpenElbWarnings(
-  allocator: Allocator,
+  allocator: AllocatorView,
   service: Service,
   ips: readonly Ip[],
+  plans: readonly Plan[],
 ): readonly Warning[] {
   if (!service.openelb) return []
   const conflicts = ips.flatMap((ip) => {
-    const problem = describeConflict(allocator, ip, claimantOf(service))
+    const problem = describeConflict(allocator, ip, { ...claimantOf(service), plans }, 'requested')
     const message = `${formatIp(ip)} is ${problem}`
     return problem === undefined ? [] : [{ reason: 'AddressShared', message }]
   })
@@ -110,7 +118,7 @@ function findOpenElbWarnings(
 
 /** Leaves out wrong requested addresses: they make the allocation fail, which has its own events. */
 export const findServiceAnnotationProblems = (
-  allocator: Allocator,
+  allocator: AllocatorView,
   { annotations, labels }: Service,
   ips: readonly Ip[],
 ): readonly AnnotationProblem[] => [
@@ -123,7 +131,11 @@ export const findServiceAnnotationProblems = (
   ),
 ]
 
-function warnOfAnnotations(allocator: Allocator, service: Service, ips: readonly Ip[]): Warning[] {
+function warnOfAnnotations(
+  allocator: AllocatorView,
+  service: Service,
+  ips: readonly Ip[],
+): Warning[] {
   if (service.type !== 'LoadBalancer') return []
   return findServiceAnnotationProblems(allocator, service, ips).map((problem) => {
     // Both spellings are released.

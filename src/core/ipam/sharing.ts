@@ -6,6 +6,7 @@ import { ALLOW_SHARED_IP, readAnnotation } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
 import { Counts } from '../counts.ts'
 import { formatList } from '../format-list.ts'
+import { memoize } from '../memoize.ts'
 import type { Ip } from '../net/ip.ts'
 import { ipKey } from './address-index.ts'
 import type { AddressKey } from './address-index.ts'
@@ -18,6 +19,16 @@ export interface Sharing {
   /** Sorted, such as `TCP/80`. */
   readonly ports: readonly string[]
 }
+
+/** The part of its `Sharing` that a Service may use on an address (grants.ts). */
+export interface Grant {
+  /** Key and backend are granted. */
+  readonly hasKey: boolean
+  readonly ports: readonly string[]
+}
+
+export const isFullGrant = ({ hasKey, ports }: Grant, sharing: Sharing): boolean =>
+  hasKey && ports.length === sharing.ports.length
 
 /** Without a sharing key, backend and ports are irrelevant. */
 export const NOT_SHARED: Sharing = { key: '', backend: '', ports: [] }
@@ -34,6 +45,13 @@ export function sharingOf(service: Service): Sharing {
   if (key === '') return NOT_SHARED
   return { key, backend: backendOf(service), ports: portsOf(service).sort() }
 }
+
+/** Includes backend and ports of a Service without a key: former sharers or a gateway can be on its address. */
+export const fullSharingOf = memoize((service: Service): Sharing => {
+  const sharing = sharingOf(service)
+  if (sharing !== NOT_SHARED) return sharing
+  return { key: '', backend: backendOf(service), ports: portsOf(service).sort() }
+})
 
 export function backendOf({ selector, externalTrafficPolicy }: Service): string {
   if (externalTrafficPolicy !== 'Local') return ''
@@ -56,7 +74,14 @@ export const keepsSharedAddress = (a: Sharing, b: Sharing): boolean =>
   a.key === OPENELB_KEY || b.key === OPENELB_KEY
 
 /** Returns why two Services may not share an address, or undefined if they may. */
-export function sharingConflict(holder: Sharing, newcomer: Sharing): string | undefined {
+export const sharingConflict = (holder: Sharing, newcomer: Sharing): string | undefined =>
+  keyConflict(holder, newcomer) ?? portConflict(commonPorts(holder.ports, newcomer.ports))
+
+export const portConflict = (common: readonly string[]): string | undefined =>
+  common.length > 0 ? `port ${formatList(common)} is in use` : undefined
+
+/** Compares keys and backends. */
+export function keyConflict(holder: Sharing, newcomer: Sharing): string | undefined {
   if (holder.key === '' || newcomer.key === '') {
     const who =
       holder.key !== ''
@@ -71,8 +96,7 @@ export function sharingConflict(holder: Sharing, newcomer: Sharing): string | un
   if (holder.backend !== newcomer.backend) {
     return 'externalTrafficPolicy Local needs the same selector on both'
   }
-  const ports = commonPorts(holder.ports, newcomer.ports)
-  return ports.length > 0 ? `port ${formatList(ports)} is in use` : undefined
+  return undefined
 }
 
 const portSets = new WeakMap<readonly string[], ReadonlySet<string>>()
@@ -83,6 +107,14 @@ export function commonPorts(a: readonly string[], b: readonly string[]): readonl
   const set = portSets.get(long) ?? new Set(long)
   portSets.set(long, set)
   return short.filter((port) => set.has(port))
+}
+
+export function withoutPorts(
+  ports: readonly string[],
+  others: readonly string[],
+): readonly string[] {
+  const common = new Set(commonPorts(ports, others))
+  return ports.filter((port) => !common.has(port))
 }
 
 /** `service`: its key. */
@@ -106,7 +138,7 @@ class KeyAddresses {
 export class SharingIndex {
   readonly #keys = new Map<string, KeyAddresses>()
 
-  add(ip: Ip, { key, ports }: Sharing): void {
+  add(ip: Ip, { key, ports }: Omit<Sharing, 'backend'>): void {
     if (key === '') return
     const addresses = this.#keys.get(key) ?? new KeyAddresses()
     this.#keys.set(key, addresses)
@@ -116,7 +148,7 @@ export class SharingIndex {
     for (const port of ports) addresses.ports.add(port, 1)
   }
 
-  remove(ip: Ip, { key, ports }: Sharing): void {
+  remove(ip: Ip, { key, ports }: Omit<Sharing, 'backend'>): void {
     const addresses = this.#keys.get(key)
     const shared = addresses?.byAddress.get(ipKey(ip))
     if (!addresses || !shared) return

@@ -12,6 +12,7 @@ import {
 import { parsePoolOptions } from '../config/parse/pool-annotations.ts'
 import type { Service } from '../config/model.ts'
 import { translateOpenElbAnnotations } from '../openelb/translate-annotations.ts'
+import { AddressFinder } from './find-addresses.ts'
 import { sharingConflict } from './sharing.ts'
 import { SpecialAddresses, usesOfService } from './special-addresses.ts'
 
@@ -216,12 +217,12 @@ test('tenants: many Services and many pools cause short events', () => {
 })
 
 test('tenants: many Services that cannot exchange two shared addresses cause little work', (t) => {
-  const { run, allocator } = createAllocator(POOL)
+  const { run } = createAllocator(POOL)
   const services = Array.from({ length: 200 }, (_, i) => ({ at: i % 2, port: i }))
   const request = (at: number, port: number, key: string) =>
     run(of('attacker', `s${port}`, { ...sharing(key, port), loadBalancerIP: `10.0.0.${at}` }))
   for (const { at, port } of services) request(at, port, `${at}`)
-  const allocate = t.mock.method(allocator, 'allocate')
+  const allocate = t.mock.method(AddressFinder.prototype, 'findAll')
   for (const { at, port } of services) assert.ok(request(1 - at, port, `${at}`).waiting)
   assert.ok(allocate.mock.callCount() <= 200 * 21)
 })

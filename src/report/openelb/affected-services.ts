@@ -16,7 +16,7 @@ import {
 import type { AnnotationKey } from '../../core/config/annotations.ts'
 import type { Labels } from '../../core/config/label-selector.ts'
 import type { Service } from '../../core/config/model.ts'
-import { findInvalidAddresses } from '../../core/ipam/address-checks.ts'
+import { checkAddresses } from '../../core/ipam/address-checks.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import type { ConvergeResult } from '../../core/ipam/converge.ts'
 import { formatIp, includesIp, parseIp } from '../../core/net/ip.ts'
@@ -91,7 +91,7 @@ function describeChange(
   const ips = service.ips
   if (!result) return undefined
   if (ips.some((ip) => !result.ips.includes(formatIp(ip)))) {
-    const invalid = findInvalidAddresses(allocator, service, ips)
+    const invalid = checkAddresses(allocator, service, ips).flatMap((it) => it.problem ?? [])
     return invalid.length > 0
       ? { change: 'loses', reason: invalid.map(({ reason }) => reason).join('; ') }
       : describeOtherRequest(service)

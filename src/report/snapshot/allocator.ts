@@ -4,12 +4,12 @@ import { canCombinePools } from '../../core/config/crd/configuration-state.ts'
 import type { Service } from '../../core/config/model.ts'
 import { precedenceOf } from '../../core/ipam/address-request.ts'
 import { Allocator } from '../../core/ipam/allocator.ts'
-import { converge } from '../../core/ipam/converge.ts'
+import { converge, decide } from '../../core/ipam/converge.ts'
 import type { ConvergeResult } from '../../core/ipam/converge.ts'
-import { KEEP_INVALID_MS } from '../../core/ipam/current-addresses.ts'
+import { KEEP_INVALID_MS } from '../../core/ipam/holds.ts'
 import { hasForeignStatus, isServedByOther } from '../../core/ipam/foreign-status.ts'
-import { giveBackPrevious } from '../../core/ipam/previous-addresses.ts'
-import { restoreAllocation } from '../../core/ipam/restore.ts'
+import { findPrevious, giveBackPrevious } from '../../core/ipam/previous-addresses.ts'
+import { inRestoreOrder, restoreAllocation } from '../../core/ipam/restore.ts'
 import {
   SpecialAddresses,
   usedRanges,
@@ -31,8 +31,11 @@ export function rebuildAllocator(snapshot: Snapshot): Allocator {
   allocator.combinesPools =
     snapshot.unavailable.configurationStates !== undefined ||
     canCombinePools(configurationStates, ready)
-  for (const service of services) {
-    if (isManaged(snapshot, service)) restoreAllocation(allocator, service, takenAt)
+  const others = services.filter((it) => it.type === 'LoadBalancer' && !isManaged(snapshot, it))
+  allocator.setSpecial(new SpecialAddresses(others.flatMap((it) => usesOfService(it, true))))
+  const ours = services.filter((it) => isManaged(snapshot, it))
+  for (const service of inRestoreOrder(allocator, ours)) {
+    restoreAllocation(allocator, service, takenAt)
   }
   restoreRetained(allocator.retained, pools, takenAt)
   const uses = services.flatMap((service) =>
@@ -61,16 +64,8 @@ export function simulateAllocation(
   { takenAt }: Snapshot,
   service: Service,
 ): ConvergeResult {
-  const { key } = service
-  const allocation = allocator.allocation(key) ?? allocator.retained.get(key)
-  const previous = allocator.previous.get(key)
-  giveBackPrevious(allocator, service, takenAt)
-  const result = converge(allocator, service, takenAt + KEEP_INVALID_MS)
-  allocator.release(key)
-  allocator.previous.delete(key)
-  if (previous) allocator.previous.set(key, previous)
-  if (allocation) allocator.put(allocation)
-  return result
+  const previous = findPrevious(allocator, service, takenAt)
+  return decide(allocator, service, takenAt + KEEP_INVALID_MS, previous).result
 }
 
 /**
@@ -85,6 +80,7 @@ export function simulateAllAllocations(
   const run = (services: readonly Service[], now: number): void => {
     for (const service of services) {
       if (!isManaged(snapshot, service) || hasForeignStatus(allocator, service)) continue
+      if (results.get(service.key)?.waiting) giveBackPrevious(allocator, service, now)
       results.set(service.key, converge(allocator, service, now))
     }
     const isWaiting = ({ key }: Service) => results.get(key)?.waiting

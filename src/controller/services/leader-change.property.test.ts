@@ -1,0 +1,46 @@
+/** Two clusters get the same random steps. One keeps its leader; the other one gets a new leader with each step. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { isDeepStrictEqual } from 'node:util'
+import fc from 'fast-check'
+import { applyStep, sharingStep, startWithPools } from '../../../test/fakes/sharing-steps.ts'
+
+const RUNS = process.env['BELLWETHER_SOAK'] === '1' ? 1000 : 80
+/** Only one leader remembers the addresses of a deleted Service that no pool retains, for this time. */
+const FORGOTTEN_MS = 600_000
+const AT_REST_MS = 30_000
+
+/** The leader fails before it has seen the step, within the grace, or at rest. */
+const moment = fc.constantFrom<'before' | number>('before', 2000, AT_REST_MS)
+
+test('leader change: a new leader after any step changes no address', async () => {
+  const steps = fc.array(fc.tuple(sharingStep, moment), { maxLength: 14, size: 'max' })
+  await fc.assert(
+    fc.asyncProperty(steps, async (steps) => {
+      const [steady, changing] = [await startWithPools(), await startWithPools()]
+      const both = [steady, changing]
+      for (const [step, drawn] of steps) {
+        // A grant goes with its Service: after a deletion that no leader has seen, the address is retained without its key.
+        const failsAt = drawn === 'before' && 'deleted' in step ? 2000 : drawn
+        if (failsAt === 'before') changing.kill()
+        for (const it of both) await applyStep(it, step)
+        for (const it of both) await it.clock.advance(failsAt === 'before' ? 0 : failsAt)
+        changing.kill()
+        changing.start()
+        for (const it of both) await it.clock.advance(FORGOTTEN_MS + 1000)
+        const [actual, expected] = [await changing.addresses(), await steady.addresses()]
+        const differing = Object.keys(expected).filter(
+          (it) => !isDeepStrictEqual(actual[it], expected[it]),
+        )
+        // If the step frees an address for which several Services wait, the new leader may serve another one of them.
+        const haveWaited = differing.every((name) =>
+          steady.events.some((it) => new RegExp(`^${name} \\w+Failed`).test(it)),
+        )
+        if (failsAt !== AT_REST_MS && differing.length > 1 && haveWaited) break
+        assert.deepEqual(actual, expected)
+      }
+      for (const it of both) it.kill()
+    }),
+    { numRuns: RUNS },
+  )
+})

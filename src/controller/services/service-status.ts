@@ -1,0 +1,123 @@
+/** How a Service stores its assigned addresses: in its status, and in annotations that the same request writes. */
+import { isDeepStrictEqual } from 'node:util'
+import {
+  ALLOCATED_FROM_POOL,
+  DEPRECATED_ALLOCATED_FROM_POOL,
+  HOME_NODE,
+  PREVIOUS_ADDRESSES,
+} from '../../core/config/annotations.ts'
+import type { PreviousAddresses } from '../../core/ipam/allocator.ts'
+import { formatPreviousAddresses } from '../../core/ipam/previous-addresses.ts'
+import { GRANTED } from '../../core/config/conditions.ts'
+import { formatIp, parseIp } from '../../core/net/ip.ts'
+import type { KubeObject } from '../../ports/cluster.ts'
+
+export interface AssignedAddresses {
+  readonly ips: readonly string[]
+  readonly pool: string | undefined
+  readonly previous?: PreviousAddresses | undefined
+  /** As in core/ipam/stored-grants.ts. */
+  readonly grants?: string | undefined
+  readonly homeNode?: string | undefined
+}
+
+/** Entry of `status.loadBalancer.ingress`. Others may set further fields, such as `ipMode`. */
+interface Ingress {
+  readonly ip?: string
+}
+
+interface Condition {
+  readonly type: string
+  readonly message?: string
+}
+
+interface Status {
+  readonly loadBalancer?: { readonly ingress?: readonly Ingress[] }
+  readonly conditions?: readonly Condition[]
+}
+
+const statusOf = (object: KubeObject): Status => (object['status'] as Status | undefined) ?? {}
+const ingressOf = (object: KubeObject): readonly Ingress[] =>
+  statusOf(object).loadBalancer?.ingress ?? []
+const grantedOf = (object: KubeObject): Condition | undefined =>
+  statusOf(object).conditions?.find(({ type }) => type === GRANTED)
+
+export const storedIpsOf = (object: KubeObject): readonly string[] =>
+  ingressOf(object).flatMap((entry) => canonicalIp(entry) ?? [])
+
+export const hasAddresses = (object: KubeObject, addresses: AssignedAddresses): boolean =>
+  grantedOf(object)?.message === addresses.grants &&
+  isDeepStrictEqual(ingressOf(object), buildIngress(object, addresses)) &&
+  [ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES, HOME_NODE].every(
+    (key) => object.metadata.annotations?.[key] === buildAnnotations(addresses)[key],
+  )
+
+export const keepGrants = (
+  object: KubeObject,
+  addresses: AssignedAddresses,
+): AssignedAddresses => ({
+  ...addresses,
+  grants: grantedOf(object)?.message,
+})
+
+export const keepHomeNode = (
+  object: KubeObject,
+  addresses: AssignedAddresses,
+): AssignedAddresses => ({
+  ...addresses,
+  homeNode: object.metadata.annotations?.[HOME_NODE],
+})
+
+/** Keeps all fields of the entries that stay, and entries without an IP that others added to ours. */
+function buildIngress(object: KubeObject, { ips }: AssignedAddresses): readonly Ingress[] {
+  const entries = ingressOf(object)
+  const isOurs = object.metadata.annotations?.[ALLOCATED_FROM_POOL] !== undefined
+  return [
+    ...ips.map((ip) => ({ ...entries.find((entry) => canonicalIp(entry) === ip), ip })),
+    ...entries.filter((entry) => isOurs && entry.ip === undefined),
+  ]
+}
+
+function canonicalIp({ ip: text = '' }: Ingress): string | undefined {
+  const ip = parseIp(text)
+  return ip && formatIp(ip)
+}
+
+const buildAnnotations = ({
+  pool,
+  previous,
+  homeNode,
+}: AssignedAddresses): Record<string, string> => ({
+  ...(pool !== undefined && { [ALLOCATED_FROM_POOL]: pool }),
+  ...(homeNode !== undefined && { [HOME_NODE]: homeNode }),
+  ...(previous && { [PREVIOUS_ADDRESSES]: formatPreviousAddresses(previous) }),
+})
+
+/** Keeps the conditions of other programs. */
+function buildConditions(object: KubeObject, { grants }: AssignedAddresses, unixMs: number) {
+  const others = statusOf(object).conditions?.filter(({ type }) => type !== GRANTED) ?? []
+  if (grants === undefined) return others
+  const lastTransitionTime = new Date(unixMs).toISOString()
+  const created = { type: GRANTED, status: 'True', reason: 'Recorded', lastTransitionTime }
+  return [...others, { ...created, ...grantedOf(object), message: grants }]
+}
+
+export function withAddresses(
+  object: KubeObject,
+  addresses: AssignedAddresses,
+  unixMs: number,
+): KubeObject {
+  const {
+    [ALLOCATED_FROM_POOL]: _pool,
+    [DEPRECATED_ALLOCATED_FROM_POOL]: _deprecated,
+    [PREVIOUS_ADDRESSES]: _previous,
+    [HOME_NODE]: _homeNode,
+    ...others
+  } = object.metadata.annotations ?? {}
+  const annotations = { ...others, ...buildAnnotations(addresses) }
+  const loadBalancer = { ingress: buildIngress(object, addresses) }
+  const { conditions: _conditions, ...rest } = statusOf(object)
+  const conditions = buildConditions(object, addresses, unixMs)
+  const status = { ...rest, loadBalancer, ...(conditions.length > 0 && { conditions }) }
+  return { ...object, metadata: { ...object.metadata, annotations }, status }
+}

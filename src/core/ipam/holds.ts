@@ -1,0 +1,109 @@
+/**
+ * States of an address that a Service holds.
+ *
+ * | state        | meaning                                                                                       |
+ * | ------------ | --------------------------------------------------------------------------------------------- |
+ * | restored     | a new leader has read the address from the status, and has not checked it yet                 |
+ * | valid        | pools and sharing rules allow the address                                                     |
+ * | awaitingPool | no pool has existed since the controller started, as after a reinstallation                   |
+ * | grace        | the address is not allowed, but the next object of the same `kubectl apply` may allow it      |
+ * | tolerated    | the address is not allowed, but it works, and the Service can get no other one                |
+ * | retained     | the Service is deleted, and the pool keeps the address for its name (retained-addresses.ts)   |
+ *
+ * Each decision about a Service checks each of its addresses (address-checks.ts). The result is one of the columns:
+ * - harmless: the address is not allowed, but it reaches the Service, which takes no connections of another one.
+ * - harmful: the address is in no pool or above the number of addresses, or the Service would take connections.
+ * - urgent: the Service takes a port of another namespace or of a gateway, or the address of another host.
+ *
+ * | from            | allowed | harmless       | harmful                             | urgent |
+ * | --------------- | ------- | -------------- | ----------------------------------- | ------ |
+ * | restored, valid | valid   | grace, for 5 s | grace, for 5 s                      | free   |
+ * | awaitingPool    | valid   | grace, for 5 s | grace, for 5 s; in no pool for 60 s | free   |
+ * | grace           | valid   | grace          | grace                               | free   |
+ * | grace has ended | valid   | tolerated      | free                                | free   |
+ * | tolerated       | valid   | tolerated      | grace, for 5 s                      | free   |
+ *
+ * An address that another program writes into the status counts as one whose grace has ended. The other transitions:
+ *
+ * | from      | event                                                          | to             |
+ * | --------- | -------------------------------------------------------------- | -------------- |
+ * | free      | the Service gets the address (assignment.ts)                   | valid          |
+ * | restored  | there has been no pool yet                                     | awaitingPool   |
+ * | tolerated | the Service gets another address of the family                 | free           |
+ * | any       | the Service gets others that it requests, or needs no address  | free           |
+ * | any       | the Service is deleted                                         | retained, free |
+ * | retained  | the Service is created again                                   | valid          |
+ * | retained  | the time is over, or the Service could not get the address now | free           |
+ *
+ * A new leader needs no stored state: it comes to the same one, at most one grace later. It only needs the grant of each hold,
+ * which says who must leave a shared address (grants.ts).
+ */
+import type { Ip } from '../net/ip.ts'
+import type { Grant, Sharing } from './sharing.ts'
+
+export const KEEP_INVALID_MS = 5000
+export const AWAIT_POOL_MS = 60_000
+
+/** Times are in ms since 1970. */
+export type HoldState =
+  | { readonly name: 'restored'; readonly at: number }
+  | { readonly name: 'grace'; readonly until: number }
+  | { readonly name: 'valid' | 'awaitingPool' | 'tolerated' | 'retained' }
+
+export interface Hold {
+  readonly ip: Ip
+  readonly state: HoldState
+  readonly grant: Grant
+}
+
+/** Why a Service may not keep an address. */
+export interface AddressProblem {
+  readonly severity: 'harmless' | 'harmful' | 'urgent'
+  readonly reason: string
+  readonly isInNoPool?: true
+}
+
+const VALID: HoldState = { name: 'valid' }
+const TOLERATED: HoldState = { name: 'tolerated' }
+
+/** Returns the state after a check; undefined: free. `state`: undefined if only the status has the address. */
+export function nextState(
+  state: HoldState | undefined,
+  problem: AddressProblem | undefined,
+  { now, hasHadPools }: { readonly now: number; readonly hasHadPools: boolean },
+): HoldState | undefined {
+  if (!problem) return VALID
+  if (!hasHadPools) return { name: 'awaitingPool' }
+  if (problem.severity === 'urgent') return undefined
+  const afterGrace = problem.severity === 'harmless' ? TOLERATED : undefined
+  const graceUntil = (until: number): HoldState | undefined =>
+    now < until ? { name: 'grace', until } : afterGrace
+  switch (state?.name) {
+    case 'restored':
+      return graceUntil(state.at + KEEP_INVALID_MS)
+    case 'valid':
+      return graceUntil(now + KEEP_INVALID_MS)
+    case 'awaitingPool':
+      return graceUntil(now + (problem.isInNoPool ? AWAIT_POOL_MS : KEEP_INVALID_MS))
+    case 'grace':
+      return graceUntil(state.until)
+    case 'tolerated':
+      return afterGrace ?? graceUntil(now + KEEP_INVALID_MS)
+    case 'retained':
+    case undefined:
+      return afterGrace
+  }
+}
+
+/** Returns the holds of addresses at which the Service fits all others, so that all of `sharing` is granted. */
+export const newHolds = (ips: readonly Ip[], { ports }: Sharing, state = VALID): readonly Hold[] =>
+  ips.map((ip) => ({ ip, state, grant: { hasKey: true, ports } }))
+
+export const ipsOf = (holds: readonly Pick<Hold, 'ip'>[]): readonly Ip[] =>
+  holds.map(({ ip }) => ip)
+
+/** Returns when the first grace ends, or undefined if no hold is in its grace. */
+export function findGraceEnd(holds: readonly Hold[]): number | undefined {
+  const ends = holds.flatMap(({ state }) => (state.name === 'grace' ? state.until : []))
+  return ends.length > 0 ? Math.min(...ends) : undefined
+}

@@ -1,0 +1,79 @@
+/** First step of a decision: moves each address that a Service has to its next state (holds.ts). Changes nothing. */
+import type { Service } from '../config/model.ts'
+import { quote } from '../event-message.ts'
+import { formatIps } from '../net/ip.ts'
+import type { Ip } from '../net/ip.ts'
+import { checkAddresses } from './address-checks.ts'
+import type { CheckedAddress } from './address-checks.ts'
+import { familiesOf } from './address-request.ts'
+import type { AddressRequest } from './address-request.ts'
+import { findGraceEnd, ipsOf, nextState } from './holds.ts'
+import type { Hold } from './holds.ts'
+import type { Allocation, LedgerView } from './ledger.ts'
+
+export interface Review {
+  /** All addresses that have not become free. */
+  readonly holds: readonly Hold[]
+  /** The Service looks for no other addresses yet: one is in its grace, and none has become free. */
+  readonly isPostponed: boolean
+  /** The addresses before, if one has become free because no pool contains it. */
+  readonly previous?: readonly Ip[]
+  /** Messages of events `ClearAssignment`. */
+  readonly losses: readonly string[]
+}
+
+export interface ReviewInput {
+  readonly service: Service
+  readonly allocation: Allocation | undefined
+  /** Undefined if invalid. */
+  readonly request: AddressRequest | undefined
+  /** In ms since 1970. */
+  readonly now: number
+}
+
+export function reviewHolds(ledger: LedgerView, input: ReviewInput): Review {
+  const { service, allocation, request, now } = input
+  const { key } = service
+  // The allocation is newer than the status while a write is in progress.
+  const current = allocation?.ips ?? service.ips
+  const families = familiesOf(service)
+  const ips = current.filter(({ family }) => families.includes(family))
+  const others = formatIps(current.filter((ip) => !ips.includes(ip)))
+  const losses = others === '' ? [] : [`released ${others}: "${key}" no longer has this IP family`]
+
+  const time = { now, hasHadPools: ledger.hasHadPools }
+  const all = check(ledger, input, ips).map((it) => {
+    // A status can list an address twice, so a search by value could find the state of the other entry.
+    const hold = allocation?.holds[current.indexOf(it.ip)]
+    return { ...it, state: nextState(hold?.state, it.problem, time) }
+  })
+  const holds = all.flatMap(({ ip, state, grant }) => (state ? { ip, state, grant } : []))
+  const isPostponed = holds.length === all.length && findGraceEnd(holds) !== undefined
+  const leaving = all.filter(({ state }) => !state || state.name === 'tolerated')
+  if (isPostponed || leaving.length === 0) return { holds, isPostponed, losses }
+
+  const remaining = all.filter((it) => !leaving.includes(it)).map(({ ip }) => ip.family)
+  const isComplete = request?.families.every((it) => remaining.includes(it)) ?? remaining.length > 0
+  // Tools match the text of MetalLB.
+  const next = isComplete ? '' : ', will attempt for new IP assignment'
+  const reasons = leaving.map(({ problem }) => problem?.reason).join('; ')
+  const lost = formatIps(ipsOf(leaving))
+  losses.push(`current IP ${lost} for "${key}" not allowed by config${next}: ${reasons}`)
+  const hasLostPool = allocation && leaving.some(({ problem }) => problem?.isInNoPool)
+  return { holds, isPostponed, losses, ...(hasLostPool && { previous: ips }) }
+}
+
+function check(
+  ledger: LedgerView,
+  { service, allocation, request }: ReviewInput,
+  ips: readonly Ip[],
+): readonly CheckedAddress[] {
+  const pool = request?.pool
+  // A Service that requests another pool than before moves without a grace.
+  const checked = checkAddresses(ledger, service, ips, pool === allocation?.pool ? pool : undefined)
+  // A Service of OpenELB keeps its addresses until it gets others.
+  if (pool === undefined || ledger.pools.has(pool) || service.openelb) return checked
+  // A tool that renames a pool may change the Services before it creates the pool.
+  const missing = { severity: 'harmless', reason: `pool ${quote(pool)} does not exist` } as const
+  return checked.map((it) => ({ ...it, problem: it.problem ?? missing }))
+}

@@ -1,0 +1,77 @@
+/** As regressions.test.ts, for which Service has which address. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { run } from './run.ts'
+import type { Case } from './run.ts'
+import type { ServiceOptions, Step } from './steps.ts'
+
+const apply = (name: string, options: ServiceOptions = {}): Step => ({
+  do: 'apply',
+  name,
+  pods: ['w1'],
+  options,
+})
+
+const CASES: Readonly<Record<string, Pick<Case, 'steps'>>> = {
+  'a new leader leaves a port to the Service that had it': {
+    steps: [
+      apply('red/a', { sharingKey: 'x', port: 80 }),
+      { do: 'wait', ms: 2000 },
+      apply('blue/a', { sharingKey: 'x', port: 443 }),
+      { do: 'check' },
+      { do: 'kill', target: 'leader' },
+      apply('red/a', { sharingKey: 'x', port: 443 }),
+    ],
+  },
+  'a new leader moves the Service that has changed': {
+    steps: [
+      apply('red/a', { pool: 'extra', sharingKey: 'x' }),
+      apply('red/b', { pool: 'extra', sharingKey: 'x' }),
+      apply('red/c', { pool: 'extra' }),
+      { do: 'check' },
+      apply('red/a', { pool: 'extra', sharingKey: 'y' }),
+      { do: 'wait', ms: 8000 },
+      { do: 'kill', target: 'leader' },
+      { do: 'wait', ms: 20_000 },
+      { do: 'delete', name: 'red/c' },
+    ],
+  },
+  'a deleted Service retains its other addresses when one loses its pool': {
+    steps: [
+      { do: 'pools', layout: 'one', retain: true },
+      apply('red/a', { count: 3 }),
+      { do: 'wait', ms: 2000 },
+      { do: 'delete', name: 'red/a' },
+      { do: 'pools', layout: 'shrunk', retain: true },
+      apply('blue/a'),
+    ],
+  },
+  'a Service that waits counts for the number of Services that its namespace retains': {
+    steps: [
+      { do: 'pools', layout: 'one', retain: true },
+      apply('red/a', { count: 3 }),
+      apply('red/c', { ip: '10.0.0.101' }),
+      { do: 'delete', name: 'red/a' },
+      { do: 'wait', ms: 100 },
+      { do: 'delete', name: 'red/c' },
+      apply('blue/a'),
+    ],
+  },
+  'a Service that is created again gets its former address when the other family becomes free': {
+    steps: [
+      apply('blue/a'),
+      apply('red/a'),
+      apply('blue/b', { families: 'IPv6', count: 3 }),
+      apply('blue/c', { families: 'IPv6', count: 3 }),
+      apply('red/a', { families: 'both' }),
+      { do: 'delete', name: 'red/a' },
+      apply('red/a', { families: 'both' }),
+      { do: 'delete', name: 'blue/a' },
+      { do: 'delete', name: 'blue/b' },
+    ],
+  },
+}
+
+for (const [name, { steps }] of Object.entries(CASES)) {
+  test(name, async () => assert.deepEqual((await run({ seed: 1, nodes: 3, steps })).violations, []))
+}

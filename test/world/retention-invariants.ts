@@ -1,0 +1,158 @@
+/** Judges what becomes of the addresses of a deleted Service (docs/addresses.md). */
+import { findChanges, findIn, isSurplus, requestsOthers } from './allocation-changes.ts'
+import { changesType, findRetentions, isOffered, mayShare } from './allocation-rules.ts'
+import { isIn, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
+import type { ApiState, AssignedService, History, Period, TimedInvariant } from './history.ts'
+import { familyOf, namespaceOf } from './objects.ts'
+import { hasOtherHost, holdersOf, listOf, poolOf } from './observation.ts'
+
+const RETURN_MS = 9 * 60_000
+
+/**
+ * A namespace retains addresses for as many Services as it has had at once. Returns whether it has deleted so many others in
+ * the period, which begins with the deletion of the Service.
+ */
+function mayExceedLimit(
+  history: History,
+  { name }: AssignedService,
+  { at, until }: Period,
+): boolean {
+  const states = valuesIn(history.states, at, until)
+  const isOwn = (it: AssignedService) =>
+    namespaceOf(it.name) === namespaceOf(name) && it.name !== name && !it.options.otherClass
+  const deleted = pairsOf(states).flatMap(([before, after]) =>
+    before.services.filter((it) => isOwn(it) && !findIn(after, it)).map((it) => it.name),
+  )
+  // A new leader knows only those Services of that time that had an address.
+  const isSameTerm =
+    valueAt(history.nodes, at).termCount === valueAt(history.nodes, until).termCount
+  const known = states[0]?.services.filter((it) => isOwn(it) && (isSameTerm || it.ips.length > 0))
+  return new Set(deleted).size > (known?.length ?? 0)
+}
+
+export const RETENTION_INVARIANTS = {
+  *'a retained address goes back to its Service, and to no other'({ history, round }) {
+    for (const { service, ip, at, until, isCertain } of findRetentions(history)) {
+      if (!isCertain || holdersOf(valueAt(history.states, at), ip).length > 0) continue
+      const states = valuesIn(history.states, at, Math.min(until, round.until))
+      const successorIn = (state: ApiState) => state.services.find((it) => it.name === service.name)
+      // A pool that is deleted forgets what it has retained.
+      const hasPool = (state: ApiState) =>
+        service.ips.every(
+          (it) => (poolOf(valueAt(history.states, at), it) ?? 'main') in state.pools,
+        ) && poolOf(state, ip) === poolOf(valueAt(history.states, at), ip)
+      const end = states.find(
+        (it) =>
+          !hasPool(it) ||
+          it.retainMs === 0 ||
+          holdersOf(it, ip).length > 0 ||
+          successorIn(it)?.ips.length,
+      )
+      if (!end) yield false
+      if (
+        !end ||
+        !isIn(round, end) ||
+        !hasPool(end) ||
+        end.retainMs === 0 ||
+        end.foreign.includes(ip)
+      )
+        continue
+      const past = valuesIn(history.states, at - 30_000, end.at)
+      const versionsOf = (name: string) =>
+        past.flatMap((it) => it.services.filter((it) => it.name === name))
+      const left = service.ips.filter(
+        (it) =>
+          it === ip ||
+          (poolOf(end, it) &&
+            valuesIn(states, at, end.at).every((state) =>
+              holdersOf(state, it).every(({ name }) => name === service.name),
+            )),
+      )
+      // The Service may have been about to leave the address, or ask for others than those that are left.
+      if (
+        versionsOf(service.name).some(
+          (it) =>
+            it.options.otherClass ??
+            (requestsOthers(end, it, service.ips) ||
+              (successorIn(end) && requestsOthers(end, it, left)) ||
+              isSurplus(end, it, service.ips, ip)),
+        )
+      )
+        continue
+      const period = { at, until: end.at }
+      // A successor releases the address by a change of its type, also before its status shows the address.
+      if (changesType(history, service.name, period) || mayExceedLimit(history, service, period))
+        continue
+      // Another Service of the namespace gets the address on request. Its write may arrive later.
+      const isRequestedBy = (name: string) =>
+        namespaceOf(name) === namespaceOf(service.name) &&
+        versionsOf(name).some((it) => it.options.ip === ip)
+      const [taker] = holdersOf(end, ip)
+      if (!taker) {
+        const isRequested = end.services.some(
+          ({ name }) => name !== service.name && isRequestedBy(name),
+        )
+        yield !isRequested && `${service.name} does not get ${ip} back at ${seconds(end.at)}`
+      } else {
+        const hasShared = history.states.some(
+          (it) =>
+            it.at < at &&
+            holdersOf(it, ip).some(({ name }) => name === taker.name) &&
+            holdersOf(it, ip).length > 1,
+        )
+        yield (
+          taker.name !== service.name &&
+          !isRequestedBy(taker.name) &&
+          !hasShared &&
+          !versionsOf(taker.name).some((it) => mayShare(end, it, service)) &&
+          `${taker.name} gets ${ip} of ${service.name} at ${seconds(end.at)}`
+        )
+      }
+    }
+  },
+
+  *'a Service that is created again gets its former address, if that is free'(evidence) {
+    const { history } = evidence
+    for (const { at, after, was, is, gained } of findChanges(evidence)) {
+      const isFormer = (it: AssignedService) => it.name === is.name && it.id !== is.id
+      const last = history.states.findLast((it) => it.at < at && it.services.some(isFormer))
+      const former = last?.services.find(isFormer)
+      if (
+        !last ||
+        !former?.ips.length ||
+        was.ips.length > 0 ||
+        gained.length === 0 ||
+        changesType(history, is.name, { at: last.at, until: at }) ||
+        at - last.at > Math.min(RETURN_MS, last.retainMs || Infinity)
+      )
+        continue
+      const states = valuesIn(history.states, last.at, at)
+      const isUntouched = states.every((state) =>
+        former.ips.every(
+          (ip) =>
+            isOffered(state, is, ip) &&
+            !hasOtherHost(state, ip) &&
+            holdersOf(state, ip).every(({ name }) => name === is.name),
+        ),
+      )
+      const isPlain = states
+        .flatMap((it) => it.services)
+        .every(
+          ({ name, options: it }) =>
+            name !== is.name ||
+            (!(it.ip ?? it.otherClass) &&
+              it.pool === is.options.pool &&
+              it.families === is.options.families),
+        )
+      const hasFault =
+        valueAt(history.nodes, last.at).termCount !== valueAt(history.nodes, after.at).termCount ||
+        states.some((it) => it.layout !== last.layout)
+      if (isUntouched && isPlain && !hasFault)
+        yield (
+          !former.ips.includes(
+            gained.find((ip) => former.ips.some((it) => familyOf(it) === familyOf(ip))) ?? '',
+          ) && `${is.name} gets ${listOf(gained)} at ${seconds(at)}`
+        )
+    }
+  },
+} satisfies Record<string, TimedInvariant>
