@@ -1,6 +1,6 @@
 /** Controller and speaker of a release in memory, on the objects that the present controller has left. */
 import * as resources from '../../src/ports/resources.ts'
-import type { FakeController } from '../fakes/controller.ts'
+import { FakeController } from '../fakes/controller.ts'
 import { treeOf } from '../sim/releases/released-code.ts'
 
 export const FORMER_RELEASES = ['8fc9966', 'a89731b', '2e7463e'] as const
@@ -27,17 +27,23 @@ async function construct<T>(
 
 /** Stops the present controller, and returns that of the release when it is idle. */
 export async function goBack(present: FakeController, release: FormerRelease) {
-  present.kill()
   const fake = ['test/fakes/controller.ts', 'FakeController'] as const
-  const former = await construct<FakeController>(release, fake)
+  return replace(present, await construct<FakeController>(release, fake))
+}
+
+/** Stops the controller of a release, and returns the present one when it is idle. */
+export const upgrade = (former: FakeController) => replace(former, new FakeController())
+
+async function replace(running: FakeController, next: FakeController) {
+  running.kill()
   for (const kind of KINDS) {
-    for (const object of await present.cluster.list(kind, {})) {
-      await former.cluster.create(kind, object)
+    for (const object of await running.cluster.list(kind, {})) {
+      await next.cluster.create(kind, object)
     }
   }
-  former.start()
-  await former.waitUntilIdle()
-  return former
+  next.start()
+  await next.waitUntilIdle()
+  return next
 }
 
 interface CandidateIndex {

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
+import { systemClock } from '../../src/adapters/process/clock.ts'
+import { GRANTED, findCondition } from '../../src/core/config/conditions.ts'
 import type { Cluster, KubeObject, NewObject, Resource } from '../../src/ports/cluster.ts'
 import {
   CUSTOM_RESOURCE_DEFINITIONS,
@@ -9,6 +11,7 @@ import {
   SERVICES,
   VALIDATING_WEBHOOK_CONFIGURATIONS,
 } from '../../src/ports/resources.ts'
+import { ingressOf, startReconciler } from '../fakes/controller.ts'
 import { MemoryLog } from '../fakes/memory-log.ts'
 import { until } from '../lab/until.ts'
 import type { ApiServer } from './api-server.ts'
@@ -105,6 +108,51 @@ test('controller-policy: a Service with a thousand annotations stays within the 
   const pool = { 'metallb.io/ip-allocated-from-pool': 'pool' }
   await updateService(controller, { annotations: { ...metadata.annotations, ...pool } })
   await updateService(admin, { annotations: { c: 'd' } })
+})
+
+test('controller-policy: only the controller writes grants, and it removes them after a change of the type', async (t) => {
+  const loadBalancerClass = 'example.com/grants'
+  const start = () =>
+    startReconciler(
+      { cluster: controller, clock: systemClock, log: new MemoryLog() },
+      () => {},
+      loadBalancerClass,
+    )
+  const ref = { namespace: 'default', name: 'shared' }
+  const grantsOf = (object: KubeObject) => findCondition(object, GRANTED)?.message
+  const read = async () => grantsOf(await admin.get(SERVICES, ref))
+  const lastTransitionTime = '2026-01-01T00:00:00Z'
+  const status = {
+    conditions: [
+      { type: GRANTED, status: 'True', reason: 'Forged', message: '[]', lastTransitionTime },
+    ],
+  }
+  await api.apply({
+    apiVersion: 'metallb.io/v1beta1',
+    kind: 'IPAddressPool',
+    metadata: { name: 'p', namespace: NAMESPACE },
+    spec: { addresses: ['10.108.0.0/28'] },
+  })
+  const ports = Array.from({ length: 1000 }, (_, i) => ({ name: `p${i}`, port: i + 1 }))
+  const created = await admin.create(SERVICES, {
+    metadata: { ...ref, annotations: { 'metallb.io/allow-shared-ip': 'k' } },
+    spec: { type: 'LoadBalancer', loadBalancerClass, ports, allocateLoadBalancerNodePorts: false },
+    status,
+  })
+  assert.equal(grantsOf(created), undefined)
+
+  let running = start()
+  t.after(() => running.stop())
+  const grants = await until('the grants', read)
+  await running.stop()
+  assert.match(grants, /"10\.108\.0\.0".*"TCP\/1-1000"/)
+  assert.equal(grantsOf(await admin.patch(SERVICES, ref, { status })), grants)
+
+  // The API server removes the addresses, but no condition.
+  const changed = await admin.patch(SERVICES, ref, { spec: { type: 'ClusterIP' } })
+  assert.deepEqual([ingressOf(changed), grantsOf(changed)], [[], grants])
+  running = start()
+  await until('no grants', async () => (await read()) === undefined)
 })
 
 const secret = (name: string, type?: string, annotations = {}): NewObject => ({

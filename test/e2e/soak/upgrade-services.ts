@@ -1,4 +1,5 @@
 /** Services of several kinds that must survive an upgrade, and Services that were deleted and keep their addresses. */
+import { GRANTED, findCondition } from '../../../src/core/config/conditions.ts'
 import { NAMESPACE, poolYaml } from '../../lab/bellwether.ts'
 import type { Release } from '../../lab/former-releases.ts'
 import {
@@ -113,4 +114,17 @@ export async function addresses({ hasBgp }: Release): Promise<Map<string, string
     async (name) => [name, await externalIps(lab, `${APPS}/${name}`)] as const,
   )
   return new Map(await Promise.all(entries))
+}
+
+/** Gives one of the two sharers another port, which no client uses. */
+export async function changeSharedPort(port: number): Promise<void> {
+  const patch = JSON.stringify([{ op: 'replace', path: '/spec/ports/0/port', value: port }])
+  await lab.kubectl('-n', APPS, 'patch', 'service', 'shared-too', '--type=json', '-p', patch)
+}
+
+export async function waitForGrant(port: number): Promise<void> {
+  await until(`the grant of port ${port}`, async () => {
+    const service = await getJson<object>('-n', APPS, 'get', 'service', 'shared-too')
+    return findCondition(service, GRANTED)?.message.includes(`"TCP/${port}"`)
+  })
 }

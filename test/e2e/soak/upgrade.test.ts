@@ -24,7 +24,14 @@ import type { Release } from '../../lab/former-releases.ts'
 import { countUnexpected } from '../../lab/outage.ts'
 import type { Router } from '../../lab/routers.ts'
 import { lab } from '../harness.ts'
-import { addresses, createServices, getsAddressBack, removeServices } from './upgrade-services.ts'
+import {
+  addresses,
+  changeSharedPort,
+  createServices,
+  getsAddressBack,
+  removeServices,
+  waitForGrant,
+} from './upgrade-services.ts'
 import * as upgrade from './upgrade-steps.ts'
 
 /** Time in which a handover may overlap on a busy machine. */
@@ -122,10 +129,17 @@ for (const release of RELEASES) {
       await upgrade.apply(to)
       return upgrade.leftBehind(from, to)
     }
+    /** The former release changes no stored grant: the second upgrade finds an outdated one. */
+    const withNewPort = async (port: number, change: () => Promise<string[]>) => {
+      await changeSharedPort(port)
+      const left = await change()
+      await waitForGrant(port)
+      return left
+    }
     const steps: [title: string, change: () => Promise<string[]>][] = [
-      ['upgrade', () => apply(old, now)],
+      ['upgrade', () => withNewPort(8081, () => apply(old, now))],
       ['back', () => apply(now, old)],
-      ['only the image', () => upgrade.setImage().then(() => [])],
+      ['only the image', () => withNewPort(8082, () => upgrade.setImage().then(() => []))],
       ['image back', () => apply(old, old)],
       ['one speaker', () => upgrade.replaceOneSpeaker(now).then(() => [])],
       ['one speaker back', () => apply(now, old)],
