@@ -88,6 +88,18 @@ const CASES: Readonly<Record<string, Case>> = {
       apply('red/a'),
     ],
   },
+  'a failover is final also while the other nodes are in hold-down': {
+    seed: 43,
+    nodes: 3,
+    steps: [
+      apply('red/a'),
+      apply('red/b', { count: 3 }),
+      { do: 'check' },
+      { do: 'powerFailure', order: ALL, gapMs: 5000, apiLateMs: 0 },
+      { do: 'wait', ms: 45_000 },
+      { do: 'kill', target: 'w1' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

@@ -9,7 +9,7 @@
  *   --------------------|-----------|---------------------------------------------------------------------------------
  *   any                 | inherited | a member is MetalLB, whose election decides on the home node
  *                       | here      | the home node owns the address, and is not in hold-down
- *                       | away      | no member is stable: all start, or this node is cut off
+ *                       | away      | no member is stable, as when all start; for a dead home node, only if this node is alone
  *                       | lost      | the Service gets another home node, which does not take the address
  *   inherited           | (as away) | MetalLB has gone, and the Service has stored this home node
  *   here                | away      | the speaker of the home node has shut down
@@ -79,7 +79,8 @@ export function nextHomeRecord(
   const node = stored ?? last?.node
   if (node === undefined) return undefined
   if (node === owner && stable.has(node)) return { state: 'here', node }
-  if (stable.size === 0) return { state: 'away', node }
+  const hasDied = usable.size > 1 && members.member(node)?.state === 'dead'
+  if (stable.size === 0 && !hasDied) return { state: 'away', node }
   const until = hasLost(last, node, members) ? now : findEndOfWait(last, node, members, now)
   if (until !== undefined && until <= now) return { state: 'lost', node }
   const state = usable.has(node) ? 'starting' : 'away'
