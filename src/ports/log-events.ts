@@ -264,6 +264,8 @@ export const LOG_EVENTS = {
       'suspicion-refuted':
         'other members suspected this speaker, and it refuted that. If it is frequent: check for packet loss',
       'suspicion-suppressed': 'a member did not reply, but the cause is this speaker: `reason`',
+      'trace-started':
+        'a user follows the connections of this `service` with `explain --connect` or `--watch`',
     },
     debug: {
       'gossip-join-failed':

@@ -22,6 +22,7 @@ import { startBgpThread } from './messages/bgp-thread.ts'
 import { startThreads } from './messages/start-threads.ts'
 import { newReportRate } from './report-rate.ts'
 import { runSpeaker } from './run.ts'
+import { traceRoutes } from './trace/trace-routes.ts'
 
 const newRecorder = (cluster: Cluster, log: Log, node: string) =>
   new EventRecorder({
@@ -81,7 +82,11 @@ const speaker = runSpeaker(
 const health = await serveHttp({
   address: '127.0.0.1',
   port: options.healthPort,
-  routes: { ...healthRoutes(() => speaker.notReady()), ...speaker.routes },
+  routes: {
+    ...healthRoutes(() => speaker.notReady()),
+    ...speaker.routes,
+    ...traceRoutes({ cluster, clock: systemClock, log }, speaker.traceSources),
+  },
 })
 // Not awaited: it creates a certificate first.
 void serveMetrics(

@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { clockUntil } from '../adapters/process/clock.ts'
 import { withTimeout } from '../adapters/process/delay.ts'
+import { usesKubeProxy } from '../core/diagnosis/kube-proxy.ts'
 import { speakerRoutes } from './diagnostics/routes.ts'
 import type { SpeakerRoutes } from './diagnostics/routes.ts'
 import { isReplaced } from './bgp/replacement.ts'
@@ -9,6 +10,7 @@ import type { SpeakerDeps } from './deps.ts'
 import { MessageHandler } from './message-handler.ts'
 import { startMainThread } from './start-main-thread.ts'
 import type { MainThread } from './start-main-thread.ts'
+import type { TraceSources } from './trace/trace-routes.ts'
 
 // All steps together must fit into the grace period of the pod: 5 s, in earlier manifests 2 s.
 const WITHDRAWAL_TIMEOUT_MS = 1000
@@ -20,6 +22,7 @@ export interface Speaker {
   /** Reasons why the speaker is not ready. */
   notReady(): readonly string[]
   readonly routes: SpeakerRoutes
+  readonly traceSources: TraceSources
   /** Resolves after the shutdown; rejects when a thread fails. */
   readonly done: Promise<void>
 }
@@ -52,9 +55,19 @@ export function runSpeaker(deps: SpeakerDeps, stop: AbortSignal): Speaker {
   return {
     notReady,
     routes: speakerRoutes({ ...mainThread, ...threads, node: deps.options.node, notReady }),
+    traceSources: toTraceSources(mainThread),
     done: Promise.race([shutdown(), failure]).finally(() => running.abort()),
   }
 }
+
+const toTraceSources = ({ table, serviceReporter, bgp, kubeProxy }: MainThread): TraceSources => ({
+  findService: (key) => table.find(key)?.service,
+  announces(ip) {
+    const announced = { layer2: serviceReporter.announcedAddresses, bgp: bgp.reporter.addresses }
+    return (['layer2', 'bgp'] as const).filter((by) => announced[by].some((it) => it.ip === ip))
+  },
+  usesKubeProxy: () => usesKubeProxy(kubeProxy.state),
+})
 
 async function shutDown(
   { cluster, clock, log, threads, options }: SpeakerDeps,

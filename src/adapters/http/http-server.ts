@@ -4,6 +4,7 @@ import { createServer } from 'node:http'
 import type { IncomingMessage, Server } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
 import type { Server as SecureServer, ServerOptions } from 'node:https'
+import type { Socket } from 'node:net'
 import { limitConnections, limitPipelining } from './connection-limit.ts'
 
 const MAX_CONNECTIONS = 64
@@ -21,8 +22,15 @@ export interface HttpResponse {
   readonly body: string
 }
 
+export interface RouteRequest {
+  readonly query: URLSearchParams
+  readonly socket: Socket
+}
+
 /** Handlers by path, without the query. */
-export type Routes = Readonly<Record<string, () => HttpResponse | Promise<HttpResponse>>>
+export type Routes = Readonly<
+  Record<string, (request: RouteRequest) => HttpResponse | Promise<HttpResponse>>
+>
 
 export interface HttpRequest {
   readonly path: string
@@ -93,7 +101,7 @@ async function respond(
     if (method !== 'GET' && method !== 'HEAD') {
       return textResponse(405, `${method} is not supported for ${path}`)
     }
-    return await handler()
+    return await handler({ query: new URLSearchParams(url.slice(path.length)), socket })
   } catch (error) {
     return textResponse(500, error instanceof Error ? error.message : String(error))
   }

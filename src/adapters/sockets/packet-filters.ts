@@ -7,8 +7,8 @@ export type Program = readonly (readonly Condition[])[]
 type Instruction = readonly [code: number, jt: number, jf: number, k: number]
 
 const LOAD = { byte: 0x30, half: 0x28, word: 0x20 } as const
-/** `<` is `>=` with the jumps swapped. */
-const JUMP = { '==': 0x15, '>': 0x25, '>=': 0x35, '<': 0x35 } as const
+/** `<` is `>=` with the jumps swapped. `&`: one of these bits is set. */
+const JUMP = { '==': 0x15, '>': 0x25, '>=': 0x35, '<': 0x35, '&': 0x45 } as const
 const RETURN = 0x06
 
 /** Compares 1, 2 or 4 bytes of the packet with a value. */

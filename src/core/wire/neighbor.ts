@@ -15,6 +15,8 @@ const NDA_DST = 1
 const AF = { 4: 2, 6: 10 } as const
 const NUD_INCOMPLETE = 1
 const NUD_STALE = 4
+const NUD_FAILED = 0x20
+const NUD_PERMANENT = 0x80
 /** Reachable, delay, probe, noarp or permanent. */
 const NUD_VALID = 0xda
 
@@ -39,11 +41,21 @@ export type NeighborState = 'incomplete' | 'valid' | 'stale'
 
 /** Returns undefined for a neighbor that has failed, and for all other bytes, such as an error. */
 export function decodeNeighborState(reply: Uint8Array): NeighborState | undefined {
-  if (reply.length < HEADER_LENGTH + NEIGHBOR_LENGTH) return undefined
-  const view = toDataView(reply)
-  if (view.getUint16(4, true) !== TYPE.newNeighbor) return undefined
-  const state = view.getUint16(STATE_AT, true)
+  const state = readState(reply)
   if (state === NUD_INCOMPLETE) return 'incomplete'
   if (state === NUD_STALE) return 'stale'
   return (state & NUD_VALID) === 0 ? undefined : 'valid'
+}
+
+/** `unresolved`: the kernel has asked for the MAC address, and has no reply. `static`: it never asks. */
+export function decodeUnusualNeighbor(reply: Uint8Array): 'unresolved' | 'static' | undefined {
+  const state = readState(reply)
+  if (state === NUD_PERMANENT) return 'static'
+  return state === NUD_INCOMPLETE || state === NUD_FAILED ? 'unresolved' : undefined
+}
+
+function readState(reply: Uint8Array): number {
+  if (reply.length < HEADER_LENGTH + NEIGHBOR_LENGTH) return 0
+  const view = toDataView(reply)
+  return view.getUint16(4, true) === TYPE.newNeighbor ? view.getUint16(STATE_AT, true) : 0
 }

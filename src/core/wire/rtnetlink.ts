@@ -124,7 +124,9 @@ function decodeAddress(type: number, body: Uint8Array): DecodedMessage {
   return decoded({ kind: type === TYPE.newAddr ? 'address' : 'addressDeleted', address })
 }
 
-function decodeAttributes(bytes: Uint8Array): Decoded<Map<number, Uint8Array>, NetlinkDropReason> {
+export function decodeAttributes(
+  bytes: Uint8Array,
+): Decoded<Map<number, Uint8Array>, NetlinkDropReason> {
   const attributes = new Map<number, Uint8Array>()
   const view = toDataView(bytes)
   let offset = 0
@@ -144,5 +146,5 @@ function decodeAttributes(bytes: Uint8Array): Decoded<Map<number, Uint8Array>, N
 /** Messages and attributes begin at multiples of four bytes. */
 const align = (length: number): number => (length + 3) & ~3
 
-const readUint32 = (bytes: Uint8Array | undefined): number | undefined =>
+export const readUint32 = (bytes: Uint8Array | undefined): number | undefined =>
   bytes && bytes.length >= 4 ? toDataView(bytes).getUint32(0, true) : undefined

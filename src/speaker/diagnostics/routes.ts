@@ -1,5 +1,5 @@
 /** HTTP routes of a speaker: `/metrics`, `/debug/view` and `/debug/connections`. */
-import type { HttpResponse, Routes } from '../../adapters/http/http-server.ts'
+import type { HttpResponse } from '../../adapters/http/http-server.ts'
 import { BUCKETS } from '../../core/data-path/buckets.ts'
 import { usesKubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import type { KubeProxy } from '../../core/diagnosis/kube-proxy.ts'
@@ -51,7 +51,7 @@ export interface RouteSources {
 }
 
 export type SpeakerRoutes = Readonly<
-  Record<'/metrics' | '/debug/view' | '/debug/connections', Routes[string]>
+  Record<'/metrics' | '/debug/view' | '/debug/connections', () => Promise<HttpResponse>>
 >
 
 export function speakerRoutes(sources: RouteSources): SpeakerRoutes {
