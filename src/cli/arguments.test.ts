@@ -29,6 +29,8 @@ test('cli/arguments: without flags, each option has its default', () => {
     metallbNamespace: 'metallb-system',
     requestTimeoutMs: 10_000,
     timeoutMs: 120_000,
+    trace: undefined,
+    port: undefined,
     waitForConnections: false,
     filenames: [],
     output: 'table',

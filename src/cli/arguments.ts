@@ -21,6 +21,9 @@ export interface Options {
   /** Infinity: no timeout. */
   readonly requestTimeoutMs: number
   readonly timeoutMs: number
+  /** Undefined: `explain` sends and watches no packets. */
+  readonly trace: 'connect' | 'watch' | undefined
+  readonly port: string | undefined
   readonly waitForConnections: boolean
   /** '-': standard input. Empty: read the cluster. */
   readonly filenames: readonly string[]
@@ -30,6 +33,8 @@ export interface Options {
   readonly yes: boolean
   readonly help: boolean
 }
+
+const MAX_WATCH_MS = 120_000
 
 type GivenFlags = Partial<Record<FlagName, string | true>>
 
@@ -80,7 +85,16 @@ export function parseArguments(argv: readonly string[]): Invocation {
     }
   }
   const options = toOptions(values, filenames, problems)
+  if (command === 'explain') problems.push(...checkTraceFlags(values, options))
   return { command, operands, options, problems }
+}
+
+function checkTraceFlags(values: GivenFlags, { trace, timeoutMs }: Options): string[] {
+  return [
+    values.port !== undefined && !trace && '--port needs --connect or --watch',
+    values.timeout !== undefined && trace !== 'watch' && '--timeout needs --watch',
+    trace === 'watch' && timeoutMs > MAX_WATCH_MS && '--timeout: --watch lasts at most 2m',
+  ].filter((it) => it !== false)
 }
 
 function toOptions(values: GivenFlags, filenames: readonly string[], problems: string[]): Options {
@@ -104,7 +118,9 @@ function toOptions(values: GivenFlags, filenames: readonly string[], problems: s
     namespace: text('namespace'),
     metallbNamespace: text('metallb-namespace') ?? 'metallb-system',
     requestTimeoutMs: timeout('request-timeout', 10_000),
-    timeoutMs: timeout('timeout', 120_000),
+    timeoutMs: timeout('timeout', values.watch ? 30_000 : 120_000),
+    trace: (['watch', 'connect'] as const).find((name) => values[name]),
+    port: text('port'),
     waitForConnections: values['wait-for-connections'] === true,
     filenames,
     output: output ?? 'table',

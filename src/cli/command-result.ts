@@ -18,4 +18,6 @@ export interface CommandInput {
   readonly options: Options
   /** Shows a temporary line on a terminal. */
   readonly reportProgress: (line: string) => void
+  /** Asks the user to act, on stderr. */
+  readonly prompt: (line: string) => void
 }

@@ -13,12 +13,14 @@ import type { Snapshot } from '../report/snapshot/snapshot.ts'
 import { formatStatus, reportStatus } from '../report/status.ts'
 import { paragraph } from '../report/text/text.ts'
 import type { StyledText } from '../report/text/text.ts'
+import { formatTraced } from '../report/trace/traced-explanation.ts'
 import { formatWhere, locate } from '../report/where.ts'
 import { adopt } from './adopt.ts'
 import type { CommandInput, CommandResult } from './command-result.ts'
 import { SCRIPTS, SHELLS } from './completion.ts'
 import type { CompletableCommand } from './completion.ts'
 import { connect } from './connection.ts'
+import type { Connection } from './connection.ts'
 import { convertMetallb } from './convert-metallb.ts'
 import { convert } from './openelb/convert.ts'
 import { drain, undrain } from './drain.ts'
@@ -28,6 +30,7 @@ import { fetchOpenConnections } from './open-connections.ts'
 import { readEnvironment } from './read-environment.ts'
 import { rebalance } from './rebalance.ts'
 import { takeSnapshot } from './take-snapshot.ts'
+import { traceService } from './trace/trace-service.ts'
 import { readVersions } from './version.ts'
 
 export interface Command extends CompletableCommand {
@@ -45,22 +48,24 @@ const result = (data: object, text: StyledText, ok: boolean): CommandResult => (
   exitCode: ok ? EXIT_OK : EXIT_PROBLEM,
 })
 
-/**
- * Runs `report` on a snapshot with the speakers' views. `namespace`: for a Service without one. With an operand, the
- * permission to read its namespace is enough.
- */
+/** Takes a snapshot with the speakers' views. With an operand, the permission to read its namespace is enough. */
+async function takeSnapshotFor(connection: Connection, operand: string): Promise<Snapshot> {
+  const ownNamespace = namespaceIn(operand) ?? connection.namespace ?? 'default'
+  const snapshot = await (operand === ''
+    ? takeSnapshot(connection, true, undefined, { topic: operand })
+    : takeSnapshot(connection, true, ['services'], { ownNamespace, topic: operand }))
+  requireInstallation(snapshot)
+  if (operand !== '' && !findNode(snapshot, operand))
+    requireService(snapshot, operand, connection.namespace)
+  return snapshot
+}
+
+/** `namespace`: for a Service without one. */
 const onSnapshot =
   (report: (snapshot: Snapshot, operand: string, namespace?: string) => CommandResult) =>
   async ({ operand, options }: CommandInput): Promise<CommandResult> => {
     const connection = connect(options)
-    const ownNamespace = namespaceIn(operand) ?? connection.namespace ?? 'default'
-    const snapshot = await (operand === ''
-      ? takeSnapshot(connection, true, undefined, { topic: operand })
-      : takeSnapshot(connection, true, ['services'], { ownNamespace, topic: operand }))
-    requireInstallation(snapshot)
-    if (operand !== '' && !findNode(snapshot, operand))
-      requireService(snapshot, operand, connection.namespace)
-    return report(snapshot, operand, connection.namespace)
+    return report(await takeSnapshotFor(connection, operand), operand, connection.namespace)
   }
 
 /** Rejects a wrong namespace, in which every node would look empty. */
@@ -108,11 +113,7 @@ export const COMMANDS: readonly Command[] = [
     usage: 'explain IP|SERVICE|node/NODE',
     summary: 'all checks between a Service and its clients, or of a node, and what to fix first',
     operand: 'service',
-    run: onSnapshot((snapshot, query, namespace) => {
-      const explanation = explain(snapshot, query, namespace)
-      const ok = explanation.fix === undefined
-      return result(withFormerKeys.explain(explanation), formatExplanation(explanation), ok)
-    }),
+    run: runExplain,
   },
   {
     name: 'pools',
@@ -237,6 +238,17 @@ export const COMMANDS: readonly Command[] = [
 const removeType = (operand: string, type: RegExp): string =>
   operand.replace(new RegExp(`^(?:${type.source})(?:\\.[^/]+)?/`), '')
 const toNodeName = (operand: string): string => removeType(operand, /no|nodes?/)
+
+async function runExplain(input: CommandInput): Promise<CommandResult> {
+  const { operand, options } = input
+  const connection = connect(options)
+  const snapshot = await takeSnapshotFor(connection, operand)
+  const checked = explain(snapshot, operand, connection.namespace)
+  const traced = options.trace && (await traceService(connection, snapshot, checked, input))
+  const explanation = traced ?? checked
+  const text = traced ? formatTraced(traced) : formatExplanation(checked)
+  return result(withFormerKeys.explain(explanation), text, explanation.fix === undefined)
+}
 
 async function runDrain({
   operand,

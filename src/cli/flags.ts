@@ -53,10 +53,23 @@ export const FLAGS = {
     summary: 'file or folder to read, or - for standard input; repeatable (default: the cluster)',
     commands: ['convert'],
   },
+  connect: {
+    summary: 'connect from this machine, and show where the packets stop',
+    commands: ['explain'],
+  },
+  watch: {
+    summary: 'as --connect, but only wait while you connect from another device',
+    commands: ['explain'],
+  },
+  port: {
+    value: 'PORT',
+    summary: 'port for --connect and --watch: a name, 443 or 53/UDP (default: the first TCP port)',
+    commands: ['explain'],
+  },
   timeout: {
     value: 'DURATION',
-    summary: 'how long to wait until the node has no address (default 2m; 0: forever)',
-    commands: ['drain'],
+    summary: 'how long drain waits (default 2m; 0: forever), or --watch (default 30s, at most 2m)',
+    commands: ['drain', 'explain'],
   },
   'wait-for-connections': {
     summary: 'also wait until no open connection goes through the node',

@@ -67,7 +67,8 @@ async function runCommand(argv: readonly string[], terminal: Terminal): Promise<
   const reportProgress = (line: string) => {
     if (terminal.isTerminal) terminal.writeError(`\r\u001b[K${line}`)
   }
-  const running = command.run({ operand: operands[0] ?? '', options, reportProgress })
+  const prompt = (line: string) => terminal.writeError(`${line}\n`)
+  const running = command.run({ operand: operands[0] ?? '', options, reportProgress, prompt })
   if (typeof running === 'string') {
     terminal.writeOutput(running)
     return EXIT_OK

@@ -77,11 +77,12 @@ async function readSpeakerView(
   return result.unavailable === undefined ? parseSpeakerView(result.value) : result
 }
 
-/** Returns the JSON that a speaker serves at `path`. */
+/** Returns the JSON that a speaker serves at `path`. `explainStatus`: replaces the usual text of an error. */
 export async function fetchFromSpeaker(
   { podClient, metallbNamespace: namespace, requestTimeoutMs }: Connection,
   name: string,
   path: string,
+  explainStatus?: (status: number, message: string) => string | undefined,
 ): Promise<ReadResult<unknown>> {
   const signal = AbortSignal.timeout(Math.min(RESPONSE_TIMEOUT_MS, requestTimeoutMs))
   try {
@@ -90,6 +91,8 @@ export async function fetchFromSpeaker(
     // Other speakers can still be reachable.
     if (error instanceof ApiError && error.status === 0) return { unavailable: error.message }
     if (error instanceof SyntaxError) return { unavailable: `invalid JSON: ${error.message}` }
+    const explained = error instanceof ApiError && explainStatus?.(error.status, error.message)
+    if (explained) return { unavailable: explained }
     const portForward = { ...PODS, plural: 'pods/portforward' }
     return {
       unavailable: explainError(error, describePermission('create', portForward, namespace)),

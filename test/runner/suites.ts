@@ -33,7 +33,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     files: [
       // Those that need an empty lab. Then those with components, the same ones in a row: each change restarts all speakers.
       ...e2e('migration', 'switch', 'all-nodes', 'open-connections', 'node-failure', 'handover'),
-      ...e2e(`!(${[...INSTALLING, 'port-floods'].join('|')})`),
+      ...e2e(`!(${[...INSTALLING, 'port-floods', 'trace-flood'].join('|')})`),
     ],
     prepare: labImages,
     // One for each lab (test/lab/test-labs.ts).
@@ -85,7 +85,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   floods: {
     files: [
       'test/netns/{gossip-flood,packet-load,bfd-load}.test.ts',
-      'test/e2e/port-floods.test.ts',
+      'test/e2e/{port-floods,trace-flood}.test.ts',
     ],
     prepare: () => labPackages().then(labImages),
     maxAtOnce: 1,

@@ -1,0 +1,116 @@
+/** Result of `explain --connect`: the checks of the objects, the steps of the packets, and one fix. */
+import { toResults } from '../explain/check-result.ts'
+import type { CheckResult } from '../explain/check-result.ts'
+import type { Explanation } from '../explain/explain.ts'
+import { withSymptom } from '../text/symptom.ts'
+import { STATUSES, checkList, heading, paragraph } from '../text/text.ts'
+import type { StyledText } from '../text/text.ts'
+import { judgeTrace } from './judge.ts'
+import type { ClientVerdict } from './judge.ts'
+import type { Observations, TraceTarget } from './observations.ts'
+import { PLACES, withPort } from './verdict.ts'
+
+export interface TraceResult
+  extends Omit<ClientVerdict, 'steps'>, Pick<TraceTarget, 'ip' | 'port' | 'protocol'> {
+  readonly checks: readonly CheckResult[]
+}
+
+export interface TracedExplanation extends Explanation {
+  /** One for each address and client. */
+  readonly traces: readonly TraceResult[]
+}
+
+function toTraceResults(seen: Observations): TraceResult[] {
+  const { service, ip, port, protocol } = seen.target
+  return judgeTrace(seen).map(({ steps, node, ...verdict }) => {
+    const isInNode = verdict.place === 'node' && node !== undefined
+    const object = isInNode ? `Node/${node}` : `Service/${service}`
+    const checks = steps.flatMap((step) =>
+      toResults({ [step.name]: step }, object).map((it) => ({ ...it, text: step.text })),
+    )
+    return { ip, port, protocol, ...verdict, ...(isInNode && { node }), checks }
+  })
+}
+
+/** `skipped`: the other addresses and ports of the Service. */
+export function addTraces(
+  explanation: Explanation,
+  observations: readonly Observations[],
+  skipped: readonly string[],
+): TracedExplanation {
+  const all = observations.flatMap(toTraceResults)
+  // Many clients have only one family: silence of the other one is no fault.
+  const isUnused = ({ ip, place }: TraceResult) =>
+    (place === 'client' || place === 'unknown') && !all.some((it) => it.ip === ip && it.client)
+  const unused = all.every(isUnused) ? [] : all.filter(isUnused)
+  const traces = all.filter((it) => !unused.includes(it))
+  const steps = traces.flatMap(({ checks }) => checks)
+  const fixesOf = (checks: readonly CheckResult[]) => checks.flatMap(({ fix }) => fix ?? [])
+  const located = traces.filter(({ place }) => place !== 'unknown' && place !== 'announcement')
+  const ofObjects =
+    explanation.fix === undefined ? [] : [{ object: explanation.fix, remedy: explanation.advice }]
+  const [fix] = [
+    ...fixesOf(located.flatMap(({ checks }) => checks)),
+    ...(explanation.status === 'error' ? ofObjects : []),
+    ...fixesOf(steps),
+    ...ofObjects,
+  ]
+  const isProven = traces.every(
+    ({ checks }) =>
+      checks.at(-1)?.status === 'ok' &&
+      !checks.some((it) => it.name === 'NAT' && it.status !== 'ok'),
+  )
+  const notChecked = [
+    'the application',
+    'large packets (MTU)',
+    ...unused.map(({ ip }) => `${ip} (no client reached it)`),
+    ...skipped,
+  ]
+  const success = traces[0]?.protocol === 'TCP' ? 'the handshake works' : 'the Service answers'
+  const result = isProven
+    ? success
+    : 'no fault was seen, but the lines with "?" leave the result open'
+  const { service, addresses, checks } = explanation
+  return {
+    service,
+    addresses,
+    checks,
+    status:
+      STATUSES.findLast((status) => [...checks, ...steps].some((it) => it.status === status)) ??
+      'ok',
+    advice: fix?.remedy ?? `${result}; not checked: ${notChecked.join(', ')}`,
+    ...(fix && { fix: fix.object }),
+    remedies: [...new Set([...(fix ? [fix.remedy] : []), ...explanation.remedies])],
+    traces,
+  }
+}
+
+const toList = (checks: readonly CheckResult[]) =>
+  checks.length > 0 &&
+  checkList(
+    checks.map((it) => ({ ...it, subject: it.name, text: withSymptom(it.text, it.symptom) })),
+  )
+
+/** Of the checks of the objects, it prints only those that have failed, or can explain a loss. */
+export function formatTraced({
+  service,
+  addresses,
+  checks,
+  traces,
+  advice,
+  fix,
+}: TracedExplanation): StyledText {
+  const isInNode = traces.some(({ place }) => place === 'node')
+  return [
+    heading(`Service ${service}: ${addresses.join(', ')}`),
+    toList(checks.filter((it) => it.fix ?? (isInNode && it.name === 'network policies'))),
+    ...traces.flatMap(({ ip, port, protocol, client, checks, place, node }) => [
+      heading(`${protocol}${client ? ` from ${client}` : ''} to ${withPort(ip, port)}`),
+      toList(checks),
+      place !== undefined &&
+        place !== 'unknown' &&
+        paragraph(`It stops ${node ? `in node ${node}` : PLACES[place]}.`),
+    ]),
+    fix === undefined ? paragraph(advice) : paragraph({ style: 'error', text: 'Fix: ' }, advice),
+  ]
+}
