@@ -83,9 +83,11 @@ export const ALLOCATION_INVARIANTS = {
         versions.some(({ state, service }) =>
           [was.ips, staying].some((ips) => requestsOthers(state, service, ips)),
         )
+      // Only a family that the Service no longer has can leave it without any address.
       const isTooMany = (ip: string) =>
-        is.ips.length > 0 &&
-        versions.some(({ state, service }) => isSurplus(state, service, was.ips, ip))
+        versions.some(({ state, service }) =>
+          isSurplus(state, service, is.ips.length > 0 ? was.ips : [], ip),
+        )
       const taken = lost.filter((ip) => staying.includes(ip) && !isTooMany(ip))
       yield (
         taken.length > 0 &&

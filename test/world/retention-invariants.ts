@@ -30,6 +30,26 @@ function mayExceedLimit(
   return new Set(deleted).size > (known?.length ?? 0)
 }
 
+/** Returns whether a former sharer may retain the address, too, which the Service no longer fits. */
+const conflictsWithRetained = (
+  history: History,
+  state: ApiState,
+  service: AssignedService,
+  ip: string,
+): boolean =>
+  findRetentions(history).some(
+    (it) =>
+      it.ip === ip &&
+      isIn(it, state) &&
+      it.service.name !== service.name &&
+      history.states.some(
+        (past) =>
+          findIn(past, it.service)?.ips.includes(ip) &&
+          holdersOf(past, ip).some(({ name }) => name === service.name),
+      ) &&
+      !mayShare(state, service, it.service),
+  )
+
 export const RETENTION_INVARIANTS = {
   *'a retained address goes back to its Service, and to no other'({ history, round }) {
     for (const { service, ip, at, until, isCertain } of findRetentions(history)) {
@@ -89,6 +109,7 @@ export const RETENTION_INVARIANTS = {
         versionsOf(name).some((it) => it.options.ip === ip)
       const [taker] = holdersOf(end, ip)
       if (!taker) {
+        if (conflictsWithRetained(history, end, successorIn(end) ?? service, ip)) continue
         const isRequested = end.services.some(
           ({ name }) => name !== service.name && isRequestedBy(name),
         )
@@ -147,7 +168,8 @@ export const RETENTION_INVARIANTS = {
       const hasFault =
         valueAt(history.nodes, last.at).termCount !== valueAt(history.nodes, after.at).termCount ||
         states.some((it) => it.layout !== last.layout)
-      if (isUntouched && isPlain && !hasFault)
+      const isBlocked = former.ips.some((ip) => conflictsWithRetained(history, after, is, ip))
+      if (isUntouched && isPlain && !hasFault && !isBlocked)
         yield (
           !former.ips.includes(
             gained.find((ip) => former.ips.some((it) => familyOf(it) === familyOf(ip))) ?? '',
