@@ -9,7 +9,7 @@ import { VipOwners } from '../../src/core/election/vip-owners.ts'
 import { withoutMember } from '../../src/core/election/available-nodes.ts'
 import type { EligibleMembers } from '../../src/core/election/available-nodes.ts'
 import { HomeNodeLedger } from '../../src/core/home-nodes/home-node-ledger.ts'
-import type { Vip } from '../../src/core/layer2/vip-table.ts'
+import { VipStates } from '../../src/core/layer2/vip-states.ts'
 import type { Cluster } from '../../src/ports/cluster.ts'
 import { DeadlineTimer } from '../../src/ports/deadline-timer.ts'
 import * as kinds from '../../src/ports/resources.ts'
@@ -23,10 +23,10 @@ import type {
 } from '../../src/speaker/messages/messages.ts'
 import type { Threads } from '../../src/speaker/messages/start-threads.ts'
 import { Announcer } from '../../src/speaker/packet-thread/announcer.ts'
-import { AnsweredVipTable } from '../../src/speaker/packet-thread/answered-vip-table.ts'
 import { PacketStats } from '../../src/speaker/packet-thread/packet-stats.ts'
 import { startMainThread } from '../../src/speaker/start-main-thread.ts'
 import { MessageHandler } from '../../src/speaker/message-handler.ts'
+import { fakeForwardingTests } from '../fakes/forwarding-tests.ts'
 import { FakeCluster } from '../fakes/cluster.ts'
 import { SimulatedClock } from './simulated-clock.ts'
 
@@ -78,7 +78,7 @@ export class SpeakerInProcess {
   readonly #decoder = new CandidateDecoder()
   readonly #vips: VipOwners
   readonly #publisher: OwnershipPublisher
-  readonly #owned = new AnsweredVipTable()
+  readonly #owned = new VipStates()
   readonly #stats = new PacketStats()
   readonly #announcer: Announcer
   readonly #nextDue = new DeadlineTimer(this.clock, () =>
@@ -93,8 +93,14 @@ export class SpeakerInProcess {
       packetsPerSecond: Infinity,
       conflict: 'report',
     } as const
-    this.#announcer = new Announcer(options, () => true, this.#owned, this.#stats)
-    this.#announcer.update(0, [], [INTERFACE])
+    this.#announcer = new Announcer(options, {
+      states: this.#owned,
+      send: () => true,
+      stats: this.#stats,
+      forwardingTests: fakeForwardingTests(true),
+      isSilent: () => false,
+    })
+    this.#announcer.setInterfaces(0, [INTERFACE])
     this.#vips = new VipOwners({ self: SELF, seq: 0, member: () => undefined })
     this.#publisher = new OwnershipPublisher(this.#vips, {
       clock: {
@@ -111,10 +117,7 @@ export class SpeakerInProcess {
             this.#run('gossip', () => this.#publisher.ownersApplied())
           }
         }),
-      toPacket: (message) =>
-        this.#post('packet', message, (it) => {
-          if (it.kind === 'announce') this.#announce(it)
-        }),
+      toPacket: (message) => this.#post('packet', message, (it) => this.#announce(it)),
       sendHandover: () => undefined,
       onIdle: () => undefined,
     })
@@ -280,12 +283,12 @@ export class SpeakerInProcess {
   #announce(message: AnnounceMessage): void {
     const now = this.clock.now()
     const owned = this.#owned
-    owned.update(message)
+    for (const ip of message.removed) owned.remove(ip)
+    for (const vip of message.changed) owned.set(vip)
     this.#stats.addVips(message.changed, owned.vips)
     const ips = [...message.changed.map(({ ip }) => ip), ...message.removed]
-    const changed = ips.map((ip) => [ip, owned.vips.getByText(ip)] as const)
-    const needsProbe = (vip: Vip) => owned.needsProbe(vip)
-    this.#announcer.change(now, new Map(changed), { needsProbe })
+    this.#announcer.update(now, ips)
+    this.#announcer.doubt(now, message.doubted ?? [])
     this.#sendDue()
   }
 

@@ -223,14 +223,14 @@ test('netns/packet-thread: announces a new IPv6 VIP to all nodes, by unsolicited
   assert.equal(count(captured, advertisements), 2, captured)
 })
 
-test('netns/packet-thread: announces known VIPs again only if `reannounce` is set', async () => {
+test('netns/packet-thread: announces known VIPs again only after a doubt', async () => {
   await thread.announce([V4])
   const gratuitous = async () =>
     (await thread.counters()).vips.find(({ ip }) => ip === V4)?.gratuitousSent ?? 0
   await until('all announcements', async () => (await gratuitous()) === 10, { everyMs: 50 })
   await thread.announce([V4, V6])
   assert.equal(await gratuitous(), 10)
-  await thread.announce([V4, V6], { reannounce: true })
+  await thread.announce([V4, V6], { doubted: [V4] })
   await until('an announcement', async () => (await gratuitous()) > 10, { everyMs: 10 })
 })
 

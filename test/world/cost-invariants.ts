@@ -92,7 +92,6 @@ const findInRound = (
 const limit = (
   symptom: Symptom,
   holds: (moment: Moment, timeline: Timeline) => boolean,
-  describe?: (timeline: Timeline, period: Period) => string,
 ): TimedInvariant =>
   function* (evidence) {
     for (const timeline of timelinesOf(evidence)) {
@@ -105,14 +104,13 @@ const limit = (
           timeline.causes.some((it) => it.kind === 'several' && overlaps(it, period, RETURN_MS))
         )
           continue
-        const verdict = judgeDuration(
+        yield judgeDuration(
           evidence.history,
           timeline.ip,
           symptom,
           period,
           findTouching(evidence.history, timeline, period),
         )
-        yield verdict && verdict + (describe?.(timeline, period) ?? '')
       }
     }
   }
@@ -160,14 +158,7 @@ export const COST_INVARIANTS = {
     ),
   ),
 
-  'clients learn of the owner in time': limit(
-    'wrongOwner',
-    isUnknownToClients,
-    ({ moments }, { at }) =>
-      valuesIn(moments, at - 10, at).some((it) => it.answering.length > 1)
-        ? ', after two owners'
-        : '',
-  ),
+  'clients learn of the owner in time': limit('wrongOwner', isUnknownToClients),
 
   *'routes follow in time'(evidence) {
     const { history, round } = evidence

@@ -4,12 +4,7 @@
  */
 import type { ALL_INVARIANTS, Violation } from './invariants.ts'
 
-export const OPEN_CASES = {
-  'announcing: without a handover, the one of two owners that stays is silent': [
-    'clients learn of the owner in time',
-    /(with memberlist|apiLost,.*), after two owners$/,
-  ],
-} satisfies Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]>
+export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]> = {}
 
 export const findOpenCase = ({ invariant, text }: Violation): string | undefined =>
   Object.entries(OPEN_CASES).find(([, it]) => it[0] === invariant && it[1].test(text))?.[0]

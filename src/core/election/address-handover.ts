@@ -18,8 +18,6 @@ const RETRANSMIT_MS = 50
 export const REQUEST_TIMEOUT_MS = 200
 /** How late a message can arrive, and how long one counts that arrives before this node has learned of the change. */
 const MAX_MESSAGE_AGE_MS = 5000
-/** For this time after the first announcement, another one follows in any case (layer2/announcement-schedule.ts). */
-const REPEATED_FOR_MS = 4000
 /** How long a leaving node still answers if the next owner does not take part in handovers. */
 const FOREIGN_OWNER_MS = 200
 
@@ -53,8 +51,8 @@ export class AddressHandover {
   #retransmitAt = Infinity
   #retransmitMs = RETRANSMIT_MS
   #reclaimMs = RELEASE_TIMEOUT_MS
-  /** Undefined: not since this node has taken the address. */
-  #announcedAt: number | undefined
+  /** This node has announced the address since it has taken it. */
+  #isAnnounced = false
   /** Nodes that get `taken` when this node announces the address. */
   #notifyTaken = NO_NODES
   #takenSentAt = -Infinity
@@ -101,8 +99,8 @@ export class AddressHandover {
   }
 
   onAnnounced(now: number): void {
-    if (this.#state !== 'owned' || this.#announcedAt !== undefined) return
-    this.#announcedAt = now
+    if (this.#state !== 'owned' || this.#isAnnounced) return
+    this.#isAnnounced = true
     for (const to of this.#notifyTaken) this.#sendTaken(to, now)
   }
 
@@ -202,12 +200,10 @@ export class AddressHandover {
   }
 
   #confirmTaken(to: string, now: number): void {
-    if (this.#announcedAt === undefined) this.#notifyTaken = new Set([...this.#notifyTaken, to])
+    if (!this.#isAnnounced) this.#notifyTaken = new Set([...this.#notifyTaken, to])
     else this.#sendTaken(to, now)
-    if (now - (this.#announcedAt ?? now) < REPEATED_FOR_MS) return
-    // That node has answered beside this one, as during a partition: neighbors may have its MAC.
-    this.#announcedAt = now
-    this.#context.reannounce.push(this.#ip)
+    // That node has answered beside this one, as during a partition.
+    this.#context.doubted.push(this.#ip)
   }
 
   #onTaken(from: string, now: number): void {
@@ -280,7 +276,7 @@ export class AddressHandover {
   #take(from: string | undefined): void {
     this.#context.counts.taken++
     this.#setState('owned')
-    this.#announcedAt = undefined
+    this.#isAnnounced = false
     this.#releasedBy = undefined
     this.#notifyTaken = from === undefined ? NO_NODES : new Set([from])
     this.#earlyRelease = undefined

@@ -5,7 +5,6 @@ import type { VipCandidates } from './shared-address.ts'
 
 export interface AnsweredVip extends AnnouncedVip {
   readonly releasing: boolean
-  /** The address had no owner before: probe for conflicts first (RFC 5227). */
   readonly probeFirst: boolean
 }
 
@@ -16,6 +15,8 @@ export interface AnsweredVipChanges {
   readonly changed: readonly AnsweredVip[]
   /** Addresses that are no longer answered. */
   readonly removed: readonly string[]
+  /** Addresses to announce again (doubts.ts). */
+  readonly doubted?: readonly string[]
   /** This node has lost all other members, or it alone has lost the API server: another node may answer, too. */
   readonly isAlone: boolean
 }
@@ -27,9 +28,8 @@ export class AnsweredVips {
   readonly #published = new Map<string, AnsweredVip>()
   #isAlone = false
 
-  /** True if the packet thread answers for no address. */
-  get isIdle(): boolean {
-    return this.#published.size === 0
+  get published(): ReadonlyMap<string, AnsweredVip> {
+    return this.#published
   }
 
   /** This node owns the address. */
@@ -45,14 +45,11 @@ export class AnsweredVips {
     return vip && { ...vip, ...state }
   }
 
-  /**
-   * Takes the addresses that may have changed; undefined: not answered. Returns undefined if nothing has changed,
-   * unless `force` is set.
-   */
+  /** Takes the addresses that may have changed; undefined: not answered. Returns undefined if there is nothing to send. */
   publish(
     vips: Iterable<readonly [ip: string, vip: AnsweredVip | undefined]>,
     isAlone: boolean,
-    force: boolean,
+    doubted: readonly string[],
   ): AnsweredVipChanges | undefined {
     const changed: AnsweredVip[] = []
     const removed: string[] = []
@@ -69,7 +66,8 @@ export class AnsweredVips {
     }
     const isSameTable = changed.length + removed.length === 0 && isAlone === this.#isAlone
     this.#isAlone = isAlone
-    return isSameTable && !force ? undefined : { changed, removed, isAlone }
+    if (doubted.length > 0) return { changed, removed, doubted, isAlone }
+    return isSameTable ? undefined : { changed, removed, isAlone }
   }
 
   /** Returns the changes after which the packet thread answers for no address. */

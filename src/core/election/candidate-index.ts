@@ -32,6 +32,8 @@ export interface CandidateChanges {
   readonly removed: readonly string[]
   /** With other nodes than before. Services that refer to them may be unchanged. */
   readonly groups?: readonly NodeGroup[]
+  /** This speaker has skipped a version of a Node or of the configuration, by which others may have elected. */
+  readonly hasSkipped?: true
 }
 
 export class CandidateIndex {

@@ -9,7 +9,7 @@ export interface HandoverEffects {
   /** Addresses whose state has changed. */
   readonly changed: ReadonlySet<string>
   /** Addresses of this node for which another one has answered, too. */
-  readonly reannounce: readonly string[]
+  readonly doubted: readonly string[]
 }
 
 /** Results of handovers: `expired`: the new owner did not take the address in time. */
@@ -26,7 +26,7 @@ export class HandoverContext {
   readonly counts: Record<HandoverCount, number> = { released: 0, taken: 0, yielded: 0, expired: 0 }
   /** Addresses whose state has changed. */
   changed = new Set<string>()
-  reannounce: string[] = []
+  doubted: string[] = []
   /** By recipient and kind. */
   readonly #batches = new Map<
     string,
@@ -53,10 +53,10 @@ export class HandoverContext {
       to,
       message: { kind, from: this.self, seq: ++this.#seq, ips: [...ips] },
     }))
-    const { changed, reannounce } = this
+    const { changed, doubted } = this
     this.#batches.clear()
     this.changed = new Set()
-    this.reannounce = []
-    return { send, changed, reannounce }
+    this.doubted = []
+    return { send, changed, doubted }
   }
 }

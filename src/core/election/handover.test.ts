@@ -296,7 +296,7 @@ test('election/handover: messages about addresses that are not in the API are ig
     a.receive({ kind, from: 'b', seq: 1, tags: TAGS, ips: [VIP] }, 0)
   }
   assert.equal(a.isAnswered(VIP), false)
-  assert.deepEqual(a.takeEffects(), { send: [], changed: new Set(), reannounce: [] })
+  assert.deepEqual(a.takeEffects(), { send: [], changed: new Set(), doubted: [] })
 })
 
 const step = fc.oneof(
@@ -338,9 +338,8 @@ test('election/handover: an owner announces again when it learns that another no
   const owner = setUp().get('a')
   const release = (seq: number, now: number) => {
     owner.receive({ kind: 'release', from: 'b', seq, tags: TAGS, ips: [VIP] }, now)
-    return owner.takeEffects().reannounce
+    return owner.takeEffects().doubted
   }
-  assert.deepEqual(release(101, 1000), [], 'it still repeats its first announcement')
   assert.deepEqual(release(102, 60_000), [VIP])
-  assert.deepEqual(release(103, 60_050), [], 'a retransmission')
+  assert.deepEqual(release(102, 60_050), [], 'a replay')
 })

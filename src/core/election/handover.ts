@@ -14,9 +14,6 @@
  * announcement: the old message may still be on its way, and would silence the new owner. Its `taken` proves that it has
  * received `release`, after which it ignores older messages.
  *
- * An owner that receives `release` long after its announcement announces the address again: the sender took it for dead, and
- * has answered, too.
- *
  * Addresses of dead members, and those from or to members that are not Bellwether, are taken over at once, as
  * MetalLB does.
  *

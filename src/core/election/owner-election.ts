@@ -18,6 +18,8 @@ export type OwnersByIp = ReadonlyMap<string, string | undefined>
 export interface ElectionChanges {
   /** Owners of the addresses with other owners or candidates than before. */
   readonly owners: OwnersByIp
+  /** Addresses whose Services have changed. */
+  readonly touched: ReadonlySet<string>
   /** Addresses that no longer exist. */
   readonly removed: readonly string[]
   /** All addresses have been elected again: reasons that name other nodes may have changed. */
@@ -104,7 +106,7 @@ export class OwnerElection {
       this.#owners.set(ip, owner)
       owners.set(ip, owner)
     }
-    return { owners, removed, isComplete: !isPartial }
+    return { owners, touched: changed, removed, isComplete: !isPartial }
   }
 
   /** Returns the owners of all addresses if this node were not a member. */

@@ -10,6 +10,7 @@ import type { AnsweredVip, AnsweredVipChanges } from './answered-vips.ts'
 import { isUnable } from './available-nodes.ts'
 import type { EligibleMembers } from './available-nodes.ts'
 import type { CandidateChanges } from './candidate-index.ts'
+import { Doubts } from './doubts.ts'
 import { nextOwners } from './elect-owners.ts'
 import type { ElectedOwner } from './elect-owners.ts'
 import { allReadStoredHomes } from './former-rules.ts'
@@ -25,7 +26,7 @@ import { TakeoverTracker } from './takeover.ts'
 import type { PreviousOwner, Takeover } from './takeover.ts'
 import { UnclaimedVips } from './unclaimed-vips.ts'
 
-export interface OwnershipEffects extends Omit<HandoverEffects, 'changed'> {
+export interface OwnershipEffects extends Omit<HandoverEffects, 'changed' | 'doubted'> {
   /** Undefined if nothing has changed. */
   readonly vips: AnsweredVipChanges | undefined
 }
@@ -49,6 +50,7 @@ export class VipOwners {
   readonly #takeovers: TakeoverTracker
   readonly #unclaimed: UnclaimedVips
   readonly #answered = new AnsweredVips()
+  readonly #doubts = new Doubts()
   /** Until the first election. */
   #isStarting = true
   /** Set after a process pause, until the next election. */
@@ -77,6 +79,12 @@ export class VipOwners {
   /** Changes the candidates for the next `update`. */
   setCandidates(changes: CandidateChanges): void {
     this.#election.setCandidates(changes)
+    if (changes.hasSkipped) this.#doubts.addAll()
+  }
+
+  /** This node has refuted a suspicion: another one may have taken it for dead. Call `update` next. */
+  onRefuted(): void {
+    this.#doubts.addAll()
   }
 
   /** Gives up all addresses after a process pause: other nodes have taken them over. */
@@ -105,7 +113,10 @@ export class VipOwners {
    * their states have changed: then only addresses with other candidates are elected again.
    */
   update(members: EligibleMembers | undefined, now: number): void {
-    const { owners: changed, removed, isComplete } = this.#election.update(members)
+    const { owners: changed, touched, removed, isComplete } = this.#election.update(members)
+    this.#doubts.add(this.#isPaused ? this.#answered.published.keys() : touched)
+    if (members) this.#doubts.setMembers(members.usable)
+    this.#doubts.tick(now, this.#answered.published)
     for (const ip of removed) this.#remove(ip)
     this.#homes.update((isComplete ? this.#election.owners : changed).keys(), now)
     const owners = this.#isPaused || this.#returnsToOthers ? this.#election.owners : changed
@@ -150,6 +161,7 @@ export class VipOwners {
     const next = Math.min(
       this.#handover.nextDeadline() ?? Infinity,
       this.#homes.nextDeadline ?? Infinity,
+      this.#doubts.deadline,
     )
     return next === Infinity ? undefined : next
   }
@@ -157,16 +169,21 @@ export class VipOwners {
   tick(now: number): void {
     this.#handover.tick(now)
     for (const ip of this.#homes.tick(now)) this.#unreported.add(ip)
+    this.#doubts.tick(now, this.#answered.published)
   }
 
-  /** Returns what has changed since the last call. `force`: returns `vips` even if none has changed. */
-  takeEffects(force = false): OwnershipEffects {
-    const { changed, ...effects } = this.#handover.takeEffects()
+  /** Returns what has changed since the last call. */
+  takeEffects(): OwnershipEffects {
+    const { changed, doubted, ...effects } = this.#handover.takeEffects()
+    this.#doubts.add(doubted)
+    const own = this.#doubts
+      .take()
+      .filter((ip) => this.#answered.published.has(ip) && this.#handover.state(ip) === 'owned')
     for (const ip of changed) this.#markChanged(ip)
     const vips = Array.from(this.#changed, (ip) => [ip, this.#answeredVip(ip)] as const)
     this.#changed = new Set()
     return {
-      vips: this.#answered.publish(vips, this.#isAlone || this.#isOutdated, force),
+      vips: this.#answered.publish(vips, this.#isAlone || this.#isOutdated, own),
       ...effects,
     }
   }
@@ -216,7 +233,7 @@ export class VipOwners {
 
   /** True if the packet thread answers for no address, by the last effects. */
   get isIdle(): boolean {
-    return this.#answered.isIdle
+    return this.#answered.published.size === 0
   }
 
   get handoverCounts(): Readonly<Record<HandoverCount, number>> {

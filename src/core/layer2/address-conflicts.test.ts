@@ -9,6 +9,7 @@ import {
   MAX_CONFLICTS,
   CONFLICT_PROBE_INTERVAL_MS,
   REMINDER_MS,
+  STOPPED_AFTER_MS,
 } from './address-conflicts.ts'
 
 const IP = '10.0.0.9'
@@ -154,4 +155,21 @@ test('layer2/address-conflicts: a flood of forged senders is limited in memory a
     }),
     { numRuns: 20 },
   )
+})
+
+test('layer2/address-conflicts: another MAC causes one doubt, when it has stopped', () => {
+  const listDoubts = (isSpeaker: boolean) => {
+    const conflicts = new AddressConflicts()
+    if (isSpeaker) conflicts.setSpeakerMac(speaker.speaker, MAC, 0)
+    conflicts.observe(IP, MAC, 'eth0', 0)
+    const times: number[] = []
+    for (let now = conflicts.deadline; now < Infinity; now = conflicts.deadline) {
+      const { ipsToProbe, doubted } = conflicts.update(now)
+      if (ipsToProbe.length > 0 && now < 3000) conflicts.observe(IP, MAC, 'eth0', now)
+      if (doubted.includes(IP)) times.push(now)
+    }
+    return times
+  }
+  assert.deepEqual(listDoubts(true), [3000 + STOPPED_AFTER_MS])
+  assert.deepEqual(listDoubts(false), [CONFLICT_TIMEOUT_MS])
 })

@@ -29,6 +29,8 @@ export interface ConflictChanges {
   /** Users must be warned now; repeated while the conflict lasts. */
   readonly warnings: readonly AddressConflict[]
   readonly resolved: readonly AddressConflict[]
+  /** VIPs that another MAC has stopped using: neighbors may still have that MAC. */
+  readonly doubted: readonly string[]
   /** VIPs to probe, to see whether the conflict still exists. */
   readonly ipsToProbe: readonly string[]
 }
@@ -41,6 +43,8 @@ export const DUPLICATE_AFTER_MS = 5000
 const DUPLICATE_PROBE_INTERVAL_MS = 1000
 /** A speaker that misses two of these probes has withdrawn. A later overlap, as in a rolling update, is a new one. */
 const WITHDRAWN_AFTER_MS = 2.5 * DUPLICATE_PROBE_INTERVAL_MS
+/** A speaker that leaves a probe unanswered for this time has stopped. Two that both answer must not provoke each other. */
+export const STOPPED_AFTER_MS = 300
 /** Between two warnings about the same conflict. */
 export const REMINDER_MS = 300_000
 /** Between warnings about any conflict: a flood of forged frames must not become a flood of events. */
@@ -61,6 +65,8 @@ interface TrackedConflict {
   interface: string
   lastAt: number
   probedAt: number
+  /** `asked`: a speaker has not answered the last probe yet; `stopped`: not in time. */
+  activity: 'active' | 'asked' | 'stopped'
   /** Undefined until the speakers had time to reply. */
   kind?: ConflictKind | undefined
   speaker?: string | undefined
@@ -89,6 +95,7 @@ export class AddressConflicts {
     if (known) {
       if (!isConfirmed(known) && now - known.lastAt > WITHDRAWN_AFTER_MS) known.firstAt = now
       known.lastAt = now
+      known.activity = 'active'
       known.interface = interfaceName
       return 'known'
     }
@@ -103,6 +110,7 @@ export class AddressConflicts {
       interface: interfaceName,
       lastAt: now,
       probedAt: now,
+      activity: 'active',
       warnedAt: -Infinity,
     })
     return this.#findSpeaker(mac, now) ? 'known' : 'unidentified'
@@ -137,9 +145,14 @@ export class AddressConflicts {
     const detected: AddressConflict[] = []
     const warnings: AddressConflict[] = []
     const resolved: AddressConflict[] = []
+    const doubted: string[] = []
     const ipsToProbe = new Set<string>()
     for (const [key, conflict] of this.#conflicts) {
-      if (now - conflict.lastAt >= CONFLICT_TIMEOUT_MS) {
+      if (now >= stopsAt(conflict)) {
+        conflict.activity = 'stopped'
+        doubted.push(conflict.ip)
+      }
+      if (now >= conflict.lastAt + CONFLICT_TIMEOUT_MS) {
         this.#conflicts.delete(key)
         resolved.push(...toAddressConflicts(conflict))
         continue
@@ -159,10 +172,11 @@ export class AddressConflicts {
       }
       if (now >= nextProbeAt(conflict)) {
         conflict.probedAt = now
+        if (kind === 'speaker' && conflict.activity === 'active') conflict.activity = 'asked'
         ipsToProbe.add(conflict.ip)
       }
     }
-    return { detected, warnings, resolved, ipsToProbe: [...ipsToProbe] }
+    return { detected, warnings, resolved, doubted, ipsToProbe: [...ipsToProbe] }
   }
 
   /** When to call `update` next; Infinity: not before the next `observe`. */
@@ -175,6 +189,7 @@ export class AddressConflicts {
       const at = kind
         ? Math.min(
             lastAt + CONFLICT_TIMEOUT_MS,
+            stopsAt(conflict),
             nextProbeAt(conflict),
             this.#nextWarningAt(conflict),
           )
@@ -214,6 +229,12 @@ const conflictKey = (ip: string, mac: string): string => `${ip} ${mac}`
 
 const isConfirmed = ({ kind, firstAt, lastAt }: TrackedConflict): boolean =>
   kind !== 'speaker' || lastAt - firstAt >= DUPLICATE_AFTER_MS
+
+/** A foreign host may ignore probes: an announcement before the end of the conflict would be the policy `defend`. */
+function stopsAt({ activity, probedAt, lastAt }: TrackedConflict): number {
+  if (activity === 'stopped') return Infinity
+  return activity === 'asked' ? probedAt + STOPPED_AFTER_MS : lastAt + CONFLICT_TIMEOUT_MS
+}
 
 function nextProbeAt(conflict: TrackedConflict): number {
   const soon = conflict.probedAt + DUPLICATE_PROBE_INTERVAL_MS

@@ -34,6 +34,10 @@ function update(
 }
 type RemoveFirstTwo<T> = T extends [unknown, unknown, ...infer Others] ? Others : never
 
+function doubt(schedule: AnnouncementSchedule, now: number, isAlone = false): void {
+  for (const vip of one) schedule.doubt(now, vip, [eth0], isAlone)
+}
+
 const ips = (taken: readonly { vip: { text: string } }[]) => taken.map(({ vip }) => vip.text)
 
 /** Lists all transmissions until `untilMs`, as text. */
@@ -141,17 +145,17 @@ test('layer2/announcement-schedule: a newer VIP does not delay one whose probing
 test('layer2/announcement-schedule: takeovers come before VIPs that are announced again', () => {
   const schedule = new AnnouncementSchedule()
   update(schedule, 0, one, [eth0])
-  schedule.takeDue(0, 10)
-  update(schedule, 10, one, [eth0], { reannounce: true })
-  update(schedule, 20, two, [eth0])
-  assert.deepEqual(ips(schedule.takeDue(20, 10)), ['10.0.0.8', '10.0.0.9'])
+  takeAll(schedule, 9000)
+  doubt(schedule, 9010)
+  update(schedule, 9020, two, [eth0])
+  assert.deepEqual(ips(schedule.takeDue(9020, 10)), ['10.0.0.8', '10.0.0.9'])
 })
 
-test('layer2/announcement-schedule: `reannounce` does not skip the probes', () => {
+test('layer2/announcement-schedule: a doubt does not skip the probes', () => {
   const schedule = new AnnouncementSchedule()
   update(schedule, 0, one, [eth0], { needsProbe })
   schedule.takeDue(0, 10)
-  update(schedule, 10, one, [eth0], { reannounce: true })
+  doubt(schedule, 10)
   assert.equal(schedule.deadline, PROBE_INTERVAL_MS)
 })
 
@@ -190,13 +194,35 @@ test('layer2/announcement-schedule: an update starts only new VIPs', () => {
   assert.deepEqual(ips(schedule.takeDue(400, 10)), ['10.0.0.8'])
 })
 
-test('layer2/announcement-schedule: `reannounce` starts all VIPs', () => {
+for (const [when, at, isAlone, expected] of [
+  ['at rest', 9000, false, ['9000 announcement first', '9500 probe', '10100 announcement']],
+  ['during the repetitions', 3000, false, ['3300 announcement first', '4400 announcement']],
+  [
+    'before the last repetition',
+    4000,
+    false,
+    ['4400 announcement first', '4900 probe', '5500 announcement'],
+  ],
+  ['without other members', 3000, true, ['3000 probe', '3040 probe', '3150 announcement first']],
+] as const) {
+  test(`layer2/announcement-schedule: an announcement follows a doubt ${when}`, () => {
+    const schedule = new AnnouncementSchedule(150_000)
+    update(schedule, 0, one, [eth0])
+    takeAll(schedule, at)
+    doubt(schedule, at, isAlone)
+    assert.deepEqual(takeAll(schedule, isAlone ? at + PROBE_DURATION_MS : 100_000), expected)
+  })
+}
+
+test('layer2/announcement-schedule: a stream of doubts causes one announcement every 1.1 s', () => {
   const schedule = new AnnouncementSchedule()
   update(schedule, 0, one, [eth0])
-  schedule.takeDue(0, 10)
-  update(schedule, 500, one, [eth0], { reannounce: true })
-  assert.deepEqual(ips(schedule.takeDue(500, 10)), ['10.0.0.9'])
-  assert.equal(schedule.deadline, 1000)
+  let count = 0
+  for (let now = 0; now < 20 * ANNOUNCE_INTERVAL_MS; now += 10) {
+    doubt(schedule, now)
+    count += schedule.takeDue(now, 10).filter(({ kind }) => kind === 'announcement').length
+  }
+  assert.equal(count, 20)
 })
 
 for (const [what, changes] of [

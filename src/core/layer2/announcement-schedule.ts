@@ -2,6 +2,9 @@
  * Schedules announcements and probes of VIPs. A VIP is announced at once and then every 1.1 s for 5 s, as by
  * MetalLB (internal/layer2/announcer.go, spamLoop). In addition it is probed for conflicts, and announced
  * again every `refreshMs` for as long as this node owns it.
+ *
+ * A doubt (vip-states.ts) costs two announcements with a probe between them, and nothing while as many follow in any case. So
+ * however many doubts come, a VIP is not announced much more often than every 1.1 s.
  */
 import { interfaceKey } from './announcing-interfaces.ts'
 import type { AnnouncingInterface } from './announcing-interfaces.ts'
@@ -32,7 +35,7 @@ export interface Announcement {
 
 export interface Transmission extends Announcement {
   readonly kind: 'announcement' | 'probe'
-  /** First announcement after this node became the owner, or since `reannounce`. */
+  /** First announcement after this node became the owner, or after a doubt. */
   readonly first: boolean
 }
 
@@ -49,17 +52,18 @@ function createSteps(refreshMs: number | undefined) {
   const secondProbeMs = PROBE_DURATION_MS - PROBE_INTERVAL_MS
   return {
     first,
-    reannounce: first,
     firstAfterProbes: first,
     held: first,
+    again: { ...first, next: 'verifyAgain' },
     secondProbe: { ...probe, next: 'firstAfterProbes', nextMs: secondProbeMs },
     firstProbe: { ...probe, next: 'secondProbe', nextMs: PROBE_INTERVAL_MS },
     aloneProbe: { ...probe, next: 'firstProbe', nextMs: ALONE_PROBE_MS },
     verify: { ...probe, next: 'second', nextMs: ANNOUNCE_INTERVAL_MS - VERIFY_DELAY_MS },
+    verifyAgain: { ...probe, next: 'last', nextMs: ANNOUNCE_INTERVAL_MS - VERIFY_DELAY_MS },
     second: { ...repeated, next: 'third' },
     third: { ...repeated, next: 'fourth' },
-    fourth: { ...repeated, next: 'fifth' },
-    fifth: { ...repeated, ...refresh, nextMs: refreshMs ?? 0 },
+    fourth: { ...repeated, next: 'last' },
+    last: { ...repeated, ...refresh, nextMs: refreshMs ?? 0 },
     refresh: { ...repeated, next: 'verifyRefresh', nextMs: VERIFY_DELAY_MS },
     verifyRefresh: { ...probe, ...refresh, nextMs: (refreshMs ?? 0) - VERIFY_DELAY_MS },
   } as const
@@ -67,16 +71,26 @@ function createSteps(refreshMs: number | undefined) {
 type Steps = ReturnType<typeof createSteps>
 type StepName = keyof Steps
 const STEPS = Object.keys(createSteps(undefined)) as StepName[]
+/** The steps between the first announcement and the last repetition. */
+const REPEATING: readonly StepName[] = [
+  'verify',
+  'verifyAgain',
+  'second',
+  'third',
+  'fourth',
+  'last',
+]
+const RESTING: readonly StepName[] = ['refresh', 'verifyRefresh']
 
 interface QueuedAnnouncement {
   readonly announcement: Announcement
   readonly at: number
+  /** A doubt is newer than the last announcement. */
+  isDoubted?: boolean
 }
 type Queue = Map<string, QueuedAnnouncement>
 
 export interface UpdateOptions {
-  /** Starts all VIPs again, because another node may have announced them in the meantime. */
-  readonly reannounce?: boolean
   /** Returns whether a new VIP must be probed before its first announcement. */
   readonly needsProbe?: (vip: Vip) => boolean
   /** True if this node has lost all other members: another owner may be back. */
@@ -119,7 +133,7 @@ export class AnnouncementSchedule {
       const before = this.#scheduled.get(ip) ?? new Set()
       const wanted = vip ? listAnnouncements(vip, interfaces) : new Map<string, Announcement>()
       for (const [key, announcement] of wanted) {
-        this.#schedule(now, key, announcement, before.has(key), options)
+        if (!before.has(key)) this.#start(now, key, announcement, options)
       }
       for (const key of before) if (!wanted.has(key)) this.#remove(key)
       if (wanted.size > 0) this.#scheduled.set(ip, new Set(wanted.keys()))
@@ -128,19 +142,28 @@ export class AnnouncementSchedule {
     this.releaseHeld(now)
   }
 
-  #schedule(
+  #start(
     now: number,
     key: string,
     announcement: Announcement,
-    isScheduled: boolean,
-    { reannounce = false, needsProbe = () => false, isAlone = false }: UpdateOptions,
+    { needsProbe = () => false, isAlone = false }: UpdateOptions,
   ): void {
-    if (isScheduled && (!reannounce || !this.#isAnnounced(key))) return
-    this.#remove(key)
     const probeStep = isAlone ? 'aloneProbe' : 'firstProbe'
-    const firstStep = isAlone || needsProbe(announcement.vip) ? probeStep : 'held'
-    const step = isScheduled ? 'reannounce' : firstStep
+    const step = isAlone || needsProbe(announcement.vip) ? probeStep : 'held'
     this.#queues[step].set(key, { announcement, at: step === 'held' ? Infinity : now })
+  }
+
+  /** Makes sure that an announcement of a scheduled VIP follows. `isAlone`: after probes, since another owner may be back. */
+  doubt(now: number, vip: Vip, interfaces: readonly AnnouncingInterface[], isAlone = false): void {
+    for (const [key, announcement] of listAnnouncements(vip, interfaces)) {
+      const step = STEPS.find((name) => this.#queues[name].has(key)) ?? 'refresh'
+      const queued = this.#queues[step].get(key)
+      // A node without other members sends no repetitions.
+      if (RESTING.includes(step) || (isAlone && REPEATING.includes(step))) {
+        this.#queues[step].delete(key)
+        this.#queues[isAlone ? 'firstProbe' : 'again'].set(key, { announcement, at: now })
+      } else if (queued) queued.isDoubted = true
+    }
   }
 
   /** Announces the held VIPs that need not wait any longer. */
@@ -194,16 +217,13 @@ export class AnnouncementSchedule {
   }
 
   #advance(now: number, name: StepName, key: string, announcement: Announcement): Transmission {
-    const { kind, first, next, nextMs } = this.#steps[name]
+    const { isDoubted = false } = this.#queues[name].get(key) ?? {}
+    const { kind, first, next, nextMs } = this.#steps[isDoubted && name === 'last' ? 'again' : name]
+    const isProbe = kind === 'probe'
     this.#queues[name].delete(key)
-    if (next) this.#queues[next].set(key, { announcement, at: now + nextMs })
-    return { ...announcement, kind, first }
-  }
-
-  #isAnnounced(key: string): boolean {
-    const { first, aloneProbe, firstProbe, secondProbe, firstAfterProbes, held } = this.#queues
-    const unannounced = [first, aloneProbe, firstProbe, secondProbe, firstAfterProbes, held]
-    return !unannounced.some((queue) => queue.has(key))
+    const queued = { announcement, at: now + nextMs, isDoubted: isDoubted && isProbe }
+    if (next) this.#queues[next].set(key, queued)
+    return { ...announcement, kind, first: first || (isDoubted && !isProbe) }
   }
 
   #remove(key: string): void {

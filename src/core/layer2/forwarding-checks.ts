@@ -48,6 +48,11 @@ export class ForwardingChecks {
     this.#giveUp(now)
   }
 
+  /** Addresses of the last `update` that have a port to check. */
+  get ips(): Iterable<string> {
+    return this.#vips.keys()
+  }
+
   /** Number of VIPs that must not be announced yet. */
   get size(): number {
     return this.#pending.size

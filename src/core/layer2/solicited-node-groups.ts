@@ -5,7 +5,7 @@ import { formatIp } from '../net/ip.ts'
 import { solicitedNodeGroup } from '../wire/ndp.ts'
 import type { AnnouncingInterface } from './announcing-interfaces.ts'
 import { allowsInterface } from './vip-table.ts'
-import type { VipTable } from './vip-table.ts'
+import type { Vip } from './vip-table.ts'
 
 export interface GroupMembership {
   readonly interface: string
@@ -16,7 +16,7 @@ export interface GroupMembership {
 
 /** Lists each group once per interface, even if several VIPs share it. */
 export function listGroupMemberships(
-  vips: VipTable,
+  vips: Iterable<Vip>,
   interfaces: readonly AnnouncingInterface[],
 ): GroupMembership[] {
   const ipv6 = [...vips]

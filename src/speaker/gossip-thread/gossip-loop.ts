@@ -140,15 +140,14 @@ export class GossipLoop {
       },
       {
         ...this.#deps,
-        // A member that has joined again may have announced addresses of this node.
-        onChange: (isJoin) => {
+        onChange: () => {
           this.#members = undefined
-          this.#elect(isJoin)
+          this.#elect()
         },
         onTimer: () => this.#leaseRenewer?.renewWithTimer(),
-        // Without handovers, a member that took this node for dead does not tell it that it has announced its addresses.
         refuted: () => {
-          if (this.#members?.stable === undefined) this.#elect(true)
+          this.#vips.onRefuted()
+          this.#elect()
         },
         onMemberList: (nodes) => this.#plannedStart.onMemberList(nodes),
         userMessage: (payload, from) => this.#onUserMessage(payload, from),
@@ -256,8 +255,8 @@ export class GossipLoop {
     this.#publisher.schedule()
   }
 
-  /** Elects the owners and publishes them. `reannounce`: this node announces all its addresses again. */
-  #elect(reannounce = false): void {
+  /** Elects the owners and publishes them. */
+  #elect(): void {
     if (this.#stage === 'left' || (this.#stage === 'running' && this.#resyncing)) return
     const now = this.#deps.clock.now()
     // With thousands of addresses on a busy node, all steps together can take longer than the lease lasts.
@@ -271,7 +270,7 @@ export class GossipLoop {
       this.#electionTimer.set(this.#eligibility.nextDeadline)
     }
     this.#leaseRenewer?.renewEarly()
-    this.#publisher.publish(reannounce)
+    this.#publisher.publish()
     this.#leaseRenewer?.renewEarly()
     this.#endNeedlessHoldDown()
   }
@@ -293,7 +292,7 @@ export class GossipLoop {
     this.#resyncing = false
     this.#eligibility = new EligibilityDebouncer()
     this.#members = undefined
-    this.#elect(true)
+    this.#elect()
   }
 
   /** Leaves the cluster once other nodes have taken all addresses over, or after `timeoutMs`. */

@@ -33,8 +33,7 @@ export interface MembershipDeps extends Omit<GossipShellDeps, 'isHidden' | 'memb
   readonly unixMs: () => number
   readonly toMain: (message: GossipToMain) => void
   readonly toPacket: (message: SpeakerMacsMessage) => void
-  /** `isJoin`: a member has joined, or joined again. */
-  readonly onChange: (isJoin: boolean) => void
+  readonly onChange: () => void
 }
 
 export class Membership {
@@ -42,7 +41,6 @@ export class Membership {
   readonly joiner: Joiner
   readonly #deps: MembershipDeps
   readonly #faultTimer: DeadlineTimer
-  #names: ReadonlySet<string> = new Set()
   /** Number of speaker pods; 0 if unknown. */
   #speakerCount = 0
   /** A member of the cluster was MetalLB, or a speaker that behaves like it. */
@@ -81,7 +79,7 @@ export class Membership {
       onJoined: () => {
         shell.run((node, now) => node.holdDown.initialJoinDone(now))
         toMain({ kind: 'joined' })
-        deps.onChange(false)
+        deps.onChange()
       },
     })
     const sendFaults = sendChanges(
@@ -185,9 +183,7 @@ export class Membership {
     this.#sendMacs({ kind: 'speakerMacs', macs })
     this.#hasMetPlainMember ||=
       members.length > 1 && this.usable.some(({ meta }) => !isBellwether(meta))
-    const before = this.#names
-    this.#names = new Set(members.map(({ name }) => name))
-    this.#deps.onChange(!this.#names.isSubsetOf(before))
+    this.#deps.onChange()
   }
 
   #publishDeadNodes(): void {

@@ -11,7 +11,7 @@ import type { HandoverMessage } from '../../core/wire/handover.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { Log } from '../../ports/log.ts'
-import type { AnnounceMessage, GossipToMain, ReannounceMessage } from '../messages/messages.ts'
+import type { AnnounceMessage, GossipToMain } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
 
 /** Pause after each run, as a multiple of its duration. Status and events can wait longer than other speakers. */
@@ -26,7 +26,7 @@ export interface OwnershipPublisherDeps {
   /** Returns the Unix time. */
   readonly unixMs: () => number
   readonly toMain: (message: GossipToMain) => void
-  readonly toPacket: (message: AnnounceMessage | ReannounceMessage) => void
+  readonly toPacket: (message: AnnounceMessage) => void
   readonly sendHandover: (to: string, message: HandoverMessage) => void
   /** Called after each publish while this node answers for no address. */
   readonly onIdle: () => void
@@ -59,12 +59,11 @@ export class OwnershipPublisher {
     this.#publishes.trigger()
   }
 
-  /** Publishes now. `reannounce`: the packet thread announces all addresses again. */
-  publish(reannounce = false): void {
+  /** Publishes now. */
+  publish(): void {
     const { clock, log, toMain, toPacket, unixMs, sendHandover, onIdle } = this.#deps
-    const { vips, send, reannounce: ips } = this.#vips.takeEffects(reannounce)
-    if (vips) toPacket({ kind: 'announce', ...vips, reannounce })
-    if (ips.length > 0) toPacket({ kind: 'reannounce', ips })
+    const { vips, send } = this.#vips.takeEffects()
+    if (vips) toPacket({ kind: 'announce', ...vips })
     for (const { to, message } of send) {
       log.debug('handover-message-sent', { to, ...message })
       sendHandover(to, message)

@@ -23,6 +23,7 @@ import { ServiceResults } from './service-results.ts'
 import type { ServiceResult, TableChanges } from './service-results.ts'
 import { ServiceTable } from './service-table.ts'
 import type { ServiceWithEndpoints } from './service-table.ts'
+import { SkippedVersions } from './skipped-versions.ts'
 
 export interface TableOptions {
   readonly self: string
@@ -60,6 +61,8 @@ export class CandidateTable {
   readonly #protocols: OtherProtocol[] = []
   readonly #newEndpoints = new NewEndpoints()
   readonly #newAddresses = new NewAddresses()
+  /** Since the last computation; undefined before the first one. */
+  #skipped: SkippedVersions | undefined
 
   constructor(options: TableOptions) {
     this.#options = options
@@ -118,6 +121,7 @@ export class CandidateTable {
     const { ips: previous = [] } = this.#services.all.get(key) ?? {}
     const { ips = [] } = service ?? {}
     this.#services.set(key, service)
+    this.#skipped?.addChange(`Service ${key}`, [key])
     this.#served.setAddresses(key, service?.ips.map(formatIp))
     if (!service) this.#lastOwners.delete(key)
     else if (this.#lastOwners.has(key) || !this.#isComputed) this.#addAnnounced(key, service)
@@ -166,11 +170,20 @@ export class CandidateTable {
 
   /** Undefined: deleted, or without a Service. */
   setEndpointSlice(key: string, slice: EndpointSlice | undefined): void {
-    this.#markDirty(this.#services.endpoints.set(key, slice))
+    const services = this.#services.endpoints.set(key, slice)
+    const isLocal = (it: string) => this.#services.all.get(it)?.externalTrafficPolicy === 'Local'
+    this.#skipped?.addChange(`EndpointSlice ${key}`, services.filter(isLocal))
+    this.#markDirty(services)
+  }
+
+  /** Call it for each change of a pool or advertisement: `setConfig` gets only the result of several. */
+  configChanged(): void {
+    this.#skipped?.addChange('configuration', 'all')
   }
 
   setNode(name: string, node: Node | undefined): void {
     const changes = this.#nodes.set(name, node, this.#config)
+    if (changes === 'candidates') this.#skipped?.addChange(`Node ${name}`, 'all')
     // `setConfig` checks all Services.
     if (changes === 'nothing' || !this.#config) return
     // Also with the same candidates: the selectors of BGPPeers and BGPAdvertisements may match other nodes than before.
@@ -240,11 +253,20 @@ export class CandidateTable {
       this.#dirty.delete(key)
       const result = this.#evaluate(key, config, nodes)
       // Other threads and reports still have the previous objects: equal ones would be in memory twice.
-      if (isDeepStrictEqual(this.#results.all.get(key), result)) results.delete(key)
-      else results.set(key, result)
+      const previous = this.#results.all.get(key)
+      if (!isDeepStrictEqual(previous, result)) results.set(key, result)
+      else if (this.#skipped?.services.has(key)) results.set(key, previous)
+      else results.delete(key)
       yield
     }
-    return this.#results.store(results, isFirst)
+    const changes = this.#results.store(results, isFirst)
+    const hasSkipped = this.#skipped?.concernsAll
+    this.#skipped = new SkippedVersions()
+    if (!hasSkipped) return changes
+    return {
+      ...changes,
+      candidates: { changed: [], removed: [], ...changes.candidates, hasSkipped },
+    }
   }
 
   /** Time at which `compute` has changes without a change of objects; undefined: none. */

@@ -95,7 +95,10 @@ export class Reconciler {
     this.#timer = new DeadlineTimer(clock, () => throttle.trigger())
     const informers = new InformerGroup(deps, () => throttle.trigger())
     this.#informers = informers
-    const onConfigChange = () => (this.#configChanged = true)
+    const onConfigChange = () => {
+      this.#configChanged = true
+      table.configChanged()
+    }
     this.#pools = informers.watchSpecs(IP_ADDRESS_POOLS, { namespace }, onConfigChange)
     this.#advertisements = informers.watchSpecs(L2_ADVERTISEMENTS, { namespace }, onConfigChange)
     const store = identityOf

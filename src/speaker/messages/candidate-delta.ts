@@ -21,9 +21,8 @@ interface ServiceWith<Nodes> extends Omit<ServiceAddresses, 'candidates' | 'home
   readonly homeCandidates: Nodes
 }
 
-export interface EncodedCandidates {
+export interface EncodedCandidates extends Omit<CandidateChanges, 'changed' | 'groups'> {
   readonly changed: readonly ServiceWith<EncodedNodes>[]
-  readonly removed: readonly string[]
   /** Groups that are new or have changed, by index. */
   readonly nodes?: readonly (readonly [group: number, nodes: CandidatesByName])[]
 }
@@ -32,7 +31,7 @@ export class CandidateEncoder {
   /** Index of each group that the decoder has. */
   readonly #groups = new Map<NodeGroup, number>()
 
-  encode({ changed, removed, groups = [] }: CandidateChanges): EncodedCandidates {
+  encode({ changed, groups = [], ...others }: CandidateChanges): EncodedCandidates {
     const sent = new Set(groups)
     const indexOf = (group: NodeGroup): number => {
       const index = this.#groups.get(group) ?? this.#groups.size
@@ -47,14 +46,14 @@ export class CandidateEncoder {
       }),
     )
     const nodes = Array.from(sent, (group) => [indexOf(group), group.nodes] as const)
-    return { changed: encoded, removed, ...(nodes.length > 0 && { nodes }) }
+    return { changed: encoded, ...others, ...(nodes.length > 0 && { nodes }) }
   }
 }
 
 export class CandidateDecoder {
   readonly #groups: NodeGroup[] = []
 
-  decode({ changed, removed, nodes }: EncodedCandidates): CandidateChanges {
+  decode({ changed, nodes, ...others }: EncodedCandidates): CandidateChanges {
     const groups = nodes?.map(([index, nodes]) => {
       return (this.#groups[index] = Object.assign(this.#groups[index] ?? {}, { nodes }))
     })
@@ -65,7 +64,7 @@ export class CandidateDecoder {
         return new RankedGroup(this.#groups[group] ?? { nodes: new Map() }, ip, sha256, first)
       }),
     )
-    return { changed: decoded, removed, ...(groups && { groups }) }
+    return { changed: decoded, ...others, ...(groups && { groups }) }
   }
 }
 

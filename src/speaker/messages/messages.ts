@@ -125,11 +125,7 @@ export interface GossipThreadView extends GossipView {
 
 // ——— gossip → packet ———
 
-export type GossipToPacket =
-  | AnnounceMessage
-  | ReannounceMessage
-  | SegmentMessage
-  | SpeakerMacsMessage
+export type GossipToPacket = AnnounceMessage | SegmentMessage | SpeakerMacsMessage
 
 /** MACs with which speakers announce, and the own address of each one, whenever they change. */
 export interface SpeakerMacsMessage {
@@ -140,14 +136,6 @@ export interface SpeakerMacsMessage {
 /** Changes of the addresses to answer for. */
 export interface AnnounceMessage extends AnsweredVipChanges {
   readonly kind: 'announce'
-  /** Announce all addresses again: a member (re)joined and may have announced some of them. */
-  readonly reannounce?: boolean
-}
-
-/** Another node has answered for these addresses, too. */
-export interface ReannounceMessage {
-  readonly kind: 'reannounce'
-  readonly ips: readonly string[]
 }
 
 /** Addresses have 4 or 16 bytes. */
@@ -160,7 +148,7 @@ export type SegmentMessage =
 // ——— packet → gossip ———
 
 export type PacketToGossip =
-  /** The addresses have been announced for the first time since this node owns them. */
+  /** The addresses have been announced for the first time since this node owns them, or after a doubt. */
   | { readonly kind: 'announced'; readonly ips: readonly string[] }
   /** Another node has announced addresses that were `releasing`: they are no longer answered. */
   | { readonly kind: 'claimed'; readonly ips: readonly string[] }
@@ -183,7 +171,6 @@ export interface InterfacesMessage {
 // ——— main → packet ———
 
 export type MainToPacket =
-  | ReannounceMessage
   /** Answered by `counters`. */
   | { readonly kind: 'counters' }
   /** Regular expressions of interface names on which nothing is announced. */

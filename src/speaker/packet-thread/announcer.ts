@@ -1,17 +1,16 @@
-/** Sends the announcements and probes of the schedule, at a limited rate. */
+/** Sends the announcements and probes that follow from the states of the VIPs, at a limited rate. */
 import { encodeGratuitousFrames, encodeProbe } from '../../core/layer2/announcement-frames.ts'
 import { AnnouncementSchedule, isAnnouncedOn } from '../../core/layer2/announcement-schedule.ts'
-import type {
-  Announcement,
-  Transmission,
-  UpdateOptions,
-} from '../../core/layer2/announcement-schedule.ts'
+import type { Announcement, Transmission } from '../../core/layer2/announcement-schedule.ts'
 import type { AnnouncingInterface } from '../../core/layer2/announcing-interfaces.ts'
+import { isUnannounced } from '../../core/layer2/vip-states.ts'
+import type { VipStates } from '../../core/layer2/vip-states.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
 import type { Family } from '../../core/net/ip.ts'
 import { TokenBucket } from '../../core/token-bucket.ts'
 import type { AnnounceOptions } from '../messages/messages.ts'
-import type { AnsweredVipTable } from './answered-vip-table.ts'
+import { ForwardingChecker } from './forwarding-checker.ts'
+import type { ForwardingTests } from './kernel.ts'
 import type { PacketStats } from './packet-stats.ts'
 
 /** In a small cluster no VIP has to wait. */
@@ -24,72 +23,83 @@ const NONE: readonly string[] = []
 /** Returns whether the frame was sent. */
 export type SendFrame = (family: Family, ifindex: number, frame: Uint8Array) => boolean
 
+export interface AnnouncerDeps {
+  readonly states: VipStates
+  readonly send: SendFrame
+  readonly stats: PacketStats
+  readonly forwardingTests: ForwardingTests
+  /** Returns whether a node without other members leaves the VIP to another host. */
+  readonly isSilent: (now: number, vip: Vip) => boolean
+}
+
 export class Announcer {
-  readonly #send: SendFrame
-  readonly #answered: AnsweredVipTable
-  readonly #stats: PacketStats
-  readonly #isSilent: (now: number, vip: Vip) => boolean
+  readonly #deps: AnnouncerDeps
   readonly #schedule: AnnouncementSchedule
+  readonly #forwarding: ForwardingChecker
   readonly #bucket: TokenBucket
   #nextDueAt = Infinity
-  readonly #vips = new Map<string, Vip>()
   #interfaces: readonly AnnouncingInterface[] = []
 
-  /** `isSilent`: whether a node without other members leaves the VIP to another host. */
-  constructor(
-    { refreshMs, packetsPerSecond }: AnnounceOptions,
-    send: SendFrame,
-    answered: AnsweredVipTable,
-    stats: PacketStats,
-    isSilent: (now: number, vip: Vip) => boolean = () => false,
-  ) {
-    this.#isSilent = isSilent
-    this.#send = send
-    this.#answered = answered
-    this.#stats = stats
+  constructor({ refreshMs, packetsPerSecond }: AnnounceOptions, deps: AnnouncerDeps) {
+    this.#deps = deps
     this.#schedule = new AnnouncementSchedule(refreshMs)
+    this.#forwarding = new ForwardingChecker(deps.forwardingTests)
     this.#bucket = new TokenBucket(packetsPerSecond, BURST)
   }
 
-  /** Takes all VIPs of this node. */
-  update(
-    now: number,
-    vips: readonly Vip[],
-    interfaces: readonly AnnouncingInterface[],
-    options?: UpdateOptions,
-  ): void {
+  setInterfaces(now: number, interfaces: readonly AnnouncingInterface[]): void {
+    const { vips, isAlone } = this.#deps.states
     this.#interfaces = interfaces
-    const wanted = new Map<string, Vip | undefined>(vips.map((vip) => [vip.text, vip]))
-    for (const ip of this.#vips.keys()) if (!wanted.has(ip)) wanted.set(ip, undefined)
-    this.change(now, wanted, options)
+    const ips = Array.from(vips, ({ text }) => text)
+    // A node without other members was perhaps cut off itself.
+    this.update(now, ips, isAlone)
   }
 
-  /** Takes the VIPs that have changed, by address; undefined: no longer announced. */
-  change(now: number, vips: ReadonlyMap<string, Vip | undefined>, options?: UpdateOptions): void {
-    for (const [ip, vip] of vips) {
-      if (vip) this.#vips.set(ip, vip)
-      else this.#vips.delete(ip)
+  /** Takes the addresses whose state may have changed. `isAlone`: see AnnouncementSchedule. */
+  update(now: number, ips: readonly string[], isAlone = false): void {
+    const { states } = this.#deps
+    const { checks } = this.#forwarding
+    const unannounced = [...checks.ips, ...ips].filter((ip) => isUnannounced(states.phaseOf(ip)))
+    checks.update(
+      now,
+      unannounced.flatMap((ip) => states.vips.getByText(ip) ?? []),
+    )
+    const vips = ips.map((ip) => {
+      const phase = states.phaseOf(ip)
+      const isOwn = phase === 'answering' || isUnannounced(phase)
+      return [ip, isOwn ? states.vips.getByText(ip) : undefined] as const
+    })
+    this.#schedule.update(now, vips, this.#interfaces, {
+      isAlone,
+      needsProbe: ({ text }) => states.phaseOf(text) === 'probing',
+      isHeld: (vip) => checks.isPending(vip),
+    })
+    this.#nextDueAt = this.#schedule.deadline
+  }
+
+  /** Announces the addresses again, because neighbors may have another MAC for them. */
+  doubt(now: number, ips: readonly string[]): void {
+    for (const ip of ips) {
+      const vip = this.#findAnswering(ip)
+      if (vip) this.#schedule.doubt(now, vip, this.#interfaces, this.#deps.states.isAlone)
     }
-    this.#schedule.update(now, vips, this.#interfaces, options)
     this.#nextDueAt = this.#schedule.deadline
   }
 
   /** When to call `sendDue` next; Infinity: never. */
   get deadline(): number {
-    return Math.max(this.#nextDueAt, this.#bucket.readyAt)
+    return Math.min(this.#forwarding.deadline, Math.max(this.#nextDueAt, this.#bucket.readyAt))
   }
 
-  /** Sends what is due, at most one turn's worth. Returns the VIPs that were announced for the first time. */
+  /** Sends what is due, at most one turn's worth. Returns the VIPs that were announced for the first time, or after a doubt. */
   sendDue(now: number): readonly string[] {
+    if (this.#forwarding.run(now)) {
+      this.#schedule.releaseHeld(now)
+      this.#nextDueAt = this.#schedule.deadline
+    }
     if (this.#nextDueAt > now) return NONE
     const packets = Math.min(MAX_PACKETS_PER_TURN, this.#bucket.available(now))
     return packets === 0 ? NONE : this.#sendAll(now, this.#schedule.takeDue(now, packets))
-  }
-
-  /** See AnnouncementSchedule. */
-  releaseHeld(now: number): void {
-    this.#schedule.releaseHeld(now)
-    this.#nextDueAt = this.#schedule.deadline
   }
 
   /**
@@ -99,9 +109,9 @@ export class Announcer {
     return this.#sendAll(now, this.#schedule.expedite(now, vip, this.#interfaces))
   }
 
-  /** Announces a VIP once more, outside the schedule. */
-  announce(now: number, ip: string): void {
-    const vip = this.#vips.get(ip)
+  /** Announces a VIP once, against a foreign host that still uses it. */
+  defend(now: number, ip: string): void {
+    const vip = this.#findAnswering(ip)
     if (!vip) return
     for (const iface of this.#interfacesOf(vip)) this.#announce(now, { vip, iface })
   }
@@ -109,6 +119,11 @@ export class Announcer {
   /** Probes a VIP, outside the schedule. */
   probe(now: number, vip: Vip): void {
     for (const iface of this.#interfacesOf(vip)) this.#probe(now, { vip, iface })
+  }
+
+  #findAnswering(ip: string): Vip | undefined {
+    const { states } = this.#deps
+    return states.phaseOf(ip) === 'answering' ? states.vips.getByText(ip) : undefined
   }
 
   #interfacesOf(vip: Vip): AnnouncingInterface[] {
@@ -121,9 +136,8 @@ export class Announcer {
       const { kind, first, vip } = transmission
       if (kind === 'probe' || this.#mustProbe(now, transmission)) this.#probe(now, transmission)
       else {
-        const isFirst = first || !this.#answered.isAnnounced(vip)
         // As late as possible: the old owner answers until the first announcement is out.
-        this.#answered.markAnnounced(vip, Date.now())
+        const isFirst = this.#deps.states.onAnnounced(vip, Date.now()) || first
         this.#announce(now, transmission)
         if (isFirst) firsts.add(vip.text)
       }
@@ -134,20 +148,21 @@ export class Announcer {
 
   /** A node without other members repeats no announcement: another owner may be back. */
   #mustProbe(now: number, { vip, first }: Transmission): boolean {
-    if (!this.#answered.isAlone) return false
-    return this.#isSilent(now, vip) || (!first && this.#answered.isAnnounced(vip))
+    const { states, isSilent } = this.#deps
+    if (!states.isAlone) return false
+    return isSilent(now, vip) || (!first && states.phaseOf(vip.text) === 'answering')
   }
 
   #announce(now: number, announcement: Announcement): void {
     const { vip, iface } = announcement
     for (const frame of encodeGratuitousFrames(announcement)) {
       this.#bucket.take(now)
-      if (this.#send(vip.ip.family, iface.index, frame)) this.#stats.countGratuitous(vip)
+      if (this.#deps.send(vip.ip.family, iface.index, frame)) this.#deps.stats.countGratuitous(vip)
     }
   }
 
   #probe(now: number, announcement: Announcement): void {
     this.#bucket.take(now)
-    this.#send(announcement.vip.ip.family, announcement.iface.index, encodeProbe(announcement))
+    this.#deps.send(announcement.vip.ip.family, announcement.iface.index, encodeProbe(announcement))
   }
 }

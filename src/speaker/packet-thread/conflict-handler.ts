@@ -1,15 +1,15 @@
 /**
  * Handles address conflicts (core/layer2/address-conflicts.ts): identifies the other host, reports the
- * conflict to the main thread, and reports, defends or yields the VIP as `--address-conflict` says. A VIP that a foreign host
- * used before any node announced it always stays with that host.
+ * conflict to the main thread, and defends the VIP if `--address-conflict` says so. core/layer2/vip-states.ts decides whether
+ * this node leaves the VIP to that host.
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { AddressConflicts } from '../../core/layer2/address-conflicts.ts'
 import type { AddressConflict } from '../../core/layer2/address-conflicts.ts'
-import { findVipUsedBySender } from '../../core/layer2/conflict-detection.ts'
 import type { AnnouncingInterface } from '../../core/layer2/announcing-interfaces.ts'
 import { encodeResolutionRequest } from '../../core/layer2/host-probe.ts'
-import { VipTable } from '../../core/layer2/vip-table.ts'
+import { isHostFirst } from '../../core/layer2/vip-states.ts'
+import type { VipStates } from '../../core/layer2/vip-states.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
 import { LruMap } from '../../core/lru-map.ts'
 import { formatIp, parseIps } from '../../core/net/ip.ts'
@@ -17,10 +17,8 @@ import type { Ip } from '../../core/net/ip.ts'
 import { formatMac } from '../../core/net/mac.ts'
 import type { Mac } from '../../core/net/mac.ts'
 import { TokenBucket } from '../../core/token-bucket.ts'
-import type { FrameBuffer } from '../../core/wire/ethernet.ts'
 import type { ConflictPolicy, PacketToMain } from '../messages/messages.ts'
 import type { Announcer, SendFrame } from './announcer.ts'
-import type { AnsweredVipTable } from './answered-vip-table.ts'
 import type { PacketStats } from './packet-stats.ts'
 
 /** RFC 5227 section 2.4: DEFEND_INTERVAL. */
@@ -34,8 +32,8 @@ const QUERY_BURST = 1000
 
 export interface ConflictHandlerDeps {
   readonly policy: ConflictPolicy
-  readonly answered: AnsweredVipTable
-  readonly announcer: Pick<Announcer, 'announce' | 'probe'>
+  readonly states: VipStates
+  readonly announcer: Pick<Announcer, 'update' | 'doubt' | 'defend' | 'probe'>
   readonly stats: Pick<PacketStats, 'countConflict' | 'countDrop'>
   readonly send: SendFrame
   readonly toMain: (message: PacketToMain) => void
@@ -60,13 +58,6 @@ export class ConflictHandler {
     [],
     (conflicts) => conflicts.map(({ ip, mac, kind, isPrior }) => [ip, mac, kind, isPrior]),
   )
-  /** VIPs left to foreign hosts. */
-  readonly yielded = new Set<string>()
-  /**
-   * Those that the hosts used before. They stay here until the hosts are gone, also when the Service has got another
-   * address.
-   */
-  readonly #prior = new VipTable()
 
   constructor(deps: ConflictHandlerDeps) {
     this.#deps = deps
@@ -107,15 +98,14 @@ export class ConflictHandler {
     }
   }
 
-  /** Returns the VIP that the sender of the frame used before the Service, if this node does not own it any more. */
-  findPrior(frame: FrameBuffer, iface: AnnouncingInterface): Vip | undefined {
-    return this.#prior.size > 0 ? findVipUsedBySender(frame, iface.name, this.#prior) : undefined
-  }
-
   /** Takes VIPs that were announced before this process started: the policy decides about them. */
-  setServed(ips: readonly string[]): void {
-    for (const ip of ips) this.#prior.delete(ip)
-    this.#updateYielded(ips)
+  setServed(now: number, ips: readonly string[]): void {
+    const { states, announcer } = this.#deps
+    for (const ip of ips) {
+      const vip = states.vips.getByText(ip)
+      if (vip && states.phaseOf(ip) === 'leftToHost') states.set({ ...vip, ip, probeFirst: false })
+    }
+    announcer.update(now, ips)
     this.#reportConfirmed()
   }
 
@@ -125,42 +115,34 @@ export class ConflictHandler {
     if (this.#speakers.has(address)) this.#conflicts.setSpeakerMac(address, formatMac(mac), now)
   }
 
-  /** Forgets VIPs that this node no longer announces. */
-  retain(isAnnounced: (ip: string) => boolean): void {
-    this.#conflicts.retain((ip) => isAnnounced(ip) || this.#prior.getByText(ip) !== undefined)
-    for (const ip of this.yielded) if (!isAnnounced(ip)) this.yielded.delete(ip)
-    for (const ip of this.#defendedAt.keys()) if (!isAnnounced(ip)) this.#defendedAt.delete(ip)
+  /** Call it after the election has changed the states of VIPs. */
+  statesChanged(): void {
+    const isKnown = (ip: string) => this.#deps.states.phaseOf(ip) !== 'absent'
+    this.#conflicts.retain(isKnown)
+    for (const ip of this.#defendedAt.keys()) if (!isKnown(ip)) this.#defendedAt.delete(ip)
     this.#reportConfirmed()
   }
 
-  /** Does what is due. Returns whether `yielded` has changed. */
-  update(now: number): boolean {
-    const { policy, answered, announcer, stats, toMain } = this.#deps
-    const { detected, warnings, resolved, ipsToProbe } = this.#conflicts.update(now)
+  /** Does what is due. */
+  update(now: number): void {
+    const { policy, states, announcer, stats, toMain } = this.#deps
+    const { detected, warnings, resolved, doubted, ipsToProbe } = this.#conflicts.update(now)
+    const changed = [...detected, ...resolved].map(({ ip }) => ip)
+    for (const ip of changed) states.setForeignHost(ip, this.#conflicts.hasForeignHost(ip))
+    if (changed.length > 0) announcer.update(now, changed)
+    announcer.doubt(now, doubted)
     for (const { kind, ip } of detected) {
       stats.countConflict(kind)
-      const vip = answered.vips.getByText(ip)
-      if (kind === 'foreignHost' && vip && answered.needsProbe(vip)) {
-        this.#prior.set({ ip, interfaces: vip.interfaces })
-        continue
-      }
       if (policy === 'defend' && kind === 'foreignHost') this.#defend(now, ip)
     }
-    const changed = [...detected, ...resolved].map(({ ip }) => ip)
-    for (const ip of changed) {
-      if (this.#prior.getByText(ip) && !this.#conflicts.hasForeignHost(ip)) this.#prior.delete(ip)
-    }
-    // Neighbors may still have the MAC of that host, or of a node that took this one for dead for a moment.
-    for (const { ip } of resolved) announcer.announce(now, ip)
     if (warnings.length > 0 || resolved.length > 0) {
       toMain({ kind: 'conflictChanges', warnings: this.#markPrior(warnings), resolved })
     }
     for (const ip of ipsToProbe) {
-      const vip = answered.vips.getByText(ip) ?? this.#prior.getByText(ip)
+      const vip = states.vips.getByText(ip)
       if (vip) announcer.probe(now, vip)
     }
     this.#reportConfirmed()
-    return this.#updateYielded(changed)
   }
 
   #reportConfirmed(): void {
@@ -168,25 +150,16 @@ export class ConflictHandler {
   }
 
   #markPrior(conflicts: readonly AddressConflict[]): readonly AddressConflict[] {
-    return conflicts.map((it) => (this.#prior.getByText(it.ip) ? { ...it, isPrior: true } : it))
-  }
-
-  #updateYielded(changed: readonly string[]): boolean {
-    const before = new Set(this.yielded)
-    for (const ip of changed) {
-      const isLeft =
-        this.#prior.getByText(ip) !== undefined ||
-        (this.#deps.policy === 'yield' && this.#conflicts.hasForeignHost(ip))
-      if (isLeft) this.yielded.add(ip)
-      else this.yielded.delete(ip)
-    }
-    return this.yielded.symmetricDifference(before).size > 0
+    const { states } = this.#deps
+    return conflicts.map((it) =>
+      isHostFirst(states.phaseOf(it.ip)) ? { ...it, isPrior: true } : it,
+    )
   }
 
   #defend(now: number, ip: string): void {
     if (now - (this.#defendedAt.get(ip) ?? -Infinity) < DEFEND_INTERVAL_MS) return
     this.#defendedAt.set(ip, now)
-    this.#deps.announcer.announce(now, ip)
+    this.#deps.announcer.defend(now, ip)
   }
 
   /**

@@ -11,16 +11,16 @@ import {
   isSenderMac,
 } from '../../core/layer2/conflict-detection.ts'
 import { Responder } from '../../core/layer2/responder.ts'
+import type { VipStates } from '../../core/layer2/vip-states.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
 import { isSubnetRouterAnycast } from '../../core/net/ip-range.ts'
 import { isMacAt, isMulticastMacAt } from '../../core/wire/ethernet.ts'
 import type { ConflictHandler } from './conflict-handler.ts'
 import type { NodeInterfaces } from './node-interfaces.ts'
-import type { AnsweredVipTable } from './answered-vip-table.ts'
 import type { PacketDropReason } from './drop-reasons.ts'
 
 export interface FrameHandlerDeps {
-  readonly answered: AnsweredVipTable
+  readonly states: VipStates
   readonly interfaces: NodeInterfaces
   readonly conflicts: ConflictHandler
   readonly lease: Pick<OwnershipLease, 'holds' | 'takeMessageSignal'>
@@ -50,7 +50,7 @@ export class FrameHandler {
 
   /** Prepares the reply to a frame, or returns why the frame gets none. */
   handle(frame: ReceivedFrame): PacketDropReason | undefined {
-    const { lease, answered, interfaces, conflicts, receiveMessages, expedite } = this.#deps
+    const { lease, states, interfaces, receiveMessages } = this.#deps
     // Checked for each frame: the process may have been paused since the last one.
     if (!this.isTableCurrent || !lease.holds) return 'noOwnershipLease'
     // A table that was sent before the frame arrived must be applied first, even if this thread runs late.
@@ -65,28 +65,41 @@ export class FrameHandler {
     }
     if (frame.truncated) return 'oversized'
     this.checkSender(frame, iface)
-    const reason = this.responder.respond(frame, iface, answered.vips)
+    const reason = this.responder.respond(frame, iface, states.vips)
     const { vip } = this.responder
-    if (reason || !vip) return reason
-    if (conflicts.yielded.has(vip.text)) return 'yielded'
-    const since = answered.answersSince(vip)
-    if (since === undefined || frame.receivedAtMs >= since) return undefined
-    // The sender gets the announcement instead of a reply.
-    if (since === Infinity && !expedite(vip)) return 'notYetAnnounced'
-    return 'beforeTakeover'
+    return reason ?? (vip && this.#checkPhase(vip, frame))
+  }
+
+  #checkPhase(vip: Vip, frame: ReceivedFrame): PacketDropReason | undefined {
+    const { states, expedite } = this.#deps
+    switch (states.phaseOf(vip.text)) {
+      case 'answering':
+      case 'releasing':
+        return states.isBeforeTakeover(vip, frame) ? 'beforeTakeover' : undefined
+      case 'probing':
+      case 'takingOver':
+      case 'withdrawn':
+        // The sender gets the announcement instead of a reply.
+        return expedite(vip) ? 'beforeTakeover' : 'notYetAnnounced'
+      case 'yielded':
+      case 'leftToHost':
+        return 'yielded'
+      case 'absent':
+      case 'takenOver':
+      case 'watching':
+        return 'notAnnounced'
+    }
   }
 
   /** Checks whether another host uses one of our VIPs: to take it over, or in conflict with us. */
   checkSender(frame: ReceivedFrame, iface = this.#deps.interfaces.get(frame.ifindex)): void {
-    const { answered, interfaces, conflicts, usedByOther, takenOver } = this.#deps
-    const vip =
-      iface &&
-      (findVipUsedBySender(frame, iface.name, answered.vips) ?? conflicts.findPrior(frame, iface))
+    const { states, interfaces, conflicts, usedByOther, takenOver } = this.#deps
+    const vip = iface && findVipUsedBySender(frame, iface.name, states.vips)
     if (!vip) return
     for (const mac of interfaces.macs) if (isSenderMac(frame, mac)) return
     usedByOther(vip)
-    if (answered.isReleasing(vip)) {
-      if (isAnnouncement(frame)) takenOver(vip)
+    if (vip.releasing && states.phaseOf(vip.text) !== 'watching') {
+      if (isAnnouncement(frame) && states.onClaimed(vip.text)) takenOver(vip)
     } else if (this.isTableCurrent && !isSubnetRouterAnycast(vip.ip)) {
       // Several nodes may reply for an anycast address (RFC 4862 section 5.4).
       conflicts.observe(performance.now(), vip, copySenderMac(frame), iface)

@@ -3,6 +3,8 @@
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import type { OwnershipLease } from '../../adapters/process/ownership-lease.ts'
+import { listGroupMemberships } from '../../core/layer2/solicited-node-groups.ts'
+import { VipStates } from '../../core/layer2/vip-states.ts'
 import { VipTable } from '../../core/layer2/vip-table.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
 import type { Family } from '../../core/net/ip.ts'
@@ -10,18 +12,17 @@ import type {
   AnnounceMessage,
   AnnounceOptions,
   GossipToPacket,
+  GroupMembership,
   MainToPacket,
   PacketToGossip,
   PacketToMain,
 } from '../messages/messages.ts'
-import { AnnouncedVips } from './announced-vips.ts'
 import { Announcer } from './announcer.ts'
 import { ConflictHandler } from './conflict-handler.ts'
 import { ForwardingProbe } from './forwarding-probe.ts'
 import { FrameHandler } from './frame-handler.ts'
 import type { FrameSocket, Kernel } from './kernel.ts'
 import { NodeInterfaces } from './node-interfaces.ts'
-import { AnsweredVipTable } from './answered-vip-table.ts'
 import { PacketStats } from './packet-stats.ts'
 import { SegmentMonitor } from './segment-monitor.ts'
 import { UnconfirmedReplies } from './unconfirmed-replies.ts'
@@ -56,15 +57,18 @@ export class PacketLoop {
   readonly #arp: FrameSocket
   readonly #neighbor: FrameSocket
   readonly #interfaces: NodeInterfaces
-  readonly #answered = new AnsweredVipTable()
+  readonly #states: VipStates
   readonly #stats = new PacketStats()
   readonly #announcer: Announcer
-  readonly #announced: AnnouncedVips
   readonly #conflicts: ConflictHandler
   readonly #frameHandler: FrameHandler
   readonly #segment: SegmentMonitor
   readonly #unconfirmed: UnconfirmedReplies
   readonly #forwardingProbe: ForwardingProbe
+  readonly #sendGroups = sendChanges(
+    (groups: readonly GroupMembership[]) => this.#ports.toMain({ kind: 'groups', groups }),
+    [],
+  )
   #stopped = false
 
   constructor(
@@ -82,28 +86,26 @@ export class PacketLoop {
       toMain(message)
       toGossip(message)
     })
-    const [answered, interfaces, stats] = [this.#answered, this.#interfaces, this.#stats]
+    this.#states = new VipStates(options.conflict === 'yield')
+    const [states, interfaces, stats] = [this.#states, this.#interfaces, this.#stats]
     const send = (family: Family, ifindex: number, frame: Uint8Array) =>
       this.#send(family === 4 ? this.#arp : this.#neighbor, ifindex, frame)
     const unconfirmed = new UnconfirmedReplies((now, vip) => announcer.probe(now, vip))
     const isSilent = (now: number, vip: Vip) => unconfirmed.isSilent(now, vip)
-    const announcer = new Announcer(options, send, answered, stats, isSilent)
+    const announcer = new Announcer(options, { states, send, stats, forwardingTests, isSilent })
     const policy = options.conflict
-    const conflicts = new ConflictHandler({ policy, answered, announcer, stats, send, toMain })
+    const conflicts = new ConflictHandler({ policy, states, announcer, stats, send, toMain })
     this.#frameHandler = new FrameHandler({
-      answered,
+      states,
       interfaces,
       conflicts,
       lease,
       receiveMessages: () => this.#receiveMessages(),
       expedite: (vip) => this.#reportAnnounced(announcer.expedite(performance.now(), vip)),
       usedByOther: (vip) => {
-        if (answered.isAlone) unconfirmed.usedByOther(performance.now(), vip)
+        if (states.isAlone) unconfirmed.usedByOther(performance.now(), vip)
       },
-      takenOver: (vip) => {
-        answered.markTakenOver(vip)
-        toGossip({ kind: 'claimed', ips: [vip.text] })
-      },
+      takenOver: (vip) => toGossip({ kind: 'claimed', ips: [vip.text] }),
     })
     this.#segment = new SegmentMonitor({
       sockets,
@@ -115,14 +117,6 @@ export class PacketLoop {
     this.#unconfirmed = unconfirmed
     this.#announcer = announcer
     this.#conflicts = conflicts
-    this.#announced = new AnnouncedVips({
-      answered,
-      conflicts,
-      announcer,
-      interfaces,
-      forwardingTests,
-      setGroups: sendChanges((groups) => toMain({ kind: 'groups', groups }), []),
-    })
   }
 
   /** True after the message 'stop'. */
@@ -162,23 +156,14 @@ export class PacketLoop {
   /** When something must be sent. */
   get #dueAt(): number {
     const { deadline } = this.#unconfirmed
-    return Math.min(
-      this.#announcer.deadline,
-      this.#conflicts.deadline,
-      this.#announced.forwarding.deadline,
-      deadline,
-    )
+    return Math.min(this.#announcer.deadline, this.#conflicts.deadline, deadline)
   }
 
   #sendDue(): void {
     const now = performance.now()
     // Conflicts first: they may yield a VIP whose announcement is due.
-    if (now >= this.#conflicts.deadline && this.#conflicts.update(now)) {
-      for (const text of this.#conflicts.yielded) this.#answered.markUnannounced(text)
-      this.#announced.updateAll(now)
-    }
+    if (now >= this.#conflicts.deadline) this.#conflicts.update(now)
     this.#unconfirmed.sendDue(now)
-    this.#announced.checkForwarding(now)
     this.#reportAnnounced(this.#announcer.sendDue(now))
   }
 
@@ -205,7 +190,7 @@ export class PacketLoop {
   #handleFrame(socket: FrameSocket): boolean {
     const frame = socket.receive()
     if (!frame) {
-      this.#answered.queueDrained(socket === this.#arp ? 4 : 6)
+      this.#states.queueDrained(socket === this.#arp ? 4 : 6)
       return false
     }
     const reason = this.#frameHandler.handle(frame)
@@ -215,7 +200,7 @@ export class PacketLoop {
       const { ifindex } = frame
       const sendReply = (bytes: Uint8Array) =>
         this.#stats.countRequest(vip, requestKind, this.#send(socket, ifindex, bytes))
-      if (this.#answered.isAlone) this.#confirm(vip, reply, sendReply)
+      if (this.#states.isAlone) this.#confirm(vip, reply, sendReply)
       else sendReply(reply)
     }
     return true
@@ -242,13 +227,7 @@ export class PacketLoop {
   #handleMessage(message: ReceivedMessage): void {
     switch (message.kind) {
       case 'announce':
-        this.#answered.update(message)
-        if (!message.isAlone) this.#unconfirmed.clear()
-        this.#conflicts.retain((text) => this.#answered.vips.getByText(text) !== undefined)
-        this.#stats.addVips(message.changed, this.#answered.vips)
-        return this.#updateAnnounced(message)
-      case 'reannounce':
-        return this.#announced.update(performance.now(), message.ips, { reannounce: true })
+        return this.#applyElection(message)
       case 'probeHost':
       case 'localAddress':
         return this.#segment.handleMessage(message, this.#interfaces.links)
@@ -264,20 +243,34 @@ export class PacketLoop {
       case 'checkForwarding':
         return this.#forwardingProbe.start(performance.now(), [...new VipTable(message.vips)])
       case 'servedVips':
-        this.#conflicts.setServed(message.ips)
-        return this.#announced.updateAll(performance.now())
-      case 'stop':
-        this.#answered.clear()
-        this.#announced.updateAll(performance.now())
+        return this.#conflicts.setServed(performance.now(), message.ips)
+      case 'stop': {
+        const removed = Array.from(this.#states.vips, ({ text }) => text)
         this.#stopped = true
-        return
+        return this.#applyElection({ kind: 'announce', changed: [], removed, isAlone: false })
+      }
     }
   }
 
-  #updateAnnounced({ changed, removed, reannounce }: AnnounceMessage): void {
+  #applyElection({ changed, removed, doubted = [], isAlone }: AnnounceMessage): void {
     const now = performance.now()
-    if (reannounce) this.#announced.updateAll(now, { reannounce })
-    else this.#announced.update(now, [...changed.map(({ ip }) => ip), ...removed])
+    this.#states.isAlone = isAlone
+    if (!isAlone) this.#unconfirmed.clear()
+    for (const ip of removed) this.#states.remove(ip)
+    for (const vip of changed) this.#states.set(vip)
+    this.#conflicts.statesChanged()
+    this.#stats.addVips(changed, this.#states.vips)
+    const ips = [...changed.map(({ ip }) => ip), ...removed]
+    this.#announcer.update(now, ips)
+    this.#announcer.doubt(now, doubted)
+    // Only IPv6 has multicast groups.
+    if (ips.some((ip) => ip.includes(':'))) this.#updateGroups()
+  }
+
+  #updateGroups(): void {
+    const states = this.#states
+    const vips = [...states.vips].filter(({ text }) => states.phaseOf(text) !== 'watching')
+    this.#sendGroups(listGroupMemberships(vips, this.#interfaces.announcing))
   }
 
   #sendCounters(): void {
@@ -291,7 +284,7 @@ export class PacketLoop {
   #refreshInterfaces(): void {
     this.#segment.updateCarrier(this.#interfaces.links)
     if (!this.#interfaces.refresh()) return
-    // A node without other members was perhaps cut off itself.
-    this.#announced.updateAll(performance.now(), { isAlone: this.#answered.isAlone })
+    this.#announcer.setInterfaces(performance.now(), this.#interfaces.announcing)
+    this.#updateGroups()
   }
 }

@@ -5,7 +5,6 @@ import type { MainThreadDeps } from '../deps.ts'
 import { ServiceWarnings } from '../diagnostics/service-warnings.ts'
 import { ConfigHealth } from '../kubernetes/config-health.ts'
 import { L2StatusWriter } from '../kubernetes/l2-status-writer.ts'
-import { MissedMoves } from '../kubernetes/missed-moves.ts'
 import { trackPeers } from '../kubernetes/peer-state.ts'
 import type { Reconciler } from '../kubernetes/reconciler.ts'
 import { ServiceReporter } from '../kubernetes/service-reporter.ts'
@@ -24,19 +23,9 @@ export function startReports(
 ) {
   const { clock, options } = deps
   const self = options.node
-  const missedMoves = new MissedMoves({
-    self,
-    clock,
-    owners,
-    reannounce: (ips) => deps.threads.toPacket({ kind: 'reannounce', ips }),
-  })
   const statusWriter = new L2StatusWriter(deps, {
     ...statusOptions,
-    onReported(service, node) {
-      reconciler.setLastOwner(service, node)
-      if (node !== undefined && options.detection === 'memberlist')
-        missedMoves.onReported(service, node)
-    },
+    onReported: (service, node) => reconciler.setLastOwner(service, node),
     ownersOf: (service) => owners.ofService(service).flatMap(({ owner }) => owner ?? []),
   })
   const serviceReporter = new ServiceReporter({

@@ -1,0 +1,61 @@
+/**
+ * Doubts of the election: another node may have elected itself, and announced an address of this node, which then announces it
+ * again (layer2/vip-states.ts). The result of this node's own election does not matter, nor does the mode of failure detection.
+ *
+ *   doubt about   | when
+ *   --------------|-----------------------------------------------------------------------------------------------
+ *   one address   | its candidates have changed; another node releases it; this process was paused
+ *   all addresses | a member has joined or returned; this node has refuted a suspicion, or skipped a version of a
+ *                 | Node or of the configuration
+ *
+ * A lost member causes no doubt: a failover needs the segment for its own announcements.
+ */
+import { TokenBucket } from '../token-bucket.ts'
+
+/**
+ * Limits the doubts about all addresses, so that an unstable member causes no broadcast storm. The first one never waits. After
+ * it, a node with 5,000 addresses has one in 50 s, which stands for all that came meanwhile.
+ */
+const ADDRESSES_PER_SECOND = 100
+const BURST = 2000
+
+export class Doubts {
+  readonly #ips = new Set<string>()
+  #isAboutAll = false
+  #members: ReadonlySet<string> = new Set()
+  readonly #bucket = new TokenBucket(ADDRESSES_PER_SECOND, BURST)
+
+  add(ips: Iterable<string>): void {
+    for (const ip of ips) this.#ips.add(ip)
+  }
+
+  addAll(): void {
+    this.#isAboutAll = true
+  }
+
+  /** Takes the names of the live members. */
+  setMembers(members: ReadonlySet<string>): void {
+    if (members !== this.#members && !members.isSubsetOf(this.#members)) this.addAll()
+    this.#members = members
+  }
+
+  /** Time of the next `tick`; Infinity: none. */
+  get deadline(): number {
+    return this.#isAboutAll ? Math.max(0, this.#bucket.readyAt) : Infinity
+  }
+
+  /** `answered`: the addresses of the packet thread. */
+  tick(now: number, answered: ReadonlyMap<string, unknown>): void {
+    if (now < this.deadline) return
+    this.#isAboutAll = false
+    this.#bucket.take(now, answered.size)
+    this.add(answered.keys())
+  }
+
+  /** Returns the doubted addresses since the last call. */
+  take(): string[] {
+    const ips = [...this.#ips]
+    this.#ips.clear()
+    return ips
+  }
+}
