@@ -13,7 +13,7 @@ import { groupByAddress, mergeServices } from './shared-address.ts'
 import type { VipCandidates, VipCandidatesByIp } from './shared-address.ts'
 
 /** A Service with addresses. */
-export interface ServiceAddresses {
+export interface IndexedService {
   /** `namespace/name`. */
   readonly service: string
   /** Creation time and key: the order of the Services, which must be the same on all speakers. */
@@ -27,7 +27,7 @@ export interface ServiceAddresses {
 }
 
 export interface CandidateChanges {
-  readonly changed: readonly ServiceAddresses[]
+  readonly changed: readonly IndexedService[]
   /** Keys of Services that no longer exist or have no address. */
   readonly removed: readonly string[]
   /** With other nodes than before. Services that refer to them may be unchanged. */
@@ -37,7 +37,7 @@ export interface CandidateChanges {
 }
 
 export class CandidateIndex {
-  readonly #services = new Map<string, ServiceAddresses>()
+  readonly #services = new Map<string, IndexedService>()
   readonly #addresses = new Map<string, VipCandidates>()
   /** Addresses of Services without a stored home node. */
   readonly #withoutHome = new Map<string, VipCandidates>()
@@ -95,7 +95,7 @@ export class CandidateIndex {
     }
   }
 
-  #set(service: string, addresses: ServiceAddresses | undefined): void {
+  #set(service: string, addresses: IndexedService | undefined): void {
     const previous = this.#services.get(service)?.candidates ?? []
     if (addresses) this.#services.set(service, addresses)
     else this.#services.delete(service)

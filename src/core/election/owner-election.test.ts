@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { currentMembers } from '../../../test/fakes/address-candidates.ts'
-import type { ServiceAddresses } from './candidate-index.ts'
+import type { IndexedService } from './candidate-index.ts'
 import type { AddressCandidates } from './eligibility.ts'
 import { OwnerElection } from './owner-election.ts'
 
 const NODES = ['w1', 'w2']
 const MEMBERS = currentMembers(NODES)
 
-function service(n: number, fields: Partial<AddressCandidates>): ServiceAddresses {
+function service(n: number, fields: Partial<AddressCandidates>): IndexedService {
   const [service, ip] = [`d/s${n}`, `10.0.0.${n}`]
   const candidates = [{ service, ip, nodes: NODES, interfaces: 'all' as const, ...fields }]
   return { service, age: service, ips: [ip], candidates, homeCandidates: NODES }

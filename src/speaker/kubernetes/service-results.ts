@@ -1,6 +1,6 @@
 /** The candidates of each Service, and what new results change for the other threads and the reports. */
 import { isDeepStrictEqual } from 'node:util'
-import type { CandidateChanges, ServiceAddresses } from '../../core/election/candidate-index.ts'
+import type { CandidateChanges, IndexedService } from '../../core/election/candidate-index.ts'
 import type { ServiceCandidates } from '../../core/election/eligibility.ts'
 import type { NodeGroups } from '../../core/election/ranking.ts'
 
@@ -27,7 +27,7 @@ export interface ServiceResult {
 function toAddresses(
   service: string,
   result: ServiceResult | undefined,
-): ServiceAddresses | undefined {
+): IndexedService | undefined {
   if (!result || result.ips.length === 0) return undefined
   const { age, ips, evaluated } = result
   const { candidates, homeCandidates } = evaluated
@@ -56,7 +56,7 @@ export class ServiceResults {
 
   /** Takes the results that have changed; undefined: the Service is gone, or not ours. */
   store(results: ReadonlyMap<string, ServiceResult | undefined>, isFirst: boolean): TableChanges {
-    const changed: ServiceAddresses[] = []
+    const changed: IndexedService[] = []
     const removed: string[] = []
     const withoutCandidates = new Map<string, ServiceCandidates | undefined>()
     for (const [key, result] of results) {

@@ -1,6 +1,6 @@
 /** Candidates as sent between the threads. Most Services have the same nodes, which are sent once. */
 import { sha256 } from '../../adapters/process/sha256.ts'
-import type { CandidateChanges, ServiceAddresses } from '../../core/election/candidate-index.ts'
+import type { CandidateChanges, IndexedService } from '../../core/election/candidate-index.ts'
 import type { AddressCandidates } from '../../core/election/eligibility.ts'
 import { RankedGroup } from '../../core/election/ranked-nodes.ts'
 import type { CandidatesByName, NodeGroup, RankedNodes } from '../../core/election/ranked-nodes.ts'
@@ -15,8 +15,8 @@ interface EncodedGroup {
 /** A complete list stays as it is. */
 type EncodedNodes = RankedNodes | EncodedGroup
 
-/** ServiceAddresses with another type of nodes. */
-interface ServiceWith<Nodes> extends Omit<ServiceAddresses, 'candidates' | 'homeCandidates'> {
+/** IndexedService with another type of nodes. */
+interface ServiceWith<Nodes> extends Omit<IndexedService, 'candidates' | 'homeCandidates'> {
   readonly candidates: readonly (Omit<AddressCandidates, 'nodes'> & { readonly nodes: Nodes })[]
   readonly homeCandidates: Nodes
 }
