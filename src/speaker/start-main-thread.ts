@@ -17,6 +17,7 @@ import type { MainThreadDeps } from './deps.ts'
 import { startDiagnosis } from './start/start-diagnosis.ts'
 import { startServingChecks } from './start/start-serving-checks.ts'
 import { OwnerTable } from './kubernetes/owner-table.ts'
+import { startInService } from './start/start-in-service.ts'
 import { startNodeChecks } from './start/start-node-checks.ts'
 import { startPathChecks } from './start/start-path-checks.ts'
 import { startReconciler } from './start/start-reconciler.ts'
@@ -58,7 +59,8 @@ export function startMainThread(deps: MainThreadDeps) {
     bgp: bgp.announcer,
     routed: bgp.reporter,
   })
-  startNodeChecks(deps, context, reports.statusWriter)
+  startNodeChecks(deps, context)
+  startInService(deps, context, reconciler)
   startDeadNodeReports(deps, changes, state)
   return { ...context, ...reports, ...serving, ...dataPath, reconciler, bgp }
 }

@@ -64,14 +64,14 @@ async function waitForForeignHost(ip: string): Promise<void> {
 }
 
 for (const ip of [V4, V6]) {
-  test(`netns/address-conflicts: leaves ${ip} to a foreign host that uses it already, unless it was a Service's before`, async () => {
+  test(`netns/address-conflicts: leaves ${ip} to a foreign host that uses it already, unless it is in service`, async () => {
     await start()
     await addToPeer(ip)
     await thread.announce([ip], { probeFirst: [ip] })
     await waitForForeignHost(ip)
     const { vips, conflicts, conflictsDetected } = await thread.counters()
     assert.equal(vips.find((it) => it.ip === ip)?.gratuitousSent ?? 0, 0)
-    thread.send({ kind: 'servedVips', ips: [ip] })
+    await thread.announce([ip])
     await thread.waitFor('announced', ({ ips }) => ips.includes(ip))
     assert.equal(conflicts.length, 1)
     assert.deepEqual(conflictsDetected, { foreignHost: 1, speaker: 0 })

@@ -17,6 +17,7 @@ import { startBgpThread } from '../../src/speaker/messages/bgp-thread.ts'
 import { startThreads } from '../../src/speaker/messages/start-threads.ts'
 import { MemoryLog } from '../fakes/memory-log.ts'
 import { FakeCluster } from '../fakes/cluster.ts'
+import { until } from '../lab/until.ts'
 
 const write = (line: object) => void process.stdout.write(`${JSON.stringify(line)}\n`)
 
@@ -24,6 +25,11 @@ const options = optionsOrExit(parseSpeakerOptions(process.argv.slice(2), process
 const { namespace, node, pod, bindAddress, secretDirectory } = options
 const cluster = new FakeCluster()
 const SERVICES = { nginx: ['10.89.0.64'], dual: ['10.89.0.65', 'fd89::41'] }
+/** Only an address that is assigned while the speaker runs can be left to a host that was first. */
+const assignsLate = options.announce.conflict === 'yield'
+const withAddresses = (ips: readonly string[]) => ({
+  status: { loadBalancer: { ingress: ips.map((ip) => ({ ip })) } },
+})
 for (const [resource, metadata, rest] of [
   [kinds.NODES, { name: node }, {}],
   [
@@ -44,7 +50,7 @@ for (const [name, ips] of Object.entries(SERVICES)) {
   await cluster.create(kinds.SERVICES, {
     metadata: { namespace: 'default', name, uid: `u-${name}` },
     spec: { type: 'LoadBalancer', ports: [{ port: 80 }], clusterIPs: ['10.96.0.1'] },
-    status: { loadBalancer: { ingress: ips.map((ip) => ({ ip })) } },
+    ...(!assignsLate && withAddresses(ips)),
   })
   const labels = { 'kubernetes.io/service-name': name }
   for (const addressType of ['IPv4', 'IPv6']) {
@@ -94,6 +100,14 @@ const speaker = runSpeaker(
 )
 const routes = { ...healthRoutes(() => speaker.notReady()), ...speaker.routes }
 await serveHttp({ address: '127.0.0.1', port: options.healthPort, routes })
+if (assignsLate) {
+  await until('the speaker to be ready', () => !speaker.notReady()?.length)
+  for (const [name, ips] of Object.entries(SERVICES)) {
+    await cluster.patch(kinds.SERVICES, { namespace: 'default', name }, withAddresses(ips), {
+      subresource: 'status',
+    })
+  }
+}
 write({ ready: true })
 await speaker.done
 process.exit()

@@ -1,7 +1,7 @@
 /** Which Service has which address (docs/addresses.md). */
 import { canGet, findUnused, havePortConflict, isOffered, mayShare } from './allocation-rules.ts'
 import { familiesOf, familyOf } from './objects.ts'
-import { hasSpeakerFault, hasStep, holdersOf, listOf, poolOf } from './observation.ts'
+import { hasSpeakerFault, holdersOf, listOf, poolOf } from './observation.ts'
 import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
 import { ALL_ADDRESSES, EIP_POOL, GATEWAY_POOL, MAX_COUNT, isLimited } from './pools.ts'
 import type { ServiceOptions } from './steps.ts'
@@ -126,7 +126,7 @@ export const ADDRESS_INVARIANTS = {
   },
 
   *'no Service takes the address of another host'({ now, earlier }) {
-    // Neither BGP nor a node that takes an address over probes it. Then it is a conflict like one with a later host.
+    // BGP probes no address, nor does a speaker that has missed its assignment. Then it is a conflict like one with a later host.
     const all = [...earlier, now]
     for (const ip of now.foreign) {
       // Only in the round in which it was first announced.
@@ -134,11 +134,7 @@ export const ADDRESS_INVARIANTS = {
         all.find(
           (it) => it.foreign.includes(ip) && (it.answering.get(ip)?.length || it.routes.has(ip)),
         ) ?? now
-      const mayBeUnprobed =
-        hasSpeakerFault(first) ||
-        hasStep(first, 'slowApi') ||
-        usesBgp(first) ||
-        first.routes.has(ip)
+      const mayBeUnprobed = hasSpeakerFault(first) || usesBgp(first) || first.routes.has(ip)
       const nodes = now.answering.get(ip) ?? []
       const isReported = holdersOf(now, ip).some((it) => it.warnings.includes('AddressConflict'))
       yield (

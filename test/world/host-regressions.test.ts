@@ -107,6 +107,44 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'blue/a', pods: ['w1', 'w2'], options: { otherClass: true } },
     ],
   },
+  'a Service keeps an address that it has served for only some seconds': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: {} },
+      { do: 'wait', ms: 3000 },
+      { do: 'scale', name: 'red/a', pods: [] },
+      { do: 'addConflict', service: 'red/a' },
+      { do: 'wait', ms: 3000 },
+      { do: 'scale', name: 'red/a', pods: ['w1'] },
+    ],
+  },
+  'the next owner probes an address, too, if the first one has not announced it': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'addHost', ip: '10.0.0.101' },
+      { do: 'apply', name: 'red/a', pods: [], options: { local: true } },
+      { do: 'check' },
+      { do: 'stopApi', node: 'w1', ms: 10_000 },
+      { do: 'scale', name: 'red/a', pods: ['w1'] },
+      { do: 'wait', ms: 3000 },
+      { do: 'scale', name: 'red/a', pods: ['w2'] },
+    ],
+  },
+  'a Service keeps an address whose first owner could write no status': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1', 'w2'], options: { local: true } },
+      { do: 'home', name: 'red/a', node: 'w1' },
+      { do: 'wait', ms: 100 },
+      { do: 'stopApi', ms: 20_000 },
+      { do: 'wait', ms: 8000 },
+      { do: 'addConflict', service: 'red/a' },
+      { do: 'fail', node: 'w1', part: 'power' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

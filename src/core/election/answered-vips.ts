@@ -8,7 +8,7 @@ export interface AnsweredVip extends AnnouncedVip {
   readonly probeFirst: boolean
 }
 
-type OwnedField = 'ip' | 'interfaces' | 'checkPort'
+type OwnedField = 'ip' | 'interfaces' | 'checkPort' | 'ageMs'
 
 /** Changes for the packet thread. */
 export interface AnsweredVipChanges {
@@ -24,6 +24,8 @@ export interface AnsweredVipChanges {
 export class AnsweredVips {
   /** How to announce each address that this node owns, or owned before and still answers for. */
   readonly #owned = new Map<string, Pick<AnnouncedVip, OwnedField>>()
+  /** Time at which each address got its first owner. */
+  readonly #electedAt = new Map<string, number>()
   /** State of the packet thread. */
   readonly #published = new Map<string, AnsweredVip>()
   #isAlone = false
@@ -32,11 +34,14 @@ export class AnsweredVips {
     return this.#published
   }
 
-  /** This node owns the address. */
-  setOwned({ ip, services }: VipCandidates): void {
+  /** The address has an owner. `isOwn`: this node. */
+  setElected({ ip, services }: VipCandidates, isOwn: boolean, now: number): void {
+    if (!this.#electedAt.has(ip)) this.#electedAt.set(ip, now)
+    if (!isOwn) return
+    const ageMs = now - (this.#electedAt.get(ip) ?? now)
     const checkPort = findCheckPort(services)
     const interfaces = uniteInterfaces(services)
-    this.#owned.set(ip, { ip, interfaces, ...(checkPort !== undefined && { checkPort }) })
+    this.#owned.set(ip, { ip, interfaces, ageMs, ...(checkPort !== undefined && { checkPort }) })
   }
 
   /** Returns how to announce the address; undefined if this node has never owned it. */
@@ -80,12 +85,14 @@ export class AnsweredVips {
   /** The address does not exist any more. */
   remove(ip: string): void {
     this.#owned.delete(ip)
+    this.#electedAt.delete(ip)
   }
 }
 
-/** The packet thread needs `probeFirst` and `ageMs` only until the first announcement. */
+/** The packet thread needs `ageMs` only when it gets the address. */
 const isSame = (vip: AnsweredVip, published: AnsweredVip): boolean =>
   vip.releasing === published.releasing &&
+  vip.probeFirst === published.probeFirst &&
   vip.checkPort === published.checkPort &&
   JSON.stringify(vip.interfaces) === JSON.stringify(published.interfaces)
 

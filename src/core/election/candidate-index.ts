@@ -8,6 +8,7 @@ import type { EligibleMembers } from './available-nodes.ts'
 import { needsComputedHome } from './choose-owner.ts'
 import type { AddressCandidates } from './eligibility.ts'
 import { asKnownTo, findFormerRule } from './former-rules.ts'
+import type { UnannouncedChanges } from './in-service.ts'
 import type { NodeGroup, RankedNodes } from './ranked-nodes.ts'
 import { groupByAddress, mergeServices } from './shared-address.ts'
 import type { VipCandidates, VipCandidatesByIp } from './shared-address.ts'
@@ -34,6 +35,7 @@ export interface CandidateChanges {
   readonly groups?: readonly NodeGroup[]
   /** This speaker has skipped a version of a Node or of the configuration, by which others may have elected. */
   readonly hasSkipped?: true
+  readonly unannounced?: UnannouncedChanges
 }
 
 export class CandidateIndex {

@@ -48,11 +48,6 @@ export class NewAddresses {
     return this.#new.has(`${service} ${ip}`)
   }
 
-  /** Returns whether the Service got the address within the last minute. */
-  isRecent(service: string, ip: string): boolean {
-    return this.has(service, ip) || this.#checked.has(`${service} ${ip}`)
-  }
-
   /** Returns the new addresses of a Service, each with the port at which its owner can check it. */
   of(service: Service, endpoints: readonly Endpoint[]): ReadonlyMap<string, number | undefined> {
     const { key, ips } = service

@@ -35,6 +35,9 @@ function tableOf({ answered }: VipOwners) {
   return { vips, releasing: ipsIf('releasing'), probeFirst: ipsIf('probeFirst') }
 }
 
+const setUnannounced = (speaker: VipOwners, value: boolean) =>
+  speaker.setCandidates({ changed: [], removed: [], unannounced: new Map([[VIP.ip, value]]) })
+
 /** Two speakers, `a` and `b`. */
 function setUp() {
   const dead = new Set<string>()
@@ -293,31 +296,16 @@ test('election/vip-owners: in any order of events, each address has one owner in
   )
 })
 
-test('election/vip-owners: an address is probed first if no node owned it before', () => {
+test('election/vip-owners: each owner probes an address until it is in service', () => {
   const { a, b, setCandidates, deliverAll } = setUp()
-  setCandidates(a)
-  assert.deepEqual(tableOf(a).probeFirst, [])
-  setCandidates(a, 'a', 'b')
-  setCandidates(b, 'a', 'b')
-  assert.deepEqual([tableOf(a).probeFirst, tableOf(b).probeFirst], [[VIP.ip], []])
-  a.onAnnounced([VIP.ip], 0)
-  assert.deepEqual(tableOf(a).probeFirst, [])
-  // Not new after a handover, nor after a time without candidates.
-  setCandidates(b, 'b', 'a')
+  for (const it of [a, b]) setUnannounced(it, true)
+  for (const owner of ['a', 'b']) for (const it of [a, b]) setCandidates(it, owner)
   deliverAll()
-  setCandidates(b)
-  setCandidates(b, 'b', 'a')
-  assert.deepEqual([tableOf(b).vips, tableOf(b).probeFirst], [[VIP], []])
-})
-
-test('election/vip-owners: the address of a Service that is created again is new', () => {
-  const { a, setCandidates } = setUp()
-  setCandidates(a, 'a', 'b')
+  assert.deepEqual(tableOf(b).probeFirst, [VIP.ip])
+  setUnannounced(b, false)
+  assert.partialDeepStrictEqual(b.takeEffects().vips?.changed, [{ probeFirst: false }])
   a.onAnnounced([VIP.ip], 0)
-  setAllCandidates(a, [])
-  a.update(stable('a', 'b'), 0)
-  setCandidates(a, 'a', 'b')
-  assert.deepEqual(tableOf(a).probeFirst, [VIP.ip])
+  assert.deepEqual([tableOf(a).vips, tableOf(a).probeFirst], [[VIP], []])
 })
 
 test('election/vip-owners: a shared address is checked only while it is new for all Services', () => {
@@ -355,6 +343,7 @@ test('election/vip-owners: the packet thread learns when an address is no longer
 test('election/vip-owners: a new address is reported as taken when it is announced', () => {
   const { a, setCandidates } = setUp()
   setCandidates(a)
+  setUnannounced(a, true)
   setCandidates(a, 'a', 'b')
   a.takeCompletedTakeovers(0, 1000)
   assert.deepEqual([tableOf(a).vips, a.currentOwners(0)[0]?.takeover], [[VIP], undefined])

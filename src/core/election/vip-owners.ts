@@ -24,7 +24,6 @@ import type { AddressOwners, CurrentOwner, OwnerView } from './owner-view.ts'
 import { explainOwner } from './ownership-text.ts'
 import { TakeoverTracker } from './takeover.ts'
 import type { PreviousOwner, Takeover } from './takeover.ts'
-import { UnclaimedVips } from './unclaimed-vips.ts'
 
 export interface OwnershipEffects extends Omit<HandoverEffects, 'changed' | 'doubted'> {
   /** Undefined if nothing has changed. */
@@ -48,7 +47,8 @@ export class VipOwners {
   readonly #homes: HomeTracker
   readonly #handover: Handover
   readonly #takeovers: TakeoverTracker
-  readonly #unclaimed: UnclaimedVips
+  /** Addresses that are not in service (in-service.ts). */
+  readonly #unannounced = new Set<string>()
   readonly #answered = new AnsweredVips()
   readonly #doubts = new Doubts()
   /** Until the first election. */
@@ -73,13 +73,16 @@ export class VipOwners {
     this.#homes = new HomeTracker(this.#election, member)
     this.#handover = new Handover(self, (name) => peerKindOf(member(name)), seq)
     this.#takeovers = new TakeoverTracker(self, (name, ip) => this.#previousOwner(name, ip))
-    this.#unclaimed = new UnclaimedVips(self)
   }
 
   /** Changes the candidates for the next `update`. */
   setCandidates(changes: CandidateChanges): void {
     this.#election.setCandidates(changes)
     if (changes.hasSkipped) this.#doubts.addAll()
+    for (const [ip, isUnannounced] of changes.unannounced ?? []) {
+      if (isUnannounced) this.#unannounced.add(ip)
+      else if (this.#unannounced.delete(ip) && this.#handover.isAnswered(ip)) this.#markChanged(ip)
+    }
   }
 
   /** This node has refuted a suspicion: another one may have taken it for dead. Call `update` next. */
@@ -125,17 +128,17 @@ export class VipOwners {
     this.#returnsToOthers = false
     if (isComplete) this.#onMembersChanged(now)
     this.#handover.update(owners, now)
-    this.#unclaimed.update(owners, now)
     for (const [ip, owner] of owners) {
       this.#markChanged(ip)
       const address = this.#election.address(ip)
-      if (owner === this.#options.self && address) this.#answered.setOwned(address)
+      if (owner === undefined || !address) continue
+      this.#answered.setElected(address, owner === this.#options.self, now)
     }
   }
 
   /** This node has announced the addresses. */
   onAnnounced(ips: readonly string[], now: number): void {
-    this.#unclaimed.onAnnounced(ips)
+    for (const ip of ips) this.#unannounced.delete(ip)
     this.#handover.onAnnounced(ips, now)
     this.#takeovers.onAnnounced(ips, now)
     for (const ip of ips) this.#unreported.add(ip)
@@ -266,10 +269,7 @@ export class VipOwners {
     const all = own.length > 0 ? this.#election.electWithoutSelf() : owners
     const others = new Map(own.map((ip) => [ip, all.get(ip)]))
     this.#handover.update(others, now)
-    if (this.#isStarting) {
-      this.#unclaimed.update(others, now)
-      this.#takeovers.update(others, this.#handover, now, 0)
-    }
+    if (this.#isStarting) this.#takeovers.update(others, this.#handover, now, 0)
     this.#isPaused = false
     this.#isStarting = false
   }
@@ -282,7 +282,7 @@ export class VipOwners {
   }
 
   #remove(ip: string): void {
-    for (const part of [this.#handover, this.#unclaimed, this.#takeovers, this.#answered]) {
+    for (const part of [this.#handover, this.#takeovers, this.#answered]) {
       part.remove(ip)
     }
     this.#homes.remove(ip)
@@ -296,8 +296,7 @@ export class VipOwners {
   #answeredVip(ip: string): AnsweredVip | undefined {
     if (!this.#handover.isAnswered(ip)) return undefined
     const releasing = this.#handover.isReleasing(ip)
-    const [probeFirst, ageMs] = [this.#unclaimed.has(ip), this.#unclaimed.ageMs(ip)]
-    return this.#answered.describe(ip, { releasing, probeFirst, ageMs })
+    return this.#answered.describe(ip, { releasing, probeFirst: this.#unannounced.has(ip) })
   }
 
   #describeOwners(
@@ -313,7 +312,7 @@ export class VipOwners {
         ? explainOwner(address, elected, this.#election.members, describeAbsent)
         : ''
       // A new VIP counts as taken when it is announced: the probe may find a conflict.
-      const isOwn = elected.owner === self && !this.#unclaimed.has(ip)
+      const isOwn = elected.owner === self && !this.#unannounced.has(ip)
       const takeover = isOwn ? this.#takeovers.get(ip) : undefined
       const home = elected.owner === self && { homeNode: this.#homes.homeOf(ip, self) }
       return { ...elected, state: this.#handover.state(ip), why, takeover, ...home }

@@ -169,6 +169,7 @@ export class Membership {
           address,
           state: state === 'suspect' ? state : ('alive' as const),
           ...(allNodesReady !== undefined && { allNodesReady }),
+          ...(!isBellwether(meta) && { isPlain: true as const }),
           ...(problem && { problem }),
           ...(addresses && { addresses }),
           checks: decodeChecks(meta),

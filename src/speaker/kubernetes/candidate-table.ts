@@ -10,6 +10,7 @@ import type { EndpointSlice } from '../../core/config/endpoint-slice.ts'
 import type { Config, Node, Service } from '../../core/config/model.ts'
 import { findCandidates } from '../../core/election/eligibility.ts'
 import type { EligibilityInput } from '../../core/election/eligibility.ts'
+import { InService } from '../../core/election/in-service.ts'
 import type { RankedNodes } from '../../core/election/ranked-nodes.ts'
 import { NodeGroups } from '../../core/election/ranking.ts'
 import { NewAddresses } from '../../core/election/new-addresses.ts'
@@ -18,7 +19,6 @@ import { addressesOf, isInPool } from '../../core/election/service-addresses.ts'
 import type { ServiceAddress } from '../../core/election/service-addresses.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { NodeTable } from './node-table.ts'
-import { ServedAddresses } from './served-addresses.ts'
 import { ServiceResults } from './service-results.ts'
 import type { ServiceResult, TableChanges } from './service-results.ts'
 import { ServiceTable } from './service-table.ts'
@@ -43,6 +43,8 @@ interface OtherProtocol {
 }
 
 export class CandidateTable {
+  /** Its changes are part of the next result. */
+  readonly inService = new InService()
   readonly #options: TableOptions
   readonly #services: ServiceTable
   readonly #nodes = new NodeTable()
@@ -53,7 +55,6 @@ export class CandidateTable {
   #config: Config | undefined
   /** Nodes that last reported to announce a Service, by key. */
   readonly #lastOwners = new Map<string, string>()
-  readonly #served = new ServedAddresses()
   /** Keys of Services to evaluate again. */
   readonly #dirty = new Set<string>()
   /** Nodes of the last computation. */
@@ -101,6 +102,11 @@ export class CandidateTable {
     return addressesOf(service, this.#services.configFor(service, this.#config))
   }
 
+  /** Returns the addresses in the status of any Service. */
+  ipsOf(key: string): readonly string[] {
+    return this.#services.all.get(key)?.ips.map(formatIp) ?? []
+  }
+
   /** Returns the nodes that may announce an address of the Service, by the last computation. */
   candidatesOf(key: string, ip: string): RankedNodes {
     return this.#results.all.get(key)?.evaluated.candidates.find((it) => it.ip === ip)?.nodes ?? []
@@ -122,9 +128,8 @@ export class CandidateTable {
     const { ips = [] } = service ?? {}
     this.#services.set(key, service)
     this.#skipped?.addChange(`Service ${key}`, [key])
-    this.#served.setAddresses(key, service?.ips.map(formatIp))
+    this.inService.setService(key, previous.map(formatIp), ips.map(formatIp))
     if (!service) this.#lastOwners.delete(key)
-    else if (this.#lastOwners.has(key) || !this.#isComputed) this.#addAnnounced(key, service)
     if (this.#isComputed) {
       this.#newAddresses.update(key, previous, ips, this.#options.now())
       // A port of their address may be free now, or taken.
@@ -142,30 +147,9 @@ export class CandidateTable {
     if (node === undefined) this.#lastOwners.delete(key)
     else this.#lastOwners.set(key, node)
     const service = this.#services.all.get(key)
-    if (service && node !== undefined) this.#addAnnounced(key, service)
     if (isSame || !service || service.annotations[HOME_NODE] !== undefined) return false
     this.#markDirty([key])
     return true
-  }
-
-  #addAnnounced(key: string, { ips }: Service): void {
-    // Before the first result, the addresses may be old.
-    const since = this.#isComputed ? this.#options.now() : -Infinity
-    this.#served.addAnnounced(key, ips.map(formatIp), since)
-  }
-
-  /** Takes the keys of Services that this node announces by BGP. */
-  addRouted(keys: Iterable<string>): void {
-    this.#served.addRouted(keys)
-  }
-
-  /** Returns whether a node may have announced the address for a Service, and not only a moment ago. */
-  wasAnnounced(ip: string): boolean {
-    return [...this.#services.all].some(
-      ([key, { ips }]) =>
-        ips.some((it) => formatIp(it) === ip) &&
-        this.#served.has(key, ip, this.#newAddresses.isRecent(key, ip), this.#options.now()),
-    )
   }
 
   /** Undefined: deleted, or without a Service. */
@@ -211,9 +195,6 @@ export class CandidateTable {
       })
       .map(({ key }) => key)
     if (orphans.length > 0) return orphans
-    this.#served.updateRouted((key) =>
-      this.addressesOf(key).flatMap((it) => (it.advertisements.length > 0 ? [] : formatIp(it.ip))),
-    )
     this.#config = config
     this.#nodes.renewList()
     this.#markDirty(this.keys())
@@ -231,7 +212,7 @@ export class CandidateTable {
 
   /**
    * Returns the changes since the last call. The first result always has candidates, even an empty list: the
-   * other threads then know that a later address is new.
+   * other threads wait for it.
    *
    * Services and endpoints that change during a pause are part of the result. Nodes wait for the next call: each of them
    * would start all Services again. Do not call `setConfig` during a pause.
@@ -259,13 +240,16 @@ export class CandidateTable {
       else results.delete(key)
       yield
     }
-    const changes = this.#results.store(results, isFirst)
-    const hasSkipped = this.#skipped?.concernsAll
+    const others = {
+      ...(this.#skipped?.concernsAll && { hasSkipped: true as const }),
+      ...(this.inService.hasChanges && { unannounced: this.inService.takeChanges() }),
+    }
     this.#skipped = new SkippedVersions()
-    if (!hasSkipped) return changes
+    const changes = this.#results.store(results, isFirst)
+    if (Object.keys(others).length === 0) return changes
     return {
       ...changes,
-      candidates: { changed: [], removed: [], ...changes.candidates, hasSkipped },
+      candidates: { changed: [], removed: [], ...changes.candidates, ...others },
     }
   }
 

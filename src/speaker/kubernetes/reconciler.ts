@@ -134,7 +134,12 @@ export class Reconciler {
 
   /** Takes the node of a ServiceL2Status. */
   setLastOwner(service: string, node: string | undefined): void {
-    if (this.#table.setLastOwner(service, node) && this.synced) this.#timer.setDelay(0)
+    if (this.#table.setLastOwner(service, node)) this.computeSoon()
+  }
+
+  /** Call it after a change of the table that comes from no watch of this class. */
+  computeSoon(): void {
+    if (this.synced) this.#timer.setDelay(0)
   }
 
   /** Apart from the other kinds: a change of pods needs no reconciliation. */

@@ -35,7 +35,7 @@ export interface StatusWriterOptions {
   /** Returns a reference to this speaker's pod, with which the objects are deleted. */
   ownerReference(): Promise<object>
   /** Called with the node of each status; undefined: the Service has had none for STATUS_GAP_MS. */
-  onReported?(service: string, node: string | undefined): void
+  onReported?(service: string, node: string | undefined, object?: KubeObject): void
   /** Returns the nodes that own an address of the Service: several, if it has several addresses. */
   ownersOf?(service: string): readonly string[]
 }
@@ -144,7 +144,7 @@ export class ServiceStatusWriter<T> {
     if (change.kind === 'upsert') {
       this.#remember(service, objects.get(change.key) ?? change.object)
       const { node } = (change.object['status'] ?? {}) as Readonly<Record<string, unknown>>
-      if (typeof node === 'string') this.#deps.onReported?.(service, node)
+      if (typeof node === 'string') this.#deps.onReported?.(service, node, change.object)
     } else {
       this.#forget(service, change.object)
     }

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import { pools } from '../../../test/fakes/services.ts'
 import type { UsedAddress } from '../../core/config/crd/configuration-state.ts'
-import type { AddressConflict, MainToPacket } from '../messages/messages.ts'
+import type { AddressConflict } from '../messages/messages.ts'
 import { UsedAddresses } from './used-addresses.ts'
 
 const ROUTES = ['010012AC', '0100000A']
@@ -15,9 +15,9 @@ const conflict = (ip: string): AddressConflict => {
   return { ip, mac: MAC, interface: 'eth0', kind: 'foreignHost', speaker: undefined, isPrior: true }
 }
 
-function start(wasAnnounced: () => boolean | undefined) {
+function start(isInService: () => boolean) {
   const clock = new FakeClock()
-  const sent: MainToPacket[] = []
+  const served: string[] = []
   const published: (readonly UsedAddress[])[] = []
   const used = new UsedAddresses({
     clock,
@@ -25,16 +25,16 @@ function start(wasAnnounced: () => boolean | undefined) {
       pools: pools({ p: [['10.0.0.0/24']] }),
       l2Advertisements: [],
     }),
-    wasAnnounced,
-    toPacket: (message) => void sent.push(message),
+    isInService,
+    putInService: (ip) => void served.push(ip),
     publish: (addresses) => void published.push(addresses),
     read: (file) => (file === '/proc/net/route' ? ROUTES : ''),
   })
-  return { clock, used, sent, last: () => published.at(-1) }
+  return { clock, used, served, last: () => published.at(-1) }
 }
 
 test('speaker/used-addresses: reports gateways in pools, and hosts that were there before the Service', async () => {
-  const { clock, used, sent, last } = start(() => false)
+  const { clock, used, served, last } = start(() => false)
   used.update()
   assert.deepEqual(last(), [{ ip: '10.0.0.1' }])
   used.setConflicts([conflict('10.0.0.3')])
@@ -51,24 +51,18 @@ test('speaker/used-addresses: reports gateways in pools, and hosts that were the
   ])
   used.setConflicts([])
   await clock.advance(0)
-  assert.deepEqual([last(), sent], [[{ ip: '10.0.0.1' }], []])
+  assert.deepEqual([last(), served], [[{ ip: '10.0.0.1' }], []])
 })
 
-test('speaker/used-addresses: an address that was announced before a restart stays with its Service', async () => {
-  const known: boolean[] = []
-  const { clock, used, sent, last } = start(() => known[0])
+test('speaker/used-addresses: reports no host for an address in service', async () => {
+  const { clock, used, last } = start(() => true)
   used.setConflicts([conflict('10.0.0.2')])
   await clock.advance(1000)
-  assert.deepEqual([last(), sent], [undefined, []], 'not known yet')
-  known.push(true)
-  used.update()
-  used.update()
-  assert.deepEqual(sent, [{ kind: 'servedVips', ips: ['10.0.0.2'] }])
   assert.deepEqual(last(), [{ ip: '10.0.0.1' }])
 })
 
 test('speaker/used-addresses: a router with proxy ARP replies for all addresses, so its replies do not count', async () => {
-  const { clock, used, sent, last } = start(() => false)
+  const { clock, used, served, last } = start(() => false)
   const ips = ['10.0.0.2', '10.0.0.3', '10.0.0.4', '10.0.0.5']
   used.setConflicts(ips.slice(0, 3).map(conflict))
   await clock.advance(1000)
@@ -79,6 +73,5 @@ test('speaker/used-addresses: a router with proxy ARP replies for all addresses,
   used.setConflicts([conflict('10.0.0.9')])
   await clock.advance(1000)
   assert.deepEqual(last(), [{ ip: '10.0.0.1' }])
-  const served = sent.flatMap((it) => (it.kind === 'servedVips' ? it.ips : []))
   assert.deepEqual(served, [...ips, '10.0.0.9'])
 })

@@ -12,7 +12,7 @@ import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
-import type { AddressConflict, MainToPacket } from '../messages/messages.ts'
+import type { AddressConflict } from '../messages/messages.ts'
 
 /** A host that was found may still turn out to be a node, whose kernel replies late. */
 const CONFIRM_MS = 1000
@@ -24,9 +24,9 @@ const ROUTES_INTERVAL_MS = 10_000
 export interface UsedAddressesDeps {
   readonly clock: Clock
   readonly getConfig: () => Config | undefined
-  /** Returns whether a node may have announced the address, and not only a moment ago; undefined: not known yet. */
-  readonly wasAnnounced: (ip: string) => boolean | undefined
-  readonly toPacket: (message: MainToPacket) => void
+  /** See core/election/in-service.ts. */
+  readonly isInService: (ip: string) => boolean
+  readonly putInService: (ip: string) => void
   readonly publish: (addresses: readonly UsedAddress[]) => void
   /** Returns the contents of the file; default: of this host. */
   readonly read?: (file: string) => string
@@ -37,8 +37,6 @@ export class UsedAddresses {
   #hosts: readonly AddressConflict[] = []
   /** MACs of routers with proxy ARP. */
   readonly #proxies = new Set<string>()
-  /** By address of `#hosts`: the result of `wasAnnounced` when the host was found. */
-  readonly #served = new Map<string, boolean>()
   #gateways: readonly Ip[] = []
   #readAt = -Infinity
   #confirmAt = -Infinity
@@ -53,29 +51,23 @@ export class UsedAddresses {
 
   /** Takes all current conflicts. */
   setConflicts(conflicts: readonly AddressConflict[]): void {
+    const known = new Set(this.#hosts.map(({ ip }) => ip))
     this.#hosts = conflicts.filter(({ isPrior }) => isPrior)
-    const ips = new Set(conflicts.map(({ ip }) => ip))
-    for (const ip of this.#served.keys()) if (!ips.has(ip)) this.#served.delete(ip)
-    const isNew = this.#hosts.some(({ ip }) => !this.#served.has(ip))
+    const isNew = this.#hosts.some(({ ip }) => !known.has(ip))
     if (isNew) this.#confirmAt = this.#deps.clock.now() + CONFIRM_MS
     this.#timer.set(this.#confirmAt)
   }
 
   /** Call it after each change of pools or Services. */
   update(): void {
-    const { clock, wasAnnounced, toPacket } = this.#deps
+    const { clock, isInService, putInService } = this.#deps
     if (clock.now() < this.#confirmAt) return
     for (const [mac, conflicts] of Map.groupBy(this.#hosts, (it) => it.mac)) {
       if (new Set(conflicts.map(({ ip }) => ip)).size > MAX_PER_HOST) this.#proxies.add(mac)
     }
-    for (const { ip, mac } of this.#hosts) {
-      const isServed = this.#proxies.has(mac) || (this.#served.get(ip) ?? wasAnnounced(ip))
-      if (isServed === undefined) return
-      // After a restart of all nodes, no node announces the address, but it still belongs to the Service.
-      if (isServed && this.#served.get(ip) !== true) toPacket({ kind: 'servedVips', ips: [ip] })
-      this.#served.set(ip, isServed)
-    }
-    const hosts = this.#hosts.filter(({ ip }) => this.#served.get(ip) === false)
+    for (const { ip, mac } of this.#hosts) if (this.#proxies.has(mac)) putInService(ip)
+    // Another node may have announced an address since this one has lost it.
+    const hosts = this.#hosts.filter(({ ip, mac }) => !this.#proxies.has(mac) && !isInService(ip))
     const byIp = new Map(hosts.map(({ ip, mac }) => [ip, { ip, mac }]))
     const gateways = this.#findGateways().filter((ip) => !byIp.has(ip))
     const addresses = [...gateways.map((ip) => ({ ip })), ...byIp.values()]

@@ -107,6 +107,8 @@ export interface MemberSummary {
   /** Address and port, `172.18.0.3:7946`. */
   readonly address: string
   readonly state: 'alive' | 'suspect'
+  /** MetalLB, or a speaker that behaves like it. */
+  readonly isPlain?: true
   /** It can serve addresses together with others; absent: not known. */
   readonly allNodesReady?: boolean
   /** Why its node should own no addresses if others can. */
@@ -179,8 +181,6 @@ export type MainToPacket =
   | { readonly kind: 'speakers'; readonly addresses: readonly string[] }
   /** Check some addresses, each with a `checkPort` (core/diagnosis/forwarding-monitor.ts). Answered by `forwarding`. */
   | { readonly kind: 'checkForwarding'; readonly vips: readonly AnnouncedVip[] }
-  /** Addresses of conflicts with `isPrior` that a node did announce, before this process started. */
-  | { readonly kind: 'servedVips'; readonly ips: readonly string[] }
   /** Answered by `stopped`. */
   | { readonly kind: 'stop' }
 

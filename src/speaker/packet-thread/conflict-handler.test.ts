@@ -67,10 +67,11 @@ test('speaker/conflict-handler: a VIP that was announced before stays with the S
   assert.deepEqual([reported(), states.phaseOf(IP)], [[[IP, false]], 'answering'])
   handler.update(CONFLICT_TIMEOUT_MS)
   assert.deepEqual(sent, [`announce ${IP}`], 'neighbors still have the MAC of the other host')
-  const restarted = start('report', false)
-  restarted.handler.setServed(0, [IP])
+  const lateStatus = start('report', false)
+  lateStatus.states.set({ ip: IP, interfaces: 'all' })
+  lateStatus.handler.statesChanged()
   assert.deepEqual(
-    [restarted.reported(), restarted.states.phaseOf(IP)],
+    [lateStatus.reported(), lateStatus.states.phaseOf(IP)],
     [[[IP, false]], 'takingOver'],
   )
 })

@@ -98,17 +98,6 @@ export class ConflictHandler {
     }
   }
 
-  /** Takes VIPs that were announced before this process started: the policy decides about them. */
-  setServed(now: number, ips: readonly string[]): void {
-    const { states, announcer } = this.#deps
-    for (const ip of ips) {
-      const vip = states.vips.getByText(ip)
-      if (vip && states.phaseOf(ip) === 'leftToHost') states.set({ ...vip, ip, probeFirst: false })
-    }
-    announcer.update(now, ips)
-    this.#reportConfirmed()
-  }
-
   /** Takes the MAC with which the kernel at an address replied. */
   setHostMac(now: number, ip: Ip, mac: Mac): void {
     const address = formatIp(ip)

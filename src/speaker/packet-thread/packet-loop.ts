@@ -242,8 +242,6 @@ export class PacketLoop {
         return this.#conflicts.setSpeakers(message.addresses)
       case 'checkForwarding':
         return this.#forwardingProbe.start(performance.now(), [...new VipTable(message.vips)])
-      case 'servedVips':
-        return this.#conflicts.setServed(performance.now(), message.ips)
       case 'stop': {
         const removed = Array.from(this.#states.vips, ({ text }) => text)
         this.#stopped = true

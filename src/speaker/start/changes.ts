@@ -37,6 +37,8 @@ interface FromApiServer {
   services: [keys: readonly string[]]
   /** Of any Service, also one that is no LoadBalancer. */
   endpointSlice: [change: Change]
+  /** A ServiceL2Status of any node. No `node`: the Service has none any more. No `ips`: the status lacks this field. */
+  l2Status: [service: string, node: string | undefined, ips: readonly string[] | undefined]
   /** `readyNodes`: names of the nodes whose pod is ready. */
   speakers: [all: readonly Pod[], readyNodes: ReadonlySet<string>]
   /** Result of each check. Empty: the current version of this part is in use. */
@@ -71,7 +73,7 @@ interface FromFeatures {
   /** This node has begun or ceased to announce an address of the Service in layer 2. */
   layer2Announced: [service: string]
   /** This node advertises other routes than before. */
-  bgpAnnounced: []
+  bgpAnnounced: [all: ReadonlyMap<string, { readonly ips: readonly string[] }>]
   /** The reasons why BGP does not announce a Service may have changed. */
   bgpEvaluated: []
   kubeProxy: [state: ProxyState | undefined]

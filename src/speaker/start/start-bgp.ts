@@ -57,8 +57,7 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
       },
       announced(services) {
         reporter.setAnnounced(services)
-        table.addRouted(services.keys())
-        changes.emit('bgpAnnounced')
+        changes.emit('bgpAnnounced', services)
       },
     },
   )

@@ -1,25 +1,14 @@
-/** Connects the checks of this node's network: addresses that others use, IPv6 prefixes, and its own address. */
+/** Connects the checks of this node's network: IPv6 prefixes, and its own address. */
 import { formatIp } from '../../core/net/ip.ts'
 import type { MainContext } from './context.ts'
 import type { MainThreadDeps } from '../deps.ts'
-import type { L2StatusWriter } from '../kubernetes/l2-status-writer.ts'
 import { newAddressFinder } from '../kubernetes/moved-node.ts'
 import { NodePrefixes } from '../kubernetes/node-prefixes.ts'
-import { UsedAddresses } from '../kubernetes/used-addresses.ts'
 
 export function startNodeChecks(
-  { clock, host, log, options, restart, threads }: MainThreadDeps,
+  { clock, host, log, options, restart }: MainThreadDeps,
   { changes, table, configurationState }: MainContext,
-  statuses: Pick<L2StatusWriter, 'synced'>,
 ): void {
-  const usedAddresses = new UsedAddresses({
-    clock,
-    getConfig: () => table.config,
-    wasAnnounced: (ip) => (statuses.synced ? table.wasAnnounced(ip) : undefined),
-    toPacket: (message) => threads.toPacket(message),
-    publish: (usedAddresses) => configurationState.extend({ usedAddresses }),
-    read: host.readFile,
-  })
   const nodePrefixes = new NodePrefixes({
     clock,
     getConfig: () => table.config,
@@ -37,9 +26,5 @@ export function startNodeChecks(
     restart()
   }
 
-  changes
-    .on('conflicts', (conflicts) => usedAddresses.setConflicts(conflicts))
-    .on('objects', () => usedAddresses.update())
-    .on('objects', () => nodePrefixes.update())
-    .on('objects', restartIfMoved)
+  changes.on('objects', () => nodePrefixes.update()).on('objects', restartIfMoved)
 }

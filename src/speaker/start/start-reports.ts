@@ -1,4 +1,5 @@
 /** Connects the reports about Services and the configuration: events, ServiceL2Statuses and conditions. */
+import { parseL2Status } from '../../core/cluster-objects/objects.ts'
 import { explainTargetPorts } from '../../core/diagnosis/target-ports.ts'
 import type { MainContext } from './context.ts'
 import type { MainThreadDeps } from '../deps.ts'
@@ -25,7 +26,11 @@ export function startReports(
   const self = options.node
   const statusWriter = new L2StatusWriter(deps, {
     ...statusOptions,
-    onReported: (service, node) => reconciler.setLastOwner(service, node),
+    onReported(service, node, object) {
+      reconciler.setLastOwner(service, node)
+      const ips = object && parseL2Status(object)?.addresses?.map(({ ip }) => ip)
+      changes.emit('l2Status', service, node, ips)
+    },
     ownersOf: (service) => owners.ofService(service).flatMap(({ owner }) => owner ?? []),
   })
   const serviceReporter = new ServiceReporter({

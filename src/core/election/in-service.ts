@@ -1,0 +1,107 @@
+/**
+ * Was the other host first? Another host wins an address exactly while the address is not in service. Each owner probes such an
+ * address, and leaves it to a host that replies (layer2/vip-states.ts); the controller then replaces it.
+ *
+ * The stored fact is `status.addresses` of a ServiceL2Status: its node has announced them. Only speakers can write it. It goes with
+ * its pod and with the last endpoint, but the address stays in service.
+ *
+ *   state       | next        | when
+ *   ------------|-------------|--------------------------------------------------------------------------------
+ *   free        | unannounced | a Service gets the address
+ *   unannounced | inService   | a ServiceL2Status names it; this node advertises it by BGP alone; the host that
+ *               |             | replies is a router with proxy ARP
+ *   any         | free        | no Service has it any more
+ *
+ * The one fallback: if this speaker may have missed the fact, the address is in service, as all are for MetalLB. That is so if the
+ * address is older than this process, if the status of another node has no `addresses`, or if this speaker could not see the status
+ * of an owner (speaker/start/start-in-service.ts).
+ */
+
+/** By address: true if it has become unannounced, false if it has ceased to be. */
+export type UnannouncedChanges = ReadonlyMap<string, boolean>
+
+export class InService {
+  /** Number of Services on each address that is not free. */
+  readonly #holders = new Map<string, number>()
+  /** With the last elected owner. */
+  readonly #unannounced = new Map<string, string | undefined>()
+  /** By Service: addresses that its statuses name, and that it does not have yet. The two watches have no common order. */
+  readonly #reportedEarly = new Map<string, readonly string[] | 'all'>()
+  #changes = new Map<string, boolean>()
+  #isWatching = false
+
+  stateOf(ip: string): 'free' | 'unannounced' | 'inService' {
+    if (this.#unannounced.has(ip)) return 'unannounced'
+    return this.#holders.has(ip) ? 'inService' : 'free'
+  }
+
+  /** False until the first list of Services is complete, and while only other speakers reach the API server. */
+  setWatching(isWatching: boolean): void {
+    this.#isWatching = isWatching
+    if (!isWatching) this.add(this.#unannounced.keys())
+  }
+
+  /** Takes the addresses of a Service before and after a change. */
+  setService(service: string, before: readonly string[], after: readonly string[]): void {
+    const reported = this.#reportedEarly.get(service) ?? []
+    for (const ip of after) {
+      const holders = this.#holders.get(ip) ?? 0
+      this.#holders.set(ip, holders + 1)
+      if (reported === 'all' || reported.includes(ip)) this.add([ip])
+      else if (holders === 0 && this.#isWatching) {
+        this.#unannounced.set(ip, undefined)
+        this.#changes.set(ip, true)
+      }
+    }
+    for (const ip of before) {
+      const holders = (this.#holders.get(ip) ?? 0) - 1
+      if (holders > 0) this.#holders.set(ip, holders)
+      else {
+        this.#holders.delete(ip)
+        this.#endUnannounced(ip)
+      }
+    }
+  }
+
+  /** Takes the addresses that a status names. `current`: those of its Service. */
+  addStatus(service: string, named: readonly string[] | 'all', current: readonly string[]): void {
+    this.add(current.filter((ip) => named === 'all' || named.includes(ip)))
+    if (named === 'all') return void this.#reportedEarly.set(service, named)
+    const before = this.#reportedEarly.get(service) ?? []
+    const all = new Set(before === 'all' ? named : [...before, ...named])
+    const early = [...all].filter((ip) => !current.includes(ip))
+    if (early.length > 0) this.#reportedEarly.set(service, early)
+    else this.#reportedEarly.delete(service)
+  }
+
+  /** The Service has no status any more. */
+  removeStatuses(service: string): void {
+    this.#reportedEarly.delete(service)
+  }
+
+  /** Takes the elected owner of an unannounced address, and returns the previous one. */
+  replaceOwner(ip: string, owner: string | undefined): string | undefined {
+    const previous = this.#unannounced.get(ip)
+    if (this.#unannounced.has(ip)) this.#unannounced.set(ip, owner)
+    return previous
+  }
+
+  /** Puts addresses in service. */
+  add(ips: Iterable<string>): void {
+    for (const ip of ips) this.#endUnannounced(ip)
+  }
+
+  get hasChanges(): boolean {
+    return this.#changes.size > 0
+  }
+
+  takeChanges(): UnannouncedChanges {
+    const changes = this.#changes
+    this.#changes = new Map()
+    return changes
+  }
+
+  #endUnannounced(ip: string): void {
+    if (this.#unannounced.delete(ip)) this.#changes.set(ip, false)
+  }
+}

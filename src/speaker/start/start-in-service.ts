@@ -1,0 +1,71 @@
+/** Connects all that puts an address in service (core/election/in-service.ts), and reports the hosts that were first. */
+import { formatIp } from '../../core/net/ip.ts'
+import type { MainContext } from './context.ts'
+import type { MainThreadDeps } from '../deps.ts'
+import type { Reconciler } from '../kubernetes/reconciler.ts'
+import { UsedAddresses } from '../kubernetes/used-addresses.ts'
+
+export function startInService(
+  { clock, host, options }: MainThreadDeps,
+  { changes, table, configurationState }: MainContext,
+  reconciler: Pick<Reconciler, 'isFailing' | 'computeSoon'>,
+): void {
+  const { inService } = table
+  const publish = () => {
+    if (inService.hasChanges) reconciler.computeSoon()
+  }
+  const putInService = (ip: string) => {
+    inService.add([ip])
+    publish()
+  }
+  const usedAddresses = new UsedAddresses({
+    clock,
+    getConfig: () => table.config,
+    isInService: (ip) => inService.stateOf(ip) === 'inService',
+    putInService,
+    publish: (usedAddresses) => configurationState.extend({ usedAddresses }),
+    read: host.readFile,
+  })
+  /** MetalLB does not probe, and its older versions write no status. */
+  let metalLbNodes: ReadonlySet<string | undefined> = new Set()
+
+  changes.once('synced', () => {
+    inService.setWatching(true)
+    changes.on('outdated', (isOutdated) => {
+      inService.setWatching(!isOutdated)
+      publish()
+    })
+  })
+  changes
+    .on('l2Status', (service, node, ips) => {
+      if (node === undefined) return inService.removeStatuses(service)
+      // The gossip thread knows which addresses this node has announced.
+      if (!ips && node === options.node) return
+      inService.addStatus(service, ips ?? 'all', table.ipsOf(service))
+      publish()
+    })
+    .on('bgpAnnounced', (services) => {
+      for (const [service, { ips }] of services) {
+        if (!ips.some((ip) => inService.stateOf(ip) === 'unannounced')) continue
+        for (const { ip, advertisements } of table.addressesOf(service)) {
+          if (advertisements.length === 0 && ips.includes(formatIp(ip))) putInService(formatIp(ip))
+        }
+      }
+    })
+    .on('members', (members) => {
+      const plain = members.flatMap(({ name, isPlain }) => (isPlain ? name : []))
+      // With `--failure-detection=memberlist`, our own speakers look like MetalLB's.
+      metalLbNodes = new Set(plain.includes(options.node) ? [] : plain)
+    })
+    .on('owners', (changed) => {
+      for (const { ip, owners } of changed) {
+        if (inService.stateOf(ip) !== 'unannounced') continue
+        const owner = owners[0]?.owner
+        const previous = inService.replaceOwner(ip, owner)
+        const hasLeftOther = ![undefined, owner, options.node].includes(previous)
+        if (metalLbNodes.has(owner) || (hasLeftOther && reconciler.isFailing)) putInService(ip)
+      }
+    })
+    .on('conflicts', (conflicts) => usedAddresses.setConflicts(conflicts))
+    .on('objects', () => usedAddresses.update())
+}
