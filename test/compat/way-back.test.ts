@@ -1,6 +1,6 @@
 /**
  * Goes back to a release with each annotation set: Services keep their addresses, speakers announce them, and a new
- * Service gets one. Where that needs a step first, docs/upgrade.md names it, and the step works.
+ * Service gets one. Where that needs a step first, docs/reference/upgrade-notes.md names it, and the step works.
  */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -26,7 +26,7 @@ type Step = (it: FakeController) => Promise<unknown>
 interface Case {
   /** Changes the pool `p`, the advertisement `l2`, or the Service `web`. */
   readonly set: Step
-  /** For releases before a89731b: words of docs/upgrade.md, and the step that it asks for. */
+  /** For releases before a89731b: words of docs/reference/upgrade-notes.md, and the step that it asks for. */
   readonly trap?: readonly [words: string, step: Step]
 }
 
@@ -175,8 +175,8 @@ for (const release of FORMER_RELEASES) {
       if (!trap || release !== '8fc9966') return assert.deepEqual(harm, [])
       const [words, step] = trap
       assert.notDeepEqual(harm, [])
-      const [, notes = ''] = read('docs/upgrade.md').split('## Before you go back')
-      assert.ok(notes.includes(words), `docs/upgrade.md must name ${words}: ${harm.join()}`)
+      const [, notes = ''] = read('docs/reference/upgrade-notes.md').split('## Before you go back')
+      assert.ok(notes.includes(words), `the upgrade notes must name ${words}: ${harm.join()}`)
       assert.deepEqual(await findHarm(release, set, step), [])
     })
   }

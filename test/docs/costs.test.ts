@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { MEMBERLIST_MS, OVERLAP_MS, tabulateCosts } from '../world/costs.ts'
 import { readPage } from './pages.ts'
 
-test('docs/layer2: the costs of faults are those of test/world/costs.ts', () => {
+test('docs/limits: the costs of faults are those of test/world/costs.ts', () => {
   const [, section = ''] =
-    /### What a fault may cost\n(.*?)\n#/s.exec(readPage('docs/layer2.md')) ?? []
+    /## What a fault may cost\n(.*?)\n#/s.exec(readPage('docs/reference/limits.md')) ?? []
   const rows = [...section.matchAll(/^\| (?!---)(.*)\|$/gm)].map(([, row = '']) =>
     row.split('|').map((cell) => cell.trim()),
   )

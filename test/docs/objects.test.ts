@@ -4,6 +4,8 @@ import { test } from 'node:test'
 import { parseAllDocuments } from 'yaml'
 import { parseConfig } from '../../src/core/config/parse/config.ts'
 import { CUSTOM_RESOURCES } from '../../src/core/config/crd/custom-resources.ts'
+import { LAN } from '../../src/core/memberlist/memberlist-profiles.ts'
+import { parseMemberlistFile } from '../../src/speaker/config/memberlist-file.ts'
 import { pages, readPage } from './pages.ts'
 
 interface KubeObject {
@@ -43,4 +45,19 @@ test('docs/objects: the objects of each page fit together', () => {
     })
     assert.deepEqual(parsed.ok ? parsed.conflicts : parsed.problems, [], page)
   }
+})
+
+test('docs/objects: README and the tutorials show the files that they apply', () => {
+  for (const page of ['README.md', 'docs/tutorial.md', 'docs/zh-CN/tutorial.md'])
+    assert.ok(readPage(page).includes(readPage('examples/tutorial/ip-pool.yaml')), page)
+  assert.ok(readPage('docs/tutorial.md').includes(readPage('examples/tutorial/advertise.yaml')))
+})
+
+test('docs/objects: the config.json that enables encryption keeps the default timing', () => {
+  const [, text = ''] = /^```json\n([^]*?)^```/m.exec(readPage('docs/operate.md')) ?? []
+  assert.deepEqual(parseMemberlistFile(text, 'config.json'), {
+    ok: true,
+    profile: LAN,
+    securityOptions: { verifyIncoming: false, verifyOutgoing: false, compression: true },
+  })
 })

@@ -8,7 +8,7 @@ import type { World } from './world.ts'
 
 const CLIENT_BUCKETS = Array.from({ length: 8 }, (_, i) => (i * BUCKETS) / 8)
 const LIFETIME_MS = 4 * 60_000
-/** The manual promises no more (docs/open-connections.md). */
+/** The manual promises no more (docs/reference/limits.md). */
 const MAX_LATER_OWNERS = 4
 
 /** Stands for all that one node has got from one bucket. */

@@ -1,4 +1,4 @@
-/** What each kind of event may cost the clients of an address that it touches. docs/layer2.md shows this table. */
+/** What each kind of event may cost the clients of an address that it touches. docs/reference/limits.md shows this table. */
 
 /** In ms. `afterMs`: while the event lasts, and for this time after it. */
 export type Limit = number | { readonly afterMs: number }

@@ -66,7 +66,7 @@ function drawLargeSteps(dice: Dice): Step[] {
   ]
 }
 
-/** MetalLB's election has one owner for each Service, so Services must share all their addresses or none (docs/layer2.md). */
+/** MetalLB's election has one owner for each Service, so Services must share all their addresses or none (docs/reference/limits.md). */
 function withoutPartlyShared(steps: readonly Step[]): readonly Step[] {
   const hasSeveral = steps.some(
     (it) => it.do === 'apply' && (it.options.families === 'both' || it.options.count),
