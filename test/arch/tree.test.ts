@@ -13,6 +13,8 @@ const FORBIDDEN = [
   ['proxy', 'golang', 'org'],
   ['deb', 'debian', 'org'],
 ].map((parts) => parts.join('.'))
+/** In a container, the checkout is often a folder such as /src/ or /app/, which many paths contain. */
+const LOCAL_PATHS = /^\/[^/]+\/$/.test(ROOT) ? [] : [ROOT]
 
 test('arch/tree: no package registries and no local paths in tracked files', () => {
   const files = execFileSync('git', ['ls-files'], { cwd: ROOT, encoding: 'utf8' })
@@ -21,7 +23,7 @@ test('arch/tree: no package registries and no local paths in tracked files', () 
   assert.ok(files.length > 100)
   const found = files.flatMap((file) => {
     const text = readFileSync(join(ROOT, file), 'utf8')
-    return [...FORBIDDEN, ROOT]
+    return [...FORBIDDEN, ...LOCAL_PATHS]
       .filter((word) => text.includes(word))
       .map((word) => `${file}: ${word}`)
   })

@@ -1,6 +1,14 @@
 /** Surfaces of a release, or of the present sources: all names on which users, scripts and other releases rely. */
 import { execFileSync } from 'node:child_process'
-import { globSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -12,13 +20,18 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 /** Sorted lines, by the name of the surface. */
 export type Surfaces = Readonly<Record<string, readonly string[]>>
 
+function copyWorkingTree(tree: string): void {
+  const files = execFileSync('git', ['ls-files', '-coz', '--exclude-standard'], { cwd: ROOT })
+  for (const file of files.toString().split('\0')) {
+    if (file !== '' && existsSync(join(ROOT, file))) cpSync(join(ROOT, file), join(tree, file))
+  }
+}
+
 /** Copies the sources of a commit, or of the working tree, to a temporary folder. */
 function copySources(commit?: string): string {
   const tree = mkdtempSync(join(tmpdir(), 'bellwether-compat-'))
-  const workingTree =
-    'git ls-files -coz --exclude-standard --deduplicate | tar -c --null -T - --ignore-failed-read'
-  const tar = commit === undefined ? workingTree : `git archive ${commit}`
-  execFileSync('sh', ['-c', `${tar} | tar -x -C "$0"`, tree], { cwd: ROOT })
+  if (commit === undefined) copyWorkingTree(tree)
+  else execFileSync('sh', ['-c', `git archive ${commit} | tar -xf - -C "$0"`, tree], { cwd: ROOT })
   const [lock, ours] = [tree, ROOT].map((it) => readFileSync(join(it, 'package-lock.json'), 'utf8'))
   if (lock === ours) symlinkSync(join(ROOT, 'node_modules'), join(tree, 'node_modules'))
   else execFileSync('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd: tree })

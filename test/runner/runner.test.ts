@@ -31,7 +31,8 @@ test(
 
 test('runner: only processes in the background have a low priority', async () => {
   // `cat` ends with its input, which is closed after the priority is set.
-  const readNice = async () => Number(await must(['sh', '-c', 'cat; nice']))
+  const argv = ['sh', '-c', 'cat; "$0" -p "String(os.getPriority())"', process.execPath]
+  const readNice = async () => Number(await must(argv))
   assert.equal(await inBackground(readNice), Math.max(10, getPriority()))
   assert.equal(await readNice(), getPriority())
 })

@@ -38,11 +38,16 @@ export async function lockOneOf(
 
 /**
  * Takes a lock if it is free; returns what releases it. A lock is a socket with an abstract name (unix(7)): it has
- * one holder, and the kernel releases it when the process ends, in whatever way.
+ * one holder, and the kernel releases it when the process ends, in whatever way. Only Linux has such names; other
+ * systems take a port of loopback, above those of `freePorts`.
  */
 export async function tryLock(name: string): Promise<(() => void) | undefined> {
   const hash = createHash('sha256').update(`${CACHE} ${name}`).digest('hex')
-  const socket = createServer().listen(`\0bellwether-${hash}`)
+  const socket = createServer().listen(
+    process.platform === 'linux'
+      ? { path: `\0bellwether-${hash}` }
+      : { host: '127.0.0.1', port: 28_000 + parseInt(hash.slice(0, 3), 16) },
+  )
   try {
     await once(socket, 'listening')
   } catch (error) {

@@ -5,6 +5,9 @@
 import { readdirSync } from 'node:fs'
 import { familiesOf } from './metric-family.ts'
 
+/** Tests also run on macOS, which has no /proc. */
+const OPEN_FILES = process.platform === 'linux' ? '/proc/self/fd' : '/dev/fd'
+
 const STARTED_AT = Date.now() / 1000 - process.uptime()
 
 export const PROCESS_FAMILIES = [
@@ -29,6 +32,6 @@ export const PROCESS_FAMILIES = [
       'Start time of the process, in seconds since 1970',
       () => STARTED_AT,
     ],
-    process_open_fds: ['', 'Open file descriptors', () => readdirSync('/proc/self/fd').length],
+    process_open_fds: ['', 'Open file descriptors', () => readdirSync(OPEN_FILES).length],
   }),
 ]

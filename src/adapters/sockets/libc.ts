@@ -14,6 +14,11 @@ const define = (prototype: string): Call => {
   const call = libc.func(prototype) as Call
   return (...args) => orErrno(call(...args))
 }
+/** Defines a function at its first call. macOS lacks it, and the simulation imports this module there. */
+const defineLazily = (prototype: string): Call => {
+  let call: Call | undefined
+  return (...args) => (call ??= define(prototype))(...args)
+}
 /** Defines a function that is called for each frame: `orErrno` would allocate an array for its arguments. */
 const defineRaw = (prototype: string): Call => libc.func(prototype) as Call
 
@@ -22,8 +27,8 @@ export const socket: (family: number, type: number, protocol: number) => number 
 )
 export const close: (fd: number) => number = define('int close(int fd)')
 /** Returns free pages of the heap to the system, except `pad` bytes. Takes about 2 ms. */
-export const mallocTrim: (pad: number) => number = define('int malloc_trim(size_t pad)')
-export const eventfd: (initial: number, flags: number) => number = define(
+export const mallocTrim: (pad: number) => number = defineLazily('int malloc_trim(size_t pad)')
+export const eventfd: (initial: number, flags: number) => number = defineLazily(
   'int eventfd(uint initial, int flags)',
 )
 

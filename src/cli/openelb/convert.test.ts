@@ -335,7 +335,8 @@ test('cli/convert: names the line of a text that needs quotes', async () => {
   assert.match(err, /asterisk.yaml: line 6: quote the text that starts with \*\.example\.com\n$/)
 })
 
-test('cli/convert: names a file that cannot be read', async () => {
+test('cli/convert: names a file that cannot be read', async (t) => {
+  if (process.platform !== 'linux') return t.skip('it needs /proc')
   // Not even root can.
   const { exit, err } = await run('/proc/self/clear_refs')
   assert.equal(exit, 2)
