@@ -27,7 +27,7 @@ export function installCrossCompiledModules(root: string, arch: string): string 
       stdio: ['ignore', 'ignore', 'inherit'],
     })
   npm(['ci', '--omit=dev', '--ignore-scripts', `--cpu=${arch}`, '--os=linux'])
-  npm(['rebuild', 'raw-socket'], {
+  npm(['rebuild', 'raw-socket', '--ignore-scripts=false'], {
     CC: `${compiler}-gcc`,
     CXX: `${compiler}-g++`,
     npm_config_arch: arch,

@@ -1,5 +1,5 @@
 /**
- * Compiles raw-socket. `npm ci --ignore-scripts` leaves that out, so that most tests need no compiler: only the image and
+ * Compiles raw-socket. `npm ci` leaves that out (.npmrc), so that most tests need no compiler: only the image and
  * the speaker's multicast groups use it.
  */
 import { execFileSync } from 'node:child_process'
@@ -13,7 +13,7 @@ export function buildRawSocket(root: string): void {
   const home = resolve(process.execPath, '../..')
   // Without the headers of this Node, node-gyp downloads them.
   const headers = existsSync(join(home, 'include/node/node.h')) ? { npm_config_nodedir: home } : {}
-  execFileSync('npm', ['rebuild', 'raw-socket', '--loglevel=error'], {
+  execFileSync('npm', ['rebuild', 'raw-socket', '--ignore-scripts=false', '--loglevel=error'], {
     cwd: root,
     env: { ...process.env, ...headers },
     stdio: ['ignore', 'ignore', 'inherit'],
