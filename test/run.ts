@@ -1,7 +1,8 @@
 /**
  * Runs the test suites side by side, as many files at once as the machine has processors, and one more; simulations get
  * the processor time that these leave. Prints each failure at once and again at the end, with the command that repeats it
- * alone, and the times of the suites. The last line is `N passed, N failed`.
+ * alone, the times of the suites, and those that this machine cannot run. With NO_SKIP=1, these are failures. Files that are
+ * named always run. The last line is `N passed, N failed`.
  *
  *   node test/run.ts [suite…] [--only 'part of a test name'] [file…]
  */
@@ -19,6 +20,9 @@ import { SuiteTimes } from './runner/times.ts'
 // Loaded when a suite needs it: a unit test has no use for the lab.
 const removeTestLabs = async (fileCount?: number) =>
   (await import('./lab/test-labs.ts')).removeTestLabs(fileCount)
+const selectFiles = async (suite: string, files: readonly string[]) =>
+  (await import('./runner/needs.ts')).selectFiles(suite, files)
+const canRunLab = async () => (await (await import('./runner/machine.ts')).lab()) === undefined
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -61,6 +65,7 @@ interface Failure {
 
 let passed = 0
 const failures: Failure[] = []
+const skipped: string[] = []
 
 function fail(failure: Failure): void {
   failures.push(failure)
@@ -68,7 +73,7 @@ function fail(failure: Failure): void {
 }
 
 function report({ name, file, message }: Failure): void {
-  console.log(`\nFAILED  ${name} (${file})\n  ${message.replaceAll('\n', '\n  ')}`)
+  console.log(`\nFAILED  ${name}${file && ` (${file})`}\n  ${message.replaceAll('\n', '\n  ')}`)
 }
 
 /** Ends the test files that run. */
@@ -123,10 +128,22 @@ const queues = new Map<Suite, string[][]>()
 const preparing = new Set<Promise<void>>()
 const running = new Map<Promise<void>, Suite>()
 
+/** Returns the files that this machine can run, and records the others. */
+async function listRunnable(suite: Suite): Promise<readonly string[]> {
+  const files = [...new Set(suite.files.flatMap((pattern) => globSync(pattern).sort()))]
+  if (suite === named) return files
+  const selection = await selectFiles(nameOf(suite), files)
+  for (const message of selection.skipped) {
+    if (process.env['NO_SKIP'] === '1') fail({ name: 'skipped with NO_SKIP=1', file: '', message })
+    else skipped.push(message)
+  }
+  return selection.runnable
+}
+
 async function prepare(suite: Suite): Promise<void> {
   try {
-    await suite.prepare?.()
-    const files = [...new Set(suite.files.flatMap((pattern) => globSync(pattern).sort()))]
+    const files = await listRunnable(suite)
+    if (files.length > 0) await suite.prepare?.()
     const { processes = files.length, together } = suite
     const byProcess = Map.groupBy(files, (file) =>
       together?.includes(file) ? 'together' : files.indexOf(file) % processes,
@@ -173,7 +190,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
 }
 
 // KEEP_LAB=1 leaves the clusters up for the next run. Without it, one that is up is left of an interrupted run.
-const keepsLabs = process.env['KEEP_LAB'] === '1' || !suites.some(usesLab)
+const keepsLabs = process.env['KEEP_LAB'] === '1' || !suites.some(usesLab) || !(await canRunLab())
 if (!keepsLabs) await removeTestLabs()
 
 for (const suite of suites) {
@@ -196,8 +213,10 @@ const node = process.execPath.includes('/bellwether/node-') ? process.execPath :
 for (const failure of failures) {
   report(failure)
   const { name, file } = failure
+  if (file === '') continue
   console.log(`  alone: ${node} test/run.ts ${file} --only '${name.replaceAll("'", "'\\''")}'`)
 }
+if (skipped.length > 0) console.log(`\nSkipped on this machine:\n  ${skipped.sort().join('\n  ')}`)
 if (passed + failures.length === 0) fail({ name: 'no test ran', file: '', message: '' })
 console.log(`\n${passed} passed, ${failures.length} failed`)
 process.exitCode = failures.length > 0 ? 1 : 0

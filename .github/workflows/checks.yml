@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with: { fetch-depth: 0, persist-credentials: false }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make test
+      - run: make test NO_SKIP=1
   test-install:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
@@ -33,7 +33,7 @@ jobs:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with: { fetch-depth: 0, persist-credentials: false }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make test-install
+      - run: make test-install NO_SKIP=1
   codeql:
     runs-on: ubuntu-24.04
     permissions: { contents: read, security-events: write }

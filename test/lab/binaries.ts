@@ -27,13 +27,13 @@ const DOWNLOADED = join(CACHE, `kubernetes-${KUBERNETES_VERSION}-official`)
 const INSTALLED = join(CACHE, `kubernetes-v1.${KUBERNETES_MINOR}-conda-forge`)
 
 /** Returns the paths of all binaries. */
-export async function binaries(): Promise<Binaries> {
+export async function binaries({ mayCompile = true } = {}): Promise<Binaries> {
   const found = new Map<string, string>()
   for (const name of NAMES) {
     const path = (await findInstalled(name)) ?? inCache(name)
     if (path !== undefined) found.set(name, path)
   }
-  if (found.size < NAMES.length) await locked('kubernetes', fillCache)
+  if (found.size < NAMES.length) await locked('kubernetes', () => fillCache(mayCompile))
   return Object.fromEntries(
     NAMES.map((name) => [name, found.get(name) ?? inCache(name) ?? name]),
   ) as Binaries
@@ -61,12 +61,15 @@ async function findInstalled(name: (typeof NAMES)[number]): Promise<string | und
 }
 
 /** Compiling takes about ten minutes, so it is the last resort. */
-async function fillCache(): Promise<void> {
+async function fillCache(mayCompile: boolean): Promise<void> {
   // Another process may have filled it while this one waited for the lock.
   if (NAMES.every(inCache)) return
   await download()
     .catch(() => installKubernetes(INSTALLED, KUBERNETES))
-    .catch(() => buildKubernetes(BUILT))
+    .catch((cause: unknown) => {
+      if (mayCompile) return buildKubernetes(BUILT)
+      throw new Error('the download has failed', { cause })
+    })
 }
 
 /** Downloads the official binaries. Rejects after 5 s without internet access. */

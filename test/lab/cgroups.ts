@@ -102,7 +102,7 @@ export function removeCgroup(folder: string): void {
 }
 
 /** Returns the mount points: one for cgroup v2; for v1 one per controller, without symbolic links. */
-function hierarchies(): string[] {
+export function hierarchies(): string[] {
   const isUnified = existsSync(`${MOUNT}/cgroup.procs`)
   const folders = isUnified ? [MOUNT] : globSync(`${MOUNT}/*/cgroup.procs`).map(dirname)
   return [...new Set(folders.map((folder) => realpathSync(folder)))]

@@ -1,11 +1,10 @@
-/** The test suites: their files, and what runs beside what. */
+/** The test suites: their files, and what runs beside what. needs.ts has what they need of the machine. */
 
 // Loaded when a suite needs them: a unit test has no use for the lab.
 const binaries = async () => (await import('../lab/binaries.ts')).binaries()
 const labImages = async () => (await import('../lab/images.ts')).labImages()
 const labPackages = async () => (await import('../../tools/host/packages.ts')).ensureLabPackages()
 const sharedRelease = async () => (await import('../release/published.ts')).shareRelease()
-const rawSocket = async () => (await import('../lab/raw-socket.ts')).ensureRawSocket()
 
 const e2e = (...names: readonly string[]) => names.map((name) => `test/e2e/${name}.test.ts`)
 /** They install and remove the whole product. */
@@ -50,8 +49,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     // Most files take less time than the start of Node.js.
     processes: 6,
   },
-  sim: { files: ['test/{sim,soak,world}/*.test.ts'], isBackground: true },
-  supply: { files: ['test/arch/supply.test.ts'], prepare: rawSocket },
+  sim: { files: ['test/{sim,soak,world}/*.test.ts', 'test/demo/*.test.ts'], isBackground: true },
+  supply: { files: ['test/arch/supply.test.ts'] },
   contract: {
     files: ['test/{contract,monitoring}/*.test.ts'],
     // They share an API server (test/contract/shared-api-server.ts).
@@ -64,9 +63,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       'pool-status',
       'shared-api-server',
     ].map((name) => `test/contract/${name}.test.ts`),
-    prepare: binaries,
   },
-  page: { files: ['test/page/*.test.ts'], prepare: binaries },
+  page: { files: ['test/page/*.test.ts'] },
   netns: {
     files: ['test/netns/!(gossip-flood|packet-load|bfd-load|frr-k8s|bgp-vrf).test.ts'],
     prepare: labPackages,

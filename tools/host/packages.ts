@@ -7,7 +7,7 @@ import { run, must } from './processes.ts'
 import { step } from './progress.ts'
 
 /** Package by a file of it: a name is looked for on PATH. */
-const NEEDED: Readonly<Record<string, string>> = {
+export const LAB_PACKAGES: Readonly<Record<string, string>> = {
   containerd: 'containerd',
   runc: 'runc',
   '/usr/lib/cni/bridge': 'containernetworking-plugins',
@@ -35,20 +35,20 @@ const NEEDED: Readonly<Record<string, string>> = {
 /** Folders of administration tools, which a user's PATH may lack. */
 const PATH = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin', '/sbin']
 
-async function present(file: string): Promise<boolean> {
+export async function isPresent(file: string): Promise<boolean> {
   const candidates = file.startsWith('/') ? [file] : PATH.map((folder) => join(folder, file))
   const found = await Promise.allSettled(candidates.map((path) => access(path, constants.R_OK)))
   return found.some(({ status }) => status === 'fulfilled')
 }
 
 /** Installs those of the lab's packages that are missing. */
-export const ensureLabPackages = (): Promise<void> => ensureFiles(NEEDED)
+export const ensureLabPackages = (): Promise<void> => ensureFiles(LAB_PACKAGES)
 
 /** Installs the packages of those files that are missing: package by file, as above. */
 export async function ensureFiles(needed: Readonly<Record<string, string>>): Promise<void> {
   const missing = new Set<string>()
   for (const [file, name] of Object.entries(needed)) {
-    if (!(await present(file))) missing.add(name)
+    if (!(await isPresent(file))) missing.add(name)
   }
   if (missing.size > 0)
     await step(`installing ${[...missing].join(' ')}`, () => ensurePackages([...missing]))
