@@ -23,6 +23,7 @@ const PREFIX_LENGTH = { 4: 24, 6: 64 }
 
 export interface NodeDeps {
   readonly segment: Segment
+  readonly addressPrefix: string
   /** All nodes. */
   readonly nodes: readonly Node[]
   /** Returns the node that has last announced the address. */
@@ -65,7 +66,7 @@ export class Node implements Port {
     this.name = `w${number}`
     this.mac = mac(number.toString(16).padStart(2, '0'))
     this.macText = formatMac(this.mac)
-    this.address = `10.0.0.${number}`
+    this.address = `${deps.addressPrefix}${number}`
     this.addresses = [this.address, `fd00::${number}`]
     this.#deps = deps
     this.#number = number

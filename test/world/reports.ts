@@ -18,7 +18,7 @@ const VIEW_MS = 10
 export async function runReports(world: World): Promise<Reports> {
   const { cluster, clock, users } = world
   const views = [...world.speakerRoutes].map(async ([node, routes]) => {
-    if (world.nodes.some((it) => it.name === node && it.failure === 'power'))
+    if (world.nodes.some((it) => it.name === node && !it.isConnected))
       return { node, view: { unavailable: 'timeout' } }
     const { body } = await routes['/debug/view']()
     return { node, view: parseSpeakerView(JSON.parse(String(body))) }

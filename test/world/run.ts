@@ -26,6 +26,8 @@ export interface Case extends Installation {
   /** Of delays, and of the random numbers of the programs. */
   readonly seed: number
   readonly nodes: number
+  /** The first three bytes of the IPv4 addresses of the nodes. Default: `10.0.0.` */
+  readonly nodePrefix?: string
   /** Errors of the wall clocks of the nodes at the start. */
   readonly clockOffsetsMs?: readonly number[]
   /** Between two steps. Default: as kubectl. */

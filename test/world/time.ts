@@ -24,6 +24,7 @@ export function useWallClock(clock: WallClock): void {
 /** One run at a time: nothing else may run in this process meanwhile. */
 export async function withSimulatedTime<T>(
   work: (clock: SimulatedClock) => Promise<T>,
+  startUnixMs = START,
 ): Promise<T> {
   const real = { Date, setImmediate }
   let immediates: (() => void)[] = []
@@ -53,7 +54,7 @@ export async function withSimulatedTime<T>(
       return hasMicrotasks
     },
   })
-  const unixMs = () => START + Math.floor(clock.now()) + wallClock.offsetMs
+  const unixMs = () => startUnixMs + Math.floor(clock.now()) + wallClock.offsetMs
   class SimulatedDate extends real.Date {
     static override now = unixMs
     constructor(time: number | string = unixMs()) {
@@ -67,7 +68,7 @@ export async function withSimulatedTime<T>(
   Object.assign(globalThis, simulated)
   performance.now = () => clock.now()
   Object.defineProperty(performance, 'timeOrigin', {
-    get: () => START + wallClock.startOffsetMs,
+    get: () => startUnixMs + wallClock.startOffsetMs,
     configurable: true,
   })
   const realAny = AbortSignal.any.bind(AbortSignal)

@@ -61,6 +61,15 @@ export class Users {
     return step.byType ? this.#makeInternal(step.name) : this.#delete(step.name)
   }
 
+  /** Creates a Service with the `spec` of a file. */
+  async create(name: string, pods: readonly string[], spec: object): Promise<void> {
+    const id = ++this.#lastId
+    this.#services.set(name, { name, id, options: {}, pods: [] })
+    const defaults = buildService(id, {}).spec
+    await write(this.#cluster, SERVICES, refOf(name), { spec: { ...defaults, ...spec } })
+    await this.#scale(name, pods)
+  }
+
   /** The pods of this node, and of no other, are not ready. */
   async setUnreadyNode(node: string | undefined): Promise<void> {
     this.#unreadyNode = node

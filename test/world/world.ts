@@ -105,6 +105,7 @@ export class World {
     const proxied = (ip: string) => proxy.servicesAt(ip).filter((it) => !it.options.otherProxy)
     const node = new Node(nodes.length + 1, {
       segment,
+      addressPrefix: this.#case.nodePrefix ?? '10.0.0.',
       nodes,
       hasRules: (ip) => proxied(ip).length > 0,
       isProxied: (ip) => proxied(ip).some((it) => servingPodsOf(it).length > 0),
