@@ -1,19 +1,21 @@
-# `make help` lists the targets.
-SHELL := /bin/bash
-CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/bellwether
+# `make help` lists the targets. This file must work with GNU make 3.81, bash 3.2 and the BSD tools of macOS.
+SHELL := bash
 IMAGE ?= $(shell cat IMAGE)
 
-# Node.js 24 or newer: the installed one, or one from npm in the cache of the project.
-NODE_ARCH := $(if $(filter aarch64 arm64,$(shell uname -m)),arm64,x64)
-NODE_PREFIX := $(CACHE)/node-24/node_modules/node-linux-$(NODE_ARCH)
-ifneq ($(shell node -p 'process.versions.node.split(".")[0] >= 24' 2>/dev/null),true)
-  NODE_NEEDED := $(NODE_PREFIX)/bin/node
-  export PATH := $(NODE_PREFIX)/bin:$(PATH)
+# The caches need a home, which `nobody` and the users of many containers lack.
+ifeq ($(shell [ -w "$$HOME" ] && echo writable),)
+  export HOME := $(CURDIR)/.home
+endif
+
+NODE_FOLDER := $(shell HOME="$(HOME)" sh tools/node.sh --folder)
+ifneq ($(NODE_FOLDER),)
+  export PATH := $(NODE_FOLDER):$(PATH)
 endif
 
 .PHONY: help
-help: ## list all targets
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
+help: ## list the targets
+	@awk -F ':.*## ' '/^##@ / { print gap substr($$0, 5); gap = "\n" } \
+	  gap && /^[a-z-]+:.*## / && !/^bench-/ { printf "  %-14s%s\n", $$1, $$2 }' Makefile
 
 # $(call install,COMMAND…) installs the Debian packages of missing commands.
 define install
@@ -26,24 +28,39 @@ endef
 
 .PHONY: prerequisites
 prerequisites:
-	$(call install,npm git)
+	@sh tools/node.sh --version >/dev/null
 
-$(NODE_PREFIX)/bin/node: | prerequisites
-	@echo "installing Node.js 24 from npm into $(CACHE) (found: $$(node -v 2>/dev/null || echo none))"
-	@mkdir -p $(CACHE)/node-24
-	@npm install --prefix $(CACHE)/node-24 --no-save --no-audit --no-fund --loglevel=error node-linux-$(NODE_ARCH)@24
-
-node_modules/.installed: package.json package-lock.json $(NODE_NEEDED) | prerequisites
-	@echo "installing dependencies"
-	@npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
+node_modules/.installed: package.json package-lock.json | prerequisites
+	@echo "installing dependencies into node_modules"
+	@npm ci --loglevel=error
 	@touch $@
 
 .PHONY: deps
 deps: node_modules/.installed
 
+##@ Start here
+
+.PHONY: demo
+demo: deps ## run the tutorial and a failover: as root on a real cluster (BGP=1 with a router), otherwise or with SIMULATE=1 on a simulated one
+	@node test/demo/main.ts
+
+.PHONY: test
+test: check ## run the checks, and all tests that this machine allows: NO_SKIP=1 requires all, K8S=1.31 takes another Kubernetes
+	@node test/run.ts
+
+.PHONY: demo-down
+demo-down: deps ## remove the real cluster of the demo (root)
+	@node test/lab/cli.ts down
+
+.PHONY: plugin
+plugin: deps ## write the kubectl plugin and its npm package to dist/plugin
+	@node tools/plugin.ts
+
+##@ Develop
+
 .PHONY: check
 check: deps ## check format, types and lint
-	@$(MAKE) --no-print-directory --jobs=3 --output-sync check-format check-types check-lint
+	@$(MAKE) --no-print-directory --jobs=3 $(if $(filter output-sync,$(.FEATURES)),--output-sync) check-format check-types check-lint
 
 .PHONY: check-format check-types check-lint
 check-format:
@@ -60,16 +77,26 @@ format: deps ## format all files
 	@npx oxfmt .
 
 .PHONY: unit
-unit: deps ## run unit and property tests, without root; FILE=src/….test.ts runs one file, ONLY='part of a name' one test
+unit: deps ## run unit tests and simulations: FILE=src/….test.ts runs one file, ONLY='part of a name' one test
 	@node test/run.ts $(or $(FILE),sim unit) $${ONLY:+--only "$$ONLY"}
 
-.PHONY: test
-test: check ## run the checks and tests: K8S=1.31 on another version of Kubernetes (root)
-	@node test/run.ts
+.PHONY: crds
+crds: deps ## generate crds/, manifests/, charts/ and docs/reference/
+	@node tools/generate.ts
+
+##@ Longer tests and benchmarks
+
+.PHONY: seeds
+seeds: deps ## simulate the whole product with new seeds, and shrink the first failure: COUNT=200 SEED=first
+	@node test/world/search.ts $(if $(SEED),--seed '$(SEED)') $(if $(COUNT),--count '$(COUNT)')
 
 .PHONY: test-install
 test-install: deps ## install, upgrade and remove the whole product: Helm, MetalLB's chart, migration from OpenELB (root)
 	@node test/run.ts install
+
+.PHONY: test-release
+test-release: deps ## build a release twice, verify it, and install it in a cluster (root)
+	@node test/run.ts release
 
 .PHONY: soak
 soak: deps ## run long simulations, long fuzzing with random seeds, floods, long faults: COUNT=1000 FUZZ_RUNS=100000 BFD_MINUTES=60 (root)
@@ -78,14 +105,22 @@ soak: deps ## run long simulations, long fuzzing with random seeds, floods, long
 	@node test/world/search.ts --count '$(or $(COUNT),1000)'
 	@BELLWETHER_SOAK=1 FUZZ_RUNS='$(or $(FUZZ_RUNS),100000)' node test/run.ts soak
 
-.PHONY: seeds
-seeds: deps ## simulate the whole product with new seeds, and shrink the first failure: COUNT=200 SEED=first
-	@node test/world/search.ts $(if $(SEED),--seed '$(SEED)') $(if $(COUNT),--count '$(COUNT)')
-
 .PHONY: chaos
 chaos: deps ## run the cases of the simulation on a cluster: SEED=first MINUTES=60 MANIFEST=manifests/bellwether-full.yaml (root)
 	@node test/chaos/main.ts $(if $(SEED),--seed '$(SEED)') $(if $(MINUTES),--minutes '$(MINUTES)') \
 	  $(if $(MANIFEST),--manifest '$(MANIFEST)')
+
+.PHONY: bench
+bench: bench-all-nodes bench-arp bench-bgp bench-bgp-failover bench-limits bench-memory bench-node-failure bench-open-connections bench-scale bench-sim ## run the benchmarks; `make bench-help` lists the single ones (root)
+	@node test/bench/bench.ts
+
+.PHONY: bench-help
+bench-help:
+	@awk -F ':.*## ' '/^bench-[a-z-]+:.*## / { printf "%-24s%s\n", $$1, $$2 }' Makefile
+
+# MANIFEST=file IMAGES='a.tar b.tar' measures another load balancer.
+COMPARED = $(if $(SERVICES),--services '$(SERVICES)') $(if $(RUNS),--runs '$(RUNS)') \
+  $(if $(PROXY_MODE),--proxy-mode '$(PROXY_MODE)') $(if $(MANIFEST),--manifest '$(MANIFEST)' $(IMAGES))
 
 .PHONY: bench-all-nodes
 bench-all-nodes: deps ## compare an address that all nodes serve with one on a single node (root)
@@ -95,10 +130,6 @@ bench-all-nodes: deps ## compare an address that all nodes serve with one on a s
 bench-arp: deps ## compare ARP latency with the kernel at 10, 1,000 and 5,000 addresses (root)
 	@node test/bench/arp-ratio.ts
 
-.PHONY: bench
-bench: bench-all-nodes bench-arp bench-bgp bench-bgp-failover bench-limits bench-memory bench-node-failure bench-open-connections bench-scale bench-sim ## also measure ARP, failover and updates on a cluster (root)
-	@node test/bench/bench.ts
-
 .PHONY: bench-bgp
 bench-bgp: deps ## measure 5,000 BGP routes to 4 peers beside FRR, and memory (root)
 	@node test/bench/bgp.ts
@@ -106,10 +137,6 @@ bench-bgp: deps ## measure 5,000 BGP routes to 4 peers beside FRR, and memory (r
 .PHONY: bench-bgp-failover
 bench-bgp-failover: deps ## measure failures, updates and reboots of nodes behind a BGP router, and false alarms of BFD: RUNS=20 MINUTES=5 (root)
 	@node test/bench/bgp-failover.ts $(if $(RUNS),--runs '$(RUNS)') $(if $(MINUTES),--minutes '$(MINUTES)')
-
-# MANIFEST=file IMAGES='a.tar b.tar' measures another load balancer.
-COMPARED = $(if $(SERVICES),--services '$(SERVICES)') $(if $(RUNS),--runs '$(RUNS)') \
-  $(if $(PROXY_MODE),--proxy-mode '$(PROXY_MODE)') $(if $(MANIFEST),--manifest '$(MANIFEST)' $(IMAGES))
 
 .PHONY: bench-compare
 bench-compare: deps ## measure the README's comparison: MANIFEST=file IMAGES='a.tar b.tar' for another load balancer (root)
@@ -147,13 +174,7 @@ bench-scale: $(if $(MANIFEST),deps,bench-large-cluster) ## measure new Services 
 bench-sim: deps ## measure detection times and processor time in the simulation
 	@node test/bench/sim-speed.ts && node test/bench/detection-time.ts
 
-.PHONY: demo
-demo: deps ## create a cluster, run the tutorial and a failover; BGP=1 with a router; leaves the cluster running (root)
-	@node test/lab/$(if $(BGP),demo-bgp,demo).ts
-
-.PHONY: demo-down
-demo-down: deps ## remove the cluster of the demo (root)
-	@node test/lab/cli.ts down
+##@ Lab: Kubernetes on this machine
 
 .PHONY: lab
 lab: deps ## create a three-node cluster; LAB=prefix creates another one (root)
@@ -170,6 +191,8 @@ lab-exec: deps ## run a command on one of its hosts: HOST=client CMD='curl …' 
 .PHONY: lab-load
 lab-load: deps ## build the image of a former release, and load it into its nodes: COMMIT=a89731bc (root)
 	@node test/lab/cli.ts load '$(COMMIT)'
+
+##@ Image and release
 
 .PHONY: image
 image: deps ## build the container image (root)
@@ -202,14 +225,6 @@ licenses: bundle ## list the licenses of the contents of the image
 	@sed '/^───/,$$d' dist/THIRD-PARTY-LICENSES
 licences: licenses
 
-.PHONY: crds
-crds: deps ## generate crds/, manifests/, charts/ and docs/reference/
-	@node tools/generate.ts
-
-.PHONY: plugin
-plugin: deps ## write the kubectl plugin and its npm package to dist/plugin
-	@node tools/plugin.ts
-
 .PHONY: tag
 tag: deps ## tag a release, whose workflow publishes it: VERSION=1.2.3 REGISTRY=registry.example.com/team
 	@node tools/release/tag.ts --version='$(VERSION)' --registry='$(REGISTRY)'
@@ -218,7 +233,3 @@ tag: deps ## tag a release, whose workflow publishes it: VERSION=1.2.3 REGISTRY=
 release: deps ## push image and chart, write all files to dist/release: VERSION=1.2.3 REGISTRY=registry.example.com/team KEY=cosign.key (root)
 	@node tools/release/release.ts --version='$(VERSION)' --registry='$(REGISTRY)' \
 	  $(if $(KEY),--key='$(KEY)') $(if $(BASE),--base='$(BASE)') $(if $(URL),--url='$(URL)') $(if $(NO_CACHE),--no-cache)
-
-.PHONY: test-release
-test-release: deps ## build a release twice, verify it, and install it in a cluster (root)
-	@node test/run.ts release

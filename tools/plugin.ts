@@ -18,7 +18,7 @@ export const REQUIRE_BANNER =
   "import { createRequire as bundledRequire } from 'node:module'; const require = bundledRequire(import.meta.url);"
 
 /**
- * On an old Node.js, runs the plugin with the one that `make` has installed for itself (Makefile), or ends it with a message. It
+ * On an old Node.js, runs the plugin with the one that `make` has installed for itself (tools/node.sh), or ends it with a message. It
  * runs there because the bundle is a script whose syntax Node.js 16 can parse: a module would fail before its first statement,
  * at a missing export or at its syntax.
  */
@@ -26,7 +26,7 @@ const checkNodeVersion = (minMajor: number) =>
   `if (parseInt(process.versions.node, 10) < ${minMajor}) {
   if (typeof require === 'function') {
     const cache = process.env.XDG_CACHE_HOME || require('os').homedir() + '/.cache';
-    const node = cache + '/bellwether/node-${minMajor}/node_modules/node-linux-' + process.arch + '/bin/node';
+    const node = cache + '/bellwether/node-${minMajor}/node_modules/node-' + process.platform + '-' + process.arch + '/bin/node';
     if (require('fs').existsSync(node)) {
       const { status } = require('child_process').spawnSync(node, process.argv.slice(1), { stdio: 'inherit' });
       process.exit(status === null ? 1 : status);

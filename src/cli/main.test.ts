@@ -39,7 +39,10 @@ test('cli/main: an old Node.js is replaced by the one of `make`, or reported in 
   }
   const message = 'kubectl bellwether needs Node.js 24 or newer; this is v20.20.2\n'
   assert.deepEqual(run(), [2, '', message])
-  const prefix = join(folder, `bellwether/node-24/node_modules/node-linux-${process.arch}/bin`)
+  const prefix = join(
+    folder,
+    `bellwether/node-24/node_modules/node-${process.platform}-${process.arch}/bin`,
+  )
   mkdirSync(prefix, { recursive: true })
   symlinkSync(process.execPath, join(prefix, 'node'))
   const [status, , stderr] = run()
