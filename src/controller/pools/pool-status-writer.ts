@@ -6,6 +6,7 @@ import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import { FORMER_RETAINED } from '../../core/config/former-retained.ts'
 import { parsePoolStatus } from '../../core/ipam/stored-pool-status.ts'
+import { TokenBucket } from '../../core/token-bucket.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { hasStatus } from '../../ports/cluster.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
@@ -14,6 +15,15 @@ import type { DesiredPoolStatus } from './pool-status.ts'
 
 /** Allocations come in bursts: a status is written at most once in this interval. */
 const MIN_INTERVAL_MS = 200
+/** No decision reads the counts of a status. While only they change, a pool gets this many writes per second, after a burst. */
+const COUNT_WRITES = { perSecond: 0.2, burst: 10 }
+const NO_COUNTS = {
+  assignedIPv4: 0,
+  assignedIPv6: 0,
+  availableIPv4: 0,
+  availableIPv6: 0,
+  usage: {},
+}
 
 /** Access to the pools, by name. */
 export interface PoolSource {
@@ -38,6 +48,7 @@ export class PoolStatusWriter {
   readonly #queue: WorkQueue
   readonly #desired = new Map<string, { object: KubeObject; status: DesiredPoolStatus }>()
   readonly #written = new Map<string, WrittenStatus>()
+  readonly #countWrites = new Map<string, TokenBucket>()
   readonly #restores: RestoreBackoff
   readonly #enqueueSoon: () => void
   /** Names of the pools whose status must be calculated. */
@@ -68,6 +79,7 @@ export class PoolStatusWriter {
   forget(pool: string): void {
     this.#desired.delete(pool)
     this.#written.delete(pool)
+    this.#countWrites.delete(pool)
     this.#restores.forget(pool)
   }
 
@@ -106,13 +118,27 @@ export class PoolStatusWriter {
     return isStored
   }
 
+  /** Returns the time until the status may be written; 0: now. */
+  #reserveWrite(pool: string, status: DesiredPoolStatus): number {
+    const last = this.#written.get(pool)?.status
+    if (!last || !isDeepStrictEqual({ ...last, ...NO_COUNTS }, { ...status, ...NO_COUNTS }))
+      return 0
+    const writes =
+      this.#countWrites.get(pool) ?? new TokenBucket(COUNT_WRITES.perSecond, COUNT_WRITES.burst)
+    this.#countWrites.set(pool, writes)
+    const now = this.#deps.clock.now()
+    if (writes.readyAt > now) return writes.readyAt - now
+    writes.take(now)
+    return 0
+  }
+
   async #writePool(pool: string): Promise<void> {
     const desired = this.#desired.get(pool)
     if (!this.#pools.findObject(pool)) return
     if (!desired || this.#isWritten(pool, desired.object, desired.status)) return
     const { object: base, status } = desired
     const content = JSON.stringify([base.metadata.uid, status])
-    const waitMs = this.#restores.waitMs(pool, content)
+    const waitMs = this.#restores.waitMs(pool, content) || this.#reserveWrite(pool, status)
     if (waitMs > 0) return this.#queue.addAfter(pool, waitMs)
     const patch = { status: buildPatch(base, status) }
     try {
