@@ -96,6 +96,18 @@ export class AddressRecords {
     for (const [ip, { use, owner }] of this.#records) if (use.is !== 'unused') yield [ip, owner]
   }
 
+  /** Returns whether open connections can depend on the next plan, if the address gets this owner. */
+  isMove(ip: string, owner: string | undefined): boolean {
+    const record = this.#records.get(ip)
+    if (!record || record.owner === owner) return false
+    return (
+      record.place.is !== 'none' ||
+      record.buckets !== undefined ||
+      record.history.owners.length > 0 ||
+      record.owner !== undefined
+    )
+  }
+
   isWaiting(ip: string): boolean {
     return this.#records.get(ip)?.place.is === 'waiting'
   }

@@ -1,96 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
+import { flushPromises } from '../../../test/fakes/clock.ts'
 import { renewIngressAddresses } from '../../core/data-path/all-nodes-rules.ts'
-import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import { buildMovedConnections } from '../../core/data-path/moved-connections.ts'
-import { parseIp } from '../../core/net/ip.ts'
-import { parseRange } from '../../core/net/ip-range.ts'
-import { ForwardingClient } from './forwarding-client.ts'
-
-const VIP = '172.18.0.10'
-const ADDRESSES = { w1: '172.18.0.3', w2: '172.18.0.4', w3: '172.18.0.5' }
-const NODES = new Map(
-  Object.entries(ADDRESSES).map(([name, text]) => [
-    name,
-    { addresses: [parseIp(text)].flatMap((ip) => ip ?? []) },
-  ]),
-)
-
-const dead = (...nodes: string[]) => ({
-  nodes: nodes.map((node) => {
-    return { node, cause: 'nodeGone' as const, silentSince: 0, monitored: true }
-  }),
-  aliveSpeakers: 3 - nodes.length,
-  allSpeakers: 3,
-})
-
-/** `stored`: the previous nodes in the kernel. */
-function setUp(stored: readonly string[] = []) {
-  const clock = new FakeClock()
-  const tables: ForwardingTable[] = []
-  const problems: (string | undefined)[] = []
-  /** `filtered`: addresses to which the network carries no packets of clients. */
-  const state = {
-    testMs: 0,
-    /** Until a write fails. */
-    hangMs: 0,
-    error: '',
-    code: '',
-    prepared: 0,
-    canForward: false,
-    hasLink: true,
-    /** Addresses of nodes without rules. */
-    silent: [] as string[],
-    filtered: [] as string[],
-  }
-  const fail = () => Promise.reject(Object.assign(new Error(state.error), { code: state.code }))
-  const client = new ForwardingClient({
-    clock,
-    self: 'w1',
-    nodes: NODES,
-    setTable(table) {
-      if (state.hangMs > 0)
-        return new Promise<void>((end) => clock.after(state.hangMs, end)).then(fail)
-      if (state.error) return fail()
-      tables.push(table)
-      return Promise.resolve()
-    },
-    fetchRoutes() {
-      if (state.error) return fail()
-      return Promise.resolve({
-        previous: stored.length > 0 ? { [VIP]: stored } : {},
-        buckets: {},
-        senders: {},
-      })
-    },
-    testNodes: (addresses) =>
-      new Promise((resolve) => {
-        const reached = addresses.filter((it) => ![...state.filtered, ...state.silent].includes(it))
-        if (state.testMs > 0)
-          clock.after(state.testMs, () => resolve({ reached, dropped: state.filtered }))
-        else resolve({ reached, dropped: state.filtered })
-      }),
-    countConnections: (ips) => Promise.resolve(ips.length),
-    subnetsOf(name) {
-      const subnet = parseRange('172.18.0.0/16')
-      return subnet.ok && name === 'eth0' && state.hasLink ? [subnet.value] : []
-    },
-    onPrepared: () => state.prepared++,
-    onCanForward: (canForward) => (state.canForward = canForward),
-    onProblem: (detail) => problems.push(detail),
-  })
-  client.setAllNodes([])
-  const setOwner = async (owner: string) => {
-    const view = { service: 'default/web', ip: VIP, owner, why: '', state: 'none' } as const
-    client.setOwners([{ ip: VIP, owners: [view] }])
-    await clock.advance(10)
-    await flushPromises()
-  }
-  /** Node that gets the packets of clients now. */
-  const next = () => tables.at(-1)?.routes[0]?.nodes[0]
-  return { client, clock, tables, problems, state, setOwner, next }
-}
+import { BURST_WRITES, WRITE_INTERVAL_MS } from './write-budget.ts'
+import { ADDRESSES, VIP, dead, setUp } from '../../../test/fakes/forwarding-client.ts'
 
 test('speaker/forwarding-client: the route to the owner is there before this node takes the address', async () => {
   const { client, setOwner, next, tables } = setUp()
@@ -104,6 +18,28 @@ test('speaker/forwarding-client: the route to the owner is there before this nod
     interfaces: ['eth0'],
     nodes: [{ mac: '02:00:00:00:00:01', addresses: [ADDRESSES.w2] }],
   })
+})
+
+test('speaker/forwarding-client: many new addresses are written together, and a move does not wait for them', async () => {
+  const { client, clock, setOwner, next, tables } = setUp()
+  client.setInterfaces(['eth0'])
+  await setOwner('w2')
+  const create = async (ip: string) => {
+    const view = { service: ip, ip, owner: 'w3', why: '', state: 'none' } as const
+    client.setAllNodes([])
+    client.setOwners([{ ip, owners: [view] }])
+    await clock.advance(10)
+  }
+  for (let i = 1; i <= 100; i++) await create(`172.18.1.${i}`)
+  assert.equal(tables.length, BURST_WRITES)
+  await setOwner('w3')
+  assert.equal(next(), ADDRESSES.w3)
+  await create('172.18.2.1')
+  await clock.advance(WRITE_INTERVAL_MS)
+  assert.equal(tables.at(-1)?.routes.length, 102)
+  await clock.advance(WRITE_INTERVAL_MS)
+  await create('172.18.2.2')
+  assert.equal(tables.at(-1)?.routes.length, 103)
 })
 
 test('speaker/forwarding-client: an owner that was dead for a moment counts again', async () => {

@@ -28,6 +28,7 @@ import type { AddressOwners, DeadNodes, MemberSummary } from '../messages/messag
 import { Throttle } from '../throttle.ts'
 import { ForwardingProblems } from './forwarding-problems.ts'
 import type { ForwardingProblemsDeps } from './forwarding-problems.ts'
+import { WriteBudget } from './write-budget.ts'
 
 /** The table is written several times before it expires. A write also ends the forwarding of UDP. */
 const REFRESH_MS = 60_000
@@ -58,6 +59,7 @@ type Requests = Pick<StepInputs, 'requested' | 'weighted'>
 export class ForwardingClient {
   readonly #deps: ForwardingClientDeps
   readonly #updates: Throttle
+  readonly #budget: WriteBudget
   readonly #timer: DeadlineTimer
   readonly #startedAt: number
   readonly #records: AddressRecords
@@ -90,17 +92,22 @@ export class ForwardingClient {
     this.#neighbors = new NeighborNodes(deps.nodes)
     // One request at a time, without a pause.
     this.#updates = new Throttle(deps.clock, 0, () => this.#update())
+    this.#budget = new WriteBudget(deps.clock, () => this.#updates.trigger())
     this.#timer = new DeadlineTimer(deps.clock, () => this.#updates.trigger())
   }
 
   setOwners(changes: readonly AddressOwners[]): void {
     const { self, clock } = this.#deps
     const now = clock.now()
+    let isUrgent = false
     for (const { ip, owners } of changes) {
+      const owner = ownerOfAddress(owners, self)
+      isUrgent ||= this.#records.isMove(ip, owner)
       if (owners.length === 0) this.#records.setUnused(ip, now)
-      else this.#records.setOwner(ip, ownerOfAddress(owners, self), now)
+      else this.#records.setOwner(ip, owner, now)
     }
-    this.#updates.trigger()
+    if (isUrgent) this.#updates.trigger()
+    else this.#budget.updateSoon()
   }
 
   /** Takes all addresses that all nodes should serve. `requested`: also those without a ready pod, the oldest first. */
@@ -108,7 +115,10 @@ export class ForwardingClient {
     addresses: readonly WeightedAddress[],
     requested: readonly string[] = addresses.map(({ ip }) => ip),
   ): void {
-    this.#requests = { requested, weighted: addresses }
+    const requests = { requested, weighted: addresses }
+    // This is also called for each change of another Service, or of the addresses of a node.
+    if (isDeepStrictEqual(requests, this.#requests)) return this.#budget.updateSoon()
+    this.#requests = requests
     this.#updates.trigger()
   }
 
@@ -218,6 +228,7 @@ export class ForwardingClient {
     const { at = -Infinity } = this.#written ?? {}
     if (now - at < MIN_REWRITE_MS && isDeepStrictEqual(table, this.#inKernel)) return at
     this.#inKernel = undefined
+    this.#budget.countWrite()
     await this.#deps.setTable(table)
     this.#inKernel = table
     return now

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { sendOwnAddresses } from './own-address-client.ts'
+import { BURST_WRITES, WRITE_INTERVAL_MS } from './write-budget.ts'
 
-test('speaker/own-address-client: sends changes at once, and all again before they expire', async () => {
+test('speaker/own-address-client: sends changes at once unless many can wait, and all again before they expire', async () => {
   const clock = new FakeClock()
   const sent: string[] = []
   const errors: unknown[] = []
@@ -42,6 +43,18 @@ test('speaker/own-address-client: sends changes at once, and all again before th
   assert.equal(errors.at(-1), undefined)
   await clock.advance(180_000)
   assert.equal(sent.length, 5)
+
+  await clock.advance(WRITE_INTERVAL_MS)
+  for (let i = 1; i <= 100; i++) {
+    announced = [`10.0.1.${i}`]
+    trigger({ canWait: true })
+    await flushPromises()
+  }
+  assert.equal(sent.length, 5 + BURST_WRITES)
+  await clock.advance(WRITE_INTERVAL_MS)
+  assert.equal(sent.at(-1), '10.0.1.100')
+  await change('10.0.0.3')
+  assert.equal(sent.at(-1), '10.0.0.3')
 })
 
 test('speaker/own-address-client: a slow answer does not delay the next change', async () => {

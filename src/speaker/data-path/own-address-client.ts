@@ -10,6 +10,7 @@ import type { OwnAddresses } from '../../core/data-path/own-addresses.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import { Throttle } from '../throttle.ts'
+import { WriteBudget } from './write-budget.ts'
 
 const REFRESH_MS = (OWN_LIFETIME_S * 1000) / 3
 /** The container may start later than the speaker. */
@@ -30,7 +31,9 @@ export interface OwnAddressClientDeps {
 }
 
 /** Returns a function to call when the result of `read` may have changed. */
-export function sendOwnAddresses(deps: OwnAddressClientDeps): () => void {
+export function sendOwnAddresses(
+  deps: OwnAddressClientDeps,
+): (change?: { readonly canWait: boolean }) => void {
   const { clock, read, send, onResult } = deps
   let sent: OwnAddresses | undefined
   const update = async () => {
@@ -38,6 +41,7 @@ export function sendOwnAddresses(deps: OwnAddressClientDeps): () => void {
     const addresses = planOwnAddresses(read())
     if (isDeepStrictEqual(addresses, sent)) return
     timer.setDelay(REFRESH_MS)
+    budget.countWrite()
     try {
       await send(addresses)
       sent = addresses
@@ -52,5 +56,6 @@ export function sendOwnAddresses(deps: OwnAddressClientDeps): () => void {
     sent = undefined
     updates.trigger()
   })
-  return () => updates.trigger()
+  const budget = new WriteBudget(clock, () => updates.trigger())
+  return (change) => (change?.canWait ? budget.updateSoon() : updates.trigger())
 }

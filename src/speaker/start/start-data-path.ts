@@ -158,7 +158,7 @@ function startEgress(
 
 function startOwnAddresses(
   { clock, host, log, options }: SpeakerDeps,
-  { changes, table }: MainContext,
+  { changes, table, owners }: MainContext,
   filter: ConnectionFilter,
   { layer2, bgp }: Features,
   egress: EgressServices,
@@ -183,7 +183,13 @@ function startOwnAddresses(
     },
   })
 
-  changes.on('layer2Announced', update).on('bgpAnnounced', update).on('egressSources', update)
+  // Only pings and closed ports depend on the rules for a new address.
+  const isNew = (service: string) => {
+    const all = owners.ofService(service)
+    return all.length > 0 && all.every(({ takeover }) => takeover?.cause === 'first')
+  }
+  changes.on('layer2Announced', (service) => update({ canWait: isNew(service) }))
+  changes.on('bgpAnnounced', () => update()).on('egressSources', update)
   changes.on('synced', () => {
     isSynced = true
     update()

@@ -1,0 +1,90 @@
+/** A ForwardingClient on the node w1, whose connection filter records its tables. */
+import { FakeClock, flushPromises } from './clock.ts'
+import type { ForwardingTable } from '../../src/core/data-path/forwarding-table.ts'
+import { parseIp } from '../../src/core/net/ip.ts'
+import { parseRange } from '../../src/core/net/ip-range.ts'
+import { ForwardingClient } from '../../src/speaker/data-path/forwarding-client.ts'
+
+export const VIP = '172.18.0.10'
+export const ADDRESSES = { w1: '172.18.0.3', w2: '172.18.0.4', w3: '172.18.0.5' }
+const NODES = new Map(
+  Object.entries(ADDRESSES).map(([name, text]) => [
+    name,
+    { addresses: [parseIp(text)].flatMap((ip) => ip ?? []) },
+  ]),
+)
+
+export const dead = (...nodes: string[]) => ({
+  nodes: nodes.map((node) => {
+    return { node, cause: 'nodeGone' as const, silentSince: 0, monitored: true }
+  }),
+  aliveSpeakers: 3 - nodes.length,
+  allSpeakers: 3,
+})
+
+/** `stored`: the previous nodes in the kernel. */
+export function setUp(stored: readonly string[] = []) {
+  const clock = new FakeClock()
+  const tables: ForwardingTable[] = []
+  const problems: (string | undefined)[] = []
+  /** `filtered`: addresses to which the network carries no packets of clients. */
+  const state = {
+    testMs: 0,
+    /** Until a write fails. */
+    hangMs: 0,
+    error: '',
+    code: '',
+    prepared: 0,
+    canForward: false,
+    hasLink: true,
+    /** Addresses of nodes without rules. */
+    silent: [] as string[],
+    filtered: [] as string[],
+  }
+  const fail = () => Promise.reject(Object.assign(new Error(state.error), { code: state.code }))
+  const client = new ForwardingClient({
+    clock,
+    self: 'w1',
+    nodes: NODES,
+    setTable(table) {
+      if (state.hangMs > 0)
+        return new Promise<void>((end) => clock.after(state.hangMs, end)).then(fail)
+      if (state.error) return fail()
+      tables.push(table)
+      return Promise.resolve()
+    },
+    fetchRoutes() {
+      if (state.error) return fail()
+      return Promise.resolve({
+        previous: stored.length > 0 ? { [VIP]: stored } : {},
+        buckets: {},
+        senders: {},
+      })
+    },
+    testNodes: (addresses) =>
+      new Promise((resolve) => {
+        const reached = addresses.filter((it) => ![...state.filtered, ...state.silent].includes(it))
+        if (state.testMs > 0)
+          clock.after(state.testMs, () => resolve({ reached, dropped: state.filtered }))
+        else resolve({ reached, dropped: state.filtered })
+      }),
+    countConnections: (ips) => Promise.resolve(ips.length),
+    subnetsOf(name) {
+      const subnet = parseRange('172.18.0.0/16')
+      return subnet.ok && name === 'eth0' && state.hasLink ? [subnet.value] : []
+    },
+    onPrepared: () => state.prepared++,
+    onCanForward: (canForward) => (state.canForward = canForward),
+    onProblem: (detail) => problems.push(detail),
+  })
+  client.setAllNodes([])
+  const setOwner = async (owner: string) => {
+    const view = { service: 'default/web', ip: VIP, owner, why: '', state: 'none' } as const
+    client.setOwners([{ ip: VIP, owners: [view] }])
+    await clock.advance(10)
+    await flushPromises()
+  }
+  /** Node that gets the packets of clients now. */
+  const next = () => tables.at(-1)?.routes[0]?.nodes[0]
+  return { client, clock, tables, problems, state, setOwner, next }
+}
