@@ -152,7 +152,9 @@ export class ServiceWriter {
     const { ips, pool, homeNode } = addresses
     try {
       const changed = withAddresses(object, addresses, readUnixMs(clock))
-      const written = await cluster.updateStatus(SERVICES, changed)
+      const written = await this.#order.send(key, ips, () =>
+        cluster.updateStatus(SERVICES, changed),
+      )
       log.info('service-status-written', { service: key, ips, pool, homeNode })
       return written
     } catch (error) {

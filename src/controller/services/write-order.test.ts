@@ -49,3 +49,33 @@ test('write-order: Services that exchange their addresses do not wait for each o
   }
   assert.deepEqual(await it.addresses(), { a: ['10.0.0.1'], b: ['10.0.0.0'] })
 })
+
+/** Each write of the Service `stuck` fails with this status, while it requests one address after the other. */
+async function requestInVain(t: TestContext, status: number) {
+  const it = await startController({ p: [{ addresses: ['10.0.0.0/30'] }] })
+  const update = it.cluster.updateStatus.bind(it.cluster)
+  const failing: Cluster['updateStatus'] = (resource, object) =>
+    object.metadata.name === 'stuck'
+      ? Promise.reject(new ApiError(status, '', 'failed'))
+      : update(resource, object)
+  t.mock.method(it.cluster, 'updateStatus', failing)
+  for (const loadBalancerIP of ['10.0.0.0', '10.0.0.1', '10.0.0.2']) {
+    await it.service('stuck', { loadBalancerIP })
+    await it.clock.advance(20_000)
+  }
+  for (const name of ['a', 'b']) await it.service(name, {}, { namespace: 'other' })
+  await it.clock.advance(100)
+  return it.addresses()
+}
+
+// The user of a Service can cause both: by constant changes, and by annotations that leave no room for ours.
+for (const status of [409, 422]) {
+  test(`write-order: the addresses of a refused write delay no other Service (${status})`, async (t) => {
+    const expected = { a: ['10.0.0.0'], b: ['10.0.0.1'], stuck: [] }
+    assert.deepEqual(await requestInVain(t, status), expected)
+  })
+}
+
+test('write-order: a write without an answer may have stored its addresses', async (t) => {
+  assert.deepEqual(await requestInVain(t, 0), { a: [], b: [], stuck: [] })
+})

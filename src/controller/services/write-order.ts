@@ -3,13 +3,19 @@
  * Otherwise speakers, kube-proxy and a new leader would see both Services on the address.
  */
 import type { Clock } from '../../ports/clock.ts'
+import { hasStatus } from '../../ports/cluster.ts'
 
 /** A Service whose status cannot be written must not keep another one without an address. */
 const MAX_WAIT_MS = 15_000
 
-interface Change {
-  /** All addresses that the status may have: an earlier write can still arrive. */
-  readonly possible: ReadonlySet<string>
+interface Addresses {
+  readonly stored: readonly string[]
+  /** The status may have these, too: the API server has not refused their write. */
+  readonly sent: readonly string[]
+  readonly next: readonly string[]
+}
+
+interface Change extends Addresses {
   readonly gained: readonly string[]
   readonly lost: readonly string[]
   /** Time of the clock at which the write began to wait. */
@@ -34,13 +40,37 @@ export class WriteOrder {
 
   /** Records that the addresses of the Service are going to change from `stored` to `next`. */
   set(service: string, stored: readonly string[], next: readonly string[]): void {
-    const before = this.#changes.get(service)
+    this.#put(service, { sent: [], ...this.#changes.get(service), stored, next })
+  }
+
+  /**
+   * Runs the request that writes `ips`. The addresses of a refused request delay no other Service: a user can make each write
+   * of a Service fail, and request all free addresses in turn.
+   */
+  async send<T>(service: string, ips: readonly string[], request: () => Promise<T>): Promise<T> {
+    const { sent = [] } = this.#changes.get(service) ?? {}
+    this.#update(service, { sent: [...new Set([...sent, ...ips])] })
+    try {
+      const response = await request()
+      this.#update(service, { stored: ips, sent: ips })
+      return response
+    } catch (error) {
+      if (hasStatus(error, 400, 403, 409, 413, 422)) this.#update(service, { sent })
+      throw error
+    }
+  }
+
+  #update(service: string, addresses: Partial<Addresses>): void {
+    const change = this.#changes.get(service)
+    if (change) this.#put(service, { ...change, ...addresses })
+  }
+
+  #put(service: string, { stored, sent, next }: Addresses): void {
+    const waitsSince = this.#changes.get(service)?.waitsSince
     this.delete(service)
-    const possible = new Set([...(before?.possible ?? []), ...stored, ...next])
-    const lost = [...possible].filter((ip) => !next.includes(ip))
+    const lost = [...stored, ...sent].filter((ip) => !next.includes(ip))
     const gained = next.filter((ip) => !stored.includes(ip))
-    const waitsSince = before?.waitsSince
-    this.#changes.set(service, { possible, gained, lost, waitsSince, waiting: new Set() })
+    this.#changes.set(service, { stored, sent, next, gained, lost, waitsSince, waiting: new Set() })
     for (const ip of lost) this.#losers.set(ip, (this.#losers.get(ip) ?? new Set()).add(service))
   }
 
