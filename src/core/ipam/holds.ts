@@ -1,5 +1,5 @@
 /**
- * States of an address that a Service holds.
+ * States of an address that a Service holds. In each state but `retained`, the address is in the status of the Service.
  *
  * | state        | meaning                                                                                       |
  * | ------------ | --------------------------------------------------------------------------------------------- |
@@ -12,7 +12,7 @@
  *
  * Each decision about a Service checks each of its addresses (address-checks.ts). The result is one of the columns:
  * - harmless: the address is not allowed, but it reaches the Service, which takes no connections of another one.
- * - harmful: the address is in no pool or above the number of addresses, or the Service would take connections.
+ * - harmful: the address is in no pool, the Service has too many, or it could take connections of another Service there.
  * - urgent: the Service takes a port of another namespace or of a gateway, or the address of another host.
  *
  * | from            | allowed | harmless       | harmful                             | urgent |
@@ -23,20 +23,21 @@
  * | grace has ended | valid   | tolerated      | free                                | free   |
  * | tolerated       | valid   | tolerated      | grace, for 5 s                      | free   |
  *
- * An address that another program writes into the status counts as one whose grace has ended. The other transitions:
+ * The grace of a restored address counts from the start of the leader. An address that another program writes into the status
+ * counts as one whose grace has ended. The other transitions:
  *
  * | from      | event                                                          | to             |
  * | --------- | -------------------------------------------------------------- | -------------- |
  * | free      | the Service gets the address (assignment.ts)                   | valid          |
- * | restored  | there has been no pool yet                                     | awaitingPool   |
+ * | any       | a check fails, also as urgent, and there has been no pool yet  | awaitingPool   |
  * | tolerated | the Service gets another address of the family                 | free           |
  * | any       | the Service gets others that it requests, or needs no address  | free           |
  * | any       | the Service is deleted                                         | retained, free |
  * | retained  | the Service is created again                                   | valid          |
  * | retained  | the time is over, or the Service could not get the address now | free           |
  *
- * A new leader needs no stored state: it comes to the same one, at most one grace later. It only needs the grant of each hold,
- * which says who must leave a shared address (grants.ts).
+ * The state is not stored: a new leader comes to the same one, at most one grace later. Only the grant is stored: the sharing key
+ * and ports that the Service may use on the address. It decides which Service must leave a shared address (grants.ts).
  */
 import type { Ip } from '../net/ip.ts'
 import type { Grant, Sharing } from './sharing.ts'
