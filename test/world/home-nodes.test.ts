@@ -159,3 +159,18 @@ for (const step of [
       assert.deepEqual(homesOf(world), ownersOf(world))
     }))
 }
+
+test('world/home-nodes: addresses stop returning to a speaker that shuts down again and again', () =>
+  inCluster(async (world) => {
+    const moves: number[] = []
+    for (const speaker of world.speakers.slice(-1)) {
+      while (moves.length < 4) moves.push(await countMoves(world, speaker.replace(), 15_000))
+    }
+    assert.deepEqual(moves, [2, 2, 1, 0])
+  }))
+
+testReturn('after three rolling updates in a row', async (world) => {
+  for (let i = 0; i < 3; i++) {
+    await countMoves(world, perform(world, { do: 'replaceSpeakers', atOnce: false }), 5000)
+  }
+})

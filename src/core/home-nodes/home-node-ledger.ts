@@ -56,12 +56,6 @@ export class HomeNodeLedger {
     return this.#groups.get(known)?.first.node
   }
 
-  /** Returns whether the node is the home node of one of the Services that share these addresses. */
-  isHomeAt(ips: readonly string[], node: string): boolean {
-    const homes = ips.flatMap((ip) => [...(this.#groups.get(ip)?.homes ?? [])])
-    return homes.some((it) => it.node === node)
-  }
-
   /** Returns the first node whose load is below the limit, which is above the mean load. */
   choose(nodes: HomeCandidates): string | undefined {
     // Without an order, which costs a hash for each node.

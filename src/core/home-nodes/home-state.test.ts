@@ -1,7 +1,7 @@
 /** The table of home-state.ts. The home node is `h`, the other node `o`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MAX_AWAY_MS, START_MS, nextHomeRecord } from './home-state.ts'
+import { MAX_AWAY_MS, RESTART_LOOP_MS, START_MS, nextHomeRecord } from './home-state.ts'
 import type { HomeRecord } from './home-state.ts'
 
 interface Moment {
@@ -23,6 +23,16 @@ const CASES: readonly (readonly [string, readonly Moment[], string])[] = [
   ['a failover is final', [HERE, DEAD, {}, HELD], 'here lost lost lost'],
   ['a drain is final', [HERE, UNABLE, LEFT], 'here lost lost'],
   ['a replaced speaker is awaited', [HERE, LEFT, {}, HELD, HERE], 'here away away starting here'],
+  [
+    'a restart loop is final',
+    [HERE, LEFT, HERE, LEFT, HERE, LEFT],
+    'here away here away here lost',
+  ],
+  [
+    'rare restarts are no loop',
+    [HERE, LEFT, HERE, LEFT, HERE, { ...LEFT, now: RESTART_LOOP_MS }],
+    'here away here away here away',
+  ],
   ['the wait ends', [{}, { now: MAX_AWAY_MS - 1 }, { now: MAX_AWAY_MS }], 'away away lost'],
   ['a hold-down can have any length', [HELD, { ...HELD, now: MAX_AWAY_MS }], 'starting starting'],
   ['a node without a pod has some time', [UNABLE, { ...UNABLE, now: START_MS }], 'starting lost'],

@@ -1,30 +1,49 @@
 /**
- * When the home node of an address changes. Each speaker keeps one state for each address (election/home-tracker.ts). The owner
- * reports where the address belongs in its ServiceL2Status, and the controller stores that node (home-nodes.ts).
+ * When the home node of an address changes. The home node owns the address whenever it can. Each speaker keeps one state for
+ * each address (election/home-tracker.ts). The owner reports where the address belongs in its ServiceL2Status, and the controller
+ * stores that node (home-nodes.ts).
  *
- * Only in the state `lost` does the owner report itself in place of the home node. So an address stays after a failover or a
- * drain, and returns after a start or an update of the speakers.
+ *   state     | meaning
+ *   ----------|---------------------------------------------------------------------------------------------------
+ *   new       | this speaker has no record of the address yet
+ *   here      | the home node owns the address
+ *   away      | the address waits for the speaker of the home node; the best other node owns it meanwhile
+ *   starting  | that speaker runs, but cannot take the address yet
+ *   lost      | the owner reports itself as the home node. When the controller has stored it, the state is `here`
+ *   inherited | the home node is the one that MetalLB elects, whatever the Service has stored
+ *
+ * So an address stays after a failover or a drain, and returns after a start or an update of the speakers.
+ *
+ * A member is a running speaker. It is stable after its hold-down (memberlist/hold-down.ts). A speaker is dead if it has gone
+ * without a shutdown. The first row that fits applies:
  *
  *   state               | next      | when
  *   --------------------|-----------|---------------------------------------------------------------------------------
  *   any                 | inherited | a member is MetalLB, whose election decides on the home node
  *                       | here      | the home node owns the address, and is not in hold-down
- *                       | away      | no member is stable, as when all start; for a dead home node, only if this node is alone
+ *                       | away      | no member is stable, as when all start; unless the home node is dead and others are members
  *                       | lost      | the Service gets another home node, which does not take the address
  *   inherited           | (as away) | MetalLB has gone, and the Service has stored this home node
- *   here                | away      | the speaker of the home node has shut down
+ *   here                | away      | the speaker of the home node has shut down, at most MAX_SHUTDOWNS times in RESTART_LOOP_MS
  *                       | lost      | the home node has lost the address in any other way
  *   new, starting       | lost      | the home node is dead
+ *   away                | lost      | the home node is still no member after MAX_AWAY_MS
+ *   starting            | lost      | the home node is stable, and has been a member for START_MS
  *   new, starting, away | away      | the home node is no member
  *                       | starting  | the home node is a member
- *   away                | lost      | after MAX_AWAY_MS
- *   starting            | lost      | the home node is stable, and has been a member for START_MS
  */
 
 /** After a power failure, one server can need many minutes more than another. */
 export const MAX_AWAY_MS = 30 * 60_000
 /** After a boot, pods, kube-proxy and the network plugin can be ready later than the speaker. */
 export const START_MS = 45_000
+/**
+ * More shutdowns are a restart loop, as with a failing liveness probe, in which each return breaks connections. Updates in a row
+ * stay within the limit, because each one also replaces the speaker that counts.
+ */
+const MAX_SHUTDOWNS = 2
+/** The kubelet waits up to 5 minutes before each restart. */
+export const RESTART_LOOP_MS = 15 * 60_000
 
 export interface HomeRecord {
   readonly state: 'here' | 'away' | 'starting' | 'lost' | 'inherited'
@@ -34,6 +53,8 @@ export interface HomeRecord {
   readonly until?: number
   /** In `inherited`: the home node that the Service had stored beside MetalLB. */
   readonly replaces?: string | undefined
+  /** Recent times at which a shutdown of the speaker has ended the state `here`. */
+  readonly shutdowns?: readonly number[] | undefined
 }
 
 /** What a speaker knows of one address. */
@@ -78,18 +99,29 @@ export function nextHomeRecord(
   // The controller restores an annotation that another program has removed.
   const node = stored ?? last?.node
   if (node === undefined) return undefined
-  if (node === owner && stable.has(node)) return { state: 'here', node }
+  const shutdowns = last?.node === node ? listShutdowns(last, members, now) : undefined
+  if (node === owner && stable.has(node)) return { state: 'here', node, shutdowns }
   const hasDied = usable.size > 1 && members.member(node)?.state === 'dead'
   if (stable.size === 0 && !hasDied) return { state: 'away', node }
-  const until = hasLost(last, node, members) ? now : findEndOfWait(last, node, members, now)
+  const isLost = hasLost(last, node, members) || (shutdowns?.length ?? 0) > MAX_SHUTDOWNS
+  const until = isLost ? now : findEndOfWait(last, node, members, now)
   if (until !== undefined && until <= now) return { state: 'lost', node }
   const state = usable.has(node) ? 'starting' : 'away'
-  return { state, node, ...(until !== undefined && { until }) }
+  return { state, node, shutdowns, ...(until !== undefined && { until }) }
 }
 
 /** Returns the node that the owner reports as the home node. */
 export const reportedHomeOf = (record: HomeRecord | undefined, owner: string): string =>
   !record || record.state === 'lost' ? owner : record.node
+
+function listShutdowns(
+  { state, node, shutdowns }: HomeRecord,
+  { member }: MemberFacts,
+  now: number,
+): HomeRecord['shutdowns'] {
+  if (state !== 'here' || member(node)?.state !== 'left') return shutdowns
+  return [...(shutdowns ?? []).filter((at) => now - at < RESTART_LOOP_MS), now]
+}
 
 function hasLost(last: HomeRecord | undefined, node: string, { member }: MemberFacts): boolean {
   if (last && last.node !== node) return true
