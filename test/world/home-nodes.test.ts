@@ -174,3 +174,16 @@ testReturn('after three rolling updates in a row', async (world) => {
     await countMoves(world, perform(world, { do: 'replaceSpeakers', atOnce: false }), 5000)
   }
 })
+
+test('world/home-nodes: a failover costs one move while the home node is shut down', () =>
+  inCluster(async (world) => {
+    const replacement = world.speakers[2]?.replace()
+    while (ownersOf(world).includes('w3')) await world.clock.advance(100)
+    await world.clock.advance(500)
+    void Promise.all([replacement, perform(world, { do: 'reboot', node: 'w3', ms: 600_000 })])
+    await world.clock.advance(10_000)
+    assert.ok(homesOf(world).some((home, i) => home === 'w3' && ownersOf(world)[i] === 'w2'))
+    for (const moves of [1, 0]) {
+      assert.equal(await countMoves(world, perform(world, { do: 'kill', target: 'w2' })), moves)
+    }
+  }))

@@ -51,3 +51,13 @@ test('election/owner-election: the last owner awaits its address as soon as all 
   election.update(inHoldDown)
   assert.deepEqual([election.owners.get('10.0.0.1'), election.awaitsReturn], ['w2', true])
 })
+
+test('election/owner-election: any node keeps its hold-down for an address whose home node is away', () => {
+  const results = ['w2', 'w3'].map((storedHome) => {
+    const election = new OwnerElection('w1')
+    election.setCandidates({ changed: [service(1, { storedHome })], removed: [] })
+    election.update({ ...MEMBERS, stable: new Set(['w2']) })
+    return election.awaitsReturn
+  })
+  assert.deepEqual(results, [false, true])
+})

@@ -35,7 +35,7 @@ export class OwnerElection {
   #hasOtherNodes = false
   readonly #elected = new Map<string, readonly ElectedOwner[]>()
   readonly #owners = new Map<string, string | undefined>()
-  /** Addresses with this node as home node and another owner. */
+  /** Addresses with another owner whose home node is this node, or is away: then this node may be the best one. */
   readonly #awaited = new Set<string>()
 
   constructor(self: string) {
@@ -51,7 +51,7 @@ export class OwnerElection {
     return this.#owners
   }
 
-  /** Returns whether an address would return to this node after its hold-down. */
+  /** Returns whether an address could move to this node after its hold-down. */
   get awaitsReturn(): boolean {
     return this.#awaited.size > 0
   }
@@ -97,8 +97,11 @@ export class OwnerElection {
       if (!address) continue
       const { ip } = address
       const owner = ownerOfAddress(elected, this.#self)
+      const { storedHome } = address
+      const isHomeAway = storedHome !== undefined && !members?.usable.has(storedHome)
       // With other members, the same owner can have another home node.
-      const isAwaited = owner !== this.#self && homeOf(asKnownTo(members, address)) === this.#self
+      const isAwaited =
+        owner !== this.#self && (isHomeAway || homeOf(asKnownTo(members, address)) === this.#self)
       if (isAwaited) this.#awaited.add(ip)
       else this.#awaited.delete(ip)
       if (isSameTable && !changed.has(ip) && this.#isElected(ip, elected)) continue

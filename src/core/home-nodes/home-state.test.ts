@@ -58,7 +58,8 @@ for (const [what, moments, expected] of CASES) {
       const members = {
         usable: new Set(state === 'alive' ? 'ho' : 'o'),
         stable: stable === null ? undefined : new Set(stable),
-        member: () => (state === undefined ? undefined : { state, changedAt: 0 }),
+        member: (name: string) =>
+          state === undefined || name !== 'h' ? undefined : { state, changedAt: 0 },
       }
       const facts = { owner, stored: stored ?? undefined, candidates: ['h', 'o'] }
       record = nextHomeRecord(record, facts, members, now)

@@ -27,7 +27,7 @@
  *   here                | away      | the speaker of the home node has shut down, at most MAX_SHUTDOWNS times in RESTART_LOOP_MS
  *                       | lost      | the home node has lost the address in any other way
  *   new, starting       | lost      | the home node is dead
- *   away                | lost      | the home node is still no member after MAX_AWAY_MS
+ *   away                | lost      | the home node is still no member after MAX_AWAY_MS, or the owner in its place is dead
  *   starting            | lost      | the home node is stable, and has been a member for START_MS
  *   new, starting, away | away      | the home node is no member
  *                       | starting  | the home node is a member
@@ -53,6 +53,8 @@ export interface HomeRecord {
   readonly until?: number
   /** In `inherited`: the home node that the Service had stored beside MetalLB. */
   readonly replaces?: string | undefined
+  /** In `away` and `starting`: the owner in place of the home node. */
+  readonly substitute?: string | undefined
   /** Recent times at which a shutdown of the speaker has ended the state `here`. */
   readonly shutdowns?: readonly number[] | undefined
 }
@@ -107,7 +109,7 @@ export function nextHomeRecord(
   const until = isLost ? now : findEndOfWait(last, node, members, now)
   if (until !== undefined && until <= now) return { state: 'lost', node }
   const state = usable.has(node) ? 'starting' : 'away'
-  return { state, node, shutdowns, ...(until !== undefined && { until }) }
+  return { state, node, shutdowns, substitute: owner, ...(until !== undefined && { until }) }
 }
 
 /** Returns the node that the owner reports as the home node. */
@@ -134,6 +136,8 @@ function hasLost(last: HomeRecord | undefined, node: string, { member }: MemberF
     case 'starting':
       return member(node)?.state === 'dead'
     case 'away':
+      // Otherwise a flapping substitute would get the address back each time.
+      return last.substitute !== undefined && member(last.substitute)?.state === 'dead'
     case 'inherited':
       return false
   }
