@@ -15,6 +15,24 @@ const apply = (name: string, options: ServiceOptions = {}, pods = ['w1']): Step 
 })
 
 const CASES: Readonly<Record<string, Case>> = {
+  'a node that was cut off puts no healthy one into hold-down when it returns': {
+    seed: 110322,
+    nodes: 3,
+    protects: true,
+    steps: [
+      { do: 'restrict', rule: 'namespace' },
+      { do: 'addHost', ip: '10.0.0.101' },
+      { do: 'wait', ms: 500 },
+      apply('red/a', {}, ['w1', 'w2']),
+      apply('red/b', {}, ['w1', 'w3']),
+      apply('red/c', {}, ALL),
+      apply('blue/b', {}, ['w2', 'w3']),
+      apply('blue/c', {}, ['w3']),
+      { do: 'check' },
+      // It returns after it has declared one of the two others dead, and before the second.
+      { do: 'cut', node: 'w3', ms: 6000, keepsCarrier: true },
+    ],
+  },
   'an address that another namespace frees moves no other address of the Service that gets it': {
     seed: 150204,
     nodes: 12,

@@ -170,7 +170,10 @@ export class MembershipState {
       observer?.memberDied(member, now)
     } else observer?.memberLeft(node)
     this.#onStateChange(now, node, previous, member.state, from)
-    if (!this.#isLeaving) this.holdDown.memberGone(now)
+    if (this.#isLeaving) return
+    this.holdDown.memberGone(now)
+    // In a push/pull, a stable node that lists a healthy member as dead would put that member into hold-down.
+    if (isOwnMistake && this.holdDown.isStable) this.#startHoldDown(now)
   }
 
   suspectMember(member: Member, now: number): void {
@@ -215,7 +218,10 @@ export class MembershipState {
    */
   #handleLateDeath({ from, incarnation }: Dead, now: number): void {
     if (!this.holdDown.isStable || incarnation < this.#stableSince) return
-    if (!this.#isStableMember(from)) return
+    if (this.#isStableMember(from)) this.#startHoldDown(now)
+  }
+
+  #startHoldDown(now: number): void {
     this.holdDown.start(now)
     if (!this.holdDown.isStable) this.#publishHoldDown(now)
   }
