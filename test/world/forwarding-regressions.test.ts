@@ -15,6 +15,16 @@ const apply = (name: string, options: ServiceOptions = {}, pods = ['w1']): Step 
 })
 
 const CASES: Readonly<Record<string, Case>> = {
+  'an address that is left to another host is no source of pods': {
+    seed: 1,
+    nodes: 3,
+    onConflict: 'yield',
+    steps: [
+      apply('red/a', { egress: true }, ALL),
+      { do: 'check' },
+      { do: 'addConflict', service: 'red/a' },
+    ],
+  },
   'after its own pause, a speaker does not take the node of one that has left for dead': {
     seed: 48739,
     nodes: 4,

@@ -48,6 +48,7 @@ function start(hasForwarding = true) {
       ofService: () => [{ owner: state.owner }],
       onAddress: () => [...table.keys()].map((service) => ({ service })),
     },
+    isYielded: () => false,
     findAnnounced: () => (state.owner === 'w1' ? [{ service: KEY, ip: VIP }] : []),
     readNetworks: () => ({ nodeAddresses: [], interfaces: state.interfaces }),
     readDefaultInterfaces: () => ['eth0'],

@@ -41,6 +41,8 @@ export interface EgressServicesDeps {
   readonly table: Pick<CandidateTable, 'find' | 'addressesOf' | 'eligibilityInput'>
   /** Returns the addresses that this node announces in layer 2. */
   readonly findAnnounced: () => readonly { readonly service: string; readonly ip: string }[]
+  /** Returns whether this node leaves the address to another host, which would get the replies. */
+  readonly isYielded: (ip: string) => boolean
   readonly readNetworks: () => NodeNetworks
   /** Returns the interfaces of the default routes. */
   readonly readDefaultInterfaces: (family: Family) => readonly string[]
@@ -131,7 +133,7 @@ export class EgressServices {
 
   /** Returns the addresses that this node announces, or has announced a short time ago. */
   #updateKept(announced: readonly string[]): ReadonlyMap<string, number> {
-    const { clock, table } = this.#deps
+    const { clock, table, isYielded } = this.#deps
     const now = clock.now()
     // The previous speaker may have announced any of them.
     const before =
@@ -140,7 +142,8 @@ export class EgressServices {
         .flatMap((key) => table.addressesOf(key))
         .map(({ ip }) => [formatIp(ip), Infinity] as const)
     const kept = new Map<string, number>()
-    for (const [ip, until] of before) if (until > now) kept.set(ip, Math.min(until, now + KEEP_MS))
+    for (const [ip, until] of before)
+      if (until > now && !isYielded(ip)) kept.set(ip, Math.min(until, now + KEEP_MS))
     for (const ip of announced) kept.set(ip, Infinity)
     const next = Math.min(...kept.values())
     this.#timer.set(next === Infinity ? undefined : next)

@@ -90,7 +90,7 @@ export class ServiceReporter {
 
   get announcedAddresses(): { readonly service: string; readonly ip: string }[] {
     return this.#options.owners.all
-      .filter((it) => this.#isOwn(it) && this.#announced.has(it.service) && !this.#isYielded(it.ip))
+      .filter((it) => this.#isOwn(it) && this.#announced.has(it.service) && !this.isYielded(it.ip))
       .map(({ service, ip }) => ({ service, ip }))
   }
 
@@ -173,7 +173,7 @@ export class ServiceReporter {
   }
 
   /** This node does not announce an address that a foreign host uses, with the policy `yield` or if it was there before. */
-  #isYielded(ip: string): boolean {
+  isYielded(ip: string): boolean {
     const isYielded = this.#options.policy === 'yield'
     const conflicts = this.#conflicts.get(ip) ?? []
     return conflicts.some(({ kind, isPrior }) => isPrior || (isYielded && kind === 'foreignHost'))
@@ -223,7 +223,7 @@ export class ServiceReporter {
     const owners = this.#options.owners.ofService(service)
     return (this.#candidates.get(service) ?? [])
       .flatMap(({ ip }) => owners.find((owner) => owner.ip === ip) ?? [])
-      .find((owner) => this.#isOwn(owner) && !this.#isYielded(owner.ip))
+      .find((owner) => this.#isOwn(owner) && !this.isYielded(owner.ip))
   }
 
   /** Sorted, since another order would cost a write. */
@@ -231,7 +231,7 @@ export class ServiceReporter {
     const { owners, self } = this.#options
     return owners
       .ofService(service)
-      .filter((it) => this.#isOwn(it) && it.takeover && !this.#isYielded(it.ip))
+      .filter((it) => this.#isOwn(it) && it.takeover && !this.isYielded(it.ip))
       .map(({ ip, homeNode = self }) => ({ ip, homeNode }))
       .sort((a, b) => compareText(a.ip, b.ip))
   }

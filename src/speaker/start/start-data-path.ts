@@ -27,7 +27,7 @@ const RETRY_MS = 1000
 interface Features {
   readonly warnings: Pick<ServiceWarnings, 'add'>
   /** What this node announces. */
-  readonly layer2: Pick<ServiceReporter, 'announcedAddresses'>
+  readonly layer2: Pick<ServiceReporter, 'announcedAddresses' | 'isYielded'>
   readonly bgp: Pick<BgpReporter, 'addresses' | 'routes'>
 }
 
@@ -139,6 +139,7 @@ function startEgress(
     owners,
     noForwarding: findNoForwarding(options),
     findAnnounced: () => layer2.announcedAddresses,
+    isYielded: (ip) => layer2.isYielded(ip),
     readNetworks: () => ({
       nodeAddresses: table.nodes.get(options.node)?.addresses ?? [],
       interfaces: host.listInterfaceAddresses(),
