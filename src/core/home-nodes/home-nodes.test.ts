@@ -100,3 +100,12 @@ test('home-nodes: a Service follows the home node of the address that it has joi
   const { node } = homes.decide({ ...request('joined', ips, nodes), isNew: false }, 5000)
   assert.equal(node, 'w3')
 })
+
+test('home-nodes: the last of several addresses stays on its owner', () => {
+  const [homes, service, ip] = [new HomeNodes(), 'red/a', '10.0.0.1']
+  homes.setService(service, [ip, '10.0.0.2'], undefined, 0)
+  homes.setReport(service, 'a', { node: 'w1', addresses: [{ ip: '10.0.0.2', homeNode: 'w1' }] }, 0)
+  homes.setReport(service, 'b', { node: 'w2', addresses: [{ ip, homeNode: 'w3' }] }, 0)
+  const request = { service, ips: [ip], isNew: false, findNodes: () => [], isPossible: () => true }
+  assert.equal(homes.decide({ ...request, keptHome: 'w3' }, 0).node, 'w2')
+})

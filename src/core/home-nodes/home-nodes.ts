@@ -133,7 +133,8 @@ export class HomeNodes {
     const { service, ips, isNew, keptHome, findNodes } = request
     const home = this.#homes.get(service)
     if (!home) return { node: undefined }
-    home.node = keptHome ?? home.node
+    // Several home nodes do not follow their owners, so the stored one may have lost the address long ago.
+    if (keptHome !== undefined) home.node = this.#reports.ownerOf(service, ips) ?? keptHome
     const isStable = this.#isStable(service, now)
     const rejected = isStable ? this.#followReport(home, request) : undefined
     // A Service that joins others on their address does not bring its home node along.

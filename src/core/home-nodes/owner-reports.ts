@@ -34,6 +34,11 @@ export class OwnerReports {
     )
   }
 
+  /** Returns the node that announces one of these addresses. */
+  ownerOf(service: string, ips: readonly string[]): string | undefined {
+    return this.#list(service).find((it) => it.addresses?.some(({ ip }) => ips.includes(ip)))?.node
+  }
+
   #list(service: string): OwnerReport[] {
     return [...(this.#reports.get(service)?.values() ?? [])]
   }
