@@ -92,6 +92,7 @@ export class AnsweredVips {
 /** The packet thread needs `ageMs` only when it gets the address. */
 const isSame = (vip: AnsweredVip, published: AnsweredVip): boolean =>
   vip.releasing === published.releasing &&
+  vip.waitsForTaken === published.waitsForTaken &&
   vip.probeFirst === published.probeFirst &&
   vip.checkPort === published.checkPort &&
   JSON.stringify(vip.interfaces) === JSON.stringify(published.interfaces)

@@ -422,3 +422,15 @@ test('election/vip-owners: a node that was cut off knows of no outage', () => {
   b.update(stable('b'), 6000)
   assert.deepEqual(b.takeCompletedTakeovers(6000, 9000), [{ cause: 'unknown', since: 9000 }])
 })
+
+test('election/vip-owners: an owner that waits for `taken` announces the address no more', () => {
+  const { a, b, setCandidates, deliverAll } = setUp()
+  for (const speaker of [a, b]) setCandidates(speaker, 'a', 'b')
+  deliverAll()
+  for (const speaker of [a, b]) setCandidates(speaker, 'b', 'a')
+  deliverAll()
+  b.onAnnounced([VIP.ip], 0)
+  deliverAll()
+  setCandidates(b, 'a', 'b')
+  assert.partialDeepStrictEqual(b.answered, [{ releasing: true, waitsForTaken: true }])
+})

@@ -296,7 +296,13 @@ export class VipOwners {
   #answeredVip(ip: string): AnsweredVip | undefined {
     if (!this.#handover.isAnswered(ip)) return undefined
     const releasing = this.#handover.isReleasing(ip)
-    return this.#answered.describe(ip, { releasing, probeFirst: this.#unannounced.has(ip) })
+    const state = { releasing, probeFirst: this.#unannounced.has(ip) }
+    // A repeated announcement of this node could reach the clients after the first one of the next owner.
+    const waitsForTaken = !releasing && this.#handover.state(ip) === 'releasing'
+    return this.#answered.describe(
+      ip,
+      waitsForTaken ? { ...state, releasing: true, waitsForTaken } : state,
+    )
   }
 
   #describeOwners(

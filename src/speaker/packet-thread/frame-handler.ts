@@ -99,7 +99,7 @@ export class FrameHandler {
     for (const mac of interfaces.macs) if (isSenderMac(frame, mac)) return
     usedByOther(vip)
     if (vip.releasing && states.phaseOf(vip.text) !== 'watching') {
-      if (isAnnouncement(frame) && states.onClaimed(vip.text)) takenOver(vip)
+      if (!vip.waitsForTaken && isAnnouncement(frame) && states.onClaimed(vip.text)) takenOver(vip)
     } else if (this.isTableCurrent && !isSubnetRouterAnycast(vip.ip)) {
       // Several nodes may reply for an anycast address (RFC 4862 section 5.4).
       conflicts.observe(performance.now(), vip, copySenderMac(frame), iface)
