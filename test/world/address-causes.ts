@@ -101,6 +101,13 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
   ]
 }
 
+/** Returns when the API server is back. The next stop may have begun before `until`. */
+const findApiReturn = ({ steps }: History, until: number): number =>
+  steps.reduce(
+    (end, it) => (it.step.do === 'stopApi' && it.at <= end ? Math.max(end, it.until) : end),
+    until,
+  )
+
 /** Returns the periods in which speakers act on different objects. */
 function findLateChanges(
   history: History,
@@ -113,7 +120,8 @@ function findLateChanges(
   const ofSteps = history.steps.flatMap(({ step, ...period }) => {
     if (step.do === 'slowApi')
       return during(period).map(({ at }) => late(at, at + 2 * step.maxDelayMs))
-    if (step.do === 'stopApi') return during(period).map(({ at }) => late(at, period.until))
+    if (step.do === 'stopApi')
+      return during(period).map(({ at }) => late(at, findApiReturn(history, period.until)))
     if (step.do !== 'cut' && !(step.do === 'pause' && step.target.startsWith('w'))) return []
     // Until the others notice the fault, and when the speaker is back.
     const noticedAt = period.at + aftermathOf(history, period.at)

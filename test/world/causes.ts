@@ -105,14 +105,17 @@ export function findFaults(history: History): Cause[] {
         .filter(isOfSpeaker)
         .flatMap((b): Cause[] => {
           const [at, until] = [Math.max(a.at, b.at), Math.min(a.until, b.until)]
-          // A speaker that starts behind a partition joins only after it.
-          const partitions = [a, b].filter(({ kind }) => kind === 'partition')
+          // A speaker that starts behind a partition joins only after it. One that hangs confirms no failure of a node.
+          const hasNodeDown = a.kind === 'nodeDown' || b.kind === 'nodeDown'
+          const lasting = [a, b].filter(
+            ({ kind }) => kind === 'partition' || (kind === 'speakerHangs' && hasNodeDown),
+          )
           return at <= until + aftermathOf(history, at)
             ? [
                 {
                   kind: 'several',
                   at,
-                  until: Math.max(at, until, ...partitions.map((it) => it.until)),
+                  until: Math.max(at, until, ...lasting.map((it) => it.until)),
                 },
               ]
             : []

@@ -167,7 +167,11 @@ export const RETENTION_INVARIANTS = {
         )
       const hasFault =
         valueAt(history.nodes, last.at).termCount !== valueAt(history.nodes, after.at).termCount ||
-        states.some((it) => it.layout !== last.layout)
+        states.some((it) => it.layout !== last.layout) ||
+        // The controller may have given the address to a Service whose status it could not write yet.
+        history.steps.some(
+          ({ step, ...it }) => step.do === 'slowApi' && it.at <= at && it.until >= last.at,
+        )
       const isBlocked = former.ips.some((ip) => conflictsWithRetained(history, after, is, ip))
       if (isUntouched && isPlain && !hasFault && !isBlocked)
         yield (

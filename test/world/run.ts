@@ -82,6 +82,8 @@ export function run(testCase: Case, judge = findNewViolations): Promise<Result> 
       const recent = steps.filter(({ at }) => at >= checkedAt).map(({ step }) => step)
       const isReplaced = recent.some((it) => it.do === 'replaceSpeakers')
       if (isReplaced && world.foreign.size > 0) await clock.advance(FORMER_HOSTS_MS)
+      // An address may return only after the next check of its node, and the reports follow that move.
+      if (recent.some((it) => it.do === 'loseRules')) await clock.advance(SETTLE_WITHOUT_FAULTS_MS)
       // No retention expires while the cluster is observed.
       if (
         world.users.state.retainMs === RETAIN_MS.briefly &&

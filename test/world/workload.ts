@@ -120,7 +120,7 @@ function drawSteps(dice: Dice, nodes: Nodes, theme: Theme): Step[] {
   const changes = select<Draw>(listChanges(dice, nodes, { retention, hasEip }))
   const allFaults = listFaults(dice, nodes)
   const faults = [...select<Draw>(allFaults), dice.pick<Draw>(Object.values(allFaults))]
-  const ofUsers = [...select<Draw>(services), services.edit, services.scale]
+  const ofUsers: Draw[] = [...select<Draw>(services), services.edit, services.scale]
 
   const steps: Step[] = retains ? [{ do: 'pools', layout: 'one', ...retention }] : []
   if (dice.chance(0.35))
@@ -132,7 +132,8 @@ function drawSteps(dice: Dice, nodes: Nodes, theme: Theme): Step[] {
   }
   if (hasPrefix) {
     steps.push({ do: 'pools', layout: 'prefixed', ...retention })
-    changes.push(() => ({ do: 'prefix', prefix: dice.pick(PREFIXES) }))
+    ofUsers.push(() => ({ do: 'prefix', prefix: dice.pick(PREFIXES) }))
+    options.push(() => (dice.chance(0.5) ? { families: 'both' } : {}))
   }
   steps.push(wait(500), ...dice.some(NAMES, 0.85).map((name) => services.apply(name)))
   // All addresses are unused for long, and then go to new Services.
