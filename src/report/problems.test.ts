@@ -13,6 +13,7 @@ import {
   view,
 } from '../../test/fakes/snapshot.ts'
 import { NODE_NAME_LABEL } from '../core/config/crd/configuration-state.ts'
+import { explain } from './explain/explain.ts'
 import { findProblems } from './problems.ts'
 
 const EXCLUDE_LABEL = 'node.kubernetes.io/exclude-from-external-load-balancers'
@@ -74,6 +75,8 @@ test('problems: a dead node is one before Kubernetes notices it', () => {
     [problem?.severity, problem?.object, problem?.services, others],
     ['error', 'Node/w3', ['default/web'], []],
   )
+  const { checks } = explain(onW3, 'web')
+  assert.equal(checks.find(({ name }) => name === 'endpoints')?.fix?.object, 'Node/w3')
   const [harmless] = findProblems(healthy({ views, l2Statuses }))
   assert.deepEqual([harmless?.severity, harmless?.object], ['warning', 'Node/w3'])
 })

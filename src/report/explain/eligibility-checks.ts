@@ -18,7 +18,7 @@ import { toEligibilityInput } from '../snapshot/elections.ts'
 import type { ServiceElection } from '../snapshot/elections.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
-import { includeNode, isDrained } from './node-fixes.ts'
+import { includeNode, isDrained, repairNode } from './node-fixes.ts'
 
 function servingNodes({ endpoints }: Snapshot, { key }: Service): string[] {
   const serving = (endpoints.get(key) ?? []).filter((endpoint) => endpoint.serving)
@@ -37,6 +37,14 @@ export function checkEndpoints(index: SnapshotIndex, service: Service): Finding 
   const endpoints = snapshot.endpoints.get(key) ?? []
   const serving = endpoints.filter((endpoint) => endpoint.serving)
   const nodes = servingNodes(snapshot, service)
+  const dead = index.deadNodes.find((node) =>
+    endpoints.some((it) => it.ready && it.nodeName === node),
+  )
+  // With `Local`, the next owner uses only its own pods.
+  if (dead !== undefined && service.externalTrafficPolicy === 'Cluster') {
+    const text = `node ${dead} does not answer: new connections to its endpoints fail until Kubernetes removes them`
+    return error(text, repairNode(dead))
+  }
   const unserved = service.ips.find((ip) => !serving.some(({ family }) => family === ip.family))
   if (serving.length > 0 && unserved) {
     const text = `none is ready for IPv${unserved.family}, so no node announces ${formatIp(unserved)}`
