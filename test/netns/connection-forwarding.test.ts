@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { closeConnections } from '../bench/open-connections-run.ts'
 import type { Running } from '../lab/running.ts'
 import { until } from '../lab/until.ts'
-import { NODES, VIPS, addressesOf, exec, moveTo, startProxies } from './forwarding-network.ts'
+import { NODES, VIPS, addressesOf, exec, ip, moveTo, startProxies } from './forwarding-network.ts'
 import type { Node } from './forwarding-network.ts'
 import {
   SEGMENT,
@@ -124,6 +124,31 @@ test('netns/connection-forwarding: a stray packet does not circle between nodes 
     assert.ok(a > 0)
     assert.equal(b, 0)
   }
+})
+
+test('netns/connection-forwarding: a packet that the router sends back expires', async (t) => {
+  await reset('a')
+  const clients = await Promise.all(Object.values(VIPS).map((vip) => startManualClient(vip)))
+  await move('b')
+  // As for addresses outside of the subnet, whose Service is deleted while the router still has the MAC.
+  const routes = [`${VIPS[4]} via 10.98.0.254`, `${VIPS[6]} via fd98::254`]
+  await ip('b', ...routes.map((it) => `route add ${it}`))
+  t.after(async () => {
+    await ip('b', ...routes.map((it) => `route del ${it}`))
+    for (const client of clients) await client.stop()
+    await exec('router', 'nft', 'delete table inet expiry')
+  })
+  await exec('b', 'nft', 'flush table ip proxy; flush table ip6 proxy')
+  await exec('a', 'conntrack', '-F')
+  const settings = ['all', 'br0'].map((it) => `net.ipv4.conf.${it}.rp_filter=0`)
+  await exec('router', 'sysctl', '-qw', ...settings)
+  const hook = 'type filter hook prerouting priority 0'
+  const rules = 'tcp dport 80 ip ttl < 3 counter; tcp dport 80 ip6 hoplimit < 3 counter'
+  await exec('router', 'nft', `table inet expiry { chain last-hop { ${hook}; ${rules}; }; }`)
+  for (const { pid = 0 } of clients) process.kill(pid, 'SIGUSR2')
+  await until('the last hop in both families', async () => {
+    return !(await exec('router', 'nft', 'list table inet expiry')).includes('packets 0')
+  })
 })
 
 async function connectionsOfPods(): Promise<Set<string>> {

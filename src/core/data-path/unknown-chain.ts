@@ -74,6 +74,11 @@ export function unknownChain(
     name,
     rules: [
       [
+        // The rules below raise the TTL: the packet would circle for ever. Also if a node with an unknown MAC has sent it.
+        `ether saddr != @${NODE_MACS} ${ttl} <= ${RETURN_TTL} return`,
+        'a router may have sent it back: kube-proxy decides',
+      ],
+      [
         `${isFromNode} ${ttl} { ${QUESTIONS.map((it) => it - 1).join(', ')} } ${toSender}`,
         'another node asks: back to it',
       ],
@@ -96,11 +101,7 @@ export function unknownChain(
             'came back: to the next node',
           ] as const,
       ),
-      [
-        // Also if this node does not know the MAC of the other one: the packet would circle.
-        `${ttl} < ${FIRST} ${ttl} set ${RETURN_TTL} return`,
-        'no node knows it: kube-proxy decides',
-      ],
+      [`${ttl} < ${FIRST} ${ttl} set ${RETURN_TTL} return`, 'no node knows it: kube-proxy decides'],
       [ask(0), 'to the previous node'],
     ],
   }
