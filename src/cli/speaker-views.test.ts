@@ -27,7 +27,7 @@ async function query(count: number, topic?: string) {
   const queried: string[] = []
   let [open, mostOpen] = [0, 0]
   const podClient = {
-    async get({ name }: Required<ObjectRef>): Promise<string> {
+    async fetch({ name }: Required<ObjectRef>): Promise<string> {
       queried.push(name)
       mostOpen = Math.max(mostOpen, ++open)
       await new Promise(setImmediate)

@@ -77,16 +77,23 @@ async function readSpeakerView(
   return result.unavailable === undefined ? parseSpeakerView(result.value) : result
 }
 
-/** Returns the JSON that a speaker serves at `path`. `explainStatus`: replaces the usual text of an error. */
+interface FetchOptions {
+  readonly method?: 'POST'
+  /** Replaces the usual text of an error. */
+  readonly explainStatus?: (status: number, message: string) => string | undefined
+}
+
+/** Returns the JSON that a speaker serves at `path`. */
 export async function fetchFromSpeaker(
   { podClient, metallbNamespace: namespace, requestTimeoutMs }: Connection,
   name: string,
   path: string,
-  explainStatus?: (status: number, message: string) => string | undefined,
+  { method, explainStatus }: FetchOptions = {},
 ): Promise<ReadResult<unknown>> {
   const signal = AbortSignal.timeout(Math.min(RESPONSE_TIMEOUT_MS, requestTimeoutMs))
   try {
-    return { value: JSON.parse(await podClient.get({ namespace, name }, HTTP_PORT, path, signal)) }
+    const body = await podClient.fetch({ namespace, name }, HTTP_PORT, path, signal, method)
+    return { value: JSON.parse(body) }
   } catch (error) {
     // Other speakers can still be reachable.
     if (error instanceof ApiError && error.status === 0) return { unavailable: error.message }

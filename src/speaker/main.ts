@@ -82,11 +82,8 @@ const speaker = runSpeaker(
 const health = await serveHttp({
   address: '127.0.0.1',
   port: options.healthPort,
-  routes: {
-    ...healthRoutes(() => speaker.notReady()),
-    ...speaker.routes,
-    ...traceRoutes({ cluster, clock: systemClock, log }, speaker.traceSources),
-  },
+  routes: { ...healthRoutes(() => speaker.notReady()), ...speaker.routes },
+  postRoutes: traceRoutes({ cluster, clock: systemClock, log }, speaker.traceSources),
 })
 // Not awaited: it creates a certificate first.
 void serveMetrics(

@@ -33,7 +33,7 @@ function list() {
 }
 
 if (NODES.some((it) => it === host)) {
-  const routes = traceRoutes(
+  const postRoutes = traceRoutes(
     { cluster: { list }, clock: systemClock, log: new MemoryLog() },
     {
       findService() {
@@ -44,7 +44,7 @@ if (NODES.some((it) => it === host)) {
       usesKubeProxy: () => !readScene().withoutKubeProxy,
     },
   )
-  await serveHttp({ address: '127.0.0.1', port: SPEAKER_PORT, routes })
+  await serveHttp({ address: '127.0.0.1', port: SPEAKER_PORT, routes: {}, postRoutes })
 }
 createServer((_, response) => {
   const scene = readScene()

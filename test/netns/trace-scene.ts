@@ -66,7 +66,7 @@ export const speakersOf = ({ silent = [] }: Scene, pid = process.pid): Speakers 
     if (silent.some((it) => it === node)) return { unavailable: 'no response' }
     const netns = hostName(node).replace(/\d+$/, `${pid}`)
     const body = await must(
-      inNamespace(netns, 'curl', '-sS', `http://127.0.0.1:${SPEAKER_PORT}${path}`),
+      inNamespace(netns, 'curl', '-sSXPOST', `http://127.0.0.1:${SPEAKER_PORT}${path}`),
     )
     return body.startsWith('{') ? { value: JSON.parse(body) as unknown } : { unavailable: body }
   },

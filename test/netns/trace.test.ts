@@ -110,22 +110,27 @@ test('netns/trace: a flood ends the recording, and the verdict names no place', 
 
 test('netns/trace: only root starts a trace, only of a Service, and it ends by itself', async () => {
   await stage({})
-  const get = (path: string, ...prefix: string[]) =>
-    exec('a', ...prefix, 'curl', '-sS', `http://127.0.0.1:${SPEAKER_PORT}${path}`)
+  const post = (path: string, ...prefix: string[]) =>
+    exec('a', ...prefix, 'curl', '-sSXPOST', `http://127.0.0.1:${SPEAKER_PORT}${path}`)
   const countSockets = async () =>
     (await exec('a', 'cat', '/proc/net/packet')).trim().split('\n').length - 1
   const valid = `${TRACE_PATHS.start}?service=default/web&ip=${VIPS[4]}&protocol=TCP&port=80&seconds=150`
-  assert.match(await get(valid, 'setpriv', '--reuid=65534'), /only a port-forward, or root/)
-  assert.match(await get(`${valid}&ip=10.98.0.1`), /knows no Service/)
-  assert.match(await get(`${valid}&port=22`), /knows no Service/)
-  assert.match(await get(`${valid}&seconds=151`), /at seconds/)
+  // The kubelet is root, and sends a GET wherever the probe of a pod says.
+  assert.match(
+    (await curl('a', `127.0.0.1:${SPEAKER_PORT}${valid}`)).stdout,
+    /GET is not supported/,
+  )
+  assert.match(await post(valid, 'setpriv', '--reuid=65534'), /only a port-forward, or root/)
+  assert.match(await post(`${valid}&ip=10.98.0.1`), /knows no Service/)
+  assert.match(await post(`${valid}&port=22`), /knows no Service/)
+  assert.match(await post(`${valid}&seconds=151`), /at seconds/)
   assert.equal(await countSockets(), 0)
   const ids: string[] = []
-  for (let i = 0; i < 5; i++) ids.push(traceHandle.parse(JSON.parse(await get(valid))).id)
+  for (let i = 0; i < 5; i++) ids.push(traceHandle.parse(JSON.parse(await post(valid))).id)
   for (const [i, id] of ids.entries()) {
-    assert.match(await get(`${TRACE_PATHS.stop}?id=${id}`), i === 0 ? /replaced it/ : /"packets"/)
+    assert.match(await post(`${TRACE_PATHS.stop}?id=${id}`), i === 0 ? /replaced it/ : /"packets"/)
   }
-  assert.match(await get(`${valid}&seconds=0.1`), /"id"/)
+  assert.match(await post(`${valid}&seconds=0.1`), /"id"/)
   await until('the sockets to close', async () => (await countSockets()) === 0)
 })
 

@@ -1,4 +1,4 @@
-/** HTTP or HTTPS server for a fixed set of paths; GET and HEAD only. Any host may be able to connect to it. */
+/** HTTP or HTTPS server for a fixed set of paths; requests have no body. Any host may be able to connect to it. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { IncomingMessage, Server } from 'node:http'
@@ -44,7 +44,9 @@ export interface HttpServerOptions {
   /** '' for all addresses. */
   readonly address: string
   readonly port: number
+  /** For GET and HEAD. */
   readonly routes: Routes
+  readonly postRoutes?: Routes
   /** HTTPS with this certificate, which may be replaced later by `setSecureContext`. */
   readonly tls?: ServerOptions
   /** Returns the response to an unauthorized request, otherwise undefined. */
@@ -59,7 +61,7 @@ export async function serveHttp(options: HttpServerOptions): Promise<Server>
 export async function serveHttp(options: HttpServerOptions): Promise<Server | SecureServer> {
   const { address, port, tls } = options
   const listener = limitPipelining((request, response) => {
-    // GET has none. Reading one in chunks of one byte would stop this thread for seconds.
+    // Reading a body in chunks of one byte would stop this thread for seconds.
     if (hasBody(request)) return void request.socket.destroy()
     void respond(options, request).then(({ status, contentType, body }) => {
       response.writeHead(status, { 'content-type': contentType }).end(body)
@@ -86,7 +88,7 @@ export const textResponse = (status: number, text: string): HttpResponse => ({
 })
 
 async function respond(
-  { routes, authorize }: HttpServerOptions,
+  { routes, postRoutes = {}, authorize }: HttpServerOptions,
   request: IncomingMessage,
 ): Promise<HttpResponse> {
   const { method = 'GET', url = '/', headers, socket } = request
@@ -96,9 +98,12 @@ async function respond(
     const { remoteAddress: address = '' } = socket
     const refusal = await authorize?.({ path, authorization: headers.authorization, address })
     if (refusal) return refusal
-    const handler = Object.hasOwn(routes, path) ? routes[path] : undefined
+    const [handlers, methods] = Object.hasOwn(postRoutes, path)
+      ? [postRoutes, ['POST']]
+      : [routes, ['GET', 'HEAD']]
+    const handler = Object.hasOwn(handlers, path) ? handlers[path] : undefined
     if (!handler) return textResponse(404, 'not found')
-    if (method !== 'GET' && method !== 'HEAD') {
+    if (!methods.includes(method)) {
       return textResponse(405, `${method} is not supported for ${path}`)
     }
     return await handler({ query: new URLSearchParams(url.slice(path.length)), socket })

@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events'
 import { request } from 'node:http'
-import type { IncomingMessage } from 'node:http'
+import type { IncomingMessage, RequestOptions } from 'node:http'
 import { Duplex, PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { PortForward } from '@kubernetes/client-node'
@@ -26,15 +26,16 @@ export class PodHttpClient {
   }
 
   /**
-   * Returns the body of `GET http://127.0.0.1:port/path` in the pod. Rejects with ApiError, whose status is
+   * Returns the body of `http://127.0.0.1:port/path` in the pod. Rejects with ApiError, whose status is
    * that of the API server if it refuses the port-forward, that of the pod if it is not 200, or 0 when
    * `signal` aborts.
    */
-  async get(
+  async fetch(
     pod: Required<ObjectRef>,
     port: number,
     path: string,
     signal: AbortSignal,
+    method: 'GET' | 'POST' = 'GET',
   ): Promise<string> {
     const target = `port ${port} of pod ${pod.namespace}/${pod.name}`
     const [toPod, fromPod, errors] = [new PassThrough(), new PassThrough(), new PassThrough()]
@@ -53,7 +54,8 @@ export class PodHttpClient {
         timedOut,
       ])
       socket.onclose = () => fromPod.end()
-      const body = getOver(Duplex.from({ readable: fromPod, writable: toPod }), path, target)
+      const stream = Duplex.from({ readable: fromPod, writable: toPod })
+      const body = fetchOver(stream, { method, path }, target)
       return await Promise.race([body, refused, timedOut])
     } finally {
       // Closes the socket also if it opens after the timeout; otherwise it would keep the process alive.
@@ -66,11 +68,15 @@ export class PodHttpClient {
   }
 }
 
-async function getOver(stream: Duplex, path: string, target: string): Promise<string> {
-  const get = request({ createConnection: () => stream, path, headers: { connection: 'close' } })
-  get.end()
+async function fetchOver(stream: Duplex, options: RequestOptions, target: string): Promise<string> {
+  const sent = request({
+    ...options,
+    createConnection: () => stream,
+    headers: { connection: 'close' },
+  })
+  sent.end()
   try {
-    const [response] = (await once(get, 'response')) as [IncomingMessage]
+    const [response] = (await once(sent, 'response')) as [IncomingMessage]
     const body = await text(response)
     if (response.statusCode === 200) return body
     throw new ApiError(response.statusCode ?? 0, '', `${target}: ${body.slice(0, 200).trim()}`)

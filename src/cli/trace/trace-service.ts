@@ -78,7 +78,10 @@ function chooseSpeakers(
   return {
     nodes: [...nodes].filter((node) => node !== '' && speakers.has(node)).slice(0, MAX_SPEAKERS),
     fetch: (node, path) =>
-      fetchFromSpeaker(connection, speakers.get(node)?.name ?? '', path, explainStatus),
+      fetchFromSpeaker(connection, speakers.get(node)?.name ?? '', path, {
+        method: 'POST',
+        explainStatus,
+      }),
   }
 }
 

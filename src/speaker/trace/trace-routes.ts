@@ -1,4 +1,7 @@
-/** HTTP routes that start and stop a trace (core/trace/messages.ts). Only for 127.0.0.1: a trace has the addresses of clients. */
+/**
+ * HTTP routes that start and stop a trace (core/trace/messages.ts). Only for 127.0.0.1: a trace has the addresses of clients.
+ * Only for POST: the kubelet is root there, and sends a GET to any address that the probe of a pod names.
+ */
 import { randomUUID } from 'node:crypto'
 import * as z from 'zod'
 import { textResponse } from '../../adapters/http/http-server.ts'
