@@ -355,3 +355,20 @@ test('speaker/main-thread: an address outside the subnets is reported until a ho
   await speaker.clock.advance(SETTLE_MS)
   assert.deepEqual(warnings.current, [])
 })
+
+for (const isFailing of [false, true]) {
+  const expected = isFailing ? 'inService' : 'unannounced'
+  test(`speaker/main-thread: an address that leaves a node without a status is ${expected} if their watch ${isFailing ? 'fails' : 'works'}`, async (t) => {
+    const speaker = new Speaker()
+    const watch = speaker.cluster.watch.bind(speaker.cluster)
+    speaker.cluster.watch = (resource, ...rest) => {
+      const value = isFailing && resource === kinds.SERVICE_L2_STATUSES
+      return Object.defineProperty(watch(resource, ...rest), 'isFailing', { value })
+    }
+    const { table } = await speaker.start(t)
+    await speaker.serve('mail', {}, 'w2')
+    speaker.fromGossip({ kind: 'owners', changes: [{ ip: POOLS.mail, owners: [] }] })
+    await speaker.clock.advance(SETTLE_MS)
+    assert.equal(table.inService.stateOf(POOLS.mail), expected)
+  })
+}

@@ -60,7 +60,7 @@ export function startMainThread(deps: MainThreadDeps) {
     routed: bgp.reporter,
   })
   startNodeChecks(deps, context)
-  startInService(deps, context, reconciler)
+  startInService(deps, context, reconciler, reports.statusWriter)
   startDeadNodeReports(deps, changes, state)
   return { ...context, ...reports, ...serving, ...dataPath, reconciler, bgp }
 }

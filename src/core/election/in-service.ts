@@ -2,8 +2,8 @@
  * Was the other host first? Another host wins an address exactly while the address is not in service. Each owner probes such an
  * address, and leaves it to a host that replies (layer2/vip-states.ts); the controller then replaces it.
  *
- * The stored fact is `status.addresses` of a ServiceL2Status: its node has announced them. Only speakers can write it. It goes with
- * its pod and with the last endpoint, but the address stays in service.
+ * The stored fact is `status.addresses` of a ServiceL2Status: its node has announced them. Only speakers can write it. The status is
+ * deleted with the pod of its speaker and with the last endpoint, but each speaker remembers that the address is in service.
  *
  *   state       | next        | when
  *   ------------|-------------|--------------------------------------------------------------------------------
@@ -13,8 +13,9 @@
  *   any         | free        | no Service has it any more
  *
  * The one fallback: if this speaker may have missed the fact, the address is in service, as all are for MetalLB. That is so if the
- * address is older than this process, if the status of another node has no `addresses`, or if this speaker could not see the status
- * of an owner (speaker/start/start-in-service.ts).
+ * address is older than this process, if the status of another node has no `addresses` (former release or CRD), if the owner is
+ * MetalLB, if the address leaves another node while a watch fails, or if this speaker is outdated (diagnosis/api-access.ts).
+ * speaker/start/start-in-service.ts connects these events. A node that has announced an address needs no status for it (vip-owners.ts).
  */
 
 /** By address: true if it has become unannounced, false if it has ceased to be. */

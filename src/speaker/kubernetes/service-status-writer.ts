@@ -100,6 +100,11 @@ export class ServiceStatusWriter<T> {
     return this.#store.synced
   }
 
+  /** True while `onReported` may miss statuses. */
+  get isFailing(): boolean {
+    return this.#store.isFailing === true
+  }
+
   /** Takes a Service that this node announces; undefined: no longer. */
   set(service: string, announced: T | undefined): void {
     const previous = this.#announced.get(service)

@@ -9,6 +9,7 @@ export function startInService(
   { clock, host, options }: MainThreadDeps,
   { changes, table, configurationState }: MainContext,
   reconciler: Pick<Reconciler, 'isFailing' | 'computeSoon'>,
+  statuses: { readonly isFailing: boolean },
 ): void {
   const { inService } = table
   const publish = () => {
@@ -58,12 +59,14 @@ export function startInService(
       metalLbNodes = new Set(plain.includes(options.node) ? [] : plain)
     })
     .on('owners', (changed) => {
+      // After an outage, each watch returns at its own time.
+      const mayMissStatus = reconciler.isFailing || statuses.isFailing
       for (const { ip, owners } of changed) {
         if (inService.stateOf(ip) !== 'unannounced') continue
         const owner = owners[0]?.owner
         const previous = inService.replaceOwner(ip, owner)
         const hasLeftOther = ![undefined, owner, options.node].includes(previous)
-        if (metalLbNodes.has(owner) || (hasLeftOther && reconciler.isFailing)) putInService(ip)
+        if (metalLbNodes.has(owner) || (hasLeftOther && mayMissStatus)) putInService(ip)
       }
     })
     .on('conflicts', (conflicts) => usedAddresses.setConflicts(conflicts))
