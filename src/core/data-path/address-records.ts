@@ -1,17 +1,19 @@
 /**
  * All that a speaker remembers for open connections: one record for each address. What the previous process has left in the kernel
- * becomes ordinary records at the start. A record has two states.
+ * becomes ordinary records at the start. A record has two independent states, `use` and `place`.
  *
  * `use` says whether the address is announced:
  *
  *   use       | next      | when
  *   ----------|-----------|---------------------------------------------------------------------------------
  *   unused    | starting  | the election lists the address
- *             | (none)    | after KEPT_MS: its owners and buckets are forgotten
+ *             | (expired) | after KEPT_MS: its owners and buckets are forgotten
  *   starting  | used      | it has an owner, which gets all buckets: a speaker without the old ones does the same
  *   any       | unused    | the election lists it no longer: its Service, its pool or its last pod is gone
  *
- * `place` says whether all nodes serve it. Only a placed address gets buckets. In the other states, the owner serves alone, and
+ * `place` says whether all nodes serve it, which the kernel has room for at MAX_ALL_NODES_ADDRESSES addresses. A bucket is a share of
+ * the connections to such an address, with the node that serves it (address-buckets.ts).
+ * Only a placed address gets buckets. In the other states, the owner serves alone, and
  * buckets stay while there is room, since connections can be open on each of their nodes.
  *
  *   place     | next      | when
@@ -20,6 +22,8 @@
  *   waiting   | placed    | a place is free, and no older Service waits
  *   placed    | waiting   | an older Service needs the place within SETTLE_MS
  *   any       | none      | no Service requests all nodes
+ *
+ * An address with buckets in the kernel begins as `placed`. If these are still in effect, it goes to `used` and keeps them.
  */
 import { AddressBuckets } from './address-buckets.ts'
 import type { Weights } from './address-buckets.ts'

@@ -13,7 +13,7 @@
 import { TokenBucket } from '../token-bucket.ts'
 
 /**
- * Limits the doubts about all addresses, so that an unstable member causes no broadcast storm. The first one never waits. After
+ * Limits the doubts about all addresses, which an unstable member repeats, on each node. The first one never waits. After
  * it, a node with 5,000 addresses has one in 50 s, which stands for all that came meanwhile.
  */
 const ADDRESSES_PER_SECOND = 100

@@ -14,7 +14,8 @@
  *   leftToHost |         |           | a foreign host was first, whatever the policy
  *   watching   |         |           | the same after this node has lost the VIP: it reports the host until that is gone
  *
- * election/in-service.ts decides whether a VIP is in service.
+ * election/in-service.ts decides whether a VIP is in service. election/address-handover.ts ends a handover that nobody claims.
+ * A host is gone when it has left three probes unanswered (address-conflicts.ts).
  * The first announcement also waits for kube-proxy (forwarding-checks.ts) and for the rate limit.
  *
  * One rule announces a VIP again: in the phase `answering`, an announcement follows each doubt (announcement-schedule.ts). A
