@@ -63,8 +63,9 @@ export class AddressBuckets {
     this.#assigned = this.#numbered = undefined
   }
 
-  /** Chooses the next node of each bucket. `owner` and the nodes of `weights` are alive. */
+  /** Chooses the next node of each bucket. The nodes of `weights` are alive. */
   assign(owner: string, weights: Weights, dead: ReadonlySet<string>, now: number): void {
+    if (weights.size === 0 && dead.has(owner)) return
     const input = weights.size > 0 ? [...weights].join() : owner
     if (input === this.#assigned) return
     const nodes = weights.size > 0 ? assignBuckets(weights) : fillBuckets(owner)
@@ -117,10 +118,13 @@ export class AddressBuckets {
       }
       return numbers.get(node) ?? 0
     }
-    // Elements in the kernel are costly, and a node asks only about the buckets that it serves.
-    const asked = this.#histories.map((history) =>
+    // Elements in the kernel are costly, so only the buckets that this node may serve get further nodes.
+    const isUnreachable = (node = this.#self) => node !== this.#self && findHop(node) === undefined
+    const asked = this.#histories.map((history, i) =>
       history
-        .findAsked(history.owners.includes(this.#self) ? further : [])
+        .findAsked(
+          history.owners.includes(this.#self) || isUnreachable(this.#current[i]) ? further : [],
+        )
         .map(numberOf)
         .filter((number) => number > 0),
     )

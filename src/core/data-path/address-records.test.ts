@@ -202,3 +202,18 @@ test('data-path/address-records: in a large cluster, a node that returns asks wh
     assert.ok(findAsked(after, 'a', i).includes(serverOf(before, 'n0', i)), `bucket ${i}`)
   }
 })
+
+test('data-path/address-records: the buckets of a dead owner move before the next one is elected', () => {
+  const records = new TestRecords('a')
+  serve(records, 'b', ['b', 'c'], 0)
+  records.setDeadNodes(new Set(['b']), 5000)
+  assert.deepEqual(serversOf(tableOf(records, 5000)), ['c'])
+})
+
+test('data-path/address-records: a node asks its peers about a bucket whose node it cannot reach', () => {
+  const records = new TestRecords('a')
+  records.peers = ['c']
+  serve(records, 'b', ['b'], 0)
+  records.setDeadNodes(new Set(['b']), 5000)
+  assert.ok(findAsked(new Map([['a', tableOf(records, 5000)]]), 'a', 0).includes('c'))
+})

@@ -227,8 +227,9 @@ export class AddressRecords {
         record.use = { is: 'used', since: now }
       }
       if (address) record.buckets ??= new AddressBuckets(this.#self, () => history.copy())
-      record.buckets?.assign(owner, this.#findWeights(address, hops), this.#dead, now)
     }
+    if (owner !== undefined)
+      record.buckets?.assign(owner, this.#findWeights(address, hops), this.#dead, now)
     if (record.buckets && address) record.buckets.byClient = address.byClient
     record.buckets?.advance(now)
   }
