@@ -13,6 +13,11 @@ const takeover = z.object({
   from: z.string().optional(),
   /** Maximum outage in ms. */
   outageMs: z.number().optional(),
+  /** Only if the addresses of the Service can have different owners. At most 8, so that the annotation stays short. */
+  addresses: z
+    .array(z.string())
+    .transform((all) => all.slice(0, 8))
+    .optional(),
 })
 export type TakeoverAnnotation = z.infer<typeof takeover>
 

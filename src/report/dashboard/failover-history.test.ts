@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createModel, service, status } from '../../../test/fakes/dashboard.ts'
+import { l2Status, severalAddresses } from '../../../test/fakes/snapshot.ts'
 import { buildTakeoverAnnotation } from '../../core/config/takeover-annotation.ts'
 import type { TakeoverAnnotation } from '../../core/config/takeover-annotation.ts'
 import type { DashboardModel } from './dashboard-model.ts'
@@ -76,6 +77,8 @@ test('dashboard: event and status of one failover are one entry', () => {
   assert.deepEqual(failovers()[1], ['handover', 'n2', 0], 'the status replaces the event')
   putEvent('3', '2026-01-01T00:09:01Z', handover)
   assert.equal(failovers().length, 2)
+  model.put('l2Statuses', '3', status('a', 'n1', '2026-01-01T00:08:58Z', takeover))
+  assert.equal(failovers().length, 2, 'after another version of the status')
 })
 
 test('dashboard: a failover gets its address also if the Service is listed later', () => {
@@ -85,4 +88,14 @@ test('dashboard: a failover gets its address also if the Service is listed later
   model.put('services', 'd/a', service('a', '10.0.0.1'))
   const [failover] = failoversOf(model)
   assert.deepEqual(failover?.addresses, ['10.0.0.1'])
+})
+
+test('dashboard: a failover has the address that its status names, whatever the home nodes are now', () => {
+  const model = createModel()
+  model.put('services', 'default/web', severalAddresses().services[0])
+  const takeover = { cause: 'nodeGone', from: 'w1' }
+  const addresses = [{ ip: '10.0.0.2', homeNode: 'w2' }]
+  const since = '2026-01-01T00:01:00Z'
+  model.put('l2Statuses', '1', l2Status('web', 'w2', { since, takeover, addresses }))
+  assert.deepEqual(failoversOf(model)[0]?.addresses, ['10.0.0.2'])
 })

@@ -24,7 +24,7 @@ export const MAX_FAILOVERS = 500
 /** Maximum time between the status and the event of one failover. */
 const SAME_FAILOVER_MS = 10_000
 
-/** Returns the addresses that moved. */
+/** Returns the addresses that probably moved: speakers of earlier releases do not name them. */
 type FindAddresses = (failover: Omit<Failover, 'addresses'>) => readonly string[]
 
 export class FailoverHistory {
@@ -35,6 +35,9 @@ export class FailoverHistory {
   readonly #fromEvents = new Set<string>()
   /** By Service. Kept when the status is deleted, since the next owner writes its status later. */
   readonly #lastOwner = new Map<string, string>()
+
+  /** By Service and address: the node whose status has listed it last. */
+  readonly #owners = new Map<string, Map<string, string>>()
 
   constructor(findAddresses: FindAddresses) {
     this.#findAddresses = findAddresses
@@ -49,41 +52,50 @@ export class FailoverHistory {
     return this.#failovers
   }
 
-  addFromStatus({ service, node: to, takeover, since, created }: L2Status): void {
+  addFromStatus({ service, node: to, takeover, since, created, addresses = [] }: L2Status): void {
+    const owners = this.#owners.get(service) ?? new Map<string, string>()
+    this.#owners.set(service, owners)
+    const gained = addresses.flatMap(({ ip }) => (owners.get(ip) === to ? [] : ip))
+    // The second family of a takeover can come with a later version of the status.
+    const moved = gained.filter((ip) => [undefined, takeover?.from].includes(owners.get(ip)))
+    for (const ip of gained) owners.set(ip, to)
     const previous = this.#lastOwner.get(service)
     this.#lastOwner.set(service, to)
     const from = takeover?.from ?? (previous === to ? undefined : previous)
     const { cause = 'unknown', outageMs } = takeover ?? {}
     // A first announcement is not a failover, and MetalLB's status shows one only by the previous node.
     if (cause === 'first' || (from === undefined && cause === 'unknown')) return
-    this.#add({ service, from, to, at: since ?? created, cause, outageMs }, false)
+    this.#add({ service, from, to, at: since ?? created, cause, outageMs, addresses: moved }, false)
   }
 
   /** Adds the failover of an event, unless it is known. */
   addFromEvent({ service, takeover, lastSeenAt: at }: ServiceEvent): void {
     if (takeover?.from === undefined) return
-    const { node: to, cause, from, outageMs } = takeover
-    this.#add({ service, from, to, at, cause, outageMs }, true)
+    const { node: to, cause, from, outageMs, addresses = [] } = takeover
+    this.#add({ service, from, to, at, cause, outageMs, addresses }, true)
   }
 
   /** Must be called when a Service is deleted. */
   removeService(service: string): void {
     this.#lastOwner.delete(service)
+    this.#owners.delete(service)
   }
 
-  #add(failover: Omit<Failover, 'addresses'>, isEvent: boolean): void {
+  #add(failover: Failover, isEvent: boolean): void {
     const { service, to, at } = failover
     const isSame = ([key, known]: readonly [string, Failover]) =>
       known.service === service &&
       known.to === to &&
       Math.abs((parseTime(known.at) ?? 0) - (parseTime(at) ?? 0)) <= SAME_FAILOVER_MS &&
-      (isEvent || this.#fromEvents.has(key))
+      (isEvent || this.#fromEvents.has(key) || known.at === at)
     const [key = `${service} ${to} ${at}`, known] = [...this.#failovers].find(isSame) ?? []
     if (isEvent && known) return
+    const replacesEvent = this.#fromEvents.has(key) && failover.addresses.length > 0
     if (isEvent) this.#fromEvents.add(key)
     else this.#fromEvents.delete(key)
     // The addresses are gone from the Service if it was deleted later.
-    const { addresses = [] } = this.#failovers.get(key) ?? {}
+    const before = replacesEvent ? [] : (known?.addresses ?? [])
+    const addresses = [...new Set([...before, ...failover.addresses])]
     const current = addresses.length > 0 ? addresses : this.#findAddresses(failover)
     this.#failovers.set(key, { ...failover, addresses: current })
     if (this.#failovers.size <= MAX_FAILOVERS) return

@@ -259,8 +259,14 @@ export class ServiceReporter {
     const details = takeover ? `; ${describeTakeover(takeover)}` : ''
     const message = `announcing from node "${this.#options.self}" with protocol "layer2": ${why}${details}`
     const { cause, from, outageMs } = takeover ?? {}
+    const isSpread = this.#candidates.get(service)?.some(({ spread }) => spread)
+    const own = isSpread
+      ? this.#options.owners.ofService(service).filter((it) => this.#isOwn(it))
+      : undefined
+    const addresses = own?.map(({ ip }) => ip)
     const annotations =
-      cause && buildTakeoverAnnotation({ node: this.#options.self, cause, from, outageMs })
+      cause &&
+      buildTakeoverAnnotation({ node: this.#options.self, cause, from, outageMs, addresses })
     const isCurrent = () => this.#announced.has(service) && !this.#isOutnumbered
     this.#options.record(service, 'Normal', 'nodeAssigned', message, annotations, isCurrent)
   }
