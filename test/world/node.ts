@@ -170,6 +170,7 @@ export class Node implements Port {
         advertisements: open(queues.advertisements),
       },
       links: { table: this.#links, update: () => true },
+      readFile: () => '',
       forwardingTests: {
         findNeighbor: (to) => {
           if (!hasRules(formatIp(to))) return isUnresolved(formatIp(to)) ? 'incomplete' : 'valid'

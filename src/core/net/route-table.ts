@@ -9,10 +9,12 @@ export const ROUTE_FILES = { 4: '/proc/net/route', 6: '/proc/net/ipv6_route' } a
 export interface Route extends IpRange {
   readonly interface: string
   readonly metric: number
+  /** Only of IPv4. */
+  readonly hasGateway?: true
 }
 
 const LINES = {
-  4: /^(?<name>\S+)\s+(?<network>[\dA-F]{8})(?:\s+\S+){4}\s+(?<metric>\d+)\s+(?<mask>[\dA-F]{8})\s/gm,
+  4: /^(?<name>\S+)\s+(?<network>[\dA-F]{8})\s+(?<gateway>\S+)(?:\s+\S+){3}\s+(?<metric>\d+)\s+(?<mask>[\dA-F]{8})\s/gm,
   6: /^(?<network>[\da-f]{32}) (?<mask>[0-7][\da-f]|80)(?: \S+){3} (?<metric>[\da-f]{8})(?: \S+){3} +(?<name>\S+)$/gm,
 } as const
 
@@ -23,11 +25,12 @@ const toIpv4 = (hex: string): bigint => BigInt(`0x${hex.match(/../g)?.reverse().
 export function parseRoutes(family: Family, table: string): Route[] {
   const allBits = (1n << BigInt(ADDRESS_BITS[family])) - 1n
   const routes = [...table.matchAll(LINES[family])].map(({ groups = {} }): Route => {
-    const { name = '', network = '', metric = '', mask = '' } = groups
+    const { name = '', network = '', metric = '', mask = '', gateway = '' } = groups
     const first = family === 4 ? toIpv4(network) : BigInt(`0x${network}`)
     const hosts = family === 4 ? allBits ^ toIpv4(mask) : allBits >> BigInt(`0x${mask}`)
     const cost = Number.parseInt(metric, family === 4 ? 10 : 16)
-    return { family, first, last: first | hosts, interface: name, metric: cost }
+    const route = { family, first, last: first | hosts, interface: name, metric: cost }
+    return /[^0]/.test(gateway) ? { ...route, hasGateway: true } : route
   })
   return routes
     .filter((it) => !['lo', '*'].includes(it.interface))

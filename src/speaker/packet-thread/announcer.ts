@@ -30,6 +30,8 @@ export interface AnnouncerDeps {
   readonly forwardingTests: ForwardingTests
   /** Returns whether a node without other members leaves the VIP to another host. */
   readonly isSilent: (now: number, vip: Vip) => boolean
+  /** See SharedSegments. */
+  readonly isMuted?: (vip: Vip, ifindex: number) => boolean
 }
 
 export class Announcer {
@@ -155,6 +157,7 @@ export class Announcer {
 
   #announce(now: number, announcement: Announcement): void {
     const { vip, iface } = announcement
+    if (this.#deps.isMuted?.(vip, iface.index)) return
     for (const frame of encodeGratuitousFrames(announcement)) {
       this.#bucket.take(now)
       if (this.#deps.send(vip.ip.family, iface.index, frame)) this.#deps.stats.countGratuitous(vip)

@@ -10,6 +10,8 @@ export const DROP_REASON_TEXTS = {
   notAnnounced: 'request for an address that this node does not own',
   notOnThisInterface: 'the L2Advertisement excludes the interface',
   interfaceNotAnnouncing: 'the speaker does not announce on the interface',
+  reversePathFilter:
+    '`rp_filter` drops clients on the interface; another one on its segment answers',
   notForUs: 'addressed to the MAC of another host',
   vlanTagged: 'of a VLAN without an interface on this node',
   outgoing: 'sent by this node',

@@ -1,4 +1,5 @@
 /** What the packet thread needs from the kernel. A simulation passes another one. */
+import { readFileSync } from 'node:fs'
 import type { PacketSocket } from '../../adapters/sockets/af-packet.ts'
 import { HalfOpenConnection } from '../../adapters/sockets/half-open-connection.ts'
 import { findNeighbor } from '../../adapters/sockets/neighbor-table.ts'
@@ -21,9 +22,19 @@ export interface Kernel {
   readonly sockets: FrameSockets
   readonly links: Links
   readonly forwardingTests: ForwardingTests
+  readonly readFile: typeof readKernelFile
 }
 
 export const systemForwardingTests: ForwardingTests = {
   connect: (ip, port) => new HalfOpenConnection(ip, port),
   findNeighbor,
+}
+
+/** Returns '' if the file cannot be read: its interface can go at any time, and no reply may depend on it. */
+export function readKernelFile(file: string): string {
+  try {
+    return readFileSync(file, 'utf8')
+  } catch {
+    return ''
+  }
 }

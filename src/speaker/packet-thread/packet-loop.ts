@@ -25,6 +25,7 @@ import type { FrameSocket, Kernel } from './kernel.ts'
 import { NodeInterfaces } from './node-interfaces.ts'
 import { PacketStats } from './packet-stats.ts'
 import { SegmentMonitor } from './segment-monitor.ts'
+import { SharedSegments } from './shared-segments.ts'
 import { UnconfirmedReplies } from './unconfirmed-replies.ts'
 
 export type ReceivedMessage = MainToPacket | GossipToPacket
@@ -63,6 +64,7 @@ export class PacketLoop {
   readonly #conflicts: ConflictHandler
   readonly #frameHandler: FrameHandler
   readonly #segment: SegmentMonitor
+  readonly #shared: SharedSegments
   readonly #unconfirmed: UnconfirmedReplies
   readonly #forwardingProbe: ForwardingProbe
   readonly #sendGroups = sendChanges(
@@ -73,7 +75,7 @@ export class PacketLoop {
 
   constructor(
     ports: PacketPorts,
-    { sockets, links, forwardingTests }: Kernel,
+    { sockets, links, forwardingTests, readFile }: Kernel,
     exclude: readonly RegExp[],
     options: AnnounceOptions,
   ) {
@@ -92,7 +94,16 @@ export class PacketLoop {
       this.#send(family === 4 ? this.#arp : this.#neighbor, ifindex, frame)
     const unconfirmed = new UnconfirmedReplies((now, vip) => announcer.probe(now, vip))
     const isSilent = (now: number, vip: Vip) => unconfirmed.isSilent(now, vip)
-    const announcer = new Announcer(options, { states, send, stats, forwardingTests, isSilent })
+    this.#shared = new SharedSegments(interfaces, readFile)
+    const isMuted = (vip: Vip, ifindex: number) => this.#shared.isMuted(vip, ifindex)
+    const announcer = new Announcer(options, {
+      states,
+      send,
+      stats,
+      forwardingTests,
+      isSilent,
+      isMuted,
+    })
     const policy = options.conflict
     const conflicts = new ConflictHandler({ policy, states, announcer, stats, send, toMain })
     this.#frameHandler = new FrameHandler({
@@ -193,9 +204,12 @@ export class PacketLoop {
       this.#states.queueDrained(socket === this.#arp ? 4 : 6)
       return false
     }
+    if (socket === this.#arp) this.#shared.observe(frame)
     const reason = this.#frameHandler.handle(frame)
     const { vip, requestKind, reply } = this.#frameHandler.responder
     if (reason) this.#stats.countDrop(reason)
+    else if (vip && this.#shared.isMuted(vip, frame.ifindex, frame))
+      this.#stats.countDrop('reversePathFilter')
     else if (vip) {
       const { ifindex } = frame
       const sendReply = (bytes: Uint8Array) =>
@@ -282,6 +296,7 @@ export class PacketLoop {
   #refreshInterfaces(): void {
     this.#segment.updateCarrier(this.#interfaces.links)
     if (!this.#interfaces.refresh()) return
+    this.#shared.interfacesChanged()
     this.#announcer.setInterfaces(performance.now(), this.#interfaces.announcing)
     this.#updateGroups()
   }

@@ -13,7 +13,7 @@ import {
 } from '../../adapters/sockets/libc.ts'
 import { LinkMonitor } from '../../adapters/sockets/netlink.ts'
 import type { AnnounceOptions } from '../messages/messages.ts'
-import { systemForwardingTests } from './kernel.ts'
+import { readKernelFile, systemForwardingTests } from './kernel.ts'
 import { PacketLoop } from './packet-loop.ts'
 import type { PacketPorts } from './packet-loop.ts'
 
@@ -43,7 +43,12 @@ export function runLoop(
   }
   const allSockets = Object.values(sockets)
   const links = new LinkMonitor()
-  const kernel = { sockets, links, forwardingTests: systemForwardingTests }
+  const kernel = {
+    sockets,
+    links,
+    forwardingTests: systemForwardingTests,
+    readFile: readKernelFile,
+  }
   const loop = new PacketLoop(ports, kernel, exclude, options)
   ports.toMain({ kind: 'ready', wakeFd })
   loop.start()
