@@ -70,6 +70,16 @@ const CASES: Readonly<Record<string, Pick<Case, 'steps'>>> = {
       { do: 'delete', name: 'blue/b' },
     ],
   },
+  'a pool follows a new prefix while one speaker has lost the API server': {
+    steps: [
+      { do: 'pools', layout: 'prefixed' },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { families: 'both', count: 3 } },
+      { do: 'wait', ms: 8000 },
+      { do: 'fail', node: 'w2', part: 'api' },
+      { do: 'prefix', prefix: 3 },
+      { do: 'check' },
+    ],
+  },
 }
 
 for (const [name, { steps }] of Object.entries(CASES)) {

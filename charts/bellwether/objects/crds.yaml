@@ -2084,6 +2084,11 @@ spec:
                       prefix:
                         type: string
                         description: Its newest global prefix, for example 2001:db8:1:2::/64.
+                      outdatedNodes:
+                        description: Other nodes whose speakers have lost the API server, and so cannot report a new prefix.
+                        type: array
+                        items:
+                          type: string
                     required:
                       - interface
                       - prefix

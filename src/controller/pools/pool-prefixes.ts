@@ -25,10 +25,13 @@ export class PoolPrefixes {
    * `takeChange`. `now`: ms since 1970.
    */
   setNodes(reported: readonly NodePrefix[], now: number): boolean {
+    // A speaker without the API server stays ready, and its last report would keep all pools in the old prefix.
+    const outdated = new Set(reported.flatMap(({ outdatedNodes = [] }) => outdatedNodes))
     for (const [key, it] of this.#nodes) {
-      if (it.until === Infinity) this.#nodes.set(key, { ...it, until: now + FORGET_AFTER_MS })
+      if (outdated.has(it.node)) this.#hasChanged = this.#nodes.delete(key)
+      else if (it.until === Infinity) this.#nodes.set(key, { ...it, until: now + FORGET_AFTER_MS })
     }
-    for (const it of reported) {
+    for (const it of reported.filter(({ node }) => !outdated.has(node))) {
       const key = `${it.node} ${it.interface}`
       if (this.#nodes.get(key)?.prefix !== it.prefix) this.#hasChanged = true
       this.#nodes.set(key, { ...it, until: Infinity })

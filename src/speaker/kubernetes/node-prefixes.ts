@@ -26,11 +26,17 @@ export class NodePrefixes {
   readonly #history = new PrefixHistory()
   readonly #timer: DeadlineTimer
   readonly #publish: NodePrefixesDeps['publish']
+  #outdatedNodes: string[] = []
 
   constructor(deps: NodePrefixesDeps) {
     this.#deps = deps
     this.#publish = sendChanges(deps.publish, [])
     this.#timer = new DeadlineTimer(deps.clock, () => this.update())
+  }
+
+  /** Takes the other nodes whose speakers have lost the API server, for the next update. */
+  setOutdatedNodes(nodes: string[]): void {
+    this.#outdatedNodes = nodes
   }
 
   /** Call it after each change of pools. */
@@ -44,7 +50,8 @@ export class NodePrefixes {
       this.#timer.setDelay(INTERVAL_MS)
     }
     const prefixes = names.flatMap((name) => this.#history.newest(name) ?? [])
-    this.#publish(prefixes)
+    const outdated = this.#outdatedNodes.length > 0 && { outdatedNodes: this.#outdatedNodes }
+    this.#publish(prefixes.map((it) => ({ ...it, ...outdated })))
   }
 }
 

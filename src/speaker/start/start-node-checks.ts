@@ -15,6 +15,12 @@ export function startNodeChecks(
     publish: (prefixes) => configurationState.extend({ prefixes }),
     read: () => host.readFile('/proc/net/if_inet6'),
   })
+  changes.on('members', (members) => {
+    const outdated = members.filter(
+      (it) => it.checks?.api === 'outdated' && it.name !== options.node,
+    )
+    nodePrefixes.setOutdatedNodes(outdated.map(({ name }) => name))
+  })
   const findNewAddress = newAddressFinder(
     options.bindAddress,
     () => new Set(host.listInterfaceAddresses().map(({ address }) => formatIp(address))),

@@ -69,6 +69,12 @@ const usedAddress = z.object({
 const prefix = z.object({
   interface: z.string().describe('Name of the interface.'),
   prefix: z.string().describe('Its newest global prefix, for example 2001:db8:1:2::/64.'),
+  outdatedNodes: z
+    .array(z.string())
+    .optional()
+    .describe(
+      'Other nodes whose speakers have lost the API server, and so cannot report a new prefix.',
+    ),
 })
 
 const refusedPort = z.object({
