@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { NAMED_HOPS, TestRecords } from '../../../test/fakes/address-records.ts'
 import { countBuckets } from './address-buckets.ts'
-import { MAX_ALL_NODES_ADDRESSES } from './address-records.ts'
+import { AddressRecords, MAX_ALL_NODES_ADDRESSES } from './address-records.ts'
 import { BUCKETS } from './buckets.ts'
 import type { AllNodesAddress } from './forwarding-table.ts'
 import { OwnerHistory } from './owner-history.ts'
@@ -216,4 +216,14 @@ test('data-path/address-records: a node asks its peers about a bucket whose node
   serve(records, 'b', ['b'], 0)
   records.setDeadNodes(new Set(['b']), 5000)
   assert.ok(findAsked(new Map([['a', tableOf(records, 5000)]]), 'a', 0).includes('c'))
+})
+
+test('data-path/address-records: a node without buckets looks up its peers, so that they are tested in time', () => {
+  const records = new AddressRecords('a')
+  const found = new Set<string>()
+  const hops = { ...NAMED_HOPS, find: (_: string, node: string) => found.add(node) && node }
+  const weighted = [{ ip: VIP, weights: new Map([['b', 1]]), byClient: false }]
+  records.setOwner(VIP, 'b', 0)
+  Array.from(records.step({ requested: [VIP], weighted, peers: ['b', 'c'], hops }, 0))
+  assert.deepEqual([...found], ['b', 'c'])
 })

@@ -180,6 +180,8 @@ export class AddressRecords {
       const { history, buckets } = record
       const findHop = (node: string) => (this.#dead.has(node) ? undefined : hops.find(ip, node))
       if (buckets) {
+        // The nodes must have passed their test before a failure brings a bucket to this one.
+        for (const node of history.findAsked(peers)) findHop(node)
         // An owner serves the buckets of the nodes that it cannot reach.
         allNodes.push({ ip, ...buckets.plan(findHop, history.findAsked(peers), now) })
         switchAt = Math.min(switchAt, buckets.switchAt)
