@@ -1,6 +1,6 @@
 /** Holds open connections to the table of costs.ts. */
 import { MAX_PREVIOUS } from '../../src/core/data-path/owner-history.ts'
-import { REACTION_MS, ableOf, concerns, findFailures, findFaults } from './causes.ts'
+import { REACTION_MS, ableOf, concerns, findFaults } from './causes.ts'
 import { RETURN_MS, findTouching, isJudged, judgeDuration, kindsOf } from './cost-invariants.ts'
 import { COSTS } from './costs.ts'
 import { isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
@@ -10,19 +10,10 @@ import { timelinesOf } from './timeline.ts'
 /** Returns the words by which open-cases.ts knows a fault. */
 function describeOpenCase(history: History, { kind, by, at, opened }: Interruption): string {
   const faults = findFaults(history).filter((it) => it.at <= at)
-  if (kind === 'hang') {
-    const death = findFailures(history, 'power').find((it) => it.node === by && isIn(it, { at }))
-    const isReplaced = faults.some(
-      (it) =>
-        ['update', 'restart'].includes(it.kind) && death && overlaps(it, { ...death, until: at }),
-    )
-    return isReplaced ? ' (new speakers beside a dead node)' : ''
-  }
   const boot = faults.findLast((it) => it.kind === 'nodeJoins' && concerns(it, by))
-  if (!boot || boot.until < opened.at) return ''
+  if (kind === 'hang' || !boot || boot.until < opened.at) return ''
   const isLarge = valueAt(history.nodes, at).all.length > MAX_PREVIOUS + 1
-  if (isLarge) return ' (after a boot in a large cluster)'
-  return at <= boot.until ? ' (during a boot)' : ''
+  return isLarge ? ' (after a boot in a large cluster)' : ''
 }
 
 export const CONNECTION_INVARIANT = {

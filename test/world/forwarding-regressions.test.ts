@@ -129,6 +129,28 @@ const CASES: Readonly<Record<string, Case>> = {
       apply('red/b'),
     ],
   },
+  'a node that boots announces an address only when its kernel has the routes': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'blue/c', pods: ['w2'], options: { local: true } },
+      { do: 'reboot', node: 'w1', ms: 6000 },
+      { do: 'wait', ms: 4000 },
+      { do: 'rollOut', name: 'blue/c', pods: ['w1'] },
+    ],
+  },
+  'new speakers drop the routes to a node that has died unnoticed': {
+    seed: 110511,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'blue/c', pods: ['w1', 'w2', 'w3'], options: { pool: 'extra' } },
+      { do: 'check' },
+      { do: 'fail', node: 'w2', part: 'power' },
+      { do: 'advertise', allNodes: true },
+      { do: 'replaceSpeakers', atOnce: false },
+      { do: 'advertise', allNodes: false },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

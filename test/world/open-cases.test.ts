@@ -7,14 +7,6 @@ import { run } from './run.ts'
 import type { Case } from './run.ts'
 
 const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
-  'a node that boots takes an address before its kernel has the routes': {
-    steps: [
-      { do: 'apply', name: 'blue/c', pods: ['w2'], options: { local: true } },
-      { do: 'reboot', node: 'w1', ms: 6000 },
-      { do: 'wait', ms: 4000 },
-      { do: 'rollOut', name: 'blue/c', pods: ['w1'] },
-    ],
-  },
   'among more than five nodes, one that has booted lacks the earlier owners': {
     nodes: 6,
     steps: [
@@ -25,17 +17,6 @@ const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
       { do: 'reboot', node: 'w6', ms: 6000 },
       { do: 'check' },
       { do: 'home', name: 'red/a', node: 'w6' },
-    ],
-  },
-  'new speakers keep the routes to a node that has died unnoticed': {
-    seed: 110511,
-    steps: [
-      { do: 'apply', name: 'blue/c', pods: ['w1', 'w2', 'w3'], options: { pool: 'extra' } },
-      { do: 'check' },
-      { do: 'fail', node: 'w2', part: 'power' },
-      { do: 'advertise', allNodes: true },
-      { do: 'replaceSpeakers', atOnce: false },
-      { do: 'advertise', allNodes: false },
     ],
   },
 }

@@ -7,17 +7,9 @@ import type { ALL_INVARIANTS, Violation } from './invariants.ts'
 const CONNECTION = 'an open connection breaks or hangs only as its events allow'
 
 export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]> = {
-  'a node that boots takes an address before its kernel has the routes': [
-    CONNECTION,
-    /during a boot/,
-  ],
   'among more than five nodes, one that has booted lacks the earlier owners': [
     CONNECTION,
     /in a large cluster/,
-  ],
-  'new speakers keep the routes to a node that has died unnoticed': [
-    CONNECTION,
-    /beside a dead node/,
   ],
 }
 

@@ -12,7 +12,7 @@ export interface Neighborhood {
   /** Subnets of the interfaces on which this node announces. */
   readonly subnets: readonly IpRange[]
   /** The network carries packets of clients to this address (tested-nodes.ts). */
-  readonly isUsable: (address: string) => boolean
+  readonly isUsable: (address: string, node: string) => boolean
 }
 
 /** Common to the VIPs in the same subnets. */
@@ -40,7 +40,7 @@ export class NextHops {
     const hop = this.#findOnSegment(vip, node)
     if (hop === undefined) return undefined
     this.nodes.set(hop, node)
-    return this.#neighborhood.isUsable(hop) ? hop : undefined
+    return this.#neighborhood.isUsable(hop, node) ? hop : undefined
   }
 
   /** Returns whether the node has an address on the segment of the VIP. */

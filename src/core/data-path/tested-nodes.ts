@@ -37,6 +37,12 @@ export class TestedNodes {
     return now - this.#get(address).reachedAt < REACHED_MS
   }
 
+  /** Returns the result of the last test; undefined: there was none. */
+  hasPassed(address: string): boolean | undefined {
+    const result = this.#results.get(address)
+    return result && result.failures === 0
+  }
+
   /** Returns true if the node returns control packets, but again and again no test packet. */
   isDropped(address: string, now: number): boolean {
     return !this.isUsable(address, now) && this.#get(address).drops > 1

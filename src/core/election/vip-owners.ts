@@ -25,6 +25,9 @@ import { explainOwner } from './ownership-text.ts'
 import { TakeoverTracker } from './takeover.ts'
 import type { PreviousOwner, Takeover } from './takeover.ts'
 
+/** Longest time for which a node that has booted delays its first announcements: its connection filter may not work. */
+const ROUTE_WAIT_MS = 1000
+
 export interface OwnershipEffects extends Omit<HandoverEffects, 'changed' | 'doubted'> {
   /** Undefined if nothing has changed. */
   readonly vips: AnsweredVipChanges | undefined
@@ -53,6 +56,8 @@ export class VipOwners {
   readonly #doubts = new Doubts()
   /** Until the first election. */
   #isStarting = true
+  /** This node announces nothing before this time. Infinity: the first election sets it. */
+  #routeWaitEnd: number | undefined
   /** Set after a process pause, until the next election. */
   #isPaused = false
   #isAlone = false
@@ -83,6 +88,19 @@ export class VipOwners {
       if (isUnannounced) this.#unannounced.add(ip)
       else if (this.#unannounced.delete(ip) && this.#handover.isAnswered(ip)) this.#markChanged(ip)
     }
+  }
+
+  /** Delays the first announcements until the kernel can forward open connections. Meanwhile, the old owners answer. */
+  awaitRoutes(): void {
+    if (this.#isStarting) this.#routeWaitEnd = Infinity
+  }
+
+  /** Returns whether this node has waited. */
+  endRouteWait(): boolean {
+    if (this.#routeWaitEnd === undefined) return false
+    this.#routeWaitEnd = undefined
+    for (const ip of this.#handover.answered) this.#markChanged(ip)
+    return true
   }
 
   /** This node has refuted a suspicion: another one may have taken it for dead. Call `update` next. */
@@ -120,6 +138,9 @@ export class VipOwners {
     this.#doubts.add(this.#isPaused ? this.#answered.published.keys() : touched)
     if (members) this.#doubts.setMembers(members.usable)
     this.#doubts.tick(now, this.#answered.published)
+    if (this.#routeWaitEnd === Infinity) this.#routeWaitEnd = now + ROUTE_WAIT_MS
+    // MetalLB's speakers stop answering at once.
+    if (!members?.stable) this.endRouteWait()
     for (const ip of removed) this.#remove(ip)
     this.#homes.update((isComplete ? this.#election.owners : changed).keys(), now)
     const owners = this.#isPaused || this.#returnsToOthers ? this.#election.owners : changed
@@ -165,11 +186,13 @@ export class VipOwners {
       this.#handover.nextDeadline() ?? Infinity,
       this.#homes.nextDeadline ?? Infinity,
       this.#doubts.deadline,
+      this.#routeWaitEnd ?? Infinity,
     )
     return next === Infinity ? undefined : next
   }
 
   tick(now: number): void {
+    if (now >= (this.#routeWaitEnd ?? Infinity)) this.endRouteWait()
     this.#handover.tick(now)
     for (const ip of this.#homes.tick(now)) this.#unreported.add(ip)
     this.#doubts.tick(now, this.#answered.published)
@@ -294,7 +317,7 @@ export class VipOwners {
   }
 
   #answeredVip(ip: string): AnsweredVip | undefined {
-    if (!this.#handover.isAnswered(ip)) return undefined
+    if (!this.#handover.isAnswered(ip) || this.#routeWaitEnd !== undefined) return undefined
     const releasing = this.#handover.isReleasing(ip)
     const state = { releasing, probeFirst: this.#unannounced.has(ip) }
     // A repeated announcement of this node could reach the clients after the first one of the next owner.

@@ -75,6 +75,8 @@ export class ForwardingClient {
   /** The next hops of the last plan. */
   #hops: NextHops | undefined
   #members: ReadonlySet<string> = new Set()
+  /** Also the former members, as long as they are nodes. */
+  #seenMembers: ReadonlySet<string> = new Set()
   /** Shares and time of the last table that the kernel has accepted. */
   #written: { readonly shares: Shares; readonly at: number } | undefined
   /** Undefined during a write, and after one has failed. */
@@ -140,6 +142,7 @@ export class ForwardingClient {
   setMembers(members: readonly MemberSummary[]): void {
     const now = this.#deps.clock.now()
     this.#members = new Set(members.map(({ name }) => name))
+    this.#seenMembers = this.#seenMembers.intersection(this.#deps.nodes).union(this.#members)
     const peers = this.#peers.list(now)
     const ready = members.filter((it) => it.allNodesReady && it.name !== this.#deps.self)
     this.#peers.setReady(
@@ -216,7 +219,9 @@ export class ForwardingClient {
     return this.#write({ routes, allNodes, nodes, interfaces }, now).then((at) => {
       const shares = allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)] as const)
       this.#written = { shares: new Map(shares), at }
-      onPrepared()
+      // The routes lack a node until its first test.
+      if ([...hops.nodes.keys()].every((it) => this.#tested.hasPassed(it) !== undefined))
+        onPrepared()
       const speakers = new Set(nodes.flatMap(({ addresses }) => addresses))
       this.#problems.reportNetwork(hops, speakers, this.#records.owners())
       void this.#testNodes([...hops.nodes.keys()], Math.min(nextStep, at + REFRESH_MS))
@@ -240,7 +245,10 @@ export class ForwardingClient {
       addressesOf: (node) => this.#deps.nodes.get(node)?.addresses ?? [],
       allAddressesOf: (node) => this.#neighbors.addressesOf(node),
       subnets: this.#known.subnets.map(({ subnet }) => subnet),
-      isUsable: (address) => this.#tested.isUsable(address, now),
+      // Gossip reports no death of a node that only the previous process has known.
+      isUsable: (address, node) =>
+        this.#tested.isUsable(address, now) &&
+        (this.#seenMembers.has(node) || this.#tested.hasPassed(address) === true),
     })
   }
 
