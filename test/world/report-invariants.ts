@@ -50,7 +50,7 @@ export const REPORT_INVARIANTS = {
       const { name, pods, warnings } = service
       if (pods.length === 0 || works(now, service)) continue
       const versions = earlier.flatMap((check) =>
-        check.services.filter((it) => it.id === service.id && works(check, it)),
+        findKnown(check).filter((it) => it.id === service.id && works(check, it)),
       )
       yield (
         warnings.length <= (versions.at(-1)?.warnings.length ?? 0) &&
