@@ -163,6 +163,9 @@ export class AddressHandover {
     this.#reclaimMs = RELEASE_TIMEOUT_MS
     if (this.#state === 'none') return
     if (this.#state === 'releasing' && this.#peer === owner && this.#isPeer(owner)) return
+    if (this.#state === 'requesting' && this.#peer === owner && this.#isPeer(owner)) {
+      this.#send('release', owner)
+    }
     const isTaken =
       taken !== undefined && taken.from === owner && now - taken.at <= MAX_MESSAGE_AGE_MS
     if (!this.isAnswered || isTaken) this.#setState('none')
@@ -191,7 +194,10 @@ export class AddressHandover {
   }
 
   #onRelease(from: string, now: number): void {
+    const { self, leaving } = this.#context
     this.#earlyTaken = undefined
+    const isRequested = this.#state === 'releasing' && this.#owner === self && !leaving
+    if (isRequested && this.#peer === from) this.#setState('owned')
     if (this.#state === 'owned') this.#confirmTaken(from, now)
     else if (this.#state === 'requesting' || this.#state === 'yielded') {
       this.#take(from)

@@ -181,6 +181,19 @@ test('election/handover: the owner keeps an address that was requested but not t
   assert.equal(speakers.get('a').state(VIP), 'owned')
 })
 
+for (const when of ['before', 'after']) {
+  test(`election/handover: a request that is cancelled ${when} its reply ends the handover at once`, () => {
+    const speakers = setUp()
+    speakers.elect('b', ['b'])
+    speakers.deliver()
+    if (when === 'after') speakers.deliver()
+    speakers.elect('a', ['b'])
+    speakers.settle()
+    assert.equal(speakers.get('a').state(VIP), 'owned')
+    assert.deepEqual(speakers.answering, ['a'])
+  })
+}
+
 test('election/handover: if two request the address from each other, one gets it', () => {
   const speakers = setUp()
   // Both have once elected the other, while a owned it.

@@ -14,6 +14,9 @@
  * announcement: the old message may still be on its way, and would silence the new owner. Its `taken` proves that it has
  * received `release`, after which it ignores older messages.
  *
+ * A node that elects the old owner again cancels its `request` with `release`. A releasing node sends no announcement, so a
+ * new address would otherwise wait for RELEASE_TIMEOUT_MS.
+ *
  * Addresses of dead members, and those from or to members that are not Bellwether, are taken over at once, as
  * MetalLB does.
  *
