@@ -35,8 +35,6 @@ interface Address {
   readonly answering: Set<string>
   /** Time of the last reply between two looks, by node. An isolated node probes before it replies. */
   readonly late: Map<string, number>
-  /** The node that has announced the address during this look. A new owner does so in place of its first reply. */
-  announcer?: string | undefined
 }
 
 export class Clients {
@@ -119,7 +117,6 @@ export class Clients {
     this.#phase = 'asking'
     for (const [ip, address] of this.#addresses) {
       address.answering.clear()
-      address.announcer = undefined
       const known = client.neighbors.get(ip)
       for (const node of nodes) {
         if (node.isConnected)
@@ -131,12 +128,10 @@ export class Clients {
     clock.after(TURN_MS, () => this.#recordSamples(at))
   }
 
-  #onReply({ source, destination, claims, family, senderIp, targetIp }: Frame): void {
-    if (!destination && (this.#phase !== 'asking' || claims !== targetIp)) return
+  #onReply({ source, family, senderIp, targetIp }: Frame): void {
     const address = this.#addresses.get(family === 4 ? senderIp : targetIp)
     const node = this.#world.nodeWithMac(formatMac(source))?.name
     if (!address || !node) return
-    if (!destination) return void (address.announcer = node)
     if (this.#phase === 'asking') return void address.answering.add(node)
     address.late.set(node, this.#world.clock.now())
     this.lookClosely()
@@ -146,9 +141,8 @@ export class Clients {
     const world = this.#world
     const routes = world.router.findRoutes()
     this.#phase = 'idle'
-    for (const [ip, { samples, answering, late, announcer }] of this.#addresses) {
+    for (const [ip, { samples, answering, late }] of this.#addresses) {
       for (const [node, repliedAt] of late) if (at - repliedAt <= LOOK_MS) answering.add(node)
-      if (announcer && answering.size === 0) answering.add(announcer)
       this.#append(samples, {
         at,
         answering: [...answering].sort(),

@@ -140,8 +140,9 @@ export class Node implements Port {
     this.#onFrame = (frame) => {
       if (process.isKilled) return
       const isReply = !frame.isRequest && frame.destination !== undefined
-      if (frame.family === 4) queues[isReply ? 'arpReplies' : 'arpRequests'].push(received(frame))
-      else queues[isReply ? 'advertisements' : 'solicitations'].push(received(frame))
+      const stamped = received(frame, process.unixMs())
+      if (frame.family === 4) queues[isReply ? 'arpReplies' : 'arpRequests'].push(stamped)
+      else queues[isReply ? 'advertisements' : 'solicitations'].push(stamped)
       wake(isReply ? 'replies' : undefined)
     }
     const open = (queue: ReceivedFrame[]): FrameSocket => ({
@@ -230,7 +231,8 @@ export class Node implements Port {
   }
 }
 
-const received = ({ bytes }: Frame): ReceivedFrame => ({
+/** `receivedAtMs`: by the wall clock of the node, with which the speaker compares it. */
+const received = ({ bytes }: Frame, receivedAtMs: number): ReceivedFrame => ({
   bytes,
   view: toDataView(bytes),
   length: bytes.length,
@@ -238,5 +240,5 @@ const received = ({ bytes }: Frame): ReceivedFrame => ({
   outgoing: false,
   otherHost: false,
   truncated: false,
-  receivedAtMs: Date.now(),
+  receivedAtMs,
 })

@@ -35,7 +35,7 @@ export interface Frame {
 export interface Port {
   readonly mac: Mac
   readonly isConnected: boolean
-  /** Gets frames without delay. */
+  /** Gets unicast frames without delay, and no others. */
   readonly isTap?: true
   receive(frame: Frame): void
 }
@@ -95,7 +95,7 @@ export class Segment {
     for (const to of receivers) {
       if (to === from) continue
       if (!to?.isTap) this.carry(from, to, () => to?.receive(frame))
-      else if (from.isConnected) to.receive(frame)
+      else if (destination && from.isConnected) to.receive(frame)
     }
   }
 
