@@ -12,6 +12,7 @@ import { findPeriods, overlaps, pairsOf, valueAt, valuesIn } from './history.ts'
 import type { History, Period } from './history.ts'
 import { poolOf } from './observation.ts'
 import { withoutPrefix } from './pools.ts'
+import { RETRANSMIT_MS } from './stream.ts'
 import type { Demand, Timeline } from './timeline.ts'
 
 /** Pods and addresses are new for this time, in which kube-proxy may lack their rules. */
@@ -101,10 +102,11 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
   ]
 }
 
-/** Returns when the API server is back. The next stop may have begun before `until`. */
+/** Returns the end of a delay. The next stop of the API server may begin before TCP has sent the change again. */
 const findApiReturn = ({ steps }: History, until: number): number =>
   steps.reduce(
-    (end, it) => (it.step.do === 'stopApi' && it.at <= end ? Math.max(end, it.until) : end),
+    (end, it) =>
+      it.step.do === 'stopApi' && it.at <= end + RETRANSMIT_MS ? Math.max(end, it.until) : end,
     until,
   )
 
@@ -119,7 +121,9 @@ function findLateChanges(
   const during = (period: Period, all = changes) => all.filter((it) => overlaps(it, period, 50))
   const ofSteps = history.steps.flatMap(({ step, ...period }) => {
     if (step.do === 'slowApi')
-      return during(period).map(({ at }) => late(at, at + 2 * step.maxDelayMs))
+      return during(period).map(({ at }) =>
+        late(at, findApiReturn(history, at + 2 * step.maxDelayMs)),
+      )
     if (step.do === 'stopApi')
       return during(period).map(({ at }) => late(at, findApiReturn(history, period.until)))
     if (step.do !== 'cut' && !(step.do === 'pause' && step.target.startsWith('w'))) return []
@@ -127,21 +131,21 @@ function findLateChanges(
     const noticedAt = period.at + aftermathOf(history, period.at)
     return during(period).flatMap(({ at }) => [
       ...(at < noticedAt ? [late(at, at)] : []),
-      late(period.until, period.until),
+      late(period.until, findApiReturn(history, period.until)),
     ])
   })
-  // After a fault, the home nodes change.
-  const all = [...changes, ...faults.filter(({ kind }) => kind !== 'apiLost')]
+  // After a fault, the home nodes change. A change that is late can be lost, too.
+  const all = [...changes, ...ofSteps, ...faults.filter(({ kind }) => kind !== 'apiLost')]
   const ofLosses = findFailures(history, 'api').flatMap((loss) => {
     const unnoticed = { at: loss.at, until: Math.min(loss.until, loss.at + OUTDATED_MS) }
-    return during(unnoticed, all).map(({ at }) => late(at, unnoticed.until))
+    return during(unnoticed, all).map(({ at }) => late(at, findApiReturn(history, unnoticed.until)))
   })
   // As in MetalLB, speakers keep their former configuration while no pool contains an address that is in use.
   const rejections = findPeriods(history.states, (state) =>
     state.services.some(({ ips }) => ips.some((ip) => !poolOf(state, ip))),
   )
   const ofPools = rejections.flatMap((period) =>
-    during(period).map(({ at }) => late(at, period.until)),
+    during(period).map(({ at }) => late(at, findApiReturn(history, period.until))),
   )
   return [...ofSteps, ...ofLosses, ...ofPools]
 }

@@ -1,7 +1,7 @@
 /** One direction of a TCP connection to or from a node: it delivers late, but in order, and repeats what a cut cable has lost. */
 import type { Clock } from '../../src/ports/clock.ts'
 
-const RETRANSMIT_MS = 1000
+export const RETRANSMIT_MS = 1000
 
 /** Returns a function that sends. */
 export function openStream(
