@@ -1,6 +1,7 @@
 /** The events of costs.ts in a history, each with its time and its nodes. Here are the faults; address-causes.ts adds the others. */
+import { COSTS } from './costs.ts'
 import type { CostKind } from './costs.ts'
-import { findPeriods, valueAt, valuesIn } from './history.ts'
+import { findPeriods, overlaps, valueAt, valuesIn } from './history.ts'
 import type { History, Period } from './history.ts'
 import type { Moment } from './timeline.ts'
 
@@ -12,6 +13,10 @@ export const REACTION_MS = 3000
 const AFTERMATH_MS = { steady: REACTION_MS, memberlist: 30_000 }
 /** Until a node checks an address again for which it had no rules. */
 export const RECHECK_MS = 70_000
+/** With the 10 s that `several` may cost, the longest suspicion of memberlist among twelve nodes, and its start. */
+const UNCONFIRMED_MS = 18_000
+/** For this time, memberlist expects confirmations also from a node that stays down. */
+const DEAD_MEMBER_MS = 40_000
 
 export interface Cause extends Period {
   readonly kind: CostKind
@@ -84,6 +89,24 @@ function untilReady({ nodes }: History, fault: Cause): Cause {
   return { ...fault, until: Math.max(fault.until, ready?.at ?? 0) }
 }
 
+/** Two of three monitors must agree on a failure. If two other speakers fail at the same time, its suspicion may have to expire. */
+function findUnconfirmed(faults: readonly Cause[]): Cause[] {
+  const failures = faults.filter(({ kind }) => COSTS[kind].isDetected && kind !== 'partition')
+  return failures.flatMap(({ kind, at }): Cause[] => {
+    const near = failures.filter((it) =>
+      overlaps(
+        it,
+        { at, until: at + REACTION_MS },
+        it.at === it.until ? DEAD_MEMBER_MS : REACTION_MS,
+      ),
+    )
+    const isUnconfirmed =
+      (kind === 'nodeDown' || kind === 'speakerHangs') &&
+      new Set(near.flatMap((it) => it.nodes ?? [])).size > 2
+    return isUnconfirmed ? [{ kind: 'several', at, until: at + UNCONFIRMED_MS }] : []
+  })
+}
+
 export function findFaults(history: History): Cause[] {
   // The first speakers start as in a restart.
   const start: Cause = { kind: 'restart', at: 0, until: RESTART_MS }
@@ -127,5 +150,5 @@ export function findFaults(history: History): Cause[] {
     ...period,
     nodes: [node],
   }))
-  return [start, ...groups.flat(), ...several, ...apiLosses]
+  return [start, ...groups.flat(), ...several, ...findUnconfirmed(groups.flat()), ...apiLosses]
 }
