@@ -80,6 +80,18 @@ const CASES: Readonly<Record<string, Pick<Case, 'steps'>>> = {
       { do: 'check' },
     ],
   },
+  'a user who sets an unfit home node again and again is no other load balancer': {
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w2'], options: { local: true } },
+      ...[1, 2, 3, 4].flatMap(
+        () =>
+          [
+            { do: 'wait', ms: 50_000 },
+            { do: 'home', name: 'red/a', node: 'w1' },
+          ] as const,
+      ),
+    ],
+  },
 }
 
 for (const [name, { steps }] of Object.entries(CASES)) {

@@ -66,8 +66,10 @@ export class ServiceWriter {
     const failureLog = new FailureLog(clock, log, 'service-status-write-failed')
     this.#restores = new RestoreBackoff(clock, (key) => {
       log.warn('service-status-overwritten', { service: key })
-      const object = this.#pending.get(key)?.object
-      if (object) callbacks.onOverwritten?.(object)
+      const { object, addresses } = this.#pending.get(key) ?? {}
+      // Users may set the home node. That is no sign of another load balancer.
+      if (object && addresses && !hasAddresses(object, keepHomeNode(object, addresses)))
+        callbacks.onOverwritten?.(object)
     })
     this.#order = new WriteOrder(clock, (key) => this.#queue.add(key))
     this.#retryLater = onceWithin(clock, REFUSED_MS, () => {
