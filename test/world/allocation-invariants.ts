@@ -12,6 +12,10 @@ const GRACE_MS = 5000
 /** Until a new Service has its address: with a leader, and if that fails. */
 const ASSIGN_MS = { usual: 1000, failover: 20_000 }
 
+/** An address of a new prefix belongs to the Service that has the same last 64 bits. */
+const isHeldInAnyPrefix = ({ services }: ApiState, ip: string): boolean =>
+  services.some(({ ips }) => ips.map(withoutPrefix).includes(withoutPrefix(ip)))
+
 /** Returns the start of the round in which the Service has come into conflict with another one on its addresses. */
 function findConflict(
   { history, round }: TimedEvidence,
@@ -193,7 +197,9 @@ export const ALLOCATION_INVARIANTS = {
             canGet(
               state,
               it,
-              findUnused(state).filter((ip) => !blocked.includes(ip)),
+              findUnused(state).filter(
+                (ip) => !blocked.includes(ip) && !isHeldInAnyPrefix(state, ip),
+              ),
             ),
         )
       for (const { at, until } of findPeriods(states, waits)) {

@@ -11,7 +11,7 @@ import { timelinesOf } from './timeline.ts'
 function describeOpenCase(history: History, { kind, by, at, opened }: Interruption): string {
   const faults = findFaults(history).filter((it) => it.at <= at)
   const boot = faults.findLast((it) => it.kind === 'nodeJoins' && concerns(it, by))
-  if (kind === 'hang' || !boot || boot.until < opened.at) return ''
+  if (kind === 'hang' || !boot || boot.until < opened.until) return ''
   const isLarge = valueAt(history.nodes, at).all.length > MAX_PREVIOUS + 1
   return isLarge ? ' (after a boot in a large cluster)' : ''
 }

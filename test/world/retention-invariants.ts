@@ -7,6 +7,7 @@ import { familyOf, namespaceOf } from './objects.ts'
 import { hasOtherHost, holdersOf, listOf, poolOf } from './observation.ts'
 
 const RETURN_MS = 9 * 60_000
+const WRITE_MS = 100
 
 /**
  * A namespace retains addresses for as many Services as it has had at once. Returns whether it has deleted so many others in
@@ -173,7 +174,12 @@ export const RETENTION_INVARIANTS = {
           ({ step, ...it }) => step.do === 'slowApi' && it.at <= at && it.until >= last.at,
         )
       const isBlocked = former.ips.some((ip) => conflictsWithRetained(history, after, is, ip))
-      if (isUntouched && isPlain && !hasFault && !isBlocked)
+      // Writes run in parallel: that of an earlier decision can arrive later.
+      const isTaken = valueAt(history.states, at + WRITE_MS).services.some(
+        (it) =>
+          it.id !== is.id && findIn(after, it) && it.ips.some((ip) => former.ips.includes(ip)),
+      )
+      if (isUntouched && !isTaken && isPlain && !hasFault && !isBlocked)
         yield (
           !former.ips.includes(
             gained.find((ip) => former.ips.some((it) => familyOf(it) === familyOf(ip))) ?? '',
