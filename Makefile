@@ -42,7 +42,7 @@ deps: node_modules/.installed
 
 .PHONY: demo
 demo: deps ## run the tutorial and a failover: as root on a real cluster (BGP=1 with a router), otherwise or with SIMULATE=1 on a simulated one
-	@node test/demo/main.ts
+	@node test/support/demo/main.ts
 
 .PHONY: test
 test: check ## run the checks, and all tests that this machine allows: NO_SKIP=1 requires all, K8S=1.31 takes another Kubernetes
@@ -50,7 +50,7 @@ test: check ## run the checks, and all tests that this machine allows: NO_SKIP=1
 
 .PHONY: demo-down
 demo-down: deps ## remove the real cluster of the demo (root)
-	@node test/lab/cli.ts down
+	@node test/support/lab/cli.ts down
 
 .PHONY: plugin
 plugin: deps ## write the kubectl plugin and its npm package to dist/plugin
@@ -88,7 +88,7 @@ crds: deps ## generate crds/, manifests/, charts/ and docs/reference/
 
 .PHONY: seeds
 seeds: deps ## simulate the whole product with new seeds, and shrink the first failure: COUNT=200 SEED=first
-	@node test/world/search.ts $(if $(SEED),--seed '$(SEED)') $(if $(COUNT),--count '$(COUNT)')
+	@node test/simulation/product/search.ts $(if $(SEED),--seed '$(SEED)') $(if $(COUNT),--count '$(COUNT)')
 
 .PHONY: test-install
 test-install: deps ## install, upgrade and remove the whole product: Helm, MetalLB's chart, migration from OpenELB (root)
@@ -102,12 +102,12 @@ test-release: deps ## build a release twice, verify it, and install it in a clus
 soak: deps ## run long simulations, long fuzzing with random seeds, floods, long faults: COUNT=1000 FUZZ_RUNS=100000 BFD_MINUTES=60 (root)
 	@node test/run.ts floods
 	@node test/run.ts faults
-	@node test/world/search.ts --count '$(or $(COUNT),1000)'
+	@node test/simulation/product/search.ts --count '$(or $(COUNT),1000)'
 	@BELLWETHER_SOAK=1 FUZZ_RUNS='$(or $(FUZZ_RUNS),100000)' node test/run.ts soak
 
 .PHONY: chaos
 chaos: deps ## run the cases of the simulation on a cluster: SEED=first MINUTES=60 MANIFEST=manifests/bellwether-full.yaml (root)
-	@node test/chaos/main.ts $(if $(SEED),--seed '$(SEED)') $(if $(MINUTES),--minutes '$(MINUTES)') \
+	@node test/cluster/chaos/main.ts $(if $(SEED),--seed '$(SEED)') $(if $(MINUTES),--minutes '$(MINUTES)') \
 	  $(if $(MANIFEST),--manifest '$(MANIFEST)')
 
 .PHONY: bench
@@ -178,29 +178,29 @@ bench-sim: deps ## measure detection times and processor time in the simulation
 
 .PHONY: lab
 lab: deps ## create a three-node cluster; LAB=prefix creates another one (root)
-	@node test/lab/cli.ts up
+	@node test/support/lab/cli.ts up
 
 .PHONY: lab-down
 lab-down: deps ## remove it (root)
-	@node test/lab/cli.ts down
+	@node test/support/lab/cli.ts down
 
 .PHONY: lab-exec
 lab-exec: deps ## run a command on one of its hosts: HOST=client CMD='curl …' (root)
-	@node test/lab/cli.ts exec '$(or $(HOST),client)' $(if $(CMD),"$$CMD",bash)
+	@node test/support/lab/cli.ts exec '$(or $(HOST),client)' $(if $(CMD),"$$CMD",bash)
 
 .PHONY: lab-load
 lab-load: deps ## build the image of a former release, and load it into its nodes: COMMIT=a89731bc (root)
-	@node test/lab/cli.ts load '$(COMMIT)'
+	@node test/support/lab/cli.ts load '$(COMMIT)'
 
 ##@ Image and release
 
 .PHONY: image
 image: deps ## build the container image (root)
-	@node test/lab/cli.ts image
+	@node test/support/lab/cli.ts image
 
 .PHONY: push
 push: deps ## push it to a registry: IMAGE=registry.example.com/name:tag (root)
-	@node test/lab/cli.ts push '$(IMAGE)'
+	@node test/support/lab/cli.ts push '$(IMAGE)'
 
 .PHONY: base-image
 base-image: deps ## pin the newest base image, with the fixes of Node.js
@@ -217,7 +217,7 @@ sbom: bundle ## list the contents of the image as CycloneDX
 
 .PHONY: audit
 audit: deps ## list known vulnerabilities of the packages in the image (root)
-	@node test/lab/cli.ts sbom dist/image-sbom.json
+	@node test/support/lab/cli.ts sbom dist/image-sbom.json
 	@node tools/audit.ts dist/image-sbom.json
 
 .PHONY: licenses licences

@@ -12,17 +12,18 @@ import { resolve } from 'node:path'
 import { run } from 'node:test'
 import { spec } from 'node:test/reporters'
 import { parseArgs } from 'node:util'
-import { inBackground } from './runner/background.ts'
-import { ON_DEMAND, SUITES } from './runner/suites.ts'
-import type { Suite } from './runner/suites.ts'
-import { SuiteTimes } from './runner/times.ts'
+import { inBackground } from './support/runner/background.ts'
+import { ON_DEMAND, SUITES } from './support/runner/suites.ts'
+import type { Suite } from './support/runner/suites.ts'
+import { SuiteTimes } from './support/runner/times.ts'
 
 // Loaded when a suite needs it: a unit test has no use for the lab.
 const removeTestLabs = async (fileCount?: number) =>
-  (await import('./lab/test-labs.ts')).removeTestLabs(fileCount)
+  (await import('./support/lab/test-labs.ts')).removeTestLabs(fileCount)
 const selectFiles = async (suite: string, files: readonly string[]) =>
-  (await import('./runner/needs.ts')).selectFiles(suite, files)
-const canRunLab = async () => (await (await import('./runner/machine.ts')).lab()) === undefined
+  (await import('./support/runner/needs.ts')).selectFiles(suite, files)
+const canRunLab = async () =>
+  (await (await import('./support/runner/machine.ts')).lab()) === undefined
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -54,7 +55,7 @@ const PROCESSORS = availableParallelism()
 const optionsFor = (files: readonly string[]): string[] =>
   process.env['BELLWETHER_SOAK'] !== '1' &&
   files.some((file) => readFileSync(file, 'utf8').includes("'fast-check'"))
-    ? ['--import', new URL('fixed-seed.ts', import.meta.url).href]
+    ? ['--import', new URL('support/runner/fixed-seed.ts', import.meta.url).href]
     : []
 
 interface Failure {
@@ -83,13 +84,13 @@ const interruption = new AbortController()
 async function runFiles(files: readonly string[], suite: Suite): Promise<void> {
   let [file = ''] = files
   const stream = run({
-    ...(files.length > 1 ? { files: ['test/batch.ts'], argv: files } : { files }),
+    ...(files.length > 1 ? { files: ['test/support/runner/batch.ts'], argv: files } : { files }),
     execArgv: optionsFor(files),
     timeout: timeoutMsOf(suite),
     signal: interruption.signal,
     ...(values.only === undefined ? {} : { testNamePatterns: [escape(values.only)] }),
   })
-  // In test/batch.ts, each file is a suite.
+  // In test/support/runner/batch.ts, each file is a suite.
   stream.on('test:start', ({ name }) => {
     if (files.includes(name)) file = name
   })
@@ -121,7 +122,8 @@ async function runFiles(files: readonly string[], suite: Suite): Promise<void> {
 
 const escape = (text: string): RegExp => new RegExp(text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'))
 
-const usesLab = ({ files }: Suite): boolean => files.some((file) => file.startsWith('test/e2e/'))
+const usesLab = ({ files }: Suite): boolean =>
+  files.some((file) => file.startsWith('test/cluster/e2e/'))
 
 /** Files of the suites that are prepared, by process. A suite whose preparation fails has none. */
 const queues = new Map<Suite, string[][]>()

@@ -1,6 +1,6 @@
 /**
  * manifests/bellwether-full.yaml: the manifest with the kustomize components dead-nodes and connection-forwarding, for
- * `kubectl apply`. test/contract/manifests.test.ts compares it with kustomize's result.
+ * `kubectl apply`. test/cluster/contract/manifests.test.ts compares it with kustomize's result.
  */
 import { parse, stringify } from 'yaml'
 

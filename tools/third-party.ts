@@ -14,7 +14,7 @@ export interface Package {
 
 /**
  * Allowed licenses: they require at most that their text is distributed with the program.
- * test/arch/supply.test.ts checks them.
+ * test/repository/arch/supply.test.ts checks them.
  */
 export const ALLOWED_LICENSES = [
   'MIT',

@@ -13,7 +13,8 @@ import { runPlugin } from './run.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'bellwether-convert-metallb-'))
 after(() => rmSync(folder, { recursive: true }))
-const input = (name: string) => fileURLToPath(new URL(`../../test/inputs/${name}`, import.meta.url))
+const input = (name: string) =>
+  fileURLToPath(new URL(`../../test/support/inputs/${name}`, import.meta.url))
 const parse = (text: string) =>
   parseAllDocuments(text)
     .map((document) => document.toJS() as { kind: string; metadata: { name: string } })

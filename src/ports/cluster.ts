@@ -1,6 +1,6 @@
 /**
  * Kubernetes API of controller and speaker. adapters/kubernetes implements it, and test/fakes/cluster.ts for tests;
- * test/contract/cluster.test.ts runs the same suite against both.
+ * test/cluster/contract/cluster.test.ts runs the same suite against both.
  */
 
 /** Unparsed object; only its metadata has types. `core/config` parses the rest. */

@@ -1,6 +1,6 @@
 /**
  * All events of the log, by program and level, with their meaning and remedy for docs/reference/logs.md.
- * test/arch/logs.test.ts compares them with the calls.
+ * test/repository/arch/logs.test.ts compares them with the calls.
  */
 
 type Level = 'error' | 'warn' | 'info' | 'debug'

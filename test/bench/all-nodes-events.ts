@@ -1,17 +1,24 @@
 /** What happens to open connections, UDP flows and new connections when nodes come, go and fail. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { countFailed, parseProbes } from '../lab/outage.ts'
-import { until } from '../lab/until.ts'
-import { AllNodesSpeakers } from '../netns/all-nodes-speakers.ts'
-import { NODES, PORT, VIPS, exec, moveTo, startProxies } from '../netns/forwarding-network.ts'
-import type { Node } from '../netns/forwarding-network.ts'
+import { countFailed, parseProbes } from '../support/lab/outage.ts'
+import { until } from '../support/lab/until.ts'
+import { AllNodesSpeakers } from '../kernel/netns/all-nodes-speakers.ts'
+import {
+  NODES,
+  PORT,
+  VIPS,
+  exec,
+  moveTo,
+  startProxies,
+} from '../kernel/netns/forwarding-network.ts'
+import type { Node } from '../kernel/netns/forwarding-network.ts'
 import {
   closePodConnections,
   countConnections,
   openConnections,
   start,
-} from '../netns/forwarding-nodes.ts'
-import { startFlows, stopFlows } from '../netns/udp-flows.ts'
+} from '../kernel/netns/forwarding-nodes.ts'
+import { startFlows, stopFlows } from '../kernel/netns/udp-flows.ts'
 import { closeConnections } from './open-connections-run.ts'
 
 export const CONNECTIONS = 1000
@@ -21,7 +28,7 @@ const REQUEST_INTERVAL_MS = 500
 const SETTLE_MS = 3 * REQUEST_INTERVAL_MS
 /** How long speakers need to notice a dead node, with the setting `steady` (`make bench-sim`). */
 const DETECTION_MS = 700
-const PROBER = new URL('../lab/tcp-prober.ts', import.meta.url).pathname
+const PROBER = new URL('../support/lab/tcp-prober.ts', import.meta.url).pathname
 
 /** One node serves, as without the feature, or all do. */
 export const MODES = ['one node', 'all nodes'] as const

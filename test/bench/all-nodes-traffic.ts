@@ -1,7 +1,7 @@
 /** Shares of the pods, and downloads from them. */
-import { clientsOf, isClient } from '../netns/all-nodes-speakers.ts'
-import { NODES, PORT, VIPS, exec, inHost } from '../netns/forwarding-network.ts'
-import { countConnections, openConnections } from '../netns/forwarding-nodes.ts'
+import { clientsOf, isClient } from '../kernel/netns/all-nodes-speakers.ts'
+import { NODES, PORT, VIPS, exec, inHost } from '../kernel/netns/forwarding-network.ts'
+import { countConnections, openConnections } from '../kernel/netns/forwarding-nodes.ts'
 import { must } from '../../tools/host/processes.ts'
 import { startServing } from './all-nodes-events.ts'
 import type { Mode } from './all-nodes-events.ts'

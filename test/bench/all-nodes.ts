@@ -7,7 +7,7 @@
  */
 import { parseArgs } from 'node:util'
 import { step } from '../../tools/host/progress.ts'
-import { removeNodes, startNodes } from '../netns/forwarding-nodes.ts'
+import { removeNodes, startNodes } from '../kernel/netns/forwarding-nodes.ts'
 import {
   CONNECTIONS,
   EVENTS,

@@ -1,6 +1,6 @@
 /** Counts the write requests of the load balancer, by the API server's metrics. Only it writes these objects. */
-import type { Lab } from '../lab/lab.ts'
-import { until } from '../lab/until.ts'
+import type { Lab } from '../support/lab/lab.ts'
+import { until } from '../support/lab/until.ts'
 
 /** `status`: of Services. `reports`: ServiceL2Status objects. */
 export type WriteCounts = Readonly<Record<'status' | 'events' | 'reports' | 'pools', number>>

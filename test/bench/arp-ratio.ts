@@ -10,14 +10,14 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { must } from '../../tools/host/processes.ts'
-import { until } from '../lab/until.ts'
+import { until } from '../support/lab/until.ts'
 import {
   PEER,
   PacketProcess,
   createNamespaces,
   inNamespace,
   removeNamespaces,
-} from '../netns/packet-namespaces.ts'
+} from '../kernel/netns/packet-namespaces.ts'
 
 const SIZES = [10, 1000, 5000]
 const KERNEL = '10.77.0.1'

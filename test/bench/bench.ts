@@ -2,13 +2,13 @@
  * `make bench`: measures Bellwether in a new lab and prints each result next to a reference value. Removes
  * the lab at the end.
  */
-import { startGatewayRouter } from '../lab/gateway-router.ts'
-import { Lab } from '../lab/lab.ts'
-import { allStable, install, poolYaml } from '../lab/bellwether.ts'
+import { startGatewayRouter } from '../support/lab/gateway-router.ts'
+import { Lab } from '../support/lab/lab.ts'
+import { allStable, install, poolYaml } from '../support/lab/bellwether.ts'
 import { step } from '../../tools/host/progress.ts'
-import { externalIp, serviceObject } from '../lab/services.ts'
-import { until } from '../lab/until.ts'
-import { owner, probe } from '../lab/vip.ts'
+import { externalIp, serviceObject } from '../support/lab/services.ts'
+import { until } from '../support/lab/until.ts'
+import { owner, probe } from '../support/lab/vip.ts'
 import { measureAllocator } from './allocator.ts'
 import { printTable } from './print-table.ts'
 import type { Row } from './print-table.ts'

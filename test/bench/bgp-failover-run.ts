@@ -1,11 +1,11 @@
 /** Events at the nodes of a Service that is announced by BGP, as a client behind the router sees them. */
 import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
-import { NAMESPACE as BELLWETHER, countLogged, ready } from '../lab/bellwether.ts'
-import { countFailed, parseProbes } from '../lab/outage.ts'
-import type { FailedConnections } from '../lab/outage.ts'
-import type { Running } from '../lab/running.ts'
-import { until } from '../lab/until.ts'
+import { NAMESPACE as BELLWETHER, countLogged, ready } from '../support/lab/bellwether.ts'
+import { countFailed, parseProbes } from '../support/lab/outage.ts'
+import type { FailedConnections } from '../support/lab/outage.ts'
+import type { Running } from '../support/lab/running.ts'
+import { until } from '../support/lab/until.ts'
 import { announcedByAll, findEndpoint } from './bgp-failover-target.ts'
 import type { Target } from './bgp-failover-target.ts'
 import { closeConnections, openConnections } from './open-connections-run.ts'
@@ -21,7 +21,8 @@ const DOWN_MS = 10_000
 /** Of the routes, after the last speaker is ready. */
 const SETTLE_MS = 3000
 
-const prober = (name: string) => new URL(`../lab/${name}-prober.ts`, import.meta.url).pathname
+const prober = (name: string) =>
+  new URL(`../support/lab/${name}-prober.ts`, import.meta.url).pathname
 
 async function openNewConnections({ lab, ip }: Target): Promise<Running> {
   const times = [`${PROBE_INTERVAL_MS}`, `${PROBE_TIMEOUT_MS}`]

@@ -1,14 +1,14 @@
 /** A Service with an endpoint on each node of a lab, announced by BGP to FRR on the gateway. */
 import assert from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
-import { backendContainer } from '../lab/backend.ts'
-import { NAMESPACE as BELLWETHER } from '../lab/bellwether.ts'
-import type { Lab } from '../lab/lab.ts'
-import type { Router } from '../lab/routers.ts'
-import { externalIp } from '../lab/services.ts'
-import { ipv4, workers } from '../lab/topology.ts'
-import { passes, until } from '../lab/until.ts'
-import { forwarded } from '../lab/vip.ts'
+import { backendContainer } from '../support/lab/backend.ts'
+import { NAMESPACE as BELLWETHER } from '../support/lab/bellwether.ts'
+import type { Lab } from '../support/lab/lab.ts'
+import type { Router } from '../support/lab/routers.ts'
+import { externalIp } from '../support/lab/services.ts'
+import { ipv4, workers } from '../support/lab/topology.ts'
+import { passes, until } from '../support/lab/until.ts'
+import { forwarded } from '../support/lab/vip.ts'
 
 const NAME = 'bench-bgp-failover'
 /** An endpoint that ends at once fails connections before any router can know it. */

@@ -1,8 +1,8 @@
 /** Time, memory and processor time that a load balancer takes. Rows about pods have one figure for each pod. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { ADDRESS_COUNT, ALL_NODES } from '../../src/core/config/annotations.ts'
-import type { Lab } from '../lab/lab.ts'
-import { serviceObject } from '../lab/services.ts'
+import type { Lab } from '../support/lab/lab.ts'
+import { serviceObject } from '../support/lab/services.ts'
 import { manyServices } from './many-services.ts'
 import { containerPids, containerTimeMs, residentBytes, workingSetBytes } from './pod-usage.ts'
 import type { Row } from './print-table.ts'

@@ -1,16 +1,16 @@
 /** What a client sees when a node fails or is drained. Each row has one figure for each run. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { EXCLUDE_LABEL } from '../../src/core/election/eligibility.ts'
-import { ready } from '../lab/bellwether.ts'
-import { nodesStable, readyEndpoints } from '../lab/endpoints.ts'
-import type { Lab } from '../lab/lab.ts'
-import { countFailed, longestOutage, parseProbes } from '../lab/outage.ts'
-import { until } from '../lab/until.ts'
-import { owner } from '../lab/vip.ts'
+import { ready } from '../support/lab/bellwether.ts'
+import { nodesStable, readyEndpoints } from '../support/lab/endpoints.ts'
+import type { Lab } from '../support/lab/lab.ts'
+import { countFailed, longestOutage, parseProbes } from '../support/lab/outage.ts'
+import { until } from '../support/lab/until.ts'
+import { owner } from '../support/lab/vip.ts'
 import { closeConnections, createServices, openConnections } from './open-connections-run.ts'
 import type { Row } from './print-table.ts'
 
-const PROBER = new URL('../lab/tcp-prober.ts', import.meta.url).pathname
+const PROBER = new URL('../support/lab/tcp-prober.ts', import.meta.url).pathname
 /** A failure is over when no connection has failed for this time. */
 const QUIET_MS = 5000
 /** Until a returned node is a full member again. Only Bellwether could tell. */

@@ -4,9 +4,9 @@
  */
 import { FAST, STEADY } from '../../src/core/failure-detector/detector-profiles.ts'
 import type { DetectorProfile } from '../../src/core/failure-detector/detector-profiles.ts'
-import { allAlive, cluster, othersSee } from '../sim/cluster.ts'
-import type { Network } from '../sim/network.ts'
-import { seeded } from '../sim/seeded.ts'
+import { allAlive, cluster, othersSee } from '../simulation/gossip/cluster.ts'
+import type { Network } from '../simulation/gossip/network.ts'
+import { seeded } from '../simulation/gossip/seeded.ts'
 
 const FAULTS = ['crash', 'unplug', 'pause'] as const
 type Fault = (typeof FAULTS)[number]

@@ -16,12 +16,12 @@ import {
   ready,
   speakerOn,
   speakersReady,
-} from '../lab/bellwether.ts'
-import { summarize, formatTable } from '../lab/failover-summary.ts'
-import type { RunResult } from '../lab/failover-summary.ts'
-import { Lab } from '../lab/lab.ts'
+} from '../support/lab/bellwether.ts'
+import { summarize, formatTable } from '../support/lab/failover-summary.ts'
+import type { RunResult } from '../support/lab/failover-summary.ts'
+import { Lab } from '../support/lab/lab.ts'
 import { step } from '../../tools/host/progress.ts'
-import { externalIp, serviceObject, startBackendOnEachNode } from '../lab/services.ts'
+import { externalIp, serviceObject, startBackendOnEachNode } from '../support/lab/services.ts'
 import { SCENARIOS } from './failover-scenarios.ts'
 import type { Scenario } from './failover-scenarios.ts'
 import { SegmentWatch } from './segment-watch.ts'

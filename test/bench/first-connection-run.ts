@@ -9,11 +9,11 @@ import { HOME_NODE, LOAD_BALANCER_IPS } from '../../src/core/config/annotations.
 import type { KubeObject } from '../../src/ports/cluster.ts'
 import { SERVICES } from '../../src/ports/resources.ts'
 import { MemoryLog } from '../fakes/memory-log.ts'
-import type { Lab } from '../lab/lab.ts'
-import { parseProbes } from '../lab/outage.ts'
-import type { Running } from '../lab/running.ts'
-import { serviceObject } from '../lab/services.ts'
-import { until } from '../lab/until.ts'
+import type { Lab } from '../support/lab/lab.ts'
+import { parseProbes } from '../support/lab/outage.ts'
+import type { Running } from '../support/lab/running.ts'
+import { serviceObject } from '../support/lab/services.ts'
+import { until } from '../support/lab/until.ts'
 
 /** Each time in ms from the API server's answer to `create`. */
 export interface FirstConnection {
@@ -27,7 +27,7 @@ export interface FirstConnection {
   readonly hanging: number
 }
 
-const PROBER = new URL('../lab/tcp-prober.ts', import.meta.url).pathname
+const PROBER = new URL('../support/lab/tcp-prober.ts', import.meta.url).pathname
 const PROBE_INTERVAL_MS = 10
 const HANG_MS = 1000
 /** kube-proxy waits a second after each update of its rules. A Service on an idle cluster comes later. */

@@ -1,7 +1,7 @@
 /** Faults after which no endpoint must be removed, or only for some seconds: the nodes are alive. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { NAMESPACE, allStable, ready, speakerOn, speakersReady } from '../lab/bellwether.ts'
-import type { Lab } from '../lab/lab.ts'
+import { NAMESPACE, allStable, ready, speakerOn, speakersReady } from '../support/lab/bellwether.ts'
+import type { Lab } from '../support/lab/lab.ts'
 
 const LOSS_MS = 60_000
 const PARTITION_MS = 60_000

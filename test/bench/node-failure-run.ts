@@ -1,14 +1,14 @@
 /** One failure of a node, as a client sees it that opens a connection to a VIP every 50 ms. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { allStable } from '../lab/bellwether.ts'
-import { nodesStable, readyEndpoints } from '../lab/endpoints.ts'
-import type { Lab } from '../lab/lab.ts'
-import { parseProbes } from '../lab/outage.ts'
-import type { Probe } from '../lab/outage.ts'
-import { until } from '../lab/until.ts'
-import { owner } from '../lab/vip.ts'
+import { allStable } from '../support/lab/bellwether.ts'
+import { nodesStable, readyEndpoints } from '../support/lab/endpoints.ts'
+import type { Lab } from '../support/lab/lab.ts'
+import { parseProbes } from '../support/lab/outage.ts'
+import type { Probe } from '../support/lab/outage.ts'
+import { until } from '../support/lab/until.ts'
+import { owner } from '../support/lab/vip.ts'
 
-const PROBER = new URL('../lab/tcp-prober.ts', import.meta.url).pathname
+const PROBER = new URL('../support/lab/tcp-prober.ts', import.meta.url).pathname
 const PROBE_INTERVAL_MS = 50
 
 export interface Target {

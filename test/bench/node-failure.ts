@@ -13,14 +13,20 @@
 import { writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { NAMESPACE as BELLWETHER, allStable, install, poolYaml, ready } from '../lab/bellwether.ts'
-import { parseProxyMode } from '../lab/context.ts'
-import { RemovedPods, installWithDeadNodes } from '../lab/dead-nodes.ts'
-import { quantile } from '../lab/failover-summary.ts'
-import { Lab } from '../lab/lab.ts'
-import { countFailed } from '../lab/outage.ts'
+import {
+  NAMESPACE as BELLWETHER,
+  allStable,
+  install,
+  poolYaml,
+  ready,
+} from '../support/lab/bellwether.ts'
+import { parseProxyMode } from '../support/lab/context.ts'
+import { RemovedPods, installWithDeadNodes } from '../support/lab/dead-nodes.ts'
+import { quantile } from '../support/lab/failover-summary.ts'
+import { Lab } from '../support/lab/lab.ts'
+import { countFailed } from '../support/lab/outage.ts'
 import { step } from '../../tools/host/progress.ts'
-import { externalIp, serviceObject, startBackendOnEachNode } from '../lab/services.ts'
+import { externalIp, serviceObject, startBackendOnEachNode } from '../support/lab/services.ts'
 import { LIVE_FAULTS } from './node-failure-faults.ts'
 import type { LiveFault } from './node-failure-faults.ts'
 import { expectedFailures, failNode, recovered } from './node-failure-run.ts'

@@ -15,8 +15,8 @@ import { decodePacket } from '../../src/core/wire/memberlist/packet.ts'
 import { STATE } from '../../src/core/wire/memberlist/stream.ts'
 import type { PushPull } from '../../src/core/wire/memberlist/stream.ts'
 import { VSN } from '../../src/core/wire/memberlist/version.ts'
-import { NO_ENCRYPTION } from '../sim/network.ts'
-import { seeded } from '../sim/seeded.ts'
+import { NO_ENCRYPTION } from '../simulation/gossip/network.ts'
+import { seeded } from '../simulation/gossip/seeded.ts'
 
 const EMPTY = new Uint8Array()
 const ROUND_TRIP_MS = 1

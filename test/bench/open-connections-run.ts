@@ -1,10 +1,10 @@
 /** Open connections to VIPs of both families and both traffic policies, from the host `client` of a lab. */
-import { backendContainer } from '../lab/backend.ts'
-import type { Lab } from '../lab/lab.ts'
-import type { Running } from '../lab/running.ts'
-import { externalIps } from '../lab/services.ts'
-import { until } from '../lab/until.ts'
-import { forwarded } from '../lab/vip.ts'
+import { backendContainer } from '../support/lab/backend.ts'
+import type { Lab } from '../support/lab/lab.ts'
+import type { Running } from '../support/lab/running.ts'
+import { externalIps } from '../support/lab/services.ts'
+import { until } from '../support/lab/until.ts'
+import { forwarded } from '../support/lab/vip.ts'
 import type { OpenConnectionsResult } from './open-connections-client.ts'
 
 const CLIENT = new URL('open-connections-client.ts', import.meta.url).pathname

@@ -8,7 +8,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { AddressWatch } from '../lab/address-watch.ts'
+import { AddressWatch } from '../support/lab/address-watch.ts'
 import {
   allStable,
   debugView,
@@ -17,12 +17,12 @@ import {
   ready,
   speakerOn,
   speakersReady,
-} from '../lab/bellwether.ts'
-import { installWithComponents } from '../lab/components.ts'
-import { Lab } from '../lab/lab.ts'
+} from '../support/lab/bellwether.ts'
+import { installWithComponents } from '../support/lab/components.ts'
+import { Lab } from '../support/lab/lab.ts'
 import { step } from '../../tools/host/progress.ts'
-import { externalIp, serviceObject } from '../lab/services.ts'
-import { owner } from '../lab/vip.ts'
+import { externalIp, serviceObject } from '../support/lab/services.ts'
+import { owner } from '../support/lab/vip.ts'
 import { SCENARIOS as FAILURES } from './failover-scenarios.ts'
 import type { Phase, Scenario } from './failover-scenarios.ts'
 import type { OpenConnectionsResult } from './open-connections-client.ts'

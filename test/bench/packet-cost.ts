@@ -3,7 +3,7 @@
  * there is subtracted.
  */
 import { must } from '../../tools/host/processes.ts'
-import { AllNodesSpeakers } from '../netns/all-nodes-speakers.ts'
+import { AllNodesSpeakers } from '../kernel/netns/all-nodes-speakers.ts'
 import {
   PORT,
   VIPS,
@@ -12,7 +12,7 @@ import {
   macOf,
   moveTo,
   startProxies,
-} from '../netns/forwarding-network.ts'
+} from '../kernel/netns/forwarding-network.ts'
 
 const SENDER = new URL('packet-cost-sender.ts', import.meta.url).pathname
 const CLIENTS = { 4: '10.97.0.2', 6: 'fd97::2' } as const

@@ -1,7 +1,7 @@
 /** Memory and processor time of the pods of a component, from /proc and their cgroups. */
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs'
-import { NAMESPACE, pods } from '../lab/bellwether.ts'
-import type { Lab } from '../lab/lab.ts'
+import { NAMESPACE, pods } from '../support/lab/bellwether.ts'
+import type { Lab } from '../support/lab/lab.ts'
 
 type Component = 'controller' | 'speaker'
 

@@ -1,9 +1,9 @@
 /** Changes how long kube-proxy waits between two updates of its rules. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { Lab } from '../lab/lab.ts'
-import { nodeFolder } from '../lab/node.ts'
-import { until } from '../lab/until.ts'
+import type { Lab } from '../support/lab/lab.ts'
+import { nodeFolder } from '../support/lab/node.ts'
+import { until } from '../support/lab/until.ts'
 
 export async function setProxyInterval(lab: Lab, minSyncPeriod: string): Promise<void> {
   for (const node of lab.nodes) {

@@ -5,13 +5,13 @@ import {
   onlyAnswerer,
   parseArpEvents,
   within,
-} from '../lab/arp-timeline.ts'
-import type { Window } from '../lab/arp-timeline.ts'
-import type { RunResult } from '../lab/failover-summary.ts'
-import type { Lab } from '../lab/lab.ts'
-import { longestOutage, parseProbes } from '../lab/outage.ts'
-import type { Running } from '../lab/running.ts'
-import { until } from '../lab/until.ts'
+} from '../support/lab/arp-timeline.ts'
+import type { Window } from '../support/lab/arp-timeline.ts'
+import type { RunResult } from '../support/lab/failover-summary.ts'
+import type { Lab } from '../support/lab/lab.ts'
+import { longestOutage, parseProbes } from '../support/lab/outage.ts'
+import type { Running } from '../support/lab/running.ts'
+import { until } from '../support/lab/until.ts'
 
 /** The measured window begins this much earlier: an outage begins with the last reply before the fault. */
 const LEAD_MS = 500
@@ -28,7 +28,7 @@ export class SegmentWatch {
     const program = (file: string) => new URL(file, import.meta.url).pathname
     const start = (file: string, ...args: string[]) =>
       lab.spawn('client', [process.execPath, program(file), ...args])
-    this.#tcp = start('../lab/tcp-prober.ts', ip, '80')
+    this.#tcp = start('../support/lab/tcp-prober.ts', ip, '80')
     this.#arp = start('arp-watch.ts', 'eth0', ip)
     this.#settleMs = settleMs
   }

@@ -1,7 +1,7 @@
 /** `make bench-sim`: CPU time of the gossip simulation, and of a single member. */
 import { FAST, STEADY } from '../../src/core/failure-detector/detector-profiles.ts'
 import type { DetectorProfile } from '../../src/core/failure-detector/detector-profiles.ts'
-import { cluster } from '../sim/cluster.ts'
+import { cluster } from '../simulation/gossip/cluster.ts'
 import { OneMember } from './one-member.ts'
 
 const cpuSeconds = (): number => {

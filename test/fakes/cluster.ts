@@ -1,6 +1,6 @@
 /**
  * Kubernetes API in memory with versions, watches and injected failures. Passes the same tests as a real API
- * server (test/contract/cluster.test.ts). In addition, tests can create an object with its status, and patch
+ * server (test/cluster/contract/cluster.test.ts). In addition, tests can create an object with its status, and patch
  * both at once.
  */
 import { ApiError, keyOf } from '../../src/ports/cluster.ts'

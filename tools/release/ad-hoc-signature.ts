@@ -1,6 +1,6 @@
 /**
  * Ad-hoc code signature for macOS executables, which Macs with Apple processors require. It contains the hashes of the
- * pages, and no identity. Same format as that of Go's linker (test/release/ad-hoc-signature.test.ts compares them).
+ * pages, and no identity. Same format as that of Go's linker (test/cluster/release/ad-hoc-signature.test.ts compares them).
  */
 import { createHash } from 'node:crypto'
 

@@ -17,7 +17,7 @@ objects/ contains the plain manifests (`make crds` copies them); the templates o
 
 {{/*
 Returns a text with the names, labels and selectors of MetalLB's chart: (list $ TEXT). Depends on the formatting of
-the manifests: labels in braces, names indented by two spaces. Tested by test/contract/metallb-chart.test.ts.
+the manifests: labels in braces, names indented by two spaces. Tested by test/cluster/contract/metallb-chart.test.ts.
 */}}
 {{- define "bellwether.renamed" -}}
 {{- $root := index . 0 -}}

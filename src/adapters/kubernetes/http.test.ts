@@ -1,4 +1,4 @@
-/** With a local HTTP/2 server. Further faults of an API server: test/contract/faults.test.ts. */
+/** With a local HTTP/2 server. Further faults of an API server: test/cluster/contract/faults.test.ts. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

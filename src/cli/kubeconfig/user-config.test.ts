@@ -58,7 +58,7 @@ function connectAs(user: object, others: object = {}) {
 
 test('cli/kubeconfig: reads UTF-16, as Windows PowerShell writes it', () => {
   const path = fileURLToPath(
-    new URL('../../../test/inputs/kubeconfig/utf-16.yaml', import.meta.url),
+    new URL('../../../test/support/inputs/kubeconfig/utf-16.yaml', import.meta.url),
   )
   const parsed = parseArguments(['status', '--kubeconfig', path, '--context', 'nope'])
   assert.deepEqual(parsed.problems, [])

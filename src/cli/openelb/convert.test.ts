@@ -215,7 +215,7 @@ const unwrap = (comments: string) => comments.replaceAll('\n# ', ' ')
 
 /** Files as users save them. */
 const input = (name: string) =>
-  fileURLToPath(new URL(`../../../test/inputs/openelb/${name}`, import.meta.url))
+  fileURLToPath(new URL(`../../../test/support/inputs/openelb/${name}`, import.meta.url))
 
 for (const [files, pools] of [
   [['merge-key.yaml'], ['first', 'second']],

@@ -1,4 +1,4 @@
-/** Two speakers report a dead node to one controller. Decisions: core/node-failure/. Cluster: test/e2e/. */
+/** Two speakers report a dead node to one controller. Decisions: core/node-failure/. Cluster: test/cluster/e2e/. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'

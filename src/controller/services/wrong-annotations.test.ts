@@ -16,7 +16,9 @@ const COUNT = { 'bellwether.io/address-count': '3' }
 const RETAIN = 'bellwether.io/retain-addresses'
 
 const readInput = (file: string) =>
-  parseYaml(readFileSync(new URL(`../../../test/inputs/objects/${file}`, import.meta.url))) as {
+  parseYaml(
+    readFileSync(new URL(`../../../test/support/inputs/objects/${file}`, import.meta.url)),
+  ) as {
     metadata: { annotations: Labels }
   }
 

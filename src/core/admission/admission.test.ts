@@ -88,7 +88,7 @@ test('admission: warns of an advertisement that names a missing pool', () => {
 })
 
 test('admission: refuses several names in one text, unless the object already had them', () => {
-  const file = new URL('../../../test/inputs/objects/several-in-one.yaml', import.meta.url)
+  const file = new URL('../../../test/support/inputs/objects/several-in-one.yaml', import.meta.url)
   const [, object] = parseYamlDocuments(readFileSync(file))
   const review = (oldObject?: unknown) =>
     admitWith({

@@ -126,7 +126,7 @@ for (const [file, password] of [
   ['selector-line-feed.yaml', undefined],
 ] as const) {
   test(`bgp/node-config: ${file} gives w1 a session`, () => {
-    const path = new URL(`../../../test/inputs/objects/${file}`, import.meta.url)
+    const path = new URL(`../../../test/support/inputs/objects/${file}`, import.meta.url)
     const objects = parseYamlDocuments(readFileSync(path)) as { kind: string }[]
     const ofKind = (kind: string) => objects.filter((object) => object.kind === kind)
     const { config, problems } = parseNodeBgp(

@@ -1,4 +1,4 @@
-/** One monitor and one member. Whole clusters: test/sim/failure-detector.test.ts. */
+/** One monitor and one member. Whole clusters: test/simulation/gossip/failure-detector.test.ts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Timers } from '../timers.ts'

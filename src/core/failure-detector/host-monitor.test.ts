@@ -1,4 +1,4 @@
-/** One monitor that has lost a member. Whole clusters: test/sim/dead-nodes.test.ts. */
+/** One monitor that has lost a member. Whole clusters: test/simulation/gossip/dead-nodes.test.ts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Timers } from '../timers.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { NO_ENCRYPTION } from '../../../test/sim/network.ts'
+import { NO_ENCRYPTION } from '../../../test/simulation/gossip/network.ts'
 import { DETECTOR_PROFILES } from '../failure-detector/detector-profiles.ts'
 import { LAN } from '../memberlist/memberlist-profiles.ts'
 import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'

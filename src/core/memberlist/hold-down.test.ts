@@ -1,4 +1,4 @@
-/** A speaker that starts beside a stable one. See also test/sim/hold-down.test.ts. */
+/** A speaker that starts beside a stable one. See also test/simulation/gossip/hold-down.test.ts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Timers } from '../timers.ts'

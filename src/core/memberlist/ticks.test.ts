@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { seeded } from '../../../test/sim/seeded.ts'
+import { seeded } from '../../../test/simulation/gossip/seeded.ts'
 import { Ticks } from './ticks.ts'
 
 test('memberlist/ticks: the next tick is later, by at most one interval', () => {

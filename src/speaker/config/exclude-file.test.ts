@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
-import { until } from '../../../test/lab/until.ts'
+import { until } from '../../../test/support/lab/until.ts'
 import { parseYamlDocuments } from '../../adapters/yaml.ts'
 import { watchExcludeFile, readExcludeFile } from './exclude-file.ts'
 
@@ -69,7 +69,9 @@ test('speaker/exclude-file: the manifest excludes the tunnels of network plugins
 
 for (const name of ['exclude-capital.yaml', 'exclude-class.yaml']) {
   test(`speaker/exclude-file: ${name} excludes docker0 and veth12ab`, () => {
-    const file = fileURLToPath(new URL(`../../../test/inputs/mounted/${name}`, import.meta.url))
+    const file = fileURLToPath(
+      new URL(`../../../test/support/inputs/mounted/${name}`, import.meta.url),
+    )
     const list = readExcludeFile(file)
     assert.ok(list.ok)
     const excluded = ['docker0', 'veth12ab', 'eth0'].filter((it) =>

@@ -56,7 +56,7 @@ for (const [what, flags, name, probeIntervalMs] of [
 }
 
 test('speaker/options: profile: reads a file as editors of Windows save it', () => {
-  const inputs = new URL('../../../test/inputs/mounted/', import.meta.url)
+  const inputs = new URL('../../../test/support/inputs/mounted/', import.meta.url)
   const parsed = options(
     ...ON,
     `--ml-config=${fileURLToPath(new URL('memberlist-bom.json', inputs))}`,

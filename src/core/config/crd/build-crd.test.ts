@@ -1,4 +1,4 @@
-/** Properties of the generated CustomResourceDefinitions. test/contract/crds.test.ts applies them. */
+/** Properties of the generated CustomResourceDefinitions. test/cluster/contract/crds.test.ts applies them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { buildCrd } from './build-crd.ts'

@@ -61,7 +61,7 @@ test('config/pool-annotations: retain-addresses overrides its old name, also whe
 })
 
 test('config/pool-annotations: both options of pool-options.yaml work', () => {
-  const file = new URL('../../../../test/inputs/objects/pool-options.yaml', import.meta.url)
+  const file = new URL('../../../../test/support/inputs/objects/pool-options.yaml', import.meta.url)
   const pool = parsePool(parseYaml(readFileSync(file)), [])
   const { metadata } = parseYaml(readFileSync(file)) as { metadata: { annotations: Labels } }
   const { options, problems } = parsePoolOptions('p', metadata.annotations, pool?.ranges ?? [])

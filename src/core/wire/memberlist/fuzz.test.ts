@@ -9,11 +9,11 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { below, mutated, noise } from '../../../../test/fuzz/mutate.ts'
-import { FuzzedNode } from '../../../../test/fuzz/fuzzed-node.ts'
-import { CLEAR, SECURITIES, datagram, stream } from '../../../../test/fuzz/samples.ts'
-import { SEEDS } from '../../../../test/sim/cluster.ts'
-import { seeded } from '../../../../test/sim/seeded.ts'
+import { below, mutated, noise } from '../../../../test/support/fuzz/mutate.ts'
+import { FuzzedNode } from '../../../../test/support/fuzz/fuzzed-node.ts'
+import { CLEAR, SECURITIES, datagram, stream } from '../../../../test/support/fuzz/samples.ts'
+import { SEEDS } from '../../../../test/simulation/gossip/cluster.ts'
+import { seeded } from '../../../../test/simulation/gossip/seeded.ts'
 import type { Random } from '../../random.ts'
 import { compress } from './compress.ts'
 import { encodeMessage } from './messages.ts'
@@ -165,7 +165,7 @@ fuzz('effects are bounded for a datagram that is mutated again and again', (seed
 
 const MUTATED = Math.max(4000, RUNS)
 test(`memberlist/fuzz: the heap does not grow with ${MUTATED} mutated datagrams`, () => {
-  const child = fileURLToPath(new URL('../../../../test/fuzz/memory.ts', import.meta.url))
+  const child = fileURLToPath(new URL('../../../../test/support/fuzz/memory.ts', import.meta.url))
   const seed = SEEDS.at(-1)
   const argv = ['--expose-gc', child, String(seed), String(MUTATED)]
   const grown = Number(execFileSync(process.execPath, argv, { encoding: 'utf8' }))

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { cpuUsage } from 'node:process'
 import { test } from 'node:test'
-import { CLEAR } from '../../../../test/fuzz/samples.ts'
+import { CLEAR } from '../../../../test/support/fuzz/samples.ts'
 import { EMPTY, concat } from '../bytes.ts'
 import { compress } from './compress.ts'
 import { encodeMessage } from './messages.ts'

@@ -1,0 +1,169 @@
+/** Real kube-apiserver and etcd on the loopback interface, without nodes and controllers. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { KubeConfig } from '@kubernetes/client-node'
+import { KubeCluster } from '../../../src/adapters/kubernetes/cluster.ts'
+import type { Log } from '../../../src/ports/log.ts'
+import { ApiReader } from '../../support/lab/api-reader.ts'
+import { binaries } from '../../support/lab/binaries.ts'
+import type { Binaries } from '../../support/lab/binaries.ts'
+import { Daemons } from '../../support/lab/daemons.ts'
+import { freePorts } from '../../support/lab/free-ports.ts'
+import { Pki } from '../../support/lab/pki.ts'
+import { must } from '../../../tools/host/processes.ts'
+import { until } from '../../support/lab/until.ts'
+
+export class ApiServer {
+  readonly kubeconfig: string
+  /** Path of the server certificate for 127.0.0.1. */
+  readonly certificate: string
+  readonly certificateKey: string
+  readonly etcdUrl: string
+  readonly #binaries: Binaries
+  readonly #daemons: Daemons
+  readonly #folder: string
+  readonly #etcdArgv: readonly string[]
+  readonly #argv: readonly string[]
+
+  private constructor(
+    folder: string,
+    parts: { binaries: Binaries; daemons: Daemons; pki: Pki; etcdUrl: string },
+    etcdArgv: readonly string[],
+    argv: readonly string[],
+  ) {
+    this.#folder = folder
+    this.certificate = parts.pki.cert('apiserver')
+    this.certificateKey = parts.pki.key('apiserver')
+    this.kubeconfig = join(folder, 'kubeconfig')
+    this.etcdUrl = parts.etcdUrl
+    this.#binaries = parts.binaries
+    this.#daemons = parts.daemons
+    this.#etcdArgv = etcdArgv
+    this.#argv = argv
+  }
+
+  /** `flags`: additional flags of kube-apiserver. */
+  static async start(...flags: readonly string[]): Promise<ApiServer> {
+    const folder = mkdtempSync(join(tmpdir(), 'bellwether-api-'))
+    const pki = new Pki(join(folder, 'pki'))
+    const parts = { binaries: await binaries(), daemons: new Daemons(folder), pki }
+    await pki.createAuthority()
+    await pki.issue('admin', 'admin', 'system:masters')
+    // The second one is this host as virtual machines see it.
+    const names = 'IP:127.0.0.1,IP:10.0.2.2'
+    await pki.issue('apiserver', 'kube-apiserver', 'kubernetes', names)
+    const [apiPort, etcdPort, peerPort] = await freePorts(3)
+    pki.writeKubeconfig(join(folder, 'kubeconfig'), 'admin', `https://127.0.0.1:${apiPort}`)
+    const etcd = `http://127.0.0.1:${etcdPort}`
+    const etcdArgv = [
+      parts.binaries.etcd,
+      `--data-dir=${join(folder, 'etcd')}`,
+      '--unsafe-no-fsync=true',
+      `--listen-client-urls=${etcd}`,
+      `--advertise-client-urls=${etcd}`,
+      `--listen-peer-urls=http://127.0.0.1:${peerPort}`,
+      '--log-level=error',
+    ]
+    parts.daemons.start('etcd', etcdArgv)
+    const server = new ApiServer(folder, { ...parts, etcdUrl: etcd }, etcdArgv, [
+      parts.binaries['kube-apiserver'],
+      `--etcd-servers=${etcd}`,
+      `--secure-port=${apiPort}`,
+      '--bind-address=127.0.0.1',
+      `--client-ca-file=${pki.cert('ca')}`,
+      `--tls-cert-file=${pki.cert('apiserver')}`,
+      `--tls-private-key-file=${pki.key('apiserver')}`,
+      `--cert-dir=${pki.folder}`,
+      '--service-account-issuer=https://kubernetes.default.svc',
+      `--service-account-key-file=${pki.key('sa')}`,
+      `--service-account-signing-key-file=${pki.key('sa')}`,
+      '--service-cluster-ip-range=10.96.0.0/16,fd00:96::/112',
+      '--authorization-mode=RBAC',
+      '--allow-privileged=true',
+      ...flags,
+    ])
+    await server.resume()
+    return server
+  }
+
+  /** Starts the API server, also after `pause`. Resolves when it is ready. */
+  async resume(): Promise<void> {
+    this.#daemons.start('apiserver', this.#argv)
+    const reader = new ApiReader(this.kubeconfig)
+    await until(
+      'a ready API server',
+      async () => {
+        if (this.#daemons.pid('apiserver') === undefined)
+          throw new Error(this.#daemons.tail('apiserver'))
+        // First, since kubectl would take the processor from the server while it starts.
+        await reader.get('/api/v1/namespaces/default')
+        return (await this.kubectl('get', '--raw', '/readyz')) === 'ok'
+      },
+      { timeoutMs: 180_000 },
+    )
+  }
+
+  /** Stops the API server and keeps its data. */
+  pause(): Promise<void> {
+    return this.#daemons.stop('apiserver')
+  }
+
+  /** Restarts etcd and the API server. `change` gets the folder with the data while they are stopped. */
+  async restart(change: (data: string) => void): Promise<void> {
+    await this.#daemons.stop('apiserver')
+    await this.#daemons.stop('etcd')
+    change(join(this.#folder, 'etcd'))
+    this.#daemons.start('etcd', this.#etcdArgv)
+    await this.resume()
+  }
+
+  async stop(): Promise<void> {
+    await this.#daemons.stop('apiserver')
+    await this.#daemons.stop('etcd')
+    rmSync(this.#folder, { recursive: true })
+  }
+
+  kubectl(...args: string[]): Promise<string> {
+    return must([this.#binaries.kubectl, '--kubeconfig', this.kubeconfig, ...args])
+  }
+
+  /** `input`: standard input. */
+  kubectlWith(input: string, ...args: string[]): Promise<string> {
+    return must([this.#binaries.kubectl, '--kubeconfig', this.kubeconfig, ...args], { input })
+  }
+
+  apply(manifest: string | object): Promise<string> {
+    const input = typeof manifest === 'string' ? manifest : JSON.stringify(manifest)
+    return this.kubectlWith(input, 'apply', '-f', '-')
+  }
+
+  /** Connects as the administrator. */
+  connect(log: Log): KubeCluster {
+    const config = new KubeConfig()
+    config.loadFromFile(this.kubeconfig)
+    return new KubeCluster(config, log)
+  }
+
+  /** Connects with a bearer token. */
+  connectAs(token: string, log: Log): KubeCluster {
+    return new KubeCluster(this.configOf(token), log)
+  }
+
+  /** Writes a kubeconfig for a service account. Returns its path. */
+  async kubeconfigOf(name: string, namespace: string): Promise<string> {
+    const token = await this.kubectl('create', 'token', name, '-n', namespace)
+    const path = join(this.#folder, `kubeconfig-${namespace}-${name}`)
+    writeFileSync(path, this.configOf(token.trim()).exportConfig())
+    return path
+  }
+
+  configOf(token: string): KubeConfig {
+    const config = new KubeConfig()
+    config.loadFromFile(this.kubeconfig)
+    const [cluster] = config.clusters
+    if (!cluster) throw new Error('a kubeconfig without cluster')
+    config.loadFromClusterAndUser(cluster, { name: 'bearer', token })
+    return config
+  }
+}

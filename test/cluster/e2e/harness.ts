@@ -1,0 +1,159 @@
+/**
+ * Harness of the end-to-end tests: a cluster with Bellwether for each test file, and a fixture of the file: pool,
+ * advertisement, backends. Files run one after another on the same cluster and installation.
+ */
+import { delimiter, dirname } from 'node:path'
+import { after, before } from 'node:test'
+import {
+  NAMESPACE,
+  allStable,
+  debugView as debugViewOf,
+  install as installOn,
+  poolYaml,
+} from '../../support/lab/bellwether.ts'
+import type { DebugView } from '../../support/lab/bellwether.ts'
+import { binaries } from '../../support/lab/binaries.ts'
+import { commandsBelow } from '../../support/lab/documented.ts'
+import { notReady } from '../../support/lab/not-ready.ts'
+import { runPluginOn } from '../../support/lab/plugin.ts'
+import { must } from '../../../tools/host/processes.ts'
+import { externalIp, serviceObject } from '../../support/lab/services.ts'
+import type { ServiceOptions } from '../../support/lab/services.ts'
+import { takeTestLab } from '../../support/lab/test-labs.ts'
+
+/** The cluster of this file. test/run.ts takes it down. */
+export const lab = await takeTestLab()
+
+/** Hold-down of returning speakers. The default of 30 s would make every test wait. */
+export const PREEMPT_DELAY_S = 6
+
+export const install = (): Promise<void> => installOn(lab, PREEMPT_DELAY_S)
+
+export interface Fixture {
+  /** Namespace of the Services and backends. */
+  readonly namespace: string
+  /** Creates a LoadBalancer Service on the fixture's backends. */
+  createService(name: string, options?: ServiceOptions): Promise<void>
+  /** `createService`, then its first address. */
+  expose(name: string, options?: ServiceOptions): Promise<string>
+  /** `namespace/name`. */
+  key(name: string): string
+}
+
+/**
+ * Declares hooks that set up and remove a pool of these addresses. `replicas`: nginx pods behind every Service; with
+ * 0, Services have no endpoints. `setUp`: installs Bellwether; the namespace exists already. Hooks of a file run at the
+ * same time, so it cannot be another hook.
+ */
+export function fixture(
+  name: string,
+  addresses: readonly string[],
+  replicas = 3,
+  setUp = install,
+): Fixture {
+  const namespace = `e2e-${name}`
+  before(async () => {
+    await lab.up()
+    await lab.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
+    const backends = replicas > 0 && startBackends(namespace, replicas)
+    await setUp()
+    await lab.apply(poolYaml(namespace, addresses))
+    await Promise.all([allStable(lab), backends])
+  })
+  after(async () => {
+    // Probes of a failed test still run, and this process would wait for them.
+    await lab.stopSpawned()
+    const remove = (...objects: string[]) => lab.kubectl('delete', ...objects, '--ignore-not-found')
+    await remove('services', '--all', '-n', namespace)
+    await Promise.all([
+      remove('namespace', namespace, '--wait=false'),
+      remove('-n', NAMESPACE, `l2advertisement/${namespace}`, `ipaddresspool/${namespace}`),
+    ])
+  })
+  const createService = async (service: string, options: ServiceOptions = {}) => {
+    await lab.apply(serviceObject(namespace, service, options))
+  }
+  return {
+    namespace,
+    key: (service) => `${namespace}/${service}`,
+    createService,
+    async expose(service, options) {
+      await createService(service, options)
+      return externalIp(lab, `${namespace}/${service}`)
+    },
+  }
+}
+
+/** Returns `/debug/view` of the speaker on a node. */
+export const debugView = (node: string): Promise<DebugView> => debugViewOf(lab, node)
+
+/** Runs `kubectl … -o json` and parses its output. */
+export const getJson = async <T>(...args: string[]): Promise<T> =>
+  JSON.parse(await lab.kubectl(...args, '-o', 'json')) as T
+
+/** Runs `kubectl bellwether …` as the administrator. */
+export const plugin = (...argv: string[]) => runPluginOn(lab, ...argv)
+
+/** The commands of the manual wait without an end until a pod is ready. */
+const DOCUMENTED_MS = 300_000
+
+/**
+ * Runs the commands below a heading of a document, in the folder with the files that they use. Returns their
+ * output.
+ */
+export async function runDocumented(
+  page: string,
+  heading: string,
+  folder: string,
+  env: Readonly<Record<string, string>> = {},
+): Promise<string> {
+  const { kubectl } = await binaries()
+  const path = `${dirname(kubectl)}${delimiter}${process.env['PATH'] ?? ''}`
+  try {
+    return await must(['sh', '-eu', '-c', commandsBelow(page, heading)], {
+      cwd: folder,
+      env: { ...env, PATH: path, KUBECONFIG: lab.kubeconfig },
+      timeoutMs: DOCUMENTED_MS,
+    })
+  } catch (error) {
+    throw new Error(`${page}, ${heading}: ${String(error)}\n${await notReady(lab)}`)
+  }
+}
+
+/** By default, nginx closes a connection after 1,000 requests: on a slow machine, before a test of open connections ends. */
+const START_NGINX = `echo 'keepalive_requests 1000000000;' > /etc/nginx/conf.d/requests.conf && exec nginx -g 'daemon off;'`
+
+/** Starts nginx behind every Service of the namespace, one pod on each node first. */
+export async function startBackends(namespace: string, replicas: number): Promise<void> {
+  const container = {
+    name: 'nginx',
+    image: 'nginx:1.27',
+    command: ['sh', '-c', START_NGINX],
+    ports: [{ containerPort: 80 }],
+  }
+  await lab.apply({
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { namespace, name: 'backend' },
+    spec: {
+      replicas,
+      selector: { matchLabels: { app: 'backend' } },
+      template: {
+        metadata: { labels: { app: 'backend' } },
+        spec: {
+          containers: [container],
+          terminationGracePeriodSeconds: 0,
+          topologySpreadConstraints: [
+            {
+              maxSkew: 1,
+              topologyKey: 'kubernetes.io/hostname',
+              whenUnsatisfiable: 'DoNotSchedule',
+              labelSelector: { matchLabels: { app: 'backend' } },
+            },
+          ],
+        },
+      },
+    },
+  })
+  await lab.kubectl('-n', namespace, 'rollout', 'status', 'deployment/backend', '--timeout=240s')
+}

@@ -1,0 +1,152 @@
+/**
+ * Upgrades from earlier versions and back, on a running cluster with clients: by `kubectl apply` of the manifest, by the
+ * image alone, and halted after the first speaker. Part of `make soak`. Builds the earlier versions from the git history.
+ *
+ * One release alone: node test/run.ts test/cluster/e2e/soak/upgrade.test.ts --only 'from 2e7463e0'
+ */
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import type { TestContext } from 'node:test'
+import { isDeepStrictEqual } from 'node:util'
+import { AddressWatch } from '../../../support/lab/address-watch.ts'
+import type { AddressResult } from '../../../support/lab/address-watch.ts'
+import { startGatewayRouter } from '../../../support/lab/gateway-router.ts'
+import { contention } from '../../../support/lab/lateness.ts'
+import {
+  RELEASES,
+  allReleasesStable,
+  isInHistory,
+  presentManifest,
+  releaseImage,
+  releaseManifest,
+} from '../../../support/lab/former-releases.ts'
+import type { Release } from '../../../support/lab/former-releases.ts'
+import { countUnexpected } from '../../../support/lab/outage.ts'
+import type { Router } from '../../../support/lab/routers.ts'
+import { lab } from '../harness.ts'
+import {
+  addresses,
+  changeSharedPort,
+  createServices,
+  getsAddressBack,
+  removeServices,
+  waitForGrant,
+} from './upgrade-services.ts'
+import * as upgrade from './upgrade-steps.ts'
+
+/** Time in which a handover may overlap on a busy machine. */
+const MAX_DOUBLE_MS = 100
+
+const COLUMNS = [
+  'step                     ',
+  'failed connections',
+  'moves',
+  'moved for good',
+  'no owner',
+  'two owners',
+  'changed addresses',
+  'retained address',
+  'objects left behind',
+]
+/** Adds a line to a table on standard error. */
+function print(cells: readonly string[]): void {
+  const line = cells.map((cell, i) => cell.padEnd(COLUMNS[i]?.length ?? 0)).join(' | ')
+  process.stderr.write(`${line}\n`)
+}
+
+const countMoves = ({ owners }: AddressResult['arp']): number => Math.max(0, owners.length - 1)
+
+/** Changes the version while clients connect; prints a row of the table, and fails if a client noticed. */
+async function measure(
+  t: TestContext,
+  release: Release,
+  { title, number, change }: { title: string; number: number; change: () => Promise<string[]> },
+): Promise<void> {
+  const ipsBefore = await addresses(release)
+  const all = [...new Set([...ipsBefore.values()].flat())]
+  const watch = await AddressWatch.start(lab, all)
+  const [since, late] = [new Date().toISOString(), contention(1000)]
+  const left = await change()
+  await allReleasesStable(lab)
+  const results = await watch.stop()
+  const changed = [...(await addresses(release))].filter(
+    ([name, ips]) => !isDeepStrictEqual(ips, ipsBefore.get(name)),
+  )
+  const isRetained = await getsAddressBack(number)
+  const total = (value: (result: AddressResult) => number) =>
+    results.reduce((sum, result) => sum + value(result), 0)
+  print([
+    `${release.commit}: ${title}`,
+    `${total(({ tcp }) => tcp.failed)} of ${total(({ tcp }) => tcp.total)}`,
+    `${total(({ arp }) => countMoves(arp))}`,
+    `${total(({ arp }) => Number(arp.owners[0] !== arp.owners.at(-1)))}`,
+    `${(total(({ arp }) => arp.withoutOwnerMs) / 1000).toFixed(2)} s`,
+    `${(total(({ arp }) => arp.severalOwnersMs) / 1000).toFixed(2)} s`,
+    `${changed.length}`,
+    isRetained ? 'returned' : 'lost',
+    `${left.length}`,
+  ])
+  const faults = results.filter(({ arp }) => arp.faults.length > 0)
+  t.diagnostic(JSON.stringify({ since, left, faults }))
+  const maxMs = MAX_DOUBLE_MS + late()
+  const noticed = results.filter(
+    ({ tcp, arp }) =>
+      countUnexpected(tcp, countMoves(arp)) > 0 ||
+      Math.max(arp.withoutOwnerMs, arp.severalOwnersMs) > maxMs,
+  )
+  const message = JSON.stringify({ since, noticed, changed, isRetained }, null, 1)
+  assert.ok(noticed.length + changed.length === 0 && isRetained, message)
+}
+
+print(COLUMNS)
+for (const release of RELEASES) {
+  const skip = !isInHistory(release) && `${release.commit} is not in the git history`
+  describe(`e2e/upgrade from ${release.commit}`, { skip }, () => {
+    const now = presentManifest(release)
+    let old = ''
+    let router: Router | undefined
+
+    before(async () => {
+      const image = await releaseImage(release)
+      old = await releaseManifest(release)
+      await lab.up()
+      await lab.loadImage(image)
+      await removeServices()
+      await upgrade.remove(now)
+      await upgrade.apply(old)
+      if (release.hasBgp) router = await startGatewayRouter(lab)
+      await createServices(release)
+      await allReleasesStable(lab)
+    })
+    after(async () => {
+      await lab.stopSpawned()
+      await removeServices()
+      for (const text of [old, now]) if (text !== '') await upgrade.remove(text)
+      await router?.remove()
+    })
+
+    const apply = async (from: string, to: string) => {
+      await upgrade.apply(to)
+      return upgrade.leftBehind(from, to)
+    }
+    /** The former release changes no stored grant: the second upgrade finds an outdated one. */
+    const withNewPort = async (port: number, change: () => Promise<string[]>) => {
+      await changeSharedPort(port)
+      const left = await change()
+      await waitForGrant(port)
+      return left
+    }
+    const steps: [title: string, change: () => Promise<string[]>][] = [
+      ['upgrade', () => withNewPort(8081, () => apply(old, now))],
+      ['back', () => apply(now, old)],
+      ['only the image', () => withNewPort(8082, () => upgrade.setImage().then(() => []))],
+      ['image back', () => apply(old, old)],
+      ['one speaker', () => upgrade.replaceOneSpeaker(now).then(() => [])],
+      ['one speaker back', () => apply(now, old)],
+    ]
+    for (const [i, [title, change]] of steps.entries()) {
+      test(`e2e/upgrade from ${release.commit}: ${title}`, (t) =>
+        measure(t, release, { title, number: i + 1, change }))
+    }
+  })
+}

@@ -1,0 +1,77 @@
+/** Replaces MetalLB by the first command of docs/migration.md, while clients ask and connect. See also migration.test.ts. */
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+import { AddressWatch } from '../../support/lab/address-watch.ts'
+import { NAMESPACE, allStable, ready } from '../../support/lab/bellwether.ts'
+import { externalIps, storedHome } from '../../support/lab/services.ts'
+import { timeLimit } from '../../support/lab/time-limit.ts'
+import { until } from '../../support/lab/until.ts'
+import { owner } from '../../support/lab/vip.ts'
+import { lab, runDocumented, startBackends } from './harness.ts'
+import { installMetallb, removeMetallb } from './metallb-installation.ts'
+import { APPS, electedByMetallb, names, vips } from './migration-plan.ts'
+
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
+const folder = mkdtempSync(join(tmpdir(), 'switch-'))
+/** Warnings that blame the network. Others can be right on a busy machine, such as that of a failover. */
+const NETWORK_WARNING = /^(Gossip|AddressConflict|DuplicateAnnouncement|ConnectionForwarding)/
+
+const removeBellwether = () =>
+  lab.kubectl('delete', '-f', join(ROOT, 'manifests/bellwether-full.yaml'), '--ignore-not-found')
+
+before(async () => {
+  await lab.up()
+  await lab.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: APPS } })
+  await Promise.all([removeBellwether(), startBackends(APPS, 3)])
+  await installMetallb(folder)
+})
+
+after(async () => {
+  await lab.stopSpawned()
+  rmSync(folder, { recursive: true, force: true })
+  await lab.kubectl('delete', 'namespace', APPS, '--ignore-not-found')
+  await removeBellwether()
+  await removeMetallb()
+})
+
+async function listWarnings(namespace: string) {
+  const path = `/api/v1/namespaces/${namespace}/events?fieldSelector=type%3DWarning`
+  const { items } = await lab.get<{ items: { reason: string; message: string }[] }>(path)
+  return items.map(({ reason, message }) => `${reason}: ${message}`)
+}
+
+test('e2e/switch: one command replaces MetalLB, without a changed address, another owner or a false Warning', async (t) => {
+  const ips = names.map((node) => vips.get(`${node}-0`) ?? '')
+  for (const ip of ips) {
+    await until(
+      `MetalLB to announce ${ip}`,
+      async () => (await owner(lab, ip)) === electedByMetallb(ip),
+    )
+  }
+  const watch = await AddressWatch.start(lab, ips)
+  const checkSilence = timeLimit(t, 'time without an owner', 300)
+
+  await runDocumented('docs/migration.md', 'Migrate from MetalLB, and back', ROOT)
+  await ready(lab)
+  await allStable(lab)
+
+  for (const [name, ip] of vips) {
+    assert.deepEqual(await externalIps(lab, `${APPS}/${name}`), [ip])
+    const node = electedByMetallb(ip)
+    await storedHome(lab, `${APPS}/${name}`, node)
+    await until(`${ip} to be on ${node} again`, async () => (await owner(lab, ip)) === node)
+  }
+  for (const { ip, tcp, arp } of await watch.stop()) {
+    assert.ok(tcp.recovered, `${ip}: ${JSON.stringify(tcp)}`)
+    checkSilence(arp.withoutOwnerMs)
+  }
+  const warnings = (await Promise.all([NAMESPACE, APPS].map(listWarnings))).flat()
+  assert.deepEqual(
+    warnings.filter((it) => NETWORK_WARNING.test(it)),
+    [],
+  )
+})

@@ -1,0 +1,128 @@
+/** Tests the path of a Service in Chromium. UPDATE=1 writes docs/screenshots/path.png. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Page } from 'playwright-core'
+import { SERVICES } from '../../../src/ports/resources.ts'
+import { smallSegment } from './segment-objects.ts'
+import { addService, shopSegment } from './shop-segment.ts'
+import {
+  SCREENSHOT_TIME,
+  findAccessibilityViolations,
+  saveScreenshot,
+  withPage,
+} from './with-page.ts'
+
+const link = (page: Page, name: string) => page.locator('#services').getByRole('link', { name })
+const step = (page: Page, name: string) => page.locator(`#path [data-step=${name}]`)
+const items = (page: Page, name: string) => step(page, name).locator('.items li').allInnerTexts()
+const open = (page: Page, key: string) => page.goto(new URL(`#/services/${key}`, page.url()).href)
+
+test('path: a click shows addresses, nodes with their shares, pods, and the checks at their steps', async (t) => {
+  // The controller computes the ages in the checks.
+  t.mock.method(Date, 'now', () => SCREENSHOT_TIME)
+  await withPage(shopSegment, { width: 1440, height: 790 }, async (page) => {
+    await link(page, 'storefront').click()
+    await step(page, 'pods').waitFor()
+    await saveScreenshot(page, 'path', false)
+    const heads = await page.locator('#path h3').allInnerTexts()
+    assert.deepEqual(heads, ['Client', 'Addresses', 'Nodes', 'Pods'])
+    assert.match((await items(page, 'address')).join(), /^192.0.2.17[^]+2001:db8::11/)
+    const shares = await page.locator('#path .head').allTextContents()
+    assert.deepEqual(shares, ['node-150 %', 'node-225 %', 'node-325 %'])
+    assert.match(
+      (await items(page, 'pods')).join(),
+      /^2 pods ready\s+on node-1\s+storefront-0, storefront-1,1 pod ready/,
+    )
+    const ports = await page.locator('#path .ports').allInnerTexts()
+    assert.deepEqual(ports, ['Port 443/TCP', 'Target port 8443/TCP'])
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+    await page.getByRole('button', { name: 'Copy' }).click()
+    await page.getByRole('button', { name: 'Copied' }).waitFor()
+    const copied = await page.evaluate('navigator.clipboard.readText()')
+    assert.equal(copied, 'kubectl bellwether explain shop/storefront --connect')
+    const checks = { address: 'pools', nodes: 'owner', pods: 'endpoints' }
+    for (const [name, check] of Object.entries(checks)) {
+      assert.equal(await step(page, name).locator(`.ok[data-check=${check}]`).count(), 1, check)
+    }
+    assert.deepEqual(await findAccessibilityViolations(page), [])
+    await open(page, 'infra/dns')
+    await step(page, 'nodes')
+      .locator('.items li', { hasText: 'node-3' })
+      .getByText('172.18.0.12')
+      .waitFor()
+    await open(page, 'mail/smtp')
+    await step(page, 'pods').locator('.ok[data-check=egress]').waitFor()
+  })
+})
+
+test('path: an error is at its step, with its fix on top, also on a dark phone', async () => {
+  await withPage(shopSegment, { width: 390, height: 844, dark: true }, async (page, objects) => {
+    await addService(objects, 'shop/cart', { ips: ['192.0.2.20'], owners: [] })
+    await page.locator('.card.bad').getByRole('link', { name: 'cart' }).click()
+    await step(page, 'pods').locator('.error[data-check=endpoints]').waitFor()
+    assert.match(await page.locator('.verdict').innerText(), /^endpoints: .*\nFix: start pods/)
+    assert.equal(await page.locator('.step.error').count(), 1)
+    assert.deepEqual(await findAccessibilityViolations(page), [])
+  })
+})
+
+test('path: its URL works with the keyboard, a reload and the back button', async () => {
+  await withPage(shopSegment, {}, async (page) => {
+    const panel = page.getByRole('dialog', { name: 'shop/api' })
+    await link(page, 'api').press('Enter')
+    await panel.waitFor()
+    assert.equal(new URL(page.url()).hash, '#/services/shop/api')
+    await page.keyboard.press('Escape')
+    await panel.waitFor({ state: 'detached' })
+    assert.equal(new URL(page.url()).hash, '')
+    assert.equal(await page.evaluate('document.activeElement.textContent'), 'shop/api')
+    await page.goBack()
+    await panel.waitFor()
+    await page.reload()
+    await panel.locator('.items').getByText('192.0.2.18').waitFor()
+    assert.equal(await page.title(), 'shop/api · Bellwether')
+    await page.goBack()
+    await panel.waitFor({ state: 'detached' })
+    await page.goForward()
+    await panel.getByRole('button', { name: 'Close' }).click()
+    await panel.waitFor({ state: 'detached' })
+    await page.locator('#search').fill('192.0.2.18')
+    await page.locator('.results a').click()
+    await panel.waitFor()
+    await page.mouse.click(5, 5)
+    await panel.waitFor({ state: 'detached' })
+  })
+})
+
+test('path: it follows a failover, and says if the Service is deleted or unknown', async () => {
+  await withPage(smallSegment, {}, async (page, objects) => {
+    await link(page, 'edge-1').click()
+    const owner = step(page, 'nodes').locator('.items li')
+    assert.match(await owner.innerText(), /^node-3[^]+all interfaces[^]+first of 3 candidates/)
+    const why = `3rd of 3 candidates: ${'node-1 (interface in hold-down), '.repeat(4)}node-3 (left)`
+    await objects.failOver('edge-1', 'node-3', 'node-2', 'left', 0, why)
+    await owner.getByText(why).waitFor()
+    assert.match(await owner.innerText(), /^node-2/)
+    const missing = page.getByRole('dialog').getByText('serves no Service of this name')
+    await objects.cluster.delete(SERVICES, { namespace: 'default', name: 'edge-1' })
+    await missing.waitFor()
+    assert.equal(await owner.count(), 0)
+    for (const key of ['default/typo', '../reports', '%']) {
+      await open(page, key)
+      await page.getByRole('dialog', { name: key }).waitFor()
+      assert.ok(await missing.isVisible(), key)
+    }
+  })
+})
+
+test('path: it says if the controller does not answer, and recovers', async () => {
+  await withPage(shopSegment, {}, async (page) => {
+    await page.route('**/services/**', (route) => route.abort())
+    await link(page, 'api').click()
+    const notice = page.getByText('The controller does not answer')
+    await notice.waitFor()
+    await page.unrouteAll()
+    await step(page, 'pods').waitFor()
+    await notice.waitFor({ state: 'detached' })
+  })
+})

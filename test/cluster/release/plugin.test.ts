@@ -1,0 +1,70 @@
+/** Runs the plugin's executables of a release, which need no Node.js. Those for other systems are only identified. */
+import assert from 'node:assert/strict'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { PLATFORMS, archiveName } from '../../../tools/release/executables.ts'
+import { withFilesOf } from '../../../tools/host/buildah.ts'
+import { ensureFiles } from '../../../tools/host/packages.ts'
+import { must } from '../../../tools/host/processes.ts'
+import { Published, VERSION } from './published.ts'
+
+/** Output of file(1) by platform. */
+const TYPES: Readonly<Record<string, RegExp>> = {
+  linux_amd64: /^ELF 64-bit LSB executable, x86-64/,
+  linux_arm64: /^ELF 64-bit LSB executable, ARM aarch64/,
+  darwin_amd64: /^Mach-O 64-bit x86_64 executable/,
+  darwin_arm64: /^Mach-O 64-bit arm64 executable/,
+  windows_amd64: /^PE32\+ executable \(console\) x86-64/,
+}
+
+let published: Published
+let scratch: string
+/** Without a PATH, so that no Node.js is found. */
+const env = { PATH: '', KUBECONFIG: '/nonexistent' }
+
+before(async () => {
+  published = await Published.open()
+  scratch = mkdtempSync(join(tmpdir(), 'bellwether-plugin-'))
+  await ensureFiles({ file: 'file', 'qemu-aarch64': 'qemu-user' })
+})
+after(async () => {
+  rmSync(scratch, { recursive: true })
+  await published.stop()
+})
+
+/** Unpacks the archive of a platform and returns the path of its executable. */
+async function unpack(platform: string): Promise<string> {
+  const archive = join(published.folder, `kubectl-bellwether_${platform}.tar.gz`)
+  const folder = mkdtempSync(join(scratch, platform))
+  await must(['tar', '-xzf', archive, '-C', folder])
+  const name = `kubectl-bellwether${platform.startsWith('windows') ? '.exe' : ''}`
+  return join(folder, 'kubectl-bellwether', name)
+}
+
+test('release/plugin: each platform has an executable of its type', async () => {
+  const names = readdirSync(published.folder).filter((it) => it.startsWith('kubectl-bellwether_'))
+  assert.deepEqual(names.sort(), PLATFORMS.map(archiveName).sort())
+  for (const [platform, type] of Object.entries(TYPES)) {
+    assert.match(await must(['file', '--brief', await unpack(platform)]), type)
+  }
+})
+
+test('release/plugin: the executable for this machine runs without Node.js', async () => {
+  const file = await unpack(`linux_${process.arch === 'arm64' ? 'arm64' : 'amd64'}`)
+  assert.match(await must([file, 'version'], { env }), /^plugin +1\.2\.3$/m)
+})
+
+test('release/plugin: the executable for Linux on arm64 runs under emulation', async () => {
+  const file = await unpack('linux_arm64')
+  // The image has the shared libraries for that architecture.
+  const image = `${published.path}/bellwether:${VERSION}`
+  await withFilesOf(image, 'arm64', async (libraries) => {
+    const command = ['qemu-aarch64', '-L', libraries, file, 'version']
+    assert.match(
+      await must(command, { env: { ...env, PATH: process.env['PATH'] } }),
+      /^plugin +1\.2\.3$/m,
+    )
+  })
+})

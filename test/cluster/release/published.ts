@@ -1,0 +1,121 @@
+/**
+ * A release for tests: `make release` in a clone of this work tree, pushed to a registry on loopback. `make test-release`
+ * builds one for all test files; a file that runs alone builds its own.
+ */
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { cosignBinary } from '../../../tools/host/cosign.ts'
+import { freePorts } from '../../support/lab/free-ports.ts'
+import { must } from '../../../tools/host/processes.ts'
+import { step } from '../../../tools/host/progress.ts'
+import { Registry, pushBaseImage } from '../../support/lab/registry.ts'
+
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
+export const VERSION = '1.2.3'
+/** In a clone, whose packages are a link to those of the repository. */
+export const MAKE = ['make', '--silent', '--old-file=node_modules/.installed']
+
+const git = (folder: string, ...args: string[]): string =>
+  execFileSync('git', ['-C', folder, ...args], { encoding: 'utf8' }).trim()
+
+/** Clones the repository with the changes of its tracked files, which become a commit. */
+export function cloneRepository(folder: string): void {
+  mkdirSync(folder, { recursive: true })
+  // Creates a commit, but changes no file and no branch. Prints nothing if there are no changes.
+  const commit = git(ROOT, 'stash', 'create') || git(ROOT, 'rev-parse', 'HEAD')
+  git(folder, 'init', '--quiet', '--initial-branch=main')
+  git(folder, 'fetch', '--quiet', '--depth=1', `file://${ROOT}`, commit)
+  git(folder, 'checkout', '--quiet', '-B', 'main', 'FETCH_HEAD')
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
+  writeFileSync(join(folder, '.git/info/exclude'), 'node_modules\n')
+}
+
+/** Where a release is, for all processes that use it. */
+interface Site {
+  /** Contains the clone and the files of the registry. */
+  readonly folder: string
+  /** Of the registry. The names of the images contain it. */
+  readonly port: number
+  /** Copy of the base image in the registry. */
+  readonly base: string
+}
+
+/** Environment variable with the Site that the test files share. */
+const SHARED = 'BELLWETHER_TEST_RELEASE'
+
+/** Builds the release for all test files that this process starts. */
+export async function shareRelease(): Promise<void> {
+  const published = await Published.build()
+  await published.stop()
+  process.env[SHARED] = JSON.stringify(published.site)
+}
+
+export class Published {
+  readonly site: Site
+  readonly registry: Registry
+
+  private constructor(site: Site, registry: Registry) {
+    this.site = site
+    this.registry = registry
+  }
+
+  /** Starts the registry with the shared release, or with a new one. */
+  static async open(): Promise<Published> {
+    const shared = process.env[SHARED]
+    if (shared === undefined) return Published.build()
+    const site = JSON.parse(shared) as Site
+    return new Published(site, await Registry.start(join(site.folder, 'registry'), site.port))
+  }
+
+  /** Its files are removed when this process ends. */
+  static async build(): Promise<Published> {
+    const folder = mkdtempSync(join(tmpdir(), 'bellwether-published-'))
+    process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
+    const [port = 0] = await freePorts(1)
+    const registry = await Registry.start(join(folder, 'registry'), port)
+    try {
+      const site = { folder, port, base: await pushBaseImage(registry) }
+      const published = new Published(site, registry)
+      cloneRepository(published.repository)
+      const generateKeys = [await cosignBinary(), 'generate-key-pair']
+      // Git ignores its own folder.
+      const cwd = join(published.repository, '.git')
+      await must(generateKeys, { cwd, env: { COSIGN_PASSWORD: '' } })
+      await published.release()
+      return published
+    } catch (error) {
+      await registry.stop()
+      throw error
+    }
+  }
+
+  get repository(): string {
+    return join(this.site.folder, 'repository')
+  }
+
+  /** Folder with the files of the release. */
+  get folder(): string {
+    return join(this.repository, 'dist/release')
+  }
+
+  /** Where the release is pushed. */
+  get path(): string {
+    return `${this.registry.host}/team`
+  }
+
+  /** Runs `make release` with the variables of these arguments (`NAME=value`). */
+  async release(...variables: readonly string[]): Promise<void> {
+    const target = [`VERSION=${VERSION}`, `REGISTRY=${this.path}`, `BASE=${this.site.base}`]
+    const argv = [...MAKE, 'release', ...target, 'KEY=.git/cosign.key', ...variables]
+    const options = { cwd: this.repository, env: { COSIGN_PASSWORD: '' } }
+    await step('make release', () => must(argv, options))
+  }
+
+  /** Stops the registry. */
+  async stop(): Promise<void> {
+    await this.registry.stop()
+  }
+}

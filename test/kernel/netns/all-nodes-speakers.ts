@@ -1,0 +1,79 @@
+/** The speakers of three nodes (forwarding-nodes.ts) whose pods all serve the same addresses. */
+import { countBuckets } from '../../../src/core/data-path/address-buckets.ts'
+import { TestRecords } from '../../fakes/address-records.ts'
+import { NODES, VIPS, exec, moveTo } from './forwarding-network.ts'
+import type { Node } from './forwarding-network.ts'
+import { SEGMENT, hops, request, reset } from './forwarding-nodes.ts'
+
+export class AllNodesSpeakers {
+  readonly #records = new Map(NODES.map((node) => [node, new TestRecords(node)]))
+  readonly #byClient: boolean
+  /** Steps of a change take seconds: the time of the records is that of the test. */
+  #now = 0
+
+  private constructor(byClient: boolean) {
+    this.#byClient = byClient
+  }
+
+  /** The nodes forget all connections. `byClient`: all connections of a client go to the same node. */
+  static async start(
+    owner: Node,
+    nodes: readonly Node[] = NODES,
+    byClient = false,
+  ): Promise<AllNodesSpeakers> {
+    await reset(owner, 'Local')
+    const speakers = new AllNodesSpeakers(byClient)
+    await speakers.serve(owner, nodes)
+    return speakers
+  }
+
+  /** Number of buckets of each node. */
+  get shares(): ReadonlyMap<string, number> {
+    const [[node, records] = []] = this.#records
+    const [address] = records?.plan(this.#now, hops).allNodes ?? []
+    return node && address ? countBuckets(address, node, hops.nodes) : new Map()
+  }
+
+  /** These nodes serve from now on. */
+  async serve(owner: Node, nodes: readonly Node[]): Promise<void> {
+    for (const records of this.#records.values()) {
+      records.setOwners(Object.values(VIPS), owner, this.#now)
+      records.request(Object.values(VIPS), nodes, this.#byClient)
+    }
+    for (const stepMs of [0, 1000]) {
+      this.#now += stepMs
+      await this.#apply()
+    }
+  }
+
+  /** The owner moves, and these nodes serve from now on. */
+  async move(owner: Node, nodes: readonly Node[] = NODES): Promise<void> {
+    await moveTo(owner)
+    await this.serve(owner, nodes)
+  }
+
+  /** The speakers notice that the node is dead. */
+  async setDead(node: Node): Promise<void> {
+    this.#records.delete(node)
+    for (const records of this.#records.values()) records.setDeadNodes(new Set([node]), this.#now)
+    await this.#apply()
+  }
+
+  /** All speakers do the steps that are due, one after another. */
+  async #apply(): Promise<void> {
+    for (const [node, records] of this.#records) {
+      await request(node, 'PUT', { ...SEGMENT, ...records.plan(this.#now, hops) })
+    }
+  }
+}
+
+/** Returns the addresses of the clients of a pod, one for each connection. */
+export async function clientsOf(node: Node): Promise<string[]> {
+  const list = await exec(`pod-${node}`, 'ss', '-Htn', 'state', 'established')
+  const lines = list.split('\n').filter((line) => line !== '')
+  return lines.map((line) => line.trim().split(/\s+/).at(-1)?.replace(/:\d+$/, '') ?? '')
+}
+
+/** As `clientsOf` returns the address of the client. */
+export const isClient = (address: string): boolean =>
+  ['[::ffff:10.97.0.2]', '[fd97::2]'].includes(address)

@@ -1,0 +1,73 @@
+/** Plans the data path of three nodes as their speakers do, and sends it to their connection filters. */
+import assert from 'node:assert/strict'
+import { NextHops } from '../../../src/core/data-path/next-hops.ts'
+import { NeighborNodes } from '../../../src/core/data-path/neighbor-nodes.ts'
+import { parseIps } from '../../../src/core/net/ip.ts'
+import { parseRange } from '../../../src/core/net/ip-range.ts'
+import { TestRecords } from '../../fakes/address-records.ts'
+import { NODES, addressesOf, ip, macOf } from '../netns/forwarding-network.ts'
+import type { Node } from '../netns/forwarding-network.ts'
+import { request, send } from '../netns/forwarding-nodes.ts'
+import { FIRST_NETWORK, VLAN } from './networks.ts'
+import type { Network } from './networks.ts'
+
+const NETWORKS = [FIRST_NETWORK, VLAN]
+const SUBNETS = NETWORKS.flatMap((network) =>
+  network.subnets.map((text) => {
+    const subnet = parseRange(text)
+    return subnet.ok ? { name: network.interface, subnet: subnet.value } : assert.fail(text)
+  }),
+)
+
+const neighbors = new NeighborNodes(
+  new Map(NODES.map((node) => [node, { addresses: parseIps(addressesOf(node)) }])),
+)
+neighbors.setMacs(
+  NODES.map((node) => [macOf(node), addressesOf(node)[0] ?? '']),
+  0,
+)
+for (const node of NODES) neighbors.setAddresses(node, parseIps(VLAN.addressesOf(node)), 0)
+
+const hops = new NextHops({
+  addressesOf: (node) => parseIps(addressesOf(node as Node)),
+  allAddressesOf: (node) => neighbors.addressesOf(node),
+  subnets: SUBNETS.map(({ subnet }) => subnet),
+  isUsable: () => true,
+})
+
+/** Longer than a speaker waits before buckets move. */
+const STEP_MS = 1000
+
+export class Speakers {
+  readonly #network: Network
+  readonly #nodes = NODES.map((node) => ({ node, records: new TestRecords(node) }))
+  #now = 0
+
+  constructor(network: Network) {
+    this.#network = network
+  }
+
+  /** `serving`: the nodes that serve the addresses together; undefined: the owner alone. Nothing is sent meanwhile. */
+  async setOwner(owner: Node, serving?: readonly Node[], byClient = false): Promise<void> {
+    const { vips, routerInterface } = this.#network
+    const neighbor = `lladdr ${macOf(owner)} dev ${routerInterface} nud permanent`
+    await ip('router', ...vips.map((vip) => `neighbor replace ${vip} ${neighbor}`))
+    for (const { node, records } of this.#nodes) {
+      records.setOwners(vips, owner, this.#now)
+      if (serving) records.request(vips, serving, byClient)
+      records.plan(this.#now, hops)
+      await request(node, 'PUT', {
+        interfaces: NETWORKS.map((it) => it.interface),
+        nodes: neighbors.findSenders(SUBNETS),
+        ...records.plan(this.#now + STEP_MS, hops),
+      })
+    }
+    this.#now += STEP_MS
+  }
+
+  /** Returns the addresses of the other nodes through which test packets of this one come back. */
+  async testNetwork(node: Node): Promise<unknown> {
+    const others = NODES.filter((it) => it !== node).flatMap(this.#network.addressesOf)
+    return JSON.parse(await send(node, 'POST', '/network-test', others.join('\n')))
+  }
+}

@@ -1,0 +1,119 @@
+/** Checks the parts of a release that need no registry: version, release notes, provenance, workflow files. */
+import assert from 'node:assert/strict'
+import { cpSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+import { parse } from 'yaml'
+import { PLATFORMS, archiveName } from '../../../tools/release/executables.ts'
+import { krewManifest } from '../../../tools/release/krew.ts'
+import { changelogSection } from '../../../tools/release/notes.ts'
+import { provenance } from '../../../tools/release/provenance.ts'
+import { parseRequest } from '../../../tools/release/request.ts'
+import { signer } from '../../../tools/release/signatures.ts'
+import { setVersion } from '../../../tools/release/source-tree.ts'
+
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
+const read = (path: string) => readFileSync(join(ROOT, path), 'utf8')
+
+test('release: the version is written to the programs, the lock file and the chart', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'bellwether-version-'))
+  const files = ['package.json', 'package-lock.json', 'charts/bellwether/Chart.yaml']
+  try {
+    for (const file of files) cpSync(join(ROOT, file), join(folder, file))
+    setVersion(folder, '7.8.9-rc.1')
+    const [manifest = '', lock = '', chart = ''] = files.map((file) =>
+      readFileSync(join(folder, file), 'utf8'),
+    )
+    const { version } = JSON.parse(manifest) as { version: string }
+    const locked = JSON.parse(lock) as { version: string; packages: { '': { version: string } } }
+    assert.deepEqual(
+      [version, locked.version, locked.packages[''].version],
+      Array<string>(3).fill('7.8.9-rc.1'),
+    )
+    assert.match(chart, /^version: 7\.8\.9-rc\.1\nappVersion: 7\.8\.9-rc\.1$/m)
+    // Only the versions of the project have changed.
+    assert.equal(lock.split('7.8.9-rc.1').length, 3)
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+})
+
+test('release: the notes are the section of the version, or the unreleased changes', () => {
+  const changelog = '# Changelog\n\n## [Unreleased]\n\n- new\n\n## [1.2.0]: 2026-01-01\n\n- old\n'
+  assert.equal(changelogSection(changelog, '1.2.0'), '- old')
+  assert.equal(changelogSection(changelog, '1.3.0'), '- new')
+  assert.throws(() => changelogSection('# Changelog\n', '1.3.0'), /expected a section for 1\.3\.0/)
+  assert.ok(changelogSection(read('CHANGELOG.md'), '0.1.0').length > 100)
+})
+
+test('release: the provenance names commit, base image and builder', () => {
+  const request = parseRequest(['--version=1.2.3', '--registry=r.example.com/team/'], 'out')
+  assert.equal(request.registry, 'r.example.com/team')
+  const sources = { folder: '', commit: 'c'.repeat(40), epoch: 1 }
+  const base = `docker.io/library/node:24@sha256:${'b'.repeat(64)}`
+  const github = {
+    GITHUB_SERVER_URL: 'https://github.com',
+    GITHUB_REPOSITORY: 'o/r',
+    GITHUB_WORKFLOW_REF: 'o/r/.github/workflows/release.yml@refs/tags/v1.2.3',
+  }
+  const text = provenance([{ name: 'a', sha256: '00' }], request, sources, base, github)
+  const { subject, predicate } = JSON.parse(text) as {
+    subject: unknown
+    predicate: {
+      buildDefinition: { resolvedDependencies: unknown }
+      runDetails: { builder: { id: string } }
+    }
+  }
+  assert.deepEqual(subject, [{ name: 'a', digest: { sha256: '00' } }])
+  assert.deepEqual(predicate.buildDefinition.resolvedDependencies, [
+    { uri: 'git+https://github.com/o/r', digest: { gitCommit: sources.commit } },
+    { uri: 'docker://docker.io/library/node:24', digest: { sha256: 'b'.repeat(64) } },
+  ])
+  assert.match(predicate.runDetails.builder.id, /release\.yml@refs\/tags\/v1\.2\.3$/)
+})
+
+test('release: signs with a key, or with the identity of a workflow, or not at all', () => {
+  assert.ok(signer('cosign.key', {})?.sign.includes('--key=cosign.key'))
+  const github = {
+    ACTIONS_ID_TOKEN_REQUEST_URL: 'https://x',
+    GITHUB_SERVER_URL: 'https://github.com',
+    GITHUB_WORKFLOW_REF: 'o/r/.github/workflows/release.yml@refs/tags/v1.2.3',
+  }
+  const identity = `https://github.com/${github.GITHUB_WORKFLOW_REF}`
+  assert.ok(signer(undefined, github)?.verify.includes(`--certificate-identity=${identity}`))
+  assert.equal(signer(undefined, {}), undefined)
+})
+
+test('release: the manifest of krew names an archive for each platform', () => {
+  const files = PLATFORMS.map((it) => ({ name: archiveName(it), sha256: `sum of ${it.os}` }))
+  const { spec } = parse(krewManifest('1.2.3', 'https://example.com/v1.2.3', files)) as {
+    spec: { version: string; platforms: { uri: string; sha256: string; bin: string }[] }
+  }
+  assert.equal(spec.version, 'v1.2.3')
+  assert.equal(spec.platforms.length, 6)
+  assert.deepEqual(spec.platforms.at(-1), {
+    selector: { matchLabels: { os: 'windows', arch: 'arm64' } },
+    uri: 'https://example.com/v1.2.3/kubectl-bellwether_windows_amd64.tar.gz',
+    sha256: 'sum of windows',
+    files: [{ from: 'kubectl-bellwether/*', to: '.' }],
+    bin: 'kubectl-bellwether.exe',
+  })
+})
+
+test('release: workflow files call existing make targets, and actions pinned by commit', () => {
+  const files = globSync('.github/workflows/*.yml', { cwd: ROOT })
+  assert.ok(files.length >= 3)
+  const targets = [...read('Makefile').matchAll(/^([a-z-]+):/gm)].map(([, name]) => name)
+  for (const file of files) {
+    const { jobs } = parse(read(file)) as {
+      jobs: Record<string, { steps: { run?: string; uses?: string }[] }>
+    }
+    const steps = Object.values(jobs).flatMap((job) => job.steps)
+    const called = steps.flatMap(({ run }) => /\bmake ([a-z-]+)(?= |$)/.exec(run ?? '')?.[1] ?? [])
+    assert.ok(called.length > 0, file)
+    for (const name of called) assert.ok(targets.includes(name), `${file}: make ${name}`)
+    for (const { uses } of steps) assert.match(uses ?? '@'.padEnd(41, '0'), /@[0-9a-f]{40}$/)
+  }
+})

@@ -1,0 +1,44 @@
+/** Tracked files contain no host names of package registries and no local paths; ARCHITECTURE.md names existing files. */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
+// Joined here, so that this file does not contain the names.
+const FORBIDDEN = [
+  ['registry', 'npmjs', 'org'],
+  ['proxy', 'golang', 'org'],
+  ['deb', 'debian', 'org'],
+].map((parts) => parts.join('.'))
+/** In a container, the checkout is often a folder such as /src/ or /app/, which many paths contain. */
+const LOCAL_PATHS = /^\/[^/]+\/$/.test(ROOT) ? [] : [ROOT]
+
+test('arch/tree: no package registries and no local paths in tracked files', () => {
+  const files = execFileSync('git', ['ls-files'], { cwd: ROOT, encoding: 'utf8' })
+    .trim()
+    .split('\n')
+  assert.ok(files.length > 100)
+  const found = files.flatMap((file) => {
+    const text = readFileSync(join(ROOT, file), 'utf8')
+    return [...FORBIDDEN, ...LOCAL_PATHS]
+      .filter((word) => text.includes(word))
+      .map((word) => `${file}: ${word}`)
+  })
+  assert.deepEqual(found, [])
+})
+
+test('arch/tree: all files that ARCHITECTURE.md names exist', () => {
+  const text = readFileSync(join(ROOT, 'ARCHITECTURE.md'), 'utf8')
+  const paths = [...text.matchAll(/`([\w.-]+\/[^`\s]*)`/g)].flatMap(([, path = '']) => {
+    const [, start = path, names = '', end = ''] = /^(.*)\{(.*)\}(.*)$/.exec(path) ?? []
+    return names.split(',').map((name) => start + name + end)
+  })
+  assert.ok(paths.length > 50)
+  const missing = paths.filter(
+    (path) => !['', 'src'].some((folder) => existsSync(join(ROOT, folder, path))),
+  )
+  assert.deepEqual(missing, [])
+})

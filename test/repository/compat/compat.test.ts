@@ -1,0 +1,103 @@
+/** Checks that everything that a release offered remains. releases/ has the names of each release. */
+import assert from 'node:assert/strict'
+import { readFileSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { before, test } from 'node:test'
+import { isDeepStrictEqual } from 'node:util'
+import { formerLine } from '../../../src/adapters/process/former-events.ts'
+import {
+  decodeInterfaceStates,
+  decodeMacs,
+  decodeVerificationTag,
+  isStable,
+} from '../../../src/core/memberlist/node-metadata.ts'
+import type { Decoded } from '../../../src/core/decoded.ts'
+import { formatMac } from '../../../src/core/net/mac.ts'
+import { decodeDeadNodes } from '../../../src/core/node-failure/dead-nodes-message.ts'
+import { decodeHandover } from '../../../src/core/wire/handover.ts'
+import { EXCEPTIONS } from './exceptions.ts'
+import { readSurfaces } from './surfaces.ts'
+import type { Surfaces } from './surfaces.ts'
+
+const RELEASES = join(import.meta.dirname, 'releases')
+
+interface MissingName {
+  readonly release: string
+  readonly surface: string
+  readonly name: string
+}
+
+let missing: readonly MissingName[] = []
+before(() => {
+  const surfaces = readSurfaces()
+  const events = surfaces['log-events'] ?? []
+  const formerEvents = events.flatMap((event) => formerLine(event, {})?.event ?? [])
+  const present = { ...surfaces, 'log-events': [...events, ...formerEvents] }
+  missing = readdirSync(RELEASES).flatMap((release) => listMissing(release, present))
+})
+
+function listMissing(release: string, present: Surfaces): MissingName[] {
+  return readdirSync(join(RELEASES, release)).flatMap((file) => {
+    const surface = file.replace('.txt', '')
+    const offered = new Set(present[surface])
+    // One value of an enum may become any string.
+    const isOffered = (name: string) =>
+      offered.has(name) || offered.has(name.replace(/: \w+$/, ': string'))
+    return readFileSync(join(RELEASES, release, file), 'utf8')
+      .trimEnd()
+      .split('\n')
+      .filter((name) => !(surface === 'messages' ? isUnderstood(name) : isOffered(name)))
+      .map((name) => ({ release, surface, name }))
+  })
+}
+
+/** `message`: kind, bytes and meaning. */
+function isUnderstood(message: string): boolean {
+  const [kind = '', hex = '', meaning = ''] = message.split(' ')
+  const decoded = new Map(Object.entries(decode(kind, Buffer.from(hex, 'hex'))))
+  const expected = Object.entries(JSON.parse(meaning) as object)
+  return expected.every(([key, value]) => isDeepStrictEqual(decoded.get(key), value))
+}
+
+function decode(kind: string, bytes: Uint8Array): object {
+  if (kind === 'metadata') {
+    return {
+      stable: isStable(bytes),
+      tag: decodeVerificationTag(bytes),
+      macs: decodeMacs(bytes).map(formatMac),
+      interfaces: Object.fromEntries(decodeInterfaceStates(bytes)),
+    }
+  }
+  if (kind === 'deadNodes') return valueOf(decodeDeadNodes(bytes))
+  const withTags = valueOf(decodeHandover(bytes))
+  return 'from' in withTags ? withTags : valueOf(decodeHandover(bytes, false))
+}
+
+function valueOf(message: Decoded<object, string>): object {
+  return message.ok ? message.value : {}
+}
+
+const isException = ({ surface, name }: MissingName) =>
+  EXCEPTIONS.some((it) => it.surface === surface && it.names.test(name))
+
+for (const release of readdirSync(RELEASES)) {
+  test(`compat: everything that release ${release} offered remains`, () => {
+    const problems = missing
+      .filter((it) => it.release === release && !isException(it))
+      .map(
+        ({ surface, name }) =>
+          `Offer "${name}" (${surface}) of release ${release} again, beside its new form, or give the reason in test/repository/compat/exceptions.ts.`,
+      )
+    assert.ok(problems.length === 0, problems.join('\n'))
+  })
+}
+
+test('compat: every exception is needed', () => {
+  const unused = EXCEPTIONS.filter(
+    (it) => !missing.some(({ surface, name }) => surface === it.surface && it.names.test(name)),
+  )
+  const problems = unused.map(
+    ({ surface, names }) => `Remove the exception ${surface} ${names}: all of it is offered.`,
+  )
+  assert.ok(problems.length === 0, problems.join('\n'))
+})

@@ -1,0 +1,82 @@
+/** Controller and speaker of a release in memory, on the objects that the present controller has left. */
+import * as resources from '../../../src/ports/resources.ts'
+import { FakeController } from '../../fakes/controller.ts'
+import { treeOf } from '../../simulation/gossip/releases/released-code.ts'
+
+export const FORMER_RELEASES = ['8fc9966', 'a89731b', '2e7463e'] as const
+export type FormerRelease = (typeof FORMER_RELEASES)[number]
+
+const KINDS = [
+  ...[resources.NAMESPACES, resources.NODES, resources.SERVICES, resources.ENDPOINT_SLICES],
+  ...[resources.IP_ADDRESS_POOLS, resources.L2_ADVERTISEMENTS],
+  ...[resources.PODS, resources.CONFIGURATION_STATES],
+]
+
+type Classes = Readonly<Record<string, new (...parameters: unknown[]) => unknown>>
+
+/** `name`: of a class that the file of the release exports. */
+async function construct<T>(
+  release: FormerRelease,
+  [file, name]: readonly [string, string],
+  ...parameters: unknown[]
+): Promise<T> {
+  const { [name]: Class } = (await import(new URL(file, treeOf(release)).href)) as Classes
+  if (!Class) throw new Error(`${file} of ${release} has no ${name}`)
+  return new Class(...parameters) as T
+}
+
+/** Stops the present controller, and returns that of the release when it is idle. */
+export async function goBack(present: FakeController, release: FormerRelease) {
+  const fake = ['test/fakes/controller.ts', 'FakeController'] as const
+  return replace(present, await construct<FakeController>(release, fake))
+}
+
+/** Stops the controller of a release, and returns the present one when it is idle. */
+export const upgrade = (former: FakeController) => replace(former, new FakeController())
+
+async function replace(running: FakeController, next: FakeController) {
+  running.kill()
+  for (const kind of KINDS) {
+    for (const object of await running.cluster.list(kind, {})) {
+      await next.cluster.create(kind, object)
+    }
+  }
+  next.start()
+  await next.waitUntilIdle()
+  return next
+}
+
+interface CandidateIndex {
+  apply(changes: unknown): void
+  computeAll(): ReadonlyMap<string, unknown>
+}
+
+/** Starts a speaker of the release on w1. Returns the addresses for which it has candidates. */
+export async function listAnnounced(former: FakeController, release: FormerRelease) {
+  const { cluster, clock, log } = former
+  const stop = new AbortController()
+  const { signal } = stop
+  const options = { namespace: 'metallb-system', self: 'w1', podLabels: '', clock }
+  const [table, index] = await Promise.all([
+    construct(release, ['src/speaker/kubernetes/candidate-table.ts', 'CandidateTable'], {
+      self: 'w1',
+      now: () => clock.now(),
+    }),
+    construct<CandidateIndex>(release, ['src/core/election/candidate-index.ts', 'CandidateIndex']),
+  ])
+  const outputs = {
+    candidates: (changes: unknown) => index.apply(changes),
+    withoutCandidates() {},
+    speakers() {},
+    configProblems() {},
+    updated() {},
+  }
+  const parameters =
+    release === '8fc9966'
+      ? [cluster, table, log, options, outputs, signal]
+      : [{ cluster, clock, log, signal }, table, options, outputs]
+  await construct(release, ['src/speaker/kubernetes/reconciler.ts', 'Reconciler'], ...parameters)
+  await former.waitUntilIdle()
+  stop.abort()
+  return [...index.computeAll().keys()]
+}

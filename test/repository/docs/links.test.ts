@@ -1,0 +1,93 @@
+/** Links between documents are valid, and docs/README.md lists all documents. */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { existsSync, readdirSync } from 'node:fs'
+import { dirname, join, normalize } from 'node:path'
+import { test } from 'node:test'
+import { packageReadme } from '../../../tools/plugin.ts'
+import { ROOT, pages, readPage } from './pages.ts'
+
+const linksOf = (text: string): string[] =>
+  [...text.replace(/```[^]*?```|`[^`\n]*`/g, '').matchAll(/\]\(([^)\s]+)\)/g)]
+    .map(([, target = '']) => target)
+    .filter((target) => !/^[a-z]+:/.test(target))
+
+/** Returns the anchors of all headings, by GitHub's rules, and those that keep a former name. */
+const anchorsOf = (text: string): string[] =>
+  [...text.matchAll(/^(?:#+ (.*)$|<a id="(.*?)">)/gm)].map(([, heading = '', id]) =>
+    (id ?? heading)
+      .toLowerCase()
+      .replace(/[^\p{L}\p{N}\s_-]/gu, '')
+      .trim()
+      .replace(/\s/g, '-'),
+  )
+
+test('docs/links: all links between documents are valid', () => {
+  const all = pages()
+  assert.ok(all.length > 15)
+  const broken = all.flatMap((page) =>
+    linksOf(readPage(page))
+      .filter((link) => !isValid(page, link))
+      .map((link) => `${page}: ${link}`),
+  )
+  assert.deepEqual(broken, [])
+})
+
+function isValid(page: string, link: string): boolean {
+  const [file = '', anchor] = link.split('#')
+  const target = file === '' ? page : normalize(join(dirname(page), file))
+  if (!existsSync(join(ROOT, target))) return false
+  return anchor === undefined || anchorsOf(readPage(target)).includes(anchor)
+}
+
+const hasMoved = (page: string): boolean => readPage(page).startsWith('Moved to ')
+
+test('docs/links: docs/README.md lists all documents', () => {
+  const listed = linksOf(readPage('docs/README.md')).map((link) => `docs/${link}`)
+  const missing = pages().filter(
+    (page) =>
+      /^docs\/(reference\/)?[^/]+\.md$/.test(page) &&
+      page !== 'docs/README.md' &&
+      !hasMoved(page) &&
+      !listed.includes(page),
+  )
+  assert.deepEqual(missing, [])
+})
+
+/** Returns the links to the manual in the messages and alerts of a commit, or of the working tree. */
+function printedLinks(...commit: string[]): string[] {
+  const paths = ['src', 'manifests/prometheus', 'charts/*/templates/*', ':!*.test.ts']
+  const argv = ['grep', '-h', 'docs/', ...commit, '--', ...paths]
+  return execFileSync('git', argv, { cwd: ROOT, encoding: 'utf8' })
+    .split('\n')
+    .filter((line) => !/^\s*(\/?\*|\/\/|#)/.test(line))
+    .flatMap((line) => line.match(/docs\/[\w/-]+\.md(#[\w-]+)?/g) ?? [])
+}
+
+test('docs/links: the links that programs and alerts print are valid, and only these keep a moved page', () => {
+  const releases = readdirSync(join(ROOT, 'test/repository/compat/releases'))
+  const printed = new Set([...printedLinks(), ...releases.flatMap((it) => printedLinks(it))])
+  assert.ok(printed.has('docs/alerts.md#bellwethergossipsplit'))
+  const broken = [...printed].filter((link) => !isValid('README.md', link))
+  assert.deepEqual(broken, [])
+  const unused = pages().filter((page) => hasMoved(page) && !printed.has(page))
+  assert.deepEqual(unused, [])
+})
+
+test('docs/links: links to the headings of release 2e7463e0 are still valid', () => {
+  const argv = ['grep', '-E', '^(##+ |<a id=)', '2e7463e0', '--', 'docs/*.md', 'README.md']
+  const found = execFileSync('git', argv, { cwd: ROOT, encoding: 'utf8' })
+  const links = [...found.matchAll(/^\w+:(.+?):(.*)$/gm)].map(
+    ([, page, line = '']) => `${page}#${anchorsOf(line)[0]}`,
+  )
+  assert.ok(links.includes('docs/upgrade.md#before-you-go-back'))
+  const broken = links.filter((link) => !isValid('README.md', link))
+  assert.deepEqual(broken, [], 'keep the former name by <a id="NAME"></a>')
+})
+
+test('docs/links: the README of the plugin names other pages, since its package lacks them', () => {
+  const readme = packageReadme(readPage('docs/plugin.md'))
+  const outside = linksOf(readme).filter((link) => !link.startsWith('#'))
+  assert.deepEqual(outside, [])
+  assert.ok(readme.includes('(`docs/reference/plugin-examples.md` in the repository)'))
+})

@@ -1,0 +1,68 @@
+/** Finds all documents and the commands in them. */
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+export const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
+
+/** Returns the paths of all documents, including untracked ones. */
+export const pages = (): string[] =>
+  execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*.md'], {
+    cwd: ROOT,
+    encoding: 'utf8',
+  })
+    .trim()
+    .split('\n')
+
+export const readPage = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
+
+/** Documents with a separate test that runs their commands. */
+const TESTED_SEPARATELY: readonly string[] = [
+  'docs/migration.md',
+  'docs/openelb.md',
+  'docs/zh-CN/openelb.md',
+  'docs/zh-CN/migration.md',
+]
+
+export interface Block {
+  readonly page: string
+  /** Line number of the first command. */
+  readonly line: number
+  /** Commands without comments and empty lines. */
+  readonly commands: readonly string[]
+  /**
+   * Why test/cluster/e2e/tutorial.test.ts does not run the block, from the comment above it: `<!-- not run: REASON -->`, or
+   * `<!-- run by TEST -->`.
+   */
+  readonly notRun: string | undefined
+}
+
+/** Returns all code blocks with the language `sh`. */
+export function findBlocks(page: string, text: string): Block[] {
+  const found = text.matchAll(
+    /(?:<!-- (?:not run: |run by )(.+?) -->\s*)?^ *```sh\n([^]*?)^ *```/gm,
+  )
+  return [...found].map(({ 0: whole, 1: notRun, 2: body = '', index }) => ({
+    page,
+    line: text.slice(0, index + whole.indexOf('```sh')).split('\n').length + 1,
+    commands: body
+      .split('\n')
+      .map((line) => line.replace(/(^|\s)#.*/, '').trim())
+      .filter((line) => line !== ''),
+    notRun,
+  }))
+}
+
+export const blocks = (): Block[] =>
+  pages()
+    .filter((page) => !TESTED_SEPARATELY.includes(page))
+    .flatMap((page) => findBlocks(page, readPage(page)))
+
+/** Returns true for a command without shell syntax, as test/cluster/e2e/tutorial.test.ts can run it. */
+export const needsNoShell = (command: string): boolean =>
+  /^(kubectl|curl) [^|&;<>$'"`\\]+$/.test(command)
+
+/** Returns true for read-only commands, which are allowed outside of the tutorial. */
+export const isReadOnly = (command: string): boolean =>
+  /^kubectl (-n \S+ )?(get|describe|logs|rollout status|explain|version)\b/.test(command)

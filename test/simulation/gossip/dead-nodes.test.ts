@@ -1,0 +1,144 @@
+/** Dead nodes in simulated clusters: which monitors find them, how fast, and which faults are none. */
+import assert from 'node:assert/strict'
+import { STEADY } from '../../../src/core/failure-detector/detector-profiles.ts'
+import { assignMonitors } from '../../../src/core/failure-detector/ring.ts'
+import { cluster, simulate } from './cluster.ts'
+import type { Network } from './network.ts'
+
+/** The death of the member by its monitors, and one interval of host probes. */
+const MAX_MS = 1100
+
+/** Returns the reports of w2 by its monitors: `w1 nodeGone`. `others`: by all other live hosts instead. */
+const reports = (network: Network, which: 'monitored' | 'others' = 'monitored'): string[] =>
+  network.hosts.flatMap(({ name, isUp, node }) =>
+    isUp && name !== 'w2'
+      ? node
+          .deadNodes(network.now)
+          .filter(({ monitored }) => monitored === (which === 'monitored'))
+          .map((dead) => {
+            assert.equal(dead.node, 'w2')
+            return `${name} ${dead.cause}`
+          })
+      : [],
+  )
+
+const leave = (network: Network): void => network.host('w2').node.leave(network.now)
+
+for (const count of [3, 4, 20]) {
+  for (const fault of ['powerOff', 'unplug'] as const) {
+    simulate(`dead nodes: two monitors of ${count} report a node after ${fault}`, (seed) => {
+      const network = cluster(seed, count, STEADY)
+      network.run(5000)
+      network[fault]('w2')
+      const took = network.run(MAX_MS, () => reports(network).length >= 2)
+      assert.notEqual(took, undefined, reports(network).join())
+      network.run(5000)
+      const all = reports(network)
+      assert.equal(all.length, Math.min(count - 1, STEADY.monitors))
+      assert.ok(
+        all.every((report) => report.endsWith('nodeGone')),
+        all.join(),
+      )
+    })
+  }
+
+  simulate(`dead nodes: a reboot of one of ${count}, whose speaker leaves first`, (seed) => {
+    const network = cluster(seed, count, STEADY)
+    network.run(5000)
+    leave(network)
+    network.run(3000)
+    assert.deepEqual(reports(network), [])
+    network.powerOff('w2')
+    const took = network.run(MAX_MS, () => reports(network).length >= 2)
+    assert.notEqual(took, undefined, reports(network).join())
+    assert.ok(reports(network).every((report) => report.endsWith('shutdown')))
+    network.restart('w2')
+    network.join('w2', 'w1')
+    assert.notEqual(
+      network.run(30_000, () => reports(network).length === 0),
+      undefined,
+    )
+  })
+
+  for (const fault of ['crash', 'pause'] as const) {
+    simulate(`dead nodes: none of ${count} after ${fault} of a speaker`, (seed) => {
+      const network = cluster(seed, count, STEADY)
+      network.run(5000)
+      network[fault]('w2')
+      assert.equal(
+        network.run(60_000, () => reports(network).length > 0),
+        undefined,
+      )
+    })
+  }
+}
+
+simulate(
+  'dead nodes: none after the last other speaker left while its monitor was paused',
+  (seed) => {
+    const network = cluster(seed, 2, STEADY)
+    network.run(5000)
+    network.pause('w1')
+    network.run(3000)
+    leave(network)
+    network.run(2000)
+    network.resume('w1')
+    assert.equal(
+      network.run(5000, () => reports(network).length > 0),
+      undefined,
+    )
+  },
+)
+
+simulate('dead nodes: a paused monitor does not blame the host of a silent speaker', (seed) => {
+  const network = cluster(seed, 4, STEADY)
+  network.run(5000)
+  network.pause('w2')
+  network.run(2 * STEADY.pingIntervalMs)
+  network.pause('w1')
+  network.run(10_000)
+  network.resume('w1')
+  const member = () => network.host('w1').node.members.get('w2')
+  assert.notEqual(
+    network.run(5000, () => member()?.state === 'dead'),
+    undefined,
+  )
+  assert.notEqual(member()?.deathCause, 'nodeGone')
+  assert.deepEqual(reports(network), [])
+})
+
+simulate('dead nodes: none with 5 % loss while speakers leave and return', (seed) => {
+  const network = cluster(seed, 5, STEADY)
+  network.setLinkQuality({ loss: 0.05 })
+  for (let i = 0; i < 10; i++) {
+    leave(network)
+    assert.equal(
+      network.run(5000, () => reports(network).length > 0),
+      undefined,
+    )
+    network.crash('w2')
+    assert.equal(
+      network.run(1000, () => reports(network).length > 0),
+      undefined,
+    )
+    network.restart('w2')
+    network.join('w2', 'w1')
+    assert.equal(
+      network.run(10_000, () => reports(network).length > 0),
+      undefined,
+    )
+  }
+})
+
+simulate('dead nodes: one broken path is no failure for the other members', (seed) => {
+  const network = cluster(seed, 10, STEADY)
+  network.run(5000)
+  const ring = network.hosts.map(({ name }) => ({ name, canMonitor: true }))
+  const [monitor = ''] = assignMonitors(ring, STEADY.monitors).get('w2') ?? []
+  leave(network)
+  network.run(1000)
+  network.partition([monitor], ['w2'])
+  network.run(5000)
+  assert.deepEqual(reports(network), [`${monitor} shutdown`])
+  assert.deepEqual(reports(network, 'others'), [])
+})

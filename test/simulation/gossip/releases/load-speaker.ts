@@ -1,0 +1,98 @@
+/** Gossip threads of all releases behind one interface. */
+import { registerHooks } from 'node:module'
+import { LAN } from '../../../../src/core/memberlist/memberlist-profiles.ts'
+import type { Clock } from '../../../../src/ports/clock.ts'
+import { NO_ENCRYPTION } from '../network.ts'
+import { NAMES } from './former-names.ts'
+import type { AnsweredTable, SimulatedAddress } from './former-names.ts'
+import { treeOf } from './released-code.ts'
+import type { Release } from './released-code.ts'
+
+export interface SpeakerOptions {
+  readonly node: string
+  readonly address: string
+  /** Default: `steady`. */
+  readonly detection?: 'steady' | 'memberlist'
+  readonly clock: Clock
+  readonly random: () => number
+  /** Identifies the pod template. */
+  readonly revision: number
+  readonly onTable: (table: AnsweredTable) => void
+  readonly onLeft: () => void
+}
+
+export interface SimulatedSpeaker {
+  setAddresses(addresses: readonly SimulatedAddress[]): void
+  join(addresses: readonly string[]): void
+  leave(): void
+  /** This node has announced the addresses for the first time. */
+  announced(ips: readonly string[]): void
+  /** Another node has announced addresses that this node was releasing. */
+  claimed(ips: readonly string[]): void
+}
+
+const SOCKETS = new URL('simulated-network.ts', import.meta.url).href
+registerHooks({
+  resolve: (specifier, context, next) =>
+    /\/adapters\/(sockets\/)?(udp|tcp)\.ts$/.test(specifier) &&
+    context.parentURL?.includes('gossip-shell.ts')
+      ? { url: SOCKETS, format: 'module-typescript', shortCircuit: true }
+      : next(specifier, context),
+})
+
+type Loop = Readonly<Record<string, (message: object) => void>>
+interface LoopModule {
+  readonly GossipLoop: { start(options: object, deps: object): Promise<Loop> }
+}
+
+const HOLD_DOWN_MS = 30_000
+const LEAVE_TIMEOUT_MS = 1000
+const silent = { debug() {}, info() {}, warn() {}, error() {} }
+
+export async function startSpeaker(
+  release: Release,
+  { node, address, detection = 'steady', clock, random, revision, onTable, onLeft }: SpeakerOptions,
+): Promise<SimulatedSpeaker> {
+  const names = NAMES[release]
+  const module = (await import(new URL(names.file, treeOf(release)).href)) as LoopModule
+  const options = {
+    node,
+    revision,
+    bindAddress: address,
+    bindPort: 7946,
+    profile: LAN,
+    detection,
+    [names.preemptDelay]: HOLD_DOWN_MS,
+    // Released speakers expect a label.
+    security: { ...NO_ENCRYPTION, label: new Uint8Array() },
+  }
+  let table: AnsweredTable = { vips: [], releasing: [] }
+  const unixMs = () => Date.UTC(2026, 0) + clock.now()
+  const loop: Loop = await module.GossipLoop.start(options, {
+    clock,
+    random,
+    unixMs,
+    startedAtMs: unixMs(),
+    log: silent,
+    renewLease: () => undefined,
+    toMain(message: { readonly kind: string }) {
+      if (message.kind === 'left') onLeft()
+      if (message.kind !== 'owners') return
+      clock.after(1, () => loop[names.onMain]?.({ kind: names.ownersApplied }))
+    },
+    toPacket(message: Readonly<Record<string, unknown>>) {
+      if (message['kind'] !== 'announce') return
+      table = names.readTable(message, table)
+      onTable(table)
+    },
+  })
+  const toLoop = (message: object) => loop[names.onMain]?.(message)
+  const fromPacket = (kind: string, ips: readonly string[]) => loop[names.onPacket]?.({ kind, ips })
+  return {
+    setAddresses: (addresses) => toLoop(names.toCandidates(addresses)),
+    join: (addresses) => toLoop({ kind: 'join', addresses }),
+    leave: () => toLoop({ kind: 'leave', timeoutMs: LEAVE_TIMEOUT_MS }),
+    announced: (ips) => fromPacket('announced', ips),
+    claimed: (ips) => fromPacket('claimed', ips),
+  }
+}

@@ -1,0 +1,75 @@
+/** Holds open connections to the table of costs.ts. */
+import { MAX_PREVIOUS } from '../../../src/core/data-path/owner-history.ts'
+import { REACTION_MS, ableOf, concerns, findFaults } from './causes.ts'
+import { RETURN_MS, findTouching, isJudged, judgeDuration, kindsOf } from './cost-invariants.ts'
+import { COSTS } from './costs.ts'
+import { isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
+import type { History, Interruption, TimedInvariant } from './history.ts'
+import { timelinesOf } from './timeline.ts'
+
+/** Returns the words by which open-cases.ts knows a fault. */
+function describeOpenCase(history: History, { kind, by, at, opened }: Interruption): string {
+  const faults = findFaults(history).filter((it) => it.at <= at)
+  const boot = faults.findLast((it) => it.kind === 'nodeJoins' && concerns(it, by))
+  if (kind === 'hang' || !boot || boot.until < opened.until) return ''
+  const isLarge = valueAt(history.nodes, at).all.length > MAX_PREVIOUS + 1
+  return isLarge ? ' (after a boot in a large cluster)' : ''
+}
+
+export const CONNECTION_INVARIANT = {
+  *'an open connection breaks or hangs only as its events allow'(evidence) {
+    const { history, round } = evidence
+    for (const timeline of timelinesOf(evidence)) {
+      for (const interruption of history.interruptions) {
+        const { ip, node, by, kind, at, opened } = interruption
+        if (ip !== timeline.ip || !isIn(round, interruption) || !isJudged(timeline, interruption))
+          continue
+        // An old neighbor entry has led it to a node before the address had an owner.
+        if (
+          valuesIn(timeline.moments, opened.at, opened.until).every(
+            (it) => it.answering.length === 0,
+          )
+        )
+          continue
+        // Since then, the connection has depended on what other nodes know of it.
+        const forwarded = { at: opened.until, until: at }
+        if (
+          valuesIn(timeline.demands, Math.max(opened.at, forwarded.at - RETURN_MS), at).some(
+            (it) => it.layer2.length === 0,
+          )
+        )
+          continue
+        if (
+          kind === 'hang' &&
+          valuesIn(timeline.moments, at, interruption.until).some((it) => ableOf(it).length === 0)
+        )
+          continue
+        const mayBreak = timeline.causes.some((it) => {
+          const { breaks } = COSTS[it.kind]
+          if (breaks === 'opened meanwhile')
+            return (
+              overlaps(it, { at: opened.at, until: opened.at }, REACTION_MS) &&
+              overlaps(it, forwarded, REACTION_MS)
+            )
+          const nodes = { 'of that node': [node], 'through that node': [by], any: [node, by] }
+          // Only the nodes that have seen a bucket move know where its connections are.
+          const since =
+            breaks !== 'of that node' && valueAt(timeline.demands, opened.at).isOnAllNodes
+              ? opened.at
+              : opened.until
+          return (
+            breaks &&
+            overlaps(it, { at: since, until: at }, REACTION_MS) &&
+            concerns(it, ...nodes[breaks])
+          )
+        })
+        const causes = findTouching(history, timeline, interruption, [by])
+        const what = `${ip}${describeOpenCase(history, interruption)}, a connection of ${node}`
+        if (mayBreak) yield false
+        else if (kind === 'hang')
+          yield judgeDuration(history, `${what} hangs at ${by}`, 'outage', interruption, causes)
+        else yield `${what} is reset by ${by} at ${seconds(at)}, after ${kindsOf(causes)}`
+      }
+    }
+  },
+} satisfies Record<string, TimedInvariant>

@@ -1,0 +1,146 @@
+/** The connection filter of a node and its elements in the kernel, as data. They outlast the speaker, and expire. */
+import { REQUEST_TIMEOUT_MS } from '../../../src/adapters/http/connection-filter.ts'
+import type { ConnectionFilter } from '../../../src/adapters/http/connection-filter.ts'
+import { ALL_NODES_LIFETIME_S } from '../../../src/core/data-path/all-nodes-rules.ts'
+import { ADDRESS_TIMEOUT_S } from '../../../src/core/data-path/dead-endpoints.ts'
+import type {
+  AllNodesAddress,
+  ForwardingTable,
+} from '../../../src/core/data-path/forwarding-table.ts'
+import { OWN_LIFETIME_S } from '../../../src/core/data-path/own-addresses.ts'
+import type { OwnAddresses } from '../../../src/core/data-path/own-addresses.ts'
+import type { StoredRoutes } from '../../../src/core/data-path/stored-routes.ts'
+import { LIFETIME_S } from '../../../src/core/data-path/tables.ts'
+import type { LostSource } from './history.ts'
+import type { Process } from './process.ts'
+
+/** Time that `nft` takes. */
+const WRITE_MS = 20
+
+interface Expiring<T> {
+  readonly value: T
+  readonly until: number
+}
+
+const expiring = <T>(value: T, lifetimeS: number): Expiring<T> => ({
+  value,
+  until: performance.now() + lifetimeS * 1000,
+})
+
+const unexpired = <T>(it: Expiring<T> | undefined): T | undefined =>
+  it && performance.now() < it.until ? it.value : undefined
+
+export class DataPath {
+  /** The connection filter answers nothing before this time. */
+  pausedUntil = 0
+  /** Pods whose source the speaker has removed or replaced. */
+  readonly lostSources: LostSource[] = []
+  #table: Expiring<ForwardingTable> | undefined
+  #allNodes: Expiring<ReadonlyMap<string, AllNodesAddress>> | undefined
+  #own: Expiring<OwnAddresses> | undefined
+  #dropped: Expiring<readonly string[]> | undefined
+
+  /** Endpoints to which it drops new connections. */
+  get dropped(): readonly string[] {
+    return unexpired(this.#dropped) ?? []
+  }
+
+  get table(): ForwardingTable | undefined {
+    return unexpired(this.#table)
+  }
+
+  get own(): OwnAddresses | undefined {
+    return unexpired(this.#own)
+  }
+
+  clear(): void {
+    this.#table = this.#allNodes = this.#own = this.#dropped = undefined
+  }
+
+  /** Returns the address of the node to which this one passes the packets of a bucket; undefined: it keeps them. */
+  findServer(ip: string, bucket: number): string | undefined {
+    const shared = this.#findAllNodes(ip)
+    return shared && nodeOf(shared, shared.current, bucket)
+  }
+
+  /** Returns the addresses of the nodes that this one asks about an unknown connection. */
+  findPrevious(ip: string, bucket: number): readonly string[] {
+    const shared = this.#findAllNodes(ip)
+    if (shared) return previousOf(shared, bucket)
+    return this.table?.routes.find((it) => it.ip === ip)?.nodes ?? []
+  }
+
+  /** Returns whether a packet that the node with this MAC asks about goes back to it. */
+  returnsTo(mac: string): boolean {
+    return this.table?.nodes.some((it) => it.mac === mac) ?? false
+  }
+
+  /** `reaches`: whether the network carries packets to the node with this address. */
+  connect(process: Process, reaches: (address: string) => boolean): ConnectionFilter {
+    const request = <T>(work: () => T) =>
+      new Promise<T>((resolve, reject) => {
+        const ms = Math.max(0, this.pausedUntil - process.now()) + WRITE_MS
+        if (ms > REQUEST_TIMEOUT_MS) {
+          process.after(REQUEST_TIMEOUT_MS, () => reject(new Error('request timeout')))
+        } else process.after(ms, () => resolve(work()))
+      })
+    return {
+      setTable: (table) => request(() => this.#setTable(table)),
+      removeTable: () => request(() => void (this.#table = this.#allNodes = undefined)),
+      setOwnAddresses: (own) => request(() => this.#setOwn(own)),
+      fetchRoutes: () => request(() => this.#readRoutes()),
+      testNodes: (addresses) =>
+        request(() => ({ reached: addresses.filter(reaches), dropped: [] })),
+      setAddresses: (addresses) =>
+        request(() => {
+          this.#dropped = expiring(addresses, ADDRESS_TIMEOUT_S)
+          return 0
+        }),
+      countConnections: () => request(() => 0),
+    }
+  }
+
+  #findAllNodes(ip: string): AllNodesAddress | undefined {
+    return unexpired(this.#allNodes)?.get(ip)
+  }
+
+  #setTable(table: ForwardingTable): void {
+    this.#table = expiring(table, LIFETIME_S)
+    const byIp = new Map(table.allNodes.map((it) => [it.ip, it]))
+    this.#allNodes = expiring(byIp, ALL_NODES_LIFETIME_S)
+  }
+
+  #setOwn(own: OwnAddresses): void {
+    for (const { pod, address } of this.#own?.value.egress ?? []) {
+      const isKept = this.own && own.egress.some((it) => it.pod === pod && it.address === address)
+      if (!isKept) this.lostSources.push({ pod, address, at: performance.now() })
+    }
+    this.#own = expiring(own, OWN_LIFETIME_S)
+  }
+
+  #readRoutes(): StoredRoutes {
+    const { routes = [], allNodes = [], nodes = [] } = this.table ?? {}
+    const previous: Record<string, readonly string[]> = {}
+    const buckets: Record<string, string> = {}
+    for (const { ip, nodes } of routes) if (nodes.length > 0) previous[ip] = nodes
+    for (const shared of allNodes) {
+      for (const bucket of shared.current.keys()) {
+        const key = `${shared.ip} ${bucket}`
+        const nodes = previousOf(shared, bucket)
+        const server = nodeOf(shared, shared.current, bucket)
+        if (nodes.length > 0) previous[key] = nodes
+        if (server !== undefined) buckets[key] = server
+      }
+    }
+    const senders = nodes.map(({ mac, addresses: [address = ''] }) => [mac, address] as const)
+    return { previous, buckets, senders: Object.fromEntries(senders) }
+  }
+}
+
+function nodeOf({ nodes }: AllNodesAddress, numbers: readonly number[], bucket: number) {
+  const number = numbers[bucket] ?? 0
+  return number > 0 ? nodes[number - 1] : undefined
+}
+
+const previousOf = (shared: AllNodesAddress, bucket: number): string[] =>
+  shared.previous.map((numbers) => nodeOf(shared, numbers, bucket)).filter((it) => it !== undefined)

@@ -1,0 +1,96 @@
+/**
+ * Runs the cases of consecutive seeds, and shrinks the first that fails. Counts the known faults of open-cases.ts apart. Prints how
+ * often each invariant has judged something: a long search fails if one never has.
+ *
+ *   node test/simulation/product/search.ts [--seed FIRST] [--count 200] [--keep-going] [--journal]
+ *
+ * `--keep-going`: lists all seeds that fail, and shrinks none. `--journal`: prints what the programs did in the shrunk case.
+ */
+import { randomInt } from 'node:crypto'
+import { parseArgs } from 'node:util'
+import { ALL_INVARIANTS, findViolations } from './invariants.ts'
+import type { Violation } from './invariants.ts'
+import { findOpenCase } from './open-cases.ts'
+import { run } from './run.ts'
+import type { Case } from './run.ts'
+import { describeFailure, shrink } from './shrink.ts'
+import { drawCase } from './workload.ts'
+
+/** A long search may be stopped before its end. */
+const PROGRESS_SEEDS = 100
+/** Fewer seeds can miss a rare invariant by chance. */
+const MIN_COMPLETE_SEEDS = 500
+
+const { values } = parseArgs({
+  options: {
+    seed: { type: 'string', default: `${randomInt(2 ** 30)}` },
+    count: { type: 'string', default: '200' },
+    'keep-going': { type: 'boolean' },
+    journal: { type: 'boolean' },
+  },
+})
+
+async function printShrunk(failing: Case, { invariant }: Violation): Promise<void> {
+  const shrunk = await shrink(failing, invariant)
+  const result = await run(shrunk)
+  for (const { at, source, text } of values.journal ? result.journal : []) {
+    if (!text.endsWith(' leases')) console.log((at / 1000).toFixed(3), source, text)
+  }
+  console.log(describeFailure(shrunk, result))
+}
+
+const first = Number(values.seed)
+const total = { seeds: 0, failed: 0 }
+const judged = new Map<string, number>()
+/** Seeds by open case. */
+const open = new Map<string, Set<number>>()
+const times = {
+  all: { simulatedMs: 0, processorMs: 0 },
+  threeNodes: { simulatedMs: 0, processorMs: 0 },
+}
+
+function printTotal(): void {
+  const [all, threeNodes] = [times.all, times.threeNodes].map(({ simulatedMs, processorMs }) =>
+    processorMs > 0 ? Math.round(simulatedMs / processorMs) : '-',
+  )
+  const speed = `${all} simulated minutes per processor minute, ${threeNodes} with three nodes`
+  console.log(`${total.seeds} seeds, ${total.failed} failed; ${speed}`)
+}
+
+console.log(`first seed: ${first}`)
+for (let seed = first; seed < first + Number(values.count); seed++) {
+  if (total.seeds > 0 && total.seeds % PROGRESS_SEEDS === 0) printTotal()
+  const testCase = drawCase(seed)
+  const before = process.cpuUsage()
+  const { violations, simulatedMs } = await run(testCase, (evidence) =>
+    findViolations(ALL_INVARIANTS, evidence, judged).filter((violation) => {
+      const name = findOpenCase(violation)
+      if (name) open.set(name, (open.get(name) ?? new Set<number>()).add(seed))
+      return !name
+    }),
+  )
+  const { user, system } = process.cpuUsage(before)
+  total.seeds++
+  for (const time of testCase.nodes === 3 ? [times.all, times.threeNodes] : [times.all]) {
+    time.simulatedMs += simulatedMs
+    time.processorMs += (user + system) / 1000
+  }
+  const [violation] = violations
+  if (!violation) continue
+  total.failed++
+  process.exitCode = 1
+  console.log(`seed ${seed}: ${violation.invariant}: ${violation.text}`)
+  if (values['keep-going']) continue
+  await printShrunk(testCase, violation)
+  break
+}
+for (const [invariant, count] of judged) {
+  const isIdle = count === 0 && total.seeds >= MIN_COMPLETE_SEEDS
+  if (isIdle) process.exitCode = 1
+  console.log(`${isIdle ? 'NEVER JUDGED' : `${count}`.padStart(12)}  ${invariant}`)
+}
+for (const [name, seeds] of open)
+  console.log(
+    `open case, in ${seeds.size} seeds such as ${[...seeds].slice(0, 3).join(', ')}: ${name}`,
+  )
+printTotal()

@@ -1,0 +1,107 @@
+/**
+ * Command line of the lab:
+ *
+ *   node test/support/lab/cli.ts up [--nodes 3] [--proxy-mode mixed|iptables|nftables|ipvs] [--second-control-plane]
+ *   node test/support/lab/cli.ts down | status
+ *   node test/support/lab/cli.ts exec HOST COMMAND…     (a single argument is run by the shell)
+ *   node test/support/lab/cli.ts load COMMIT            (the image of a former release)
+ *   node test/support/lab/cli.ts image | push NAME | sbom FILE
+ *
+ * Set LAB=prefix in the environment to use a second lab; the default prefix is `bw`.
+ */
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { parseArgs } from 'node:util'
+import { parseProxyMode } from './context.ts'
+import { imageOf, isInHistory, releaseImage } from './former-releases.ts'
+import { imageSbom, makeImage, projectImage, pushImage } from './images.ts'
+import { orCleanUp } from '../../../tools/host/interruption.ts'
+import { Lab } from './lab.ts'
+import { ensureLabPackages } from '../../../tools/host/packages.ts'
+import { needRoot } from '../../../tools/host/processes.ts'
+import { namespace } from './topology.ts'
+
+const COMMANDS: Readonly<Record<string, (args: string[]) => Promise<void> | void>> = {
+  async up(args) {
+    const lab = new Lab(parseOptions(args))
+    await lab.up()
+    console.log(`export KUBECONFIG=${lab.kubeconfig}`)
+  },
+  down: () => new Lab().down(),
+  status: () => console.log(new Lab().status()),
+  exec,
+  load,
+  image: () => withBuildTools(async () => console.log(`${projectImage()}: ${await makeImage()}`)),
+  push([target]) {
+    if (target === undefined) throw new Error('push: expected the target image name')
+    return withBuildTools(() => pushImage(target))
+  },
+  sbom([file]) {
+    if (file === undefined) throw new Error('sbom: expected an output file')
+    return withBuildTools(async () => {
+      const text = await imageSbom()
+      mkdirSync(dirname(file), { recursive: true })
+      writeFileSync(file, text)
+    })
+  },
+}
+
+function parseOptions(args: string[]): ConstructorParameters<typeof Lab>[0] {
+  const { values } = parseArgs({
+    args,
+    options: {
+      nodes: { type: 'string', default: '3' },
+      'proxy-mode': { type: 'string', default: 'mixed' },
+      'second-control-plane': { type: 'boolean', default: false },
+    },
+  })
+  const nodes = Number(values.nodes)
+  if (!(Number.isInteger(nodes) && nodes >= 1 && nodes <= 90)) {
+    throw new Error(`--nodes: expected 1 to 90, got ${values.nodes}`)
+  }
+  const proxyMode = parseProxyMode(values['proxy-mode'])
+  return { nodes, proxyMode, secondControlPlane: values['second-control-plane'] }
+}
+
+function withBuildTools(work: () => Promise<void>): Promise<void> {
+  needRoot()
+  return orCleanUp(async () => {
+    await ensureLabPackages()
+    await work()
+  })
+}
+
+async function load([commit = '']: string[]): Promise<void> {
+  if (!/^[\da-f]{7,40}$/.test(commit) || !isInHistory({ commit })) {
+    throw new Error(`load: expected the hash of a commit of this repository, got "${commit}"`)
+  }
+  const lab = new Lab()
+  if (!existsSync(lab.kubeconfig)) throw new Error(`no lab ${lab.prefix}: run make lab first`)
+  await withBuildTools(async () => lab.loadImage(await releaseImage({ commit })))
+  console.log(`the nodes have ${imageOf({ commit })}`)
+}
+
+/** Runs a command in a host with the terminal of the caller, so that interactive shells work. */
+function exec([host, ...command]: string[]): void {
+  if (host === undefined || command.length === 0) throw new Error('exec: expected HOST and COMMAND')
+  const line = command.length === 1 ? (command[0] ?? '') : command
+  const lab = new Lab()
+  if (!existsSync(`/var/run/netns/${namespace(lab.prefix, host)}`)) {
+    throw new Error(`no host ${host} in lab ${lab.prefix}: ${lab.status()}`)
+  }
+  const [file = '', ...args] = lab.commandIn(host, line)
+  const { status, error } = spawnSync(file, args, { stdio: 'inherit' })
+  if (error !== undefined) throw error
+  process.exitCode = status ?? 1
+}
+
+try {
+  const [name = '', ...args] = process.argv.slice(2)
+  const command = COMMANDS[name]
+  if (command === undefined) throw new Error(`expected one of ${Object.keys(COMMANDS).join(', ')}`)
+  await command(args)
+} catch (error) {
+  console.error(error instanceof Error ? error.message : error)
+  process.exitCode = 1
+}
