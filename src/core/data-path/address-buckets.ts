@@ -9,7 +9,7 @@ import { FORWARDING_MAPS } from './forwarding-table.ts'
 import type { AllNodesAddress } from './forwarding-table.ts'
 import type { OwnerHistory } from './owner-history.ts'
 
-const SWITCH_MS = 1000
+export const SWITCH_MS = 1000
 
 /** Number of ready pods, by the nodes that can serve. Without a node, the owner serves alone. */
 export type Weights = ReadonlyMap<string, number>

@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { EndpointCounts } from '../../core/bgp/endpoint-counts.ts'
+import { SWITCH_MS } from '../../core/data-path/address-buckets.ts'
 import { findAllNodesRequest, mergeRequests } from '../../core/data-path/all-nodes-candidates.ts'
 import type { AllNodesRequest } from '../../core/data-path/all-nodes-candidates.ts'
 import type { EligibilityInput } from '../../core/election/eligibility.ts'
@@ -66,6 +67,8 @@ export class AllNodesAddresses {
   readonly #counts = new EndpointCounts()
   readonly #participants = new Map<string, Participant>()
   readonly #publishAllNodesReady: (allNodesReady: boolean) => void
+  /** When each node gets its first buckets, by address and node. Undefined before the first update. */
+  #servesAt: ReadonlyMap<string, number> | undefined
   #ownState: OwnReadiness = {}
   #dead: ReadonlySet<string> = new Set()
   #isSynced = false
@@ -165,22 +168,24 @@ export class AllNodesAddresses {
     }
     this.#changed.clear()
     const { ips, candidates } = mergeRequests(this.#services.values())
-    const serving = new Set(this.#counts.keys())
-    const counted = new Set<string>()
+    const counted = new Map<string, number>()
     const addresses = candidates.map(({ ip, pods, byClient }) => {
       const weights = new Map<string, number>()
       for (const [node, count] of pods) {
         const { allNodesReady, isInherited } = this.#participants.get(node) ?? {}
         if (!allNodesReady) continue
+        const key = `${ip} ${node}`
+        const servesAt = this.#servesAt?.get(key)
         // Old rules suffice only for an address that the node serves already, and a dead node boots without any.
-        if (isInherited && (this.#dead.has(node) || !serving.has(`${ip} ${node}`))) continue
-        counted.add(`${ip} ${node}`)
-        weights.set(node, this.#counts.update(`${ip} ${node}`, count, now))
+        if (isInherited && (this.#dead.has(node) || (servesAt ?? Infinity) > now)) continue
+        counted.set(key, servesAt ?? (this.#servesAt ? now + SWITCH_MS : now))
+        weights.set(node, this.#counts.update(key, count, now))
       }
       return { ip, weights, byClient }
     })
     // Otherwise, the change of a node or address that is gone would be due again and again.
     for (const key of this.#counts.keys()) if (!counted.has(key)) this.#counts.update(key, 0, now)
+    this.#servesAt = counted
     onChange(addresses, ips)
     this.#report(now)
     if (this.#services.size > 0) {

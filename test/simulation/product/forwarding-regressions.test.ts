@@ -151,6 +151,19 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'advertise', allNodes: false },
     ],
   },
+  'a node whose speaker was killed a moment ago gets no buckets of a new address': {
+    seed: 1,
+    nodes: 3,
+    stepMs: 1,
+    steps: [
+      { do: 'announce', by: 'bgp' },
+      ...['red/a', 'red/b', 'red/c'].map((name) => apply(name, { allNodes: true }, ['w2'])),
+      apply('blue/a', { pool: 'extra' }),
+      { do: 'wait', ms: 8040 },
+      { do: 'kill', target: 'w2' },
+      { do: 'announce', by: 'both' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
