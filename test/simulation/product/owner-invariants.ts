@@ -7,6 +7,7 @@ import { findEligible } from './node-invariants.ts'
 import { familyOf } from './objects.ts'
 import { hasOtherHost, hasStep, holdersOf, listOf, ownersOf } from './observation.ts'
 import type { Observation } from './observation.ts'
+import { RETRANSMIT_MS } from './stream.ts'
 import { timelinesOf } from './timeline.ts'
 
 const HOLD_DOWN_MS = 30_000
@@ -54,6 +55,11 @@ export const OWNER_INVARIANTS = {
   *'an owner repeats its first announcement, and refreshes it'(evidence) {
     const { history, round } = evidence
     for (const { ip, moments, causes } of timelinesOf(evidence)) {
+      // An owner announces nothing in a handover, which lasts until the change has reached the next owner.
+      const mayBeReleasing = (at: number) =>
+        causes.some(
+          (it) => it.kind === 'lateChange' && overlaps(it, { at, until: at }, RETRANSMIT_MS),
+        )
       for (const node of evidence.now.nodes) {
         const times = history.announcements
           .filter((it) => it.ip === ip && it.node === node)
@@ -78,10 +84,11 @@ export const OWNER_INVARIANTS = {
             !valueAt(moments, at - 500).answering.includes(node) &&
             valueAt(moments, at - 1).cached !== node &&
             !times.some((it) => it < at - 500 && it > at - 10_000)
-          if (isTakeover && end > at + REPEAT_MS)
+          if (isTakeover && end > at + REPEAT_MS && !mayBeReleasing(at + REPEAT_MS))
             yield (later[0] ?? end) > at + REPEAT_MS && `${ip} at ${seconds(at)}: only once`
           for (const [last, next] of pairsOf([at, ...later, end]))
-            if (next - last > REFRESH_MS) yield `${ip} at ${seconds(last)}: no refresh`
+            if (next - last > REFRESH_MS && !mayBeReleasing(last + REFRESH_MS))
+              yield `${ip} at ${seconds(last)}: no refresh`
         }
       }
     }
