@@ -194,6 +194,16 @@ export const NODE_INVARIANTS = {
       it.ips.filter((ip) => isOnAllNodes(evidence, it, ip)),
     )
     if (wanted.length > MAX_ALL_NODES) return
+    // A speaker that restarts without the API server never joins. Its node keeps its share by the old rules.
+    const checks = [...evidence.earlier, now]
+    const isAway = checks
+      .slice(checks.findLastIndex((it) => it.failure?.node !== now.failure?.node) + 1)
+      .flatMap(({ steps }) => steps)
+      .some(
+        (it) =>
+          it.do === 'replaceSpeakers' || (it.do === 'kill' && it.target === now.failure?.node),
+      )
+    const away = isAway && now.failure?.part === 'api' ? now.failure.node : undefined
     for (const service of now.services) {
       const expected = withApi(now, findEligible(evidence, service)).filter((it) =>
         service.pods.includes(it),
@@ -202,7 +212,9 @@ export const NODE_INVARIANTS = {
         const [owner = ''] = now.answering.get(ip) ?? []
         const kernel = now.kernels.get(owner)
         if (!kernel || expected.length === 0 || holdersOf(now, ip).length > 1) continue
-        const servers = kernel.servers.get(ip) ?? [owner]
+        const servers = (kernel.servers.get(ip) ?? [owner]).filter(
+          (it) => it !== away || !service.pods.includes(it),
+        )
         yield (
           listOf(servers) !== listOf(expected) &&
           `${ip}: ${listOf(servers)}, not ${listOf(expected)}`
