@@ -15,7 +15,9 @@ export function testKernel(release: string): void {
     await ensureLabPackages()
     await ensureFiles({ ipvsadm: 'ipvsadm' })
     // Beside the packages that the bundles import. In the emulator, removing the types of each file would take a minute.
-    const outdir = mkdtempSync(fileOf('../../../node_modules/.kernel-test-'))
+    const folder = mkdtempSync(fileOf('../../../node_modules/.kernel-test-'))
+    // As deep as the sources, which find the manifests by relative paths.
+    const outdir = join(folder, 'bundles')
     try {
       await build({
         entryPoints: {
@@ -46,7 +48,7 @@ export function testKernel(release: string): void {
       })
       assert.equal(code, 0, output)
     } finally {
-      rmSync(outdir, { recursive: true, force: true })
+      rmSync(folder, { recursive: true, force: true })
     }
   })
 }
