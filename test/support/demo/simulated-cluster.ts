@@ -11,6 +11,8 @@ import { World } from '../../simulation/product/world.ts'
 const CONFIGURATION = [kinds.IP_ADDRESS_POOLS, kinds.L2_ADVERTISEMENTS]
 /** `--node-monitor-grace-period` of Kubernetes. */
 const NOT_READY_MS = 50_000
+/** With the full manifest, the controller sets the pods of a dead node to not ready. The simulation lacks that part. */
+const REMOVAL_MS = 1000
 
 export class SimulatedCluster {
   readonly world: World
@@ -63,15 +65,17 @@ export class SimulatedCluster {
 
   /** Cuts the cable of the owner of the address. Calls `onFailover` when the client learns of another owner. */
   cutOwner(ip: string, onFailover: (node: string, outageMs: number) => void): void {
-    const { clock, failures } = this.world
+    const { clock, failures, users } = this.world
     const node = this.ownerOf(ip)
     if (!node) throw new Error(`no node announces ${ip}`)
     const reconnect = node.cut(false)
     const notReady = clock.after(NOT_READY_MS, () => void failures.begin(node, 'kubelet'))
+    const removal = clock.after(REMOVAL_MS, () => void users.setUnreadyNode(node.name))
     const undo = () => {
+      removal.cancel()
       notReady.cancel()
       reconnect()
-      void failures.repair()
+      void failures.repair().then(() => users.setUnreadyNode(undefined))
     }
     const cut = (this.#cut = { node: node.name, at: clock.now(), undo })
     const look = () => {

@@ -51,6 +51,9 @@ async function explain({ world }: SimulatedCluster): Promise<void> {
 function toggleCable(cluster: SimulatedCluster): void {
   if (cluster.cutNode !== undefined) {
     console.log(`\nThe cable of ${cluster.cutNode} is back.`)
+    console.log(
+      'The addresses stay where they are. The dashboard can need a minute to show the node as ready.',
+    )
     return cluster.reconnect()
   }
   const ip = cluster.addressOf(SERVICE)
