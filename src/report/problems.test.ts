@@ -77,6 +77,12 @@ test('problems: a dead node is one before Kubernetes notices it', () => {
   )
   const { checks } = explain(onW3, 'web')
   assert.equal(checks.find(({ name }) => name === 'endpoints')?.fix?.object, 'Node/w3')
+  assert.match(
+    explain(healthy({ views, l2Statuses }), 'web')
+      .checks.map(({ text }) => text)
+      .join(),
+    /but no answer from w3/,
+  )
   const [harmless] = findProblems(healthy({ views, l2Statuses }))
   assert.deepEqual([harmless?.severity, harmless?.object], ['warning', 'Node/w3'])
 })

@@ -31,7 +31,10 @@ export const checkSpeakers = perNodes((index, { nodes: candidates }): Finding =>
     (node) => !isReady(node) && (speakers.has(node) || ready.length === 0),
   )
   const [node] = notReady
-  if (node === undefined) return ok(`ready on ${formatList(ready)}`)
+  // Kubernetes calls the pods of a dead node ready for about a minute.
+  const dead = ready.filter((it) => index.deadNodes.includes(it))
+  const exception = dead.length > 0 ? `, but no answer from ${formatList(dead)}` : ''
+  if (node === undefined) return ok(`ready on ${formatList(ready)}${exception}`)
   const details = notReady.map(
     (it) => `${it}: ${speakers.get(it)?.notReadyReason ?? 'no speaker pod'}`,
   )
