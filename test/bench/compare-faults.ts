@@ -28,7 +28,7 @@ export async function measureFaults(lab: Lab, namespace: string, runs: number): 
     await until(
       'an endpoint on each node',
       async () =>
-        (await readyEndpoints(lab, `${namespace}/open-local`)).length === lab.nodes.length,
+        new Set(await readyEndpoints(lab, `${namespace}/open-local`)).size === lab.nodes.length,
     )
   }
   const inSeconds = (times: number[]) => `${times.map((ms) => (ms / 1000).toFixed(1)).join(', ')} s`
