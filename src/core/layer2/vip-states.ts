@@ -14,7 +14,8 @@
  *   leftToHost |         |           | a foreign host was first, whatever the policy
  *   watching   |         |           | the same after this node has lost the VIP: it reports the host until that is gone
  *
- * election/in-service.ts decides whether a VIP is in service. election/address-handover.ts ends a handover that nobody claims.
+ * election/in-service.ts decides whether a VIP is in service.
+ * election/address-handover.ts ends a handover in which no node announces the VIP.
  * A host is gone when it has left three probes unanswered (address-conflicts.ts).
  * The first announcement also waits for kube-proxy (forwarding-checks.ts) and for the rate limit.
  *
