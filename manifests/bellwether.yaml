@@ -1757,6 +1757,12 @@ spec:
                         type: string
                         description: "Node where the address belongs: this node, or one that is expected to take it back.
                           The controller stores it in the annotation bellwether.io/home-node."
+                      previousNodes:
+                        description: Nodes that had the address before this one, the latest first. They may have open
+                          connections. Only with connection forwarding.
+                        type: array
+                        items:
+                          type: string
                     required:
                       - ip
                       - homeNode

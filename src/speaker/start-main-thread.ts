@@ -46,7 +46,11 @@ export function startMainThread(deps: MainThreadDeps) {
   }
 
   const bgp = startBgp(deps, context)
-  const reports = startReports(deps, context, { reconciler, bgp: bgp.announcer })
+  const reports = startReports(deps, context, {
+    reconciler,
+    bgp: bgp.announcer,
+    findPreviousOwners: (ip): string[] => dataPath.forwardingClient?.findPreviousOwners(ip) ?? [],
+  })
   const serving = startServingChecks(deps, context, reconciler)
   const dataPath = startDataPath(deps, context, {
     layer2: reports.serviceReporter,

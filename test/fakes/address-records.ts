@@ -21,7 +21,10 @@ export class TestRecords extends AddressRecords {
 
   plan(now: number, hops = NAMED_HOPS): Omit<Plan, 'switchAt'> {
     const requested = this.#weighted.map(({ ip }) => ip)
-    const steps = this.step({ requested, weighted: this.#weighted, peers: this.peers, hops }, now)
+    const steps = this.step(
+      { requested, weighted: this.#weighted, ready: new Set(this.peers), hops },
+      now,
+    )
     for (;;) {
       const { done, value } = steps.next()
       if (done) return { routes: value.routes, allNodes: value.allNodes }

@@ -224,6 +224,6 @@ test('data-path/address-records: a node without buckets looks up its peers, so t
   const hops = { ...NAMED_HOPS, find: (_: string, node: string) => found.add(node) && node }
   const weighted = [{ ip: VIP, weights: new Map([['b', 1]]), byClient: false }]
   records.setOwner(VIP, 'b', 0)
-  Array.from(records.step({ requested: [VIP], weighted, peers: ['b', 'c'], hops }, 0))
+  Array.from(records.step({ requested: [VIP], weighted, ready: new Set(['b', 'c']), hops }, 0))
   assert.deepEqual([...found], ['b', 'c'])
 })

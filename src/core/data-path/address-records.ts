@@ -28,9 +28,10 @@
 import { AddressBuckets } from './address-buckets.ts'
 import type { Weights } from './address-buckets.ts'
 import { ALL_NODES_LIFETIME_S } from './all-nodes-rules.ts'
+import { choosePeers } from './asked-peers.ts'
 import type { AllNodesAddress, ForwardingRoute, ForwardingTable } from './forwarding-table.ts'
 import type { NextHops } from './next-hops.ts'
-import { OwnerHistory } from './owner-history.ts'
+import { MAX_PREVIOUS, OwnerHistory } from './owner-history.ts'
 import type { StoredAddress } from './stored-routes.ts'
 
 /**
@@ -59,6 +60,8 @@ interface AddressRecord {
   /** Undefined: no candidate is alive, or the address is unused. */
   owner?: string | undefined
   history: OwnerHistory
+  /** The previous owners that other speakers have seen, the latest first. */
+  reported?: readonly string[] | undefined
   buckets?: AddressBuckets | undefined
 }
 
@@ -74,8 +77,8 @@ export interface StepInputs {
   readonly requested: readonly string[]
   /** The requested addresses that have pods. */
   readonly weighted: readonly WeightedAddress[]
-  /** Nodes to ask after the known owners (asked-peers.ts). */
-  readonly peers: readonly string[]
+  /** Nodes that may be asked after the known owners (asked-peers.ts). */
+  readonly ready: ReadonlySet<string>
   readonly hops: Pick<NextHops, 'find' | 'isNeighbor'>
 }
 
@@ -114,6 +117,19 @@ export class AddressRecords {
 
   isWaiting(ip: string): boolean {
     return this.#records.get(ip)?.place.is === 'waiting'
+  }
+
+  /** Returns the other nodes that have owned the address, the latest first. */
+  findPreviousOwners(ip: string): string[] {
+    const record = this.#records.get(ip)
+    return record?.history.findAsked(record.reported ?? []) ?? []
+  }
+
+  /** Takes the result of `findPreviousOwners` on another node. */
+  addPreviousOwners(ip: string, nodes: readonly string[], now: number): void {
+    const record = this.#open(ip, now)
+    const all = new Set([...nodes, ...(record.reported ?? [])])
+    record.reported = [...all].slice(0, MAX_PREVIOUS + 1)
   }
 
   /** Takes what the kernel has had since `startedAt`, before the first step. */
@@ -165,7 +181,7 @@ export class AddressRecords {
   }
 
   /** Follows the tables above, and returns what the kernel should have. Pauses after each address: thousands take long. */
-  *step({ requested, weighted, peers, hops }: StepInputs, now: number): Generator<void, Plan> {
+  *step({ requested, weighted, ready, hops }: StepInputs, now: number): Generator<void, Plan> {
     this.#assignPlaces(requested, now)
     const byIp = new Map(weighted.map((it) => [it.ip, it]))
     const routes: ForwardingRoute[] = []
@@ -178,6 +194,7 @@ export class AddressRecords {
       }
       this.#moveBuckets(record, record.place.is === 'placed' ? byIp.get(ip) : undefined, hops, now)
       const { history, buckets } = record
+      const peers = choosePeers(ready, record.reported)
       const findHop = (node: string) => (this.#dead.has(node) ? undefined : hops.find(ip, node))
       if (buckets) {
         // The nodes must have passed their test before a failure brings a bucket to this one.
@@ -247,7 +264,7 @@ export class AddressRecords {
   #forget(ip: string, record: AddressRecord): void {
     if (record.place.is === 'none') this.#records.delete(ip)
     record.history = new OwnerHistory(this.#self)
-    record.buckets = undefined
+    record.buckets = record.reported = undefined
   }
 
   /** Returns the record of an address. A new one has been unused `since` then. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { AskedPeers } from './asked-peers.ts'
+import { AskedPeers, choosePeers } from './asked-peers.ts'
 
 test('data-path/asked-peers: a node stays while its speaker restarts, but not after its death', () => {
   const peers = new AskedPeers()
@@ -8,11 +8,14 @@ test('data-path/asked-peers: a node stays while its speaker restarts, but not af
   peers.setReady(['a'], 1000)
   peers.forget(new Set(['c']))
   peers.setReady(['a'], 50_000)
-  assert.deepEqual([peers.list(60_000), peers.list(61_000)], [['a', 'b'], ['a']])
+  assert.deepEqual(
+    [choosePeers(peers.findReady(60_000)), choosePeers(peers.findReady(61_000))],
+    [['a', 'b'], ['a']],
+  )
 })
 
 test('data-path/asked-peers: none if the rules have no room for all', () => {
   const peers = new AskedPeers()
   peers.setReady(['a', 'b', 'c', 'd', 'e'], 0)
-  assert.deepEqual(peers.list(0), [])
+  assert.deepEqual(choosePeers(peers.findReady(0)), [])
 })

@@ -1,6 +1,7 @@
 /**
  * The nodes that this one asks about an unknown connection after the known owners. A speaker misses owners while it is away or
  * late, and only the kernels know where a connection is. So if the rules have room for all other nodes, they ask all of them.
+ * Otherwise, they ask the previous owners that the ServiceL2Status names.
  */
 import { MAX_PREVIOUS } from './owner-history.ts'
 
@@ -25,8 +26,15 @@ export class AskedPeers {
     for (const node of dead) this.#until.delete(node)
   }
 
-  list(now: number): string[] {
-    const nodes = [...this.#until].flatMap(([node, until]) => (until > now ? node : []))
-    return nodes.length <= MAX_PREVIOUS ? nodes : []
+  /** Returns the nodes that return the packets that they do not know. */
+  findReady(now: number): ReadonlySet<string> {
+    return new Set([...this.#until].flatMap(([node, until]) => (until > now ? node : [])))
   }
 }
+
+/** `reported`: the previous owners of the address, as its owners have stored them. */
+export const choosePeers = (
+  ready: ReadonlySet<string>,
+  reported: readonly string[] = [],
+): string[] =>
+  ready.size <= MAX_PREVIOUS ? [...ready] : reported.filter((node) => ready.has(node))

@@ -21,7 +21,7 @@ import { NeighborNodes } from '../../core/data-path/neighbor-nodes.ts'
 import { groupByAddress } from '../../core/data-path/stored-routes.ts'
 import { TestedNodes } from '../../core/data-path/tested-nodes.ts'
 import type { Node } from '../../core/config/model.ts'
-import { parseIps } from '../../core/net/ip.ts'
+import { formatIp, parseIps } from '../../core/net/ip.ts'
 import type { IpRange } from '../../core/net/ip-range.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { AddressOwners, DeadNodes, MemberSummary } from '../messages/messages.ts'
@@ -112,6 +112,18 @@ export class ForwardingClient {
     else this.#budget.updateSoon()
   }
 
+  findPreviousOwners(ip: string): string[] {
+    return this.#records.findPreviousOwners(ip)
+  }
+
+  addPreviousOwners(ip: string, nodes: readonly string[]): void {
+    // One invalid address would make the connection filter refuse the whole table.
+    if (parseIps([ip]).map(formatIp)[0] !== ip) return
+    const before = this.findPreviousOwners(ip)
+    this.#records.addPreviousOwners(ip, nodes, this.#deps.clock.now())
+    if (!isDeepStrictEqual(before, this.findPreviousOwners(ip))) this.#budget.updateSoon()
+  }
+
   /** Takes all addresses that all nodes should serve. `requested`: also those without a ready pod, the oldest first. */
   setAllNodes(
     addresses: readonly WeightedAddress[],
@@ -143,7 +155,7 @@ export class ForwardingClient {
     const now = this.#deps.clock.now()
     this.#members = new Set(members.map(({ name }) => name))
     this.#seenMembers = this.#seenMembers.intersection(this.#deps.nodes).union(this.#members)
-    const peers = this.#peers.list(now)
+    const peers = this.#peers.findReady(now)
     const ready = members.filter((it) => it.allNodesReady && it.name !== this.#deps.self)
     this.#peers.setReady(
       ready.map(({ name }) => name),
@@ -153,7 +165,7 @@ export class ForwardingClient {
       ({ name, addresses }) =>
         addresses && this.#neighbors.setAddresses(name, parseIps(addresses), now),
     )
-    if (changed.length === 0 && isDeepStrictEqual(peers, this.#peers.list(now))) return
+    if (changed.length === 0 && isDeepStrictEqual(peers, this.#peers.findReady(now))) return
     // A link or the rules of a node may be back.
     this.#tested.retryFailed()
     this.#updates.trigger()
@@ -212,7 +224,7 @@ export class ForwardingClient {
     this.#neighbors.expire(now, this.#members)
     const hops = this.#findHops()
     this.#hops = hops
-    const inputs = { ...requests, peers: this.#peers.list(now), hops }
+    const inputs = { ...requests, ready: this.#peers.findReady(now), hops }
     const { routes, allNodes, switchAt } = yield* this.#records.step(inputs, now)
     const nextStep = Math.min(switchAt, this.#neighbors.deadline)
     const nodes = this.#neighbors.findSenders(this.#known.subnets)

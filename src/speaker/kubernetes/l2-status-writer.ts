@@ -25,8 +25,13 @@ export interface AnnouncedService {
   readonly conflict?: ConflictCondition
 }
 
+interface L2StatusOptions extends StatusWriterOptions {
+  /** Read for each write. A change causes none: the list grows only when the address moves. */
+  readonly findPreviousOwners?: (ip: string) => readonly string[]
+}
+
 export class L2StatusWriter extends ServiceStatusWriter<AnnouncedService> {
-  constructor(deps: ClusterDeps, options: StatusWriterOptions) {
+  constructor(deps: ClusterDeps, options: L2StatusOptions) {
     const { clock, log } = deps
     // The watch includes all nodes: the pod of a failed node still exists, so only the new owner deletes its objects.
     super({
@@ -39,7 +44,8 @@ export class L2StatusWriter extends ServiceStatusWriter<AnnouncedService> {
       onOverwritten: (service) => log.warn('l2-status-overwritten', { service }),
       contentOf: ({ addresses, interfaces, takeover, conflict }) =>
         JSON.stringify([addresses, interfaces, takeover?.since, conflict?.message]),
-      build: buildStatusFields,
+      build: (announced, stored) =>
+        buildStatusFields(announced, stored, options.findPreviousOwners),
     })
   }
 }
@@ -51,10 +57,15 @@ export class L2StatusWriter extends ServiceStatusWriter<AnnouncedService> {
 export function buildStatusFields(
   { addresses, interfaces, why, takeover, conflict }: AnnouncedService,
   stored?: KubeObject,
+  findPreviousOwners?: L2StatusOptions['findPreviousOwners'],
 ) {
   const since = findCondition(stored, ADDRESS_CONFLICT)?.since
+  const entries = addresses?.map((it) => {
+    const previousNodes = findPreviousOwners?.(it.ip) ?? []
+    return previousNodes.length > 0 ? { ...it, previousNodes } : it
+  })
   return {
-    ...(addresses && { addresses }),
+    ...(entries && { addresses: entries }),
     interfaces: interfaces.map((name) => ({ name })),
     since: takeover ? new Date(takeover.since).toISOString() : null,
     why: why ?? null,

@@ -10,6 +10,7 @@ import type { ProxyState } from '../../core/diagnosis/kube-proxy.ts'
 import type { ServiceCandidates } from '../../core/election/eligibility.ts'
 import type { ConflictChanges } from '../../core/layer2/address-conflicts.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
+import type { L2Status } from '../../core/cluster-objects/objects.ts'
 import type { Change } from '../../ports/cluster.ts'
 import type { ConfigPart } from '../kubernetes/config-health.ts'
 import type {
@@ -37,8 +38,8 @@ interface FromApiServer {
   services: [keys: readonly string[]]
   /** Of any Service, also one that is no LoadBalancer. */
   endpointSlice: [change: Change]
-  /** A ServiceL2Status of any node. No `node`: the Service has none any more. No `ips`: the status lacks this field. */
-  l2Status: [service: string, node: string | undefined, ips: readonly string[] | undefined]
+  /** A ServiceL2Status of any node. No `node`: the Service has none any more. No `addresses`: the status lacks this field. */
+  l2Status: [service: string, node: string | undefined, addresses: L2Status['addresses']]
   /** `readyNodes`: names of the nodes whose pod is ready. */
   speakers: [all: readonly Pod[], readyNodes: ReadonlySet<string>]
   /** Result of each check. Empty: the current version of this part is in use. */

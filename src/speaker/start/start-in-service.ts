@@ -38,11 +38,11 @@ export function startInService(
     })
   })
   changes
-    .on('l2Status', (service, node, ips) => {
+    .on('l2Status', (service, node, addresses) => {
       if (node === undefined) return inService.removeStatuses(service)
       // The gossip thread knows which addresses this node has announced.
-      if (!ips && node === options.node) return
-      inService.addStatus(service, ips ?? 'all', table.ipsOf(service))
+      if (!addresses && node === options.node) return
+      inService.addStatus(service, addresses?.map(({ ip }) => ip) ?? 'all', table.ipsOf(service))
       publish()
     })
     .on('bgpAnnounced', (services) => {

@@ -15,21 +15,22 @@ import type { UnannouncedServicesOptions } from '../kubernetes/unannounced-servi
 interface Features {
   readonly reconciler: Pick<Reconciler, 'setLastOwner'>
   readonly bgp: { readonly explainUnannounced: UnannouncedServicesOptions['explainBgp'] }
+  readonly findPreviousOwners: (ip: string) => readonly string[]
 }
 
 export function startReports(
   deps: MainThreadDeps,
   { changes, table, owners, recordEvent, configurationState, statusOptions }: MainContext,
-  { reconciler, bgp }: Features,
+  { reconciler, bgp, findPreviousOwners }: Features,
 ) {
   const { clock, options } = deps
   const self = options.node
   const statusWriter = new L2StatusWriter(deps, {
     ...statusOptions,
+    findPreviousOwners,
     onReported(service, node, object) {
       reconciler.setLastOwner(service, node)
-      const ips = object && parseL2Status(object)?.addresses?.map(({ ip }) => ip)
-      changes.emit('l2Status', service, node, ips)
+      changes.emit('l2Status', service, node, object && parseL2Status(object)?.addresses)
     },
     ownersOf: (service) => owners.ofService(service).flatMap(({ owner }) => owner ?? []),
   })

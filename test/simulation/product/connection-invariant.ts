@@ -1,20 +1,10 @@
 /** Holds open connections to the table of costs.ts. */
-import { MAX_PREVIOUS } from '../../../src/core/data-path/owner-history.ts'
-import { REACTION_MS, ableOf, concerns, findFaults } from './causes.ts'
+import { REACTION_MS, ableOf, concerns } from './causes.ts'
 import { RETURN_MS, findTouching, isJudged, judgeDuration, kindsOf } from './cost-invariants.ts'
 import { COSTS } from './costs.ts'
 import { isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
-import type { History, Interruption, TimedInvariant } from './history.ts'
+import type { TimedInvariant } from './history.ts'
 import { timelinesOf } from './timeline.ts'
-
-/** Returns the words by which open-cases.ts knows a fault. */
-function describeOpenCase(history: History, { kind, by, at, opened }: Interruption): string {
-  const faults = findFaults(history).filter((it) => it.at <= at)
-  const boot = faults.findLast((it) => it.kind === 'nodeJoins' && concerns(it, by))
-  if (kind === 'hang' || !boot || boot.until < opened.until) return ''
-  const isLarge = valueAt(history.nodes, at).all.length > MAX_PREVIOUS + 1
-  return isLarge ? ' (after a boot in a large cluster)' : ''
-}
 
 export const CONNECTION_INVARIANT = {
   *'an open connection breaks or hangs only as its events allow'(evidence) {
@@ -64,7 +54,7 @@ export const CONNECTION_INVARIANT = {
           )
         })
         const causes = findTouching(history, timeline, interruption, [by])
-        const what = `${ip}${describeOpenCase(history, interruption)}, a connection of ${node}`
+        const what = `${ip}, a connection of ${node}`
         if (mayBreak) yield false
         else if (kind === 'hang')
           yield judgeDuration(history, `${what} hangs at ${by}`, 'outage', interruption, causes)

@@ -164,6 +164,19 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'announce', by: 'both' },
     ],
   },
+  'among more than five nodes, one that has booted knows the earlier owners': {
+    seed: 1,
+    nodes: 6,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: {} },
+      { do: 'wait', ms: 4000 },
+      { do: 'home', name: 'red/a', node: 'w2' },
+      { do: 'wait', ms: 4000 },
+      { do: 'reboot', node: 'w6', ms: 6000 },
+      { do: 'check' },
+      { do: 'home', name: 'red/a', node: 'w6' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

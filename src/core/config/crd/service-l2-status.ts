@@ -42,6 +42,12 @@ export const announcedAddresses = z.array(
       .describe(
         'Node where the address belongs: this node, or one that is expected to take it back. The controller stores it in the annotation bellwether.io/home-node.',
       ),
+    previousNodes: z
+      .array(z.string())
+      .optional()
+      .describe(
+        'Nodes that had the address before this one, the latest first. They may have open connections. Only with connection forwarding.',
+      ),
   }),
 )
 
