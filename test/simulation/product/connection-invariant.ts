@@ -34,6 +34,14 @@ export const CONNECTION_INVARIANT = {
           valuesIn(timeline.moments, at, interruption.until).some((it) => ableOf(it).length === 0)
         )
           continue
+        // No other node could take the address, so clients still send to a kernel that has just booted without rules.
+        const { demand, working } = valueAt(timeline.moments, at)
+        const isBooting =
+          !working.includes(by) &&
+          timeline.causes.some(
+            (it) => it.kind === 'nodeJoins' && concerns(it, by) && overlaps(it, interruption),
+          )
+        if (isBooting && demand.layer2.every((it) => it === by)) continue
         const mayBreak = timeline.causes.some((it) => {
           const { breaks } = COSTS[it.kind]
           if (breaks === 'opened meanwhile')

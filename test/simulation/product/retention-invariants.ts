@@ -5,6 +5,7 @@ import { isIn, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { ApiState, AssignedService, History, Period, TimedInvariant } from './history.ts'
 import { familyOf, namespaceOf } from './objects.ts'
 import { hasOtherHost, holdersOf, listOf, poolOf } from './observation.ts'
+import { withoutPrefix } from './pools.ts'
 
 const RETURN_MS = 9 * 60_000
 const WRITE_MS = 100
@@ -110,6 +111,8 @@ export const RETENTION_INVARIANTS = {
         versionsOf(name).some((it) => it.options.ip === ip)
       const [taker] = holdersOf(end, ip)
       if (!taker) {
+        // The address has followed a new prefix.
+        if (successorIn(end)?.ips.map(withoutPrefix).includes(withoutPrefix(ip))) continue
         if (conflictsWithRetained(history, end, successorIn(end) ?? service, ip)) continue
         const isRequested = end.services.some(
           ({ name }) => name !== service.name && isRequestedBy(name),
@@ -168,7 +171,7 @@ export const RETENTION_INVARIANTS = {
         )
       const hasFault =
         valueAt(history.nodes, last.at).termCount !== valueAt(history.nodes, after.at).termCount ||
-        states.some((it) => it.layout !== last.layout) ||
+        valuesIn(history.states, last.at - WRITE_MS, at).some((it) => it.layout !== last.layout) ||
         // The controller may have given the address to a Service whose status it could not write yet.
         history.steps.some(
           ({ step, ...it }) => step.do === 'slowApi' && it.at <= at && it.until >= last.at,
