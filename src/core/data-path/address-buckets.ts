@@ -7,6 +7,7 @@
 import { BUCKETS, assignBuckets } from './buckets.ts'
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import type { AllNodesAddress } from './forwarding-table.ts'
+import { putSilentLast } from './owner-history.ts'
 import type { OwnerHistory } from './owner-history.ts'
 
 export const SWITCH_MS = 1000
@@ -17,9 +18,16 @@ export type Weights = ReadonlyMap<string, number>
 /** Returns the address at which this node reaches another one. */
 type FindHop = (node: string) => string | undefined
 
+interface AskingOrder {
+  /** Nodes to ask after those of the history. */
+  readonly further: readonly string[]
+  /** Nodes to ask last, if at all. */
+  readonly silent: readonly string[]
+}
+
 /** The costly part of a plan, with the inputs that can change without the buckets. */
 interface Numbered {
-  readonly further: string
+  readonly order: string
   readonly hops: ReadonlyMap<string, string | undefined>
   readonly result: Pick<AllNodesAddress, 'current' | 'previous' | 'nodes'>
 }
@@ -90,12 +98,12 @@ export class AddressBuckets {
     this.#next = this.#numbered = undefined
   }
 
-  /** `further`: nodes to ask after those of the history. */
-  plan(findHop: FindHop, further: readonly string[], now: number): Omit<AllNodesAddress, 'ip'> {
+  plan(findHop: FindHop, order: AskingOrder, now: number): Omit<AllNodesAddress, 'ip'> {
     const last = this.#numbered
     const isSame =
-      last?.further === further.join() && [...last.hops].every(([node, it]) => findHop(node) === it)
-    this.#numbered = isSame ? last : this.#number(findHop, further)
+      last?.order === JSON.stringify(order) &&
+      [...last.hops].every(([node, it]) => findHop(node) === it)
+    this.#numbered = isSame ? last : this.#number(findHop, order)
     const udp = this.#histories.map((it) => (it.hasUdp(now) ? 1 : 0))
     return { byClient: this.byClient, ...this.#numbered.result, udp }
   }
@@ -106,7 +114,7 @@ export class AddressBuckets {
     return others.delete(this.#self) ? assignBuckets(others) : []
   }
 
-  #number(findHop: FindHop, further: readonly string[]): Numbered {
+  #number(findHop: FindHop, order: AskingOrder): Numbered {
     const hops = new Map<string, string | undefined>()
     const nodes: string[] = []
     const numbers = new Map([[this.#self, 0]])
@@ -120,17 +128,15 @@ export class AddressBuckets {
     }
     // Elements in the kernel are costly, so only the buckets that this node may serve get further nodes.
     const isUnreachable = (node = this.#self) => node !== this.#self && findHop(node) === undefined
-    const asked = this.#histories.map((history, i) =>
-      history
-        .findAsked(
-          history.owners.includes(this.#self) || isUnreachable(this.#current[i]) ? further : [],
-        )
+    const asked = this.#histories.map((history, i) => {
+      const mayServe = history.owners.includes(this.#self) || isUnreachable(this.#current[i])
+      return putSilentLast(history.findAsked(mayServe ? order.further : []), order.silent)
         .map(numberOf)
-        .filter((number) => number > 0),
-    )
+        .filter((number) => number > 0)
+    })
     const current = this.#current.map(numberOf)
     const previous = FORWARDING_MAPS.map((_, i) => asked.map((numbers) => numbers[i] ?? 0))
-    return { further: further.join(), hops, result: { current, previous, nodes } }
+    return { order: JSON.stringify(order), hops, result: { current, previous, nodes } }
   }
 }
 

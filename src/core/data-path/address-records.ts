@@ -31,7 +31,7 @@ import { ALL_NODES_LIFETIME_S } from './all-nodes-rules.ts'
 import { choosePeers } from './asked-peers.ts'
 import type { AllNodesAddress, ForwardingRoute, ForwardingTable } from './forwarding-table.ts'
 import type { NextHops } from './next-hops.ts'
-import { MAX_PREVIOUS, OwnerHistory } from './owner-history.ts'
+import { MAX_PREVIOUS, OwnerHistory, putSilentLast } from './owner-history.ts'
 import type { StoredAddress } from './stored-routes.ts'
 
 /**
@@ -79,6 +79,8 @@ export interface StepInputs {
   readonly weighted: readonly WeightedAddress[]
   /** Nodes that may be asked after the known owners (asked-peers.ts). */
   readonly ready: ReadonlySet<string>
+  /** Nodes whose last network test has failed. */
+  readonly silent?: readonly string[]
   readonly hops: Pick<NextHops, 'find' | 'isNeighbor'>
 }
 
@@ -181,7 +183,10 @@ export class AddressRecords {
   }
 
   /** Follows the tables above, and returns what the kernel should have. Pauses after each address: thousands take long. */
-  *step({ requested, weighted, ready, hops }: StepInputs, now: number): Generator<void, Plan> {
+  *step(
+    { requested, weighted, ready, silent = [], hops }: StepInputs,
+    now: number,
+  ): Generator<void, Plan> {
     this.#assignPlaces(requested, now)
     const byIp = new Map(weighted.map((it) => [it.ip, it]))
     const routes: ForwardingRoute[] = []
@@ -194,16 +199,16 @@ export class AddressRecords {
       }
       this.#moveBuckets(record, record.place.is === 'placed' ? byIp.get(ip) : undefined, hops, now)
       const { history, buckets } = record
-      const peers = choosePeers(ready, record.reported)
+      const asked = history.findAsked(choosePeers(ready, record.reported))
       const findHop = (node: string) => (this.#dead.has(node) ? undefined : hops.find(ip, node))
       if (buckets) {
         // The nodes must have passed their test before a failure brings a bucket to this one.
-        for (const node of history.findAsked(peers)) findHop(node)
+        for (const node of asked) findHop(node)
         // An owner serves the buckets of the nodes that it cannot reach.
-        allNodes.push({ ip, ...buckets.plan(findHop, history.findAsked(peers), now) })
+        allNodes.push({ ip, ...buckets.plan(findHop, { further: asked, silent }, now) })
         switchAt = Math.min(switchAt, buckets.switchAt)
       } else {
-        const nodes = history.findAsked(peers).flatMap((node) => findHop(node) ?? [])
+        const nodes = putSilentLast(asked, silent).flatMap((node) => findHop(node) ?? [])
         routes.push({ ip, nodes, udp: history.hasUdp(now) })
       }
       yield

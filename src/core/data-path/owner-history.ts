@@ -11,6 +11,12 @@ export const MAX_PREVIOUS = 4
  */
 export const UDP_MS = 120_000
 
+/** A node that returns no packet would keep it from all later ones. It stays in the list, since it may only be cut off for a moment. */
+export const putSilentLast = (asked: string[], silent: readonly string[]): string[] =>
+  silent.length === 0
+    ? asked
+    : asked.toSorted((a, b) => Number(silent.includes(a)) - Number(silent.includes(b)))
+
 export class OwnerHistory {
   readonly #self: string
   #owners: readonly string[] = []

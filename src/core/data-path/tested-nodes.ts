@@ -62,10 +62,14 @@ export class TestedNodes {
 
   /** A node is back, or this one: tests those that have failed again at once. */
   retryFailed(): void {
-    for (const [address, result] of this.#results) {
-      if (result.failures > 0)
-        this.#results.set(address, { ...result, testedAt: -Infinity, failingSince: undefined })
-    }
+    for (const [address, { failures }] of this.#results) if (failures > 0) this.retest(address)
+  }
+
+  /** Makes the next test of this node due. */
+  retest(address: string): void {
+    const result = this.#results.get(address)
+    if (result)
+      this.#results.set(address, { ...result, testedAt: -Infinity, failingSince: undefined })
   }
 
   /** Returns those that it is time to test. Reached nodes that are due soon join them, so that one test serves all. */

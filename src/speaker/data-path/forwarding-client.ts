@@ -38,6 +38,8 @@ const MIN_REWRITE_MS = 10_000
 const FIRST_RETRY_MS = 1000
 /** While the container does not answer: it may start later than the speaker. A script that fails costs more. */
 const MAX_UNANSWERED_RETRY_MS = 2000
+/** From the loss of a member to the test of its node: the writes of the failover come first. */
+const RETEST_MS = 1000
 
 export interface ForwardingClientDeps
   extends
@@ -153,7 +155,10 @@ export class ForwardingClient {
 
   setMembers(members: readonly MemberSummary[]): void {
     const now = this.#deps.clock.now()
+    const before = this.#members
     this.#members = new Set(members.map(({ name }) => name))
+    const lost = before.difference(this.#members)
+    if (lost.size > 0) this.#deps.clock.after(RETEST_MS, () => this.#retest(lost))
     this.#seenMembers = this.#seenMembers.intersection(this.#deps.nodes).union(this.#members)
     const peers = this.#peers.findReady(now)
     const ready = members.filter((it) => it.allNodesReady && it.name !== this.#deps.self)
@@ -222,9 +227,12 @@ export class ForwardingClient {
     const { clock, self, onPrepared } = this.#deps
     const now = clock.now()
     this.#neighbors.expire(now, this.#members)
+    const silent = [...(this.#hops?.nodes ?? [])].flatMap(([address, node]) =>
+      this.#tested.hasPassed(address) === false ? node : [],
+    )
     const hops = this.#findHops()
     this.#hops = hops
-    const inputs = { ...requests, ready: this.#peers.findReady(now), hops }
+    const inputs = { ...requests, ready: this.#peers.findReady(now), silent, hops }
     const { routes, allNodes, switchAt } = yield* this.#records.step(inputs, now)
     const nextStep = Math.min(switchAt, this.#neighbors.deadline)
     const nodes = this.#neighbors.findSenders(this.#known.subnets)
@@ -249,6 +257,13 @@ export class ForwardingClient {
     await this.#deps.setTable(table)
     this.#inKernel = table
     return now
+  }
+
+  /** If too few speakers confirm the death of a member, gossip does not say whether its kernel still answers. */
+  #retest(lost: ReadonlySet<string>): void {
+    const hops = [...(this.#hops?.nodes ?? [])].filter(([, node]) => lost.has(node))
+    for (const [address] of hops) this.#tested.retest(address)
+    if (hops.length > 0) this.#updates.trigger()
   }
 
   #findHops(): NextHops {

@@ -177,6 +177,20 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'home', name: 'red/a', node: 'w6' },
     ],
   },
+  'a node whose death no speaker has confirmed holds up no connection of another one': {
+    seed: 9100811,
+    nodes: 3,
+    twoInterfaces: true,
+    steps: [
+      apply('red/b', {}, ['w1', 'w3']),
+      apply('red/c'),
+      apply('blue/a', {}, ['w3']),
+      apply('blue/b', {}, ['w3']),
+      { do: 'kill', target: 'w2' },
+      { do: 'pause', target: 'w3', ms: 20_000 },
+      { do: 'fail', node: 'w1', part: 'power' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
