@@ -6,12 +6,11 @@ import {
   renewIngressAddresses,
 } from '../core/data-path/all-nodes-rules.ts'
 import { BucketElements, ingressContents } from '../core/data-path/bucket-elements.ts'
-import type { BucketContents } from '../core/data-path/bucket-elements.ts'
 import type { AllNodesAddress } from '../core/data-path/forwarding-table.ts'
 import { runScript, runTool } from './run-tool.ts'
 
 export class IngressRules {
-  readonly #elements = new BucketElements()
+  readonly #elements = new BucketElements(ingressContents)
   /** Interfaces in the kernel, as text; undefined: those of the previous process. */
   #interfaces: string | undefined
 
@@ -29,9 +28,8 @@ export class IngressRules {
       this.#interfaces = code === 0 ? key : ''
     }
     if (this.#interfaces === '') return
-    const contents = ingressContents(addresses)
     const script = renewIngressAddresses(groupByInterface(addresses))
-    await runWithElements(this.#elements, contents, script).catch(() => {
+    await runWithElements(this.#elements, addresses, script).catch(() => {
       // Another program has deleted the table.
       this.#interfaces = ''
     })
@@ -57,15 +55,15 @@ function groupByInterface(
 /** Runs a script, and changes the elements in the same transaction. */
 export async function runWithElements(
   elements: BucketElements,
-  contents: BucketContents,
+  addresses: readonly AllNodesAddress[],
   script: string,
 ): Promise<void> {
-  const run = () => runScript(script + elements.buildCommands(contents))
+  const run = () => runScript(script + elements.buildCommands(addresses))
   try {
     await run()
   } catch {
     elements.setApplied(undefined)
     await run()
   }
-  elements.setApplied(contents)
+  elements.setApplied(addresses)
 }

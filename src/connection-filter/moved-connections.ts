@@ -26,7 +26,7 @@ import { removeTeeRules, setTeeRules } from './tee-rules.ts'
 export class MovedConnections {
   /** Undefined: the kernel has `dup`. */
   #marks: Marks | undefined = new Marks()
-  #buckets = new BucketElements()
+  readonly #buckets = new BucketElements((addresses) => bucketContents(addresses, this.#marks))
   #ingress = new IngressRules()
   /** Script that removes them, until it has run. */
   #formerTables = DELETE_FORMER_TABLES
@@ -60,7 +60,7 @@ export class MovedConnections {
 
   /** Another program has changed the tables: the next `setTable` writes everything. */
   forgetKernel(): void {
-    this.#buckets = new BucketElements()
+    this.#buckets.setApplied(undefined)
     this.#ingress = new IngressRules()
     this.#formerTables = DELETE_FORMER_TABLES
   }
@@ -79,9 +79,10 @@ export class MovedConnections {
       return
     }
     const rules = buildMovedConnections(table, marks)
-    const contents = bucketContents(table.allNodes, marks)
+    // A mark that is not asked for may go to another node, while unchanged elements still have it.
+    for (const node of new Set(table.allNodes.flatMap(({ nodes }) => nodes))) marks?.of(node)
     const writeTee = async () => marks && (await setTeeRules(marks))
-    const write = () => runWithElements(this.#buckets, contents, rules + this.#formerTables)
+    const write = () => runWithElements(this.#buckets, table.allNodes, rules + this.#formerTables)
     // iptables comes first: a marked packet without a rule takes its normal way. But the tables of a former release do not set
     // the packet type that these rules require.
     const isFirstWrite = this.#formerTables !== ''

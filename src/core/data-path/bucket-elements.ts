@@ -8,35 +8,50 @@ import type { AllNodesAddress } from './forwarding-table.ts'
 import { FAMILIES, TABLE, isOf } from './tables.ts'
 import type { Marks } from './tee-rules.ts'
 
-/** Values by set or map, such as `map ip bellwether buckets`, and by key. */
-export type BucketContents = ReadonlyMap<string, ReadonlyMap<string, string>>
+/** By key. */
+type Values = ReadonlyMap<string, string>
+/** By set or map, such as `map ip bellwether buckets`. */
+type BucketContents = ReadonlyMap<string, Values>
+type ContentsOf = (addresses: readonly AllNodesAddress[]) => BucketContents
 
 export class BucketElements {
+  readonly #contentsOf: ContentsOf
   /** What the kernel has; undefined: not known. */
-  #applied: BucketContents | undefined
+  #applied: readonly AllNodesAddress[] | undefined
+
+  constructor(contentsOf: ContentsOf) {
+    this.#contentsOf = contentsOf
+  }
 
   /** Returns commands that replace the contents. After their success, call `setApplied`. */
-  buildCommands(contents: BucketContents): string {
-    const tables = new Set([...contents.keys()].map((it) => it.split(' ').slice(1, 3).join(' ')))
-    const marks = [...tables].map((table) => renewFilled(`${table} ${FILLED}`, !this.#applied))
-    return [...marks, ...[...contents].map(([name, it]) => this.#change(name, it))].join('')
+  buildCommands(addresses: readonly AllNodesAddress[]): string {
+    const before = this.#applied && this.#contentsOf(subtract(this.#applied, addresses))
+    const after = this.#contentsOf(subtract(addresses, this.#applied ?? []))
+    const tables = new Set([...after.keys()].map((it) => it.split(' ').slice(1, 3).join(' ')))
+    return [
+      ...[...tables].map((table) => renewFilled(`${table} ${FILLED}`, !before)),
+      ...[...after].map(([name, elements]) => change(name, before?.get(name), elements)),
+    ].join('')
   }
 
   /** undefined: a command has failed, so the next ones replace everything. */
-  setApplied(contents: BucketContents | undefined): void {
-    this.#applied = contents
+  setApplied(addresses: readonly AllNodesAddress[] | undefined): void {
+    this.#applied = addresses
   }
+}
 
-  #change(name: string, elements: ReadonlyMap<string, string>): string {
-    const before = this.#applied?.get(name)
-    const isChanged = (key: string) => !before?.has(key) || elements.get(key) !== before.get(key)
-    const deleted = [...(before?.keys() ?? [])].filter(isChanged)
-    const added = [...elements].filter(([key]) => isChanged(key))
-    const texts = added.map(([key, value]) => (value ? `${key} : ${value}` : key))
-    return (
-      (before ? '' : `flush ${name}\n`) + run('delete', name, deleted) + run('add', name, texts)
-    )
-  }
+/** Returns the addresses that `others` lacks, or has with other buckets. */
+function subtract(addresses: readonly AllNodesAddress[], others: readonly AllNodesAddress[]) {
+  const texts = new Set(others.map((it) => JSON.stringify(it)))
+  return addresses.filter((it) => !texts.has(JSON.stringify(it)))
+}
+
+function change(name: string, before: Values | undefined, after: Values): string {
+  const isChanged = (key: string) => after.get(key) !== before?.get(key)
+  const deleted = [...(before?.keys() ?? [])].filter(isChanged)
+  const added = [...after].filter(([key]) => isChanged(key))
+  const texts = added.map(([key, value]) => (value ? `${key} : ${value}` : key))
+  return (before ? '' : `flush ${name}\n`) + run('delete', name, deleted) + run('add', name, texts)
 }
 
 const run = (command: string, name: string, elements: readonly string[]): string => {
@@ -97,7 +112,7 @@ function toElements(
   addresses: readonly AllNodesAddress[],
   numbersOf: (address: AllNodesAddress) => readonly number[],
   valueOf: (node: string) => string = (node) => node,
-): ReadonlyMap<string, string> {
+): Values {
   const elements = new Map<string, string>()
   for (const address of addresses) {
     const values = address.nodes.map(valueOf)

@@ -76,9 +76,9 @@ async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks)
   const routes = [{ ip: '192.0.2.1', nodes: ['192.0.2.11'], udp: true }]
   const scripts = [
     buildMovedConnections({ interfaces, nodes, routes, allNodes }, marks) + DELETE_FORMER_TABLES,
-    new BucketElements().buildCommands(bucketContents(allNodes, marks)),
+    new BucketElements((it) => bucketContents(it, marks)).buildCommands(allNodes),
     buildIngress(interfaces),
-    new BucketElements().buildCommands(ingressContents(allNodes)),
+    new BucketElements(ingressContents).buildCommands(allNodes),
     buildDeadEndpoints([parseIp(DEAD_ENDPOINT) ?? assert.fail()]),
     buildOwnAddresses({
       addresses: ['192.0.2.1', 'fd00::1'],
