@@ -2484,7 +2484,7 @@ spec:
             httpGet:
               path: /readyz
               port: healthport
-            periodSeconds: 2
+            periodSeconds: 5
             timeoutSeconds: 10
           resources:
             requests:

@@ -73,7 +73,7 @@ spec:
             failureThreshold: 5
           readinessProbe:
             httpGet: { path: /readyz, port: healthport }
-            periodSeconds: 2
+            periodSeconds: 5
             timeoutSeconds: 10
           resources:
             requests: { cpu: 100m, memory: 112Mi }
