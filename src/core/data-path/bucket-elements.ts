@@ -42,9 +42,21 @@ export class BucketElements {
 
 /** Returns the addresses that `others` lacks, or has with other buckets. */
 function subtract(addresses: readonly AllNodesAddress[], others: readonly AllNodesAddress[]) {
-  const texts = new Set(others.map((it) => JSON.stringify(it)))
-  return addresses.filter((it) => !texts.has(JSON.stringify(it)))
+  const byIp = new Map(others.map((it) => [it.ip, listsOf(it)]))
+  return addresses.filter(
+    (it) => !listsOf(it).every((list, i) => isSameList(list, byIp.get(it.ip)?.[i])),
+  )
 }
+
+const listsOf = ({ nodes, current, udp, previous }: AllNodesAddress) => [
+  nodes,
+  current,
+  udp,
+  ...previous,
+]
+
+const isSameList = (a: readonly unknown[], b: readonly unknown[] | undefined): boolean =>
+  a.length === b?.length && a.every((it, i) => it === b[i])
 
 function change(name: string, before: Values | undefined, after: Values): string {
   const isChanged = (key: string) => after.get(key) !== before?.get(key)

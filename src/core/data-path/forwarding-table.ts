@@ -26,8 +26,13 @@ const route = z
   .refine(isOneFamily, ONE_FAMILY)
 export type ForwardingRoute = Readonly<z.infer<typeof route>>
 
-/** Per bucket, the place of a node in `nodes`, from 1; 0: none. */
-const buckets = z.array(z.int().nonnegative()).length(BUCKETS).readonly()
+const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
+
+/** Per bucket, the place of a node in `nodes`, from 1; 0: none. A schema for each number would take longer than `nft`. */
+const buckets = z.custom<readonly number[]>(
+  (value) => Array.isArray(value) && value.length === BUCKETS && value.every(isCount),
+  `expected ${BUCKETS} integers, none of them negative`,
+)
 
 /** An address that all nodes serve. */
 const allNodesAddress = z
