@@ -155,8 +155,16 @@ export class Reconciler {
     this.#clusterAddresses.deleteService(key)
     this.#unservedClasses.deleteService(key)
     if (!this.#services.byKey.delete(key)) return
-    forgetService(this.#allocator, key, this.#time.now(), this.#decisions.waiting)
+    forgetService(this.#allocator, key, this.#time.now(), this.#listUndecided())
     this.#decisions.forget(key)
+  }
+
+  /** Yields the Services that may still get an address: those that wait, and those of the next pass. */
+  *#listUndecided(): Generator<string, void> {
+    for (const key of this.#decisions.waiting.union(this.#dirty)) {
+      const record = this.#services.byKey.get(key)
+      if (record && this.#decisions.isOurs(record.service)) yield key
+    }
   }
 
   /** During an upgrade, speakers of earlier releases run, too. */

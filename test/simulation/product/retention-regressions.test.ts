@@ -74,6 +74,31 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'blue/b', pods: ['w3'], options: {} },
     ],
   },
+  'a Service counts for the limit of its namespace before the first decision about it': {
+    seed: 200365,
+    nodes: 4,
+    detection: 'memberlist',
+    onConflict: 'yield',
+    twoInterfaces: true,
+    stepMs: 1,
+    clockOffsetsMs: [-30000, -30000, 30000, -30000],
+    steps: [
+      { do: 'setClock', node: 'w1', offsetMs: 0 },
+      { do: 'setClock', node: 'w2', offsetMs: 0 },
+      { do: 'pools', layout: 'one', retain: 'briefly' },
+      { do: 'apply', name: 'blue/b', pods: ['w2'], options: {} },
+      { do: 'slowApi', ms: 20000, maxDelayMs: 2000, loss: 0.2 },
+      { do: 'apply', name: 'blue/a', pods: ['w3'], options: {} },
+      { do: 'apply', name: 'blue/c', pods: ['w2'], options: {} },
+      { do: 'delete', name: 'red/c' },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: {} },
+      { do: 'check' },
+      { do: 'apply', name: 'red/c', pods: ['w1', 'w2', 'w3', 'w4'], options: {} },
+      { do: 'delete', name: 'red/a' },
+      { do: 'delete', name: 'red/c' },
+      { do: 'apply', name: 'blue/a', pods: ['w1', 'w2', 'w3', 'w4'], options: { count: 3 } },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
