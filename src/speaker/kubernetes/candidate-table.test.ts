@@ -334,3 +334,30 @@ test('speaker/candidate-table: evaluates no Service for a label that no advertis
   const label = 'node.kubernetes.io/exclude-from-external-load-balancers'
   assert.equal(count({ ...node('w1'), labels: { [label]: '' } }), 1)
 })
+
+test('speaker/candidate-table: the same endpoints are new, whenever their Service arrives', () => {
+  const [first, ...others] = [0, 1, 2].map((position) => {
+    let now = 0
+    const it = table(undefined, () => now)
+    it.setNode('w2', node('w2'))
+    compute(it)
+    const setPods =
+      (...nodes: string[]) =>
+      () => {
+        const endpoints = nodes.flatMap((nodeName) =>
+          slice('a').endpoints.map((pod) => ({ ...pod, nodeName })),
+        )
+        it.setEndpointSlice('default/a-slice', { ...slice('a'), endpoints })
+      }
+    const create = () =>
+      it.setService('default/a', { ...service('a', '10.0.0.1'), externalTrafficPolicy: 'Local' })
+    for (const change of [setPods('w1'), setPods('w1', 'w2')].toSpliced(position, 0, create)) {
+      change()
+      compute(it)
+    }
+    now = NEW_ADDRESS_MS
+    return compute(it).candidates?.[0]?.endpointGaps
+  })
+  assert.ok(first)
+  assert.deepEqual(others, [first, first])
+})

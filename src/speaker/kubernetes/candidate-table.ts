@@ -154,7 +154,11 @@ export class CandidateTable {
 
   /** Undefined: deleted, or without a Service. */
   setEndpointSlice(key: string, slice: EndpointSlice | undefined): void {
+    // Speakers agree on what is new only if that follows from the versions of the slices alone, whenever the Service arrives.
+    const record = () => slice && this.#isComputed && this.#recordEndpoints(slice.service)
+    record()
     const services = this.#services.endpoints.set(key, slice)
+    record()
     const isLocal = (it: string) => this.#services.all.get(it)?.externalTrafficPolicy === 'Local'
     this.#skipped?.addChange(`EndpointSlice ${key}`, services.filter(isLocal))
     this.#markDirty(services)
@@ -281,16 +285,17 @@ export class CandidateTable {
     }
   }
 
-  /** Only policy Local needs endpoints on the owner. */
-  #findNewNodes(key: string, found: ServiceWithEndpoints | undefined): ReadonlySet<string> {
-    const isLocal = found?.service.externalTrafficPolicy === 'Local'
-    return this.#newEndpoints.update(key, isLocal ? found.endpoints : [], this.#options.now())
+  /** Returns the nodes that have only new endpoints. */
+  #recordEndpoints(key: string): ReadonlySet<string> {
+    return this.#newEndpoints.update(key, this.#services.endpoints.of(key), this.#options.now())
   }
 
   /** Returns undefined for a Service that is not ours. */
   #evaluate(key: string, config: Config, nodes: readonly Node[]): ServiceResult | undefined {
     const found = this.#services.find(key, config)
-    const newNodes = this.#findNewNodes(key, found)
+    const newNodes = this.#recordEndpoints(key)
+    // The next change of a slice records the old endpoints again.
+    if (newNodes.size === 0) this.#newEndpoints.update(key, [], this.#options.now())
     if (!found) return undefined
     const { service } = found
     const ips = service.ips.map(formatIp)
