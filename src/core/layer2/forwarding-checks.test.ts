@@ -148,3 +148,16 @@ test('layer2/forwarding-checks: a VIP that is not new any more waits for nothing
   assert.equal(checks.deadline, Infinity)
   assert.ok(known.every((vip) => !checks.isPending(vip)))
 })
+
+test('layer2/forwarding-checks: a steady stream of new VIPs gets ten rounds a second', () => {
+  const checks = new ForwardingChecks()
+  const all = vips(200)
+  let lateRounds = 0
+  for (let now = 0; now < 20_000; now += 10) {
+    checks.update(now, all.slice(0, 1 + now / 100))
+    if (now < checks.deadline) continue
+    checks.nextRound(now, [])
+    if (now >= 10_000) lateRounds++
+  }
+  assert.equal(lateRounds, 100)
+})

@@ -8,6 +8,7 @@
  * of the others. After an answer, the next round has twice as many. More checks would delay kube-proxy: with many Services,
  * its rules cost each packet up to 1 ms.
  */
+import { TokenBucket } from '../token-bucket.ts'
 import type { Vip } from './vip-table.ts'
 
 /** Pods on all nodes answer within this time. */
@@ -16,6 +17,8 @@ export const CHECK_INTERVAL_MS = 20
 export const SILENT_MS = 5000
 /** The interval grows with the time since the last answer, by this part of it. After 200 ms, applications would notice a check. */
 const INTERVAL_GROWTH = 0.02
+/** Rounds per second while many Services are created: then there is always a new VIP, and the interval never grows. */
+const STEADY_ROUNDS = 10
 /**
  * VIPs in one round. While there are no rules, the kernel looks for the VIP on the segment: thousands of such neighbors
  * would fill its table.
@@ -30,6 +33,7 @@ export class ForwardingChecks {
   /** Checks are running. */
   #isChecking = false
   #nextAt = 0
+  readonly #silentRounds = new TokenBucket(STEADY_ROUNDS, SILENT_MS / CHECK_INTERVAL_MS)
   /** Last time at which a VIP answered or was new. */
   #progressAt = 0
 
@@ -71,7 +75,9 @@ export class ForwardingChecks {
 
   /** When to call `nextRound`; Infinity: not before the next `update`. */
   get deadline(): number {
-    return this.#isChecking || this.#pending.size > 0 ? this.#nextAt : Infinity
+    return this.#isChecking || this.#pending.size > 0
+      ? Math.max(this.#nextAt, this.#silentRounds.readyAt)
+      : Infinity
   }
 
   /** Takes the addresses that this node forwards, by the last round. Returns the VIPs to check until the next one. */
@@ -79,6 +85,7 @@ export class ForwardingChecks {
     for (const text of forwarded) this.#pending.delete(text)
     this.#giveUp(now)
     if (forwarded.length > 0) this.#progressAt = now
+    else this.#silentRounds.take(now)
     const size = Math.min(Math.max(2, 2 * forwarded.length), MAX_CHECKED)
     this.#nextAt = now + Math.max(CHECK_INTERVAL_MS, INTERVAL_GROWTH * (now - this.#progressAt))
     const oldest = [...this.#vips.keys()].filter((text) => this.#pending.has(text))
