@@ -1,5 +1,6 @@
 /** Finds the events of costs.ts for one address: its changes, and what faults mean for it. */
 import {
+  REACTION_MS,
   RECHECK_MS,
   ableOf,
   aftermathOf,
@@ -169,7 +170,7 @@ function findConsequences(
   const missed = losses.filter(
     (loss) =>
       electsAsMetalLb(history, loss.at) ||
-      faults.some((it) => it.at !== loss.at && overlaps(it, loss)) ||
+      faults.some((it) => it.at !== loss.at && overlaps(it, loss, REACTION_MS)) ||
       valuesIn(moments, loss.at, loss.until).some(
         (it) =>
           it.demand.isOnAllNodes ||

@@ -1,7 +1,7 @@
 /** Judges what becomes of the addresses of a deleted Service (docs/addresses.md). */
 import { findChanges, findIn, isSurplus, requestsOthers } from './allocation-changes.ts'
 import { changesType, findRetentions, isOffered, mayShare } from './allocation-rules.ts'
-import { isIn, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
+import { isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { ApiState, AssignedService, History, Period, TimedInvariant } from './history.ts'
 import { familyOf, namespaceOf } from './objects.ts'
 import { hasOtherHost, holdersOf, listOf, poolOf } from './observation.ts'
@@ -9,6 +9,14 @@ import { withoutPrefix } from './pools.ts'
 
 const RETURN_MS = 9 * 60_000
 const WRITE_MS = 100
+
+/** Returns the states whose pools the controller may have at this time: each watch has its own delay. */
+function findViews({ states, steps }: History, at: number): readonly ApiState[] {
+  const delays = steps.map(({ step, ...it }) =>
+    step.do === 'slowApi' && overlaps(it, { at, until: at }, step.maxDelayMs) ? step.maxDelayMs : 0,
+  )
+  return valuesIn(states, at - WRITE_MS - Math.max(0, ...delays), at)
+}
 
 /**
  * A namespace retains addresses for as many Services as it has had at once. Returns whether it has deleted so many others in
@@ -56,6 +64,9 @@ export const RETENTION_INVARIANTS = {
   *'a retained address goes back to its Service, and to no other'({ history, round }) {
     for (const { service, ip, at, until, isCertain } of findRetentions(history)) {
       if (!isCertain || holdersOf(valueAt(history.states, at), ip).length > 0) continue
+      // Only a pool that the controller knows at the deletion retains the address.
+      const pools = new Set(findViews(history, at).map((it) => poolOf(it, ip)))
+      if (pools.size > 1 || pools.has(undefined)) continue
       const states = valuesIn(history.states, at, Math.min(until, round.until))
       const successorIn = (state: ApiState) => state.services.find((it) => it.name === service.name)
       // A pool that is deleted forgets what it has retained.
@@ -171,7 +182,7 @@ export const RETENTION_INVARIANTS = {
         )
       const hasFault =
         valueAt(history.nodes, last.at).termCount !== valueAt(history.nodes, after.at).termCount ||
-        valuesIn(history.states, last.at - WRITE_MS, at).some((it) => it.layout !== last.layout) ||
+        [...findViews(history, last.at), ...states].some((it) => it.layout !== last.layout) ||
         // The controller may have given the address to a Service whose status it could not write yet.
         history.steps.some(
           ({ step, ...it }) => step.do === 'slowApi' && it.at <= at && it.until >= last.at,
