@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { renewIngressAddresses } from '../../core/data-path/all-nodes-rules.ts'
 import { buildMovedConnections } from '../../core/data-path/moved-connections.ts'
-import { BURST_WRITES, WRITE_INTERVAL_MS } from './write-budget.ts'
+import { TABLE_WRITES } from '../update-budget.ts'
 import { ADDRESSES, VIP, dead, setUp } from '../../../test/fakes/forwarding-client.ts'
 
 test('speaker/forwarding-client: the route to the owner is there before this node takes the address', async () => {
@@ -31,13 +31,13 @@ test('speaker/forwarding-client: many new addresses are written together, and a 
     await clock.advance(10)
   }
   for (let i = 1; i <= 100; i++) await create(`172.18.1.${i}`)
-  assert.equal(tables.length, BURST_WRITES)
+  assert.equal(tables.length, TABLE_WRITES.burst)
   await setOwner('w3')
   assert.equal(next(), ADDRESSES.w3)
   await create('172.18.2.1')
-  await clock.advance(WRITE_INTERVAL_MS)
+  await clock.advance(TABLE_WRITES.intervalMs)
   assert.equal(tables.at(-1)?.routes.length, 102)
-  await clock.advance(WRITE_INTERVAL_MS)
+  await clock.advance(TABLE_WRITES.intervalMs)
   await create('172.18.2.2')
   assert.equal(tables.at(-1)?.routes.length, 103)
 })

@@ -26,9 +26,9 @@ import type { IpRange } from '../../core/net/ip-range.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { AddressOwners, DeadNodes, MemberSummary } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
+import { TABLE_WRITES, UpdateBudget, costOfTable } from '../update-budget.ts'
 import { ForwardingProblems } from './forwarding-problems.ts'
 import type { ForwardingProblemsDeps } from './forwarding-problems.ts'
-import { WriteBudget } from './write-budget.ts'
 
 /** The table is written several times before it expires. A write also ends the forwarding of UDP. */
 const REFRESH_MS = 60_000
@@ -61,7 +61,7 @@ type Requests = Pick<StepInputs, 'requested' | 'weighted'>
 export class ForwardingClient {
   readonly #deps: ForwardingClientDeps
   readonly #updates: Throttle
-  readonly #budget: WriteBudget
+  readonly #budget: UpdateBudget
   readonly #timer: DeadlineTimer
   readonly #startedAt: number
   readonly #records: AddressRecords
@@ -96,7 +96,7 @@ export class ForwardingClient {
     this.#neighbors = new NeighborNodes(deps.nodes)
     // One request at a time, without a pause.
     this.#updates = new Throttle(deps.clock, 0, () => this.#update())
-    this.#budget = new WriteBudget(deps.clock, () => this.#updates.trigger())
+    this.#budget = new UpdateBudget(deps.clock, TABLE_WRITES, () => this.#updates.trigger())
     this.#timer = new DeadlineTimer(deps.clock, () => this.#updates.trigger())
   }
 
@@ -253,7 +253,7 @@ export class ForwardingClient {
     const { at = -Infinity } = this.#written ?? {}
     if (now - at < MIN_REWRITE_MS && isDeepStrictEqual(table, this.#inKernel)) return at
     this.#inKernel = undefined
-    this.#budget.countWrite()
+    this.#budget.count(costOfTable(table.routes.length))
     await this.#deps.setTable(table)
     this.#inKernel = table
     return now

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { sendOwnAddresses } from './own-address-client.ts'
-import { BURST_WRITES, WRITE_INTERVAL_MS } from './write-budget.ts'
+import { TABLE_WRITES } from '../update-budget.ts'
 
 test('speaker/own-address-client: sends changes at once unless many can wait, and all again before they expire', async () => {
   const clock = new FakeClock()
@@ -44,14 +44,14 @@ test('speaker/own-address-client: sends changes at once unless many can wait, an
   await clock.advance(180_000)
   assert.equal(sent.length, 5)
 
-  await clock.advance(WRITE_INTERVAL_MS)
+  await clock.advance(TABLE_WRITES.intervalMs)
   for (let i = 1; i <= 100; i++) {
     announced = [`10.0.1.${i}`]
     trigger({ canWait: true })
     await flushPromises()
   }
-  assert.equal(sent.length, 5 + BURST_WRITES)
-  await clock.advance(WRITE_INTERVAL_MS)
+  assert.equal(sent.length, 5 + TABLE_WRITES.burst)
+  await clock.advance(TABLE_WRITES.intervalMs)
   assert.equal(sent.at(-1), '10.0.1.100')
   await change('10.0.0.3')
   assert.equal(sent.at(-1), '10.0.0.3')

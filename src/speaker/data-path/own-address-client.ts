@@ -10,7 +10,7 @@ import type { OwnAddresses } from '../../core/data-path/own-addresses.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import { Throttle } from '../throttle.ts'
-import { WriteBudget } from './write-budget.ts'
+import { TABLE_WRITES, UpdateBudget, costOfTable } from '../update-budget.ts'
 
 const REFRESH_MS = (OWN_LIFETIME_S * 1000) / 3
 /** The container may start later than the speaker. */
@@ -41,7 +41,7 @@ export function sendOwnAddresses(
     const addresses = planOwnAddresses(read())
     if (isDeepStrictEqual(addresses, sent)) return
     timer.setDelay(REFRESH_MS)
-    budget.countWrite()
+    budget.count(costOfTable(addresses.addresses.length))
     try {
       await send(addresses)
       sent = addresses
@@ -56,6 +56,6 @@ export function sendOwnAddresses(
     sent = undefined
     updates.trigger()
   })
-  const budget = new WriteBudget(clock, () => updates.trigger())
+  const budget = new UpdateBudget(clock, TABLE_WRITES, () => updates.trigger())
   return (change) => (change?.canWait ? budget.updateSoon() : updates.trigger())
 }

@@ -63,8 +63,9 @@ async function setUp(pools = [POOL], ip = '10.0.0.1') {
     loadBalancerClass: undefined,
     now: () => 0,
   })
+  const clock = new FakeClock()
   new Reconciler(
-    { cluster, clock: new FakeClock(), log, signal: stop.signal },
+    { cluster, clock, log, signal: stop.signal },
     table,
     { namespace, self: 'w1', podLabels: 'component=speaker' },
     {
@@ -78,6 +79,7 @@ async function setUp(pools = [POOL], ip = '10.0.0.1') {
   await flushPromises()
   return {
     log,
+    clock,
     updatedWith,
     cluster,
     problems,
@@ -199,5 +201,25 @@ test('speaker/reconciler: a new IPv6 prefix is no error while the controller rep
     [[], []],
   )
   assert.equal(it.candidateCount(), 1)
+  it.stop()
+})
+
+test('speaker/reconciler: collects many new Services, but no change of an announced one', async () => {
+  const it = await setUp()
+  for (let i = 0; i < 300; i++) {
+    const metadata = { name: `new-${i}`, namespace: 'default' }
+    await it.cluster.create(SERVICES, { metadata, spec: { type: 'LoadBalancer' } })
+    await flushPromises()
+  }
+  assert.equal(it.updatedWith.length, 100)
+  await it.clock.advance(500)
+  assert.equal(it.updatedWith.length, 101)
+  await it.cluster.patch(
+    ENDPOINT_SLICES,
+    { namespace: 'default', name: 'nginx-1' },
+    { endpoints: [] },
+  )
+  await flushPromises()
+  assert.equal(it.candidateCount(), 0)
   it.stop()
 })

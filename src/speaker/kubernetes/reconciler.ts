@@ -30,12 +30,15 @@ import {
   SERVICES,
 } from '../../ports/resources.ts'
 import { Throttle } from '../throttle.ts'
+import { UpdateBudget } from '../update-budget.ts'
 import type { CandidateTable } from './candidate-table.ts'
 
 /** Uses at most a quarter of the time, including that of the gossip thread. */
 const REST_FACTOR = 3
 /** A run in slices includes other work, and an address whose last local pod has ended waits for the next one. */
 const MAX_PAUSE_MS = 500
+/** A new Service needs about five reconciliations, and each of them wakes all threads. */
+const NEW_SERVICES = { intervalMs: MAX_PAUSE_MS, burst: 100 }
 
 export interface ReconcilerOptions {
   readonly namespace: string
@@ -70,6 +73,8 @@ export class Reconciler {
   readonly #services: Store
   /** For changes that the table has without a change of objects. */
   readonly #timer: DeadlineTimer
+  /** A change since the last reconciliation can move or withdraw an address. */
+  #isUrgent = false
   #configChanged = true
   /** Last valid configuration, which is in use. */
   #currentConfig: Config | undefined
@@ -89,25 +94,40 @@ export class Reconciler {
     const throttle = new Throttle(
       clock,
       REST_FACTOR,
-      () => runInSlices(clock, this.#reconcile()),
+      () => {
+        this.#isUrgent = false
+        budget.count()
+        return runInSlices(clock, this.#reconcile())
+      },
       MAX_PAUSE_MS,
     )
-    this.#timer = new DeadlineTimer(clock, () => throttle.trigger())
-    const informers = new InformerGroup(deps, () => throttle.trigger())
+    const budget = new UpdateBudget(clock, NEW_SERVICES, () => throttle.trigger())
+    const trigger = () => (this.#isUrgent ? throttle.trigger() : budget.updateSoon())
+    this.#timer = new DeadlineTimer(clock, trigger)
+    const informers = new InformerGroup(deps, trigger)
     this.#informers = informers
     const onConfigChange = () => {
-      this.#configChanged = true
+      this.#configChanged = this.#isUrgent = true
       table.configChanged()
     }
     this.#pools = informers.watchSpecs(IP_ADDRESS_POOLS, { namespace }, onConfigChange)
     this.#advertisements = informers.watchSpecs(L2_ADVERTISEMENTS, { namespace }, onConfigChange)
     const store = identityOf
-    const setService = withParsed(parseService, (key, service) => table.setService(key, service))
+    const setService = withParsed(parseService, (key, service) => {
+      this.#isUrgent ||= table.ipsOf(key).length > 0
+      table.setService(key, service)
+    })
     const setSlice = withParsed(
       (object) => parseEndpointSlice(object, self),
-      (key, slice) => table.setEndpointSlice(key, slice),
+      (key, slice) => {
+        this.#isUrgent ||= !slice || (table.find(slice.service)?.endpoints.length ?? 0) > 0
+        table.setEndpointSlice(key, slice)
+      },
     )
-    const setNode = withParsed(parseNode, (name, node) => table.setNode(name, node))
+    const setNode = withParsed(parseNode, (name, node) => {
+      this.#isUrgent = true
+      table.setNode(name, node)
+    })
     this.#services = informers.watch(SERVICES, { store }, setService)
     informers.watch(ENDPOINT_SLICES, { store }, (change) => {
       setSlice(change)
@@ -134,7 +154,9 @@ export class Reconciler {
 
   /** Takes the node of a ServiceL2Status. */
   setLastOwner(service: string, node: string | undefined): void {
-    if (this.#table.setLastOwner(service, node)) this.computeSoon()
+    if (!this.#table.setLastOwner(service, node)) return
+    this.#isUrgent = true
+    this.computeSoon()
   }
 
   /** Call it after a change of the table that comes from no watch of this class. */

@@ -1,0 +1,49 @@
+/**
+ * Collects changes that can wait, while many Services are created. In a quiet cluster, a budget is never used up, so nothing waits.
+ * Urgent changes, such as moves, do not ask the budget.
+ */
+import { TokenBucket } from '../core/token-bucket.ts'
+import type { Clock } from '../ports/clock.ts'
+import { DeadlineTimer } from '../ports/deadline-timer.ts'
+
+interface Limits {
+  /** The longest wait after an update of usual cost. */
+  readonly intervalMs: number
+  /** Updates before any change waits. */
+  readonly burst: number
+}
+
+/** Each write to the connection filter replaces a whole table. */
+export const TABLE_WRITES: Limits = { intervalMs: 5000, burst: 10 }
+
+/** Large tables are written less often, so that a new Service costs no more beside many others. */
+export const costOfTable = (addresses: number): number => Math.max(1, addresses / 1000)
+
+export class UpdateBudget {
+  readonly #clock: Clock
+  readonly #update: () => void
+  readonly #timer: DeadlineTimer
+  readonly #updates: TokenBucket
+
+  constructor(clock: Clock, { intervalMs, burst }: Limits, update: () => void) {
+    this.#clock = clock
+    this.#update = update
+    this.#timer = new DeadlineTimer(clock, () => this.updateSoon())
+    this.#updates = new TokenBucket(1000 / intervalMs, burst)
+  }
+
+  /** Calls `update` now, or when the budget allows it. */
+  updateSoon(): void {
+    const { readyAt } = this.#updates
+    if (readyAt <= this.#clock.now()) this.#update()
+    else this.#timer.set(readyAt)
+  }
+
+  /** Call it for each update. Urgent ones beyond the budget do not make other changes wait longer. */
+  count(cost = 1): void {
+    const now = this.#clock.now()
+    // Only the last update of a burst counts in full: a single change must not wait in a large cluster.
+    const available = this.#updates.available(now)
+    if (available > 0) this.#updates.take(now, available === 1 ? cost : 1)
+  }
+}
