@@ -33,8 +33,10 @@ function isReturn(
     Math.abs(at - deletedAt) < REACTION_MS &&
     demand.holders.some((it) => it.options.otherClass)
   const isHome = demand.holders.some(({ homes }) => homes.includes(cached ?? ''))
+  // Until the controller has stored the new owner, or while the home node is awaited, the best stable node has the address.
+  const isSubstitute = demand.holders.every(({ homes }) => !homes.includes(from))
   if (
-    (isHome || hasNoHome || hasJustMoved) &&
+    (isHome || hasNoHome || hasJustMoved || isSubstitute) &&
     !history.steps.some((it) => isFlapping(it)) &&
     causes.some(
       (it) =>
@@ -43,8 +45,6 @@ function isReturn(
     )
   )
     return true
-  // Until the controller has stored the new owner, or while the home node is awaited, the best stable node has the address.
-  const isSubstitute = demand.holders.every(({ homes }) => !homes.includes(from))
   return recent.some(
     (it) =>
       hasNoHome ||
