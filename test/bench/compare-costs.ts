@@ -1,4 +1,5 @@
 /** Time, memory and processor time that a load balancer takes. Rows about pods have one figure for each pod. */
+import { cpus } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ADDRESS_COUNT, ALL_NODES } from '../../src/core/config/annotations.ts'
 import type { Lab } from '../support/lab/lab.ts'
@@ -28,6 +29,9 @@ function startCounting(pods: readonly number[][]): (divisor: number) => number[]
   return (divisor) => pods.map((pids, i) => (containerTimeMs(pids) - (before[i] ?? NaN)) / divisor)
 }
 
+const machineTimeMs = (): number =>
+  cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0)
+
 const watchComponents = (lab: Lab) =>
   Promise.all(
     COMPONENTS.map(async (name) => {
@@ -55,6 +59,7 @@ export async function measureCreation(
   count: number,
 ): Promise<Row[]> {
   const components = await watchComponents(lab)
+  const machineBefore = machineTimeMs()
   const { createdS, assignedS, endpointsS, answeredS, writes } = await manyServices(
     lab,
     namespace,
@@ -70,6 +75,7 @@ export async function measureCreation(
       `… processor time per Service, ${name}s`,
       list(timePer(count), 'ms'),
     ]),
+    ['… whole machine, with Kubernetes', list([(machineTimeMs() - machineBefore) / count], 'ms')],
   ]
 }
 
