@@ -9,15 +9,16 @@ import { DeadlineTimer } from '../ports/deadline-timer.ts'
 interface Limits {
   /** The longest wait after an update of usual cost. */
   readonly intervalMs: number
-  /** Updates before any change waits. */
+  /** Updates of usual cost before any change waits. */
   readonly burst: number
 }
 
 /** Each write to the connection filter replaces a whole table. */
 export const TABLE_WRITES: Limits = { intervalMs: 5000, burst: 10 }
 
-/** Large tables are written less often, so that a new Service costs no more beside many others. */
-export const costOfTable = (addresses: number): number => Math.max(1, addresses / 1000)
+/** Large tables are written less often, so that a new Service costs no more beside many others. A burst has at least two writes. */
+export const costOfTable = (addresses: number): number =>
+  Math.min(Math.max(1, addresses / 1000), TABLE_WRITES.burst / 2)
 
 export class UpdateBudget {
   readonly #clock: Clock
@@ -42,8 +43,6 @@ export class UpdateBudget {
   /** Call it for each update. Urgent ones beyond the budget do not make other changes wait longer. */
   count(cost = 1): void {
     const now = this.#clock.now()
-    // Only the last update of a burst counts in full: a single change must not wait in a large cluster.
-    const available = this.#updates.available(now)
-    if (available > 0) this.#updates.take(now, available === 1 ? cost : 1)
+    if (this.#updates.readyAt <= now) this.#updates.take(now, cost)
   }
 }

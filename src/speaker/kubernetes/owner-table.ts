@@ -12,7 +12,10 @@ export class OwnerTable {
   }
 
   get all(): readonly OwnerView[] {
-    return [...this.#byIp.values()].flat()
+    // `flat` takes several times as long.
+    const all: OwnerView[] = []
+    for (const owners of this.#byIp.values()) all.push(...owners)
+    return all
   }
 
   /** Returns the owner for each Service on the address. */
