@@ -1,5 +1,6 @@
 /** When and where addresses are announced, beyond the table of costs (docs/layer2.md). */
 import { REACTION_MS, ableOf, concerns, electsAsMetalLb, findFaults, isFault } from './causes.ts'
+import { COSTS } from './costs.ts'
 import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { TimedEvidence, TimedInvariant } from './history.ts'
 import { PROXY_DELAY_MS } from './kube-proxy.ts'
@@ -237,8 +238,15 @@ export const OWNER_INVARIANTS = {
     const [was, is] = [findMovable(before), findMovable(now)]
     if (Math.min(was.length, is.length) < MIN_SPREAD_SERVICES || new Set(was).size < 3) return
     // After a failover, an address stays. So faults of single nodes can gather all on the one that is left.
-    if (faults.every((it) => it.nodes ?? it.kind === 'several') && !hasStep(now, 'powerFailure'))
-      return
+    // A node that fails during an update may have the addresses of another one, too.
+    const failsInUpdate = faults.some(
+      (it) =>
+        it.nodes &&
+        COSTS[it.kind].isDetected &&
+        faults.some((other) => other.kind === 'update' && overlaps(it, other, REACTION_MS)),
+    )
+    const mayGather = failsInUpdate || faults.every((it) => it.nodes ?? it.kind === 'several')
+    if (mayGather && !hasStep(now, 'powerFailure')) return
     yield (
       findMaxLoad(is) > Math.max(0.8 * is.length, findMaxLoad(was)) &&
       `${was.join()} → ${is.join()}`
