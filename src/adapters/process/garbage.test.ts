@@ -6,14 +6,19 @@ import { collectGarbageAtRest } from './garbage.ts'
 const MIB = 2 ** 20
 
 /** A heap whose live objects take 10 MiB. */
-function setUp(sizeMiB: number) {
+function setUp(sizeMiB: number, collectionMs = 0) {
   const clock = new FakeClock()
   const heap = { sizeMiB, busyMs: 0, collections: 0 }
   collectGarbageAtRest(clock, {
     heap: {
       size: () => heap.sizeMiB * MIB,
       busyMs: () => heap.busyMs,
-      collect: () => Object.assign(heap, { sizeMiB: 10, collections: heap.collections + 1 }),
+      collect: () =>
+        Object.assign(heap, {
+          sizeMiB: 10,
+          collections: heap.collections + 1,
+          busyMs: heap.busyMs + collectionMs,
+        }),
     },
   })
   return { clock, heap }
@@ -45,4 +50,13 @@ test('process/garbage: leaves a large heap to V8', async () => {
   const { clock, heap } = setUp(60)
   await clock.advance(60_000)
   assert.equal(heap.collections, 0)
+})
+
+test('process/garbage: a slow collection runs once a minute, however often the heap grows', async () => {
+  const { clock, heap } = setUp(15, 200)
+  for (let i = 0; i < 12; i++) {
+    await clock.advance(10_000)
+    heap.sizeMiB = 15
+  }
+  assert.equal(heap.collections, 2)
 })

@@ -11,6 +11,9 @@ const MIN_GROWTH_BYTES = 2 * 2 ** 20
 const MAX_HEAP_BYTES = 48 * 2 ** 20
 /** Share of the time in which a thread at rest is busy, or waits for a processor. */
 const MAX_UTILIZATION = 0.1
+/** The pause after a collection, as a multiple of its duration: under a light load, a large heap grows again at once. */
+const REST_FACTOR = 500
+const MAX_PAUSE_MS = 60_000
 
 export interface Heap {
   /** Bytes that it takes from the system. */
@@ -37,11 +40,16 @@ export function collectGarbageAtRest(
   { heap = threadHeap, maxBytes = MAX_HEAP_BYTES } = {},
 ): void {
   let collectedSize = 0
+  let pausedUntil = -Infinity
   const check = (busyBeforeMs: number) => {
     const size = heap.size()
     const isAtRest = heap.busyMs() - busyBeforeMs <= MAX_UTILIZATION * CHECK_INTERVAL_MS
-    if (isAtRest && size - collectedSize > MIN_GROWTH_BYTES && size <= maxBytes) {
+    const now = clock.now()
+    const hasGrown = size - collectedSize > MIN_GROWTH_BYTES
+    if (isAtRest && hasGrown && size <= maxBytes && now >= pausedUntil) {
+      const startedAt = heap.busyMs()
       heap.collect()
+      pausedUntil = now + Math.min(REST_FACTOR * (heap.busyMs() - startedAt), MAX_PAUSE_MS)
       collectedSize = heap.size()
     }
     // V8 has collected itself.
