@@ -111,7 +111,8 @@ export class EgressServices {
   /** Returns the source of each pod. The first call must come after all objects are known. */
   updateSources(): EgressSource[] {
     const { table, findAnnounced, noForwarding } = this.#deps
-    const announced = findAnnounced().filter(({ service }) => this.#services.has(service))
+    const all = this.#services.size > 0 ? findAnnounced() : []
+    const announced = all.filter(({ service }) => this.#services.has(service))
     const kept = this.#updateKept(announced.map(({ ip }) => ip))
     const byService = Map.groupBy(announced, ({ service }) => service)
     return [...this.#services].flatMap((key) => {

@@ -25,6 +25,8 @@ export interface OwnAddressClientDeps {
   /** All objects are known. Until then, the rules of the previous speaker stay. */
   readonly isSynced: () => boolean
   readonly read: () => OwnAddressesInput
+  /** Of all nodes: `nft` reads the chains of kube-proxy at each start. */
+  readonly countServices?: () => number
   readonly send: (addresses: OwnAddresses) => Promise<void>
   /** Takes the error of the last attempt; undefined: it succeeded. */
   readonly onResult: (error: unknown) => void
@@ -41,7 +43,7 @@ export function sendOwnAddresses(
     const addresses = planOwnAddresses(read())
     if (isDeepStrictEqual(addresses, sent)) return
     timer.setDelay(REFRESH_MS)
-    budget.count(costOfTable(addresses.addresses.length))
+    budget.count(costOfTable(deps.countServices?.() ?? 0))
     try {
       await send(addresses)
       sent = addresses

@@ -78,8 +78,10 @@ export class AddressMonitor {
 
   /** TCP ports that the pods refuse, by address of this node. */
   get refusedPorts(): Readonly<Record<string, number>> {
-    const own = this.#ownAddresses()
-    const refused = [...this.#refused].filter((ip) => own.has(ip))
+    const { owners, self } = this.#deps
+    const refused = [...this.#refused].filter((ip) =>
+      owners.onAddress(ip).some(({ owner }) => owner === self),
+    )
     return Object.fromEntries(refused.map((ip) => [ip, this.#checked.get(ip)?.port ?? 0]))
   }
 
@@ -234,6 +236,6 @@ export class AddressMonitor {
 
   #ownAddresses(): ReadonlySet<string> {
     const { owners, self } = this.#deps
-    return new Set(owners.all.flatMap(({ ip, owner }) => (owner === self ? ip : [])))
+    return new Set(owners.all.filter(({ owner }) => owner === self).map(({ ip }) => ip))
   }
 }

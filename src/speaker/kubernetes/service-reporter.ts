@@ -50,7 +50,7 @@ export interface ServiceReporterOptions {
   readonly self: string
   readonly policy: ConflictPolicy
   readonly clock: Clock
-  readonly owners: Pick<OwnerTable, 'all' | 'onAddress' | 'ofService'>
+  readonly owners: Pick<OwnerTable, 'onAddress' | 'ofService'>
   readonly record: RecordEvent
   /** Takes a Service that this node announces; undefined: no longer. */
   readonly publish: (service: string, announced: AnnouncedService | undefined) => void
@@ -89,9 +89,12 @@ export class ServiceReporter {
   }
 
   get announcedAddresses(): { readonly service: string; readonly ip: string }[] {
-    return this.#options.owners.all
-      .filter((it) => this.#isOwn(it) && this.#announced.has(it.service) && !this.isYielded(it.ip))
-      .map(({ service, ip }) => ({ service, ip }))
+    const addresses = []
+    for (const service of this.#announced) {
+      for (const it of this.#options.owners.ofService(service))
+        if (this.#isOwn(it) && !this.isYielded(it.ip)) addresses.push({ service, ip: it.ip })
+    }
+    return addresses
   }
 
   get isIsolated(): boolean {

@@ -182,6 +182,7 @@ function startOwnAddresses(
       egress: egress.updateSources(),
       cluster: findClusterNetworks(table.nodes.values()),
     }),
+    countServices: () => owners.announcedServices.size,
     send: (own) => filter.setOwnAddresses(own),
     onResult(error) {
       if (error === undefined) failureLog.recovered()
