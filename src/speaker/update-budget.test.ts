@@ -17,6 +17,6 @@ test('speaker/update-budget: a large table is written less often', async () => {
   }
   assert.deepEqual(
     times.map((at) => (at - startedAt) / 1000),
-    [0, 1, 5, 30, 55],
+    [0, 1, 45],
   )
 })

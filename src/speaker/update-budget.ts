@@ -18,7 +18,7 @@ export const TABLE_WRITES: Limits = { intervalMs: 5000, burst: 10 }
 
 /** Large tables are written less often, so that a new Service costs no more beside many others. A burst has at least two writes. */
 export const costOfTable = (addresses: number): number =>
-  Math.min(Math.max(1, addresses / 1000), TABLE_WRITES.burst / 2)
+  Math.min(Math.max(1, addresses / 500), TABLE_WRITES.burst - 1)
 
 export class UpdateBudget {
   readonly #clock: Clock
