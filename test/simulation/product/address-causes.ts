@@ -62,9 +62,9 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
       all.unshift({
         kind: 'podsEnd',
         ...period,
-        // A speaker may see the next change of the pods before this one of the policy.
+        // A speaker may see the next change of the pods before this one of the policy. New pods count as none.
         nodes: before.layer2.filter((node) =>
-          valuesIn(demands, after.at, after.at + 50)
+          valuesIn(demands, after.at - NEW_MS, after.at + 50)
             .flatMap((it) => it.holders)
             .some((it) => !it.pods.includes(node)),
         ),

@@ -148,16 +148,19 @@ export const ALLOCATION_INVARIANTS = {
     const { states } = evidence.history
     for (const { at, after, was, is, gained, versions } of findChanges(evidence)) {
       for (const ip of gained) {
-        const hadIt = states.some(
-          (state) =>
-            state.at < at &&
-            state.services.some(
-              (it) => it.name === is.name && it.ips.map(withoutPrefix).includes(withoutPrefix(ip)),
-            ),
-        )
+        const had = (address: string) =>
+          states.some(
+            (state) =>
+              state.at < at &&
+              state.services.some(
+                (it) =>
+                  it.name === is.name && it.ips.map(withoutPrefix).includes(withoutPrefix(address)),
+              ),
+          )
+        const hadIt = had(ip)
         const isOfItsPool = is.ips.some(
           (it) =>
-            (was.ips.includes(it) || it === is.options.ip) &&
+            (was.ips.includes(it) || had(it) || it === is.options.ip) &&
             poolOf(after, it) === poolOf(after, ip),
         )
         const isAllowed =

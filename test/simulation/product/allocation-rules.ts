@@ -124,7 +124,8 @@ export const findUnused = (state: Omit<ApiState, 'at'>): string[] =>
 export const findBlocked = (history: History, at: number): string[] => [
   ...findRetentions(history)
     .filter((it) => it.at <= at && (!it.isCertain || at < it.until + LATE_DELETION_MS))
-    .map(({ ip }) => ip),
+    // The Service may have got its requested address just before its deletion.
+    .flatMap(({ ip, service }) => [ip, service.options.ip ?? ip]),
   ...history.states
     .filter((it, i) => it.at <= at && (history.states[i + 1]?.at ?? at) > at - FORMER_HOST_MS)
     .flatMap((it) => [...it.foreign, ...it.conflicts]),

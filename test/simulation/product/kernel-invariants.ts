@@ -33,13 +33,16 @@ export const KERNEL_INVARIANTS = {
         const hasMoved = valuesIn(moments, at - REACTION_MS, at + 6000).some(
           (it) => it.cached !== node || it.demand.hasOtherHost,
         )
-        // A speaker that starts learns of earlier changes.
+        // A speaker that starts learns of earlier changes, also of one that was on its way to the previous speaker.
         const since =
           moments.findLast((it) => it.at < at - REACTION_MS && it.working.includes(node))?.at ?? at
         const isBack = valuesIn(moments, at - REACTION_MS, at).some(
           (it) => !it.working.includes(node),
         )
-        if (isBack && causes.some((it) => it.kind === 'change' && it.at > since && it.at <= at))
+        if (
+          isBack &&
+          causes.some((it) => it.kind === 'change' && it.at > since - 100 && it.at <= at)
+        )
           continue
         const hasCause = causes.some(
           (it) =>

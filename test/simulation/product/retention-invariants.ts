@@ -1,7 +1,7 @@
 /** Judges what becomes of the addresses of a deleted Service (docs/addresses.md). */
 import { findChanges, findIn, isSurplus, requestsOthers } from './allocation-changes.ts'
 import { changesType, findRetentions, isOffered, mayShare } from './allocation-rules.ts'
-import { isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
+import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { ApiState, AssignedService, History, Period, TimedInvariant } from './history.ts'
 import { familyOf, namespaceOf } from './objects.ts'
 import { hasOtherHost, holdersOf, listOf, poolOf } from './observation.ts'
@@ -11,11 +11,15 @@ const RETURN_MS = 9 * 60_000
 const WRITE_MS = 100
 
 /** Returns the states whose pools the controller may have at this time: each watch has its own delay. */
-function findViews({ states, steps }: History, at: number): readonly ApiState[] {
+function findViews({ states, steps, nodes }: History, at: number): readonly ApiState[] {
   const delays = steps.map(({ step, ...it }) =>
     step.do === 'slowApi' && overlaps(it, { at, until: at }, step.maxDelayMs) ? step.maxDelayMs : 0,
   )
-  return valuesIn(states, at - WRITE_MS - Math.max(0, ...delays), at)
+  // A pool that is replaced while no controller runs takes its list of holders with it.
+  const absence = findPeriods(nodes, (it) => it.controllers.length === 0).find((it) =>
+    isIn(it, { at }),
+  )
+  return valuesIn(states, (absence?.at ?? at) - WRITE_MS - Math.max(0, ...delays), at)
 }
 
 /**
