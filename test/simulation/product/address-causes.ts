@@ -64,7 +64,7 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
         ...period,
         // A speaker may see the next change of the pods before this one of the policy. New pods count as none.
         nodes: before.layer2.filter((node) =>
-          valuesIn(demands, after.at - NEW_MS, after.at + 50)
+          valuesIn(demands, after.at - (policyOf(after) ? NEW_MS : 0), after.at + 50)
             .flatMap((it) => it.holders)
             .some((it) => !it.pods.includes(node)),
         ),

@@ -1,6 +1,13 @@
 /** Judges each address that a Service gets or loses (docs/addresses.md). */
 import { findChanges, findIn, isSurplus, requestsOthers } from './allocation-changes.ts'
-import { canGet, findBlocked, findUnused, isOffered, mayShare } from './allocation-rules.ts'
+import {
+  canGet,
+  findBlocked,
+  findRetentions,
+  findUnused,
+  isOffered,
+  mayShare,
+} from './allocation-rules.ts'
 import { findPeriods, isIn, overlaps, seconds, valuesIn } from './history.ts'
 import type { ApiState, AssignedService, TimedEvidence, TimedInvariant } from './history.ts'
 import { familyOf } from './objects.ts'
@@ -148,19 +155,20 @@ export const ALLOCATION_INVARIANTS = {
     const { states } = evidence.history
     for (const { at, after, was, is, gained, versions } of findChanges(evidence)) {
       for (const ip of gained) {
-        const had = (address: string) =>
-          states.some(
-            (state) =>
-              state.at < at &&
-              state.services.some(
-                (it) =>
-                  it.name === is.name && it.ips.map(withoutPrefix).includes(withoutPrefix(address)),
-              ),
+        const hadIt = states.some(
+          (state) =>
+            state.at < at &&
+            state.services.some(
+              (it) => it.name === is.name && it.ips.map(withoutPrefix).includes(withoutPrefix(ip)),
+            ),
+        )
+        const isRetained = (address: string) =>
+          findRetentions(evidence.history).some(
+            (it) => it.ip === address && it.service.name === is.name && isIn(it, after),
           )
-        const hadIt = had(ip)
         const isOfItsPool = is.ips.some(
           (it) =>
-            (was.ips.includes(it) || had(it) || it === is.options.ip) &&
+            (was.ips.includes(it) || it === is.options.ip || isRetained(it)) &&
             poolOf(after, it) === poolOf(after, ip),
         )
         const isAllowed =

@@ -1,5 +1,5 @@
 /** The rules of docs/addresses.md, written again without the code of the allocator. */
-import { findPeriods, overlaps, pairsOf, valueAt } from './history.ts'
+import { findPeriods, overlaps, pairsOf, valueAt, valuesIn } from './history.ts'
 import type { ApiState, History, Period } from './history.ts'
 import { familiesOf, familyOf, namespaceOf } from './objects.ts'
 import { hasOtherHost, holdersOf, poolOf } from './observation.ts'
@@ -120,12 +120,19 @@ export const findUnused = (state: Omit<ApiState, 'at'>): string[] =>
     .flat()
     .filter((ip) => holdersOf(state, ip).length === 0 && !hasOtherHost(state, ip))
 
+/** Returns the address that the Service may have got on request just before its deletion, too late for its status. */
+function findUnwritten({ states }: History, { service, at }: Retention): string | undefined {
+  const { ip = '' } = service.options
+  return valuesIn(states, at - LISTED_MS, at + LISTED_MS).some((it) => findUnused(it).includes(ip))
+    ? ip
+    : undefined
+}
+
 /** Returns the addresses that may be retained, or known as those of another host. */
 export const findBlocked = (history: History, at: number): string[] => [
   ...findRetentions(history)
     .filter((it) => it.at <= at && (!it.isCertain || at < it.until + LATE_DELETION_MS))
-    // The Service may have got its requested address just before its deletion.
-    .flatMap(({ ip, service }) => [ip, service.options.ip ?? ip]),
+    .flatMap((it) => [it.ip, findUnwritten(history, it) ?? it.ip]),
   ...history.states
     .filter((it, i) => it.at <= at && (history.states[i + 1]?.at ?? at) > at - FORMER_HOST_MS)
     .flatMap((it) => [...it.foreign, ...it.conflicts]),

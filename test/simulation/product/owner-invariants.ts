@@ -245,7 +245,9 @@ export const OWNER_INVARIANTS = {
         COSTS[it.kind].isDetected &&
         faults.some((other) => other.kind === 'update' && overlaps(it, other, REACTION_MS)),
     )
-    const mayGather = failsInUpdate || faults.every((it) => it.nodes ?? it.kind === 'several')
+    const mayGather =
+      (failsInUpdate && new Set(was).size === 3) ||
+      faults.every((it) => it.nodes ?? it.kind === 'several')
     if (mayGather && !hasStep(now, 'powerFailure')) return
     yield (
       findMaxLoad(is) > Math.max(0.8 * is.length, findMaxLoad(was)) &&
