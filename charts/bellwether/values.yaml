@@ -237,7 +237,7 @@ controller:
     failureThreshold: null
     # -- Seconds before the first probe. Empty: 0.
     initialDelaySeconds: null
-    # -- Interval in seconds. Empty: 2.
+    # -- Interval in seconds. Empty: 5.
     periodSeconds: null
     # -- Number of successes before the probe counts as successful. Empty: 1.
     successThreshold: null
