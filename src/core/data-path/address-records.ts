@@ -117,6 +117,10 @@ export class AddressRecords {
     )
   }
 
+  isOwn(ip: string): boolean {
+    return this.#records.get(ip)?.owner === this.#self
+  }
+
   isWaiting(ip: string): boolean {
     return this.#records.get(ip)?.place.is === 'waiting'
   }
@@ -124,10 +128,11 @@ export class AddressRecords {
   /** Returns the other nodes that have owned the address, the latest first. */
   findPreviousOwners(ip: string): string[] {
     const record = this.#records.get(ip)
-    return record?.history.findAsked(record.reported ?? []) ?? []
+    const alive = record?.reported?.filter((node) => this.#isAlive(node)) ?? []
+    return record?.history.findAsked(alive) ?? []
   }
 
-  /** Takes the result of `findPreviousOwners` on another node. */
+  /** Takes an owner, and the result of its `findPreviousOwners`. */
   addPreviousOwners(ip: string, nodes: readonly string[], now: number): void {
     const record = this.#open(ip, now)
     const all = new Set([...nodes, ...(record.reported ?? [])])

@@ -25,7 +25,6 @@ export class NewEndpoints {
 
   /** Takes the current endpoints of a Service, and returns the nodes that have only new ones. */
   update(service: string, endpoints: readonly Endpoint[], now: number): ReadonlySet<string> {
-    // With policy Cluster, no Service has endpoints here.
     if (endpoints.length === 0 && !this.#newUntil.has(service)) return NO_NODES
     const known = this.#newUntil.get(service) ?? new Map<string, number>()
     const nodes = new Set(endpoints.flatMap((it) => (it.serving && it.nodeName) || []))

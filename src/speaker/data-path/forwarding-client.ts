@@ -123,7 +123,9 @@ export class ForwardingClient {
     if (parseIps([ip]).map(formatIp)[0] !== ip) return
     const before = this.findPreviousOwners(ip)
     this.#records.addPreviousOwners(ip, nodes, this.#deps.clock.now())
-    if (!isDeepStrictEqual(before, this.findPreviousOwners(ip))) this.#budget.updateSoon()
+    if (isDeepStrictEqual(before, this.findPreviousOwners(ip))) return
+    if (this.#records.isOwn(ip)) this.#updates.trigger()
+    else this.#budget.updateSoon()
   }
 
   /** Takes all addresses that all nodes should serve. `requested`: also those without a ready pod, the oldest first. */
@@ -251,9 +253,10 @@ export class ForwardingClient {
   /** Returns the time of the plan that the kernel has got. */
   async #write(table: ForwardingTable, now: number): Promise<number> {
     const { at = -Infinity } = this.#written ?? {}
-    if (now - at < MIN_REWRITE_MS && isDeepStrictEqual(table, this.#inKernel)) return at
+    const isRefresh = isDeepStrictEqual(table, this.#inKernel)
+    if (isRefresh && now - at < MIN_REWRITE_MS) return at
     this.#inKernel = undefined
-    this.#budget.count(costOfTable(table.routes.length))
+    if (!isRefresh) this.#budget.count(costOfTable(table.routes.length))
     await this.#deps.setTable(table)
     this.#inKernel = table
     return now

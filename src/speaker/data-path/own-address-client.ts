@@ -43,7 +43,8 @@ export function sendOwnAddresses(
     const addresses = planOwnAddresses(read())
     if (isDeepStrictEqual(addresses, sent)) return
     timer.setDelay(REFRESH_MS)
-    budget.count(costOfTable(deps.countServices?.() ?? 0))
+    // A refresh must not make the next change wait.
+    if (sent) budget.count(costOfTable(deps.countServices?.() ?? 0))
     try {
       await send(addresses)
       sent = addresses

@@ -266,6 +266,11 @@ export class CandidateTable {
     return next === Infinity ? undefined : next
   }
 
+  /** Endpoints are no longer new, so the next computation can move an address. */
+  get isMoveDue(): boolean {
+    return (this.#newEndpoints.nextDeadline ?? Infinity) <= this.#options.now()
+  }
+
   /** A Service of another controller needs a pool that lists its class for each of its addresses. */
   #isOursOrPermitted(service: Service): boolean {
     if (this.#services.isOurs(service)) return true

@@ -73,6 +73,7 @@ export class Reconciler {
   readonly #services: Store
   /** For changes that the table has without a change of objects. */
   readonly #timer: DeadlineTimer
+  readonly #budget: UpdateBudget
   /** A change since the last reconciliation can move or withdraw an address. */
   #isUrgent = false
   #configChanged = true
@@ -96,13 +97,13 @@ export class Reconciler {
       REST_FACTOR,
       () => {
         this.#isUrgent = false
-        budget.count()
         return runInSlices(clock, this.#reconcile())
       },
       MAX_PAUSE_MS,
     )
-    const budget = new UpdateBudget(clock, NEW_SERVICES, () => throttle.trigger())
-    const trigger = () => (this.#isUrgent ? throttle.trigger() : budget.updateSoon())
+    this.#budget = new UpdateBudget(clock, NEW_SERVICES, () => throttle.trigger())
+    const trigger = () =>
+      this.#isUrgent || table.isMoveDue ? throttle.trigger() : this.#budget.updateSoon()
     this.#timer = new DeadlineTimer(clock, trigger)
     const informers = new InformerGroup(deps, trigger)
     this.#informers = informers
@@ -113,14 +114,21 @@ export class Reconciler {
     this.#pools = informers.watchSpecs(IP_ADDRESS_POOLS, { namespace }, onConfigChange)
     this.#advertisements = informers.watchSpecs(L2_ADVERTISEMENTS, { namespace }, onConfigChange)
     const store = identityOf
+    // A new Service can move an address that it shares.
+    const isInService = (key: string) =>
+      table.ipsOf(key).some((ip) => table.inService.stateOf(ip) === 'inService')
     const setService = withParsed(parseService, (key, service) => {
       this.#isUrgent ||= table.ipsOf(key).length > 0
       table.setService(key, service)
+      this.#isUrgent ||= isInService(key)
     })
     const setSlice = withParsed(
       (object) => parseEndpointSlice(object, self),
       (key, slice) => {
-        this.#isUrgent ||= !slice || (table.find(slice.service)?.endpoints.length ?? 0) > 0
+        this.#isUrgent ||=
+          !slice ||
+          isInService(slice.service) ||
+          (table.find(slice.service)?.endpoints.length ?? 0) > 0
         table.setEndpointSlice(key, slice)
       },
     )
@@ -186,6 +194,7 @@ export class Reconciler {
     this.#outputs.updated()
     const { candidates, withoutCandidates } = yield* this.#table.computeInSteps()
     this.#timer.set(this.#table.nextDeadline)
+    if (candidates ?? withoutCandidates) this.#budget.count()
     if (withoutCandidates) this.#outputs.withoutCandidates(withoutCandidates)
     return candidates && this.#outputs.candidates(candidates)
   }

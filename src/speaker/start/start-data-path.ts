@@ -84,9 +84,9 @@ function startForwarding(
     .on('owners', (changed) => client.setOwners(changed))
     .on('deadNodes', (dead) => client.setDeadNodes(dead))
     .on('interfaces', (names) => client.setInterfaces(names))
-    .on('l2Status', (_service, _node, addresses = []) => {
-      for (const { ip, previousNodes } of addresses)
-        if (previousNodes) client.addPreviousOwners(ip, previousNodes)
+    .on('l2Status', (_service, node, addresses = []) => {
+      for (const { ip, previousNodes = [] } of addresses)
+        if (node !== undefined) client.addPreviousOwners(ip, [node, ...previousNodes])
     })
   return client
 }
