@@ -68,7 +68,7 @@ async function measureFailovers(ip: string): Promise<void> {
   rows.push([
     `TCP outage after a link failure of the owner, ${LINK_FAILURES} runs`,
     `${list} s`,
-    'MetalLB 5.2, 5.9, 7.0 s',
+    'MetalLB: see make bench-compare',
   ])
 }
 
