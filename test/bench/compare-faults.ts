@@ -13,6 +13,8 @@ import type { Row } from './print-table.ts'
 const PROBER = new URL('../support/lab/tcp-prober.ts', import.meta.url).pathname
 /** A failure is over when no connection has failed for this time. */
 const QUIET_MS = 5000
+/** An earlier return of the node is a false alarm, and two of them switch `--dead-nodes` off. */
+const MIN_CUT_MS = 20_000
 /** Until a returned node is a full member again. Only Bellwether could tell. */
 const REJOIN_MS = 65_000
 
@@ -72,7 +74,10 @@ async function cutOwner(lab: Lab, local: string, cluster: string) {
       countFailed(parseProbes(stdout), cutAt).lastFailedMs
     await until(
       'the last failed connection',
-      () => probers.every((it) => Date.now() > cutAt + lastFailedMs(it) + QUIET_MS),
+      () =>
+        probers.every(
+          (it) => Date.now() > cutAt + Math.max(MIN_CUT_MS, lastFailedMs(it) + QUIET_MS),
+        ),
       { timeoutMs: 180_000, everyMs: 1000 },
     )
     const { silentMs } = longestOutage(parseProbes(probers[0].stdout))
