@@ -97,6 +97,15 @@ export const KERNEL_INVARIANTS = {
     const faults = findFaults(history).filter((it) =>
       ['nodeDown', 'partition', 'several', 'filterHangs'].includes(it.kind),
     )
+    // Of two live nodes, the one that is cut off cannot tell which of them has failed.
+    const wasCutOff = (node: string, at: number) =>
+      valueAt(history.nodes, at).working.length <= 2 &&
+      faults.some(
+        (it) =>
+          it.kind === 'nodeDown' &&
+          concerns(it, node) &&
+          overlaps(it, { at, until: at }, REACTION_MS),
+      )
     for (const node of now.nodes) {
       const prefixes = ([4, 6] as const).map((it) => podAddress(0, node, it).slice(0, -1))
       const isOnNode = (pod: string) => prefixes.some((it) => pod.startsWith(it))
@@ -104,8 +113,8 @@ export const KERNEL_INVARIANTS = {
         ...faults.filter((it) => concerns(it, node)),
         ...findFailures(history, 'power').filter((it) => it.node === node),
       ]
-      const periods = findPeriods(history.nodes, ({ dropped, working }) =>
-        working.some((it) => dropped[it]?.some(isOnNode)),
+      const periods = findPeriods(history.nodes, ({ at, dropped, working }) =>
+        working.some((it) => dropped[it]?.some(isOnNode) && !wasCutOff(it, at)),
       )
       for (const period of periods.filter((it) => overlaps(it, round))) {
         const at = Math.min(period.until, round.until)
