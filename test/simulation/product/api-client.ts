@@ -88,12 +88,20 @@ function request<T>(deps: ApiClientDeps, send: SendRequest<T>, timeoutMs: number
   })
 }
 
+/** As in reflector.ts, a watch has recovered only when it has lasted so long. */
+const RECOVERY_MS = 5000
+
 function startWatch(
   deps: ApiClientDeps,
   ...[resource, { store: toStored, ...scope }, onChange, signal]: Parameters<Cluster['watch']>
 ): ReflectorStore {
   const store = new ReflectorStore(resource, onChange, toStored)
-  Object.defineProperty(store, 'isFailing', { get: deps.isRefused })
+  let refusedAt = -Infinity
+  const isFailing = () => {
+    if (deps.isRefused()) refusedAt = deps.clock.now()
+    return deps.clock.now() - refusedAt < RECOVERY_MS
+  }
+  Object.defineProperty(store, 'isFailing', { get: isFailing })
   let connection = new AbortController()
   const list = () => {
     connection.abort()
