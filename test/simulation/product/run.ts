@@ -5,6 +5,7 @@ import { ALL_INVARIANTS, findViolations } from './invariants.ts'
 import type { Violation } from './invariants.ts'
 import type { JournalEntry, Observation } from './observation.ts'
 import { observe } from './observe.ts'
+import { findOpenCase } from './open-cases.ts'
 import { perform } from './perform.ts'
 import { RETAIN_MS } from './pools.ts'
 import type { Installation, Step } from './steps.ts'
@@ -45,7 +46,8 @@ export interface Result {
 
 export type Judge = (evidence: TimedEvidence) => Violation[]
 
-const judgeByAll: Judge = (evidence) => findViolations(ALL_INVARIANTS, evidence)
+const findNewViolations: Judge = (evidence) =>
+  findViolations(ALL_INVARIANTS, evidence).filter((it) => !findOpenCase(it))
 
 /** After other steps, a program may restart, a Service wait a minute for its former address, or a status for its restoration. */
 const QUICK_STEPS: readonly Step['do'][] = [
@@ -66,7 +68,7 @@ const QUICK_STEPS: readonly Step['do'][] = [
   'expireWatches',
 ]
 
-export function run(testCase: Case, judge = judgeByAll): Promise<Result> {
+export function run(testCase: Case, judge = findNewViolations): Promise<Result> {
   return withSimulatedTime(async (clock) => {
     const world = new World(clock, testCase)
     await world.start()

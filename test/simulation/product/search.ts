@@ -1,6 +1,6 @@
 /**
- * Runs the cases of consecutive seeds, and shrinks the first that fails. Prints how often each invariant has judged something:
- * a long search fails if one never has.
+ * Runs the cases of consecutive seeds, and shrinks the first that fails. Counts the known faults of open-cases.ts apart. Prints how
+ * often each invariant has judged something: a long search fails if one never has.
  *
  *   node test/simulation/product/search.ts [--seed FIRST] [--count 200] [--keep-going] [--journal]
  *
@@ -10,6 +10,7 @@ import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { ALL_INVARIANTS, findViolations } from './invariants.ts'
 import type { Violation } from './invariants.ts'
+import { findOpenCase } from './open-cases.ts'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
 import { describeFailure, shrink } from './shrink.ts'
@@ -41,6 +42,8 @@ async function printShrunk(failing: Case, { invariant }: Violation): Promise<voi
 const first = Number(values.seed)
 const total = { seeds: 0, failed: 0 }
 const judged = new Map<string, number>()
+/** Seeds by open case. */
+const open = new Map<string, Set<number>>()
 const times = {
   all: { simulatedMs: 0, processorMs: 0 },
   threeNodes: { simulatedMs: 0, processorMs: 0 },
@@ -60,7 +63,11 @@ for (let seed = first; seed < first + Number(values.count); seed++) {
   const testCase = drawCase(seed)
   const before = process.cpuUsage()
   const { violations, simulatedMs } = await run(testCase, (evidence) =>
-    findViolations(ALL_INVARIANTS, evidence, judged),
+    findViolations(ALL_INVARIANTS, evidence, judged).filter((violation) => {
+      const name = findOpenCase(violation)
+      if (name) open.set(name, (open.get(name) ?? new Set<number>()).add(seed))
+      return !name
+    }),
   )
   const { user, system } = process.cpuUsage(before)
   total.seeds++
@@ -82,4 +89,8 @@ for (const [invariant, count] of judged) {
   if (isIdle) process.exitCode = 1
   console.log(`${isIdle ? 'NEVER JUDGED' : `${count}`.padStart(12)}  ${invariant}`)
 }
+for (const [name, seeds] of open)
+  console.log(
+    `open case, in ${seeds.size} seeds such as ${[...seeds].slice(0, 3).join(', ')}: ${name}`,
+  )
 printTotal()
