@@ -119,7 +119,7 @@ export class ForwardingClient {
   }
 
   addPreviousOwners(ip: string, nodes: readonly string[]): void {
-    // One invalid address would make the connection filter refuse the whole table.
+    // The address comes from a ServiceL2Status. Another spelling would give it a second route.
     if (parseIps([ip]).map(formatIp)[0] !== ip) return
     const before = this.findPreviousOwners(ip)
     this.#records.addPreviousOwners(ip, nodes, this.#deps.clock.now())

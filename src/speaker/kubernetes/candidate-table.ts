@@ -266,9 +266,9 @@ export class CandidateTable {
     return next === Infinity ? undefined : next
   }
 
-  /** Endpoints are no longer new, so the next computation can move an address. */
-  get isMoveDue(): boolean {
-    return (this.#newEndpoints.nextDeadline ?? Infinity) <= this.#options.now()
+  /** Time at which endpoints are no longer new, which can move an address; undefined: none. */
+  get nextMoveAt(): number | undefined {
+    return this.#newEndpoints.nextDeadline
   }
 
   /** A Service of another controller needs a pool that lists its class for each of its addresses. */

@@ -12,7 +12,6 @@ export class OwnerTable {
   }
 
   get all(): readonly OwnerView[] {
-    // `flat` takes several times as long.
     const all: OwnerView[] = []
     for (const owners of this.#byIp.values()) all.push(...owners)
     return all

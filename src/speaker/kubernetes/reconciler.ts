@@ -102,8 +102,13 @@ export class Reconciler {
       MAX_PAUSE_MS,
     )
     this.#budget = new UpdateBudget(clock, NEW_SERVICES, () => throttle.trigger())
-    const trigger = () =>
-      this.#isUrgent || table.isMoveDue ? throttle.trigger() : this.#budget.updateSoon()
+    const trigger = () => {
+      const { nextMoveAt } = table
+      if (this.#isUrgent || (nextMoveAt ?? Infinity) <= clock.now()) return throttle.trigger()
+      // The timer may have fired for a change that can wait, and a move must not wait with it.
+      this.#timer.set(nextMoveAt)
+      this.#budget.updateSoon()
+    }
     this.#timer = new DeadlineTimer(clock, trigger)
     const informers = new InformerGroup(deps, trigger)
     this.#informers = informers
