@@ -124,9 +124,12 @@ export class CandidateTable {
   }
 
   setService(key: string, service: Service | undefined): void {
-    const { ips: previous = [] } = this.#services.all.get(key) ?? {}
+    const { ips: previous = [], externalTrafficPolicy } = this.#services.all.get(key) ?? {}
     const { ips = [] } = service ?? {}
     this.#services.set(key, service)
+    // A change to policy Local must not take an address from an owner that has a pod.
+    if (previous.length > 0 && externalTrafficPolicy !== 'Local')
+      this.#newEndpoints.update(key, [], this.#options.now())
     this.#skipped?.addChange(`Service ${key}`, [key])
     this.inService.setService(key, previous.map(formatIp), ips.map(formatIp))
     if (!service) this.#lastOwners.delete(key)

@@ -62,9 +62,9 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
       all.unshift({
         kind: 'podsEnd',
         ...period,
-        // A speaker may see the next change of the pods before this one of the policy. New pods count as none.
+        // A speaker may see the next change of the pods before this one of the policy.
         nodes: before.layer2.filter((node) =>
-          valuesIn(demands, after.at - (policyOf(after) ? NEW_MS : 0), after.at + 50)
+          valuesIn(demands, after.at, after.at + 50)
             .flatMap((it) => it.holders)
             .some((it) => !it.pods.includes(node)),
         ),

@@ -16,6 +16,17 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/a', pods: ['w1'], options: { sharingKey: 'x', local: true } },
     ],
   },
+  'a change to policy Local leaves an address on a node with a new pod': {
+    seed: 415651,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: {} },
+      { do: 'check' },
+      { do: 'scale', name: 'red/b', pods: ['w2', 'w3'] },
+      { do: 'scale', name: 'red/b', pods: ['w1', 'w2', 'w3'] },
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: { local: true } },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
