@@ -164,11 +164,10 @@ function findRetained(
   service: Service,
   request: AddressRequest | undefined,
 ): readonly Ip[] {
-  const found: Ip[] = []
-  for (const ip of view.deleted.get(service.key)?.ips ?? []) {
-    if (!familiesOf(service).includes(ip.family)) continue
-    const finder = new AddressFinder(view, service)
-    if (finder.findExact([...found, ip], 'any', request?.pool).ok) found.push(ip)
-  }
-  return found
+  const finder = new AddressFinder(view, service)
+  // One by one: as an existing Service does, it keeps addresses of several pools, also before a new leader knows the speakers.
+  return (view.deleted.get(service.key)?.ips ?? []).filter(
+    (ip) =>
+      familiesOf(service).includes(ip.family) && finder.findExact([ip], 'any', request?.pool).ok,
+  )
 }

@@ -99,6 +99,20 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'blue/a', pods: ['w1', 'w2', 'w3', 'w4'], options: { count: 3 } },
     ],
   },
+  'a new leader gives back retained addresses of several pools before it knows the speakers': {
+    seed: 9300117,
+    nodes: 3,
+    plain: true,
+    onConflict: 'defend',
+    steps: [
+      { do: 'apply', name: 'blue/a', pods: ['w1', 'w2', 'w3'], options: { count: 3 } },
+      { do: 'pools', layout: 'split', retain: 'briefly' },
+      { do: 'check' },
+      { do: 'powerFailure', order: ['w1', 'w2', 'w3'], gapMs: 2000, apiLateMs: 0 },
+      { do: 'delete', name: 'blue/a' },
+      { do: 'apply', name: 'blue/a', pods: ['w1'], options: { count: 3 } },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
