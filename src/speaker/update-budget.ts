@@ -16,9 +16,12 @@ interface Limits {
 /** Each write to the connection filter replaces a whole table. */
 export const TABLE_WRITES: Limits = { intervalMs: 5000, burst: 10 }
 
-/** Large tables are written less often, so that a new Service costs no more beside many others. A burst has at least two writes. */
-export const costOfTable = (addresses: number): number =>
-  Math.min(Math.max(1, addresses / 500), TABLE_WRITES.burst - 1)
+/**
+ * A large table is written less often, so that a new Service costs no more beside many others. But a write costs at most one
+ * update for each address that it adds or removes: a few Services must not make all others wait.
+ */
+export const costOfTable = (addresses: number, added: number): number =>
+  Math.max(1, Math.min(addresses / 500, Math.abs(added), TABLE_WRITES.burst - 1))
 
 export class UpdateBudget {
   readonly #clock: Clock

@@ -67,6 +67,8 @@ export class ForwardingClient {
   readonly #records: AddressRecords
   /** The records include what the previous process has left in the kernel. */
   #isRestored = false
+  /** Buckets of the previous process can lead to nodes without pods until this time. Undefined: the first plan will show it. */
+  #oldBucketsUntil: number | undefined
   readonly #peers = new AskedPeers()
   readonly #tested = new TestedNodes()
   readonly #problems: ForwardingProblems
@@ -236,14 +238,18 @@ export class ForwardingClient {
     this.#hops = hops
     const inputs = { ...requests, ready: this.#peers.findReady(now), silent, hops }
     const { routes, allNodes, switchAt } = yield* this.#records.step(inputs, now)
+    this.#oldBucketsUntil ??= switchAt === Infinity ? now : switchAt
+    const hasOldBuckets = now < this.#oldBucketsUntil && switchAt < Infinity
     const nextStep = Math.min(switchAt, this.#neighbors.deadline)
     const nodes = this.#neighbors.findSenders(this.#known.subnets)
     return this.#write({ routes, allNodes, nodes, interfaces }, now).then((at) => {
       const shares = allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)] as const)
       this.#written = { shares: new Map(shares), at }
       // The routes lack a node until its first test.
-      if ([...hops.nodes.keys()].every((it) => this.#tested.hasPassed(it) !== undefined))
-        onPrepared()
+      const isTested = [...hops.nodes.keys()].every(
+        (it) => this.#tested.hasPassed(it) !== undefined,
+      )
+      if (isTested && !hasOldBuckets) onPrepared()
       const speakers = new Set(nodes.flatMap(({ addresses }) => addresses))
       this.#problems.reportNetwork(hops, speakers, this.#records.owners())
       void this.#testNodes([...hops.nodes.keys()], Math.min(nextStep, at + REFRESH_MS))
@@ -255,8 +261,10 @@ export class ForwardingClient {
     const { at = -Infinity } = this.#written ?? {}
     const isRefresh = isDeepStrictEqual(table, this.#inKernel)
     if (isRefresh && now - at < MIN_REWRITE_MS) return at
+    const { length } = table.routes
+    const added = length - (this.#inKernel ?? table).routes.length
     this.#inKernel = undefined
-    if (!isRefresh) this.#budget.count(costOfTable(table.routes.length))
+    if (!isRefresh) this.#budget.count(costOfTable(length, added))
     await this.#deps.setTable(table)
     this.#inKernel = table
     return now
@@ -319,6 +327,7 @@ export class ForwardingClient {
     this.#tested.restore(Object.values(stored.previous).flat(), clock.now())
     const addresses = groupByAddress(stored, self, this.#neighbors.names)
     this.#records.restore(addresses, this.#startedAt, clock.now())
+    if (addresses.every(({ buckets }) => !buckets)) this.#oldBucketsUntil = -Infinity
     this.#isRestored = true
   }
 }

@@ -38,13 +38,19 @@ export function sendOwnAddresses(
 ): (change?: { readonly canWait: boolean }) => void {
   const { clock, read, send, onResult } = deps
   let sent: OwnAddresses | undefined
+  /** The last message, also if it has failed. */
+  let tried: OwnAddresses | undefined
   const update = async () => {
     if (!deps.isSynced()) return
     const addresses = planOwnAddresses(read())
     if (isDeepStrictEqual(addresses, sent)) return
     timer.setDelay(REFRESH_MS)
     // A refresh must not make the next change wait.
-    if (sent) budget.count(costOfTable(deps.countServices?.() ?? 0))
+    if (!isDeepStrictEqual(addresses, tried)) {
+      const added = addresses.addresses.length - (tried ?? addresses).addresses.length
+      budget.count(costOfTable(deps.countServices?.() ?? 0, added))
+    }
+    tried = addresses
     try {
       await send(addresses)
       sent = addresses

@@ -191,6 +191,26 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'fail', node: 'w1', part: 'power' },
     ],
   },
+  'an address returns to a new speaker only after its old buckets have switched': {
+    seed: 9200715,
+    nodes: 3,
+    protects: true,
+    onConflict: 'yield',
+    steps: [
+      { do: 'wait', ms: 500 },
+      {
+        do: 'apply',
+        name: 'red/c',
+        pods: ['w1', 'w2', 'w3'],
+        options: { local: true, allNodes: true },
+      },
+      { do: 'check' },
+      { do: 'wait', ms: 8000 },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: false },
+      { do: 'scale', name: 'red/c', pods: ['w1', 'w3'] },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

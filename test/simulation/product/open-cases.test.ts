@@ -6,29 +6,7 @@ import { OPEN_CASES, findOpenCase } from './open-cases.ts'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
 
-const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
-  'a new speaker uses the old buckets of its kernel for a second, also those of a node without pods':
-    {
-      seed: 9200715,
-      nodes: 3,
-      protects: true,
-      onConflict: 'yield',
-      steps: [
-        { do: 'wait', ms: 500 },
-        {
-          do: 'apply',
-          name: 'red/c',
-          pods: ['w1', 'w2', 'w3'],
-          options: { local: true, allNodes: true },
-        },
-        { do: 'check' },
-        { do: 'wait', ms: 8000 },
-        { do: 'check' },
-        { do: 'replaceSpeakers', atOnce: false },
-        { do: 'scale', name: 'red/c', pods: ['w1', 'w3'] },
-      ],
-    },
-}
+const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {}
 
 test('open: each known fault has a case', () => {
   assert.deepEqual(Object.keys(CASES), Object.keys(OPEN_CASES))
