@@ -37,10 +37,15 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
       electsAsMetalLb(history, after.at)
     const left = (key: 'layer2' | 'bgp' | 'preferred') =>
       before[key].filter((it) => !after[key].includes(it))
+    // Nodes with only terminating pods lose the address to one with a ready pod.
+    const outranked =
+      after.preferred.length > 0 ? after.layer2.filter((it) => !after.preferred.includes(it)) : []
     const change: Cause = {
       kind: 'change',
       ...period,
-      nodes: mayLeaveAny ? undefined : [...left('layer2'), ...left('bgp'), ...left('preferred')],
+      nodes: mayLeaveAny
+        ? undefined
+        : [...left('layer2'), ...left('bgp'), ...left('preferred'), ...outranked],
     }
     const { working } = valueAt(history.nodes, after.at)
     const begins = (key: 'layer2' | 'bgp') =>
