@@ -1,6 +1,9 @@
 /** Counts the write requests of the load balancer, by the API server's metrics. Only it writes these objects. */
+import { FLOOD_END_MS } from '../../src/adapters/kubernetes/report-backlog.ts'
 import type { Lab } from '../support/lab/lab.ts'
 import { until } from '../support/lab/until.ts'
+
+const POLL_MS = 2000
 
 /** `status`: of Services. `reports`: ServiceL2Status objects. */
 export type WriteCounts = Readonly<Record<'status' | 'events' | 'reports' | 'pools', number>>
@@ -27,18 +30,18 @@ export async function countWrites(lab: Lab): Promise<WriteCounts> {
   }
 }
 
-/** Waits until nothing is written any more. */
-export async function finalWrites(lab: Lab): Promise<WriteCounts> {
-  let last = await countWrites(lab)
+/** Waits until nothing is written any more. `lastMs`: when the last write was noticed. */
+export async function finalWrites(lab: Lab): Promise<WriteCounts & { readonly lastMs: number }> {
+  let last = { ...(await countWrites(lab)), lastMs: performance.now() }
   await until(
     'the last write',
     async () => {
       const now = await countWrites(lab)
-      const isUnchanged = now.events === last.events && now.reports === last.reports
-      last = now
-      return isUnchanged
+      if (now.events !== last.events || now.reports !== last.reports)
+        last = { ...now, lastMs: performance.now() }
+      return performance.now() - last.lastMs > FLOOD_END_MS + POLL_MS
     },
-    { timeoutMs: 300_000, everyMs: 2000 },
+    { timeoutMs: 300_000, everyMs: POLL_MS },
   )
   return last
 }

@@ -60,7 +60,7 @@ export async function measureCreation(
 ): Promise<Row[]> {
   const components = await watchComponents(lab)
   const machineBefore = machineTimeMs()
-  const { createdS, assignedS, endpointsS, answeredS, writes } = await manyServices(
+  const { createdS, assignedS, endpointsS, answeredS, reportedS, writes } = await manyServices(
     lab,
     namespace,
     first,
@@ -70,6 +70,7 @@ export async function measureCreation(
   return [
     [`${count} Services beside ${first}: first request to last answer`, list([answeredS], 's')],
     ['… to the last create, address and endpoints', list([createdS, assignedS, endpointsS], 's')],
+    ['… to the last event and status', list([reportedS], 's')],
     ['… writes per Service', writesText.join(', ')],
     ...components.map(({ name, timePer }): Row => [
       `… processor time per Service, ${name}s`,

@@ -40,6 +40,8 @@ export interface ManyServices {
   readonly endpointsS: number
   /** Until the client has received an ARP reply from each address. */
   readonly answeredS: number
+  /** Until the last event or ServiceL2Status is written. */
+  readonly reportedS: number
   /** Write requests to the API server per Service. */
   readonly writes: WriteCounts
 }
@@ -94,6 +96,7 @@ export async function manyServices(
     until('all endpoints', () => endpoints.values.size === count, options),
   ])
   stop.abort()
+  const last = await finalWrites(lab)
 
   const secondsAfter = (ms: number) => (ms - started) / 1000
   return {
@@ -101,7 +104,8 @@ export async function manyServices(
     assignedS: secondsAfter(addresses.lastMs),
     endpointsS: secondsAfter(endpoints.lastMs),
     answeredS: secondsAfter(answeredMs),
-    writes: await writesPerService(lab, before, count),
+    reportedS: secondsAfter(last.lastMs),
+    writes: writesPerService(before, last, count),
   }
 }
 
@@ -141,12 +145,7 @@ async function watchFirst(
   return first
 }
 
-async function writesPerService(
-  lab: Lab,
-  before: WriteCounts,
-  count: number,
-): Promise<WriteCounts> {
-  const last = await finalWrites(lab)
+function writesPerService(before: WriteCounts, last: WriteCounts, count: number): WriteCounts {
   return {
     status: (last.status - before.status) / count,
     events: (last.events - before.events) / count,

@@ -11,6 +11,7 @@ import {
 } from '../../adapters/kubernetes/configuration-state.ts'
 import type { EventRecorder } from '../../adapters/kubernetes/event-recorder.ts'
 import { involvedObjectOf } from '../../adapters/kubernetes/involved-object.ts'
+import { ReportBacklog } from '../../adapters/kubernetes/report-backlog.ts'
 import { withRemedy } from '../../core/reasons/warning-remedies.ts'
 import type { ProgramDeps } from '../../ports/cluster-deps.ts'
 import { recordConfigEvents } from '../config-events.ts'
@@ -35,9 +36,14 @@ export async function runTerm(termDeps: TermDeps, signal: AbortSignal): Promise<
   const { recorder, metrics, options } = termDeps
   const deps = { ...termDeps, signal, clock: clockUntil(signal, termDeps.clock) }
   const { namespace, pod } = options
+  const backlog = new ReportBacklog(deps.clock)
   const recordEvent: RecordEvent = (object, resource, event) => {
     const message = withRemedy(event, `${resource.kind} ${object.metadata.name}`)
-    recorder.record(involvedObjectOf(object, resource), event.type, event.reason, message)
+    const involved = involvedObjectOf(object, resource)
+    const send = () => recorder.record(involved, event.type, event.reason, message)
+    if (event.reason === 'IPAllocated') return backlog.add(involved.uid, send)
+    backlog.flush(involved.uid)
+    send()
   }
   // Before the first decision: the address of an Eip must be in a pool.
   const openElb = options.openelb
@@ -69,6 +75,7 @@ export async function runTerm(termDeps: TermDeps, signal: AbortSignal): Promise<
   )
   metrics.startTerm(reconciler.serviceWriter)
   if (!signal.aborted) await once(signal, 'abort')
+  backlog.flushAll()
   await withTimeout(
     termDeps.clock,
     MAX_DRAIN_MS,

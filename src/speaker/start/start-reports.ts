@@ -5,6 +5,7 @@ import type { MainContext } from './context.ts'
 import type { MainThreadDeps } from '../deps.ts'
 import { ServiceWarnings } from '../diagnostics/service-warnings.ts'
 import { ConfigHealth } from '../kubernetes/config-health.ts'
+import { postponeFirstReports } from '../kubernetes/first-reports.ts'
 import { L2StatusWriter } from '../kubernetes/l2-status-writer.ts'
 import { trackPeers } from '../kubernetes/peer-state.ts'
 import type { Reconciler } from '../kubernetes/reconciler.ts'
@@ -34,14 +35,25 @@ export function startReports(
     },
     ownersOf: (service) => owners.ofService(service).flatMap(({ owner }) => owner ?? []),
   })
+  const isFirst = (service: string) =>
+    owners
+      .ofService(service)
+      .every(
+        ({ ip, takeover }) =>
+          table.inService.stateOf(ip) === 'unannounced' && (takeover?.cause ?? 'first') === 'first',
+      )
+  const reports = postponeFirstReports(clock, isFirst, {
+    record: recordEvent,
+    publish: (service, announced) => statusWriter.set(service, announced),
+  })
   const serviceReporter = new ServiceReporter({
     self,
     policy: options.announce.conflict,
     clock,
     owners,
-    record: recordEvent,
+    record: reports.record,
     publish(service, announced) {
-      statusWriter.set(service, announced)
+      reports.publish(service, announced)
       changes.emit('layer2Announced', service)
     },
   })
@@ -49,7 +61,7 @@ export function startReports(
     self,
     clock,
     owners,
-    record: recordEvent,
+    record: reports.record,
     explainBgp: (service) => bgp.explainUnannounced(service),
     explainPorts(key) {
       const found = table.find(key)
@@ -59,7 +71,7 @@ export function startReports(
   })
   const warnings = new ServiceWarnings({
     clock,
-    record: recordEvent,
+    record: reports.record,
     publish: (serviceWarnings) => configurationState.extend({ serviceWarnings }),
     isIsolated: () => serviceReporter.isIsolated,
     createdAt: (service) => table.find(service)?.service.creationTimestamp,
