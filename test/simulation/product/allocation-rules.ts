@@ -3,7 +3,14 @@ import { findPeriods, overlaps, pairsOf, valueAt, valuesIn } from './history.ts'
 import type { ApiState, History, Period } from './history.ts'
 import { familiesOf, familyOf, namespaceOf } from './objects.ts'
 import { hasOtherHost, holdersOf, poolOf } from './observation.ts'
-import { EIP_POOL, EXTRA_POOL, GATEWAY_POOL, RESERVED, assignsAutomatically } from './pools.ts'
+import {
+  EIP_POOL,
+  EXTRA_POOL,
+  GATEWAY_POOL,
+  RESERVED,
+  assignsAutomatically,
+  inAllPrefixes,
+} from './pools.ts'
 import { haveSamePods } from './users.ts'
 import type { UserService, UserState } from './users.ts'
 
@@ -132,7 +139,7 @@ function findUnwritten({ states }: History, { service, at }: Retention): string 
 export const findBlocked = (history: History, at: number): string[] => [
   ...findRetentions(history)
     .filter((it) => it.at <= at && (!it.isCertain || at < it.until + LATE_DELETION_MS))
-    .flatMap((it) => [it.ip, findUnwritten(history, it) ?? it.ip]),
+    .flatMap((it) => [...inAllPrefixes(it.ip), findUnwritten(history, it) ?? it.ip]),
   ...history.states
     .filter((it, i) => it.at <= at && (history.states[i + 1]?.at ?? at) > at - FORMER_HOST_MS)
     .flatMap((it) => [...it.foreign, ...it.conflicts]),

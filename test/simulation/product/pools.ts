@@ -17,6 +17,11 @@ export const PREFIXES = [1, 2, 3] as const
 /** Returns the beginning of the addresses in a prefix of the nodes. */
 export const networkIn = (prefix: Prefix): string => `2001:db8:${prefix}::`
 export const withoutPrefix = (ip: string): string => ip.replace(/^2001:db8:\d::/, '::')
+/** Returns the address in each prefix that it can follow. */
+export const inAllPrefixes = (ip: string): string[] =>
+  withoutPrefix(ip) === ip
+    ? [ip]
+    : PREFIXES.map((it) => withoutPrefix(ip).replace('::', networkIn(it)))
 const inPrefix = (prefix: Prefix): string[] => numbered(networkIn(prefix), 101, 6)
 
 export const ALL_ADDRESSES = [IPV4, IPV6, EXTRA, EIP, GATEWAYS, LARGE]
