@@ -82,3 +82,15 @@ test('drain: lists only those of several addresses that the node announces', () 
     assert.deepEqual(movable, [{ service: 'default/web', addresses }])
   }
 })
+
+test('drain: a Service counts before its ServiceL2Status is written', () => {
+  const snapshot = healthy({
+    services: [service('web', { externalTrafficPolicy: 'Local' }, { ips: ['10.0.0.1'] })],
+    endpointSlices: [slice('web', [{ node: 'w1' }])],
+    l2Statuses: [],
+  })
+  assert.partialDeepStrictEqual(planDrain(snapshot, 'w1').unmovable, [
+    { service: 'default/web', addresses: ['10.0.0.1'] },
+  ])
+  assert.deepEqual(planDrain(snapshot, 'w2'), { movable: [], unmovable: [] })
+})

@@ -59,7 +59,7 @@ export function planDrain(snapshot: Snapshot, node: string): DrainPlan {
   }
   const servicesIn = (statuses: readonly { readonly service: string; readonly node: string }[]) =>
     new Set(statuses.filter((it) => it.node === node).map(({ service }) => service))
-  const byLayer2 = servicesIn(snapshot.l2Statuses)
+  const byLayer2 = servicesIn([...snapshot.l2Statuses, ...listUnreported(index)])
   const byBgp = servicesIn(snapshot.bgpStatuses)
   const explain = (service: Service, target: Snapshot): Unmovable | undefined => {
     if (byLayer2.has(service.key)) {
@@ -75,7 +75,8 @@ export function planDrain(snapshot: Snapshot, node: string): DrainPlan {
   for (const service of snapshot.services) {
     const { key, ingress } = service
     if (!byLayer2.has(key) && !byBgp.has(key)) continue
-    const addresses = byBgp.has(key) ? ingress : index.addressesOn(node, service)
+    const hasStatus = !byBgp.has(key) && index.statuses(key).length > 0
+    const addresses = hasStatus ? index.addressesOn(node, service) : ingress
     const needsOffline = !isOffline(node) && explain(service, online) !== undefined
     const reason = explain(service, drained) ?? (needsOffline ? NO_NETWORK : undefined)
     if (reason) unmovable.push({ service: key, addresses, ...reason })
@@ -83,6 +84,18 @@ export function planDrain(snapshot: Snapshot, node: string): DrainPlan {
   }
   return { movable, unmovable }
 }
+
+/** Returns the expected owners of the Services without a ServiceL2Status: among many new ones, it is written late. */
+const listUnreported = (index: SnapshotIndex): { service: string; node: string }[] =>
+  index.snapshot.services
+    .filter(({ key }) => index.statuses(key).length === 0)
+    .flatMap(({ key }) =>
+      index.elections
+        .expectedOwners(key)
+        .flatMap(({ owner, unserved }) =>
+          owner === undefined || unserved ? [] : { service: key, node: owner },
+        ),
+    )
 
 /** Returns why the other nodes are not eligible; those without a ready speaker are left out before. */
 function listReasons(
