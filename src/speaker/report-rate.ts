@@ -7,5 +7,7 @@ import { TokenBucket } from '../core/token-bucket.ts'
 
 const PER_SECOND = 20
 const BURST = 200
+/** A new status takes two requests. */
+export const NEW_STATUS_MS = 2000 / PER_SECOND
 
 export const newReportRate = (): TokenBucket => new TokenBucket(PER_SECOND, BURST)

@@ -18,7 +18,7 @@ export const TABLE_WRITES: Limits = { intervalMs: 5000, burst: 10 }
 
 /**
  * A large table is written less often, so that a new Service costs no more beside many others. But a write costs at most one
- * update for each address that it adds or removes: a few Services must not make all others wait.
+ * update for each address by which the table grows or shrinks: a few Services must not make all others wait.
  */
 export const costOfTable = (addresses: number, added: number): number =>
   Math.max(1, Math.min(addresses / 500, Math.abs(added), TABLE_WRITES.burst - 1))

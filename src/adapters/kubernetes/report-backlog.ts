@@ -1,15 +1,17 @@
 /**
- * Holds back the reports about new addresses while many Services are created, as in the restore of a backup. Four of our five writes
- * for a Service are reports, and they would take the time of the API server from Services that have no address yet.
+ * Holds back the reports about new addresses while a namespace creates many Services. Four of our five writes for a Service are
+ * reports, and they would take the time of the API server from Services that have no address yet.
  *
- *   state    | a new report | next
- *   ---------|--------------|--------------------------------------------------------------
- *   quiet    | is sent      | flood, when reports have come faster than PER_SECOND beyond BURST
- *   flood    | waits        | draining, when they have kept to that rate for FLOOD_END_MS
- *   draining | is sent      | quiet, when the waiting ones are sent; flood, as above
+ *   namespace | a new report | next
+ *   ----------|--------------|--------------------------------------------------------------------------
+ *   quiet     | is sent      | flooding, when more than BURST reports have come faster than PER_SECOND
+ *   flooding  | waits        | quiet, when they have kept to that rate for FLOOD_END_MS
  *
- * No report is dropped, and none waits longer than MAX_WAIT_MS.
+ * The waiting reports follow one by one when all namespaces are quiet, or when they are OVERDUE_MS old. Each namespace has its own
+ * state: a ServiceL2Status also protects its address (core/election/in-service.ts), so no other tenant may delay it.
  */
+import { namespaceOf } from '../../core/ipam/sharing.ts'
+import { LruMap } from '../../core/lru-map.ts'
 import { TokenBucket } from '../../core/token-bucket.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
@@ -18,36 +20,44 @@ export const BURST = 30
 const PER_SECOND = 1
 /** Nodes announce new addresses in batches, when kube-proxy has their rules. */
 export const FLOOD_END_MS = 5000
-/** No faster than a speaker writes statuses: the reports of a failover must not queue behind the waiting ones. */
-export const DRAIN_INTERVAL_MS = 100
-export const MAX_WAIT_MS = 60_000
+export const OVERDUE_MS = 60_000
+/** Each further report pushes the oldest one out to its writer. */
+export const MAX_WAITING = 1000
+const MAX_NAMESPACES = 100
 
 export class ReportBacklog {
   readonly #clock: Clock
+  readonly #intervalMs: number
   readonly #timer: DeadlineTimer
-  readonly #arrivals = new TokenBucket(PER_SECOND, BURST)
+  readonly #namespaces = new LruMap<string, { arrivals: TokenBucket; floodUntil: number }>(
+    MAX_NAMESPACES,
+  )
   /** By Service, the oldest first. */
-  readonly #waiting = new Map<string, { readonly send: () => void; readonly dueAt: number }>()
-  #floodUntil = -Infinity
+  readonly #waiting = new Map<string, { readonly send: () => void; readonly overdueAt: number }>()
+  #allQuietAt = -Infinity
 
-  constructor(clock: Clock) {
+  /** `intervalMs`: between two reports that have waited. Their writer must keep up, or urgent reports would queue behind them. */
+  constructor(clock: Clock, intervalMs: number) {
     this.#clock = clock
-    this.#timer = new DeadlineTimer(clock, () => this.#sendDue())
+    this.#intervalMs = intervalMs
+    this.#timer = new DeadlineTimer(clock, () => this.#sendNext())
   }
 
   has(service: string): boolean {
     return this.#waiting.has(service)
   }
 
-  /** Calls `send` now or later. */
+  /** Calls `send` now or later. `service`: `namespace/name`. */
   add(service: string, send: () => void): void {
     this.flush(service)
     const now = this.#clock.now()
-    if (this.#arrivals.readyAt <= now) this.#arrivals.take(now)
-    else this.#floodUntil = now + FLOOD_END_MS
-    if (now >= this.#floodUntil) return send()
-    if (this.#waiting.size === 0) this.#timer.set(this.#floodUntil)
-    this.#waiting.set(service, { send, dueAt: now + MAX_WAIT_MS })
+    const floodUntil = this.#countArrival(namespaceOf(service), now)
+    if (now >= floodUntil) return send()
+    this.#allQuietAt = Math.max(this.#allQuietAt, floodUntil)
+    const [oldest] = this.#waiting.keys()
+    if (oldest === undefined) this.#timer.set(floodUntil)
+    else if (this.#waiting.size >= MAX_WAITING) this.flush(oldest)
+    this.#waiting.set(service, { send, overdueAt: now + OVERDUE_MS })
   }
 
   /** Sends the waiting report of a Service, if any. Call it before each other report, to keep their order. */
@@ -61,14 +71,25 @@ export class ReportBacklog {
     for (const service of this.#waiting.keys()) this.flush(service)
   }
 
-  #sendDue(): void {
-    const now = this.#clock.now()
-    let nextAt = this.#floodUntil
-    for (const [service, { dueAt }] of this.#waiting) {
-      const at = Math.min(dueAt, nextAt)
-      if (at > now) return this.#timer.set(at)
-      this.flush(service)
-      nextAt = Math.max(nextAt, now + DRAIN_INTERVAL_MS)
+  /** Returns until when the namespace is flooding. */
+  #countArrival(namespace: string, now: number): number {
+    const state = this.#namespaces.get(namespace) ?? {
+      arrivals: new TokenBucket(PER_SECOND, BURST),
+      floodUntil: -Infinity,
     }
+    this.#namespaces.set(namespace, state)
+    if (state.arrivals.readyAt <= now) state.arrivals.take(now)
+    else state.floodUntil = now + FLOOD_END_MS
+    return state.floodUntil
+  }
+
+  #sendNext(): void {
+    const [oldest] = this.#waiting
+    if (!oldest) return
+    const [service, { overdueAt }] = oldest
+    const dueAt = Math.min(overdueAt, this.#allQuietAt)
+    if (dueAt > this.#clock.now()) return this.#timer.set(dueAt)
+    this.#timer.setDelay(this.#intervalMs)
+    this.flush(service)
   }
 }

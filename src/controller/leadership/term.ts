@@ -23,6 +23,8 @@ import { Reconciler } from '../services/reconciler.ts'
 
 /** Maximum wait for writes in progress at the end of a term. */
 const MAX_DRAIN_MS = 5000
+/** The recorder writes one event at a time. */
+const BACKLOG_INTERVAL_MS = 30
 
 /** `cluster`: rejects writes after the term (fenced-cluster.ts). */
 export interface TermDeps extends ProgramDeps {
@@ -36,13 +38,14 @@ export async function runTerm(termDeps: TermDeps, signal: AbortSignal): Promise<
   const { recorder, metrics, options } = termDeps
   const deps = { ...termDeps, signal, clock: clockUntil(signal, termDeps.clock) }
   const { namespace, pod } = options
-  const backlog = new ReportBacklog(deps.clock)
+  const backlog = new ReportBacklog(deps.clock, BACKLOG_INTERVAL_MS)
   const recordEvent: RecordEvent = (object, resource, event) => {
     const message = withRemedy(event, `${resource.kind} ${object.metadata.name}`)
     const involved = involvedObjectOf(object, resource)
     const send = () => recorder.record(involved, event.type, event.reason, message)
-    if (event.reason === 'IPAllocated') return backlog.add(involved.uid, send)
-    backlog.flush(involved.uid)
+    const key = `${involved.namespace}/${involved.name}`
+    if (event.reason === 'IPAllocated') return backlog.add(key, send)
+    backlog.flush(key)
     send()
   }
   // Before the first decision: the address of an Eip must be in a pool.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
-import { BURST, MAX_WAIT_MS } from '../../adapters/kubernetes/report-backlog.ts'
+import { BURST, OVERDUE_MS } from '../../adapters/kubernetes/report-backlog.ts'
 import { postponeFirstReports } from './first-reports.ts'
 
 const STATUS = { service: 'a/web', interfaces: ['eth0'] }
@@ -19,7 +19,7 @@ function setUpFlood() {
     reports.record(service, 'Normal', 'nodeAssigned', '')
     reports.publish(service, { ...STATUS, service })
   }
-  for (let i = 0; i < BURST; i++) announce(`b/${i}`)
+  for (let i = 0; i < BURST; i++) announce(`a/${i}`)
   assert.equal(sent.splice(0).length, 2 * BURST)
   announce('a/web')
   return { clock, sent, moved, announce, ...reports }
@@ -29,7 +29,7 @@ test('first reports: the event and the latest status follow after the flood', as
   const { clock, sent, publish } = setUpFlood()
   publish('a/web', { ...STATUS, interfaces: ['eth1'] })
   assert.equal(sent.length, 0)
-  await clock.advance(MAX_WAIT_MS)
+  await clock.advance(OVERDUE_MS)
   assert.deepEqual(sent, ['a/web nodeAssigned', 'a/web eth1'])
 })
 
@@ -49,6 +49,6 @@ test('first reports: a warning ends the wait, and keeps its place', () => {
 test('first reports: a Service that leaves the node gets no late status', async () => {
   const { clock, sent, publish } = setUpFlood()
   publish('a/web', undefined)
-  await clock.advance(MAX_WAIT_MS)
+  await clock.advance(OVERDUE_MS)
   assert.deepEqual(sent, ['a/web nodeAssigned', 'a/web gone'])
 })

@@ -4,6 +4,7 @@
  */
 import { ReportBacklog } from '../../adapters/kubernetes/report-backlog.ts'
 import type { Clock } from '../../ports/clock.ts'
+import { NEW_STATUS_MS } from '../report-rate.ts'
 import type { AnnouncedService } from './l2-status-writer.ts'
 import type { ServiceReporterOptions } from './service-reporter.ts'
 
@@ -15,7 +16,7 @@ export function postponeFirstReports(
   isFirst: (service: string) => boolean,
   { record, publish }: Reports,
 ): Reports {
-  const backlog = new ReportBacklog(clock)
+  const backlog = new ReportBacklog(clock, NEW_STATUS_MS)
   /** The latest status of each waiting Service. */
   const statuses = new Map<string, AnnouncedService | undefined>()
   return {
