@@ -49,6 +49,13 @@ export const CONNECTION_INVARIANT = {
               overlaps(it, { at: opened.at, until: opened.at }, REACTION_MS) &&
               overlaps(it, forwarded, REACTION_MS)
             )
+          // The watches of a speaker return one by one, and a mix of old and new objects can make it a second owner.
+          if (
+            it.kind === 'apiLost' &&
+            concerns(it, node) &&
+            isIn({ at: it.until, until: it.until + REACTION_MS }, opened)
+          )
+            return true
           const nodes = { 'of that node': [node], 'through that node': [by], any: [node, by] }
           // Only the nodes that have seen a bucket move know where its connections are.
           const since =

@@ -191,8 +191,14 @@ export const COST_INVARIANTS = {
         if (ip !== timeline.ip || !isIn(evidence.round, period) || !isJudged(timeline, period))
           continue
         // A node with only new pods holds its route back when a better one appears.
-        const isNeeded = valuesIn(timeline.demands, at - REACTION_MS, at).every(
-          (it) => it.bgp.includes(node) && it.preferred.includes(node),
+        const lately = valuesIn(timeline.demands, at - REACTION_MS, at)
+        // A speaker can see the policy Local before the pods that have come with it.
+        const isLocal = lately.some(({ holders }) => holders.some((it) => it.options.local))
+        const isNeeded = lately.every(
+          ({ bgp, preferred, holders }) =>
+            bgp.includes(node) &&
+            preferred.includes(node) &&
+            (!isLocal || holders.some(({ pods }) => pods.includes(node))),
         )
         const hasFault = timeline.causes.some(
           (it) => isFault(it) && concerns(it, node) && overlaps(it, period, HOLD_TIME_MS),
