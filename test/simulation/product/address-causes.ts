@@ -5,6 +5,7 @@ import {
   ableOf,
   aftermathOf,
   electsAsMetalLb,
+  findApiReturn,
   findFailures,
   findFaults,
 } from './causes.ts'
@@ -13,7 +14,6 @@ import { findPeriods, overlaps, pairsOf, valueAt, valuesIn } from './history.ts'
 import type { History, Period } from './history.ts'
 import { poolOf } from './observation.ts'
 import { withoutPrefix } from './pools.ts'
-import { RETRANSMIT_MS } from './stream.ts'
 import type { Demand, Timeline } from './timeline.ts'
 
 /** Pods and addresses are new for this time, in which kube-proxy may lack their rules. */
@@ -107,14 +107,6 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
     ...[...homes, ...spreads].map(({ at }): Cause => ({ kind: 'change', at, until: at })),
   ]
 }
-
-/** Returns the end of a delay. The next stop of the API server may begin before TCP has sent the change again. */
-const findApiReturn = ({ steps }: History, until: number): number =>
-  steps.reduce(
-    (end, it) =>
-      it.step.do === 'stopApi' && it.at <= end + RETRANSMIT_MS ? Math.max(end, it.until) : end,
-    until,
-  )
 
 /** Returns the periods in which speakers act on different objects. */
 function findLateChanges(

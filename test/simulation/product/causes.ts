@@ -3,6 +3,7 @@ import { COSTS } from './costs.ts'
 import type { CostKind } from './costs.ts'
 import { findPeriods, overlaps, valueAt, valuesIn } from './history.ts'
 import type { History, Period } from './history.ts'
+import { RETRANSMIT_MS } from './stream.ts'
 import type { Moment } from './timeline.ts'
 
 /** Until the kubelet has started a speaker again, and that is ready. */
@@ -80,6 +81,14 @@ export const findFailures = ({ nodes }: History, part: 'power' | 'api') =>
     node: valueAt(nodes, it.at).failure?.node ?? '',
   }))
 
+/** Returns the end of a delay. The next stop of the API server may begin before TCP has sent the change again. */
+export const findApiReturn = ({ steps }: History, until: number): number =>
+  steps.reduce(
+    (end, it) =>
+      it.step.do === 'stopApi' && it.at <= end + RETRANSMIT_MS ? Math.max(end, it.until) : end,
+    until,
+  )
+
 /** A start is over when the speakers are ready, which needs the API server. */
 function untilReady({ nodes }: History, fault: Cause): Cause {
   if (!['speakerKilled', 'nodeJoins', 'several'].includes(fault.kind)) return fault
@@ -113,7 +122,9 @@ export function findFaults(history: History): Cause[] {
   // A node that stays down excuses nothing after its failover.
   const groups = [
     ...history.steps.map((it) => findFaultsOfStep(it, history)),
-    ...findFailures(history, 'api').map(({ until, node }) => [joins(node, until)]),
+    ...findFailures(history, 'api').map(({ until, node }) => [
+      joins(node, until, findApiReturn(history, until) - until + RESTART_MS),
+    ]),
     ...findFailures(history, 'power').map(({ at, until, node }): Cause[] => [
       { kind: 'nodeDown', at, until: at, nodes: [node] },
       joins(node, until),
