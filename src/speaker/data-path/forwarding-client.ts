@@ -12,10 +12,8 @@ import { ownerOfAddress } from '../../core/election/elect-owners.ts'
 import { countBuckets } from '../../core/data-path/address-buckets.ts'
 import { AddressRecords } from '../../core/data-path/address-records.ts'
 import type { StepInputs, WeightedAddress } from '../../core/data-path/address-records.ts'
-import { ALL_NODES_LIFETIME_S } from '../../core/data-path/all-nodes-rules.ts'
 import { AskedPeers } from '../../core/data-path/asked-peers.ts'
 import { NextHops } from '../../core/data-path/next-hops.ts'
-import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import { KnownInterfaces } from '../../core/data-path/known-interfaces.ts'
 import { NeighborNodes } from '../../core/data-path/neighbor-nodes.ts'
 import { groupByAddress } from '../../core/data-path/stored-routes.ts'
@@ -26,14 +24,12 @@ import type { IpRange } from '../../core/net/ip-range.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { AddressOwners, DeadNodes, MemberSummary } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
-import { TABLE_WRITES, UpdateBudget, costOfTable } from '../update-budget.ts'
+import { TABLE_WRITES, UpdateBudget } from '../update-budget.ts'
 import { ForwardingProblems } from './forwarding-problems.ts'
 import type { ForwardingProblemsDeps } from './forwarding-problems.ts'
+import { REFRESH_MS, TableWriter } from './table-writer.ts'
+import type { Shares } from './table-writer.ts'
 
-/** The table is written several times before it expires. A write also ends the forwarding of UDP. */
-const REFRESH_MS = 60_000
-/** An equal table is not written again so soon: each write starts programs. */
-const MIN_REWRITE_MS = 10_000
 /** The delay doubles after each failure. */
 const FIRST_RETRY_MS = 1000
 /** While the container does not answer: it may start later than the speaker. A script that fails costs more. */
@@ -52,9 +48,6 @@ export interface ForwardingClientDeps
   /** The kernel has the routes: called after each change. */
   readonly onPrepared: () => void
 }
-
-/** Number of buckets of each node, by address that all nodes serve. */
-type Shares = ReadonlyMap<string, ReadonlyMap<string, number>>
 
 type Requests = Pick<StepInputs, 'requested' | 'weighted'>
 
@@ -81,10 +74,7 @@ export class ForwardingClient {
   #members: ReadonlySet<string> = new Set()
   /** Also the former members, as long as they are nodes. */
   #seenMembers: ReadonlySet<string> = new Set()
-  /** Shares and time of the last table that the kernel has accepted. */
-  #written: { readonly shares: Shares; readonly at: number } | undefined
-  /** Undefined during a write, and after one has failed. */
-  #inKernel: ForwardingTable | undefined
+  readonly #writer: TableWriter
   /** The interfaces that have a link. */
   #interfaces: readonly string[] = []
   readonly #known = new KnownInterfaces()
@@ -99,6 +89,7 @@ export class ForwardingClient {
     // One request at a time, without a pause.
     this.#updates = new Throttle(deps.clock, 0, () => this.#update())
     this.#budget = new UpdateBudget(deps.clock, TABLE_WRITES, () => this.#updates.trigger())
+    this.#writer = new TableWriter((table) => deps.setTable(table), this.#budget)
     this.#timer = new DeadlineTimer(deps.clock, () => this.#updates.trigger())
   }
 
@@ -188,8 +179,7 @@ export class ForwardingClient {
 
   /** The shares that the kernel has. */
   get shares(): Shares {
-    const { shares = new Map(), at = -Infinity } = this.#written ?? {}
-    return this.#deps.clock.now() - at < ALL_NODES_LIFETIME_S * 1000 ? shares : new Map()
+    return this.#writer.sharesAt(this.#deps.clock.now())
   }
 
   /** Returns whether the node has an address on the segment of this address; true until that is known. */
@@ -242,9 +232,8 @@ export class ForwardingClient {
     const hasOldBuckets = now < this.#oldBucketsUntil && switchAt < Infinity
     const nextStep = Math.min(switchAt, this.#neighbors.deadline)
     const nodes = this.#neighbors.findSenders(this.#known.subnets)
-    return this.#write({ routes, allNodes, nodes, interfaces }, now).then((at) => {
-      const shares = allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)] as const)
-      this.#written = { shares: new Map(shares), at }
+    const shares = new Map(allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)]))
+    return this.#writer.write({ routes, allNodes, nodes, interfaces }, shares, now).then(() => {
       // The routes lack a node until its first test.
       const isTested = [...hops.nodes.keys()].every(
         (it) => this.#tested.hasPassed(it) !== undefined,
@@ -252,22 +241,8 @@ export class ForwardingClient {
       if (isTested && !hasOldBuckets) onPrepared()
       const speakers = new Set(nodes.flatMap(({ addresses }) => addresses))
       this.#problems.reportNetwork(hops, speakers, this.#records.owners())
-      void this.#testNodes([...hops.nodes.keys()], Math.min(nextStep, at + REFRESH_MS))
+      void this.#testNodes([...hops.nodes.keys()], Math.min(nextStep, this.#writer.refreshAt))
     })
-  }
-
-  /** Returns the time of the plan that the kernel has got. */
-  async #write(table: ForwardingTable, now: number): Promise<number> {
-    const { at = -Infinity } = this.#written ?? {}
-    const isRefresh = isDeepStrictEqual(table, this.#inKernel)
-    if (isRefresh && now - at < MIN_REWRITE_MS) return at
-    const { length } = table.routes
-    const added = length - (this.#inKernel ?? table).routes.length
-    this.#inKernel = undefined
-    if (!isRefresh) this.#budget.count(costOfTable(length, added))
-    await this.#deps.setTable(table)
-    this.#inKernel = table
-    return now
   }
 
   /** If too few speakers confirm the death of a member, gossip does not say whether its kernel still answers. */

@@ -1,0 +1,52 @@
+/** Sends forwarding tables to the connection filter, and remembers what the kernel has. */
+import { isDeepStrictEqual } from 'node:util'
+import { ALL_NODES_LIFETIME_S } from '../../core/data-path/all-nodes-rules.ts'
+import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
+import { costOfTable } from '../update-budget.ts'
+import type { UpdateBudget } from '../update-budget.ts'
+
+/** The table is written several times before it expires. A write also ends the forwarding of UDP. */
+export const REFRESH_MS = 60_000
+/** An equal table is not written again so soon: each write starts programs. */
+const MIN_REWRITE_MS = 10_000
+
+/** Number of buckets of each node, by address that all nodes serve. */
+export type Shares = ReadonlyMap<string, ReadonlyMap<string, number>>
+
+export class TableWriter {
+  readonly #send: (table: ForwardingTable) => Promise<void>
+  readonly #budget: UpdateBudget
+  /** Undefined during a write, and after one has failed. */
+  #inKernel: ForwardingTable | undefined
+  /** Shares and time of the last table that the kernel has accepted. */
+  #shares: Shares = new Map()
+  #writtenAt = -Infinity
+
+  constructor(send: (table: ForwardingTable) => Promise<void>, budget: UpdateBudget) {
+    this.#send = send
+    this.#budget = budget
+  }
+
+  get refreshAt(): number {
+    return this.#writtenAt + REFRESH_MS
+  }
+
+  /** Returns the shares that the kernel has: they expire. */
+  sharesAt(now: number): Shares {
+    return now - this.#writtenAt < ALL_NODES_LIFETIME_S * 1000 ? this.#shares : new Map()
+  }
+
+  /** One call at a time. `now`: the time of the plan. */
+  async write(table: ForwardingTable, shares: Shares, now: number): Promise<void> {
+    const isRefresh = isDeepStrictEqual(table, this.#inKernel)
+    if (isRefresh && now - this.#writtenAt < MIN_REWRITE_MS) return
+    const { length } = table.routes
+    const added = length - (this.#inKernel ?? table).routes.length
+    this.#inKernel = undefined
+    if (!isRefresh) this.#budget.count(costOfTable(length, added))
+    await this.#send(table)
+    this.#inKernel = table
+    this.#shares = shares
+    this.#writtenAt = now
+  }
+}
