@@ -2,7 +2,7 @@
 import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isFault } from './causes.ts'
 import type { Cause } from './causes.ts'
 import { COSTS, MEMBERLIST_MS, OVERLAP_MS } from './costs.ts'
-import type { Symptom } from './costs.ts'
+import type { CostKind, Symptom } from './costs.ts'
 import { findPeriods, isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
 import type { History, Period, TimedEvidence, TimedInvariant } from './history.ts'
 import { PROXY_DELAY_MS } from './kube-proxy.ts'
@@ -20,8 +20,8 @@ const HOLD_TIME_MS = 10_000
 
 /** Until a node that has booted sends its routes. */
 const SESSION_MS = 15_000
-/** Until a speaker repeats a join that has failed. */
-const REJOIN_MS = 7000
+/** Until a speaker repeats a join that has failed, and until it gives up the check of a silent port. */
+const LONGER_AFTERMATH_MS: Partial<Record<CostKind, number>> = { several: 7000, unchecked: 2500 }
 const ROUND_TRIP_MS = 2
 
 export const kindsOf = (causes: readonly Cause[]): string => listOf(causes.map(({ kind }) => kind))
@@ -44,7 +44,7 @@ export function findTouching(
   also: readonly string[] = [],
 ): Cause[] {
   const near = causes.filter((it) =>
-    overlaps(it, period, aftermathOf(history, period.at) + (it.kind === 'several' ? REJOIN_MS : 0)),
+    overlaps(it, period, aftermathOf(history, period.at) + (LONGER_AFTERMATH_MS[it.kind] ?? 0)),
   )
   const seen = valuesIn(moments, period.at - 1, period.until)
   const nodes = [...also, ...seen.flatMap((it) => [it.cached, ...it.answering, ...it.servers])]
