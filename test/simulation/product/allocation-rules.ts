@@ -18,6 +18,8 @@ import type { UserService, UserState } from './users.ts'
 const LATE_DELETION_MS = 90_000
 /** Until the status of a pool lists a new holder. */
 const LISTED_MS = 1000
+/** From a change of a Service to its new status. */
+const WRITE_MS = 15
 /** The address of a host that has left is avoided for this time. */
 const FORMER_HOST_MS = 3_600_000
 
@@ -127,19 +129,30 @@ export const findUnused = (state: Omit<ApiState, 'at'>): string[] =>
     .flat()
     .filter((ip) => holdersOf(state, ip).length === 0 && !hasOtherHost(state, ip))
 
-/** Returns the address that the Service may have got on request just before its deletion, too late for its status. */
-function findUnwritten({ states }: History, { service, at }: Retention): string | undefined {
-  const { ip = '' } = service.options
-  return valuesIn(states, at - LISTED_MS, at + LISTED_MS).some((it) => findUnused(it).includes(ip))
-    ? ip
-    : undefined
-}
+/** Returns the addresses that Services may have got just before their deletion, too late for their status. A pool retains these, too. */
+const findUnwritten = (history: History): Retention[] =>
+  pairsOf(history.states).flatMap(([before, { at, services, retainMs }]) =>
+    before.services
+      .filter(({ id }) => retainMs > 0 && services.every((it) => it.id !== id))
+      .flatMap((service) => {
+        const isChanged = !valueAt(history.states, at - WRITE_MS).services.some(
+          (it) => it.id === service.id && it.options === service.options,
+        )
+        const unused = valuesIn(history.states, at - LISTED_MS, at + LISTED_MS).flatMap(findUnused)
+        const isCertain = hasRightClocks(history, at)
+        return [...new Set(unused)]
+          .filter(
+            (ip) => ip === service.options.ip || (isChanged && isOffered(before, service, ip)),
+          )
+          .map((ip) => ({ service, ip, at, until: at + retainMs, isCertain }))
+      }),
+  )
 
 /** Returns the addresses that may be retained, or known as those of another host. */
 export const findBlocked = (history: History, at: number): string[] => [
-  ...findRetentions(history)
+  ...[...findRetentions(history), ...findUnwritten(history)]
     .filter((it) => it.at <= at && (!it.isCertain || at < it.until + LATE_DELETION_MS))
-    .flatMap((it) => [...inAllPrefixes(it.ip), findUnwritten(history, it) ?? it.ip]),
+    .flatMap((it) => inAllPrefixes(it.ip)),
   ...history.states
     .filter((it, i) => it.at <= at && (history.states[i + 1]?.at ?? at) > at - FORMER_HOST_MS)
     .flatMap((it) => [...it.foreign, ...it.conflicts]),
