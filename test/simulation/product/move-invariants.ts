@@ -81,6 +81,15 @@ export const MOVE_INVARIANTS = {
         )
         if (!isFailover || !hasOneHome || !stays || !hasController || !isJudged(timeline, period))
           continue
+        // A node finds lost rules for each address alone, and stays the home node while it has the other family.
+        const keepsOther = demand.holders
+          .flatMap(({ ips }) => ips)
+          .some((other) =>
+            valuesIn(history.samples.get(other) ?? [], at + REACTION_MS, period.until).some((it) =>
+              it.answering.includes(from),
+            ),
+          )
+        if (keepsOther && near.some((it) => it.kind === 'rulesLost')) continue
         const { holders } = valueAt(moments, period.until).demand
         yield (
           holders.some(({ homes }) => homes.includes(from)) &&
