@@ -377,7 +377,7 @@ test('election/eligibility: with policy Local, candidates with worse endpoints a
   const withNew = input({ service: local, endpoints, newNodes: new Set(['w1', 'w2']) })
   assert.deepEqual(findCandidates(withNew).candidates[0]?.endpointGaps, {
     w1: 'new',
-    w2: 'terminating',
+    w2: 'new',
     w3: 'terminating',
   })
 })

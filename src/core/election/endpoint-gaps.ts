@@ -5,7 +5,7 @@ import type { CandidatesByName } from './ranked-nodes.ts'
 
 /**
  * - `terminating`: they still serve, but will be gone soon;
- * - `new`: kube-proxy may not know them yet (new-endpoints.ts);
+ * - `new`: kube-proxy may not know them yet (new-endpoints.ts), even if they are terminating already;
  * - `otherFamily`: they are of the other IP family, so the node cannot serve the address.
  */
 export type EndpointGap = 'terminating' | 'new' | 'otherFamily'
@@ -23,8 +23,8 @@ export function findEndpointGaps(
   const readyNodes = new Set(ready.map(({ nodeName }) => nodeName))
   const gapOf = (node: string): EndpointGap | undefined => {
     if (!servingNodes.has(node)) return 'otherFamily'
-    if (!readyNodes.has(node)) return 'terminating'
-    return newNodes?.has(node) ? 'new' : undefined
+    if (newNodes?.has(node)) return 'new'
+    return readyNodes.has(node) ? undefined : 'terminating'
   }
   const gaps = [...nodes.keys()].flatMap((node) => {
     const gap = gapOf(node)

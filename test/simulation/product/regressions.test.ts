@@ -344,6 +344,17 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/b', pods: ['w10'], options: { count: 2 } },
     ],
   },
+  'an address does not move to a pod that terminates before kube-proxy knows it': {
+    seed: 15000044,
+    nodes: 3,
+    protects: true,
+    steps: [
+      { do: 'apply', name: 'blue/b', pods: ['w1'], options: { local: true, count: 2 } },
+      { do: 'wait', ms: 8000 },
+      { do: 'scale', name: 'blue/b', pods: ['w1', 'w2', 'w3'] },
+      { do: 'rollOut', name: 'blue/b', pods: [] },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
