@@ -49,7 +49,7 @@ export type Judge = (evidence: TimedEvidence) => Violation[]
 const findNewViolations: Judge = (evidence) =>
   findViolations(ALL_INVARIANTS, evidence).filter((it) => !findOpenCase(it))
 
-/** After other steps, a program may restart, a Service wait a minute for its former address, or a status for its restoration. */
+/** After other steps, a program may restart, a Service wait a minute for its former address, or a status for its restoration or a new date. */
 const QUICK_STEPS: readonly Step['do'][] = [
   'apply',
   'scale',
@@ -64,7 +64,6 @@ const QUICK_STEPS: readonly Step['do'][] = [
   'restrict',
   'addHost',
   'addConflict',
-  'setClock',
   'expireWatches',
 ]
 
