@@ -49,13 +49,6 @@ export const CONNECTION_INVARIANT = {
               overlaps(it, { at: opened.at, until: opened.at }, REACTION_MS) &&
               overlaps(it, forwarded, REACTION_MS)
             )
-          // The watches of a speaker return one by one, and a mix of old and new objects can make it a second owner.
-          if (
-            it.kind === 'apiLost' &&
-            concerns(it, node) &&
-            isIn({ at: it.until, until: it.until + REACTION_MS }, opened)
-          )
-            return true
           const nodes = { 'of that node': [node], 'through that node': [by], any: [node, by] }
           // Only the nodes that have seen a bucket move know where its connections are.
           const since =
@@ -69,7 +62,13 @@ export const CONNECTION_INVARIANT = {
           )
         })
         const causes = findTouching(history, timeline, interruption, [by])
-        const what = `${ip}, a connection of ${node}`
+        const isAtApiReturn = timeline.causes.some(
+          (it) =>
+            it.kind === 'apiLost' &&
+            concerns(it, node) &&
+            isIn({ at: it.until, until: it.until + REACTION_MS }, opened),
+        )
+        const what = `${ip}, a connection of ${node}${isAtApiReturn ? ', opened as its watches returned,' : ''}`
         if (mayBreak) yield false
         else if (kind === 'hang')
           yield judgeDuration(history, `${what} hangs at ${by}`, 'outage', interruption, causes)
