@@ -17,7 +17,7 @@ interface Limits {
 export const TABLE_WRITES: Limits = { intervalMs: 5000, burst: 10 }
 
 /**
- * A large table is written less often, so that a new Service costs no more beside many others. But a write costs at most one
+ * A large table is written less often, since each write takes longer. But a write costs at most one
  * update for each address by which the table grows or shrinks: a few Services must not make all others wait.
  */
 export const costOfTable = (addresses: number, added: number): number =>

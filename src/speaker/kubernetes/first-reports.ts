@@ -1,6 +1,6 @@
 /**
- * Lets the event and the ServiceL2Status of a first announcement wait in a ReportBacklog. A move, a conflict or any other event
- * of the Service ends the wait.
+ * Lets the event and the ServiceL2Status of a first announcement wait in a ReportBacklog. A move, a conflict or another event
+ * of the Service that comes through here ends the wait.
  */
 import { ReportBacklog } from '../../adapters/kubernetes/report-backlog.ts'
 import type { Clock } from '../../ports/clock.ts'
