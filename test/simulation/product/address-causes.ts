@@ -83,8 +83,12 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
     const lacksRules = history.steps.some(
       (it) => it.step.do === 'loseRules' && overlaps(it, { ...period, until: after.at + NEW_MS }),
     )
+    // Speakers see the changes of policy and pods in any order, and then disagree on which pods are new.
+    const becomesLocal =
+      !policyOf(after) && valuesIn(demands, after.at, after.at + NEW_MS).some(policyOf)
     return [
       ...all,
+      ...(becomesLocal ? [{ kind: 'becomesLocal', ...period } as const] : []),
       { kind: 'newAddress', ...period },
       ...(isUnanswered || lacksRules ? [{ kind: 'unchecked', ...period } as const] : []),
     ]
@@ -136,7 +140,12 @@ function findLateChanges(
   const all = [...changes, ...ofSteps, ...faults.filter(({ kind }) => kind !== 'apiLost')]
   const ofLosses = findFailures(history, 'api').flatMap((loss) => {
     const unnoticed = { at: loss.at, until: Math.min(loss.until, loss.at + OUTDATED_MS) }
-    return during(unnoticed, all).map(({ at }) => late(at, findApiReturn(history, unnoticed.until)))
+    const returnsAt = findApiReturn(history, loss.until)
+    return [
+      ...during(unnoticed, all).map(({ at }) => late(at, findApiReturn(history, unnoticed.until))),
+      // The API server stops before the repaired node has got what it has missed.
+      ...(returnsAt > loss.until && during(loss).length > 0 ? [late(loss.until, returnsAt)] : []),
+    ]
   })
   // As in MetalLB, speakers keep their former configuration while no pool contains an address that is in use.
   const rejections = findPeriods(history.states, (state) =>

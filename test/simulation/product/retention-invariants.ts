@@ -68,6 +68,9 @@ export const RETENTION_INVARIANTS = {
   *'a retained address goes back to its Service, and to no other'({ history, round }) {
     for (const { service, ip, at, until, isCertain } of findRetentions(history)) {
       if (!isCertain || holdersOf(valueAt(history.states, at), ip).length > 0) continue
+      // The Service must leave the address to a host that was there before it.
+      const assigned = history.states.find((it) => findIn(it, service)?.ips.includes(ip))
+      if (assigned && hasOtherHost(assigned, ip)) continue
       // Only a pool that the controller knows at the deletion retains the address.
       const pools = new Set(findViews(history, at).map((it) => poolOf(it, ip)))
       if (pools.size > 1 || pools.has(undefined)) continue
