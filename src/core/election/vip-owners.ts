@@ -126,7 +126,7 @@ export class VipOwners {
    */
   setOutdated(isOutdated: boolean): void {
     this.#isOutdated = isOutdated
-    this.#handover.setReclaiming(!isOutdated)
+    this.#handover.setOutdated(isOutdated)
   }
 
   /**
@@ -319,7 +319,11 @@ export class VipOwners {
   #answeredVip(ip: string): AnsweredVip | undefined {
     if (!this.#handover.isAnswered(ip) || this.#routeWaitEnd !== undefined) return undefined
     const releasing = this.#handover.isReleasing(ip)
-    const state = { releasing, probeFirst: this.#unannounced.has(ip) }
+    const state = {
+      releasing,
+      probeFirst: this.#unannounced.has(ip),
+      ...(this.#handover.isTentative(ip) && { isTentative: true as const }),
+    }
     // A repeated announcement of this node could reach the clients after the first one of the next owner.
     const waitsForTaken = !releasing && this.#handover.state(ip) === 'releasing'
     return this.#answered.describe(

@@ -19,6 +19,8 @@ export interface AnnouncedVip {
   readonly waitsForTaken?: true
   /** The address is not in service: probe for conflicts first (RFC 5227). */
   readonly probeFirst?: boolean
+  /** This node has elected itself by old objects: announce the address only if no other node answers a probe. */
+  readonly isTentative?: true
 }
 
 export interface Vip extends Omit<AnnouncedVip, 'ip'> {

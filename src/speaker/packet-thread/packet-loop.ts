@@ -116,7 +116,10 @@ export class PacketLoop {
       usedByOther: (vip) => {
         if (states.isAlone) unconfirmed.usedByOther(performance.now(), vip)
       },
-      takenOver: (vip) => toGossip({ kind: 'claimed', ips: [vip.text] }),
+      takenOver({ text, isTentative }) {
+        if (isTentative) announcer.update(performance.now(), [text])
+        toGossip({ kind: 'claimed', ips: [text] })
+      },
     })
     this.#segment = new SegmentMonitor({
       sockets,

@@ -27,6 +27,23 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/b', pods: ['w1'], options: { local: true } },
     ],
   },
+  'while its watches return one by one, a speaker leaves an address to its owner': {
+    seed: 11000459,
+    nodes: 3,
+    steps: [
+      { do: 'addHost', ip: '10.0.0.101' },
+      { do: 'pools', layout: 'prefixed' },
+      { do: 'apply', name: 'red/a', pods: ['w3'], options: { families: 'both', local: true } },
+      { do: 'fail', node: 'w3', part: 'api' },
+      { do: 'wait', ms: 20000 },
+      { do: 'delete', name: 'red/a' },
+      { do: 'wait', ms: 780000 },
+      { do: 'apply', name: 'red/a', pods: ['w2'], options: { local: true } },
+      { do: 'wait', ms: 8000 },
+      { do: 'scale', name: 'red/a', pods: ['w1', 'w2', 'w3'] },
+      { do: 'repair' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

@@ -62,13 +62,7 @@ export const CONNECTION_INVARIANT = {
           )
         })
         const causes = findTouching(history, timeline, interruption, [by])
-        const isAtApiReturn = timeline.causes.some(
-          (it) =>
-            it.kind === 'apiLost' &&
-            concerns(it, node) &&
-            isIn({ at: it.until, until: it.until + REACTION_MS }, opened),
-        )
-        const what = `${ip}, a connection of ${node}${isAtApiReturn ? ', opened as its watches returned,' : ''}`
+        const what = `${ip}, a connection of ${node}`
         if (mayBreak) yield false
         else if (kind === 'hang')
           yield judgeDuration(history, `${what} hangs at ${by}`, 'outage', interruption, causes)

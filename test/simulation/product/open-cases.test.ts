@@ -5,13 +5,8 @@ import { ALL_INVARIANTS, findViolations } from './invariants.ts'
 import { OPEN_CASES, findOpenCase } from './open-cases.ts'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
-import { drawCase } from './workload.ts'
 
-const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
-  // Not shrunk: write its steps down before you change the workload.
-  'while its watches return one by one, a speaker announces the address of another node':
-    drawCase(11000459),
-}
+const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {}
 
 test('open: each known fault has a case', () => {
   assert.deepEqual(Object.keys(CASES), Object.keys(OPEN_CASES))
