@@ -53,7 +53,6 @@ export class AddressHandover {
   #reclaimMs = RELEASE_TIMEOUT_MS
   /** This node has announced the address since it has taken it. */
   #isAnnounced = false
-  #isTentative = false
   /** Nodes that get `taken` when this node announces the address. */
   #notifyTaken = NO_NODES
   #takenSentAt = -Infinity
@@ -87,11 +86,6 @@ export class AddressHandover {
     return this.#state === 'releasing' && !this.#waitsForTaken
   }
 
-  /** While `owned` and not announced yet: another node may have the address. */
-  get isTentative(): boolean {
-    return this.#isTentative
-  }
-
   /** Takes the elected owner. */
   update(owner: string | undefined, now: number): void {
     const before = this.#owner
@@ -107,13 +101,11 @@ export class AddressHandover {
   onAnnounced(now: number): void {
     if (this.#state !== 'owned' || this.#isAnnounced) return
     this.#isAnnounced = true
-    this.#endTentative()
     for (const to of this.#notifyTaken) this.#sendTaken(to, now)
   }
 
   onClaimed(now: number): void {
     if (this.isReleasing) this.#stopAnswering(now)
-    else if (this.#isTentative) this.#yield(undefined, now)
   }
 
   receive(kind: HandoverMessage['kind'], from: string, now: number): void {
@@ -151,8 +143,6 @@ export class AddressHandover {
       return
     }
     if (this.#state === 'owned' || (this.#state !== 'none' && this.#isPeer(this.#peer))) return
-    // The packet thread probes again only if it has lost the address in between.
-    if (this.#state === 'yielded' && this.#peer === undefined) return
     const early = this.#earlyRelease
     const releasedBy = early && now - early.at <= MAX_MESSAGE_AGE_MS ? early.from : undefined
     const oldOwner = ownerBefore === self ? undefined : ownerBefore
@@ -163,7 +153,6 @@ export class AddressHandover {
       oldOwner !== undefined &&
       (this.#isPeer(oldOwner) || this.#context.peerKind(oldOwner) === 'left')
     ) {
-      this.#endTentative()
       this.#notifyTaken = new Set([...this.#notifyTaken, oldOwner])
     }
   }
@@ -217,7 +206,6 @@ export class AddressHandover {
   }
 
   #confirmTaken(to: string, now: number): void {
-    this.#endTentative()
     if (!this.#isAnnounced) this.#notifyTaken = new Set([...this.#notifyTaken, to])
     else this.#sendTaken(to, now)
     // That node has answered beside this one, as during a partition.
@@ -247,8 +235,7 @@ export class AddressHandover {
       this.#retransmitAt = Infinity
       return
     }
-    if (this.#peer === undefined) return this.#take(undefined)
-    if (this.#state === 'yielded' && this.#context.isOutdated) {
+    if (this.#state === 'yielded' && !this.#context.isReclaiming) {
       this.#expiresAt = now + RELEASE_TIMEOUT_MS
       return
     }
@@ -285,8 +272,7 @@ export class AddressHandover {
     else this.#setState('none')
   }
 
-  /** `to` undefined: a node that has answered a probe. */
-  #yield(to: string | undefined, now: number): void {
+  #yield(to: string, now: number): void {
     this.#setState('yielded')
     this.#peer = to
     this.#expiresAt = now + this.#reclaimMs
@@ -297,23 +283,16 @@ export class AddressHandover {
     this.#context.counts.taken++
     this.#setState('owned')
     this.#isAnnounced = false
-    this.#isTentative = this.#context.isOutdated && from === undefined
     this.#releasedBy = undefined
     this.#notifyTaken = from === undefined ? NO_NODES : new Set([from])
     this.#earlyRelease = undefined
     this.#earlyTaken = undefined
   }
 
-  #endTentative(): void {
-    if (this.#isTentative) this.#context.changed.add(this.#ip)
-    this.#isTentative = false
-  }
-
   #setState(state: HandoverState): void {
     if (this.#state === state) return
     this.#context.changed.add(this.#ip)
     this.#state = state
-    this.#isTentative = false
     this.#expiresAt = this.#retransmitAt = Infinity
   }
 

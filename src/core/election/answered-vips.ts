@@ -94,7 +94,6 @@ const isSame = (vip: AnsweredVip, published: AnsweredVip): boolean =>
   vip.releasing === published.releasing &&
   vip.waitsForTaken === published.waitsForTaken &&
   vip.probeFirst === published.probeFirst &&
-  vip.isTentative === published.isTentative &&
   vip.checkPort === published.checkPort &&
   JSON.stringify(vip.interfaces) === JSON.stringify(published.interfaces)
 

@@ -23,3 +23,13 @@ test('election/doubts: each return of a member causes a doubt, and its loss none
 test('election/doubts: with 5,000 addresses, an unstable member causes few doubts, and one after its last return', () => {
   assert.deepEqual(listRounds(5000), [0, 31, 81])
 })
+
+test('election/doubts: a member that becomes outdated causes one doubt', () => {
+  const doubts = new Doubts()
+  const counts = [[], ['b'], ['b'], [], ['b']].map((outdated) => {
+    doubts.setOutdated(new Set(outdated))
+    doubts.tick(0, new Map([['10.0.0.1', {}]]))
+    return doubts.take().length
+  })
+  assert.deepEqual(counts, [0, 1, 0, 0, 1])
+})

@@ -5,8 +5,8 @@
  *   doubt about   | when
  *   --------------|-----------------------------------------------------------------------------------------------
  *   one address   | its candidates have changed; another node releases it; this process was paused
- *   all addresses | a member has joined or returned; this node has refuted a suspicion, or skipped a version of a
- *                 | Node or of the configuration
+ *   all addresses | a member has joined, returned or become outdated; this node has refuted a suspicion, or
+ *                 | skipped a version of a Node or of the configuration
  *
  * A lost member causes no doubt: a failover needs the segment for its own announcements.
  */
@@ -23,6 +23,7 @@ export class Doubts {
   readonly #ips = new Set<string>()
   #isAboutAll = false
   #members: ReadonlySet<string> = new Set()
+  #outdated: ReadonlySet<string> = new Set()
   readonly #bucket = new TokenBucket(ADDRESSES_PER_SECOND, BURST)
 
   add(ips: Iterable<string>): void {
@@ -37,6 +38,12 @@ export class Doubts {
   setMembers(members: ReadonlySet<string>): void {
     if (members !== this.#members && !members.isSubsetOf(this.#members)) this.addAll()
     this.#members = members
+  }
+
+  /** Takes the members that have lost the API server. Until they noticed it, they have elected by old objects. */
+  setOutdated(members: ReadonlySet<string>): void {
+    if (!members.isSubsetOf(this.#outdated)) this.addAll()
+    this.#outdated = members
   }
 
   /** Time of the next `tick`; Infinity: none. */

@@ -21,8 +21,8 @@ export class HandoverContext {
   readonly peerKind: (name: string) => PeerKind
   /** True during the shutdown of this node. */
   leaving = false
-  /** This node has older objects than the others. */
-  isOutdated = false
+  /** As the elected owner, this node takes back an address that it has yielded. */
+  isReclaiming = true
   readonly counts: Record<HandoverCount, number> = { released: 0, taken: 0, yielded: 0, expired: 0 }
   /** Addresses whose state has changed. */
   changed = new Set<string>()

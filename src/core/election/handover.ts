@@ -20,9 +20,6 @@
  * Addresses of dead members, and those from or to members that are not Bellwether, are taken over at once, as
  * MetalLB does.
  *
- * An outdated node may not know the old owner: its watches return one by one, and old and new objects together can elect it. So
- * it takes an address without a handover only tentatively, and yields if another node answers a probe.
- *
  * Each message counts once: a host without the gossip key could replay an old `taken` to silence the owner.
  */
 import { Deadlines } from '../deadlines.ts'
@@ -77,10 +74,6 @@ export class Handover {
     return this.#addresses.get(ip)?.isReleasing ?? false
   }
 
-  isTentative(ip: string): boolean {
-    return this.#addresses.get(ip)?.isTentative ?? false
-  }
-
   /** Returns the node that released an address to this one; undefined if none did. */
   releasedBy(ip: string): string | undefined {
     return this.#addresses.get(ip)?.releasedBy
@@ -105,8 +98,8 @@ export class Handover {
     this.#context.leaving = true
   }
 
-  setOutdated(isOutdated: boolean): void {
-    this.#context.isOutdated = isOutdated
+  setReclaiming(isReclaiming: boolean): void {
+    this.#context.isReclaiming = isReclaiming
   }
 
   /** Gives up all addresses: after a process pause other nodes may have taken them. */

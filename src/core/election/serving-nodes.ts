@@ -45,6 +45,13 @@ export class ServingNodes {
     if ([...this.#byNetwork.values()].every(isEverywhere)) this.#byNetwork.clear()
   }
 
+  /** Nodes whose speakers have lost the API server. */
+  get outdated(): Nodes {
+    return new Set(
+      [...this.#states].flatMap(([node, it]) => (it.problem === 'apiServer' ? node : [])),
+    )
+  }
+
   without(name: string): ServingNodes {
     return new ServingNodes(new Map([...this.#states].filter(([node]) => node !== name)))
   }

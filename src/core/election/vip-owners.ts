@@ -126,7 +126,7 @@ export class VipOwners {
    */
   setOutdated(isOutdated: boolean): void {
     this.#isOutdated = isOutdated
-    this.#handover.setOutdated(isOutdated)
+    this.#handover.setReclaiming(!isOutdated)
   }
 
   /**
@@ -137,6 +137,7 @@ export class VipOwners {
     const { owners: changed, touched, removed, isComplete } = this.#election.update(members)
     this.#doubts.add(this.#isPaused ? this.#answered.published.keys() : touched)
     if (members) this.#doubts.setMembers(members.usable)
+    if (isComplete && members?.serving) this.#doubts.setOutdated(members.serving.outdated)
     this.#doubts.tick(now, this.#answered.published)
     if (this.#routeWaitEnd === Infinity) this.#routeWaitEnd = now + ROUTE_WAIT_MS
     // MetalLB's speakers stop answering at once.
@@ -319,11 +320,7 @@ export class VipOwners {
   #answeredVip(ip: string): AnsweredVip | undefined {
     if (!this.#handover.isAnswered(ip) || this.#routeWaitEnd !== undefined) return undefined
     const releasing = this.#handover.isReleasing(ip)
-    const state = {
-      releasing,
-      probeFirst: this.#unannounced.has(ip),
-      ...(this.#handover.isTentative(ip) && { isTentative: true as const }),
-    }
+    const state = { releasing, probeFirst: this.#unannounced.has(ip) }
     // A repeated announcement of this node could reach the clients after the first one of the next owner.
     const waitsForTaken = !releasing && this.#handover.state(ip) === 'releasing'
     return this.#answered.describe(

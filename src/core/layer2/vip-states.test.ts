@@ -9,7 +9,6 @@ const VIP = { ip, interfaces: 'all' } as const
 const EVENTS = {
   own: (it) => it.set(VIP),
   ownNew: (it) => it.set({ ...VIP, probeFirst: true }),
-  ownTentatively: (it) => it.set({ ...VIP, isTentative: true }),
   release: (it) => it.set({ ...VIP, releasing: true }),
   remove: (it) => it.remove(ip),
   announced: (it) => it.onAnnounced(it.vips.getByText(ip) ?? assert.fail(), 0),
@@ -29,9 +28,6 @@ const CASES: [events: (keyof typeof EVENTS)[], phase: VipPhase, withYield?: VipP
   [['own', 'announced', 'hostFound', 'release', 'own'], 'answering', 'yielded'],
   [['own', 'announced', 'release', 'claimed', 'release'], 'takenOver'],
   [['own', 'announced', 'claimed'], 'answering'],
-  [['ownTentatively', 'claimed'], 'takenOver'],
-  [['ownTentatively', 'claimed', 'own'], 'takingOver'],
-  [['ownTentatively', 'announced', 'claimed'], 'answering'],
 ]
 
 for (const [events, phase, withYield = phase] of CASES) {

@@ -5,12 +5,11 @@
  *   -----------|---------|-----------|---------------------------------------------------------------------------
  *   absent     |         |           | this node has nothing to do with the VIP
  *   probing    |         | soon      | the VIP is not in service: this node first looks for a host that uses it
- *   tentative  |         | soon      | this node has old objects: it first looks for another owner
  *   takingOver |         | at once   | the VIP is in service: until the announcement, the previous owner answers
  *   answering  | yes     | yes       | this node has announced the VIP
  *   releasing  | yes     |           | handover: until the next owner announces the VIP
  *   withdrawn  |         |           | handover of a VIP for which this node did not answer
- *   takenOver  |         |           | another owner has the VIP; the gossip thread may not know it yet
+ *   takenOver  |         |           | the next owner has announced the VIP; the gossip thread may not know it yet
  *   yielded    |         |           | a foreign host uses a VIP in service, and the policy is `yield`
  *   leftToHost |         |           | a foreign host was first, whatever the policy
  *   watching   |         |           | the same after this node has lost the VIP: it reports the host until that is gone
@@ -31,7 +30,6 @@ import type { AnnouncedVip, Vip } from './vip-table.ts'
 export type VipPhase =
   | 'absent'
   | 'probing'
-  | 'tentative'
   | 'takingOver'
   | 'answering'
   | 'releasing'
@@ -42,43 +40,32 @@ export type VipPhase =
   | 'watching'
 
 type VipEvent =
-  /** From the election: this node owns a VIP that is in service, one that is not, or one by old objects. */
-  | ('own' | 'ownNew' | 'ownTentatively')
-  /** From the election: this node hands the VIP over; has lost it. */
-  | ('release' | 'remove')
-  /** An announcement of this node, or of another one. A `tentative` VIP is also claimed by a reply. */
+  /** From the election: this node owns a VIP that is in service, or one that is not; hands the VIP over; has lost it. */
+  | ('own' | 'ownNew' | 'release' | 'remove')
+  /** An announcement of this node, or of another one. */
   | ('announced' | 'claimed')
   /** A foreign host uses the VIP; the same with the policy `yield`; the last such host is gone. */
   | ('hostFound' | 'yield' | 'hostGone')
 
-const OWN = { own: 'takingOver', ownNew: 'probing', ownTentatively: 'tentative' } as const
+const OWN = { own: 'takingOver', ownNew: 'probing' } as const
 const LOSE = { release: 'withdrawn', remove: 'absent' } as const
 
 /** The next phase, by phase and event. Other events change nothing. */
 const TRANSITIONS: Record<VipPhase, Partial<Record<VipEvent, VipPhase>>> = {
   absent: { ...OWN, release: 'withdrawn' },
   probing: { ...LOSE, own: 'takingOver', announced: 'answering', hostFound: 'leftToHost' },
-  tentative: { ...LOSE, ...OWN, announced: 'answering', claimed: 'takenOver' },
   takingOver: { ...LOSE, announced: 'answering', yield: 'yielded' },
   answering: { release: 'releasing', remove: 'absent', yield: 'yielded' },
-  releasing: {
-    own: 'answering',
-    ownNew: 'answering',
-    ownTentatively: 'answering',
-    remove: 'absent',
-    claimed: 'takenOver',
-  },
+  releasing: { own: 'answering', ownNew: 'answering', remove: 'absent', claimed: 'takenOver' },
   withdrawn: { ...OWN, remove: 'absent', claimed: 'takenOver' },
-  takenOver: { ...OWN, ownNew: 'takingOver', remove: 'absent' },
+  takenOver: { own: 'takingOver', ownNew: 'takingOver', remove: 'absent' },
   yielded: { ...LOSE, hostGone: 'takingOver' },
   leftToHost: { own: 'takingOver', release: 'watching', remove: 'watching', hostGone: 'probing' },
   watching: { ...OWN, hostGone: 'absent' },
 }
 
-export const needsProbe = (phase: VipPhase): boolean => phase === 'probing' || phase === 'tentative'
-
 export const isUnannounced = (phase: VipPhase): boolean =>
-  needsProbe(phase) || phase === 'takingOver'
+  phase === 'probing' || phase === 'takingOver'
 
 export const isHostFirst = (phase: VipPhase): boolean =>
   phase === 'leftToHost' || phase === 'watching'
@@ -112,14 +99,13 @@ export class VipStates {
 
   /** Takes a VIP that this node owns or hands over. */
   set(vip: AnnouncedVip): void {
-    const { ip, releasing, probeFirst, isTentative } = vip
+    const { ip, releasing, probeFirst } = vip
     this.vips.set(vip)
     if (!this.#states.has(ip)) {
       this.#states.set(ip, { phase: 'absent', hasForeignHost: false, answersSince: 0 })
     }
     const own = probeFirst ? 'ownNew' : 'own'
-    if (releasing) this.#apply(ip, 'release')
-    else this.#apply(ip, isTentative ? 'ownTentatively' : own)
+    this.#apply(ip, releasing ? 'release' : own)
   }
 
   remove(ip: string): void {
@@ -135,7 +121,7 @@ export class VipStates {
     return true
   }
 
-  /** Another node has announced the VIP. Returns whether this node gives it up. */
+  /** Another node has announced the VIP. Returns whether this ends a handover. */
   onClaimed(ip: string): boolean {
     return this.#apply(ip, 'claimed')
   }

@@ -19,8 +19,6 @@ export interface AnnouncedVip {
   readonly waitsForTaken?: true
   /** The address is not in service: probe for conflicts first (RFC 5227). */
   readonly probeFirst?: boolean
-  /** This node has elected itself by old objects: announce the address only if no other node answers a probe. */
-  readonly isTentative?: true
 }
 
 export interface Vip extends Omit<AnnouncedVip, 'ip'> {

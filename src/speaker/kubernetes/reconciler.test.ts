@@ -1,6 +1,6 @@
 /** Which configuration a speaker uses, and the problems that it reports. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { mock, test } from 'node:test'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeCluster } from '../../../test/fakes/cluster.ts'
@@ -64,7 +64,8 @@ async function setUp(pools = [POOL], ip = '10.0.0.1') {
     now: () => 0,
   })
   const clock = new FakeClock()
-  new Reconciler(
+  const watch = mock.method(cluster, 'watch')
+  const reconciler = new Reconciler(
     { cluster, clock, log, signal: stop.signal },
     table,
     { namespace, self: 'w1', podLabels: 'component=speaker' },
@@ -80,6 +81,9 @@ async function setUp(pools = [POOL], ip = '10.0.0.1') {
   return {
     log,
     clock,
+    reconciler,
+    setFailing: (isFailing: boolean) =>
+      Object.assign(watch.mock.calls[0]?.result ?? assert.fail(), { isFailing }),
     updatedWith,
     cluster,
     problems,
@@ -223,3 +227,22 @@ test('speaker/reconciler: collects many new Services, but no change of an announ
   assert.equal(it.candidateCount(), 0)
   it.stop()
 })
+
+for (const isOutdated of [true, false]) {
+  test(`speaker/reconciler: a change ${isOutdated ? 'waits' : 'does not wait'} for a failing watch if the speaker is ${isOutdated ? '' : 'not '}outdated`, async () => {
+    const it = await setUp()
+    it.setFailing(true)
+    it.reconciler.setOutdated(isOutdated)
+    await it.cluster.delete(SERVICES, { namespace: 'default', name: 'nginx' })
+    await flushPromises()
+    await it.clock.advance(60_000)
+    it.setFailing(false)
+    assert.deepEqual(
+      [it.candidateCount(), it.reconciler.isFailing],
+      [isOutdated ? 1 : 0, isOutdated],
+    )
+    await it.clock.advance(250)
+    assert.deepEqual([it.candidateCount(), it.reconciler.isFailing], [0, false])
+    it.stop()
+  })
+}

@@ -1,6 +1,9 @@
 /**
  * Watches the API objects on which announcements depend, keeps the CandidateTable up to date, and passes on
  * its changes. While the API server is unreachable, the last state stays in use.
+ *
+ * After a long loss, the watches return one by one, and repeat what has happened. Old and new objects together can make this node
+ * the only candidate of another node's address. So an outdated speaker keeps its last state until all watches work.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
@@ -39,6 +42,8 @@ const REST_FACTOR = 3
 const MAX_PAUSE_MS = 500
 /** A new Service needs about five reconciliations, and each of them wakes all threads. */
 const NEW_SERVICES = { intervalMs: MAX_PAUSE_MS, burst: 100 }
+/** A watch does not report that it has recovered. */
+const RECOVERY_POLL_MS = 250
 
 export interface ReconcilerOptions {
   readonly namespace: string
@@ -76,6 +81,9 @@ export class Reconciler {
   readonly #budget: UpdateBudget
   /** A change since the last reconciliation can move or withdraw an address. */
   #isUrgent = false
+  #isOutdated = false
+  /** Objects have changed while this speaker was outdated, and are not reconciled yet. */
+  #isBehind = false
   #configChanged = true
   /** Last valid configuration, which is in use. */
   #currentConfig: Config | undefined
@@ -103,6 +111,7 @@ export class Reconciler {
     )
     this.#budget = new UpdateBudget(clock, NEW_SERVICES, () => throttle.trigger())
     const trigger = () => {
+      if (this.#isBehind && informers.isFailing) return this.#timer.setDelay(RECOVERY_POLL_MS)
       const { nextMoveAt } = table
       if (this.#isUrgent || (nextMoveAt ?? Infinity) <= clock.now()) return throttle.trigger()
       // The timer may have fired for a change that can wait, and a move must not wait with it.
@@ -110,7 +119,10 @@ export class Reconciler {
       this.#budget.updateSoon()
     }
     this.#timer = new DeadlineTimer(clock, trigger)
-    const informers = new InformerGroup(deps, trigger)
+    const informers: InformerGroup = new InformerGroup(deps, () => {
+      if (this.#isOutdated && informers.isFailing && table.config) this.#isBehind = true
+      trigger()
+    })
     this.#informers = informers
     const onConfigChange = () => {
       this.#configChanged = this.#isUrgent = true
@@ -157,7 +169,12 @@ export class Reconciler {
 
   /** True while the objects of a kind may be old. */
   get isFailing(): boolean {
-    return this.#informers.isFailing
+    return this.#informers.isFailing || this.#isBehind
+  }
+
+  /** See core/diagnosis/api-access.ts. */
+  setOutdated(isOutdated: boolean): void {
+    this.#isOutdated = isOutdated
   }
 
   /** Returns the Service to record events on. */
@@ -198,6 +215,7 @@ export class Reconciler {
     if (this.#configChanged) this.#updateConfig()
     this.#outputs.updated()
     const { candidates, withoutCandidates } = yield* this.#table.computeInSteps()
+    this.#isBehind = false
     this.#timer.set(this.#table.nextDeadline)
     if (candidates ?? withoutCandidates) this.#budget.count()
     if (withoutCandidates) this.#outputs.withoutCandidates(withoutCandidates)

@@ -3,7 +3,7 @@ import { encodeGratuitousFrames, encodeProbe } from '../../core/layer2/announcem
 import { AnnouncementSchedule, isAnnouncedOn } from '../../core/layer2/announcement-schedule.ts'
 import type { Announcement, Transmission } from '../../core/layer2/announcement-schedule.ts'
 import type { AnnouncingInterface } from '../../core/layer2/announcing-interfaces.ts'
-import { isUnannounced, needsProbe } from '../../core/layer2/vip-states.ts'
+import { isUnannounced } from '../../core/layer2/vip-states.ts'
 import type { VipStates } from '../../core/layer2/vip-states.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
 import type { Family } from '../../core/net/ip.ts'
@@ -73,7 +73,7 @@ export class Announcer {
     })
     this.#schedule.update(now, vips, this.#interfaces, {
       isAlone,
-      needsProbe: ({ text }) => needsProbe(states.phaseOf(text)),
+      needsProbe: ({ text }) => states.phaseOf(text) === 'probing',
       isHeld: (vip) => checks.isPending(vip),
     })
     this.#nextDueAt = this.#schedule.deadline
@@ -81,12 +81,9 @@ export class Announcer {
 
   /** Announces the addresses again, because neighbors may have another MAC for them. */
   doubt(now: number, ips: readonly string[]): void {
-    const { states } = this.#deps
     for (const ip of ips) {
-      // A node that was alone may have sent probes instead of all announcements of its takeover.
-      const vip =
-        states.phaseOf(ip) === 'takingOver' ? states.vips.getByText(ip) : this.#findAnswering(ip)
-      if (vip) this.#schedule.doubt(now, vip, this.#interfaces, states.isAlone)
+      const vip = this.#findAnswering(ip)
+      if (vip) this.#schedule.doubt(now, vip, this.#interfaces, this.#deps.states.isAlone)
     }
     this.#nextDueAt = this.#schedule.deadline
   }

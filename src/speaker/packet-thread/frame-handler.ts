@@ -30,7 +30,7 @@ export interface FrameHandlerDeps {
   readonly expedite: (vip: Vip) => boolean
   /** Another host uses a VIP of this node. */
   readonly usedByOther: (vip: Vip) => void
-  /** Another speaker has announced a VIP that it takes over from this node, or answers for a tentative one. */
+  /** Another speaker has announced a VIP that it takes over from this node. */
   readonly takenOver: (vip: Vip) => void
 }
 
@@ -77,7 +77,6 @@ export class FrameHandler {
       case 'releasing':
         return states.isBeforeTakeover(vip, frame) ? 'beforeTakeover' : undefined
       case 'probing':
-      case 'tentative':
       case 'takingOver':
       case 'withdrawn':
         // The sender gets the announcement instead of a reply.
@@ -98,13 +97,8 @@ export class FrameHandler {
     const vip = iface && findVipUsedBySender(frame, iface.name, states.vips)
     if (!vip) return
     for (const mac of interfaces.macs) if (isSenderMac(frame, mac)) return
-    const phase = states.phaseOf(vip.text)
-    if (phase === 'tentative' || (phase === 'takenOver' && vip.isTentative)) {
-      if (states.onClaimed(vip.text)) takenOver(vip)
-      return
-    }
     usedByOther(vip)
-    if (vip.releasing && phase !== 'watching') {
+    if (vip.releasing && states.phaseOf(vip.text) !== 'watching') {
       if (!vip.waitsForTaken && isAnnouncement(frame) && states.onClaimed(vip.text)) takenOver(vip)
     } else if (this.isTableCurrent && !isSubnetRouterAnycast(vip.ip)) {
       // Several nodes may reply for an anycast address (RFC 4862 section 5.4).

@@ -116,10 +116,7 @@ export class PacketLoop {
       usedByOther: (vip) => {
         if (states.isAlone) unconfirmed.usedByOther(performance.now(), vip)
       },
-      takenOver({ text, isTentative }) {
-        if (isTentative) announcer.update(performance.now(), [text])
-        toGossip({ kind: 'claimed', ips: [text] })
-      },
+      takenOver: (vip) => toGossip({ kind: 'claimed', ips: [vip.text] }),
     })
     this.#segment = new SegmentMonitor({
       sockets,

@@ -41,6 +41,7 @@ export function startReconciler(deps: MainThreadDeps, changes: Changes) {
       updated: () => changes.emit('objects'),
     },
   )
+  changes.on('outdated', (isOutdated) => reconciler.setOutdated(isOutdated))
   const recordEvent: RecordEvent = (key, type, reason, message, ...details) => {
     log.info(reason, { service: key, message })
     const service = reconciler.service(key)

@@ -4,9 +4,10 @@ import {
   RECHECK_MS,
   ableOf,
   aftermathOf,
+  concerns,
   electsAsMetalLb,
+  findApiLosses,
   findApiReturn,
-  findFailures,
   findFaults,
 } from './causes.ts'
 import type { Cause } from './causes.ts'
@@ -138,14 +139,17 @@ function findLateChanges(
   })
   // After a fault, the home nodes change. A change that is late can be lost, too.
   const all = [...changes, ...ofSteps, ...faults.filter(({ kind }) => kind !== 'apiLost')]
-  const ofLosses = findFailures(history, 'api').flatMap((loss) => {
-    const unnoticed = { at: loss.at, until: Math.min(loss.until, loss.at + OUTDATED_MS) }
-    const returnsAt = findApiReturn(history, loss.until)
-    return [
-      ...during(unnoticed, all).map(({ at }) => late(at, findApiReturn(history, unnoticed.until))),
-      // The API server stops before the repaired node has got what it has missed.
-      ...(returnsAt > loss.until && during(loss).length > 0 ? [late(loss.until, returnsAt)] : []),
-    ]
+  const ofLosses = findApiLosses(history).flatMap((loss) => {
+    // A speaker that hangs begins to notice the loss only afterwards.
+    const since = faults.reduce(
+      (at, it) =>
+        it.kind === 'speakerHangs' && concerns(it, loss.node) && it.at < at + OUTDATED_MS
+          ? Math.max(at, it.until)
+          : at,
+      loss.at,
+    )
+    const unnoticed = { at: loss.at, until: Math.min(loss.repairedAt, since + OUTDATED_MS) }
+    return during(unnoticed, all).map(({ at }) => late(at, findApiReturn(history, unnoticed.until)))
   })
   // As in MetalLB, speakers keep their former configuration while no pool contains an address that is in use.
   const rejections = findPeriods(history.states, (state) =>

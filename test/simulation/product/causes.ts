@@ -89,6 +89,18 @@ export const findApiReturn = ({ steps }: History, until: number): number =>
     until,
   )
 
+/** Returns the losses of the API server, each until the watches of the speaker have worked for 5 s. */
+export const findApiLosses = (history: History) =>
+  findFailures(history, 'api').map((loss) => ({
+    ...loss,
+    repairedAt: loss.until,
+    until: history.steps.reduce(
+      (end, it) =>
+        it.step.do === 'stopApi' && it.at <= end ? Math.max(end, it.until + RESTART_MS) : end,
+      loss.until + RESTART_MS,
+    ),
+  }))
+
 /** A start is over when the speakers are ready, which needs the API server. */
 function untilReady({ nodes }: History, fault: Cause): Cause {
   if (!['speakerKilled', 'nodeJoins', 'several'].includes(fault.kind)) return fault
@@ -122,8 +134,8 @@ export function findFaults(history: History): Cause[] {
   // A node that stays down excuses nothing after its failover.
   const groups = [
     ...history.steps.map((it) => findFaultsOfStep(it, history)),
-    ...findFailures(history, 'api').map(({ until, node }) => [
-      joins(node, until, findApiReturn(history, until) - until + RESTART_MS),
+    ...findApiLosses(history).map(({ repairedAt, until, node }) => [
+      { ...joins(node, repairedAt), until },
     ]),
     ...findFailures(history, 'power').map(({ at, until, node }): Cause[] => [
       { kind: 'nodeDown', at, until: at, nodes: [node] },
@@ -156,9 +168,10 @@ export function findFaults(history: History): Cause[] {
         }),
     ),
   )
-  const apiLosses = findFailures(history, 'api').map(({ node, ...period }): Cause => ({
+  const apiLosses = findApiLosses(history).map(({ node, at, until }): Cause => ({
     kind: 'apiLost',
-    ...period,
+    at,
+    until,
     nodes: [node],
   }))
   return [start, ...groups.flat(), ...several, ...findUnconfirmed(groups.flat()), ...apiLosses]

@@ -9,17 +9,21 @@ import { withoutPrefix } from './pools.ts'
 
 const RETURN_MS = 9 * 60_000
 const WRITE_MS = 100
+/** From the failure of a leader to the next term. */
+const LEADERLESS_MS = 20_000
 
 /** Returns the states whose pools the controller may have at this time: each watch has its own delay. */
 function findViews({ states, steps, nodes }: History, at: number): readonly ApiState[] {
   const delays = steps.map(({ step, ...it }) =>
     step.do === 'slowApi' && overlaps(it, { at, until: at }, step.maxDelayMs) ? step.maxDelayMs : 0,
   )
-  // A pool that is replaced while no controller runs takes its list of holders with it.
+  // A pool that is replaced while no controller leads takes its list of holders with it.
   const absence = findPeriods(nodes, (it) => it.controllers.length === 0).find((it) =>
     isIn(it, { at }),
   )
-  return valuesIn(states, (absence?.at ?? at) - WRITE_MS - Math.max(0, ...delays), at)
+  const nextTerm = nodes.find((it) => it.termCount > valueAt(nodes, at).termCount)
+  const since = Math.min(absence?.at ?? at, (nextTerm?.at ?? Infinity) - LEADERLESS_MS)
+  return valuesIn(states, since - WRITE_MS - Math.max(0, ...delays), at)
 }
 
 /**

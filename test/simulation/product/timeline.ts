@@ -1,5 +1,6 @@
 /** The history of one address: what the API demands of it, and what clients find. */
 import { findCauses } from './address-causes.ts'
+import { findApiLosses } from './causes.ts'
 import type { Cause } from './causes.ts'
 import { valueAt } from './history.ts'
 import type { ApiState, AssignedService, History, Sample, Timed, TimedEvidence } from './history.ts'
@@ -69,17 +70,19 @@ function buildTimeline(history: History, ip: string, samples: readonly Sample[])
   const { all } = valueAt(history.nodes, Infinity)
   const demands = history.states.map((state) => findDemand(state, all, ip))
   const times = new Set([...samples, ...demands, ...history.nodes].map(({ at }) => at))
+  const losses = findApiLosses(history)
+  for (const { until } of losses) if (until < Infinity) times.add(until)
   const moments = [...times]
     .sort((a, b) => a - b)
     .map((at) => {
-      const { working, failure } = valueAt(history.nodes, at)
-      const outdated = failure?.part === 'api' ? failure.node : undefined
+      const { working } = valueAt(history.nodes, at)
+      const lost = losses.filter((it) => it.at <= at && at < it.until).map((it) => it.node)
       return {
         ...valueAt(samples, at),
         at,
         demand: valueAt(demands, at),
-        working: working.filter((it) => it !== outdated),
-        outdated,
+        working: working.filter((it) => !lost.includes(it)),
+        outdated: lost[0],
       }
     })
   return { ip, demands, moments, causes: findCauses(history, { ip, demands, moments }) }
