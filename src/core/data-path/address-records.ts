@@ -79,6 +79,7 @@ export interface StepInputs {
   readonly weighted: readonly WeightedAddress[]
   /** Nodes that may be asked after the known owners (asked-peers.ts). */
   readonly ready: ReadonlySet<string>
+  readonly outdated?: readonly string[]
   /** Nodes whose last network test has failed. */
   readonly silent?: readonly string[]
   readonly hops: Pick<NextHops, 'find' | 'isNeighbor'>
@@ -189,7 +190,7 @@ export class AddressRecords {
 
   /** Follows the tables above, and returns what the kernel should have. Pauses after each address: thousands take long. */
   *step(
-    { requested, weighted, ready, silent = [], hops }: StepInputs,
+    { requested, weighted, ready, outdated, silent = [], hops }: StepInputs,
     now: number,
   ): Generator<void, Plan> {
     this.#assignPlaces(requested, now)
@@ -204,7 +205,7 @@ export class AddressRecords {
       }
       this.#moveBuckets(record, record.place.is === 'placed' ? byIp.get(ip) : undefined, hops, now)
       const { history, buckets } = record
-      const asked = history.findAsked(choosePeers(ready, record.reported))
+      const asked = history.findAsked(choosePeers(ready, record.reported, outdated))
       const findHop = (node: string) => (this.#dead.has(node) ? undefined : hops.find(ip, node))
       if (buckets) {
         // The nodes must have passed their test before a failure brings a bucket to this one.

@@ -32,9 +32,15 @@ export class AskedPeers {
   }
 }
 
-/** `reported`: the previous owners of the address, as its owners have stored them. */
+/**
+ * `reported`: the previous owners of the address, as its owners have stored them. `outdated`: members without the API server. They
+ * are not ready, since they lack the rules for newer addresses, but have those for the addresses that they have owned.
+ */
 export const choosePeers = (
   ready: ReadonlySet<string>,
   reported: readonly string[] = [],
-): string[] =>
-  ready.size <= MAX_PREVIOUS ? [...ready] : reported.filter((node) => ready.has(node))
+  outdated: readonly string[] = [],
+): string[] => [
+  ...(ready.size <= MAX_PREVIOUS ? ready : reported.filter((node) => ready.has(node))),
+  ...outdated.filter((node) => reported.includes(node)),
+]

@@ -63,6 +63,7 @@ export class ForwardingClient {
   /** Buckets of the previous process can lead to nodes without pods until this time. Undefined: the first plan will show it. */
   #oldBucketsUntil: number | undefined
   readonly #peers = new AskedPeers()
+  #outdated: readonly string[] = []
   readonly #tested = new TestedNodes()
   readonly #problems: ForwardingProblems
   #isTesting = false
@@ -155,7 +156,8 @@ export class ForwardingClient {
     const lost = before.difference(this.#members)
     if (lost.size > 0) this.#deps.clock.after(RETEST_MS, () => this.#retest(lost))
     this.#seenMembers = this.#seenMembers.intersection(this.#deps.nodes).union(this.#members)
-    const peers = this.#peers.findReady(now)
+    const peers = this.#findPeers(now)
+    this.#outdated = members.flatMap(({ name, problem }) => (problem === 'apiServer' ? name : []))
     const ready = members.filter((it) => it.allNodesReady && it.name !== this.#deps.self)
     this.#peers.setReady(
       ready.map(({ name }) => name),
@@ -165,7 +167,7 @@ export class ForwardingClient {
       ({ name, addresses }) =>
         addresses && this.#neighbors.setAddresses(name, parseIps(addresses), now),
     )
-    if (changed.length === 0 && isDeepStrictEqual(peers, this.#peers.findReady(now))) return
+    if (changed.length === 0 && isDeepStrictEqual(peers, this.#findPeers(now))) return
     // A link or the rules of a node may be back.
     this.#tested.retryFailed()
     this.#updates.trigger()
@@ -226,7 +228,7 @@ export class ForwardingClient {
     )
     const hops = this.#findHops()
     this.#hops = hops
-    const inputs = { ...requests, ready: this.#peers.findReady(now), silent, hops }
+    const inputs = { ...requests, ...this.#findPeers(now), silent, hops }
     const { routes, allNodes, switchAt } = yield* this.#records.step(inputs, now)
     this.#oldBucketsUntil ??= switchAt === Infinity ? now : switchAt
     const hasOldBuckets = now < this.#oldBucketsUntil && switchAt < Infinity
@@ -250,6 +252,10 @@ export class ForwardingClient {
     const hops = [...(this.#hops?.nodes ?? [])].filter(([, node]) => lost.has(node))
     for (const [address] of hops) this.#tested.retest(address)
     if (hops.length > 0) this.#updates.trigger()
+  }
+
+  #findPeers(now: number): Pick<StepInputs, 'ready' | 'outdated'> {
+    return { ready: this.#peers.findReady(now), outdated: this.#outdated }
   }
 
   #findHops(): NextHops {

@@ -211,6 +211,21 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'scale', name: 'red/c', pods: ['w1', 'w3'] },
     ],
   },
+  'a node that has booted asks a previous owner that has lost the API server': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w3'], options: {} },
+      { do: 'wait', ms: 5000 },
+      { do: 'home', name: 'red/a', node: 'w1' },
+      { do: 'wait', ms: 40000 },
+      { do: 'fail', node: 'w1', part: 'api' },
+      { do: 'wait', ms: 90000 },
+      { do: 'reboot', node: 'w2', ms: 20000 },
+      { do: 'wait', ms: 70000 },
+      { do: 'home', name: 'red/a', node: 'w2' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
