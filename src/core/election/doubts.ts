@@ -5,7 +5,7 @@
  *   doubt about   | when
  *   --------------|-----------------------------------------------------------------------------------------------
  *   one address   | its candidates have changed; another node releases it; this process was paused
- *   all addresses | a member has joined, returned or become outdated; this node has refuted a suspicion, or
+ *   all addresses | another member has joined, returned or become outdated; this node has refuted a suspicion, or
  *                 | skipped a version of a Node or of the configuration
  *
  * A lost member causes no doubt: a failover needs the segment for its own announcements.
@@ -40,7 +40,7 @@ export class Doubts {
     this.#members = members
   }
 
-  /** Takes the members that have lost the API server. Until they noticed it, they have elected by old objects. */
+  /** Takes the other members that have lost the API server. Until they noticed it, they have elected by old objects. */
   setOutdated(members: ReadonlySet<string>): void {
     if (!members.isSubsetOf(this.#outdated)) this.addAll()
     this.#outdated = members

@@ -137,7 +137,8 @@ export class VipOwners {
     const { owners: changed, touched, removed, isComplete } = this.#election.update(members)
     this.#doubts.add(this.#isPaused ? this.#answered.published.keys() : touched)
     if (members) this.#doubts.setMembers(members.usable)
-    if (isComplete && members?.serving) this.#doubts.setOutdated(members.serving.outdated)
+    if (isComplete && members?.serving)
+      this.#doubts.setOutdated(members.serving.outdated.difference(new Set([this.#options.self])))
     this.#doubts.tick(now, this.#answered.published)
     if (this.#routeWaitEnd === Infinity) this.#routeWaitEnd = now + ROUTE_WAIT_MS
     // MetalLB's speakers stop answering at once.

@@ -157,7 +157,7 @@ export class ForwardingClient {
     if (lost.size > 0) this.#deps.clock.after(RETEST_MS, () => this.#retest(lost))
     this.#seenMembers = this.#seenMembers.intersection(this.#deps.nodes).union(this.#members)
     const peers = this.#findPeers(now)
-    this.#outdated = members.flatMap(({ name, problem }) => (problem === 'apiServer' ? name : []))
+    this.#outdated = members.flatMap(({ name, checks }) => (checks?.api === 'outdated' ? name : []))
     const ready = members.filter((it) => it.allNodesReady && it.name !== this.#deps.self)
     this.#peers.setReady(
       ready.map(({ name }) => name),

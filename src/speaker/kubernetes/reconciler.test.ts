@@ -235,7 +235,7 @@ for (const isOutdated of [true, false]) {
     it.reconciler.setOutdated(isOutdated)
     await it.cluster.delete(SERVICES, { namespace: 'default', name: 'nginx' })
     await flushPromises()
-    await it.clock.advance(60_000)
+    await it.clock.advance(35_000)
     it.setFailing(false)
     assert.deepEqual(
       [it.candidateCount(), it.reconciler.isFailing],
@@ -246,3 +246,17 @@ for (const isOutdated of [true, false]) {
     it.stop()
   })
 }
+
+test('speaker/reconciler: a watch that goes on failing holds the others back only once', async () => {
+  const it = await setUp()
+  it.setFailing(true)
+  it.reconciler.setOutdated(true)
+  await it.cluster.delete(NODES, { name: 'w1' })
+  await flushPromises()
+  await it.clock.advance(41_000)
+  assert.equal(it.candidateCount(), 0)
+  await it.cluster.create(NODES, { metadata: { name: 'w1' } })
+  await flushPromises()
+  assert.equal(it.candidateCount(), 1)
+  it.stop()
+})

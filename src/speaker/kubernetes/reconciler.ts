@@ -1,9 +1,6 @@
 /**
  * Watches the API objects on which announcements depend, keeps the CandidateTable up to date, and passes on
  * its changes. While the API server is unreachable, the last state stays in use.
- *
- * After a long loss, the watches return one by one, and repeat what has happened. Old and new objects together can make this node
- * the only candidate of another node's address. So an outdated speaker keeps its last state until all watches work.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
@@ -35,6 +32,7 @@ import {
 import { Throttle } from '../throttle.ts'
 import { UpdateBudget } from '../update-budget.ts'
 import type { CandidateTable } from './candidate-table.ts'
+import { WatchRecovery } from './watch-recovery.ts'
 
 /** Uses at most a quarter of the time, including that of the gossip thread. */
 const REST_FACTOR = 3
@@ -78,12 +76,10 @@ export class Reconciler {
   readonly #services: Store
   /** For changes that the table has without a change of objects. */
   readonly #timer: DeadlineTimer
+  readonly #recovery: WatchRecovery
   readonly #budget: UpdateBudget
   /** A change since the last reconciliation can move or withdraw an address. */
   #isUrgent = false
-  #isOutdated = false
-  /** Objects have changed while this speaker was outdated, and are not reconciled yet. */
-  #isBehind = false
   #configChanged = true
   /** Last valid configuration, which is in use. */
   #currentConfig: Config | undefined
@@ -110,8 +106,9 @@ export class Reconciler {
       MAX_PAUSE_MS,
     )
     this.#budget = new UpdateBudget(clock, NEW_SERVICES, () => throttle.trigger())
+    this.#recovery = new WatchRecovery(clock, () => this.#informers.isFailing)
     const trigger = () => {
-      if (this.#isBehind && informers.isFailing) return this.#timer.setDelay(RECOVERY_POLL_MS)
+      if (this.#recovery.mustWait) return this.#timer.setDelay(RECOVERY_POLL_MS)
       const { nextMoveAt } = table
       if (this.#isUrgent || (nextMoveAt ?? Infinity) <= clock.now()) return throttle.trigger()
       // The timer may have fired for a change that can wait, and a move must not wait with it.
@@ -119,8 +116,8 @@ export class Reconciler {
       this.#budget.updateSoon()
     }
     this.#timer = new DeadlineTimer(clock, trigger)
-    const informers: InformerGroup = new InformerGroup(deps, () => {
-      if (this.#isOutdated && informers.isFailing && table.config) this.#isBehind = true
+    const informers = new InformerGroup(deps, () => {
+      if (table.config) this.#recovery.onChange()
       trigger()
     })
     this.#informers = informers
@@ -169,12 +166,11 @@ export class Reconciler {
 
   /** True while the objects of a kind may be old. */
   get isFailing(): boolean {
-    return this.#informers.isFailing || this.#isBehind
+    return this.#informers.isFailing || this.#recovery.isBehind
   }
 
-  /** See core/diagnosis/api-access.ts. */
   setOutdated(isOutdated: boolean): void {
-    this.#isOutdated = isOutdated
+    this.#recovery.setOutdated(isOutdated)
   }
 
   /** Returns the Service to record events on. */
@@ -215,8 +211,9 @@ export class Reconciler {
     if (this.#configChanged) this.#updateConfig()
     this.#outputs.updated()
     const { candidates, withoutCandidates } = yield* this.#table.computeInSteps()
-    this.#isBehind = false
-    this.#timer.set(this.#table.nextDeadline)
+    this.#recovery.onReconciled()
+    if (this.#recovery.isBehind) this.#timer.setDelay(RECOVERY_POLL_MS)
+    else this.#timer.set(this.#table.nextDeadline)
     if (candidates ?? withoutCandidates) this.#budget.count()
     if (withoutCandidates) this.#outputs.withoutCandidates(withoutCandidates)
     return candidates && this.#outputs.candidates(candidates)
