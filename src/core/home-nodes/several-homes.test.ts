@@ -34,6 +34,8 @@ for (const [what, count, stored, owners, expected] of [
   ['a new Service gets the best nodes', 3, '', '', 'abc'],
   ['with too few nodes, they take turns', 8, '', '', 'abcdefab'],
   ['with too few nodes, a failure changes nothing', 8, 'abcdefab', 'bbddefeb', 'abcdefab'],
+  ['with too few nodes, their order changes nothing', 8, 'fedcbafe', 'fedcbafe', 'fedcbafe'],
+  ['with too few nodes, none keeps more than its share', 8, 'abcdefff', '', 'abcdeffa'],
   ['a new address gets a node without one', 3, 'da', 'da', 'dab'],
   ['the same if no node reports an address', 3, 'da', '', 'dab'],
   ['the same if a report is late', 3, 'da', 'd', 'dab'],
@@ -76,6 +78,17 @@ test('home-nodes/several-homes: each address has its own node again when all nod
     const homes = choose(count, during, elect(during, NODES))
     assert.deepEqual(homes.slice(0, stored.length), stored)
     assert.equal(new Set(elect(homes, NODES)).size, count)
+  })
+  fc.assert(property, { numRuns: 2000 })
+})
+
+test('home-nodes/several-homes: with too few nodes, any home nodes become even in one step', () => {
+  const homes = fc.array(fc.constantFrom(...NODES, 'gone'), { minLength: 7, maxLength: 16 })
+  const property = fc.property(homes, (stored) => {
+    const chosen = choose(stored.length, stored, [])
+    const loads = NODES.map((node) => chosen.filter((it) => it === node).length)
+    assert.ok(loads.every((it) => it >= 1 && it <= Math.ceil(stored.length / NODES.length)))
+    assert.deepEqual(choose(stored.length, chosen, []), chosen)
   })
   fc.assert(property, { numRuns: 2000 })
 })

@@ -33,10 +33,16 @@ export function chooseHomes(input: SeveralHomesInput): string[] {
     possible.includes(node) && (stored.indexOf(node) === i || mayRepeat(node)) ? node : undefined,
   )
   const homes: string[] = []
-  const choose = (index: number) => {
+  const loadOf = (node: string) =>
+    [...homes, ...kept.slice(homes.length, count)].filter((it) => it === node).length
+  const choose = (before: string | undefined) => {
     const free = ready.find((node) => !kept.includes(node) && !homes.includes(node))
-    return free === undefined ? ([...ready][index % ready.length] ?? '') : (away[0] ?? free)
+    if (free !== undefined) return away[0] ?? free
+    // The order of the nodes changes with the first address of the Service, which must not move the others.
+    if (before !== undefined && possible.includes(before) && loadOf(before) < count / ready.length)
+      return before
+    return [...ready].reduce((best, node) => (loadOf(node) < loadOf(best) ? node : best))
   }
-  for (let i = 0; i < count; i++) homes.push(kept[i] ?? choose(i))
+  for (let i = 0; i < count; i++) homes.push(kept[i] ?? choose(stored[i]))
   return homes
 }
