@@ -8,14 +8,12 @@ import type { Testbed } from './testbed.ts'
 export class OtherHosts {
   readonly foreign: string[] = []
   readonly conflicts: string[] = []
+  /** Both kinds, the oldest first. */
+  readonly addresses: string[] = []
   readonly #testbed: Testbed
 
   constructor(testbed: Testbed) {
     this.#testbed = testbed
-  }
-
-  get addresses(): string[] {
-    return [...this.foreign, ...this.conflicts]
   }
 
   async addHost(ip: string): Promise<void> {
@@ -31,13 +29,15 @@ export class OtherHosts {
   }
 
   async remove(): Promise<void> {
-    for (const ip of this.addresses) await removeOtherHost(this.#testbed.lab, ip)
+    // With the first IPv4 address of a subnet, Linux deletes the others.
+    for (const ip of this.addresses.toReversed()) await removeOtherHost(this.#testbed.lab, ip)
   }
 
   async #add(ip: string, list: string[]): Promise<void> {
     if (this.addresses.includes(ip)) return
     await addOtherHost(this.#testbed.lab, ip)
     list.push(ip)
+    this.addresses.push(ip)
   }
 
   async #wasAnnounced(ip: string): Promise<boolean> {
