@@ -77,6 +77,12 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
       })
     else if (policyOf(after) && ended.length > 0)
       all.unshift({ kind: 'podsEnd', ...period, nodes: ended })
+    // A speaker cannot know which pods of its first list are new.
+    const starting = after.layer2.filter(
+      (it) => !before.layer2.includes(it) && !working.includes(it),
+    )
+    if (policyOf(after) && starting.length > 0)
+      all.push({ kind: 'podAtStart', ...period, nodes: starting })
     if (!isNew) return all
     const isUnanswered = valuesIn(demands, after.at, after.at + NEW_MS).some((it) =>
       it.holders.some(({ pods }) => pods.length === 0),

@@ -36,7 +36,9 @@ export const concerns = ({ nodes }: Cause, ...some: (string | undefined)[]): boo
   !nodes || nodes.some((it) => some.includes(it))
 
 export const isFault = ({ kind }: Cause): boolean =>
-  !['change', 'podsEnd', 'newAddress', 'unchecked', 'becomesLocal', 'alone'].includes(kind)
+  !['change', 'podsEnd', 'podAtStart', 'newAddress', 'unchecked', 'becomesLocal', 'alone'].includes(
+    kind,
+  )
 
 /** Returns the nodes that can answer for the address. */
 export const ableOf = ({ demand, working }: Moment): string[] =>

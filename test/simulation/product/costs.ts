@@ -52,6 +52,10 @@ const ROWS = {
     wrongOwner: 2500,
     moves: 4,
   },
+  podAtStart: {
+    event: 'with `Local`, a node gets its pod just before its speaker starts',
+    outage: 1000,
+  },
   nodeJoins: {
     event: 'a node joins or returns',
     outage: 1500,

@@ -153,10 +153,15 @@ export const MOVE_INVARIANTS = {
             (used.get(it) ?? 0) < (COSTS[it.kind].moves ?? 0),
         )
         if (cause) used.set(cause, (used.get(cause) ?? 0) + 1)
+        // Each node ends its hold-down once, and once more for each further fault.
+        const faults = timeline.causes.filter(
+          (it) =>
+            (it.kind === 'nodeJoins' || it.kind === 'speakerKilled') &&
+            overlaps(it, period, 2 * RETURN_MS),
+        )
+        const maxReturns = valueAt(history.nodes, at).all.length + Math.max(0, faults.length - 1)
         const isAllowed =
-          cause ??
-          (isReturn(history, timeline, from, moment) &&
-            returns.push(to) <= valueAt(history.nodes, at).all.length)
+          cause ?? (isReturn(history, timeline, from, moment) && returns.push(to) <= maxReturns)
         yield (
           !isAllowed &&
           `${timeline.ip} at ${seconds(at)}, from ${from} to ${to}, after ${kindsOf(causes)}`
