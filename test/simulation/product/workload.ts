@@ -192,6 +192,11 @@ export function drawCase(seed: number): Case {
   const switches = settings.detection !== 'memberlist' && dice.chance(0.04)
   if (switches) {
     const atOnce = dice.chance(0.5)
+    // No machine boots before the others have noticed its failure.
+    const last = steps.findLast(
+      (it) => it.do === 'check' || (it.do === 'fail' && it.part === 'power'),
+    )
+    if (last?.do === 'fail') steps.push(wait(6000))
     steps.push(
       { do: 'repair' },
       { do: 'check' },
