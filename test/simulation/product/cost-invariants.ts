@@ -177,6 +177,14 @@ export const COST_INVARIANTS = {
               overlaps(it, period, isFault(it) ? SESSION_MS : REACTION_MS) &&
               (it.kind === 'change' || concerns(it, node)),
           )
+          // A speaker that hangs learns of no change, and the router keeps its routes for the hold time.
+          const hang = causes.find((it) => it.kind === 'speakerHangs' && isIn(it, period))
+          if (hang && isWrong(valueAt(timeline.moments, period.at)))
+            causes.push({
+              kind: 'lateChange',
+              at: period.at,
+              until: Math.min(hang.until, hang.at + HOLD_TIME_MS),
+            })
           if (isJudged(timeline, period))
             yield judgeDuration(history, `${timeline.ip} by ${node}`, 'wrongRoute', period, causes)
         }
