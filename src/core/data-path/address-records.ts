@@ -79,6 +79,7 @@ export interface StepInputs {
   readonly weighted: readonly WeightedAddress[]
   /** Nodes that may be asked after the known owners (asked-peers.ts). */
   readonly ready: ReadonlySet<string>
+  /** Members that have lost the API server. */
   readonly outdated?: readonly string[]
   /** Nodes whose last network test has failed. */
   readonly silent?: readonly string[]

@@ -41,7 +41,7 @@ const ROWS = {
   },
   unchecked: { event: 'the same, while its port does not answer', outage: 5500, silence: 5500 },
   becomesLocal: {
-    event: 'the same, while its policy changes to `Local`',
+    event: 'a new address, while its policy changes to `Local`',
     outage: 1500,
     silence: 1500,
   },
