@@ -17,7 +17,7 @@ import type { Ip } from '../net/ip.ts'
 import type { AddressProblem } from './holds.ts'
 import { holdOf } from './ledger.ts'
 import type { Allocation, LedgerView } from './ledger.ts'
-import { claimantOf, describeHolder } from './sharing-conflicts.ts'
+import { claimantOf, describeHolder, podConflict } from './sharing-conflicts.ts'
 import {
   commonPorts,
   keepsSharedAddress,
@@ -65,13 +65,17 @@ export function renewGrant(
 
 /** Returns what the grant of the holder keeps from the Service, or undefined. */
 function findRefusal(holder: Allocation, ip: Ip, service: Service, before: Grant | undefined) {
-  const { sharing } = claimantOf(service)
+  const claimant = claimantOf(service)
+  const { sharing } = claimant
   const { hasKey = false, ports: granted = [] } = holdOf(holder, ip)?.grant ?? {}
   const isExempt = keepsSharedAddress(holder.sharing, sharing)
   if (isExempt && isOfNamespace(holder, service)) return undefined
   const common = commonPorts(granted, sharing.ports)
   const ports = isExempt ? withoutPorts(common, before?.ports ?? common) : common
-  const keyProblem = hasKey && !isExempt ? keyConflict(holder.sharing, sharing) : undefined
+  // MetalLB compares no namespaces, so Services that have their key already keep it.
+  const podProblem = before?.hasKey === false ? podConflict(holder, claimant) : undefined
+  const keyProblem =
+    hasKey && !isExempt ? (keyConflict(holder.sharing, sharing) ?? podProblem) : undefined
   const problem = keyProblem ?? portConflict(ports)
   if (problem === undefined) return undefined
   return { holder, problem, ports, refusesKey: keyProblem !== undefined }

@@ -112,14 +112,15 @@ function newSharingConflict(
   holder: Claimant,
   claimant: Claimant,
 ): string | undefined {
-  const { service, sharing } = claimant
   if (isSeparated(ledger, ip, holder, claimant)) return 'in another namespace'
-  const problem = sharingConflict(holder.sharing, sharing)
-  if (problem !== undefined || sharing.backend === '') return problem
-  return namespaceOf(holder.service) === namespaceOf(service)
+  return sharingConflict(holder.sharing, claimant.sharing) ?? podConflict(holder, claimant)
+}
+
+/** Equal selectors in two namespaces select different pods. */
+export const podConflict = (holder: Claimant, { service, sharing }: Claimant): string | undefined =>
+  sharing.backend === '' || namespaceOf(holder.service) === namespaceOf(service)
     ? undefined
     : 'externalTrafficPolicy Local needs both in the same namespace'
-}
 
 /** Returns true if the pool keeps the two Services apart: neither may learn anything about the other. */
 const isSeparated = (ledger: LedgerView, ip: Ip, holder: Claimant, claimant: Claimant): boolean =>

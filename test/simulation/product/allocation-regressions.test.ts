@@ -92,6 +92,15 @@ const CASES: Readonly<Record<string, Pick<Case, 'steps'>>> = {
       ),
     ],
   },
+  'Services of two namespaces that change to policy Local together stop sharing': {
+    steps: [
+      apply('red/a', { sharingKey: 'x', commonPods: true }),
+      apply('blue/a', { sharingKey: 'x', commonPods: true }),
+      { do: 'wait', ms: 5000 },
+      apply('red/a', { sharingKey: 'x', commonPods: true, local: true }),
+      apply('blue/a', { sharingKey: 'x', commonPods: true, local: true }),
+    ],
+  },
 }
 
 for (const [name, { steps }] of Object.entries(CASES)) {
