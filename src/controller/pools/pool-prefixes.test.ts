@@ -107,6 +107,34 @@ for (const restarts of [false, true]) {
   })
 }
 
+test('pool-prefixes: a new leader keeps the last 64 bits of an address from a second pool', async () => {
+  const it = await start()
+  await it.pool('p', { addresses: ['::10:0-::10:ff'] }, { 'bellwether.io/prefix-from': 'eth0' })
+  await it.pool('four', { addresses: ['10.0.0.0/30'] })
+  for (const node of ['w1', 'w2']) await report(it, node, FIRST)
+  await it.waitUntilIdle()
+  await it.service('a', SIX)
+  await it.service('b', {
+    ipFamilyPolicy: 'RequireDualStack',
+    ipFamilies: ['IPv4', 'IPv6'],
+    clusterIPs: ['10.96.0.7', 'fd00:96::7'],
+  })
+  await it.waitUntilIdle()
+  it.kill()
+  await it.deleteService('a')
+  const status = { prefix: SECOND }
+  await it.cluster.patch(
+    IP_ADDRESS_POOLS,
+    { namespace, name: 'p' },
+    { status },
+    { subresource: 'status' },
+  )
+  for (const node of ['w1', 'w2']) await report(it, node, SECOND)
+  it.start()
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), { b: ['10.0.0.0', '2001:db8:2:2::10:1'] })
+})
+
 test('pool-prefixes: a retained address follows the prefix', async () => {
   const it = await start()
   const annotations = {
