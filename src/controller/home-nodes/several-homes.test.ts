@@ -28,6 +28,8 @@ for (const restarts of [false, true]) {
       it.start()
     }
     assert.deepEqual(await homes(), [first, second, second])
+    await it.announceOn('s', [])
+    assert.deepEqual(await homes(), [first, second, second], 'while all speakers restart')
     await it.announceOn('s', [first, second])
     assert.deepEqual(await homes(), [first, second, third])
   })

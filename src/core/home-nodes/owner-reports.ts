@@ -25,8 +25,9 @@ export class OwnerReports {
     return reports.every(({ node }) => node === reports[0]?.node) ? reports.at(-1) : undefined
   }
 
-  /** Returns the home nodes in whose place other nodes announce one of these addresses. */
-  substitutedOf(service: string, ips: readonly string[]): string[] {
+  /** Returns the home nodes in whose place other nodes announce one of these addresses; undefined: no node reports. */
+  substitutedOf(service: string, ips: readonly string[]): string[] | undefined {
+    if (!this.#reports.has(service)) return undefined
     return this.#list(service).flatMap(({ node, addresses = [] }) =>
       addresses.flatMap(({ ip, homeNode }) =>
         homeNode !== node && ips.includes(ip) ? homeNode : [],
