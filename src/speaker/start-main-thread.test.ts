@@ -195,6 +195,7 @@ class Speaker {
       applyCandidates: (changes) => Promise.resolve(void this.candidates.push(changes)),
       onGossip: (receive) => (this.fromGossip = receive),
       onPacket: (receive) => (this.fromPacket = receive),
+      ownershipLease: { holds: true },
       exited: new Promise<never>(() => undefined),
       terminate: () => Promise.resolve(),
     }

@@ -261,6 +261,7 @@ export class SpeakerInProcess {
     return {
       toGossip: () => undefined,
       toPacket: () => undefined,
+      ownershipLease: { holds: true },
       applyCandidates: (changes) => {
         this.#post('gossip', this.#encoder.encode(changes), (changes) => {
           this.#vips.setCandidates(this.#decoder.decode(changes))

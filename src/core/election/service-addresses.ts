@@ -73,6 +73,12 @@ export function addressesOf(
 export const storedHomesOf = ({ annotations }: Pick<Service, 'annotations'>): readonly string[] =>
   readAnnotation(annotations, HOME_NODE) ?? []
 
+/** Returns the only home node of the Service if it has replaced another one. */
+export function findNewHome(before: Service, after: Service): string | undefined {
+  const [[former], [home, second]] = [storedHomesOf(before), storedHomesOf(after)]
+  return former && former !== home && second === undefined ? home : undefined
+}
+
 /** The part of the record that needs no configuration. */
 export function storedHomeOf(service: Service, ip: Ip): StoredHome {
   const { ips } = service

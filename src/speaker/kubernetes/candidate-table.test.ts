@@ -67,6 +67,23 @@ test('speaker/candidate-table: without a home node, a Service has its last owner
   assert.deepEqual(homes(), [[undefined, undefined]], 'another Service of this name')
 })
 
+test('speaker/candidate-table: a new home node that is removed before its status comes is the last owner', () => {
+  const it = table()
+  const removeHome = (...homes: string[]) => {
+    for (const home of homes) {
+      const annotations = { 'bellwether.io/home-node': home }
+      it.setService('default/a', { ...service('a', '10.0.0.1'), annotations })
+      compute(it)
+    }
+    serve(it, 'a', '10.0.0.1')
+    return compute(it).candidates?.[0]?.lastOwner
+  }
+  it.setLastOwner('default/a', 'w2')
+  assert.equal(removeHome('w1', 'w1'), 'w2', 'a substitute')
+  assert.equal(removeHome('w1'), 'w2', 'a restored annotation')
+  assert.equal(removeHome('w1', 'w3'), 'w3')
+})
+
 test('speaker/candidate-table: a Service without endpoints has no candidates, but keeps its home node', () => {
   const it = table()
   it.setNode('w2', node('w2'))

@@ -15,7 +15,7 @@ import type { RankedNodes } from '../../core/election/ranked-nodes.ts'
 import { NodeGroups } from '../../core/election/ranking.ts'
 import { NewAddresses } from '../../core/election/new-addresses.ts'
 import { NewEndpoints } from '../../core/election/new-endpoints.ts'
-import { addressesOf, isInPool } from '../../core/election/service-addresses.ts'
+import { addressesOf, findNewHome, isInPool } from '../../core/election/service-addresses.ts'
 import type { ServiceAddress } from '../../core/election/service-addresses.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { NodeTable } from './node-table.ts'
@@ -53,7 +53,7 @@ export class CandidateTable {
   /** The first computation has begun. */
   #isComputed = false
   #config: Config | undefined
-  /** Nodes that last reported to announce a Service, by key. */
+  /** By Service: the node of its last ServiceL2Status, or a home node that it has got since. */
   readonly #lastOwners = new Map<string, string>()
   /** Keys of Services to evaluate again. */
   readonly #dirty = new Set<string>()
@@ -124,7 +124,8 @@ export class CandidateTable {
   }
 
   setService(key: string, service: Service | undefined): void {
-    const { ips: previous = [], externalTrafficPolicy } = this.#services.all.get(key) ?? {}
+    const before = this.#services.all.get(key)
+    const { ips: previous = [], externalTrafficPolicy } = before ?? {}
     const { ips = [] } = service ?? {}
     this.#services.set(key, service)
     // A change to policy Local must not take an address from an owner that has a pod.
@@ -133,6 +134,9 @@ export class CandidateTable {
     this.#skipped?.addChange(`Service ${key}`, [key])
     this.inService.setService(key, previous.map(formatIp), ips.map(formatIp))
     if (!service) this.#lastOwners.delete(key)
+    // The new home node may not have written its status yet when another program removes the annotation.
+    const newHome = before && service && findNewHome(before, service)
+    if (newHome) this.#lastOwners.set(key, newHome)
     if (this.#isComputed) {
       this.#newAddresses.update(key, previous, ips, this.#options.now())
       // A port of their address may be free now, or taken.

@@ -18,7 +18,13 @@ import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { hasStatus, ifFound, isOlder } from '../../ports/cluster.ts'
 import type { Change, KubeObject, Resource, Store } from '../../ports/cluster.ts'
 import { delayReports } from './delayed-reports.ts'
-import { nodeOf, relevantFields, serviceKeyOf, statusLabels } from './status-object.ts'
+import {
+  nodeOf,
+  relevantFields,
+  reportedNodeOf,
+  serviceKeyOf,
+  statusLabels,
+} from './status-object.ts'
 
 /** Few: after the failure of a node, many speakers write about many Services, and other clients need the API server, too. */
 const WORKERS = 4
@@ -36,8 +42,12 @@ export interface StatusWriterOptions {
   ownerReference(): Promise<object>
   /** Called with the node of each status; undefined: the Service has had none for STATUS_GAP_MS. */
   onReported?(service: string, node: string | undefined, object?: KubeObject): void
+  /** Called with the node whose status is left after a deletion. The deleted one may have been written later. */
+  onOnlyStatus?(service: string, node: string): void
   /** Returns the nodes that own an address of the Service: several, if it has several addresses. */
   ownersOf?(service: string): readonly string[]
+  /** Without the lease, other nodes may have taken the addresses over, and their statuses must stay. */
+  readonly ownershipLease?: { readonly holds: boolean }
 }
 
 /** `T`: what this node announces for a Service. */
@@ -148,10 +158,14 @@ export class ServiceStatusWriter<T> {
     const service = serviceKeyOf(change.object)
     if (change.kind === 'upsert') {
       this.#remember(service, objects.get(change.key) ?? change.object)
-      const { node } = (change.object['status'] ?? {}) as Readonly<Record<string, unknown>>
-      if (typeof node === 'string') this.#deps.onReported?.(service, node, change.object)
+      const node = reportedNodeOf(change.object)
+      if (node) this.#deps.onReported?.(service, node, change.object)
     } else {
       this.#forget(service, change.object)
+      const [node, second] = [...(this.#objects.get(service)?.values() ?? [])].flatMap(
+        (it) => reportedNodeOf(it) ?? [],
+      )
+      if (node && !second) this.#deps.onOnlyStatus?.(service, node)
     }
     if (this.#deps.onReported) this.#gaps(service, this.#objects.has(service) ? undefined : '')
     if (synced) this.#queue.add(service)
@@ -183,6 +197,8 @@ export class ServiceStatusWriter<T> {
     if (length === 0) return
     await this.#waitForTurn(length)
     if (this.#deps.signal.aborted) return
+    if (this.#announced.has(service) && this.#deps.ownershipLease?.holds === false)
+      return this.#queue.addAfter(service, MAX_RETRY_MS)
     for (const write of this.#plan(service, owner)) await write()
   }
 
@@ -242,6 +258,8 @@ export class ServiceStatusWriter<T> {
       // The speaker may not patch the metadata.
       if (known) await this.#delete(known)
       this.#remember(service, await this.#create(metadata))
+      // A late status would name a former owner. The next run deletes the empty object.
+      if (!this.#announced.has(service)) return
       // The status needs a second request.
       rate.take(clock.now())
     }

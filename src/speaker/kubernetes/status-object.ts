@@ -21,6 +21,12 @@ export function statusLabels(node: string, service: string) {
 
 export const nodeOf = ({ metadata }: KubeObject): string => metadata.labels?.[NODE_LABEL] ?? ''
 
+/** Returns the full name of the node; undefined: the object has no status yet. */
+export function reportedNodeOf({ status }: KubeObject): string | undefined {
+  const { node } = (status ?? {}) as Readonly<Record<string, unknown>>
+  return typeof node === 'string' ? node : undefined
+}
+
 /**
  * Returns `namespace/name` of the Service to which a status object belongs. The labels can be changed, the
  * status can't.
@@ -36,7 +42,7 @@ export function serviceKeyOf({ metadata: { labels }, status }: KubeObject): stri
 export function relevantFields(self: string, object: KubeObject): KubeObject {
   const { labels, ownerReferences } = object.metadata
   const status = object['status'] as Readonly<Record<string, unknown>> | undefined
-  const { serviceName, serviceNamespace } = status ?? {}
+  const { node, serviceName, serviceNamespace } = status ?? {}
   const isOwn = nodeOf(object) === toLabelValue(self)
   return {
     metadata: {
@@ -44,6 +50,6 @@ export function relevantFields(self: string, object: KubeObject): KubeObject {
       ...(labels && { labels }),
       ...(isOwn && ownerReferences && { ownerReferences }),
     },
-    ...(status && { status: isOwn ? status : { serviceName, serviceNamespace } }),
+    ...(status && { status: isOwn ? status : { node, serviceName, serviceNamespace } }),
   }
 }

@@ -1,7 +1,7 @@
 /** Starts the two worker threads of a speaker and connects them. */
 import { MessageChannel } from 'node:worker_threads'
 import type { MessagePort } from 'node:worker_threads'
-import { newOwnershipLease } from '../../adapters/process/ownership-lease.ts'
+import { OwnershipLease, newOwnershipLease } from '../../adapters/process/ownership-lease.ts'
 import { lowerPriority } from '../../adapters/process/thread-scheduling.ts'
 import { WorkerThread } from '../../adapters/process/worker-thread.ts'
 import type { DetectionMode } from '../../core/failure-detector/detector-profiles.ts'
@@ -69,6 +69,8 @@ export interface Threads {
   applyCandidates(changes: CandidateChanges): Promise<void>
   onGossip(receive: (message: Exclude<GossipToMain, { kind: 'candidatesApplied' }>) => void): void
   onPacket(receive: (message: PacketToMain) => void): void
+  /** Expires while the gossip thread hangs. */
+  readonly ownershipLease: Pick<OwnershipLease, 'holds'>
   /** Rejects when a thread exits. */
   readonly exited: Promise<never>
   terminate(): Promise<void>
@@ -105,6 +107,7 @@ export async function startThreads(options: ThreadOptions): Promise<Threads> {
       wakeThread(wakeFd)
     },
     onPacket: (receive) => packet.onMessage(receive),
+    ownershipLease: new OwnershipLease(lease),
     exited,
     async terminate() {
       await Promise.all([gossip.terminate(), packet.terminate()])

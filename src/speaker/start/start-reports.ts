@@ -29,10 +29,12 @@ export function startReports(
   const statusWriter = new L2StatusWriter(deps, {
     ...statusOptions,
     findPreviousOwners,
+    ownershipLease: deps.threads.ownershipLease,
     onReported(service, node, object) {
       reconciler.setLastOwner(service, node)
       changes.emit('l2Status', service, node, object && parseL2Status(object)?.addresses)
     },
+    onOnlyStatus: (service, node) => reconciler.setLastOwner(service, node),
     ownersOf: (service) => owners.ofService(service).flatMap(({ owner }) => owner ?? []),
   })
   const isFirst = (service: string) =>

@@ -96,13 +96,17 @@ test('e2e/handover: another program removes the home node: the address stays on 
   for (const node of ['w1', 'w2', 'w3'].filter((it) => it !== first)) {
     await requestHome(lab, vips.key('vip'), node)
     mac = await watch.rest(mac)
+    await until(`the status to name ${node}`, async () => {
+      return (await l2Status(lab, vips.key('vip')))?.node === node
+    })
     const fromMs = Date.now()
     for (let i = 0; i < 3; i++) {
       await lab.kubectl('-n', namespace, 'annotate', 'service', name, 'bellwether.io/home-node-')
       await storedHome(lab, vips.key('vip'), node)
     }
     assert.equal(await watch.rest(), mac)
-    assert.deepEqual([...watch.answers({ fromMs, toMs: Infinity }).keys()], [mac])
+    const macs = [...watch.answers({ fromMs, toMs: Infinity }).keys()]
+    assert.deepEqual(macs, [mac], (await events(lab, 'Service', vips.key('vip'))).join('\n'))
   }
 })
 

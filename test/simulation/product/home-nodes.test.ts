@@ -187,3 +187,30 @@ test('world/home-nodes: a failover costs one move while the home node is shut do
       assert.equal(await countMoves(world, perform(world, { do: 'kill', target: 'w2' })), moves)
     }
   }))
+
+test('world/home-nodes: no address moves if a program removes its home node after a slow move', () =>
+  inCluster(async (world) => {
+    const countAnnouncements = () =>
+      world.journal.filter(({ text }) => text.startsWith('nodeAssigned')).length
+    for (const node of [...ALL, ...ALL]) {
+      void perform(world, { do: 'slowApi', ms: 5000, maxDelayMs: 1000, loss: 0 })
+      for (const name of NAMES) await perform(world, { do: 'home', name, node })
+      await world.clock.advance(20_000)
+      const before = countAnnouncements()
+      for (const name of NAMES) await perform(world, { do: 'home', name, node: null })
+      await world.clock.advance(SETTLE_MS)
+      assert.deepEqual([countAnnouncements(), ...new Set(ownersOf(world))], [before, node])
+    }
+  }))
+
+test('world/home-nodes: a speaker whose gossip hangs leaves the statuses of the next owners alone', () =>
+  inCluster(async (world) => {
+    const from = world.journal.length
+    void perform(world, { do: 'pause', target: 'w1', ms: 10_000, onlyGossip: true })
+    await world.clock.advance(9000)
+    const writes = world.journal
+      .slice(from)
+      .filter(({ source, text }) => source.startsWith('speaker-w1') && text.endsWith('l2statuses'))
+    assert.deepEqual(writes, [])
+    assert.deepEqual([...new Set(homesOf(world))].sort(), ['w2', 'w3'])
+  }))

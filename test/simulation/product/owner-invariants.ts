@@ -171,7 +171,8 @@ export const OWNER_INVARIANTS = {
   *'an address goes to the home node that a user has chosen'(evidence) {
     const { history, round } = evidence
     for (const { step, at } of history.steps) {
-      if (step.do !== 'home' || !isIn(round, { at }) || electsAsMetalLb(history, at)) continue
+      if (step.do !== 'home' || !step.node || !isIn(round, { at }) || electsAsMetalLb(history, at))
+        continue
       const period = { at, until: at + 1000 }
       for (const { ip, moments, causes } of timelinesOf(evidence)) {
         const moment = valueAt(moments, period.until)

@@ -110,15 +110,16 @@ function startThreads(setup: SpeakerSetup, options: SpeakerOptions): Threads {
   const packetToMain = openChannel<PacketToMain>(process)
   const packetToGossip = openChannel<PacketToGossip>(process.gossipThread)
   let leaseEndsAt = -Infinity
+  const lease = {
+    get holds() {
+      return process.now() <= leaseEndsAt
+    },
+    takeMessageSignal: () => true,
+  }
   const toPacket = startPacketThread(setup, options, {
     toMain: packetToMain.send,
     toGossip: packetToGossip.send,
-    lease: {
-      get holds() {
-        return process.now() <= leaseEndsAt
-      },
-      takeMessageSignal: () => true,
-    },
+    lease,
   })
   const started = GossipLoop.start(
     { ...options, security: NO_ENCRYPTION },
@@ -141,6 +142,7 @@ function startThreads(setup: SpeakerSetup, options: SpeakerOptions): Threads {
     ...connectGossip({ send: mainToGossip.send, onMessage: gossipToMain.onMessage }),
     toPacket,
     onPacket: packetToMain.onMessage,
+    ownershipLease: lease,
     ...endlessThread(),
   }
 }

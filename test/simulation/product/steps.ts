@@ -54,8 +54,8 @@ type ServiceStep =
       readonly options: ServiceOptions
     }
   | { readonly do: 'scale'; readonly name: string; readonly pods: readonly string[] }
-  /** A user sets the home node. */
-  | { readonly do: 'home'; readonly name: string; readonly node: string }
+  /** A user sets the home node; null: removes it. */
+  | { readonly do: 'home'; readonly name: string; readonly node: string | null }
   /** Gives its annotations wrong values. That switches features off, but must take no address away. */
   | { readonly do: 'mistype'; readonly name: string }
   /** `byType`: it only becomes a ClusterIP Service, until the next step deletes or replaces it. */

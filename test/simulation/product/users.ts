@@ -92,7 +92,7 @@ export class Users {
     return { ...service, pods: ready(service.pods), terminating: ready(service.terminating) }
   }
 
-  async #setHome(name: string, node: string): Promise<void> {
+  async #setHome(name: string, node: string | null): Promise<void> {
     const { options } = this.#services.get(name) ?? {}
     if (!options || options.count || options.otherClass) return
     await this.#cluster.patch(SERVICES, refOf(name), {
