@@ -11,14 +11,18 @@ import {
   findFaults,
 } from './causes.ts'
 import type { Cause } from './causes.ts'
+import { COSTS } from './costs.ts'
 import { findPeriods, overlaps, pairsOf, valueAt, valuesIn } from './history.ts'
 import type { History, Period } from './history.ts'
 import { poolOf } from './observation.ts'
 import { withoutPrefix } from './pools.ts'
-import type { Demand, Timeline } from './timeline.ts'
+import type { Demand, Moment, Timeline } from './timeline.ts'
 
 /** Pods and addresses are new for this time, in which kube-proxy may lack their rules. */
 const NEW_MS = 2000
+/** Until a change has reached the speakers. */
+const WATCH_MS = 50
+const HOLD_DOWN_MS = 30_000
 /** Until a speaker without the API server steps back (docs/operate.md). */
 const OUTDATED_MS = 70_000
 
@@ -49,8 +53,11 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
         : [...left('layer2'), ...left('bgp'), ...left('preferred'), ...outranked],
     }
     const { working } = valueAt(history.nodes, after.at)
-    const begins = (key: 'layer2' | 'bgp') =>
-      after[key].length > 0 && !before[key].some((it) => working.includes(it))
+    const goesOn = (node: string) =>
+      valuesIn(history.nodes, after.at, after.at + WATCH_MS).every((it) =>
+        it.working.includes(node),
+      )
+    const begins = (key: 'layer2' | 'bgp') => after[key].length > 0 && !before[key].some(goesOn)
     const hasNoneOf = ({ holders }: Demand) =>
       holders.every((it) => after.holders.every(({ id }) => id !== it.id))
     const isPassedOn =
@@ -68,9 +75,9 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
       all.unshift({
         kind: 'podsEnd',
         ...period,
-        // A speaker may see the next change of the pods before this one of the policy.
+        // A speaker may see changes of the pods and this one of the policy in any order.
         nodes: before.layer2.filter((node) =>
-          valuesIn(demands, after.at, after.at + 50)
+          valuesIn(demands, after.at - WATCH_MS, after.at + WATCH_MS)
             .flatMap((it) => it.holders)
             .some((it) => !it.pods.includes(node)),
         ),
@@ -126,8 +133,8 @@ function findLateChanges(
   faults: readonly Cause[],
 ): Cause[] {
   const late = (at: number, until: number): Cause => ({ kind: 'lateChange', at, until })
-  // A change is on its way for some ms.
-  const during = (period: Period, all = changes) => all.filter((it) => overlaps(it, period, 50))
+  const during = (period: Period, all = changes) =>
+    all.filter((it) => overlaps(it, period, WATCH_MS))
   const ofSteps = history.steps.flatMap(({ step, ...period }) => {
     if (step.do === 'slowApi')
       return during(period).map(({ at }) =>
@@ -146,14 +153,13 @@ function findLateChanges(
   // After a fault, the home nodes change. A change that is late can be lost, too.
   const all = [...changes, ...ofSteps, ...faults.filter(({ kind }) => kind !== 'apiLost')]
   const ofLosses = findApiLosses(history).flatMap((loss) => {
-    // A speaker that hangs begins to notice the loss only afterwards.
-    const since = faults.reduce(
-      (at, it) =>
-        it.kind === 'speakerHangs' && concerns(it, loss.node) && it.at < at + OUTDATED_MS
-          ? Math.max(at, it.until)
-          : at,
-      loss.at,
-    )
+    // The speaker must run, and see all the time that others reach the API server.
+    const since = [
+      ...faults.filter((it) => it.kind === 'speakerHangs' && concerns(it, loss.node)),
+      ...history.steps.filter(({ step }) => step.do === 'stopApi' && step.node !== loss.node),
+    ]
+      .sort((a, b) => a.at - b.at)
+      .reduce((at, it) => (it.at < at + OUTDATED_MS ? Math.max(at, it.until) : at), loss.at)
     const unnoticed = { at: loss.at, until: Math.min(loss.repairedAt, since + OUTDATED_MS) }
     return during(unnoticed, all).map(({ at }) => late(at, findApiReturn(history, unnoticed.until)))
   })
@@ -166,6 +172,17 @@ function findLateChanges(
   )
   return [...ofSteps, ...ofLosses, ...ofPools]
 }
+
+/** Returns the periods in which clients use a node without the API server because another speaker has failed. */
+const findOutdatedTakeovers = (moments: readonly Moment[], faults: readonly Cause[]): Cause[] =>
+  findPeriods(moments, (it) => !!it.outdated && it.cached === it.outdated).flatMap((period) => {
+    const { at } = period
+    const node = valueAt(moments, at).outdated ?? ''
+    const isFailover =
+      valueAt(moments, at - 1).cached !== node &&
+      faults.some((it) => COSTS[it.kind].isDetected && overlaps(it, { at, until: at }, REACTION_MS))
+    return isFailover ? { kind: 'outdatedOwner', ...period, nodes: [node] } : []
+  })
 
 /** Returns what faults mean for this address alone. */
 function findConsequences(
@@ -202,7 +219,12 @@ function findConsequences(
     ...firstSpeakers,
     ...alone,
     ...missed.map((it): Cause => ({ ...it, kind: 'rulesMissed' })),
-    ...prefixes.map(({ at, until }): Cause => ({ kind: 'nodeJoins', at, until })),
+    // A network that returns is in hold-down.
+    ...prefixes.map(({ at, until }, i): Cause => {
+      const mayReturn = at - (prefixes[i - 1]?.until ?? -Infinity) < HOLD_DOWN_MS
+      return { kind: 'nodeJoins', at, until: until + (mayReturn ? HOLD_DOWN_MS : 0) }
+    }),
+    ...findOutdatedTakeovers(moments, faults),
   ]
 }
 

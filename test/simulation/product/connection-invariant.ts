@@ -1,6 +1,13 @@
 /** Holds open connections to the table of costs.ts. */
 import { REACTION_MS, ableOf, concerns } from './causes.ts'
-import { RETURN_MS, findTouching, isJudged, judgeDuration, kindsOf } from './cost-invariants.ts'
+import {
+  LONGER_AFTERMATH_MS,
+  RETURN_MS,
+  findTouching,
+  isJudged,
+  judgeDuration,
+  kindsOf,
+} from './cost-invariants.ts'
 import { COSTS } from './costs.ts'
 import { isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
 import type { TimedInvariant } from './history.ts'
@@ -57,7 +64,11 @@ export const CONNECTION_INVARIANT = {
               : opened.until
           return (
             breaks &&
-            overlaps(it, { at: since, until: at }, REACTION_MS) &&
+            overlaps(
+              it,
+              { at: since, until: at },
+              REACTION_MS + (LONGER_AFTERMATH_MS[it.kind] ?? 0),
+            ) &&
             concerns(it, ...nodes[breaks])
           )
         })

@@ -21,7 +21,10 @@ const HOLD_TIME_MS = 10_000
 /** Until a node that has booted sends its routes. */
 const SESSION_MS = 15_000
 /** Until a speaker repeats a join that has failed, and until it gives up the check of a silent port. */
-const LONGER_AFTERMATH_MS: Partial<Record<CostKind, number>> = { several: 7000, unchecked: 2500 }
+export const LONGER_AFTERMATH_MS: Partial<Record<CostKind, number>> = {
+  several: 7000,
+  unchecked: 2500,
+}
 const ROUND_TRIP_MS = 2
 
 export const kindsOf = (causes: readonly Cause[]): string => listOf(causes.map(({ kind }) => kind))

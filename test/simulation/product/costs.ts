@@ -122,6 +122,12 @@ const ROWS = {
     moves: 1,
     breaks: 'through that node',
   },
+  outdatedOwner: {
+    event: 'that node takes an address because another speaker fails',
+    wrongOwner: 1500,
+    moves: 2,
+    breaks: 'of that node',
+  },
   lateChange: {
     event: 'a change reaches a speaker late',
     ...all(lasting(3000)),

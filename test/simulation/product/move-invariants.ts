@@ -5,7 +5,7 @@ import { RETURN_MS, isJudged, kindsOf } from './cost-invariants.ts'
 import { COSTS, OVERLAP_MS } from './costs.ts'
 import { isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { History, TimedInvariant } from './history.ts'
-import { hasStep } from './observation.ts'
+import { hasStep, holdersOf } from './observation.ts'
 import { timelinesOf } from './timeline.ts'
 import type { Moment, Timeline } from './timeline.ts'
 
@@ -90,6 +90,11 @@ export const MOVE_INVARIANTS = {
             ),
           )
         if (keepsOther && near.some((it) => it.kind === 'rulesLost')) continue
+        // The other address follows an older Service, and so can have another owner (docs/reference/limits.md).
+        const sharesOther = demand.holders
+          .flatMap(({ ips }) => ips)
+          .some((other) => holdersOf(valueAt(history.states, at), other).length > 1)
+        if (sharesOther) continue
         const { holders } = valueAt(moments, period.until).demand
         yield (
           holders.some(({ homes }) => homes.includes(from)) &&

@@ -80,7 +80,8 @@ export function run(testCase: Case, judge = findNewViolations): Promise<Result> 
       while (steps.some((it) => it.until === Infinity)) await clock.advance(1000)
       const recent = steps.filter(({ at }) => at >= checkedAt).map(({ step }) => step)
       const isReplaced = recent.some((it) => it.do === 'replaceSpeakers')
-      if (isReplaced && world.foreign.size > 0) await clock.advance(FORMER_HOSTS_MS)
+      const hadHosts = world.foreign.size > 0 || recent.some((it) => it.do === 'removeHosts')
+      if (isReplaced && hadHosts) await clock.advance(FORMER_HOSTS_MS)
       // An address may return only after the next check of its node, and the reports follow that move.
       if (recent.some((it) => it.do === 'loseRules')) await clock.advance(SETTLE_WITHOUT_FAULTS_MS)
       // No retention expires while the cluster is observed.
