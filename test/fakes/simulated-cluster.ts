@@ -14,7 +14,7 @@ import {
   giveBackPrevious,
 } from '../../src/core/ipam/previous-addresses.ts'
 import { holdOf } from '../../src/core/ipam/ledger.ts'
-import { restoreAllocations } from '../../src/core/ipam/restore.ts'
+import { inRestoreOrder, restoreAllocation } from '../../src/core/ipam/restore.ts'
 import { formatGrants } from '../../src/core/ipam/stored-grants.ts'
 import { SpecialAddresses } from '../../src/core/ipam/special-addresses.ts'
 import type { AddressUse } from '../../src/core/ipam/special-addresses.ts'
@@ -196,7 +196,9 @@ export class SimulatedCluster {
     this.#allocator = new Allocator(this.#namespaces)
     this.#allocator.setSpecial(new SpecialAddresses(this.#uses))
     this.#setPools()
-    Array.from(restoreAllocations(this.#allocator, [...this.services.values()], this.#now))
+    for (const service of inRestoreOrder(this.#allocator, [...this.services.values()])) {
+      restoreAllocation(this.#allocator, service, this.#now)
+    }
     for (const { retainedUntil, ...holding } of stored) {
       this.#allocator.retained.restore(holding, this.#now, retainedUntil)
     }

@@ -10,7 +10,7 @@ import { parseService } from '../../core/config/kubernetes-objects.ts'
 import type { Service } from '../../core/config/model.ts'
 import { Allocator } from '../../core/ipam/allocator.ts'
 import { forgetService, giveBackPrevious } from '../../core/ipam/previous-addresses.ts'
-import { restoreAllocations } from '../../core/ipam/restore.ts'
+import { inRestoreOrder, restoreAllocation } from '../../core/ipam/restore.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import type { Change } from '../../ports/cluster.ts'
@@ -304,7 +304,10 @@ export class Reconciler {
       else this.#setService(service)
     }
     this.#clusterAddresses.apply(this.#allocator)
-    yield* restoreAllocations(this.#allocator, ours, now)
+    for (const service of inRestoreOrder(this.#allocator, ours)) {
+      restoreAllocation(this.#allocator, service, now)
+      yield
+    }
     this.#pools.restore(now)
   }
 

@@ -1,6 +1,6 @@
 /** Finds the addresses that a Service can get, or says why there are none. Changes nothing. */
 import type { Pool, Service } from '../config/model.ts'
-import { formatIp, formatIps } from '../net/ip.ts'
+import { formatIp, formatIps, includesIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import { checkPoolRules } from './address-checks.ts'
 import type { AddressRequest } from './address-request.ts'
@@ -11,6 +11,7 @@ import { AddressChooser } from './choose-addresses.ts'
 import { describeFailure } from './failure-text.ts'
 import { describeGatewayConflict } from './gateway-ports.ts'
 import { holdOf } from './ledger.ts'
+import { withPrefixOf } from './pool-prefix.ts'
 import { claimantOf, describeConflict } from './sharing-conflicts.ts'
 import type { Claim, Claimant, Plan } from './sharing-conflicts.ts'
 
@@ -22,6 +23,7 @@ export type FoundAddresses =
 export class AddressFinder {
   readonly #view: AllocatorView
   readonly #service: Service
+  readonly #kept: readonly Ip[]
   readonly #claimant: Claimant
 
   /** `kept`: the addresses that the Service keeps; its others count as free. `partner`: the other Service of an exchange. */
@@ -29,6 +31,7 @@ export class AddressFinder {
     const own = { ...claimantOf(service), ips: kept }
     this.#view = view
     this.#service = service
+    this.#kept = kept
     this.#claimant = { ...own, plans: partner ? [own, partner] : [own] }
   }
 
@@ -69,13 +72,28 @@ export class AddressFinder {
       : []
     const chooser = new AddressChooser(view, this.#claimant)
     const ip = chooser.chooseAdditional(pool, others, family)
-    if (ip) return { ok: true, ips: [ip], skipped: [] }
+    if (ip) return { ok: true, ips: [this.#findWithFormerSuffix(ip) ?? ip], skipped: [] }
     // The other pools would only repeat that they do not have the family.
     const withFamily = others.filter((it) => view.addresses.count(it.name, family).total > 0n)
     const shortages = [...new Set([pool, ...withFamily])].map(
       (it) => `pool "${it.name}": ${chooser.describeShortage(it, family)}`,
     )
     return failed(shortages.join('; '))
+  }
+
+  /**
+   * Returns an address of the same pool as `chosen`, with the last 64 bits of one that has lost its pool. A Service stores only its
+   * first pool, so a new leader cannot know that the second one has got another prefix.
+   */
+  #findWithFormerSuffix(chosen: Ip): Ip | undefined {
+    const view = this.#view
+    const pool = view.poolOf([chosen])
+    if (!pool?.prefix || chosen.family !== 6) return undefined
+    return view
+      .allocation(this.#service.key)
+      ?.ips.flatMap((ip) => (view.isInPool(ip) ? [] : (withPrefixOf(pool, ip) ?? [])))
+      .filter((ip) => !includesIp(this.#kept, ip) && view.addresses.isAutoAssignable(ip))
+      .find((ip) => this.#reject(ip, 'any', undefined) === undefined)
   }
 
   #reject(ip: Ip, claim: Claim, requestedPool: string | undefined): string | undefined {

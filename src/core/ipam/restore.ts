@@ -2,34 +2,23 @@
 import { ALLOCATED_FROM_POOL } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
 import { includesIp } from '../net/ip.ts'
-import type { Ip } from '../net/ip.ts'
 import type { Allocator } from './allocator.ts'
-import { AddressFinder } from './find-addresses.ts'
 import { hasForeignStatus } from './foreign-status.ts'
 import { renewGrant } from './grants.ts'
 import type { Hold } from './holds.ts'
-import { withPrefixOf } from './pool-prefix.ts'
 import { restorePrevious } from './previous-addresses.ts'
 import { commonPorts, fullSharingOf } from './sharing.ts'
 import { hasCurrentGrants, readGrant } from './stored-grants.ts'
-
-/** Pauses after each Service. `services`: by age. `now`: ms since 1970. */
-export function* restoreAllocations(
-  allocator: Allocator,
-  services: readonly Service[],
-  now: number,
-): Generator<void, void> {
-  const ordered = inRestoreOrder(allocator, services)
-  for (const service of ordered) yield restoreAllocation(allocator, service, now)
-  for (const service of ordered) yield followSecondPool(allocator, service)
-}
 
 /**
  * Current grants come first. Services of MetalLB, OpenELB and former releases have none, nor has one whose key has changed
  * without a leader. These are granted what is left, in the order of 2e7463e0: with a sharing key, without one, and those without
  * one that request other addresses. `services`: by age, which decides within each rank.
  */
-function inRestoreOrder(allocator: Allocator, services: readonly Service[]): readonly Service[] {
+export function inRestoreOrder(
+  allocator: Allocator,
+  services: readonly Service[],
+): readonly Service[] {
   const ranks = Map.groupBy(services, (service) => {
     if (hasCurrentGrants(service)) return 0
     if (fullSharingOf(service).key !== '') return 1
@@ -74,25 +63,4 @@ function choosePool(allocator: Allocator, service: Service, present: string | un
   if (present === undefined || present === stored) return stored
   const parsed = allocator.parseRequest(service)
   return parsed.ok && parsed.request.pool === stored ? stored : present
-}
-
-/**
- * Gives IPv6 addresses of a second pool its new prefix. A Service stores only its first pool, so the address may as well be of a
- * deleted one: the Service gets only what it could get anyway, after all others have their addresses back.
- */
-function followSecondPool(allocator: Allocator, service: Service): void {
-  const allocation = allocator.allocation(service.key)
-  const isLost = (ip: Ip) => ip.family === 6 && !allocator.isInPool(ip)
-  if (allocation?.ips[0]?.family !== 4 || !allocation.ips.some(isLost)) return
-  const { pools } = allocator.candidatePools(service, undefined)
-  const finder = new AddressFinder(allocator, service)
-  const follow = (lost: Ip) =>
-    pools
-      .flatMap((pool) => withPrefixOf(pool, lost) ?? [])
-      .find((ip) => finder.findExact([ip], 'any', undefined).ok)
-  const holds = allocation.holds.map((it) => ({
-    ...it,
-    ip: (isLost(it.ip) && follow(it.ip)) || it.ip,
-  }))
-  allocator.put({ ...allocation, holds })
 }

@@ -9,7 +9,7 @@ import type { ConvergeResult } from '../../core/ipam/converge.ts'
 import { KEEP_INVALID_MS } from '../../core/ipam/holds.ts'
 import { hasForeignStatus, isServedByOther } from '../../core/ipam/foreign-status.ts'
 import { findPrevious, giveBackPrevious } from '../../core/ipam/previous-addresses.ts'
-import { restoreAllocations } from '../../core/ipam/restore.ts'
+import { inRestoreOrder, restoreAllocation } from '../../core/ipam/restore.ts'
 import {
   SpecialAddresses,
   usedRanges,
@@ -34,7 +34,9 @@ export function rebuildAllocator(snapshot: Snapshot): Allocator {
   const others = services.filter((it) => it.type === 'LoadBalancer' && !isManaged(snapshot, it))
   allocator.setSpecial(new SpecialAddresses(others.flatMap((it) => usesOfService(it, true))))
   const ours = services.filter((it) => isManaged(snapshot, it))
-  Array.from(restoreAllocations(allocator, ours, takenAt))
+  for (const service of inRestoreOrder(allocator, ours)) {
+    restoreAllocation(allocator, service, takenAt)
+  }
   restoreRetained(allocator.retained, pools, takenAt)
   const uses = services.flatMap((service) =>
     usesOfService(service, isServedByOther(allocator, service, isManaged(snapshot, service))),
