@@ -136,7 +136,7 @@ export class CandidateTable {
     if (!service) this.#lastOwners.delete(key)
     // The new home node may not have written its status yet when another program removes the annotation.
     const newHome = before && service && findNewHome(before, service)
-    if (newHome) this.#lastOwners.set(key, newHome)
+    if (newHome && this.#lastOwners.has(key)) this.#lastOwners.set(key, newHome)
     if (this.#isComputed) {
       this.#newAddresses.update(key, previous, ips, this.#options.now())
       // A port of their address may be free now, or taken.

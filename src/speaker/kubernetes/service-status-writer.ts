@@ -195,11 +195,14 @@ export class ServiceStatusWriter<T> {
     const owner = this.#announced.has(service) ? await this.#deps.ownerReference() : {}
     const { length } = this.#plan(service, owner)
     if (length === 0) return
-    await this.#waitForTurn(length)
+    const lacksLease = () =>
+      this.#announced.has(service) && this.#deps.ownershipLease?.holds === false
+    if (!lacksLease()) await this.#waitForTurn(length)
     if (this.#deps.signal.aborted) return
-    if (this.#announced.has(service) && this.#deps.ownershipLease?.holds === false)
-      return this.#queue.addAfter(service, MAX_RETRY_MS)
-    for (const write of this.#plan(service, owner)) await write()
+    for (const write of this.#plan(service, owner)) {
+      if (lacksLease()) return this.#queue.addAfter(service, MAX_RETRY_MS)
+      await write()
+    }
   }
 
   async #waitForTurn(requests: number): Promise<void> {
