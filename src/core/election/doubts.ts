@@ -6,7 +6,7 @@
  *   --------------|-----------------------------------------------------------------------------------------------
  *   one address   | its candidates have changed; another node releases it; this process was paused
  *   all addresses | another member has joined, returned or become outdated; this node has refuted a suspicion, or
- *                 | skipped a version of a Node or of the configuration
+ *                 | skipped a version of a Node or of the configuration; a member without handover has a new incarnation
  *
  * A lost member causes no doubt: a failover needs the segment for its own announcements.
  */
@@ -24,6 +24,7 @@ export class Doubts {
   #isAboutAll = false
   #members: ReadonlySet<string> = new Set()
   #outdated: ReadonlySet<string> = new Set()
+  #incarnations: ReadonlyMap<string, number> = new Map()
   readonly #bucket = new TokenBucket(ADDRESSES_PER_SECOND, BURST)
 
   add(ips: Iterable<string>): void {
@@ -38,6 +39,13 @@ export class Doubts {
   setMembers(members: ReadonlySet<string>): void {
     if (members !== this.#members && !members.isSubsetOf(this.#members)) this.addAll()
     this.#members = members
+  }
+
+  /** Takes the incarnations of members without handover. One that has restarted behind a partition takes all addresses unnoticed. */
+  setIncarnations(members: readonly { name: string; incarnation: number }[]): void {
+    if (members.some((it) => it.incarnation > (this.#incarnations.get(it.name) ?? Infinity)))
+      this.addAll()
+    this.#incarnations = new Map(members.map((it) => [it.name, it.incarnation]))
   }
 
   /** Takes the other members that have lost the API server. Until they noticed it, they have elected by old objects. */

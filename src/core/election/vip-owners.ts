@@ -4,6 +4,7 @@
  * speaker/gossip-thread/ownership-publisher.ts performs its effects.
  */
 import type { Member } from '../memberlist/members.ts'
+import { isBellwether } from '../memberlist/node-metadata.ts'
 import type { TaggedHandoverMessage } from '../wire/handover.ts'
 import { AnsweredVips } from './answered-vips.ts'
 import type { AnsweredVip, AnsweredVipChanges } from './answered-vips.ts'
@@ -106,6 +107,11 @@ export class VipOwners {
   /** This node has refuted a suspicion: another one may have taken it for dead. Call `update` next. */
   onRefuted(): void {
     this.#doubts.addAll()
+  }
+
+  /** Takes the live members, also if their change has no effect on the election. Call `update` next. */
+  setIncarnations(members: readonly Member[]): void {
+    this.#doubts.setIncarnations(members.filter(({ meta }) => !isBellwether(meta)))
   }
 
   /** Gives up all addresses after a process pause: other nodes have taken them over. */

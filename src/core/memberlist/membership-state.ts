@@ -120,6 +120,9 @@ export class MembershipState {
     else if (metadataChanged) {
       observer?.memberChanged(member.name, now)
       outbox.emit({ kind: 'membersChanged' })
+    } else if (!bootstrap && !isBellwether(member.meta)) {
+      // Without metadata, only the incarnation shows a restart (election/doubts.ts).
+      outbox.emit({ kind: 'membersChanged' })
     }
     if (isBack) this.holdDown.memberAlive(now)
     else if (metadataChanged) this.holdDown.metadataChanged(now)

@@ -141,6 +141,7 @@ export class GossipLoop {
       {
         ...this.#deps,
         onChange: () => {
+          this.#vips.setIncarnations(this.#membership?.usable ?? [])
           this.#members = undefined
           this.#elect()
         },

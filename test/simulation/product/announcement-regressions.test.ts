@@ -44,6 +44,19 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'repair' },
     ],
   },
+  'with memberlist, an owner announces again after a speaker has restarted behind a partition': {
+    seed: 71000524,
+    nodes: 3,
+    detection: 'memberlist',
+    stepMs: 1,
+    steps: [
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: {} },
+      { do: 'check' },
+      { do: 'fail', node: 'w3', part: 'power' },
+      { do: 'partition', node: 'w2', others: ['w1', 'w2'], ms: 6000 },
+      { do: 'kill', target: 'w2' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
