@@ -180,7 +180,12 @@ const findOutdatedTakeovers = (moments: readonly Moment[], faults: readonly Caus
     const node = valueAt(moments, at).outdated ?? ''
     const isFailover =
       valueAt(moments, at - 1).cached !== node &&
-      faults.some((it) => COSTS[it.kind].isDetected && overlaps(it, { at, until: at }, REACTION_MS))
+      faults.some(
+        (it) =>
+          COSTS[it.kind].isDetected &&
+          it.nodes?.join() !== node &&
+          overlaps(it, { at, until: at }, REACTION_MS),
+      )
     return isFailover ? { kind: 'outdatedOwner', ...period, nodes: [node] } : []
   })
 

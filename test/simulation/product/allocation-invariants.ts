@@ -120,6 +120,8 @@ export const ALLOCATION_INVARIANTS = {
       for (const ip of lost.filter(
         (it) => familyOf(it) === 4 && !poolOf(before, it) && !before.foreign.includes(it),
       )) {
+        // A Service can get more retained addresses back than it requests. Their grace begins then.
+        if (isSurplus(before, was, was.ips, ip)) continue
         const since =
           versions.find(({ state }) => was.ips.some((it) => !poolOf(state, it)))?.state.at ?? 0
         yield at - since < GRACE_MS - 100 && `${was.name} loses ${ip} at ${seconds(at)}`
@@ -128,7 +130,7 @@ export const ALLOCATION_INVARIANTS = {
   },
 
   *'with a new prefix, a Service keeps the last 64 bits of its addresses'(evidence) {
-    for (const { at, was, is, lost, versions } of findChanges(evidence)) {
+    for (const { at, before, was, is, lost, versions } of findChanges(evidence)) {
       const isUnchanged = versions.every(
         ({ state, service }) =>
           state.layout === 'prefixed' &&
@@ -137,6 +139,7 @@ export const ALLOCATION_INVARIANTS = {
       )
       if (!isUnchanged || findConflict(evidence, was, at) !== undefined) continue
       for (const ip of lost.filter((it) => withoutPrefix(it) !== it)) {
+        if (isSurplus(before, was, was.ips, ip)) continue
         if (
           versions.some(
             ({ state }) => state.hasLimits || state.foreign.some((it) => was.ips.includes(it)),

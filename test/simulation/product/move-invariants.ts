@@ -90,10 +90,16 @@ export const MOVE_INVARIANTS = {
             ),
           )
         if (keepsOther && near.some((it) => it.kind === 'rulesLost')) continue
-        // The other address follows an older Service, and so can have another owner (docs/reference/limits.md).
+        // The other address is shared, and has another owner (docs/reference/limits.md).
         const sharesOther = demand.holders
           .flatMap(({ ips }) => ips)
-          .some((other) => holdersOf(valueAt(history.states, at), other).length > 1)
+          .some(
+            (other) =>
+              holdersOf(valueAt(history.states, at), other).length > 1 &&
+              valuesIn(history.samples.get(other) ?? [], at + REACTION_MS, period.until).some(
+                (it) => it.cached !== to,
+              ),
+          )
         if (sharesOther) continue
         const { holders } = valueAt(moments, period.until).demand
         yield (
