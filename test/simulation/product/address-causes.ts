@@ -21,7 +21,7 @@ import type { Demand, Moment, Timeline } from './timeline.ts'
 /** Pods and addresses are new for this time, in which kube-proxy may lack their rules. */
 const NEW_MS = 2000
 /** Until a change has reached the speakers. */
-const WATCH_MS = 50
+export const WATCH_MS = 50
 const HOLD_DOWN_MS = 30_000
 /** Until a speaker without the API server steps back (docs/operate.md). */
 const OUTDATED_MS = 70_000
@@ -113,10 +113,13 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
       step.do === 'home' ? step.name === name : step.do === 'deleteStatuses' && options.otherClass,
     ),
   )
-  // The controller spreads the addresses of a Service again while two have the same home node.
+  // The controller spreads the addresses of a Service again while two have the same home node, or one has a drained one.
   const homesOf = ({ holders }: Demand) => holders[0]?.homes ?? []
+  const needsSpread = (nodes: readonly string[], drained = '') =>
+    new Set(nodes).size < nodes.length || (nodes.length > 1 && nodes.includes(drained))
   const spreads = pairsOf(demands).flatMap(([a, b]) =>
-    new Set(homesOf(a)).size < homesOf(a).length && homesOf(a).join() !== homesOf(b).join()
+    needsSpread(homesOf(a), valueAt(history.states, a.at).drained) &&
+    homesOf(a).join() !== homesOf(b).join()
       ? b
       : [],
   )

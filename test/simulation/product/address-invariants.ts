@@ -129,12 +129,14 @@ export const ADDRESS_INVARIANTS = {
     // BGP probes no address, nor does a speaker that has missed its assignment. Then it is a conflict like one with a later host.
     const all = [...earlier, now]
     for (const ip of now.foreign) {
-      // Only in the round in which it was first announced.
+      // Only from its assignment to its first announcement.
       const first =
         all.find(
           (it) => it.foreign.includes(ip) && (it.answering.get(ip)?.length || it.routes.has(ip)),
         ) ?? now
-      const mayBeUnprobed = hasSpeakerFault(first) || usesBgp(first) || first.routes.has(ip)
+      const isAssigned = (it: typeof now) => it === first || holdersOf(it, ip).length > 0
+      const waiting = all.slice(0, all.indexOf(first) + 1).filter(isAssigned)
+      const mayBeUnprobed = waiting.some(hasSpeakerFault) || usesBgp(first) || first.routes.has(ip)
       const nodes = now.answering.get(ip) ?? []
       const isReported = holdersOf(now, ip).some((it) => it.warnings.includes('AddressConflict'))
       yield (

@@ -75,8 +75,10 @@ export const ALLOCATION_INVARIANTS = {
       )
       // Another host that comes before the first announcement was first.
       const isUnannounced = (ip: string, until: number) => {
-        const since =
-          history.states.findLast((it) => it.at < at && !findIn(it, was)?.ips.includes(ip))?.at ?? 0
+        const last = history.states.findLastIndex(
+          (it) => it.at < at && !findIn(it, was)?.ips.includes(ip),
+        )
+        const since = history.states[last + 1]?.at ?? 0
         return !history.announcements.some((it) => it.ip === ip && isIn({ at: since, until }, it))
       }
       const mustLeave = (ip: string) =>

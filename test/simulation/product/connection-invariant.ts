@@ -1,4 +1,5 @@
 /** Holds open connections to the table of costs.ts. */
+import { MAX_PREVIOUS } from '../../../src/core/data-path/owner-history.ts'
 import { REACTION_MS, ableOf, concerns } from './causes.ts'
 import {
   LONGER_AFTERMATH_MS,
@@ -49,6 +50,14 @@ export const CONNECTION_INVARIANT = {
             (it) => it.kind === 'nodeJoins' && concerns(it, by) && overlaps(it, interruption),
           )
         if (isBooting && demand.layer2.every((it) => it === by)) continue
+        // In a larger cluster, a node that has booted knows only the last moves of a bucket (docs/reference/limits.md).
+        const hasForgotten =
+          valueAt(history.nodes, at).all.length > MAX_PREVIOUS + 1 &&
+          valueAt(timeline.demands, opened.at).isOnAllNodes &&
+          history.steps.some(
+            ({ step, ...it }) => step.do === 'reboot' && step.node === by && isIn(forwarded, it),
+          )
+        if (hasForgotten) continue
         const mayBreak = timeline.causes.some((it) => {
           const { breaks } = COSTS[it.kind]
           if (breaks === 'opened meanwhile')

@@ -27,7 +27,9 @@ function isReturn(
     demand.holders.some(({ options }) => options.count ?? options.otherClass) ||
     electsAsMetalLb(history, at)
   // Until the new owner is the home node, the address may go on to a node whose pods are no longer new.
-  const hasJustMoved = valueAt(moments, at - REACTION_MS).cached !== from
+  const hasJustMoved = valuesIn(moments, at - REACTION_MS, at).some(
+    (it) => it.at < at && it.cached !== from,
+  )
   const isFlapping = ({ step, at: deletedAt }: History['steps'][number]) =>
     step.do === 'deleteStatuses' &&
     Math.abs(at - deletedAt) < REACTION_MS &&

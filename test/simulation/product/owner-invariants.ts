@@ -1,4 +1,5 @@
 /** When and where addresses are announced, beyond the table of costs (docs/layer2.md). */
+import { WATCH_MS } from './address-causes.ts'
 import { REACTION_MS, ableOf, concerns, electsAsMetalLb, findFaults, isFault } from './causes.ts'
 import { COSTS } from './costs.ts'
 import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
@@ -43,6 +44,8 @@ export const OWNER_INVARIANTS = {
           valuesIn(moments, at - 2000, at).some((it) => it.answering.length > 0)
         )
           continue
+        // A speaker can see the pods of the next Service before the deletion of the last one.
+        if (valueAt(demands, at - WATCH_MS).holders.length > 0) continue
         // To a speaker that starts or takes over, no address is new.
         if (causes.some((it) => isFault(it) && overlaps(it, period, REACTION_MS))) continue
         yield (

@@ -68,6 +68,30 @@ const conflictsWithRetained = (
       !mayShare(state, service, it.service),
   )
 
+/** Returns whether another Service with the same key may hold the address unseen. The period begins with the deletion. */
+function mayBeLeftToSharer(
+  history: History,
+  service: AssignedService,
+  ip: string,
+  { at, until }: Period,
+): boolean {
+  const termAt = (time: number) => valueAt(history.nodes, time).termCount
+  // A new leader retains a shared address for only one of its Services (docs/reference/limits.md).
+  const wasShared = findViews(history, at).some((it) => holdersOf(it, ip).length > 1)
+  if (wasShared && termAt(at) !== termAt(until)) return true
+  // A waiting Service gets the address before its status shows it.
+  const successor = valueAt(history.states, until).services.find((it) => it.name === service.name)
+  return valuesIn(history.states, at, until).some((state) =>
+    state.services.some(
+      (it) =>
+        it.name !== service.name &&
+        it.ips.length === 0 &&
+        mayShare(state, it, service) &&
+        !mayShare(state, it, successor ?? service),
+    ),
+  )
+}
+
 export const RETENTION_INVARIANTS = {
   *'a retained address goes back to its Service, and to no other'({ history, round }) {
     for (const { service, ip, at, until, isCertain } of findRetentions(history)) {
@@ -136,6 +160,7 @@ export const RETENTION_INVARIANTS = {
         // The address has followed a new prefix.
         if (successorIn(end)?.ips.map(withoutPrefix).includes(withoutPrefix(ip))) continue
         if (conflictsWithRetained(history, end, successorIn(end) ?? service, ip)) continue
+        if (mayBeLeftToSharer(history, service, ip, period)) continue
         const isRequested = end.services.some(
           ({ name }) => name !== service.name && isRequestedBy(name),
         )
