@@ -126,6 +126,12 @@ export class AddressConflicts {
     )
   }
 
+  /** Returns the VIPs that another speaker has used. */
+  findUsedBySpeakers(now: number): ReadonlySet<string> {
+    const all = [...this.#conflicts.values()]
+    return new Set(all.filter((it) => this.#identify(it, now) === 'speaker').map(({ ip }) => ip))
+  }
+
   /** Records the MAC with which the kernel at a speaker's own address replies. */
   setSpeakerMac(address: string, mac: string, now: number): void {
     this.#speakerMacs.set(mac, { address, at: now })

@@ -214,6 +214,23 @@ for (const [when, at, isAlone, expected] of [
   })
 }
 
+test('layer2/announcement-schedule: the second announcement can come early, and no other one', () => {
+  const schedule = new AnnouncementSchedule()
+  update(schedule, 0, one, [eth0])
+  const advanceAt = (now: number) => {
+    for (const vip of one) schedule.advanceSecond(now, vip, [eth0])
+    return takeAll(schedule, now)
+  }
+  assert.deepEqual(advanceAt(0), ['0 announcement first'])
+  assert.deepEqual(advanceAt(10), ['10 announcement first'])
+  assert.deepEqual(advanceAt(20), [])
+  assert.deepEqual(takeAll(schedule, 1e9), [
+    '1110 announcement',
+    '2210 announcement',
+    '3310 announcement',
+  ])
+})
+
 test('layer2/announcement-schedule: a stream of doubts causes one announcement every 1.1 s', () => {
   const schedule = new AnnouncementSchedule()
   update(schedule, 0, one, [eth0])

@@ -4,7 +4,8 @@
  * again every `refreshMs` for as long as this node owns it.
  *
  * A doubt (vip-states.ts) costs two announcements with a probe between them, and nothing while as many follow in any case. So
- * however many doubts come, a VIP is not announced much more often than every 1.1 s.
+ * however many doubts come, a VIP is not announced much more often than every 1.1 s. If two speakers have taken a VIP over at
+ * the same moment, clients may have the other one's MAC: a doubt then brings the second announcement forward.
  */
 import { interfaceKey } from './announcing-interfaces.ts'
 import type { AnnouncingInterface } from './announcing-interfaces.ts'
@@ -55,6 +56,7 @@ function createSteps(refreshMs: number | undefined) {
     firstAfterProbes: first,
     held: first,
     again: { ...first, next: 'verifyAgain' },
+    earlySecond: { ...first, next: 'third', nextMs: ANNOUNCE_INTERVAL_MS },
     secondProbe: { ...probe, next: 'firstAfterProbes', nextMs: secondProbeMs },
     firstProbe: { ...probe, next: 'secondProbe', nextMs: PROBE_INTERVAL_MS },
     aloneProbe: { ...probe, next: 'firstProbe', nextMs: ALONE_PROBE_MS },
@@ -163,6 +165,14 @@ export class AnnouncementSchedule {
         this.#queues[step].delete(key)
         this.#queues[isAlone ? 'firstProbe' : 'again'].set(key, { announcement, at: now })
       } else if (queued) queued.isDoubted = true
+    }
+  }
+
+  /** Makes the second announcement of a VIP due, if this node has sent only the first one. */
+  advanceSecond(now: number, vip: Vip, interfaces: readonly AnnouncingInterface[]): void {
+    for (const [key, announcement] of listAnnouncements(vip, interfaces)) {
+      if (this.#queues.verify.delete(key) || this.#queues.second.delete(key))
+        this.#queues.earlySecond.set(key, { announcement, at: now })
     }
   }
 

@@ -79,11 +79,14 @@ export class Announcer {
     this.#nextDueAt = this.#schedule.deadline
   }
 
-  /** Announces the addresses again, because neighbors may have another MAC for them. */
-  doubt(now: number, ips: readonly string[]): void {
+  /** Announces the addresses again, because neighbors may have another MAC for them. `contested`: another speaker has used these. */
+  doubt(now: number, ips: readonly string[], contested?: ReadonlySet<string>): void {
+    const { isAlone } = this.#deps.states
     for (const ip of ips) {
       const vip = this.#findAnswering(ip)
-      if (vip) this.#schedule.doubt(now, vip, this.#interfaces, this.#deps.states.isAlone)
+      if (!vip) continue
+      if (!isAlone && contested?.has(ip)) this.#schedule.advanceSecond(now, vip, this.#interfaces)
+      this.#schedule.doubt(now, vip, this.#interfaces, isAlone)
     }
     this.#nextDueAt = this.#schedule.deadline
   }

@@ -112,6 +112,11 @@ export class ConflictHandler {
     this.#reportConfirmed()
   }
 
+  /** Takes doubts of the election. */
+  doubt(now: number, ips: readonly string[]): void {
+    this.#deps.announcer.doubt(now, ips, this.#conflicts.findUsedBySpeakers(now))
+  }
+
   /** Does what is due. */
   update(now: number): void {
     const { policy, states, announcer, stats, toMain } = this.#deps

@@ -274,7 +274,7 @@ export class PacketLoop {
     this.#stats.addVips(changed, this.#states.vips)
     const ips = [...changed.map(({ ip }) => ip), ...removed]
     this.#announcer.update(now, ips)
-    this.#announcer.doubt(now, doubted)
+    this.#conflicts.doubt(now, doubted)
     // Only IPv6 has multicast groups.
     if (ips.some((ip) => ip.includes(':'))) this.#updateGroups()
   }

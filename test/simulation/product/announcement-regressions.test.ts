@@ -57,6 +57,24 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'kill', target: 'w2' },
     ],
   },
+  'after a drain during a failover, clients learn at once which of two new owners stays': {
+    seed: 71001714,
+    nodes: 3,
+    steps: [
+      { do: 'pools', layout: 'one', retain: true },
+      { do: 'drain', bySelector: true },
+      { do: 'wait', ms: 500 },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { count: 2 } },
+      { do: 'apply', name: 'red/b', pods: ['w3'], options: { affinity: true } },
+      { do: 'apply', name: 'red/c', pods: ['w1'], options: { count: 3 } },
+      { do: 'apply', name: 'blue/a', pods: ['w1', 'w2', 'w3'], options: { count: 3 } },
+      { do: 'apply', name: 'blue/b', pods: ['w1'], options: {} },
+      { do: 'apply', name: 'blue/c', pods: ['w3'], options: {} },
+      { do: 'check' },
+      { do: 'kill', target: 'w2' },
+      { do: 'drain', node: 'w3', bySelector: true },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
