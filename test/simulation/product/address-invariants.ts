@@ -1,7 +1,7 @@
 /** Which Service has which address (docs/addresses.md). */
 import { canGet, findUnused, havePortConflict, isOffered, mayShare } from './allocation-rules.ts'
 import { familiesOf, familyOf } from './objects.ts'
-import { hasSpeakerFault, holdersOf, listOf, poolOf } from './observation.ts'
+import { hasSpeakerFault, holdersOf, isAnnouncedBy, listOf, poolOf } from './observation.ts'
 import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
 import { ALL_ADDRESSES, EIP_POOL, GATEWAY_POOL, MAX_COUNT, isLimited } from './pools.ts'
 import type { ServiceOptions } from './steps.ts'
@@ -136,7 +136,9 @@ export const ADDRESS_INVARIANTS = {
         ) ?? now
       const isAssigned = (it: typeof now) => it === first || holdersOf(it, ip).length > 0
       const waiting = all.slice(0, all.indexOf(first) + 1).filter(isAssigned)
-      const mayBeUnprobed = waiting.some(hasSpeakerFault) || usesBgp(first) || first.routes.has(ip)
+      const before = all[all.indexOf(first) - 1]
+      const hasHadOnlyBgp = usesBgp(first) || (!!before && !isAnnouncedBy(before, ip, 'layer2'))
+      const mayBeUnprobed = waiting.some(hasSpeakerFault) || hasHadOnlyBgp || first.routes.has(ip)
       const nodes = now.answering.get(ip) ?? []
       const isReported = holdersOf(now, ip).some((it) => it.warnings.includes('AddressConflict'))
       yield (
