@@ -91,8 +91,8 @@ export class MessageHandler {
       case 'counters':
         changes.emit('requestCounts', message.counters.vips)
         return this.packetCounters.resolve(message.counters)
-      case 'forwarding':
-        return void changes.emit('forwardingResults', message.results)
+      case 'proxyRules':
+        return void changes.emit('proxyRuleResults', message.results)
       case 'stopped':
         return this.stopped.resolve()
       case 'log':

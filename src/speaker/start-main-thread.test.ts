@@ -11,7 +11,7 @@ import type { Host } from '../adapters/host.ts'
 import { EventRecorder } from '../adapters/kubernetes/event-recorder.ts'
 import type { ForwardingTable } from '../core/data-path/forwarding-table.ts'
 import type { OwnAddresses } from '../core/data-path/own-addresses.ts'
-import type { ForwardingResult } from '../core/diagnosis/forwarding-monitor.ts'
+import type { ProxyRuleResult } from '../core/diagnosis/proxy-rule-monitor.ts'
 import type { ProxyResponse } from '../core/diagnosis/kube-proxy.ts'
 import { NO_CHECK_RESULTS } from '../core/memberlist/check-results.ts'
 import type { CheckResults } from '../core/memberlist/check-results.ts'
@@ -38,7 +38,7 @@ class Speaker {
   readonly toGossip: MainToGossip[] = []
   readonly candidates: CandidateChanges[] = []
   proxy: ProxyResponse = { mode: 'nftables' }
-  forwarding: ForwardingResult = 'forwarded'
+  proxyRules: ProxyRuleResult = 'forwarded'
   /** Of eth0, without its last byte. */
   network = '10.0.0'
   /** As the connection filter has them. */
@@ -188,9 +188,9 @@ class Speaker {
     return {
       toGossip: (message) => void this.toGossip.push(message),
       toPacket: (message) => {
-        if (message.kind !== 'checkForwarding') return
-        const results = message.vips.map(({ ip }) => [ip, this.forwarding] as const)
-        this.clock.after(150, () => this.fromPacket({ kind: 'forwarding', results }))
+        if (message.kind !== 'checkProxyRules') return
+        const results = message.vips.map(({ ip }) => [ip, this.proxyRules] as const)
+        this.clock.after(150, () => this.fromPacket({ kind: 'proxyRules', results }))
       },
       applyCandidates: (changes) => Promise.resolve(void this.candidates.push(changes)),
       onGossip: (receive) => (this.fromGossip = receive),
@@ -300,7 +300,7 @@ test('speaker/main-thread: missing rules move an address only if another node fo
   const speaker = new Speaker()
   await speaker.start(t)
   await speaker.serve('mail')
-  speaker.forwarding = 'missing'
+  speaker.proxyRules = 'missing'
   await speaker.setOther()
   await speaker.setOther({ proxyAnswers: true, forwarded: [POOLS.web] })
   assert.ok(!speaker.toGossip.some(({ kind }) => kind === 'serving'))
@@ -314,9 +314,9 @@ test('speaker/main-thread: an address stays if its rules return on all nodes tog
   const speaker = new Speaker()
   await speaker.start(t)
   await speaker.serve('mail')
-  speaker.forwarding = 'missing'
+  speaker.proxyRules = 'missing'
   await speaker.setOther({})
-  speaker.forwarding = 'forwarded'
+  speaker.proxyRules = 'forwarded'
   await speaker.setOther({ forwarded: [POOLS.mail] })
   assert.equal(speaker.serving, undefined)
 })
@@ -333,7 +333,7 @@ test('speaker/main-thread: checks an address that its owner does not forward, an
     'missing',
     'forwarded',
   ] as const) {
-    speaker.forwarding = result
+    speaker.proxyRules = result
     await speaker.setOther({ missing: [POOLS.mail] })
     const hasRules = result !== 'unknown' && result !== 'missing'
     assert.deepEqual(speaker.checks?.forwarded, hasRules ? [POOLS.mail] : [], result)

@@ -26,7 +26,7 @@ import { Announcer } from '../../src/speaker/packet-thread/announcer.ts'
 import { PacketStats } from '../../src/speaker/packet-thread/packet-stats.ts'
 import { startMainThread } from '../../src/speaker/start-main-thread.ts'
 import { MessageHandler } from '../../src/speaker/message-handler.ts'
-import { fakeForwardingTests } from '../fakes/forwarding-tests.ts'
+import { fakeProxyRuleTests } from '../fakes/proxy-rule-tests.ts'
 import { FakeCluster } from '../fakes/cluster.ts'
 import { SimulatedClock } from './simulated-clock.ts'
 
@@ -97,7 +97,7 @@ export class SpeakerInProcess {
       states: this.#owned,
       send: () => true,
       stats: this.#stats,
-      forwardingTests: fakeForwardingTests(true),
+      proxyRuleTests: fakeProxyRuleTests(true),
       isSilent: () => false,
     })
     this.#announcer.setInterfaces(0, [INTERFACE])

@@ -1,12 +1,12 @@
 /**
- * What a node publishes about the addresses that it does not forward (forwarding-monitor.ts). Users can make the check of
+ * What a node publishes about the addresses that it does not forward (proxy-rule-monitor.ts). Users can make the check of
  * their own Services fail, for example by a forged EndpointSlice. So one namespace never decides about the whole node, and
  * does not fill the list of single addresses alone.
  */
 import { compareText } from '../compare.ts'
 import { parseIp, parseIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
-import { MAX_UNFORWARDED } from './forwarding-monitor.ts'
+import { MAX_UNFORWARDED } from './proxy-rule-monitor.ts'
 
 export interface LostAddress {
   readonly ip: string

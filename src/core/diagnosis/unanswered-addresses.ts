@@ -1,5 +1,5 @@
-/** Finds addresses whose pods do not answer this node, from the checks of forwarding-monitor.ts. */
-import type { ForwardingResults } from './forwarding-monitor.ts'
+/** Finds addresses whose pods do not answer this node, from the checks of proxy-rule-monitor.ts. */
+import type { ProxyRuleResults } from './proxy-rule-monitor.ts'
 
 /** A check waits only for a moment, and a pod may just be replaced. */
 const MIN_CHECKS = 3
@@ -35,7 +35,7 @@ export class UnansweredAddresses {
     this.#suspects.delete(ip)
   }
 
-  update(now: number, results: ForwardingResults): void {
+  update(now: number, results: ProxyRuleResults): void {
     for (const [ip, result] of results) {
       const before = this.#suspects.get(ip)
       this.forget(ip)

@@ -10,7 +10,7 @@ import type { Ip } from '../net/ip.ts'
 
 /** kube-proxy usually takes up to 1 s, and the time for its rules. */
 export const NEW_ADDRESS_MS = 1500
-/** An address that gets its first owner within this time is checked (core/layer2/forwarding-checks.ts): pods start later. */
+/** An address that gets its first owner within this time is checked (core/layer2/proxy-rule-checks.ts): pods start later. */
 export const CHECKED_ADDRESS_MS = 60_000
 
 export class NewAddresses {

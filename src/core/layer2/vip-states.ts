@@ -17,7 +17,7 @@
  * election/in-service.ts decides whether a VIP is in service.
  * election/address-handover.ts ends a handover in which no node announces the VIP.
  * A host is gone when it has left three probes unanswered (address-conflicts.ts).
- * The first announcement also waits for kube-proxy (forwarding-checks.ts) and for the rate limit.
+ * The first announcement also waits for kube-proxy (proxy-rule-checks.ts) and for the rate limit.
  *
  * One rule announces a VIP again: in the phase `answering`, an announcement follows each doubt (announcement-schedule.ts). A
  * doubt means that neighbors may have another MAC. It comes from the wire, when another MAC has used the VIP and has stopped
@@ -64,7 +64,7 @@ const TRANSITIONS: Record<VipPhase, Partial<Record<VipEvent, VipPhase>>> = {
   watching: { ...OWN, hostGone: 'absent' },
 }
 
-export const isUnannounced = (phase: VipPhase): boolean =>
+export const awaitsAnnouncement = (phase: VipPhase): boolean =>
   phase === 'probing' || phase === 'takingOver'
 
 export const isHostFirst = (phase: VipPhase): boolean =>

@@ -9,7 +9,7 @@ import type { Ip } from '../net/ip.ts'
 export interface AnnouncedVip {
   readonly ip: string
   readonly interfaces: readonly string[] | 'all'
-  /** TCP port for forwarding-checks.ts; only new addresses have one. */
+  /** TCP port for proxy-rule-checks.ts; only new addresses have one. */
   readonly checkPort?: number
   /** For how long the address has had an owner, this node or another; default: 0. */
   readonly ageMs?: number

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import { service } from '../../../test/fakes/services.ts'
 import type { Endpoint } from '../../core/config/model.ts'
-import type { ForwardingResult } from '../../core/diagnosis/forwarding-monitor.ts'
+import type { ProxyRuleResult } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { OwnerView } from '../messages/messages.ts'
 import { AddressMonitor } from './address-monitor.ts'
@@ -12,7 +12,7 @@ const IPS = ['10.0.0.1', '10.0.0.2']
 const POD: Endpoint = { nodeName: 'w2', family: 4, ready: true, serving: true, terminating: false }
 
 /** Each address has a Service of the same name. `owner`: of all addresses. */
-function setUp(owner: string | undefined, resultOf: (ip: string) => ForwardingResult) {
+function setUp(owner: string | undefined, resultOf: (ip: string) => ProxyRuleResult) {
   const clock = new FakeClock()
   const checked: string[] = []
   const lost: string[][] = []
@@ -68,9 +68,9 @@ test('speaker/address-monitor: does not check an address with a pod on a dead no
 })
 
 test('speaker/address-monitor: names the Services whose pods do not answer for a while, and moves no address', async () => {
-  let result: ForwardingResult = 'unanswered'
+  let result: ProxyRuleResult = 'unanswered'
   const { clock, lost, monitor } = setUp('w1', (ip) => (ip === IPS[0] ? result : 'forwarded'))
-  const after = async (ms: number, next: ForwardingResult) => {
+  const after = async (ms: number, next: ProxyRuleResult) => {
     result = next
     await clock.advance(ms)
     return [...monitor.unanswered.keys()]

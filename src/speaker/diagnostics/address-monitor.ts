@@ -1,11 +1,8 @@
-/** Checks regularly whether this node forwards its addresses (core/diagnosis/forwarding-monitor.ts), and those that others have lost. */
+/** Checks regularly whether this node forwards its addresses (core/diagnosis/proxy-rule-monitor.ts), and those that others have lost. */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { findProxiedPort } from '../../core/config/proxied-ports.ts'
-import { ForwardingMonitor } from '../../core/diagnosis/forwarding-monitor.ts'
-import type {
-  ForwardingResult,
-  ForwardingResults,
-} from '../../core/diagnosis/forwarding-monitor.ts'
+import { ProxyRuleMonitor } from '../../core/diagnosis/proxy-rule-monitor.ts'
+import type { ProxyRuleResult, ProxyRuleResults } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import { NO_LOST_RULES, judgeLostRules, takeTurns } from '../../core/diagnosis/lost-rules.ts'
 import type { LostAddress, LostRules } from '../../core/diagnosis/lost-rules.ts'
 import type { PeerEvidence } from '../../core/diagnosis/peer-evidence.ts'
@@ -50,7 +47,7 @@ interface Checked {
 
 export class AddressMonitor {
   readonly #deps: AddressMonitorDeps
-  readonly #monitor = new ForwardingMonitor()
+  readonly #monitor = new ProxyRuleMonitor()
   readonly #unanswered = new UnansweredAddresses()
   readonly #timer: DeadlineTimer
   /** By address. */
@@ -107,7 +104,7 @@ export class AddressMonitor {
     this.#dead = new Set(nodes.map(({ node }) => node))
   }
 
-  setResults(all: ForwardingResults): void {
+  setResults(all: ProxyRuleResults): void {
     const { clock, isProxied } = this.#deps
     const isRequested = (ip: string) => this.#requested.has(ip)
     this.#publishEvidence(all.filter(([ip]) => isRequested(ip)))
@@ -126,8 +123,8 @@ export class AddressMonitor {
   }
 
   /** Rules are enough: a NetworkPolicy can admit clients, but not nodes. */
-  #publishEvidence(results: ForwardingResults): void {
-    const having = (wanted: ForwardingResult) =>
+  #publishEvidence(results: ProxyRuleResults): void {
+    const having = (wanted: ProxyRuleResult) =>
       results.flatMap(([ip, result]) => (result === wanted ? ip : []))
     // Without rules, one check can be unanswered, too: if the kernel gives up its search for the neighbor just then.
     const silent = new Set(having('unanswered'))
@@ -147,7 +144,7 @@ export class AddressMonitor {
   }
 
   /** Returns all lost addresses. Only a current result confirms one: rules may have returned on all nodes. */
-  #confirmLost(results: ForwardingResults): LostAddress[] {
+  #confirmLost(results: ProxyRuleResults): LostAddress[] {
     const { evidence, owners, self } = this.#deps
     const { unforwarded } = this.#monitor
     for (const [ip, result] of results) {

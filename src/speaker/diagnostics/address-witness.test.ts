@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import { PODS, service } from '../../../test/fakes/services.ts'
-import type { ForwardingResult } from '../../core/diagnosis/forwarding-monitor.ts'
+import type { ProxyRuleResult } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import { PeerEvidence } from '../../core/diagnosis/peer-evidence.ts'
 import { NO_CHECK_RESULTS } from '../../core/memberlist/check-results.ts'
 import { formatIp } from '../../core/net/ip.ts'
@@ -17,7 +17,7 @@ const LAST = '10.0.0.112'
 /** Returns the addresses that w1 has given up after `ms`. `resultOf`: on w2; undefined: it is no candidate. */
 async function loseRules(
   ms: number,
-  resultOf: (ip: string, round: number) => ForwardingResult | undefined,
+  resultOf: (ip: string, round: number) => ProxyRuleResult | undefined,
 ) {
   const clock = new FakeClock()
   const all = IPS.map((ip): OwnerView => ({
@@ -28,7 +28,7 @@ async function loseRules(
     why: '',
   }))
   const members = ['w1', 'w2'].map((name) => ({ name, checks: { ...NO_CHECK_RESULTS } }))
-  let ofOwner: ForwardingResult = 'forwarded'
+  let ofOwner: ProxyRuleResult = 'forwarded'
   let givenUp: readonly string[] = []
   const receivers = members.map(({ name: self, checks }) => {
     const evidence = new PeerEvidence(self, (ip) => (resultOf(ip, 0) ? ['w1', 'w2'] : ['w1']))

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import { DUAL, PODS, service } from '../../../test/fakes/services.ts'
 import type { Service } from '../../core/config/model.ts'
-import type { ForwardingResult } from '../../core/diagnosis/forwarding-monitor.ts'
+import type { ProxyRuleResult } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { OwnerView } from '../messages/messages.ts'
 import { AddressMonitor } from './address-monitor.ts'
@@ -12,7 +12,7 @@ import { createServingReporter } from './serving-reporter.ts'
 
 interface Tenant extends Partial<Service> {
   readonly ingress: readonly string[]
-  readonly result: ForwardingResult
+  readonly result: ProxyRuleResult
   /** Default: this node. */
   readonly owner?: string
 }
@@ -124,7 +124,7 @@ test('speaker/serving-reporter: a node that has lost all rules of a family is br
   ]
   for (const cluster of clusters) {
     const tenants: Record<string, Tenant> = 'green' in cluster ? { blue: BLUE } : {}
-    const set = (result: ForwardingResult) => {
+    const set = (result: ProxyRuleResult) => {
       for (const [name, ingress] of Object.entries(cluster)) tenants[name] = { ingress, result }
       if (tenants['blue'] && cluster['red']?.[0]?.includes('.'))
         tenants['blue'] = { ...BLUE, result }

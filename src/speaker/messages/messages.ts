@@ -11,7 +11,7 @@
  */
 import type { LogMessage } from '../../adapters/process/main-port.ts'
 import type { AnsweredVipChanges } from '../../core/election/answered-vips.ts'
-import type { ForwardingResults } from '../../core/diagnosis/forwarding-monitor.ts'
+import type { ProxyRuleResults } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import type { CandidateChanges } from '../../core/election/candidate-index.ts'
 import type { HandoverCount } from '../../core/election/handover-context.ts'
 import type { AddressOwners, CurrentOwner, OwnerView } from '../../core/election/owner-view.ts'
@@ -181,8 +181,8 @@ export type MainToPacket =
   | { readonly kind: 'excludeInterfaces'; readonly patterns: readonly string[] }
   /** Addresses of all nodes with a speaker: their MACs are not foreign hosts. */
   | { readonly kind: 'speakers'; readonly addresses: readonly string[] }
-  /** Check some addresses, each with a `checkPort` (core/diagnosis/forwarding-monitor.ts). Answered by `forwarding`. */
-  | { readonly kind: 'checkForwarding'; readonly vips: readonly AnnouncedVip[] }
+  /** Check some addresses, each with a `checkPort` (core/diagnosis/proxy-rule-monitor.ts). Answered by `forwarding`. */
+  | { readonly kind: 'checkProxyRules'; readonly vips: readonly AnnouncedVip[] }
   /** Answered by `stopped`. */
   | { readonly kind: 'stop' }
 
@@ -199,7 +199,7 @@ export type PacketToMain =
   /** All address conflicts, each time they change. */
   | { readonly kind: 'conflicts'; readonly conflicts: readonly AddressConflict[] }
   | { readonly kind: 'counters'; readonly counters: PacketCounters }
-  | { readonly kind: 'forwarding'; readonly results: ForwardingResults }
+  | { readonly kind: 'proxyRules'; readonly results: ProxyRuleResults }
   | { readonly kind: 'stopped' }
   | LogMessage
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setAllCandidates } from '../../../test/fakes/address-candidates.ts'
-import { fakeForwardingTests } from '../../../test/fakes/forwarding-tests.ts'
+import { fakeProxyRuleTests } from '../../../test/fakes/proxy-rule-tests.ts'
 import { eth0 } from '../../../test/fakes/segment.ts'
 import { VipOwners } from '../../core/election/vip-owners.ts'
 import { PROBE_DURATION_MS } from '../../core/layer2/announcement-schedule.ts'
@@ -26,7 +26,7 @@ function start(now: number, vips: readonly AnnouncedVip[], packetsPerSecond = In
       states,
       send: () => true,
       stats: new PacketStats(),
-      forwardingTests: fakeForwardingTests(false),
+      proxyRuleTests: fakeProxyRuleTests(false),
       isSilent: () => false,
     },
   )

@@ -3,14 +3,14 @@ import { encodeGratuitousFrames, encodeProbe } from '../../core/layer2/announcem
 import { AnnouncementSchedule, isAnnouncedOn } from '../../core/layer2/announcement-schedule.ts'
 import type { Announcement, Transmission } from '../../core/layer2/announcement-schedule.ts'
 import type { AnnouncingInterface } from '../../core/layer2/announcing-interfaces.ts'
-import { isUnannounced } from '../../core/layer2/vip-states.ts'
+import { awaitsAnnouncement } from '../../core/layer2/vip-states.ts'
 import type { VipStates } from '../../core/layer2/vip-states.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
 import type { Family } from '../../core/net/ip.ts'
 import { TokenBucket } from '../../core/token-bucket.ts'
 import type { AnnounceOptions } from '../messages/messages.ts'
-import { ForwardingChecker } from './forwarding-checker.ts'
-import type { ForwardingTests } from './kernel.ts'
+import { ProxyRuleChecker } from './proxy-rule-checker.ts'
+import type { ProxyRuleTests } from './kernel.ts'
 import type { PacketStats } from './packet-stats.ts'
 
 /** In a small cluster no VIP has to wait. */
@@ -27,7 +27,7 @@ export interface AnnouncerDeps {
   readonly states: VipStates
   readonly send: SendFrame
   readonly stats: PacketStats
-  readonly forwardingTests: ForwardingTests
+  readonly proxyRuleTests: ProxyRuleTests
   /** Returns whether a node without other members leaves the VIP to another host. */
   readonly isSilent: (now: number, vip: Vip) => boolean
   /** See SharedSegments. */
@@ -37,7 +37,7 @@ export interface AnnouncerDeps {
 export class Announcer {
   readonly #deps: AnnouncerDeps
   readonly #schedule: AnnouncementSchedule
-  readonly #forwarding: ForwardingChecker
+  readonly #proxyRules: ProxyRuleChecker
   readonly #bucket: TokenBucket
   #nextDueAt = Infinity
   #interfaces: readonly AnnouncingInterface[] = []
@@ -45,7 +45,7 @@ export class Announcer {
   constructor({ refreshMs, packetsPerSecond }: AnnounceOptions, deps: AnnouncerDeps) {
     this.#deps = deps
     this.#schedule = new AnnouncementSchedule(refreshMs)
-    this.#forwarding = new ForwardingChecker(deps.forwardingTests)
+    this.#proxyRules = new ProxyRuleChecker(deps.proxyRuleTests)
     this.#bucket = new TokenBucket(packetsPerSecond, BURST)
   }
 
@@ -60,15 +60,17 @@ export class Announcer {
   /** Takes the addresses whose state may have changed. `isAlone`: see AnnouncementSchedule. */
   update(now: number, ips: readonly string[], isAlone = false): void {
     const { states } = this.#deps
-    const { checks } = this.#forwarding
-    const unannounced = [...checks.ips, ...ips].filter((ip) => isUnannounced(states.phaseOf(ip)))
+    const { checks } = this.#proxyRules
+    const unannounced = [...checks.ips, ...ips].filter((ip) =>
+      awaitsAnnouncement(states.phaseOf(ip)),
+    )
     checks.update(
       now,
       unannounced.flatMap((ip) => states.vips.getByText(ip) ?? []),
     )
     const vips = ips.map((ip) => {
       const phase = states.phaseOf(ip)
-      const isOwn = phase === 'answering' || isUnannounced(phase)
+      const isOwn = phase === 'answering' || awaitsAnnouncement(phase)
       return [ip, isOwn ? states.vips.getByText(ip) : undefined] as const
     })
     this.#schedule.update(now, vips, this.#interfaces, {
@@ -93,12 +95,12 @@ export class Announcer {
 
   /** When to call `sendDue` next; Infinity: never. */
   get deadline(): number {
-    return Math.min(this.#forwarding.deadline, Math.max(this.#nextDueAt, this.#bucket.readyAt))
+    return Math.min(this.#proxyRules.deadline, Math.max(this.#nextDueAt, this.#bucket.readyAt))
   }
 
   /** Sends what is due, at most one turn's worth. Returns the VIPs that were announced for the first time, or after a doubt. */
   sendDue(now: number): readonly string[] {
-    if (this.#forwarding.run(now)) {
+    if (this.#proxyRules.run(now)) {
       this.#schedule.releaseHeld(now)
       this.#nextDueAt = this.#schedule.deadline
     }

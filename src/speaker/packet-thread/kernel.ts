@@ -13,7 +13,7 @@ export type Links = Pick<LinkMonitor, 'table' | 'update'>
 export type TestConnection = Pick<HalfOpenConnection, keyof HalfOpenConnection>
 
 /** Shows whether this node forwards an address. */
-export interface ForwardingTests {
+export interface ProxyRuleTests {
   readonly connect: (ip: Ip, port: number) => TestConnection
   readonly findNeighbor: typeof findNeighbor
 }
@@ -21,11 +21,11 @@ export interface ForwardingTests {
 export interface Kernel {
   readonly sockets: FrameSockets
   readonly links: Links
-  readonly forwardingTests: ForwardingTests
+  readonly proxyRuleTests: ProxyRuleTests
   readonly readFile: typeof readKernelFile
 }
 
-export const systemForwardingTests: ForwardingTests = {
+export const systemProxyRuleTests: ProxyRuleTests = {
   connect: (ip, port) => new HalfOpenConnection(ip, port),
   findNeighbor,
 }

@@ -19,7 +19,7 @@ import type {
 } from '../messages/messages.ts'
 import { Announcer } from './announcer.ts'
 import { ConflictHandler } from './conflict-handler.ts'
-import { ForwardingProbe } from './forwarding-probe.ts'
+import { ProxyRuleProbe } from './proxy-rule-probe.ts'
 import { FrameHandler } from './frame-handler.ts'
 import type { FrameSocket, Kernel } from './kernel.ts'
 import { NodeInterfaces } from './node-interfaces.ts'
@@ -66,7 +66,7 @@ export class PacketLoop {
   readonly #segment: SegmentMonitor
   readonly #shared: SharedSegments
   readonly #unconfirmed: UnconfirmedReplies
-  readonly #forwardingProbe: ForwardingProbe
+  readonly #proxyRuleProbe: ProxyRuleProbe
   readonly #sendGroups = sendChanges(
     (groups: readonly GroupMembership[]) => this.#ports.toMain({ kind: 'groups', groups }),
     [],
@@ -75,14 +75,14 @@ export class PacketLoop {
 
   constructor(
     ports: PacketPorts,
-    { sockets, links, forwardingTests, readFile }: Kernel,
+    { sockets, links, proxyRuleTests, readFile }: Kernel,
     exclude: readonly RegExp[],
     options: AnnounceOptions,
   ) {
     this.#ports = ports
     this.#arp = sockets.arpRequests
     this.#neighbor = sockets.solicitations
-    this.#forwardingProbe = new ForwardingProbe(forwardingTests)
+    this.#proxyRuleProbe = new ProxyRuleProbe(proxyRuleTests)
     const { toMain, toGossip, lease } = ports
     this.#interfaces = new NodeInterfaces(links, exclude, (message) => {
       toMain(message)
@@ -100,7 +100,7 @@ export class PacketLoop {
       states,
       send,
       stats,
-      forwardingTests,
+      proxyRuleTests,
       isSilent,
       isMuted,
     })
@@ -154,13 +154,13 @@ export class PacketLoop {
     const isDue = isLeaseHeld && this.#dueAt <= performance.now()
     if (isDue || readable.replies) this.#segment.receive(MAX_FRAMES_PER_TURN)
     if (isLeaseHeld) this.#sendDue()
-    if (this.#forwardingProbe.deadline <= performance.now()) this.#reportForwarding()
+    if (this.#proxyRuleProbe.deadline <= performance.now()) this.#reportProxyRules()
   }
 
   /** Returns the time until the next turn if nothing arrives. */
   timeoutMs(): number {
     const minimum = this.#frameHandler.isTableCurrent ? 0 : LEASE_POLL_MS
-    const untilDue = Math.min(this.#dueAt, this.#forwardingProbe.deadline) - performance.now()
+    const untilDue = Math.min(this.#dueAt, this.#proxyRuleProbe.deadline) - performance.now()
     return Math.ceil(Math.max(minimum, Math.min(MAX_WAIT_MS, untilDue)))
   }
 
@@ -184,9 +184,9 @@ export class PacketLoop {
     return ips.length > 0
   }
 
-  #reportForwarding(): void {
-    const results = this.#forwardingProbe.finish(this.#interfaces.links)
-    this.#ports.toMain({ kind: 'forwarding', results })
+  #reportProxyRules(): void {
+    const results = this.#proxyRuleProbe.finish(this.#interfaces.links)
+    this.#ports.toMain({ kind: 'proxyRules', results })
   }
 
   #handleFrames(): void {
@@ -254,8 +254,8 @@ export class PacketLoop {
         return this.#sendCounters()
       case 'speakers':
         return this.#conflicts.setSpeakers(message.addresses)
-      case 'checkForwarding':
-        return this.#forwardingProbe.start(performance.now(), [...new VipTable(message.vips)])
+      case 'checkProxyRules':
+        return this.#proxyRuleProbe.start(performance.now(), [...new VipTable(message.vips)])
       case 'stop': {
         const removed = Array.from(this.#states.vips, ({ text }) => text)
         this.#stopped = true

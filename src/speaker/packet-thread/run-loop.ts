@@ -13,7 +13,7 @@ import {
 } from '../../adapters/sockets/libc.ts'
 import { LinkMonitor } from '../../adapters/sockets/netlink.ts'
 import type { AnnounceOptions } from '../messages/messages.ts'
-import { readKernelFile, systemForwardingTests } from './kernel.ts'
+import { readKernelFile, systemProxyRuleTests } from './kernel.ts'
 import { PacketLoop } from './packet-loop.ts'
 import type { PacketPorts } from './packet-loop.ts'
 
@@ -46,7 +46,7 @@ export function runLoop(
   const kernel = {
     sockets,
     links,
-    forwardingTests: systemForwardingTests,
+    proxyRuleTests: systemProxyRuleTests,
     readFile: readKernelFile,
   }
   const loop = new PacketLoop(ports, kernel, exclude, options)

@@ -5,7 +5,7 @@
 import type { EventEmitter } from 'node:events'
 import type { ConfigProblem } from '../../core/config/config-problem.ts'
 import type { Pod } from '../../core/config/model.ts'
-import type { ForwardingResults } from '../../core/diagnosis/forwarding-monitor.ts'
+import type { ProxyRuleResults } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import type { ProxyState } from '../../core/diagnosis/kube-proxy.ts'
 import type { ServiceCandidates } from '../../core/election/eligibility.ts'
 import type { ConflictChanges } from '../../core/layer2/address-conflicts.ts'
@@ -67,7 +67,7 @@ interface FromPacketThread {
   conflictChanges: [changed: Pick<ConflictChanges, 'warnings' | 'resolved'>]
   /** After each message `counters` to the thread. */
   requestCounts: [all: PacketCounters['vips']]
-  forwardingResults: [results: ForwardingResults]
+  proxyRuleResults: [results: ProxyRuleResults]
 }
 
 interface FromFeatures {

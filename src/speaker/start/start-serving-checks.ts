@@ -41,7 +41,7 @@ export function startServingChecks(
     owners,
     table,
     evidence,
-    check: (vips) => threads.toPacket({ kind: 'checkForwarding', vips }),
+    check: (vips) => threads.toPacket({ kind: 'checkProxyRules', vips }),
     isProxied: () => usesKubeProxy(kubeProxy.state),
     onChange: (lost) => reportServing({ lost }),
     onForwarded: (forwarded) => reportServing({ forwarded }),
@@ -65,7 +65,7 @@ export function startServingChecks(
       if (evidence.update(members, clock.now())) addressMonitor.checkSoon()
     })
     .on('deadNodes', (dead) => addressMonitor.setDeadNodes(dead))
-    .on('forwardingResults', (results) => {
+    .on('proxyRuleResults', (results) => {
       addressMonitor.setResults(results)
       const refused = Object.entries(addressMonitor.refusedPorts).slice(0, MAX_REFUSED_PORTS)
       configurationState.extend({ refusedPorts: refused.map(([ip, port]) => ({ ip, port })) })

@@ -176,7 +176,7 @@ export class Node implements Port {
       },
       links: { table: this.#links, update: () => true },
       readFile: () => '',
-      forwardingTests: {
+      proxyRuleTests: {
         findNeighbor: (to) => {
           if (!hasRules(formatIp(to))) return isUnresolved(formatIp(to)) ? 'incomplete' : 'valid'
           return process.now() < this.pingedUntil ? 'incomplete' : undefined

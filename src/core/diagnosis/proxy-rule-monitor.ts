@@ -1,6 +1,6 @@
 /**
  * Finds addresses that this node no longer forwards because the rules of kube-proxy are gone, for example after
- * `nft flush ruleset`. A check is a half-open TCP connection (speaker/packet-thread/forwarding-probe.ts). Only a check that
+ * `nft flush ruleset`. A check is a half-open TCP connection (speaker/packet-thread/proxy-rule-probe.ts). Only a check that
  * shows that there are no rules counts: pods that do not answer would not answer on another node either.
  */
 import type { Family } from '../net/ip.ts'
@@ -9,8 +9,8 @@ import type { Family } from '../net/ip.ts'
  * `refused`: there are rules, but the pod refuses the port. `unanswered`: there are rules, but no pod answers this node, for example
  * because of a NetworkPolicy. `missing`: there are no rules. `unknown`: the check shows nothing.
  */
-export type ForwardingResult = 'forwarded' | 'refused' | 'unanswered' | 'missing' | 'unknown'
-export type ForwardingResults = readonly (readonly [ip: string, ForwardingResult])[]
+export type ProxyRuleResult = 'forwarded' | 'refused' | 'unanswered' | 'missing' | 'unknown'
+export type ProxyRuleResults = readonly (readonly [ip: string, ProxyRuleResult])[]
 
 const CHECK_INTERVAL_MS = 10_000
 /** Interval while rules seem to be missing. */
@@ -37,7 +37,7 @@ interface Missing {
 
 const familyOf = (ip: string): Family => (ip.includes(':') ? 6 : 4)
 
-export class ForwardingMonitor {
+export class ProxyRuleMonitor {
   /** Addresses that have answered. */
   readonly #known = new Set<string>()
   readonly #missing = new Map<string, Missing>()
@@ -79,7 +79,7 @@ export class ForwardingMonitor {
   }
 
   /** Takes the results of the last round. */
-  update(now: number, results: ForwardingResults): void {
+  update(now: number, results: ProxyRuleResults): void {
     for (const [ip, result] of results) {
       this.#forgetUnconfirmed(ip, now)
       const missing = this.#missing.get(ip)

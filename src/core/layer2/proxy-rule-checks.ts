@@ -25,7 +25,7 @@ const STEADY_ROUNDS = 10
  */
 export const MAX_CHECKED = 128
 
-export class ForwardingChecks {
+export class ProxyRuleChecks {
   /** New VIPs that this node has not announced yet, by address. */
   #vips: ReadonlyMap<string, Vip> = new Map()
   /** Those of them that did not answer yet, with the time since when. The next ones to check come first. */

@@ -1,14 +1,14 @@
-/** Performs the checks of ForwardingChecks. */
-import { ForwardingChecks } from '../../core/layer2/forwarding-checks.ts'
-import type { ForwardingTests, TestConnection } from './kernel.ts'
+/** Performs the checks of ProxyRuleChecks. */
+import { ProxyRuleChecks } from '../../core/layer2/proxy-rule-checks.ts'
+import type { ProxyRuleTests, TestConnection } from './kernel.ts'
 
-export class ForwardingChecker {
-  readonly checks = new ForwardingChecks()
+export class ProxyRuleChecker {
+  readonly checks = new ProxyRuleChecks()
   /** Open ones of this round, by address. */
   readonly #round = new Map<string, TestConnection>()
-  readonly #tests: ForwardingTests
+  readonly #tests: ProxyRuleTests
 
-  constructor(tests: ForwardingTests) {
+  constructor(tests: ProxyRuleTests) {
     this.#tests = tests
   }
 

@@ -1,7 +1,7 @@
 /** The checks of kube-proxy and its rules give the same result whatever clients send to the address. */
 import assert from 'node:assert/strict'
 import { after, afterEach, before, beforeEach, test } from 'node:test'
-import type { ForwardingResult } from '../../../src/core/diagnosis/forwarding-monitor.ts'
+import type { ProxyRuleResult } from '../../../src/core/diagnosis/proxy-rule-monitor.ts'
 import { KUBE_PROXY_PORT } from '../../../src/core/diagnosis/kube-proxy.ts'
 import { ensureLabPackages } from '../../../tools/host/packages.ts'
 import { must } from '../../../tools/host/processes.ts'
@@ -57,10 +57,10 @@ async function startPings(vip: string): Promise<void> {
   })
 }
 
-async function check(vip: string): Promise<ForwardingResult | undefined> {
+async function check(vip: string): Promise<ProxyRuleResult | undefined> {
   const before = thread.messages.length
-  thread.send({ kind: 'checkForwarding', vips: [{ ip: vip, interfaces: 'all', checkPort: 80 }] })
-  const { results } = await thread.waitFor('forwarding', (it) =>
+  thread.send({ kind: 'checkProxyRules', vips: [{ ip: vip, interfaces: 'all', checkPort: 80 }] })
+  const { results } = await thread.waitFor('proxyRules', (it) =>
     thread.messages.includes(it, before),
   )
   return results[0]?.[1]
@@ -73,7 +73,7 @@ const setRule = (family: string, rule: string): Promise<string> => {
 }
 
 for (const { name, vip, pod } of FAMILIES) {
-  test(`netns/forwarding-probe: pings to ${vip} do not make rules look missing`, async () => {
+  test(`netns/proxy-rule-probe: pings to ${vip} do not make rules look missing`, async () => {
     await startPings(vip)
     for (const [statement, expected] of [
       [`dnat to ${pod}:${PORTS.open}`, 'forwarded'],
@@ -84,7 +84,7 @@ for (const { name, vip, pod } of FAMILIES) {
       ['ct state new drop', 'unknown'],
     ] as const) {
       await setRule(name, `${name} daddr ${vip} tcp dport 80 ${statement}`)
-      const results: (ForwardingResult | undefined)[] = []
+      const results: (ProxyRuleResult | undefined)[] = []
       // On a slow machine, some answers are late.
       while (results.filter((it) => it === expected).length < CHECKS) {
         results.push(await check(vip))
@@ -96,7 +96,7 @@ for (const { name, vip, pod } of FAMILIES) {
     }
   })
 
-  test(`netns/forwarding-probe: finds that the rules for ${vip} are missing, also beside pings`, async () => {
+  test(`netns/proxy-rule-probe: finds that the rules for ${vip} are missing, also beside pings`, async () => {
     const isMissing = async () => (await check(vip)) === 'missing'
     await until('the result without pings', isMissing)
     await startPings(vip)
@@ -104,7 +104,7 @@ for (const { name, vip, pod } of FAMILIES) {
   })
 }
 
-test('netns/forwarding-probe: kube-proxy does not count as hanging if the kernel drops new connections', async () => {
+test('netns/proxy-rule-probe: kube-proxy does not count as hanging if the kernel drops new connections', async () => {
   await must(['ip', '-n', NODE, 'link', 'set', 'lo', 'up'])
   // What a full table of conntrack does.
   const chain = 'chain input { type filter hook input priority 0; tcp flags syn drop; }'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CHECK_INTERVAL_MS, ForwardingChecks, MAX_CHECKED, SILENT_MS } from './forwarding-checks.ts'
+import { CHECK_INTERVAL_MS, ProxyRuleChecks, MAX_CHECKED, SILENT_MS } from './proxy-rule-checks.ts'
 import { VipTable } from './vip-table.ts'
 import type { Vip } from './vip-table.ts'
 
@@ -23,7 +23,7 @@ interface Result {
 
 /** Runs all rounds up to `untilMs`. `isForwarded`: whether kube-proxy knows the VIP. */
 function run(
-  checks: ForwardingChecks,
+  checks: ProxyRuleChecks,
   untilMs: number,
   isForwarded: (now: number, vip: Vip) => boolean,
 ): Result {
@@ -46,8 +46,8 @@ function run(
   return { found, checks: count }
 }
 
-test('layer2/forwarding-checks: a new VIP is pending until it answers', () => {
-  const checks = new ForwardingChecks()
+test('layer2/proxy-rule-checks: a new VIP is pending until it answers', () => {
+  const checks = new ProxyRuleChecks()
   const [vip] = vips(1)
   assert.ok(vip)
   assert.equal(checks.deadline, Infinity)
@@ -67,8 +67,8 @@ test('layer2/forwarding-checks: a new VIP is pending until it answers', () => {
   assert.ok(checks.isPending(vip))
 })
 
-test('layer2/forwarding-checks: a thousand VIPs need few checks until kube-proxy knows them, and then half a second', () => {
-  const checks = new ForwardingChecks()
+test('layer2/proxy-rule-checks: a thousand VIPs need few checks until kube-proxy knows them, and then half a second', () => {
+  const checks = new ProxyRuleChecks()
   checks.update(0, vips(1000))
   const before = run(checks, 2000, () => false)
   assert.ok(before.checks <= 2 * (2000 / CHECK_INTERVAL_MS + 1), `${before.checks} checks`)
@@ -78,8 +78,8 @@ test('layer2/forwarding-checks: a thousand VIPs need few checks until kube-proxy
   assert.ok(after < 1000 + MAX_CHECKED)
 })
 
-test('layer2/forwarding-checks: VIPs whose pods do not answer this node delay no others', () => {
-  const checks = new ForwardingChecks()
+test('layer2/proxy-rule-checks: VIPs whose pods do not answer this node delay no others', () => {
+  const checks = new ProxyRuleChecks()
   const all = vips(20)
   const hidden = new Set(all.slice(0, 10))
   checks.update(0, all)
@@ -88,8 +88,8 @@ test('layer2/forwarding-checks: VIPs whose pods do not answer this node delay no
   assert.ok((found.at(-1) ?? NaN) < 500, `${found.at(-1)} ms`)
 })
 
-test('layer2/forwarding-checks: the few VIPs that kube-proxy knows do not wait for thousands of newer ones', () => {
-  const checks = new ForwardingChecks()
+test('layer2/proxy-rule-checks: the few VIPs that kube-proxy knows do not wait for thousands of newer ones', () => {
+  const checks = new ProxyRuleChecks()
   const all = vips(3000)
   const known = new Set(all.slice(0, 5))
   checks.update(0, all)
@@ -98,8 +98,8 @@ test('layer2/forwarding-checks: the few VIPs that kube-proxy knows do not wait f
   assert.ok((found.at(-1) ?? NaN) < 3500, `${found.at(-1)} ms`)
 })
 
-test('layer2/forwarding-checks: where no VIP ever answers its own node, each waits for a few seconds only', () => {
-  const checks = new ForwardingChecks()
+test('layer2/proxy-rule-checks: where no VIP ever answers its own node, each waits for a few seconds only', () => {
+  const checks = new ProxyRuleChecks()
   const all = vips(1001)
   // The proxy may serve only connections from outside.
   for (const [now, added] of [
@@ -114,8 +114,8 @@ test('layer2/forwarding-checks: where no VIP ever answers its own node, each wai
   }
 })
 
-test('layer2/forwarding-checks: a VIP waits for a few seconds only, also if others have answered', () => {
-  const checks = new ForwardingChecks()
+test('layer2/proxy-rule-checks: a VIP waits for a few seconds only, also if others have answered', () => {
+  const checks = new ProxyRuleChecks()
   const [first, second] = vips(2)
   assert.ok(first && second)
   checks.update(0, [first])
@@ -127,8 +127,8 @@ test('layer2/forwarding-checks: a VIP waits for a few seconds only, also if othe
   assert.equal(checks.isPending(second), false)
 })
 
-test('layer2/forwarding-checks: a VIP that moves here while it is new waits only for the rest of its time', () => {
-  const checks = new ForwardingChecks()
+test('layer2/proxy-rule-checks: a VIP that moves here while it is new waits only for the rest of its time', () => {
+  const checks = new ProxyRuleChecks()
   const [moved] = vips(1)
   assert.ok(moved)
   const isPending = (now: number, ageMs: number) => {
@@ -140,8 +140,8 @@ test('layer2/forwarding-checks: a VIP that moves here while it is new waits only
   assert.ok(!isPending(SILENT_MS, SILENT_MS))
 })
 
-test('layer2/forwarding-checks: a VIP that is not new any more waits for nothing', () => {
-  const checks = new ForwardingChecks()
+test('layer2/proxy-rule-checks: a VIP that is not new any more waits for nothing', () => {
+  const checks = new ProxyRuleChecks()
   checks.update(0, vips(1))
   const known = Array.from(new VipTable([{ ip: '10.0.0.0', interfaces: 'all' }]))
   checks.update(0, known)
@@ -149,8 +149,8 @@ test('layer2/forwarding-checks: a VIP that is not new any more waits for nothing
   assert.ok(known.every((vip) => !checks.isPending(vip)))
 })
 
-test('layer2/forwarding-checks: a steady stream of new VIPs gets ten rounds a second', () => {
-  const checks = new ForwardingChecks()
+test('layer2/proxy-rule-checks: a steady stream of new VIPs gets ten rounds a second', () => {
+  const checks = new ProxyRuleChecks()
   const all = vips(200)
   let lateRounds = 0
   for (let now = 0; now < 20_000; now += 10) {

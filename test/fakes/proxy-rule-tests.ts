@@ -1,7 +1,7 @@
 /** Forwarding tests that send no packets. */
-import type { ForwardingTests } from '../../src/speaker/packet-thread/kernel.ts'
+import type { ProxyRuleTests } from '../../src/speaker/packet-thread/kernel.ts'
 
-export const fakeForwardingTests = (isAnswered: boolean): ForwardingTests => ({
+export const fakeProxyRuleTests = (isAnswered: boolean): ProxyRuleTests => ({
   connect: () => ({
     isAnswered: () => isAnswered,
     isRefused: () => false,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { after, afterEach, before, beforeEach, test } from 'node:test'
-import { SILENT_MS } from '../../../src/core/layer2/forwarding-checks.ts'
+import { SILENT_MS } from '../../../src/core/layer2/proxy-rule-checks.ts'
 import { ensureLabPackages } from '../../../tools/host/packages.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { until } from '../../support/lab/until.ts'
@@ -80,7 +80,7 @@ for (const family of FAMILIES) {
     ['forwards it', backend],
     ['forwards it to a pod that refuses connections', closed],
   ]) {
-    test(`netns/forwarding-checks: announces ${vip} when the node ${what}`, async () => {
+    test(`netns/proxy-rule-checks: announces ${vip} when the node ${what}`, async () => {
       await staySilent(family)
       const chain = 'chain output { type nat hook output priority -100;'
       const rule = `${name} daddr ${vip} tcp dport 80 dnat to ${target}`
@@ -90,7 +90,7 @@ for (const family of FAMILIES) {
   }
 }
 
-test('netns/forwarding-checks: stays silent while the node itself rejects connections, for lack of endpoints', async () => {
+test('netns/proxy-rule-checks: stays silent while the node itself rejects connections, for lack of endpoints', async () => {
   const [family] = FAMILIES
   const { name, vip } = family
   const chain = 'chain output { type filter hook output priority 0;'
@@ -106,7 +106,7 @@ test('netns/forwarding-checks: stays silent while the node itself rejects connec
   assert.ok(!isAnnounced(vip))
 })
 
-test('netns/forwarding-checks: where no VIP ever answers its own node, each waits for a few seconds only', async () => {
+test('netns/proxy-rule-checks: where no VIP ever answers its own node, each waits for a few seconds only', async () => {
   const ips = ['10.77.0.8', '10.77.0.9']
   for (const [i, ip] of ips.entries()) {
     const vips = ips
@@ -118,14 +118,14 @@ test('netns/forwarding-checks: where no VIP ever answers its own node, each wait
   }
 })
 
-test('netns/forwarding-checks: announces a VIP that never answers when it is no longer new', async () => {
+test('netns/proxy-rule-checks: announces a VIP that never answers when it is no longer new', async () => {
   const [family] = FAMILIES
   await staySilent(family)
   await thread.announce([family.vip], { probeFirst: [family.vip] })
   await thread.waitFor('announced', ({ ips }) => ips.includes(family.vip))
 })
 
-test('netns/forwarding-checks: a VIP that another node had is checked only while that node may not have announced it', async () => {
+test('netns/proxy-rule-checks: a VIP that another node had is checked only while that node may not have announced it', async () => {
   const [{ vip }] = FAMILIES
   const moved = { ip: vip, interfaces: 'all', checkPort: 80 } as const
   await thread.announce([{ ...moved, ageMs: 100 }])

@@ -1,24 +1,21 @@
-/** Checks once whether this node forwards some VIPs, for ForwardingMonitor. */
-import type {
-  ForwardingResult,
-  ForwardingResults,
-} from '../../core/diagnosis/forwarding-monitor.ts'
+/** Checks once whether this node forwards some VIPs, for ProxyRuleMonitor. */
+import type { ProxyRuleResult, ProxyRuleResults } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { isDirectlyConnected } from '../../core/net/links.ts'
 import type { LinkTable } from '../../core/net/links.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
 import type { NeighborState } from '../../core/wire/neighbor.ts'
-import type { ForwardingTests, TestConnection } from './kernel.ts'
+import type { ProxyRuleTests, TestConnection } from './kernel.ts'
 
 /** After 200 ms, the kernel would complete the connection, and the application notice it. */
 const MAX_OPEN_MS = 150
 
-export class ForwardingProbe {
+export class ProxyRuleProbe {
   #open: readonly { readonly vip: Vip; readonly connection: TestConnection }[] = []
   #closeAt = Infinity
-  readonly #tests: ForwardingTests
+  readonly #tests: ProxyRuleTests
 
-  constructor(tests: ForwardingTests) {
+  constructor(tests: ProxyRuleTests) {
     this.#tests = tests
   }
 
@@ -35,7 +32,7 @@ export class ForwardingProbe {
     this.#closeAt = now + MAX_OPEN_MS
   }
 
-  finish({ addresses }: Pick<LinkTable, 'addresses'>): ForwardingResults {
+  finish({ addresses }: Pick<LinkTable, 'addresses'>): ProxyRuleResults {
     const results = this.#open.map(({ vip: { ip, text }, connection }) => {
       const neighbor = this.#tests.findNeighbor(ip, addresses)
       const result = readResult(connection, neighbor, ip, addresses)
@@ -60,7 +57,7 @@ function readResult(
   neighbor: NeighborState | undefined,
   ip: Ip,
   addresses: LinkTable['addresses'],
-): ForwardingResult {
+): ProxyRuleResult {
   if (isUntranslated(connection, neighbor)) return 'missing'
   // Another node can have got the SYN, and forwarded it.
   if (neighbor === 'valid' || !isDirectlyConnected(ip, addresses)) return 'unknown'
