@@ -15,7 +15,7 @@ test('election/in-service: an address is in service from its first status until 
   const { it, states } = start()
   it.setService('a/a', [], BOTH)
   assert.deepEqual(Object.fromEntries(it.takeChanges()), { [V4]: true, [V6]: true })
-  it.addStatus('a/a', [V4], BOTH)
+  it.addStatus('a/a', 'w1', [V4], BOTH)
   it.removeStatuses('a/a')
   it.setService('a/a', BOTH, BOTH)
   it.setService('b/b', [], [V4])
@@ -27,16 +27,25 @@ test('election/in-service: an address is in service from its first status until 
 
 test('election/in-service: a status counts if it comes before the address, and only for its Service', () => {
   const { it, states } = start()
-  it.addStatus('a/a', [V4], [])
+  it.addStatus('a/a', 'w1', [V4], [])
   it.setService('a/a', [], BOTH)
-  it.addStatus('a/deleted', [V6], [])
+  it.addStatus('a/deleted', 'w1', [V6], [])
   assert.equal(states(), 'inService,unannounced')
+})
+
+test('election/in-service: a late status does not count after its node has written the next one', () => {
+  const { it, states } = start()
+  it.addStatus('a/a', 'w1', [V4], ['10.0.0.2'])
+  it.addStatus('a/a', 'w2', [V6], ['10.0.0.2'])
+  it.addStatus('a/a', 'w1', ['10.0.0.2'], ['10.0.0.2'])
+  it.setService('a/a', [], BOTH)
+  assert.equal(states(), 'unannounced,inService')
 })
 
 test('election/in-service: a status without addresses counts for all, also for later ones', () => {
   const { it, states } = start()
   it.setService('a/a', [], [V4])
-  it.addStatus('a/a', 'all', [V4])
+  it.addStatus('a/a', 'w1', 'all', [V4])
   it.setService('a/a', [V4], BOTH)
   assert.equal(states(), 'inService,inService')
 })

@@ -8,11 +8,12 @@
  *   state       | next        | when
  *   ------------|-------------|--------------------------------------------------------------------------------
  *   free        | unannounced | a Service gets the address
+ *               | inService   | the same, if a ServiceL2Status of that Service has named the address first
  *   unannounced | inService   | a ServiceL2Status names it; this node advertises it by BGP alone; the host that
  *               |             | replies is a router with proxy ARP
  *   any         | free        | no Service has it any more
  *
- * The one fallback: if this speaker may have missed the fact, the address is in service, as all are for MetalLB. That is so if the
+ * The one fallback: if this speaker may have missed the status, the address is in service, as all are for MetalLB. That is so if the
  * address is older than this process, if the status of another node has no `addresses` (former release or CRD), if the owner is
  * MetalLB, if the address leaves another node while a watch fails, or if this speaker is outdated (diagnosis/api-access.ts).
  * speaker/start/start-in-service.ts connects these events. A node that has announced an address needs no status for it (vip-owners.ts).
@@ -21,13 +22,18 @@
 /** By address: true if it has become unannounced, false if it has ceased to be. */
 export type UnannouncedChanges = ReadonlyMap<string, boolean>
 
+/** 'all': the status has no `addresses`. */
+type NamedAddresses = readonly string[] | 'all'
+
+const names = (named: NamedAddresses, ip: string): boolean => named === 'all' || named.includes(ip)
+
 export class InService {
   /** Number of Services on each address that is not free. */
   readonly #holders = new Map<string, number>()
-  /** With the last elected owner. */
+  /** The unannounced addresses, each with its last elected owner. */
   readonly #unannounced = new Map<string, string | undefined>()
-  /** By Service: addresses that its statuses name, and that it does not have yet. The two watches have no common order. */
-  readonly #reportedEarly = new Map<string, readonly string[] | 'all'>()
+  /** By Service and node: addresses that the status names, and that the Service lacks. The two watches have no common order. */
+  readonly #reportedEarly = new Map<string, Map<string, NamedAddresses>>()
   #changes = new Map<string, boolean>()
   #isWatching = false
 
@@ -44,11 +50,11 @@ export class InService {
 
   /** Takes the addresses of a Service before and after a change. */
   setService(service: string, before: readonly string[], after: readonly string[]): void {
-    const reported = this.#reportedEarly.get(service) ?? []
+    const reported = [...(this.#reportedEarly.get(service)?.values() ?? [])]
     for (const ip of after) {
       const holders = this.#holders.get(ip) ?? 0
       this.#holders.set(ip, holders + 1)
-      if (reported === 'all' || reported.includes(ip)) this.add([ip])
+      if (reported.some((named) => names(named, ip))) this.add([ip])
       else if (holders === 0 && this.#isWatching) {
         this.#unannounced.set(ip, undefined)
         this.#changes.set(ip, true)
@@ -64,14 +70,19 @@ export class InService {
     }
   }
 
-  /** Takes the addresses that a status names. `current`: those of its Service. */
-  addStatus(service: string, named: readonly string[] | 'all', current: readonly string[]): void {
-    this.add(current.filter((ip) => named === 'all' || named.includes(ip)))
-    if (named === 'all') return void this.#reportedEarly.set(service, named)
-    const before = this.#reportedEarly.get(service) ?? []
-    const all = new Set(before === 'all' ? named : [...before, ...named])
-    const early = [...all].filter((ip) => !current.includes(ip))
-    if (early.length > 0) this.#reportedEarly.set(service, early)
+  /** Takes the addresses that the status of a node names. `current`: those of its Service. */
+  addStatus(
+    service: string,
+    node: string,
+    named: NamedAddresses,
+    current: readonly string[],
+  ): void {
+    this.add(current.filter((ip) => names(named, ip)))
+    const early = named === 'all' ? named : named.filter((ip) => !current.includes(ip))
+    const byNode = this.#reportedEarly.get(service) ?? new Map<string, NamedAddresses>()
+    if (early === 'all' || early.length > 0) byNode.set(node, early)
+    else byNode.delete(node)
+    if (byNode.size > 0) this.#reportedEarly.set(service, byNode)
     else this.#reportedEarly.delete(service)
   }
 

@@ -42,7 +42,12 @@ export function startInService(
       if (node === undefined) return inService.removeStatuses(service)
       // The gossip thread knows which addresses this node has announced.
       if (!addresses && node === options.node) return
-      inService.addStatus(service, addresses?.map(({ ip }) => ip) ?? 'all', table.ipsOf(service))
+      inService.addStatus(
+        service,
+        node,
+        addresses?.map(({ ip }) => ip) ?? 'all',
+        table.ipsOf(service),
+      )
       publish()
     })
     .on('bgpAnnounced', (services) => {
