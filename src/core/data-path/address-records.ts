@@ -8,7 +8,7 @@
  *   ----------|-----------|---------------------------------------------------------------------------------
  *   unused    | starting  | the election lists the address
  *             | (expired) | after KEPT_MS: its owners and buckets are forgotten
- *   starting  | used      | it has an owner, which gets all buckets: a speaker without the old ones does the same
+ *   starting  | used      | the address has a live owner, which gets all buckets, as on a speaker without old buckets
  *   any       | unused    | the election lists it no longer: its Service, its pool or its last pod is gone
  *
  * `place` says whether all nodes serve it, which the kernel has room for at MAX_ALL_NODES_ADDRESSES addresses. A bucket is a share of
@@ -19,11 +19,12 @@
  *   place     | next      | when
  *   ----------|-----------|---------------------------------------------------------------------------------
  *   none      | waiting   | a Service requests all nodes
- *   waiting   | placed    | a place is free, and no older Service waits
- *   placed    | waiting   | an older Service needs the place within SETTLE_MS
+ *   waiting   | placed    | a place is free, and no older Service waits; can follow in the same step
+ *   placed    | waiting   | an older Service needs the place within SETTLE_MS; the kernel had more addresses than places
  *   any       | none      | no Service requests all nodes
  *
- * An address with buckets in the kernel begins as `placed`. If these are still in effect, it goes to `used` and keeps them.
+ * An address with buckets in the kernel begins as `placed`. If the election lists the address already, and the speaker has
+ * started less than ALL_NODES_LIFETIME_S ago, the address goes to `used` and keeps its buckets.
  */
 import { AddressBuckets } from './address-buckets.ts'
 import type { Weights } from './address-buckets.ts'
@@ -141,9 +142,9 @@ export class AddressRecords {
     record.reported = [...all].slice(0, MAX_PREVIOUS + 1)
   }
 
-  /** Takes what the kernel has had since `startedAt`, before the first step. */
+  /** Restores the owners and buckets that the kernel has had since `startedAt`. Call it before the first `step`. */
   restore(stored: readonly StoredAddress[], startedAt: number, now: number): void {
-    const areBucketsInEffect = now - startedAt < ALL_NODES_LIFETIME_S * 1000
+    const isJustStarted = now - startedAt < ALL_NODES_LIFETIME_S * 1000
     for (const { ip, previous, buckets } of stored) {
       const record = this.#open(ip, startedAt)
       const latest = record.history.owners
@@ -154,8 +155,7 @@ export class AddressRecords {
         this.#self,
         (i) => new OwnerHistory(this.#self, buckets[i]),
       )
-      if (record.use.is === 'starting' && areBucketsInEffect)
-        record.use = { is: 'used', since: now }
+      if (record.use.is === 'starting' && isJustStarted) record.use = { is: 'used', since: now }
       // The kernel also has the buckets of addresses without a place. So an address that several nodes serve counts as older.
       const isSpread = new Set(buckets.map(([node]) => node)).size > 1
       record.place = { is: 'placed', since: startedAt - SETTLE_MS * (isSpread ? 2 : 1) }
@@ -279,7 +279,7 @@ export class AddressRecords {
     record.buckets = record.reported = undefined
   }
 
-  /** Returns the record of an address. A new one has been unused `since` then. */
+  /** Returns the record of an address. A new record is `unused` from the time `since`. */
   #open(ip: string, since: number): AddressRecord {
     const record = this.#records.get(ip) ?? {
       use: { is: 'unused', since },

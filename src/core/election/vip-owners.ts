@@ -67,9 +67,9 @@ export class VipOwners {
   #returnsToOthers = false
   /** Addresses whose owner or handover state may have changed since the last `takeEffects`. */
   #changed = new Set<string>()
-  /** The same since the last `takeCompletedTakeovers`. */
+  /** Addresses that may have changed since the last `takeCompletedTakeovers`. */
   #untracked = new Set<string>()
-  /** The same since the last `takeOwnerChanges`, with the addresses that this node has announced. */
+  /** Addresses that may have changed since the last `takeOwnerChanges`, or that this node has announced since. */
   readonly #unreported = new Set<string>()
 
   constructor(options: VipOwnersOptions) {

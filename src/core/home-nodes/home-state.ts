@@ -8,11 +8,12 @@
  *   new       | this speaker has no record of the address yet
  *   here      | the home node owns the address
  *   away      | the address waits for the speaker of the home node; the best other node owns it meanwhile
- *   starting  | that speaker runs, but cannot take the address yet
+ *   starting  | the speaker of the home node runs, but cannot take the address yet
  *   lost      | the owner reports itself as the home node. When the controller has stored it, the state is `here`
  *   inherited | the home node is the one that MetalLB elects, whatever the Service has stored
  *
- * So an address stays after a failover or a drain, and returns after a start or an update of the speakers.
+ * So an address stays after a failover or a drain, and returns after a start or an update of the speakers. Two exceptions: several
+ * addresses of one family keep their home nodes (several-homes.ts), and beside releases that ignore home nodes, there are no states.
  *
  * A member is a running speaker. It is stable after its hold-down (memberlist/hold-down.ts). A speaker is dead if it has gone
  * without a shutdown. The first row that fits applies:
@@ -20,10 +21,11 @@
  *   state               | next      | when
  *   --------------------|-----------|---------------------------------------------------------------------------------
  *   any                 | inherited | a member is MetalLB, whose election decides on the home node
- *                       | here      | the home node owns the address, and is not in hold-down
+ *   inherited           | inherited | that node is a candidate, and the Service still has the home node that it replaces
+ *   any                 | here      | the home node owns the address, and is not in hold-down
  *                       | away      | no member is stable, as when all start; unless the home node is dead and others are members
  *                       | lost      | the Service gets another home node, which does not take the address
- *   inherited           | (as away) | MetalLB has gone, and the Service has stored this home node
+ *   inherited           | (as away) | MetalLB has gone
  *   here                | away      | the speaker of the home node has shut down, at most MAX_SHUTDOWNS times in RESTART_LOOP_MS
  *                       | lost      | the home node has lost the address in any other way
  *   new, starting       | lost      | the home node is dead
@@ -75,7 +77,7 @@ export interface HomeFacts {
 export interface MemberFacts {
   /** Alive or suspect. */
   readonly usable: ReadonlySet<string>
-  /** Not in hold-down. Undefined: all elect as MetalLB does. */
+  /** Members that are not in hold-down. Undefined: all speakers elect as MetalLB does. */
   readonly stable: ReadonlySet<string> | undefined
   readonly member: (
     name: string,

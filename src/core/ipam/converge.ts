@@ -2,7 +2,7 @@
  * Allocates, keeps or releases the addresses of one Service. The decisions are those of MetalLB (controller/service.go,
  * convergeBalancer), except for docs/migration.md. `decide` changes nothing; `converge` records its result.
  *
- * What a Service with the address A gets. "while": until it can get others. "…": a special case of the last row without it.
+ * Addresses of a Service that has A, after a change. "while": until it can get others. "…": a special case of the last row without it.
  *
  * | change                                                    | addresses                                          |
  * | --------------------------------------------------------- | -------------------------------------------------- |

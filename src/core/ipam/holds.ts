@@ -29,15 +29,18 @@
  * | from      | event                                                          | to             |
  * | --------- | -------------------------------------------------------------- | -------------- |
  * | free      | the Service gets the address (assignment.ts)                   | valid          |
+ * | free      | the Service gets a previous address (previous-addresses.ts)    | valid          |
  * | any       | a check fails, also as urgent, and there has been no pool yet  | awaitingPool   |
  * | tolerated | the Service gets another address of the family                 | free           |
- * | any       | the Service gets others that it requests, or needs no address  | free           |
+ * | any       | the Service gets other addresses on request, or needs none     | free           |
  * | any       | the Service is deleted                                         | retained, free |
  * | retained  | the Service is created again                                   | valid          |
  * | retained  | the time is over, or the Service could not get the address now | free           |
+ * | retained  | a limit is exceeded, or no pool retains the address any more   | free           |
  *
- * The state is not stored: a new leader comes to the same one, at most one grace later. Only the grant is stored: the sharing key
- * and ports that the Service may use on the address. It decides which Service must leave a shared address (grants.ts).
+ * The status of the pool stores `retained`. No other state is stored: a new leader comes to the same one, but its grace is always
+ * 5 s. The status of the Service stores the grant: the sharing key and ports that the Service may use on the address. The grant
+ * decides which Service must leave a shared address (grants.ts).
  */
 import type { Ip } from '../net/ip.ts'
 import type { Grant, Sharing } from './sharing.ts'

@@ -12,12 +12,13 @@
  *   takenOver  |         |           | the next owner has announced the VIP; the gossip thread may not know it yet
  *   yielded    |         |           | a foreign host uses a VIP in service, and the policy is `yield`
  *   leftToHost |         |           | a foreign host was first, whatever the policy
- *   watching   |         |           | the same after this node has lost the VIP: it reports the host until that is gone
+ *   watching   |         |           | `leftToHost` after this node has lost the VIP: it still reports the host
  *
  * election/in-service.ts decides whether a VIP is in service.
  * election/address-handover.ts ends a handover in which no node announces the VIP.
  * A host is gone when it has left three probes unanswered (address-conflicts.ts).
  * The first announcement also waits for kube-proxy (proxy-rule-checks.ts) and for the rate limit.
+ * A node that has lost all other members probes instead of repeating an announcement.
  *
  * One rule announces a VIP again: in the phase `answering`, an announcement follows each doubt (announcement-schedule.ts). A
  * doubt means that neighbors may have another MAC. It comes from the wire, when another MAC has used the VIP and has stopped
@@ -44,7 +45,7 @@ type VipEvent =
   | ('own' | 'ownNew' | 'release' | 'remove')
   /** An announcement of this node, or of another one. */
   | ('announced' | 'claimed')
-  /** A foreign host uses the VIP; the same with the policy `yield`; the last such host is gone. */
+  /** A foreign host uses the VIP; it does so, and the policy is `yield`; the last foreign host is gone. */
   | ('hostFound' | 'yield' | 'hostGone')
 
 const OWN = { own: 'takingOver', ownNew: 'probing' } as const

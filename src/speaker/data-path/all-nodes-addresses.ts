@@ -157,7 +157,7 @@ export class AllNodesAddresses {
     const { clock, find, onChange } = this.#deps
     const now = clock.now()
     for (const [name, { leftAt = now }] of this.#participants) {
-      // Its rules have expired.
+      // The kernel rules of a node that has left have expired.
       if (now - leftAt > LIFETIME_S * 1000) this.#participants.delete(name)
     }
     for (const service of this.#changed) {

@@ -178,7 +178,7 @@ export class PacketLoop {
     this.#reportAnnounced(this.#announcer.sendDue(now))
   }
 
-  /** Returns whether there are any. */
+  /** Reports announced VIPs to the gossip thread. Returns whether `ips` has any. */
   #reportAnnounced(ips: readonly string[]): boolean {
     if (ips.length > 0) this.#ports.toGossip({ kind: 'announced', ips })
     return ips.length > 0
