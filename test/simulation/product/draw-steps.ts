@@ -11,6 +11,8 @@ export const CLOCK_OFFSETS_MS = [-48 * 3_600_000, -30_000, 30_000, 8 * 3_600_000
 
 /** Longer than a handover waits for its answer. */
 const LATE_MS = 8000
+/** Longer than a short fault and its hold-down. */
+const RECOVERY_MS = 45_000
 
 export const wait = (ms: number): Step => ({ do: 'wait', ms })
 
@@ -91,6 +93,15 @@ export function listFaults(dice: Dice, nodes: Nodes) {
     },
     replace: () => ({ do: 'replaceSpeakers', atOnce: dice.chance(0.5) }),
     cut: () => ({ do: 'cut', node: node(), ms: ms(), keepsCarrier: dice.chance(0.5) }),
+    /** A node that has had a fault must detect the next one. */
+    secondCut: () =>
+      dice
+        .shuffle(nodes)
+        .slice(0, 2)
+        .flatMap((node): Step[] => [
+          { do: 'cut', node, ms: 3000, keepsCarrier: dice.chance(0.3) },
+          wait(RECOVERY_MS),
+        ]),
     partition: () => ({
       do: 'partition',
       node: node(),

@@ -6,7 +6,7 @@ import type { Failure } from './steps.ts'
 import type { World } from './world.ts'
 
 /** `--node-monitor-grace-period`. Less than the default, so that a check need not wait longer. */
-const NOT_READY_MS = 20_000
+export const NOT_READY_MS = 20_000
 
 export class Failures {
   readonly #world: World

@@ -1,4 +1,5 @@
-/** The rules for pods over time: their sources (docs/egress.md), and endpoints on dead nodes (docs/node-failure.md). */
+/** The rules for pods over time: their sources (docs/egress.md), their shares (docs/all-nodes.md), and dead nodes (docs/node-failure.md). */
+import { MAX_ALL_NODES_ADDRESSES } from '../../../src/core/data-path/address-records.ts'
 import {
   REACTION_MS,
   concerns,
@@ -7,8 +8,10 @@ import {
   findFaults,
   isFault,
 } from './causes.ts'
+import { isJudged } from './cost-invariants.ts'
 import { COSTS } from './costs.ts'
-import { findPeriods, isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
+import { NOT_READY_MS } from './failures.ts'
+import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { TimedInvariant } from './history.ts'
 import { familiesOf, familyOf, podAddress } from './objects.ts'
 import { timelinesOf } from './timeline.ts'
@@ -17,6 +20,8 @@ import { timelinesOf } from './timeline.ts'
 const FILTER_MS = 2500
 /** From its return until they do not; without a speaker, the elements expire. */
 const UNFILTER_MS = 25_000
+/** After a fault, a node gets its share back when its hold-down has ended, and it has passed the network test. */
+const RETEST_MS = 120_000
 
 export const KERNEL_INVARIANTS = {
   *'a pod keeps its source while no other node takes the address'(evidence) {
@@ -65,30 +70,55 @@ export const KERNEL_INVARIANTS = {
     const [fault] = faults
     if (fault?.kind !== 'nodeDown' || faults.length > 1) return
     const [dead = ''] = fault.nodes ?? []
-    const at = fault.at + FILTER_MS
-    const { working, dropped, all } = valueAt(history.nodes, at)
-    if (
-      working.includes(dead) ||
-      working.length !== all.length - 1 ||
-      (fault.until > fault.at && fault.until < at)
-    )
-      return
-    if (
-      history.steps.some(
-        (it) => it.at !== fault.at && overlaps(it, { at: fault.at, until: at }, 1000),
+    const from = fault.at + FILTER_MS
+    // The last look comes just before Kubernetes removes the endpoints, or before a cut of 20 s ends.
+    for (const at of [from, fault.at + NOT_READY_MS - 500]) {
+      const { working, dropped, all } = valueAt(history.nodes, at)
+      if (
+        working.includes(dead) ||
+        working.length !== all.length - 1 ||
+        (fault.until > fault.at && fault.until < at)
       )
-    )
-      return
-    for (const { id, options, pods } of valueAt(history.states, at).services) {
-      for (const pod of pods.includes(dead)
-        ? familiesOf(options).map((it) => podAddress(id, dead, it))
-        : []) {
-        // A dropped packet does not help a Service without another pod.
-        for (const node of working)
-          yield (
-            dropped[node]?.includes(pod) !== pods.length > 1 &&
-            `${pod} at ${seconds(at)}, on ${node}`
-          )
+        return
+      if (
+        history.steps.some(
+          (it) => it.at !== fault.at && overlaps(it, { at: fault.at, until: at }, 1000),
+        )
+      )
+        return
+      for (const { id, options, pods } of valueAt(history.states, at).services) {
+        for (const pod of pods.includes(dead)
+          ? familiesOf(options).map((it) => podAddress(id, dead, it))
+          : []) {
+          // A dropped packet does not help a Service without another pod.
+          for (const node of working)
+            yield (
+              dropped[node]?.includes(pod) !== pods.length > 1 &&
+              `${pod} at ${seconds(at)}, on ${node}`
+            )
+        }
+      }
+    }
+  },
+
+  *'the shares of an all-nodes address follow a change in time'(evidence) {
+    const { history, round } = evidence
+    // An address can get its place because another one has left.
+    if (history.samples.size > MAX_ALL_NODES_ADDRESSES) return
+    for (const timeline of timelinesOf(evidence)) {
+      for (const [before, moment] of pairsOf(timeline.moments)) {
+        const period = { at: moment.at, until: moment.at }
+        const isSwitch =
+          moment.demand.isOnAllNodes &&
+          before.cached === moment.cached &&
+          before.servers.join() !== moment.servers.join()
+        if (!isSwitch || !isIn(round, moment) || !isJudged(timeline, period)) continue
+        const causes = timeline.causes.filter((it) => it.at > 0)
+        if (causes.some((it) => isFault(it) && overlaps(it, period, RETEST_MS))) continue
+        yield (
+          !causes.some((it) => overlaps(it, period, REACTION_MS)) &&
+          `${timeline.ip} at ${seconds(moment.at)}`
+        )
       }
     }
   },

@@ -36,7 +36,7 @@ const THEMES = {
   pools: ['families', 'count', 'pools', 'apply', 'delete'],
   spread: ['home', 'replace', 'powerFailure', 'reboot'],
   requests: ['ip', 'apply', 'delete', 'hosts', 'conflicts', 'lateHost', 'changeType'],
-  failover: ['families', 'cut', 'kill', 'pause', 'stall', 'fail', 'powerFailure'],
+  failover: ['families', 'cut', 'secondCut', 'kill', 'pause', 'stall', 'fail', 'powerFailure'],
   handover: ['local', 'egress', 'rollOut', 'home', 'drain', 'replace'],
   egress: ['local', 'egress', 'replace', 'kill'],
   allNodes: ['allNodes', 'local', 'edit', 'scale', 'replace'],
