@@ -339,3 +339,13 @@ for (const pool of ['missing', 'full']) {
     }
   })
 }
+
+test('ipam: an old status does not put a Service beside the one that has got its address since', () => {
+  const { run } = createAllocator({ p: [['10.0.0.1/32']] })
+  const stale = service('a', { ingress: ['10.0.0.1'] })
+  assert.deepEqual(run(stale).ips, ['10.0.0.1'])
+  assert.deepEqual(run({ ...stale, type: 'ClusterIP' }).ips, [])
+  const other = service('b', { ports: [{ protocol: 'TCP', port: 443 }] })
+  assert.deepEqual(run(other).ips, ['10.0.0.1'])
+  assert.deepEqual(run(stale).ips, [])
+})

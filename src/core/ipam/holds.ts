@@ -24,7 +24,7 @@
  * | tolerated       | valid   | tolerated      | grace, for 5 s                      | free   |
  *
  * The grace of a restored address counts from the start of the leader. An address that another program writes into the status
- * counts as one whose grace has ended. The other transitions:
+ * counts as one whose grace has ended, and is free if it conflicts with another Service. The other transitions:
  *
  * | from      | event                                                          | to             |
  * | --------- | -------------------------------------------------------------- | -------------- |
@@ -38,8 +38,8 @@
  * | retained  | the time is over, or the Service could not get the address now | free           |
  * | retained  | a limit is exceeded, or no pool retains the address any more   | free           |
  *
- * The status of the pool stores `retained`. No other state is stored: a new leader comes to the same one, but its grace is always
- * 5 s. The status of the Service stores the grant: the sharing key and ports that the Service may use on the address. The grant
+ * The status of the pool stores `retained`. No other state is stored: a new leader comes to the same one, but beside a pool its grace
+ * is always 5 s. The status of the Service stores the grant: the sharing key and ports that the Service may use on the address. The grant
  * decides which Service must leave a shared address (grants.ts).
  */
 import type { Ip } from '../net/ip.ts'

@@ -10,6 +10,7 @@ import type { AddressRequest } from './address-request.ts'
 import { findGraceEnd, ipsOf, nextState } from './holds.ts'
 import type { Hold } from './holds.ts'
 import type { Allocation, LedgerView } from './ledger.ts'
+import { fullSharingOf, isFullGrant } from './sharing.ts'
 
 export interface Review {
   /** All addresses that have not become free. */
@@ -45,7 +46,9 @@ export function reviewHolds(ledger: LedgerView, input: ReviewInput): Review {
   const all = check(ledger, input, ips).map((it) => {
     // A status can list an address twice, so a search by value could find the state of the other entry.
     const hold = allocation?.holds[current.indexOf(it.ip)]
-    return { ...it, state: nextState(hold?.state, it.problem, time) }
+    // The status can be older than a release. The Service must not join the one that has got the address since.
+    const isTaken = !hold && !isFullGrant(it.grant, fullSharingOf(service)) && time.hasHadPools
+    return { ...it, state: isTaken ? undefined : nextState(hold?.state, it.problem, time) }
   })
   const holds = all.flatMap(({ ip, state, grant }) => (state ? { ip, state, grant } : []))
   const isPostponed = holds.length === all.length && findGraceEnd(holds) !== undefined
