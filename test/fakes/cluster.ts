@@ -46,6 +46,8 @@ export class FakeCluster implements Cluster {
   readonly unserved = new Set<string>()
   /** Delays all requests until it resolves. */
   gate: Promise<void> | undefined
+  /** By plural name: delays the first list of new watches until it resolves. */
+  readonly listGates = new Map<string, Promise<void>>()
   readonly #objects = new Map<string, Map<string, KubeObject>>()
   readonly #watchers = new Set<Watcher>()
   /** Names from `generateName`. */
@@ -68,7 +70,7 @@ export class FakeCluster implements Cluster {
       objects,
       notify: (change: Change) => onChange(change, store),
     }
-    queueMicrotask(() => {
+    void (this.listGates.get(resource.plural) ?? Promise.resolve()).then(() => {
       if (signal.aborted || missing) return
       this.#watchers.add(watcher)
       for (const object of [...this.#all(resource).values()])

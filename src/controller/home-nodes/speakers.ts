@@ -22,6 +22,8 @@ import type { PodObject } from '../../core/cluster-objects/pods.ts'
 
 /** Time in which replaced speakers start. They probe only addresses that are assigned after that. */
 const REPLACEMENT_MS = 120_000
+/** Services get addresses also if the controller may not list the pods or the states. */
+const LIST_TIMEOUT_MS = 3000
 
 /** Each change of a pod or a state reads the states of all nodes. */
 const parseState = memoize((object: KubeObject) => parseConfigurationState(object))
@@ -36,6 +38,7 @@ export class Speakers {
   /** With used addresses, of speakers that have just ended. */
   readonly #formerStates = new Set<ConfigurationState>()
   readonly #clock: Clock
+  #hasTimedOut = false
   /** Called when other nodes than before have a speaker, from the end of the first list on. */
   onNodesChange: () => void = () => undefined
   /** Called for each pod of the namespace. Undefined: it is gone, or neither controller nor speaker. */
@@ -55,6 +58,16 @@ export class Speakers {
     }
     const options = { namespace, store: identityOf }
     this.#listed = deps.cluster.watch(PODS, options, onPod, deps.signal)
+    deps.clock.after(LIST_TIMEOUT_MS, () => {
+      if (this.isKnown) return
+      this.#hasTimedOut = true
+      onChange()
+    })
+  }
+
+  /** False while the first lists are awaited: a Service could leave its address for one that another host has. */
+  get isKnown(): boolean {
+    return this.#hasTimedOut || [this.#states, this.#listed].every((it) => it.synced || it.missing)
   }
 
   get pods(): readonly PodObject[] {

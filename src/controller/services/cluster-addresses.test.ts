@@ -6,7 +6,7 @@ import { FakeController } from '../../../test/fakes/controller.ts'
 import { ip, pools, service } from '../../../test/fakes/services.ts'
 import { Allocator } from '../../core/ipam/allocator.ts'
 import type { Change } from '../../ports/cluster.ts'
-import { NODES, SERVICES, SERVICE_CIDRS } from '../../ports/resources.ts'
+import { CONFIGURATION_STATES, NODES, SERVICES, SERVICE_CIDRS } from '../../ports/resources.ts'
 import { ClusterAddresses } from './cluster-addresses.ts'
 
 async function started(addresses: readonly string[], prepare: (it: FakeController) => unknown) {
@@ -56,6 +56,36 @@ test('cluster-addresses: a Service waits until another load balancer has release
   await it.deleteService('theirs')
   await it.waitUntilIdle()
   assert.deepEqual(await it.addresses(), { ours: ['10.0.0.1'] })
+})
+
+/** `a` has 10.0.0.1, and requests the address of a host. A new leader starts whose list of the speakers' states is late. */
+async function restartWithLateStates() {
+  const it = await started(['10.0.0.1-10.0.0.2'], (it) => it.service('a'))
+  await it.reportUsed([{ ip: '10.0.0.2', mac: '02:00:00:00:00:01' }])
+  await it.waitUntilIdle()
+  await it.service('a', { loadBalancerIP: '10.0.0.2' })
+  await it.waitUntilIdle()
+  it.kill()
+  const list = Promise.withResolvers<void>()
+  it.cluster.listGates.set(CONFIGURATION_STATES.plural, list.promise)
+  it.start()
+  await it.clock.advance(0)
+  return { it, list }
+}
+
+test('cluster-addresses: a new leader learns of other hosts before it moves a Service', async () => {
+  const { it, list } = await restartWithLateStates()
+  await it.service('b', { loadBalancerIP: '10.0.0.1' })
+  await it.clock.advance(1000)
+  list.resolve()
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), { a: ['10.0.0.1'], b: [] })
+})
+
+test('cluster-addresses: a new leader also works if it cannot list the states of the speakers', async () => {
+  const { it } = await restartWithLateStates()
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), { a: ['10.0.0.2'] })
 })
 
 test('cluster-addresses: a Service leaves an address that a host used before, and none gets a gateway', async () => {

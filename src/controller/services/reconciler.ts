@@ -62,6 +62,7 @@ export class Reconciler {
   readonly #allocator = new Allocator(this.#services.namespaces)
   readonly #pools: ActivePools
   readonly serviceWriter: ServiceWriter
+  readonly #informers: InformerGroup
   readonly #speakers: Speakers
   readonly #clusterAddresses: ClusterAddresses
   readonly #homeNodes: HomeNodeController
@@ -96,6 +97,7 @@ export class Reconciler {
       recordEvent,
     )
     const informers = new InformerGroup(deps, () => this.#reconcile())
+    this.#informers = informers
     this.#homeNodes = new HomeNodeController(deps, {
       informers,
       namespace,
@@ -173,9 +175,9 @@ export class Reconciler {
     const hasPrefixes = this.#pools.prefixes.setNodes(prefixes, this.#time.now())
     const isChanged = this.#clusterAddresses.setUsedAddresses(usedAddresses)
     if (combinesPools !== this.#allocator.combinesPools || isChanged) this.#allDirty = true
-    else if (!hasPrefixes) return
+    else if (!hasPrefixes && this.#restored) return
     this.#allocator.combinesPools = combinesPools
-    if (this.#restored) this.#reconcile()
+    if (this.#informers.synced) this.#reconcile()
   }
 
   #onNamespaceChange(change: Change): void {
@@ -215,7 +217,7 @@ export class Reconciler {
 
   *#newPass(): Pass {
     if (this.#pools.update()) this.#allDirty = true
-    if (!this.#pools.isLoaded) return
+    if (!this.#pools.isLoaded || !this.#speakers.isKnown) return
     const isFirst = !this.#restored
     const heldChanges: Change[] = (this.#heldChanges = [])
     if (isFirst) yield* this.#restore()
