@@ -16,7 +16,7 @@ test('election/in-service: an address is in service from its first status until 
   it.setService('a/a', [], BOTH)
   assert.deepEqual(Object.fromEntries(it.takeChanges()), { [V4]: true, [V6]: true })
   it.addStatus('a/a', 'w1', [V4], BOTH)
-  it.removeStatuses('a/a')
+  it.removeStatus('a/a', 'w1')
   it.setService('a/a', BOTH, BOTH)
   it.setService('b/b', [], [V4])
   assert.equal(states(), 'inService,unannounced')
@@ -48,6 +48,16 @@ test('election/in-service: a status without addresses counts for all, also for l
   it.addStatus('a/a', 'w1', 'all', [V4])
   it.setService('a/a', [V4], BOTH)
   assert.equal(states(), 'inService,inService')
+})
+
+test('election/in-service: a deleted status of MetalLB does not count for later addresses', () => {
+  const { it, states } = start()
+  it.setService('a/a', [], [V4])
+  it.addStatus('a/a', 'w1', 'all', [V4])
+  it.addStatus('a/a', 'w2', [V4], [V4])
+  it.removeStatus('a/a', 'w1')
+  it.setService('a/a', [V4], BOTH)
+  assert.equal(states(), 'inService,unannounced')
 })
 
 test('election/in-service: an address is in service if this speaker may have missed its status', () => {

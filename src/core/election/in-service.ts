@@ -79,16 +79,16 @@ export class InService {
   ): void {
     this.add(current.filter((ip) => names(named, ip)))
     const early = named === 'all' ? named : named.filter((ip) => !current.includes(ip))
+    if (early !== 'all' && early.length === 0) return this.removeStatus(service, node)
     const byNode = this.#reportedEarly.get(service) ?? new Map<string, NamedAddresses>()
-    if (early === 'all' || early.length > 0) byNode.set(node, early)
-    else byNode.delete(node)
-    if (byNode.size > 0) this.#reportedEarly.set(service, byNode)
-    else this.#reportedEarly.delete(service)
+    this.#reportedEarly.set(service, byNode.set(node, early))
   }
 
-  /** The Service has no status any more. */
-  removeStatuses(service: string): void {
-    this.#reportedEarly.delete(service)
+  /** The status of a node no longer counts for addresses that the Service gets later. */
+  removeStatus(service: string, node: string): void {
+    const byNode = this.#reportedEarly.get(service)
+    byNode?.delete(node)
+    if (byNode?.size === 0) this.#reportedEarly.delete(service)
   }
 
   /** Takes the elected owner of an unannounced address, and returns the previous one. */

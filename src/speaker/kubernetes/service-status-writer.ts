@@ -42,6 +42,8 @@ export interface StatusWriterOptions {
   ownerReference(): Promise<object>
   /** Called with the node of each status; undefined: the Service has had none for STATUS_GAP_MS. */
   onReported?(service: string, node: string | undefined, object?: KubeObject): void
+  /** Called with the node of a deleted status. */
+  onDeleted?(service: string, node: string): void
   /** Called with the node whose status is left after a deletion. The deleted one may have been written later. */
   onOnlyStatus?(service: string, node: string): void
   /** Returns the nodes that own an address of the Service: several, if it has several addresses. */
@@ -162,6 +164,8 @@ export class ServiceStatusWriter<T> {
       if (node) this.#deps.onReported?.(service, node, change.object)
     } else {
       this.#forget(service, change.object)
+      const deletedNode = reportedNodeOf(change.object)
+      if (deletedNode) this.#deps.onDeleted?.(service, deletedNode)
       const [node, second] = [...(this.#objects.get(service)?.values() ?? [])].flatMap(
         (it) => reportedNodeOf(it) ?? [],
       )

@@ -38,8 +38,9 @@ interface FromApiServer {
   services: [keys: readonly string[]]
   /** Of any Service, also one that is no LoadBalancer. */
   endpointSlice: [change: Change]
-  /** A ServiceL2Status of any node. No `node`: the Service has none any more. No `addresses`: the status lacks this field. */
-  l2Status: [service: string, node: string | undefined, addresses: L2Status['addresses']]
+  /** A ServiceL2Status of any node. No `addresses`: the status lacks this field. */
+  l2Status: [service: string, node: string, addresses: L2Status['addresses']]
+  l2StatusDeleted: [service: string, node: string]
   /** `readyNodes`: names of the nodes whose pod is ready. */
   speakers: [all: readonly Pod[], readyNodes: ReadonlySet<string>]
   /** Result of each check. Empty: the current version of this part is in use. */

@@ -86,7 +86,7 @@ function startForwarding(
     .on('interfaces', (names) => client.setInterfaces(names))
     .on('l2Status', (_service, node, addresses = []) => {
       for (const { ip, previousNodes = [] } of addresses)
-        if (node !== undefined) client.addPreviousOwners(ip, [node, ...previousNodes])
+        client.addPreviousOwners(ip, [node, ...previousNodes])
     })
   return client
 }

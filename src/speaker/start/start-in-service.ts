@@ -39,7 +39,6 @@ export function startInService(
   })
   changes
     .on('l2Status', (service, node, addresses) => {
-      if (node === undefined) return inService.removeStatuses(service)
       // The gossip thread knows which addresses this node has announced.
       if (!addresses && node === options.node) return
       inService.addStatus(
@@ -50,6 +49,7 @@ export function startInService(
       )
       publish()
     })
+    .on('l2StatusDeleted', (service, node) => inService.removeStatus(service, node))
     .on('bgpAnnounced', (services) => {
       for (const [service, { ips }] of services) {
         if (!ips.some((ip) => inService.stateOf(ip) === 'unannounced')) continue

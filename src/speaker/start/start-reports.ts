@@ -32,8 +32,10 @@ export function startReports(
     ownershipLease: deps.threads.ownershipLease,
     onReported(service, node, object) {
       reconciler.setLastOwner(service, node)
-      changes.emit('l2Status', service, node, object && parseL2Status(object)?.addresses)
+      if (node !== undefined)
+        changes.emit('l2Status', service, node, object && parseL2Status(object)?.addresses)
     },
+    onDeleted: (service, node) => changes.emit('l2StatusDeleted', service, node),
     onOnlyStatus: (service, node) => reconciler.setLastOwner(service, node),
     ownersOf: (service) => owners.ofService(service).flatMap(({ owner }) => owner ?? []),
   })
