@@ -225,6 +225,7 @@ test('layer2/announcement-schedule: the second announcement can come early, and 
   assert.deepEqual(advanceAt(10), ['10 announcement first'])
   assert.deepEqual(advanceAt(20), [])
   assert.deepEqual(takeAll(schedule, 1e9), [
+    '510 probe',
     '1110 announcement',
     '2210 announcement',
     '3310 announcement',

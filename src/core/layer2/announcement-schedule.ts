@@ -4,8 +4,8 @@
  * again every `refreshMs` for as long as this node owns it.
  *
  * A doubt (vip-states.ts) costs two announcements with a probe between them, and nothing while as many follow in any case. So
- * however many doubts come, a VIP is not announced much more often than every 1.1 s. If two speakers have taken a VIP over at
- * the same moment, clients may have the other one's MAC: a doubt then brings the second announcement forward.
+ * however many doubts come, a VIP is not announced much more often than every 1.1 s. If another speaker has used the VIP,
+ * as when two take it over at the same moment, a doubt brings the second announcement forward.
  */
 import { interfaceKey } from './announcing-interfaces.ts'
 import type { AnnouncingInterface } from './announcing-interfaces.ts'
@@ -56,12 +56,13 @@ function createSteps(refreshMs: number | undefined) {
     firstAfterProbes: first,
     held: first,
     again: { ...first, next: 'verifyAgain' },
-    earlySecond: { ...first, next: 'third', nextMs: ANNOUNCE_INTERVAL_MS },
+    earlySecond: { ...first, next: 'verifyEarly' },
     secondProbe: { ...probe, next: 'firstAfterProbes', nextMs: secondProbeMs },
     firstProbe: { ...probe, next: 'secondProbe', nextMs: PROBE_INTERVAL_MS },
     aloneProbe: { ...probe, next: 'firstProbe', nextMs: ALONE_PROBE_MS },
     verify: { ...probe, next: 'second', nextMs: ANNOUNCE_INTERVAL_MS - VERIFY_DELAY_MS },
     verifyAgain: { ...probe, next: 'last', nextMs: ANNOUNCE_INTERVAL_MS - VERIFY_DELAY_MS },
+    verifyEarly: { ...probe, next: 'third', nextMs: ANNOUNCE_INTERVAL_MS - VERIFY_DELAY_MS },
     second: { ...repeated, next: 'third' },
     third: { ...repeated, next: 'fourth' },
     fourth: { ...repeated, next: 'last' },
@@ -77,6 +78,7 @@ const STEPS = Object.keys(createSteps(undefined)) as StepName[]
 const REPEATING: readonly StepName[] = [
   'verify',
   'verifyAgain',
+  'verifyEarly',
   'second',
   'third',
   'fourth',
