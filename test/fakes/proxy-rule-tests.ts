@@ -1,4 +1,4 @@
-/** Forwarding tests that send no packets. */
+/** Tests of kube-proxy's rules that send no packets. */
 import type { ProxyRuleTests } from '../../src/speaker/packet-thread/kernel.ts'
 
 export const fakeProxyRuleTests = (isAnswered: boolean): ProxyRuleTests => ({

@@ -181,7 +181,7 @@ export type MainToPacket =
   | { readonly kind: 'excludeInterfaces'; readonly patterns: readonly string[] }
   /** Addresses of all nodes with a speaker: their MACs are not foreign hosts. */
   | { readonly kind: 'speakers'; readonly addresses: readonly string[] }
-  /** Check some addresses, each with a `checkPort` (core/diagnosis/proxy-rule-monitor.ts). Answered by `forwarding`. */
+  /** Check some addresses, each with a `checkPort` (core/diagnosis/proxy-rule-monitor.ts). Answered by `proxyRules`. */
   | { readonly kind: 'checkProxyRules'; readonly vips: readonly AnnouncedVip[] }
   /** Answered by `stopped`. */
   | { readonly kind: 'stop' }
