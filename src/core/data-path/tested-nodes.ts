@@ -9,6 +9,8 @@ const REACHED_INTERVAL_MS = 3 * 60_000
 const FAILED_INTERVAL_MS = 60_000
 /** After the first failure, then doubled: the other node may have no rules yet. */
 const RETRY_MS = 5000
+/** No doubling in this time for a node that was never reached: after its hold-down, this node needs the route at once. */
+const FIRST_TESTS_MS = 30_000
 /** Longer than any start of a speaker. The MAC of a speaker that has left is known for the same time. */
 export const SILENT_MS = LIFETIME_S * 1000
 
@@ -101,8 +103,10 @@ export class TestedNodes {
   }
 
   #dueAt(address: string): number {
-    const { testedAt, failures, failingSince = 0 } = this.#get(address)
+    const { reachedAt, testedAt, failures, failingSince = 0 } = this.#get(address)
     if (failures === 0) return testedAt + REACHED_INTERVAL_MS
+    if (reachedAt === -Infinity && testedAt - failingSince < FIRST_TESTS_MS)
+      return testedAt + RETRY_MS
     return testedAt + Math.min(testedAt - failingSince + RETRY_MS, FAILED_INTERVAL_MS)
   }
 

@@ -226,6 +226,19 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'home', name: 'red/a', node: 'w2' },
     ],
   },
+  'a node that boots behind a partition has its routes at the end of its hold-down': {
+    seed: 1,
+    nodes: 5,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { count: 3 } },
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: { count: 3 } },
+      { do: 'check' },
+      { do: 'fail', node: 'w3', part: 'power' },
+      { do: 'check' },
+      { do: 'repair' },
+      { do: 'partition', node: 'w3', others: ['w1', 'w2', 'w4'], ms: 20000 },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
