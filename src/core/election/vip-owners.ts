@@ -265,6 +265,11 @@ export class VipOwners {
     return !allReadStoredHomes(members) || awaitsReturn
   }
 
+  /** True until the first election among members. */
+  get isStarting(): boolean {
+    return this.#isStarting
+  }
+
   /** True if the packet thread answers for no address, by the last effects. */
   get isIdle(): boolean {
     return this.#answered.published.size === 0

@@ -40,6 +40,7 @@ export class OwnershipPublisher {
   readonly #timer: DeadlineTimer
   /** Owners that the main thread has got, by address. */
   readonly #reported = new Map<string, readonly OwnerView[]>()
+  #hasReported = false
   #onOwnersApplied: (() => void) | undefined
 
   constructor(vips: VipOwners, deps: OwnershipPublisherDeps) {
@@ -97,7 +98,9 @@ export class OwnershipPublisher {
       if (left > MAX_ADDRESSES_PER_TURN) await delay(this.#deps.clock, 0)
     }
     const changes = [...owners.values()].filter((it) => this.#isUnreported(it))
-    if (changes.length === 0) return
+    // The first report comes also without addresses: the main thread then knows that statuses of dead nodes are obsolete.
+    if (changes.length === 0 && (this.#hasReported || this.#vips.isStarting)) return
+    this.#hasReported = true
     for (const { ip, owners } of changes) {
       if (owners.length > 0) this.#reported.set(ip, owners)
       else this.#reported.delete(ip)

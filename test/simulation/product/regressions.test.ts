@@ -355,6 +355,18 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'rollOut', name: 'blue/b', pods: [] },
     ],
   },
+  'speakers that start without an address for layer 2 delete the status of a dead node': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1', 'w2', 'w3'], options: {} },
+      { do: 'home', name: 'red/a', node: 'w3' },
+      { do: 'check' },
+      { do: 'fail', node: 'w3', part: 'power' },
+      { do: 'powerFailure', order: ['w1', 'w2'], gapMs: 0, apiLateMs: 0 },
+      { do: 'announce', by: 'bgp' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
