@@ -7,6 +7,9 @@ import { ip } from '../../fakes/segment.ts'
 import type { Process } from './process.ts'
 import type { Port, Segment } from './segment.ts'
 
+/** Linux repeats a SYN after these times. */
+const SYN_DELAYS_MS = [1000, 2000, 4000]
+
 /** Without a function, the port is closed. */
 export interface GossipListener {
   onDatagram?: (bytes: Uint8Array, from: SocketAddress) => void
@@ -40,6 +43,15 @@ export function openGossipSockets(
     const answer = (work: () => void) => segment.carry(host, self, () => process.run(work))
     segment.carry(self, host, () => arrive(host.gossip, answer))
   }
+  /** Calls `send` when a handshake can pass in both directions. */
+  const connect = (to: SocketAddress, timeoutMs: number, send: () => void, attempt = 0) => {
+    const host = hosts[(to.ip[3] ?? 0) - 1]
+    if (!host) return
+    const hasLinks = self.isConnected && host.isConnected
+    if (hasLinks && segment.connects(self, host) && segment.connects(host, self)) return send()
+    const ms = SYN_DELAYS_MS[attempt] ?? Infinity
+    if (ms < timeoutMs) process.after(ms, () => connect(to, timeoutMs - ms, send, attempt + 1))
+  }
   return {
     openDatagrams(_, port, _log, onDatagram, onRefused) {
       listener.onDatagram = (bytes, from) => process.run(() => onDatagram(bytes, from))
@@ -67,15 +79,17 @@ export function openGossipSockets(
         exchange: (to, request, timeoutMs, read) =>
           new Promise((resolve) => {
             process.after(timeoutMs, () => resolve(undefined))
-            sendTo(to, ({ onStream }, answer) => {
-              const reply: Reply = (bytes) =>
-                answer(() => {
-                  const result = bytes instanceof Uint8Array ? read(bytes) : undefined
-                  resolve(result === 'more' ? undefined : result)
-                })
-              if (onStream) onStream(request, { ip: ownIp, port }, reply)
-              else reply('close')
-            })
+            const send = () =>
+              sendTo(to, ({ onStream }, answer) => {
+                const reply: Reply = (bytes) =>
+                  answer(() => {
+                    const result = bytes instanceof Uint8Array ? read(bytes) : undefined
+                    resolve(result === 'more' ? undefined : result)
+                  })
+                if (onStream) onStream(request, { ip: ownIp, port }, reply)
+                else reply('close')
+              })
+            connect(to, timeoutMs, send)
           }),
         close: () => delete listener.onStream,
       }

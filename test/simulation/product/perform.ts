@@ -116,9 +116,11 @@ async function performSimulated(world: World, step: SimulatedStep): Promise<void
 }
 
 async function stopApi(world: World, ms: number, only?: string): Promise<void> {
-  const nodes = world.nodes.filter(({ name }) => name === (only ?? name))
+  const nodes = only === undefined ? world.nodes : world.nodes.filter(({ name }) => name === only)
   for (const node of nodes) node.apiCuts++
+  if (only === undefined) world.apiStops++
   await delay(world.clock, ms)
+  if (only === undefined) world.apiStops--
   for (const node of nodes) node.apiCuts--
 }
 

@@ -59,6 +59,8 @@ export class World {
   /** Of the latest speaker, by node. */
   readonly speakerRoutes = new Map<string, SpeakerRoutes>()
   apiQuality = HEALTHY_API
+  /** Stops of the API server for all nodes, also for those that join meanwhile. */
+  apiStops = 0
   /** Of the leaders. The same process can begin another one. */
   termCount = 0
   /** For speakers that start. */
@@ -114,6 +116,7 @@ export class World {
     if (this.#case.twoInterfaces) node.addInterface()
     node.setPrefix(this.users.administrator.settings.prefix)
     node.clockOffsetMs = this.#case.clockOffsetsMs?.[nodes.length] ?? 0
+    node.apiCuts = this.apiStops
     nodes.push(node)
     await this.writeNode(node)
     this.speakers.push(this.#addSpeaker(node))
