@@ -142,6 +142,13 @@ export const ALLOCATION_INVARIANTS = {
       if (!isUnchanged || findConflict(evidence, was, at) !== undefined) continue
       for (const ip of lost.filter((it) => withoutPrefix(it) !== it)) {
         if (isSurplus(before, was, was.ips, ip)) continue
+        // A prefix can return in which another host has the address.
+        if (
+          before.conflicts.some(
+            (it) => poolOf(before, it) && withoutPrefix(it) === withoutPrefix(ip),
+          )
+        )
+          continue
         if (
           versions.some(
             ({ state }) => state.hasLimits || state.foreign.some((it) => was.ips.includes(it)),

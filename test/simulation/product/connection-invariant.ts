@@ -43,16 +43,16 @@ export const CONNECTION_INVARIANT = {
         )
           continue
         // No other node could take the address, so clients still send to a kernel that has just booted without rules.
-        const { demand, working } = valueAt(timeline.moments, at)
+        const { demand, working, outdated } = valueAt(timeline.moments, at)
         const isBooting =
           !working.includes(by) &&
           timeline.causes.some(
             (it) => it.kind === 'nodeJoins' && concerns(it, by) && overlaps(it, interruption),
           )
         if (isBooting && demand.layer2.every((it) => it === by)) continue
-        // In a larger cluster, a node that has booted knows only the last moves of a bucket (docs/reference/limits.md).
+        // A node that has booted knows only the last moves of a bucket, and cannot ask all others (docs/reference/limits.md).
         const hasForgotten =
-          valueAt(history.nodes, at).all.length > MAX_PREVIOUS + 1 &&
+          (valueAt(history.nodes, at).all.length > MAX_PREVIOUS + 1 || node === outdated) &&
           valueAt(timeline.demands, opened.at).isOnAllNodes &&
           history.steps.some(
             ({ step, ...it }) => step.do === 'reboot' && step.node === by && isIn(forwarded, it),

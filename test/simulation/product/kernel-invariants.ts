@@ -8,6 +8,7 @@ import {
   findFaults,
   isFault,
 } from './causes.ts'
+import type { Cause } from './causes.ts'
 import { isJudged } from './cost-invariants.ts'
 import { COSTS } from './costs.ts'
 import { NOT_READY_MS } from './failures.ts'
@@ -114,7 +115,8 @@ export const KERNEL_INVARIANTS = {
           before.servers.join() !== moment.servers.join()
         if (!isSwitch || !isIn(round, moment) || !isJudged(timeline, period)) continue
         const causes = timeline.causes.filter((it) => it.at > 0)
-        if (causes.some((it) => isFault(it) && overlaps(it, period, RETEST_MS))) continue
+        const afterMs = ({ kind }: Cause) => (kind === 'lateChange' ? 2 * REACTION_MS : RETEST_MS)
+        if (causes.some((it) => isFault(it) && overlaps(it, period, afterMs(it)))) continue
         yield (
           !causes.some((it) => overlaps(it, period, REACTION_MS)) &&
           `${timeline.ip} at ${seconds(moment.at)}`

@@ -140,7 +140,7 @@ export const MOVE_INVARIANTS = {
     const { history, round } = evidence
     for (const timeline of timelinesOf(evidence)) {
       const used = new Map<Cause, number>()
-      const returns: string[] = []
+      let returns: number[] = []
       for (const [{ cached: from }, moment] of pairsOf(timeline.moments)) {
         const { at, cached: to } = moment
         const period = { at, until: at }
@@ -173,8 +173,9 @@ export const MOVE_INVARIANTS = {
             overlaps(it, period, 2 * RETURN_MS),
         )
         const maxReturns = valueAt(history.nodes, at).all.length + Math.max(0, faults.length - 1)
+        returns = returns.filter((it) => at - it <= 2 * RETURN_MS)
         const isAllowed =
-          cause ?? (isReturn(history, timeline, from, moment) && returns.push(to) <= maxReturns)
+          cause ?? (isReturn(history, timeline, from, moment) && returns.push(at) <= maxReturns)
         yield (
           !isAllowed &&
           `${timeline.ip} at ${seconds(at)}, from ${from} to ${to}, after ${kindsOf(causes)}`
