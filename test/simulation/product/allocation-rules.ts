@@ -135,9 +135,11 @@ const findUnwritten = (history: History): Retention[] =>
     before.services
       .filter(({ id }) => retainMs > 0 && services.every((it) => it.id !== id))
       .flatMap((service) => {
-        const isChanged = !valueAt(history.states, at - WRITE_MS).services.some(
-          (it) => it.id === service.id && it.options === service.options,
-        )
+        const earlier = valueAt(history.states, at - WRITE_MS)
+        const isChanged =
+          earlier.layout !== before.layout ||
+          earlier.hasLimits !== before.hasLimits ||
+          !earlier.services.some((it) => it.id === service.id && it.options === service.options)
         const unused = valuesIn(history.states, at - LISTED_MS, at + LISTED_MS).flatMap(findUnused)
         const isCertain = hasRightClocks(history, at)
         return [...new Set(unused)]
