@@ -252,7 +252,8 @@ export const OWNER_INVARIANTS = {
     const mayGather =
       (failsInUpdate && new Set(was).size === 3) ||
       faults.every((it) => it.nodes ?? it.kind === 'several')
-    if (mayGather && !hasStep(now, 'powerFailure')) return
+    const hasFailover = faults.some((it) => it.nodes && COSTS[it.kind].isDetected)
+    if (mayGather && (hasFailover || !hasStep(now, 'powerFailure'))) return
     yield (
       findMaxLoad(is) > Math.max(0.8 * is.length, findMaxLoad(was)) &&
       `${was.join()} → ${is.join()}`
