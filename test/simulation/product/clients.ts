@@ -72,7 +72,8 @@ export class Clients {
       const node = this.#world.nodeWithMac(source)?.name
       if (!node) return
       this.#announcements.push({ at: clock.now(), ip, node })
-      if (this.#addresses.get(ip)?.samples.at(-1)?.cached !== node) this.lookSoon()
+      const last = this.#addresses.get(ip)?.samples.at(-1)
+      if (last?.cached !== node || !last.answering.includes(node)) this.lookSoon()
     }
     this.noteChange()
     this.#tick()

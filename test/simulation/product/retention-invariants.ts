@@ -156,16 +156,19 @@ export const RETENTION_INVARIANTS = {
         namespaceOf(name) === namespaceOf(service.name) &&
         versionsOf(name).some((it) => it.options.ip === ip)
       const [taker] = holdersOf(end, ip)
+      const isBlocked = conflictsWithRetained(history, end, successorIn(end) ?? service, ip)
       if (!taker) {
         // The address has followed a new prefix.
         if (successorIn(end)?.ips.map(withoutPrefix).includes(withoutPrefix(ip))) continue
-        if (conflictsWithRetained(history, end, successorIn(end) ?? service, ip)) continue
+        if (isBlocked) continue
         if (mayBeLeftToSharer(history, service, ip, period)) continue
         const isRequested = end.services.some(
           ({ name }) => name !== service.name && isRequestedBy(name),
         )
         yield !isRequested && `${service.name} does not get ${ip} back at ${seconds(end.at)}`
       } else {
+        // The successor has given the address up, and its own write arrives later.
+        if (isBlocked && successorIn(end)) continue
         const hasShared = history.states.some(
           (it) =>
             it.at < at &&
