@@ -167,5 +167,8 @@ const FINAL: readonly string[] = [
 
 export const isFinal = ({ invariant }: Violation): boolean => FINAL.includes(invariant)
 
+/** The controller remembers the previous case: its Services of the same names get their former addresses back. */
+const { 'Services with the same key begin on the same address': _, ...AT_REST } = INVARIANTS
+
 export const judge = (evidence: LabEvidence): Violation[] =>
-  findViolations({ ...INVARIANTS, ...ROUND_INVARIANTS, ...LAB_INVARIANTS }, evidence)
+  findViolations({ ...AT_REST, ...ROUND_INVARIANTS, ...LAB_INVARIANTS }, evidence)
