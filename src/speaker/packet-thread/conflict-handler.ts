@@ -114,6 +114,7 @@ export class ConflictHandler {
 
   /** Takes doubts of the election. */
   doubt(now: number, ips: readonly string[]): void {
+    if (ips.length === 0) return
     this.#deps.announcer.doubt(now, ips, this.#conflicts.findUsedBySpeakers(now))
   }
 
