@@ -304,7 +304,7 @@ export class SimulatedCluster {
       ...(pool !== undefined && { [ALLOCATED_FROM_POOL]: pool }),
       ...(previous && { [PREVIOUS_ADDRESSES]: formatPreviousAddresses(previous) }),
     }
-    const storedGrants = formatGrants(this.#allocator, service) ?? ''
+    const storedGrants = { message: formatGrants(this.#allocator, service) ?? '', since: '' }
     this.services.set(key, { ...service, ...withAddresses(ips), annotations, storedGrants })
     if (ips.length > 0 || !result.waiting) this.#deleted.delete(key)
     this.retained.delete(key)

@@ -32,11 +32,11 @@ test('leader change: a new leader after any step changes no address', async () =
         const differing = Object.keys(expected).filter(
           (it) => !isDeepStrictEqual(actual[it], expected[it]),
         )
-        // If the step frees an address for which several Services wait, the new leader may serve another one of them.
+        // If a step without a leader frees an address for which several Services wait, their order is open (docs/reference/limits.md).
         const haveWaited = differing.every((name) =>
           steady.events.some((it) => new RegExp(`^${name} \\w+Failed`).test(it)),
         )
-        if (failsAt !== AT_REST_MS && differing.length > 1 && haveWaited) break
+        if (failsAt === 'before' && differing.length > 1 && haveWaited) break
         assert.deepEqual(actual, expected)
       }
       for (const it of both) it.kill()

@@ -93,13 +93,14 @@ const buildAnnotations = ({
   ...(previous && { [PREVIOUS_ADDRESSES]: formatPreviousAddresses(previous) }),
 })
 
-/** Keeps the conditions of other programs. */
+/** Keeps the conditions of other programs. The time is that of the last change of the grants, which decides between outdated ones. */
 function buildConditions(object: KubeObject, { grants }: AssignedAddresses, unixMs: number) {
   const others = statusOf(object).conditions?.filter(({ type }) => type !== GRANTED) ?? []
   if (grants === undefined) return others
   const lastTransitionTime = new Date(unixMs).toISOString()
   const created = { type: GRANTED, status: 'True', reason: 'Recorded', lastTransitionTime }
-  return [...others, { ...created, ...grantedOf(object), message: grants }]
+  const stored = grantedOf(object)
+  return [...others, stored?.message === grants ? stored : { ...created, message: grants }]
 }
 
 export function withAddresses(

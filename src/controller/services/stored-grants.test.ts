@@ -60,6 +60,73 @@ for (const [what, before, after] of [
   })
 }
 
+test('stored grants: one that was given up, and could not be written, does not win against a newer one', async (t) => {
+  const { it, apply, lead } = await start()
+  const applyAndWait = async (name: string, port: number) => {
+    const annotations = { 'metallb.io/allow-shared-ip': 'secret' }
+    await it.service(name, { ports: [{ port }] }, { namespace: name, annotations })
+    await it.clock.advance(2000)
+  }
+  await apply('a', [443])
+  const update = it.cluster.updateStatus.bind(it.cluster)
+  const refusing: Cluster['updateStatus'] = (resource, object) =>
+    object.metadata.name === 'a'
+      ? Promise.reject(new ApiError(422, 'Invalid', 'denied'))
+      : update(resource, object)
+  const { mock } = t.mock.method(it.cluster, 'updateStatus', refusing)
+  await applyAndWait('a', 80)
+  await applyAndWait('b', 443)
+  it.kill()
+  mock.restore()
+  await applyAndWait('a', 443)
+  assert.deepEqual(await lead(), { a: SECOND, b: FIRST })
+})
+
+test('stored grants: a Service that may no longer share its address keeps its place in the queue', async () => {
+  const it = await startController({ p: [{ addresses: ['10.0.0.0/32'] }] })
+  const apply = async (name: string, port: number, key: string) => {
+    const annotations = { 'metallb.io/allow-shared-ip': key }
+    await it.service(name, { ports: [{ port }] }, { annotations })
+    await it.waitUntilIdle()
+  }
+  await apply('a', 80, 'k')
+  await apply('b', 81, 'k')
+  await apply('b', 81, 'other')
+  await apply('c', 82, '')
+  await it.clock.advance(10_000)
+  it.kill()
+  await it.pool('p', { addresses: ['10.0.0.0/31'] })
+  it.start()
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), { a: FIRST, b: SECOND, c: [] })
+})
+
+test('stored grants: a sharer that changes without a leader ends a retention only if it stays', async () => {
+  for (const [ip, expected] of [
+    ['10.0.0.2', { a: FIRST, b: ['10.0.0.2'], c: SECOND }],
+    ['10.0.0.0', { a: ['10.0.0.2'], b: FIRST, c: SECOND }],
+  ] as const) {
+    const it = await startController({
+      p: [{ addresses: ['10.0.0.0/29'] }, { 'bellwether.io/retain-addresses': '1h' }],
+    })
+    const apply = async (name: string, port: number, annotations: Record<string, string>) => {
+      await it.service(name, { ports: [{ port }] }, { annotations })
+      await it.waitUntilIdle()
+    }
+    const key = { 'metallb.io/allow-shared-ip': 'k' }
+    await apply('a', 80, key)
+    await apply('b', 81, key)
+    await it.deleteService('a')
+    await it.waitUntilIdle()
+    it.kill()
+    await apply('b', 81, { 'metallb.io/loadBalancerIPs': ip })
+    it.start()
+    await apply('c', 82, {})
+    await apply('a', 80, key)
+    assert.deepEqual(await it.addresses(), expected)
+  }
+})
+
 test('stored grants: Services that swap their ports and change their key without a leader stay', async () => {
   const { it, apply, lead } = await start()
   await apply('a', [80])

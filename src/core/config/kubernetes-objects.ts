@@ -108,7 +108,7 @@ export function parseService(object: unknown): Service | undefined {
     // Copied as in `parseIps`: without spare memory.
     ingress: ingress.slice(),
     ips: parseIps(ingress),
-    ...(granted && { storedGrants: granted.message }),
+    ...(granted && { storedGrants: { message: granted.message, since: granted.since } }),
     ...(proxyMode.length > 0 && { proxyModeIps: parseIps(proxyMode.map(({ ip = '' }) => ip)) }),
   }
 }

@@ -38,9 +38,9 @@
  * | retained  | the time is over, or the Service could not get the address now | free           |
  * | retained  | a limit is exceeded, or no pool retains the address any more   | free           |
  *
- * The status of the pool stores `retained`. No other state is stored: a new leader comes to the same one. If a pool exists at its
- * start, each grace lasts 5 s. The status of the Service stores the grant: the sharing key and ports that the Service may use on the
- * address. The grant decides which Service must leave a shared address (grants.ts).
+ * The status of the pool stores `retained`, and that of the Service `tolerated`. For a new leader, any other address is `restored`.
+ * So a grace begins again, and lasts 5 s if a pool exists. The status of the Service also stores the grant: the sharing key and ports
+ * that the Service may use on the address. The grant decides which Service must leave a shared address (grants.ts).
  */
 import type { Ip } from '../net/ip.ts'
 import type { Grant, Sharing } from './sharing.ts'

@@ -1,19 +1,22 @@
 /** Restores the allocations from the statuses of the Services, before the first decision of a new leader. */
+import { compareText } from '../compare.ts'
 import { ALLOCATED_FROM_POOL } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
 import { includesIp } from '../net/ip.ts'
 import type { Allocator } from './allocator.ts'
 import { hasForeignStatus } from './foreign-status.ts'
 import { renewGrant } from './grants.ts'
-import type { Hold } from './holds.ts'
+import type { Hold, HoldState } from './holds.ts'
 import { restorePrevious } from './previous-addresses.ts'
 import { commonPorts, fullSharingOf } from './sharing.ts'
-import { hasCurrentGrants, readGrant } from './stored-grants.ts'
+import { hasCurrentGrants, readGrant, wasTolerated } from './stored-grants.ts'
 
 /**
- * Current grants come first. Services of MetalLB, OpenELB and former releases have none, nor has one whose key has changed
- * without a leader. These are granted what is left, in the order of 2e7463e0: with a sharing key, without one, and those without
- * one that request other addresses. `services`: by age, which decides within each rank.
+ * Current grants come first, the newest first: if two conflict, the older one was given up, and its status was not written since.
+ *
+ * The fallback is for Services of MetalLB, OpenELB and former releases, which have no grant, and for one whose key has changed
+ * without a leader. These are granted what is left, by age. A Service without a key comes later: on a shared address, it must have
+ * changed. Last is one that also requests other addresses. `services`: by age.
  */
 export function inRestoreOrder(
   allocator: Allocator,
@@ -24,8 +27,11 @@ export function inRestoreOrder(
     if (fullSharingOf(service).key !== '') return 1
     return requestsOthers(allocator, service) ? 3 : 2
   })
+  ranks.get(0)?.sort((a, b) => compareText(grantTimeOf(b), grantTimeOf(a)))
   return ([0, 1, 2, 3] as const).flatMap((rank) => ranks.get(rank) ?? [])
 }
+
+const grantTimeOf = ({ storedGrants }: Service): string => storedGrants?.since ?? ''
 
 function requestsOthers(allocator: Allocator, service: Service): boolean {
   const parsed = allocator.parseRequest(service)
@@ -44,20 +50,24 @@ export function restoreAllocation(allocator: Allocator, service: Service, now: n
   if (service.ips.length === 0 || hasForeignStatus(allocator, service)) return
   const ips = allocator.withCurrentPrefix(service)
   const holds = ips.map((ip, index): Hold => {
-    const stored = readGrant(allocator, service, service.ips[index] ?? ip)
+    const storedIp = service.ips[index] ?? ip
+    const stored = readGrant(allocator, service, storedIp)
     // Outdated grants can conflict with each other.
     const { grant: possible } = renewGrant(allocator, ip, service, stored)
     const grant = stored && {
       hasKey: stored.hasKey && possible.hasKey,
       ports: commonPorts(stored.ports, possible.ports),
     }
-    return { ip, state: { name: 'restored', at: now }, grant: grant ?? possible }
+    const state: HoldState = wasTolerated(service, storedIp)
+      ? { name: 'tolerated' }
+      : { name: 'restored', at: now }
+    return { ip, state, grant: grant ?? possible }
   })
   const pool = choosePool(allocator, service, allocator.poolOf(ips.slice(0, 1))?.name)
   allocator.put({ service: service.key, pool, holds, sharing: fullSharingOf(service) })
 }
 
-/** If the addresses have left the pool that the Service requested and got, it must not look as if its request had changed. */
+/** Keeps the stored pool if the Service still requests it. Otherwise, a changed range would look like a changed request. */
 function choosePool(allocator: Allocator, service: Service, present: string | undefined): string {
   const stored = service.annotations[ALLOCATED_FROM_POOL] ?? present ?? ''
   if (present === undefined || present === stored) return stored

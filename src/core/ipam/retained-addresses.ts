@@ -57,8 +57,8 @@ export class RetainedAddresses {
   }
 
   /**
-   * Restores a retained allocation after a restart, without the addresses that no pool retains or that another Service
-   * has now. `until`: absent if the Service was deleted while no controller was running.
+   * Restores a retained allocation after a restart, without the addresses that no pool retains or that it cannot share with
+   * their holders. `until`: absent if the Service was deleted while no controller was running.
    */
   restore(allocation: Omit<Retained, 'retainedUntil'>, now: number, until?: number): void {
     const { service, pool } = allocation
@@ -67,7 +67,10 @@ export class RetainedAddresses {
     const retainMs = this.#retentionOf(ips.map(poolOf), until)
     if (retainMs === undefined || this.#ledger.get(service)) return
     const retainedUntil = Math.min(until ?? Infinity, now + retainMs)
-    if (!this.#retain({ ...allocation, ips, retainedUntil })) return
+    // A sharer that has changed without a leader may yet leave the address. If it stays, `releaseLost` ends the retention.
+    const sharers = until === undefined ? [] : ips.flatMap((ip) => this.#ledger.existingAt(ip))
+    const unchecked = sharers.filter((it) => it.holds.every(({ state }) => state.name !== 'valid'))
+    if (!this.#retain({ ...allocation, ips, retainedUntil }, unchecked)) return
     const namespace = namespaceOf(service)
     this.#limits.set(namespace, (this.#limits.get(namespace) ?? 0) + 1)
     this.#releaseExcess(allocation)
@@ -143,9 +146,10 @@ export class RetainedAddresses {
   }
 
   /** Retains the addresses that the Service can get back when it is created again. Returns whether there are any. */
-  #retain(allocation: Retained): boolean {
+  #retain(allocation: Retained, ignored: readonly Allocation[] = []): boolean {
+    const plans = ignored.map((it) => ({ ...it, ips: [] }))
     const ips = allocation.ips.filter(
-      (ip) => describeConflict(this.#ledger, ip, allocation) === undefined,
+      (ip) => describeConflict(this.#ledger, ip, { ...allocation, plans }) === undefined,
     )
     const { service, sharing, retainedUntil = 0 } = allocation
     const pool = this.#ledger.poolOf(ips.slice(0, 1))?.name ?? allocation.pool

@@ -32,25 +32,29 @@ const storedGrants = z.array(
     ports: z.string().max(MAX_PORTS_LENGTH),
     /** Digest of the ports of the gateways at the address, if there are any. */
     gateways: z.string().optional(),
+    /** The state of the addresses is `tolerated` (holds.ts): their grace is over. */
+    tolerated: z.literal(true).optional(),
   }),
 )
 
-/** Returns the message of the condition; undefined if the Service needs none, because nothing can conflict with it. */
+/** Returns the message of the condition; undefined if the Service needs none: its addresses are allowed, and it shares none. */
 export function formatGrants(ledger: LedgerView, service: Service): string | undefined {
   const { holds, sharing } = ledger.allocation(service.key) ?? {}
   if (!holds) return undefined
   const isNeeded =
     sharing?.key !== '' ||
-    // The condition stays when the other Services leave, which causes no decision about this one.
+    // Keep a condition that exists: when the other Services leave the address, no decision about this one would remove it.
     service.storedGrants !== undefined ||
+    holds.some(({ state }) => state.name === 'tolerated') ||
     holds.some(({ ip }) => ledger.existingAt(ip).length > 1 || digestGateways(ledger, ip))
   if (!isNeeded) return undefined
   const entries = new Map<string, z.infer<typeof storedGrants>[number]>()
-  for (const { ip, grant } of holds) {
+  for (const { ip, grant, state } of holds) {
     const fields = {
       sharing: grant.hasKey ? digestSharing(service) : undefined,
       ports: formatPorts(grant.ports),
       gateways: digestGateways(ledger, ip),
+      ...(state.name === 'tolerated' && { tolerated: true as const }),
     }
     const id = JSON.stringify(fields)
     entries.set(id, { addresses: [...(entries.get(id)?.addresses ?? []), formatIp(ip)], ...fields })
@@ -67,7 +71,7 @@ export function readGrant(ledger: LedgerView, service: Service, ip: Ip): Grant |
   if (!entry) return undefined
   const { ports } = fullSharingOf(service)
   const stored = entry.ports === formatPorts(ports) ? ports : pickPorts(ports, entry.ports)
-  // If a gateway has changed, too, the Service may have been the first on a common port.
+  // If the ports of the gateways have changed since the grant, nobody knows who had a common port first. The Service keeps it.
   const isSame = entry.gateways === digestGateways(ledger, ip)
   const ofGateways = isSame ? [] : commonPorts(ports, gatewayPortsAt(ledger, ip))
   return {
@@ -83,9 +87,12 @@ export const hasCurrentGrants = (service: Service): boolean =>
     return entry && (entry.sharing === undefined || entry.sharing === digestSharing(service))
   })
 
+export const wasTolerated = (service: Service, ip: Ip): boolean =>
+  findEntry(service, ip)?.tolerated === true
+
 function findEntry(service: Service, ip: Ip) {
   if (service.storedGrants === undefined) return undefined
-  const { data = [] } = storedGrants.safeParse(parseJson(service.storedGrants))
+  const { data = [] } = storedGrants.safeParse(parseJson(service.storedGrants.message))
   return data.find(({ addresses }) => addresses.includes(formatIp(ip)))
 }
 
