@@ -1,6 +1,6 @@
 /** Keeps the state of the home node of each address (home-nodes/home-state.ts). Any speaker can become the one that reports it. */
 import { Deadlines } from '../deadlines.ts'
-import { nextHomeRecord, reportedHomeOf } from '../home-nodes/home-state.ts'
+import { MAX_AWAY_MS, nextHomeRecord, reportedHomeOf } from '../home-nodes/home-state.ts'
 import type { HomeRecord, MemberFacts } from '../home-nodes/home-state.ts'
 import { findFormerRule } from './former-rules.ts'
 import type { OwnerElection } from './owner-election.ts'
@@ -10,6 +10,9 @@ export class HomeTracker {
   readonly #member: MemberFacts['member']
   readonly #records = new Map<string, HomeRecord>()
   readonly #deadlines = new Deadlines()
+  /** Until MAX_AWAY_MS after the first election: the addresses that have had candidates, or are newer than this speaker. */
+  #known: Set<string> | undefined = new Set()
+  #startedAt: number | undefined
 
   constructor(election: OwnerElection, member: MemberFacts['member']) {
     this.#election = election
@@ -19,18 +22,27 @@ export class HomeTracker {
   /** Takes the addresses that have been elected again. */
   update(ips: Iterable<string>, now: number): void {
     const members = this.#findMemberFacts()
+    this.#startedAt ??= now
+    if (now >= this.#startedAt + MAX_AWAY_MS) this.#known = undefined
     for (const ip of ips) {
       const { storedHome, spread, services } = this.#election.address(ip) ?? {}
       const facts = {
         stored: spread ? spread.homes[spread.index] : storedHome,
         owner: this.#election.owners.get(ip),
+        hasFirstCandidate: this.#known?.has(ip) === false,
         candidates: services?.[0]?.nodes ?? [],
       }
+      this.#known?.add(ip)
       const record = members && nextHomeRecord(this.#records.get(ip), facts, members, now)
       if (record) this.#records.set(ip, record)
       else this.#records.delete(ip)
       this.#deadlines.set(ip, record?.until)
     }
+  }
+
+  /** A Service has got the address since this speaker started. The address waits for no pod on its home node. */
+  onAssigned(ip: string): void {
+    this.#known?.add(ip)
   }
 
   remove(ip: string): void {

@@ -86,6 +86,7 @@ export class VipOwners {
     this.#election.setCandidates(changes)
     if (changes.hasSkipped) this.#doubts.addAll()
     for (const [ip, isUnannounced] of changes.unannounced ?? []) {
+      this.#homes.onAssigned(ip)
       if (isUnannounced) this.#unannounced.add(ip)
       else if (this.#unannounced.delete(ip) && this.#handover.isAnswered(ip)) this.#markChanged(ip)
     }

@@ -12,6 +12,7 @@ interface Moment {
   readonly stable?: string | null
   readonly stored?: string | null
   readonly now?: number
+  readonly hasFirstCandidate?: true
 }
 
 const HERE = { owner: 'h', state: 'alive', stable: 'ho' }
@@ -36,6 +37,16 @@ const CASES: readonly (readonly [string, readonly Moment[], string])[] = [
   ['the wait ends', [{}, { now: MAX_AWAY_MS - 1 }, { now: MAX_AWAY_MS }], 'away away lost'],
   ['a hold-down can have any length', [HELD, { ...HELD, now: MAX_AWAY_MS }], 'starting starting'],
   ['a node without a pod has some time', [UNABLE, { ...UNABLE, now: START_MS }], 'starting lost'],
+  [
+    'that time begins with the first pod of any node',
+    [
+      { ...UNABLE, now: 2 * START_MS, hasFirstCandidate: true },
+      { ...UNABLE, now: 3 * START_MS - 1 },
+      { ...UNABLE, now: 3 * START_MS },
+    ],
+    'starting starting lost',
+  ],
+  ['a later Service follows its first pod', [{ ...UNABLE, now: START_MS }], 'lost'],
   ['a node that fails in its start is lost', [HELD, DEAD], 'starting lost'],
   [
     'a node that was cut off keeps nothing',
@@ -54,14 +65,27 @@ const CASES: readonly (readonly [string, readonly Moment[], string])[] = [
 for (const [what, moments, expected] of CASES) {
   test(`home-nodes/home-state: ${what}`, () => {
     let record: HomeRecord | undefined
-    const states = moments.map(({ owner = 'o', state, stable = 'o', stored = 'h', now = 0 }) => {
+    const states = moments.map((moment) => {
+      const {
+        owner = 'o',
+        state,
+        stable = 'o',
+        stored = 'h',
+        now = 0,
+        hasFirstCandidate = false,
+      } = moment
       const members = {
         usable: new Set(state === 'alive' ? 'ho' : 'o'),
         stable: stable === null ? undefined : new Set(stable),
         member: (name: string) =>
           state === undefined || name !== 'h' ? undefined : { state, changedAt: 0 },
       }
-      const facts = { owner, stored: stored ?? undefined, candidates: ['h', 'o'] }
+      const facts = {
+        owner,
+        hasFirstCandidate,
+        stored: stored ?? undefined,
+        candidates: ['h', 'o'],
+      }
       record = nextHomeRecord(record, facts, members, now)
       return record?.state
     })

@@ -30,7 +30,8 @@
  *                       | lost      | the home node has lost the address in any other way
  *   new, starting       | lost      | the home node is dead
  *   away                | lost      | the home node is still no member after MAX_AWAY_MS, or the owner in its place is dead
- *   starting            | lost      | the home node is stable, and has been a member for START_MS
+ *   new, starting, away | lost      | the home node is stable, and has been a member for START_MS. If the address has had no
+ *                       |           | candidate since this speaker started, as before its first pod, they count from the first one
  *   new, starting, away | away      | the home node is no member
  *                       | starting  | the home node is a member
  */
@@ -66,6 +67,8 @@ export interface HomeFacts {
   /** Home node as stored with the Service. */
   readonly stored: string | undefined
   readonly owner: string | undefined
+  /** The address is older than this speaker, which has started within MAX_AWAY_MS, and it has had no candidate until now. */
+  readonly hasFirstCandidate: boolean
   /** In MetalLB's order. */
   readonly candidates: {
     find(condition: (node: string) => boolean): string | undefined
@@ -87,7 +90,7 @@ export interface MemberFacts {
 /** Follows the table. `last` undefined: the address is new to this speaker. Returns undefined if it has no home node. */
 export function nextHomeRecord(
   last: HomeRecord | undefined,
-  { stored, owner, candidates }: HomeFacts,
+  { stored, owner, hasFirstCandidate, candidates }: HomeFacts,
   members: MemberFacts,
   now: number,
 ): HomeRecord | undefined {
@@ -108,7 +111,7 @@ export function nextHomeRecord(
   const hasDied = usable.size > 1 && members.member(node)?.state === 'dead'
   if (stable.size === 0 && !hasDied) return { state: 'away', node }
   const isLost = hasLost(last, node, members) || (shutdowns?.length ?? 0) > MAX_SHUTDOWNS
-  const until = isLost ? now : findEndOfWait(last, node, members, now)
+  const until = isLost ? now : findEndOfWait(last, node, hasFirstCandidate, members, now)
   if (until !== undefined && until <= now) return { state: 'lost', node }
   const state = usable.has(node) ? 'starting' : 'away'
   return { state, node, shutdowns, substitute: owner, ...(until !== undefined && { until }) }
@@ -149,11 +152,13 @@ function hasLost(last: HomeRecord | undefined, node: string, { member }: MemberF
 function findEndOfWait(
   last: HomeRecord | undefined,
   node: string,
+  hasFirstCandidate: boolean,
   { usable, stable, member }: MemberFacts,
   now: number,
 ): number | undefined {
   const endOf = (state: HomeRecord['state']) => (last?.state === state ? last.until : undefined)
   if (!usable.has(node)) return endOf('away') ?? now + MAX_AWAY_MS
   if (!stable?.has(node)) return undefined
-  return endOf('starting') ?? (member(node)?.changedAt ?? now) + START_MS
+  const since = hasFirstCandidate ? now : (member(node)?.changedAt ?? now)
+  return endOf('starting') ?? since + START_MS
 }

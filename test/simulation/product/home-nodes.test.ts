@@ -104,6 +104,31 @@ testReturn(
   { options: { local: true } },
 )
 
+testReturn(
+  'with policy Local, if the first pod is ready minutes after the speakers',
+  async (world) => {
+    const scale = (pods: string[]) =>
+      Promise.all(NAMES.map((name) => perform(world, { do: 'scale', name, pods })))
+    await countMoves(world, Promise.all([failPower(world, 0), scale([])]), 180_000)
+    await countMoves(world, scale(['w1']), 30_000)
+    await countMoves(world, scale(ALL), 10_000)
+  },
+  { options: { local: true } },
+)
+
+test('world/home-nodes: an address that has been served since the start follows its next first pod', () =>
+  inCluster(
+    async (world) => {
+      for (const pods of [[], ['w1']]) {
+        await world.clock.advance(SETTLE_MS)
+        for (const name of NAMES) await perform(world, { do: 'scale', name, pods })
+      }
+      await world.clock.advance(10_000)
+      assert.deepEqual([...new Set(homesOf(world))], ['w1'])
+    },
+    { options: { local: true } },
+  ))
+
 testReturn('after a restart of all speakers', (world) =>
   countMoves(world, perform(world, { do: 'replaceSpeakers', atOnce: true })),
 )
