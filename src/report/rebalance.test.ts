@@ -3,19 +3,23 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { healthy, pod, pool, service, slice } from '../../test/fakes/snapshot.ts'
 import type { Obj } from '../../test/fakes/snapshot.ts'
-import { planRebalance } from './rebalance.ts'
+import { findOverloadedNode, planRebalance } from './rebalance.ts'
 import { formatStatus, reportStatus } from './status.ts'
 
 const NODES = ['w1', 'w2', 'w3']
 const range = (count: number) => Array.from({ length: count }, (_, i) => i)
 
-/** One Service on each of the nodes, in this order. `local`: their endpoints are only on that node. */
-function clusterWith(homes: readonly string[], local = false, parts: { pods?: Obj[] } = {}) {
+/** One Service on each of the nodes, in this order. `local`: their endpoints are only on that node; for all, or for those of one node. */
+function clusterWith(
+  homes: readonly string[],
+  local: boolean | string = false,
+  parts: { pods?: Obj[] } = {},
+) {
   const names = homes.map((_, i) => `s${i}`)
   return healthy({
     pools: [pool('first', ['10.0.0.0/24'])],
     services: homes.map((home, i) => {
-      const spec = local ? { externalTrafficPolicy: 'Local' } : {}
+      const spec = local === true || local === home ? { externalTrafficPolicy: 'Local' } : {}
       const annotations = { 'bellwether.io/home-node': home }
       return service(`s${i}`, spec, { ips: [`10.0.0.${i}`], annotations })
     }),
@@ -83,4 +87,9 @@ test('rebalance: status suggests it only for an uneven spread that it can improv
   assert.ok(!isSuggested([9, 8, 5]))
   assert.ok(!isSuggested([1, 0, 0]))
   assert.ok(!isSuggested([11, 11, 0], true), 'the pods decide')
+})
+
+test('rebalance: status also names a node beside a fuller one whose addresses cannot move', () => {
+  const homes = [...range(10).map(() => 'w1'), ...range(9).map(() => 'w2')]
+  assert.equal(findOverloadedNode(clusterWith(homes, 'w1')), 'w2')
 })

@@ -72,23 +72,27 @@ export function planRebalance(snapshot: Snapshot): RebalancePlan {
 }
 
 /**
- * Returns the node with the most addresses if it is above the limit for new ones, and `rebalance` can relieve it. Needs no
- * order of the nodes, which costs a hash for each node and address.
+ * Returns the fullest node that is above the limit for new addresses, and that `rebalance` can relieve. Needs no order of the
+ * nodes, which costs a hash for each node and address.
  */
 export function findOverloadedNode(snapshot: Snapshot): string | undefined {
   const byHome = Map.groupBy(placeGroups(snapshot), ({ home }) => home)
-  const [node, groups = []] = [...byHome].sort(([, a], [, b]) => b.length - a.length)[0] ?? []
+  const loadOf = (node: string) => byHome.get(node)?.length ?? 0
   const isAboveLimit = (group: PlacedGroup) => {
     const { candidates, isTarget } = findTargets(snapshot, group)
-    const all = { load: groups.length, nodes: 1 }
+    const all = { load: loadOf(group.home), nodes: 1 }
     candidates.forEach((other) => {
-      if (other === node || !isTarget(other)) return
-      all.load += byHome.get(other)?.length ?? 0
+      if (other === group.home || !isTarget(other)) return
+      all.load += loadOf(other)
       all.nodes++
     })
-    return groups.length > maxLoad(all.load, all.nodes)
+    return loadOf(group.home) > maxLoad(all.load, all.nodes)
   }
-  return groups.some(isAboveLimit) ? node : undefined
+  const minLoad = Math.min(...[...snapshot.speakers.keys()].map(loadOf))
+  return [...byHome.keys()]
+    .filter((node) => loadOf(node) > minLoad + 1)
+    .sort((a, b) => loadOf(b) - loadOf(a))
+    .find((node) => byHome.get(node)?.some(isAboveLimit))
 }
 
 export function formatRebalance({ moves, nodes }: RebalancePlan): StyledText {
