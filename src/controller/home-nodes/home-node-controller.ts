@@ -62,7 +62,7 @@ export class HomeNodeController {
   /** Takes a Service as stored, before any decision. */
   setService(service: Service): void {
     const { key, ips, annotations } = service
-    // Several home nodes stay after a failover (#spread).
+    // `#spread` decides for a Service with several home nodes, so HomeNodes gets none of them.
     const home = storedHomesOf(service).length > 1 ? undefined : annotations[HOME_NODE]
     this.#homes.setService(key, ips.map(formatIp), home, this.#clock.now())
     this.#schedule()

@@ -90,7 +90,7 @@ export class Speakers {
 
   /** Sorted by node. */
   get prefixes(): readonly NodePrefix[] {
-    // The nodes of the others may be dead.
+    // Only ready speakers count: the node of another one may be dead.
     const nodes = new Set(this.pods.flatMap(({ node, ready }) => (ready ? node : [])))
     return this.#findStates('prefixes')
       .filter(({ node }) => nodes.has(node))

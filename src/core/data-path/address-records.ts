@@ -224,7 +224,7 @@ export class AddressRecords {
   }
 
   #assignPlaces(ips: readonly string[], now: number): void {
-    // A request alone puts nothing into the kernel.
+    // -Infinity: the record of an address that is only requested counts as expired, so it puts nothing into the kernel.
     const requested = new Set(ips.map((ip) => this.#open(ip, -Infinity)))
     const settled = [...requested]
       .filter(({ place }) => place.is === 'placed' && now - place.since >= SETTLE_MS)

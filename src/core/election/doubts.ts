@@ -13,8 +13,8 @@
 import { TokenBucket } from '../token-bucket.ts'
 
 /**
- * Limits the doubts about all addresses, which an unstable member repeats, on each node. The first one never waits. After
- * it, a node with 5,000 addresses has one in 50 s, which stands for all that came meanwhile.
+ * Rate limit for doubts about all addresses, which an unstable member would cause again and again. The first doubt never waits.
+ * After it, a node with 5,000 addresses has one doubt in 50 s. Those that come during the wait merge into one.
  */
 const ADDRESSES_PER_SECOND = 100
 const BURST = 2000

@@ -49,7 +49,7 @@ export interface HandoverView {
  */
 const MAX_ANNOUNCEMENT_DELAY_MS = 10_000
 
-interface AddressRecord {
+interface TakeoverRecord {
   /** Elected owner. */
   owner: string | undefined
   /** Time of its election. */
@@ -68,7 +68,7 @@ interface AddressRecord {
 export class TakeoverTracker {
   readonly #self: string
   readonly #findPreviousOwner: FindPreviousOwner
-  readonly #records = new Map<string, AddressRecord>()
+  readonly #records = new Map<string, TakeoverRecord>()
   #completed: Takeover[] = []
 
   constructor(self: string, findPreviousOwner: FindPreviousOwner) {
@@ -135,8 +135,8 @@ export class TakeoverTracker {
     return completed
   }
 
-  #updateRecord(ip: string, owner: string | undefined, now: number): AddressRecord {
-    const first: AddressRecord = { owner, since: now, contested: false, takenAt: now }
+  #updateRecord(ip: string, owner: string | undefined, now: number): TakeoverRecord {
+    const first: TakeoverRecord = { owner, since: now, contested: false, takenAt: now }
     const record = this.#records.get(ip) ?? first
     this.#records.set(ip, record)
     if (owner !== record.owner) {
@@ -145,7 +145,7 @@ export class TakeoverTracker {
     return record
   }
 
-  #start(ip: string, record: AddressRecord, releasedBy: string | undefined, unixMs: number): void {
+  #start(ip: string, record: TakeoverRecord, releasedBy: string | undefined, unixMs: number): void {
     const from = releasedBy ?? record.previousOwner
     const { outageSince, ...takeover } = this.#explain(ip, record, from, releasedBy !== undefined)
     record.takeover = { ...takeover, since: Math.round(unixMs) }
@@ -155,7 +155,7 @@ export class TakeoverTracker {
 
   #explain(
     ip: string,
-    { since, contested }: AddressRecord,
+    { since, contested }: TakeoverRecord,
     from: string | undefined,
     released: boolean,
   ): Takeover & { readonly outageSince?: number | undefined } {

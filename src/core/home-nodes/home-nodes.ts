@@ -62,7 +62,7 @@ export class HomeNodes {
     if (!this.#reports.set(service, id, report)) return
     this.#changedAt.set(service, now)
     const home = this.#homes.get(service)
-    // Other programs may change the annotation again before the Service is stable.
+    // The requested node owns the address. End the request now: other programs may change the annotation again.
     if (home && this.#reports.ofOnlyOwner(service)?.node === home.node) home.isRequested = false
   }
 
@@ -140,7 +140,7 @@ export class HomeNodes {
     // A Service that joins others on their address does not bring its home node along.
     if (isNew && !home.isRequested) home.node = this.#ledger.find(ips) ?? home.node
     home.node ??= this.#ledger.find(ips)
-    // Without an annotation the speakers have chosen a node, which their status reports.
+    // For an existing Service without the annotation, the speakers have chosen a node. Wait for their status before choosing one.
     if (isNew || (isStable && this.ownersKnown)) {
       home.node ??= this.#ledger.choose(findNodes())
     }

@@ -81,7 +81,7 @@ export class Allocator extends Ledger {
     return pools.flatMap((pool) => withPrefixOf(pool, ip) ?? [])[0] ?? ip
   }
 
-  /** Moves all addresses at once: otherwise, a Service could get the one of another that has not converged yet. */
+  /** Moves all addresses to the new prefix together, so that no Service gets the last 64 bits of another one. */
   #followPrefix(pool: Pool, { prefix, length }: IpPrefix): void {
     const network = pool.prefix?.network?.prefix
     if (!network || sameIp(network, prefix)) return

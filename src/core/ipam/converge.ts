@@ -165,7 +165,7 @@ function findRetained(
   request: AddressRequest | undefined,
 ): readonly Ip[] {
   const finder = new AddressFinder(view, service)
-  // One by one: as an existing Service does, it keeps addresses of several pools, also before a new leader knows the speakers.
+  // Check each address alone: they can be in several pools, which `combinesPools` forbids until a new leader knows the speakers.
   return (view.deleted.get(service.key)?.ips ?? []).filter(
     (ip) =>
       familiesOf(service).includes(ip.family) && finder.findExact([ip], 'any', request?.pool).ok,

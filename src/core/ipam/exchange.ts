@@ -9,14 +9,14 @@ import type { AllocatorView } from './allocator.ts'
 import { AddressFinder } from './find-addresses.ts'
 import { newAllocation } from './ledger.ts'
 import type { Allocation } from './ledger.ts'
-import type { Plan } from './sharing-conflicts.ts'
+import type { PlannedAllocation } from './sharing-conflicts.ts'
 
 export const EXCHANGED = ', exchanged with another Service'
 
 /** Thousands of Services can share an address. */
 const MAX_ATTEMPTS = 10
 
-type Moving = Plan & Pick<Allocation, 'move'>
+type Moving = PlannedAllocation & Pick<Allocation, 'move'>
 
 /** Returns the new addresses of the Service and the new allocation of its partner, or undefined. Changes nothing. */
 export function findExchange(
@@ -42,7 +42,7 @@ export function findExchange(
 }
 
 /** A request for an address does not take the one of the other family from the Service. */
-function findRequested(view: AllocatorView, { ips, move }: Moving, partner: Plan) {
+function findRequested(view: AllocatorView, { ips, move }: Moving, partner: PlannedAllocation) {
   if (!move) return undefined
   const { service, request } = move
   const { ips: requested, pool } = request

@@ -13,7 +13,7 @@ import { describeGatewayConflict } from './gateway-ports.ts'
 import { holdOf } from './ledger.ts'
 import { withPrefixOf } from './pool-prefix.ts'
 import { claimantOf, describeConflict } from './sharing-conflicts.ts'
-import type { Claim, Claimant, Plan } from './sharing-conflicts.ts'
+import type { Claim, Claimant, PlannedAllocation } from './sharing-conflicts.ts'
 
 export type FoundAddresses =
   | { readonly ok: true; readonly ips: readonly Ip[]; readonly skipped: readonly SkippedPool[] }
@@ -27,7 +27,12 @@ export class AddressFinder {
   readonly #claimant: Claimant
 
   /** `kept`: the addresses that the Service keeps; its others count as free. `partner`: the other Service of an exchange. */
-  constructor(view: AllocatorView, service: Service, kept: readonly Ip[] = [], partner?: Plan) {
+  constructor(
+    view: AllocatorView,
+    service: Service,
+    kept: readonly Ip[] = [],
+    partner?: PlannedAllocation,
+  ) {
     const own = { ...claimantOf(service), ips: kept }
     this.#view = view
     this.#service = service

@@ -72,7 +72,7 @@ function findRefusal(holder: Allocation, ip: Ip, service: Service, before: Grant
   if (isExempt && isOfNamespace(holder, service)) return undefined
   const common = commonPorts(granted, sharing.ports)
   const ports = isExempt ? withoutPorts(common, before?.ports ?? common) : common
-  // MetalLB compares no namespaces, so Services that have their key already keep it.
+  // MetalLB lets Services of two namespaces share with policy Local. So that rule applies only if the key was refused before.
   const podProblem = before?.hasKey === false ? podConflict(holder, claimant) : undefined
   const keyProblem =
     hasKey && !isExempt ? (keyConflict(holder.sharing, sharing) ?? podProblem) : undefined

@@ -32,7 +32,7 @@ export interface Allocation {
   readonly retainedUntil?: number
   /** Set if the Service keeps its addresses only until it gets those that it requests. */
   readonly move?: { readonly service: Service; readonly request: AddressRequest }
-  /** End of the event about these addresses, if the Service has not converged since it got them. */
+  /** Suffix of the event `IPAllocated` that the next decision about the Service must record. */
   readonly unreported?: string
 }
 
@@ -269,7 +269,7 @@ export class Ledger {
     return this.#overlaps.some((range) => rangeContains(range, ip))
   }
 
-  /** Returns whether only Services of one namespace share the address. `isRetained`: for the Service that claims it. */
+  /** Returns whether only Services of one namespace share the address. `isRetained`: the address is retained for the Service that asks. */
   separatesNamespaces(ip: Ip, isRetained = false): boolean {
     const pool = this.#addresses.poolOf(ip)?.name ?? ''
     const separates = this.#options.get(pool)?.shareWithinNamespace ?? false

@@ -94,7 +94,7 @@ export function findPrevious(
     if (added && !added.ok) return undefined
     if (added) ips = inFamilyOrder(service, [...ips, ...added.ips])
   }
-  // The Service would move away again at once, to a pool with both families.
+  // A Service that requires both families gets no single one back: the next decision would move it again.
   if (needsBoth && ips.length < current.length) return undefined
   // A Service that requests one of its two addresses has kept the other one.
   const isRequested =

@@ -46,7 +46,7 @@ export function reviewHolds(ledger: LedgerView, input: ReviewInput): Review {
   const all = check(ledger, input, ips).map((it) => {
     // A status can list an address twice, so a search by value could find the state of the other entry.
     const hold = allocation?.holds[current.indexOf(it.ip)]
-    // The status can be older than a release. The Service must not join the one that has got the address since.
+    // The watch may still show an address that the Service has released. Drop it if it conflicts with its new holder.
     const isTaken = !hold && !isFullGrant(it.grant, fullSharingOf(service)) && time.hasHadPools
     return { ...it, state: isTaken ? undefined : nextState(hold?.state, it.problem, time) }
   })

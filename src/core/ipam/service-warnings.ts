@@ -20,7 +20,7 @@ import type { Ip } from '../net/ip.ts'
 import type { AllocatorView } from './allocator.ts'
 import { findForbiddenRequests } from './pool-limits.ts'
 import { claimantOf, describeConflict } from './sharing-conflicts.ts'
-import type { Plan } from './sharing-conflicts.ts'
+import type { PlannedAllocation } from './sharing-conflicts.ts'
 
 /** `before`: its addresses until this decision. `partner`: the other Service of an exchange. */
 export const findWarnings = (
@@ -28,7 +28,7 @@ export const findWarnings = (
   service: Service,
   ips: readonly Ip[],
   before: readonly Ip[],
-  partner?: Plan,
+  partner?: PlannedAllocation,
 ): readonly KubeEvent[] =>
   [
     ...findUsedAddresses(allocator, service, ips, before),
@@ -105,7 +105,7 @@ function findOpenElbWarnings(
   allocator: AllocatorView,
   service: Service,
   ips: readonly Ip[],
-  plans: readonly Plan[],
+  plans: readonly PlannedAllocation[],
 ): readonly Warning[] {
   if (!service.openelb) return []
   const conflicts = ips.flatMap((ip) => {

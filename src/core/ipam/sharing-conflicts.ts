@@ -14,7 +14,7 @@ import type { Sharing } from './sharing.ts'
 export type Claim = 'any' | 'requested'
 
 /** Addresses that a Service will have after the decision that is being made. */
-export type Plan = Pick<Allocation, 'service' | 'sharing' | 'ips'>
+export type PlannedAllocation = Pick<Allocation, 'service' | 'sharing' | 'ips'>
 
 /** A Service that needs an address, and the rules by which it shares one. */
 export interface Claimant {
@@ -24,7 +24,7 @@ export interface Claimant {
   /** Only of a deleted Service, as in `Allocation`. */
   readonly retainedUntil?: number
   /** These count instead of the recorded allocations of their Services. */
-  readonly plans?: readonly Plan[]
+  readonly plans?: readonly PlannedAllocation[]
 }
 
 export const claimantOf = (service: Service): Claimant => ({

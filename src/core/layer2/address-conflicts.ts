@@ -135,7 +135,7 @@ export class AddressConflicts {
   /** Records the MAC with which the kernel at a speaker's own address replies. */
   setSpeakerMac(address: string, mac: string, now: number): void {
     this.#speakerMacs.set(mac, { address, at: now })
-    // Its reply was late: `update` identifies it again at once.
+    // A speaker that replied late was taken for a foreign host. `update` classifies its MAC address again.
     for (const conflict of this.#conflicts.values()) {
       if (conflict.mac === mac && conflict.kind === 'foreignHost') conflict.kind = undefined
     }
@@ -236,7 +236,7 @@ const conflictKey = (ip: string, mac: string): string => `${ip} ${mac}`
 const isConfirmed = ({ kind, firstAt, lastAt }: TrackedConflict): boolean =>
   kind !== 'speaker' || lastAt - firstAt >= DUPLICATE_AFTER_MS
 
-/** A foreign host may ignore probes: an announcement before the end of the conflict would be the policy `defend`. */
+/** A foreign host may ignore probes, so it counts as stopped only after the timeout. To announce earlier would be the policy `defend`. */
 function stopsAt({ activity, probedAt, lastAt }: TrackedConflict): number {
   if (activity === 'stopped') return Infinity
   return activity === 'asked' ? probedAt + STOPPED_AFTER_MS : lastAt + CONFLICT_TIMEOUT_MS

@@ -3,7 +3,7 @@
  * MetalLB (internal/layer2/announcer.go, spamLoop). In addition it is probed for conflicts, and announced
  * again every `refreshMs` for as long as this node owns it.
  *
- * A doubt (vip-states.ts) costs two announcements with a probe between them, and nothing while as many follow in any case. So
+ * A doubt (vip-states.ts) adds two announcements with a probe between them, unless two are still scheduled. So
  * however many doubts come, a VIP is not announced much more often than every 1.1 s. If another speaker has used the VIP,
  * as when two take it over at the same moment, a doubt brings the second announcement forward.
  */
