@@ -139,6 +139,8 @@ const findUnwritten = (history: History): Retention[] =>
         const isChanged =
           earlier.layout !== before.layout ||
           earlier.hasLimits !== before.hasLimits ||
+          // The Service may have waited for an address that has just become free.
+          findUnused(before).some((ip) => !findUnused(earlier).includes(ip)) ||
           !earlier.services.some((it) => it.id === service.id && it.options === service.options)
         const unused = valuesIn(history.states, at - LISTED_MS, at + LISTED_MS).flatMap(findUnused)
         const isCertain = hasRightClocks(history, at)
