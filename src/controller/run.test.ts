@@ -1,6 +1,7 @@
 /** A leader with webhooks, as in main.ts: its watches and its readiness. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { TestContext } from 'node:test'
 import { MemoryLog } from '../../test/fakes/memory-log.ts'
 import { FakeClock, flushPromises } from '../../test/fakes/clock.ts'
 import { FakeCluster } from '../../test/fakes/cluster.ts'
@@ -31,10 +32,12 @@ class CountingCluster extends FakeCluster {
   }
 }
 
-async function start(cluster: CountingCluster, secretName = '', deployment = '') {
+async function start(t: TestContext, cluster: CountingCluster, secretName = '', deployment = '') {
   const on = { cluster, clock: new FakeClock(), log: new MemoryLog() }
   const options = { namespace: 'm', secretName, deployment }
   const it = startController(on, { options })
+  // The webhook server would keep the process alive after a failed assertion.
+  t.after(() => void it.stop())
   const { informers, findOwners, signal } = it
   const webhooks = startWebhooks({ ...on, informers, findOwners, options: WEBHOOKS }, signal)
   await flushPromises()
@@ -42,46 +45,42 @@ async function start(cluster: CountingCluster, secretName = '', deployment = '')
   return { ...it, webhooks }
 }
 
-test('run: a leader with webhooks watches each kind once', async () => {
+test('run: a leader with webhooks watches each kind once', async (t) => {
   const cluster = new CountingCluster()
-  const it = await start(cluster)
+  const it = await start(t, cluster)
   assert.ok(it.log.events().includes('leadership-acquired'))
   assert.deepEqual(it.controller.notReady(), [])
   assert.ok(cluster.watched.length >= 10, cluster.watched.join())
   assert.deepEqual([...new Set(cluster.watched)].sort(), [...cluster.watched].sort())
   // Only with --openelb.
   assert.ok(!cluster.watched.some((kind) => kind.startsWith('eips')))
-  void it.stop()
 })
 
-test('run: leader and webhooks are ready without optional CRDs', async () => {
+test('run: leader and webhooks are ready without optional CRDs', async (t) => {
   const cluster = new CountingCluster()
   const optional = ['bgppeers', 'bgpadvertisements', 'bfdprofiles', 'communities']
   for (const plural of [...optional, 'configurationstates']) cluster.unserved.add(plural)
-  const it = await start(cluster)
+  const it = await start(t, cluster)
   assert.ok(it.log.events().includes('initial-reconcile-done'))
   assert.deepEqual(it.controller.notReady(), [])
   assert.deepEqual(it.webhooks.notReady(), ['webhooks not served yet'])
-  void it.stop()
 })
 
-test('run: is not ready before the pools are listed', async () => {
+test('run: is not ready before the pools are listed', async (t) => {
   const cluster = new CountingCluster()
   cluster.unserved.add('ipaddresspools')
   await cluster.create(SERVICES, { metadata: { namespace: 'd', name: 's' } })
-  const it = await start(cluster)
+  const it = await start(t, cluster)
   assert.deepEqual(it.controller.notReady(), ['ipaddresspools not listed yet'])
   assert.ok(!it.log.events().includes('initial-reconcile-done'))
-  void it.stop()
 })
 
-test('run: creates the gossip Secret although another controller prevents that this one leads', async () => {
+test('run: creates the gossip Secret although another controller prevents that this one leads', async (t) => {
   const cluster = new CountingCluster()
   const metadata = { namespace: 'm', name: 'controller' }
   const status = { observedGeneration: 0, replicas: 2, updatedReplicas: 1 }
   await cluster.create(DEPLOYMENTS, { metadata, status })
-  const it = await start(cluster, 'memberlist', 'controller')
+  const it = await start(t, cluster, 'memberlist', 'controller')
   assert.ok(!it.log.events().includes('leadership-acquired'))
   assert.equal((await cluster.list(SECRETS, {}))[0]?.metadata.name, 'memberlist')
-  void it.stop()
 })
