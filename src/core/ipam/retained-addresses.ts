@@ -67,7 +67,7 @@ export class RetainedAddresses {
     const retainMs = this.#retentionOf(ips.map(poolOf), until)
     if (retainMs === undefined || this.#ledger.get(service)) return
     const retainedUntil = Math.min(until ?? Infinity, now + retainMs)
-    // A sharer that has changed without a leader may yet leave the address. If it stays, `releaseLost` ends the retention.
+    // A sharer that has changed without a leader may yet leave the address. If its hold becomes valid, `releaseLost` ends the retention.
     const sharers = until === undefined ? [] : ips.flatMap((ip) => this.#ledger.existingAt(ip))
     const unchecked = sharers.filter((it) => it.holds.every(({ state }) => state.name !== 'valid'))
     if (!this.#retain({ ...allocation, ips, retainedUntil }, unchecked)) return

@@ -68,8 +68,9 @@ export function* plannedHolders(
   ip: Ip,
   { plans = [] }: Claimant,
 ): Generator<Claimant, void> {
+  const planned = new Set(plans.map(({ service }) => service))
   for (const holder of ledger.holders(ip)) {
-    if (plans.every((it) => it.service !== holder.service)) yield holder
+    if (!planned.has(holder.service)) yield holder
   }
   yield* plans.filter(({ ips }) => includesIp(ips, ip))
 }
