@@ -11,8 +11,8 @@ const TYPE = 'bellwether.io/Granted'
 const [FIRST, SECOND] = [['10.0.0.0'], ['10.0.0.1']]
 
 /** Each Service has a namespace of its name. `a` counts as older than `b`. */
-async function start() {
-  const it = await startController({ p: [{ addresses: ['10.0.0.0/29'] }] })
+async function start(poolAnnotations: Record<string, string> = {}) {
+  const it = await startController({ p: [{ addresses: ['10.0.0.0/29'] }, poolAnnotations] })
   return {
     it,
     apply: async (name: string, ports: readonly number[], key = 'secret') => {
@@ -125,6 +125,22 @@ test('stored grants: a sharer that changes without a leader ends a retention onl
     await apply('a', 80, key)
     assert.deepEqual(await it.addresses(), expected)
   }
+})
+
+test('stored grants: without a leader, a namespace does not take a port together with a gateway', async () => {
+  const loadBalancerClass = 'example.com/gateway'
+  const { it, apply, lead } = await start({ 'bellwether.io/announce-classes': loadBalancerClass })
+  await apply('a', [443])
+  await it.clock.advance(2000)
+  await apply('b', [80])
+  it.kill()
+  await apply('b', [443])
+  await it.cluster.create(SERVICES, {
+    metadata: { namespace: 'g', name: 'gateway' },
+    spec: { type: 'LoadBalancer', loadBalancerClass, ports: [{ port: 443 }] },
+    status: { loadBalancer: { ingress: [{ ip: FIRST[0] }] } },
+  })
+  assert.deepEqual(await lead(), { a: FIRST, b: SECOND, gateway: FIRST })
 })
 
 test('stored grants: Services that swap their ports and change their key without a leader stay', async () => {

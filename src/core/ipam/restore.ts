@@ -23,7 +23,7 @@ export function inRestoreOrder(
   services: readonly Service[],
 ): readonly Service[] {
   const ranks = Map.groupBy(services, (service) => {
-    if (hasCurrentGrants(service)) return 0
+    if (hasCurrentGrants(allocator, service)) return 0
     if (fullSharingOf(service).key !== '') return 1
     return requestsOthers(allocator, service) ? 3 : 2
   })

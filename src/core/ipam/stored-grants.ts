@@ -17,7 +17,7 @@ import type { Ip } from '../net/ip.ts'
 import { parseJson } from '../parse-json.ts'
 import { gatewayPortsAt } from './gateway-ports.ts'
 import type { LedgerView } from './ledger.ts'
-import { commonPorts, fullSharingOf } from './sharing.ts'
+import { commonPorts, fullSharingOf, withoutPorts } from './sharing.ts'
 import type { Grant } from './sharing.ts'
 
 /** With 32 addresses, the message still fits the 32 KiB of a condition. */
@@ -37,7 +37,9 @@ const storedGrants = z.array(
   }),
 )
 
-/** Returns the message of the condition; undefined if the Service needs none: its addresses are allowed, and it shares none. */
+type StoredGrant = z.infer<typeof storedGrants>[number]
+
+/** Returns the message of the condition; undefined if a new leader needs none for the Service. */
 export function formatGrants(ledger: LedgerView, service: Service): string | undefined {
   const { holds, sharing } = ledger.allocation(service.key) ?? {}
   if (!holds) return undefined
@@ -48,7 +50,7 @@ export function formatGrants(ledger: LedgerView, service: Service): string | und
     holds.some(({ state }) => state.name === 'tolerated') ||
     holds.some(({ ip }) => ledger.existingAt(ip).length > 1 || digestGateways(ledger, ip))
   if (!isNeeded) return undefined
-  const entries = new Map<string, z.infer<typeof storedGrants>[number]>()
+  const entries = new Map<string, StoredGrant>()
   for (const { ip, grant, state } of holds) {
     const fields = {
       sharing: grant.hasKey ? digestSharing(service) : undefined,
@@ -69,23 +71,29 @@ export function formatGrants(ledger: LedgerView, service: Service): string | und
 export function readGrant(ledger: LedgerView, service: Service, ip: Ip): Grant | undefined {
   const entry = findEntry(service, ip)
   if (!entry) return undefined
-  const { ports } = fullSharingOf(service)
-  const stored = entry.ports === formatPorts(ports) ? ports : pickPorts(ports, entry.ports)
-  // If the ports of the gateways have changed since the grant, nobody knows who had a common port first. The Service keeps it.
-  const isSame = entry.gateways === digestGateways(ledger, ip)
-  const ofGateways = isSame ? [] : commonPorts(ports, gatewayPortsAt(ledger, ip))
-  return {
-    hasKey: entry.sharing !== undefined,
-    ports: [...new Set([...stored, ...ofGateways])],
-  }
+  const { stored, assumed } = readPorts(ledger, service, ip, entry)
+  return { hasKey: entry.sharing !== undefined, ports: [...stored, ...assumed] }
 }
 
-/** Returns whether each address has a stored grant, and none is for another key or backend than the Service has now. */
-export const hasCurrentGrants = (service: Service): boolean =>
+/** Returns whether each address has a stored grant for the present key and backend of the Service, with no assumed port. */
+export const hasCurrentGrants = (ledger: LedgerView, service: Service): boolean =>
   service.ips.every((ip) => {
     const entry = findEntry(service, ip)
-    return entry && (entry.sharing === undefined || entry.sharing === digestSharing(service))
+    return (
+      entry &&
+      (entry.sharing === undefined || entry.sharing === digestSharing(service)) &&
+      readPorts(ledger, service, ip, entry).assumed.length === 0
+    )
   })
+
+/** `assumed`: if the gateways have changed since the grant, nobody knows who had a common port first. The Service keeps it. */
+function readPorts(ledger: LedgerView, service: Service, ip: Ip, entry: StoredGrant) {
+  const { ports } = fullSharingOf(service)
+  const stored = entry.ports === formatPorts(ports) ? ports : pickPorts(ports, entry.ports)
+  const isSame = entry.gateways === digestGateways(ledger, ip)
+  const ofGateways = isSame ? [] : commonPorts(ports, gatewayPortsAt(ledger, ip))
+  return { stored, assumed: withoutPorts(ofGateways, stored) }
+}
 
 export const wasTolerated = (service: Service, ip: Ip): boolean =>
   findEntry(service, ip)?.tolerated === true
