@@ -1,6 +1,6 @@
 /** Which Service has which address (docs/addresses.md). */
 import { canGet, findUnused, havePortConflict, isOffered, mayShare } from './allocation-rules.ts'
-import { familiesOf, familyOf } from './objects.ts'
+import { familiesOf, familyOf, namespaceOf } from './objects.ts'
 import { hasSpeakerFault, holdersOf, isAnnouncedBy, listOf, poolOf } from './observation.ts'
 import type { Evidence, Invariant, Observation, ObservedService } from './observation.ts'
 import { ALL_ADDRESSES, EIP_POOL, GATEWAY_POOL, MAX_COUNT, isLimited } from './pools.ts'
@@ -84,12 +84,13 @@ export const ADDRESS_INVARIANTS = {
       const holders = holdersOf(now, ip)
       const names = listOf(holders.map(({ name }) => name))
       if (holders.length > 0 && poolOf(now, ip) === undefined) yield `${names} has ${ip}`
-      // Services of OpenELB always keep a shared address, also when users replace its annotations one after another.
-      if (holders.length < 2 || holders.some(({ options }) => options.openelb)) continue
       // The pool of an Eip has no rule.
       const { rule: _, ...unruled } = now
       const pairs = holders.flatMap((a, i) => holders.slice(0, i).map((b) => [a, b] as const))
       for (const [a, b] of pairs) {
+        // A Service of OpenELB keeps a shared address, also when users replace the annotations one after another.
+        const takesPort = havePortConflict(a, b) && namespaceOf(a.name) !== namespaceOf(b.name)
+        if ((a.options.openelb ?? b.options.openelb) && !takesPort) continue
         // One that may no longer share it keeps it while it can get no other, unless it takes connections (core/ipam/converge.ts).
         const haveShared = [a, b].every(({ name }) =>
           historyOf(evidence, name).some((it) => it.sharingKey ?? it.openelb),

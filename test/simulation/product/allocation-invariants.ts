@@ -16,6 +16,8 @@ import { withoutPrefix } from './pools.ts'
 
 /** A Service keeps an address that no pool contains for this time. */
 const GRACE_MS = 5000
+/** A Service gets an address back whose pool returns within a minute. The leader may change meanwhile. */
+const RETURN_MS = 80_000
 /** Until a new Service has its address: with a leader, and if that fails. */
 const ASSIGN_MS = { usual: 1000, failover: 20_000 }
 
@@ -42,7 +44,7 @@ function findConflict(
   return start === undefined ? undefined : start > round.at ? round.at : start - 30_000
 }
 
-/** Returns whether the Service is in conflict with another one on the address, and has changed or come there by `until`. */
+/** Returns whether the Service is in conflict with another one on the address, and has changed there by `until`. */
 function isIntruder(
   evidence: TimedEvidence,
   service: AssignedService,
@@ -51,18 +53,12 @@ function isIntruder(
 ): boolean {
   const from = findConflict(evidence, { ...service, ips: [ip] }, at)
   if (from === undefined) return false
-  const describe = (state: ApiState) => {
-    const { options: it = {}, ips } = findIn(state, service) ?? {}
-    return JSON.stringify([
-      it.sharingKey,
-      it.openelb,
-      it.port,
-      it.local,
-      it.commonPods,
-      ips?.includes(ip),
-    ])
-  }
-  return new Set(valuesIn(evidence.history.states, from, until).map(describe)).size > 1
+  const versions = valuesIn(evidence.history.states, from, until).flatMap((state) => {
+    const { options: it = {}, ips = [] } = findIn(state, service) ?? {}
+    if (!ips.map(withoutPrefix).includes(withoutPrefix(ip))) return []
+    return JSON.stringify([it.sharingKey, it.openelb, it.port, it.local, it.commonPods])
+  })
+  return new Set(versions).size > 1
 }
 
 export const ALLOCATION_INVARIANTS = {
@@ -70,7 +66,7 @@ export const ALLOCATION_INVARIANTS = {
     const { history } = evidence
     for (const { at, before, was, is, lost, gained, versions } of findChanges(evidence)) {
       if (lost.length === 0) continue
-      const returns = valuesIn(history.states, at - 120_000, at).some((state) =>
+      const returns = valuesIn(history.states, at - RETURN_MS, at).some((state) =>
         findIn(state, is)?.ips.some((ip) => gained.includes(ip) && !poolOf(state, ip)),
       )
       // Another host that comes before the first announcement was first.
@@ -194,7 +190,7 @@ export const ALLOCATION_INVARIANTS = {
         const stay = holdersOf(after, ip).filter(
           (it) => it !== is && holdersOf(evidence.now, ip).some(({ id }) => id === it.id),
         )
-        for (const other of hadIt ? [] : stay) {
+        for (const other of stay) {
           const fits = versions.some(({ state, service }) =>
             mayShare(
               poolOf(state, ip) === 'eip' ? { ...state, rule: 'reserved' } : state,

@@ -10,6 +10,7 @@ import { familyOf } from './objects.ts'
 import { hasOtherHost, hasStep, holdersOf, listOf, ownersOf } from './observation.ts'
 import type { Observation } from './observation.ts'
 import { RETRANSMIT_MS } from './stream.ts'
+import type { Step } from './steps.ts'
 import { timelinesOf } from './timeline.ts'
 
 const HOLD_DOWN_MS = 30_000
@@ -33,6 +34,11 @@ const findMovable = (now: Observation): string[] =>
 
 const findMaxLoad = (owners: readonly string[]): number =>
   Math.max(...Array.from(Map.groupBy(owners, (it) => it).values(), ({ length }) => length))
+
+/** Returns whether the step changes nothing that an owner depends on. */
+const sparesSpeakers = (step: Step): boolean =>
+  ['wait', 'scan', 'expireWatches'].includes(step.do) ||
+  ('target' in step && !step.target.startsWith('w'))
 
 export const OWNER_INVARIANTS = {
   *'a new address is announced only when kube-proxy has its rules'(evidence) {
@@ -261,7 +267,8 @@ export const OWNER_INVARIANTS = {
   },
 
   *'after a power failure or new speakers, each address is back on its node'({ now, earlier }) {
-    if (now.steps.length !== 1 || !hasStep(now, 'powerFailure', 'replaceSpeakers') || now.failure)
+    const steps = now.steps.filter((it) => !sparesSpeakers(it))
+    if (steps.length !== 1 || !hasStep(now, 'powerFailure', 'replaceSpeakers') || now.failure)
       return
     if (now.electsAsMetalLb !== earlier.at(-1)?.electsAsMetalLb) return
     for (const [ip, [was]] of earlier.at(-1)?.answering ?? []) {
