@@ -47,3 +47,8 @@ export const requestsOthers = (
   (options.pool !== undefined && ips.some((ip) => poolOf(state, ip) !== options.pool)) ||
   (!options.prefers &&
     familiesOf(options).some((family) => ips.every((ip) => familyOf(ip) !== family)))
+
+/** Returns whether the Service lacks an address that it asks for. */
+export const isWaiting = (state: ApiState, service: AssignedService): boolean =>
+  service.ips.length < (service.options.count ?? 1) * familiesOf(service.options).length ||
+  requestsOthers(state, service, service.ips)

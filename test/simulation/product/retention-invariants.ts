@@ -1,5 +1,5 @@
 /** Judges what becomes of the addresses of a deleted Service (docs/addresses.md). */
-import { findChanges, findIn, isSurplus, requestsOthers } from './allocation-changes.ts'
+import { findChanges, findIn, isSurplus, isWaiting, requestsOthers } from './allocation-changes.ts'
 import { changesType, findRetentions, isOffered, mayShare } from './allocation-rules.ts'
 import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { ApiState, AssignedService, History, Period, TimedInvariant } from './history.ts'
@@ -232,7 +232,16 @@ export const RETENTION_INVARIANTS = {
         (it) =>
           it.id !== is.id && findIn(after, it) && it.ips.some((ip) => former.ips.includes(ip)),
       )
-      if (isUntouched && !isTaken && isPlain && !hasFault && !isBlocked)
+      // A waiting Service has got the address, but was deleted or changed before its status showed it.
+      const isTakenUnwritten = valuesIn(history.states, at - WRITE_MS, at).some((state) =>
+        state.services.some(
+          (it) =>
+            it.name !== is.name &&
+            isWaiting(state, it) &&
+            findIn(valueAt(history.states, at + WRITE_MS), it)?.options !== it.options,
+        ),
+      )
+      if (isUntouched && !isTaken && !isTakenUnwritten && isPlain && !hasFault && !isBlocked)
         yield (
           !former.ips.includes(
             gained.find((ip) => former.ips.some((it) => familyOf(it) === familyOf(ip))) ?? '',
