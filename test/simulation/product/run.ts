@@ -18,6 +18,8 @@ const SETTLE_MS = 75_000
 const SETTLE_WITHOUT_FAULTS_MS = 50_000
 /** The controller remembers the hosts that a replaced speaker has found (controller/home-nodes/speakers.ts). */
 const FORMER_HOSTS_MS = 120_000
+/** Default of `--announce-refresh`. */
+const REFRESH_MS = 150_000
 /** Until all programs are ready. */
 const START_MS = 10_000
 const STEP_MS = 20
@@ -82,6 +84,9 @@ export function run(testCase: Case, judge = findNewViolations): Promise<Result> 
       const isReplaced = recent.some((it) => it.do === 'replaceSpeakers')
       const hadHosts = world.foreign.size > 0 || recent.some((it) => it.do === 'removeHosts')
       if (isReplaced && hadHosts) await clock.advance(FORMER_HOSTS_MS)
+      // An owner whose link is cut misses the announcement of another host, and finds that host with its next probe.
+      if (recent.some((it) => it.do === 'addConflict') && recent.some((it) => it.do === 'cut'))
+        await clock.advance(REFRESH_MS)
       // An address may return only after the next check of its node, and the reports follow that move.
       if (recent.some((it) => it.do === 'loseRules')) await clock.advance(SETTLE_WITHOUT_FAULTS_MS)
       // No retention expires while the cluster is observed.
