@@ -65,7 +65,12 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
       [before, valueAt(demands, after.at - NEW_MS)].some(hasNoneOf)
     const isNew = begins('layer2') || begins('bgp') || !before.pool || isPassedOn
     const policyOf = ({ holders }: Demand) => holders.some(({ options }) => options.local)
-    const ended = left('layer2').filter(
+    // A node that was just drained still has its share of an all-nodes address.
+    const drained = (before.isOnAllNodes ? valueAt(demands, after.at - NEW_MS).layer2 : []).filter(
+      (node) =>
+        !before.layer2.includes(node) && before.holders.some((it) => it.pods.includes(node)),
+    )
+    const ended = [...left('layer2'), ...drained].filter(
       (node) =>
         valuesIn(demands, after.at - NEW_MS, before.at).some((it) => it.preferred.includes(node)) &&
         after.holders.every((it) => !it.pods.includes(node)),
