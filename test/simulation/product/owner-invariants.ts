@@ -136,13 +136,17 @@ export const OWNER_INVARIANTS = {
         const couldStay = valuesIn(moments, at - REACTION_MS, at - 1).every(
           (it) => it.answering.includes(from) && it.demand.preferred.includes(from),
         )
+        const others = working.filter((it) => it !== cached)
         if (
           couldStay &&
           demand.holders.some(({ homes }) => homes.includes(cached ?? '')) &&
           demand.preferred.includes(from) &&
           working.includes(from)
         )
-          yield at < fault.at + HOLD_DOWN_MS && `${ip} at ${seconds(at)}: ${cached}`
+          yield (
+            at < fault.at + HOLD_DOWN_MS &&
+            `${ip} at ${seconds(at)}: ${cached}, beside ${listOf(others)}`
+          )
       }
     }
   },
