@@ -32,7 +32,7 @@
  *   away                | lost      | the home node is still no member after MAX_AWAY_MS, or the owner in its place is dead
  *   new, starting, away | lost      | the home node is stable, and has been a member for START_MS. If the address gets its first
  *                       |           | candidate after the hold-down, as with a late first pod, START_MS count from then
- *   new, starting, away | away      | the home node is no member
+ *                       | away      | the home node is no member
  *                       | starting  | the home node is a member
  */
 

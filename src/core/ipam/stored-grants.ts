@@ -86,7 +86,7 @@ export const hasCurrentGrants = (ledger: LedgerView, service: Service): boolean 
     )
   })
 
-/** `assumed`: if the gateways have changed since the grant, nobody knows who had a common port first. The Service keeps it. */
+/** `assumed`: if the gateways have changed since the grant, the status does not show who had a common port first. The Service keeps it. */
 function readPorts(ledger: LedgerView, service: Service, ip: Ip, entry: StoredGrant) {
   const { ports } = fullSharingOf(service)
   const stored = entry.ports === formatPorts(ports) ? ports : pickPorts(ports, entry.ports)
