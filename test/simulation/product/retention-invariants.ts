@@ -175,11 +175,18 @@ export const RETENTION_INVARIANTS = {
             holdersOf(it, ip).some(({ name }) => name === taker.name) &&
             holdersOf(it, ip).length > 1,
         )
+        // The successor may have the address already: its write can arrive after that of a sharer.
+        const holders = [
+          service,
+          ...valuesIn(states, at, end.at).flatMap((it) => successorIn(it) ?? []),
+        ]
+        const mayShareWithHolder = (it: AssignedService) =>
+          holders.some((holder) => mayShare(end, it, holder))
         yield (
           taker.name !== service.name &&
           !isRequestedBy(taker.name) &&
           !hasShared &&
-          !versionsOf(taker.name).some((it) => mayShare(end, it, service)) &&
+          !versionsOf(taker.name).some(mayShareWithHolder) &&
           `${taker.name} gets ${ip} of ${service.name} at ${seconds(end.at)}`
         )
       }

@@ -113,6 +113,19 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'blue/a', pods: ['w1'], options: { count: 3 } },
     ],
   },
+  'the status of a new sharer can show a retained address before that of its Service': {
+    seed: 2,
+    nodes: 3,
+    steps: [
+      { do: 'pools', layout: 'one', retain: 'briefly' },
+      { do: 'apply', name: 'blue/a', pods: ['w2'], options: {} },
+      { do: 'check' },
+      { do: 'slowApi', ms: 20000, maxDelayMs: 2000, loss: 0 },
+      { do: 'delete', name: 'blue/a' },
+      { do: 'apply', name: 'blue/a', pods: ['w2'], options: { sharingKey: 'z' } },
+      { do: 'apply', name: 'red/a', pods: ['w2'], options: { sharingKey: 'z', port: 80 } },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
