@@ -4,11 +4,13 @@
  *
  *   start       | the list                                   | the hold-down ends when the data path is prepared
  *   ------------|--------------------------------------------|--------------------------------------------------------
- *   together    | has no stable member                       | yes: the others are only a moment ahead
+ *   together    | has no member that is or was stable        | yes: the others are only a moment ahead
  *   replacement | says that this node's speaker has left     | unless the node has just booted, and kube-proxy with it
  *   other       |                                            | no
+ *
+ * The last speaker of three is in hold-down, since it may be the isolated one. But it was stable, and owns all addresses.
  */
-import { isStable } from '../memberlist/node-metadata.ts'
+import { isInHoldDownAgain, isStable } from '../memberlist/node-metadata.ts'
 import { STATE } from '../wire/memberlist/stream.ts'
 import type { PushNodeState } from '../wire/memberlist/stream.ts'
 
@@ -31,9 +33,11 @@ export class PlannedStart {
   onMemberList(nodes: readonly Pick<PushNodeState, 'name' | 'state' | 'meta'>[]): void {
     // A speaker that only pulls the members sends none.
     if (this.#start || nodes.length === 0) return
-    const hasStable = nodes.some(({ state, meta }) => state === STATE.alive && isStable(meta))
+    const hasOwner = nodes.some(
+      ({ state, meta }) => state === STATE.alive && (isStable(meta) || isInHoldDownAgain(meta)),
+    )
     const hasLeft = nodes.some(({ name, state }) => name === this.#self && state === STATE.left)
-    this.#start = !hasStable ? 'together' : hasLeft ? 'replacement' : 'other'
+    this.#start = !hasOwner ? 'together' : hasLeft ? 'replacement' : 'other'
   }
 
   onPrepared(hasJustBooted: boolean): void {

@@ -9,6 +9,7 @@ import {
   decodeVerificationTag,
   encodeNodeMetadata,
   isBellwether,
+  isInHoldDownAgain,
   isStable,
   protocolVersionOf,
 } from './node-metadata.ts'
@@ -56,6 +57,22 @@ for (const [what, stable, interfaces, macs, expected] of [
     assert.deepEqual(decodeMacs(meta), macs.map(hex))
   })
 }
+
+test('memberlist/node-metadata: only a hold-down after the first one has its own flag', () => {
+  const metas = [
+    encodeNodeMetadata(false, 1),
+    encodeNodeMetadata(true, 1, { wasStable: true }),
+    encodeNodeMetadata(false, 1, { wasStable: true }),
+  ]
+  assert.deepEqual(
+    metas.map((meta) => [meta[3], isStable(meta), isInHoldDownAgain(meta)]),
+    [
+      [0x30, false, false],
+      [0x31, true, false],
+      [0x70, false, true],
+    ],
+  )
+})
 
 for (const [what, meta, expected] of [
   ["MetalLB's speakers", '', [false, true]],

@@ -2,7 +2,7 @@
  * Metadata that Bellwether's speakers publish in their alive messages (memberlist NodeMeta). MetalLB's speakers send
  * none and forward it. It says:
  * - The speaker is Bellwether's, and monitors others (core/failure-detector/).
- * - Whether it is stable (hold-down.ts).
+ * - Whether it is stable (hold-down.ts), or has been since its start (core/home-nodes/planned-start.ts).
  * - The verification tag of its start (core/gossip/verify-handover.ts).
  * - The MACs with which it announces (core/layer2/address-conflicts.ts).
  * - The interfaces on which it cannot announce (core/layer2/interface-states.ts).
@@ -53,6 +53,8 @@ const ALL_NODES_NOT_READY = 0x08
 const ELECTS_LAST_OWNER = 0x10
 /** Absent in releases that do not know the problem `apiServer`. */
 const KNOWS_API_PROBLEM = 0x20
+/** Set in each hold-down but the first. Absent in earlier releases. */
+const WAS_STABLE = 0x40
 const TAG_AT = FLAGS_AT + 1
 const TAG_BYTES = 4
 const MACS_AT = TAG_AT + TAG_BYTES + 1
@@ -88,6 +90,8 @@ export interface NodeState {
   readonly addresses?: readonly Ip[]
   /** Published with `addresses`. */
   readonly checks?: CheckResults
+  /** The speaker has been stable at some time since its start. */
+  readonly wasStable?: boolean
 }
 
 /**
@@ -103,13 +107,15 @@ export function encodeNodeMetadata(
     servingState,
     addresses,
     checks,
+    wasStable,
   }: NodeState = {},
   { revision, startedAt }: Rollout = { revision: 0, startedAt: 0 },
 ): Uint8Array {
   const trailer = servingState ? [...encodeServingState(servingState)] : []
   const allNodes =
     allNodesReady === undefined ? 0 : allNodesReady ? ALL_NODES_READY : ALL_NODES_NOT_READY
-  const flags = ELECTS_LAST_OWNER | KNOWS_API_PROBLEM | allNodes | (stable ? STABLE : 0)
+  const stability = stable ? STABLE : wasStable ? WAS_STABLE : 0
+  const flags = ELECTS_LAST_OWNER | KNOWS_API_PROBLEM | allNodes | stability
   const bytes = [...MAGIC, flags, ...bigEndian(verificationTag, TAG_BYTES)]
   const sent = macs.slice(0, MAX_MACS)
   bytes.push(sent.length, ...sent.flatMap((mac) => [...mac]))
@@ -167,6 +173,10 @@ const servingBytesOf = (meta: Uint8Array): Uint8Array =>
 /** Returns whether the member may take over addresses; other programs have no hold-down. */
 export const isStable = (meta: Uint8Array): boolean =>
   !isBellwether(meta) || ((meta[FLAGS_AT] ?? 0) & STABLE) !== 0
+
+/** Returns whether the member is in hold-down, and was stable before. */
+export const isInHoldDownAgain = (meta: Uint8Array): boolean =>
+  isBellwether(meta) && ((meta[FLAGS_AT] ?? 0) & WAS_STABLE) !== 0
 
 /** Returns whether the node can serve addresses together with others; undefined: not known. */
 export function decodeAllNodesReady(meta: Uint8Array): boolean | undefined {

@@ -41,6 +41,7 @@ export class OwnState {
   toAlive(isStable: boolean | undefined): Alive {
     const { address, vsn = VSN, revision = 0 } = this.#options
     const rollout = { revision, startedAt: this.#startedAt }
+    if (isStable) this.nodeState = { ...this.nodeState, wasStable: true }
     return {
       kind: 'alive',
       node: this.#name,

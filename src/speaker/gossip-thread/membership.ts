@@ -7,6 +7,7 @@ import {
   decodeMacs,
   decodeServing,
   isBellwether,
+  isInHoldDownAgain,
 } from '../../core/memberlist/node-metadata.ts'
 import { anySucceeds } from '../../adapters/process/delay.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
@@ -75,7 +76,7 @@ export class Membership {
       self: bindAddress,
       members: () => new Set(this.usable.map(({ addr }) => formatIpBytes(addr))),
       pull: (address) => shell.pull(address, bindPort),
-      join: (address) => shell.join(address, bindPort),
+      join: (address) => this.#join(address, bindPort),
       onJoined: () => {
         shell.run((node, now) => node.holdDown.initialJoinDone(now))
         toMain({ kind: 'joined' })
@@ -155,6 +156,18 @@ export class Membership {
     this.joiner.close()
     this.#faultTimer.cancel()
     this.shell.leave()
+  }
+
+  /**
+   * The reply to a join is the state before the join. An isolated member becomes stable by that join, so a speaker that starts
+   * pulls again. Otherwise it would find no stable member, skip its hold-down, and take all addresses.
+   */
+  async #join(address: string, port: number): Promise<boolean> {
+    if (!(await this.shell.join(address, port))) return false
+    const isOutdated = ({ addr, meta }: Member) =>
+      isInHoldDownAgain(meta) && formatIpBytes(addr) === address
+    if (!this.joiner.joined && this.usable.some(isOutdated)) await this.shell.pull(address, port)
+    return true
   }
 
   #onMembersChanged(): void {

@@ -118,6 +118,34 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'kill', target: 'w1' },
     ],
   },
+  'a speaker that starts beside the last one has a hold-down': {
+    seed: 113000367,
+    nodes: 3,
+    plain: true,
+    steps: [
+      apply('red/a', {}, ALL),
+      apply('red/b', {}, ['w1', 'w3']),
+      apply('red/c', {}, ALL),
+      { do: 'fail', node: 'w3', part: 'power' },
+      { do: 'wait', ms: 20_000 },
+      { do: 'reboot', node: 'w2', ms: 20_000 },
+    ],
+  },
+  'it has one also if its join ends before the last speaker says that it is stable': {
+    seed: 1,
+    nodes: 3,
+    plain: true,
+    steps: [
+      ...['red/a', 'red/b', 'red/c', 'blue/a', 'blue/b'].map((name) =>
+        apply(name, {}, ['w1', 'w2']),
+      ),
+      { do: 'check' },
+      { do: 'fail', node: 'w3', part: 'power' },
+      { do: 'wait', ms: 6000 },
+      { do: 'deleteNode' },
+      { do: 'reboot', node: 'w2', ms: 20_000 },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

@@ -6,21 +6,7 @@ import { OPEN_CASES, findOpenCase } from './open-cases.ts'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
 
-const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
-  'after only one speaker was left, the next one skips its hold-down': {
-    seed: 113000367,
-    plain: true,
-    steps: [
-      { do: 'apply', name: 'red/a', pods: ['w1', 'w2', 'w3'], options: {} },
-      { do: 'apply', name: 'red/b', pods: ['w1', 'w3'], options: {} },
-      { do: 'apply', name: 'red/c', pods: ['w3'], options: {} },
-      { do: 'scale', name: 'red/c', pods: ['w1', 'w2', 'w3'] },
-      { do: 'fail', node: 'w3', part: 'power' },
-      { do: 'wait', ms: 20000 },
-      { do: 'reboot', node: 'w2', ms: 20000 },
-    ],
-  },
-}
+const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {}
 
 test('open: each known fault has a case', () => {
   assert.deepEqual(Object.keys(CASES), Object.keys(OPEN_CASES))

@@ -4,12 +4,7 @@
  */
 import type { ALL_INVARIANTS, Violation } from './invariants.ts'
 
-export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]> = {
-  'after only one speaker was left, the next one skips its hold-down': [
-    'a speaker that has started takes no address from another in its hold-down',
-    /beside \[w\d+\]$/,
-  ],
-}
+export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]> = {}
 
 export const findOpenCase = ({ invariant, text }: Violation): string | undefined =>
   Object.entries(OPEN_CASES).find(([, it]) => it[0] === invariant && it[1].test(text))?.[0]
