@@ -8,7 +8,7 @@
  *   replacement | says that this node's speaker has left     | unless the node has just booted, and kube-proxy with it
  *   other       |                                            | no
  *
- * The last speaker of three is in hold-down, since it may be the isolated one. But it was stable, and owns all addresses.
+ * After most speakers have died, the others are in hold-down, too. They are no moment ahead: their metadata says that they were stable.
  */
 import { isInHoldDownAgain, isStable } from '../memberlist/node-metadata.ts'
 import { STATE } from '../wire/memberlist/stream.ts'

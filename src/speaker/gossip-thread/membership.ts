@@ -159,7 +159,7 @@ export class Membership {
   }
 
   /**
-   * The reply to a join is the state before the join. An isolated member becomes stable by that join, so a speaker that starts
+   * The reply to a join is the state before the join. An isolated member can become stable by that join, so a speaker that starts
    * pulls again. Otherwise it would find no stable member, skip its hold-down, and take all addresses.
    */
   async #join(address: string, port: number): Promise<boolean> {
