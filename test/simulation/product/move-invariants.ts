@@ -70,6 +70,8 @@ export const MOVE_INVARIANTS = {
         if (!from || !to || from === to || !isIn(round, { at }) || period.until > round.until)
           continue
         const near = causes.filter((it) => overlaps(it, period, REACTION_MS))
+        // A node that starts has not failed: it yields to one whose hold-down ends earlier.
+        if (near.some((it) => it.kind === 'nodeJoins' && isIn(it, { at }))) continue
         const isFailover =
           near.length > 0 && near.every((it) => isFault(it) && it.nodes?.join() === from)
         const hasOneHome =
