@@ -71,6 +71,18 @@ export class AddressBuckets {
     this.#assigned = this.#numbered = undefined
   }
 
+  /**
+   * Moves the buckets of nodes without pods at once. For buckets of the previous process, while another node owns the address: that
+   * owner has moved them meanwhile, and can stop before this speaker would switch.
+   */
+  catchUp(weights: Weights, now: number): void {
+    if (weights.size === 0 || this.#current.every((node) => weights.has(node))) return
+    const nodes = assignBuckets(weights)
+    this.#current = this.#current.map((node, i) => (weights.has(node) ? node : (nodes[i] ?? node)))
+    // A planned move to this node still waits for the switch: the change may be new to other speakers.
+    this.#next = { nodes, at: now + SWITCH_MS }
+  }
+
   /** Chooses the next node of each bucket. The nodes of `weights` are alive. */
   assign(owner: string, weights: Weights, dead: ReadonlySet<string>, now: number): void {
     if (weights.size === 0 && dead.has(owner)) return

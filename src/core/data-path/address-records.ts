@@ -9,6 +9,7 @@
  *   unused    | starting  | the election lists the address
  *             | (expired) | after KEPT_MS: its owners and buckets are forgotten
  *   starting  | used      | the address has a live owner, which gets all buckets, as on a speaker without old buckets
+ *   restored  | used      | the address has a live owner. If that is another node, the buckets of nodes without pods move at once
  *   any       | unused    | the election lists it no longer: its Service, its pool or its last pod is gone
  *
  * `place` says whether all nodes serve it, which the kernel has room for at MAX_ALL_NODES_ADDRESSES addresses. A bucket is a share of
@@ -24,7 +25,7 @@
  *   any       | none      | no Service requests all nodes
  *
  * An address with buckets in the kernel begins as `placed`. If the election lists the address already, and the speaker has
- * started less than ALL_NODES_LIFETIME_S ago, the address goes to `used` and keeps its buckets.
+ * started less than ALL_NODES_LIFETIME_S ago, the address goes to `restored` and keeps its buckets.
  */
 import { AddressBuckets } from './address-buckets.ts'
 import type { Weights } from './address-buckets.ts'
@@ -56,7 +57,7 @@ interface State<Name> {
 }
 
 interface AddressRecord {
-  use: State<'unused' | 'starting' | 'used'>
+  use: State<'unused' | 'starting' | 'restored' | 'used'>
   place: State<'none' | 'waiting' | 'placed'>
   /** Undefined: no candidate is alive, or the address is unused. */
   owner?: string | undefined
@@ -155,7 +156,7 @@ export class AddressRecords {
         this.#self,
         (i) => new OwnerHistory(this.#self, buckets[i]),
       )
-      if (record.use.is === 'starting' && isJustStarted) record.use = { is: 'used', since: now }
+      if (record.use.is === 'starting' && isJustStarted) record.use = { is: 'restored', since: now }
       // The kernel also has the buckets of addresses without a place. So an address that several nodes serve counts as older.
       const isSpread = new Set(buckets.map(([node]) => node)).size > 1
       record.place = { is: 'placed', since: startedAt - SETTLE_MS * (isSpread ? 2 : 1) }
@@ -252,15 +253,14 @@ export class AddressRecords {
     now: number,
   ): void {
     const { owner, history, use } = record
+    const weights = this.#findWeights(address, hops)
     if (this.#isAlive(owner)) {
-      if (use.is === 'starting') {
-        record.buckets?.startAt(owner, now)
-        record.use = { is: 'used', since: now }
-      }
+      if (use.is === 'starting') record.buckets?.startAt(owner, now)
+      if (use.is === 'restored' && owner !== this.#self) record.buckets?.catchUp(weights, now)
+      if (use.is !== 'used') record.use = { is: 'used', since: now }
       if (address) record.buckets ??= new AddressBuckets(this.#self, () => history.copy())
     }
-    if (owner !== undefined)
-      record.buckets?.assign(owner, this.#findWeights(address, hops), this.#dead, now)
+    if (owner !== undefined) record.buckets?.assign(owner, weights, this.#dead, now)
     if (record.buckets && address) record.buckets.byClient = address.byClient
     record.buckets?.advance(now)
   }

@@ -60,7 +60,7 @@ export class ForwardingClient {
   readonly #records: AddressRecords
   /** The records include what the previous process has left in the kernel. */
   #isRestored = false
-  /** Buckets of the previous process can lead to nodes without pods until this time. Undefined: the first plan will show it. */
+  /** Buckets of the previous process can differ from those of other speakers until this time. Undefined: the first plan will show it. */
   #oldBucketsUntil: number | undefined
   readonly #peers = new AskedPeers()
   #outdated: readonly string[] = []

@@ -239,6 +239,22 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'partition', node: 'w3', others: ['w1', 'w2', 'w4'], ms: 20000 },
     ],
   },
+  'a new speaker that must take over at once passes nothing to a node that has lost its pods': {
+    seed: 4,
+    nodes: 3,
+    protects: true,
+    steps: [
+      {
+        do: 'apply',
+        name: 'blue/a',
+        pods: ['w2', 'w3'],
+        options: { local: true, count: 3, allNodes: true },
+      },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: false },
+      { do: 'scale', name: 'blue/a', pods: ['w1', 'w2'] },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
