@@ -190,6 +190,21 @@ test('data-path/address-records: restored buckets go on only if the kernel still
   assert.deepEqual([serversAt(5000), serversAt(200_000)], [['c'], ['b']])
 })
 
+test('data-path/address-records: restored buckets leave a node without pods at once, unless this node passes packets', () => {
+  const buckets = Array.from({ length: BUCKETS }, () => ['c'])
+  const serversOfRestored = (owner: string, nodes: readonly string[]) => {
+    const records = new TestRecords('a')
+    records.setOwner(VIP, owner, 0)
+    records.restore([{ ip: VIP, previous: [], buckets }], 0, 0)
+    const table = serve(records, owner, nodes, 0)
+    assert.ok(table.nodes.includes('c'), 'its connections may still be open')
+    return serversOf(table)
+  }
+  assert.deepEqual(serversOfRestored('b', ['b']), ['b'])
+  assert.deepEqual(serversOfRestored('b', ['b', 'c']), ['c'])
+  assert.deepEqual(serversOfRestored('a', ['b']), ['c'])
+})
+
 test('data-path/address-records: in a large cluster, a node that returns asks who had its buckets', () => {
   const others = Array.from({ length: 11 }, (_, i) => `n${i}`)
   const [owner, returned] = [new TestRecords('n0'), new TestRecords('a')]
