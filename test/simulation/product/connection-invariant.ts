@@ -58,6 +58,16 @@ export const CONNECTION_INVARIANT = {
             ({ step, ...it }) => step.do === 'reboot' && step.node === by && isIn(forwarded, it),
           )
         if (hasForgotten) continue
+        // Of two speakers, neither can tell which one was cut off, so the one that returns has no hold-down (docs/reference/limits.md).
+        const returnsAsEqual = history.steps.some(
+          ({ step, until }) =>
+            step.do === 'cut' &&
+            step.keepsCarrier &&
+            step.node === by &&
+            isIn({ at: until, until: until + REACTION_MS }, { at }) &&
+            valueAt(history.nodes, until - 1).working.length === 1,
+        )
+        if (kind === 'reset' && returnsAsEqual) continue
         const mayBreak = timeline.causes.some((it) => {
           const { breaks } = COSTS[it.kind]
           if (breaks === 'opened meanwhile')
