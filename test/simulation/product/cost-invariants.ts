@@ -10,6 +10,7 @@ import { listOf } from './observation.ts'
 import type { Verdict } from './observation.ts'
 import { timelinesOf } from './timeline.ts'
 import type { Moment, Timeline } from './timeline.ts'
+import { servingPodsOf } from './users.ts'
 
 /** The hold-down, and the time to publish its end. */
 export const RETURN_MS = 40_000
@@ -217,6 +218,14 @@ export const COST_INVARIANTS = {
         const isNew = timeline.causes.some(
           (it) => it.kind === 'newAddress' && overlaps(it, period, REACTION_MS),
         )
+        // A speaker can see the deletion of one sharer before the first pod of another.
+        const served = lately.map(({ holders }) =>
+          holders.filter((it) => servingPodsOf(it).length > 0),
+        )
+        const staysServed = served[0]?.some(({ id }) =>
+          served.every((all) => all.some((it) => it.id === id)),
+        )
+        if (!staysServed) continue
         yield isNeeded && !hasFault && !isNew && `${ip} at ${seconds(at)}, by ${node}`
       }
     }
