@@ -136,6 +136,9 @@ export const OWNER_INVARIANTS = {
         const couldStay = valuesIn(moments, at - REACTION_MS, at - 1).every(
           (it) => it.answering.includes(from) && it.demand.preferred.includes(from),
         )
+        // A node in hold-down takes a shared address from one that cannot serve all of its Services.
+        if (demand.holders.some(({ options, pods }) => options.local && !pods.includes(from)))
+          continue
         const others = working.filter((it) => it !== cached)
         if (
           couldStay &&
