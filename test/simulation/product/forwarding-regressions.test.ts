@@ -255,6 +255,24 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'scale', name: 'blue/a', pods: ['w1', 'w2'] },
     ],
   },
+  'the first speaker after a restart of all asks the nodes whose speakers are not back yet': {
+    seed: 3,
+    nodes: 3,
+    protects: true,
+    steps: [
+      {
+        do: 'apply',
+        name: 'blue/a',
+        pods: ['w1', 'w2', 'w3'],
+        options: { local: true, allNodes: true },
+      },
+      { do: 'check' },
+      { do: 'reboot', node: 'w3', ms: 6000 },
+      { do: 'drain', node: 'w1', bySelector: true },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: true },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
