@@ -109,8 +109,10 @@ export const KERNEL_INVARIANTS = {
     for (const timeline of timelinesOf(evidence)) {
       for (const [before, moment] of pairsOf(timeline.moments)) {
         const period = { at: moment.at, until: moment.at }
+        // The buckets of an address without pods expire.
         const isSwitch =
           moment.demand.isOnAllNodes &&
+          moment.demand.layer2.length > 0 &&
           before.cached === moment.cached &&
           before.servers.join() !== moment.servers.join()
         if (!isSwitch || !isIn(round, moment) || !isJudged(timeline, period)) continue
