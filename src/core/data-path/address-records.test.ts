@@ -205,6 +205,19 @@ test('data-path/address-records: restored buckets leave a node without pods at o
   assert.deepEqual(serversOfRestored('a', ['b']), ['c'])
 })
 
+test('data-path/address-records: a speaker that knows no peers yet asks the nodes of all restored buckets', () => {
+  const buckets = Array.from({ length: BUCKETS }, (_, i) => (i === 0 ? ['b'] : ['a', 'b', 'c']))
+  const records = new TestRecords('a')
+  records.setOwner(VIP, 'a', 0)
+  records.restore([{ ip: VIP, previous: [], buckets }], 0, 0)
+  serve(records, 'a', ['a'], 0)
+  const table = tableOf(records, 1000)
+  assert.deepEqual(
+    table.previous.flatMap((it) => nodeAt(table, it[0]) ?? []),
+    ['b', 'c'],
+  )
+})
+
 test('data-path/address-records: in a large cluster, a node that returns asks who had its buckets', () => {
   const others = Array.from({ length: 11 }, (_, i) => `n${i}`)
   const [owner, returned] = [new TestRecords('n0'), new TestRecords('a')]

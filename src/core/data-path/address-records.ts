@@ -152,6 +152,9 @@ export class AddressRecords {
       record.history = new OwnerHistory(this.#self, previous)
       for (const owner of latest.toReversed()) record.history.add(owner, now)
       if (!buckets) continue
+      // When all speakers restart, this one can get a bucket before it knows its peers. The other buckets name them.
+      const others = new Set(buckets.flat().filter((node) => node !== this.#self))
+      if (others.size <= MAX_PREVIOUS) record.history.addEarlier([...others])
       record.buckets = new AddressBuckets(
         this.#self,
         (i) => new OwnerHistory(this.#self, buckets[i]),

@@ -14,20 +14,6 @@ test('data-path/asked-peers: a node stays while its speaker restarts, but not af
   )
 })
 
-test('data-path/asked-peers: the nodes of the previous process count for a while, as far as there is room', () => {
-  const peers = new AskedPeers()
-  peers.setReady(['a', 'b'], 0)
-  peers.restore(new Set(['a', 'c', 'd', 'e', 'f']), 0)
-  peers.forget(new Set(['c']))
-  assert.deepEqual(
-    [choosePeers(peers.findReady(59_000)), choosePeers(peers.findReady(60_000))],
-    [
-      ['a', 'b', 'd', 'e'],
-      ['a', 'b'],
-    ],
-  )
-})
-
 test('data-path/asked-peers: none if the rules have no room for all', () => {
   const peers = new AskedPeers()
   peers.setReady(['a', 'b', 'c', 'd', 'e'], 0)

@@ -11,14 +11,6 @@ const GRACE_MS = 60_000
 export class AskedPeers {
   /** Until when each node is asked. */
   readonly #until = new Map<string, number>()
-  /** The nodes that the previous process has asked. When all speakers restart, theirs may come later than this one. */
-  #restored: ReadonlySet<string> = new Set()
-  #restoredUntil = -Infinity
-
-  restore(nodes: ReadonlySet<string>, now: number): void {
-    this.#restored = nodes
-    this.#restoredUntil = now + GRACE_MS
-  }
 
   /** Takes the other members that have published that their rules work. Other nodes may keep a packet. */
   setReady(nodes: readonly string[], now: number): void {
@@ -32,17 +24,11 @@ export class AskedPeers {
   /** A dead node boots without rules. */
   forget(dead: ReadonlySet<string>): void {
     for (const node of dead) this.#until.delete(node)
-    this.#restored = this.#restored.difference(dead)
   }
 
   /** Returns the nodes that return the packets that they do not know. */
   findReady(now: number): ReadonlySet<string> {
-    const ready = new Set([...this.#until].flatMap(([node, until]) => (until > now ? node : [])))
-    // With one node too many, none would be asked.
-    for (const node of now < this.#restoredUntil ? this.#restored : []) {
-      if (ready.size < MAX_PREVIOUS) ready.add(node)
-    }
-    return ready
+    return new Set([...this.#until].flatMap(([node, until]) => (until > now ? node : [])))
   }
 }
 

@@ -304,12 +304,9 @@ export class ForwardingClient {
     const { self, clock, fetchRoutes } = this.#deps
     const stored = await fetchRoutes()
     this.#neighbors.restore(stored.senders, clock.now())
-    const { names } = this.#neighbors
     // The previous process has tested these nodes.
-    const asked = [...new Set(Object.values(stored.previous).flat())]
-    this.#tested.restore(asked, clock.now())
-    this.#peers.restore(new Set(asked.flatMap((it) => names.get(it) ?? [])), clock.now())
-    const addresses = groupByAddress(stored, self, names)
+    this.#tested.restore(Object.values(stored.previous).flat(), clock.now())
+    const addresses = groupByAddress(stored, self, this.#neighbors.names)
     this.#records.restore(addresses, this.#startedAt, clock.now())
     if (addresses.every(({ buckets }) => !buckets)) this.#oldBucketsUntil = -Infinity
     this.#isRestored = true
