@@ -7,6 +7,7 @@ export const NAMED_HOPS: StepInputs['hops'] = { find: (_, node) => node, isNeigh
 
 export class TestRecords extends AddressRecords {
   peers: readonly string[] = []
+  absent: readonly string[] = []
   #weighted: StepInputs['weighted'] = []
 
   setOwners(ips: readonly string[], owner: string | undefined, now: number): void {
@@ -16,7 +17,7 @@ export class TestRecords extends AddressRecords {
   /** Only these addresses request all nodes. Each of the `nodes` has one pod. */
   request(ips: readonly string[], nodes: readonly string[], byClient = false): void {
     const weights = new Map(nodes.map((node) => [node, 1]))
-    this.#weighted = ips.map((ip) => ({ ip, weights, byClient }))
+    this.#weighted = ips.map((ip) => ({ ip, weights, byClient, absent: this.absent }))
   }
 
   plan(now: number, hops = NAMED_HOPS): Omit<Plan, 'switchAt'> {

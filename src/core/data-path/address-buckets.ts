@@ -75,10 +75,11 @@ export class AddressBuckets {
    * Moves the buckets of nodes without pods at once. For buckets of the previous process, while another node owns the address: that
    * owner has moved them meanwhile, and can stop before this speaker would switch.
    */
-  catchUp(weights: Weights, now: number): void {
-    if (weights.size === 0 || this.#current.every((node) => weights.has(node))) return
+  catchUp(weights: Weights, absent: readonly string[], now: number): void {
+    const hasPods = (node: string) => weights.has(node) || absent.includes(node)
+    if (weights.size === 0 || this.#current.every(hasPods)) return
     const nodes = assignBuckets(weights)
-    this.#current = this.#current.map((node, i) => (weights.has(node) ? node : (nodes[i] ?? node)))
+    this.#current = this.#current.map((node, i) => (hasPods(node) ? node : (nodes[i] ?? node)))
     // A planned move to this node still waits for the switch: the change may be new to other speakers.
     this.#next = { nodes, at: now + SWITCH_MS }
   }

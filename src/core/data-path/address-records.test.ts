@@ -192,8 +192,13 @@ test('data-path/address-records: restored buckets go on only if the kernel still
 
 test('data-path/address-records: restored buckets leave a node without pods at once, unless this node passes packets', () => {
   const buckets = Array.from({ length: BUCKETS }, () => ['c'])
-  const serversOfRestored = (owner: string, nodes: readonly string[]) => {
+  const serversOfRestored = (
+    owner: string,
+    nodes: readonly string[],
+    absent: readonly string[] = [],
+  ) => {
     const records = new TestRecords('a')
+    records.absent = absent
     records.setOwner(VIP, owner, 0)
     records.restore([{ ip: VIP, previous: [], buckets }], 0, 0)
     const table = serve(records, owner, nodes, 0)
@@ -202,6 +207,7 @@ test('data-path/address-records: restored buckets leave a node without pods at o
   }
   assert.deepEqual(serversOfRestored('b', ['b']), ['b'])
   assert.deepEqual(serversOfRestored('b', ['b', 'c']), ['c'])
+  assert.deepEqual(serversOfRestored('b', ['b'], ['c']), ['c'])
   assert.deepEqual(serversOfRestored('a', ['b']), ['c'])
 })
 

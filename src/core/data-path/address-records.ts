@@ -70,6 +70,8 @@ interface AddressRecord {
 export interface WeightedAddress {
   readonly ip: string
   readonly weights: Weights
+  /** Nodes with ready pods whose speakers cannot take part, or have not said so yet. */
+  readonly absent?: readonly string[]
   /** All connections of a client go to the same node. */
   readonly byClient: boolean
 }
@@ -259,7 +261,8 @@ export class AddressRecords {
     const weights = this.#findWeights(address, hops)
     if (this.#isAlive(owner)) {
       if (use.is === 'starting') record.buckets?.startAt(owner, now)
-      if (use.is === 'restored' && owner !== this.#self) record.buckets?.catchUp(weights, now)
+      if (use.is === 'restored' && owner !== this.#self)
+        record.buckets?.catchUp(weights, address?.absent ?? [], now)
       if (use.is !== 'used') record.use = { is: 'used', since: now }
       if (address) record.buckets ??= new AddressBuckets(this.#self, () => history.copy())
     }

@@ -181,7 +181,8 @@ export class AllNodesAddresses {
         counted.set(key, servesAt ?? (this.#servesAt ? now + SWITCH_MS : now))
         weights.set(node, this.#counts.update(key, count, now))
       }
-      return { ip, weights, byClient }
+      const absent = [...pods.keys()].filter((node) => !weights.has(node))
+      return { ip, weights, byClient, ...(absent.length > 0 && { absent }) }
     })
     // Otherwise, the change of a node or address that is gone would be due again and again.
     for (const key of this.#counts.keys()) if (!counted.has(key)) this.#counts.update(key, 0, now)
