@@ -60,14 +60,15 @@ export const CONNECTION_INVARIANT = {
         if (hasForgotten) continue
         // Of two speakers, neither can tell which one was cut off, so the one that returns has no hold-down (docs/reference/limits.md).
         const returnsAsEqual = history.steps.some(
-          ({ step, until }) =>
+          ({ step, until, ...cut }) =>
             step.do === 'cut' &&
+            overlaps(opened, { at: cut.at, until }) &&
             step.keepsCarrier &&
             step.node === by &&
             isIn({ at: until, until: until + REACTION_MS }, { at }) &&
             valueAt(history.nodes, until - 1).working.length === 1,
         )
-        if (kind === 'reset' && returnsAsEqual) continue
+        if (kind === 'reset' && node !== by && returnsAsEqual) continue
         const mayBreak = timeline.causes.some((it) => {
           const { breaks } = COSTS[it.kind]
           if (breaks === 'opened meanwhile')

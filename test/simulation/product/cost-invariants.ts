@@ -1,10 +1,11 @@
 /** Holds the history of each address to the table of costs.ts. The costs of events that touch it together add up. */
+import { WATCH_MS } from './address-causes.ts'
 import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isFault } from './causes.ts'
 import type { Cause } from './causes.ts'
 import { COSTS, MEMBERLIST_MS, OVERLAP_MS } from './costs.ts'
 import type { CostKind, Symptom } from './costs.ts'
-import { findPeriods, isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
-import type { History, Period, TimedEvidence, TimedInvariant } from './history.ts'
+import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
+import type { AssignedService, History, Period, TimedEvidence, TimedInvariant } from './history.ts'
 import { PROXY_DELAY_MS } from './kube-proxy.ts'
 import { listOf } from './observation.ts'
 import type { Verdict } from './observation.ts'
@@ -219,13 +220,13 @@ export const COST_INVARIANTS = {
           (it) => it.kind === 'newAddress' && overlaps(it, period, REACTION_MS),
         )
         // A speaker can see the deletion of one sharer before the first pod of another.
-        const served = lately.map(({ holders }) =>
-          holders.filter((it) => servingPodsOf(it).length > 0),
-        )
-        const staysServed = served[0]?.some(({ id }) =>
-          served.every((all) => all.some((it) => it.id === id)),
-        )
-        if (!staysServed) continue
+        const isReordered = pairsOf(lately).some(([before, after]) => {
+          const earlier = valueAt(timeline.demands, after.at - WATCH_MS).holders
+          const isServed = ({ id }: AssignedService) =>
+            earlier.some((it) => it.id === id && servingPodsOf(it).length > 0)
+          return after.holders.length < before.holders.length && !after.holders.some(isServed)
+        })
+        if (isReordered) continue
         yield isNeeded && !hasFault && !isNew && `${ip} at ${seconds(at)}, by ${node}`
       }
     }

@@ -137,7 +137,12 @@ export const OWNER_INVARIANTS = {
           (it) => it.answering.includes(from) && it.demand.preferred.includes(from),
         )
         // A node in hold-down takes a shared address from one that cannot serve all of its Services.
-        if (demand.holders.some(({ options, pods }) => options.local && !pods.includes(from)))
+        if (
+          demand.holders.some(
+            ({ options, pods }) =>
+              options.local && !pods.includes(from) && pods.includes(cached ?? ''),
+          )
+        )
           continue
         const others = working.filter((it) => it !== cached)
         if (

@@ -176,12 +176,18 @@ export const RETENTION_INVARIANTS = {
             holdersOf(it, ip).length > 1,
         )
         // The successor may have the address already: its write can arrive after that of a sharer.
-        const holders = [
-          service,
-          ...valuesIn(states, at, end.at).flatMap((it) => successorIn(it) ?? []),
-        ]
+        const successors = valuesIn(history.states, at, round.until).flatMap(
+          (it) => successorIn(it) ?? [],
+        )
+        const assignedNext = successors.find((it) => it.ips.length > 0)
+        const holders = successors.filter(
+          ({ id, options }) =>
+            assignedNext?.ips.includes(ip) ||
+            assignedNext?.id !== id ||
+            assignedNext.options !== options,
+        )
         const mayShareWithHolder = (it: AssignedService) =>
-          holders.some((holder) => mayShare(end, it, holder))
+          [service, ...holders].some((holder) => mayShare(end, it, holder))
         yield (
           taker.name !== service.name &&
           !isRequestedBy(taker.name) &&
