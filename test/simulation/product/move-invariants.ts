@@ -94,17 +94,20 @@ export const MOVE_INVARIANTS = {
             ),
           )
         if (keepsOther && near.some((it) => it.kind === 'rulesLost')) continue
-        // The other address is shared, and has another owner (docs/reference/limits.md).
-        const sharesOther = demand.holders
+        // The other address has another owner, since it is shared or its network is in hold-down (docs/reference/limits.md).
+        const hasNewPrefix = history.steps.some(
+          ({ step, ...it }) => step.do === 'prefix' && overlaps(it, period, ADOPTION_MS),
+        )
+        const isSplit = demand.holders
           .flatMap(({ ips }) => ips)
           .some(
             (other) =>
-              holdersOf(valueAt(history.states, at), other).length > 1 &&
+              (hasNewPrefix || holdersOf(valueAt(history.states, at), other).length > 1) &&
               valuesIn(history.samples.get(other) ?? [], at + REACTION_MS, period.until).some(
                 (it) => it.cached !== to,
               ),
           )
-        if (sharesOther) continue
+        if (isSplit) continue
         const { holders } = valueAt(moments, period.until).demand
         yield (
           holders.some(({ homes }) => homes.includes(from)) &&
