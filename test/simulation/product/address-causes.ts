@@ -17,6 +17,7 @@ import type { History, Period } from './history.ts'
 import { poolOf } from './observation.ts'
 import { withoutPrefix } from './pools.ts'
 import type { Demand, Moment, Timeline } from './timeline.ts'
+import { servingPodsOf } from './users.ts'
 
 /** Pods and addresses are new for this time, in which kube-proxy may lack their rules. */
 const NEW_MS = 2000
@@ -35,10 +36,13 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
     if (describe(before) === describe(after)) return []
     const period = { at: after.at, until: after.at }
     const identify = ({ holders }: Demand) => holders.map((it) => it.id).join()
-    // Several addresses spread over the nodes that they have. A shared one follows its oldest Service, and MetalLB's its hash.
+    const listServed = ({ holders }: Demand) =>
+      holders.map((it) => servingPodsOf(it).length > 0).join()
+    // Several addresses spread over the nodes that they have. A shared one follows its oldest Service with pods, and MetalLB's its hash.
     const mayLeaveAny =
       before.isContested ||
       identify(before) !== identify(after) ||
+      (after.holders.length > 1 && listServed(before) !== listServed(after)) ||
       [...before.holders, ...after.holders].some((it) => it.options.count) ||
       electsAsMetalLb(history, after.at)
     const left = (key: 'layer2' | 'bgp' | 'preferred') =>
