@@ -1,4 +1,5 @@
 /** Holds the history of each address to the table of costs.ts. The costs of events that touch it together add up. */
+import { ANNOUNCE_INTERVAL_MS } from '../../../src/core/layer2/announcement-schedule.ts'
 import { WATCH_MS } from './address-causes.ts'
 import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isFault } from './causes.ts'
 import type { Cause } from './causes.ts'
@@ -94,6 +95,17 @@ const findInRound = (
     .filter((it) => overlaps(it, round))
     .map(({ at, until }) => ({ at, until: Math.min(until, round.until) }))
 
+/** Of three nodes that announce at once, the last need not be the owner, whose next announcement then comes as scheduled. */
+function followsRace({ announcements }: History, ip: string, { at, until }: Period): boolean {
+  const recent = announcements.filter(
+    (it) => it.ip === ip && isIn({ at: at - WATCH_MS, until: at }, it),
+  )
+  return (
+    new Set(recent.map(({ node }) => node)).size > 2 &&
+    until - at <= ANNOUNCE_INTERVAL_MS + ROUND_TRIP_MS
+  )
+}
+
 const limit = (
   symptom: Symptom,
   holds: (moment: Moment, timeline: Timeline) => boolean,
@@ -108,6 +120,8 @@ const limit = (
           isInstant &&
           timeline.causes.some((it) => it.kind === 'several' && overlaps(it, period, RETURN_MS))
         )
+          continue
+        if (holds === isUnknownToClients && followsRace(evidence.history, timeline.ip, period))
           continue
         yield judgeDuration(
           evidence.history,
