@@ -21,6 +21,8 @@ import { timelinesOf } from './timeline.ts'
 const FILTER_MS = 2500
 /** From its return until they do not; without a speaker, the elements expire. */
 const UNFILTER_MS = 25_000
+/** For a refutation, and two writes of the filter. */
+const REFUTE_MS = 200
 /** After a fault, a node gets its share back when its hold-down has ended, and it has passed the network test. */
 const RETEST_MS = 120_000
 
@@ -131,14 +133,18 @@ export const KERNEL_INVARIANTS = {
     const faults = findFaults(history).filter((it) =>
       ['nodeDown', 'partition', 'several', 'filterHangs'].includes(it.kind),
     )
-    // Of two live nodes, the one that is cut off cannot tell which of them has failed.
+    // Of two live nodes, the one that is cut off cannot tell which of them has failed. Among more, its last suspicions can expire
+    // as it returns, and are refuted at once.
     const wasCutOff = (node: string, at: number) =>
-      valueAt(history.nodes, at).working.length <= 2 &&
       faults.some(
         (it) =>
           it.kind === 'nodeDown' &&
           concerns(it, node) &&
-          overlaps(it, { at, until: at }, REACTION_MS),
+          overlaps(
+            it,
+            { at, until: at },
+            valueAt(history.nodes, at).working.length <= 2 ? REACTION_MS : REFUTE_MS,
+          ),
       )
     for (const node of now.nodes) {
       const prefixes = ([4, 6] as const).map((it) => podAddress(0, node, it).slice(0, -1))
