@@ -166,9 +166,11 @@ export const OWNER_INVARIANTS = {
       evidence.now.electsAsMetalLb
     )
       return
-    for (const { ip, moments, demands } of timelinesOf(evidence)) {
+    for (const { ip, moments, demands, causes } of timelinesOf(evidence)) {
       for (const { step, at, until } of evidence.history.steps) {
         if (step.do !== 'rollOut' || !isIn(evidence.round, { at })) continue
+        // The node with the new pod may not be in the network of the address yet.
+        if (causes.some((it) => it.kind === 'nodeJoins' && isIn(it, { at: until - 1000 }))) continue
         const { answering, routes, demand, working } = valueAt(moments, until - 1000)
         const { holders, preferred, layer2, bgp } = demand
         if (
