@@ -86,7 +86,8 @@ function mayBeUnlisted(
   const termAt = (time: number) => valueAt(nodes, time).termCount
   const hasFault = steps.some(
     ({ step, ...it }) =>
-      ['kill', 'pause', 'cut', 'reboot', 'fail', 'stopApi', 'powerFailure'].includes(step.do) &&
+      (['kill', 'pause', 'cut', 'reboot', 'fail', 'stopApi', 'powerFailure'].includes(step.do) ||
+        (step.do === 'slowApi' && step.loss > 0)) &&
       overlaps({ at: since, until: since + LISTED_MS }, { ...it, until: it.until + LISTED_MS }),
   )
   return (
