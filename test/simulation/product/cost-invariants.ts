@@ -106,6 +106,14 @@ function followsRace({ announcements }: History, ip: string, { at, until }: Peri
   )
 }
 
+/** A speaker can see new pods while it still has the policy Local, by which no node may announce the address. */
+function precedesPolicy({ demands }: Timeline, { at, until }: Period): boolean {
+  const isLocal = (time: number) => valueAt(demands, time).holders.some((it) => it.options.local)
+  const { holders, layer2 } = valueAt(demands, until)
+  const hasNoLocalNode = holders.every(({ pods }) => pods.every((it) => !layer2.includes(it)))
+  return until - at <= WATCH_MS && isLocal(at - WATCH_MS) && !isLocal(until) && hasNoLocalNode
+}
+
 const limit = (
   symptom: Symptom,
   holds: (moment: Moment, timeline: Timeline) => boolean,
@@ -123,6 +131,7 @@ const limit = (
           continue
         if (holds === isUnknownToClients && followsRace(evidence.history, timeline.ip, period))
           continue
+        if (symptom === 'silence' && precedesPolicy(timeline, period)) continue
         yield judgeDuration(
           evidence.history,
           timeline.ip,
