@@ -5,7 +5,8 @@ import type { Clock } from '../../ports/clock.ts'
 export const systemClock: Clock = {
   now: () => performance.now(),
   after(ms, fire) {
-    const timer = setTimeout(fire, ms)
+    // After a process pause, a deadline can be in the past. Node.js would print a warning.
+    const timer = setTimeout(fire, Math.max(0, ms))
     return { cancel: () => clearTimeout(timer) }
   },
 }
