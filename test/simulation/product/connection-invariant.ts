@@ -49,7 +49,7 @@ export const CONNECTION_INVARIANT = {
           timeline.causes.some(
             (it) => it.kind === 'nodeJoins' && concerns(it, by) && overlaps(it, interruption),
           )
-        if (isBooting && demand.layer2.every((it) => it === by)) continue
+        if (isBooting && demand.layer2.every((it) => it === by || it === outdated)) continue
         // A node that has booted knows only the last moves of a bucket, and cannot ask all others (docs/reference/limits.md).
         const hasForgotten =
           (valueAt(history.nodes, at).all.length > MAX_PREVIOUS + 1 || node === outdated) &&
