@@ -68,7 +68,8 @@ async function startSession(t: TestContext, clock: Clock = systemClock) {
     ttlSecurity: false,
     gracefulRestart: true,
     families: [4],
-    bfd: toBfdSettings({ minimumTtl: 250 }, true),
+    // BFD waits two receive intervals for the earlier session: longer than this test waits for BGP.
+    bfd: { ...toBfdSettings({ minimumTtl: 250 }, true), receiveMs: 60_000 },
   } as const
   const receivers = new FakeReceivers()
   const log = new MemoryLog()
