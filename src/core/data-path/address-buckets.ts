@@ -72,8 +72,8 @@ export class AddressBuckets {
   }
 
   /**
-   * Moves the buckets of nodes without pods at once. For buckets of the previous process, while another node owns the address: that
-   * owner has moved them meanwhile, and can stop before this speaker would switch.
+   * Moves restored buckets of nodes without pods at once. Call it only while another node owns the address. That owner has moved them
+   * already, and this node may have to take over within SWITCH_MS. `absent`: nodes with pods, but without a weight.
    */
   catchUp(weights: Weights, absent: readonly string[], now: number): void {
     const hasPods = (node: string) => weights.has(node) || absent.includes(node)

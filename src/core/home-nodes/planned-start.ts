@@ -8,7 +8,7 @@
  *   replacement | says that this node's speaker has left     | unless the node has just booted, and kube-proxy with it
  *   other       |                                            | no
  *
- * After most speakers have died, the others are in hold-down, too. They are no moment ahead: their metadata says that they were stable.
+ * After most speakers have died, the survivors are in hold-down, too. They were stable before, so a start beside them is not `together`.
  */
 import { isInHoldDownAgain, isStable } from '../memberlist/node-metadata.ts'
 import { STATE } from '../wire/memberlist/stream.ts'

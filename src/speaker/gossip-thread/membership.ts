@@ -164,9 +164,9 @@ export class Membership {
    */
   async #join(address: string, port: number): Promise<boolean> {
     if (!(await this.shell.join(address, port))) return false
-    const isOutdated = ({ addr, meta }: Member) =>
+    const mayBeIsolated = ({ addr, meta }: Member) =>
       isInHoldDownAgain(meta) && formatIpBytes(addr) === address
-    if (!this.joiner.joined && this.usable.some(isOutdated)) await this.shell.pull(address, port)
+    if (!this.joiner.joined && this.usable.some(mayBeIsolated)) await this.shell.pull(address, port)
     return true
   }
 
