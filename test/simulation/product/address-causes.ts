@@ -24,7 +24,6 @@ const NEW_MS = 2000
 /** Until a change has reached the speakers. */
 export const WATCH_MS = 50
 const HOLD_DOWN_MS = 30_000
-const PUSH_PULL_MS = 30_000
 /** Until a speaker without the API server steps back (docs/operate.md). */
 const OUTDATED_MS = 70_000
 
@@ -233,20 +232,8 @@ function findConsequences(
   const prefixes = history.steps.filter(
     ({ step }) => step.do === 'prefix' && withoutPrefix(ip) !== ip,
   )
-  // Gossip loses the networks of a node in a cut that is too short for a suspicion (docs/reference/limits.md).
-  const lostNetworks = history.steps.filter(
-    (cut) =>
-      cut.step.do === 'cut' &&
-      cut.until - cut.at < 1000 &&
-      prefixes.some((it) => overlaps(it, cut)),
-  )
   return [
     ...firstSpeakers,
-    ...lostNetworks.map(({ at, until }): Cause => ({
-      kind: 'lateChange',
-      at,
-      until: until + PUSH_PULL_MS,
-    })),
     ...alone,
     ...missed.map((it): Cause => ({ ...it, kind: 'rulesMissed' })),
     // A network that returns is in hold-down.
