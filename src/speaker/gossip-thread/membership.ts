@@ -21,6 +21,7 @@ import type { GossipToMain, SpeakerMacsMessage } from '../messages/messages.ts'
 import { GossipShell } from './gossip-shell.ts'
 import type { GossipShellDeps, GossipShellOptions } from './gossip-shell.ts'
 import { Joiner } from './joiner.ts'
+import { MetadataRepeater } from './metadata-repeater.ts'
 
 /** Members that are asked for their state in a resync; the first reply is enough. */
 const RESYNC_MEMBERS = 3
@@ -42,6 +43,7 @@ export class Membership {
   readonly joiner: Joiner
   readonly #deps: MembershipDeps
   readonly #faultTimer: DeadlineTimer
+  readonly #repeater: MetadataRepeater
   /** Number of speaker pods; 0 if unknown. */
   #speakerCount = 0
   /** A member of the cluster was MetalLB, or a speaker that behaves like it. */
@@ -83,6 +85,9 @@ export class Membership {
         deps.onChange()
       },
     })
+    this.#repeater = new MetadataRepeater(clock, () =>
+      shell.run((node, now) => node.setNodeState({}, now)),
+    )
     const sendFaults = sendChanges(
       (faults: GossipFault[]) => toMain({ kind: 'faults', faults }),
       [],
@@ -155,6 +160,7 @@ export class Membership {
   leave(): void {
     this.joiner.close()
     this.#faultTimer.cancel()
+    this.#repeater.cancel()
     this.shell.leave()
   }
 
@@ -191,6 +197,8 @@ export class Membership {
       .sort((a, b) => (a.name < b.name ? -1 : 1))
     this.#deps.toMain({ kind: 'members', members })
     this.#publishDeadNodes()
+    const self = this.usable.find(({ name }) => name === this.shell.node.members.self)
+    if (self) this.#repeater.update(self.meta)
     const macs = this.usable.flatMap(({ addr, meta }) =>
       decodeMacs(meta).map((mac) => [formatMac(mac), formatIpBytes(addr)] as const),
     )

@@ -75,6 +75,26 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'drain', node: 'w3', bySelector: true },
     ],
   },
+  'a new network that is published during a short cut reaches the other speakers': {
+    nodes: 3,
+    seed: 2,
+    steps: [
+      { do: 'pools', layout: 'prefixed' },
+      {
+        do: 'apply',
+        name: 'red/a',
+        pods: ['w1', 'w2', 'w3'],
+        options: { families: 'IPv6', count: 3 },
+      },
+      { do: 'check' },
+      { do: 'prefix', prefix: 2 },
+      { do: 'wait', ms: 8000 },
+      { do: 'reboot', node: 'w1', ms: 6000 },
+      { do: 'check' },
+      { do: 'cut', node: 'w1', ms: 300, keepsCarrier: true },
+      { do: 'prefix', prefix: 1 },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

@@ -6,27 +6,7 @@ import { OPEN_CASES, findOpenCase } from './open-cases.ts'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
 
-const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
-  'gossip loses a new network during a short cut, and two nodes answer': {
-    seed: 2,
-    steps: [
-      { do: 'pools', layout: 'prefixed' },
-      {
-        do: 'apply',
-        name: 'red/a',
-        pods: ['w1', 'w2', 'w3'],
-        options: { families: 'IPv6', count: 3 },
-      },
-      { do: 'check' },
-      { do: 'prefix', prefix: 2 },
-      { do: 'wait', ms: 8000 },
-      { do: 'reboot', node: 'w1', ms: 6000 },
-      { do: 'check' },
-      { do: 'cut', node: 'w1', ms: 300, keepsCarrier: true },
-      { do: 'prefix', prefix: 1 },
-    ],
-  },
-}
+const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {}
 
 test('open: each known fault has a case', () => {
   assert.deepEqual(Object.keys(CASES), Object.keys(OPEN_CASES))

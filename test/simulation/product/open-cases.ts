@@ -4,12 +4,7 @@
  */
 import type { ALL_INVARIANTS, Violation } from './invariants.ts'
 
-export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]> = {
-  'gossip loses a new network during a short cut, and two nodes answer': [
-    'a second owner stops in time',
-    /^2001:db8:.*lateChange.*nodeJoins/,
-  ],
-}
+export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]> = {}
 
 export const findOpenCase = ({ invariant, text }: Violation): string | undefined =>
   Object.entries(OPEN_CASES).find(([, it]) => it[0] === invariant && it[1].test(text))?.[0]
