@@ -21,7 +21,6 @@ import type { GossipToMain, SpeakerMacsMessage } from '../messages/messages.ts'
 import { GossipShell } from './gossip-shell.ts'
 import type { GossipShellDeps, GossipShellOptions } from './gossip-shell.ts'
 import { Joiner } from './joiner.ts'
-import { MetadataRepeater } from './metadata-repeater.ts'
 
 /** Members that are asked for their state in a resync; the first reply is enough. */
 const RESYNC_MEMBERS = 3
@@ -29,6 +28,8 @@ const RESYNC_MEMBERS = 3
 const FAULT_INTERVAL_MS = 1000
 /** If no member replies within this time, this node is alone or isolated. */
 const RESYNC_TIMEOUT_MS = 2000
+/** From a change of this node's metadata to its resync. A link failure that is too short for a suspicion is over by then. */
+const METADATA_RESYNC_MS = 1000
 
 export interface MembershipDeps extends Omit<GossipShellDeps, 'isHidden' | 'membersChanged'> {
   /** Returns the Unix time. */
@@ -43,7 +44,7 @@ export class Membership {
   readonly joiner: Joiner
   readonly #deps: MembershipDeps
   readonly #faultTimer: DeadlineTimer
-  readonly #repeater: MetadataRepeater
+  readonly #resyncTimer: DeadlineTimer
   /** Number of speaker pods; 0 if unknown. */
   #speakerCount = 0
   /** A member of the cluster was MetalLB, or a speaker that behaves like it. */
@@ -56,6 +57,14 @@ export class Membership {
     },
     { kind: 'speakerMacs', macs: [] },
   )
+  /**
+   * A short link failure can lose all datagrams with new metadata, and the members would elect different owners. So a push/pull
+   * follows. Publishing again would raise the incarnation, which can refute a death without a hold-down.
+   */
+  readonly #resyncAfterChange = sendChanges<Uint8Array>(() => {
+    // The first joins carry the metadata, and a hidden node must not make itself known.
+    if (!this.joiner.isHidden) this.#resyncTimer.setDelay(METADATA_RESYNC_MS)
+  })
   /** The time of each node's last answer may change without meaning. */
   readonly #sendDeadNodes = sendChanges(
     (dead: DeadNodes) => this.#deps.toMain({ kind: 'deadNodes', dead }),
@@ -85,9 +94,7 @@ export class Membership {
         deps.onChange()
       },
     })
-    this.#repeater = new MetadataRepeater(clock, () =>
-      shell.run((node, now) => node.setNodeState({}, now)),
-    )
+    this.#resyncTimer = new DeadlineTimer(clock, () => void this.resync())
     const sendFaults = sendChanges(
       (faults: GossipFault[]) => toMain({ kind: 'faults', faults }),
       [],
@@ -160,7 +167,7 @@ export class Membership {
   leave(): void {
     this.joiner.close()
     this.#faultTimer.cancel()
-    this.#repeater.cancel()
+    this.#resyncTimer.cancel()
     this.shell.leave()
   }
 
@@ -198,7 +205,7 @@ export class Membership {
     this.#deps.toMain({ kind: 'members', members })
     this.#publishDeadNodes()
     const self = this.usable.find(({ name }) => name === this.shell.node.members.self)
-    if (self) this.#repeater.update(self.meta)
+    if (self) this.#resyncAfterChange(self.meta)
     const macs = this.usable.flatMap(({ addr, meta }) =>
       decodeMacs(meta).map((mac) => [formatMac(mac), formatIpBytes(addr)] as const),
     )
