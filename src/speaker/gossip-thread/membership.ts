@@ -22,13 +22,13 @@ import { GossipShell } from './gossip-shell.ts'
 import type { GossipShellDeps, GossipShellOptions } from './gossip-shell.ts'
 import { Joiner } from './joiner.ts'
 
-/** Members that are asked for their state in a resync; the first reply is enough. */
+/** Members with which a resync exchanges states. docs/reference/limits.md depends on this number. */
 const RESYNC_MEMBERS = 3
 /** Between two checks for network and configuration faults. */
 const FAULT_INTERVAL_MS = 1000
 /** If no member replies within this time, this node is alone or isolated. */
 const RESYNC_TIMEOUT_MS = 2000
-/** From a change of this node's metadata to its resync. A link failure that is too short for a suspicion is over by then. */
+/** From a change of this node's metadata to its resync. Most link failures that cause no suspicion are over by then. */
 const METADATA_RESYNC_MS = 1000
 
 export interface MembershipDeps extends Omit<GossipShellDeps, 'isHidden' | 'membersChanged'> {
@@ -94,7 +94,10 @@ export class Membership {
         deps.onChange()
       },
     })
-    this.#resyncTimer = new DeadlineTimer(clock, () => void this.resync())
+    this.#resyncTimer = new DeadlineTimer(clock, () => {
+      // Two nodes that were cut off together would end each other's hold-down.
+      if (shell.node.holdDown.isStable) void this.resync()
+    })
     const sendFaults = sendChanges(
       (faults: GossipFault[]) => toMain({ kind: 'faults', faults }),
       [],
