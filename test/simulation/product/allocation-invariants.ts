@@ -25,21 +25,21 @@ const ASSIGN_MS = { usual: 1000, failover: 20_000 }
 const isHeldInAnyPrefix = ({ services }: ApiState, ip: string): boolean =>
   services.some(({ ips }) => ips.map(withoutPrefix).includes(withoutPrefix(ip)))
 
+function hasConflict(state: ApiState, service: AssignedService, ips: readonly string[]): boolean {
+  const own = findIn(state, service)
+  return (
+    !!own &&
+    ips.some((ip) => holdersOf(state, ip).some((it) => it !== own && !mayShare(state, own, it)))
+  )
+}
+
 /** Returns the start of the round in which the Service has come into conflict with another one on its addresses. */
 function findConflict(
   { history, round }: TimedEvidence,
   service: AssignedService,
   at: number,
 ): number | undefined {
-  const conflicts = findPeriods(history.states, (state) => {
-    const own = findIn(state, service)
-    return (
-      !!own &&
-      service.ips.some((ip) =>
-        holdersOf(state, ip).some((it) => it !== own && !mayShare(state, own, it)),
-      )
-    )
-  })
+  const conflicts = findPeriods(history.states, (state) => hasConflict(state, service, service.ips))
   const start = conflicts.find((it) => overlaps(it, { at: round.at, until: at }))?.at
   return start === undefined ? undefined : start > round.at ? round.at : start - 30_000
 }
@@ -53,10 +53,19 @@ function isIntruder(
 ): boolean {
   const from = findConflict(evidence, { ...service, ips: [ip] }, at)
   if (from === undefined) return false
-  const versions = valuesIn(evidence.history.states, from, until).flatMap((state) => {
-    const { options: it = {}, ips = [] } = findIn(state, service) ?? {}
-    if (!ips.map(withoutPrefix).includes(withoutPrefix(ip))) return []
-    return JSON.stringify([it.sharingKey, it.openelb, it.port, it.local, it.commonPods])
+  const { states } = evidence.history
+  const holding = valuesIn(states, from, until).filter((state) =>
+    findIn(state, service)?.ips.map(withoutPrefix).includes(withoutPrefix(ip)),
+  )
+  const [first] = holding
+  // If the conflict begins with the status, the Service may have changed between the grant and that write.
+  const unwritten =
+    first && hasConflict(first, service, [ip])
+      ? valuesIn(states, Math.max(from, first.at - GRACE_MS), first.at)
+      : []
+  const versions = [...unwritten, ...holding].flatMap((state) => {
+    const it = findIn(state, service)?.options
+    return it ? JSON.stringify([it.sharingKey, it.openelb, it.port, it.local, it.commonPods]) : []
   })
   return new Set(versions).size > 1
 }
