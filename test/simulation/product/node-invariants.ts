@@ -173,9 +173,14 @@ export const NODE_INVARIANTS = {
         const owned = allowed.filter((ip) => now.answering.get(ip)?.includes(node))
         return owned.map((ip) => podAddress(id, node, familyOf(ip)))
       })
+      // An address that waits for the node without the API server is on its way (docs/egress.md).
+      const optional = now.services
+        .filter((it) => node === now.drained && dependsOnOutdated(now, it))
+        .flatMap(({ id, ips }) => ips.map((ip) => podAddress(id, node, familyOf(ip))))
+      const required = expected.filter((it) => kernel.egress.includes(it) || !optional.includes(it))
       const inKernel = listOf(kernel.egress)
-      if (expected.length + kernel.egress.length === 0) continue
-      yield inKernel !== listOf(expected) && `${node}: ${inKernel}, not ${listOf(expected)}`
+      if (required.length + kernel.egress.length === 0) continue
+      yield inKernel !== listOf(required) && `${node}: ${inKernel}, not ${listOf(required)}`
       for (const [i, ip] of kernel.sources?.entries() ?? []) {
         const isOwn = holdersOf(now, ip).some(
           ({ id }) => podAddress(id, node, familyOf(ip)) === kernel.egress[i],
