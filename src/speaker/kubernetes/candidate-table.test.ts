@@ -64,7 +64,9 @@ test('speaker/candidate-table: without a home node, a Service has its last owner
   serve(it, 'a', '10.0.0.1')
   compute(it)
   now = CHECKED_ADDRESS_MS
-  assert.deepEqual(homes(), [[undefined, undefined]], 'another Service of this name')
+  assert.deepEqual(homes(), [[undefined, 'w2']], 'the status may be that of the new Service')
+  it.setLastOwner('default/a', undefined)
+  assert.deepEqual(homes(), [[undefined, undefined]], 'the status is gone')
 })
 
 test('speaker/candidate-table: a new home node that is removed before its status comes is the last owner', () => {

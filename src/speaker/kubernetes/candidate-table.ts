@@ -53,7 +53,10 @@ export class CandidateTable {
   /** The first computation has begun. */
   #isComputed = false
   #config: Config | undefined
-  /** By Service: the node of its last ServiceL2Status, or a home node that it has got since. */
+  /**
+   * By Service: the node of its last ServiceL2Status, or a home node that it has got since. The deletion of a Service removes no entry:
+   * it may arrive after the status of the next Service of that name.
+   */
   readonly #lastOwners = new Map<string, string>()
   /** Keys of Services to evaluate again. */
   readonly #dirty = new Set<string>()
@@ -133,7 +136,6 @@ export class CandidateTable {
       this.#newEndpoints.update(key, [], this.#options.now())
     this.#skipped?.addChange(`Service ${key}`, [key])
     this.inService.setService(key, previous.map(formatIp), ips.map(formatIp))
-    if (!service) this.#lastOwners.delete(key)
     // The new home node may not have written its status yet when another program removes the annotation.
     const newHome = before && service && findNewHome(before, service)
     if (newHome && this.#lastOwners.has(key)) this.#lastOwners.set(key, newHome)
