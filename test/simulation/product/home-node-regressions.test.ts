@@ -146,6 +146,18 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'reboot', node: 'w2', ms: 20_000 },
     ],
   },
+  'speakers agree if the status of a new Service arrives before the deletion of the old one': {
+    seed: 156000057,
+    nodes: 3,
+    steps: [
+      apply('blue/a', {}, ALL),
+      { do: 'delete', name: 'blue/a', byType: true },
+      { do: 'fail', node: 'w2', part: 'api' },
+      apply('blue/a', { otherClass: true }, ['w3']),
+      { do: 'repair' },
+      { do: 'kill', target: 'w3' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
