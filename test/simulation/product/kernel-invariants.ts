@@ -23,6 +23,8 @@ const FILTER_MS = 2500
 const UNFILTER_MS = 25_000
 /** For a refutation, and two writes of the filter. */
 const REFUTE_MS = 200
+/** A move waits 2 s for new endpoints, and the switch of buckets takes 1 s. The rest is for the watch and the next sample. */
+const FOLLOW_MS = 3200
 /** After a fault, a node gets its share back when its hold-down has ended, and it has passed the network test. */
 const RETEST_MS = 120_000
 
@@ -122,7 +124,7 @@ export const KERNEL_INVARIANTS = {
         const afterMs = ({ kind }: Cause) => (kind === 'lateChange' ? 2 * REACTION_MS : RETEST_MS)
         if (causes.some((it) => isFault(it) && overlaps(it, period, afterMs(it)))) continue
         yield (
-          !causes.some((it) => overlaps(it, period, REACTION_MS)) &&
+          !causes.some((it) => overlaps(it, period, FOLLOW_MS)) &&
           `${timeline.ip} at ${seconds(moment.at)}`
         )
       }
