@@ -82,7 +82,9 @@ export function run(testCase: Case, judge = findNewViolations): Promise<Result> 
       while (steps.some((it) => it.until === Infinity)) await clock.advance(1000)
       const recent = steps.filter(({ at }) => at >= checkedAt).map(({ step }) => step)
       const isReplaced = recent.some((it) => it.do === 'replaceSpeakers')
-      const hadHosts = world.foreign.size > 0 || recent.some((it) => it.do === 'removeHosts')
+      const hadHosts =
+        world.foreign.size + world.conflicts.size > 0 ||
+        recent.some((it) => it.do === 'removeHosts')
       if (isReplaced && hadHosts) await clock.advance(FORMER_HOSTS_MS)
       // An owner whose link is cut misses the announcement of another host, and finds that host with its next probe.
       if (recent.some((it) => it.do === 'addConflict') && recent.some((it) => it.do === 'cut'))
