@@ -167,7 +167,9 @@ function findLateChanges(
   const ofLosses = findApiLosses(history).flatMap((loss) => {
     // The speaker must run, and see all the time that others reach the API server.
     const since = [
-      ...faults.filter((it) => it.kind === 'speakerHangs' && concerns(it, loss.node)),
+      ...faults.filter(
+        (it) => ['speakerHangs', 'nodeDown'].includes(it.kind) && concerns(it, loss.node),
+      ),
       ...history.steps.filter(({ step }) => step.do === 'stopApi' && step.node !== loss.node),
     ]
       .sort((a, b) => a.at - b.at)
