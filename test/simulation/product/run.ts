@@ -12,10 +12,11 @@ import type { Installation, Step } from './steps.ts'
 import { withSimulatedTime } from './time.ts'
 import { World } from './world.ts'
 
-/** After the last fault: for restarts, the hold-down of 30 s, and the reports that follow it. */
-const SETTLE_MS = 75_000
-/** Added to SETTLE_MS: an address waits 45 s for a home node whose speaker has returned, which is longer than a hold-down. */
-const HOME_WAIT_MS = 15_000
+/**
+ * After the last fault, one after another: a restart (6 s), a hold-down or the wait for a home node (45 s), a new home node (3 s),
+ * and the reports that follow (40 s).
+ */
+const SETTLE_MS = 95_000
 /** Without faults, only reports are late: 30 s for the event, and 10 s more for the ConfigurationState. */
 const SETTLE_WITHOUT_FAULTS_MS = 50_000
 /** The controller remembers the hosts that a replaced speaker has found (controller/home-nodes/speakers.ts). */
@@ -88,8 +89,6 @@ export function run(testCase: Case, judge = findNewViolations): Promise<Result> 
         world.foreign.size + world.conflicts.size > 0 ||
         recent.some((it) => it.do === 'removeHosts')
       if (isReplaced && hadHosts) await clock.advance(FORMER_HOSTS_MS)
-      else if (isReplaced || recent.some((it) => it.do === 'powerFailure'))
-        await clock.advance(HOME_WAIT_MS)
       // An owner whose link is cut misses the announcement of another host, and finds that host with its next probe.
       if (recent.some((it) => it.do === 'addConflict') && recent.some((it) => it.do === 'cut'))
         await clock.advance(REFRESH_MS)
