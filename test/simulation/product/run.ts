@@ -13,10 +13,10 @@ import { withSimulatedTime } from './time.ts'
 import { World } from './world.ts'
 
 /**
- * After the last fault, one after another: a restart (6 s), a hold-down or the wait for a home node (45 s), a new home node (3 s),
- * and the reports that follow (40 s).
+ * After the last fault: a minute for a restart, a hold-down and a new home node, or for an address that no node announces to cease
+ * to be new. The reports that follow take 40 s.
  */
-const SETTLE_MS = 95_000
+const SETTLE_MS = 101_000
 /** Without faults, only reports are late: 30 s for the event, and 10 s more for the ConfigurationState. */
 const SETTLE_WITHOUT_FAULTS_MS = 50_000
 /** The controller remembers the hosts that a replaced speaker has found (controller/home-nodes/speakers.ts). */
