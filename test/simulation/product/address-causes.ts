@@ -24,6 +24,8 @@ const NEW_MS = 2000
 /** Until a change has reached the speakers. */
 export const WATCH_MS = 50
 const HOLD_DOWN_MS = 30_000
+/** A node that is cut off for this long may declare the others dead. */
+const DETECTED_CUT_MS = 600
 /** Until a speaker without the API server steps back (docs/operate.md). */
 const OUTDATED_MS = 70_000
 
@@ -168,7 +170,10 @@ function findLateChanges(
     // The speaker must run, and see all the time that others reach the API server.
     const since = [
       ...faults.filter(
-        (it) => ['speakerHangs', 'nodeDown'].includes(it.kind) && concerns(it, loss.node),
+        (it) =>
+          concerns(it, loss.node) &&
+          (it.kind === 'speakerHangs' ||
+            (it.kind === 'nodeDown' && it.until - it.at >= DETECTED_CUT_MS)),
       ),
       ...history.steps.filter(({ step }) => step.do === 'stopApi' && step.node !== loss.node),
     ]
