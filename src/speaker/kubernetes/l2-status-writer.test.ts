@@ -47,11 +47,13 @@ async function setUpWith(owners: readonly string[], ...others: string[]) {
     const status = { node, serviceName: 'nginx', serviceNamespace: 'default' }
     await cluster.create(SERVICE_L2_STATUSES, { metadata, status })
   }
+  const reported: (string | undefined)[] = []
   const options = {
     self: 'w1',
     namespace: NAMESPACE,
     ownerReference: () => Promise.resolve({ kind: 'Pod' }),
     ownersOf: () => owners,
+    onReported: (_: string, node: string | undefined) => void reported.push(node),
   }
   const stop = new AbortController()
   const log = new MemoryLog()
@@ -72,7 +74,7 @@ async function setUpWith(owners: readonly string[], ...others: string[]) {
     const objects = await cluster.list(SERVICE_L2_STATUSES, { namespace: NAMESPACE })
     return objects.map(({ status }) => (status as { node?: string } | undefined)?.node)
   }
-  return { cluster, clock, log, writer, announce, nodes }
+  return { cluster, clock, log, writer, announce, nodes, reported }
 }
 
 const setUp = (...others: string[]) => setUpWith(['w1'], ...others)
@@ -151,6 +153,16 @@ for (const [what, before, after, isWritten] of [
     )
   })
 }
+
+test('speaker/l2-status-writer: reports the end of a status that the watch has missed', async () => {
+  const { cluster, clock, announce, nodes, reported } = await setUpWith([])
+  cluster.paused = true
+  await announce(nginx)
+  await announce()
+  assert.deepEqual(await nodes(), [])
+  await clock.advance(3000)
+  assert.deepEqual(reported, [undefined])
+})
 
 test('speaker/l2-status-writer: retries after an API error', async () => {
   const { cluster, clock, announce, nodes } = await setUp()

@@ -171,7 +171,7 @@ export class ServiceStatusWriter<T> {
       )
       if (node && !second) this.#deps.onOnlyStatus?.(service, node)
     }
-    if (this.#deps.onReported) this.#gaps(service, this.#objects.has(service) ? undefined : '')
+    this.#updateGap(service)
     if (synced) this.#queue.add(service)
   }
 
@@ -188,6 +188,17 @@ export class ServiceStatusWriter<T> {
     if (objects?.get(name)?.metadata.uid !== uid) return
     objects?.delete(name)
     if (objects?.size === 0) this.#objects.delete(service)
+  }
+
+  /** Takes an object that is gone. The watch may have reported that before the answer to its creation came, or never report it. */
+  #forgetUnwatched(service: string, object: KubeObject): void {
+    if (this.#store.objects.has(`${this.#deps.namespace}/${object.metadata.name}`)) return
+    this.#forget(service, object)
+    this.#updateGap(service)
+  }
+
+  #updateGap(service: string): void {
+    if (this.#deps.onReported) this.#gaps(service, this.#objects.has(service) ? undefined : '')
   }
 
   #nameOf(service: string): string {
@@ -220,7 +231,10 @@ export class ServiceStatusWriter<T> {
   /** Returns the writes that bring the objects of a Service up to date. */
   #plan(service: string, owner: object): (() => Promise<unknown>)[] {
     const { namespace, self } = this.#deps
-    const deletions = this.#findObsolete(service).map((object) => () => this.#delete(object))
+    const deletions = this.#findObsolete(service).map((object) => async () => {
+      await this.#delete(object)
+      this.#forgetUnwatched(service, object)
+    })
     const announced = this.#announced.get(service)
     if (announced === undefined) return deletions
     const name = this.#nameOf(service)
@@ -277,9 +291,7 @@ export class ServiceStatusWriter<T> {
     const response = await ifFound(cluster.patch(resource, metadata, { status }, options))
     const current = this.#objects.get(service)?.get(metadata.name)
     if (!response) {
-      // The watch may have reported the deletion before the answer to the creation came.
-      const isWatched = this.#store.objects.has(`${metadata.namespace}/${metadata.name}`)
-      if (current && !isWatched) this.#forget(service, current)
+      if (current) this.#forgetUnwatched(service, current)
       this.#queue.addAfterWatch(service)
     } else if (current) {
       // Otherwise, the watch has reported its deletion meanwhile.
