@@ -13,8 +13,8 @@ import { withSimulatedTime } from './time.ts'
 import { World } from './world.ts'
 
 /**
- * After the last fault: a minute for a restart, a hold-down and a new home node, or for an address that no node announces to cease
- * to be new. The reports that follow take 40 s.
+ * After the last fault. A restart, a hold-down and a new home node take up to a minute together. An address that no node announces is
+ * new for a minute, too. The reports that follow take 40 s.
  */
 const SETTLE_MS = 101_000
 /** Without faults, only reports are late: 30 s for the event, and 10 s more for the ConfigurationState. */
