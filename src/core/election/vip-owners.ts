@@ -23,11 +23,9 @@ import { OwnerElection } from './owner-election.ts'
 import type { OwnersByIp } from './owner-election.ts'
 import type { AddressOwners, CurrentOwner, OwnerView } from './owner-view.ts'
 import { explainOwner } from './ownership-text.ts'
+import { RouteWait } from './route-wait.ts'
 import { TakeoverTracker } from './takeover.ts'
 import type { PreviousOwner, Takeover } from './takeover.ts'
-
-/** Longest time for which a node that has booted delays its first announcements: its connection filter may not work. */
-const ROUTE_WAIT_MS = 1000
 
 export interface OwnershipEffects extends Omit<HandoverEffects, 'changed' | 'doubted'> {
   /** Undefined if nothing has changed. */
@@ -55,10 +53,9 @@ export class VipOwners {
   readonly #unannounced = new Set<string>()
   readonly #answered = new AnsweredVips()
   readonly #doubts = new Doubts()
+  readonly #routeWait = new RouteWait()
   /** Until the first election. */
   #isStarting = true
-  /** This node announces nothing before this time. Infinity: the first election sets it. */
-  #routeWaitEnd: number | undefined
   /** Set after a process pause, until the next election. */
   #isPaused = false
   #isAlone = false
@@ -94,15 +91,14 @@ export class VipOwners {
 
   /** Delays the first announcements until the kernel can forward open connections. Meanwhile, the old owners answer. */
   awaitRoutes(): void {
-    if (this.#isStarting) this.#routeWaitEnd = Infinity
+    if (this.#isStarting) this.#routeWait.onBoot()
   }
 
-  /** Returns whether this node has waited. */
-  endRouteWait(): boolean {
-    if (this.#routeWaitEnd === undefined) return false
-    this.#routeWaitEnd = undefined
-    for (const ip of this.#handover.answered) this.#markChanged(ip)
-    return true
+  /** The kernel has the routes. Returns whether this node has waited for them. */
+  onRoutes(): boolean {
+    const hasWaited = this.#routeWait.onRoutes()
+    if (hasWaited) this.#markAnswered()
+    return hasWaited
   }
 
   /** This node has refuted a suspicion: another one may have taken it for dead. Call `update` next. */
@@ -147,14 +143,14 @@ export class VipOwners {
     if (isComplete && members?.serving)
       this.#doubts.setOutdated(members.serving.outdated.difference(new Set([this.#options.self])))
     this.#doubts.tick(now, this.#answered.published)
-    if (this.#routeWaitEnd === Infinity) this.#routeWaitEnd = now + ROUTE_WAIT_MS
+    this.#routeWait.onElection(now)
     // MetalLB's speakers stop answering at once.
-    if (!members?.stable) this.endRouteWait()
+    if (!members?.stable && this.#routeWait.end()) this.#markAnswered()
     for (const ip of removed) this.#remove(ip)
     this.#homes.update((isComplete ? this.#election.owners : changed).keys(), now)
     const owners = this.#isPaused || this.#returnsToOthers ? this.#election.owners : changed
     if (members && (this.#isStarting || this.#isPaused)) this.#requestFromOthers(owners, now)
-    if (this.#returnsToOthers && members?.stable) this.#giveUp(members.stable, now)
+    if (this.#returnsToOthers && members) this.#returnToOthers(members, now)
     this.#returnsToOthers = false
     if (isComplete) this.#onMembersChanged(now)
     this.#handover.update(owners, now)
@@ -195,13 +191,13 @@ export class VipOwners {
       this.#handover.nextDeadline() ?? Infinity,
       this.#homes.nextDeadline ?? Infinity,
       this.#doubts.deadline,
-      this.#routeWaitEnd ?? Infinity,
+      this.#routeWait.deadline,
     )
     return next === Infinity ? undefined : next
   }
 
   tick(now: number): void {
-    if (now >= (this.#routeWaitEnd ?? Infinity)) this.endRouteWait()
+    if (this.#routeWait.tick(now)) this.#markAnswered()
     this.#handover.tick(now)
     for (const ip of this.#homes.tick(now)) this.#unreported.add(ip)
     this.#doubts.tick(now, this.#answered.published)
@@ -211,9 +207,10 @@ export class VipOwners {
   takeEffects(): OwnershipEffects {
     const { changed, doubted, ...effects } = this.#handover.takeEffects()
     this.#doubts.add(doubted)
-    const own = this.#doubts
-      .take()
-      .filter((ip) => this.#answered.published.has(ip) && this.#handover.state(ip) === 'owned')
+    const due = this.#routeWait.delaysDoubts ? [] : this.#doubts.take()
+    const own = due.filter(
+      (ip) => this.#answered.published.has(ip) && this.#handover.state(ip) === 'owned',
+    )
     for (const ip of changed) this.#markChanged(ip)
     const vips = Array.from(this.#changed, (ip) => [ip, this.#answeredVip(ip)] as const)
     this.#changed = new Set()
@@ -312,10 +309,20 @@ export class VipOwners {
   }
 
   /** Gives up the addresses that stable members own without this node. They have announced them all the time. */
-  #giveUp(stable: ReadonlySet<string>, now: number): void {
+  #returnToOthers({ stable, usable }: EligibleMembers, now: number): void {
+    if (!stable) return
+    const givenUp = new Set<string>()
     for (const [ip, owner] of this.#election.electWithoutSelf()) {
-      if (owner !== undefined && stable.has(owner)) this.#handover.giveUp(ip, owner, now)
+      if (owner === undefined || !stable.has(owner)) continue
+      this.#handover.giveUp(ip, owner, now)
+      givenUp.add(ip)
     }
+    // Of two members, the other one was alone, too, and gives the addresses up: nobody would answer during the wait.
+    if (usable.size > 2 && stable.has(this.#options.self)) this.#routeWait.onReturn(givenUp, now)
+  }
+
+  #markAnswered(): void {
+    for (const ip of this.#handover.answered) this.#markChanged(ip)
   }
 
   #remove(ip: string): void {
@@ -331,7 +338,7 @@ export class VipOwners {
   }
 
   #answeredVip(ip: string): AnsweredVip | undefined {
-    if (!this.#handover.isAnswered(ip) || this.#routeWaitEnd !== undefined) return undefined
+    if (!this.#handover.isAnswered(ip) || this.#routeWait.delays(ip)) return undefined
     const releasing = this.#handover.isReleasing(ip)
     const state = { releasing, probeFirst: this.#unannounced.has(ip) }
     // A repeated announcement of this node could reach the clients after the first one of the next owner.

@@ -181,7 +181,7 @@ export class GossipLoop {
       case 'unprepared':
         return this.#vips.awaitRoutes()
       case 'prepared':
-        if (this.#vips.endRouteWait()) this.#publisher.schedule()
+        if (this.#vips.onRoutes()) this.#publisher.schedule()
         this.#plannedStart.onPrepared(message.hasJustBooted === true)
         this.#endNeedlessHoldDown()
         return this.#membership?.shell.run((node, now) => node.holdDown.prepared(now))

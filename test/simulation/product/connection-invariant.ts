@@ -59,17 +59,16 @@ export const CONNECTION_INVARIANT = {
           )
         if (hasForgotten) continue
         // Of two speakers, neither can tell which one was cut off, so the one that returns has no hold-down (docs/reference/limits.md).
-        const cutOff = history.steps.find(
+        const returnsAsEqual = history.steps.some(
           ({ step, until, ...cut }) =>
             step.do === 'cut' &&
             overlaps(opened, { at: cut.at, until }) &&
             step.keepsCarrier &&
             step.node === by &&
-            isIn({ at: until, until: until + REACTION_MS }, { at }),
+            isIn({ at: until, until: until + REACTION_MS }, { at }) &&
+            valueAt(history.nodes, until - 1).working.length === 1,
         )
-        const hasOnePeer = (time: number) => valueAt(history.nodes, time).working.length === 1
-        if (kind === 'reset' && node !== by && cutOff && hasOnePeer(cutOff.until - 1)) continue
-        const remark = cutOff && hasOnePeer(cutOff.at + 1) ? '; cut off as one of two' : ''
+        if (kind === 'reset' && node !== by && returnsAsEqual) continue
         const mayBreak = timeline.causes.some((it) => {
           const { breaks } = COSTS[it.kind]
           if (breaks === 'opened meanwhile')
@@ -98,7 +97,7 @@ export const CONNECTION_INVARIANT = {
         if (mayBreak) yield false
         else if (kind === 'hang')
           yield judgeDuration(history, `${what} hangs at ${by}`, 'outage', interruption, causes)
-        else yield `${what} is reset by ${by} at ${seconds(at)}, after ${kindsOf(causes)}${remark}`
+        else yield `${what} is reset by ${by} at ${seconds(at)}, after ${kindsOf(causes)}`
       }
     }
   },

@@ -14,6 +14,16 @@ const apply = (name: string, options: ServiceOptions = {}, pods = ['w1']): Step 
   options,
 })
 
+/** w3 is cut off as one of two speakers, and returns to three others. */
+const RETURN_TO_MORE: Case['steps'] = [
+  { do: 'apply', name: 'red/a', pods: ['w2'], options: { count: 3 } },
+  { do: 'fail', node: 'w1', part: 'power' },
+  { do: 'check' },
+  { do: 'repair' },
+  { do: 'addNode' },
+  { do: 'cut', node: 'w3', ms: 20_000, keepsCarrier: true },
+]
+
 const CASES: Readonly<Record<string, Case>> = {
   'an address that is left to another host is no source of pods': {
     seed: 1,
@@ -272,6 +282,16 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'check' },
       { do: 'replaceSpeakers', atOnce: true },
     ],
+  },
+  'a node that returns without a hold-down takes its addresses back when it has routes': {
+    seed: 2,
+    nodes: 3,
+    steps: RETURN_TO_MORE,
+  },
+  'a node that returns to new members first announces again when it has routes': {
+    seed: 8,
+    nodes: 3,
+    steps: RETURN_TO_MORE,
   },
 }
 

@@ -6,20 +6,7 @@ import { OPEN_CASES, findOpenCase } from './open-cases.ts'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
 
-const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
-  'a node that was cut off as one of two returns without a hold-down, although others have joined':
-    {
-      seed: 2,
-      steps: [
-        { do: 'apply', name: 'red/a', pods: ['w2'], options: { count: 3 } },
-        { do: 'fail', node: 'w1', part: 'power' },
-        { do: 'check' },
-        { do: 'repair' },
-        { do: 'addNode' },
-        { do: 'cut', node: 'w3', ms: 20_000, keepsCarrier: true },
-      ],
-    },
-}
+const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {}
 
 test('open: each known fault has a case', () => {
   assert.deepEqual(Object.keys(CASES), Object.keys(OPEN_CASES))

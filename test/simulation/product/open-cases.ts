@@ -4,10 +4,7 @@
  */
 import type { ALL_INVARIANTS, Violation } from './invariants.ts'
 
-export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]> = {
-  'a node that was cut off as one of two returns without a hold-down, although others have joined':
-    ['an open connection breaks or hangs only as its events allow', /cut off as one of two$/],
-}
+export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]> = {}
 
 export const findOpenCase = ({ invariant, text }: Violation): string | undefined =>
   Object.entries(OPEN_CASES).find(([, it]) => it[0] === invariant && it[1].test(text))?.[0]

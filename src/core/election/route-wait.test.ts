@@ -1,0 +1,80 @@
+/** The waits of route-wait.ts, as the packet thread sees them. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setAllCandidates } from '../../../test/fakes/address-candidates.ts'
+import type { Member } from '../memberlist/members.ts'
+import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'
+import { VipOwners } from './vip-owners.ts'
+
+const ip = '172.18.0.10'
+
+const members = (usable: string[], stable = usable) => ({
+  usable: new Set(usable),
+  stable: new Set(stable),
+})
+
+/** Returns speaker `a`, the first candidate of the address. */
+function createSpeaker(): VipOwners {
+  const member = (name: string) =>
+    ({ name, state: 'alive', meta: encodeNodeMetadata(true, 0) }) as Member
+  const a = new VipOwners({ self: 'a', seq: 0, member })
+  setAllCandidates(a, [{ service: 'default/web', nodes: ['a', 'b'], ip, interfaces: ['eth0'] }])
+  return a
+}
+
+/** Speaker `a` has announced the address alone, and sees these members at time 0. */
+function returnTo(usable: string[], stable = usable): VipOwners {
+  const a = createSpeaker()
+  a.setAlone(true)
+  a.update(members(['a']), 0)
+  a.onAnnounced([ip], 0)
+  a.takeEffects()
+  a.setAlone(false)
+  a.update(members(usable, stable), 0)
+  return a
+}
+
+const release = (a: VipOwners) =>
+  a.receive({ kind: 'release', from: 'b', seq: 1, ips: [ip], tags: { receiver: 0, sender: 0 } }, 0)
+
+const takeChanged = (a: VipOwners) => a.takeEffects().vips?.changed.map((it) => it.ip) ?? []
+
+test('election/route-wait: after a boot, an address waits for the routes, but at most 1 s', () => {
+  for (const end of [(a: VipOwners) => a.onRoutes(), (a: VipOwners) => a.tick(6000)]) {
+    const a = createSpeaker()
+    a.awaitRoutes()
+    a.update(members(['a']), 5000)
+    a.tick(5999)
+    assert.deepEqual(takeChanged(a), [])
+    end(a)
+    assert.deepEqual(takeChanged(a), [ip])
+  }
+})
+
+test('election/route-wait: after a return, an address that another node has owned waits 1 s', () => {
+  const a = returnTo(['a', 'b', 'c'])
+  release(a)
+  assert.deepEqual(a.takeEffects().vips?.removed, [ip])
+  a.onRoutes()
+  assert.deepEqual(takeChanged(a), [])
+  assert.equal(a.nextDeadline(), 1000)
+  a.tick(1000)
+  assert.deepEqual(takeChanged(a), [ip])
+})
+
+test('election/route-wait: beside members in hold-down, a node answers on, and announces again after 1 s', () => {
+  const a = returnTo(['a', 'b', 'c'], ['a'])
+  assert.deepEqual(a.takeEffects().vips, { changed: [], removed: [], isAlone: false })
+  a.tick(1000)
+  assert.deepEqual(a.takeEffects().vips?.doubted, [ip])
+})
+
+test('election/route-wait: one of two speakers does not wait, since the other one gives the address up', () => {
+  const a = returnTo(['a', 'b'])
+  release(a)
+  assert.equal(a.answered.length, 1)
+})
+
+test('election/route-wait: a node in hold-down does not wait with an address that only it can own', () => {
+  assert.deepEqual(returnTo(['a', 'c', 'd'], ['c', 'd']).takeEffects().vips?.doubted, [ip])
+})

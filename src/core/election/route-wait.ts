@@ -1,0 +1,70 @@
+/**
+ * Delays announcements until the kernel of this node can forward the connections that are open on other nodes. Meanwhile, the old
+ * owners answer. Usually a hold-down gives the kernel that time.
+ *
+ *   state    | next     | when
+ *   ---------|----------|-----------------------------------------------------------------------------------------
+ *   none     | booting  | the node has just booted, so its kernel has no routes
+ *            | returned | the node was alone, and sees other members again; its routes lack the nodes that it took for dead
+ *   booting  | booted   | the first election
+ *   booted   | none     | the kernel has the routes; at the latest after WAIT_MS
+ *   returned | none     | after WAIT_MS: the members come back one by one, so no plan of the routes is known to be the last
+ *
+ * After a boot, all addresses wait. After a return, only those wait that the node has given up and owns again. It answers on for
+ * its other addresses, and their doubts (doubts.ts) wait.
+ */
+
+/** Shorter than RELEASE_TIMEOUT_MS (address-handover.ts). The routes may never come: the connection filter may not work. */
+const WAIT_MS = 1000
+
+type State =
+  | { readonly is: 'none' | 'booting' }
+  | { readonly is: 'booted'; readonly until: number }
+  | { readonly is: 'returned'; readonly until: number; readonly givenUp: ReadonlySet<string> }
+
+export class RouteWait {
+  #state: State = { is: 'none' }
+
+  /** Time at which `tick` ends the wait; Infinity: none. */
+  get deadline(): number {
+    return 'until' in this.#state ? this.#state.until : Infinity
+  }
+
+  get delaysDoubts(): boolean {
+    return this.#state.is === 'returned'
+  }
+
+  delays(ip: string): boolean {
+    const state = this.#state
+    return state.is === 'returned' ? state.givenUp.has(ip) : state.is !== 'none'
+  }
+
+  onBoot(): void {
+    this.#state = { is: 'booting' }
+  }
+
+  onElection(now: number): void {
+    if (this.#state.is === 'booting') this.#state = { is: 'booted', until: now + WAIT_MS }
+  }
+
+  onReturn(givenUp: ReadonlySet<string>, now: number): void {
+    if (this.#state.is === 'none') this.#state = { is: 'returned', until: now + WAIT_MS, givenUp }
+  }
+
+  /** The kernel has the routes. Returns whether the wait has ended. */
+  onRoutes(): boolean {
+    return this.#state.is !== 'returned' && this.end()
+  }
+
+  /** Returns whether the wait has ended. */
+  tick(now: number): boolean {
+    return now >= this.deadline && this.end()
+  }
+
+  /** Returns whether this node has waited. */
+  end(): boolean {
+    const hasWaited = this.#state.is !== 'none'
+    this.#state = { is: 'none' }
+    return hasWaited
+  }
+}
