@@ -95,6 +95,18 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'prefix', prefix: 1 },
     ],
   },
+  'an owner that sees its drain before the new pods stops a moment early': {
+    seed: 172000109,
+    nodes: 3,
+    stepMs: 1,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w3'], options: { local: true } },
+      { do: 'apply', name: 'red/b', pods: ['w3'], options: {} },
+      { do: 'check' },
+      { do: 'rollOut', name: 'red/a', pods: ['w2'] },
+      { do: 'drain', node: 'w3' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

@@ -114,6 +114,12 @@ function precedesPolicy({ demands }: Timeline, { at, until }: Period): boolean {
   return until - at <= WATCH_MS && isLocal(at - WATCH_MS) && !isLocal(until) && hasNoLocalNode
 }
 
+/** A speaker can see the drain of its node before the pods that have just made another node eligible. */
+function precedesPods({ demands, moments }: Timeline, { at, until }: Period): boolean {
+  const { layer2: before } = valueAt(demands, at - WATCH_MS)
+  return until - at <= WATCH_MS && ableOf(valueAt(moments, at)).every((it) => !before.includes(it))
+}
+
 const limit = (
   symptom: Symptom,
   holds: (moment: Moment, timeline: Timeline) => boolean,
@@ -131,7 +137,8 @@ const limit = (
           continue
         if (holds === isUnknownToClients && followsRace(evidence.history, timeline.ip, period))
           continue
-        if (symptom === 'silence' && precedesPolicy(timeline, period)) continue
+        const isReordered = precedesPolicy(timeline, period) || precedesPods(timeline, period)
+        if (symptom === 'silence' && isReordered) continue
         yield judgeDuration(
           evidence.history,
           timeline.ip,
