@@ -17,7 +17,7 @@ const members = (usable: string[], stable = usable) => ({
 function createSpeaker(): VipOwners {
   const member = (name: string) =>
     ({ name, state: 'alive', meta: encodeNodeMetadata(true, 0) }) as Member
-  const a = new VipOwners({ self: 'a', seq: 0, member })
+  const a = new VipOwners({ self: 'a', seq: 0, member, waitsAfterReturn: true })
   setAllCandidates(a, [{ service: 'default/web', nodes: ['a', 'b'], ip, interfaces: ['eth0'] }])
   return a
 }
@@ -62,8 +62,17 @@ test('election/route-wait: after a return, an address that another node has owne
   assert.deepEqual(takeChanged(a), [ip])
 })
 
-test('election/route-wait: beside members in hold-down, a node answers on, and announces again after 1 s', () => {
-  const a = returnTo(['a', 'b', 'c'], ['a'])
+test('election/route-wait: the wait after a return ends when a member is lost', () => {
+  const a = returnTo(['a', 'b', 'c'])
+  release(a)
+  a.update(members(['a', 'b', 'c', 'd']), 50)
+  assert.deepEqual(takeChanged(a), [])
+  a.update(members(['a', 'c', 'd']), 100)
+  assert.deepEqual(takeChanged(a), [ip])
+})
+
+test('election/route-wait: beside a member in hold-down, a node answers on, and announces again after 1 s', () => {
+  const a = returnTo(['a', 'b'], ['a'])
   assert.deepEqual(a.takeEffects().vips, { changed: [], removed: [], isAlone: false })
   a.tick(1000)
   assert.deepEqual(a.takeEffects().vips?.doubted, [ip])

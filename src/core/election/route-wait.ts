@@ -8,11 +8,14 @@
  *            | returned | the node was alone, and sees other members again; its routes lack the nodes that it took for dead
  *   booting  | booted   | the first election
  *   booted   | none     | the kernel has the routes; at the latest after WAIT_MS
- *   returned | none     | after WAIT_MS: the members come back one by one, so no plan of the routes is known to be the last
+ *   returned | none     | after WAIT_MS: the members come back one by one, so no plan of the routes is known to be the last;
+ *            |          | at once if a member is lost, which may be the old owner
+ *   any      | none     | a member is MetalLB, whose speakers stop answering at once
  *
  * After a boot, all addresses wait. After a return, only those wait that the node has given up and owns again. It answers on for
  * its other addresses, and their doubts (doubts.ts) wait.
  */
+import type { EligibleMembers } from './available-nodes.ts'
 
 /** Shorter than RELEASE_TIMEOUT_MS (address-handover.ts). The routes may never come: the connection filter may not work. */
 const WAIT_MS = 1000
@@ -20,7 +23,12 @@ const WAIT_MS = 1000
 type State =
   | { readonly is: 'none' | 'booting' }
   | { readonly is: 'booted'; readonly until: number }
-  | { readonly is: 'returned'; readonly until: number; readonly givenUp: ReadonlySet<string> }
+  | {
+      readonly is: 'returned'
+      readonly until: number
+      readonly givenUp: ReadonlySet<string>
+      readonly members: ReadonlySet<string>
+    }
 
 export class RouteWait {
   #state: State = { is: 'none' }
@@ -43,26 +51,34 @@ export class RouteWait {
     this.#state = { is: 'booting' }
   }
 
-  onElection(now: number): void {
-    if (this.#state.is === 'booting') this.#state = { is: 'booted', until: now + WAIT_MS }
+  /** `members` undefined: membership is off. Returns whether the wait has ended. */
+  onElection(members: EligibleMembers | undefined, now: number): boolean {
+    const state = this.#state
+    if (!members?.stable) return this.#end()
+    if (state.is === 'booting') this.#state = { is: 'booted', until: now + WAIT_MS }
+    if (state.is !== 'returned') return false
+    this.#state = { ...state, members: members.usable }
+    return !state.members.isSubsetOf(members.usable) && this.#end()
   }
 
-  onReturn(givenUp: ReadonlySet<string>, now: number): void {
-    if (this.#state.is === 'none') this.#state = { is: 'returned', until: now + WAIT_MS, givenUp }
+  /** `givenUp`: the addresses that other nodes have owned meanwhile, and that this one owns again. */
+  onReturn(givenUp: ReadonlySet<string>, members: ReadonlySet<string>, now: number): void {
+    if (this.#state.is !== 'none') return
+    this.#state = { is: 'returned', until: now + WAIT_MS, givenUp, members }
   }
 
   /** The kernel has the routes. Returns whether the wait has ended. */
   onRoutes(): boolean {
-    return this.#state.is !== 'returned' && this.end()
+    return this.#state.is !== 'returned' && this.#end()
   }
 
   /** Returns whether the wait has ended. */
   tick(now: number): boolean {
-    return now >= this.deadline && this.end()
+    return now >= this.deadline && this.#end()
   }
 
   /** Returns whether this node has waited. */
-  end(): boolean {
+  #end(): boolean {
     const hasWaited = this.#state.is !== 'none'
     this.#state = { is: 'none' }
     return hasWaited

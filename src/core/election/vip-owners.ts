@@ -41,6 +41,8 @@ export interface VipOwnersOptions {
   readonly lastSeenAt?: (member: Member) => number | undefined
   /** Returns true if this node was cut off when it lost the member. */
   readonly isCutOff?: (lost: Member) => boolean
+  /** See route-wait.ts. */
+  readonly waitsAfterReturn?: boolean
 }
 
 export class VipOwners {
@@ -143,9 +145,7 @@ export class VipOwners {
     if (isComplete && members?.serving)
       this.#doubts.setOutdated(members.serving.outdated.difference(new Set([this.#options.self])))
     this.#doubts.tick(now, this.#answered.published)
-    this.#routeWait.onElection(now)
-    // MetalLB's speakers stop answering at once.
-    if (!members?.stable && this.#routeWait.end()) this.#markAnswered()
+    if (this.#routeWait.onElection(members, now)) this.#markAnswered()
     for (const ip of removed) this.#remove(ip)
     this.#homes.update((isComplete ? this.#election.owners : changed).keys(), now)
     const owners = this.#isPaused || this.#returnsToOthers ? this.#election.owners : changed
@@ -308,17 +308,23 @@ export class VipOwners {
     this.#isStarting = false
   }
 
-  /** Gives up the addresses that stable members own without this node. They have announced them all the time. */
+  /**
+   * Gives up the addresses that stable members own without this node: they have announced them all the time. Without a hold-down,
+   * this node then waits for its routes.
+   */
   #returnToOthers({ stable, usable }: EligibleMembers, now: number): void {
     if (!stable) return
+    const { self, waitsAfterReturn = false } = this.#options
     const givenUp = new Set<string>()
     for (const [ip, owner] of this.#election.electWithoutSelf()) {
       if (owner === undefined || !stable.has(owner)) continue
       this.#handover.giveUp(ip, owner, now)
-      givenUp.add(ip)
+      if (this.#election.owners.get(ip) === self) givenUp.add(ip)
     }
-    // Of two members, the other one was alone, too, and gives the addresses up: nobody would answer during the wait.
-    if (usable.size > 2 && stable.has(this.#options.self)) this.#routeWait.onReturn(givenUp, now)
+    // The other one of a stable pair was alone, too, and gives the addresses up: nobody would answer during the wait.
+    const isStablePair = usable.size === 2 && stable.size === 2
+    if (waitsAfterReturn && stable.has(self) && !isStablePair)
+      this.#routeWait.onReturn(givenUp, usable, now)
   }
 
   #markAnswered(): void {

@@ -293,6 +293,11 @@ const CASES: Readonly<Record<string, Case>> = {
     nodes: 3,
     steps: RETURN_TO_MORE,
   },
+  'a node that returns to one new member announces again when it has routes': {
+    seed: 2,
+    nodes: 3,
+    steps: RETURN_TO_MORE.filter((it) => it.do !== 'repair'),
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
