@@ -115,9 +115,18 @@ function precedesPolicy({ demands }: Timeline, { at, until }: Period): boolean {
 }
 
 /** A speaker can see the drain of its node before the pods that have just made another node eligible. */
-function precedesPods({ demands, moments }: Timeline, { at, until }: Period): boolean {
+function precedesPods(
+  { states }: History,
+  { demands, moments }: Timeline,
+  { at, until }: Period,
+): boolean {
   const { layer2: before } = valueAt(demands, at - WATCH_MS)
-  return until - at <= WATCH_MS && ableOf(valueAt(moments, at)).every((it) => !before.includes(it))
+  const moment = valueAt(moments, at)
+  const isDrained = (time: number) => valueAt(states, time).drained === moment.cached
+  const isJustDrained = isDrained(at) && !isDrained(at - WATCH_MS)
+  return (
+    until - at <= WATCH_MS && isJustDrained && ableOf(moment).every((it) => !before.includes(it))
+  )
 }
 
 const limit = (
@@ -137,7 +146,8 @@ const limit = (
           continue
         if (holds === isUnknownToClients && followsRace(evidence.history, timeline.ip, period))
           continue
-        const isReordered = precedesPolicy(timeline, period) || precedesPods(timeline, period)
+        const isReordered =
+          precedesPolicy(timeline, period) || precedesPods(evidence.history, timeline, period)
         if (symptom === 'silence' && isReordered) continue
         yield judgeDuration(
           evidence.history,
