@@ -5,15 +5,19 @@
  */
 import { MAX_PREVIOUS } from './owner-history.ts'
 
-/** The kernel of a node goes on returning packets while its speaker restarts. Later, its addresses expire. */
+/**
+ * The kernel of a node goes on returning packets while its speaker restarts, or is between `outdated` and `ready`. Later, its
+ * addresses expire.
+ */
 const GRACE_MS = 60_000
 
+/** Nodes of one kind, each until GRACE_MS after it was last listed. */
 export class AskedPeers {
   /** Until when each node is asked. */
   readonly #until = new Map<string, number>()
 
-  /** Takes the other members that have published that their rules work. Other nodes may keep a packet. */
-  setReady(nodes: readonly string[], now: number): void {
+  /** Takes all members that are of this kind now. */
+  set(nodes: readonly string[], now: number): void {
     for (const [node, until] of this.#until) {
       if (until <= now) this.#until.delete(node)
       else this.#until.set(node, Math.min(until, now + GRACE_MS))
@@ -26,13 +30,13 @@ export class AskedPeers {
     for (const node of dead) this.#until.delete(node)
   }
 
-  /** Returns the nodes that return the packets that they do not know. */
-  findReady(now: number): ReadonlySet<string> {
+  find(now: number): ReadonlySet<string> {
     return new Set([...this.#until].flatMap(([node, until]) => (until > now ? node : [])))
   }
 }
 
 /**
+ * `ready`: the other members that have published that their rules work. Other nodes may keep a packet.
  * `reported`: the previous owners of the address, as its owners have stored them. `outdated`: members without the API server. They
  * are not ready, since they lack the rules for newer addresses, but have those for the addresses that they have owned.
  */

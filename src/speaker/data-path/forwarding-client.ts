@@ -62,8 +62,8 @@ export class ForwardingClient {
   #isRestored = false
   /** Buckets of the previous process can differ from those of other speakers until this time. Undefined: the first plan will show it. */
   #oldBucketsUntil: number | undefined
-  readonly #peers = new AskedPeers()
-  #outdated: readonly string[] = []
+  readonly #ready = new AskedPeers()
+  readonly #outdated = new AskedPeers()
   readonly #tested = new TestedNodes()
   readonly #problems: ForwardingProblems
   #isTesting = false
@@ -137,7 +137,8 @@ export class ForwardingClient {
   setDeadNodes({ nodes }: DeadNodes): void {
     const dead = new Set(nodes.map(({ node }) => node))
     this.#records.setDeadNodes(dead, this.#deps.clock.now())
-    this.#peers.forget(dead)
+    this.#ready.forget(dead)
+    this.#outdated.forget(dead)
     this.#updates.trigger()
   }
 
@@ -157,12 +158,11 @@ export class ForwardingClient {
     if (lost.size > 0) this.#deps.clock.after(RETEST_MS, () => this.#retest(lost))
     this.#seenMembers = this.#seenMembers.intersection(this.#deps.nodes).union(this.#members)
     const peers = this.#findPeers(now)
-    this.#outdated = members.flatMap(({ name, checks }) => (checks?.api === 'outdated' ? name : []))
-    const ready = members.filter((it) => it.allNodesReady && it.name !== this.#deps.self)
-    this.#peers.setReady(
-      ready.map(({ name }) => name),
-      now,
-    )
+    const others = members.filter(({ name }) => name !== this.#deps.self)
+    const ready = others.flatMap(({ name, allNodesReady }) => (allNodesReady ? name : []))
+    const outdated = others.flatMap(({ name, checks }) => (checks?.api === 'outdated' ? name : []))
+    this.#ready.set(ready, now)
+    this.#outdated.set(outdated, now)
     const changed = members.filter(
       ({ name, addresses }) =>
         addresses && this.#neighbors.setAddresses(name, parseIps(addresses), now),
@@ -255,7 +255,7 @@ export class ForwardingClient {
   }
 
   #findPeers(now: number): Pick<StepInputs, 'ready' | 'outdated'> {
-    return { ready: this.#peers.findReady(now), outdated: this.#outdated }
+    return { ready: this.#ready.find(now), outdated: [...this.#outdated.find(now)] }
   }
 
   #findHops(): NextHops {
