@@ -21,7 +21,9 @@ import type { World } from './world.ts'
 
 /** Between two looks, while anything happens. */
 export const LOOK_MS = 100
-/** When no step, log line or change has occurred for this time, it is the time between two looks. */
+/** Close looks go on for this time after a step, a log line or a change. Buckets can switch 3 s later, without a log line. */
+const CLOSE_MS = 3200
+/** Between two looks after that. */
 const QUIET_MS = 2500
 /** A packet thread has had its turn. */
 const TURN_MS = 0.12
@@ -105,7 +107,7 @@ export class Clients {
     const { clock } = this.#world
     clock.after(LOOK_MS, () => this.#tick())
     const now = clock.now()
-    if (now - this.#eventAt > QUIET_MS && now - this.#lookedAt < QUIET_MS) return
+    if (now - this.#eventAt > CLOSE_MS && now - this.#lookedAt < QUIET_MS) return
     this.#lookedAt = now
     const state = this.#states.at(-1)
     for (const ip of this.#addresses.keys())
