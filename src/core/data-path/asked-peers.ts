@@ -6,8 +6,8 @@
 import { MAX_PREVIOUS } from './owner-history.ts'
 
 /**
- * The kernel of a node goes on returning packets while its speaker restarts, or is between `outdated` and `ready`. Later, its
- * addresses expire.
+ * The kernel of a node goes on returning packets while its speaker restarts, or has the API server back but has not yet
+ * published that it is ready. Later, its addresses expire.
  */
 const GRACE_MS = 60_000
 
@@ -37,8 +37,9 @@ export class AskedPeers {
 
 /**
  * `ready`: the other members that have published that their rules work. Other nodes may keep a packet.
- * `reported`: the previous owners of the address, as its owners have stored them. `outdated`: members without the API server. They
- * are not ready, since they lack the rules for newer addresses, but have those for the addresses that they have owned.
+ * `reported`: the previous owners of the address, as its owners have stored them. `outdated`: members that are or just were without
+ * the API server. They are not ready, since they lack the rules for newer addresses, but have those for the addresses that they
+ * have owned.
  */
 export const choosePeers = (
   ready: ReadonlySet<string>,

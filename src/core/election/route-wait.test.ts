@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setAllCandidates } from '../../../test/fakes/address-candidates.ts'
+import { ALL_INTERFACES } from '../layer2/interface-states.ts'
 import type { Member } from '../memberlist/members.ts'
 import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'
+import type { EligibleMembers } from './available-nodes.ts'
 import { VipOwners } from './vip-owners.ts'
 
 const ip = '172.18.0.10'
@@ -23,14 +25,14 @@ function createSpeaker(): VipOwners {
 }
 
 /** Speaker `a` has announced the address alone, and sees these members at time 0. */
-function returnTo(usable: string[], stable = usable): VipOwners {
+function returnTo(others: EligibleMembers): VipOwners {
   const a = createSpeaker()
   a.setAlone(true)
   a.update(members(['a']), 0)
   a.onAnnounced([ip], 0)
   a.takeEffects()
   a.setAlone(false)
-  a.update(members(usable, stable), 0)
+  a.update(others, 0)
   return a
 }
 
@@ -52,7 +54,7 @@ test('election/route-wait: after a boot, an address waits for the routes, but at
 })
 
 test('election/route-wait: after a return, an address that another node has owned waits 1 s', () => {
-  const a = returnTo(['a', 'b', 'c'])
+  const a = returnTo(members(['a', 'b', 'c']))
   release(a)
   assert.deepEqual(a.takeEffects().vips?.removed, [ip])
   a.onRoutes()
@@ -62,8 +64,15 @@ test('election/route-wait: after a return, an address that another node has owne
   assert.deepEqual(takeChanged(a), [ip])
 })
 
+test('election/route-wait: after a return, an address does not wait for a node whose interface is down', () => {
+  const interfaceStates = new Map([['b', new Map([[ALL_INTERFACES, 'down' as const]])]])
+  const a = returnTo({ ...members(['a', 'b', 'c']), interfaceStates })
+  release(a)
+  assert.equal(a.answered.length, 1)
+})
+
 test('election/route-wait: the wait after a return ends when a member is lost', () => {
-  const a = returnTo(['a', 'b', 'c'])
+  const a = returnTo(members(['a', 'b', 'c']))
   release(a)
   a.update(members(['a', 'b', 'c', 'd']), 50)
   assert.deepEqual(takeChanged(a), [])
@@ -71,19 +80,19 @@ test('election/route-wait: the wait after a return ends when a member is lost', 
   assert.deepEqual(takeChanged(a), [ip])
 })
 
-test('election/route-wait: beside a member in hold-down, a node answers on, and announces again after 1 s', () => {
-  const a = returnTo(['a', 'b'], ['a'])
+test('election/route-wait: beside a member in hold-down, a node still answers, and announces again after 1 s', () => {
+  const a = returnTo(members(['a', 'b'], ['a']))
   assert.deepEqual(a.takeEffects().vips, { changed: [], removed: [], isAlone: false })
   a.tick(1000)
   assert.deepEqual(a.takeEffects().vips?.doubted, [ip])
 })
 
 test('election/route-wait: one of two speakers does not wait, since the other one gives the address up', () => {
-  const a = returnTo(['a', 'b'])
+  const a = returnTo(members(['a', 'b']))
   release(a)
   assert.equal(a.answered.length, 1)
 })
 
 test('election/route-wait: a node in hold-down does not wait with an address that only it can own', () => {
-  assert.deepEqual(returnTo(['a', 'c', 'd'], ['c', 'd']).takeEffects().vips?.doubted, [ip])
+  assert.deepEqual(returnTo(members(['a', 'c', 'd'], ['c', 'd'])).takeEffects().vips?.doubted, [ip])
 })

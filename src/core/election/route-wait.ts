@@ -8,11 +8,11 @@
  *            | returned | the node was alone, and sees other members again; its routes lack the nodes that it took for dead
  *   booting  | booted   | the first election
  *   booted   | none     | the kernel has the routes; at the latest after WAIT_MS
- *   returned | none     | after WAIT_MS: the members come back one by one, so no plan of the routes is known to be the last;
+ *   returned | none     | after WAIT_MS: the members come back one by one, so the routes can still change;
  *            |          | at once if a member is lost, which may be the old owner
  *   any      | none     | a member is MetalLB, whose speakers stop answering at once
  *
- * After a boot, all addresses wait. After a return, only those wait that the node has given up and owns again. It answers on for
+ * After a boot, all addresses wait. After a return, only those wait that the node has given up and owns again. It still answers for
  * its other addresses, and their doubts (doubts.ts) wait.
  */
 import type { EligibleMembers } from './available-nodes.ts'

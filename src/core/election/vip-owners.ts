@@ -312,14 +312,17 @@ export class VipOwners {
    * Gives up the addresses that stable members own without this node: they have announced them all the time. Without a hold-down,
    * this node then waits for its routes.
    */
-  #returnToOthers({ stable, usable }: EligibleMembers, now: number): void {
+  #returnToOthers(members: EligibleMembers, now: number): void {
+    const { stable, usable } = members
     if (!stable) return
     const { self, waitsAfterReturn = false } = this.#options
     const givenUp = new Set<string>()
     for (const [ip, owner] of this.#election.electWithoutSelf()) {
       if (owner === undefined || !stable.has(owner)) continue
       this.#handover.giveUp(ip, owner, now)
-      if (this.#election.owners.get(ip) === self) givenUp.add(ip)
+      const address = this.#election.address(ip)
+      const canAnswer = address !== undefined && !isUnable(owner, address, members)
+      if (canAnswer && this.#election.owners.get(ip) === self) givenUp.add(ip)
     }
     // The other one of a stable pair was alone, too, and gives the addresses up: nobody would answer during the wait.
     const isStablePair = usable.size === 2 && stable.size === 2
