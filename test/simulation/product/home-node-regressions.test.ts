@@ -158,6 +158,22 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'kill', target: 'w3' },
     ],
   },
+  'an address leaves a terminating pod when the speaker of the ready pod is back': {
+    seed: 179000159,
+    nodes: 3,
+    protects: true,
+    detection: 'fast',
+    stepMs: 1,
+    steps: [
+      { do: 'apply', name: 'blue/a', pods: ['w1'], options: { commonPods: true } },
+      { do: 'apply', name: 'blue/b', pods: ['w3'], options: { local: true, commonPods: true } },
+      { do: 'kill', target: 'w3' },
+      { do: 'check' },
+      { do: 'kill', target: 'w1' },
+      { do: 'rollOut', name: 'blue/a', pods: ['w2'] },
+      { do: 'rollOut', name: 'blue/a', pods: ['w1'] },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

@@ -47,11 +47,13 @@ function isReturn(
     )
   )
     return true
+  // A node with only terminating pods has the address until the speaker of a ready pod is back.
+  const hasBetterPods = !demand.preferred.includes(from) && demand.preferred.includes(cached ?? '')
   return recent.some(
     (it) =>
       hasNoHome ||
       concerns(it, from) ||
-      ((isHome || hasJustMoved || isSubstitute) && concerns(it, cached)),
+      ((isHome || hasJustMoved || isSubstitute || hasBetterPods) && concerns(it, cached)),
   )
 }
 
