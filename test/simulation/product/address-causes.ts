@@ -192,7 +192,7 @@ function findLateChanges(
   return [...ofSteps, ...ofLosses, ...ofPools]
 }
 
-/** Returns the periods in which clients use a node without the API server because another speaker has failed. */
+/** Returns the periods in which clients use a node without the API server because another speaker has failed or stopped. */
 const findOutdatedTakeovers = (moments: readonly Moment[], faults: readonly Cause[]): Cause[] =>
   findPeriods(moments, (it) => !!it.outdated && it.cached === it.outdated).flatMap((period) => {
     const { at } = period
@@ -201,7 +201,7 @@ const findOutdatedTakeovers = (moments: readonly Moment[], faults: readonly Caus
       valueAt(moments, at - 1).cached !== node &&
       faults.some(
         (it) =>
-          COSTS[it.kind].isDetected &&
+          (COSTS[it.kind].isDetected || it.kind === 'update') &&
           it.nodes?.join() !== node &&
           overlaps(it, { at, until: at }, REACTION_MS),
       )

@@ -123,7 +123,7 @@ const ROWS = {
     breaks: 'through that node',
   },
   outdatedOwner: {
-    event: 'that node takes an address because another speaker fails',
+    event: 'that node takes an address because another speaker fails or stops',
     wrongOwner: 1500,
     moves: 2,
     breaks: 'of that node',
