@@ -150,8 +150,9 @@ function findLateChanges(
   const during = (period: Period, all = changes) =>
     all.filter((it) => overlaps(it, period, WATCH_MS))
   const ofSteps = history.steps.flatMap(({ step, ...period }) => {
+    // A watch keeps its order, so a change also waits behind the last delayed one.
     if (step.do === 'slowApi')
-      return during(period).map(({ at }) =>
+      return during({ ...period, until: period.until + step.maxDelayMs }).map(({ at }) =>
         late(at, findApiReturn(history, at + 2 * step.maxDelayMs)),
       )
     if (step.do === 'stopApi')
