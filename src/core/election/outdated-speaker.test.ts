@@ -41,3 +41,12 @@ test('election: an owner announces again when another speaker becomes outdated, 
   })
   assert.deepEqual(doubted, [[ip], undefined])
 })
+
+test('election: an outdated speaker takes no address back after a process pause', () => {
+  const a = electOnlyCandidate()
+  a.setOutdated(true)
+  a.receive({ kind: 'taken', from: 'b', seq: 1, ips: [ip], tags: { receiver: 0, sender: 0 } }, 0)
+  a.onPause()
+  a.update({ usable: names, stable: names }, 1000)
+  assert.equal(a.answered.length, 0)
+})

@@ -113,8 +113,12 @@ export class VipOwners {
     this.#doubts.setIncarnations(members.filter(({ meta }) => !isBellwether(meta)))
   }
 
-  /** Gives up all addresses after a process pause: other nodes have taken them over. */
+  /**
+   * Gives up all addresses after a process pause: other nodes have taken them over. An outdated speaker keeps its states, since it
+   * probes before it answers. It would otherwise announce each address for which it is the only candidate by its old objects.
+   */
   onPause(): void {
+    if (this.#isOutdated) return this.#doubts.addAll()
     this.#handover.reset()
     this.#isPaused = true
   }

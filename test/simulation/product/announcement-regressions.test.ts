@@ -107,6 +107,22 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'drain', node: 'w3' },
     ],
   },
+  'a speaker without the API server takes no address back after a process pause': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { local: true } },
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: {} },
+      { do: 'check' },
+      { do: 'fail', node: 'w1', part: 'api' },
+      { do: 'check' },
+      { do: 'scale', name: 'red/a', pods: ['w1', 'w2'] },
+      { do: 'check' },
+      { do: 'pause', target: 'w1', ms: 1000 },
+      { do: 'check' },
+      { do: 'repair' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
