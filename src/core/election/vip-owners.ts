@@ -114,11 +114,11 @@ export class VipOwners {
   }
 
   /**
-   * Gives up all addresses after a process pause: other nodes have taken them over. An outdated speaker keeps its states, since it
-   * probes before it answers. It would otherwise announce each address for which it is the only candidate by its old objects.
+   * Gives up all addresses after a process pause: other nodes may have taken them over. `isShort`: too short for that. An outdated
+   * speaker then keeps its states, or it would announce the addresses that it has yielded: by its old objects, they are its own.
    */
-  onPause(): void {
-    if (this.#isOutdated) return this.#doubts.addAll()
+  onPause(isShort = false): void {
+    if (isShort && this.#isOutdated) return this.#doubts.add(this.#answered.published.keys())
     this.#handover.reset()
     this.#isPaused = true
   }

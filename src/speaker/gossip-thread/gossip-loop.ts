@@ -157,14 +157,15 @@ export class GossipLoop {
       },
     )
     toPacket({ kind: 'localAddress', ip: this.#membership.shell.address.ip })
+    const takeoverMs = detectorProfile
+      ? detectorProfile.speakerTimeoutMs - detectorProfile.pingIntervalMs
+      : MEMBERLIST_LEASE_MS
     this.#leaseRenewer = new LeaseRenewer({
       clock,
       leaseMs: detectorProfile?.ownershipLeaseMs ?? MEMBERLIST_LEASE_MS,
-      takeoverMs: detectorProfile
-        ? detectorProfile.speakerTimeoutMs - detectorProfile.pingIntervalMs
-        : MEMBERLIST_LEASE_MS,
+      takeoverMs,
       renew: renewLease,
-      resync: (pausedMs) => this.#resync(pausedMs),
+      resync: (pausedMs) => this.#resync(pausedMs, takeoverMs),
     })
   }
 
@@ -289,11 +290,11 @@ export class GossipLoop {
     else if (!this.#vips.awaitsReturn) shell.run((node, now) => node.nothingReturns(now))
   }
 
-  /** After a process pause: gives up all addresses until a member has sent its state. */
-  async #resync(pausedMs: number): Promise<void> {
+  /** After a process pause: answers for no address until a member has sent its state. */
+  async #resync(pausedMs: number, takeoverMs: number): Promise<void> {
     this.#deps.log.warn('process-paused', { pausedMs: Math.round(pausedMs) })
     this.#resyncing = true
-    this.#vips.onPause()
+    this.#vips.onPause(pausedMs < takeoverMs)
     await this.#membership?.resync()
     this.#resyncing = false
     this.#eligibility = new EligibilityDebouncer()
