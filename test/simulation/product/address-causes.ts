@@ -152,9 +152,11 @@ function findLateChanges(
   const ofSteps = history.steps.flatMap(({ step, ...period }) => {
     // A watch keeps its order, so a change also waits behind the last delayed one.
     if (step.do === 'slowApi')
-      return during({ ...period, until: period.until + step.maxDelayMs }).map(({ at }) =>
-        late(at, findApiReturn(history, at + 2 * step.maxDelayMs)),
-      )
+      return during({ ...period, until: period.until + step.maxDelayMs }).map(({ at }) => {
+        const isBehind = at > period.until + WATCH_MS
+        const until = isBehind ? period.until + step.maxDelayMs : at + 2 * step.maxDelayMs
+        return late(at, findApiReturn(history, Math.max(at, until)))
+      })
     if (step.do === 'stopApi')
       return during(period).map(({ at }) => late(at, findApiReturn(history, period.until)))
     if (step.do !== 'cut' && !(step.do === 'pause' && step.target.startsWith('w'))) return []
@@ -198,11 +200,15 @@ const findOutdatedTakeovers = (moments: readonly Moment[], faults: readonly Caus
   findPeriods(moments, (it) => !!it.outdated && it.cached === it.outdated).flatMap((period) => {
     const { at } = period
     const node = valueAt(moments, at).outdated ?? ''
+    // The owner before may have announced the address only a moment ago, as the successor of the speaker that has stopped.
+    const hasStopped = valuesIn(moments, at - REACTION_MS, at).some(
+      ({ cached, working }) => cached !== undefined && cached !== node && !working.includes(cached),
+    )
     const isFailover =
       valueAt(moments, at - 1).cached !== node &&
       faults.some(
         (it) =>
-          (COSTS[it.kind].isDetected || it.kind === 'update') &&
+          (COSTS[it.kind].isDetected || (it.kind === 'update' && hasStopped)) &&
           it.nodes?.join() !== node &&
           overlaps(it, { at, until: at }, REACTION_MS),
       )

@@ -48,7 +48,10 @@ function isReturn(
   )
     return true
   // A node with only terminating pods has the address until the speaker of a ready pod is back.
-  const hasBetterPods = !demand.preferred.includes(from) && demand.preferred.includes(cached ?? '')
+  const hasBetterPods =
+    demand.layer2.includes(from) &&
+    !demand.preferred.includes(from) &&
+    demand.preferred.includes(cached ?? '')
   return recent.some(
     (it) =>
       hasNoHome ||
