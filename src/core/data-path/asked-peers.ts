@@ -11,12 +11,12 @@ import { MAX_PREVIOUS } from './owner-history.ts'
  */
 const GRACE_MS = 60_000
 
-/** Nodes of one kind, each until GRACE_MS after it was last listed. */
+/** The ready nodes, or the outdated ones: each stays until GRACE_MS after it was last listed. */
 export class AskedPeers {
   /** Until when each node is asked. */
   readonly #until = new Map<string, number>()
 
-  /** Takes all members that are of this kind now. */
+  /** Takes the members that are listed now. */
   set(nodes: readonly string[], now: number): void {
     for (const [node, until] of this.#until) {
       if (until <= now) this.#until.delete(node)

@@ -1,6 +1,6 @@
 /**
  * Delays announcements until the kernel of this node can forward the connections that are open on other nodes. Meanwhile, the old
- * owners answer. Usually a hold-down gives the kernel that time.
+ * owners answer. Usually a hold-down gives the kernel that time. The routes are those of connection forwarding, not of BGP.
  *
  *   state    | next     | when
  *   ---------|----------|-----------------------------------------------------------------------------------------

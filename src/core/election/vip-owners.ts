@@ -41,7 +41,7 @@ export interface VipOwnersOptions {
   readonly lastSeenAt?: (member: Member) => number | undefined
   /** Returns true if this node was cut off when it lost the member. */
   readonly isCutOff?: (lost: Member) => boolean
-  /** See route-wait.ts. */
+  /** Whether a node that was alone waits for its routes before it takes addresses back (route-wait.ts). */
   readonly waitsAfterReturn?: boolean
 }
 
@@ -328,7 +328,7 @@ export class VipOwners {
       const canAnswer = address !== undefined && !isUnable(owner, address, members)
       if (canAnswer && this.#election.owners.get(ip) === self) givenUp.add(ip)
     }
-    // The other one of a stable pair was alone, too, and gives the addresses up: nobody would answer during the wait.
+    // Of two stable members, both were alone, and both give the addresses up: no node would answer during the wait.
     const isStablePair = usable.size === 2 && stable.size === 2
     if (waitsAfterReturn && stable.has(self) && !isStablePair)
       this.#routeWait.onReturn(givenUp, usable, now)
