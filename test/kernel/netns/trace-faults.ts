@@ -76,7 +76,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'the source ranges exclude the client': [{ sourceRanges: ['10.1.0.0/16'] }, [drops('a')], 'node a', /add 10.98.0.100 to spec/],
   'the owner has no route to the pod': [{}, [added('a', 'route', 'blackhole 10.98.2.2')], 'node a', /no route to 10.98.2.2/],
   'the owner has a wrong route to the pod': [{}, [added('a', 'route', '10.98.2.2 via 10.98.0.100')], 'podNetwork', /the next hop is not b/],
-  'the switch separates the nodes': [{}, [onSwitch('iifname to-a oifname to-b drop')], 'podNetwork', /10.98.0.2, the next hop to 10.98.2.2, does not answer ARP/],
+  'the switch separates the nodes': [{}, [onSwitch('iifname { to-a, to-b } oifname { to-a, to-b } drop')], 'podNetwork', /10.98.0.2, the next hop to 10.98.2.2, does not answer ARP/],
   'the switch drops packets to pods': [{}, [onSwitch('ip daddr 10.98.2.2 drop')], 'podNetwork', /did not arrive at b.*a switch/s],
   'the node of the pod drops it': [{}, [drops('b')], 'node b', /did not leave b.*NetworkPolicy/s],
   'the pod refuses it': [ANSWERED, [rule('pod-b', 'input', 'tcp dport 80 reject with tcp reset')], 'pod', /web-b refused port 80/],

@@ -93,11 +93,10 @@ export function createTracedNodes(): void {
 }
 
 /** The kernel of node a answers for the address, as its speaker would. */
-export async function stage(scene: Scene): Promise<void> {
+export async function stage(scene: Scene, faults: readonly Change[] = []): Promise<void> {
   const { family = 4, policy = 'Cluster', pods = ['b'], bgp } = scene
   writeFileSync(join(folder, 'scene'), JSON.stringify(scene))
   await startProxies(policy, pods)
-  for (const host of ['local', 'router', 'a', 'b']) await ip(host, 'neigh flush nud all')
   const vip =
     family === 4 ? `${VIPS[4]}/32 dev eth0` : `${VIPS[6]}/128 dev eth0 nodad preferred_lft 0`
   await change(bgp ? added('router', 'route', `${VIPS[4]} via 10.98.0.1`) : added('a', 'addr', vip))
@@ -106,6 +105,9 @@ export async function stage(scene: Scene): Promise<void> {
     'nft',
     `add rule ip proxy services tcp dport ${NODE_PORT} dnat to ${podOf('b', 4)}:${PORT}`,
   )
+  await change(...faults)
+  // Connections of earlier tests still send packets, so a host can learn a neighbor until the faults hold. Static entries stay.
+  for (const host of ['local', 'router', 'a', 'b']) await ip(host, 'neigh flush all')
 }
 
 export async function connectFrom(host = 'local'): Promise<Observations> {

@@ -49,8 +49,7 @@ function assertVerdict(seen: Observations, place: string, words: RegExp): void {
 
 for (const [name, [scene, changes, place, words]] of Object.entries(FAULTS)) {
   test(`netns/trace: ${name}`, async () => {
-    await stage(scene)
-    await change(...changes)
+    await stage(scene, changes)
     assertVerdict(await connectFrom(scene.from), place, words)
   })
 }
