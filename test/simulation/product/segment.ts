@@ -18,6 +18,7 @@ import { ip, mac } from '../../fakes/segment.ts'
 
 const MIN_LATENCY_MS = 0.2
 const LATENCY_SPREAD_MS = 0.6
+const FRAME_GAP_MS = 0.001
 
 export interface Frame {
   readonly bytes: Uint8Array
@@ -40,11 +41,19 @@ export interface Port {
   receive(frame: Frame): void
 }
 
+interface AnnouncementInFlight {
+  readonly ip: string
+  readonly to: Port
+  readonly sentAt: number
+  readonly arrivesAt: number
+}
+
 export class Segment {
   /** Share of the gossip datagrams that are lost. */
   loss = 0
   /** By their bytes: the same few are sent again and again. */
   readonly #frames = new Map<string, Frame>()
+  readonly #announcements = new Set<AnnouncementInFlight>()
   readonly #clock: Clock
   readonly #random: Random
   /** By MAC. */
@@ -81,8 +90,33 @@ export class Segment {
   /** Calls `arrive` after the time that a packet takes, if both cables carry it. */
   carry(from: Port, to: Port | undefined, arrive: () => void): void {
     if (!from.isConnected || !to || !this.connects(from, to)) return
-    this.#clock.after(MIN_LATENCY_MS + LATENCY_SPREAD_MS * this.#random(), () => {
+    this.#clock.after(this.#drawLatency(), () => {
       if (to.isConnected) arrive()
+    })
+  }
+
+  #drawLatency(): number {
+    return MIN_LATENCY_MS + LATENCY_SPREAD_MS * this.#random()
+  }
+
+  /**
+   * Announcements of the same moment arrive in any order. But a switch queues a broadcast at all its ports at once, so an
+   * announcement does not overtake one that its sender can have received already.
+   */
+  #carryAnnouncement(from: Port, to: Port, frame: Frame): void {
+    if (!from.isConnected || !this.connects(from, to)) return
+    const sentAt = this.#clock.now()
+    const ip = frame.targetIp
+    let ms = this.#drawLatency()
+    for (const it of this.#announcements) {
+      const isAhead = it.to === to && it.ip === ip && sentAt - it.sentAt >= MIN_LATENCY_MS
+      if (isAhead) ms = Math.max(ms, it.arrivesAt - sentAt + FRAME_GAP_MS)
+    }
+    const inFlight = { ip, to, sentAt, arrivesAt: sentAt + ms }
+    this.#announcements.add(inFlight)
+    this.#clock.after(ms, () => {
+      this.#announcements.delete(inFlight)
+      if (to.isConnected) to.receive(frame)
     })
   }
 
@@ -92,10 +126,13 @@ export class Segment {
     if (!frame) this.#frames.set(key, (frame = decodeFrame(new Uint8Array(bytes))))
     const { destination } = frame
     const receivers = destination ? [this.#ports.get(destination)] : this.#ports.values()
+    const isAnnouncement = !destination && frame.claims === frame.targetIp
     for (const to of receivers) {
-      if (to === from) continue
-      if (!to?.isTap) this.carry(from, to, () => to?.receive(frame))
-      else if (destination && from.isConnected) to.receive(frame)
+      if (!to || to === from) continue
+      if (to.isTap) {
+        if (destination && from.isConnected) to.receive(frame)
+      } else if (isAnnouncement) this.#carryAnnouncement(from, to, frame)
+      else this.carry(from, to, () => to.receive(frame))
     }
   }
 
