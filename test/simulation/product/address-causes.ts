@@ -200,9 +200,9 @@ const findOutdatedTakeovers = (moments: readonly Moment[], faults: readonly Caus
   findPeriods(moments, (it) => !!it.outdated && it.cached === it.outdated).flatMap((period) => {
     const { at } = period
     const node = valueAt(moments, at).outdated ?? ''
-    // The owner before may have announced the address only a moment ago, as the successor of the speaker that has stopped.
-    const hasStopped = valuesIn(moments, at - REACTION_MS, at).some(
-      ({ cached, working }) => cached !== undefined && cached !== node && !working.includes(cached),
+    // The speaker that has stopped need not be the owner: it is enough that the old objects of `node` say so.
+    const hasStopped = pairsOf(valuesIn(moments, at - REACTION_MS, at)).some(([before, after]) =>
+      before.working.some((it) => it !== node && !after.working.includes(it)),
     )
     const isFailover =
       valueAt(moments, at - 1).cached !== node &&

@@ -123,6 +123,23 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'repair' },
     ],
   },
+  'a speaker without the API server draws clients only briefly when a former owner stops': {
+    seed: 1,
+    nodes: 4,
+    steps: [
+      { do: 'apply', name: 'blue/b', pods: ['w2', 'w4'], options: { local: true } },
+      { do: 'home', name: 'blue/b', node: 'w4' },
+      { do: 'check' },
+      { do: 'fail', node: 'w2', part: 'api' },
+      { do: 'wait', ms: 80000 },
+      { do: 'scale', name: 'blue/b', pods: ['w1', 'w2', 'w4'] },
+      { do: 'wait', ms: 8000 },
+      { do: 'home', name: 'blue/b', node: 'w1' },
+      { do: 'wait', ms: 8000 },
+      { do: 'replaceSpeakers', atOnce: false },
+      { do: 'check' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
