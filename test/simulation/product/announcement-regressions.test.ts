@@ -140,6 +140,21 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'check' },
     ],
   },
+  'a speaker that sees the policy Local before the new pods is silent only until it sees them': {
+    seed: 2,
+    nodes: 3,
+    stepMs: 1,
+    steps: [
+      { do: 'apply', name: 'red/c', pods: ['w1'], options: {} },
+      { do: 'home', name: 'red/c', node: 'w3' },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: false },
+      { do: 'scale', name: 'red/c', pods: ['w1', 'w2', 'w3'] },
+      { do: 'apply', name: 'red/c', pods: ['w1'], options: { local: true } },
+      { do: 'scale', name: 'red/c', pods: ['w2'] },
+      { do: 'check' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

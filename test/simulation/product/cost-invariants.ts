@@ -11,7 +11,7 @@ import { PROXY_DELAY_MS } from './kube-proxy.ts'
 import { listOf } from './observation.ts'
 import type { Verdict } from './observation.ts'
 import { timelinesOf } from './timeline.ts'
-import type { Moment, Timeline } from './timeline.ts'
+import type { Demand, Moment, Timeline } from './timeline.ts'
 import { servingPodsOf } from './users.ts'
 
 /** The hold-down, and the time to publish its end. */
@@ -106,12 +106,19 @@ function followsRace({ announcements }: History, ip: string, { at, until }: Peri
   )
 }
 
-/** A speaker can see new pods while it still has the policy Local, by which no node may announce the address. */
-function precedesPolicy({ demands }: Timeline, { at, until }: Period): boolean {
-  const isLocal = (time: number) => valueAt(demands, time).holders.some((it) => it.options.local)
-  const { holders, layer2 } = valueAt(demands, until)
-  const hasNoLocalNode = holders.every(({ pods }) => pods.every((it) => !layer2.includes(it)))
-  return until - at <= WATCH_MS && isLocal(at - WATCH_MS) && !isLocal(until) && hasNoLocalNode
+/**
+ * Policy and pods have their own watches. While the policy changes, a speaker can see Local together with earlier or later pods,
+ * by which no node may announce the address.
+ */
+function mixesPolicyAndPods({ demands, moments }: Timeline, { at, until }: Period): boolean {
+  const seen = valuesIn(demands, at - WATCH_MS, until)
+  const isLocal = ({ holders }: Demand) => holders.some((it) => it.options.local)
+  const underCluster = seen.findLast((it) => !isLocal(it))
+  if (until - at > WATCH_MS || !underCluster || !seen.some(isLocal)) return false
+  const nodes = underCluster.layer2.filter((it) => valueAt(moments, at).working.includes(it))
+  return seen.some(({ holders }) =>
+    holders.every(({ pods }) => pods.every((it) => !nodes.includes(it))),
+  )
 }
 
 /** A speaker can see the drain of its node before the pods that have just made another node eligible. */
@@ -147,7 +154,7 @@ const limit = (
         if (holds === isUnknownToClients && followsRace(evidence.history, timeline.ip, period))
           continue
         const isReordered =
-          precedesPolicy(timeline, period) || precedesPods(evidence.history, timeline, period)
+          mixesPolicyAndPods(timeline, period) || precedesPods(evidence.history, timeline, period)
         if (symptom === 'silence' && isReordered) continue
         yield judgeDuration(
           evidence.history,
