@@ -131,19 +131,19 @@ export class Reconciler {
     // A new Service can move an address that it shares.
     const isInService = (key: string) =>
       table.ipsOf(key).some((ip) => table.inService.stateOf(ip) === 'inService')
-    const setService = withParsed(parseService, (key, service) => {
+    const setService = withParsed(parseService, (key, service, version) => {
       this.#isUrgent ||= table.ipsOf(key).length > 0
-      table.setService(key, service)
+      table.setService(key, service, version)
       this.#isUrgent ||= isInService(key)
     })
     const setSlice = withParsed(
       (object) => parseEndpointSlice(object, self),
-      (key, slice) => {
+      (key, slice, version) => {
         this.#isUrgent ||=
           !slice ||
           isInService(slice.service) ||
           (table.find(slice.service)?.endpoints.length ?? 0) > 0
-        table.setEndpointSlice(key, slice)
+        table.setEndpointSlice(key, slice, version)
       },
     )
     const setNode = withParsed(parseNode, (name, node) => {

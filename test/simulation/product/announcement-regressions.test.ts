@@ -155,6 +155,24 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'check' },
     ],
   },
+  'speakers agree on the owner of a new address when pods and policy change at once': {
+    seed: 7,
+    nodes: 4,
+    stepMs: 1,
+    steps: [
+      { do: 'check' },
+      { do: 'apply', name: 'blue/c', pods: ['w4'], options: {} },
+      { do: 'wait', ms: 500 },
+      { do: 'scale', name: 'blue/c', pods: ['w1', 'w2', 'w3', 'w4'] },
+      {
+        do: 'apply',
+        name: 'blue/c',
+        pods: ['w4'],
+        options: { local: true, families: 'both', prefers: true },
+      },
+      { do: 'wait', ms: 8000 },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
