@@ -108,12 +108,8 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
     const lacksRules = history.steps.some(
       (it) => it.step.do === 'loseRules' && overlaps(it, { ...period, until: after.at + NEW_MS }),
     )
-    // Speakers see the changes of policy and pods in any order, and then disagree on which pods are new.
-    const becomesLocal =
-      !policyOf(after) && valuesIn(demands, after.at, after.at + NEW_MS).some(policyOf)
     return [
       ...all,
-      ...(becomesLocal ? [{ kind: 'becomesLocal', ...period } as const] : []),
       { kind: 'newAddress', ...period },
       ...(isUnanswered || lacksRules ? [{ kind: 'unchecked', ...period } as const] : []),
     ]

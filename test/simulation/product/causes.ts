@@ -36,9 +36,7 @@ export const concerns = ({ nodes }: Cause, ...some: (string | undefined)[]): boo
   !nodes || nodes.some((it) => some.includes(it))
 
 export const isFault = ({ kind }: Cause): boolean =>
-  !['change', 'podsEnd', 'podAtStart', 'newAddress', 'unchecked', 'becomesLocal', 'alone'].includes(
-    kind,
-  )
+  !['change', 'podsEnd', 'podAtStart', 'newAddress', 'unchecked', 'alone'].includes(kind)
 
 /** Returns the nodes that can answer for the address. */
 export const ableOf = ({ demand, working }: Moment): string[] =>

@@ -40,11 +40,6 @@ const ROWS = {
     moves: 1,
   },
   unchecked: { event: 'the same, while its port does not answer', outage: 5500, silence: 5500 },
-  becomesLocal: {
-    event: 'a new address, while its policy changes to `Local`',
-    outage: 1500,
-    silence: 1500,
-  },
   change: { event: 'a drain, another home node, other pods', wrongRoute: 2500, moves: 2 },
   podsEnd: {
     event: 'with `Local`, pods end at once; another traffic policy',
