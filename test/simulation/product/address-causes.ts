@@ -196,9 +196,11 @@ const findOutdatedTakeovers = (moments: readonly Moment[], faults: readonly Caus
   findPeriods(moments, (it) => !!it.outdated && it.cached === it.outdated).flatMap((period) => {
     const { at } = period
     const node = valueAt(moments, at).outdated ?? ''
-    // The speaker that has stopped need not be the owner: it is enough that the old objects of `node` say so.
+    // The speaker that has stopped need not be the owner: by the old objects of `node`, any former candidate can be.
+    const wasCandidate = (other: string) =>
+      other !== node && moments.some((it) => it.at <= at && it.demand.layer2.includes(other))
     const hasStopped = pairsOf(valuesIn(moments, at - REACTION_MS, at)).some(([before, after]) =>
-      before.working.some((it) => it !== node && !after.working.includes(it)),
+      before.working.some((it) => !after.working.includes(it) && wasCandidate(it)),
     )
     const isFailover =
       valueAt(moments, at - 1).cached !== node &&

@@ -113,11 +113,12 @@ function followsRace({ announcements }: History, ip: string, { at, until }: Peri
 function mixesPolicyAndPods({ demands, moments }: Timeline, { at, until }: Period): boolean {
   const seen = valuesIn(demands, at - WATCH_MS, until)
   const isLocal = ({ holders }: Demand) => holders.some((it) => it.options.local)
-  const underCluster = seen.findLast((it) => !isLocal(it))
+  const underCluster = seen.findLast((it) => it.holders.length > 0 && !isLocal(it))
   if (until - at > WATCH_MS || !underCluster || !seen.some(isLocal)) return false
   const nodes = underCluster.layer2.filter((it) => valueAt(moments, at).working.includes(it))
-  return seen.some(({ holders }) =>
-    holders.every(({ pods }) => pods.every((it) => !nodes.includes(it))),
+  return seen.some(
+    ({ holders }) =>
+      holders.length > 0 && holders.flatMap(servingPodsOf).every((it) => !nodes.includes(it)),
   )
 }
 
