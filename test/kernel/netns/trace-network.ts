@@ -97,6 +97,8 @@ export async function stage(scene: Scene, faults: readonly Change[] = []): Promi
   const { family = 4, policy = 'Cluster', pods = ['b'], bgp } = scene
   writeFileSync(join(folder, 'scene'), JSON.stringify(scene))
   await startProxies(policy, pods)
+  // `moveTo` leaves static entries.
+  await ip('router', 'neigh flush nud all')
   const vip =
     family === 4 ? `${VIPS[4]}/32 dev eth0` : `${VIPS[6]}/128 dev eth0 nodad preferred_lft 0`
   await change(bgp ? added('router', 'route', `${VIPS[4]} via 10.98.0.1`) : added('a', 'addr', vip))
