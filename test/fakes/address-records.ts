@@ -3,7 +3,11 @@ import { AddressRecords } from '../../src/core/data-path/address-records.ts'
 import type { Plan, StepInputs } from '../../src/core/data-path/address-records.ts'
 
 /** The address of each node is its name. */
-export const NAMED_HOPS: StepInputs['hops'] = { find: (_, node) => node, isNeighbor: () => true }
+export const NAMED_HOPS: StepInputs['hops'] = {
+  find: (_, node) => node,
+  findUnnamed: (hop) => hop,
+  isNeighbor: () => true,
+}
 
 export class TestRecords extends AddressRecords {
   peers: readonly string[] = []

@@ -64,6 +64,8 @@ interface AddressRecord {
   history: OwnerHistory
   /** The previous owners that other speakers have seen, the latest first. */
   reported?: readonly string[] | undefined
+  /** See StoredAddress. Each one moves to `history` when its name is known. */
+  unnamed?: readonly string[] | undefined
   buckets?: AddressBuckets | undefined
 }
 
@@ -87,7 +89,9 @@ export interface StepInputs {
   readonly outdated?: readonly string[]
   /** Nodes whose last network test has failed. */
   readonly silent?: readonly string[]
-  readonly hops: Pick<NextHops, 'find' | 'isNeighbor'>
+  /** Names of the nodes by address. Undefined: the nodes without a name are no longer awaited. */
+  readonly names?: ReadonlyMap<string, string> | undefined
+  readonly hops: Pick<NextHops, 'find' | 'findUnnamed' | 'isNeighbor'>
 }
 
 export interface Plan extends Pick<ForwardingTable, 'routes' | 'allNodes'> {
@@ -148,8 +152,9 @@ export class AddressRecords {
   /** Restores the owners and buckets that the kernel has had since `startedAt`. Call it before the first `step`. */
   restore(stored: readonly StoredAddress[], startedAt: number, now: number): void {
     const isJustStarted = now - startedAt < ALL_NODES_LIFETIME_S * 1000
-    for (const { ip, previous, buckets } of stored) {
+    for (const { ip, previous, unnamed, buckets } of stored) {
       const record = this.#open(ip, startedAt)
+      record.unnamed = unnamed
       const latest = record.history.owners
       record.history = new OwnerHistory(this.#self, previous)
       for (const owner of latest.toReversed()) record.history.add(owner, now)
@@ -197,7 +202,7 @@ export class AddressRecords {
 
   /** Follows the tables above, and returns what the kernel should have. Pauses after each address: thousands take long. */
   *step(
-    { requested, weighted, ready, outdated, silent = [], hops }: StepInputs,
+    { requested, weighted, ready, outdated, silent = [], names, hops }: StepInputs,
     now: number,
   ): Generator<void, Plan> {
     this.#assignPlaces(requested, now)
@@ -211,9 +216,13 @@ export class AddressRecords {
         continue
       }
       this.#moveBuckets(record, record.place.is === 'placed' ? byIp.get(ip) : undefined, hops, now)
-      const { history, buckets } = record
-      const asked = history.findAsked(choosePeers(ready, record.reported, outdated))
-      const findHop = (node: string) => (this.#dead.has(node) ? undefined : hops.find(ip, node))
+      this.#learnNames(record, names)
+      const { history, buckets, unnamed = [] } = record
+      const asked = history.findAsked(choosePeers(ready, record.reported, outdated).concat(unnamed))
+      const findHop = (node: string) => {
+        if (unnamed.includes(node)) return hops.findUnnamed(node)
+        return this.#dead.has(node) ? undefined : hops.find(ip, node)
+      }
       if (buckets) {
         // The nodes must have passed their test before a failure brings a bucket to this one.
         for (const node of asked) findHop(node)
@@ -227,6 +236,13 @@ export class AddressRecords {
       yield
     }
     return { routes, allNodes, switchAt }
+  }
+
+  #learnNames(record: AddressRecord, names: StepInputs['names']): void {
+    const { history, unnamed } = record
+    if (!unnamed) return
+    history.addEarlier(unnamed.map((it) => names?.get(it)).filter((it) => this.#isAlive(it)))
+    record.unnamed = names && unnamed.filter((it) => !names.has(it))
   }
 
   #assignPlaces(ips: readonly string[], now: number): void {
@@ -282,7 +298,7 @@ export class AddressRecords {
   #forget(ip: string, record: AddressRecord): void {
     if (record.place.is === 'none') this.#records.delete(ip)
     record.history = new OwnerHistory(this.#self)
-    record.buckets = record.reported = undefined
+    record.buckets = record.reported = record.unnamed = undefined
   }
 
   /** Returns the record of an address. A new record is `unused` from the time `since`. */

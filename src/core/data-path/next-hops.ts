@@ -43,6 +43,12 @@ export class NextHops {
     return this.#neighborhood.isUsable(hop, node) ? hop : undefined
   }
 
+  /** As `find`, for a next hop of the previous process whose node is not known. The address stands for its name. */
+  findUnnamed(hop: string): string | undefined {
+    this.nodes.set(hop, hop)
+    return this.#neighborhood.isUsable(hop, hop) ? hop : undefined
+  }
+
   /** Returns whether the node has an address on the segment of the VIP. */
   isNeighbor(vip: string, node: string): boolean {
     return this.#findOnSegment(vip, node) !== undefined

@@ -76,6 +76,8 @@ export interface StoredAddress {
   readonly ip: string
   /** Other owners, the latest first. */
   readonly previous: readonly string[]
+  /** Addresses of nodes whose names are not known yet: only their speakers publish those in a second network. */
+  readonly unnamed?: readonly string[]
   /** The nodes of each bucket, the current one first. */
   readonly buckets?: readonly (readonly string[])[]
 }
@@ -88,10 +90,16 @@ export function groupByAddress(
 ): StoredAddress[] {
   const previousOf = (key: string) => (previous[key] ?? []).flatMap((it) => names.get(it) ?? [])
   const nodesOf = (key: string) => [names.get(buckets[key] ?? '') ?? self, ...previousOf(key)]
+  const findUnnamed = (keys: readonly string[]) => {
+    const hops = new Set(keys.flatMap((key) => [buckets[key] ?? [], previous[key] ?? []].flat()))
+    const unnamed = [...hops].filter((it) => !names.has(it))
+    return unnamed.length > 0 && { unnamed }
+  }
   const all = [...Object.keys(previous), ...Object.keys(buckets)]
   return [...Map.groupBy(all, (key) => key.split(' ')[0] ?? key)].map(([ip, keys]) => ({
     ip,
     previous: previousOf(ip),
+    ...findUnnamed(keys),
     ...(keys.some((key) => key !== ip) && {
       buckets: Array.from({ length: BUCKETS }, (_, i) => nodesOf(`${ip} ${i}`)),
     }),

@@ -17,6 +17,7 @@ import { NextHops } from '../../core/data-path/next-hops.ts'
 import { KnownInterfaces } from '../../core/data-path/known-interfaces.ts'
 import { NeighborNodes } from '../../core/data-path/neighbor-nodes.ts'
 import { groupByAddress } from '../../core/data-path/stored-routes.ts'
+import { LIFETIME_S } from '../../core/data-path/tables.ts'
 import { TestedNodes } from '../../core/data-path/tested-nodes.ts'
 import type { Node } from '../../core/config/model.ts'
 import { formatIp, parseIps } from '../../core/net/ip.ts'
@@ -228,7 +229,9 @@ export class ForwardingClient {
     )
     const hops = this.#findHops()
     this.#hops = hops
-    const inputs = { ...requests, ...this.#findPeers(now), silent, hops }
+    // By then, the rules of a node whose speaker has not returned have expired.
+    const names = now - this.#startedAt < LIFETIME_S * 1000 ? this.#neighbors.names : undefined
+    const inputs = { ...requests, ...this.#findPeers(now), silent, names, hops }
     const { routes, allNodes, switchAt } = yield* this.#records.step(inputs, now)
     this.#oldBucketsUntil ??= switchAt === Infinity ? now : switchAt
     const hasOldBuckets = now < this.#oldBucketsUntil && switchAt < Infinity

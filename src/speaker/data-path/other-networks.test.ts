@@ -3,9 +3,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
+import { LIFETIME_S } from '../../core/data-path/tables.ts'
 import { parseIps } from '../../core/net/ip.ts'
 import { parseRange } from '../../core/net/ip-range.ts'
 import { ForwardingClient } from './forwarding-client.ts'
+import { REFRESH_MS } from './table-writer.ts'
 
 const VIP = '10.5.0.200'
 const NAMES = ['w1', 'w2', 'w3']
@@ -13,8 +15,8 @@ const SUBNETS: Readonly<Record<string, string>> = { eth0: '172.18.0.0/16', 'eth0
 const firstOf = (node: string) => `172.18.0.${node.slice(1)}`
 const secondOf = (node: string) => `10.5.0.${node.slice(1)}`
 
-/** `stored`: the previous nodes in the kernel. */
-function setUp(stored: readonly string[] = []) {
+/** `stored`: the previous nodes in the kernel. `members`: at the start. */
+function setUp(stored: readonly string[] = [], members = NAMES) {
   const clock = new FakeClock()
   const state = {
     table: undefined as ForwardingTable | undefined,
@@ -64,7 +66,7 @@ function setUp(stored: readonly string[] = []) {
     await clock.advance(5000)
     return Object.fromEntries(client.shares.get(VIP) ?? [])
   }
-  setMembers(NAMES)
+  setMembers(NAMES, members)
   client.setAllNodes([])
   client.setInterfaces(Object.keys(SUBNETS))
   return { client, clock, state, setMembers, setOwner, serveByAll }
@@ -100,6 +102,32 @@ test('speaker/other-networks: a restarted speaker knows the previous owners', as
   const { state, setOwner } = setUp([secondOf('w3')])
   await setOwner('w1')
   assert.deepEqual(state.table?.routes[0]?.nodes, [secondOf('w3')])
+})
+
+test('speaker/other-networks: a speaker that restarts before the others keeps the routes to them', async () => {
+  const stored = [secondOf('w3'), secondOf('w2')]
+  const { client, clock, state, setMembers, setOwner } = setUp(stored, ['w1'])
+  await setOwner('w1')
+  assert.deepEqual(state.table?.routes[0]?.nodes, stored)
+  assert.deepEqual(client.findPreviousOwners(VIP), [], 'an address is no name of a node')
+  setMembers(NAMES, ['w1', 'w3'])
+  await clock.advance(10)
+  assert.deepEqual(state.table.routes[0]?.nodes, stored)
+  setMembers(NAMES)
+  await clock.advance(10)
+  assert.deepEqual(state.table.routes[0]?.nodes, stored)
+  assert.deepEqual(client.findPreviousOwners(VIP), ['w3', 'w2'])
+  assert.equal(state.problem, undefined)
+})
+
+test('speaker/other-networks: a route to an unknown node ends with a failed test, or with its rules', async () => {
+  const { clock, state, setOwner } = setUp([secondOf('w3'), secondOf('w2')], ['w1'])
+  state.filtered = [secondOf('w3')]
+  await setOwner('w1')
+  assert.deepEqual(state.table?.routes[0]?.nodes, [secondOf('w2')])
+  await clock.advance(LIFETIME_S * 1000 + REFRESH_MS)
+  assert.deepEqual(state.table.routes[0]?.nodes, [])
+  assert.equal(state.problem, undefined)
 })
 
 test('speaker/other-networks: the warning about an owner in another network ends with the Service', async () => {
