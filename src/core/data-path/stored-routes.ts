@@ -4,6 +4,7 @@ import { BUCKETS_MAP, BUCKET_MAPS } from './all-nodes-rules.ts'
 import { parseBucket } from './bucket-key.ts'
 import { BUCKETS } from './buckets.ts'
 import { FORWARDING_MAPS } from './forwarding-table.ts'
+import { MAX_PREVIOUS } from './owner-history.ts'
 import { parseJson } from '../parse-json.ts'
 import { FAMILIES, TABLE, deletePart, deleteTable } from './tables.ts'
 import type { Elements, Family } from './tables.ts'
@@ -93,7 +94,8 @@ export function groupByAddress(
   const findUnnamed = (keys: readonly string[]) => {
     const hops = new Set(keys.flatMap((key) => [buckets[key] ?? [], previous[key] ?? []].flat()))
     const unnamed = [...hops].filter((it) => !names.has(it))
-    return unnamed.length > 0 && { unnamed }
+    // More than the rules can ask are the nodes of many buckets. They would displace the owners of the address.
+    return unnamed.length > 0 && hops.size <= MAX_PREVIOUS && { unnamed }
   }
   const all = [...Object.keys(previous), ...Object.keys(buckets)]
   return [...Map.groupBy(all, (key) => key.split(' ')[0] ?? key)].map(([ip, keys]) => ({

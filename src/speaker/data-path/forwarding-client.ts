@@ -224,13 +224,15 @@ export class ForwardingClient {
     const { clock, self, onPrepared } = this.#deps
     const now = clock.now()
     this.#neighbors.expire(now, this.#members)
-    const silent = [...(this.#hops?.nodes ?? [])].flatMap(([address, node]) =>
-      this.#tested.hasPassed(address) === false ? node : [],
-    )
-    const hops = this.#findHops()
-    this.#hops = hops
     // By then, the rules of a node whose speaker has not returned have expired.
     const names = now - this.#startedAt < LIFETIME_S * 1000 ? this.#neighbors.names : undefined
+    const silent = [...(this.#hops?.nodes ?? [])].flatMap(([address, node]) => {
+      if (this.#tested.hasPassed(address) !== false) return []
+      // An unnamed node may have got its name since the last plan.
+      return node === address ? (names?.get(address) ?? node) : node
+    })
+    const hops = this.#findHops()
+    this.#hops = hops
     const inputs = { ...requests, ...this.#findPeers(now), silent, names, hops }
     const { routes, allNodes, switchAt } = yield* this.#records.step(inputs, now)
     this.#oldBucketsUntil ??= switchAt === Infinity ? now : switchAt

@@ -20,6 +20,7 @@ function setUp(stored: readonly string[] = [], members = NAMES) {
   const clock = new FakeClock()
   const state = {
     table: undefined as ForwardingTable | undefined,
+    tables: [] as ForwardingTable[],
     problem: undefined as string | undefined,
     isRefused: false,
     /** Addresses to which the network carries no packets of clients. */
@@ -32,6 +33,7 @@ function setUp(stored: readonly string[] = [], members = NAMES) {
     setTable(table) {
       if (state.isRefused) return Promise.reject(new Error('refused'))
       state.table = table
+      state.tables.push(table)
       return Promise.resolve()
     },
     fetchRoutes: () => Promise.resolve({ previous: { [VIP]: stored }, buckets: {}, senders: {} }),
@@ -128,6 +130,17 @@ test('speaker/other-networks: a route to an unknown node ends with a failed test
   await clock.advance(LIFETIME_S * 1000 + REFRESH_MS)
   assert.deepEqual(state.table.routes[0]?.nodes, [])
   assert.equal(state.problem, undefined)
+})
+
+test('speaker/other-networks: a node that has failed its test comes last when its name gets known', async () => {
+  const { clock, state, setMembers, setOwner } = setUp([secondOf('w3'), secondOf('w2')], ['w1'])
+  state.filtered = [secondOf('w3')]
+  await setOwner('w1')
+  const before = state.tables.length
+  setMembers(NAMES, ['w1', 'w3'])
+  await clock.advance(10)
+  const firstAsked = state.tables.slice(before).map(({ routes }) => routes[0]?.nodes[0])
+  assert.deepEqual(new Set(firstAsked), new Set([secondOf('w2')]))
 })
 
 test('speaker/other-networks: the warning about an owner in another network ends with the Service', async () => {
