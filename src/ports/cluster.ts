@@ -107,7 +107,7 @@ export type Change =
   /** End of a list; its differences were reported before as upserts and deletes. */
   | { readonly kind: 'synced' }
 
-/** Returns a receiver of changes that gets the parsed object and its resourceVersion. Undefined: deleted, or not understood. */
+/** Returns a receiver of changes. `parsed` is undefined if the object is deleted or not understood. `version`: its resourceVersion. */
 export const withParsed =
   <T, R>(
     parse: (object: KubeObject) => T | undefined,

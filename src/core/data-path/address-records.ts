@@ -64,7 +64,7 @@ interface AddressRecord {
   history: OwnerHistory
   /** The previous owners that other speakers have seen, the latest first. */
   reported?: readonly string[] | undefined
-  /** See StoredAddress. Each one moves to `history` when its name is known. */
+  /** Next hops of the previous process whose nodes are not known yet. Each one moves to `history` when gossip names its node. */
   unnamed?: readonly string[] | undefined
   buckets?: AddressBuckets | undefined
 }

@@ -94,7 +94,7 @@ export function groupByAddress(
   const findUnnamed = (keys: readonly string[]) => {
     const hops = new Set(keys.flatMap((key) => [buckets[key] ?? [], previous[key] ?? []].flat()))
     const unnamed = [...hops].filter((it) => !names.has(it))
-    // More than the rules can ask are the nodes of many buckets. They would displace the owners of the address.
+    // The buckets together can have more next hops than the rules can ask. Those would displace the owners of the address.
     return unnamed.length > 0 && hops.size <= MAX_PREVIOUS && { unnamed }
   }
   const all = [...Object.keys(previous), ...Object.keys(buckets)]

@@ -224,7 +224,7 @@ export class ForwardingClient {
     const { clock, self, onPrepared } = this.#deps
     const now = clock.now()
     this.#neighbors.expire(now, this.#members)
-    // By then, the rules of a node whose speaker has not returned have expired.
+    // Unnamed next hops end after LIFETIME_S: a node whose speaker has not returned by then has lost its rules.
     const names = now - this.#startedAt < LIFETIME_S * 1000 ? this.#neighbors.names : undefined
     const silent = [...(this.#hops?.nodes ?? [])].flatMap(([address, node]) => {
       if (this.#tested.hasPassed(address) !== false) return []
