@@ -20,8 +20,10 @@ export interface ElectionChanges {
   readonly owners: OwnersByIp
   /** Addresses whose Services have changed. */
   readonly touched: ReadonlySet<string>
-  /** Addresses that no longer exist. */
+  /** Addresses that no longer exist, or have no candidates. */
   readonly removed: readonly string[]
+  /** Touched addresses without an owner that are still assigned to one of their Services. */
+  readonly ownerless: readonly string[]
   /** All addresses have been elected again: reasons that name other nodes may have changed. */
   readonly isComplete: boolean
 }
@@ -83,6 +85,9 @@ export class OwnerElection {
     this.#hasOtherNodes = false
     this.#addresses = addresses
     this.#members = members
+    const assigned = [...changed].filter((ip) =>
+      this.elected(ip).some(({ service }) => this.#candidates.isAssigned(service, ip)),
+    )
     const known = isPartial ? changed : this.#owners.keys()
     const removed = [...known].filter((ip) => !addresses.has(ip))
     for (const ip of removed) {
@@ -109,7 +114,8 @@ export class OwnerElection {
       this.#owners.set(ip, owner)
       owners.set(ip, owner)
     }
-    return { owners, touched: changed, removed, isComplete: !isPartial }
+    const ownerless = assigned.filter((ip) => this.#owners.get(ip) === undefined)
+    return { owners, touched: changed, removed, ownerless, isComplete: !isPartial }
   }
 
   /** Returns the owners of all addresses if this node were not a member. */

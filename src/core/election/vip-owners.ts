@@ -15,6 +15,7 @@ import { Doubts } from './doubts.ts'
 import { nextOwners } from './elect-owners.ts'
 import type { ElectedOwner } from './elect-owners.ts'
 import { allReadStoredHomes } from './former-rules.ts'
+import { GracePeriods } from './grace-periods.ts'
 import { Handover } from './handover.ts'
 import type { HandoverCount, HandoverEffects } from './handover-context.ts'
 import { HomeTracker } from './home-tracker.ts'
@@ -55,6 +56,7 @@ export class VipOwners {
   readonly #unannounced = new Set<string>()
   readonly #answered = new AnsweredVips()
   readonly #doubts = new Doubts()
+  readonly #gracePeriods: GracePeriods
   readonly #routeWait = new RouteWait()
   /** Until the first election. */
   #isStarting = true
@@ -78,6 +80,7 @@ export class VipOwners {
     this.#homes = new HomeTracker(this.#election, member)
     this.#handover = new Handover(self, (name) => peerKindOf(member(name)), seq)
     this.#takeovers = new TakeoverTracker(self, (name, ip) => this.#previousOwner(name, ip))
+    this.#gracePeriods = new GracePeriods(self, (ip, now) => this.#giveUp(ip, now))
   }
 
   /** Changes the candidates for the next `update`. */
@@ -143,13 +146,18 @@ export class VipOwners {
    * their states have changed: then only addresses with other candidates are elected again.
    */
   update(members: EligibleMembers | undefined, now: number): void {
-    const { owners: changed, touched, removed, isComplete } = this.#election.update(members)
+    const { ownerless, ...changes } = this.#election.update(members)
+    const { owners: changed, touched, removed, isComplete } = changes
     this.#doubts.add(this.#isPaused ? this.#answered.published.keys() : touched)
     if (members) this.#doubts.setMembers(members.usable)
     if (isComplete && members?.serving)
       this.#doubts.setOutdated(members.serving.outdated.difference(new Set([this.#options.self])))
     this.#doubts.tick(now, this.#answered.published)
     if (this.#routeWait.onElection(members, now)) this.#markAnswered()
+    for (const ip of ownerless) {
+      const isAnswered = this.#handover.isAnswered(ip) && !this.#unannounced.has(ip)
+      if (isAnswered) this.#gracePeriods.start(ip, now)
+    }
     for (const ip of removed) this.#remove(ip)
     this.#homes.update((isComplete ? this.#election.owners : changed).keys(), now)
     const owners = this.#isPaused || this.#returnsToOthers ? this.#election.owners : changed
@@ -157,7 +165,7 @@ export class VipOwners {
     if (this.#returnsToOthers && members) this.#returnToOthers(members, now)
     this.#returnsToOthers = false
     if (isComplete) this.#onMembersChanged(now)
-    this.#handover.update(owners, now)
+    this.#handover.update(this.#gracePeriods.onElection(owners, now), now)
     for (const [ip, owner] of owners) {
       this.#markChanged(ip)
       const address = this.#election.address(ip)
@@ -177,10 +185,14 @@ export class VipOwners {
   /** Another node has announced the addresses, and the packet thread has stopped answering for them. */
   onClaimed(ips: readonly string[], now: number): void {
     this.#handover.onClaimed(ips, now)
+    for (const ip of ips) this.#gracePeriods.onTaken(ip, now)
   }
 
   receive(message: TaggedHandoverMessage, now: number): void {
     this.#handover.receive(message, now)
+    for (const ip of message.ips) {
+      if (!this.#handover.isAnswered(ip)) this.#gracePeriods.onTaken(ip, now)
+    }
   }
 
   /** Starts the shutdown: releases all addresses to their next owners. */
@@ -194,6 +206,7 @@ export class VipOwners {
     const next = Math.min(
       this.#handover.nextDeadline() ?? Infinity,
       this.#homes.nextDeadline ?? Infinity,
+      this.#gracePeriods.nextDeadline ?? Infinity,
       this.#doubts.deadline,
       this.#routeWait.deadline,
     )
@@ -202,6 +215,7 @@ export class VipOwners {
 
   tick(now: number): void {
     if (this.#routeWait.tick(now)) this.#markAnswered()
+    this.#gracePeriods.tick(now)
     this.#handover.tick(now)
     for (const ip of this.#homes.tick(now)) this.#unreported.add(ip)
     this.#doubts.tick(now, this.#answered.published)
@@ -295,7 +309,8 @@ export class VipOwners {
   /** Most owners stay the same. A handover may wait for a lost member, and reasons name the members. */
   #onMembersChanged(now: number): void {
     const { owners } = this.#election
-    this.#handover.update(new Map(this.#handover.pending.map((ip) => [ip, owners.get(ip)])), now)
+    const pending = new Map(this.#handover.pending.map((ip) => [ip, owners.get(ip)]))
+    this.#handover.update(this.#gracePeriods.onElection(pending, now), now)
     for (const [ip, owner] of owners) {
       if (owner === undefined || owner === this.#options.self) this.#unreported.add(ip)
     }
@@ -338,12 +353,18 @@ export class VipOwners {
     for (const ip of this.#handover.answered) this.#markChanged(ip)
   }
 
+  /** Does what a grace period has put off. */
+  #giveUp(ip: string, now: number): void {
+    if (!this.#election.address(ip)) return this.#remove(ip)
+    this.#handover.update(new Map([[ip, undefined]]), now)
+    this.#takeovers.remove(ip)
+  }
+
   #remove(ip: string): void {
-    for (const part of [this.#handover, this.#takeovers, this.#answered]) {
-      part.remove(ip)
-    }
     this.#homes.remove(ip)
     this.#markChanged(ip)
+    if (this.#gracePeriods.has(ip)) return
+    for (const part of [this.#handover, this.#takeovers, this.#answered]) part.remove(ip)
   }
 
   #markChanged(ip: string): void {
@@ -352,7 +373,8 @@ export class VipOwners {
 
   #answeredVip(ip: string): AnsweredVip | undefined {
     if (!this.#handover.isAnswered(ip) || this.#routeWait.delays(ip)) return undefined
-    const releasing = this.#handover.isReleasing(ip)
+    const isLastOwner = this.#gracePeriods.has(ip) && this.#handover.state(ip) === 'owned'
+    const releasing = isLastOwner || this.#handover.isReleasing(ip)
     const state = { releasing, probeFirst: this.#unannounced.has(ip) }
     // A repeated announcement of this node could reach the clients after the first one of the next owner.
     const waitsForTaken = !releasing && this.#handover.state(ip) === 'releasing'

@@ -13,7 +13,7 @@ export interface AnnouncedVip {
   readonly checkPort?: number
   /** For how long the address has had an owner, this node or another; default: 0. */
   readonly ageMs?: number
-  /** Another node takes the address over: this one answers until that node announces it. */
+  /** Another node takes the address over, or may do so: this one answers until that node announces it. */
   readonly releasing?: boolean
   /** With `releasing`: that announcement is not enough, and the gossip thread ends the handover (election/handover.ts). */
   readonly waitsForTaken?: true

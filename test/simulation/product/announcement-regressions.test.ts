@@ -95,7 +95,7 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'prefix', prefix: 1 },
     ],
   },
-  'an owner that sees its drain before the new pods stops a moment early': {
+  'an owner that sees its drain before the pods of a rollout goes on answering': {
     seed: 172000109,
     nodes: 3,
     stepMs: 1,
@@ -140,7 +140,7 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'check' },
     ],
   },
-  'a speaker that sees the policy Local before the new pods is silent only until it sees them': {
+  'an owner that sees the policy Local before the new pods goes on answering': {
     seed: 2,
     nodes: 3,
     stepMs: 1,
@@ -171,6 +171,18 @@ const CASES: Readonly<Record<string, Case>> = {
         options: { local: true, families: 'both', prefers: true },
       },
       { do: 'wait', ms: 8000 },
+    ],
+  },
+  'an owner that sees its drain before the first pods on other nodes goes on answering': {
+    seed: 1,
+    nodes: 3,
+    stepMs: 1,
+    steps: [
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: { local: true } },
+      { do: 'check' },
+      { do: 'scale', name: 'red/b', pods: ['w1', 'w2', 'w3'] },
+      { do: 'drain', node: 'w1' },
+      { do: 'wait', ms: 5000 },
     ],
   },
 }

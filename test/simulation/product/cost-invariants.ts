@@ -11,7 +11,7 @@ import { PROXY_DELAY_MS } from './kube-proxy.ts'
 import { listOf } from './observation.ts'
 import type { Verdict } from './observation.ts'
 import { timelinesOf } from './timeline.ts'
-import type { Demand, Moment, Timeline } from './timeline.ts'
+import type { Moment, Timeline } from './timeline.ts'
 import { servingPodsOf } from './users.ts'
 
 /** The hold-down, and the time to publish its end. */
@@ -106,37 +106,6 @@ function followsRace({ announcements }: History, ip: string, { at, until }: Peri
   )
 }
 
-/**
- * Policy and pods have their own watches. While the policy changes, a speaker can see Local together with earlier or later pods,
- * by which no node may announce the address.
- */
-function mixesPolicyAndPods({ demands, moments }: Timeline, { at, until }: Period): boolean {
-  const seen = valuesIn(demands, at - WATCH_MS, until)
-  const isLocal = ({ holders }: Demand) => holders.some((it) => it.options.local)
-  const underCluster = seen.findLast((it) => it.holders.length > 0 && !isLocal(it))
-  if (until - at > WATCH_MS || !underCluster || !seen.some(isLocal)) return false
-  const nodes = underCluster.layer2.filter((it) => valueAt(moments, at).working.includes(it))
-  return seen.some(
-    ({ holders }) =>
-      holders.length > 0 && holders.flatMap(servingPodsOf).every((it) => !nodes.includes(it)),
-  )
-}
-
-/** A speaker can see the drain of its node before the pods that have just made another node eligible. */
-function precedesPods(
-  { states }: History,
-  { demands, moments }: Timeline,
-  { at, until }: Period,
-): boolean {
-  const { layer2: before } = valueAt(demands, at - WATCH_MS)
-  const moment = valueAt(moments, at)
-  const isDrained = (time: number) => valueAt(states, time).drained === moment.cached
-  const isJustDrained = isDrained(at) && !isDrained(at - WATCH_MS)
-  return (
-    until - at <= WATCH_MS && isJustDrained && ableOf(moment).every((it) => !before.includes(it))
-  )
-}
-
 const limit = (
   symptom: Symptom,
   holds: (moment: Moment, timeline: Timeline) => boolean,
@@ -154,9 +123,6 @@ const limit = (
           continue
         if (holds === isUnknownToClients && followsRace(evidence.history, timeline.ip, period))
           continue
-        const isReordered =
-          mixesPolicyAndPods(timeline, period) || precedesPods(evidence.history, timeline, period)
-        if (symptom === 'silence' && isReordered) continue
         yield judgeDuration(
           evidence.history,
           timeline.ip,
