@@ -19,7 +19,7 @@ import { World } from './world.ts'
 const SETTLE_MS = 101_000
 /** Without faults, only reports are late: 30 s for the event, and 10 s more for the ConfigurationState. */
 const SETTLE_WITHOUT_FAULTS_MS = 50_000
-/** The controller remembers the hosts that a replaced speaker has found (controller/home-nodes/speakers.ts). */
+/** The controller remembers the hosts that a deleted speaker has found (controller/home-nodes/speakers.ts). */
 const FORMER_HOSTS_MS = 120_000
 /** Default of `--announce-refresh`. */
 const REFRESH_MS = 150_000
@@ -84,11 +84,11 @@ export function run(testCase: Case, judge = findNewViolations): Promise<Result> 
     const check = async (): Promise<Violation[]> => {
       while (steps.some((it) => it.until === Infinity)) await clock.advance(1000)
       const recent = steps.filter(({ at }) => at >= checkedAt).map(({ step }) => step)
-      const isReplaced = recent.some((it) => it.do === 'replaceSpeakers')
+      const isDeleted = recent.some((it) => it.do === 'replaceSpeakers' || it.do === 'deleteNode')
       const hadHosts =
         world.foreign.size + world.conflicts.size > 0 ||
         recent.some((it) => it.do === 'removeHosts')
-      if (isReplaced && hadHosts) await clock.advance(FORMER_HOSTS_MS)
+      if (isDeleted && hadHosts) await clock.advance(FORMER_HOSTS_MS)
       // An owner whose link is cut misses the announcement of another host, and finds that host with its next probe.
       if (recent.some((it) => it.do === 'addConflict') && recent.some((it) => it.do === 'cut'))
         await clock.advance(REFRESH_MS)
