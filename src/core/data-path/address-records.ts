@@ -202,7 +202,7 @@ export class AddressRecords {
 
   /** Follows the tables above, and returns what the kernel should have. Pauses after each address: thousands take long. */
   *step(
-    { requested, weighted, ready, outdated, silent = [], names, hops }: StepInputs,
+    { requested, weighted, ready, outdated = [], silent = [], names, hops }: StepInputs,
     now: number,
   ): Generator<void, Plan> {
     this.#assignPlaces(requested, now)
@@ -215,7 +215,8 @@ export class AddressRecords {
         this.#forget(ip, record)
         continue
       }
-      this.#moveBuckets(record, record.place.is === 'placed' ? byIp.get(ip) : undefined, hops, now)
+      const address = record.place.is === 'placed' ? byIp.get(ip) : undefined
+      this.#moveBuckets(record, address, { hops, outdated }, now)
       this.#learnNames(record, names)
       const { history, buckets, unnamed = [] } = record
       const asked = history.findAsked(choosePeers(ready, record.reported, outdated).concat(unnamed))
@@ -270,19 +271,24 @@ export class AddressRecords {
   #moveBuckets(
     record: AddressRecord,
     address: WeightedAddress | undefined,
-    hops: StepInputs['hops'],
+    { hops, outdated }: Required<Pick<StepInputs, 'hops' | 'outdated'>>,
     now: number,
   ): void {
     const { owner, history, use } = record
+    // An outdated owner may not know that it is elected. Then no status names it, and the next owner would not ask it.
+    const findServer = (node: string) => (outdated.includes(node) ? this.#self : node)
     const weights = this.#findWeights(address, hops)
     if (this.#isAlive(owner)) {
-      if (use.is === 'starting') record.buckets?.startAt(owner, now)
+      if (use.is === 'starting') record.buckets?.startAt(findServer(owner), now)
       if (use.is === 'restored' && owner !== this.#self)
         record.buckets?.catchUp(weights, address?.absent ?? [], now)
       if (use.is !== 'used') record.use = { is: 'used', since: now }
-      if (address) record.buckets ??= new AddressBuckets(this.#self, () => history.copy())
+      if (address && !record.buckets) {
+        record.buckets = new AddressBuckets(this.#self, () => history.copy())
+        record.buckets.startAt(findServer(owner), now)
+      }
     }
-    if (owner !== undefined) record.buckets?.assign(owner, weights, this.#dead, now)
+    if (owner !== undefined) record.buckets?.assign(findServer(owner), weights, this.#dead, now)
     if (record.buckets && address) record.buckets.byClient = address.byClient
     record.buckets?.advance(now)
   }

@@ -328,6 +328,32 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'repair' },
     ],
   },
+  'a drained owner passes no connection to an outdated node that does not take the address': {
+    seed: 1,
+    nodes: 3,
+    protects: true,
+    steps: [
+      { do: 'apply', name: 'red/c', pods: ['w3'], options: {} },
+      { do: 'fail', node: 'w2', part: 'api' },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: false },
+      { do: 'apply', name: 'red/c', pods: [], options: { allNodes: true } },
+      { do: 'drain', node: 'w3' },
+    ],
+  },
+  'the same, if all nodes serve the address only after the drain': {
+    seed: 1,
+    nodes: 3,
+    protects: true,
+    steps: [
+      { do: 'apply', name: 'red/c', pods: ['w3'], options: {} },
+      { do: 'fail', node: 'w2', part: 'api' },
+      { do: 'check' },
+      { do: 'replaceSpeakers', atOnce: false },
+      { do: 'drain', node: 'w3' },
+      { do: 'apply', name: 'red/c', pods: [], options: { allNodes: true } },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
