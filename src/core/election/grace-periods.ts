@@ -3,7 +3,7 @@
  * although the rest gives it one. So the handover of the last owner learns late that there is none. Meanwhile, that node answers
  * for the address and for handover messages, but announces nothing.
  *
- * A grace period starts if this node answers for an address that loses its owner by a change of objects, and stays assigned.
+ * A grace period starts if this node answers for an address that loses its owner by a change of its candidates, and stays assigned.
  *
  *   it ends when                     | then this node
  *   ---------------------------------|---------------------------------------------

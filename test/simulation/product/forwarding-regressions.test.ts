@@ -354,6 +354,19 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/c', pods: [], options: { allNodes: true } },
     ],
   },
+  'with policy Local, an owner without a pod passes connections to an outdated node that has one': {
+    seed: 1,
+    nodes: 3,
+    protects: true,
+    steps: [
+      { do: 'apply', name: 'red/c', pods: ['w2', 'w3'], options: { local: true, allNodes: true } },
+      { do: 'home', name: 'red/c', node: 'w3' },
+      { do: 'check' },
+      { do: 'fail', node: 'w2', part: 'api' },
+      { do: 'check' },
+      { do: 'scale', name: 'red/c', pods: ['w2'] },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
