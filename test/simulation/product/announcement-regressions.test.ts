@@ -185,6 +185,25 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'wait', ms: 5000 },
     ],
   },
+  'an owner repeats no announcement while it hands the address to a speaker that starts': {
+    seed: 203000050,
+    nodes: 4,
+    protects: true,
+    onConflict: 'defend',
+    stepMs: 1,
+    steps: [
+      { do: 'pools', layout: 'prefixed' },
+      { do: 'wait', ms: 500 },
+      { do: 'apply', name: 'red/a', pods: ['w2', 'w4'], options: { families: 'both' } },
+      { do: 'fail', node: 'w2', part: 'power' },
+      { do: 'check' },
+      { do: 'prefix', prefix: 3 },
+      { do: 'wait', ms: 8500 },
+      { do: 'prefix', prefix: 1 },
+      { do: 'wait', ms: 2000 },
+      { do: 'replaceSpeakers', atOnce: false },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

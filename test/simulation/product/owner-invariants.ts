@@ -1,4 +1,5 @@
 /** When and where addresses are announced, beyond the table of costs (docs/layer2.md). */
+import { RELEASE_TIMEOUT_MS } from '../../../src/core/election/address-handover.ts'
 import { WATCH_MS } from './address-causes.ts'
 import { REACTION_MS, ableOf, concerns, electsAsMetalLb, findFaults, isFault } from './causes.ts'
 import { COSTS } from './costs.ts'
@@ -94,7 +95,13 @@ export const OWNER_INVARIANTS = {
             !valueAt(moments, at - 500).answering.includes(node) &&
             valueAt(moments, at - 1).cached !== node &&
             !times.some((it) => it < at - 500 && it > at - 10_000)
-          if (isTakeover && end > at + REPEAT_MS && !mayBeReleasing(at + REPEAT_MS))
+          // A speaker can be elected while it starts, if no other node is as good. Its handover lasts until it is ready.
+          const awaitsStart =
+            until < at + REPEAT_MS + RELEASE_TIMEOUT_MS &&
+            valueAt(moments, until).answering.some(
+              (it) => it !== node && !valueAt(moments, at + REPEAT_MS).working.includes(it),
+            )
+          if (isTakeover && end > at + REPEAT_MS && !mayBeReleasing(at + REPEAT_MS) && !awaitsStart)
             yield (later[0] ?? end) > at + REPEAT_MS && `${ip} at ${seconds(at)}: only once`
           for (const [last, next] of pairsOf([at, ...later, end]))
             if (next - last > REFRESH_MS && !mayBeReleasing(last + REFRESH_MS))
