@@ -18,13 +18,11 @@ export type Weights = ReadonlyMap<string, number>
 /** Returns the address at which this node reaches another one. */
 type FindHop = (node: string) => string | undefined
 
-export interface AskingOrder {
+interface AskingOrder {
   /** Nodes to ask after those of the history. */
   readonly further: readonly string[]
   /** Nodes to ask last, if at all. */
   readonly silent: readonly string[]
-  /** Nodes whose buckets this one serves itself. */
-  readonly bypassed: readonly string[]
 }
 
 /** The costly part of a plan, with the inputs that can change without the buckets. */
@@ -141,18 +139,15 @@ export class AddressBuckets {
       }
       return numbers.get(node) ?? 0
     }
-    const servers = this.#current.map((node) => (order.bypassed.includes(node) ? this.#self : node))
     // Elements in the kernel are costly, so only the buckets that this node may serve get further nodes.
     const isUnreachable = (node = this.#self) => node !== this.#self && findHop(node) === undefined
     const asked = this.#histories.map((history, i) => {
-      const isBypassed = servers[i] !== this.#current[i]
-      const mayServe =
-        history.owners.includes(this.#self) || isBypassed || isUnreachable(servers[i])
+      const mayServe = history.owners.includes(this.#self) || isUnreachable(this.#current[i])
       return putSilentLast(history.findAsked(mayServe ? order.further : []), order.silent)
         .map(numberOf)
         .filter((number) => number > 0)
     })
-    const current = servers.map(numberOf)
+    const current = this.#current.map(numberOf)
     const previous = FORWARDING_MAPS.map((_, i) => asked.map((numbers) => numbers[i] ?? 0))
     return { order: JSON.stringify(order), hops, result: { current, previous, nodes } }
   }

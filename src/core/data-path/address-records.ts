@@ -28,7 +28,7 @@
  * started less than ALL_NODES_LIFETIME_S ago, the address goes to `restored` and keeps its buckets.
  */
 import { AddressBuckets } from './address-buckets.ts'
-import type { AskingOrder, Weights } from './address-buckets.ts'
+import type { Weights } from './address-buckets.ts'
 import { ALL_NODES_LIFETIME_S } from './all-nodes-rules.ts'
 import { choosePeers } from './asked-peers.ts'
 import type { AllNodesAddress, ForwardingRoute, ForwardingTable } from './forwarding-table.ts'
@@ -76,8 +76,6 @@ export interface WeightedAddress {
   readonly absent?: readonly string[]
   /** All connections of a client go to the same node. */
   readonly byClient: boolean
-  /** A node without a pod can serve, too. */
-  readonly anyNodeServes?: boolean
 }
 
 export interface StepInputs {
@@ -87,7 +85,7 @@ export interface StepInputs {
   readonly weighted: readonly WeightedAddress[]
   /** Nodes that may be asked after the known owners (asked-peers.ts). */
   readonly ready: ReadonlySet<string>
-  /** Members that are or just were without the API server. */
+  /** Members that have lost the API server. */
   readonly outdated?: readonly string[]
   /** Nodes whose last network test has failed. */
   readonly silent?: readonly string[]
@@ -102,24 +100,6 @@ export interface Plan extends Pick<ForwardingTable, 'routes' | 'allNodes'> {
 }
 
 const byTimeOfPlace = (a: AddressRecord, b: AddressRecord) => a.place.since - b.place.since
-
-/**
- * An outdated member is elected if no other node can serve, but may never learn of it. The former owner then goes on answering. If it
- * can, it serves the connections itself: no status names that member, so a next owner that has missed its election would not ask it.
- * One that has seen the election asks it last, since it may lack the rules for the address.
- */
-function avoidOutdated(
-  { reported = [] }: AddressRecord,
-  address: WeightedAddress | undefined,
-  outdated: readonly string[],
-  silent: readonly string[],
-): Omit<AskingOrder, 'further'> {
-  const servesItself = address?.anyNodeServes && address.weights.size === 0
-  return {
-    silent: [...silent, ...outdated.filter((node) => !reported.includes(node))],
-    bypassed: servesItself ? outdated : [],
-  }
-}
 
 export class AddressRecords {
   readonly #self: string
@@ -222,7 +202,7 @@ export class AddressRecords {
 
   /** Follows the tables above, and returns what the kernel should have. Pauses after each address: thousands take long. */
   *step(
-    { requested, weighted, ready, outdated = [], silent = [], names, hops }: StepInputs,
+    { requested, weighted, ready, outdated, silent = [], names, hops }: StepInputs,
     now: number,
   ): Generator<void, Plan> {
     this.#assignPlaces(requested, now)
@@ -235,8 +215,7 @@ export class AddressRecords {
         this.#forget(ip, record)
         continue
       }
-      const address = record.place.is === 'placed' ? byIp.get(ip) : undefined
-      this.#moveBuckets(record, address, hops, now)
+      this.#moveBuckets(record, record.place.is === 'placed' ? byIp.get(ip) : undefined, hops, now)
       this.#learnNames(record, names)
       const { history, buckets, unnamed = [] } = record
       const asked = history.findAsked(choosePeers(ready, record.reported, outdated).concat(unnamed))
@@ -247,9 +226,8 @@ export class AddressRecords {
       if (buckets) {
         // The nodes must have passed their test before a failure brings a bucket to this one.
         for (const node of asked) findHop(node)
-        const order = { further: asked, ...avoidOutdated(record, address, outdated, silent) }
         // An owner serves the buckets of the nodes that it cannot reach.
-        allNodes.push({ ip, ...buckets.plan(findHop, order, now) })
+        allNodes.push({ ip, ...buckets.plan(findHop, { further: asked, silent }, now) })
         switchAt = Math.min(switchAt, buckets.switchAt)
       } else {
         const nodes = putSilentLast(asked, silent).flatMap((node) => findHop(node) ?? [])

@@ -11,8 +11,6 @@ export interface AllNodesCandidate {
   /** Number of ready pods, by eligible node that has one. */
   readonly pods: ReadonlyMap<string, number>
   readonly byClient: boolean
-  /** Policy Cluster: a node without a pod can serve, too. */
-  readonly anyNodeServes: boolean
 }
 
 /** Returns the addresses of a Service for which the feature is on, with the pods that can serve them. */
@@ -29,8 +27,7 @@ export function findAllNodesCandidates(input: EligibilityInput): AllNodesCandida
       if (node === undefined || !it.ready || it.family !== family || !nodes.includes(node)) continue
       pods.set(node, (pods.get(node) ?? 0) + 1)
     }
-    const anyNodeServes = service.externalTrafficPolicy === 'Cluster'
-    return { ip, pods, byClient: hasClientAffinity(service), anyNodeServes }
+    return { ip, pods, byClient: hasClientAffinity(service) }
   })
 }
 
@@ -63,11 +60,7 @@ export function mergeRequests(requests: Iterable<AllNodesRequest>): Omit<AllNode
   const merged = new Map<string, AllNodesCandidate>()
   for (const candidate of sorted.flatMap(({ candidates }) => candidates)) {
     const oldest = merged.get(candidate.ip) ?? candidate
-    merged.set(candidate.ip, {
-      ...oldest,
-      byClient: oldest.byClient || candidate.byClient,
-      anyNodeServes: oldest.anyNodeServes && candidate.anyNodeServes,
-    })
+    merged.set(candidate.ip, { ...oldest, byClient: oldest.byClient || candidate.byClient })
   }
   return { ips: [...new Set(sorted.flatMap(({ ips }) => ips))], candidates: [...merged.values()] }
 }

@@ -19,6 +19,11 @@ export interface AddressOwners {
   readonly ip: string
   /** Empty: the address does not exist any more. */
   readonly owners: readonly OwnerView[]
+  /**
+   * A speaker without the API server that was elected before this node, also if this one was away then. No status names it, but
+   * other nodes may have passed connections to it.
+   */
+  readonly outdatedOwner?: string
 }
 
 export interface CurrentOwner extends OwnerView {

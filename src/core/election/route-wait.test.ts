@@ -1,11 +1,12 @@
 /** The waits of route-wait.ts, as the packet thread sees them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setAllCandidates } from '../../../test/fakes/address-candidates.ts'
+import { currentMembers, setAllCandidates } from '../../../test/fakes/address-candidates.ts'
 import { ALL_INTERFACES } from '../layer2/interface-states.ts'
 import type { Member } from '../memberlist/members.ts'
 import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'
 import type { EligibleMembers } from './available-nodes.ts'
+import { ServingNodes } from './serving-nodes.ts'
 import { VipOwners } from './vip-owners.ts'
 
 const ip = '172.18.0.10'
@@ -19,7 +20,7 @@ const members = (usable: string[], stable = usable) => ({
 function createSpeaker(): VipOwners {
   const member = (name: string) =>
     ({ name, state: 'alive', meta: encodeNodeMetadata(true, 0) }) as Member
-  const a = new VipOwners({ self: 'a', seq: 0, member, waitsAfterReturn: true })
+  const a = new VipOwners({ self: 'a', seq: 0, member, waitsForRoutes: true })
   setAllCandidates(a, [{ service: 'default/web', nodes: ['a', 'b'], ip, interfaces: ['eth0'] }])
   return a
 }
@@ -51,6 +52,27 @@ test('election/route-wait: after a boot, an address waits for the routes, but at
     end(a)
     assert.deepEqual(takeChanged(a), [ip])
   }
+})
+
+test('election/route-wait: at the start, only the addresses of an outdated speaker wait for the routes', () => {
+  const a = createSpeaker()
+  const other = '172.18.0.11'
+  setAllCandidates(a, [
+    { service: 'default/web', nodes: ['a', 'b'], ip, interfaces: ['eth0'] },
+    { service: 'default/db', nodes: ['a'], ip: other, interfaces: ['eth0'] },
+  ])
+  const serving = ServingNodes.of([
+    ['a', { problem: undefined, networks: [], unforwarded: [] }],
+    ['b', { problem: 'apiServer', networks: [], unforwarded: [] }],
+  ])
+  a.update({ ...currentMembers(['a', 'b']), serving }, 0)
+  release(a)
+  assert.deepEqual(takeChanged(a), [other])
+  a.takeCompletedTakeovers(0, 0)
+  const reported = a.takeOwnerChanges().map((it) => it.outdatedOwner)
+  assert.deepEqual(reported, ['b', undefined])
+  a.onRoutes()
+  assert.deepEqual(takeChanged(a), [ip])
 })
 
 test('election/route-wait: after a return, an address that another node has owned waits 1 s', () => {

@@ -6,14 +6,16 @@
  *   ---------|----------|-----------------------------------------------------------------------------------------
  *   none     | booting  | the node has just booted, so its kernel has no routes
  *            | returned | the node was alone, and sees other members again; its routes lack the nodes that it took for dead
+ *            | missed   | the first election takes addresses from an outdated speaker, which the old routes can lack
  *   booting  | booted   | the first election
  *   booted   | none     | the kernel has the routes; at the latest after WAIT_MS
+ *   missed   | none     | the same
  *   returned | none     | after WAIT_MS: the members come back one by one, so the routes can still change;
  *            |          | at once if a member is lost, which may be the old owner
  *   any      | none     | a member is MetalLB, whose speakers stop answering at once
  *
- * After a boot, all addresses wait. After a return, only those wait that the node has given up and owns again. It still answers for
- * its other addresses, and their doubts (doubts.ts) wait.
+ * After a boot, all addresses wait; in `missed`, only those of the outdated speaker. After a return, only those wait that the node has
+ * given up and owns again. It still answers for its other addresses, and their doubts (doubts.ts) wait.
  */
 import type { EligibleMembers } from './available-nodes.ts'
 
@@ -23,6 +25,7 @@ const WAIT_MS = 1000
 type State =
   | { readonly is: 'none' | 'booting' }
   | { readonly is: 'booted'; readonly until: number }
+  | { readonly is: 'missed'; readonly until: number; readonly ips: ReadonlySet<string> }
   | {
       readonly is: 'returned'
       readonly until: number
@@ -44,11 +47,18 @@ export class RouteWait {
 
   delays(ip: string): boolean {
     const state = this.#state
+    if (state.is === 'missed') return state.ips.has(ip)
     return state.is === 'returned' ? state.givenUp.has(ip) : state.is !== 'none'
   }
 
   onBoot(): void {
     this.#state = { is: 'booting' }
+  }
+
+  /** `ips`: the addresses that the first election takes from an outdated speaker. */
+  onMissed(ips: ReadonlySet<string>, now: number): void {
+    if (this.#state.is === 'none' && ips.size > 0)
+      this.#state = { is: 'missed', until: now + WAIT_MS, ips }
   }
 
   /** `members` undefined: membership is off. Returns whether the wait has ended. */

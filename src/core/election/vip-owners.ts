@@ -42,8 +42,8 @@ export interface VipOwnersOptions {
   readonly lastSeenAt?: (member: Member) => number | undefined
   /** Returns true if this node was cut off when it lost the member. */
   readonly isCutOff?: (lost: Member) => boolean
-  /** Whether a node that was alone waits for its routes before it takes addresses back (route-wait.ts). */
-  readonly waitsAfterReturn?: boolean
+  /** Whether this node also waits for its routes if it has not just booted (route-wait.ts). */
+  readonly waitsForRoutes?: boolean
 }
 
 export class VipOwners {
@@ -262,7 +262,13 @@ export class VipOwners {
     for (const ip of changed) this.#unreported.delete(ip)
     const needsReason = ({ owner, unserved }: ElectedOwner) =>
       owner === undefined || unserved === true || owner === this.#options.self
-    return changed.map((ip) => ({ ip, owners: this.#describeOwners(ip, needsReason) }))
+    const outdated = this.#election.members?.serving?.outdated
+    return changed.map((ip) => {
+      const previous = this.#takeovers.previousOwner(ip)
+      const isOutdated = previous !== undefined && outdated?.has(previous)
+      const owners = this.#describeOwners(ip, needsReason)
+      return { ip, owners, ...(isOutdated && { outdatedOwner: previous }) }
+    })
   }
 
   /** Number of addresses of which `takeOwnerChanges` would return the owners. */
@@ -322,7 +328,12 @@ export class VipOwners {
     const all = own.length > 0 ? this.#election.electWithoutSelf() : owners
     const others = new Map(own.map((ip) => [ip, all.get(ip)]))
     this.#handover.update(others, now)
-    if (this.#isStarting) this.#takeovers.update(others, this.#handover, now, 0)
+    if (this.#isStarting) {
+      this.#takeovers.update(others, this.#handover, now, 0)
+      const outdated = this.#election.members?.serving?.outdated
+      const missed = own.filter((ip) => outdated?.has(all.get(ip) ?? ''))
+      if (this.#options.waitsForRoutes) this.#routeWait.onMissed(new Set(missed), now)
+    }
     this.#isPaused = false
     this.#isStarting = false
   }
@@ -334,7 +345,7 @@ export class VipOwners {
   #returnToOthers(members: EligibleMembers, now: number): void {
     const { stable, usable } = members
     if (!stable) return
-    const { self, waitsAfterReturn = false } = this.#options
+    const { self, waitsForRoutes = false } = this.#options
     const givenUp = new Set<string>()
     for (const [ip, owner] of this.#election.electWithoutSelf()) {
       if (owner === undefined || !stable.has(owner)) continue
@@ -345,7 +356,7 @@ export class VipOwners {
     }
     // Of two stable members, both were alone, and both give the addresses up: no node would answer during the wait.
     const isStablePair = usable.size === 2 && stable.size === 2
-    if (waitsAfterReturn && stable.has(self) && !isStablePair)
+    if (waitsForRoutes && stable.has(self) && !isStablePair)
       this.#routeWait.onReturn(givenUp, usable, now)
   }
 

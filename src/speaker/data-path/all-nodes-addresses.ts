@@ -169,7 +169,7 @@ export class AllNodesAddresses {
     this.#changed.clear()
     const { ips, candidates } = mergeRequests(this.#services.values())
     const counted = new Map<string, number>()
-    const addresses = candidates.map(({ ip, pods, byClient, anyNodeServes }) => {
+    const addresses = candidates.map(({ ip, pods, byClient }) => {
       const weights = new Map<string, number>()
       for (const [node, count] of pods) {
         const { allNodesReady, isInherited } = this.#participants.get(node) ?? {}
@@ -182,7 +182,7 @@ export class AllNodesAddresses {
         weights.set(node, this.#counts.update(key, count, now))
       }
       const absent = [...pods.keys()].filter((node) => !weights.has(node))
-      return { ip, weights, byClient, anyNodeServes, ...(absent.length > 0 && { absent }) }
+      return { ip, weights, byClient, ...(absent.length > 0 && { absent }) }
     })
     // Otherwise, the change of a node or address that is gone would be due again and again.
     for (const key of this.#counts.keys()) if (!counted.has(key)) this.#counts.update(key, 0, now)

@@ -99,11 +99,12 @@ export class ForwardingClient {
     const { self, clock } = this.#deps
     const now = clock.now()
     let isUrgent = false
-    for (const { ip, owners } of changes) {
+    for (const { ip, owners, outdatedOwner } of changes) {
       const owner = ownerOfAddress(owners, self)
       isUrgent ||= this.#records.isMove(ip, owner)
       if (owners.length === 0) this.#records.setUnused(ip, now)
       else this.#records.setOwner(ip, owner, now)
+      if (outdatedOwner) this.#records.addPreviousOwners(ip, [outdatedOwner], now)
     }
     if (isUrgent) this.#updates.trigger()
     else this.#budget.updateSoon()

@@ -102,9 +102,12 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
     if (policyOf(after) && starting.length > 0)
       all.push({ kind: 'podAtStart', ...period, nodes: starting })
     if (!isNew) return all
-    const isUnanswered = valuesIn(demands, after.at, after.at + NEW_MS).some((it) =>
-      it.holders.some(({ pods }) => pods.length === 0),
-    )
+    const whileNew = valuesIn(demands, after.at, after.at + NEW_MS)
+    const hasOtherProxy = ({ holders }: Demand) => holders.some(({ options }) => options.otherProxy)
+    // kube-proxy writes the rules only when it gets the Service from another proxy.
+    const isUnanswered =
+      whileNew.some((it) => it.holders.some(({ pods }) => pods.length === 0)) ||
+      pairsOf(whileNew).some(([a, b]) => hasOtherProxy(a) && !hasOtherProxy(b))
     const lacksRules = history.steps.some(
       (it) => it.step.do === 'loseRules' && overlaps(it, { ...period, until: after.at + NEW_MS }),
     )
@@ -222,6 +225,11 @@ function findConsequences(
   const firstSpeakers = findPeriods(moments, (it) => ableOf(it).length > 0).map(
     ({ at }): Cause => ({ kind: 'newAddress', at, until: at }),
   )
+  const afterOutdated = firstSpeakers.filter(({ at }) => {
+    const { demand, outdated = '', working } = valueAt(moments, at)
+    const hasStarted = working.length > valueAt(moments, at - 1).working.length
+    return hasStarted && demand.layer2.includes(outdated)
+  })
   const alone = findPeriods(moments, (it) => it.working.length === 1).map((it): Cause => ({
     ...it,
     kind: 'alone',
@@ -246,6 +254,7 @@ function findConsequences(
   )
   return [
     ...firstSpeakers,
+    ...afterOutdated.map((it): Cause => ({ ...it, kind: 'afterOutdated' })),
     ...alone,
     ...missed.map((it): Cause => ({ ...it, kind: 'rulesMissed' })),
     // A network that returns is in hold-down.

@@ -123,6 +123,10 @@ const ROWS = {
     moves: 2,
     breaks: 'of that node',
   },
+  afterOutdated: {
+    event: 'a speaker starts, and takes an address from that node',
+    wrongOwner: 1000,
+  },
   lateChange: {
     event: 'a change reaches a speaker late',
     ...all(lasting(3000)),

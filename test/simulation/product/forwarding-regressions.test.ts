@@ -328,8 +328,8 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'repair' },
     ],
   },
-  'a drained owner passes no connection to an outdated node that does not take the address': {
-    seed: 1,
+  'a speaker that has missed the election of an outdated node asks it about connections': {
+    seed: 2,
     nodes: 3,
     protects: true,
     steps: [
@@ -342,7 +342,7 @@ const CASES: Readonly<Record<string, Case>> = {
     ],
   },
   'the same, if all nodes serve the address only after the drain': {
-    seed: 1,
+    seed: 2,
     nodes: 3,
     protects: true,
     steps: [
