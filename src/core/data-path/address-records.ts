@@ -62,7 +62,7 @@ interface AddressRecord {
   /** Undefined: no candidate is alive, or the address is unused. */
   owner?: string | undefined
   history: OwnerHistory
-  /** The previous owners that other speakers have seen, the latest first. */
+  /** The previous owners that this speaker may have missed, the latest first. */
   reported?: readonly string[] | undefined
   /** Next hops of the previous process whose nodes are not known yet. Each one moves to `history` when gossip names its node. */
   unnamed?: readonly string[] | undefined
@@ -142,7 +142,7 @@ export class AddressRecords {
     return record?.history.findAsked(alive) ?? []
   }
 
-  /** Takes an owner, and the result of its `findPreviousOwners`. */
+  /** Takes an owner and the result of its `findPreviousOwners`, or an outdated speaker that was elected before this node. */
   addPreviousOwners(ip: string, nodes: readonly string[], now: number): void {
     const record = this.#open(ip, now)
     const all = new Set([...nodes, ...(record.reported ?? [])])

@@ -37,7 +37,7 @@ export class AskedPeers {
 
 /**
  * `ready`: the other members that have published that their rules work. Other nodes may keep a packet.
- * `reported`: the previous owners of the address, as its owners have stored them. `outdated`: members that are or just were without
+ * `reported`: the previous owners of the address that this speaker may have missed. `outdated`: members that are or just were without
  * the API server. They are not ready, since they lack the rules for newer addresses, but have those for the addresses that they
  * have owned.
  */

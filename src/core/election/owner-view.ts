@@ -20,8 +20,8 @@ export interface AddressOwners {
   /** Empty: the address does not exist any more. */
   readonly owners: readonly OwnerView[]
   /**
-   * A speaker without the API server that was elected before this node, also if this one was away then. No status names it, but
-   * other nodes may have passed connections to it.
+   * A speaker without the API server that was elected before this node, also if this one was away then. Other nodes may have
+   * passed connections to it, although no status names it.
    */
   readonly outdatedOwner?: string
 }

@@ -5,6 +5,7 @@ import { currentMembers, setAllCandidates } from '../../../test/fakes/address-ca
 import { ALL_INTERFACES } from '../layer2/interface-states.ts'
 import type { Member } from '../memberlist/members.ts'
 import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'
+import { REQUEST_TIMEOUT_MS } from './address-handover.ts'
 import type { EligibleMembers } from './available-nodes.ts'
 import { ServingNodes } from './serving-nodes.ts'
 import { VipOwners } from './vip-owners.ts'
@@ -54,9 +55,11 @@ test('election/route-wait: after a boot, an address waits for the routes, but at
   }
 })
 
-test('election/route-wait: at the start, only the addresses of an outdated speaker wait for the routes', () => {
+const other = '172.18.0.11'
+
+/** Speaker `a` starts beside the outdated `b`, which is a candidate of `ip`, but not of `other`. */
+function startBesideOutdated(): VipOwners {
   const a = createSpeaker()
-  const other = '172.18.0.11'
   setAllCandidates(a, [
     { service: 'default/web', nodes: ['a', 'b'], ip, interfaces: ['eth0'] },
     { service: 'default/db', nodes: ['a'], ip: other, interfaces: ['eth0'] },
@@ -66,6 +69,18 @@ test('election/route-wait: at the start, only the addresses of an outdated speak
     ['b', { problem: 'apiServer', networks: [], unforwarded: [] }],
   ])
   a.update({ ...currentMembers(['a', 'b']), serving }, 0)
+  return a
+}
+
+test('election/route-wait: an address that no node releases does not wait for the routes', () => {
+  const a = startBesideOutdated()
+  a.takeEffects()
+  a.tick(REQUEST_TIMEOUT_MS)
+  assert.deepEqual(takeChanged(a), [ip])
+})
+
+test('election/route-wait: at the start, only the addresses of an outdated speaker wait for the routes', () => {
+  const a = startBesideOutdated()
   release(a)
   assert.deepEqual(takeChanged(a), [other])
   a.takeCompletedTakeovers(0, 0)

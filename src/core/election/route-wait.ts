@@ -45,9 +45,10 @@ export class RouteWait {
     return this.#state.is === 'returned'
   }
 
-  delays(ip: string): boolean {
+  /** `isReleased`: a node has released the address to this one. An outdated speaker may never have heard of it. */
+  delays(ip: string, isReleased: boolean): boolean {
     const state = this.#state
-    if (state.is === 'missed') return state.ips.has(ip)
+    if (state.is === 'missed') return isReleased && state.ips.has(ip)
     return state.is === 'returned' ? state.givenUp.has(ip) : state.is !== 'none'
   }
 

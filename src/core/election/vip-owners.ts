@@ -383,7 +383,8 @@ export class VipOwners {
   }
 
   #answeredVip(ip: string): AnsweredVip | undefined {
-    if (!this.#handover.isAnswered(ip) || this.#routeWait.delays(ip)) return undefined
+    if (!this.#handover.isAnswered(ip)) return undefined
+    if (this.#routeWait.delays(ip, this.#handover.releasedBy(ip) !== undefined)) return undefined
     const isLastOwner = this.#gracePeriods.has(ip) && this.#handover.state(ip) === 'owned'
     const releasing = isLastOwner || this.#handover.isReleasing(ip)
     const state = { releasing, probeFirst: this.#unannounced.has(ip) }
