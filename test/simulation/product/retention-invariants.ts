@@ -162,9 +162,10 @@ export const RETENTION_INVARIANTS = {
         if (successorIn(end)?.ips.map(withoutPrefix).includes(withoutPrefix(ip))) continue
         if (isBlocked) continue
         if (mayBeLeftToSharer(history, service, ip, period)) continue
-        const isRequested = end.services.some(
-          ({ name }) => name !== service.name && isRequestedBy(name),
-        )
+        // A Service that is deleted a moment later can get the address, too.
+        const isRequested = valuesIn(states, at, end.at)
+          .flatMap((it) => it.services)
+          .some(({ name }) => name !== service.name && isRequestedBy(name))
         yield !isRequested && `${service.name} does not get ${ip} back at ${seconds(end.at)}`
       } else {
         // The successor has given the address up, and its own write arrives later.

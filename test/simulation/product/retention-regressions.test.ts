@@ -126,6 +126,25 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/a', pods: ['w2'], options: { sharingKey: 'z', port: 80 } },
     ],
   },
+  'a retained address goes to a Service that requests it and is deleted a moment later': {
+    seed: 209000317,
+    nodes: 3,
+    plain: true,
+    detection: 'memberlist',
+    stepMs: 1,
+    steps: [
+      { do: 'pools', layout: 'one', retain: 'briefly' },
+      { do: 'wait', ms: 500 },
+      { do: 'check' },
+      { do: 'apply', name: 'red/a', pods: ['w1', 'w2', 'w3'], options: { count: 3 } },
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: { ip: '10.0.0.102' } },
+      { do: 'check' },
+      { do: 'fail', node: 'w1', part: 'kubelet' },
+      { do: 'delete', name: 'red/a' },
+      { do: 'delete', name: 'red/b' },
+      { do: 'apply', name: 'red/a', pods: ['w1', 'w2'], options: { count: 3 } },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
