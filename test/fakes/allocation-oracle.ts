@@ -174,10 +174,13 @@ export function expectedIps(
       pools.some((pool) => addressesOf({ ...pool, avoidBuggyIPs: false }).includes(ip)) &&
       (mayKeep(ip) || conflictsAt(ip).every((it) => mayStay(service, it))),
   )
+  /** The first family of the status stays first. */
+  const isReversed = service.ingress.slice(0, 1).some((ip) => familyOf(ip) === families[1])
+  const order = isReversed ? families.toReversed() : families
   /** Adds the current addresses of families for which there is no other one. */
   const orWorking = (found: readonly string[]) => {
     if (found.length === families.length) return found
-    const all = families.flatMap((family) => {
+    const all = order.flatMap((family) => {
       const isOfFamily = (ip: string) => familyOf(ip) === family
       return found.find(isOfFamily) ?? working.find(isOfFamily) ?? []
     })
@@ -255,7 +258,7 @@ export function expectedIps(
     (pool && lowest(pool, missing, true)) ??
     firstIn(others, missing, false) ??
     firstIn(others, missing, true)
-  if (second !== undefined) return missing === families[0] ? [second, ...ips] : [...ips, second]
+  if (second !== undefined) return missing === order[0] ? [second, ...ips] : [...ips, second]
   if (policy === 'PreferDualStack') return orWorking(ips)
   const both = [false, true].map((allowsUsed) => choose(families, allowsUsed))
   // It needs both addresses: the pair that it has is better than one of the requested pool.

@@ -79,7 +79,7 @@ export function familiesOf(service: Service): readonly Family[] {
   return families.sort((a, b) => Number(b === primary) - Number(a === primary))
 }
 
-/** Returns the addresses in the order of the status: that of the primary family first. */
+/** Returns the addresses in the order of a new assignment: that of the primary family first. */
 export function inFamilyOrder(service: Service, ips: readonly Ip[]): readonly Ip[] {
   const families = familiesOf(service)
   return ips.toSorted((a, b) => families.indexOf(a.family) - families.indexOf(b.family))

@@ -190,10 +190,16 @@ export class Assignment {
     return found
   }
 
-  /** The primary family comes first. */
+  /**
+   * The first family stays first, as in MetalLB, whose election hashes the first address: another one would move all addresses of the
+   * Service. Without addresses so far, the primary family comes first.
+   */
   #add(holds: readonly Hold[]): void {
     const all = [...this.holds, ...holds]
-    this.holds = familiesOf(this.#service).flatMap((it) => all.filter(({ ip }) => ip.family === it))
+    const first = this.#service.ips[0]?.family
+    this.holds = familiesOf(this.#service)
+      .toSorted((a, b) => Number(b === first) - Number(a === first))
+      .flatMap((it) => all.filter(({ ip }) => ip.family === it))
   }
 
   #replaceAll(ips: readonly Ip[], suffix: string): void {

@@ -69,6 +69,14 @@ for (const [what, from, to, ingress, ips, reasons] of [
     ['IPAllocated'],
   ],
   [
+    'gains its primary family, and its first address stays first',
+    { clusterIPs: [ip('fd00:96::7')], ipFamilies: [6] },
+    preferDualStack,
+    ['fd00::2'],
+    ['fd00::2', '10.0.0.0'],
+    ['IPAllocated'],
+  ],
+  [
     'loses its second family and keeps the other',
     preferDualStack,
     {},
