@@ -204,6 +204,27 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'replaceSpeakers', atOnce: false },
     ],
   },
+  'with memberlist, an address stays on its node when its Service gets the primary family': {
+    seed: 212000735,
+    nodes: 3,
+    detection: 'memberlist',
+    onConflict: 'yield',
+    steps: [
+      { do: 'pools', layout: 'shrunk' },
+      { do: 'apply', name: 'red/b', pods: ['w2', 'w3'], options: {} },
+      { do: 'apply', name: 'red/c', pods: ['w2'], options: {} },
+      { do: 'apply', name: 'blue/a', pods: ['w1'], options: { count: 3 } },
+      { do: 'apply', name: 'red/c', pods: ['w2'], options: { count: 3 } },
+      {
+        do: 'apply',
+        name: 'blue/b',
+        pods: ['w1', 'w2', 'w3'],
+        options: { families: 'both', prefers: true },
+      },
+      { do: 'check' },
+      { do: 'delete', name: 'red/c' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
