@@ -24,8 +24,8 @@ const faultsOf = ({ history, round }: TimedEvidence) =>
   findFaults(history).filter((it) => it.at > 0 && overlaps(it, round))
 
 /** Returns the owner of each Service that may be on any node, and has one address of each family for itself. */
-const findMovable = (now: Observation): string[] =>
-  now.services
+const findMovable = (now: Observation, services = now.services): string[] =>
+  services
     .filter(
       ({ options: it, ips }) =>
         !(it.local ?? it.affinity ?? it.count ?? it.otherClass) &&
@@ -266,7 +266,9 @@ export const OWNER_INVARIANTS = {
       faults.length === 0
     )
       return
-    const [was, is] = [findMovable(before), findMovable(now)]
+    // A Service that is created while only one speaker runs has no other node to return to.
+    const older = now.services.filter((it) => before.services.some(({ id }) => id === it.id))
+    const [was, is] = [findMovable(before), findMovable(now, older)]
     if (Math.min(was.length, is.length) < MIN_SPREAD_SERVICES || new Set(was).size < 3) return
     // After a failover, an address stays. So faults of single nodes can gather all on the one that is left.
     // A node that fails during an update may have the addresses of another one, too.
