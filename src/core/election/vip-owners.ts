@@ -15,7 +15,7 @@ import { Doubts } from './doubts.ts'
 import { nextOwners } from './elect-owners.ts'
 import type { ElectedOwner } from './elect-owners.ts'
 import { allReadStoredHomes } from './former-rules.ts'
-import { GracePeriods } from './grace-periods.ts'
+import { OwnerWait } from './owner-wait.ts'
 import { Handover } from './handover.ts'
 import type { HandoverCount, HandoverEffects } from './handover-context.ts'
 import { HomeTracker } from './home-tracker.ts'
@@ -56,7 +56,7 @@ export class VipOwners {
   readonly #unannounced = new Set<string>()
   readonly #answered = new AnsweredVips()
   readonly #doubts = new Doubts()
-  readonly #gracePeriods: GracePeriods
+  readonly #ownerWait: OwnerWait
   readonly #routeWait = new RouteWait()
   /** Until the first election. */
   #isStarting = true
@@ -80,7 +80,7 @@ export class VipOwners {
     this.#homes = new HomeTracker(this.#election, member)
     this.#handover = new Handover(self, (name) => peerKindOf(member(name)), seq)
     this.#takeovers = new TakeoverTracker(self, (name, ip) => this.#previousOwner(name, ip))
-    this.#gracePeriods = new GracePeriods(self, (ip, now) => this.#giveUp(ip, now))
+    this.#ownerWait = new OwnerWait(self, (ip, now) => this.#giveUp(ip, now))
   }
 
   /** Changes the candidates for the next `update`. */
@@ -156,7 +156,7 @@ export class VipOwners {
     if (this.#routeWait.onElection(members, now)) this.#markAnswered()
     for (const ip of ownerless) {
       const isAnswered = this.#handover.isAnswered(ip) && !this.#unannounced.has(ip)
-      if (isAnswered) this.#gracePeriods.start(ip, now)
+      if (isAnswered) this.#ownerWait.start(ip, now)
     }
     for (const ip of removed) this.#remove(ip)
     this.#homes.update((isComplete ? this.#election.owners : changed).keys(), now)
@@ -165,7 +165,7 @@ export class VipOwners {
     if (this.#returnsToOthers && members) this.#returnToOthers(members, now)
     this.#returnsToOthers = false
     if (isComplete) this.#onMembersChanged(now)
-    this.#handover.update(this.#gracePeriods.onElection(owners, now), now)
+    this.#handover.update(this.#ownerWait.onElection(owners, now), now)
     for (const [ip, owner] of owners) {
       this.#markChanged(ip)
       const address = this.#election.address(ip)
@@ -185,13 +185,13 @@ export class VipOwners {
   /** Another node has announced the addresses, and the packet thread has stopped answering for them. */
   onClaimed(ips: readonly string[], now: number): void {
     this.#handover.onClaimed(ips, now)
-    for (const ip of ips) this.#gracePeriods.onTaken(ip, now)
+    for (const ip of ips) this.#ownerWait.onTaken(ip, now)
   }
 
   receive(message: TaggedHandoverMessage, now: number): void {
     this.#handover.receive(message, now)
     for (const ip of message.ips) {
-      if (!this.#handover.isAnswered(ip)) this.#gracePeriods.onTaken(ip, now)
+      if (!this.#handover.isAnswered(ip)) this.#ownerWait.onTaken(ip, now)
     }
   }
 
@@ -206,7 +206,7 @@ export class VipOwners {
     const next = Math.min(
       this.#handover.nextDeadline() ?? Infinity,
       this.#homes.nextDeadline ?? Infinity,
-      this.#gracePeriods.nextDeadline ?? Infinity,
+      this.#ownerWait.nextDeadline ?? Infinity,
       this.#doubts.deadline,
       this.#routeWait.deadline,
     )
@@ -215,7 +215,7 @@ export class VipOwners {
 
   tick(now: number): void {
     if (this.#routeWait.tick(now)) this.#markAnswered()
-    this.#gracePeriods.tick(now)
+    this.#ownerWait.tick(now)
     this.#handover.tick(now)
     for (const ip of this.#homes.tick(now)) this.#unreported.add(ip)
     this.#doubts.tick(now, this.#answered.published)
@@ -316,7 +316,7 @@ export class VipOwners {
   #onMembersChanged(now: number): void {
     const { owners } = this.#election
     const pending = new Map(this.#handover.pending.map((ip) => [ip, owners.get(ip)]))
-    this.#handover.update(this.#gracePeriods.onElection(pending, now), now)
+    this.#handover.update(this.#ownerWait.onElection(pending, now), now)
     for (const [ip, owner] of owners) {
       if (owner === undefined || owner === this.#options.self) this.#unreported.add(ip)
     }
@@ -364,7 +364,7 @@ export class VipOwners {
     for (const ip of this.#handover.answered) this.#markChanged(ip)
   }
 
-  /** Does what a grace period has put off. */
+  /** Does what the wait for an owner has put off. */
   #giveUp(ip: string, now: number): void {
     if (!this.#election.address(ip)) return this.#remove(ip)
     this.#handover.update(new Map([[ip, undefined]]), now)
@@ -374,7 +374,7 @@ export class VipOwners {
   #remove(ip: string): void {
     this.#homes.remove(ip)
     this.#markChanged(ip)
-    if (this.#gracePeriods.has(ip)) return
+    if (this.#ownerWait.has(ip)) return
     for (const part of [this.#handover, this.#takeovers, this.#answered]) part.remove(ip)
   }
 
@@ -385,7 +385,7 @@ export class VipOwners {
   #answeredVip(ip: string): AnsweredVip | undefined {
     if (!this.#handover.isAnswered(ip)) return undefined
     if (this.#routeWait.delays(ip, this.#handover.releasedBy(ip) !== undefined)) return undefined
-    const isLastOwner = this.#gracePeriods.has(ip) && this.#handover.state(ip) === 'owned'
+    const isLastOwner = this.#ownerWait.has(ip) && this.#handover.state(ip) === 'owned'
     const releasing = isLastOwner || this.#handover.isReleasing(ip)
     const state = { releasing, probeFirst: this.#unannounced.has(ip) }
     // A repeated announcement of this node could reach the clients after the first one of the next owner.

@@ -1,11 +1,11 @@
-/** The grace period of an address that a change of objects leaves without an owner. */
+/** The wait for an owner, after a change of objects has left an address without one. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { currentMembers } from '../../../test/fakes/address-candidates.ts'
 import type { Member } from '../memberlist/members.ts'
 import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'
 import type { HandoverMessage } from '../wire/handover.ts'
-import { GRACE_PERIOD_MS } from './grace-periods.ts'
+import { OWNER_WAIT_MS } from './owner-wait.ts'
 import { VipOwners } from './vip-owners.ts'
 
 const IP = '172.18.0.10'
@@ -62,42 +62,42 @@ for (const [what, nodes] of [
   ['no candidate', []],
   ['no live candidate', ['c']],
 ] as const) {
-  test(`election/grace-periods: with ${what}, the last owner answers for the grace period`, () => {
+  test(`election/owner-wait: with ${what}, the last owner answers during the wait`, () => {
     const { speaker, elect, tick } = setUp()
     assert.deepEqual(elect(1000, [...nodes]), ['releasing'])
     assert.deepEqual(elect(1100, [...nodes]), [])
-    assert.equal(speaker.nextDeadline(), 1000 + GRACE_PERIOD_MS)
-    assert.deepEqual(tick(1000 + GRACE_PERIOD_MS), ['removed'])
+    assert.equal(speaker.nextDeadline(), 1000 + OWNER_WAIT_MS)
+    assert.deepEqual(tick(1000 + OWNER_WAIT_MS), ['removed'])
     assert.ok(speaker.isIdle)
   })
 }
 
-test('election/grace-periods: the next owner gets a release, since it may have the address already', () => {
+test('election/owner-wait: the next owner gets a release, since it may have the address already', () => {
   const { elect, receive } = setUp()
   elect(1000, [])
   assert.deepEqual(elect(1010, ['b']), ['release to b'])
   assert.deepEqual(receive(1011, 'taken'), ['removed'])
 })
 
-test('election/grace-periods: the last owner replies to a request, and stops at `taken`', () => {
+test('election/owner-wait: the last owner replies to a request, and stops at `taken`', () => {
   const { speaker, elect, tick, receive } = setUp()
   elect(1000, [])
   assert.deepEqual(receive(1005, 'request'), ['release to b'])
   assert.deepEqual(receive(1006, 'taken'), ['removed'])
-  assert.deepEqual(tick(1000 + GRACE_PERIOD_MS), [])
+  assert.deepEqual(tick(1000 + OWNER_WAIT_MS), [])
   assert.equal(speaker.nextDeadline(), undefined, 'it never takes the address back')
 })
 
-test('election/grace-periods: the grace period ends when the last owner is elected again', () => {
+test('election/owner-wait: the wait ends when the last owner is elected again', () => {
   const { elect, tick } = setUp()
   elect(1000, [])
   assert.deepEqual(elect(1010, ['a']), ['owned'])
   assert.deepEqual(elect(1100, []), ['releasing'])
-  assert.deepEqual(tick(1000 + GRACE_PERIOD_MS), [])
-  assert.deepEqual(tick(1100 + GRACE_PERIOD_MS), ['removed'])
+  assert.deepEqual(tick(1000 + OWNER_WAIT_MS), [])
+  assert.deepEqual(tick(1100 + OWNER_WAIT_MS), ['removed'])
 })
 
-test('election/grace-periods: an address that its Service has lost has no grace period', () => {
+test('election/owner-wait: an address that its Service has lost does not wait', () => {
   assert.deepEqual(setUp().elect(1000, [], ['172.18.0.11']), ['removed'])
   const { speaker, members, takeChanges } = setUp()
   speaker.setCandidates({ changed: [], removed: [SERVICE] })
@@ -105,7 +105,7 @@ test('election/grace-periods: an address that its Service has lost has no grace 
   assert.deepEqual(takeChanges(), ['removed'])
 })
 
-test('election/grace-periods: a last owner that has stopped lets the next one answer, and is not held up later', () => {
+test('election/owner-wait: a last owner that has stopped lets the next one answer, and is not held up later', () => {
   const claimed = setUp()
   claimed.speaker.onAnnounced([IP], 0)
   claimed.elect(1000, [])
@@ -117,7 +117,7 @@ test('election/grace-periods: a last owner that has stopped lets the next one an
   assert.deepEqual(taken.elect(1010, ['a']), ['owned'])
 })
 
-test('election/grace-periods: an owner that is elected again does not repeat its former takeover', () => {
+test('election/owner-wait: an owner that is elected again does not repeat its former takeover', () => {
   const { speaker, elect, receive } = setUp()
   const takeCauses = (now: number) => speaker.takeCompletedTakeovers(now, now).map((it) => it.cause)
   elect(100, ['b'])
@@ -130,20 +130,20 @@ test('election/grace-periods: an owner that is elected again does not repeat its
   assert.deepEqual(takeCauses(1010), ['first'])
 })
 
-test('election/grace-periods: an address that is not in service has no grace period', () => {
+test('election/owner-wait: an address that is not in service does not wait', () => {
   const { speaker, elect } = setUp()
   speaker.setCandidates({ changed: [], removed: [], unannounced: new Map([[IP, true]]) })
   assert.deepEqual(elect(1000, []), ['removed'])
 })
 
-test('election/grace-periods: a node that has yielded the address has no grace period', () => {
+test('election/owner-wait: a node that has yielded the address does not wait', () => {
   const { speaker, elect } = setUp()
   const tags = { receiver: 0, sender: 0 }
   speaker.receive({ kind: 'taken', from: 'b', seq: 1, tags, ips: [IP] }, 1000)
   assert.deepEqual(elect(1000, []), ['removed'])
 })
 
-test('election/grace-periods: no grace period follows a process pause', () => {
+test('election/owner-wait: no wait follows a process pause', () => {
   const { speaker, elect } = setUp()
   speaker.onPause()
   assert.deepEqual(elect(5000, []), ['removed'])

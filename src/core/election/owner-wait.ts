@@ -3,22 +3,22 @@
  * although the rest gives it one. So the handover of the last owner learns late that there is none. Meanwhile, that node answers
  * for the address and for handover messages, but announces nothing.
  *
- * A grace period starts if this node answers for an address that loses its owner by a change of its candidates, and stays assigned.
+ * The wait for an owner starts if this node answers for an address that loses its owner by a change of its candidates, and stays assigned.
  *
  *   it ends when                     | then this node
  *   ---------------------------------|---------------------------------------------
  *   another node is elected          | hands the address over as usual
  *   this node is elected             | gives the address up, and takes it as a new one
  *   another node has taken it        | gives it up
- *   GRACE_PERIOD_MS have passed      | gives it up
+ *   OWNER_WAIT_MS have passed      | gives it up
  */
 import { Deadlines } from '../deadlines.ts'
 import type { OwnersByIp } from './owner-election.ts'
 
 /** Far longer than two watches usually differ, and too short to matter to a client. */
-export const GRACE_PERIOD_MS = 200
+export const OWNER_WAIT_MS = 200
 
-export class GracePeriods {
+export class OwnerWait {
   readonly #self: string
   readonly #giveUp: (ip: string, now: number) => void
   readonly #ends = new Deadlines()
@@ -32,9 +32,9 @@ export class GracePeriods {
     return this.#ends.has(ip)
   }
 
-  /** Does not extend a running grace period. */
+  /** Does not extend a running wait. */
   start(ip: string, now: number): void {
-    if (!this.has(ip)) this.#ends.set(ip, now + GRACE_PERIOD_MS)
+    if (!this.has(ip)) this.#ends.set(ip, now + OWNER_WAIT_MS)
   }
 
   /** Takes elected owners, and returns those for the handover. */
