@@ -1,17 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setAllCandidates } from '../../../test/fakes/address-candidates.ts'
-import type { Member } from '../memberlist/members.ts'
-import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'
+import { liveMember } from '../../../test/fakes/members.ts'
 import { ServingNodes } from './serving-nodes.ts'
 import { VipOwners } from './vip-owners.ts'
 
 const [ip, names] = ['172.18.0.10', new Set(['a', 'b'])]
 
 function electOnlyCandidate(): VipOwners {
-  const member = (name: string) =>
-    ({ name, state: 'alive', meta: encodeNodeMetadata(true, 0) }) as Member
-  const a = new VipOwners({ self: 'a', seq: 0, member })
+  const a = new VipOwners({ self: 'a', seq: 0, member: liveMember })
   setAllCandidates(a, [{ service: 'default/web', nodes: ['a'], ip, interfaces: ['eth0'] }])
   a.update({ usable: names, stable: names }, 0)
   return a

@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { currentMembers } from '../../../test/fakes/address-candidates.ts'
-import type { Member } from '../memberlist/members.ts'
-import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'
+import { liveMember } from '../../../test/fakes/members.ts'
 import type { HandoverMessage } from '../wire/handover.ts'
 import { OWNER_WAIT_MS } from './owner-wait.ts'
 import { VipOwners } from './vip-owners.ts'
@@ -11,20 +10,9 @@ import { VipOwners } from './vip-owners.ts'
 const IP = '172.18.0.10'
 const SERVICE = 'default/web'
 
-const member = (name: string): Member => ({
-  name,
-  addr: Uint8Array.of(172, 18, 0, 2),
-  port: 7946,
-  meta: encodeNodeMetadata(true, 0),
-  vsn: new Uint8Array(6),
-  incarnation: 1,
-  state: 'alive',
-  changedAt: 0,
-})
-
 /** Speaker `a`, which owns the address. `b` is the only other member. */
 function setUp() {
-  const speaker = new VipOwners({ self: 'a', seq: 0, member })
+  const speaker = new VipOwners({ self: 'a', seq: 0, member: liveMember })
   const members = currentMembers(['a', 'b'])
   /** Returns the changes for the packet thread, and the handover messages. */
   const takeChanges = () => {

@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { currentMembers, setAllCandidates } from '../../../test/fakes/address-candidates.ts'
+import { liveMember } from '../../../test/fakes/members.ts'
 import { ALL_INTERFACES } from '../layer2/interface-states.ts'
-import type { Member } from '../memberlist/members.ts'
-import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'
 import { REQUEST_TIMEOUT_MS } from './address-handover.ts'
 import type { EligibleMembers } from './available-nodes.ts'
 import { ServingNodes } from './serving-nodes.ts'
@@ -19,9 +18,7 @@ const members = (usable: string[], stable = usable) => ({
 
 /** Returns speaker `a`, the first candidate of the address. */
 function createSpeaker(): VipOwners {
-  const member = (name: string) =>
-    ({ name, state: 'alive', meta: encodeNodeMetadata(true, 0) }) as Member
-  const a = new VipOwners({ self: 'a', seq: 0, member, waitsForRoutes: true })
+  const a = new VipOwners({ self: 'a', seq: 0, member: liveMember, waitsForRoutes: true })
   setAllCandidates(a, [{ service: 'default/web', nodes: ['a', 'b'], ip, interfaces: ['eth0'] }])
   return a
 }

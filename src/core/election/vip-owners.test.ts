@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { addressCandidates, setAllCandidates } from '../../../test/fakes/address-candidates.ts'
+import { liveMember } from '../../../test/fakes/members.ts'
 import type { Member } from '../memberlist/members.ts'
-import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'
 import type { HandoverMessage } from '../wire/handover.ts'
 import type { AnsweredVip } from './answered-vips.ts'
 import type { AddressCandidates } from './eligibility.ts'
@@ -13,17 +13,6 @@ import { VipOwners } from './vip-owners.ts'
 const TAGS = { receiver: 0, sender: 0 }
 
 const VIP = { ip: '172.18.0.10', interfaces: ['eth0'] }
-
-const member = (name: string): Member => ({
-  name,
-  addr: Uint8Array.of(172, 18, 0, 2),
-  port: 7946,
-  meta: encodeNodeMetadata(true, 0),
-  vsn: new Uint8Array(6),
-  incarnation: 1,
-  state: 'alive',
-  changedAt: 0,
-})
 
 const stable = (...names: string[]) => ({ usable: new Set(names), stable: new Set(names) })
 
@@ -42,7 +31,7 @@ const setUnannounced = (speaker: VipOwners, value: boolean) =>
 function setUp() {
   const dead = new Set<string>()
   const memberNow = (name: string): Member => {
-    return { ...member(name), state: dead.has(name) ? 'dead' : 'alive' }
+    return { ...liveMember(name), state: dead.has(name) ? 'dead' : 'alive' }
   }
   const a = new VipOwners({ self: 'a', seq: 0, member: memberNow })
   const b = new VipOwners({ self: 'b', seq: 0, member: memberNow })
@@ -232,7 +221,7 @@ const step = fc.record({
 test('election/vip-owners: in any order of events, each address has one owner in the end', () => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 12 }), (steps) => {
-      const speakers = NODES.map((self) => new VipOwners({ self, seq: 0, member }))
+      const speakers = NODES.map((self) => new VipOwners({ self, seq: 0, member: liveMember }))
       const inFlight: { to: string; message: HandoverMessage }[] = []
       /** State of the packet threads. */
       const tables = NODES.map(() => new Map<string, AnsweredVip>())
@@ -392,7 +381,7 @@ test('election/vip-owners: after a failure the new owner knows the length of the
     seq: 0,
     member: (name) =>
       isDead && name === 'a'
-        ? { ...member(name), state: 'dead', deathCause: 'nodeGone' }
+        ? { ...liveMember(name), state: 'dead', deathCause: 'nodeGone' }
         : member(name),
     lastSeenAt: () => 300,
   })
@@ -414,7 +403,7 @@ test('election/vip-owners: after a failure the new owner knows the length of the
 })
 
 test('election/vip-owners: a node that was cut off knows of no outage', () => {
-  const dead = (name: string): Member => ({ ...member(name), state: 'dead' })
+  const dead = (name: string): Member => ({ ...liveMember(name), state: 'dead' })
   const b = new VipOwners({ self: 'b', seq: 0, member: dead, isCutOff: () => true })
   setAllCandidates(b, [{ service: 'default/web', nodes: ['a', 'b'], ...VIP }])
   b.update(stable('a', 'b'), 0)
