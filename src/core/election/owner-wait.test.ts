@@ -107,7 +107,8 @@ test('election/owner-wait: a last owner that has stopped lets the next one answe
 
 test('election/owner-wait: an owner that is elected again does not repeat its former takeover', () => {
   const { speaker, elect, receive } = setUp()
-  const takeCauses = (now: number) => speaker.takeCompletedTakeovers(now, now).map((it) => it.cause)
+  const takeCauses = (now: number) =>
+    speaker.reports.takeCompletedTakeovers(now, now).map((it) => it.cause)
   elect(100, ['b'])
   receive(101, 'taken')
   elect(200, ['a'])

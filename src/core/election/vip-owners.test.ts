@@ -150,13 +150,13 @@ test('election/vip-owners: a process pause without a change of owner is no takeo
   setCandidates(b, 'a', 'b')
   deliverAll()
   a.onAnnounced([VIP.ip], 0)
-  assert.equal(a.takeCompletedTakeovers(0, 0).length, 1)
+  assert.equal(a.reports.takeCompletedTakeovers(0, 0).length, 1)
   a.onPause()
   setCandidates(a, 'a', 'b')
   deliverAll()
   a.onAnnounced([VIP.ip], 0)
   assert.deepEqual(vips(), [[VIP], []])
-  assert.deepEqual(a.takeCompletedTakeovers(0, 0), [])
+  assert.deepEqual(a.reports.takeCompletedTakeovers(0, 0), [])
 })
 
 test('election/vip-owners: a new address is taken without a request', () => {
@@ -277,7 +277,7 @@ test('election/vip-owners: in any order of events, each address has one owner in
       const answered = speakers.map((speaker) => speaker.answered.map(({ ip }) => ip))
       for (const ip of last.ips) {
         const answering = NODES.filter((_, i) => answered[i]?.includes(ip))
-        const owner = speakers[0]?.currentOwners(now).find((it) => it.ip === ip)?.owner
+        const owner = speakers[0]?.reports.currentOwners(now).find((it) => it.ip === ip)?.owner
         assert.deepEqual(answering, [owner], ip)
       }
       assert.equal(answered.flat().length, last.ips.length)
@@ -334,10 +334,10 @@ test('election/vip-owners: a new address is reported as taken when it is announc
   setCandidates(a)
   setUnannounced(a, true)
   setCandidates(a, 'a', 'b')
-  a.takeCompletedTakeovers(0, 1000)
-  assert.deepEqual([tableOf(a).vips, a.currentOwners(0)[0]?.takeover], [[VIP], undefined])
+  a.reports.takeCompletedTakeovers(0, 1000)
+  assert.deepEqual([tableOf(a).vips, a.reports.currentOwners(0)[0]?.takeover], [[VIP], undefined])
   a.onAnnounced([VIP.ip], 150)
-  assert.deepEqual(a.currentOwners(0)[0]?.takeover, { cause: 'first', since: 1000 })
+  assert.deepEqual(a.reports.currentOwners(0)[0]?.takeover, { cause: 'first', since: 1000 })
 })
 
 test('election/vip-owners: no address is new to a speaker that joins others', () => {
@@ -358,20 +358,20 @@ test('election/vip-owners: the new owner knows the previous owner, the cause and
   setCandidates(a, 'a', 'b')
   setCandidates(b, 'a', 'b')
   deliverAll()
-  const takeovers = () => [a, b].map((speaker) => speaker.takeCompletedTakeovers(0, 1000))
+  const takeovers = () => [a, b].map((speaker) => speaker.reports.takeCompletedTakeovers(0, 1000))
   assert.deepEqual(takeovers()[0]?.[0]?.from, 'b', 'a joined b, which may have owned it')
   setCandidates(b, 'b', 'a')
   takeovers()
   deliverAll()
   b.onAnnounced([VIP.ip], 20)
   assert.deepEqual(takeovers()[1], [{ cause: 'handover', from: 'a', outageMs: 0, since: 1000 }])
-  const [current] = b.currentOwners(700)
+  const [current] = b.reports.currentOwners(700)
   assert.deepEqual([current?.owner, current?.next, current?.ownedMs], ['b', 'a', 700])
   assert.equal(current?.takeover?.cause, 'handover')
   setCandidates(a, 'b', 'a')
   a.onClaimed([VIP.ip], 0)
   takeovers()
-  assert.equal(a.currentOwners(0)[0]?.takeover, undefined)
+  assert.equal(a.reports.currentOwners(0)[0]?.takeover, undefined)
 })
 
 test('election/vip-owners: after a failure the new owner knows the length of the outage', () => {
@@ -382,22 +382,22 @@ test('election/vip-owners: after a failure the new owner knows the length of the
     member: (name) =>
       isDead && name === 'a'
         ? { ...liveMember(name), state: 'dead', deathCause: 'nodeGone' }
-        : member(name),
+        : liveMember(name),
     lastSeenAt: () => 300,
   })
   setAllCandidates(b, [{ service: 'default/web', nodes: ['a', 'b'], ...VIP }])
   b.update(stable('a', 'b'), 0)
-  b.takeCompletedTakeovers(0, 0)
+  b.reports.takeCompletedTakeovers(0, 0)
   isDead = true
   b.update(stable('b'), 1000)
-  assert.deepEqual(b.takeCompletedTakeovers(1000, 5000), [], 'not announced yet')
-  assert.equal(b.currentOwners(0)[0]?.takeover, undefined)
+  assert.deepEqual(b.reports.takeCompletedTakeovers(1000, 5000), [], 'not announced yet')
+  assert.equal(b.reports.currentOwners(0)[0]?.takeover, undefined)
   b.onAnnounced([VIP.ip], 1010)
   const takeover = { cause: 'nodeGone', from: 'a', outageMs: 710, since: 5000 }
-  assert.deepEqual(b.takeCompletedTakeovers(1010, 5010), [takeover])
-  assert.deepEqual(b.currentOwners(0)[0]?.takeover, takeover)
+  assert.deepEqual(b.reports.takeCompletedTakeovers(1010, 5010), [takeover])
+  assert.deepEqual(b.reports.currentOwners(0)[0]?.takeover, takeover)
   assert.match(
-    b.currentOwners(0)[0]?.why ?? '',
+    b.reports.currentOwners(0)[0]?.why ?? '',
     /^2nd of 2 candidates: a \(node or its link down\)$/,
   )
 })
@@ -407,9 +407,11 @@ test('election/vip-owners: a node that was cut off knows of no outage', () => {
   const b = new VipOwners({ self: 'b', seq: 0, member: dead, isCutOff: () => true })
   setAllCandidates(b, [{ service: 'default/web', nodes: ['a', 'b'], ...VIP }])
   b.update(stable('a', 'b'), 0)
-  b.takeCompletedTakeovers(0, 0)
+  b.reports.takeCompletedTakeovers(0, 0)
   b.update(stable('b'), 6000)
-  assert.deepEqual(b.takeCompletedTakeovers(6000, 9000), [{ cause: 'unknown', since: 9000 }])
+  assert.deepEqual(b.reports.takeCompletedTakeovers(6000, 9000), [
+    { cause: 'unknown', since: 9000 },
+  ])
 })
 
 test('election/vip-owners: an owner that waits for `taken` announces the address no more', () => {

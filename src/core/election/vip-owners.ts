@@ -1,6 +1,6 @@
 /**
- * All VIPs as this node sees them: elects their owners, hands addresses over to and from other speakers, and
- * records takeovers. A change of one address costs nothing for the others. A state machine without I/O;
+ * All VIPs as this node sees them: elects their owners, and hands addresses over to and from other speakers.
+ * A change of one address costs nothing for the others. A state machine without I/O;
  * speaker/gossip-thread/ownership-publisher.ts performs its effects.
  */
 import type { Member } from '../memberlist/members.ts'
@@ -12,46 +12,36 @@ import { isUnable } from './available-nodes.ts'
 import type { EligibleMembers } from './available-nodes.ts'
 import type { CandidateChanges } from './candidate-index.ts'
 import { Doubts } from './doubts.ts'
-import { nextOwners } from './elect-owners.ts'
-import type { ElectedOwner } from './elect-owners.ts'
 import { allReadStoredHomes } from './former-rules.ts'
-import { OwnerWait } from './owner-wait.ts'
 import { Handover } from './handover.ts'
 import type { HandoverCount, HandoverEffects } from './handover-context.ts'
 import { HomeTracker } from './home-tracker.ts'
-import { describeMember, peerKindOf } from './member-info.ts'
+import { peerKindOf } from './member-info.ts'
 import { OwnerElection } from './owner-election.ts'
 import type { OwnersByIp } from './owner-election.ts'
-import type { AddressOwners, CurrentOwner, OwnerView } from './owner-view.ts'
-import { explainOwner } from './ownership-text.ts'
+import { OwnerReports } from './owner-reports.ts'
+import type { OwnerReportsOptions } from './owner-reports.ts'
+import { OwnerWait } from './owner-wait.ts'
 import { RouteWait } from './route-wait.ts'
-import { TakeoverTracker } from './takeover.ts'
-import type { PreviousOwner, Takeover } from './takeover.ts'
 
 export interface OwnershipEffects extends Omit<HandoverEffects, 'changed' | 'doubted'> {
   /** Undefined if nothing has changed. */
   readonly vips: AnsweredVipChanges | undefined
 }
 
-export interface VipOwnersOptions {
-  readonly self: string
+export interface VipOwnersOptions extends OwnerReportsOptions {
   /** See Handover. */
   readonly seq: number
-  readonly member: (name: string) => Member | undefined
-  /** Time of the last message from a member. */
-  readonly lastSeenAt?: (member: Member) => number | undefined
-  /** Returns true if this node was cut off when it lost the member. */
-  readonly isCutOff?: (lost: Member) => boolean
   /** Whether this node also waits for its routes if it has not just booted (route-wait.ts). */
   readonly waitsForRoutes?: boolean
 }
 
 export class VipOwners {
+  readonly reports: OwnerReports
   readonly #options: VipOwnersOptions
   readonly #election: OwnerElection
   readonly #homes: HomeTracker
   readonly #handover: Handover
-  readonly #takeovers: TakeoverTracker
   /** Addresses that are not in service (in-service.ts). */
   readonly #unannounced = new Set<string>()
   readonly #answered = new AnsweredVips()
@@ -68,10 +58,6 @@ export class VipOwners {
   #returnsToOthers = false
   /** Addresses whose owner or handover state may have changed since the last `takeEffects`. */
   #changed = new Set<string>()
-  /** Addresses that may have changed since the last `takeCompletedTakeovers`. */
-  #untracked = new Set<string>()
-  /** Addresses that may have changed since the last `takeOwnerChanges`, or that this node has announced since. */
-  readonly #unreported = new Set<string>()
 
   constructor(options: VipOwnersOptions) {
     const { self, seq, member } = options
@@ -79,8 +65,13 @@ export class VipOwners {
     this.#election = new OwnerElection(self)
     this.#homes = new HomeTracker(this.#election, member)
     this.#handover = new Handover(self, (name) => peerKindOf(member(name)), seq)
-    this.#takeovers = new TakeoverTracker(self, (name, ip) => this.#previousOwner(name, ip))
     this.#ownerWait = new OwnerWait(self, (ip, now) => this.#giveUp(ip, now))
+    this.reports = new OwnerReports(options, {
+      election: this.#election,
+      homes: this.#homes,
+      handover: this.#handover,
+      unannounced: this.#unannounced,
+    })
   }
 
   /** Changes the candidates for the next `update`. */
@@ -178,8 +169,7 @@ export class VipOwners {
   onAnnounced(ips: readonly string[], now: number): void {
     for (const ip of ips) this.#unannounced.delete(ip)
     this.#handover.onAnnounced(ips, now)
-    this.#takeovers.onAnnounced(ips, now)
-    for (const ip of ips) this.#unreported.add(ip)
+    this.reports.onAnnounced(ips, now)
   }
 
   /** Another node has announced the addresses, and the packet thread has stopped answering for them. */
@@ -217,7 +207,7 @@ export class VipOwners {
     if (this.#routeWait.tick(now)) this.#markAnswered()
     this.#ownerWait.tick(now)
     this.#handover.tick(now)
-    for (const ip of this.#homes.tick(now)) this.#unreported.add(ip)
+    this.reports.onHomesChanged(this.#homes.tick(now))
     this.#doubts.tick(now, this.#answered.published)
   }
 
@@ -241,39 +231,6 @@ export class VipOwners {
   /** Returns the changes after which this node answers for no address. */
   stop(): AnsweredVipChanges {
     return this.#answered.removeAll()
-  }
-
-  /** Returns the takeovers completed since the last call. `unixMs`: the same moment as `now`. */
-  takeCompletedTakeovers(now: number, unixMs: number): readonly Takeover[] {
-    const { owners } = this.#election
-    const changed = [...this.#untracked].filter((ip) => owners.has(ip))
-    this.#untracked = new Set()
-    const changedOwners = new Map(changed.map((ip) => [ip, owners.get(ip)]))
-    this.#takeovers.update(changedOwners, this.#handover, now, unixMs)
-    return this.#takeovers.takeCompleted()
-  }
-
-  /**
-   * Returns the owners of up to `limit` addresses that may have changed since the last calls. `why` is '' if another node
-   * announces the address: that node reports it, and it changes with each new node.
-   */
-  takeOwnerChanges(limit = Infinity): AddressOwners[] {
-    const changed = [...this.#unreported].slice(0, limit)
-    for (const ip of changed) this.#unreported.delete(ip)
-    const needsReason = ({ owner, unserved }: ElectedOwner) =>
-      owner === undefined || unserved === true || owner === this.#options.self
-    const outdated = this.#election.members?.serving?.outdated
-    return changed.map((ip) => {
-      const previous = this.#takeovers.previousOwner(ip)
-      const isOutdated = previous !== undefined && outdated?.has(previous)
-      const owners = this.#describeOwners(ip, needsReason)
-      return { ip, owners, ...(isOutdated && { outdatedOwner: previous }) }
-    })
-  }
-
-  /** Number of addresses of which `takeOwnerChanges` would return the owners. */
-  get ownerChangeCount(): number {
-    return this.#unreported.size
   }
 
   /** The addresses for which the packet thread must answer. */
@@ -301,25 +258,12 @@ export class VipOwners {
     return this.#handover.counts
   }
 
-  /** Returns the owners of all addresses, those of the oldest Service first. */
-  currentOwners(now: number): CurrentOwner[] {
-    const { self } = this.#options
-    const addresses = this.#election.listAddresses()
-    const owners = [...addresses.keys()].flatMap((ip) => this.#describeOwners(ip))
-    const next = nextOwners(addresses, owners, this.#election.members, self)
-    return owners.map((owner, i) => {
-      return { ...owner, ownedMs: this.#takeovers.ownedMs(owner.ip, now), next: next[i] }
-    })
-  }
-
-  /** Most owners stay the same. A handover may wait for a lost member, and reasons name the members. */
+  /** Most owners stay the same. A handover may wait for a lost member. */
   #onMembersChanged(now: number): void {
     const { owners } = this.#election
     const pending = new Map(this.#handover.pending.map((ip) => [ip, owners.get(ip)]))
     this.#handover.update(this.#ownerWait.onElection(pending, now), now)
-    for (const [ip, owner] of owners) {
-      if (owner === undefined || owner === this.#options.self) this.#unreported.add(ip)
-    }
+    this.reports.onMembersChanged()
   }
 
   /** Starts from the owners without this node: it then requests its addresses from them instead of just taking them. */
@@ -329,7 +273,7 @@ export class VipOwners {
     const others = new Map(own.map((ip) => [ip, all.get(ip)]))
     this.#handover.update(others, now)
     if (this.#isStarting) {
-      this.#takeovers.update(others, this.#handover, now, 0)
+      this.reports.onStart(others, now)
       const outdated = this.#election.members?.serving?.outdated
       const missed = own.filter((ip) => outdated?.has(all.get(ip) ?? ''))
       if (this.#options.waitsForRoutes) this.#routeWait.onMissed(new Set(missed), now)
@@ -368,18 +312,19 @@ export class VipOwners {
   #giveUp(ip: string, now: number): void {
     if (!this.#election.address(ip)) return this.#remove(ip)
     this.#handover.update(new Map([[ip, undefined]]), now)
-    this.#takeovers.remove(ip)
+    this.reports.remove(ip)
   }
 
   #remove(ip: string): void {
     this.#homes.remove(ip)
     this.#markChanged(ip)
     if (this.#ownerWait.has(ip)) return
-    for (const part of [this.#handover, this.#takeovers, this.#answered]) part.remove(ip)
+    for (const part of [this.#handover, this.reports, this.#answered]) part.remove(ip)
   }
 
   #markChanged(ip: string): void {
-    for (const ips of [this.#changed, this.#untracked, this.#unreported]) ips.add(ip)
+    this.#changed.add(ip)
+    this.reports.onChanged(ip)
   }
 
   #answeredVip(ip: string): AnsweredVip | undefined {
@@ -394,38 +339,5 @@ export class VipOwners {
       ip,
       waitsForTaken ? { ...state, releasing: true, waitsForTaken } : state,
     )
-  }
-
-  #describeOwners(
-    ip: string,
-    needsReason: (elected: ElectedOwner) => boolean = () => true,
-  ): OwnerView[] {
-    const address = this.#election.address(ip)
-    if (!address) return []
-    const { self, member } = this.#options
-    const describeAbsent = (node: string) => describeMember(member(node))
-    return this.#election.elected(ip).map((elected) => {
-      const why = needsReason(elected)
-        ? explainOwner(address, elected, this.#election.members, describeAbsent)
-        : ''
-      // A new VIP counts as taken when it is announced: the probe may find a conflict.
-      const isOwn = elected.owner === self && !this.#unannounced.has(ip)
-      const takeover = isOwn ? this.#takeovers.get(ip) : undefined
-      const home = elected.owner === self && { homeNode: this.#homes.homeOf(ip, self) }
-      return { ...elected, state: this.#handover.state(ip), why, takeover, ...home }
-    })
-  }
-
-  #previousOwner(name: string, ip: string): PreviousOwner | undefined {
-    const member = this.#options.member(name)
-    if (!member) return undefined
-    const { members } = this.#election
-    const address = this.#election.address(ip)
-    return {
-      ...member,
-      lastSeenAt: this.#options.lastSeenAt?.(member),
-      isInterfaceDown: members?.stable && address ? isUnable(name, address, members) : false,
-      wasCutOff: member.state === 'dead' && this.#options.isCutOff?.(member),
-    }
   }
 }

@@ -204,7 +204,10 @@ export class GossipLoop {
         return toMain({ kind: 'view', view: view && { ...view, handovers, ownershipLeaseValid } })
       }
       case 'currentOwners':
-        return toMain({ kind: 'currentOwners', owners: this.#vips.currentOwners(clock.now()) })
+        return toMain({
+          kind: 'currentOwners',
+          owners: this.#vips.reports.currentOwners(clock.now()),
+        })
       case 'leave':
         return this.#leave(message.timeoutMs)
     }

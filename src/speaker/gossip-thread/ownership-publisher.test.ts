@@ -83,9 +83,9 @@ test('speaker/ownership-publisher: one report has the owners of many addresses, 
   const clock = new FakeClock()
   const { vips, publisher, publishAddresses, ownerReports } = setUp(clock)
   publishAddresses(MANY_IPS.length, MANY_IPS)
-  const takeOwnerChanges = vips.takeOwnerChanges.bind(vips)
+  const takeOwnerChanges = vips.reports.takeOwnerChanges.bind(vips.reports)
   let turns = 0
-  vips.takeOwnerChanges = (limit) => {
+  vips.reports.takeOwnerChanges = (limit) => {
     const changes = takeOwnerChanges(limit)
     if (++turns === 1) publishAddresses(MANY_IPS.length - 1, MANY_IPS)
     return changes

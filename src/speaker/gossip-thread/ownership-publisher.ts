@@ -69,7 +69,7 @@ export class OwnershipPublisher {
       log.debug('handover-message-sent', { to, ...message })
       sendHandover(to, message)
     }
-    const takeovers = this.#vips.takeCompletedTakeovers(clock.now(), unixMs())
+    const takeovers = this.#vips.reports.takeCompletedTakeovers(clock.now(), unixMs())
     if (takeovers.length > 0) toMain({ kind: 'takeovers', takeovers })
     // In a later turn of the event loop: gossip must not wait for both at once.
     clock.after(0, () => this.#ownerReports.trigger())
@@ -93,8 +93,9 @@ export class OwnershipPublisher {
   /** Resolves when the main thread has processed the report. */
   async #reportOwners(): Promise<void> {
     const owners = new Map<string, AddressOwners>()
-    for (let left = this.#vips.ownerChangeCount; left > 0; left -= MAX_ADDRESSES_PER_TURN) {
-      for (const it of this.#vips.takeOwnerChanges(MAX_ADDRESSES_PER_TURN)) owners.set(it.ip, it)
+    for (let left = this.#vips.reports.ownerChangeCount; left > 0; left -= MAX_ADDRESSES_PER_TURN) {
+      for (const it of this.#vips.reports.takeOwnerChanges(MAX_ADDRESSES_PER_TURN))
+        owners.set(it.ip, it)
       if (left > MAX_ADDRESSES_PER_TURN) await delay(this.#deps.clock, 0)
     }
     const changes = [...owners.values()].filter((it) => this.#isUnreported(it))
