@@ -4,7 +4,7 @@ import type { ElectedOwner } from './elect-owners.ts'
 import type { CompletedTakeover } from './takeover.ts'
 
 export interface OwnerView extends ElectedOwner {
-  /** Why that node is the owner, such as `first of 3 candidates`; see OwnerReports.takeOwnerChanges. */
+  /** Why that node is the owner, such as `first of 3 candidates`; see ElectionReports.takeOwnerChanges. */
   readonly why: string
   /** Handover state on this node. */
   readonly state: HandoverState

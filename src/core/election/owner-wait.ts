@@ -1,16 +1,18 @@
 /**
+ * The wait for an owner.
+ *
  * Services, endpoints and nodes have their own watches. Of several changes at once, a part can leave an address without an owner,
  * although the rest gives it one. So the handover of the last owner learns late that there is none. Meanwhile, that node answers
  * for the address and for handover messages, but announces nothing.
  *
- * The wait for an owner starts if this node answers for an address that loses its owner by a change of its candidates, and stays assigned.
+ * The wait starts if this node answers for an address that loses its owner by a change of its candidates, and stays assigned.
  *
  *   it ends when                     | then this node
  *   ---------------------------------|---------------------------------------------
  *   another node is elected          | hands the address over as usual
  *   this node is elected             | gives the address up, and takes it as a new one
  *   another node has taken it        | gives it up
- *   OWNER_WAIT_MS have passed      | gives it up
+ *   OWNER_WAIT_MS have passed        | gives it up
  */
 import { Deadlines } from '../deadlines.ts'
 import type { OwnersByIp } from './owner-election.ts'

@@ -12,6 +12,8 @@ import { isUnable } from './available-nodes.ts'
 import type { EligibleMembers } from './available-nodes.ts'
 import type { CandidateChanges } from './candidate-index.ts'
 import { Doubts } from './doubts.ts'
+import { ElectionReports } from './election-reports.ts'
+import type { ElectionReportsOptions } from './election-reports.ts'
 import { allReadStoredHomes } from './former-rules.ts'
 import { Handover } from './handover.ts'
 import type { HandoverCount, HandoverEffects } from './handover-context.ts'
@@ -19,8 +21,6 @@ import { HomeTracker } from './home-tracker.ts'
 import { peerKindOf } from './member-info.ts'
 import { OwnerElection } from './owner-election.ts'
 import type { OwnersByIp } from './owner-election.ts'
-import { OwnerReports } from './owner-reports.ts'
-import type { OwnerReportsOptions } from './owner-reports.ts'
 import { OwnerWait } from './owner-wait.ts'
 import { RouteWait } from './route-wait.ts'
 
@@ -29,7 +29,7 @@ export interface OwnershipEffects extends Omit<HandoverEffects, 'changed' | 'dou
   readonly vips: AnsweredVipChanges | undefined
 }
 
-export interface VipOwnersOptions extends OwnerReportsOptions {
+export interface VipOwnersOptions extends ElectionReportsOptions {
   /** See Handover. */
   readonly seq: number
   /** Whether this node also waits for its routes if it has not just booted (route-wait.ts). */
@@ -37,7 +37,7 @@ export interface VipOwnersOptions extends OwnerReportsOptions {
 }
 
 export class VipOwners {
-  readonly reports: OwnerReports
+  readonly reports: ElectionReports
   readonly #options: VipOwnersOptions
   readonly #election: OwnerElection
   readonly #homes: HomeTracker
@@ -66,7 +66,7 @@ export class VipOwners {
     this.#homes = new HomeTracker(this.#election, member)
     this.#handover = new Handover(self, (name) => peerKindOf(member(name)), seq)
     this.#ownerWait = new OwnerWait(self, (ip, now) => this.#giveUp(ip, now))
-    this.reports = new OwnerReports(options, {
+    this.reports = new ElectionReports(options, {
       election: this.#election,
       homes: this.#homes,
       handover: this.#handover,

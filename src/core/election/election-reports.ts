@@ -14,7 +14,7 @@ import { explainOwner } from './ownership-text.ts'
 import { TakeoverTracker } from './takeover.ts'
 import type { HandoverView, PreviousOwner, Takeover } from './takeover.ts'
 
-export interface OwnerReportsOptions {
+export interface ElectionReportsOptions {
   readonly self: string
   readonly member: (name: string) => Member | undefined
   /** Time of the last message from a member. */
@@ -32,8 +32,8 @@ interface Sources {
   readonly unannounced: ReadonlySet<string>
 }
 
-export class OwnerReports {
-  readonly #options: OwnerReportsOptions
+export class ElectionReports {
+  readonly #options: ElectionReportsOptions
   readonly #election: OwnerElection
   readonly #homes: HomeTracker
   readonly #handover: HandoverView
@@ -44,7 +44,7 @@ export class OwnerReports {
   /** Addresses that may have changed since the last `takeOwnerChanges`, or that this node has announced since. */
   readonly #unreported = new Set<string>()
 
-  constructor(options: OwnerReportsOptions, sources: Sources) {
+  constructor(options: ElectionReportsOptions, sources: Sources) {
     this.#options = options
     this.#election = sources.election
     this.#homes = sources.homes
