@@ -53,7 +53,7 @@ export interface AddressCandidates {
   readonly lastOwner?: string
   /** Nodes with a ready pod, only if the Service prefers them (NODE_AFFINITY) for an address that moves. */
   readonly nodesWithPods?: readonly string[]
-  /** Only of a new address: TCP port at which its owner checks whether it forwards the address already. */
+  /** Only of a new address: TCP port at which its owner checks whether kube-proxy has its rules already. */
   readonly checkPort?: number
 }
 

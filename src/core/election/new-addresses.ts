@@ -19,7 +19,7 @@ export class NewAddresses {
   /** The same, for CHECKED_ADDRESS_MS. Addresses that were in `#released` are added when they leave `#new`. */
   readonly #checked = new Deadlines()
   /**
-   * Addresses that a Service lost, for NEW_ADDRESS_MS: nodes may still forward them by the old rules, so a check
+   * Addresses that a Service lost, for NEW_ADDRESS_MS: nodes may still have their old rules, so a check
    * proves nothing yet.
    */
   readonly #released = new Deadlines()

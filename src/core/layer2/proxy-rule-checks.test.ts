@@ -16,22 +16,22 @@ const vips = (count: number, checkPort = 80) =>
   )
 
 interface Result {
-  /** Times at which VIPs were found to be forwarded. */
+  /** Times at which VIPs were found to have rules. */
   readonly found: readonly number[]
   readonly checks: number
 }
 
-/** Runs all rounds up to `untilMs`. `isForwarded`: whether kube-proxy knows the VIP. */
+/** Runs all rounds up to `untilMs`. `hasRules`: whether kube-proxy knows the VIP. */
 function run(
   checks: ProxyRuleChecks,
   untilMs: number,
-  isForwarded: (now: number, vip: Vip) => boolean,
+  hasRules: (now: number, vip: Vip) => boolean,
 ): Result {
   const found: number[] = []
   let count = 0
   let round: readonly Vip[] = []
   for (let now = checks.deadline; now <= untilMs; now = checks.deadline) {
-    const answered = round.filter((vip) => isForwarded(now, vip))
+    const answered = round.filter((vip) => hasRules(now, vip))
     found.push(...answered.map(() => now))
     round = checks.nextRound(
       now,

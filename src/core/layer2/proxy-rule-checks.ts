@@ -1,5 +1,5 @@
 /**
- * Finds out when this node forwards its new VIPs, because connections before that would hang, and kube-proxy does not
+ * Finds out when this node has the rules for its new VIPs, because connections before that would hang, and kube-proxy does not
  * report it. Each check is a half-open TCP connection from the node itself: it takes the same rules of kube-proxy as one
  * from outside. A reset counts as an answer, since it comes from the pod. An ICMP error or silence can mean that there are
  * no rules yet, or that the pods do not answer this node.
@@ -80,13 +80,13 @@ export class ProxyRuleChecks {
       : Infinity
   }
 
-  /** Takes the addresses that this node forwards, by the last round. Returns the VIPs to check until the next one. */
-  nextRound(now: number, forwarded: readonly string[]): readonly Vip[] {
-    for (const text of forwarded) this.#pending.delete(text)
+  /** Takes the addresses that have rules, by the last round. Returns the VIPs to check until the next one. */
+  nextRound(now: number, withRules: readonly string[]): readonly Vip[] {
+    for (const text of withRules) this.#pending.delete(text)
     this.#giveUp(now)
-    if (forwarded.length > 0) this.#progressAt = now
+    if (withRules.length > 0) this.#progressAt = now
     else this.#silentRounds.take(now)
-    const size = Math.min(Math.max(2, 2 * forwarded.length), MAX_CHECKED)
+    const size = Math.min(Math.max(2, 2 * withRules.length), MAX_CHECKED)
     this.#nextAt = now + Math.max(CHECK_INTERVAL_MS, INTERVAL_GROWTH * (now - this.#progressAt))
     const oldest = [...this.#vips.keys()].filter((text) => this.#pending.has(text))
     const round = [...new Set([...oldest.slice(0, size / 2), ...this.#pending.keys()])].slice(

@@ -12,7 +12,7 @@ export type FrameSockets = Readonly<Record<keyof typeof PACKET_FILTERS, FrameSoc
 export type Links = Pick<LinkMonitor, 'table' | 'update'>
 export type TestConnection = Pick<HalfOpenConnection, keyof HalfOpenConnection>
 
-/** Shows whether this node forwards an address. */
+/** Shows whether this node has the rules of kube-proxy for an address. */
 export interface ProxyRuleTests {
   readonly connect: (ip: Ip, port: number) => TestConnection
   readonly findNeighbor: typeof findNeighbor

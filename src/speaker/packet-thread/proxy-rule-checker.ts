@@ -28,14 +28,14 @@ export class ProxyRuleChecker {
     return this.checks.size < before
   }
 
-  /** Returns the addresses that this node forwards. */
+  /** Returns the addresses that have rules. */
   #closeRound(): string[] {
-    const forwarded: string[] = []
+    const withRules: string[] = []
     for (const [text, connection] of this.#round) {
-      if (connection.isAnswered()) forwarded.push(text)
+      if (connection.isAnswered()) withRules.push(text)
       connection.close()
     }
     this.#round.clear()
-    return forwarded
+    return withRules
   }
 }
