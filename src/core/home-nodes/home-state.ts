@@ -21,10 +21,11 @@
  *   state               | next      | when
  *   --------------------|-----------|---------------------------------------------------------------------------------
  *   any                 | inherited | a member is MetalLB, whose election decides on the home node
- *   inherited           | inherited | that node is a candidate, and the Service still has the home node that it replaces
+ *   inherited           | inherited | that node is a candidate, and the Service still has the other node that it replaces
  *   any                 | here      | the home node owns the address, and is not in hold-down
  *                       | away      | no member is stable, as when all start; unless the home node is dead and others are members
  *                       | lost      | the Service gets another home node, which does not take the address
+ *   lost                | lost      | otherwise
  *   inherited           | (as away) | MetalLB has gone
  *   here                | away      | the speaker of the home node has shut down, at most MAX_SHUTDOWNS times in RESTART_LOOP_MS
  *                       | lost      | the home node has lost the address in any other way
