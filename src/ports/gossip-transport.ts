@@ -19,7 +19,8 @@ export type StreamHandler = (
 export interface StreamTransport {
   /**
    * Connects, sends `request` and passes all bytes received so far to `read` after each chunk, until `read`
-   * returns something other than 'more'. Returns undefined on timeout or refusal.
+   * returns something other than 'more'. Returns undefined on timeout or refusal. After a process pause,
+   * `timeoutMs` can be negative.
    */
   exchange<T>(
     to: SocketAddress,

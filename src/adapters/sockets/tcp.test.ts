@@ -153,3 +153,13 @@ test('adapters/tcp: closes a request that is too long', async (t) => {
   assert.ok(socket.bytesWritten > 20 * 2 ** 20)
   assert.deepEqual(drops, ['tooManyBytes'])
 })
+
+test('adapters/tcp: a request that is overdue ends, and Node.js prints no warning', async (t) => {
+  const [port = 0] = await freePorts(1)
+  const streams = await openStreams('127.0.0.1', port, 60_000, () => () => 'more')
+  t.after(() => streams.close())
+  const emitWarning = t.mock.method(process, 'emitWarning', () => undefined)
+  const to = { ip: Uint8Array.of(127, 0, 0, 1), port }
+  assert.equal(await streams.exchange(to, Uint8Array.of(0), -5000, () => 'more'), undefined)
+  assert.equal(emitWarning.mock.callCount(), 0)
+})

@@ -66,7 +66,8 @@ function exchange<T>(
   read: (received: Uint8Array) => T | 'more',
 ): Promise<T | undefined> {
   return new Promise((resolve) => {
-    const timer = setTimeout(() => socket.destroy(), timeoutMs)
+    // Node.js would print a warning for a negative timeout.
+    const timer = setTimeout(() => socket.destroy(), Math.max(0, timeoutMs))
     socket.on('connect', () => socket.write(request))
     socket.on('close', () => {
       clearTimeout(timer)
