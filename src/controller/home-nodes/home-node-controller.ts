@@ -120,7 +120,7 @@ export class HomeNodeController {
     return chooseHomes({
       count: Math.max(...[...families].map((ips) => ips.length)),
       stored: storedHomesOf(service),
-      substituted: this.#homes.substitutedOf(service.key, service.ips.map(formatIp)),
+      substitutes: this.#homes.substitutesOf(service.key, service.ips.map(formatIp)),
       possible: this.#eligible.find(service, pools),
       ready,
     }).join(',')

@@ -7,7 +7,7 @@
 import { HomeNodeLedger } from './home-node-ledger.ts'
 import type { HomeCandidates } from './home-node-ledger.ts'
 import { OwnerReports, homeIn } from './owner-reports.ts'
-import type { OwnerReport } from './owner-reports.ts'
+import type { OwnerReport, Substitute } from './owner-reports.ts'
 
 /**
  * Time without a change of report or annotation after which the reported home node is stored. Much less than the
@@ -66,9 +66,9 @@ export class HomeNodes {
     if (home && this.#reports.ofOnlyOwner(service)?.node === home.node) home.isRequested = false
   }
 
-  /** Returns the home nodes in whose place other nodes announce these addresses; undefined: not known yet. */
-  substitutedOf(service: string, ips: readonly string[]): readonly string[] | undefined {
-    return this.ownersKnown ? this.#reports.substitutedOf(service, ips) : undefined
+  /** Returns the nodes that announce these addresses in place of their home nodes; undefined: not known yet. */
+  substitutesOf(service: string, ips: readonly string[]): readonly Substitute[] | undefined {
+    return this.ownersKnown ? this.#reports.substitutesOf(service, ips) : undefined
   }
 
   /** Takes a Service as stored. `ips`: canonical; `stored`: its annotation. */

@@ -6,6 +6,12 @@ export interface OwnerReport {
   readonly addresses: readonly { readonly ip: string; readonly homeNode: string }[] | undefined
 }
 
+/** A node that announces an address in place of its home node. */
+export interface Substitute {
+  readonly node: string
+  readonly homeNode: string
+}
+
 export class OwnerReports {
   /** By Service, then by name of the ServiceL2Status: there can be two while an address moves. */
   readonly #reports = new Map<string, Map<string, OwnerReport>>()
@@ -25,14 +31,13 @@ export class OwnerReports {
     return reports.every(({ node }) => node === reports[0]?.node) ? reports.at(-1) : undefined
   }
 
-  /** Returns the home nodes in whose place other nodes announce one of these addresses; undefined: no node reports. */
-  substitutedOf(service: string, ips: readonly string[]): string[] | undefined {
+  /** Returns the substitutes of these addresses, in the order of the addresses; undefined: no node reports. */
+  substitutesOf(service: string, ips: readonly string[]): Substitute[] | undefined {
     if (!this.#reports.has(service)) return undefined
-    return this.#list(service).flatMap(({ node, addresses = [] }) =>
-      addresses.flatMap(({ ip, homeNode }) =>
-        homeNode !== node && ips.includes(ip) ? homeNode : [],
-      ),
-    )
+    return this.#list(service)
+      .flatMap(({ node, addresses = [] }) => addresses.map((address) => ({ node, ...address })))
+      .filter(({ node, ip, homeNode }) => homeNode !== node && ips.includes(ip))
+      .toSorted((a, b) => ips.indexOf(a.ip) - ips.indexOf(b.ip))
   }
 
   /** Returns the node that announces one of these addresses. */

@@ -12,8 +12,12 @@ const choose = (count: number, stored: string[], owners: ArrayLike<string> | und
   chooseHomes({
     count,
     stored,
-    substituted:
-      owners === undefined ? undefined : stored.filter((home, i) => (owners[i] ?? home) !== home),
+    substitutes:
+      owners === undefined
+        ? undefined
+        : stored
+            .map((homeNode, i) => ({ homeNode, node: owners[i] ?? homeNode }))
+            .filter(({ homeNode, node }) => node !== homeNode),
     possible: NODES,
     ready: NODES,
   })
@@ -42,6 +46,9 @@ for (const [what, count, stored, owners, expected] of [
   ['the same until the owners are known', 3, 'da', undefined, 'dab'],
   ['new nodes get addresses that nobody announces yet', 3, 'aaa', '', 'abc'],
   ['a node that cannot announce is replaced', 2, 'xa', 'ba', 'ba'],
+  ['it is replaced by its substitute', 2, 'xa', 'ea', 'ea'],
+  ['but not by one that has another address', 2, 'xa', 'aa', 'ba'],
+  ['nor by one that cannot announce', 2, 'xa', 'ya', 'ba'],
   ['a new address joins a home node that is away', 3, 'da', 'db', 'daa'],
   ['it stays there if another one fails', 3, 'daa', 'bce', 'daa'],
   ['it stays there until the owners are known', 3, 'daa', undefined, 'daa'],
@@ -78,6 +85,20 @@ test('home-nodes/several-homes: each address has its own node again when all nod
     const homes = choose(count, during, elect(during, NODES))
     assert.deepEqual(homes.slice(0, stored.length), stored)
     assert.equal(new Set(elect(homes, NODES)).size, count)
+  })
+  fc.assert(property, { numRuns: 2000 })
+})
+
+test('home-nodes/several-homes: the deletion of dead home nodes moves no address, if there are enough nodes', () => {
+  const homes = fc.shuffledSubarray([...NODES, 'x', 'y'], { minLength: 2, maxLength: 4 })
+  const dead = fc.subarray(NODES, { maxLength: 2 })
+  const property = fc.property(homes, dead, (stored, away) => {
+    const able = NODES.filter((node) => !away.includes(node))
+    const before = elect(stored, able)
+    fc.pre(new Set(before).size === stored.length)
+    const chosen = choose(stored.length, stored, before)
+    assert.ok(chosen.every((node) => NODES.includes(node)))
+    assert.deepEqual(elect(chosen, able), before)
   })
   fc.assert(property, { numRuns: 2000 })
 })

@@ -4,8 +4,11 @@
  *
  * Any new home node can change the substitutes, and so move their addresses. So while there are substitutes, a new address
  * gets a node that is away as its home node. It gets another one when all home nodes are back.
+ *
+ * A home node that cannot stay one, as after the deletion of its Node, is replaced by its substitute: that moves no address.
  */
 import type { OrderedNodes } from './bounded-loads.ts'
+import type { Substitute } from './owner-reports.ts'
 
 interface RankedNodes extends OrderedNodes, Iterable<string> {
   readonly length: number
@@ -16,8 +19,8 @@ export interface SeveralHomesInput {
   /** Number of addresses in the larger family. */
   readonly count: number
   readonly stored: readonly string[]
-  /** Home nodes in whose place other nodes announce an address. Undefined: not known yet. */
-  readonly substituted: readonly string[] | undefined
+  /** In the order of the addresses. Undefined: not known yet. */
+  readonly substitutes: readonly Substitute[] | undefined
   /** Nodes that can stay a home node. */
   readonly possible: RankedNodes
   /** Nodes that can become one, best first. At least one. */
@@ -26,17 +29,21 @@ export interface SeveralHomesInput {
 
 /** Returns a home node for each address: those of before if they can be. With too few nodes, they take turns. */
 export function chooseHomes(input: SeveralHomesInput): string[] {
-  const { count, stored, substituted, possible, ready } = input
-  const away = stored.filter((node) => substituted?.includes(node) && possible.includes(node))
-  const mayRepeat = (node: string) => !substituted || away.includes(node)
+  const { count, stored, substitutes, possible, ready } = input
+  const substitutesOf = (home: string | undefined) =>
+    substitutes?.flatMap(({ node, homeNode }) => (homeNode === home ? node : [])) ?? []
+  const away = stored.filter((node) => substitutesOf(node).length > 0 && possible.includes(node))
+  const mayRepeat = (node: string) => !substitutes || away.includes(node)
   const kept = stored.map((node, i) =>
     possible.includes(node) && (stored.indexOf(node) === i || mayRepeat(node)) ? node : undefined,
   )
   const homes: string[] = []
   const loadOf = (node: string) =>
     [...homes, ...kept.slice(homes.length, count)].filter((it) => it === node).length
+  const isFree = (node: string) => !kept.includes(node) && !homes.includes(node)
   const choose = (before: string | undefined) => {
-    const free = ready.find((node) => !kept.includes(node) && !homes.includes(node))
+    const substitute = substitutesOf(before).find((node) => ready.includes(node) && isFree(node))
+    const free = substitute ?? ready.find(isFree)
     if (free !== undefined) return away[0] ?? free
     // The order of the nodes changes with the first address of the Service, which must not move the others.
     if (before !== undefined && possible.includes(before) && loadOf(before) < count / ready.length)

@@ -174,6 +174,17 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'rollOut', name: 'blue/a', pods: ['w1'] },
     ],
   },
+  'one of several addresses stays on its substitute when the dead home node is deleted': {
+    seed: 219000123,
+    nodes: 5,
+    plain: true,
+    steps: [
+      { do: 'fail', node: 'w3', part: 'power' },
+      apply('red/a', { count: 3 }, [...ALL, 'w4', 'w5']),
+      { do: 'check' },
+      { do: 'deleteNode' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
