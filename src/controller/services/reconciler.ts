@@ -9,6 +9,7 @@ import type { Steps } from '../../adapters/process/slices.ts'
 import { parseService } from '../../core/config/kubernetes-objects.ts'
 import type { Service } from '../../core/config/model.ts'
 import { Allocator } from '../../core/ipam/allocator.ts'
+import { grantEarly } from '../../core/ipam/early-grants.ts'
 import { forgetService, giveBackPrevious } from '../../core/ipam/previous-addresses.ts'
 import { inRestoreOrder, restoreAllocation } from '../../core/ipam/restore.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -239,7 +240,9 @@ export class Reconciler {
     }
     this.#reportUnservedClasses(now)
     decisions.checkHolders(this.#clusterAddresses.apply(this.#allocator), now)
-    for (const { service } of records) this.#giveBackPrevious(service, now)
+    const ours = records.map(({ service }) => service).filter((it) => decisions.isOurs(it))
+    for (const service of ours) grantEarly(this.#allocator, service)
+    for (const service of ours) giveBackPrevious(this.#allocator, service, now)
     this.#heldChanges = undefined
     for (const change of heldChanges) this.#onServiceChange(change)
     yield* this.#convergeAll(records, now)
@@ -257,10 +260,6 @@ export class Reconciler {
   #setService(service: Service): void {
     this.#clusterAddresses.setService(service, this.#decisions.isServedByOther(service))
     if (this.#decisions.isOurs(service)) this.#homeNodes.setService(service)
-  }
-
-  #giveBackPrevious(service: Service, now: number): void {
-    if (this.#decisions.isOurs(service)) giveBackPrevious(this.#allocator, service, now)
   }
 
   *#convergeAll(records: Iterable<ServiceRecord>, now: number): Pass {

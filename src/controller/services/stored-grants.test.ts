@@ -60,6 +60,24 @@ for (const [what, before, after] of [
   })
 }
 
+for (const hasLeader of [true, false]) {
+  test(`stored grants: a Service that must move takes no new port of another one, ${hasLeader ? 'in one pass' : 'without a leader'}`, async () => {
+    const { it, apply, lead } = await start()
+    await apply('a', [80])
+    await apply('b', [443])
+    await apply('c', [80])
+    assert.deepEqual(await it.addresses(), { a: FIRST, b: FIRST, c: SECOND })
+    if (!hasLeader) it.kill()
+    const spec = { ports: [{ port: 443 }] }
+    await Promise.all(
+      ['c', 'a'].map((name) => it.cluster.patch(SERVICES, { namespace: name, name }, { spec })),
+    )
+    await it.waitUntilIdle()
+    const addresses = hasLeader ? await it.addresses() : await lead()
+    assert.deepEqual(addresses, { a: ['10.0.0.2'], b: FIRST, c: SECOND })
+  })
+}
+
 test('stored grants: one that was given up, and could not be written, does not win against a newer one', async (t) => {
   const { it, apply, lead } = await start()
   const applyAndWait = async (name: string, port: number) => {

@@ -9,7 +9,7 @@
  * and lacks the new one. The second one is then granted the new key, and with its next check the first one, too.
  *
  * The exception: beside a Service of OpenELB, only a new port of another namespace is refused, since OpenELB takes no address
- * back. stored-grants.ts brings the grants to the next leader.
+ * back. stored-grants.ts brings the grants to the next leader, and early-grants.ts renews them before any Service moves.
  */
 import type { Service } from '../config/model.ts'
 import { formatIp } from '../net/ip.ts'

@@ -1,0 +1,19 @@
+/**
+ * Grants a changed Service its new key and ports on the addresses that it has, before the decisions of a pass. Otherwise, a Service
+ * that is decided earlier could join one of them by the outdated grant, and drive the holder away.
+ */
+import type { Service } from '../config/model.ts'
+import { checkAddresses } from './address-checks.ts'
+import type { Allocator } from './allocator.ts'
+import { fullSharingOf, sameSharing } from './sharing.ts'
+
+/** Changes nothing if an address has a problem: the decision then needs the grant from before. */
+export function grantEarly(allocator: Allocator, service: Service): void {
+  const allocation = allocator.allocation(service.key)
+  const sharing = fullSharingOf(service)
+  if (!allocation || sameSharing(allocation.sharing, sharing)) return
+  if (checkAddresses(allocator, service, allocation.ips).some(({ problem }) => problem)) return
+  const grant = { hasKey: true, ports: sharing.ports }
+  const holds = allocation.holds.map((hold) => ({ ...hold, grant }))
+  allocator.put({ ...allocation, sharing, holds })
+}
