@@ -54,8 +54,10 @@ export function addressesOf(
   const prefersPods = Boolean(readAnnotation(annotations, NODE_AFFINITY))
   const recorded = config.pools.get(annotations[ALLOCATED_FROM_POOL] ?? '')
   const commonPool = ips.length > 1 ? findPool(ips, config, recorded) : undefined
+  // An incomplete pool cannot show that it has an address. It has those that no pool contains.
+  const fallback = recorded?.isIncomplete ? recorded : undefined
   return ips.map((ip) => {
-    const pool = commonPool ?? findPool([ip], config, recorded)
+    const pool = commonPool ?? findPool([ip], config, recorded) ?? fallback
     const advertisements = pool ? findAdvertisements(service, pool, config) : []
     return {
       ip,
@@ -119,13 +121,12 @@ export const isInPool = (ip: Ip, config: Config): boolean => findPool([ip], conf
 
 /**
  * Returns the pool that contains all the addresses. `recorded`: the pool that the controller has written to the Service.
- * It decides while pools overlap, or while its ranges are invalid.
+ * It decides while pools overlap.
  */
 function findPool(ips: readonly Ip[], config: Config, recorded?: Pool): Pool | undefined {
   const containsAll = (pool: Pool) => ips.every((ip) => contains(pool, ip))
   if (recorded && containsAll(recorded)) return recorded
-  const found = [...config.pools.values()].find(containsAll)
-  return found ?? (recorded?.isIncomplete ? recorded : undefined)
+  return [...config.pools.values()].find(containsAll)
 }
 
 const contains = ({ ranges, overlaps = [] }: Pool, ip: Ip): boolean =>

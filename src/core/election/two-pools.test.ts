@@ -1,4 +1,4 @@
-/** Dual-stack Services whose addresses are in two pools: each address follows the its own advertisements pool. */
+/** Dual-stack Services whose addresses are in two pools: each address follows the advertisements of its own pool. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { service } from '../../../test/fakes/services.ts'
@@ -8,7 +8,7 @@ import type { Endpoint, Node } from '../config/model.ts'
 import { parseBgp } from '../config/parse/bgp.ts'
 import { parseConfig } from '../config/parse/config.ts'
 import { findCandidates } from './eligibility.ts'
-import { poolsOf } from './service-addresses.ts'
+import { addressesOf, poolsOf } from './service-addresses.ts'
 
 const named = (name: string, spec: object = {}) => ({ metadata: { name }, spec })
 const pools = [
@@ -114,11 +114,24 @@ test('election/two-pools: explains which address neither BGP nor layer 2 adverti
   assert.equal(explain([], ['four', 'six']), '')
 })
 
+test('election/two-pools: an incomplete pool does not claim the address of the other pool', () => {
+  const config = parse([])
+  const four = config.pools.get('four')
+  assert.ok(four)
+  for (const ranges of [four.ranges, []]) {
+    const changed = new Map(config.pools).set('four', { ...four, ranges, isIncomplete: true })
+    assert.deepEqual(
+      addressesOf(web, { ...config, pools: changed }).map(({ pool }) => pool?.name),
+      ['four', 'six'],
+    )
+  }
+})
+
 test('election/two-pools: no address is in no pool', () => {
   assert.deepEqual(poolsOf([]), [])
 })
 
-test('election/two-pools: BGP advertises each address by the its own advertisements pool', () => {
+test('election/two-pools: BGP advertises each address by the advertisements of its own pool', () => {
   const config = parse([])
   const routesOf = (...bgpAdvertisements: readonly ReturnType<typeof named>[]) => {
     const { advertisements } = parseBgp({ bgpAdvertisements }, [...config.pools.values()], [])

@@ -367,6 +367,28 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'announce', by: 'bgp' },
     ],
   },
+  'an IPv4 address follows its own pool beside an IPv6 address from a pool with a prefix': {
+    seed: 222000090,
+    nodes: 3,
+    detection: 'memberlist',
+    steps: [
+      { do: 'addHost', ip: '10.0.0.101' },
+      { do: 'pools', layout: 'prefixed' },
+      { do: 'wait', ms: 500 },
+      { do: 'apply', name: 'red/a', pods: ['w1', 'w2', 'w3'], options: { families: 'both' } },
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: { count: 3 } },
+      {
+        do: 'apply',
+        name: 'blue/a',
+        pods: ['w1', 'w2', 'w3'],
+        options: { count: 2, families: 'both' },
+      },
+      { do: 'apply', name: 'blue/b', pods: ['w3'], options: { count: 3, families: 'both' } },
+      { do: 'apply', name: 'blue/c', pods: ['w1'], options: { families: 'both' } },
+      { do: 'removeHosts' },
+      { do: 'announce', by: 'bgp', six: 'both' },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
