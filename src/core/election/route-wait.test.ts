@@ -26,6 +26,7 @@ function createSpeaker(): VipOwners {
 /** Speaker `a` has announced the address alone, and sees these members at time 0. */
 function returnTo(others: EligibleMembers): VipOwners {
   const a = createSpeaker()
+  a.onRoutes()
   a.setAlone(true)
   a.update(members(['a']), 0)
   a.onAnnounced([ip], 0)
@@ -54,30 +55,47 @@ test('election/route-wait: after a boot, an address waits for the routes, but at
 
 const other = '172.18.0.11'
 
-/** Speaker `a` starts beside the outdated `b`, which is a candidate of `ip`, but not of `other`. */
-function startBesideOutdated(): VipOwners {
-  const a = createSpeaker()
+/** Speaker `a` starts beside `b`, which is a candidate of `ip`, but not of `other`. */
+function startBeside(problem: 'apiServer' | undefined, a = createSpeaker()): VipOwners {
   setAllCandidates(a, [
     { service: 'default/web', nodes: ['a', 'b'], ip, interfaces: ['eth0'] },
     { service: 'default/db', nodes: ['a'], ip: other, interfaces: ['eth0'] },
   ])
   const serving = ServingNodes.of([
     ['a', { problem: undefined, networks: [], unforwarded: [] }],
-    ['b', { problem: 'apiServer', networks: [], unforwarded: [] }],
+    ['b', { problem, networks: [], unforwarded: [] }],
   ])
   a.update({ ...currentMembers(['a', 'b']), serving }, 0)
   return a
 }
 
 test('election/route-wait: an address that no node releases does not wait for the routes', () => {
-  const a = startBesideOutdated()
+  const a = startBeside('apiServer')
   a.takeEffects()
   a.tick(REQUEST_TIMEOUT_MS)
   assert.deepEqual(takeChanged(a), [ip])
 })
 
-test('election/route-wait: at the start, only the addresses of an outdated speaker wait for the routes', () => {
-  const a = startBesideOutdated()
+test('election/route-wait: at the start, a released address waits for the routes, but at most 1 s', () => {
+  for (const end of [(a: VipOwners) => a.onRoutes(), (a: VipOwners) => a.tick(1000)]) {
+    const a = startBeside(undefined)
+    release(a)
+    a.tick(999)
+    assert.deepEqual(takeChanged(a), [other])
+    end(a)
+    assert.ok(takeChanged(a).includes(ip))
+  }
+})
+
+test('election/route-wait: a speaker that writes no routes does not wait at the start', () => {
+  const a = createSpeaker()
+  a.onRoutes()
+  release(startBeside(undefined, a))
+  assert.deepEqual(takeChanged(a).toSorted(), [ip, other])
+})
+
+test('election/route-wait: at the start, an outdated speaker is reported as the previous owner', () => {
+  const a = startBeside('apiServer')
   release(a)
   assert.deepEqual(takeChanged(a), [other])
   a.reports.takeCompletedTakeovers(0, 0)
@@ -95,6 +113,19 @@ test('election/route-wait: after a return, an address that another node has owne
   assert.deepEqual(takeChanged(a), [])
   assert.equal(a.nextDeadline(), 1000)
   a.tick(1000)
+  assert.deepEqual(takeChanged(a), [ip])
+})
+
+test('election/route-wait: a return just after the start is not ended by the first routes', () => {
+  const a = createSpeaker()
+  a.setAlone(true)
+  a.update(members(['a']), 0)
+  a.setAlone(false)
+  a.update(members(['a', 'b', 'c']), 500)
+  release(a)
+  a.onRoutes()
+  assert.deepEqual(takeChanged(a), [])
+  a.tick(1500)
   assert.deepEqual(takeChanged(a), [ip])
 })
 

@@ -4,18 +4,20 @@
  *
  *   state    | next     | when
  *   ---------|----------|-----------------------------------------------------------------------------------------
- *   none     | booting  | the node has just booted, so its kernel has no routes
- *            | returned | the node was alone, and sees other members again; its routes lack the nodes that it took for dead
- *            | missed   | the first election takes addresses from an outdated speaker, which the old routes can lack
+ *   starting | booting  | the node has just booted, so its kernel has no routes
+ *            | started  | the first election; the routes of the previous process lack the addresses and owners since its end
+ *            | none     | this speaker writes no routes
+ *   none     | returned | the node was alone, and sees other members again; its routes lack the nodes that it took for dead
  *   booting  | booted   | the first election
  *   booted   | none     | the kernel has the routes; at the latest after WAIT_MS
- *   missed   | none     | the same
+ *   started  | none     | the same
+ *            | returned | as from `none`
  *   returned | none     | after WAIT_MS: the members come back one by one, so the routes can still change;
  *            |          | at once if a member is lost, which may be the old owner
  *   any      | none     | a member is MetalLB, whose speakers stop answering at once
  *
- * After a boot, all addresses wait; in `missed`, only those of the outdated speaker. After a return, only those wait that the node has
- * given up and owns again. It still answers for its other addresses, and their doubts (doubts.ts) wait.
+ * After a boot, all addresses wait; in `started`, only those that another node has released. After a return, only those wait that the
+ * node has given up and owns again. It still answers for its other addresses, and their doubts (doubts.ts) wait.
  */
 import type { EligibleMembers } from './available-nodes.ts'
 
@@ -23,9 +25,8 @@ import type { EligibleMembers } from './available-nodes.ts'
 const WAIT_MS = 1000
 
 type State =
-  | { readonly is: 'none' | 'booting' }
-  | { readonly is: 'booted'; readonly until: number }
-  | { readonly is: 'missed'; readonly until: number; readonly ips: ReadonlySet<string> }
+  | { readonly is: 'none' | 'starting' | 'booting' }
+  | { readonly is: 'booted' | 'started'; readonly until: number }
   | {
       readonly is: 'returned'
       readonly until: number
@@ -34,7 +35,12 @@ type State =
     }
 
 export class RouteWait {
-  #state: State = { is: 'none' }
+  #state: State
+
+  /** `waitsAfterStart`: also if the node has not just booted. */
+  constructor(waitsAfterStart: boolean) {
+    this.#state = { is: waitsAfterStart ? 'starting' : 'none' }
+  }
 
   /** Time at which `tick` ends the wait; Infinity: none. */
   get deadline(): number {
@@ -45,10 +51,10 @@ export class RouteWait {
     return this.#state.is === 'returned'
   }
 
-  /** `isReleased`: a node has released the address to this one. An outdated speaker may never have heard of it. */
+  /** `isReleased`: a node has released the address to this one. Otherwise, no node may answer during the wait. */
   delays(ip: string, isReleased: boolean): boolean {
     const state = this.#state
-    if (state.is === 'missed') return isReleased && state.ips.has(ip)
+    if (state.is === 'starting' || state.is === 'started') return isReleased
     return state.is === 'returned' ? state.givenUp.has(ip) : state.is !== 'none'
   }
 
@@ -56,16 +62,11 @@ export class RouteWait {
     this.#state = { is: 'booting' }
   }
 
-  /** `ips`: the addresses that the first election takes from an outdated speaker. */
-  onMissed(ips: ReadonlySet<string>, now: number): void {
-    if (this.#state.is === 'none' && ips.size > 0)
-      this.#state = { is: 'missed', until: now + WAIT_MS, ips }
-  }
-
   /** `members` undefined: membership is off. Returns whether the wait has ended. */
   onElection(members: EligibleMembers | undefined, now: number): boolean {
     const state = this.#state
     if (!members?.stable) return this.#end()
+    if (state.is === 'starting') this.#state = { is: 'started', until: now + WAIT_MS }
     if (state.is === 'booting') this.#state = { is: 'booted', until: now + WAIT_MS }
     if (state.is !== 'returned') return false
     this.#state = { ...state, members: members.usable }
@@ -74,7 +75,7 @@ export class RouteWait {
 
   /** `givenUp`: the addresses that other nodes have owned meanwhile, and that this one owns again. */
   onReturn(givenUp: ReadonlySet<string>, members: ReadonlySet<string>, now: number): void {
-    if (this.#state.is !== 'none') return
+    if (this.#state.is !== 'none' && this.#state.is !== 'started') return
     this.#state = { is: 'returned', until: now + WAIT_MS, givenUp, members }
   }
 

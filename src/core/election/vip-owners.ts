@@ -47,7 +47,7 @@ export class VipOwners {
   readonly #answered = new AnsweredVips()
   readonly #doubts = new Doubts()
   readonly #ownerWait: OwnerWait
-  readonly #routeWait = new RouteWait()
+  readonly #routeWait: RouteWait
   /** Until the first election. */
   #isStarting = true
   /** Set after a process pause, until the next election. */
@@ -63,6 +63,7 @@ export class VipOwners {
     const { self, seq, member } = options
     this.#options = options
     this.#election = new OwnerElection(self)
+    this.#routeWait = new RouteWait(options.waitsForRoutes ?? false)
     this.#homes = new HomeTracker(this.#election, member)
     this.#handover = new Handover(self, (name) => peerKindOf(member(name)), seq)
     this.#ownerWait = new OwnerWait(self, (ip, now) => this.#giveUp(ip, now))
@@ -272,12 +273,7 @@ export class VipOwners {
     const all = own.length > 0 ? this.#election.electWithoutSelf() : owners
     const others = new Map(own.map((ip) => [ip, all.get(ip)]))
     this.#handover.update(others, now)
-    if (this.#isStarting) {
-      this.reports.onStart(others, now)
-      const outdated = this.#election.members?.serving?.outdated
-      const missed = own.filter((ip) => outdated?.has(all.get(ip) ?? ''))
-      if (this.#options.waitsForRoutes) this.#routeWait.onMissed(new Set(missed), now)
-    }
+    if (this.#isStarting) this.reports.onStart(others, now)
     this.#isPaused = false
     this.#isStarting = false
   }

@@ -367,6 +367,16 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'scale', name: 'red/c', pods: ['w2'] },
     ],
   },
+  'a speaker that starts takes an address that is newer than its routes': {
+    seed: 226000072,
+    nodes: 5,
+    twoInterfaces: true,
+    steps: [
+      { do: 'kill', target: 'w2' },
+      { do: 'apply', name: 'red/c', pods: ['w5'], options: { local: true } },
+      { do: 'rollOut', name: 'red/c', pods: ['w2'] },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
