@@ -12,7 +12,7 @@ const apply = (name: string, options: ServiceOptions = {}): Step => ({
   options,
 })
 
-const CASES: Readonly<Record<string, Pick<Case, 'steps'>>> = {
+const CASES: Readonly<Record<string, Partial<Case> & Pick<Case, 'steps'>>> = {
   'a new leader leaves a port to the Service that had it': {
     steps: [
       apply('red/a', { sharingKey: 'x', port: 80 }),
@@ -101,8 +101,73 @@ const CASES: Readonly<Record<string, Pick<Case, 'steps'>>> = {
       apply('blue/a', { sharingKey: 'x', commonPods: true, local: true }),
     ],
   },
+  'additional addresses come from the pool of their family': {
+    seed: 38,
+    nodes: 4,
+    steps: [
+      { do: 'pools', layout: 'split' },
+      { do: 'apply', name: 'red/b', pods: ['w4'], options: { families: 'both', count: 3 } },
+    ],
+  },
+  'two Services that change their sharing keys at once cease to share': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'blue/c', pods: ['w1'], options: { sharingKey: 'x' } },
+      { do: 'apply', name: 'blue/b', pods: ['w1'], options: { sharingKey: 'x' } },
+      { do: 'wait', ms: 8000 },
+      { do: 'apply', name: 'blue/b', pods: ['w1'], options: { sharingKey: 'y' } },
+      { do: 'apply', name: 'blue/c', pods: ['w1'], options: {} },
+    ],
+  },
+  'a Service that waits for a missing pool keeps its address while pools are replaced': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'announce', by: 'bgp' },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: {} },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { pool: 'missing' } },
+      { do: 'check' },
+      { do: 'pools', layout: 'renamed' },
+      { do: 'pools', layout: 'split' },
+    ],
+  },
+  'a Service that waits for another pool keeps no more addresses than it asks for': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'pools', layout: 'byFamily' },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { families: 'both', count: 2 } },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { families: 'both', pool: 'main' } },
+    ],
+  },
+  'a Service without the annotations of OpenELB goes on sharing with one that has them': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'eip', exists: true },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { openelb: true, pool: 'eip' } },
+      { do: 'wait', ms: 8000 },
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: { openelb: true, ip: '10.0.0.211' } },
+      { do: 'check' },
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: {} },
+    ],
+  },
+  'the limit of a pool applies only to the family that comes from it': {
+    seed: 130218,
+    nodes: 3,
+    steps: [
+      { do: 'limit', isOn: true },
+      { do: 'eip', exists: true },
+      { do: 'apply', name: 'red/c', pods: ['w2'], options: { pool: 'eip' } },
+      { do: 'wait', ms: 2000 },
+      { do: 'apply', name: 'red/c', pods: ['w1'], options: { families: 'both', count: 3 } },
+    ],
+  },
 }
 
-for (const [name, { steps }] of Object.entries(CASES)) {
-  test(name, async () => assert.deepEqual((await run({ seed: 1, nodes: 3, steps })).violations, []))
+for (const [name, failing] of Object.entries(CASES)) {
+  test(name, async () =>
+    assert.deepEqual((await run({ seed: 1, nodes: 3, ...failing })).violations, []),
+  )
 }

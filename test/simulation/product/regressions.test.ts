@@ -75,14 +75,6 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'deleteStatuses' },
     ],
   },
-  'additional addresses come from the pool of their family': {
-    seed: 38,
-    nodes: 4,
-    steps: [
-      { do: 'pools', layout: 'split' },
-      { do: 'apply', name: 'red/b', pods: ['w4'], options: { families: 'both', count: 3 } },
-    ],
-  },
   'addresses in three pools are all announced': {
     seed: 191,
     nodes: 3,
@@ -204,17 +196,6 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'replaceSpeakers', atOnce: true },
     ],
   },
-  'two Services that change their sharing keys at once cease to share': {
-    seed: 1,
-    nodes: 3,
-    steps: [
-      { do: 'apply', name: 'blue/c', pods: ['w1'], options: { sharingKey: 'x' } },
-      { do: 'apply', name: 'blue/b', pods: ['w1'], options: { sharingKey: 'x' } },
-      { do: 'wait', ms: 8000 },
-      { do: 'apply', name: 'blue/b', pods: ['w1'], options: { sharingKey: 'y' } },
-      { do: 'apply', name: 'blue/c', pods: ['w1'], options: {} },
-    ],
-  },
   'clients return to an owner that was taken for dead for a moment': {
     seed: 2,
     nodes: 3,
@@ -224,39 +205,6 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'wait', ms: 8000 },
       { do: 'cut', node: 'w3', ms: 1000, keepsCarrier: false },
       { do: 'partition', node: 'w2', others: ['w1'], ms: 3000 },
-    ],
-  },
-  'a Service that waits for a missing pool keeps its address while pools are replaced': {
-    seed: 1,
-    nodes: 3,
-    steps: [
-      { do: 'announce', by: 'bgp' },
-      { do: 'apply', name: 'red/a', pods: ['w1'], options: {} },
-      { do: 'apply', name: 'red/a', pods: ['w1'], options: { pool: 'missing' } },
-      { do: 'check' },
-      { do: 'pools', layout: 'renamed' },
-      { do: 'pools', layout: 'split' },
-    ],
-  },
-  'a Service that waits for another pool keeps no more addresses than it asks for': {
-    seed: 1,
-    nodes: 3,
-    steps: [
-      { do: 'pools', layout: 'byFamily' },
-      { do: 'apply', name: 'red/a', pods: ['w1'], options: { families: 'both', count: 2 } },
-      { do: 'apply', name: 'red/a', pods: ['w1'], options: { families: 'both', pool: 'main' } },
-    ],
-  },
-  'a Service without the annotations of OpenELB goes on sharing with one that has them': {
-    seed: 1,
-    nodes: 3,
-    steps: [
-      { do: 'eip', exists: true },
-      { do: 'apply', name: 'red/a', pods: ['w1'], options: { openelb: true, pool: 'eip' } },
-      { do: 'wait', ms: 8000 },
-      { do: 'apply', name: 'red/b', pods: ['w1'], options: { openelb: true, ip: '10.0.0.211' } },
-      { do: 'check' },
-      { do: 'apply', name: 'red/b', pods: ['w1'], options: {} },
     ],
   },
   'a limit that lasts for some seconds takes an address and its routes': {
@@ -318,17 +266,6 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'pause', target: 'leader', ms: 3000 },
       { do: 'wait', ms: 8000 },
       { do: 'kill', target: 'leader' },
-    ],
-  },
-  'the limit of a pool applies only to the family that comes from it': {
-    seed: 130218,
-    nodes: 3,
-    steps: [
-      { do: 'limit', isOn: true },
-      { do: 'eip', exists: true },
-      { do: 'apply', name: 'red/c', pods: ['w2'], options: { pool: 'eip' } },
-      { do: 'wait', ms: 2000 },
-      { do: 'apply', name: 'red/c', pods: ['w1'], options: { families: 'both', count: 3 } },
     ],
   },
   'only connections with more than four later owners break when all speakers are replaced': {
