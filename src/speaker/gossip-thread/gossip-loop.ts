@@ -290,7 +290,16 @@ export class GossipLoop {
     if (!shell || this.#stage !== 'running' || this.#resyncing) return
     if (shell.node.holdDown.isStable) this.#plannedStart.onStable()
     if (this.#plannedStart.endsHoldDown) shell.run((node, now) => node.holdDown.nothingReturns(now))
-    else if (!this.#vips.awaitsReturn) shell.run((node, now) => node.nothingReturns(now))
+    else if (!this.#vips.awaitsReturn && !this.#mayHaveMissedDeath)
+      shell.run((node, now) => node.nothingReturns(now))
+  }
+
+  /**
+   * The others may have declared a suspect dead while this node was cut off. They confirm no suspicion then, so this node elects that
+   * member for up to 25 s more. Without its hold-down, the others would elect this node meanwhile, and no node would answer.
+   */
+  get #mayHaveMissedDeath(): boolean {
+    return this.#membership?.usable.some(({ state }) => state === 'suspect') ?? false
   }
 
   /** After a process pause: answers for no address until a member has sent its state. */

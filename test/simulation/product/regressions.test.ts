@@ -326,6 +326,15 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'announce', by: 'bgp', six: 'both' },
     ],
   },
+  'a node that has missed a death while it was cut off gets no new address': {
+    seed: 227000600,
+    nodes: 4,
+    steps: [
+      { do: 'partition', node: 'w3', others: ['w1', 'w2', 'w3', 'w4'], ms: 3000 },
+      { do: 'reboot', node: 'w1', ms: 20_000 },
+      { do: 'apply', name: 'red/c', pods: ['w4'], options: {} },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {
