@@ -37,7 +37,7 @@ type State =
 export class RouteWait {
   #state: State
 
-  /** `waitsAfterStart`: also if the node has not just booted. */
+  /** `waitsAfterStart`: released addresses wait after each start of the speaker, not only after a boot. */
   constructor(waitsAfterStart: boolean) {
     this.#state = { is: waitsAfterStart ? 'starting' : 'none' }
   }
@@ -51,7 +51,7 @@ export class RouteWait {
     return this.#state.is === 'returned'
   }
 
-  /** `isReleased`: a node has released the address to this one. Otherwise, no node may answer during the wait. */
+  /** `isReleased`: a node has released the address to this one. Without a release, a wait could leave the address unanswered. */
   delays(ip: string, isReleased: boolean): boolean {
     const state = this.#state
     if (state.is === 'starting' || state.is === 'started') return isReleased

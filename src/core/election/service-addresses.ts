@@ -54,7 +54,7 @@ export function addressesOf(
   const prefersPods = Boolean(readAnnotation(annotations, NODE_AFFINITY))
   const recorded = config.pools.get(annotations[ALLOCATED_FROM_POOL] ?? '')
   const commonPool = ips.length > 1 ? findPool(ips, config, recorded) : undefined
-  // An incomplete pool cannot show that it has an address. It has those that no pool contains.
+  // An address in no pool belongs to the recorded pool if that has an invalid range or a changing prefix.
   const fallback = recorded?.isIncomplete ? recorded : undefined
   return ips.map((ip) => {
     const pool = commonPool ?? findPool([ip], config, recorded) ?? fallback
