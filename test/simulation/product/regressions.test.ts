@@ -326,6 +326,7 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'announce', by: 'bgp', six: 'both' },
     ],
   },
+  // Only a part of this seed: its whole case still fails (README.md, known faults).
   'a node that has missed a death while it was cut off gets no new address': {
     seed: 227000600,
     nodes: 4,
