@@ -41,6 +41,7 @@ export class Faults {
       case 'pauseFilter':
         return this.#pause(await this.#findOn(step.node, 'connection-filter'), step.ms)
       case 'cut':
+        if (step.frozen) this.#pause(await this.#findOn(step.node, 'speaker'), step.ms)
         await this.#cut(step.node, step.keepsCarrier, () => delay(step.ms))
         return true
       case 'partition':

@@ -74,6 +74,7 @@ export interface LostSource extends Timed {
 
 export interface History {
   readonly installation: Omit<Case, 'steps'>
+  /** A rack is here as the faults of its nodes, which alone begin at the same time. */
   readonly steps: readonly (Period & { readonly step: Step })[]
   readonly states: readonly ApiState[]
   readonly nodes: readonly NodeStates[]

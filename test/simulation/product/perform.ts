@@ -5,7 +5,7 @@ import { HEALTHY_API } from './api-client.ts'
 import { addressesOf } from './observation.ts'
 import type { Replica } from './pod.ts'
 import { PlainHost } from './segment.ts'
-import { isApiStep, isSimulatedStep } from './steps.ts'
+import { isApiStep, isSimulatedStep, splitRack } from './steps.ts'
 import type { FaultStep, Prefix, SimulatedStep, Target, UserStep } from './steps.ts'
 import type { World } from './world.ts'
 
@@ -51,6 +51,7 @@ export async function perform(
       return delay(clock, step.ms)
     case 'replaceSpeakers':
       if (step.detection) world.installation = { ...world.installation, detection: step.detection }
+      if (step.detection || !step.atOnce) world.revision++
       if (step.atOnce) await Promise.all(world.speakers.map((it) => it.replace()))
       else for (const speaker of world.speakers) await speaker.replace()
       return
@@ -70,6 +71,8 @@ async function performSimulated(world: World, step: SimulatedStep): Promise<void
   const { clock, nodes, failures, segment } = world
   const node = nodes.find(({ name }) => 'node' in step && name === step.node)
   switch (step.do) {
+    case 'rack':
+      return void (await Promise.all(splitRack(step).map((it) => perform(world, it))))
     case 'fail':
       if (node) await failures.begin(node, step.part)
       return step.part === 'api' ? delay(clock, API_LOSS_MS) : undefined
@@ -186,6 +189,9 @@ async function disturbNode(
     node.dataPath.clear()
     node.bootedAt = world.clock.now() + step.ms
     for (const replica of world.replicasOn(node)) replica.kill(step.ms)
+  } else if (step.frozen) {
+    node.dataPath.pausedUntil = Math.max(node.dataPath.pausedUntil, world.clock.now() + step.ms)
+    for (const replica of world.replicasOn(node)) replica.pause(step.ms)
   }
   await delay(world.clock, step.ms)
   reconnect()

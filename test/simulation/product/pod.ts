@@ -27,8 +27,10 @@ export interface ReplicaDeps {
   /** Those that the plugin reads. */
   readonly args: readonly string[]
   readonly node: Node
+  /** Returns the revision of the template for a new pod. */
+  readonly getRevision: () => number
   /** `stop`: SIGTERM. */
-  readonly start: (pod: string, process: Process, stop: AbortSignal) => Program
+  readonly start: (replica: Replica, process: Process, stop: AbortSignal) => Program
 }
 
 interface Container {
@@ -40,6 +42,8 @@ interface Container {
 export class Replica {
   readonly node: Node
   isReady = false
+  /** Of the template from which the pod was made. */
+  revision = 0
   readonly #deps: ReplicaDeps
   #generation = 0
   #container: Container | undefined
@@ -130,6 +134,7 @@ export class Replica {
   async #createPod(): Promise<void> {
     const { cluster, component, args, node } = this.#deps
     this.#generation++
+    this.revision = this.#deps.getRevision()
     this.isReady = false
     this.kill()
     await cluster.create(PODS, {
@@ -147,7 +152,7 @@ export class Replica {
       const process = new Process(clock, this.node)
       const stop = new AbortController()
       process.run(() => {
-        this.#container = { process, stop, program: start(this.pod, process, stop.signal) }
+        this.#container = { process, stop, program: start(this, process, stop.signal) }
       })
     }
     // The control plane marks the pods of a node that is not ready.

@@ -8,6 +8,7 @@ import { observe } from './observe.ts'
 import { findOpenCase } from './open-cases.ts'
 import { perform } from './perform.ts'
 import { RETAIN_MS } from './pools.ts'
+import { splitRack } from './steps.ts'
 import type { Installation, Step } from './steps.ts'
 import { withSimulatedTime } from './time.ts'
 import { World } from './world.ts'
@@ -124,10 +125,11 @@ export function run(testCase: Case, judge = findNewViolations): Promise<Result> 
       if (step.do === 'check') violations = await check()
       else if (step.do === 'wait') await clock.advance(step.ms)
       else {
-        const performed = { step, at: clock.now(), until: Infinity }
-        steps.push(performed)
+        const parts = step.do === 'rack' ? splitRack(step) : [step]
+        const performed = parts.map((step) => ({ step, at: clock.now(), until: Infinity }))
+        steps.push(...performed)
         void perform(world, step).then(() => {
-          performed.until = clock.now()
+          for (const it of performed) it.until = clock.now()
           world.clients.noteChange()
         })
         world.clients.noteChange()

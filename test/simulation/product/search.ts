@@ -1,6 +1,7 @@
 /**
  * Runs the cases of consecutive seeds, and shrinks the first that fails. Counts the known faults of open-cases.ts apart. Prints how
- * often each invariant has judged something: a long search fails if one never has.
+ * often each invariant has judged something: a long search fails if one never has. Prints the sums of harm.ts, for which each case
+ * runs to its end.
  *
  *   node test/simulation/product/search.ts [--seed FIRST] [--count 200] [--keep-going] [--journal]
  *
@@ -8,6 +9,8 @@
  */
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
+import { measureHarm } from './harm.ts'
+import type { TimedEvidence } from './history.ts'
 import { ALL_INVARIANTS, findViolations } from './invariants.ts'
 import type { Violation } from './invariants.ts'
 import { findOpenCase } from './open-cases.ts'
@@ -42,6 +45,7 @@ async function printShrunk(failing: Case, { invariant }: Violation): Promise<voi
 const first = Number(values.seed)
 const total = { seeds: 0, failed: 0 }
 const judged = new Map<string, number>()
+const harm = new Map<string, number>()
 /** Seeds by open case. */
 const open = new Map<string, Set<number>>()
 const times = {
@@ -62,13 +66,19 @@ for (let seed = first; seed < first + Number(values.count); seed++) {
   if (total.seeds > 0 && total.seeds % PROGRESS_SEEDS === 0) printTotal()
   const testCase = drawCase(seed)
   const before = process.cpuUsage()
-  const { violations, simulatedMs } = await run(testCase, (evidence) =>
-    findViolations(ALL_INVARIANTS, evidence, judged).filter((violation) => {
+  const violations: Violation[] = []
+  let last: TimedEvidence | undefined
+  const { simulatedMs } = await run(testCase, (evidence) => {
+    last = evidence
+    for (const violation of findViolations(ALL_INVARIANTS, evidence, judged)) {
       const name = findOpenCase(violation)
       if (name) open.set(name, (open.get(name) ?? new Set<number>()).add(seed))
-      return !name
-    }),
-  )
+      else violations.push(violation)
+    }
+    return []
+  })
+  for (const [name, amount] of Object.entries(last ? measureHarm(last) : {}))
+    harm.set(name, (harm.get(name) ?? 0) + amount)
   const { user, system } = process.cpuUsage(before)
   total.seeds++
   for (const time of testCase.nodes === 3 ? [times.all, times.threeNodes] : [times.all]) {
@@ -89,6 +99,8 @@ for (const [invariant, count] of judged) {
   if (isIdle) process.exitCode = 1
   console.log(`${isIdle ? 'NEVER JUDGED' : `${count}`.padStart(12)}  ${invariant}`)
 }
+console.log('summed harm:')
+for (const [name, amount] of harm) console.log(`${Math.round(amount)}`.padStart(12), ` ${name}`)
 for (const [name, seeds] of open)
   console.log(
     `open case, in ${seeds.size} seeds such as ${[...seeds].slice(0, 3).join(', ')}: ${name}`,

@@ -43,6 +43,8 @@ const MESSAGE_MS = 0.05
 export interface SpeakerSetup {
   readonly node: Node
   readonly pod: string
+  /** Of the pod template. */
+  readonly revision: number
   readonly process: Process
   readonly api: ApiClient
   readonly sockets: GossipSockets
@@ -82,11 +84,12 @@ export function startSpeaker(setup: SpeakerSetup, stop: AbortSignal): Speaker {
 }
 
 /** As in the manifests, without a gossip key. */
-function parseOptions({ node, pod, installation }: SpeakerSetup): SpeakerOptions {
+function parseOptions({ node, pod, revision, installation }: SpeakerSetup): SpeakerOptions {
   const parsed = parseSpeakerOptions([], {
     METALLB_NAMESPACE: NAMESPACE,
     METALLB_NODE_NAME: node.name,
     METALLB_POD_NAME: pod,
+    BELLWETHER_POD_REVISION: `${revision}`,
     METALLB_HOST: node.address,
     METALLB_ML_BIND_ADDR: node.address,
     METALLB_ML_LABELS: 'app=metallb,component=speaker',

@@ -116,13 +116,15 @@ export type FaultStep =
       readonly ms: number
       readonly onlyGossip?: true
     }
-  /** Deletes the pods of all speakers: at once, or one after another. `detection`: that of the new ones, if it differs. */
+  /** Deletes the pods of all speakers at once, or updates them one after another. `detection`: that of the new ones, if it differs. */
   | { readonly do: 'replaceSpeakers'; readonly atOnce: boolean; readonly detection?: 'memberlist' }
+  /** No frame reaches or leaves the node. `frozen`: nor do its programs run, as in a snapshot of a virtual machine. */
   | {
       readonly do: 'cut'
       readonly node: string
       readonly ms: number
       readonly keepsCarrier: boolean
+      readonly frozen?: true
     }
   /** No frame passes between these nodes. The client and the API server reach all. */
   | {
@@ -151,8 +153,34 @@ export interface Failure {
   readonly part: 'power' | 'api' | 'kubelet'
 }
 
+/** Returns the step in which a node is silent for a moment, and keeps its carrier. */
+export const stall = (node: string, ms: number, { frozen = false } = {}): Step => ({
+  do: 'cut',
+  node,
+  ms,
+  keepsCarrier: true,
+  ...(frozen && { frozen }),
+})
+
+/** Several nodes fail at the same instant, and return together. `frames`: they keep their carrier. */
+export interface RackStep {
+  readonly do: 'rack'
+  readonly nodes: readonly string[]
+  readonly loses: 'power' | 'carrier' | 'frames'
+  readonly ms: number
+}
+
+/** Returns the fault of each node. */
+export const splitRack = ({ nodes, loses, ms }: RackStep): FaultStep[] =>
+  nodes.map((node) =>
+    loses === 'power'
+      ? { do: 'reboot', node, ms }
+      : { do: 'cut', node, ms, keepsCarrier: loses === 'frames' },
+  )
+
 /** The lab cannot stage these. */
 export type SimulatedStep =
+  | RackStep
   /** Lasts over checks, until `repair`. No effect while another node has failed. */
   | ({ readonly do: 'fail' } & Failure)
   /** Deletes the Node that has no power. With `repair`, it joins again. */
@@ -181,6 +209,7 @@ export type SimulatedStep =
   | { readonly do: 'removeHosts' }
 
 const SIMULATED_STEPS: readonly Step['do'][] = [
+  'rack',
   'fail',
   'deleteNode',
   'repair',

@@ -65,6 +65,8 @@ export class World {
   termCount = 0
   /** For speakers that start. */
   installation: Installation
+  /** Of the pod template of the speakers. */
+  revision = 1
   readonly #case: Case
   readonly #servesOpenElb: boolean
   readonly #stores = new Map<Resource, Store>()
@@ -200,11 +202,11 @@ export class World {
   }
 
   #addSpeaker(node: Node): Replica {
-    return this.#addReplica('speaker', node, (pod, process, stop) => {
+    return this.#addReplica('speaker', node, ({ pod, revision }, process, stop) => {
       const sockets = openGossipSockets(this.segment, this.nodes, node, process.gossipThread)
       const random = this.randomFor(`gossip of ${pod} ${++this.#processCount}`)
       const connections = this.#connect(pod, node, process)
-      const around = { node, pod, process, sockets, random, router: this.router }
+      const around = { node, pod, revision, process, sockets, random, router: this.router }
       const { installation } = this
       const onOwnership = () => this.clients.lookSoon()
       const speaker = startSpeaker({ ...connections, ...around, installation, onOwnership }, stop)
@@ -214,7 +216,7 @@ export class World {
   }
 
   #addController(node: Node): Replica {
-    return this.#addReplica('controller', node, (pod, process, stop) => {
+    return this.#addReplica('controller', node, ({ pod }, process, stop) => {
       const { api, log } = this.#connect(pod, node, process)
       const running = startController(
         { cluster: api.cluster, clock: process, log },
@@ -234,7 +236,8 @@ export class World {
     const random = this.randomFor(`${component} on ${node.name}`)
     const args = component === 'controller' && this.#servesOpenElb ? ['--openelb'] : []
     if (component === 'speaker' && !this.#case.plain) args.push('--connection-forwarding')
-    return new Replica({ cluster, clock, random, component, args, node, start })
+    const getRevision = () => this.revision
+    return new Replica({ cluster, clock, random, component, args, node, getRevision, start })
   }
 
   #connect(pod: string, node: Node, process: Process) {

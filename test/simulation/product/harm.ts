@@ -1,0 +1,55 @@
+/**
+ * Sums what the clients of all addresses have seen in a run. No fault excuses any of it, so the sums of two versions of the product
+ * can be compared on the same seeds.
+ */
+import { ableOf } from './causes.ts'
+import { isJudged } from './cost-invariants.ts'
+import { findPeriods, pairsOf } from './history.ts'
+import type { Period, TimedEvidence } from './history.ts'
+import { timelinesOf } from './timeline.ts'
+import type { Moment, Timeline } from './timeline.ts'
+
+type Measure = (timeline: Timeline, evidence: TimedEvidence) => number
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
+
+const sumSeconds = (periods: readonly Period[], { round }: TimedEvidence): number =>
+  sum(periods.map(({ at, until }) => Math.min(until, round.until) - at)) / 1000
+
+const secondsWhile =
+  (holds: (moment: Moment) => boolean): Measure =>
+  (timeline, evidence) =>
+    sumSeconds(
+      findPeriods(timeline.moments, holds).filter((it) => isJudged(timeline, it)),
+      evidence,
+    )
+
+const findInterruptions = (timeline: Timeline, { history }: TimedEvidence, kind: string) =>
+  history.interruptions.filter(
+    (it) => it.ip === timeline.ip && it.kind === kind && isJudged(timeline, it),
+  )
+
+const MEASURES = {
+  'seconds in which no node answers': secondsWhile(
+    (it) => !!it.cached && it.answering.length === 0 && ableOf(it).length > 0,
+  ),
+  'seconds in which new connections fail': secondsWhile(
+    (it) => it.failing.length > 0 && ableOf(it).length > 0,
+  ),
+  'seconds with two owners': secondsWhile((it) => it.answering.length > 1),
+  moves: ({ moments }) =>
+    pairsOf(moments).filter(([a, b]) => a.cached && b.cached && a.cached !== b.cached).length,
+  'connections that are reset': (timeline, evidence) =>
+    findInterruptions(timeline, evidence, 'reset').length,
+} satisfies Record<string, Measure>
+
+export type Harm = Record<keyof typeof MEASURES, number>
+
+/** `evidence`: of the last check. */
+export const measureHarm = (evidence: TimedEvidence): Harm =>
+  Object.fromEntries(
+    Object.entries<Measure>(MEASURES).map(([name, measure]) => [
+      name,
+      sum(timelinesOf(evidence).map((it) => measure(it, evidence))),
+    ]),
+  ) as Harm
