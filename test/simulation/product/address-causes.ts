@@ -145,7 +145,12 @@ function findLateChanges(
   changes: readonly Cause[],
   faults: readonly Cause[],
 ): Cause[] {
-  const late = (at: number, until: number): Cause => ({ kind: 'lateChange', at, until })
+  const late = (at: number, until: number, node?: string): Cause => ({
+    kind: 'lateChange',
+    at,
+    until,
+    nodes: node === undefined ? undefined : [node],
+  })
   const during = (period: Period, all = changes) =>
     all.filter((it) => overlaps(it, period, WATCH_MS))
   const ofSteps = history.steps.flatMap(({ step, ...period }) => {
@@ -157,13 +162,16 @@ function findLateChanges(
         return late(at, findApiReturn(history, Math.max(at, until)))
       })
     if (step.do === 'stopApi')
-      return during(period).map(({ at }) => late(at, findApiReturn(history, period.until)))
+      return during(period).map(({ at }) =>
+        late(at, findApiReturn(history, period.until), step.node),
+      )
     if (step.do !== 'cut' && !(step.do === 'pause' && step.target.startsWith('w'))) return []
+    const node = step.do === 'cut' ? step.node : step.target
     // Until the others notice the fault, and when the speaker is back.
     const noticedAt = period.at + aftermathOf(history, period.at)
     return during(period).flatMap(({ at }) => [
-      ...(at < noticedAt ? [late(at, at)] : []),
-      late(period.until, findApiReturn(history, period.until)),
+      ...(at < noticedAt ? [late(at, at, node)] : []),
+      late(period.until, findApiReturn(history, period.until), node),
     ])
   })
   // After a fault, the home nodes change. A change that is late can be lost, too.
@@ -182,7 +190,9 @@ function findLateChanges(
       .sort((a, b) => a.at - b.at)
       .reduce((at, it) => (it.at < at + OUTDATED_MS ? Math.max(at, it.until) : at), loss.at)
     const unnoticed = { at: loss.at, until: Math.min(loss.repairedAt, since + OUTDATED_MS) }
-    return during(unnoticed, all).map(({ at }) => late(at, findApiReturn(history, unnoticed.until)))
+    return during(unnoticed, all).map(({ at }) =>
+      late(at, findApiReturn(history, unnoticed.until), loss.node),
+    )
   })
   // As in MetalLB, speakers keep their former configuration while no pool contains an address that is in use.
   const rejections = findPeriods(history.states, (state) =>

@@ -121,11 +121,27 @@ function findUnconfirmed(faults: readonly Cause[]): Cause[] {
         it.at === it.until ? DEAD_MEMBER_MS : REACTION_MS,
       ),
     )
-    const isUnconfirmed =
-      (kind === 'nodeDown' || kind === 'speakerHangs') &&
-      new Set(near.flatMap((it) => it.nodes ?? [])).size > 2
-    return isUnconfirmed ? [{ kind: 'several', at, until: at + UNCONFIRMED_MS }] : []
+    const nodes = [...new Set(near.flatMap((it) => it.nodes ?? []))]
+    const isUnconfirmed = (kind === 'nodeDown' || kind === 'speakerHangs') && nodes.length > 2
+    return isUnconfirmed ? [{ kind: 'several', at, until: at + UNCONFIRMED_MS, nodes }] : []
   })
+}
+
+/** Returns the time in which two faults are `several`. */
+function findOverlap(history: History, a: Cause, b: Cause): Cause[] {
+  const nodes = a.nodes && b.nodes && [...new Set([...a.nodes, ...b.nodes])]
+  const isOfSpeaker = ({ kind }: Cause) => kind !== 'filterHangs' && kind !== 'rulesLost'
+  const [at, until] = [Math.max(a.at, b.at), Math.min(a.until, b.until)]
+  if (nodes?.length === 1 || ![a, b].every(isOfSpeaker) || at > until + aftermathOf(history, at))
+    return []
+  // A speaker that starts behind a partition joins only after it. One that hangs confirms no failure of a node.
+  const hasNodeDown = a.kind === 'nodeDown' || b.kind === 'nodeDown'
+  const lasting = [a, b].filter(
+    ({ kind }) => kind === 'partition' || (kind === 'speakerHangs' && hasNodeDown),
+  )
+  return [
+    { kind: 'several', at, until: Math.max(at, until, ...lasting.map((it) => it.until)), nodes },
+  ]
 }
 
 export function findFaults(history: History): Cause[] {
@@ -142,30 +158,12 @@ export function findFaults(history: History): Cause[] {
       joins(node, until),
     ]),
   ].map((group) => group.map((it) => untilReady(history, it)))
-  const isOfSpeaker = ({ kind }: Cause) => kind !== 'filterHangs' && kind !== 'rulesLost'
   const several = groups.flatMap((group, i) =>
-    group.filter(isOfSpeaker).flatMap((a) =>
+    group.flatMap((a) =>
       groups
         .slice(0, i)
         .flat()
-        .filter(isOfSpeaker)
-        .flatMap((b): Cause[] => {
-          const [at, until] = [Math.max(a.at, b.at), Math.min(a.until, b.until)]
-          // A speaker that starts behind a partition joins only after it. One that hangs confirms no failure of a node.
-          const hasNodeDown = a.kind === 'nodeDown' || b.kind === 'nodeDown'
-          const lasting = [a, b].filter(
-            ({ kind }) => kind === 'partition' || (kind === 'speakerHangs' && hasNodeDown),
-          )
-          return at <= until + aftermathOf(history, at)
-            ? [
-                {
-                  kind: 'several',
-                  at,
-                  until: Math.max(at, until, ...lasting.map((it) => it.until)),
-                },
-              ]
-            : []
-        }),
+        .flatMap((b) => findOverlap(history, a, b)),
     ),
   )
   const apiLosses = findApiLosses(history).map(({ node, at, until }): Cause => ({

@@ -17,6 +17,7 @@ import { familyOf } from './objects.ts'
 import { addressesOf, holdersOf } from './observation.ts'
 import { decodeFrame } from './segment.ts'
 import type { Frame } from './segment.ts'
+import { UdpFlows } from './udp-flows.ts'
 import type { World } from './world.ts'
 
 /** Between two looks, while anything happens. */
@@ -42,6 +43,7 @@ interface Address {
 export class Clients {
   readonly #world: World
   readonly #connections: Connections
+  readonly #flows: UdpFlows
   readonly #addresses = new Map<string, Address>()
   readonly #states: ApiState[] = []
   readonly #nodes: NodeStates[] = []
@@ -53,6 +55,7 @@ export class Clients {
   constructor(world: World) {
     this.#world = world
     this.#connections = new Connections(world)
+    this.#flows = new UdpFlows(world)
   }
 
   get history(): Omit<History, 'steps' | 'installation'> {
@@ -63,6 +66,7 @@ export class Clients {
       announcements: this.#announcements,
       withdrawals: this.#world.router.withdrawn,
       interruptions: this.#connections.interruptions,
+      reroutedFlows: this.#flows.rerouted,
       lostSources: this.#world.nodes.flatMap(({ dataPath }) => dataPath.lostSources),
     }
   }
@@ -110,8 +114,14 @@ export class Clients {
     if (now - this.#eventAt > CLOSE_MS && now - this.#lookedAt < QUIET_MS) return
     this.#lookedAt = now
     const state = this.#states.at(-1)
-    for (const ip of this.#addresses.keys())
-      this.#connections.send(ip, state ? holdersOf(state, ip) : [])
+    for (const ip of this.#addresses.keys()) {
+      const holders = state ? holdersOf(state, ip) : []
+      this.#connections.send(ip, holders)
+      this.#flows.send(ip, holders)
+    }
+    // A new table in a kernel can end a loss without a log line.
+    if ([...this.#addresses.values()].some((it) => it.samples.at(-1)?.losingUdp.length))
+      this.lookClosely()
     this.lookSoon()
   }
 
@@ -151,6 +161,7 @@ export class Clients {
         answering: [...answering].sort(),
         cached: world.nodeWithMac(world.client.neighbors.get(ip))?.name,
         ...this.#connections.connect(ip),
+        ...this.#flows.begin(ip),
         routes: routes.get(ip) ?? [],
       })
     }
@@ -220,6 +231,14 @@ function newAddress(ip: string): Address {
     familyOf(ip) === 4
       ? encodeArpRequest(parseIp(ip), parseIp('10.0.0.251'), MAC)
       : encodeSolicitation(parseIp(ip), parseIp('fd00::251'), MAC)
-  const unused = { at: 0, answering: [], cached: undefined, servers: [], failing: [], routes: [] }
+  const unused = {
+    at: 0,
+    answering: [],
+    cached: undefined,
+    servers: [],
+    failing: [],
+    losingUdp: [],
+    routes: [],
+  }
   return { request: decodeFrame(bytes), samples: [unused], answering: new Set(), late: new Map() }
 }

@@ -1,6 +1,6 @@
 /** Holds open connections to the table of costs.ts. */
 import { MAX_PREVIOUS } from '../../../src/core/data-path/owner-history.ts'
-import { REACTION_MS, ableOf, concerns } from './causes.ts'
+import { REACTION_MS, ableOf, concerns, electsAsMetalLb } from './causes.ts'
 import {
   LONGER_AFTERMATH_MS,
   RETURN_MS,
@@ -22,6 +22,8 @@ export const CONNECTION_INVARIANT = {
         const { ip, node, by, kind, at, opened } = interruption
         if (ip !== timeline.ip || !isIn(round, interruption) || !isJudged(timeline, interruption))
           continue
+        // Without connection forwarding, each move resets them.
+        if (history.installation.plain || electsAsMetalLb(history, at)) continue
         // An old neighbor entry has led it to a node before the address had an owner.
         if (
           valuesIn(timeline.moments, opened.at, opened.until).every(
@@ -76,7 +78,11 @@ export const CONNECTION_INVARIANT = {
               overlaps(it, { at: opened.at, until: opened.at }, REACTION_MS) &&
               overlaps(it, forwarded, REACTION_MS)
             )
-          const nodes = { 'of that node': [node], 'through that node': [by], any: [node, by] }
+          const nodes = {
+            'of that node': [node],
+            'through that node': [by],
+            'of or through these nodes': [node, by],
+          }
           // Only the nodes that have seen a bucket move know where its connections are.
           const since =
             breaks !== 'of that node' && valueAt(timeline.demands, opened.at).isOnAllNodes
@@ -92,10 +98,10 @@ export const CONNECTION_INVARIANT = {
             concerns(it, ...nodes[breaks])
           )
         })
+        if (mayBreak) continue
         const causes = findTouching(history, timeline, interruption, [by])
         const what = `${ip}, a connection of ${node}`
-        if (mayBreak) yield false
-        else if (kind === 'hang')
+        if (kind === 'hang')
           yield judgeDuration(history, `${what} hangs at ${by}`, 'outage', interruption, causes)
         else yield `${what} is reset by ${by} at ${seconds(at)}, after ${kindsOf(causes)}`
       }

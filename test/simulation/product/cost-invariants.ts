@@ -3,7 +3,7 @@ import { ANNOUNCE_INTERVAL_MS } from '../../../src/core/layer2/announcement-sche
 import { WATCH_MS } from './address-causes.ts'
 import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isFault } from './causes.ts'
 import type { Cause } from './causes.ts'
-import { COSTS, MEMBERLIST_MS, OVERLAP_MS } from './costs.ts'
+import { COSTS, GAP_MS, MEMBERLIST_MS, OVERLAP_MS } from './costs.ts'
 import type { CostKind, Symptom } from './costs.ts'
 import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { AssignedService, History, Period, TimedEvidence, TimedInvariant } from './history.ts'
@@ -29,6 +29,10 @@ export const LONGER_AFTERMATH_MS: Partial<Record<CostKind, number>> = {
   unchecked: 2500,
 }
 const ROUND_TRIP_MS = 2
+const ALWAYS_ALLOWED_MS: Partial<Record<Symptom, number>> = {
+  wrongOwner: OVERLAP_MS,
+  silence: GAP_MS,
+}
 
 export const kindsOf = (causes: readonly Cause[]): string => listOf(causes.map(({ kind }) => kind))
 
@@ -52,12 +56,19 @@ export function findTouching(
   const near = causes.filter((it) =>
     overlaps(it, period, aftermathOf(history, period.at) + (LONGER_AFTERMATH_MS[it.kind] ?? 0)),
   )
-  const seen = valuesIn(moments, period.at - 1, period.until)
-  const nodes = [...also, ...seen.flatMap((it) => [it.cached, ...it.answering, ...it.servers])]
   // After a change, the address may be on its way to any node.
-  return near.some((it) => it.kind === 'change')
-    ? near
-    : near.filter((it) => concerns(it, ...nodes))
+  if (near.some((it) => it.kind === 'change')) return near
+  const findNodes = (until: number) =>
+    valuesIn(moments, period.at - 1, until).flatMap((it) => [
+      it.cached,
+      ...it.answering,
+      ...it.servers,
+    ])
+  const nodes = [...also, ...findNodes(period.until)]
+  // The address may wait for the speaker that is late.
+  const isAwaited = (it: Cause) =>
+    it.kind === 'lateChange' && concerns(it, ...findNodes(it.until + REACTION_MS))
+  return near.filter((it) => concerns(it, ...nodes) || isAwaited(it))
 }
 
 export function judgeDuration(
@@ -67,7 +78,7 @@ export function judgeDuration(
   period: Period,
   causes: readonly Cause[],
 ): Verdict {
-  let allowedMs = symptom === 'wrongOwner' ? OVERLAP_MS : 0
+  let allowedMs = ALWAYS_ALLOWED_MS[symptom] ?? 0
   for (const [kind, all] of Map.groupBy(causes, (it) => it.kind)) {
     const { [symptom]: limit = 0, isDetected } = COSTS[kind]
     const [lastAt, until] = [
@@ -114,13 +125,6 @@ const limit = (
     for (const timeline of timelinesOf(evidence)) {
       for (const period of findInRound(evidence, timeline, (it) => holds(it, timeline))) {
         if (!isJudged(timeline, period)) continue
-        // Speakers that have just met again may move an address without a handover.
-        const isInstant = period.until - period.at < ROUND_TRIP_MS
-        if (
-          isInstant &&
-          timeline.causes.some((it) => it.kind === 'several' && overlaps(it, period, RETURN_MS))
-        )
-          continue
         if (holds === isUnknownToClients && followsRace(evidence.history, timeline.ip, period))
           continue
         yield judgeDuration(

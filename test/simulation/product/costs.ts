@@ -17,7 +17,11 @@ export interface Cost extends Partial<Record<Symptom, Limit>> {
   readonly event: string
   readonly moves?: number
   /** Open connections. */
-  readonly breaks?: 'of that node' | 'through that node' | 'opened meanwhile' | 'any'
+  readonly breaks?:
+    | 'of that node'
+    | 'through that node'
+    | 'opened meanwhile'
+    | 'of or through these nodes'
   /** The speakers must detect it, which takes longer with `memberlist`. */
   readonly isDetected?: true
 }
@@ -131,7 +135,7 @@ const ROWS = {
     event: 'a change reaches a speaker late',
     ...all(lasting(3000)),
     moves: Infinity,
-    breaks: 'any',
+    breaks: 'of or through these nodes',
   },
   partition: {
     event: 'a partition between nodes',
@@ -139,14 +143,14 @@ const ROWS = {
     silence: 3000,
     wrongOwner: lasting(2000),
     moves: Infinity,
-    breaks: 'any',
+    breaks: 'of or through these nodes',
     isDetected: true,
   },
   several: {
     event: 'faults of several speakers at once; a power failure',
     ...all(lasting(10_000)),
     moves: Infinity,
-    breaks: 'any',
+    breaks: 'of or through these nodes',
     isDetected: true,
   },
 } satisfies Record<string, Cost>
@@ -156,6 +160,8 @@ export const COSTS: Readonly<Record<CostKind, Cost>> = ROWS
 
 /** In each move, the old owner answers until it has heard the new one. */
 export const OVERLAP_MS = 250
+/** A client repeats its request after 1 s, so hardly one notices such a time without an ARP reply. */
+export const GAP_MS = 100
 /** With `memberlist`: more time for the detection of a fault, and for each move, which has no handover. */
 export const MEMBERLIST_MS = { detection: 15_000, partition: 60_000, move: 1000 }
 

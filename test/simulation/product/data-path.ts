@@ -17,6 +17,15 @@ import type { Process } from './process.ts'
 /** Time that `nft` takes. */
 const WRITE_MS = 20
 
+interface Asked {
+  /** Addresses of the nodes that are asked, one after another. */
+  readonly nodes: readonly string[]
+  /** So many of them are asked about a UDP flow. */
+  readonly udp: number
+  /** A TCP packet that none of them knows is dropped. */
+  readonly holdsTcp: boolean
+}
+
 interface Expiring<T> {
   readonly value: T
   readonly until: number
@@ -63,11 +72,13 @@ export class DataPath {
     return shared && nodeOf(shared, shared.current, bucket)
   }
 
-  /** Returns the addresses of the nodes that this one asks about an unknown connection. */
-  findPrevious(ip: string, bucket: number): readonly string[] {
+  /** Returns what this node does with a packet of an unknown connection. */
+  findAsked(ip: string, bucket: number): Asked {
     const shared = this.#findAllNodes(ip)
-    if (shared) return previousOf(shared, bucket)
-    return this.table?.routes.find((it) => it.ip === ip)?.nodes ?? []
+    const route = this.table?.routes.find((it) => it.ip === ip)
+    const nodes = shared ? previousOf(shared, bucket) : (route?.nodes ?? [])
+    const hasUdp = shared ? shared.udp[bucket] : route?.udp
+    return { nodes, udp: hasUdp ? nodes.length : 0, holdsTcp: false }
   }
 
   /** Returns whether a packet that the node with this MAC asks about goes back to it. */

@@ -9,6 +9,8 @@ import type { Period, TimedEvidence } from './history.ts'
 import { timelinesOf } from './timeline.ts'
 import type { Moment, Timeline } from './timeline.ts'
 
+const NEW_FLOWS_PER_S = 10
+
 type Measure = (timeline: Timeline, evidence: TimedEvidence) => number
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
@@ -29,6 +31,10 @@ const findInterruptions = (timeline: Timeline, { history }: TimedEvidence, kind:
     (it) => it.ip === timeline.ip && it.kind === kind && isJudged(timeline, it),
   )
 
+const secondsWithoutUdp = secondsWhile(
+  (it) => it.failing.length + it.losingUdp.length > 0 && ableOf(it).length > 0,
+)
+
 const MEASURES = {
   'seconds in which no node answers': secondsWhile(
     (it) => !!it.cached && it.answering.length === 0 && ableOf(it).length > 0,
@@ -41,6 +47,15 @@ const MEASURES = {
     pairsOf(moments).filter(([a, b]) => a.cached && b.cached && a.cached !== b.cached).length,
   'connections that are reset': (timeline, evidence) =>
     findInterruptions(timeline, evidence, 'reset').length,
+  // Otherwise, a node that drops all packets would seem to do no harm.
+  'seconds in which a connection hangs, for each connection': (timeline, evidence) =>
+    sumSeconds(findInterruptions(timeline, evidence, 'hang'), evidence),
+  'lost datagrams of new UDP flows, of ten a second': (timeline, evidence) =>
+    NEW_FLOWS_PER_S * secondsWithoutUdp(timeline, evidence),
+  'long UDP flows that change their node': (timeline, { history }) =>
+    history.reroutedFlows.filter(
+      ({ ip, at }) => ip === timeline.ip && isJudged(timeline, { at, until: at }),
+    ).length,
 } satisfies Record<string, Measure>
 
 export type Harm = Record<keyof typeof MEASURES, number>

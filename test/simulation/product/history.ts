@@ -46,6 +46,8 @@ export interface Sample extends Timed {
   readonly servers: readonly string[]
   /** Those of them at which a connection reaches no pod. */
   readonly failing: readonly string[]
+  /** New UDP flows are lost at these nodes, although a new connection succeeds. */
+  readonly losingUdp: readonly string[]
   readonly routes: readonly string[]
 }
 
@@ -83,6 +85,8 @@ export interface History {
   readonly announcements: readonly AddressEvent[]
   readonly withdrawals: readonly Withdrawal[]
   readonly interruptions: readonly Interruption[]
+  /** Long UDP flows that have left `node`. */
+  readonly reroutedFlows: readonly AddressEvent[]
   readonly lostSources: readonly LostSource[]
 }
 

@@ -2,8 +2,8 @@
 import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isFault } from './causes.ts'
 import type { Cause } from './causes.ts'
 import { RETURN_MS, isJudged, kindsOf } from './cost-invariants.ts'
-import { COSTS, OVERLAP_MS } from './costs.ts'
-import { isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
+import { COSTS, GAP_MS, OVERLAP_MS } from './costs.ts'
+import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { History, TimedInvariant } from './history.ts'
 import { hasStep, holdersOf } from './observation.ts'
 import { timelinesOf } from './timeline.ts'
@@ -140,7 +140,9 @@ export const MOVE_INVARIANTS = {
         if (cause?.kind !== 'change' || other || !isJudged(timeline, period)) continue
         const moments = valuesIn(timeline.moments, period.at, period.until)
         if (moments.some((it) => ableOf(it).length === 0)) continue
-        const silent = moments.find((it) => it.answering.length === 0)
+        const silent = findPeriods(moments, (it) => it.answering.length === 0).find(
+          (it) => Math.min(it.until, period.until) - it.at > GAP_MS,
+        )
         yield !!silent && `${timeline.ip} at ${seconds(silent.at)}`
       }
     }
