@@ -75,3 +75,12 @@ test('report/node-failures: two events of one failure are one row, and a removal
     ],
   )
 })
+
+test('report/node-failures: a stall whose events have the same second is one false alarm', () => {
+  const actions = ['restored', 'falseAlarm', 'removed'] as const
+  const failures = report(...actions.map((action) => event('01:00', 'w3', action))).nodeFailures
+  assert.deepEqual(
+    failures.map(({ action, falseAlarm }) => [action, falseAlarm]),
+    [['removed', true]],
+  )
+})

@@ -23,10 +23,16 @@ const SAME_FAILURE_MS = 60_000
 const isReturn = ({ action }: NodeEvent): boolean =>
   action === 'restored' || action === 'falseAlarm'
 
+/** Times of events are whole seconds, and all events of a stall can have the same. */
+const RETURN_ORDER = ['falseAlarm', 'restored']
+const inOrder = (a: NodeEvent, b: NodeEvent): number =>
+  compareText(a.lastSeenAt, b.lastSeenAt) ||
+  RETURN_ORDER.indexOf(a.action) - RETURN_ORDER.indexOf(b.action)
+
 /** Returns the newest failure first. */
 export function listNodeFailures(events: readonly NodeEvent[]): NodeFailure[] {
   const failures: NodeFailure[] = []
-  for (const event of events.toSorted((a, b) => compareText(a.lastSeenAt, b.lastSeenAt))) {
+  for (const event of events.toSorted(inOrder)) {
     const i = failures.findLastIndex(({ node }) => node === event.node)
     const last = failures[i]
     if (isReturn(event)) {

@@ -65,6 +65,7 @@ export function handleDeadNodes(deps: DeadNodeControllerDeps, signal: AbortSigna
 
   const update = () => {
     if (!view.synced || signal.aborted) return
+    remover.update()
     const nodes = failures.update(clock.now())
     if (mode === 'report' && !isLeader()) return
     for (const node of nodes) if (!active.has(node)) void handle(node)

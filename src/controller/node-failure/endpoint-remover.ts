@@ -1,38 +1,26 @@
-/**
- * Removes the endpoints of dead nodes. When the kubelet of a node renews its Lease again, it restores its pods within 10 s.
- * Pods that it forgets are restored here.
- */
+/** Removes the endpoints of dead nodes, and restores them when the node is back (node-return.ts). */
 import { delay } from '../../adapters/process/delay.ts'
 import type { NodeFailureInput } from '../../core/node-failure/action.ts'
-import type { NodeFailures } from '../../core/node-failure/node-failures.ts'
 import type { Removal } from '../../core/node-failure/removal.ts'
-import type { Clock } from '../../ports/clock.ts'
-import { hasStatus, isTransient } from '../../ports/cluster.ts'
+import { isTransient } from '../../ports/cluster.ts'
 import type { Cluster } from '../../ports/cluster.ts'
 import type { ClusterView } from './cluster-view.ts'
 import { EndpointWriter } from './endpoint-writer.ts'
 import type { RemovalResult, RemovedPod } from './endpoint-writer.ts'
-import { readRenewTime } from './kubelet-leases.ts'
+import { NodeReturn } from './node-return.ts'
+import type { NodeReturnDeps, SilentNode } from './node-return.ts'
 
 /** The endpointslice controller takes a few ms, unless it failed with the node. */
 const SLICE_DELAY_MS = 200
 const SLICE_ATTEMPTS = 5
 /** Enough for the endpointslice controller and the watch of kube-proxy. */
 const EXPOSED_LEAD_MS = 50
-/** A kubelet that renews its Lease this soon was alive all the time, or back within seconds. */
-const FALSE_ALARM_MS = 15_000
-const RESTORE_DELAY_MS = 15_000
-const MIN_CHECK_MS = 3000
-const MAX_CHECK_MS = 15_000
-const MAX_ATTEMPTS = 5
+const RESTORE_RETRY_MS = 3000
+const RESTORE_ATTEMPTS = 5
 
-export interface EndpointRemoverDeps {
+export interface EndpointRemoverDeps extends NodeReturnDeps {
   readonly client: Pick<Cluster, 'get' | 'patch' | 'update'>
-  readonly clock: Clock
   readonly view: Pick<ClusterView, 'slicesWith' | 'readyMs' | 'bootId'>
-  readonly report: (action: NodeFailureInput) => void
-  readonly failures: Pick<NodeFailures, 'falseAlarm' | 'reports'>
-  readonly signal: AbortSignal
 }
 
 export interface DeadNodeRemoval {
@@ -49,6 +37,9 @@ interface Removed {
   /** By uid. */
   readonly pods: Map<string, RemovedPod>
   readonly services: Set<string>
+  /** Keys of the EndpointSlices that this replica has changed itself. */
+  readonly slices: Set<string>
+  readonly nodeReturn: NodeReturn
 }
 
 export class EndpointRemover {
@@ -64,10 +55,12 @@ export class EndpointRemover {
 
   /** Rejects if a pod could not be changed: then the node must be assessed again. */
   async remove({ node, removal, silentMs, renewTime }: DeadNodeRemoval): Promise<void> {
-    const { clock, report } = this.#deps
+    const { clock, report, view } = this.#deps
     const startedAt = clock.now()
+    const silent = { node, silentSince: startedAt - silentMs, renewTime, bootId: view.bootId(node) }
     const { removed, excluded, errors } = await this.#removePods(removal)
-    const { pods, services } = this.#removed.get(node) ?? this.#start(node, renewTime)
+    const all = this.#removed.get(node) ?? this.#start(silent)
+    const { pods, services } = all
     if (removed.length > 0) {
       for (const pod of removed) pods.set(pod.uid, pod)
       for (const service of removal.services) services.add(service)
@@ -75,9 +68,16 @@ export class EndpointRemover {
       const { protectedServices } = removal
       const ms = Math.round(silentMs + clock.now() - startedAt)
       report({ action: 'removed', node, ...counts, protectedServices, ms })
-      void this.#updateSlices(new Set(pods.keys()))
+      void this.#updateSlices(node, all)
     }
+    // The node may have answered during the requests.
+    all.nodeReturn.update()
     if (errors.length > 0) throw errors.find(isTransient) ?? errors[0]
+  }
+
+  /** Call it after each change of the reports. */
+  update(): void {
+    for (const { nodeReturn } of this.#removed.values()) nodeReturn.update()
   }
 
   /** kube-proxy processes the first change at once, and others up to a second later: what clients use comes first. */
@@ -95,84 +95,65 @@ export class EndpointRemover {
     }
   }
 
-  #start(node: string, renewTime: string | undefined): Removed {
-    const removed: Removed = { pods: new Map(), services: new Set() }
+  #start(silent: SilentNode): Removed {
+    const { node } = silent
+    const pods = new Map<string, RemovedPod>()
+    // Only one replica set the pods to not ready and reports it. All count false alarms.
+    const report = (action: NodeFailureInput) => {
+      if (pods.size > 0) this.#deps.report({ ...action, pods: pods.size })
+    }
+    const nodeReturn = new NodeReturn({ ...this.#deps, report }, silent)
+    const removed: Removed = { pods, services: new Set(), slices: new Set(), nodeReturn }
     this.#removed.set(node, removed)
-    void this.#awaitReturn(node, removed.pods, renewTime)
+    void nodeReturn.awayMs.then(async (ms) => {
+      this.#removed.delete(node)
+      if (ms === undefined) return
+      await this.#restore(removed)
+      if (!this.#deps.signal.aborted) report({ action: 'restored', node, ms })
+    })
     return removed
   }
 
-  /** Removes the pods from EndpointSlices in which they are still ready. */
-  async #updateSlices(uids: ReadonlySet<string>): Promise<void> {
+  /** Removes the pods from EndpointSlices in which they are still ready, unless the node is back. */
+  async #updateSlices(node: string, removed: Removed): Promise<void> {
     const { clock, signal, view } = this.#deps
+    const uids = new Set(removed.pods.keys())
     for (let attempt = 0; attempt < SLICE_ATTEMPTS; attempt++) {
       await delay(clock, SLICE_DELAY_MS, signal)
-      const slices = signal.aborted ? [] : view.slicesWith(uids)
+      const isOver = signal.aborted || this.#removed.get(node) !== removed
+      const slices = isOver ? [] : view.slicesWith(uids)
       if (slices.length === 0) return
-      // A conflict means that the endpointslice controller works.
-      await Promise.allSettled(slices.map((key) => this.#writer.removeFromSlice(key, uids)))
+      for (const key of slices) removed.slices.add(key)
+      await this.#setInSlices(slices, uids, false)
     }
   }
 
-  /** Ends when the pods are restored, or the node was deleted. `renewTime`: last renewal of the node's Lease before. */
-  async #awaitReturn(
-    node: string,
-    pods: ReadonlyMap<string, RemovedPod>,
-    renewTime: string | undefined,
-  ): Promise<void> {
-    const { client, clock, failures, signal, view } = this.#deps
-    // Only one replica set the pods to not ready and reports it. All count false alarms.
-    const report = (action: NodeFailureInput) => pods.size > 0 && this.#deps.report(action)
-    const bootId = view.bootId(node)
-    const removedAt = clock.now()
-    let [renewedAt, isDeleted] = [renewTime, false]
-    /** Returns whether the Lease was renewed since the last call. */
-    const isRenewed = async (): Promise<boolean> => {
-      const previous = renewedAt
-      try {
-        renewedAt = await readRenewTime(client, node)
-      } catch (error) {
-        isDeleted = hasStatus(error, 404)
-      }
-      return renewedAt !== previous
-    }
-    const isOver = () => signal.aborted || isDeleted
-    do {
-      const checkMs = Math.max(MIN_CHECK_MS, (clock.now() - removedAt) / 4)
-      await delay(clock, Math.min(MAX_CHECK_MS, checkMs), signal)
-    } while (!(await isRenewed()) && !isOver())
-    const ms = Math.round(clock.now() - removedAt)
-    if (!isOver() && ms <= FALSE_ALARM_MS) {
-      // The kubelet reports a new boot a moment after it has renewed its Lease: then the node really was dead.
-      await delay(clock, MIN_CHECK_MS, signal)
-      if (!isOver() && view.bootId(node) === bootId) {
-        const reason = failures.falseAlarm(node, clock.now()) ? 'falseAlarms' : undefined
-        report({ action: 'falseAlarm', node, reason, pods: pods.size })
-      }
-    }
-    // The node may die again meanwhile: then it must be alive for two checks. A kubelet can renew its Lease rarely.
-    for (let alive = 1; alive < 2 && !isOver();) {
-      await delay(clock, RESTORE_DELAY_MS, signal)
-      // A kubelet without container runtime also renews its Lease.
-      const isReported = failures.reports.of(node, clock.now()).length > 0
-      if (isReported || view.readyMs(node) === undefined) alive = 0
-      else if (await isRenewed()) alive++
-    }
-    if (!isOver()) {
-      await Promise.all([...pods.values()].map((pod) => this.#restore(pod)))
-      if (!signal.aborted) report({ action: 'restored', node, pods: pods.size, ms })
-    }
-    this.#removed.delete(node)
+  async #restore({ pods, slices }: Removed): Promise<void> {
+    const uids = await Promise.all(
+      [...pods].map(async ([uid, pod]) => ((await this.#restorePod(pod)) ? [uid] : [])),
+    )
+    await this.#setInSlices([...slices], new Set(uids.flat()), true)
   }
 
-  async #restore(pod: RemovedPod): Promise<void> {
+  /** Returns whether this replica has set the pod to ready. */
+  async #restorePod(pod: RemovedPod): Promise<boolean> {
     const { clock, signal } = this.#deps
-    for (let attempt = 0; attempt < MAX_ATTEMPTS && !signal.aborted; attempt++) {
+    for (let attempt = 0; attempt < RESTORE_ATTEMPTS && !signal.aborted; attempt++) {
       try {
         return await this.#writer.restorePod(pod)
       } catch {
-        await delay(clock, MIN_CHECK_MS, signal)
+        await delay(clock, RESTORE_RETRY_MS, signal)
       }
     }
+    return false
+  }
+
+  /** Never rejects: a conflict means that the endpointslice controller works. */
+  async #setInSlices(
+    keys: readonly string[],
+    uids: ReadonlySet<string>,
+    ready: boolean,
+  ): Promise<void> {
+    await Promise.allSettled(keys.map((key) => this.#writer.setInSlice(key, uids, ready)))
   }
 }

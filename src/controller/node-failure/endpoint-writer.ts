@@ -6,7 +6,7 @@
  * excluded, so this needs no permission to read pods.
  */
 import { DEAD_NODES } from '../../core/config/annotations.ts'
-import { parsePodEndpoints } from '../../core/node-failure/removal.ts'
+import { mayBeReady, parsePodEndpoints } from '../../core/node-failure/removal.ts'
 import type { PodRef } from '../../core/node-failure/removal.ts'
 import { formatTime } from '../../core/rfc3339.ts'
 import { ApiError, hasStatus } from '../../ports/cluster.ts'
@@ -20,6 +20,8 @@ const MESSAGE = 'the node does not answer the speakers of the other nodes'
 /** A pod that was set to not ready. */
 export interface RemovedPod extends PodRef {
   readonly resourceVersion: string | undefined
+  /** False: its kubelet had called it not ready already, which the EndpointSlices did not show yet. */
+  readonly wasReady: boolean
 }
 
 export interface RemovalResult {
@@ -41,8 +43,9 @@ export class EndpointWriter {
     const condition = { status: 'False', reason: REASON, message: MESSAGE }
     const results = await Promise.allSettled(
       pods.map(async (pod): Promise<RemovedPod> => {
-        const { metadata } = await this.#setReady(pod, { uid: pod.uid }, condition)
-        return { ...pod, resourceVersion: metadata.resourceVersion }
+        const written = await this.#setReady(pod, { uid: pod.uid }, condition)
+        const { resourceVersion } = written.metadata
+        return { ...pod, resourceVersion, wasReady: mayBeReady(written) }
       }),
     )
     const errors = results.flatMap((it) => (it.status === 'rejected' ? [it.reason as unknown] : []))
@@ -53,22 +56,25 @@ export class EndpointWriter {
     }
   }
 
-  /** Restores a pod, unless another program has written its status since: usually the kubelet. */
-  async restorePod({ resourceVersion = '', ...pod }: RemovedPod): Promise<void> {
+  /** Restores a pod, unless another program has written it since: usually the kubelet. Returns whether it did. */
+  async restorePod({ resourceVersion = '', wasReady, ...pod }: RemovedPod): Promise<boolean> {
+    if (!wasReady) return false
     try {
       await this.#setReady(pod, { resourceVersion }, { status: 'True' })
+      return true
     } catch (error) {
       if (!isOutdated(error)) throw error
+      return false
     }
   }
 
-  /** Does the work of the endpointslice controller, which may have failed with the node. */
-  async removeFromSlice(key: string, pods: ReadonlySet<string>): Promise<void> {
+  /** Does the work of the endpointslice controller, which may have failed with the node. `pods`: their uids. */
+  async setInSlice(key: string, pods: ReadonlySet<string>, ready: boolean): Promise<void> {
     const [namespace = '', name = ''] = key.split('/')
     const slice = await this.#cluster.get(ENDPOINT_SLICES, { namespace, name })
     const refs = parsePodEndpoints(slice)?.endpoints ?? []
-    if (!refs.some(({ ready, pod }) => ready && pods.has(pod.uid))) return
-    await this.#cluster.update(ENDPOINT_SLICES, withoutReadiness(slice, pods))
+    if (!refs.some((it) => it.ready !== ready && pods.has(it.pod.uid))) return
+    await this.#cluster.update(ENDPOINT_SLICES, withReadiness(slice, pods, ready))
   }
 
   #setReady(
@@ -87,14 +93,15 @@ export class EndpointWriter {
 }
 
 interface RawEndpoint {
-  readonly conditions?: object
+  readonly conditions?: { readonly terminating?: boolean }
   readonly targetRef?: { readonly uid?: string }
 }
 
-function withoutReadiness(slice: KubeObject, pods: ReadonlySet<string>): KubeObject {
+function withReadiness(slice: KubeObject, pods: ReadonlySet<string>, serving: boolean): KubeObject {
   const endpoints = (slice['endpoints'] as readonly RawEndpoint[]).map((endpoint) => {
     if (!pods.has(endpoint.targetRef?.uid ?? '')) return endpoint
-    return { ...endpoint, conditions: { ...endpoint.conditions, ready: false, serving: false } }
+    const ready = serving && !endpoint.conditions?.terminating
+    return { ...endpoint, conditions: { ...endpoint.conditions, ready, serving } }
   })
   return { ...slice, endpoints }
 }

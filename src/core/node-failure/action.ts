@@ -12,6 +12,7 @@ import { countOf, formatList } from '../format-list.ts'
 import { parseJson } from '../parse-json.ts'
 import { formatAdvice } from '../reasons/advice.ts'
 import type { Remedy } from '../reasons/advice.ts'
+import { GONE_MS } from './dead-nodes.ts'
 import type { GuardRail } from './guard-rails.ts'
 
 export type { GuardRail }
@@ -37,7 +38,7 @@ const nodeFailure = z.object({
   /** A NodeFailureAction. A string, since later versions may add actions. */
   action: z.string(),
   node: z.string(),
-  /** `suppressed`: the GuardRail. `falseAlarm`: `falseAlarms` if the controller stops acting after it. */
+  /** `suppressed`: the GuardRail. `falseAlarm`: `falseAlarms` if the controller now waits until a node is gone. */
   reason: z.string().optional(),
   /** Pods changed by the action. */
   pods: z.number().default(0),
@@ -79,7 +80,7 @@ const MESSAGES: Readonly<Record<NodeFailureAction, (value: NodeFailureAnnotation
     `the node does not respond, but its pods stay ready: ${SUPPRESSION_TEXTS[reason as GuardRail]}`,
   restored: ({ ms = 0 }) => `the node responds again; its pods were not ready for ${seconds(ms)}`,
   falseAlarm: ({ reason }) =>
-    'the kubelet of the node works, although speakers got no answer from the node' +
+    'the node was alive, although speakers got no answer from it' +
     (reason === undefined ? '' : `; ${SUPPRESSION_TEXTS.falseAlarms}`),
 }
 
@@ -95,8 +96,7 @@ const REMEDIES: Readonly<Record<NodeFailureAction, Remedy | undefined>> = {
 
 /** Reasons why the pods of a dead node stay ready, for users. */
 export const SUPPRESSION_TEXTS: Readonly<Record<GuardRail, string>> = {
-  falseAlarms:
-    'after two false alarms within an hour, no pods are changed until the controllers restart',
+  falseAlarms: `after two false alarms within an hour, the controller waits until a node has been silent for ${GONE_MS / 1000} s`,
   notConfirmed: 'fewer than two speakers report this',
   noMajority: 'the speakers that report this reach only half of all speakers or fewer',
   tooManyNodes: 'several nodes failed within a minute',
@@ -119,7 +119,7 @@ const exceptions = ({ protectedServices, excludedPods }: NodeFailureAnnotation):
     ? ''
     : `; kept the last ready endpoint of ${formatList(protectedServices)}`)
 
-const seconds = (ms: number): string => `${Math.round(ms / 1000)} s`
+const seconds = (ms: number): string => `${(ms / 1000).toFixed(ms < 10_000 ? 1 : 0)} s`
 
 /** Returns undefined if the annotation is missing or invalid. */
 export const parseNodeFailureAnnotation = (

@@ -19,6 +19,9 @@
 export const NODE_FAILURE_CAUSES = ['nodeGone', 'shutdown'] as const
 export type NodeFailureCause = (typeof NODE_FAILURE_CAUSES)[number]
 
+/** About the time after which MetalLB declares a node dead. */
+export const GONE_MS = 6000
+
 export interface DeadNode {
   /** Name of the Node object. */
   readonly node: string

@@ -19,15 +19,17 @@ const SITUATION: Situation = {
   allNodes: 4,
   readyMs: 60_000,
   kubeletsAlive: true,
-  isOff: false,
-  hadFalseAlarm: false,
+  silentMs: 700,
+  waitsForGone: false,
+  hadLiveKubelet: false,
   removal: { pods: [POD], exposedPods: new Set(), services: ['d/a'], protectedServices: ['d/b'] },
 }
 
 const CASES: readonly [Partial<Situation>, GuardRail | undefined][] = [
   [{}, undefined],
   [{ kubeletsAlive: undefined }, undefined],
-  [{ isOff: true }, 'falseAlarms'],
+  [{ waitsForGone: true, silentMs: 5999 }, 'falseAlarms'],
+  [{ waitsForGone: true, silentMs: 6000 }, undefined],
   [{ reports: [report(2, 3)] }, 'notConfirmed'],
   [{ reports: [] }, 'notConfirmed'],
   // Two nodes; and both halves of a cluster of four.
@@ -39,7 +41,7 @@ const CASES: readonly [Partial<Situation>, GuardRail | undefined][] = [
   [{ deadNodes: 2, allNodes: 10 }, undefined],
   [{ readyMs: undefined }, 'nodeNotReady'],
   [{ readyMs: 59_999 }, 'nodeNotReady'],
-  [{ hadFalseAlarm: true }, 'restoredByKubelet'],
+  [{ hadLiveKubelet: true }, 'restoredByKubelet'],
   [
     { removal: { pods: [], exposedPods: new Set(), services: [], protectedServices: ['d/b'] } },
     'lastEndpoints',

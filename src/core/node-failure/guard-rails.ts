@@ -1,7 +1,8 @@
 /**
  * Guard rails: reasons not to remove the endpoints of a node that speakers report dead. Kubernetes removes them
- * after 40 to 60 s in any case, so doubt costs little. A false alarm costs the capacity of a node for 10 s.
+ * after 40 to 60 s in any case, so doubt costs little. A false alarm costs the capacity of a node until it answers.
  */
+import { GONE_MS } from './dead-nodes.ts'
 import type { Removal } from './removal.ts'
 import type { DeadNodeReport } from './report.ts'
 
@@ -26,10 +27,12 @@ export interface Situation {
   readonly readyMs: number | undefined
   /** Whether most kubelets renew their Leases; undefined if not checked yet. */
   readonly kubeletsAlive: boolean | undefined
-  /** Two false alarms within an hour, since the controller started. */
-  readonly isOff: boolean
-  /** A false alarm about this node within the last ten minutes. */
-  readonly hadFalseAlarm: boolean
+  /** Time since the last sign of life of the node. */
+  readonly silentMs: number
+  /** There were two false alarms within an hour, the second one less than an hour ago. */
+  readonly waitsForGone: boolean
+  /** Within the last ten minutes, the kubelet of this node worked while speakers reported the node. */
+  readonly hadLiveKubelet: boolean
   readonly removal: Removal
 }
 
@@ -37,8 +40,8 @@ const seesMajority = ({ aliveSpeakers, allSpeakers }: DeadNodeReport): boolean =
   2 * aliveSpeakers > allSpeakers
 
 const GUARD_RAILS = {
-  /** Two false alarms within an hour: no more actions until the controller restarts. */
-  falseAlarms: ({ isOff }) => isOff,
+  /** Two false alarms within an hour: nodes of this cluster stall, so a node must be gone, not only silent. */
+  falseAlarms: ({ waitsForGone, silentMs }) => waitsForGone && silentMs < GONE_MS,
   /** Fewer than two speakers report the node, or they stopped doing so. */
   notConfirmed: ({ reports }) => reports.length < MIN_MONITORS,
   /** The speakers that report it see half of all speakers or fewer: they may be cut off themselves. */
@@ -47,8 +50,8 @@ const GUARD_RAILS = {
   tooManyNodes: ({ deadNodes, allNodes }) => deadNodes > maxDeadNodes(allNodes),
   /** The Node does not exist, is not ready by Kubernetes, or has been for less than a minute. */
   nodeNotReady: ({ readyMs }) => readyMs === undefined || readyMs < MIN_READY_MS,
-  /** A false alarm a short time ago, after which the kubelet of the node restored the pods. */
-  restoredByKubelet: ({ hadFalseAlarm }) => hadFalseAlarm,
+  /** Only the speakers were cut off from the node a short time ago. Its kubelet would restore the pods again. */
+  restoredByKubelet: ({ hadLiveKubelet }) => hadLiveKubelet,
   /** Every Service on the node would lose its last ready endpoint. */
   lastEndpoints: ({ removal }) => removal.pods.length === 0 && removal.protectedServices.length > 0,
   /** Most kubelets did not renew their Leases: the control plane is at fault. */

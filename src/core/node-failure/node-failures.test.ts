@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { GONE_MS } from './dead-nodes.ts'
 import { NodeFailures } from './node-failures.ts'
-import type { ClusterState } from './node-failures.ts'
+import type { ClusterState, LifeSign } from './node-failures.ts'
 
 const slice = {
   service: 'd/s',
@@ -52,6 +53,10 @@ class Controller {
     if (dead.length === 0) reports.remove(speaker)
     else reports.set(speaker, { sequence: ++this.#sequence, nodes, ...counts }, this.now)
     return this
+  }
+
+  falseAlarm(node: string, sign: LifeSign = 'speaker'): boolean {
+    return this.failures.falseAlarm(node, sign, this.now)
   }
 
   /** Acts if it may. Returns the nodes, and the reasons for the others. */
@@ -129,21 +134,33 @@ test('node-failure/node-failures: a second node within a minute', () => {
   assert.equal(controller.act(), 'w5 removed')
 })
 
-test('node-failure/node-failures: false alarms exclude the node, two of them all nodes', () => {
+test('node-failure/node-failures: a live kubelet excludes its node for ten minutes, a stall does not', () => {
+  const stalled = new Controller()
+  assert.equal(stalled.falseAlarm('w3'), false)
+  assert.equal(stalled.report('w1', 'w3').report('w2', 'w3').act(), 'w3 removed')
   const controller = new Controller()
-  assert.equal(controller.failures.falseAlarm('w3', controller.now), false)
+  assert.equal(controller.falseAlarm('w3', 'kubelet'), false)
   assert.equal(controller.report('w1', 'w3').report('w2', 'w3').act(), 'w3 restoredByKubelet')
   controller.wait(600_001).report('w1', 'w3').report('w2', 'w3')
   assert.equal(controller.act(), 'w3 removed')
-  assert.equal(controller.failures.falseAlarm('w3', controller.now), true)
-  controller.wait(7_200_000).report('w1', 'w4').report('w2', 'w4')
-  assert.equal(controller.act(), 'w4 falseAlarms')
+})
+
+test('node-failure/node-failures: for an hour after two false alarms, a node must be gone', () => {
+  const controller = new Controller()
+  controller.falseAlarm('w3')
+  assert.equal(controller.wait(3_000_000).falseAlarm('w5'), true)
+  const reportAfter = (ms: number, node: string) =>
+    controller.wait(ms).report('w1', node).report('w2', node).act()
+  assert.equal(reportAfter(3_000_000, 'w4'), 'w4 falseAlarms')
+  assert.equal(reportAfter(5299, 'w4'), 'w4 falseAlarms')
+  assert.equal(reportAfter(1, 'w4'), 'w4 removed')
+  assert.equal(reportAfter(600_000, 'w3'), 'w3 removed')
 })
 
 test('node-failure/node-failures: false alarms more than an hour apart', () => {
   const controller = new Controller()
-  assert.equal(controller.failures.falseAlarm('w3', controller.now), false)
-  assert.equal(controller.failures.falseAlarm('w4', controller.wait(3_600_001).now), false)
+  assert.equal(controller.falseAlarm('w3'), false)
+  assert.equal(controller.wait(3_600_001).falseAlarm('w4'), false)
 })
 
 test('node-failure/node-failures: a suppressed action is reported once, after 2 s', () => {
@@ -163,20 +180,21 @@ const step = fc.oneof(
   fc.record({ falseAlarm: fc.constantFrom(...NODES) }),
 )
 
-test('node-failure/node-failures: at most one of five nodes in a minute, none when it is off', () => {
+test('node-failure/node-failures: at most one of five nodes in a minute, no silent one after false alarms', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const controller = new Controller()
       const removed: { node: string; at: number }[] = []
-      let isOff = false
+      let waitsForGone = false
       for (const it of steps) {
         if ('waitMs' in it) controller.wait(it.waitMs)
         else if ('speaker' in it) controller.report(it.speaker, ...it.dead)
-        else isOff = controller.failures.falseAlarm(it.falseAlarm, controller.now)
+        else waitsForGone = controller.falseAlarm(it.falseAlarm)
         for (const decision of controller.act().split(',')) {
           const [node = '', result] = decision.split(' ')
           if (result === 'removed') removed.push({ node, at: controller.now })
-          assert.ok(result !== 'removed' || !isOff)
+          const { silentMs } = controller.failures.assess(node, STATE, controller.now)
+          assert.ok(result !== 'removed' || !waitsForGone || silentMs >= GONE_MS)
         }
       }
       for (const { at } of removed) {

@@ -8,10 +8,10 @@ import { ReceivedReports } from './received-reports.ts'
 import { planRemoval } from './removal.ts'
 import type { PodEndpoints, Removal } from './removal.ts'
 
-const RECENT_FALSE_ALARM_MS = 600_000
+const LIVE_KUBELET_MS = 600_000
 /** Longer than a node that died up to a minute later is reported. */
 const MAX_DEATH_AGE_MS = 3 * RECENT_DEATH_MS
-/** With two false alarms within this time, the controller stops acting. */
+/** With two false alarms within this time, the controller waits until a node is gone, and keeps doing so for as long. */
 const FALSE_ALARM_WINDOW_MS = 3_600_000
 /** The second report, or the return of the node, may still arrive. */
 const MIN_SUPPRESSED_MS = 2000
@@ -39,11 +39,14 @@ export interface Assessment {
   readonly reason: GuardRail | undefined
 }
 
+/** The sign of life that proved an alarm false: the speakers reach the node again, or its kubelet works although they do not. */
+export type LifeSign = 'speaker' | 'kubelet'
+
 export class NodeFailures {
   readonly reports = new ReceivedReports()
   readonly #deaths = new Map<string, Death>()
-  #falseAlarms: { readonly node: string; readonly at: number }[] = []
-  #isOff = false
+  #falseAlarms: { readonly node: string; readonly sign: LifeSign; readonly at: number }[] = []
+  #waitsForGoneUntil = -Infinity
 
   /** Returns the dead nodes that must be assessed: each one is handled once per death. */
   update(now: number): string[] {
@@ -85,16 +88,14 @@ export class NodeFailures {
       ({ startedAt, silentSince }) =>
         isNear(startedAt, death?.startedAt) && isNear(silentSince, death?.silentSince),
     ).length
-    const hadFalseAlarm = this.#falseAlarms.some(
-      (alarm) => alarm.node === node && now - alarm.at <= RECENT_FALSE_ALARM_MS,
+    const hadLiveKubelet = this.#falseAlarms.some(
+      (it) => it.node === node && it.sign === 'kubelet' && now - it.at <= LIVE_KUBELET_MS,
     )
     const reports = this.reports.of(node, now)
-    const own = { reports, deadNodes, hadFalseAlarm, isOff: this.#isOff, removal }
-    return {
-      removal,
-      silentMs: Math.round(now - (death?.silentSince ?? now)),
-      reason: suppressionReason({ ...cluster, ...own }),
-    }
+    const silentMs = Math.round(now - (death?.silentSince ?? now))
+    const waitsForGone = now < this.#waitsForGoneUntil
+    const own = { reports, deadNodes, silentMs, waitsForGone, hadLiveKubelet, removal }
+    return { removal, silentMs, reason: suppressionReason({ ...cluster, ...own }) }
   }
 
   #isReported(node: string, now: number): boolean {
@@ -114,11 +115,12 @@ export class NodeFailures {
     return death.loggedReasons.size < death.loggedReasons.add(reason).size
   }
 
-  /** The node was alive. Returns whether the controller stops acting from now on. */
-  falseAlarm(node: string, now: number): boolean {
+  /** The node was alive. Returns whether the controller now waits until a node is gone. */
+  falseAlarm(node: string, sign: LifeSign, now: number): boolean {
     this.#falseAlarms = this.#falseAlarms.filter(({ at }) => now - at <= FALSE_ALARM_WINDOW_MS)
-    this.#falseAlarms.push({ node, at: now })
-    this.#isOff ||= this.#falseAlarms.length > 1
-    return this.#isOff
+    this.#falseAlarms.push({ node, sign, at: now })
+    const isRepeated = this.#falseAlarms.length > 1
+    if (isRepeated) this.#waitsForGoneUntil = now + FALSE_ALARM_WINDOW_MS
+    return isRepeated
   }
 }

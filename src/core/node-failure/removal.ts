@@ -1,5 +1,7 @@
 /** Which pods of a dead node are set to not ready: never one that a Service needs as its last ready endpoint. */
+import * as z from 'zod'
 import { compareText } from '../compare.ts'
+import { findCondition } from '../config/conditions.ts'
 import { parseSliceObject } from '../config/endpoint-slice.ts'
 
 export interface PodRef {
@@ -88,6 +90,19 @@ export function planRemoval(
     services: unique(removable.map(({ service }) => service)),
     protectedServices: unique(groups.filter(isLast).map(([, { service }]) => service)),
   }
+}
+
+const gatedPod = z.object({
+  spec: z.object({ readinessGates: z.array(z.object({ conditionType: z.string() })) }),
+})
+
+/** Returns whether the other conditions of a pod, from which its kubelet computes Ready, allow it to be ready. */
+export function mayBeReady(pod: unknown): boolean {
+  const gates = gatedPod.safeParse(pod).data?.spec.readinessGates ?? []
+  return (
+    findCondition(pod, 'ContainersReady')?.isTrue !== false &&
+    gates.every(({ conditionType }) => findCondition(pod, conditionType)?.isTrue)
+  )
 }
 
 const keyOf = ({ namespace, name, uid }: PodRef): string => `${namespace}/${name} ${uid}`

@@ -21,6 +21,7 @@ const CONDITIONS = [
   { type: 'Ready', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' },
 ]
 const IP = '10.0.0.9'
+const GATE = 'example.com/gate'
 
 let api: ApiServer
 let admin: Cluster
@@ -65,10 +66,11 @@ async function createPod(
   name: string,
   annotations: Readonly<Record<string, string>> = {},
   namespace = NAMESPACE,
+  more: object = {},
 ): Promise<KubeObject> {
   const metadata = { namespace, name, annotations }
   const spec = { containers: [{ name: 'c', image: 'i' }], automountServiceAccountToken: false }
-  await admin.create(PODS, { metadata, spec })
+  await admin.create(PODS, { metadata, spec: { ...spec, ...more } })
   const status = { phase: 'Running', podIP: IP, podIPs: [{ ip: IP }], conditions: CONDITIONS }
   return admin.patch(PODS, metadata, { status }, { subresource: 'status' })
 }
@@ -111,6 +113,24 @@ test('dead nodes: the controller sets pods to not ready, and restores them', asy
   await writer.restorePod(b)
   assert.equal(await readyOf(pods[1]), 'Initialized=True,Ready=False')
 })
+
+for (const [type, isTrue, expected] of [
+  ['ContainersReady', true, 'True'],
+  ['ContainersReady', false, 'False'],
+  [GATE, true, 'True'],
+  [GATE, false, 'False'],
+] as const) {
+  test(`dead nodes: a pod that had ${type} ${isTrue} before the removal gets Ready=${expected}`, async () => {
+    const readinessGates = type === GATE ? [{ conditionType: GATE }] : []
+    const pod = await createPod(`before-${attempts++}`, {}, NAMESPACE, { readinessGates })
+    // The EndpointSlice may still list the pod as ready.
+    const conditions = ['Ready', type].map((type) => ({ type, status: isTrue ? 'True' : 'False' }))
+    await admin.patch(PODS, refOf(pod), { status: { conditions } }, { subresource: 'status' })
+    const { removed } = await writer.removePods([refOf(pod)])
+    await writer.restorePod(removed[0] ?? assert.fail('not removed'))
+    assert.match(await readyOf(pod), new RegExp(`\\bReady=${expected}`))
+  })
+}
 
 test('dead nodes: pods that were deleted or replaced are skipped', async () => {
   const pod = refOf(await createPod('replaced'))
@@ -156,7 +176,7 @@ test('dead nodes: the controller changes the readiness of endpoints, and nothing
     endpoints: [{ ...endpoint, targetRef: { kind: 'Pod', name: 'a', uid: 'u' } }],
     ports: [{ port: 80 }],
   })
-  await writer.removeFromSlice(`${NAMESPACE}/s`, new Set(['u']))
+  await writer.setInSlice(`${NAMESPACE}/s`, new Set(['u']), false)
   const changed = await controller.get(ENDPOINT_SLICES, slice.metadata)
   assert.match(JSON.stringify(changed['endpoints']), /"ready":false,"serving":false/)
   for (const change of [
@@ -169,6 +189,9 @@ test('dead nodes: the controller changes the readiness of endpoints, and nothing
     const request = controller.update(ENDPOINT_SLICES, { ...changed, ...change })
     assert.match((await refusalOf(request)) ?? '', /may only change the conditions/)
   }
+  await writer.setInSlice(`${NAMESPACE}/s`, new Set(['u']), true)
+  const restored = await controller.get(ENDPOINT_SLICES, slice.metadata)
+  assert.deepEqual(restored['endpoints'], slice['endpoints'])
 })
 
 test('dead nodes: the controller cannot read pods, and reads the Leases of the kubelets', async () => {
