@@ -22,7 +22,7 @@ const LONG_AGO = '2026-01-01T00:00:00Z'
 const SLICE_LABELS = {
   'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
 }
-const DEAD = { cause: 'nodeGone', monitored: true } as const
+const DEAD = { state: 'silent', cause: 'nodeGone', monitored: true } as const
 
 export class DeadNodeCluster {
   readonly cluster = new FakeCluster()

@@ -14,13 +14,16 @@ const NODES = new Map(
   ]),
 )
 
-export const dead = (...nodes: string[]) => ({
+const deadNodes = (nodes: readonly string[], state: 'silent' | 'gone') => ({
   nodes: nodes.map((node) => {
-    return { node, cause: 'nodeGone' as const, silentSince: 0, monitored: true }
+    return { node, state, cause: 'nodeGone' as const, silentSince: 0, monitored: true }
   }),
   aliveSpeakers: 3 - nodes.length,
   allSpeakers: 3,
 })
+
+export const dead = (...nodes: string[]) => deadNodes(nodes, 'gone')
+export const silent = (...nodes: string[]) => deadNodes(nodes, 'silent')
 
 /** `stored`: the previous nodes in the kernel. */
 export function setUp(stored: readonly string[] = []) {

@@ -1,9 +1,10 @@
 /** Timings of the fast failure detector (failure-detector.ts) and their presets, in ms. */
+import { GONE_MS } from '../node-failure/dead-nodes.ts'
 
 export type DetectorProfile = Readonly<typeof STEADY>
 
 /** `memberlist`: no detector beside memberlist's own probes. */
-export type DetectionMode = 'steady' | 'fast' | 'memberlist'
+export type DetectionMode = 'steady' | 'fast' | 'patient' | 'memberlist'
 
 /** Detects an unplugged cable in 0.6 to 0.8 s. */
 export const STEADY = {
@@ -15,6 +16,10 @@ export const STEADY = {
   fastProbeIntervalMs: 60,
   /** Neither the member nor its kernel answers for this long: the node or its link is down. */
   nodeTimeoutMs: 600,
+  /** The same for a host that has lost its speaker before. */
+  hostTimeoutMs: 600,
+  /** A node that is silent for this long is gone (node-failure/dead-nodes.ts). */
+  goneAfterMs: GONE_MS,
   /** The kernel answers but the member does not for this long: the speaker hangs. */
   speakerTimeoutMs: 2000,
   /** A timer that fires this late means that this process was paused. */
@@ -33,14 +38,26 @@ export const FAST: DetectorProfile = {
   fastProbeAfterMs: 35,
   fastProbeIntervalMs: 20,
   nodeTimeoutMs: 200,
+  hostTimeoutMs: 200,
+  goneAfterMs: 0,
   speakerTimeoutMs: 1500,
   pauseThresholdMs: 40,
   ownershipLeaseMs: 180,
 }
 
+/** Moves no address of a node that is silent or frozen for up to 4 s. A speaker that crashes or leaves is still noticed at once. */
+export const PATIENT: DetectorProfile = {
+  ...STEADY,
+  fastProbeIntervalMs: 200,
+  nodeTimeoutMs: 5000,
+  speakerTimeoutMs: 5000,
+  ownershipLeaseMs: 4500,
+}
+
 export const DETECTOR_PROFILES: Readonly<Record<DetectionMode, DetectorProfile | undefined>> = {
   steady: STEADY,
   fast: FAST,
+  patient: PATIENT,
   memberlist: undefined,
 }
 
@@ -55,4 +72,4 @@ export const findsDeadNodes = ({ profile, detection }: DetectionOptions): boolea
   profile !== 'off' && DETECTOR_PROFILES[detection] !== undefined
 
 /** The same for users. */
-export const DEAD_NODES_NEED = 'memberlist, and --failure-detection=steady or fast'
+export const DEAD_NODES_NEED = 'memberlist, and --failure-detection=steady, fast or patient'

@@ -57,6 +57,7 @@ class Pair {
           if (this.hostAnswers) this.#soon((now) => this.#detector.hostAlive(effect.to.ip, now))
         },
       },
+      onHostChange: () => undefined,
       onSuspect: () => undefined,
       onDead: (_, cause, _suspectedBy, at) => this.deaths.push({ cause, at }),
       onSuppressed: (reason) => this.suppressed.push(reason),

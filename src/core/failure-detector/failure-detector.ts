@@ -20,6 +20,7 @@ import type { FailureCause, SuppressionReason } from '../memberlist/counters.ts'
 import type { DetectorProfile } from './detector-profiles.ts'
 import type { SocketAddress } from '../memberlist/effects.ts'
 import { HostMonitor } from './host-monitor.ts'
+import type { HostMonitorDeps, Link } from './host-monitor.ts'
 import { addressOf, isSameAddress, isUsable } from '../memberlist/members.ts'
 import type { Member, Members } from '../memberlist/members.ts'
 import { MonitoredMember } from './monitored-member.ts'
@@ -42,7 +43,7 @@ export interface FailureDetectorOptions {
   readonly paddedBytes: number
 }
 
-export interface FailureDetectorDeps {
+export interface FailureDetectorDeps extends Pick<HostMonitorDeps, 'onHostChange'> {
   readonly members: Members
   readonly timers: Timers
   readonly ticks: Ticks
@@ -79,8 +80,10 @@ export class FailureDetector {
       sendPadded: ({ member, address }, seqNo) =>
         deps.outbox.sendPadded(address, pingWithoutSource(member.name, seqNo)),
     })
-    const isConnected = (now: number) => this.#isConnected(now)
-    this.hostMonitor = new HostMonitor(options.profile, { ...deps, isConnected })
+    this.hostMonitor = new HostMonitor(options.profile, {
+      ...deps,
+      link: (now) => this.#findLink(now),
+    })
   }
 
   /** A member joined, returned, died or left, or its metadata changed. */
@@ -91,7 +94,7 @@ export class FailureDetector {
     else {
       this.#resetAfterPause(now)
       this.#remove(name)
-      if (monitored) this.hostMonitor.memberGone(monitored, now)
+      if (member) this.hostMonitor.memberGone(member, monitored, now)
     }
     if (!this.#assignment.isSet) this.#assignment.set(now + ASSIGN_DELAY_MS)
   }
@@ -173,6 +176,7 @@ export class FailureDetector {
       if (monitored) monitored.monitors = monitors
       else if (member) this.#add(member, monitors, now)
     }
+    this.hostMonitor.adoptHosts(now)
     this.mtuProbe.start(now)
   }
 
@@ -260,16 +264,14 @@ export class FailureDetector {
     return answered.length > 1 && answered.every((it) => it.isHostSilent(now, ms))
   }
 
-  /**
-   * Returns whether another member has just answered, or there is none. After the loss of several hosts at once, this node is
-   * probably cut off itself.
-   */
-  #isConnected(now: number): boolean {
-    const since = now - this.#options.profile.nodeTimeoutMs / 2
+  #findLink(now: number): Link {
+    if (!this.#hasCarrier) return 'down'
+    const since = now - this.#options.profile.hostTimeoutMs / 2
     const others = [...this.#monitored.values()]
     const hasAnswer = others.some(({ lastAckAt = -1 }) => lastAckAt >= since)
+    // After the loss of several hosts at once, this node is probably cut off itself.
     const isLast = others.length === 0 && this.hostMonitor.countSilent(since) <= 1
-    return this.#hasCarrier && (hasAnswer || isLast)
+    return hasAnswer || isLast ? 'connected' : 'alone'
   }
 
   #suppress(monitored: MonitoredMember, reason: SuppressionReason): void {

@@ -4,20 +4,25 @@ import { test } from 'node:test'
 import { Timers } from '../timers.ts'
 import { STEADY } from './detector-profiles.ts'
 import { HostMonitor } from './host-monitor.ts'
+import type { Link } from './host-monitor.ts'
+import type { Member } from '../memberlist/members.ts'
 import type { MonitoredMember } from './monitored-member.ts'
 
 const IP = Uint8Array.of(10, 0, 0, 2)
 const LOST_AT = 1000
 
+const memberOf = (member: object) => ({ name: 'w3', addr: IP, port: 7946, ...member }) as Member
+
 class Monitor {
   now = LOST_AT
   probes = 0
   hostAnswers = true
-  isConnected = true
+  link: Link = 'connected'
   readonly #timers = new Timers()
   readonly hosts = new HostMonitor(STEADY, {
     timers: this.#timers,
-    isConnected: () => this.isConnected,
+    link: () => this.link,
+    onHostChange: () => undefined,
     members: { self: 'w1', get: () => undefined, usable: () => [] },
     outbox: {
       sendToEach: () => undefined,
@@ -31,12 +36,11 @@ class Monitor {
 
   lose(member: { state: string; deathCause?: string }, answersProbes = true): this {
     const monitored = {
-      member: { name: 'w3', ...member },
-      address: { ip: IP, port: 7946 },
+      lastAckAt: LOST_AT - 100,
       hostAliveAt: LOST_AT - 100,
       answersHostProbes: () => answersProbes,
     }
-    this.hosts.memberGone(monitored as unknown as MonitoredMember, LOST_AT)
+    this.hosts.memberGone(memberOf(member), monitored as unknown as MonitoredMember, LOST_AT)
     return this
   }
 
@@ -95,12 +99,42 @@ test('failure-detector/host-monitor: silence of a host behind a firewall has no 
   assert.equal(monitor.run(10_000).dead, '')
 })
 
-test('failure-detector/host-monitor: a node that is cut off itself judges no host', () => {
+test('failure-detector/host-monitor: a node without a carrier judges no host', () => {
   const monitor = new Monitor().lose({ state: 'left' }).run(5000)
-  Object.assign(monitor, { hostAnswers: false, isConnected: false })
+  Object.assign(monitor, { hostAnswers: false, link: 'down' })
   assert.equal(monitor.run(10_000).dead, '')
-  Object.assign(monitor, { hostAnswers: true, isConnected: true })
+  monitor.link = 'alone'
+  assert.equal(monitor.run(1000).dead, '')
+  Object.assign(monitor, { hostAnswers: true, link: 'connected' })
   assert.equal(monitor.run(10_000).dead, '')
+})
+
+test('failure-detector/host-monitor: a node that reaches no member waits 6 s, reports nothing, and believes the first answer', () => {
+  const monitor = new Monitor().lose({ state: 'left' }).run(5000)
+  Object.assign(monitor, { hostAnswers: false, link: 'alone' })
+  assert.equal(monitor.run(5500).dead, '')
+  assert.equal(monitor.run(1000).hosts.dead[0]?.monitored, false)
+  Object.assign(monitor, { hostAnswers: true, link: 'connected' })
+  assert.equal(monitor.run(300).dead, '')
+})
+
+test('failure-detector/host-monitor: a host that stays silent is reported when other members answer again', () => {
+  const monitor = Object.assign(new Monitor(), { hostAnswers: false, link: 'alone' })
+  monitor.lose({ state: 'dead', deathCause: 'nodeGone' }).run(10_000)
+  monitor.link = 'connected'
+  assert.equal(monitor.run(1000).hosts.dead[0]?.monitored, true)
+})
+
+test('failure-detector/host-monitor: the host of another monitor is adopted only if some host answers probes', () => {
+  const monitor = new Monitor()
+  monitor.hostAnswers = false
+  monitor.hosts.memberGone(memberOf({ state: 'dead' }), undefined, monitor.now)
+  monitor.hosts.adoptHosts(monitor.now)
+  assert.equal(monitor.run(10_000).dead, '')
+  monitor.hosts.hostAlive(Uint8Array.of(10, 0, 0, 9), monitor.now)
+  monitor.hosts.adoptHosts(monitor.now)
+  assert.equal(monitor.run(500).dead, '')
+  assert.equal(monitor.run(200).dead, 'w3 nodeGone')
 })
 
 test('failure-detector/host-monitor: after a process pause the host has the whole timeout again', () => {

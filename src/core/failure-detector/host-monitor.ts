@@ -2,9 +2,13 @@
  * Monitors the hosts of members that died or left. Most of them only lost their speaker: an upgrade, a crash. One
  * whose kernel falls silent is a dead node, also if that happens later: before a reboot the speaker leaves first.
  *
- * Only monitors of the member do this (ring.ts), and only if its host answered probes before. They report dead nodes
- * to all members (reported-dead-nodes.ts).
+ * Only monitors of the member do this (ring.ts), unless its host ignores their probes. If they fail, too, as in one rack, the next
+ * members on the ring adopt the host. They report dead nodes to all members (reported-dead-nodes.ts).
+ *
+ * A node that reaches no other member may be cut off itself. It waits for GONE_MS, and then keeps its result to itself.
  */
+import { LruMap } from '../lru-map.ts'
+import { GONE_MS } from '../node-failure/dead-nodes.ts'
 import type { DeadNode } from '../node-failure/dead-nodes.ts'
 import { Deadline } from '../timers.ts'
 import type { Timers } from '../timers.ts'
@@ -12,12 +16,14 @@ import { sameBytes } from '../wire/bytes.ts'
 import { encodeDeadNodes } from '../node-failure/dead-nodes-message.ts'
 import type { DetectorProfile } from './detector-profiles.ts'
 import type { SocketAddress } from '../memberlist/effects.ts'
-import type { Members } from '../memberlist/members.ts'
+import { addressOf } from '../memberlist/members.ts'
+import type { Member, Members } from '../memberlist/members.ts'
 import type { MonitoredMember } from './monitored-member.ts'
 import type { Outbox } from '../memberlist/outbox.ts'
 import { verificationTags } from '../memberlist/verification-tags.ts'
+import { isMonitor } from './ring.ts'
 
-/** Interval of probes to a dead host. */
+/** Interval of probes to a dead host, and to all while no other member answers. */
 const DEAD_PROBE_INTERVAL_MS = 1000
 /** A speaker that does not return within this time was removed. */
 const SPEAKER_REMOVED_MS = 600_000
@@ -28,15 +34,26 @@ export const DEAD_NODE_TTL_MS = 90_000
 /** Bounds the memory. The oldest is forgotten. */
 const MAX_HOSTS = 100
 
-interface MonitoredHost {
+export type DeadHost = Omit<DeadNode, 'state'>
+
+/** `alone`: this node has a carrier, but no other member answers. */
+export type Link = 'connected' | 'alone' | 'down'
+
+interface LostHost {
   readonly name: string
   readonly address: SocketAddress
-  readonly hasLeft: boolean
   readonly lostAt: number
-  /** Last sign of life. */
+  /** Its kernel was alive after its speaker had gone. */
+  hasOutlivedSpeaker: boolean
+}
+
+interface MonitoredHost extends LostHost {
+  /** Last sign of life, or the start of the probes. */
   aliveAt: number
   probedAt: number
-  dead?: DeadNode
+  /** Until this time, the host has had too few probes that could reach it. */
+  exemptUntil: number
+  dead?: DeadHost | undefined
   /** A dead host answers again. */
   backSince?: number | undefined
 }
@@ -45,8 +62,9 @@ export interface HostMonitorDeps {
   readonly members: Pick<Members, 'self' | 'get' | 'usable'>
   readonly timers: Timers
   readonly outbox: Pick<Outbox, 'emit' | 'sendToEach'>
-  /** Returns false while no other member answers: this node may be cut off. */
-  readonly isConnected: (now: number) => boolean
+  readonly link: (now: number) => Link
+  /** A host was found dead or alive. */
+  readonly onHostChange: (now: number) => void
 }
 
 export class HostMonitor {
@@ -54,10 +72,14 @@ export class HostMonitor {
   readonly #deps: HostMonitorDeps
   /** By name of the member, oldest first. */
   readonly #hosts = new Map<string, MonitoredHost>()
+  /** The same for the hosts that other members monitor. */
+  readonly #otherHosts = new LruMap<string, LostHost>(MAX_HOSTS)
   readonly #nextRound: Deadline
   readonly #nextReport: Deadline
   /** Sequence number of the last report. */
   #seq = 0
+  /** Some host has answered a probe. Otherwise, the firewalls of this cluster may drop them. */
+  #areProbesAnswered = false
   #isSpeaker: (ip: Uint8Array) => boolean = () => true
 
   constructor(profile: DetectorProfile, deps: HostMonitorDeps) {
@@ -67,30 +89,45 @@ export class HostMonitor {
     this.#nextReport = new Deadline(deps.timers, (now) => this.#report(now))
   }
 
-  get dead(): DeadNode[] {
+  get dead(): DeadHost[] {
     return [...this.#hosts.values()].flatMap(({ dead }) => dead ?? [])
   }
 
-  /** Returns the number of hosts that have not answered since then, without those declared dead before. */
+  /** Returns the number of hosts that have not answered since then, without those that this node has reported. */
   countSilent(since: number): number {
-    return [...this.#hosts.values()].filter((it) => !it.dead && it.aliveAt <= since).length
+    const hosts = [...this.#hosts.values()]
+    return hosts.filter(({ dead, aliveAt }) => !dead?.monitored && aliveAt <= since).length
   }
 
-  /** A member that this node monitored died or left. */
-  memberGone(monitored: MonitoredMember, now: number): void {
-    if (!monitored.answersHostProbes(now)) return
-    const { member, address, hostAliveAt: aliveAt } = monitored
+  /** A member died or left. `monitored`: undefined if this node did not monitor it. */
+  memberGone(member: Member, monitored: MonitoredMember | undefined, now: number): void {
     const { name, state, deathCause } = member
-    const hasLeft = state === 'left'
-    const host = { name, address, hasLeft, lostAt: now, aliveAt, probedAt: -Infinity }
-    this.#hosts.set(name, host)
-    if (this.#hosts.size > MAX_HOSTS) this.#forget([...this.#hosts.keys()][0] ?? '', now)
-    // An isolated node loses all others. They answer when it is back.
-    if (deathCause === 'nodeGone' && this.#deps.isConnected(now)) this.#declareDead(host, now)
-    this.#nextRound.set(now)
+    const address = addressOf(member)
+    const lost = { name, address, lostAt: now, hasOutlivedSpeaker: state === 'left' }
+    if (monitored?.lastAckAt === undefined) this.#otherHosts.set(name, lost)
+    else if (monitored.answersHostProbes(monitored.lastAckAt)) {
+      const host = this.#monitor(lost, monitored.hostAliveAt, now)
+      // An isolated node loses all others. They answer when it is back.
+      const isConnected = this.#deps.link(now) === 'connected'
+      if (deathCause === 'nodeGone' && isConnected) this.#declareDead(host, true, now)
+    }
+  }
+
+  /** The ring has changed: monitors the hosts that belong to this node now. */
+  adoptHosts(now: number): void {
+    const { members } = this.#deps
+    if (!this.#areProbesAnswered || this.#otherHosts.size === 0) return
+    const usable = members.usable()
+    for (const [name, lost] of this.#otherHosts) {
+      const isOld = now - lost.lostAt > SPEAKER_REMOVED_MS
+      if (!isOld && !isMonitor(members.self, name, usable, this.#profile.monitors)) continue
+      this.#otherHosts.delete(name)
+      if (!isOld) this.#monitor(lost, now, now)
+    }
   }
 
   memberReturned(name: string, now: number): void {
+    this.#otherHosts.delete(name)
     this.#forget(name, now)
   }
 
@@ -101,27 +138,42 @@ export class HostMonitor {
 
   /** The host answered a probe. */
   hostAlive(ip: Uint8Array, now: number): void {
+    this.#areProbesAnswered = true
     for (const host of this.#hosts.values()) {
       if (!sameBytes(host.address.ip, ip)) continue
       host.aliveAt = now
-      if (host.dead) host.backSince ??= now
+      host.hasOutlivedSpeaker = true
+      if (host.dead?.monitored) host.backSince ??= now
+      else if (host.dead) {
+        // This node was cut off itself.
+        host.dead = undefined
+        this.#deps.onHostChange(now)
+      }
     }
+  }
+
+  #monitor(lost: LostHost, aliveAt: number, now: number): MonitoredHost {
+    const host = { ...lost, aliveAt, probedAt: -Infinity, exemptUntil: -Infinity }
+    this.#hosts.set(host.name, host)
+    if (this.#hosts.size > MAX_HOSTS) this.#forget([...this.#hosts.keys()][0] ?? '', now)
+    this.#nextRound.set(now)
+    return host
   }
 
   #round(now: number, lateMs: number): void {
     const { pingIntervalMs, fastProbeAfterMs, fastProbeIntervalMs } = this.#profile
-    const { nodeTimeoutMs, pauseThresholdMs } = this.#profile
+    const { hostTimeoutMs, pauseThresholdMs } = this.#profile
+    const link = this.#deps.link(now)
     let isAnySilent = false
     for (const host of this.#hosts.values()) {
       // After a process pause answers may still wait in the sockets.
-      if (lateMs > pauseThresholdMs) host.aliveAt = now
+      if (lateMs > pauseThresholdMs || link === 'down') host.aliveAt = now
       // Once the others answer again, this host has time to do so, too.
-      else if (!this.#deps.isConnected(now)) {
-        host.aliveAt = Math.max(host.aliveAt, now - nodeTimeoutMs / 2)
-      }
-      this.#judge(host, now)
-      isAnySilent ||= !host.dead && now - host.aliveAt > pingIntervalMs + fastProbeAfterMs
-      if (host.dead && now - host.probedAt < DEAD_PROBE_INTERVAL_MS) continue
+      if (link === 'alone') host.exemptUntil = now + hostTimeoutMs
+      this.#judge(host, link, now)
+      const isUrgent = link !== 'alone' && !host.dead?.monitored
+      isAnySilent ||= isUrgent && now - host.aliveAt > pingIntervalMs + fastProbeAfterMs
+      if (!isUrgent && now - host.probedAt < DEAD_PROBE_INTERVAL_MS) continue
       host.probedAt = now
       this.#deps.outbox.emit({ kind: 'probeHost', to: host.address })
     }
@@ -129,39 +181,42 @@ export class HostMonitor {
     this.#nextRound.set(now + (isAnySilent ? fastProbeIntervalMs : pingIntervalMs))
   }
 
-  #judge(host: MonitoredHost, now: number): void {
+  #judge(host: MonitoredHost, link: Link, now: number): void {
     const silentMs = now - host.aliveAt
     const isOld = now - host.lostAt > SPEAKER_REMOVED_MS
-    if (!host.dead) {
-      if (silentMs >= this.#profile.nodeTimeoutMs) this.#declareDead(host, now)
+    const isSilent = silentMs >= this.#profile.hostTimeoutMs && now >= host.exemptUntil
+    if (isSilent && !host.dead?.monitored) this.#declareDead(host, true, now)
+    else if (!host.dead) {
+      if (link === 'alone' && silentMs >= GONE_MS) this.#declareDead(host, false, now)
       else if (isOld) this.#forget(host.name, now)
     } else if (isOld && !this.#isSpeaker(host.address.ip)) this.#forget(host.name, now)
     else if (silentMs > 3 * DEAD_PROBE_INTERVAL_MS) host.backSince = undefined
     else if (now - (host.backSince ?? now) > BOOT_MS) this.#forget(host.name, now)
   }
 
-  #declareDead(host: MonitoredHost, now: number): void {
-    const { name: node, hasLeft, lostAt, aliveAt: silentSince } = host
-    const cause = hasLeft || silentSince >= lostAt ? 'shutdown' : 'nodeGone'
-    host.dead = { node, cause, silentSince, monitored: true }
-    this.#changed(now)
+  /** `monitored`: the other members and the controller get a report. */
+  #declareDead(host: MonitoredHost, monitored: boolean, now: number): void {
+    const { name: node, hasOutlivedSpeaker, aliveAt: silentSince } = host
+    const cause = hasOutlivedSpeaker ? 'shutdown' : 'nodeGone'
+    host.dead = { node, cause, silentSince, monitored, ...(!monitored && { isDoubtful: true }) }
+    this.#changed(host, now)
   }
 
   #forget(name: string, now: number): void {
     const host = this.#hosts.get(name)
     this.#hosts.delete(name)
-    if (host?.dead) this.#changed(now)
+    if (host?.dead) this.#changed(host, now)
   }
 
-  #changed(now: number): void {
-    this.#deps.outbox.emit({ kind: 'membersChanged' })
-    this.#report(now)
+  #changed({ dead }: MonitoredHost, now: number): void {
+    this.#deps.onHostChange(now)
+    if (dead?.monitored) this.#report(now)
   }
 
   /** Reports all dead nodes to all members. Repeated, since messages can be lost and members join. */
   #report(now: number): void {
     const { members, outbox } = this.#deps
-    const { dead } = this
+    const dead = this.dead.filter(({ monitored }) => monitored)
     const nodes = dead.map(({ node: name, cause, silentSince }) => {
       return { name, cause, silentMs: now - silentSince }
     })

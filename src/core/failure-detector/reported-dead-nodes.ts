@@ -3,12 +3,12 @@
  * path of one may be broken. Ignores replayed reports, as core/gossip/verify-handover.ts does with handover messages.
  */
 import { LruMap } from '../lru-map.ts'
-import type { DeadNode } from '../node-failure/dead-nodes.ts'
 import { sameBytes } from '../wire/bytes.ts'
 import { decodeDeadNodes } from '../node-failure/dead-nodes-message.ts'
 import type { DeadNodeEntry } from '../node-failure/dead-nodes-message.ts'
 import type { SocketAddress } from '../memberlist/effects.ts'
 import { DEAD_NODE_TTL_MS } from './host-monitor.ts'
+import type { DeadHost } from './host-monitor.ts'
 import { isUsable } from '../memberlist/members.ts'
 import type { Members } from '../memberlist/members.ts'
 import { tagOf } from '../memberlist/verification-tags.ts'
@@ -52,7 +52,7 @@ export class ReportedDeadNodes {
     return namesOf(nodes) !== namesOf(before)
   }
 
-  list(now: number): DeadNode[] {
+  list(now: number): DeadHost[] {
     for (const [monitor, { receivedAt }] of this.#reports) {
       const isCurrent = now - receivedAt <= DEAD_NODE_TTL_MS && this.#isAlive(monitor)
       if (!isCurrent) this.#reports.delete(monitor)

@@ -21,7 +21,6 @@ import { needsRelay } from './leave-relay.ts'
 import type { GossipNodeOptions } from './options.ts'
 import { createParts } from './parts.ts'
 import type { GossipParts } from './parts.ts'
-import { ReportedDeadNodes } from '../failure-detector/reported-dead-nodes.ts'
 import { UnansweredPings } from '../failure-detector/unanswered-pings.ts'
 import { viewMembers } from './view.ts'
 import type { GossipView } from './view.ts'
@@ -32,14 +31,12 @@ export class GossipNode {
   readonly #options: GossipNodeOptions
   readonly #parts: GossipParts
   readonly #pauseGuard: PauseGuard
-  readonly #reportedDeadNodes: ReportedDeadNodes
   readonly #unansweredPings = new UnansweredPings()
 
   constructor(options: GossipNodeOptions, now: number) {
     const parts = createParts(options)
     this.members = parts.members
     this.stats = parts.stats
-    this.#reportedDeadNodes = new ReportedDeadNodes(parts.members)
     this.#options = options
     this.#parts = parts
     this.#pauseGuard = new PauseGuard(parts.timers, (pausedMs, at) =>
@@ -190,12 +187,8 @@ export class GossipNode {
     this.#parts.membership.leave(now)
   }
 
-  /** Returns all dead nodes, those that this node monitored first. */
   deadNodes(now: number): DeadNode[] {
-    const monitored = this.#parts.failureDetector?.hostMonitor.dead ?? []
-    const names = new Set(monitored.map(({ node }) => node))
-    const reported = this.#reportedDeadNodes.list(now)
-    return [...monitored, ...reported.filter(({ node }) => !names.has(node))]
+    return this.#parts.nodeStates.list(now)
   }
 
   faults(now: number): GossipFault[] {
@@ -243,11 +236,8 @@ export class GossipNode {
       }
       case 'user': {
         const { payload } = message
-        const { outbox } = this.#parts
-        const isNewReport = this.#reportedDeadNodes.receive(payload, from, now)
-        // Not for each report: this elects the owners of all addresses again.
-        if (isNewReport) outbox.emit({ kind: 'membersChanged' })
-        else if (isNewReport === undefined) outbox.emit({ kind: 'userMessage', from, payload })
+        if (this.#parts.nodeStates.receive(payload, from, now)) return
+        this.#parts.outbox.emit({ kind: 'userMessage', from, payload })
       }
     }
   }

@@ -2,8 +2,10 @@
 import { Timers } from '../timers.ts'
 import type { Dead } from '../wire/memberlist/messages.ts'
 import { Awareness } from '../memberlist/awareness.ts'
+import { STEADY } from '../failure-detector/detector-profiles.ts'
 import type { DetectorProfile } from '../failure-detector/detector-profiles.ts'
 import { FailureDetector } from '../failure-detector/failure-detector.ts'
+import { NodeStates } from '../failure-detector/node-states.ts'
 import { GossipStats } from '../memberlist/gossip-stats.ts'
 import type { HoldDownTimings } from '../memberlist/hold-down.ts'
 import { Members, suspectMessage } from '../memberlist/members.ts'
@@ -32,6 +34,7 @@ export interface GossipParts extends SharedParts {
   readonly prober: Prober
   readonly membership: MembershipState
   readonly pushPull: PushPullSync
+  readonly nodeStates: NodeStates
   readonly failureDetector: FailureDetector | undefined
   readonly reconnector: Reconnector | undefined
 }
@@ -62,8 +65,13 @@ export function createParts(options: GossipNodeOptions): GossipParts {
       },
     },
   )
-  const failureDetector =
-    detectorProfile && createFailureDetector(options, detectorProfile, shared, () => membership)
+  const nodeStates = new NodeStates(detectorProfile ?? STEADY, {
+    ...shared,
+    findProbed: () => failureDetector?.hostMonitor.dead ?? [],
+  })
+  const failureDetector: FailureDetector | undefined =
+    detectorProfile &&
+    createFailureDetector(options, detectorProfile, { ...shared, nodeStates }, () => membership)
   const reconnector =
     detectorProfile &&
     new Reconnector({ ...shared, random, join: (to, now, onEnd) => pushPull.join(to, now, onEnd) })
@@ -73,7 +81,7 @@ export function createParts(options: GossipNodeOptions): GossipParts {
     { ...shared, prober, observer },
   )
   const pushPull = new PushPullSync(profile.tcpTimeoutMs, random, { ...shared, membership })
-  return { ...shared, prober, membership, pushPull, failureDetector, reconnector }
+  return { ...shared, prober, membership, pushPull, nodeStates, failureDetector, reconnector }
 }
 
 function holdDownTimings({
@@ -101,13 +109,14 @@ const observerOf = (detector: FailureDetector, reconnector: Reconnector): Member
 function createFailureDetector(
   { name: self, profile, random }: GossipNodeOptions,
   detectorProfile: DetectorProfile,
-  shared: SharedParts,
+  shared: SharedParts & Pick<GossipParts, 'nodeStates'>,
   membership: () => MembershipState,
 ): FailureDetector {
   const { outbox, stats } = shared
   const options = { profile: detectorProfile, random, paddedBytes: profile.udpBufferSize }
   return new FailureDetector(options, {
     ...shared,
+    onHostChange: (now) => shared.nodeStates.changed(now),
     onSuspect: (member, monitors, now) => {
       membership().suspectMember(member, now)
       outbox.sendToEach([member.name, ...monitors], suspectMessage(member, self))

@@ -1,5 +1,12 @@
 /**
- * Dead nodes, as one speaker knows them from gossip: neither the speaker of the node nor its kernel answers.
+ * Dead nodes, as one speaker knows them from gossip: neither the speaker of the node nor its kernel answers. Nodes stall more often
+ * than they die, so nothing that cannot be undone happens to a silent one. failure-detector/node-states.ts keeps the records.
+ *
+ *   state  | since                                         | new connections   | its open connections
+ *   -------|-----------------------------------------------|-------------------|---------------------------------------
+ *   alive  | its speaker answers; no record                | reach it          | are forwarded to it
+ *   silent | `nodeTimeoutMs` without a sign of life        | go to other nodes | wait: no node resets them
+ *   gone   | `goneAfterMs` without one, or its shutdown    | go to other nodes | are reset
  *
  *   gossip thread ──deadNodes──▶ main thread ──▶ connection filter of this node (optional container)
  *                                     │
@@ -25,14 +32,17 @@ export const GONE_MS = 6000
 export interface DeadNode {
   /** Name of the Node object. */
   readonly node: string
+  readonly state: 'silent' | 'gone'
   readonly cause: NodeFailureCause
   /** Last sign of life: Unix time in ms by the clock of this node; in the gossip thread, time of its `Clock`. */
   readonly silentSince: number
   /**
-   * Whether this speaker monitored the node itself. Up to three speakers do, and report it to the controller. All
+   * Whether this speaker monitored the node itself. About three speakers do, and report it to the controller. All
    * others learn of it from them.
    */
   readonly monitored: boolean
+  /** This speaker reaches no other one, so its own node may be the one that is cut off. It reports and forgets nothing. */
+  readonly isDoubtful?: true
 }
 
 /** All nodes that are dead now. A node is removed when its speaker answers again, or has been deleted. */

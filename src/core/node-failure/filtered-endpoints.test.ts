@@ -106,7 +106,13 @@ test('tenants: an EndpointSlice cannot cut off endpoints of others by placing th
 })
 
 const dead = (allSpeakers: number, ...nodes: string[]): DeadNodes => ({
-  nodes: nodes.map((node, i) => ({ node, cause: 'nodeGone', silentSince: -i, monitored: true })),
+  nodes: nodes.map((node, i) => ({
+    node,
+    state: 'silent',
+    cause: 'nodeGone',
+    silentSince: -i,
+    monitored: true,
+  })),
   aliveSpeakers: allSpeakers - nodes.length,
   allSpeakers,
 })
@@ -127,4 +133,13 @@ test('node-failure/filtered-endpoints: a node that is dead for long does not cou
 
 test('node-failure/filtered-endpoints: no node whose kernel answers', () => {
   assert.deepEqual(filteredNodes(dead(3, 'w1', 'w2'), new Set(['w2'])), ['w1'])
+})
+
+test('node-failure/filtered-endpoints: nodes that are gone are filtered, however many', () => {
+  const node = { state: 'gone', cause: 'nodeGone', silentSince: 0, monitored: false } as const
+  const nodes = ['w2', 'w3'].map((name) => ({ ...node, node: name }))
+  assert.deepEqual(filteredNodes({ nodes, aliveSpeakers: 1, allSpeakers: 3 }, new Set()), [
+    'w2',
+    'w3',
+  ])
 })

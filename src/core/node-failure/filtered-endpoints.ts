@@ -32,17 +32,17 @@ export function parseSliceAddresses(object: unknown): SliceAddresses | undefined
 }
 
 /**
- * Returns the nodes to filter. Of those that failed within a minute, only the first ones, within the limit of the
- * controller: more dead nodes are a fault of the network. `answering`: nodes whose kernel answers this one.
+ * Returns the nodes to filter. Of those that fell silent within a minute, only the first ones, within the limit of the
+ * controller, until they are gone: more are probably a short fault of the network. `answering`: nodes whose kernel answers this one.
  */
 export function filteredNodes(dead: DeadNodes, answering: ReadonlySet<string>): string[] {
   const max = maxDeadNodes(dead.allSpeakers)
   return dead.nodes
     .filter(({ node }) => !answering.has(node))
     .sort((a, b) => a.silentSince - b.silentSince)
-    .filter(({ silentSince }, i, nodes) => {
+    .filter(({ state, silentSince }, i, nodes) => {
       const { silentSince: earlier = -Infinity } = nodes[i - max] ?? {}
-      return silentSince - earlier > RECENT_DEATH_MS
+      return state === 'gone' || silentSince - earlier > RECENT_DEATH_MS
     })
     .map(({ node }) => node)
 }

@@ -39,7 +39,7 @@ export interface SpeakerOptions extends CommonOptions, Omit<ThreadOptions, 'keys
   readonly frrK8sNamespace: string
 }
 
-const DETECTION_MODES = ['steady', 'fast', 'memberlist'] as const
+const DETECTION_MODES = ['steady', 'fast', 'patient', 'memberlist'] as const
 const CONFLICT_POLICIES = ['report', 'defend', 'yield'] as const
 const BGP_BACKENDS = ['native', 'frr-k8s'] as const
 

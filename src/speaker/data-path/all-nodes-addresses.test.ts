@@ -198,7 +198,7 @@ test('speaker/all-nodes-addresses: a node begins to serve only once its present 
   const { clock, addresses, state, setMembers, start, weights } = setUp()
   const serversWith = async (members: Record<string, boolean | undefined>, ...dead: string[]) => {
     setMembers(members)
-    const death = { cause: 'nodeGone', silentSince: 0, monitored: true } as const
+    const death = { state: 'silent', cause: 'nodeGone', silentSince: 0, monitored: true } as const
     const nodes = dead.map((node) => ({ node, ...death }))
     addresses.setDeadNodes({ nodes, aliveSpeakers: 1, allSpeakers: 3 })
     await clock.advance(1)

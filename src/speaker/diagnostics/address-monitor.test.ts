@@ -58,7 +58,13 @@ test('speaker/address-monitor: checks the addresses of this node again and again
 
 test('speaker/address-monitor: does not check an address with a pod on a dead node', async () => {
   const { clock, lost, monitor } = setUp('w1', () => 'missing')
-  const node = { node: 'w2', cause: 'nodeGone', silentSince: 0, monitored: true } as const
+  const node = {
+    node: 'w2',
+    state: 'silent',
+    cause: 'nodeGone',
+    silentSince: 0,
+    monitored: true,
+  } as const
   monitor.setDeadNodes({ nodes: [node], aliveSpeakers: 2, allSpeakers: 3 })
   await clock.advance(60_000)
   assert.deepEqual(lost, [])

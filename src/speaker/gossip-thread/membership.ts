@@ -70,7 +70,7 @@ export class Membership {
     (dead: DeadNodes) => this.#deps.toMain({ kind: 'deadNodes', dead }),
     [],
     ({ nodes, ...counts }) =>
-      nodes.length > 0 ? [nodes.map(({ node, monitored }) => [node, monitored]), counts] : [],
+      nodes.length > 0 ? [nodes.map((it) => [it.node, it.state, it.monitored]), counts] : [],
   )
 
   private constructor(

@@ -12,7 +12,9 @@ import { reportDeadNodes } from './dead-node-reporter.ts'
 const STATE = { namespace: 'metallb-system', name: 'speaker-w1' }
 
 const dead = (monitored = true): DeadNodes => ({
-  nodes: [{ node: 'w3', cause: 'nodeGone', silentSince: Date.now() - 700, monitored }],
+  nodes: [
+    { node: 'w3', state: 'silent', cause: 'nodeGone', silentSince: Date.now() - 700, monitored },
+  ],
   aliveSpeakers: 2,
   allSpeakers: 3,
 })

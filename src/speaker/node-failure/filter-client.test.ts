@@ -19,7 +19,13 @@ const WEB = {
 } as unknown as KubeObject
 
 const dead = (...nodes: string[]): DeadNodes => ({
-  nodes: nodes.map((node) => ({ node, cause: 'nodeGone', silentSince: 0, monitored: true })),
+  nodes: nodes.map((node) => ({
+    node,
+    state: 'silent',
+    cause: 'nodeGone',
+    silentSince: 0,
+    monitored: true,
+  })),
   aliveSpeakers: 3 - nodes.length,
   allSpeakers: 3,
 })

@@ -114,7 +114,13 @@ export class MeteredSpeaker {
   /** The failure detector has found that the kernel of the node does not answer. */
   setDead(i: number, speakers: number): void {
     const nodes = [
-      { node: nodeName(i), cause: 'nodeGone', silentSince: 0, monitored: false } as const,
+      {
+        node: nodeName(i),
+        state: 'silent',
+        cause: 'nodeGone',
+        silentSince: 0,
+        monitored: false,
+      } as const,
     ]
     const dead = { nodes, aliveSpeakers: speakers - 1, allSpeakers: speakers }
     this.#toMain({ kind: 'deadNodes', dead })

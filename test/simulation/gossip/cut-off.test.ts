@@ -51,7 +51,12 @@ simulate('steady: a node that was cut off harms no other one when it is back', (
     network.partition(['w1'], ['w2', 'w3'])
     network.run(cutMs)
     // Their kernels still know open connections.
-    assert.deepEqual(network.host('w1').node.deadNodes(network.now), [])
+    assert.ok(
+      network
+        .host('w1')
+        .node.deadNodes(network.now)
+        .every((it) => it.isDoubtful),
+    )
     network.heal()
     const isLost = () => network.view('w2')['w3'] === 'dead' || network.view('w3')['w2'] === 'dead'
     assert.equal(network.run(5000, isLost), undefined, `after ${cutMs} ms`)

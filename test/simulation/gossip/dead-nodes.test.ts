@@ -1,8 +1,8 @@
 /** Dead nodes in simulated clusters: which monitors find them, how fast, and which faults are none. */
 import assert from 'node:assert/strict'
-import { STEADY } from '../../../src/core/failure-detector/detector-profiles.ts'
+import { FAST, PATIENT, STEADY } from '../../../src/core/failure-detector/detector-profiles.ts'
 import { assignMonitors } from '../../../src/core/failure-detector/ring.ts'
-import { cluster, simulate } from './cluster.ts'
+import { allAlive, cluster, othersSee, simulate } from './cluster.ts'
 import type { Network } from './network.ts'
 
 /** The death of the member by its monitors, and one interval of host probes. */
@@ -142,3 +142,91 @@ simulate('dead nodes: one broken path is no failure for the other members', (see
   assert.deepEqual(reports(network), [`${monitor} shutdown`])
   assert.deepEqual(reports(network, 'others'), [])
 })
+
+/** Returns the different states that the live hosts have for these nodes. */
+function statesOf(network: Network, ...nodes: string[]): string {
+  const others = network.hosts.filter(({ isUp, name }) => isUp && !nodes.includes(name))
+  const states = others.flatMap(({ node }) => {
+    const dead = node.deadNodes(network.now)
+    return nodes.map((name) => dead.find((it) => it.node === name)?.state ?? 'alive')
+  })
+  return [...new Set(states)].sort().join()
+}
+
+for (const count of [2, 12]) {
+  simulate(`dead nodes: one of ${count} is silent, and gone after 6 s`, (seed) => {
+    const network = cluster(seed, count, STEADY)
+    network.run(5000)
+    network.powerOff('w2')
+    const states = [1000, 4500, 700].map((ms) => (network.run(ms), statesOf(network, 'w2')))
+    assert.deepEqual(states, ['silent', 'silent', 'gone'])
+  })
+}
+
+simulate('dead nodes: with fast, and after a shutdown, a node is gone at once', (seed) => {
+  for (const profile of [FAST, STEADY, PATIENT]) {
+    const network = cluster(seed, 5, profile)
+    network.run(5000)
+    if (profile !== FAST) leave(network)
+    network.run(1000)
+    network.powerOff('w2')
+    network.run(MAX_MS)
+    assert.equal(statesOf(network, 'w2'), 'gone')
+  }
+})
+
+simulate('dead nodes: all know of a node that fails together with its monitors', (seed) => {
+  const network = cluster(seed, 12, STEADY)
+  network.run(5000)
+  const ring = network.hosts.map(({ name }) => ({ name, canMonitor: true }))
+  const rack = ['w2', ...(assignMonitors(ring, STEADY.monitors).get('w2') ?? [])]
+  for (const name of rack) network.powerOff(name)
+  assert.notEqual(
+    network.run(30_000, () => othersSee(network, 'dead', ...rack)),
+    undefined,
+  )
+  network.run(800)
+  assert.doesNotMatch(statesOf(network, ...rack), /alive/)
+  network.run(6000)
+  assert.equal(statesOf(network, ...rack), 'gone')
+})
+
+simulate(
+  'dead nodes: the last of three finds that the others are gone, and reports nothing',
+  (seed) => {
+    const network = cluster(seed, 3, STEADY)
+    network.run(5000)
+    for (const name of ['w2', 'w3']) network.powerOff(name)
+    assert.notEqual(
+      network.run(60_000, () => statesOf(network, 'w2', 'w3') === 'gone'),
+      undefined,
+    )
+    assert.deepEqual(reports(network), [])
+  },
+)
+
+for (const count of [2, 3, 12]) {
+  simulate(`dead nodes: patient sits out a stall of 4 s among ${count}`, (seed) => {
+    const network = cluster(seed, count, PATIENT, 30_000)
+    const others = network.hosts.map(({ name }) => name).filter((name) => name !== 'w2')
+    const isAnyLost = () =>
+      network.hosts.some(
+        ({ node }) => node.members.usable().length < count || !node.holdDown.isStable,
+      )
+    network.run(40_000)
+    for (const isFrozen of [false, true, false, true]) {
+      network.partition(['w2'], others)
+      if (isFrozen) network.pause('w2')
+      assert.equal(network.run(4000, isAnyLost), undefined)
+      network.heal()
+      if (isFrozen) network.resume('w2')
+      assert.equal(network.run(10_100, isAnyLost), undefined)
+      assert.ok(allAlive(network))
+    }
+    network.powerOff('w2')
+    assert.notEqual(
+      network.run(5500, () => othersSee(network, 'dead', 'w2')),
+      undefined,
+    )
+  })
+}

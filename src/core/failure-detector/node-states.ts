@@ -1,0 +1,70 @@
+/**
+ * The one record of each node that is not alive; node-failure/dead-nodes.ts has the states. A speaker knows of such a node by its own
+ * probes (host-monitor.ts) or by reports (reported-dead-nodes.ts). It needs no further message to find that the node is gone.
+ */
+import type { SocketAddress } from '../memberlist/effects.ts'
+import type { Members } from '../memberlist/members.ts'
+import type { Outbox } from '../memberlist/outbox.ts'
+import type { DeadNode } from '../node-failure/dead-nodes.ts'
+import { Deadline } from '../timers.ts'
+import type { Timers } from '../timers.ts'
+import type { DetectorProfile } from './detector-profiles.ts'
+import type { DeadHost } from './host-monitor.ts'
+import { ReportedDeadNodes } from './reported-dead-nodes.ts'
+
+export interface NodeStatesDeps {
+  readonly members: Members
+  readonly timers: Timers
+  readonly outbox: Pick<Outbox, 'emit'>
+  /** Returns the dead hosts that this node probes. */
+  readonly findProbed: () => readonly DeadHost[]
+}
+
+export class NodeStates {
+  readonly #goneAfterMs: number
+  readonly #deps: NodeStatesDeps
+  readonly #reported: ReportedDeadNodes
+  readonly #nextGone: Deadline
+
+  constructor({ goneAfterMs }: Pick<DetectorProfile, 'goneAfterMs'>, deps: NodeStatesDeps) {
+    this.#goneAfterMs = goneAfterMs
+    this.#deps = deps
+    this.#reported = new ReportedDeadNodes(deps.members)
+    this.#nextGone = new Deadline(deps.timers, (now) => this.changed(now))
+  }
+
+  /** Returns all dead nodes, those that this node probes first. */
+  list(now: number): DeadNode[] {
+    return this.#findHosts(now).map((host) => {
+      return { ...host, state: now < this.#goneAt(host) ? 'silent' : 'gone' }
+    })
+  }
+
+  /** Returns whether the payload is a report of dead nodes. */
+  receive(payload: Uint8Array, from: SocketAddress, now: number): boolean {
+    const isNew = this.#reported.receive(payload, from, now)
+    // Not for each report: a change elects the owners of all addresses again.
+    if (isNew) this.changed(now)
+    return isNew !== undefined
+  }
+
+  /** A host was found dead or alive. */
+  changed(now: number): void {
+    this.#deps.outbox.emit({ kind: 'membersChanged' })
+    const times = this.#findHosts(now).map((host) => this.#goneAt(host))
+    const next = Math.min(...times.filter((at) => at > now))
+    if (next < Infinity) this.#nextGone.set(next)
+    else this.#nextGone.cancel()
+  }
+
+  /** A host that falls silent after its speaker has stopped does not stall: it boots. */
+  #goneAt({ cause, silentSince }: DeadHost): number {
+    return silentSince + (cause === 'shutdown' ? 0 : this.#goneAfterMs)
+  }
+
+  #findHosts(now: number): DeadHost[] {
+    const probed = this.#deps.findProbed()
+    const names = new Set(probed.map(({ node }) => node))
+    return [...probed, ...this.#reported.list(now).filter(({ node }) => !names.has(node))]
+  }
+}
