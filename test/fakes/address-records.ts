@@ -18,6 +18,14 @@ export class TestRecords extends AddressRecords {
     for (const ip of ips) this.setOwner(ip, owner, now)
   }
 
+  setGone(nodes: readonly string[], now: number): void {
+    this.setDeadNodes(new Set(nodes), new Set(nodes), now)
+  }
+
+  setSilent(nodes: readonly string[], now: number): void {
+    this.setDeadNodes(new Set(nodes), new Set(), now)
+  }
+
   /** Only these addresses request all nodes. Each of the `nodes` has one pod. */
   request(ips: readonly string[], nodes: readonly string[], byClient = false): void {
     const weights = new Map(nodes.map((node) => [node, 1]))

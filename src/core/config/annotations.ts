@@ -38,6 +38,7 @@ export const ALL_NODES = 'bellwether.io/all-nodes'
 export const NODE_AFFINITY = 'bellwether.io/node-affinity'
 export const ADDRESS_COUNT = 'bellwether.io/address-count'
 export const EGRESS = 'bellwether.io/egress'
+export const UDP_FORWARDING = 'bellwether.io/udp-forwarding'
 export const RESERVED_ADDRESSES = 'bellwether.io/reserved-addresses'
 export const PREFIX_FROM = 'bellwether.io/prefix-from'
 export const MAX_COUNT = 'bellwether.io/max-address-count'
@@ -102,6 +103,12 @@ export const ANNOTATIONS = {
     value: values.SWITCH,
     meaning:
       '`true`: connections from its pods on the node that announces the address to hosts outside of the cluster have the address as source (docs/egress.md)',
+  },
+  [UDP_FORWARDING]: {
+    kinds: ['Service'],
+    value: values.SWITCH,
+    meaning:
+      '`false`: after a move, the new owner serves all UDP flows itself, and asks no other node (docs/open-connections.md)',
   },
 
   [RESERVED_ADDRESSES]: {

@@ -7,8 +7,7 @@
 import { BUCKETS, assignBuckets } from './buckets.ts'
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import type { AllNodesAddress } from './forwarding-table.ts'
-import { putSilentLast } from './owner-history.ts'
-import type { OwnerHistory } from './owner-history.ts'
+import type { AskingOrder, OwnerHistory } from './owner-history.ts'
 
 export const SWITCH_MS = 1000
 
@@ -18,18 +17,13 @@ export type Weights = ReadonlyMap<string, number>
 /** Returns the address at which this node reaches another one. */
 type FindHop = (node: string) => string | undefined
 
-interface AskingOrder {
-  /** Nodes to ask after those of the history. */
-  readonly further: readonly string[]
-  /** Nodes to ask last, if at all. */
-  readonly silent: readonly string[]
-}
-
 /** The costly part of a plan, with the inputs that can change without the buckets. */
 interface Numbered {
   readonly order: string
   readonly hops: ReadonlyMap<string, string | undefined>
-  readonly result: Pick<AllNodesAddress, 'current' | 'previous' | 'nodes'>
+  /** A node is asked about UDP flows only until this time. */
+  readonly until: number
+  readonly result: Omit<AllNodesAddress, 'ip' | 'byClient'>
 }
 
 const fillBuckets = (node: string): string[] => Array<string>(BUCKETS).fill(node)
@@ -65,10 +59,14 @@ export class AddressBuckets {
     for (const history of this.#histories) history.add(owner, now)
   }
 
-  forget(dead: ReadonlySet<string>): void {
-    if (!this.#histories.some(({ owners }) => owners.some((it) => dead.has(it)))) return
-    for (const history of this.#histories) history.forget(dead)
-    this.#assigned = this.#numbered = undefined
+  forget(gone: ReadonlySet<string>): void {
+    const changed = this.#histories.filter((history) => history.forget(gone))
+    if (changed.length > 0) this.#assigned = this.#numbered = undefined
+  }
+
+  endUdp(nodes: ReadonlySet<string>): void {
+    for (const history of this.#histories) history.endUdp(nodes)
+    this.#numbered = undefined
   }
 
   /**
@@ -87,7 +85,7 @@ export class AddressBuckets {
   /** Chooses the next node of each bucket. The nodes of `weights` are alive. */
   assign(owner: string, weights: Weights, dead: ReadonlySet<string>, now: number): void {
     if (weights.size === 0 && dead.has(owner)) return
-    const input = weights.size > 0 ? [...weights].join() : owner
+    const input = `${weights.size > 0 ? [...weights].join() : owner} ${[...dead].join()}`
     if (input === this.#assigned) return
     const nodes = weights.size > 0 ? assignBuckets(weights) : fillBuckets(owner)
     const before = this.#next?.nodes ?? this.#current
@@ -95,10 +93,12 @@ export class AddressBuckets {
     this.#current = this.#current.map((node, i) => (dead.has(node) ? (nodes[i] ?? owner) : node))
     const substitutes = this.#findSubstitutes(weights)
     for (const [i, history] of this.#histories.entries()) {
+      const isTaken = nodes[i] === this.#self && history.owners[0] !== this.#self
       // Many changes before a switch must not push the current node out of the history.
       history.add(this.#current[i] ?? owner, now)
       history.add(nodes[i] ?? owner, now)
-      if (nodes[i] === this.#self) history.addEarlier(substitutes.slice(i, i + 1))
+      if (nodes[i] === this.#self)
+        history.addEarlier(substitutes.slice(i, i + 1), isTaken ? now : -Infinity)
     }
     this.#assigned = input
     this.#numbered = undefined
@@ -115,10 +115,10 @@ export class AddressBuckets {
     const last = this.#numbered
     const isSame =
       last?.order === JSON.stringify(order) &&
+      now < last.until &&
       [...last.hops].every(([node, it]) => findHop(node) === it)
-    this.#numbered = isSame ? last : this.#number(findHop, order)
-    const udp = this.#histories.map((it) => (it.hasUdp(now) ? 1 : 0))
-    return { byClient: this.byClient, ...this.#numbered.result, udp }
+    this.#numbered = isSame ? last : this.#number(findHop, order, now)
+    return { byClient: this.byClient, ...this.#numbered.result }
   }
 
   /** Returns the node that serves each bucket while this one is away. This speaker never sees that, but can compute it. */
@@ -127,7 +127,7 @@ export class AddressBuckets {
     return others.delete(this.#self) ? assignBuckets(others) : []
   }
 
-  #number(findHop: FindHop, order: AskingOrder): Numbered {
+  #number(findHop: FindHop, order: AskingOrder, now: number): Numbered {
     const hops = new Map<string, string | undefined>()
     const nodes: string[] = []
     const numbers = new Map([[this.#self, 0]])
@@ -143,13 +143,16 @@ export class AddressBuckets {
     const isUnreachable = (node = this.#self) => node !== this.#self && findHop(node) === undefined
     const asked = this.#histories.map((history, i) => {
       const mayServe = history.owners.includes(this.#self) || isUnreachable(this.#current[i])
-      return putSilentLast(history.findAsked(mayServe ? order.further : []), order.silent)
-        .map(numberOf)
-        .filter((number) => number > 0)
+      const further = mayServe ? order.further : []
+      return history.findAsked({ ...order, further }, (node) => numberOf(node) > 0, now)
     })
     const current = this.#current.map(numberOf)
-    const previous = FORWARDING_MAPS.map((_, i) => asked.map((numbers) => numbers[i] ?? 0))
-    return { order: JSON.stringify(order), hops, result: { current, previous, nodes } }
+    const previous = FORWARDING_MAPS.map((_, i) =>
+      asked.map((it) => numberOf(it.nodes[i] ?? this.#self)),
+    )
+    const udp = asked.map((it) => it.udp)
+    const until = Math.min(...this.#histories.map((it) => it.findUdpEnd(now)))
+    return { order: JSON.stringify(order), hops, until, result: { current, previous, nodes, udp } }
   }
 }
 

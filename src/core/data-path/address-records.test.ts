@@ -98,7 +98,7 @@ test('data-path/address-records: a dead node loses its buckets at once, and the 
     return table.current.map((number) => nodeAt(table, number))
   }
   const before = nodesOf()
-  records.setDeadNodes(new Set(['c']), 6000)
+  records.setGone(['c'], 6000)
   const after = nodesOf()
   assert.ok(!after.includes('c'))
   const moved = before.filter((node, i) => node !== 'c' && node !== after[i])
@@ -116,8 +116,8 @@ test('data-path/address-records: without a ready pod elsewhere, the owner serves
 test('data-path/address-records: a node that was dead for a moment is asked about its buckets', () => {
   const records = new TestRecords('a')
   serve(records, 'b', ['b'], 0)
-  records.setDeadNodes(new Set(['b']), 1000)
-  records.setDeadNodes(new Set(), 7000)
+  records.setGone(['b'], 1000)
+  records.setGone([], 7000)
   serve(records, 'b', ['a', 'b'], 40_000)
   const table = tableOf(records, 42_000)
   assert.deepEqual(new Set(table.previous[0]?.map((it) => nodeAt(table, it))), new Set(['b']))
@@ -150,7 +150,7 @@ test('data-path/address-records: plans an address again only if its nodes or the
   }
   assert.deepEqual(plan(NAMED_HOPS.find), ['c,b,d', true])
   assert.deepEqual(plan(NAMED_HOPS.find), ['c,b,d', false])
-  records.setDeadNodes(new Set(['d']), 0)
+  records.setGone(['d'], 0)
   assert.deepEqual(plan(NAMED_HOPS.find), ['c,b', true])
   assert.deepEqual(
     plan((_, node) => node.toUpperCase()),
@@ -162,7 +162,7 @@ test('data-path/address-records: forgets a deleted address in time while nodes c
   const records = new TestRecords('a')
   serve(records, 'a', ['a'], 0)
   records.setUnused(VIP, 0)
-  records.setDeadNodes(new Set(['b']), 300_000)
+  records.setGone(['b'], 300_000)
   assert.deepEqual(records.plan(600_000), { routes: [], allNodes: [] })
 })
 
@@ -240,7 +240,7 @@ test('data-path/address-records: in a large cluster, a node that returns asks wh
 test('data-path/address-records: the buckets of a dead owner move before the next one is elected', () => {
   const records = new TestRecords('a')
   serve(records, 'b', ['b', 'c'], 0)
-  records.setDeadNodes(new Set(['b']), 5000)
+  records.setGone(['b'], 5000)
   assert.deepEqual(serversOf(tableOf(records, 5000)), ['c'])
 })
 
@@ -248,7 +248,7 @@ test('data-path/address-records: a node asks its peers about a bucket whose node
   const records = new TestRecords('a')
   records.peers = ['c']
   serve(records, 'b', ['b'], 0)
-  records.setDeadNodes(new Set(['b']), 5000)
+  records.setGone(['b'], 5000)
   assert.ok(findAsked(new Map([['a', tableOf(records, 5000)]]), 'a', 0).includes('c'))
 })
 

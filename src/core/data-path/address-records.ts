@@ -33,7 +33,7 @@ import { ALL_NODES_LIFETIME_S } from './all-nodes-rules.ts'
 import { choosePeers } from './asked-peers.ts'
 import type { AllNodesAddress, ForwardingRoute, ForwardingTable } from './forwarding-table.ts'
 import type { NextHops } from './next-hops.ts'
-import { MAX_PREVIOUS, OwnerHistory, putSilentLast } from './owner-history.ts'
+import { MAX_PREVIOUS, OwnerHistory } from './owner-history.ts'
 import type { StoredAddress } from './stored-routes.ts'
 
 /**
@@ -88,7 +88,9 @@ export interface StepInputs {
   /** Members that have lost the API server. */
   readonly outdated?: readonly string[]
   /** Nodes whose last network test has failed. */
-  readonly silent?: readonly string[]
+  readonly failing?: readonly string[]
+  /** Addresses whose Services have switched the forwarding of UDP off. */
+  readonly withoutUdp?: ReadonlySet<string>
   /** Names of the nodes by address. Undefined: the nodes without a name are no longer awaited. */
   readonly names?: ReadonlyMap<string, string> | undefined
   readonly hops: Pick<NextHops, 'find' | 'findUnnamed' | 'isNeighbor'>
@@ -105,6 +107,7 @@ export class AddressRecords {
   readonly #self: string
   readonly #records = new Map<string, AddressRecord>()
   #dead: ReadonlySet<string> = new Set()
+  #gone: ReadonlySet<string> = new Set()
 
   constructor(self: string) {
     this.#self = self
@@ -138,8 +141,8 @@ export class AddressRecords {
   /** Returns the other nodes that have owned the address, the latest first. */
   findPreviousOwners(ip: string): string[] {
     const record = this.#records.get(ip)
-    const alive = record?.reported?.filter((node) => this.#isAlive(node)) ?? []
-    return record?.history.findAsked(alive) ?? []
+    const reported = record?.reported?.filter((node) => !this.#gone.has(node)) ?? []
+    return record?.history.findPrevious(reported) ?? []
   }
 
   /** Takes an owner and the result of its `findPreviousOwners`, or an outdated speaker that was elected before this node. */
@@ -155,23 +158,23 @@ export class AddressRecords {
     for (const { ip, previous, unnamed, buckets } of stored) {
       const record = this.#open(ip, startedAt)
       record.unnamed = unnamed
-      const latest = record.history.owners
-      record.history = new OwnerHistory(this.#self, previous)
-      for (const owner of latest.toReversed()) record.history.add(owner, now)
+      record.history.addEarlier(previous)
       if (!buckets) continue
       // When all speakers restart, this one can get a bucket before it knows its peers. The other buckets name them.
       const others = new Set(buckets.flat().filter((node) => node !== this.#self))
       if (others.size <= MAX_PREVIOUS) record.history.addEarlier([...others])
-      record.buckets = new AddressBuckets(
-        this.#self,
-        (i) => new OwnerHistory(this.#self, buckets[i]),
-      )
+      record.buckets = new AddressBuckets(this.#self, (i) => {
+        const history = new OwnerHistory(this.#self)
+        history.add(buckets[i]?.[0] ?? this.#self, now)
+        history.addEarlier(buckets[i] ?? [])
+        return history
+      })
       if (record.use.is === 'starting' && isJustStarted) record.use = { is: 'restored', since: now }
       // The kernel also has the buckets of addresses without a place. So an address that several nodes serve counts as older.
       const isSpread = new Set(buckets.map(([node]) => node)).size > 1
       record.place = { is: 'placed', since: startedAt - SETTLE_MS * (isSpread ? 2 : 1) }
     }
-    this.setDeadNodes(this.#dead, now)
+    this.setDeadNodes(this.#dead, this.#gone, now)
   }
 
   /** `owner` is undefined if no candidate is alive. */
@@ -189,20 +192,29 @@ export class AddressRecords {
     record.owner = undefined
   }
 
-  /** Takes the nodes whose kernels do not answer. */
-  setDeadNodes(dead: ReadonlySet<string>, now: number): void {
+  /** No node asks a dead one. `gone`: those of them whose connections are lost; the others are asked again when they are back. */
+  setDeadNodes(dead: ReadonlySet<string>, gone: ReadonlySet<string>, now: number): void {
     this.#dead = dead
+    this.#gone = gone
     for (const { owner, history, buckets } of this.#records.values()) {
-      history.forget(dead)
-      buckets?.forget(dead)
+      history.forget(gone)
+      buckets?.forget(gone)
       // A node that is back may own the same addresses as before.
       if (this.#isAlive(owner)) history.add(owner, now)
     }
   }
 
+  /** Takes nodes whose speakers have stopped. Call it before their addresses get other owners. */
+  endUdp(nodes: ReadonlySet<string>): void {
+    for (const { history, buckets } of this.#records.values()) {
+      history.endUdp(nodes)
+      buckets?.endUdp(nodes)
+    }
+  }
+
   /** Follows the tables above, and returns what the kernel should have. Pauses after each address: thousands take long. */
   *step(
-    { requested, weighted, ready, outdated, silent = [], names, hops }: StepInputs,
+    { requested, weighted, ready, outdated, failing = [], withoutUdp, names, hops }: StepInputs,
     now: number,
   ): Generator<void, Plan> {
     this.#assignPlaces(requested, now)
@@ -218,20 +230,25 @@ export class AddressRecords {
       this.#moveBuckets(record, record.place.is === 'placed' ? byIp.get(ip) : undefined, hops, now)
       this.#learnNames(record, names)
       const { history, buckets, unnamed = [] } = record
-      const asked = history.findAsked(choosePeers(ready, record.reported, outdated).concat(unnamed))
+      const peers = choosePeers(ready, record.reported, outdated).concat(unnamed)
+      const further = history.findPrevious(peers)
+      const hasUdp = !withoutUdp?.has(ip)
       const findHop = (node: string) => {
         if (unnamed.includes(node)) return hops.findUnnamed(node)
         return this.#dead.has(node) ? undefined : hops.find(ip, node)
       }
       if (buckets) {
         // The nodes must have passed their test before a failure brings a bucket to this one.
-        for (const node of asked) findHop(node)
+        for (const node of further) findHop(node)
         // An owner serves the buckets of the nodes that it cannot reach.
-        allNodes.push({ ip, ...buckets.plan(findHop, { further: asked, silent }, now) })
+        const plan = buckets.plan(findHop, { further, failing }, now)
+        allNodes.push({ ip, ...plan, udp: hasUdp ? plan.udp : plan.udp.map(() => 0) })
         switchAt = Math.min(switchAt, buckets.switchAt)
       } else {
-        const nodes = putSilentLast(asked, silent).flatMap((node) => findHop(node) ?? [])
-        routes.push({ ip, nodes, udp: history.hasUdp(now) })
+        const isReachable = (node: string) => findHop(node) !== undefined
+        const asked = history.findAsked({ further, failing }, isReachable, now)
+        const nodes = asked.nodes.flatMap((node) => findHop(node) ?? [])
+        routes.push({ ip, nodes, udp: hasUdp ? asked.udp : 0 })
       }
       yield
     }

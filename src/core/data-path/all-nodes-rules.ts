@@ -9,7 +9,7 @@
  * all packets on a kernel without `fwd`.
  */
 import { bucketKey, bucketKeyType, storeBucket } from './bucket-key.ts'
-import { FORWARDING_MAPS } from './forwarding-table.ts'
+import { FORWARDING_MAPS, UDP_SETS } from './forwarding-table.ts'
 import type { AllNodesAddress } from './forwarding-table.ts'
 import { FAMILIES, TABLE, addressSet, deleteTable, replaceElements } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
@@ -19,7 +19,7 @@ import { RETURN_TTL, forwardBy, unknownChain } from './unknown-chain.ts'
 /** Node that serves a bucket, by VIP and bucket. */
 export const BUCKETS_MAP = 'buckets-current'
 /** Buckets whose UDP flows another node may know. */
-export const BUCKET_UDP_SET = 'buckets-udp-flows'
+export const BUCKET_UDP_SETS = UDP_SETS.map((name) => `buckets-${name}` as const)
 /** Nodes that had a bucket before. */
 export const BUCKET_MAPS = FORWARDING_MAPS.map((name) => `buckets-${name}` as const)
 
@@ -110,7 +110,7 @@ export function bucketMaps(words: Family, marks?: Marks): Elements[] {
   })
   return [
     declare('set', FILLED, 'type inet_service;'),
-    declare('set', BUCKET_UDP_SET, `${key};`),
+    ...BUCKET_UDP_SETS.map((name) => declare('set', name, `${key};`)),
     ...[BUCKETS_MAP, ...BUCKET_MAPS].flatMap((name) => {
       const byNode = declare('map', name, `${key} : ${words.address};`)
       return marks ? [byNode, declare('map', `${name}-marks`, `${key} : mark;`)] : [byNode]

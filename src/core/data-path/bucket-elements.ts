@@ -2,7 +2,7 @@
  * Contents of the maps of buckets. With 100 addresses, they have 77,000 elements, so only the differences go to the kernel: an
  * address takes 25 ms, all of them a second.
  */
-import { BUCKETS_MAP, BUCKET_MAPS, BUCKET_UDP_SET, FILLED, ingressMap } from './all-nodes-rules.ts'
+import { BUCKETS_MAP, BUCKET_MAPS, BUCKET_UDP_SETS, FILLED, ingressMap } from './all-nodes-rules.ts'
 import { formatBucketKey } from './bucket-key.ts'
 import type { AllNodesAddress } from './forwarding-table.ts'
 import { FAMILIES, TABLE, isOf } from './tables.ts'
@@ -91,14 +91,10 @@ export const bucketContents = (
       ] as const
       const table = `${words.family} ${TABLE}`
       return [
-        [
-          `set ${table} ${BUCKET_UDP_SET}`,
-          toElements(
-            ofFamily,
-            ({ udp }) => udp,
-            () => '',
-          ),
-        ] as const,
+        ...BUCKET_UDP_SETS.map((name, i) => {
+          const isAsked = ({ udp }: AllNodesAddress) => udp.map((count) => Number(count > i))
+          return [`set ${table} ${name}`, toElements(ofFamily, isAsked, () => '')] as const
+        }),
         ...maps.flatMap(([name, numbersOf]) => {
           const byNode = [`map ${table} ${name}`, toElements(ofFamily, numbersOf)] as const
           if (!marks) return [byNode]

@@ -10,6 +10,9 @@ const isIpv6 = (text: string): boolean => text.includes(':')
 /** Maps with the nodes that had an address before, the latest first. */
 export const FORWARDING_MAPS = ['previous-1', 'previous-2', 'previous-3', 'previous-4'] as const
 
+/** For each of these maps, the set of the addresses whose UDP flows it applies to. */
+export const UDP_SETS = ['udp-flows', 'udp-flows-2', 'udp-flows-3', 'udp-flows-4'] as const
+
 const isOneFamily = ({ ip, nodes }: { readonly ip: string; readonly nodes: readonly string[] }) =>
   nodes.every((node) => isIpv6(node) === isIpv6(ip))
 const ONE_FAMILY = { message: 'expected node addresses of the same family as the VIP' }
@@ -20,8 +23,8 @@ const route = z
     ip: ipAddress,
     /** The latest first. */
     nodes: z.array(ipAddress).max(FORWARDING_MAPS.length).readonly(),
-    /** Also for UDP, which has no flag for a new flow. */
-    udp: z.boolean(),
+    /** So many of the first nodes are also asked about UDP, which has no flag for a new flow. */
+    udp: z.int().min(0).max(FORWARDING_MAPS.length),
   })
   .refine(isOneFamily, ONE_FAMILY)
 export type ForwardingRoute = Readonly<z.infer<typeof route>>
@@ -45,7 +48,7 @@ const allNodesAddress = z
     current: buckets,
     /** As FORWARDING_MAPS. */
     previous: z.array(buckets).length(FORWARDING_MAPS.length).readonly(),
-    /** Per bucket: 1 also for UDP. */
+    /** Per bucket, as in a route. */
     udp: buckets,
   })
   .refine(isOneFamily, ONE_FAMILY)
@@ -71,5 +74,7 @@ export const forwardingTable = z.strictObject({
     .readonly(),
   /** Absent from the routes. */
   allNodes: z.array(allNodesAddress).readonly(),
+  /** A node is silent, and may know a TCP connection that no other node knows: its packets are dropped, and not reset. */
+  dropsUnknown: z.boolean().optional(),
 })
 export type ForwardingTable = Readonly<z.infer<typeof forwardingTable>>

@@ -6,7 +6,7 @@ import { buildMovedConnections } from './moved-connections.ts'
 import { parseStoredRoutes } from './stored-routes.ts'
 
 const EMPTY = { interfaces: [], nodes: [], routes: [], allNodes: [] }
-const route = (ip: string, ...nodes: string[]) => ({ ip, nodes, udp: true })
+const route = (ip: string, ...nodes: string[]) => ({ ip, nodes, udp: 1 })
 
 test('data-path/moved-connections: elements of both families', () => {
   const table = forwardingTable.parse({

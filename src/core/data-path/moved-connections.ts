@@ -13,7 +13,7 @@ import {
   bucketMaps,
 } from './all-nodes-rules.ts'
 import { copyChains } from './copies.ts'
-import { FORWARDING_MAPS } from './forwarding-table.ts'
+import { FORWARDING_MAPS, UDP_SETS } from './forwarding-table.ts'
 import type { ForwardingTable } from './forwarding-table.ts'
 import { declareTests, testChains } from './network-test.ts'
 import {
@@ -28,7 +28,17 @@ import {
 import type { Chain, Elements, Family, Part } from './tables.ts'
 import { IS_MARKED, NOT_COPIED } from './tee-rules.ts'
 import type { Marks } from './tee-rules.ts'
-import { NETWORKS_MAP, NODES_MAP, NODE_MACS, toSenderChain, unknownChain } from './unknown-chain.ts'
+import {
+  DROP_SET,
+  NETWORKS_MAP,
+  NODES_MAP,
+  NODE_MACS,
+  toSenderChain,
+  unknownChain,
+} from './unknown-chain.ts'
+
+/** A node is silent for a few seconds, and an equal table is not written again at once. Without a speaker, resets must resume. */
+export const DROP_LIFETIME_S = 20
 
 /** Refused by a kernel without `dup`. */
 export const DUP_CHECK = FAMILIES.map(
@@ -97,7 +107,7 @@ function movedElements(family: Family, table: ForwardingTable, marks?: Marks): E
     it.interface ? [[`"${it.interface}" . ${it.mac}`, it.ip] as const] : [],
   )
   const vips = routes.map(({ ip }) => ip)
-  const udpVips = routes.flatMap(({ ip, udp }) => (udp ? ip : []))
+  const udpVips = (i: number) => routes.flatMap(({ ip, udp }) => (udp > i ? ip : []))
   const previous = (i: number) =>
     routes.flatMap(({ ip, nodes }) => (nodes[i] ? [[ip, nodes[i]] as const] : []))
   /** With marks, there is a second map with the mark of each node. */
@@ -122,7 +132,14 @@ function movedElements(family: Family, table: ForwardingTable, marks?: Marks): E
     },
     interfaceSet('interfaces', table.interfaces),
     addressSet(family, 'addresses', vips),
-    addressSet(family, 'udp-flows', udpVips),
+    ...UDP_SETS.map((name, i) => addressSet(family, name, udpVips(i))),
+    {
+      kind: 'set',
+      name: DROP_SET,
+      type: 'type inet_proto; flags timeout;',
+      // By its number: a name needs /etc/protocols.
+      values: table.dropsUnknown ? [`6 timeout ${DROP_LIFETIME_S}s`] : [],
+    },
     ...FORWARDING_MAPS.flatMap((name, i) => maps(name, address, previous(i))),
   ]
 }

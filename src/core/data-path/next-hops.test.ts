@@ -34,7 +34,7 @@ test('data-path/next-hops: uses the address in the subnet of the VIP', () => {
     ['192.0.2.10', '172.18.0.1'],
   ] as const) {
     const [route] = historyOf('b', vip, 'a', 'b').plan(0, new NextHops(neighborhood)).routes
-    assert.deepEqual(route, { ip: vip, nodes: [expected], udp: true })
+    assert.deepEqual(route, { ip: vip, nodes: [expected], udp: 1 })
   }
 })
 

@@ -47,9 +47,9 @@ test('data-path/owner-history: dead nodes get nothing until they own the address
       const nodes = histories()
       for (const owner of before) move(nodes, owner)
       for (const history of nodes.values()) {
-        history.setDeadNodes(new Set(dead), 0)
+        history.setGone(dead, 0)
         history.setOwner(VIP, undefined, 0)
-        history.setDeadNodes(new Set(), 0)
+        history.setGone([], 0)
       }
       for (const owner of after) move(nodes, owner)
       const alive = before.filter((node) => !dead.includes(node))
@@ -62,7 +62,7 @@ test('data-path/owner-history: dead nodes get nothing until they own the address
 test('data-path/owner-history: a report with a dead owner comes too late', () => {
   const [history] = histories(['b']).values()
   history?.setOwner(VIP, 'a', 0)
-  history?.setDeadNodes(new Set(['a']), 0)
+  history?.setGone(['a'], 0)
   history?.setOwner(VIP, 'a', 0)
   history?.setOwner(VIP, 'b', 0)
   assert.deepEqual(history?.plan(0).routes[0]?.nodes, [])
@@ -74,7 +74,7 @@ test('data-path/owner-history: a new owner asks for UDP flows for two minutes, t
   move(nodes, 'b', 10 * MINUTE)
   const hasUdp = (node: string, minutes: number) =>
     nodes.get(node)?.plan(minutes * MINUTE).routes[0]?.udp
-  assert.deepEqual([hasUdp('b', 11.9), hasUdp('b', 12.1), hasUdp('a', 20)], [true, false, true])
+  assert.deepEqual([hasUdp('b', 11.9), hasUdp('b', 12.1), hasUdp('a', 20)], [1, 0, 1])
 })
 
 test('data-path/owner-history: a restarted speaker goes on where the last one stopped', () => {
@@ -101,11 +101,56 @@ test('data-path/owner-history: forgets an address that had no owner for ten minu
   assert.deepEqual([addressesAt(1), addressesAt(10), addressesAt(11)], [[VIP], [VIP], []])
 })
 
-test('data-path/owner-history: peers are asked last, and not for UDP flows to an address that never moved', () => {
+test('data-path/owner-history: peers are asked last, and never about UDP flows', () => {
   const records = new TestRecords('a')
   records.peers = ['b', 'c']
   records.setOwner(VIP, 'a', 0)
-  assert.deepEqual(records.plan(0).routes, [{ ip: VIP, nodes: ['b', 'c'], udp: false }])
+  assert.deepEqual(records.plan(0).routes, [{ ip: VIP, nodes: ['b', 'c'], udp: 0 }])
   for (const owner of ['c', 'a']) records.setOwner(VIP, owner, 0)
-  assert.deepEqual(records.plan(0).routes, [{ ip: VIP, nodes: ['c', 'b'], udp: true }])
+  assert.deepEqual(records.plan(0).routes, [{ ip: VIP, nodes: ['c', 'b'], udp: 1 }])
+})
+
+/** Returns the records of the node a after these owners, one each minute. */
+function afterOwners(...nodes: string[]): TestRecords {
+  const records = new TestRecords('a')
+  for (const [i, owner] of nodes.entries()) records.setOwner(VIP, owner, i * MINUTE)
+  return records
+}
+
+test('data-path/owner-history: only the owners of the last two minutes are asked about UDP flows', () => {
+  const { routes } = afterOwners('b', 'c', 'd', 'a').plan(3.5 * MINUTE)
+  assert.deepEqual(routes, [{ ip: VIP, nodes: ['d', 'c', 'b'], udp: 2 }])
+})
+
+test('data-path/owner-history: a silent node is not asked until it is back', () => {
+  const records = afterOwners('c', 'b', 'a')
+  records.setSilent(['b'], 2 * MINUTE)
+  assert.deepEqual(records.plan(2 * MINUTE).routes, [{ ip: VIP, nodes: ['c'], udp: 1 }])
+  records.setSilent([], 2 * MINUTE)
+  assert.deepEqual(records.plan(2 * MINUTE).routes, [{ ip: VIP, nodes: ['b', 'c'], udp: 2 }])
+})
+
+test('data-path/owner-history: a node whose speaker stops keeps its UDP flows only if it was still the owner', () => {
+  const records = afterOwners('c', 'b')
+  records.endUdp(new Set(['b', 'c']))
+  records.setOwner(VIP, 'a', MINUTE)
+  assert.deepEqual(records.plan(MINUTE).routes, [{ ip: VIP, nodes: ['b', 'c'], udp: 1 }])
+})
+
+test('data-path/owner-history: a silent node loses its buckets at once, and is asked about them when it is back', () => {
+  const records = afterOwners('a')
+  records.request([VIP], ['a', 'b'])
+  records.plan(0)
+  const countOfB = (now: number) => {
+    const { current = [], previous = [] } = records.plan(now).allNodes[0] ?? {}
+    const count = (numbers: readonly number[] = []) => numbers.filter((it) => it > 0).length
+    return { serves: count(current), isAsked: count(previous[0]) }
+  }
+  const { serves } = countOfB(MINUTE)
+  assert.ok(serves > 0)
+  records.setSilent(['b'], MINUTE)
+  assert.deepEqual(countOfB(MINUTE), { serves: 0, isAsked: 0 })
+  records.request([VIP], ['a'])
+  records.setSilent([], MINUTE)
+  assert.ok(countOfB(MINUTE).isAsked >= serves)
 })

@@ -6,67 +6,110 @@
 /** The rules ask at most this many other nodes. */
 export const MAX_PREVIOUS = 4
 /**
- * UDP has no flag for a new flow, so the other nodes are asked for each one, for a limited time. Old flows without a packet have
- * expired by then (`nf_conntrack_udp_timeout_stream`).
+ * UDP has no flag for a new flow, so each one waits for all nodes that are asked. These are only the nodes that have owned the address
+ * within this time. Old flows without a packet have expired by then (`nf_conntrack_udp_timeout_stream`).
  */
 export const UDP_MS = 120_000
 
-/** A node that returns no packet would keep it from all later ones. It stays in the list, since it may only be cut off for a moment. */
-export const putSilentLast = (asked: string[], silent: readonly string[]): string[] =>
-  silent.length === 0
-    ? asked
-    : asked.toSorted((a, b) => Number(silent.includes(a)) - Number(silent.includes(b)))
+interface Owner {
+  readonly node: string
+  /** When it lost the address. Infinity: not yet. -Infinity: it is not asked about UDP flows, and may never have had the address. */
+  readonly until: number
+}
+
+/** The nodes to ask about an unknown connection, in this order. */
+export interface Asked {
+  readonly nodes: readonly string[]
+  /** Only so many of the first ones are asked about a UDP flow. */
+  readonly udp: number
+}
+
+export interface AskingOrder {
+  /** Nodes to ask after the owners. */
+  readonly further: readonly string[]
+  /**
+   * Nodes whose last network test has failed. One that returns no packet would keep it from all later ones. It is asked last, since it may
+   * only be cut off for a moment.
+   */
+  readonly failing: readonly string[]
+}
 
 export class OwnerHistory {
   readonly #self: string
-  #owners: readonly string[] = []
-  /** When this node took over from another one. */
-  #takenAt = -Infinity
+  /** The latest comes first. */
+  #owners: readonly Owner[] = []
 
-  constructor(self: string, owners: readonly string[] = []) {
+  constructor(self: string) {
     this.#self = self
-    if (owners.length > 0) this.addEarlier(owners)
   }
 
   /** The latest owner comes first. */
   get owners(): readonly string[] {
-    return this.#owners
+    return this.#owners.map(({ node }) => node)
   }
 
   copy(): OwnerHistory {
     const copy = new OwnerHistory(this.#self)
     copy.#owners = this.#owners
-    copy.#takenAt = this.#takenAt
     return copy
   }
 
-  add(owner: string, now: number): void {
-    if (owner === this.#owners[0]) return
-    if (owner === this.#self && this.#owners.length > 0) this.#takenAt = now
-    this.#owners = [owner, ...this.#owners.filter((it) => it !== owner)].slice(0, MAX_PREVIOUS + 1)
+  add(node: string, now: number): void {
+    const [latest] = this.#owners
+    if (latest?.node === node && latest.until === Infinity) return
+    const others = this.#owners.flatMap((it) =>
+      it.node === node ? [] : it.until > now ? { ...it, until: now } : it,
+    )
+    this.#owners = [{ node, until: Infinity }, ...others].slice(0, MAX_PREVIOUS + 1)
   }
 
-  /** Adds owners behind the known ones, as far as there is room. */
-  addEarlier(owners: readonly string[]): void {
-    this.#owners = [...new Set([...this.#owners, ...owners])].slice(0, MAX_PREVIOUS + 1)
+  /** Adds owners behind the known ones, as far as there is room. `until`: as of an owner. */
+  addEarlier(nodes: readonly string[], until = -Infinity): void {
+    const added = [...new Set(nodes)].filter((node) => !this.owners.includes(node))
+    const all = [...this.#owners, ...added.map((node) => ({ node, until }))]
+    this.#owners = all.slice(0, MAX_PREVIOUS + 1)
   }
 
-  /** The connections of a dead node are lost, also when it is back. */
-  forget(dead: ReadonlySet<string>): void {
-    if (this.#owners.some((it) => dead.has(it)))
-      this.#owners = this.#owners.filter((it) => !dead.has(it))
+  /** The connections of a node that is gone are lost, also when it is back. Returns whether one of them was an owner. */
+  forget(gone: ReadonlySet<string>): boolean {
+    if (!this.#owners.some(({ node }) => gone.has(node))) return false
+    this.#owners = this.#owners.filter(({ node }) => !gone.has(node))
+    return true
   }
 
-  /** Returns the other nodes to ask: the owners, and then `further` nodes as far as there is room. */
-  findAsked(further: readonly string[]): string[] {
-    const asked = this.#owners.filter((it) => it !== this.#self)
-    for (const node of further) if (node !== this.#self && !asked.includes(node)) asked.push(node)
-    return asked.slice(0, MAX_PREVIOUS)
+  /**
+   * Takes nodes whose speakers have stopped. One that had lost the address before is probably drained, and about to boot. New UDP flows
+   * would wait for it until it counts as silent.
+   */
+  endUdp(nodes: ReadonlySet<string>): void {
+    const isEnded = ({ node, until }: Owner) => nodes.has(node) && Number.isFinite(until)
+    if (this.#owners.some(isEnded))
+      this.#owners = this.#owners.map((it) => (isEnded(it) ? { ...it, until: -Infinity } : it))
   }
 
-  /** Returns whether another owner may know a UDP flow that this node does not. */
-  hasUdp(now: number): boolean {
-    if (this.#owners.every((it) => it === this.#self)) return false
-    return this.#owners[0] !== this.#self || now - this.#takenAt < UDP_MS
+  /** Returns the time at which the next node is no longer asked about UDP flows; Infinity: never. */
+  findUdpEnd(now: number): number {
+    return Math.min(...this.#owners.map(({ until }) => until + UDP_MS).filter((at) => at > now))
+  }
+
+  /** Returns the other nodes that may know a connection: the owners, and then `further` nodes as far as there is room. */
+  findPrevious(further: readonly string[]): string[] {
+    const nodes = this.owners.filter((it) => it !== this.#self)
+    for (const node of further) if (node !== this.#self && !nodes.includes(node)) nodes.push(node)
+    return nodes.slice(0, MAX_PREVIOUS)
+  }
+
+  /** Returns those of them that this node can reach. */
+  findAsked(
+    { further, failing }: AskingOrder,
+    isReachable: (node: string) => boolean,
+    now: number,
+  ): Asked {
+    const hasUdp = (name: string) =>
+      this.#owners.some(({ node, until }) => node === name && now - until < UDP_MS)
+    const rankOf = (node: string) => (failing.includes(node) ? 2 : hasUdp(node) ? 0 : 1)
+    const nodes = this.findPrevious(further).filter(isReachable)
+    nodes.sort((a, b) => rankOf(a) - rankOf(b))
+    return { nodes, udp: nodes.filter((node) => rankOf(node) === 0).length }
   }
 }

@@ -5,7 +5,7 @@ import type { ForwardingTable } from './forwarding-table.ts'
 import { buildMovedConnections } from './moved-connections.ts'
 import { Marks } from './tee-rules.ts'
 
-const route = (ip: string, node: string) => ({ ip, nodes: [node], udp: false })
+const route = (ip: string, node: string) => ({ ip, nodes: [node], udp: 0 })
 const TABLE: ForwardingTable = {
   interfaces: ['eth0'],
   nodes: [],

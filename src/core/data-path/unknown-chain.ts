@@ -1,13 +1,14 @@
 /**
  * Chain for packets of connections that this node does not know. It asks the nodes that had the address before, one after
  * another, the latest first. One that knows the connection keeps the packet, another one returns it. In the end, kube-proxy
- * on this node decides as if there were no forwarding.
+ * on this node decides as if there were no forwarding. While a node is silent, a TCP packet is dropped instead: the client repeats it,
+ * and the connection goes on if that node is back in time.
  *
  *   client ──▶ this node ──▶ B ──▶ this node ──▶ A ──▶ pod
  *
  * The other nodes need no history of their own: the speakers may have learned of the moves at different times.
  */
-import { FORWARDING_MAPS } from './forwarding-table.ts'
+import { FORWARDING_MAPS, UDP_SETS } from './forwarding-table.ts'
 import type { Chain, Family } from './tables.ts'
 import { markBy } from './tee-rules.ts'
 import type { Marks } from './tee-rules.ts'
@@ -18,6 +19,8 @@ export const NODES_MAP = 'nodes'
 export const NETWORKS_MAP = 'nodes-by-interface'
 /** Keys of NODES_MAP. Before Linux 6.5, a rule cannot use a map as a set. */
 export const NODE_MACS = 'node-macs'
+/** Has the element `tcp` while a node is silent. */
+export const DROP_SET = 'drop-unknown'
 /**
  * The TTL says how far a packet has come: the nodes are asked with these values. Each copy has one less, so the asked node gets
  * the value - 1, and what it returns arrives with the value - 2. The last ones suffice for a pod on a third node.
@@ -66,6 +69,7 @@ export function unknownChain(
 ): Chain {
   const isFromNode = `ether saddr @${NODE_MACS}`
   const toSender = 'jump to-sender'
+  const isNewFlow = (i: number) => `meta l4proto udp ${key} != @${prefix}${UDP_SETS[i]}`
   const ask = (i: number) => {
     const map = `${prefix}${FORWARDING_MAPS[i]}`
     return `${ttl} set ${QUESTIONS[i]} ${forwardBy(map, key, marks)}`
@@ -90,19 +94,20 @@ export function unknownChain(
         `${isFromNode} ${ttl} ${FORMER_QUESTION + 1}-${RETURN_TTL} return`,
         'a node with a former release returns it: kube-proxy decides',
       ],
-      [
-        `meta l4proto udp ${key} != @${prefix}udp-flows return`,
-        'no move for two minutes: a new flow',
-      ],
-      ...QUESTIONS.slice(1).map(
-        (_, i) =>
+      [`${isNewFlow(0)} return`, 'no move for two minutes: a new flow'],
+      ...QUESTIONS.slice(0, -1).flatMap((question, i) => {
+        const cameBack = `${isFromNode} ${ttl} ${question - 2}`
+        return [
           [
-            `${isFromNode} ${ttl} ${(QUESTIONS[i] ?? 0) - 2} ${ask(i + 1)}`,
-            'came back: to the next node',
-          ] as const,
-      ),
-      [`${ttl} < ${FIRST} ${ttl} set ${RETURN_TTL} return`, 'no node knows it: kube-proxy decides'],
-      [ask(0), 'to the previous node'],
+            `${cameBack} ${isNewFlow(i + 1)} ${ttl} set ${RETURN_TTL} return`,
+            'came back: a new flow',
+          ],
+          [`${cameBack} ${ask(i + 1)}`, 'came back: to the next node'],
+        ] as const
+      }),
+      [`${ttl} >= ${FIRST} ${ask(0)}`, 'to the previous node'],
+      [`meta l4proto @${DROP_SET} drop`, 'a silent node may know it: the client repeats it'],
+      [`${ttl} < ${FIRST} ${ttl} set ${RETURN_TTL}`, 'no node knows it: kube-proxy decides'],
     ],
   }
 }

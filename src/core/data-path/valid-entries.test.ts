@@ -30,7 +30,7 @@ test('data-path/valid-entries: own addresses lose only their invalid entries', (
 })
 
 test('data-path/valid-entries: a forwarding table loses only its invalid entries', () => {
-  const route = { ip: '10.0.0.100', nodes: ['10.0.0.2'], udp: true }
+  const route = { ip: '10.0.0.100', nodes: ['10.0.0.2'], udp: 1 }
   const sender = { mac: '02:00:00:00:00:02', addresses: ['10.0.0.2'] }
   const table = { interfaces: ['eth0'], nodes: [sender], routes: [route], allNodes: [] }
   const { message } = parseValidEntries(forwardingTable, {

@@ -4,7 +4,7 @@ import { flushPromises } from '../../../test/fakes/clock.ts'
 import { renewIngressAddresses } from '../../core/data-path/all-nodes-rules.ts'
 import { buildMovedConnections } from '../../core/data-path/moved-connections.ts'
 import { TABLE_WRITES } from '../update-budget.ts'
-import { ADDRESSES, VIP, dead, setUp } from '../../../test/fakes/forwarding-client.ts'
+import { ADDRESSES, VIP, dead, setUp, silent } from '../../../test/fakes/forwarding-client.ts'
 
 test('speaker/forwarding-client: the route to the owner is there before this node takes the address', async () => {
   const { client, setOwner, next, tables } = setUp()
@@ -62,6 +62,47 @@ test('speaker/forwarding-client: a dead node disappears at once', async () => {
   client.setDeadNodes(dead())
   await clock.advance(1)
   assert.equal(next(), ADDRESSES.w3)
+})
+
+test('speaker/forwarding-client: unknown packets are dropped until a silent node is back or gone', async () => {
+  const { client, clock, setOwner, next, tables } = setUp()
+  client.setInterfaces(['eth0'])
+  for (const owner of ['w2', 'w1']) await setOwner(owner)
+  const results = []
+  for (const nodes of [silent('w2'), silent(), silent('w2'), dead('w2'), dead()]) {
+    client.setDeadNodes(nodes)
+    await clock.advance(1)
+    results.push(`${next()} ${tables.at(-1)?.dropsUnknown}`)
+  }
+  const back = `${ADDRESSES.w2} false`
+  assert.deepEqual(results, [
+    'undefined true',
+    back,
+    'undefined true',
+    'undefined false',
+    'undefined false',
+  ])
+})
+
+test('speaker/forwarding-client: a node that may be cut off itself forgets no owner', async () => {
+  const { client, clock, setOwner, next } = setUp()
+  client.setInterfaces(['eth0'])
+  for (const owner of ['w2', 'w1']) await setOwner(owner)
+  const { nodes, ...counts } = dead('w2')
+  client.setDeadNodes({ ...counts, nodes: nodes.map((it) => ({ ...it, isDoubtful: true })) })
+  await clock.advance(1)
+  assert.equal(next(), undefined)
+  client.setDeadNodes(dead())
+  await clock.advance(1)
+  assert.equal(next(), ADDRESSES.w2)
+})
+
+test('speaker/forwarding-client: asks no node about UDP flows if the Service has switched that off', async () => {
+  const { client, setOwner, tables } = setUp()
+  client.setInterfaces(['eth0'])
+  client.setWithoutUdp(new Set([VIP]))
+  for (const owner of ['w2', 'w1']) await setOwner(owner)
+  assert.deepEqual(tables.at(-1)?.routes, [{ ip: VIP, nodes: [ADDRESSES.w2], udp: 0 }])
 })
 
 test('speaker/forwarding-client: leaves the routes of the previous start until it knows the owners', async () => {

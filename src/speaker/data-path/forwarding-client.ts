@@ -68,6 +68,8 @@ export class ForwardingClient {
   readonly #tested = new TestedNodes()
   readonly #problems: ForwardingProblems
   #isTesting = false
+  #isAnySilent = false
+  #withoutUdp: ReadonlySet<string> = new Set()
   /** Undefined: not known yet. */
   #requests: Requests | undefined
   readonly #neighbors: NeighborNodes
@@ -136,11 +138,19 @@ export class ForwardingClient {
     this.#updates.trigger()
   }
 
+  /** Takes the addresses whose UDP flows are not forwarded. */
+  setWithoutUdp(ips: ReadonlySet<string>): void {
+    this.#withoutUdp = ips
+    this.#budget.updateSoon()
+  }
+
   setDeadNodes({ nodes }: DeadNodes): void {
-    const dead = new Set(nodes.map(({ node }) => node))
-    this.#records.setDeadNodes(dead, this.#deps.clock.now())
-    this.#ready.forget(dead)
-    this.#outdated.forget(dead)
+    const namesOf = (some: typeof nodes) => new Set(some.map(({ node }) => node))
+    const gone = namesOf(nodes.filter(({ state, isDoubtful }) => state === 'gone' && !isDoubtful))
+    this.#records.setDeadNodes(namesOf(nodes), gone, this.#deps.clock.now())
+    this.#ready.forget(gone)
+    this.#outdated.forget(gone)
+    this.#isAnySilent = nodes.some(({ state }) => state === 'silent')
     this.#updates.trigger()
   }
 
@@ -157,7 +167,11 @@ export class ForwardingClient {
     const before = this.#members
     this.#members = new Set(members.map(({ name }) => name))
     const lost = before.difference(this.#members)
-    if (lost.size > 0) this.#deps.clock.after(RETEST_MS, () => this.#retest(lost))
+    if (lost.size > 0) {
+      this.#records.endUdp(lost)
+      this.#updates.trigger()
+      this.#deps.clock.after(RETEST_MS, () => this.#retest(lost))
+    }
     this.#seenMembers = this.#seenMembers.intersection(this.#deps.nodes).union(this.#members)
     const peers = this.#findPeers(now)
     const others = members.filter(({ name }) => name !== this.#deps.self)
@@ -227,21 +241,26 @@ export class ForwardingClient {
     this.#neighbors.expire(now, this.#members)
     // Unnamed next hops end after LIFETIME_S: a node whose speaker has not returned by then has lost its rules.
     const names = now - this.#startedAt < LIFETIME_S * 1000 ? this.#neighbors.names : undefined
-    const silent = [...(this.#hops?.nodes ?? [])].flatMap(([address, node]) => {
+    const failing = [...(this.#hops?.nodes ?? [])].flatMap(([address, node]) => {
       if (this.#tested.hasPassed(address) !== false) return []
       // An unnamed node may have got its name since the last plan.
       return node === address ? (names?.get(address) ?? node) : node
     })
     const hops = this.#findHops()
     this.#hops = hops
-    const inputs = { ...requests, ...this.#findPeers(now), silent, names, hops }
+    const wasAnySilent = this.#isAnySilent
+    const withoutUdp = this.#withoutUdp
+    const inputs = { ...requests, ...this.#findPeers(now), failing, withoutUdp, names, hops }
     const { routes, allNodes, switchAt } = yield* this.#records.step(inputs, now)
     this.#oldBucketsUntil ??= switchAt === Infinity ? now : switchAt
     const hasOldBuckets = now < this.#oldBucketsUntil && switchAt < Infinity
     const nextStep = Math.min(switchAt, this.#neighbors.deadline)
     const nodes = this.#neighbors.findSenders(this.#known.subnets)
     const shares = new Map(allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)]))
-    return this.#writer.write({ routes, allNodes, nodes, interfaces }, shares, now).then(() => {
+    // If a silent node is back during the plan, the first routes still lack it.
+    const dropsUnknown = wasAnySilent || this.#isAnySilent
+    const table = { routes, allNodes, nodes, interfaces, dropsUnknown }
+    return this.#writer.write(table, shares, now).then(() => {
       // The routes lack a node until its first test.
       const isTested = [...hops.nodes.keys()].every(
         (it) => this.#tested.hasPassed(it) !== undefined,
@@ -253,7 +272,7 @@ export class ForwardingClient {
     })
   }
 
-  /** If too few speakers confirm the death of a member, gossip does not say whether its kernel still answers. */
+  /** Gossip finds no dead node behind a switch that answers ARP for it, nor behind a firewall that drops all probes. */
   #retest(lost: ReadonlySet<string>): void {
     const hops = [...(this.#hops?.nodes ?? [])].filter(([, node]) => lost.has(node))
     for (const [address] of hops) this.#tested.retest(address)

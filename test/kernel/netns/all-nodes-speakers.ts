@@ -55,7 +55,7 @@ export class AllNodesSpeakers {
   /** The speakers notice that the node is dead. */
   async setDead(node: Node): Promise<void> {
     this.#records.delete(node)
-    for (const records of this.#records.values()) records.setDeadNodes(new Set([node]), this.#now)
+    for (const records of this.#records.values()) records.setGone([node], this.#now)
     await this.#apply()
   }
 

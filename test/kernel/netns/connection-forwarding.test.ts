@@ -12,6 +12,7 @@ import {
   createNodes,
   filters,
   histories,
+  hops,
   move,
   openConnections,
   receivedLargeAnswer,
@@ -89,7 +90,7 @@ test('netns/connection-forwarding: two nodes that ask each other stop soon', asy
     ['b', 'a'],
   ] as const) {
     const routes = Object.values(VIPS).map((ip, i) => {
-      return { ip, nodes: Array(4).fill(addressesOf(other)[i]), udp: true }
+      return { ip, nodes: Array(4).fill(addressesOf(other)[i]), udp: 1 }
     })
     await request(node, 'PUT', { ...SEGMENT, routes, allNodes: [] })
   }
@@ -112,7 +113,7 @@ test('netns/connection-forwarding: a stray packet does not circle between nodes 
     ['b', 'a'],
   ] as const) {
     const routes = Object.values(VIPS).map((ip, i) => {
-      return { ip, nodes: [addressesOf(other)[i]], udp: true }
+      return { ip, nodes: [addressesOf(other)[i]], udp: 1 }
     })
     await request(node, 'PUT', { ...SEGMENT, nodes: [], routes, allNodes: [] })
   }
@@ -210,7 +211,7 @@ test('netns/connection-forwarding: connections through a dead node are reset', a
   try {
     for (const { pid = 0 } of clients) process.kill(pid, 'SIGUSR2')
     const history = histories.get('b') ?? assert.fail()
-    history.setDeadNodes(new Set(['a']), performance.now())
+    history.setGone(['a'], performance.now())
     await sendTable('b', history)
     for (const client of clients) {
       await until('the reset', () => client.stdout.includes('ECONNRESET'), { everyMs: 50 })
@@ -218,6 +219,45 @@ test('netns/connection-forwarding: connections through a dead node are reset', a
   } finally {
     await exec('router', 'ip', 'link', 'set', 'to-a', 'up')
   }
+})
+
+test('netns/connection-forwarding: connections through a silent node wait for it', async () => {
+  await reset('a', 'Cluster', ['b', 'c'])
+  const client = await openConnections()
+  const history = histories.get('b') ?? assert.fail()
+  history.setSilent(['a'], performance.now())
+  const table = { ...SEGMENT, ...history.plan(performance.now(), hops), dropsUnknown: true }
+  await request('b', 'PUT', table)
+  await moveTo('b')
+  await until(
+    'repeated packets on all connections',
+    async () => {
+      const sockets = await exec('client', 'ss', '-Htni', 'state', 'established')
+      return (sockets.match(/backoff:/g) ?? []).length === 50
+    },
+    { everyMs: 50 },
+  )
+  history.setSilent([], performance.now())
+  await sendTable('b', history)
+  await until(
+    'replies on all connections',
+    async () => {
+      return !(await exec('client', 'ss', '-Htni', 'state', 'established')).includes('backoff:')
+    },
+    { everyMs: 50 },
+  )
+  assert.deepEqual((await closeConnections(client)).broken, {})
+})
+
+test('netns/connection-forwarding: a new UDP flow does not wait for a node that is asked only about TCP', async () => {
+  await reset('a')
+  await move('b')
+  // No host has the second address.
+  const routes = Object.values(VIPS).map((ip, i) => {
+    return { ip, nodes: [addressesOf('a')[i], ['10.98.0.99', 'fd98::99'][i]], udp: 1 }
+  })
+  await request('b', 'PUT', { ...SEGMENT, routes, allNodes: [] })
+  assert.deepEqual(await stopFlows(await startFlows()), Array(10).fill(1))
 })
 
 test('netns/connection-forwarding: the rules outlast the container, and the next one reads them', async () => {
@@ -277,8 +317,8 @@ test('netns/connection-forwarding: rules of iptables are written again only if o
 
 test('netns/connection-forwarding: leaves out a route with text that is not an address', async () => {
   const routes = [
-    { ip: '10.98.0.200', nodes: ['10.98.0.1 }; flush ruleset'], udp: true },
-    { ip: '10.98.0.201', nodes: ['10.98.0.2'], udp: true },
+    { ip: '10.98.0.200', nodes: ['10.98.0.1 }; flush ruleset'], udp: 1 },
+    { ip: '10.98.0.201', nodes: ['10.98.0.2'], udp: 1 },
   ]
   const table = { ...SEGMENT, routes, allNodes: [] }
   await request('a', 'PUT', table)

@@ -157,7 +157,7 @@ test('netns/data-path: dead connections are reset also if the previous owner has
   const clients = await Promise.all(FAMILIES.map(({ vip }) => startManualClient(vip)))
   await move('b')
   for (const [node, history] of histories) {
-    history.setDeadNodes(new Set(['c']), performance.now())
+    history.setGone(['c'], performance.now())
     await sendTable(node, history)
   }
   for (const client of clients) assert.equal(await ask(client), 'ECONNRESET')

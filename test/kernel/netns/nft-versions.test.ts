@@ -73,7 +73,7 @@ const DEAD_ENDPOINT = '10.244.1.2'
 async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks): Promise<void> {
   const interfaces = ['lo']
   const nodes = [{ mac: '02:00:00:00:00:11', addresses: ['192.0.2.11', 'fd00::11'] }]
-  const routes = [{ ip: '192.0.2.1', nodes: ['192.0.2.11'], udp: true }]
+  const routes = [{ ip: '192.0.2.1', nodes: ['192.0.2.11'], udp: 1 }]
   const scripts = [
     buildMovedConnections({ interfaces, nodes, routes, allNodes }, marks) + DELETE_FORMER_TABLES,
     new BucketElements((it) => bucketContents(it, marks)).buildCommands(allNodes),

@@ -7,6 +7,7 @@ import type {
   AllNodesAddress,
   ForwardingTable,
 } from '../../../src/core/data-path/forwarding-table.ts'
+import { DROP_LIFETIME_S } from '../../../src/core/data-path/moved-connections.ts'
 import { OWN_LIFETIME_S } from '../../../src/core/data-path/own-addresses.ts'
 import type { OwnAddresses } from '../../../src/core/data-path/own-addresses.ts'
 import type { StoredRoutes } from '../../../src/core/data-path/stored-routes.ts'
@@ -23,7 +24,7 @@ interface Asked {
   /** So many of them are asked about a UDP flow. */
   readonly udp: number
   /** A TCP packet that none of them knows is dropped. */
-  readonly holdsTcp: boolean
+  readonly dropsUnknown: boolean
 }
 
 interface Expiring<T> {
@@ -46,6 +47,7 @@ export class DataPath {
   readonly lostSources: LostSource[] = []
   #table: Expiring<ForwardingTable> | undefined
   #allNodes: Expiring<ReadonlyMap<string, AllNodesAddress>> | undefined
+  #dropsUnknown: Expiring<boolean> | undefined
   #own: Expiring<OwnAddresses> | undefined
   #dropped: Expiring<readonly string[]> | undefined
 
@@ -77,8 +79,9 @@ export class DataPath {
     const shared = this.#findAllNodes(ip)
     const route = this.table?.routes.find((it) => it.ip === ip)
     const nodes = shared ? previousOf(shared, bucket) : (route?.nodes ?? [])
-    const hasUdp = shared ? shared.udp[bucket] : route?.udp
-    return { nodes, udp: hasUdp ? nodes.length : 0, holdsTcp: false }
+    const udp = (shared ? shared.udp[bucket] : route?.udp) ?? 0
+    const dropsUnknown = (shared ?? route) !== undefined && unexpired(this.#dropsUnknown) === true
+    return { nodes, udp, dropsUnknown }
   }
 
   /** Returns whether a packet that the node with this MAC asks about goes back to it. */
@@ -117,6 +120,7 @@ export class DataPath {
 
   #setTable(table: ForwardingTable): void {
     this.#table = expiring(table, LIFETIME_S)
+    this.#dropsUnknown = expiring(table.dropsUnknown === true, DROP_LIFETIME_S)
     const byIp = new Map(table.allNodes.map((it) => [it.ip, it]))
     this.#allNodes = expiring(byIp, ALL_NODES_LIFETIME_S)
   }
