@@ -139,8 +139,8 @@ bench-bgp-failover: deps ## measure failures, updates and reboots of nodes behin
 	@node test/bench/bgp-failover.ts $(if $(RUNS),--runs '$(RUNS)') $(if $(MINUTES),--minutes '$(MINUTES)')
 
 .PHONY: bench-compare
-bench-compare: deps ## measure the README's comparison: MANIFEST=file IMAGES='a.tar b.tar' for another load balancer (root)
-	@node test/bench/compare.ts $(COMPARED)
+bench-compare: deps ## measure the README's comparison: ONLY=stalls,reboots,dns for some rows, MANIFEST=file IMAGES='a.tar b.tar' for another load balancer (root)
+	@node test/bench/compare.ts $(if $(ONLY),--only '$(ONLY)') $(COMPARED)
 
 .PHONY: bench-failover
 bench-failover: deps ## measure failovers at the client: RUNS=20 DETECTION=fast JSON=file (root)

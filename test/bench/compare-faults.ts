@@ -7,13 +7,18 @@ import type { Lab } from '../support/lab/lab.ts'
 import { countFailed, longestOutage, parseProbes } from '../support/lab/outage.ts'
 import { until } from '../support/lab/until.ts'
 import { owner } from '../support/lab/vip.ts'
-import { closeConnections, createServices, openConnections } from './open-connections-run.ts'
+import {
+  closeConnections,
+  countBroken,
+  createServices,
+  openConnections,
+} from './open-connections-run.ts'
 import type { Row } from './print-table.ts'
 
 const PROBER = new URL('../support/lab/tcp-prober.ts', import.meta.url).pathname
 /** A failure is over when no connection has failed for this time. */
 const QUIET_MS = 5000
-/** An earlier return of the node is a false alarm, and two of them switch `--dead-nodes` off. */
+/** An earlier return of the node is a false alarm, and two of them slow `--dead-nodes` down. */
 const MIN_CUT_MS = 20_000
 /** Until a returned node is a full member again. Only Bellwether could tell. */
 const REJOIN_MS = 65_000
@@ -51,11 +56,11 @@ async function drainOwner(lab: Lab, ip: string): Promise<number> {
   await lab.kubectl('label', 'node', node, `${EXCLUDE_LABEL}=`)
   await owner(lab, ip, node)
   await delay(QUIET_MS)
-  const { broken } = await closeConnections(client)
+  const broken = countBroken(await closeConnections(client))
   await lab.kubectl('label', 'node', node, `${EXCLUDE_LABEL}-`)
   // Addresses may return to the node.
   await delay(QUIET_MS)
-  return Object.values(broken).reduce((a, b) => a + b, 0)
+  return broken
 }
 
 /** `local`, `cluster`: addresses of these traffic policies. Each gets a connection every 20 ms, with a timeout of 1 s. */

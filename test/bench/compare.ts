@@ -2,9 +2,10 @@
  * Measures any load balancer with MetalLB's names and objects by one method, in a new lab: only by the API, the wire and the
  * cgroups. Without `--manifest`, it measures bellwether-full.yaml.
  *
- *   node test/bench/compare.ts [--only faults,memory,services] [--services 1000] [--runs 3] [--manifest FILE IMAGE…]
+ *   node test/bench/compare.ts [--only PART,…] [--services 1000] [--runs 3] [--manifest FILE IMAGE…]
  *
- * `--only`: also `all-nodes`, which needs Bellwether. `--services`: growing numbers. IMAGE: a docker-archive.
+ * PART: `faults`, `stalls`, `reboots`, `dns` (through stalls and reboots), `memory`, `services`; only on request `all-nodes`,
+ * which needs Bellwether. `--services`: growing numbers. IMAGE: a docker-archive.
  */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -16,18 +17,22 @@ import { until } from '../support/lab/until.ts'
 import { step } from '../../tools/host/progress.ts'
 import { measureAllNodesCost, measureAtRest, measureCreation } from './compare-costs.ts'
 import { measureFaults } from './compare-faults.ts'
+import { measureReboots } from './compare-reboots.ts'
+import { measureStalls } from './compare-stalls.ts'
+import type { TrafficRows } from './compare-traffic.ts'
 import { POOL, manyServices, parseSizes } from './many-services.ts'
 import { printTable } from './print-table.ts'
 import type { Row } from './print-table.ts'
 
 const NAMESPACE = 'bench-compare'
 const FEW_SERVICES = 2
-const PARTS = ['faults', 'memory', 'services', 'all-nodes']
+const DEFAULT_PARTS = ['faults', 'stalls', 'reboots', 'dns', 'memory', 'services']
+const PARTS = [...DEFAULT_PARTS, 'all-nodes']
 
 const { values, positionals: images } = parseArgs({
   allowPositionals: true,
   options: {
-    only: { type: 'string', default: 'faults,memory,services' },
+    only: { type: 'string', default: DEFAULT_PARTS.join() },
     services: { type: 'string', default: '1000' },
     runs: { type: 'string', default: '3' },
     manifest: { type: 'string' },
@@ -60,6 +65,13 @@ async function measure(part: string, work: () => Promise<Row[]>): Promise<void> 
   if (parts.includes(part)) rows.push(...(await step(part, work)))
 }
 
+/** The DNS queries run beside the connections, so that both parts need each fault only once. */
+async function measureWithDns(part: string, work: () => Promise<TrafficRows>): Promise<void> {
+  if (!parts.includes(part) && !parts.includes('dns')) return
+  const { tcp, dns } = await work()
+  rows.push(...(parts.includes(part) ? tcp : []), ...(parts.includes('dns') ? dns : []))
+}
+
 await lab.up()
 try {
   await step('installing', () => Promise.all([install(), startBackendOnEachNode(lab, NAMESPACE)]))
@@ -71,6 +83,8 @@ try {
   await measure('memory', () => measureAtRest(lab, FEW_SERVICES))
   await measure('all-nodes', () => measureAllNodesCost(lab, NAMESPACE))
   await measure('faults', () => measureFaults(lab, NAMESPACE, runs))
+  await measureWithDns('stalls', () => measureStalls(lab, NAMESPACE, runs))
+  await measureWithDns('reboots', () => measureReboots(lab, NAMESPACE, runs))
   for (const [i, size] of parts.includes('services') ? sizes.entries() : []) {
     const before = sizes[i - 1] ?? 0
     await measure('services', () =>
@@ -81,5 +95,6 @@ try {
 } finally {
   // After an error, print the results up to then.
   printTable([[values.manifest ?? 'manifests/bellwether-full.yaml', ''], ...rows])
+  await lab.stopSpawned()
   if (process.env['KEEP_LAB'] !== '1') await lab.down()
 }

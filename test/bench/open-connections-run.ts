@@ -12,6 +12,13 @@ const POLICIES = ['Cluster', 'Local'] as const
 
 /** Creates a backend on each node, and a Service for each policy. Returns their VIPs. */
 export async function createServices(lab: Lab, namespace: string): Promise<string[]> {
+  await createBackends(lab, namespace)
+  const addresses = POLICIES.map((policy) => createService(lab, namespace, policy))
+  return (await Promise.all(addresses)).flat()
+}
+
+/** Creates a backend with the label `app=open` on each node. */
+export async function createBackends(lab: Lab, namespace: string): Promise<void> {
   const labels = { app: 'open' }
   await lab.apply({
     apiVersion: 'apps/v1',
@@ -26,8 +33,6 @@ export async function createServices(lab: Lab, namespace: string): Promise<strin
     },
   })
   await lab.kubectl('-n', namespace, 'rollout', 'status', 'daemonset/open', '--timeout=240s')
-  const addresses = POLICIES.map((policy) => createService(lab, namespace, policy))
-  return (await Promise.all(addresses)).flat()
 }
 
 async function createService(lab: Lab, namespace: string, policy: string): Promise<string[]> {
@@ -52,13 +57,14 @@ async function createService(lab: Lab, namespace: string, policy: string): Promi
   return ips
 }
 
-/** Opens 50 connections, and waits until each has got an answer. */
+/** Opens connections to the addresses in turn, and waits until each has got an answer. */
 export async function openConnections(
   lab: Lab,
   ips: readonly string[],
   intervalMs = 20,
+  count = 50,
 ): Promise<Running> {
-  const options = [ips.join(), '80', '50', String(intervalMs)]
+  const options = [ips.join(), '80', String(count), String(intervalMs)]
   const client = lab.spawn('client', [process.execPath, CLIENT, ...options])
   await until('all connections', () => client.stdout.includes('open'))
   return client
@@ -69,3 +75,6 @@ export async function closeConnections(client: Running): Promise<OpenConnections
   const lines = (await client.stop('SIGTERM', 70_000)).trim().split('\n')
   return JSON.parse(lines.at(-1) ?? '') as OpenConnectionsResult
 }
+
+export const countBroken = ({ broken }: OpenConnectionsResult): number =>
+  Object.values(broken).reduce((a, b) => a + b, 0)

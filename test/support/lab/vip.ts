@@ -29,6 +29,20 @@ export async function owner(lab: Lab, ip: string, except?: string): Promise<stri
   })
 }
 
+/** Returns the node to which the client sends the packets for an address of either family; undefined if it has sent none. */
+export async function neighbor(lab: Lab, ip: string): Promise<string | undefined> {
+  const { stdout } = await lab.exec('client', ['ip', 'neighbor', 'show', ip])
+  const mac = /lladdr (\S+)/.exec(stdout)?.[1]
+  return mac === undefined ? undefined : lab.nodeByMac(mac)
+}
+
+/** As `owner`, but also waits until the client sends to no other node. */
+export const nextHop = (lab: Lab, ip: string): Promise<string> =>
+  until(`the client to know the owner of ${ip}`, async () => {
+    const node = await owner(lab, ip)
+    return ((await neighbor(lab, ip)) ?? node) === node && node
+  })
+
 /**
  * Waits until kube-proxy on each node knows the address: it updates its rules up to 1 s after the last time. The kernel
  * remembers an earlier connection as one without NAT, and for two minutes loses each later one with the same client port.
