@@ -33,7 +33,15 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   e2e: {
     files: [
       // Those that need an empty lab. Then those with components, the same ones in a row: each change restarts all speakers.
-      ...e2e('migration', 'switch', 'all-nodes', 'open-connections', 'node-failure', 'handover'),
+      ...e2e(
+        'migration',
+        'switch',
+        'all-nodes',
+        'open-connections',
+        'stalls',
+        'node-failure',
+        'handover',
+      ),
       ...e2e(`!(${[...INSTALLING, 'port-floods', 'trace-flood'].join('|')})`),
     ],
     prepare: labImages,

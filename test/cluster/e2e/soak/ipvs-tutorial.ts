@@ -16,8 +16,9 @@ import { Lab } from '../../../support/lab/lab.ts'
 import { notReady } from '../../../support/lab/not-ready.ts'
 import { runPluginOn } from '../../../support/lab/plugin.ts'
 import { externalIp, serviceObject } from '../../../support/lab/services.ts'
+import { assertSurvivesStall } from '../../../support/lab/stall.ts'
 import { until } from '../../../support/lab/until.ts'
-import { owner, waitForResponders } from '../../../support/lab/vip.ts'
+import { neighbor, nextHop, owner, waitForResponders } from '../../../support/lab/vip.ts'
 import { step } from '../../../../tools/host/progress.ts'
 
 /** An address needs two nodes to move. Each further one costs minutes in the virtual machine. */
@@ -79,6 +80,12 @@ export function testTutorial(imagesFor = labImages): void {
     } finally {
       await mustRunPlugin('undrain', node)
     }
+  })
+
+  test('e2e/ipvs: no connection breaks when the owner stalls', async (t) => {
+    await allStable(lab)
+    const ip = await externalIp(lab, 'echo')
+    await assertSurvivesStall(t, lab, await nextHop(lab, ip), [ip], { intervalMs: 250 })
   })
 
   // Late, so that the speakers have had time to find a problem.
@@ -146,8 +153,7 @@ const waitForNginx = (ip: string) =>
 /** Waits until the client sends the packets for an address to this node. */
 const waitForNeighbor = (ip: string, node: string) =>
   until(`the client to have the MAC address of ${node} for ${ip}`, async () => {
-    const { stdout } = await lab.exec('client', ['ip', 'neighbor', 'show', ip])
-    return stdout.includes(await lab.hostMac(node))
+    return (await neighbor(lab, ip)) === node
   })
 
 /** Starts a server for HTTP and UDP on each node, and returns the address of their Service. */
