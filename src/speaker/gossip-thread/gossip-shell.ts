@@ -117,7 +117,7 @@ export class GossipShell {
   /** Gives the node an input, performs the effects, and sets the timer for its next deadline. */
   run(input: (node: GossipNode, now: number) => unknown): void {
     if (this.#closed) return
-    input(this.node, this.#now())
+    input(this.node, this.now())
     this.node.tick(this.#startOfTurn())
     let membersChanged = false
     let hasRefuted = false
@@ -137,14 +137,14 @@ export class GossipShell {
   }
 
   /** A timer that fires early counts as on time: waiting for the rest would cost another wake-up. */
-  #now(): number {
+  now(): number {
     return Math.max(this.#deps.clock.now(), this.#firedAt)
   }
 
   /** No later timer fires: after long work, it would miss the replies that are still in the sockets. */
   #startOfTurn(): number {
     if (this.#turnAt === undefined) {
-      this.#turnAt = this.#now()
+      this.#turnAt = this.now()
       // Runs after all sockets that have data.
       setImmediate(() => (this.#turnAt = undefined))
     }

@@ -221,8 +221,9 @@ export class Membership {
   #publishDeadNodes(): void {
     const { clock, unixMs } = this.#deps
     const startedAt = unixMs() - clock.now()
+    // By the time of the shell: the timer after which a node is gone can fire early, and fires only once.
     const nodes = this.shell.node
-      .deadNodes(clock.now())
+      .deadNodes(this.shell.now())
       .map((it) => ({ ...it, silentSince: Math.round(startedAt + it.silentSince) }))
       .sort((a, b) => (a.node < b.node ? -1 : 1))
     const aliveSpeakers = this.usable.length
