@@ -274,6 +274,8 @@ speaker:
   ignoreExcludeLB: false
   # -- A cordoned node hands its layer 2 addresses over at once.
   releaseCordoned: false
+  # -- After a failover or a drain, an address stays on its new node, also with connectionForwarding.
+  disableFailback: false
   # -- Program that has the BGP sessions: the speaker itself, or an existing installation of frr-k8s (docs/bgp.md).
   # @one of native frr-k8s
   bgpBackend: native

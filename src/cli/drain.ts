@@ -7,6 +7,7 @@ import { NODE_LABEL, serviceKeyFromLabels } from '../core/config/crd/service-l2-
 import { toLabelValue } from '../core/config/fit-name.ts'
 import { EXCLUDE_LABEL } from '../core/election/eligibility.ts'
 import { countOf } from '../core/format-list.ts'
+import { MAX_AWAY_MS } from '../core/home-nodes/home-wait.ts'
 import { NOT_ANNOUNCED } from '../core/reasons/not-announced.ts'
 import { formatTime } from '../core/rfc3339.ts'
 import type { KubeObject } from '../ports/cluster.ts'
@@ -154,7 +155,7 @@ export async function undrain(
   await setExcludeLabel(connection, name, null)
   return result(
     true,
-    `${name} gets new addresses again; to move existing ones there: kubectl bellwether rebalance`,
+    `${name} can have addresses again. With failback, those that left it in the last ${MAX_AWAY_MS / 60_000} minutes return. To move others there: kubectl bellwether rebalance`,
   )
 }
 

@@ -139,6 +139,7 @@ speaker:
     enabled: true
   ignoreExcludeLB: false
   releaseCordoned: false
+  disableFailback: false
   bgpBackend: native
   bgpDebounceTimeout: null
   gratuitousARPInterval: null

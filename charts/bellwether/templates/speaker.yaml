@@ -9,6 +9,7 @@
 {{- if eq $object.kind "DaemonSet" }}
 {{- $flags := ternary (list "--ignore-exclude-lb") list $values.ignoreExcludeLB }}
 {{- if $values.releaseCordoned }}{{- $flags = append $flags "--release-cordoned" }}{{- end }}
+{{- if $values.disableFailback }}{{- $flags = append $flags "--disable-failback" }}{{- end }}
 {{- with $values.gratuitousARPInterval }}{{- $flags = append $flags (printf "--gratuitous-arp-interval=%d" (int .)) }}{{- end }}
 {{- if $.Values.connectionForwarding }}{{- $flags = append $flags "--connection-forwarding" }}{{- end }}
 {{- if ne $values.bgpBackend "native" }}{{- $flags = append $flags (printf "--bgp-backend=%s" $values.bgpBackend) }}{{- end }}

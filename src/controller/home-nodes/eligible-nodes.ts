@@ -20,8 +20,10 @@ import { L2_ADVERTISEMENTS, NODES } from '../../ports/resources.ts'
 import { parseNodeObject } from '../../core/cluster-objects/objects.ts'
 import type { NodeObject } from '../../core/cluster-objects/objects.ts'
 import { readComponentFlags } from '../../core/cluster-objects/pods.ts'
+import type { ComponentFlags } from '../../core/cluster-objects/pods.ts'
 import type { Speakers } from './speakers.ts'
 
+type Input = Omit<EligibilityInput, 'service'> & Pick<ComponentFlags, 'failback'>
 type Pools = ReadonlyMap<string, Pool>
 
 interface AvoidedNodes {
@@ -44,7 +46,7 @@ export class EligibleNodes {
   /** Empty without the permission to list the pods. */
   #speakerNodes: ReadonlySet<string> = new Set()
   /** All that does not depend on the Service; undefined after a change. */
-  #input: Omit<EligibilityInput, 'service'> | undefined
+  #input: Input | undefined
   /** Undefined after a change. */
   #avoided: AvoidedNodes | undefined
 
@@ -81,8 +83,12 @@ export class EligibleNodes {
     return findCandidates({ service, ...this.#inputFor(pools) }).homeCandidates
   }
 
-  /** Without any candidate, as before the advertisements are listed, nothing speaks against the node. */
+  /**
+   * Returns whether an address may wait for the node: with failback, also for a drained one. Without any candidate, as before the
+   * advertisements are listed, nothing speaks against the node.
+   */
   isPossible(node: string, service: Service, pools: Pools): boolean {
+    if (this.#inputFor(pools).failback && this.#nodes.has(node)) return true
     const nodes = this.find(service, pools)
     return nodes.length === 0 || nodes.includes(node)
   }
@@ -113,18 +119,19 @@ export class EligibleNodes {
     })
   }
 
-  #inputFor(pools: Pools): Omit<EligibilityInput, 'service'> {
+  #inputFor(pools: Pools): Input {
     if (this.#input?.config.pools === pools) return this.#input
     const objects = [...this.#advertisements.objects.values()]
     const all = [...pools.values()]
     const l2Advertisements = objects.flatMap((it) => parseL2Advertisement(it, all, []) ?? [])
-    const { ignoreExcludeLabel } = readComponentFlags(this.#speakers.pods)
+    const { ignoreExcludeLabel, failback } = readComponentFlags(this.#speakers.pods)
     return (this.#input = {
       endpoints: [],
       config: { pools, l2Advertisements: l2Advertisements.sort(byName) },
       nodes: [...this.#nodes.values()],
       self: '',
       ignoreExcludeLabel,
+      failback,
       rank: rankOnDemand(sha256),
     })
   }

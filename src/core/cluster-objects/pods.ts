@@ -83,6 +83,7 @@ const FLAGS_BY_VARIABLE: Readonly<Record<string, string>> = {
   BELLWETHER_OPENELB: 'openelb',
   BELLWETHER_RELEASE_CORDONED: 'release-cordoned',
   BELLWETHER_CONNECTION_FORWARDING: 'connection-forwarding',
+  BELLWETHER_DISABLE_FAILBACK: 'disable-failback',
   BELLWETHER_BGP_BACKEND: 'bgp-backend',
 }
 
@@ -109,6 +110,8 @@ export interface ComponentFlags {
   readonly releaseCordoned: boolean
   /** `--connection-forwarding` of the speakers. */
   readonly connectionForwarding: boolean
+  /** The same without `--disable-failback`: addresses also return after a failover or a drain. */
+  readonly failback: boolean
   /** `--bgp-backend=frr-k8s` of the speakers. */
   readonly usesFrrK8s: boolean
   /** `--openelb` of the controller: it serves the kinds and annotations of OpenELB. */
@@ -127,6 +130,7 @@ export function readComponentFlags(pods: readonly PodObject[]): ComponentFlags {
     ignoreExcludeLabel: isSet('ignore-exclude-lb'),
     releaseCordoned: isSet('release-cordoned'),
     connectionForwarding: isSet('connection-forwarding'),
+    failback: isSet('connection-forwarding') && !isSet('disable-failback'),
     usesFrrK8s: read('bgp-backend', 'speaker') === 'frr-k8s',
     openelb: isSet('openelb', 'controller'),
   }

@@ -24,6 +24,8 @@ export interface EligibleMembers {
   readonly newest?: ReadonlySet<string>
   /** By member, the interfaces on which it cannot announce. */
   readonly interfaceStates?: ReadonlyMap<string, InterfaceStates>
+  /** Members whose connection forwarding does not work. No input of the election, only of home-tracker.ts. */
+  readonly withoutForwarding?: ReadonlySet<string>
   /** Undefined: not all members publish what they can serve. */
   readonly serving?: ServingNodes | undefined
 }

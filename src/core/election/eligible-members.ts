@@ -1,8 +1,10 @@
 /** Converts the member list to the input of the election (core/election/elect-owners.ts). */
 import type { EligibleMembers } from '../election/available-nodes.ts'
+import { ALL_INTERFACES } from '../layer2/interface-states.ts'
 import type { Member } from '../memberlist/members.ts'
 import {
   PROTOCOL_VERSION,
+  decodeAllNodesReady,
   decodeInterfaceStates,
   decodeRollout,
   decodeServing,
@@ -30,9 +32,14 @@ export function toEligibleMembers(usable: readonly Member[]): EligibleMembers {
     electsLastOwner: usable.every(({ meta }) => electsLastOwner(meta)),
     newest: newestSpeakers(usable),
     interfaceStates: new Map(usable.map(({ name, meta }) => [name, decodeInterfaceStates(meta)])),
+    withoutForwarding: names(usable.filter(({ meta }) => lacksForwarding(meta))),
     serving: ServingNodes.of(usable.map(({ name, meta }) => [name, servingOf(meta)])),
   }
 }
+
+/** A node whose kube-proxy hangs, or that has lost the API server, is not ready either. Its interfaces count as down until that is over. */
+const lacksForwarding = (meta: Uint8Array): boolean =>
+  decodeAllNodesReady(meta) === false && !decodeInterfaceStates(meta).has(ALL_INTERFACES)
 
 /**
  * Returns the members that a rolling update has already replaced; empty if all have the same pod template. An address that must

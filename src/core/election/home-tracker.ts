@@ -1,22 +1,29 @@
 /** Keeps the state of the home node of each address (home-nodes/home-state.ts). Any speaker can become the one that reports it. */
 import { Deadlines } from '../deadlines.ts'
-import { MAX_AWAY_MS, nextHomeRecord, reportedHomeOf } from '../home-nodes/home-state.ts'
-import type { HomeRecord, MemberFacts } from '../home-nodes/home-state.ts'
+import { nextHomeRecord, reportedHomeOf } from '../home-nodes/home-state.ts'
+import type { HomeRecord } from '../home-nodes/home-state.ts'
+import { MAX_AWAY_MS } from '../home-nodes/home-wait.ts'
+import type { MemberFacts } from '../home-nodes/home-wait.ts'
 import { findFormerRule } from './former-rules.ts'
 import type { OwnerElection } from './owner-election.ts'
 
+interface HomeTrackerOptions extends Pick<MemberFacts, 'member' | 'failback'> {
+  /** Addresses that are not in service (in-service.ts). */
+  readonly unannounced: ReadonlySet<string>
+}
+
 export class HomeTracker {
   readonly #election: OwnerElection
-  readonly #member: MemberFacts['member']
+  readonly #options: HomeTrackerOptions
   readonly #records = new Map<string, HomeRecord>()
   readonly #deadlines = new Deadlines()
   /** Until MAX_AWAY_MS after the first election: the addresses that have had candidates, or are newer than this speaker. */
   #known: Set<string> | undefined = new Set()
   #startedAt: number | undefined
 
-  constructor(election: OwnerElection, member: MemberFacts['member']) {
+  constructor(election: OwnerElection, options: HomeTrackerOptions) {
     this.#election = election
-    this.#member = member
+    this.#options = options
   }
 
   /** Takes the addresses that have been elected again. */
@@ -29,6 +36,7 @@ export class HomeTracker {
       const facts = {
         stored: spread ? spread.homes[spread.index] : storedHome,
         owner: this.#election.owners.get(ip),
+        isNew: this.#options.unannounced.has(ip),
         hasFirstCandidate: this.#known?.has(ip) === false,
         candidates: services?.[0]?.nodes ?? [],
       }
@@ -36,7 +44,7 @@ export class HomeTracker {
       const record = members && nextHomeRecord(this.#records.get(ip), facts, members, now)
       if (record) this.#records.set(ip, record)
       else this.#records.delete(ip)
-      this.#deadlines.set(ip, record?.until)
+      this.#deadlines.set(ip, record?.state === 'away' ? record.until : undefined)
     }
   }
 
@@ -72,6 +80,8 @@ export class HomeTracker {
   #findMemberFacts(): MemberFacts | undefined {
     const { members } = this.#election
     if (!members || (members.stable && findFormerRule(members))) return undefined
-    return { usable: members.usable, stable: members.stable, member: this.#member }
+    const { usable, stable, withoutForwarding } = members
+    const { member, failback } = this.#options
+    return { usable, stable, withoutForwarding, member, failback }
   }
 }

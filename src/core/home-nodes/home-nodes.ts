@@ -29,7 +29,7 @@ export interface HomeNodeRequest {
   readonly keptHome?: string | undefined
   /** Returns the nodes that can announce the Service now, best first. */
   readonly findNodes: () => HomeCandidates
-  /** Returns false if the node does not exist, or if labels and advertisements exclude it. */
+  /** Returns false if no address should wait for the node, for example because it does not exist. */
   readonly isPossible: (node: string) => boolean
 }
 

@@ -38,6 +38,12 @@ export const FLAGS = {
     former: FORMER_FLAGS.preemptDelay,
     description: 'Seconds before a node that returned takes addresses back.',
   },
+  'disable-failback': {
+    kind: 'boolean',
+    env: 'BELLWETHER_DISABLE_FAILBACK',
+    description:
+      'After a failover or a drain, an address stays on its new node, also with connection forwarding.',
+  },
   'announce-rate': {
     kind: 'number',
     env: 'BELLWETHER_ANNOUNCE_RATE',

@@ -4,6 +4,7 @@ import { parseFlags } from '../../adapters/process/flags.ts'
 import type { FlagValues } from '../../adapters/process/flags.ts'
 import { commonOptions, readFileIfExists, requireOneOf } from '../../adapters/program-flags.ts'
 import type { CommonOptions, ParsedOptions } from '../../adapters/program-flags.ts'
+import { explainNoForwarding } from '../../core/data-path/requirements.ts'
 import { LAN, WAN } from '../../core/memberlist/memberlist-profiles.ts'
 import { crc32 } from '../../core/wire/crc32.ts'
 import { NOT_UNICODE, decodeText } from '../../core/text.ts'
@@ -78,6 +79,10 @@ export function parseSpeakerOptions(
   if (problems.length > 0 || !membership || !exclude.ok) {
     return { ok: false, problems, ...(secret.missing && { missingSecret: secret.missing }) }
   }
+  const connectionFilter = flags['connection-filter']
+  const forwards =
+    flags['connection-forwarding'] &&
+    !explainNoForwarding({ ...membership, detection, connectionFilter })
   return {
     ok: true,
     options: {
@@ -94,11 +99,12 @@ export function parseSpeakerOptions(
       detection,
       preemptDelayMs: flags['preempt-delay'] * 1000,
       startDelayMs: flags['connection-forwarding'] ? START_DELAY_MS : 0,
+      failback: forwards && !flags['disable-failback'],
       revision: flags['pod-revision'] === '' ? 0 : crc32(Buffer.from(flags['pod-revision'])),
       excludeFile: flags['exclude-l2-config'],
       excludeInterfaces: exclude.patterns,
       announce,
-      connectionFilter: flags['connection-filter'],
+      connectionFilter,
       connectionForwarding: flags['connection-forwarding'],
       bgpBackend,
       frrK8sNamespace: flags['frrk8s-namespace'] || common.namespace,

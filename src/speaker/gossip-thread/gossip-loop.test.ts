@@ -24,6 +24,7 @@ async function start() {
       detection: 'steady',
       preemptDelayMs: 0,
       startDelayMs: 0,
+      failback: false,
       revision: 0,
       security: { ...NO_ENCRYPTION },
     },

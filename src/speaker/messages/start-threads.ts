@@ -36,6 +36,8 @@ export interface GossipThreadOptions extends Keyring {
   readonly preemptDelayMs: number
   /** Longest time to wait for the message `prepared` if `preemptDelayMs` is 0. */
   readonly startDelayMs: number
+  /** Addresses also return after a failover or a drain (core/home-nodes/home-wait.ts). */
+  readonly failback: boolean
   /** Identifies the pod template (core/election/eligible-members.ts); 0: unknown. */
   readonly revision: number
 }

@@ -109,6 +109,7 @@ const CASES: Readonly<Record<string, Case>> = {
   'a failover is final also while the other nodes are in hold-down': {
     seed: 43,
     nodes: 3,
+    disablesFailback: true,
     steps: [
       apply('red/a'),
       apply('red/b', { count: 3 }),

@@ -4,63 +4,10 @@ import { mock, test } from 'node:test'
 import { HOME_NODE } from '../../../src/core/config/annotations.ts'
 import { SERVICES, SERVICE_L2_STATUSES } from '../../../src/ports/resources.ts'
 import { Joiner } from '../../../src/speaker/gossip-thread/joiner.ts'
-import { addressesOf } from './observation.ts'
+import { ALL, NAMES, SETTLE_MS, countMoves, homesOf, inCluster, ownersOf } from './home-cluster.ts'
+import type { Setup } from './home-cluster.ts'
 import { perform } from './perform.ts'
-import type { Installation, ServiceOptions } from './steps.ts'
-import { withSimulatedTime } from './time.ts'
-import { World } from './world.ts'
-
-const ALL = ['w1', 'w2', 'w3']
-const NAMES = Array.from({ length: 9 }, (_, i) => `red/s${i}`)
-/** Longer than a start and its hold-down. */
-const SETTLE_MS = 45_000
-
-const servicesOf = (world: World) => NAMES.map((name) => world.objects(SERVICES).get(name))
-const homesOf = (world: World) =>
-  servicesOf(world).map((it) => it?.metadata.annotations?.[HOME_NODE])
-const ownersOf = (world: World) =>
-  servicesOf(world).map(
-    (it) => world.nodeWithMac(world.client.neighbors.get(addressesOf(it)[0] ?? ''))?.name,
-  )
-
-/** Runs until `afterMs` after the work. Returns the most moves of one address. */
-async function countMoves(world: World, work: Promise<unknown>, afterMs = SETTLE_MS) {
-  let end = Infinity
-  void work.then(() => (end = world.clock.now() + afterMs))
-  const paths = ownersOf(world).map((owner) => [owner])
-  while (world.clock.now() < end) {
-    await world.clock.advance(100)
-    for (const [i, owner] of ownersOf(world).entries()) {
-      if (paths[i]?.at(-1) !== owner) paths[i]?.push(owner)
-    }
-  }
-  return Math.max(...paths.map(({ length }) => length - 1))
-}
-
-interface Setup extends Installation {
-  readonly options?: ServiceOptions
-}
-
-const inCluster = (
-  work: (world: World) => Promise<void>,
-  { options, ...installation }: Setup = {},
-) =>
-  withSimulatedTime(async (clock) => {
-    const world = new World(clock, {
-      seed: 1,
-      nodes: 3,
-      steps: [],
-      ...installation,
-    })
-    await world.start()
-    await clock.advance(10_000)
-    for (const name of NAMES) {
-      await perform(world, { do: 'apply', name, pods: ALL, options: { pool: 'large', ...options } })
-    }
-    await clock.advance(10_000)
-    assert.deepEqual([...new Set(ownersOf(world))].sort(), ALL)
-    await work(world)
-  })
+import type { World } from './world.ts'
 
 function testReturn(what: string, work: (world: World) => Promise<unknown>, setup?: Setup): void {
   test(`world/home-nodes: each address is back on its node ${what}`, () =>
@@ -116,7 +63,7 @@ testReturn(
   { options: { local: true } },
 )
 
-test('world/home-nodes: an address that has been served since the start follows its next first pod', () =>
+test('world/home-nodes: without failback, an address that has been served since the start follows its next first pod', () =>
   inCluster(
     async (world) => {
       for (const pods of [[], ['w1']]) {
@@ -126,7 +73,7 @@ test('world/home-nodes: an address that has been served since the start follows 
       await world.clock.advance(10_000)
       assert.deepEqual([...new Set(homesOf(world))], ['w1'])
     },
-    { options: { local: true } },
+    { options: { local: true }, disablesFailback: true },
   ))
 
 testReturn('after a restart of all speakers', (world) =>
@@ -174,17 +121,6 @@ for (const count of [0, 1, 3]) {
   )
 }
 
-for (const step of [
-  { do: 'kill', target: 'w3' },
-  { do: 'reboot', node: 'w3', ms: 5000 },
-] as const) {
-  test(`world/home-nodes: a failover costs one move (${step.do})`, () =>
-    inCluster(async (world) => {
-      assert.equal(await countMoves(world, perform(world, step)), 1)
-      assert.deepEqual(homesOf(world), ownersOf(world))
-    }))
-}
-
 test('world/home-nodes: addresses stop returning to a speaker that shuts down again and again', () =>
   inCluster(async (world) => {
     const moves: number[] = []
@@ -200,18 +136,21 @@ testReturn('after three rolling updates in a row', async (world) => {
   }
 })
 
-test('world/home-nodes: a failover costs one move while the home node is shut down', () =>
-  inCluster(async (world) => {
-    const replacement = world.speakers[2]?.replace()
-    while (ownersOf(world).includes('w3')) await world.clock.advance(100)
-    await world.clock.advance(500)
-    void Promise.all([replacement, perform(world, { do: 'reboot', node: 'w3', ms: 600_000 })])
-    await world.clock.advance(10_000)
-    assert.ok(homesOf(world).some((home, i) => home === 'w3' && ownersOf(world)[i] === 'w2'))
-    for (const moves of [1, 0]) {
-      assert.equal(await countMoves(world, perform(world, { do: 'kill', target: 'w2' })), moves)
-    }
-  }))
+test('world/home-nodes: without failback, a failover costs one move while the home node is shut down', () =>
+  inCluster(
+    async (world) => {
+      const replacement = world.speakers[2]?.replace()
+      while (ownersOf(world).includes('w3')) await world.clock.advance(100)
+      await world.clock.advance(500)
+      void Promise.all([replacement, perform(world, { do: 'reboot', node: 'w3', ms: 600_000 })])
+      await world.clock.advance(10_000)
+      assert.ok(homesOf(world).some((home, i) => home === 'w3' && ownersOf(world)[i] === 'w2'))
+      for (const moves of [1, 0]) {
+        assert.equal(await countMoves(world, perform(world, { do: 'kill', target: 'w2' })), moves)
+      }
+    },
+    { disablesFailback: true },
+  ))
 
 test('world/home-nodes: no address moves if a program removes its home node after a slow move', () =>
   inCluster(async (world) => {
@@ -229,13 +168,18 @@ test('world/home-nodes: no address moves if a program removes its home node afte
   }))
 
 test('world/home-nodes: a speaker whose gossip hangs leaves the statuses of the next owners alone', () =>
-  inCluster(async (world) => {
-    const from = world.journal.length
-    void perform(world, { do: 'pause', target: 'w1', ms: 10_000, onlyGossip: true })
-    await world.clock.advance(9000)
-    const writes = world.journal
-      .slice(from)
-      .filter(({ source, text }) => source.startsWith('speaker-w1') && text.endsWith('l2statuses'))
-    assert.deepEqual(writes, [])
-    assert.deepEqual([...new Set(homesOf(world))].sort(), ['w2', 'w3'])
-  }))
+  inCluster(
+    async (world) => {
+      const from = world.journal.length
+      void perform(world, { do: 'pause', target: 'w1', ms: 10_000, onlyGossip: true })
+      await world.clock.advance(9000)
+      const writes = world.journal
+        .slice(from)
+        .filter(
+          ({ source, text }) => source.startsWith('speaker-w1') && text.endsWith('l2statuses'),
+        )
+      assert.deepEqual(writes, [])
+      assert.deepEqual([...new Set(homesOf(world))].sort(), ['w2', 'w3'])
+    },
+    { disablesFailback: true },
+  ))

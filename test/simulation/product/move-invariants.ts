@@ -12,6 +12,26 @@ import type { Moment, Timeline } from './timeline.ts'
 /** Enough for a change of leader, and less than the hold-down. */
 const ADOPTION_MS = 28_000
 
+/** docs/reference/limits.md: with failback, the third loss of an address in this time is final. */
+const FLAPPING_MS = 15 * 60_000
+
+/** Returns whether the home node must outlast a failover at this time; undefined: that depends on what the next owner has seen. */
+function keepsHome(
+  { installation, steps }: History,
+  { moments }: Timeline,
+  home: string,
+  at: number,
+): boolean | undefined {
+  if (installation.plain || installation.disablesFailback) return false
+  const losses = pairsOf(valuesIn(moments, at - FLAPPING_MS, at)).filter(
+    ([a, b]) => a.cached === home && b.cached !== home,
+  )
+  const mayNotForward = steps.some(
+    (it) => it.step.do === 'pauseFilter' && it.at <= at + ADOPTION_MS,
+  )
+  return losses.length > 2 || mayNotForward ? undefined : true
+}
+
 /** Returns whether the address may go back to a node whose hold-down has ended, or leave one that is in it. */
 function isReturn(
   history: History,
@@ -61,7 +81,7 @@ function isReturn(
 }
 
 export const MOVE_INVARIANTS = {
-  *'after a failover, the new owner becomes the home node'(evidence) {
+  *'after a failover, the new owner becomes the home node, except with failback'(evidence) {
     const { history, round } = evidence
     if (
       electsAsMetalLb(history, round.until) ||
@@ -114,10 +134,10 @@ export const MOVE_INVARIANTS = {
           )
         if (isSplit) continue
         const { holders } = valueAt(moments, period.until).demand
-        yield (
-          holders.some(({ homes }) => homes.includes(from)) &&
-          `${ip} at ${seconds(at)}, from ${from} to ${to}`
-        )
+        const isKept = holders.some(({ homes }) => homes.includes(from))
+        const mustKeep = keepsHome(history, timeline, from, at)
+        if (mustKeep !== undefined && holders.length > 0)
+          yield isKept !== mustKeep && `${ip} at ${seconds(at)}, from ${from} to ${to}`
       }
     }
   },

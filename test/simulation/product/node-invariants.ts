@@ -59,6 +59,16 @@ const hasOwned = ({ now, earlier }: Evidence, service: ObservedService): boolean
   now.steps.length === 1 &&
   earlier.slice(-1).some((it) => listOf(ownersOf(it, service)) === listOf(service.homes))
 
+/** With failback, a node stays the home node while it cannot serve all Services on the addresses. */
+function awaitsHome(evidence: Evidence, { ips, homes: [home = ''] }: ObservedService): boolean {
+  const { now } = evidence
+  const hasFailed = now.failure?.node === home && now.failure.part !== 'kubelet'
+  const holders = ips.flatMap((ip) => holdersOf(now, ip)).filter(({ pods }) => pods.length > 0)
+  return (
+    now.forwards && (hasFailed || holders.some((it) => !findEligible(evidence, it).includes(home)))
+  )
+}
+
 export const NODE_INVARIANTS = {
   *'exactly one eligible node answers for an address, and none for a free one'(evidence) {
     const { now } = evidence
@@ -141,6 +151,7 @@ export const NODE_INVARIANTS = {
         continue
       // An address that has never been on its home node waits for it.
       if (service.homes.includes(now.failure?.node ?? '') && !hasOwned(evidence, service)) continue
+      if (awaitsHome(evidence, service)) continue
       const [homes, owners] = [listOf(service.homes), listOf(ownersOf(now, service))]
       // An address follows the oldest Service that has it, but there is one home node for both families.
       const holders = service.ips.map((ip) => listOf(holdersOf(now, ip).map(({ name }) => name)))

@@ -270,7 +270,7 @@ export const OWNER_INVARIANTS = {
     const older = now.services.filter((it) => before.services.some(({ id }) => id === it.id))
     const [was, is] = [findMovable(before), findMovable(now, older)]
     if (Math.min(was.length, is.length) < MIN_SPREAD_SERVICES || new Set(was).size < 3) return
-    // After a failover, an address stays. So faults of single nodes can gather all on the one that is left.
+    // Without failback, or from the third failure of a node on, an address stays. So faults of single nodes can gather all on the one that is left.
     // A node that fails during an update may have the addresses of another one, too.
     const failsInUpdate = faults.some(
       (it) =>
@@ -282,7 +282,13 @@ export const OWNER_INVARIANTS = {
       (failsInUpdate && new Set(was).size === 3) ||
       faults.every((it) => it.nodes ?? it.kind === 'several')
     const hasFailover = faults.some((it) => it.nodes && COSTS[it.kind].isDetected)
-    if (mayGather && (hasFailover || !hasStep(now, 'powerFailure'))) return
+    const { installation } = evidence.history
+    const failed = findFaults(evidence.history).flatMap((it) =>
+      it.at > 0 && it.kind !== 'nodeJoins' ? (it.nodes ?? now.nodes) : [],
+    )
+    const failsBack =
+      !installation.plain && !installation.disablesFailback && findMaxLoad(failed) < 3
+    if (!failsBack && mayGather && (hasFailover || !hasStep(now, 'powerFailure'))) return
     yield (
       findMaxLoad(is) > Math.max(0.8 * is.length, findMaxLoad(was)) &&
       `${was.join()} → ${is.join()}`

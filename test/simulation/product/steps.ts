@@ -154,7 +154,7 @@ export interface Failure {
 }
 
 /** Returns the step in which a node is silent for a moment, and keeps its carrier. */
-export const stall = (node: string, ms: number, { frozen = false } = {}): Step => ({
+export const stall = (node: string, ms: number, { frozen = false } = {}): FaultStep => ({
   do: 'cut',
   node,
   ms,
@@ -242,6 +242,8 @@ export interface Installation {
   readonly detection?: 'fast' | 'memberlist'
   /** `--address-conflict`. Default: report. */
   readonly onConflict?: 'defend' | 'yield'
+  /** The speakers have `--disable-failback`. */
+  readonly disablesFailback?: true
   /** The speakers have `--dead-nodes=protect`. */
   readonly protects?: true
   /** The nodes have a second interface, to a network without other hosts. */

@@ -236,6 +236,7 @@ export class World {
     const random = this.randomFor(`${component} on ${node.name}`)
     const args = component === 'controller' && this.#servesOpenElb ? ['--openelb'] : []
     if (component === 'speaker' && !this.#case.plain) args.push('--connection-forwarding')
+    if (component === 'speaker' && this.#case.disablesFailback) args.push('--disable-failback')
     const getRevision = () => this.revision
     return new Replica({ cluster, clock, random, component, args, node, getRevision, start })
   }

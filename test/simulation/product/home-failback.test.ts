@@ -1,0 +1,81 @@
+/** With connection forwarding, an address returns to its home node, whatever took it away. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { MAX_AWAY_MS } from '../../../src/core/home-nodes/home-wait.ts'
+import { ALL, NAMES, SETTLE_MS, countMoves, homesOf, inCluster, ownersOf } from './home-cluster.ts'
+import type { Setup } from './home-cluster.ts'
+import { perform } from './perform.ts'
+import { stall } from './steps.ts'
+import type { World } from './world.ts'
+
+function testFailback(what: string, work: (world: World) => Promise<void>, setup?: Setup): void {
+  test(`world/home-failback: ${what}`, () =>
+    inCluster(async (world) => {
+      const before = ownersOf(world)
+      await work(world)
+      assert.deepEqual([ownersOf(world), homesOf(world)], [before, before])
+    }, setup))
+}
+
+const freeze = (world: World, node: string) => perform(world, stall(node, 1500, { frozen: true }))
+
+const scale = (world: World, pods: readonly string[]) =>
+  Promise.all(NAMES.map((name) => perform(world, { do: 'scale', name, pods })))
+
+testFailback('a drain and a reboot of each node in turn keep the spread', async (world) => {
+  for (const node of ALL) {
+    await countMoves(world, perform(world, { do: 'drain', node }), 5000)
+    // Longer than the hold-down, and than the time that a home node has without failback.
+    const reboot = perform(world, { do: 'reboot', node, ms: 10_000 })
+    assert.equal(await countMoves(world, reboot, 55_000), 0)
+    assert.ok(!ownersOf(world).includes(node))
+    assert.equal(await countMoves(world, perform(world, { do: 'drain' }), 2000), 1)
+  }
+})
+
+testFailback('a stall of each node in turn keeps the spread', async (world) => {
+  for (const node of ALL) assert.ok((await countMoves(world, freeze(world, node), 20_000)) > 0)
+  await world.clock.advance(SETTLE_MS)
+})
+
+testFailback(
+  'an address returns with the pods of its node',
+  async (world) => {
+    for (const pods of [['w1'], [], ['w2'], ALL])
+      await countMoves(world, scale(world, pods), 20_000)
+  },
+  { options: { local: true } },
+)
+
+test('world/home-failback: addresses stop returning to a node that keeps failing', () =>
+  inCluster(async (world) => {
+    const moves: number[] = []
+    while (moves.length < 4) moves.push(await countMoves(world, freeze(world, 'w3'), 35_000))
+    assert.deepEqual(moves, [2, 2, 1, 0])
+    assert.deepEqual(homesOf(world), ownersOf(world))
+  }))
+
+for (const [what, setup] of [
+  ['without connection forwarding', { plain: true }],
+  ['with --disable-failback', { disablesFailback: true }],
+] as const) {
+  test(`world/home-failback: ${what}, a failover and a drain are final`, () =>
+    inCluster(async (world) => {
+      assert.equal(await countMoves(world, perform(world, { do: 'kill', target: 'w3' })), 1)
+      assert.equal(await countMoves(world, perform(world, { do: 'drain', node: 'w2' }), 5000), 1)
+      assert.equal(await countMoves(world, perform(world, { do: 'drain' }), 5000), 0)
+      assert.equal(
+        await countMoves(world, perform(world, { do: 'reboot', node: 'w1', ms: 5000 })),
+        1,
+      )
+      assert.deepEqual(homesOf(world), ownersOf(world))
+    }, setup))
+}
+
+test('world/home-failback: no address returns to a node whose connection filter does not work', () =>
+  inCluster(async (world) => {
+    await countMoves(world, perform(world, { do: 'drain', node: 'w3' }), 5000)
+    void perform(world, { do: 'pauseFilter', node: 'w3', ms: MAX_AWAY_MS })
+    await world.clock.advance(120_000)
+    assert.equal(await countMoves(world, perform(world, { do: 'drain' }), 5000), 0)
+  }))
