@@ -38,6 +38,7 @@ export const RELEASES: readonly Release[] = [
   { ...PLAIN, commit: 'bc74c93' },
   { ...FULL, commit: 'a89731bc' },
   { ...FULL, commit: '2e7463e0' },
+  { ...FULL, commit: '94fffaba' },
 ]
 
 /** Returns false in a shallow clone, and in sources without a git history. */

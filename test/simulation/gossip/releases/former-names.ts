@@ -108,5 +108,6 @@ export const NAMES: Readonly<Record<Release, Names>> = {
   '8fc9966': THIRD_RELEASE,
   a89731b: THIRD_RELEASE,
   '2e7463e': THIRD_RELEASE,
+  '94fffab': THIRD_RELEASE,
   present: THIRD_RELEASE,
 }
