@@ -19,8 +19,8 @@ export interface ElectionReportsOptions {
   readonly member: (name: string) => Member | undefined
   /** Time of the last message from a member. */
   readonly lastSeenAt?: (member: Member) => number | undefined
-  /** Returns true if this node was cut off when it lost the member. */
-  readonly isCutOff?: (lost: Member) => boolean
+  /** Returns true if this node is cut off, and not the members that it has lost. */
+  readonly isCutOff?: () => boolean
 }
 
 /** The parts of VipOwners that are read here. */
@@ -159,7 +159,7 @@ export class ElectionReports {
       ...member,
       lastSeenAt: this.#options.lastSeenAt?.(member),
       isInterfaceDown: members?.stable && address ? isUnable(name, address, members) : false,
-      wasCutOff: member.state === 'dead' && this.#options.isCutOff?.(member),
+      wasCutOff: member.state === 'dead' && this.#options.isCutOff?.(),
     }
   }
 }

@@ -58,6 +58,7 @@ class Pair {
         },
       },
       onHostChange: () => undefined,
+      onSilent: () => undefined,
       onSuspect: () => undefined,
       onDead: (_, cause, _suspectedBy, at) => this.deaths.push({ cause, at }),
       onSuppressed: (reason) => this.suppressed.push(reason),

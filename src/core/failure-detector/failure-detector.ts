@@ -48,6 +48,8 @@ export interface FailureDetectorDeps extends Pick<HostMonitorDeps, 'onHostChange
   readonly timers: Timers
   readonly ticks: Ticks
   readonly outbox: Pick<Outbox, 'emit' | 'sendConnected' | 'sendPadded' | 'sendToEach'>
+  /** A member has stopped answering. */
+  readonly onSilent: (now: number) => void
   /** This node suspects the member. Repeated while it does, because messages can be lost. */
   readonly onSuspect: (member: Member, monitors: readonly string[], now: number) => void
   /** A majority of monitors suspect the member. */
@@ -105,6 +107,7 @@ export class FailureDetector {
     if (this.mtuProbe.handleAck(seqNo)) return true
     const monitored = this.#monitored.get(this.#pings.take(seqNo) ?? '')
     if (monitored) {
+      if (this.#isIsolated(now)) this.reconnected(now)
       monitored.recordAck(now)
       monitored.nextPing.set(Math.max(now, this.#tickAfter(monitored.lastPingAt)))
     }
@@ -122,7 +125,9 @@ export class FailureDetector {
   /** The host answered a probe. */
   hostAlive(ip: Uint8Array, now: number): void {
     for (const monitored of this.#monitored.values()) {
-      if (sameBytes(monitored.address.ip, ip)) monitored.recordHostAlive(now)
+      if (!sameBytes(monitored.address.ip, ip)) continue
+      if (this.#isIsolated(now)) this.reconnected(now)
+      monitored.recordHostAlive(now)
     }
     this.hostMonitor.hostAlive(ip, now)
   }
@@ -131,6 +136,11 @@ export class FailureDetector {
   setCarrier(up: boolean, now: number): void {
     this.#hasCarrier = up
     if (up) this.#resetTimeouts('noCarrier', now)
+  }
+
+  /** This node was cut off: the silence of members until now has no meaning. */
+  reconnected(now: number): void {
+    this.#resetTimeouts('isolated', now)
   }
 
   memberRefuted(name: string, now: number): void {
@@ -215,6 +225,7 @@ export class FailureDetector {
 
   #ping(monitored: MonitoredMember, now: number, isFastProbe: boolean): void {
     const { member, address } = monitored
+    if (monitored.needsFirstFastProbe(now)) this.#deps.onSilent(now)
     monitored.recordPing(now, isFastProbe)
     const ping = pingWithoutSource(member.name, this.#pings.add(member.name))
     this.#deps.outbox.sendConnected(address, ping)

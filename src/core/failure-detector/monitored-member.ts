@@ -99,6 +99,11 @@ export class MonitoredMember {
     return this.hasAnswered && since !== undefined && now - since >= this.#profile.fastProbeAfterMs
   }
 
+  needsFirstFastProbe(now: number): boolean {
+    const dueAt = (this.#unansweredSince ?? Infinity) + this.#profile.fastProbeAfterMs
+    return this.needsFastProbe(now) && this.#lastFastProbeAt < dueAt
+  }
+
   /** Limits fast probes triggered by suspect messages. */
   wasFastProbed(now: number): boolean {
     return now - this.#lastFastProbeAt < this.#profile.fastProbeIntervalMs

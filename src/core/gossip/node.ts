@@ -15,7 +15,7 @@ import type { Effect, Sender, SocketAddress } from '../memberlist/effects.ts'
 import { scaledPushPullMs } from '../memberlist/formulas.ts'
 import type { GossipFault } from '../memberlist/gossip-faults.ts'
 import type { GossipStats } from '../memberlist/gossip-stats.ts'
-import type { Members } from '../memberlist/members.ts'
+import type { Member, Members } from '../memberlist/members.ts'
 import type { NodeState } from '../memberlist/node-metadata.ts'
 import { needsRelay } from './leave-relay.ts'
 import type { GossipNodeOptions } from './options.ts'
@@ -128,6 +128,7 @@ export class GossipNode {
   /** The kernel at this address answered a host probe. */
   hostAlive({ ip }: Pick<SocketAddress, 'ip'>, now: number): void {
     this.#parts.failureDetector?.hostAlive(ip, now)
+    this.#parts.quorum.hostAlive(ip, now)
   }
 
   /** State of the link that this node uses for gossip. */
@@ -143,6 +144,13 @@ export class GossipNode {
 
   get holdDown(): HoldDown {
     return this.#parts.membership.holdDown
+  }
+
+  /** True if several members are lost at once and none answers, or the carrier is lost: the fault is probably this node's. */
+  get isCutOff(): boolean {
+    const { members, quorum } = this.#parts
+    const isSilent = ({ name }: Member) => name === members.self || quorum.isCutOffFrom(name)
+    return quorum.state === 'isolated' && members.usable().every(isSilent)
   }
 
   /** True if this node has lost all other members. They, or this node, may be cut off. */
@@ -221,6 +229,7 @@ export class GossipNode {
         this.stats.recordAck(from.ip)
         this.#unansweredPings.recordAck(from.ip, now)
         if (this.#parts.failureDetector?.handleAck(message.seqNo, now)) return
+        if (this.#parts.quorum.handleAck(message.seqNo, now)) return
         if (this.#parts.reconnector?.handleAck(message.seqNo, now)) return
         return this.#parts.prober.receive(message, from, now)
       case 'alive':

@@ -16,6 +16,7 @@ import { Outbox } from '../memberlist/outbox.ts'
 import { PeerKeys } from '../memberlist/peer-keys.ts'
 import { Prober } from '../memberlist/prober.ts'
 import { PushPullSync } from '../memberlist/push-pull.ts'
+import { Quorum } from '../memberlist/quorum.ts'
 import { Ticks } from '../memberlist/ticks.ts'
 import { Reconnector } from '../failure-detector/reconnector.ts'
 
@@ -32,6 +33,7 @@ interface SharedParts {
 
 export interface GossipParts extends SharedParts {
   readonly prober: Prober
+  readonly quorum: Quorum
   readonly membership: MembershipState
   readonly pushPull: PushPullSync
   readonly nodeStates: NodeStates
@@ -65,23 +67,48 @@ export function createParts(options: GossipNodeOptions): GossipParts {
       },
     },
   )
+  const quorum = new Quorum(detectorProfile?.fastProbeIntervalMs ?? profile.gossipIntervalMs, {
+    ...shared,
+    random,
+    onChange: (state, now) => {
+      membership.quorumChanged(now)
+      if (state !== 'held' || !failureDetector) return
+      failureDetector.reconnected(now)
+      // The others may have declared this node dead, or another one.
+      pushPull.syncWithRandomMember(now)
+    },
+  })
   const nodeStates = new NodeStates(detectorProfile ?? STEADY, {
     ...shared,
     findProbed: () => failureDetector?.hostMonitor.dead ?? [],
   })
   const failureDetector: FailureDetector | undefined =
     detectorProfile &&
-    createFailureDetector(options, detectorProfile, { ...shared, nodeStates }, () => membership)
+    createFailureDetector(
+      options,
+      detectorProfile,
+      { ...shared, quorum, nodeStates },
+      () => membership,
+    )
   const reconnector =
     detectorProfile &&
     new Reconnector({ ...shared, random, join: (to, now, onEnd) => pushPull.join(to, now, onEnd) })
   const observer = failureDetector && reconnector && observerOf(failureDetector, reconnector)
   const membership: MembershipState = new MembershipState(
     { ...options, holdDown: holdDownTimings(options) },
-    { ...shared, prober, observer },
+    { ...shared, prober, quorum, observer },
   )
-  const pushPull = new PushPullSync(profile.tcpTimeoutMs, random, { ...shared, membership })
-  return { ...shared, prober, membership, pushPull, nodeStates, failureDetector, reconnector }
+  const pushPull = new PushPullSync(profile.tcpTimeoutMs, random, { ...shared, quorum, membership })
+  return {
+    ...shared,
+    prober,
+    quorum,
+    membership,
+    pushPull,
+    nodeStates,
+    failureDetector,
+    reconnector,
+  }
 }
 
 function holdDownTimings({
@@ -109,14 +136,15 @@ const observerOf = (detector: FailureDetector, reconnector: Reconnector): Member
 function createFailureDetector(
   { name: self, profile, random }: GossipNodeOptions,
   detectorProfile: DetectorProfile,
-  shared: SharedParts & Pick<GossipParts, 'nodeStates'>,
+  shared: SharedParts & Pick<GossipParts, 'quorum' | 'nodeStates'>,
   membership: () => MembershipState,
 ): FailureDetector {
-  const { outbox, stats } = shared
+  const { members, outbox, quorum, stats } = shared
   const options = { profile: detectorProfile, random, paddedBytes: profile.udpBufferSize }
   return new FailureDetector(options, {
     ...shared,
     onHostChange: (now) => shared.nodeStates.changed(now),
+    onSilent: (now) => quorum.check(now),
     onSuspect: (member, monitors, now) => {
       membership().suspectMember(member, now)
       outbox.sendToEach([member.name, ...monitors], suspectMessage(member, self))
@@ -126,8 +154,12 @@ function createFailureDetector(
       stats.counters.detections[cause]++
       outbox.log('warn', 'member-dead', { member: node, cause, suspectedBy })
       membership().handleDead(message, now, cause)
-      outbox.sendToEach([node], message)
-      outbox.sendToAll(message)
+      const names = [node, ...members.usable().map(({ name }) => name)]
+      // The network may be back just now, and the majority would believe it.
+      outbox.sendToEach(
+        names.filter((name) => !quorum.isCutOffFrom(name)),
+        message,
+      )
     },
     onSuppressed: (reason, member) => {
       stats.counters.suppressed[reason]++

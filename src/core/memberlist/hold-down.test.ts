@@ -7,6 +7,7 @@ import { HoldDown } from './hold-down.ts'
 import type { HoldDownTimings } from './hold-down.ts'
 import { Members } from './members.ts'
 import { encodeNodeMetadata } from './node-metadata.ts'
+import { Quorum } from './quorum.ts'
 
 const START_DELAY_MS = 1000
 
@@ -19,7 +20,11 @@ function start(startDelayMs: number, timings: Partial<HoldDownTimings> = {}) {
   }
   const timers = new Timers()
   const defaults = { preemptDelayMs: 0, startDelayMs, nodeTimeoutMs: 1000, maxPauseMs: 1000 }
-  const holdDown = new HoldDown({ ...defaults, ...timings }, members, timers, () => undefined)
+  const ignore = () => undefined
+  const deps = { members, timers, onChange: ignore }
+  const outbox = { emit: ignore, sendTo: ignore }
+  const quorum = new Quorum(60, { ...deps, outbox, random: () => 0 })
+  const holdDown = new HoldDown({ ...defaults, ...timings }, { ...deps, quorum })
   holdDown.initialJoinDone(0)
   return { holdDown, timers }
 }

@@ -5,24 +5,26 @@
  *
  *   state     | next      | when
  *   ----------|-----------|---------------------------------------------------------------------------------
- *   joining   | waiting   | this node knows the other members, and one of them is stable
- *             | isolated  | none is stable, and this node is more likely to be the isolated one
+ *   joining   | waiting   | this node knows the other members, and reaches a stable one
+ *             | isolated  | it reaches none that is stable, and is isolated from most members (quorum.ts)
  *             | stable    | none is stable; or a member is MetalLB, by whose election this node owns addresses at once
  *   waiting   | stable    | after `preemptDelayMs`, or if no address waits for this node
  *   isolated  | waiting   | a stable member is back
- *             | stable    | most members are back, or only the carrier was lost
+ *             | stable    | the quorum is back, and no member is stable
  *   stable    | joining   | a stable member has declared this node dead, and others have taken over its addresses
- *   any       | joining   | others may have: this node had no carrier, most members died, or its process was paused.
+ *   any       | joining   | others may have: this node is isolated, or its process was paused.
  *             |           | Until another member has sent its state
+ *
+ * So a minority is in hold-down from its first dead member on, and what it says of others starts no hold-down there.
  *
  * After a process pause, a stable member stays stable if another one soon sends its state, and none has suspected it: if
  * all were paused together, no address must move.
  */
 import { Deadline } from '../timers.ts'
 import type { Timers } from '../timers.ts'
-import { isUsable } from './members.ts'
 import type { Members } from './members.ts'
 import { isBellwether, isStable } from './node-metadata.ts'
+import type { Quorum } from './quorum.ts'
 
 export interface HoldDownTimings {
   /** 0: no hold-down after the start, as for MetalLB's speakers. */
@@ -37,6 +39,14 @@ export interface HoldDownTimings {
   readonly maxPauseMs: number | undefined
 }
 
+export interface HoldDownDeps {
+  readonly members: Members
+  readonly timers: Timers
+  readonly quorum: Pick<Quorum, 'state' | 'isCutOffFrom' | 'carrierLost' | 'carrierUp' | 'reset'>
+  /** The result must be published. */
+  readonly onChange: (now: number) => void
+}
+
 type State = 'joining' | 'waiting' | 'isolated' | 'stable'
 
 /** Shorter than the time limit of a resync (speaker/gossip-thread/membership.ts): until then the node answers for nothing. */
@@ -45,14 +55,11 @@ const CONFIRMATION_MS = 1000
 export class HoldDown {
   readonly #timings: HoldDownTimings
   readonly #members: Members
+  readonly #quorum: HoldDownDeps['quorum']
   readonly #onChange: (now: number) => void
   #state: State
   /** What this node knows of the other members. `outdated`: they may have changed since. */
   #knowledge: 'none' | 'outdated' | 'current' = 'none'
-  /** This node is more likely to be isolated than the others. */
-  #isIsolated = false
-  /** A member died or left since this node last saw a majority. */
-  #missesMembers = false
   /** Start of the last process pause: state requested before it is outdated, too. */
   #pausedAt: number | undefined
   #refutedAt = -Infinity
@@ -62,20 +69,15 @@ export class HoldDown {
   /** After a process pause: this node stays stable if the state of another member arrives before. */
   readonly #confirmation: Deadline
 
-  /** `onChange`: the result must be published. */
-  constructor(
-    timings: HoldDownTimings,
-    members: Members,
-    timers: Timers,
-    onChange: (now: number) => void,
-  ) {
+  constructor(timings: HoldDownTimings, { members, timers, quorum, onChange }: HoldDownDeps) {
     this.#timings = timings
     this.#members = members
+    this.#quorum = quorum
     this.#onChange = onChange
     const isOff = timings.preemptDelayMs + timings.startDelayMs === 0
     this.#state = isOff ? 'stable' : 'joining'
     this.#end = new Deadline(timers, (now) => this.#becomeStable(now))
-    this.#carrierTimeout = new Deadline(timers, (now) => this.#isolate(now))
+    this.#carrierTimeout = new Deadline(timers, (now) => quorum.carrierLost(now))
     this.#confirmation = new Deadline(timers, (now) => this.#restart(now))
   }
 
@@ -105,16 +107,6 @@ export class HoldDown {
     if (this.#knowledge === 'outdated') this.initialJoinDone(now)
   }
 
-  /** A member joined or returned. */
-  memberAlive(now: number): void {
-    // Otherwise not counted: another host can publish thousands of members at once.
-    if (this.#isIsolated || this.#missesMembers) {
-      const { dead, usable } = this.#countMembers()
-      if (usable > dead) this.#isIsolated = this.#missesMembers = false
-    }
-    this.#evaluate(now)
-  }
-
   /** No address would return to this node after its hold-down. */
   nothingReturns(now: number): void {
     if (this.#end.isSet) this.#becomeStable(now)
@@ -125,27 +117,21 @@ export class HoldDown {
     if (this.#timings.preemptDelayMs === 0) this.nothingReturns(now)
   }
 
-  /** The metadata of a member, or of this node, changed. */
-  metadataChanged(now: number): void {
+  /** A member joined, returned, died or left, or its metadata changed. */
+  membersChanged(now: number): void {
     this.#evaluate(now)
   }
 
-  /** A member died or left. */
-  memberGone(now: number): void {
-    const { dead, usable } = this.#countMembers()
-    this.#missesMembers = true
-    if (dead > usable) this.#isolate(now)
+  quorumChanged(now: number): void {
+    if (this.#quorum.state === 'isolated') this.#restart(now)
     else this.#evaluate(now)
   }
 
   setCarrier(up: boolean, now: number): void {
     this.#carrierTimeout.cancel()
     const { nodeTimeoutMs } = this.#timings
-    if (up) {
-      // The others must return first.
-      if (!this.#missesMembers) this.#isIsolated = false
-      this.#evaluate(now)
-    } else if (nodeTimeoutMs !== undefined) this.#carrierTimeout.set(now + nodeTimeoutMs)
+    if (up) this.#quorum.carrierUp(now)
+    else if (nodeTimeoutMs !== undefined) this.#carrierTimeout.set(now + nodeTimeoutMs)
   }
 
   /** This process was paused for `pausedMs`. */
@@ -172,11 +158,6 @@ export class HoldDown {
     this.#evaluate(now)
   }
 
-  #isolate(now: number): void {
-    this.#isIsolated = true
-    this.#restart(now)
-  }
-
   /** Starts hold-down until the state of another member has been received. */
   #restart(now: number): void {
     this.#confirmation.cancel()
@@ -198,13 +179,13 @@ export class HoldDown {
       const { preemptDelayMs, startDelayMs } = this.#timings
       this.#state = 'waiting'
       if (!this.#end.isSet) this.#end.set(now + (preemptDelayMs || startDelayMs))
-    } else if (this.#isIsolated) this.#enter('isolated')
+    } else if (this.#quorum.state !== 'held') this.#enter('isolated')
     else this.#becomeStable(now)
   }
 
   #becomeStable(now: number): void {
     this.#enter('stable')
-    this.#isIsolated = false
+    if (this.#quorum.state === 'isolated') this.#quorum.reset(now)
     this.#onChange(now)
   }
 
@@ -215,20 +196,12 @@ export class HoldDown {
 
   #hasStablePeer(): boolean {
     return this.#members.usable().some(({ name, meta }) => {
-      return name !== this.#members.self && isBellwether(meta) && isStable(meta)
+      const isPeer = name !== this.#members.self && !this.#quorum.isCutOffFrom(name)
+      return isPeer && isBellwether(meta) && isStable(meta)
     })
   }
 
   #hasPlainMember(): boolean {
     return this.#members.usable().some(({ meta }) => !isBellwether(meta))
-  }
-
-  #countMembers(): { dead: number; usable: number } {
-    let [dead, usable] = [0, 0]
-    for (const { state } of this.#members) {
-      if (state === 'dead') dead++
-      else if (isUsable(state)) usable++
-    }
-    return { dead, usable }
   }
 }

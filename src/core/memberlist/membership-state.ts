@@ -8,7 +8,6 @@ import { encodeMessage } from '../wire/memberlist/messages.ts'
 import type { Alive, Dead, Suspect } from '../wire/memberlist/messages.ts'
 import type { Awareness } from './awareness.ts'
 import type { FailureCause } from './counters.ts'
-import { isCutOff } from './cut-off.ts'
 import type { Sender } from './effects.ts'
 import type { GossipStats } from './gossip-stats.ts'
 import { HoldDown } from './hold-down.ts'
@@ -24,6 +23,7 @@ import { OwnState } from './own-state.ts'
 import type { OwnStateOptions } from './own-state.ts'
 import type { PeerKeys } from './peer-keys.ts'
 import type { Prober } from './prober.ts'
+import type { Quorum } from './quorum.ts'
 import { Suspicions } from './suspicions.ts'
 
 export interface MembershipOptions extends OwnStateOptions {
@@ -47,6 +47,7 @@ export interface MembershipStateDeps {
   readonly stats: GossipStats
   readonly awareness: Awareness
   readonly prober: Prober
+  readonly quorum: Quorum
   readonly observer: MembershipObserver | undefined
 }
 
@@ -56,8 +57,6 @@ export class MembershipState {
   readonly #deps: MembershipStateDeps
   readonly #suspicions: Suspicions
   readonly #own: OwnState
-  /** Suspects that could not answer, because this node was cut off. It may be back just before their timeout. */
-  readonly #suspectedInCutOff = new WeakSet<Member>()
   /** Incarnation at the last end of hold-down: dead messages about earlier ones are outdated. */
   #stableSince = 0
   #isLeaving = false
@@ -65,18 +64,23 @@ export class MembershipState {
   constructor(options: MembershipOptions, deps: MembershipStateDeps) {
     this.#options = options
     this.#deps = deps
-    const { members, timers, prober } = deps
+    const { members, timers, prober, quorum } = deps
     this.#own = new OwnState(members.self, options)
     this.#suspicions = new Suspicions(options.profile, timers, (name, at) => {
       const member = members.get(name)
       if (!member) return
-      if (isCutOff(deps, member, at)) this.#suspectedInCutOff.add(member)
-      prober.probeSuspect(member, at, (ackAt) => this.#suspicions.recordAck(name, ackAt))
+      prober.probeSuspect(member, at, {
+        ack: (ackAt) => this.#suspicions.recordAck(name, ackAt),
+        // Plain memberlist keeps its timing.
+        nack: (nackAt) => options.holdDown && this.#suspicions.recordNack(name, nackAt),
+      })
     })
-    this.holdDown = new HoldDown(options.holdDown ?? NO_HOLD_DOWN, members, timers, (at) => {
+    const onChange = (at: number) => {
       this.#publishHoldDown(at)
       this.#stableSince = this.#own.incarnation
-    })
+    }
+    const timings = options.holdDown ?? NO_HOLD_DOWN
+    this.holdDown = new HoldDown(timings, { members, timers, quorum, onChange })
   }
 
   get incarnation(): number {
@@ -85,7 +89,7 @@ export class MembershipState {
 
   /** `bootstrap`: the message is this node's own. */
   handleAlive(received: Alive, now: number, bootstrap = false): void {
-    const { members, outbox, peerKeys, prober, observer, stats } = this.#deps
+    const { members, outbox, peerKeys, prober, quorum, observer, stats } = this.#deps
     // Very old versions send port 0: they use the same port as this node.
     const { port } = this.#options.address
     const message = received.port === 0 ? { ...received, port } : received
@@ -94,7 +98,9 @@ export class MembershipState {
     if (outcome.kind === 'outdated') {
       const { node } = message
       const { incarnation } = outcome
-      const death: Dead = { kind: 'dead', node, from: members.self, incarnation }
+      // In hold-down, this node has taken nothing over. But it may be stable when the message arrives.
+      const kind = this.holdDown.isStable ? 'dead' : 'suspect'
+      const death: Dead | Suspect = { kind, node, from: members.self, incarnation }
       // The known key may be that of the program before it.
       if (!isBellwether(message.meta)) peerKeys.forget(message.addr)
       return outbox.sendTo(message, [encodeMessage(death)])
@@ -107,7 +113,6 @@ export class MembershipState {
     const { member, previous, metadataChanged } = outcome
     peerKeys.memberChanged(member)
     this.#suspicions.cancel(member.name)
-    this.#suspectedInCutOff.delete(member)
     outbox.queueBroadcast(member.name, encodeMessage(message))
     const isBack = !isUsable(previous)
     if (isBack) {
@@ -124,13 +129,13 @@ export class MembershipState {
       // Without metadata, only the incarnation shows a restart (election/doubts.ts).
       outbox.emit({ kind: 'membersChanged' })
     }
-    if (isBack) this.holdDown.memberAlive(now)
-    else if (metadataChanged) this.holdDown.metadataChanged(now)
+    if (isBack) quorum.memberAlive(now)
+    if (isBack || metadataChanged) this.holdDown.membersChanged(now)
   }
 
   /** `fromPushPull`: probes the suspect, but does not broadcast the suspicion. */
   handleSuspect(message: Suspect, now: number, fromPushPull = false): void {
-    const { members, outbox, observer, stats } = this.#deps
+    const { members, outbox, quorum, observer, stats } = this.#deps
     const { self } = members
     const { node, incarnation, from } = message
     const isCurrent = incarnation >= (members.get(node)?.incarnation ?? 0)
@@ -147,15 +152,16 @@ export class MembershipState {
       this.handleDead({ kind: 'dead', node, incarnation, from: self }, at)
     })
     this.#onStateChange(now, node, 'alive', 'suspect', from)
+    if (from === self) quorum.check(now)
   }
 
   /** `cause`: as found by this node's failure detector. */
   handleDead(message: Dead, now: number, cause?: FailureCause): void {
-    const { members, outbox, peerKeys, observer } = this.#deps
+    const { members, outbox, peerKeys, quorum, observer } = this.#deps
     const { node, from } = message
     const outcome = members.applyDead(message, now, this.#isLeaving)
     if (outcome.kind === 'refute') {
-      if (this.#isStableMember(from)) this.holdDown.start(now)
+      if (this.#hasTakenOver(from, now)) this.holdDown.start(now)
       return this.#refute(outcome.incarnation, now)
     }
     if (node === members.self && outcome.kind === 'ignore') this.#handleLateDeath(message, now)
@@ -163,20 +169,26 @@ export class MembershipState {
     const { member, previous } = outcome
     peerKeys.memberChanged(member)
     this.#suspicions.cancel(node)
-    // When this node is back, the others would believe it, and take over the addresses of a healthy member.
-    const isOwnMistake =
-      from === members.self &&
-      (this.#suspectedInCutOff.has(member) || isCutOff(this.#deps, member, now))
-    if (!isOwnMistake) outbox.queueBroadcast(node, encodeMessage(message))
+    // When a node without a quorum is back, the others would believe it, and take over the addresses of a healthy member.
+    const isTrusted = quorum.state === 'held' || member.state === 'left'
+    if (isTrusted) outbox.queueBroadcast(node, encodeMessage(message))
     if (member.state === 'dead') {
       member.deathCause = cause ?? observer?.likelyCause(node, now) ?? `reported by ${from}`
       observer?.memberDied(member, now)
     } else observer?.memberLeft(node)
     this.#onStateChange(now, node, previous, member.state, from)
     if (this.#isLeaving) return
-    this.holdDown.memberGone(now)
-    // In a push/pull, a stable node that lists a healthy member as dead would put that member into hold-down.
-    if (isOwnMistake && this.holdDown.isStable) this.#startHoldDown(now)
+    if (member.state === 'left') quorum.memberLeft(node, now)
+    else quorum.memberDied(now)
+    // The sender may be isolated, and this node with it.
+    if (member.state === 'dead' && !this.#isStableMember(from)) quorum.check(now, node)
+    this.holdDown.membersChanged(now)
+  }
+
+  quorumChanged(now: number): void {
+    // The suspects could not answer, and need time to refute.
+    if (this.#deps.quorum.state === 'held') this.#suspicions.restartAll(now)
+    this.holdDown.quorumChanged(now)
   }
 
   suspectMember(member: Member, now: number): void {
@@ -221,12 +233,14 @@ export class MembershipState {
    */
   #handleLateDeath({ from, incarnation }: Dead, now: number): void {
     if (!this.holdDown.isStable || incarnation < this.#stableSince) return
-    if (this.#isStableMember(from)) this.#startHoldDown(now)
-  }
-
-  #startHoldDown(now: number): void {
+    if (!this.#hasTakenOver(from, now)) return
     this.holdDown.start(now)
     if (!this.holdDown.isStable) this.#publishHoldDown(now)
+  }
+
+  /** `name`: has declared this node dead. Two halves say that of each other, and the healthy one must not lose by being slower. */
+  #hasTakenOver(name: string, now: number): boolean {
+    return this.#isStableMember(name) && !this.#deps.quorum.isInOtherHalf(name, now)
   }
 
   #isStableMember(name: string): boolean {

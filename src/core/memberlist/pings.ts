@@ -8,12 +8,13 @@ import type { Random } from '../random.ts'
 import { EMPTY } from '../wire/bytes.ts'
 import type { Ping } from '../wire/memberlist/messages.ts'
 
-/** Size of one range: a quarter of all sequence numbers. */
-export const SEQ_RANGE = 0x4000_0000
+/** Size of one range: an eighth of all sequence numbers. */
+export const SEQ_RANGE = 0x2000_0000
 export const PROBER_SEQ = 0
 export const RECONNECT_SEQ = SEQ_RANGE
-export const DETECTOR_SEQ = 2 * SEQ_RANGE
-export const MTU_SEQ = 3 * SEQ_RANGE
+export const QUORUM_SEQ = 2 * SEQ_RANGE
+export const DETECTOR_SEQ = 3 * SEQ_RANGE
+export const MTU_SEQ = 4 * SEQ_RANGE
 
 /** The last pings of one sender. `T`: what an ack is for. */
 export class PendingPings<T> {

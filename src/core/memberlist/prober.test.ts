@@ -66,7 +66,7 @@ function probeSuspect(
   )
   const suspect = members.get('suspect')
   assert.ok(suspect)
-  prober.probeSuspect(suspect, 0, (at) => ackedAt.push(at))
+  prober.probeSuspect(suspect, 0, { ack: (at) => ackedAt.push(at) })
   for (let next = timers.next(); next !== undefined; next = timers.next()) {
     now = next
     timers.run(now)

@@ -42,10 +42,10 @@ const NACK_SHARE = 0.8
 /** Limit of own and relayed pings; real members need a handful. */
 const MAX_PENDING_PINGS = 1024
 
-interface AckHandler {
+export interface AckHandler {
   ack(now: number): void
   /** A relay got no ack. */
-  nack?(): void
+  nack?(now: number): void
 }
 
 export class Prober {
@@ -91,22 +91,23 @@ export class Prober {
       case 'ackResp':
         return this.#pings.take(message.seqNo)?.ack(now)
       case 'nackResp':
-        return this.#pings.get(message.seqNo)?.nack?.()
+        return this.#pings.get(message.seqNo)?.nack?.(now)
     }
   }
 
   /**
    * Pings a suspect outside of the rounds; if it does not answer, once more through another member.
    */
-  probeSuspect(member: Member, now: number, onAck: (now: number) => void): void {
+  probeSuspect(member: Member, now: number, handler: AckHandler): void {
     const { timers } = this.#deps
     const { probeIntervalMs, probeTimeoutMs } = this.#options.profile
     const seqNo = this.#pings.add({
       ack: (at) => {
         cancelIndirect()
         cancelTimeout()
-        onAck(at)
+        handler.ack(at)
       },
+      nack: (at) => handler.nack?.(at),
     })
     // One relay is enough: all other members probe the suspect, too.
     const cancelIndirect = timers.set(now + probeTimeoutMs, () =>

@@ -13,13 +13,15 @@ import type { GossipStats } from './gossip-stats.ts'
 import { addressOf } from './members.ts'
 import type { Members } from './members.ts'
 import type { MembershipState } from './membership-state.ts'
-import { isBellwether, isStable } from './node-metadata.ts'
+import { isBellwether, isInHoldDownAgain, isStable } from './node-metadata.ts'
 import type { Outbox } from './outbox.ts'
+import type { Quorum } from './quorum.ts'
 
 export interface PushPullDeps {
   readonly members: Members
   readonly outbox: Outbox
   readonly stats: GossipStats
+  readonly quorum: Quorum
   readonly membership: MembershipState
 }
 
@@ -71,6 +73,8 @@ export class PushPullSync {
   handleRequest(request: PushPull, now: number): PushPull {
     const reply = this.#localState(request.join)
     this.#merge(request, now)
+    // That speaker would be the only stable one, and take all addresses. It has reached the API server, so the others are the lost ones.
+    if (isFirstJoinWithoutStableMember(request)) this.#deps.quorum.reset(now)
     // The own requests may have failed, and the next periodic one can take minutes.
     if (this.#deps.membership.holdDown.needsState) this.syncWithRandomMember(now)
     return reply
@@ -101,7 +105,7 @@ export class PushPullSync {
       outbox.log('warn', 'gossip-versions-incompatible', { nodes: nodes.length })
       return false
     }
-    if (this.#isDeadForStableSender(nodes)) membership.holdDown.start(now)
+    if (this.#isDeadForStableSender(nodes, now)) membership.holdDown.start(now)
     for (const { name: node, state, incarnation, ...rest } of nodes) {
       const reason = checkAliveLimits({ node, incarnation, ...rest })
       if (reason) {
@@ -126,13 +130,20 @@ export class PushPullSync {
    * The sender may have taken over this node's addresses. Bellwether's speakers list themselves
    * first.
    */
-  #isDeadForStableSender(nodes: readonly PushNodeState[]): boolean {
-    const { members, membership } = this.#deps
+  #isDeadForStableSender(nodes: readonly PushNodeState[], now: number): boolean {
+    const { members, membership, quorum } = this.#deps
     const own = nodes.find(({ name }) => name === members.self)
     if (own?.state !== STATE.dead && own?.state !== STATE.left) return false
     // Refuted already: a host without the gossip key can replay a recorded push/pull.
     if (own.incarnation < membership.incarnation) return false
     const [sender] = nodes
-    return sender !== undefined && isBellwether(sender.meta) && isStable(sender.meta)
+    if (!sender || quorum.isInOtherHalf(sender.name, now)) return false
+    return isBellwether(sender.meta) && isStable(sender.meta)
   }
+}
+
+function isFirstJoinWithoutStableMember({ join, nodes }: PushPull): boolean {
+  const [sender] = nodes
+  if (!join || !sender || isInHoldDownAgain(sender.meta)) return false
+  return !nodes.some(({ meta }) => isStable(meta))
 }

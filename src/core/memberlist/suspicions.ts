@@ -4,6 +4,9 @@
  *
  * A refutation is gossip and can miss a member, which would then declare a live member dead. So
  * this node also probes its suspects, and one that answers is not declared dead.
+ *
+ * Members that hold the suspect for dead already confirm nothing. But the nack of a relay proves as much: this node is
+ * connected, and another one does not reach the suspect either.
  */
 import { PAUSE_THRESHOLD_MS } from '../process-pause.ts'
 import { Deadline } from '../timers.ts'
@@ -20,7 +23,8 @@ interface Suspicion {
   lastAckAt: number
   readonly required: number
   readonly minMs: number
-  readonly maxMs: number
+  /** Timeout without confirmations. */
+  maxMs: number
   /** Members that suspect it: the first one, and those that confirmed it. */
   readonly from: Set<string>
   readonly timeout: Deadline
@@ -85,6 +89,22 @@ export class Suspicions {
   recordAck(member: string, now: number): void {
     const suspicion = this.#byMember.get(member)
     if (suspicion) suspicion.lastAckAt = now
+  }
+
+  /** A relay has got no ack either: shortens the timeout to its minimum. */
+  recordNack(member: string, now: number): void {
+    const suspicion = this.#byMember.get(member)
+    // Then only the path between relay and suspect is broken.
+    if (!suspicion || now - suspicion.lastAckAt <= RECENT_ACK_MS) return
+    suspicion.maxMs = suspicion.minMs
+    suspicion.timeout.set(Math.max(now, timeoutOf(suspicion)))
+  }
+
+  restartAll(now: number): void {
+    for (const suspicion of this.#byMember.values()) {
+      suspicion.startedAt = now
+      suspicion.timeout.set(timeoutOf(suspicion))
+    }
   }
 
   /** Returns true if the confirmation is new and was still required: it must then be broadcast. */
