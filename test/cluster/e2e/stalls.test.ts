@@ -6,7 +6,7 @@ import {
   createServices,
   openConnections,
 } from '../../bench/open-connections-run.ts'
-import { allStable, debugView } from '../../support/lab/bellwether.ts'
+import { NAMESPACE, allStable, debugView, manifest } from '../../support/lab/bellwether.ts'
 import { installWithComponents } from '../../support/lab/components.ts'
 import { requestHome } from '../../support/lab/services.ts'
 import { assertSurvivesStall, hasLostPacket } from '../../support/lab/stall.ts'
@@ -21,7 +21,12 @@ const vips = fixture(
   0,
   () => installWithComponents(lab, COMPONENTS, PREEMPT_DELAY_S),
 )
-after(() => lab.kubectl('delete', '-f', 'manifests/dead-nodes/rbac.yaml', '--ignore-not-found'))
+after(async () => {
+  // The next file waits for the rollout. Its controllers must not remember these failures.
+  await lab.apply(manifest(PREEMPT_DELAY_S))
+  await lab.kubectl('-n', NAMESPACE, 'delete', 'pod', '-l', 'component=controller', '--wait=false')
+  await lab.kubectl('delete', '-f', 'manifests/dead-nodes/rbac.yaml', '--ignore-not-found')
+})
 
 const SERVICES = ['open-cluster', 'open-local', 'all-nodes']
 /** Both policies in both families, and then an all-nodes address. */
