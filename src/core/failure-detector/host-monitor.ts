@@ -43,12 +43,14 @@ interface LostHost {
   readonly name: string
   readonly address: SocketAddress
   readonly lostAt: number
+  /** If its monitors have failed, too, its death comes seconds after the suspicion. */
+  readonly suspectedAt: number | undefined
   /** Its kernel was alive after its speaker had gone. */
   hasOutlivedSpeaker: boolean
 }
 
 interface MonitoredHost extends LostHost {
-  /** Last sign of life, or the start of the probes. */
+  /** Last sign of life, as far as this node knows. */
   aliveAt: number
   probedAt: number
   /** Until this time, the host has had too few probes that could reach it. */
@@ -101,9 +103,9 @@ export class HostMonitor {
 
   /** A member died or left. `monitored`: undefined if this node did not monitor it. */
   memberGone(member: Member, monitored: MonitoredMember | undefined, now: number): void {
-    const { name, state, deathCause } = member
+    const { name, state, deathCause, suspectedAt } = member
     const address = addressOf(member)
-    const lost = { name, address, lostAt: now, hasOutlivedSpeaker: state === 'left' }
+    const lost = { name, address, lostAt: now, suspectedAt, hasOutlivedSpeaker: state === 'left' }
     if (monitored?.lastAckAt === undefined) this.#otherHosts.set(name, lost)
     else if (monitored.answersHostProbes(monitored.lastAckAt)) {
       const host = this.#monitor(lost, monitored.hostAliveAt, now)
@@ -122,7 +124,11 @@ export class HostMonitor {
       const isOld = now - lost.lostAt > SPEAKER_REMOVED_MS
       if (!isOld && !isMonitor(members.self, name, usable, this.#profile.monitors)) continue
       this.#otherHosts.delete(name)
-      if (!isOld) this.#monitor(lost, now, now)
+      if (isOld) continue
+      // A host that was lost earlier may have answered its monitors since.
+      const { hostTimeoutMs } = this.#profile
+      const silentSince = now - lost.lostAt < hostTimeoutMs ? lost.suspectedAt : undefined
+      this.#monitor(lost, silentSince ?? now, now).exemptUntil = now + hostTimeoutMs
     }
   }
 

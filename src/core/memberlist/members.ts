@@ -21,6 +21,8 @@ export interface Member {
   state: MemberState
   /** Time of the last change of `state`. */
   changedAt: number
+  /** Start of the suspicion that has ended in its last death, if any. */
+  suspectedAt?: number | undefined
   /** Cause of the death of a dead member, if known. Only for logs and views. */
   deathCause?: string
 }
@@ -166,6 +168,7 @@ export class Members {
     }
     const previous = member.state
     member.incarnation = message.incarnation
+    member.suspectedAt = previous === 'suspect' ? member.changedAt : undefined
     // A member that reports its own death leaves.
     setState(member, message.from === message.node ? 'left' : 'dead', now)
     return { kind: 'dead', member, previous }

@@ -187,7 +187,8 @@ simulate('dead nodes: all know of a node that fails together with its monitors',
   )
   network.run(800)
   assert.doesNotMatch(statesOf(network, ...rack), /alive/)
-  network.run(6000)
+  // The time of the suspicion counts.
+  network.run(2500)
   assert.equal(statesOf(network, ...rack), 'gone')
 })
 
