@@ -47,7 +47,7 @@ class Speaker {
   fromGossip: Parameters<Threads['onGossip']>[0] = () => assert.fail('not started')
   fromPacket: Parameters<Threads['onPacket']>[0] = () => assert.fail('not started')
 
-  async start(t: TestContext) {
+  async start(t: TestContext, env: Record<string, string> = {}) {
     const { cluster, clock } = this
     await this.#createObjects()
     const log = new MemoryLog()
@@ -61,7 +61,7 @@ class Speaker {
       host: this.#host(),
       threads: this.#threads(),
       startBgpThread: () => assert.fail('there is no BGPPeer'),
-      options: parseOptions(),
+      options: parseOptions(env),
       recorder: new EventRecorder({ cluster, clock, log, component: 'metallb-speaker' }),
       setMulticastGroups: () => undefined,
       restart: () => assert.fail('the node keeps its address'),
@@ -85,6 +85,24 @@ class Speaker {
       { name: 'w2', address: '10.0.0.2:7946', state: 'alive', checks },
     ] as const
     this.fromGossip({ kind: 'members', members })
+    await this.clock.advance(SETTLE_MS)
+  }
+
+  /** w2 is silent for 2 s, and declared dead meanwhile. */
+  async stallOther(beforeReturn: () => unknown = () => undefined) {
+    const members = ['w1', 'w2'].map((name, i) => {
+      return { name, address: `10.0.0.${i + 1}:7946`, state: 'alive', verificationTag: 1 } as const
+    })
+    const silentSince = Date.now() - 600
+    const w2 = { node: 'w2', cause: 'nodeGone', state: 'silent', monitored: true } as const
+    const counts = { aliveSpeakers: 1, allSpeakers: 2 }
+    this.fromGossip({ kind: 'members', members })
+    this.fromGossip({ kind: 'members', members: members.slice(0, 1) })
+    this.fromGossip({ kind: 'deadNodes', dead: { nodes: [{ ...w2, silentSince }], ...counts } })
+    await this.clock.advance(1400)
+    beforeReturn()
+    this.fromGossip({ kind: 'members', members })
+    this.fromGossip({ kind: 'deadNodes', dead: { nodes: [], ...counts } })
     await this.clock.advance(SETTLE_MS)
   }
 
@@ -202,7 +220,7 @@ class Speaker {
   }
 }
 
-function parseOptions() {
+function parseOptions(env: Record<string, string>) {
   const parsed = parseSpeakerOptions([], {
     METALLB_NAMESPACE: NAMESPACE,
     METALLB_NODE_NAME: 'w1',
@@ -212,6 +230,7 @@ function parseOptions() {
     METALLB_ML_LABELS: 'component=speaker',
     BELLWETHER_CONNECTION_FILTER: 'fake',
     BELLWETHER_CONNECTION_FORWARDING: 'true',
+    ...env,
   })
   return parsed.ok ? parsed.options : assert.fail(parsed.problems.join())
 }
@@ -225,6 +244,30 @@ test('speaker/main-thread: a Service gets candidates, and its owner reports it',
   assert.equal((await speaker.events('nodeAssigned')).length, 1)
   assert.equal((await speaker.cluster.list(kinds.SERVICE_L2_STATUSES, {})).length, 1)
   assert.deepEqual(speaker.own?.egress, [])
+})
+
+const PLAIN = { BELLWETHER_CONNECTION_FILTER: '', BELLWETHER_CONNECTION_FORWARDING: 'false' }
+
+test('speaker/main-thread: without connection forwarding, a stall has an event with remedies', async (t) => {
+  const speaker = new Speaker()
+  await speaker.start(t, PLAIN)
+  await speaker.stallOther()
+  assert.deepEqual(await speaker.events('NodeStalled'), [], 'no address can have moved')
+  await speaker.serve('mail', {}, 'w2')
+  await speaker.stallOther()
+  const [message, ...others] = await speaker.events('NodeStalled')
+  assert.match(String(message), /^w2 .* silent for \d\.\d s\. .*=patient.* full manifest/)
+  assert.deepEqual(others, [])
+})
+
+test('speaker/main-thread: with connection forwarding, a stall has an event only if that fails', async (t) => {
+  const speaker = new Speaker()
+  const { changes } = await speaker.start(t)
+  await speaker.serve('mail', {}, 'w2')
+  await speaker.stallOther()
+  assert.deepEqual(await speaker.events('NodeStalled'), [])
+  await speaker.stallOther(() => changes.emit('canForward', false))
+  assert.equal((await speaker.events('NodeStalled')).length, 1)
 })
 
 test('speaker/main-thread: egress works beside a pool that all nodes serve', async (t) => {

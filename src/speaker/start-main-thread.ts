@@ -22,6 +22,7 @@ import { startNodeChecks } from './start/start-node-checks.ts'
 import { startPathChecks } from './start/start-path-checks.ts'
 import { startReconciler } from './start/start-reconciler.ts'
 import { startReports } from './start/start-reports.ts'
+import { startStallEvents } from './start/start-stall-events.ts'
 import { startDeadNodeReports } from './start/start-dead-node-reports.ts'
 
 export type MainThread = Readonly<ReturnType<typeof startMainThread>>
@@ -66,5 +67,6 @@ export function startMainThread(deps: MainThreadDeps) {
   startNodeChecks(deps, context)
   startInService(deps, context, reconciler, reports.statusWriter)
   startDeadNodeReports(deps, changes, state)
+  startStallEvents(deps, context, dataPath.forwardingClient !== undefined)
   return { ...context, ...reports, ...serving, ...dataPath, reconciler, bgp }
 }

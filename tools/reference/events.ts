@@ -7,6 +7,7 @@ import {
   buildNodeFailureEvent,
 } from '../../src/core/node-failure/action.ts'
 import type { NodeFailureAction } from '../../src/core/node-failure/action.ts'
+import { buildStallEvent } from '../../src/core/diagnosis/stalls.ts'
 import { EVENTS } from '../../src/core/reasons/event-remedies.ts'
 import { NOT_ANNOUNCED } from '../../src/core/reasons/not-announced.ts'
 import { TAKEOVER_CAUSES } from '../../src/core/reasons/takeover-causes.ts'
@@ -44,6 +45,11 @@ const nodeFailureRows = (): string[][] =>
     return [code(reason), message]
   })
 
+function stallRow(): string[] {
+  const { reason, message } = buildStallEvent({ node: 'w1', silentMs: 2100 }, 'steady')
+  return [code(reason), message]
+}
+
 export const eventPage = (): string =>
   page(
     'Events and reasons',
@@ -57,8 +63,8 @@ export const eventPage = (): string =>
     'On the pod of the speaker, in its log, in `kubectl bellwether status`, and in `bellwether_problems`. An event with the suffix `Resolved` reports the end.',
     table(['event', 'message, for example'], problemRows()),
     '## Node failures',
-    'On the Node, with `--dead-nodes` (docs/node-failure.md).',
-    table(['event', 'message, for example'], nodeFailureRows()),
+    'On the Node. All but `NodeStalled` need `--dead-nodes` (docs/node-failure.md).',
+    table(['event', 'message, for example'], [...nodeFailureRows(), stallRow()]),
     '## Why a Service is not announced',
     'In `notAnnounced` events, `kubectl bellwether explain` and `bellwether_services_not_announced`. A reason can hold for one node or for all.',
     table(

@@ -6,6 +6,7 @@ import {
   decodeChecks,
   decodeMacs,
   decodeServing,
+  decodeVerificationTag,
   isBellwether,
   isInHoldDownAgain,
 } from '../../core/memberlist/node-metadata.ts'
@@ -202,6 +203,7 @@ export class Membership {
           ...(problem && { problem }),
           ...(addresses && { addresses }),
           checks: decodeChecks(meta),
+          verificationTag: decodeVerificationTag(meta),
         }
       })
       .sort((a, b) => (a.name < b.name ? -1 : 1))
