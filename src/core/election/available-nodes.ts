@@ -20,6 +20,8 @@ export interface EligibleMembers {
   readonly stable: ReadonlySet<string> | undefined
   /** All members do so if an address has no stored home node. */
   readonly electsLastOwner?: boolean
+  /** All members prefer the home node that this owner has reported. */
+  readonly electsReportedHome?: boolean
   /** Members that a rolling update has already replaced (core/election/eligible-members.ts). */
   readonly newest?: ReadonlySet<string>
   /** By member, the interfaces on which it cannot announce. */

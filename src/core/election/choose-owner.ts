@@ -51,8 +51,13 @@ export const homeOf = (address: VipCandidates): string | undefined =>
 export const needsComputedHome = (address: VipCandidates): boolean =>
   knownHomeOf(address) === undefined && !address.nodesWithPods
 
-const knownHomeOf = ({ spread, storedHome, lastOwner }: VipCandidates): string | undefined =>
-  spread?.homes[spread.index] ?? storedHome ?? lastOwner
+const knownHomeOf = ({
+  spread,
+  storedHome,
+  reportedHome,
+  lastOwner,
+}: VipCandidates): string | undefined =>
+  spread?.homes[spread.index] ?? storedHome ?? reportedHome ?? lastOwner
 
 function keepHome(address: VipCandidates, members: EligibleMembers): Choice | undefined {
   const owner = homeOf(address)

@@ -51,6 +51,8 @@ export interface AddressCandidates {
   readonly spread?: Spread
   /** Only without a stored home node, such as when another program has removed the annotation. */
   readonly lastOwner?: string
+  /** With `lastOwner`: the home node that its ServiceL2Status names. */
+  readonly reportedHome?: string
   /** Nodes with a ready pod, only if the Service prefers them (NODE_AFFINITY) for an address that moves. */
   readonly nodesWithPods?: readonly string[]
   /** Only of a new address: TCP port at which its owner checks whether kube-proxy has its rules already. */
@@ -98,6 +100,8 @@ export interface EligibilityInput extends SelectionInput {
   readonly newIps?: ReadonlyMap<string, number | undefined>
   /** Node that last reported to announce the Service. */
   readonly lastOwner?: string | undefined
+  /** The home node in that report. */
+  readonly reportedHome?: string | undefined
   /** This speaker's node, for `AddressCandidates.interfaces`. */
   readonly self: string
   /** `--release-cordoned`: a cordoned node announces only what no other node can. */
@@ -211,12 +215,16 @@ function findPoolCandidates(
 /** Returns the nodes that the election prefers to the order of the candidates. */
 function findPreferences(
   { home, spread, prefersPods }: ServiceAddress,
-  { endpoints, lastOwner }: EligibilityInput,
-): Pick<AddressCandidates, 'storedHome' | 'spread' | 'lastOwner' | 'nodesWithPods'> {
+  { endpoints, lastOwner, reportedHome }: EligibilityInput,
+): Pick<
+  AddressCandidates,
+  'storedHome' | 'spread' | 'lastOwner' | 'reportedHome' | 'nodesWithPods'
+> {
   const storedHome = spread?.homes.join(',') ?? home
   const withPods = () => endpoints.flatMap(({ ready, nodeName }) => (ready && nodeName) || [])
   return {
     ...(storedHome ? { storedHome } : lastOwner !== undefined && { lastOwner }),
+    ...(!storedHome && reportedHome !== undefined && { reportedHome }),
     ...(spread && { spread }),
     ...(prefersPods && { nodesWithPods: [...new Set(withPods())].sort() }),
   }

@@ -10,6 +10,7 @@ import {
   decodeServing,
   isStable,
   electsLastOwner,
+  electsReportedHome,
   knowsApiProblem,
   protocolVersionOf,
 } from '../memberlist/node-metadata.ts'
@@ -30,6 +31,7 @@ export function toEligibleMembers(usable: readonly Member[]): EligibleMembers {
     usable: names(usable),
     stable: protocolVersion > 0 ? names(usable.filter(({ meta }) => isStable(meta))) : undefined,
     electsLastOwner: usable.every(({ meta }) => electsLastOwner(meta)),
+    electsReportedHome: usable.every(({ meta }) => electsReportedHome(meta)),
     newest: newestSpeakers(usable),
     interfaceStates: new Map(usable.map(({ name, meta }) => [name, decodeInterfaceStates(meta)])),
     withoutForwarding: names(usable.filter(({ meta }) => lacksForwarding(meta))),

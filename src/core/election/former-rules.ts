@@ -51,9 +51,9 @@ export function asKnownTo(
   members: EligibleMembers | undefined,
   address: VipCandidates,
 ): VipCandidates {
-  const { serving, electsLastOwner } = members ?? {}
-  if (serving && electsLastOwner) return address
-  const { spread, nodesWithPods, lastOwner, ...common } = address
+  const { serving, electsLastOwner, electsReportedHome } = members ?? {}
+  if (serving && electsLastOwner && (electsReportedHome || !address.reportedHome)) return address
+  const { spread, nodesWithPods, lastOwner, reportedHome: _, ...common } = address
   return {
     ...common,
     // The release that began to publish what its node can serve introduced both.

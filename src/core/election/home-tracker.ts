@@ -4,7 +4,7 @@ import { nextHomeRecord, reportedHomeOf } from '../home-nodes/home-state.ts'
 import type { HomeRecord } from '../home-nodes/home-state.ts'
 import { MAX_AWAY_MS } from '../home-nodes/home-wait.ts'
 import type { MemberFacts } from '../home-nodes/home-wait.ts'
-import { findFormerRule } from './former-rules.ts'
+import { asKnownTo, findFormerRule } from './former-rules.ts'
 import type { OwnerElection } from './owner-election.ts'
 
 interface HomeTrackerOptions extends Pick<MemberFacts, 'member' | 'failback'> {
@@ -32,9 +32,11 @@ export class HomeTracker {
     this.#startedAt ??= now
     if (now >= this.#startedAt + MAX_AWAY_MS) this.#known = undefined
     for (const ip of ips) {
-      const { storedHome, spread, services } = this.#election.address(ip) ?? {}
+      const address = this.#election.address(ip)
+      const { storedHome, spread, services } = address ?? {}
       const facts = {
         stored: spread ? spread.homes[spread.index] : storedHome,
+        reported: address && asKnownTo(this.#election.members, address).reportedHome,
         owner: this.#election.owners.get(ip),
         isNew: this.#options.unannounced.has(ip),
         hasFirstCandidate: this.#known?.has(ip) === false,

@@ -42,6 +42,16 @@ for (const [what, fields, members, isComplete] of [
   })
 }
 
+test('election/owner-election: the reported home node counts only if all members know that rule', () => {
+  const owners = [true, false].map((electsReportedHome) => {
+    const election = new OwnerElection('w1')
+    const changed = [service(1, { lastOwner: 'w1', reportedHome: 'w2' })]
+    election.setCandidates({ changed, removed: [] })
+    return election.update({ ...MEMBERS, electsReportedHome }).owners.get('10.0.0.1')
+  })
+  assert.deepEqual(owners, ['w2', 'w1'])
+})
+
 test('election/owner-election: the last owner awaits its address as soon as all members know that rule', () => {
   const election = new OwnerElection('w1')
   election.setCandidates({ changed: [service(1, { lastOwner: 'w1' })], removed: [] })

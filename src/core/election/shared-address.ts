@@ -14,6 +14,7 @@ export interface VipCandidates extends Pick<
   | 'storedHome'
   | 'spread'
   | 'lastOwner'
+  | 'reportedHome'
   | 'nodesWithPods'
   | 'weights'
   | 'interfacesByNode'

@@ -57,6 +57,8 @@ export type HomeRecord = { readonly node: string } & (
 export interface HomeFacts extends WaitFacts {
   /** Home node as stored with the Service. */
   readonly stored: string | undefined
+  /** Only without `stored`: the home node in the last ServiceL2Status. */
+  readonly reported?: string | undefined
   /** In MetalLB's order. */
   readonly candidates: {
     find(condition: (node: string) => boolean): string | undefined
@@ -73,7 +75,7 @@ export function nextHomeRecord(
   members: MemberFacts,
   now: number,
 ): HomeRecord | undefined {
-  const { stored, owner, candidates } = facts
+  const { stored, reported, owner, candidates } = facts
   const { usable, stable, member } = members
   const inherited = last?.state === 'inherited' ? last : undefined
   if (!stable) {
@@ -83,8 +85,8 @@ export function nextHomeRecord(
   }
   const isUnstored = inherited && stored === inherited.replaces && stored !== inherited.node
   if (isUnstored && candidates.includes(inherited.node)) return inherited
-  // The controller restores an annotation that another program has removed.
-  const node = stored ?? last?.node
+  // Another program may remove the annotation each time that the controller restores it.
+  const node = stored ?? reported ?? last?.node
   if (node === undefined) return undefined
   const earlier = last?.node === node && 'losses' in last ? last.losses : NO_LOSSES
   if (node === owner && stable.has(node)) return { state: 'here', node, losses: earlier }

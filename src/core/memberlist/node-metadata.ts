@@ -8,7 +8,7 @@
  * - The interfaces on which it cannot announce (core/layer2/interface-states.ts).
  * - The rolling update that created it (core/election/eligible-members.ts).
  * - Whether its node can serve addresses together with others (core/data-path/all-nodes-rules.ts).
- * - That it elects the last owner of an address without a stored home node (core/election/choose-owner.ts).
+ * - That it elects the reported home node or the last owner of an address without a stored home node (core/election/choose-owner.ts).
  * - Which addresses its node can serve at all, and its own ones (serving-state.ts).
  * - The results of its checks of kube-proxy and the API server (check-results.ts).
  *
@@ -55,6 +55,8 @@ const ELECTS_LAST_OWNER = 0x10
 const KNOWS_API_PROBLEM = 0x20
 /** Set in each hold-down but the first. Absent in earlier releases. */
 const WAS_STABLE = 0x40
+/** Absent in earlier releases. */
+const ELECTS_REPORTED_HOME = 0x80
 const TAG_AT = FLAGS_AT + 1
 const TAG_BYTES = 4
 const MACS_AT = TAG_AT + TAG_BYTES + 1
@@ -115,7 +117,7 @@ export function encodeNodeMetadata(
   const allNodes =
     allNodesReady === undefined ? 0 : allNodesReady ? ALL_NODES_READY : ALL_NODES_NOT_READY
   const stability = stable ? STABLE : wasStable ? WAS_STABLE : 0
-  const flags = ELECTS_LAST_OWNER | KNOWS_API_PROBLEM | allNodes | stability
+  const flags = ELECTS_LAST_OWNER | ELECTS_REPORTED_HOME | KNOWS_API_PROBLEM | allNodes | stability
   const bytes = [...MAGIC, flags, ...bigEndian(verificationTag, TAG_BYTES)]
   const sent = macs.slice(0, MAX_MACS)
   bytes.push(sent.length, ...sent.flatMap((mac) => [...mac]))
@@ -186,6 +188,9 @@ export function decodeAllNodesReady(meta: Uint8Array): boolean | undefined {
 
 export const electsLastOwner = (meta: Uint8Array): boolean =>
   isBellwether(meta) && ((meta[FLAGS_AT] ?? 0) & ELECTS_LAST_OWNER) !== 0
+
+export const electsReportedHome = (meta: Uint8Array): boolean =>
+  isBellwether(meta) && ((meta[FLAGS_AT] ?? 0) & ELECTS_REPORTED_HOME) !== 0
 
 export const knowsApiProblem = (meta: Uint8Array): boolean =>
   isBellwether(meta) && ((meta[FLAGS_AT] ?? 0) & KNOWS_API_PROBLEM) !== 0

@@ -45,7 +45,7 @@ export interface StatusWriterOptions {
   /** Called with the node of a deleted status. */
   onDeleted?(service: string, node: string): void
   /** Called with the node whose status is left after a deletion. The deleted one may have been written later. */
-  onOnlyStatus?(service: string, node: string): void
+  onOnlyStatus?(service: string, node: string, object: KubeObject): void
   /** Returns the nodes that own an address of the Service: several, if it has several addresses. */
   ownersOf?(service: string): readonly string[]
   /** Without the lease, other nodes may have taken the addresses over, and their statuses must stay. */
@@ -166,10 +166,11 @@ export class ServiceStatusWriter<T> {
       this.#forget(service, change.object)
       const deletedNode = reportedNodeOf(change.object)
       if (deletedNode) this.#deps.onDeleted?.(service, deletedNode)
-      const [node, second] = [...(this.#objects.get(service)?.values() ?? [])].flatMap(
-        (it) => reportedNodeOf(it) ?? [],
+      const [only, second] = [...(this.#objects.get(service)?.values() ?? [])].filter(
+        reportedNodeOf,
       )
-      if (node && !second) this.#deps.onOnlyStatus?.(service, node)
+      const node = only && reportedNodeOf(only)
+      if (node && !second) this.#deps.onOnlyStatus?.(service, node, only)
     }
     this.#updateGap(service)
     if (synced) this.#queue.add(service)

@@ -27,6 +27,15 @@ export function reportedNodeOf({ status }: KubeObject): string | undefined {
   return typeof node === 'string' ? node : undefined
 }
 
+/** Returns the home node of all addresses in a ServiceL2Status if that is another node than the one that reports. */
+export function awaitedHomeOf(object: KubeObject): string | undefined {
+  const { addresses } = (object['status'] ?? {}) as Readonly<Record<string, unknown>>
+  if (!Array.isArray(addresses)) return undefined
+  const [home, second] = new Set(addresses.map((it?: { homeNode?: unknown }) => it?.homeNode))
+  const isOther = typeof home === 'string' && home !== reportedNodeOf(object)
+  return isOther && second === undefined ? home : undefined
+}
+
 /**
  * Returns `namespace/name` of the Service to which a status object belongs. The labels can be changed, the
  * status can't.
@@ -42,7 +51,13 @@ export function serviceKeyOf({ metadata: { labels }, status }: KubeObject): stri
 export function relevantFields(self: string, object: KubeObject): KubeObject {
   const { labels, ownerReferences } = object.metadata
   const status = object['status'] as Readonly<Record<string, unknown>> | undefined
-  const { node, serviceName, serviceNamespace } = status ?? {}
+  const { node, serviceName, serviceNamespace, addresses } = status ?? {}
+  const ofOther = {
+    node,
+    serviceName,
+    serviceNamespace,
+    ...(awaitedHomeOf(object) && { addresses }),
+  }
   const isOwn = nodeOf(object) === toLabelValue(self)
   return {
     metadata: {
@@ -50,6 +65,6 @@ export function relevantFields(self: string, object: KubeObject): KubeObject {
       ...(labels && { labels }),
       ...(isOwn && ownerReferences && { ownerReferences }),
     },
-    ...(status && { status: isOwn ? status : { node, serviceName, serviceNamespace } }),
+    ...(status && { status: isOwn ? status : ofOther }),
   }
 }

@@ -10,6 +10,7 @@ import { L2StatusWriter } from '../kubernetes/l2-status-writer.ts'
 import { trackPeers } from '../kubernetes/peer-state.ts'
 import type { Reconciler } from '../kubernetes/reconciler.ts'
 import { ServiceReporter } from '../kubernetes/service-reporter.ts'
+import { awaitedHomeOf } from '../kubernetes/status-object.ts'
 import { UnannouncedServices } from '../kubernetes/unannounced-services.ts'
 import type { UnannouncedServicesOptions } from '../kubernetes/unannounced-services.ts'
 
@@ -31,12 +32,13 @@ export function startReports(
     findPreviousOwners,
     ownershipLease: deps.threads.ownershipLease,
     onReported(service, node, object) {
-      reconciler.setLastOwner(service, node)
+      reconciler.setLastOwner(service, node, object && awaitedHomeOf(object))
       if (node !== undefined)
         changes.emit('l2Status', service, node, object && parseL2Status(object)?.addresses)
     },
     onDeleted: (service, node) => changes.emit('l2StatusDeleted', service, node),
-    onOnlyStatus: (service, node) => reconciler.setLastOwner(service, node),
+    onOnlyStatus: (service, node, object) =>
+      reconciler.setLastOwner(service, node, awaitedHomeOf(object)),
     ownersOf: (service) => owners.ofService(service).flatMap(({ owner }) => owner ?? []),
   })
   const isFirst = (service: string) =>

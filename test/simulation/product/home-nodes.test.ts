@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
 import { HOME_NODE } from '../../../src/core/config/annotations.ts'
+import type { Change } from '../../../src/ports/cluster.ts'
 import { SERVICES, SERVICE_L2_STATUSES } from '../../../src/ports/resources.ts'
 import { Joiner } from '../../../src/speaker/gossip-thread/joiner.ts'
 import { ALL, NAMES, SETTLE_MS, countMoves, homesOf, inCluster, ownersOf } from './home-cluster.ts'
@@ -183,3 +184,19 @@ test('world/home-nodes: a speaker whose gossip hangs leaves the statuses of the 
     },
     { disablesFailback: true },
   ))
+
+test('world/home-nodes: an update keeps the spread if an operator removes the annotation after each write', () =>
+  inCluster(async (world) => {
+    const { cluster, clock } = world
+    const before = ownersOf(world)
+    const remove = { metadata: { annotations: { [HOME_NODE]: null } } }
+    const onChange = (change: Change) => {
+      if (change.kind === 'upsert' && change.object.metadata.annotations?.[HOME_NODE])
+        clock.after(50, () => void cluster.patch(SERVICES, change.object.metadata, remove))
+    }
+    cluster.watch(SERVICES, {}, onChange, new AbortController().signal)
+    await clock.advance(20_000)
+    assert.deepEqual([...new Set(homesOf(world))], [undefined])
+    const update = perform(world, { do: 'replaceSpeakers', atOnce: false })
+    assert.deepEqual([await countMoves(world, update), ownersOf(world)], [2, before])
+  }))
