@@ -1,6 +1,6 @@
 /**
- * What a node publishes about the addresses that it does not forward (proxy-rule-monitor.ts). Users can make the check of
- * their own Services fail, for example by a forged EndpointSlice. So one namespace never decides about the whole node, and
+ * What a node publishes about the addresses that it does not forward (proxy-rule-monitor.ts, awaited-addresses.ts). Users can make
+ * the check of their own Services fail, for example by a forged EndpointSlice. So one namespace never decides about the whole node, and
  * does not fill the list of single addresses alone.
  */
 import { compareText } from '../compare.ts'
@@ -18,6 +18,10 @@ export interface LostAddress {
   readonly state: 'unconfirmed' | 'confirmed' | 'idle'
   /** When its last turn in `unconfirmed` has ended. */
   readonly askedAt: number | undefined
+  /** It works on another node, and waits to return to this one. That is worth no event. */
+  readonly isAwaited?: boolean
+  /** It should not return before its owner has had the time to confirm it. */
+  readonly isHeldBack?: boolean
 }
 
 export interface LostRules {
@@ -55,23 +59,24 @@ export function judgeLostRules(
     if (counted.length <= max) return false
     return new Set(counted.map(({ namespace }) => namespace)).size > 1 || hasOneNamespace()
   })
-  const list = (state: LostAddress['state']) =>
+  const list = (isListed: (address: LostAddress) => boolean) =>
     families
       .flatMap(({ max, addresses }) =>
         takeTurns(
-          addresses
-            .filter((it) => it.state === state)
-            .sort((a, b) => (a.askedAt ?? 0) - (b.askedAt ?? 0)),
+          addresses.filter(isListed).sort((a, b) => (a.askedAt ?? 0) - (b.askedAt ?? 0)),
         ).slice(0, max),
       )
       .map(({ ip }) => ip)
-  const areMany = families.some(({ max, addresses }) => addresses.length > max)
-  const names = sorted.map(({ ip }) => ip).join(', ')
+  const isReported = (it: LostAddress) => !it.isAwaited
+  const areMany = families.some(({ max, addresses }) => addresses.filter(isReported).length > max)
+  const names = sorted.filter(isReported).map(({ ip }) => ip)
   return {
     isBroken,
-    unforwarded: isBroken ? [] : parseIps(list('confirmed')),
-    unconfirmed: isBroken ? [] : list('unconfirmed'),
-    detail: areMany ? `${lost.length} addresses` : names || undefined,
+    unforwarded: isBroken
+      ? []
+      : parseIps(list((it) => it.state === 'confirmed' || !!it.isHeldBack)),
+    unconfirmed: isBroken ? [] : list((it) => it.state === 'unconfirmed'),
+    detail: areMany ? `${names.length} addresses` : names.join(', ') || undefined,
   }
 }
 

@@ -25,6 +25,7 @@ export class PeerEvidence {
   /** Addresses for which they find no rules, with the time since when. */
   #missing: ReadonlyMap<string, number> = new Map()
   #forwarded: ReadonlySet<string> = new Set()
+  #answered: ReadonlySet<string> = new Set()
   #isApiRequested = false
 
   constructor(self: string, candidatesOf: (ip: string) => RankedNodes) {
@@ -37,10 +38,15 @@ export class PeerEvidence {
     const others = members.filter(({ name, problem }) => name !== this.#self && !problem)
     const missing = new Set(others.flatMap(({ checks }) => checks?.missing ?? []))
     const forwarded = new Set(others.flatMap(({ checks }) => checks?.forwarded ?? []))
-    const isKnown = missing.isSubsetOf(this.#missing) && forwarded.isSubsetOf(this.#forwarded)
+    const answered = new Set(others.flatMap(({ checks }) => checks?.answered ?? []))
+    const isKnown =
+      missing.isSubsetOf(this.#missing) &&
+      forwarded.isSubsetOf(this.#forwarded) &&
+      answered.isSubsetOf(this.#answered)
     this.#others = new Map(others.map(({ name, checks }) => [name, checks]))
     this.#missing = new Map([...missing].map((ip) => [ip, this.#missing.get(ip) ?? now]))
     this.#forwarded = forwarded
+    this.#answered = answered
     this.#isApiRequested = members.some(({ checks }) => checks?.api === 'lost')
     return !isKnown
   }
@@ -63,6 +69,16 @@ export class PeerEvidence {
 
   isForwardedElsewhere(ip: string): boolean {
     return this.#forwarded.has(ip)
+  }
+
+  /** Returns whether the check of the address fails on another node. */
+  isMissingElsewhere(ip: string): boolean {
+    return this.#missing.has(ip)
+  }
+
+  /** Returns whether the pods answer the owner of an address that this node has listed as missing. */
+  answersOwner(ip: string): boolean {
+    return this.#answered.has(ip)
   }
 
   /** Returns whether kube-proxy answers on another node, and on a candidate of one of these addresses if any can move. */

@@ -26,6 +26,8 @@ for (const [what, own, other, hasJustBooted, expected] of [
     ])
     const results = [start.endsHoldDown]
     start.onPrepared(hasJustBooted)
+    if (own === 'left') assert.equal(start.endsHoldDown, false, 'before the check of the pods')
+    start.onPodsChecked()
     results.push(start.endsHoldDown)
     start.onStable()
     assert.deepEqual([...results, start.endsHoldDown], [false, expected, false])

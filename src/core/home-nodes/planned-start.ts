@@ -5,7 +5,7 @@
  *   start       | the list                                   | the hold-down ends when the data path is prepared
  *   ------------|--------------------------------------------|--------------------------------------------------------
  *   together    | has no member that is or was stable        | yes: the others are only a moment ahead
- *   replacement | says that this node's speaker has left     | unless the node has just booted, and kube-proxy with it
+ *   replacement | says that this node's speaker has left     | and the pods are checked; not if the node has just booted
  *   other       |                                            | no
  *
  * After most speakers have died, the survivors are in hold-down, too. They were stable before, so a start beside them is not `together`.
@@ -18,6 +18,7 @@ export class PlannedStart {
   readonly #self: string
   #start: 'together' | 'replacement' | 'other' | undefined
   #prepared: { readonly hasJustBooted: boolean } | undefined
+  #hasCheckedPods = false
 
   constructor(self: string) {
     this.#self = self
@@ -25,9 +26,9 @@ export class PlannedStart {
 
   get endsHoldDown(): boolean {
     if (!this.#prepared) return false
-    return (
-      this.#start === 'together' || (this.#start === 'replacement' && !this.#prepared.hasJustBooted)
-    )
+    if (this.#start === 'together') return true
+    // After a boot, kube-proxy has just started, too.
+    return this.#start === 'replacement' && this.#hasCheckedPods && !this.#prepared.hasJustBooted
   }
 
   onMemberList(nodes: readonly Pick<PushNodeState, 'name' | 'state' | 'meta'>[]): void {
@@ -42,6 +43,11 @@ export class PlannedStart {
 
   onPrepared(hasJustBooted: boolean): void {
     this.#prepared = { hasJustBooted }
+  }
+
+  /** The node has published which addresses should not return to it yet (diagnosis/awaited-addresses.ts). */
+  onPodsChecked(): void {
+    this.#hasCheckedPods = true
   }
 
   /** Any later hold-down follows a failure. */

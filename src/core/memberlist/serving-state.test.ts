@@ -46,7 +46,12 @@ test('memberlist/serving-state: addresses take only the room that is left', () =
 })
 
 test('memberlist/serving-state: results of checks change no byte that earlier releases read', () => {
-  const checks = { proxyAnswers: true, missing: ['10.5.0.9', 'fd05::9'], forwarded: ['fd05::8'] }
+  const checks = {
+    proxyAnswers: true,
+    missing: ['10.5.0.9', 'fd05::9'],
+    forwarded: ['fd05::8'],
+    answered: ['10.5.0.7'],
+  }
   for (let count = 0; count < 130; count++) {
     const names = Array.from({ length: count }, (_, i) => [`e${i}`, 'down'] as const)
     const state = { servingState, addresses, interfaceStates: new Map(names) }

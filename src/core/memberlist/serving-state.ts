@@ -22,7 +22,7 @@ export interface ServingState {
   readonly problem: NodeProblem | undefined
   /** Networks of the interfaces on which it announces. */
   readonly networks: readonly IpPrefix[]
-  /** Addresses for which kube-proxy should have rules, but has none. */
+  /** Addresses for which kube-proxy should have rules, but has none, and awaited ones whose pods do not answer this node. */
   readonly unforwarded: readonly Ip[]
 }
 

@@ -34,7 +34,13 @@ function setUp(owner: string | undefined, resultOf: (ip: string) => ProxyRuleRes
       checked.push(...vips.map(({ ip, checkPort }) => `${ip}:${checkPort}`))
       monitor.setResults(vips.map(({ ip }) => [ip, resultOf(ip)]))
     },
-    evidence: { requested: () => [], canMove: () => true, isForwardedElsewhere: () => true },
+    evidence: {
+      requested: () => [],
+      canMove: () => true,
+      isForwardedElsewhere: () => true,
+      isMissingElsewhere: () => false,
+      answersOwner: () => false,
+    },
     onForwarded: () => undefined,
     isProxied: () => true,
     onChange: ({ unforwarded }) => lost.push(unforwarded.map(formatIp)),

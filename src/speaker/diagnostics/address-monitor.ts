@@ -1,19 +1,24 @@
-/** Checks regularly whether this node forwards its addresses (core/diagnosis/proxy-rule-monitor.ts), and those that others have lost. */
+/**
+ * Checks regularly whether this node forwards its addresses (core/diagnosis/proxy-rule-monitor.ts), those that would return to it
+ * (core/diagnosis/awaited-addresses.ts), and those that others have lost.
+ */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { findProxiedPort } from '../../core/config/proxied-ports.ts'
+import { AwaitedAddresses, EVIDENCE_MS } from '../../core/diagnosis/awaited-addresses.ts'
 import { ProxyRuleMonitor } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import type { ProxyRuleResult, ProxyRuleResults } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import { NO_LOST_RULES, judgeLostRules, takeTurns } from '../../core/diagnosis/lost-rules.ts'
 import type { LostAddress, LostRules } from '../../core/diagnosis/lost-rules.ts'
 import type { PeerEvidence } from '../../core/diagnosis/peer-evidence.ts'
 import { UnansweredAddresses } from '../../core/diagnosis/unanswered-addresses.ts'
+import { storedHomeOf } from '../../core/election/service-addresses.ts'
 import type { AnnouncedVip } from '../../core/layer2/vip-table.ts'
 import { parseIp } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { CandidateTable } from '../kubernetes/candidate-table.ts'
 import type { OwnerTable } from '../kubernetes/owner-table.ts'
-import type { DeadNodes } from '../messages/messages.ts'
+import type { DeadNodes, OwnerView } from '../messages/messages.ts'
 
 /** Longer than a round, which the next one would abort. */
 const SOON_MS = 500
@@ -27,15 +32,20 @@ export interface AddressMonitorDeps {
   readonly self: string
   readonly owners: Pick<OwnerTable, 'all' | 'onAddress'>
   readonly table: Pick<CandidateTable, 'find' | 'keys'>
-  readonly evidence: Pick<PeerEvidence, 'requested' | 'canMove' | 'isForwardedElsewhere'>
+  readonly evidence: Pick<
+    PeerEvidence,
+    'requested' | 'canMove' | 'isForwardedElsewhere' | 'isMissingElsewhere' | 'answersOwner'
+  >
   /** Answered by `setResults`. */
   readonly check: (vips: readonly AnnouncedVip[]) => void
   /** False if another program than kube-proxy forwards to Services, or not known yet. */
   readonly isProxied: () => boolean
   /** Takes the addresses that this node does not forward. */
   readonly onChange: (lost: LostRules) => void
-  /** Takes the addresses for which it has rules, but their owners do not. */
-  readonly onForwarded: (ips: readonly string[]) => void
+  /** Takes the addresses for which it has rules, but their owners do not; and its own that work here, but not on their home nodes. */
+  readonly onForwarded: (ips: readonly string[], answered: readonly string[]) => void
+  /** Called once, after `onChange` has got the first results for the addresses that would return. */
+  readonly onFirstRound?: () => void
 }
 
 interface Checked {
@@ -49,6 +59,7 @@ export class AddressMonitor {
   readonly #deps: AddressMonitorDeps
   readonly #monitor = new ProxyRuleMonitor()
   readonly #unanswered = new UnansweredAddresses()
+  readonly #awaited = new AwaitedAddresses()
   readonly #timer: DeadlineTimer
   /** By address. */
   readonly #checked = new Map<string, Checked>()
@@ -62,10 +73,14 @@ export class AddressMonitor {
   #requested: ReadonlySet<string> = new Set()
   /** Those of them that were unanswered. */
   #silent: ReadonlySet<string> = new Set()
+  /** Own addresses of the last round that fail on another node. */
+  #doubted: ReadonlySet<string> = new Set()
   /** End of the last turn, by lost address. */
   readonly #askedAt = new Map<string, number>()
   #turnEndsAt = 0
   #isDueSoon = false
+  /** Of the first round that knows the owners. */
+  #firstRound: 'waiting' | 'due' | 'running' | 'done' = 'waiting'
 
   constructor(deps: AddressMonitorDeps) {
     this.#deps = deps
@@ -94,6 +109,19 @@ export class AddressMonitor {
     this.#timer.setDelay(0)
   }
 
+  /** Takes the owners that have changed. */
+  onOwners(changed: readonly OwnerView[]): void {
+    if (this.#firstRound === 'waiting') {
+      this.#firstRound = 'due'
+      this.#isDueSoon = true
+      this.#timer.setDelay(0)
+    }
+    for (const it of changed) {
+      if (!this.#isAwaited(it)) this.#awaited.forget(it.ip)
+      else if (!this.#awaited.has(it.ip)) this.checkSoon()
+    }
+  }
+
   /** Another node waits for a check, or has published one. */
   checkSoon(): void {
     if (!this.#isDueSoon) this.#timer.setDelay(SOON_MS)
@@ -105,33 +133,47 @@ export class AddressMonitor {
   }
 
   setResults(all: ProxyRuleResults): void {
-    const { clock, isProxied } = this.#deps
-    const isRequested = (ip: string) => this.#requested.has(ip)
-    this.#publishEvidence(all.filter(([ip]) => isRequested(ip)))
-    const results = all.filter(([ip]) => !isRequested(ip) || this.#monitor.unforwarded.has(ip))
+    const { clock, evidence, isProxied, onFirstRound } = this.#deps
+    const isOfOther = (ip: string) => this.#requested.has(ip) || this.#awaited.has(ip)
+    const results = all.filter(([ip]) => !isOfOther(ip) || this.#monitor.unforwarded.has(ip))
+    this.#publishEvidence(all)
+    this.#awaited.update(clock.now(), all, (ip) => evidence.answersOwner(ip))
     for (const [ip, result] of results) {
       if (result === 'refused') this.#refused.add(ip)
       else this.#refused.delete(ip)
     }
-    if (!isProxied()) return
-    this.#monitor.update(clock.now(), results)
-    this.#unanswered.update(clock.now(), results)
-    this.#rotateUnconfirmed(clock.now())
-    this.#lost = judgeLostRules(this.#confirmLost(results), () => this.#hasOneNamespace())
-    this.#report(this.#lost)
-    if (!this.#isDueSoon) this.#timer.setDelay(this.#monitor.intervalMs)
+    if (isProxied()) this.#judge(results, clock.now())
+    if (this.#firstRound !== 'running') return
+    this.#firstRound = 'done'
+    onFirstRound?.()
   }
 
-  /** Rules are enough: a NetworkPolicy can admit clients, but not nodes. */
+  #judge(results: ProxyRuleResults, now: number): void {
+    this.#monitor.update(now, results)
+    this.#unanswered.update(now, results)
+    this.#rotateUnconfirmed(now)
+    const awaited = this.#awaited.listFailed(now, (ip) => this.#checked.get(ip)?.namespace ?? '')
+    const lost = [...this.#confirmLost(results), ...awaited]
+    this.#lost = judgeLostRules(lost, () => this.#hasOneNamespace())
+    this.#report(this.#lost)
+    const maxMs = awaited.some((it) => it.isHeldBack) ? EVIDENCE_MS : Infinity
+    if (!this.#isDueSoon) this.#timer.setDelay(Math.min(this.#monitor.intervalMs, maxMs))
+  }
+
+  /** For `forwarded`, rules are enough: a NetworkPolicy can admit clients, but not nodes. */
   #publishEvidence(results: ProxyRuleResults): void {
-    const having = (wanted: ProxyRuleResult) =>
-      results.flatMap(([ip, result]) => (result === wanted ? ip : []))
+    const having = (wanted: ProxyRuleResult, among = this.#requested) =>
+      results.flatMap(([ip, result]) => (result === wanted && among.has(ip) ? ip : []))
     // Without rules, one check can be unanswered, too: if the kernel gives up its search for the neighbor just then.
     const silent = new Set(having('unanswered'))
     const twice = silent.intersection(this.#silent)
     this.#silent = silent
     if (twice.size < silent.size) this.checkSoon()
-    this.#deps.onForwarded([...having('forwarded'), ...having('refused'), ...twice])
+    const answeredOf = (ips: ReadonlySet<string>) => [
+      ...having('forwarded', ips),
+      ...having('refused', ips),
+    ]
+    this.#deps.onForwarded([...answeredOf(this.#requested), ...twice], answeredOf(this.#doubted))
   }
 
   #rotateUnconfirmed(now: number): void {
@@ -163,7 +205,7 @@ export class AddressMonitor {
   }
 
   #check(): void {
-    const { clock, owners, check } = this.#deps
+    const { clock, owners, evidence, check } = this.#deps
     const own = this.#ownAddresses()
     // Results for another Service or port say nothing about this one.
     const isSame = (ip: string) => {
@@ -171,10 +213,17 @@ export class AddressMonitor {
       return now !== undefined && now.key === before?.key && now.port === before.port
     }
     this.#isDueSoon = false
+    if (this.#firstRound === 'due') this.#firstRound = 'running'
     this.#requested = this.#findRequested().difference(own)
+    this.#doubted = new Set(
+      [...own].filter((ip) => evidence.isMissingElsewhere(ip)).slice(0, MAX_REQUESTED),
+    )
+    const awaited = new Set(owners.all.filter((it) => this.#isAwaited(it)).map(({ ip }) => ip))
     const round = new Set([
       ...this.#requested,
-      ...this.#lost.unconfirmed,
+      ...this.#doubted,
+      ...this.#awaited.nextRound(awaited),
+      ...this.#lost.unconfirmed.filter((ip) => this.#monitor.unforwarded.has(ip)),
       ...this.#monitor.nextRound(clock.now(), [...own], isSame),
       ...this.#unanswered.nextRound((ip) => own.has(ip) && isSame(ip)),
     ])
@@ -197,6 +246,19 @@ export class AddressMonitor {
     if (vips.length > 0) check(vips)
     // The last address without rules may be gone.
     else this.setResults([])
+  }
+
+  /**
+   * With policy Local, a ready pod on this node is enough, and the check would go to the pods of all nodes. An address that has left
+   * because of lost rules has its own checks.
+   */
+  #isAwaited({ service: key, ip, owner }: OwnerView): boolean {
+    const { owners, table, self } = this.#deps
+    if (owner === undefined || owner === self || this.#monitor.unforwarded.has(ip)) return false
+    const { service } = table.find(owners.onAddress(ip)[0]?.service ?? key) ?? {}
+    if (service?.externalTrafficPolicy !== 'Cluster') return false
+    const parsed = parseIp(ip)
+    return !!parsed && storedHomeOf(service, parsed).home === self && !!this.#findTarget(ip)
   }
 
   #findRequested(): ReadonlySet<string> {

@@ -67,6 +67,8 @@ async function run(tenants: Record<string, Tenant>) {
     },
     evidence: {
       requested: () => [],
+      isMissingElsewhere: () => false,
+      answersOwner: () => false,
       canMove: () => true,
       isForwardedElsewhere: (ip) => missing.includes(ip),
     },

@@ -37,14 +37,20 @@ export function createServingReporter(
   const sendChecks = sendChanges(toGossip, { kind: 'checks', checks: NO_CHECK_RESULTS })
   return (changes) => {
     causes = { ...causes, ...changes }
-    const { isProxyHanging, lost, ofNode, proxyAnswers, forwarded, api } = causes
+    const { isProxyHanging, lost, ofNode, proxyAnswers, forwarded, answered, api } = causes
     diagnosis.setProblem('KubeProxyRulesMissing', lost.detail, self)
     const ofSpeaker = api === 'outdated' ? 'apiServer' : undefined
     const problem = isProxyHanging || lost.isBroken ? 'kubeProxy' : (ofNode ?? ofSpeaker)
     send({ kind: 'serving', problem, unforwarded: lost.unforwarded })
     sendChecks({
       kind: 'checks',
-      checks: { proxyAnswers, missing: lost.unconfirmed, forwarded, ...(api && { api }) },
+      checks: {
+        proxyAnswers,
+        missing: lost.unconfirmed,
+        forwarded,
+        ...(api && { api }),
+        ...(answered?.length && { answered }),
+      },
     })
   }
 }

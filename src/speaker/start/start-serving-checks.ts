@@ -44,7 +44,8 @@ export function startServingChecks(
     check: (vips) => threads.toPacket({ kind: 'checkProxyRules', vips }),
     isProxied: () => usesKubeProxy(kubeProxy.state),
     onChange: (lost) => reportServing({ lost }),
-    onForwarded: (forwarded) => reportServing({ forwarded }),
+    onForwarded: (forwarded, answered) => reportServing({ forwarded, answered }),
+    onFirstRound: () => threads.toGossip({ kind: 'podsChecked' }),
   })
   monitorApi({
     clock,
@@ -64,6 +65,7 @@ export function startServingChecks(
     .on('members', (members) => {
       if (evidence.update(members, clock.now())) addressMonitor.checkSoon()
     })
+    .on('owners', (changed) => addressMonitor.onOwners(changed.flatMap((it) => it.owners)))
     .on('deadNodes', (dead) => addressMonitor.setDeadNodes(dead))
     .on('proxyRuleResults', (results) => {
       addressMonitor.setResults(results)

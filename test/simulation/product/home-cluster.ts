@@ -13,7 +13,7 @@ export const NAMES = Array.from({ length: 9 }, (_, i) => `red/s${i}`)
 /** Longer than a start and its hold-down. */
 export const SETTLE_MS = 45_000
 
-const servicesOf = (world: World) => NAMES.map((name) => world.objects(SERVICES).get(name))
+export const servicesOf = (world: World) => NAMES.map((name) => world.objects(SERVICES).get(name))
 export const homesOf = (world: World) =>
   servicesOf(world).map((it) => it?.metadata.annotations?.[HOME_NODE])
 export const ownersOf = (world: World) =>

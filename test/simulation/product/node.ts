@@ -50,6 +50,8 @@ export class Node implements Port {
   /** Until this time, pings that kube-proxy does not translate leave incomplete neighbor entries. */
   pingedUntil = 0
   proxy: 'works' | 'hangs' | 'has no rules' = 'works'
+  /** Returns whether the pods of an address answer this node. Only the checks of its speaker notice it. */
+  reachesPods: (address: string) => boolean = () => true
   bootedAt = -Infinity
   clockOffsetMs = 0
   failure: Failure['part'] | undefined
@@ -182,7 +184,10 @@ export class Node implements Port {
           return process.now() < this.pingedUntil ? 'incomplete' : undefined
         },
         connect: (to) => ({
-          isAnswered: () => !isUnresolved(formatIp(to)) && isProxied(formatIp(to)),
+          isAnswered: () =>
+            !isUnresolved(formatIp(to)) &&
+            isProxied(formatIp(to)) &&
+            this.reachesPods(formatIp(to)),
           isRefused: () => false,
           isQueued: () => isUnresolved(formatIp(to)),
           close: () => undefined,
