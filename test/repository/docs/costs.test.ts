@@ -1,7 +1,13 @@
 /** The manual promises what the simulation checks. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { GAP_MS, MEMBERLIST_MS, OVERLAP_MS, tabulateCosts } from '../../simulation/product/costs.ts'
+import {
+  GAP_MS,
+  MEMBERLIST_MS,
+  OVERLAP_MS,
+  PATIENT_MS,
+  tabulateCosts,
+} from '../../simulation/product/costs.ts'
 import { readPage } from './pages.ts'
 
 test('docs/limits: the costs of faults are those of test/simulation/product/costs.ts', () => {
@@ -12,6 +18,7 @@ test('docs/limits: the costs of faults are those of test/simulation/product/cost
   )
   assert.deepEqual(rows, tabulateCosts())
   const { detection, partition, move } = MEMBERLIST_MS
+  assert.match(section, new RegExp(`With .patient., add ${PATIENT_MS / 1000} s`))
   assert.match(section, new RegExp(`no node may answer for ${GAP_MS / 1000} s`))
   assert.match(section, new RegExp(`two nodes can answer for ${OVERLAP_MS / 1000} s`))
   assert.match(

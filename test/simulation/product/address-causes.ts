@@ -9,6 +9,7 @@ import {
   findApiLosses,
   findApiReturn,
   findFaults,
+  isDown,
 } from './causes.ts'
 import type { Cause } from './causes.ts'
 import { COSTS } from './costs.ts'
@@ -182,8 +183,7 @@ function findLateChanges(
       ...faults.filter(
         (it) =>
           concerns(it, loss.node) &&
-          (it.kind === 'speakerHangs' ||
-            (it.kind === 'nodeDown' && it.until - it.at >= DETECTED_CUT_MS)),
+          (it.kind === 'speakerHangs' || (isDown(it) && it.until - it.at >= DETECTED_CUT_MS)),
       ),
       ...history.steps.filter(({ step }) => step.do === 'stopApi' && step.node !== loss.node),
     ]

@@ -1,5 +1,5 @@
 /** The events of costs.ts in a history, each with its time and its nodes. Here are the faults; address-causes.ts adds the others. */
-import { COSTS } from './costs.ts'
+import { COSTS, PATIENT_MS, STALL_MS } from './costs.ts'
 import type { CostKind } from './costs.ts'
 import { findPeriods, overlaps, valueAt, valuesIn } from './history.ts'
 import type { History, Period } from './history.ts'
@@ -11,7 +11,12 @@ const RESTART_MS = 6000
 /** Until all speakers and kernels have followed an event. */
 export const REACTION_MS = 3000
 /** Until the speakers agree again. */
-const AFTERMATH_MS = { steady: REACTION_MS, memberlist: 30_000 }
+const AFTERMATH_MS = {
+  steady: REACTION_MS,
+  fast: REACTION_MS,
+  patient: REACTION_MS + PATIENT_MS,
+  memberlist: 30_000,
+}
 /** Until a node checks an address again for which it had no rules. */
 export const RECHECK_MS = 70_000
 /** With the 10 s that `several` may cost, the longest suspicion of memberlist among twelve nodes, and its start. */
@@ -29,14 +34,21 @@ export const electsAsMetalLb = ({ installation, steps }: History, at: number): b
   installation.detection === 'memberlist' ||
   steps.some((it) => it.at <= at && 'detection' in it.step)
 
+export const detectionOf = (history: History, at: number) =>
+  electsAsMetalLb(history, at) ? 'memberlist' : (history.installation.detection ?? 'steady')
+
 export const aftermathOf = (history: History, at: number): number =>
-  AFTERMATH_MS[electsAsMetalLb(history, at) ? 'memberlist' : 'steady']
+  AFTERMATH_MS[detectionOf(history, at)]
 
 export const concerns = ({ nodes }: Cause, ...some: (string | undefined)[]): boolean =>
   !nodes || nodes.some((it) => some.includes(it))
 
 export const isFault = ({ kind }: Cause): boolean =>
   !['change', 'podsEnd', 'podAtStart', 'newAddress', 'unchecked', 'alone'].includes(kind)
+
+/** Returns whether no frame reaches the nodes of the event. */
+export const isDown = ({ kind }: Cause): boolean =>
+  ['stall', 'patientStall', 'nodeDown', 'rack'].includes(kind)
 
 /** Returns the nodes that can answer for the address. */
 export const ableOf = ({ demand, working }: Moment): string[] =>
@@ -61,6 +73,11 @@ function findFaultsOfStep(
         : { ...on('speakerKilled', step.target), until: at + RESTART_MS },
     ]
   }
+  if (step.do === 'cut' && step.keepsCarrier && step.ms <= STALL_MS) {
+    const detection = detectionOf(history, at)
+    if (detection === 'patient') return [on('patientStall', step.node)]
+    if (detection === 'steady') return [on('stall', step.node), joins(step.node, until, 0)]
+  }
   if (step.do === 'cut') return [on('nodeDown', step.node), joins(step.node, until, 0)]
   if (step.do === 'reboot') return [on('nodeDown', step.node), joins(step.node, until)]
   if (step.do === 'partition')
@@ -73,6 +90,16 @@ function findFaultsOfStep(
   if (step.do === 'powerFailure') return [{ kind: 'several', at, until: until + RESTART_MS }]
   if (step.do !== 'replaceSpeakers') return []
   return [{ kind: step.detection ? 'several' : step.atOnce ? 'restart' : 'update', at, until }]
+}
+
+/** `steps`: those that have begun at the same time. */
+function findFaultsOfSteps(steps: History['steps'], history: History): Cause[] {
+  const faults = steps.flatMap((it) => findFaultsOfStep(it, history))
+  const [first, ...others] = faults.filter(isDown)
+  if (!first || others.length === 0) return faults
+  const nodes = [first, ...others].flatMap((it) => it.nodes ?? [])
+  const kind = 3 * nodes.length <= valueAt(history.nodes, first.at).all.length ? 'rack' : 'several'
+  return [{ ...first, kind, nodes }, ...faults.filter((it) => !isDown(it))]
 }
 
 export const findFailures = ({ nodes }: History, part: 'power' | 'api') =>
@@ -122,7 +149,7 @@ function findUnconfirmed(faults: readonly Cause[]): Cause[] {
       ),
     )
     const nodes = [...new Set(near.flatMap((it) => it.nodes ?? []))]
-    const isUnconfirmed = (kind === 'nodeDown' || kind === 'speakerHangs') && nodes.length > 2
+    const isUnconfirmed = ['stall', 'nodeDown', 'speakerHangs'].includes(kind) && nodes.length > 2
     return isUnconfirmed ? [{ kind: 'several', at, until: at + UNCONFIRMED_MS, nodes }] : []
   })
 }
@@ -135,7 +162,7 @@ function findOverlap(history: History, a: Cause, b: Cause): Cause[] {
   if (nodes?.length === 1 || ![a, b].every(isOfSpeaker) || at > until + aftermathOf(history, at))
     return []
   // A speaker that starts behind a partition joins only after it. One that hangs confirms no failure of a node.
-  const hasNodeDown = a.kind === 'nodeDown' || b.kind === 'nodeDown'
+  const hasNodeDown = isDown(a) || isDown(b)
   const lasting = [a, b].filter(
     ({ kind }) => kind === 'partition' || (kind === 'speakerHangs' && hasNodeDown),
   )
@@ -149,7 +176,9 @@ export function findFaults(history: History): Cause[] {
   const start: Cause = { kind: 'restart', at: 0, until: RESTART_MS }
   // A node that stays down excuses nothing after its failover.
   const groups = [
-    ...history.steps.map((it) => findFaultsOfStep(it, history)),
+    ...Array.from(Map.groupBy(history.steps, (it) => it.at).values(), (it) =>
+      findFaultsOfSteps(it, history),
+    ),
     ...findApiLosses(history).map(({ repairedAt, until, node }) => [
       { ...joins(node, repairedAt), until },
     ]),

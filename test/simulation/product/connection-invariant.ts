@@ -1,15 +1,16 @@
 /** Holds open connections to the table of costs.ts. */
 import { MAX_PREVIOUS } from '../../../src/core/data-path/owner-history.ts'
-import { REACTION_MS, ableOf, concerns, electsAsMetalLb } from './causes.ts'
+import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isDown } from './causes.ts'
 import {
   LONGER_AFTERMATH_MS,
   RETURN_MS,
+  findAllowedMs,
   findTouching,
   isJudged,
   judgeDuration,
   kindsOf,
 } from './cost-invariants.ts'
-import { COSTS } from './costs.ts'
+import { COSTS, STALL_MS } from './costs.ts'
 import { isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
 import type { TimedInvariant } from './history.ts'
 import { timelinesOf } from './timeline.ts'
@@ -23,7 +24,9 @@ export const CONNECTION_INVARIANT = {
         if (ip !== timeline.ip || !isIn(round, interruption) || !isJudged(timeline, interruption))
           continue
         // Without connection forwarding, each move resets them.
-        if (history.installation.plain || electsAsMetalLb(history, at)) continue
+        const recent = timeline.causes.filter((it) => overlaps(it, interruption, 2 * RETURN_MS))
+        const mustStay = recent.length > 0 && recent.every((it) => it.kind === 'patientStall')
+        if ((history.installation.plain || electsAsMetalLb(history, at)) && !mustStay) continue
         // An old neighbor entry has led it to a node before the address had an owner.
         if (
           valuesIn(timeline.moments, opened.at, opened.until).every(
@@ -66,12 +69,13 @@ export const CONNECTION_INVARIANT = {
             step.do === 'cut' &&
             overlaps(opened, { at: cut.at, until }) &&
             step.keepsCarrier &&
+            step.ms > STALL_MS &&
             step.node === by &&
             isIn({ at: until, until: until + REACTION_MS }, { at }) &&
             valueAt(history.nodes, until - 1).working.length === 1,
         )
         if (kind === 'reset' && node !== by && returnsAsEqual) continue
-        const mayBreak = timeline.causes.some((it) => {
+        const breaking = timeline.causes.filter((it) => {
           const { breaks } = COSTS[it.kind]
           if (breaks === 'opened meanwhile')
             return (
@@ -98,12 +102,29 @@ export const CONNECTION_INVARIANT = {
             concerns(it, ...nodes[breaks])
           )
         })
-        if (mayBreak) continue
-        const causes = findTouching(history, timeline, interruption, [by])
+        // The connection of a node that is down must be reset in time.
+        if (breaking.some((it) => kind === 'reset' || !isDown(it))) continue
+        const causes = findTouching(history, timeline, interruption, [by, node])
         const what = `${ip}, a connection of ${node}`
-        if (kind === 'hang')
-          yield judgeDuration(history, `${what} hangs at ${by}`, 'outage', interruption, causes)
-        else yield `${what} is reset by ${by} at ${seconds(at)}, after ${kindsOf(causes)}`
+        if (kind === 'reset') {
+          yield `${what} is reset by ${by} at ${seconds(at)}, after ${kindsOf(causes)}`
+          continue
+        }
+        // A connection that no node knows waits for each silent one.
+        const awaited = timeline.causes.filter(
+          (it) =>
+            overlaps(it, interruption, aftermathOf(history, at)) &&
+            (breaking.length > 0 || concerns(it, node)),
+        )
+        const extraMs = findAllowedMs(history, 'hang', interruption, awaited)
+        yield judgeDuration(
+          history,
+          `${what} hangs at ${by}`,
+          'outage',
+          interruption,
+          causes,
+          extraMs,
+        )
       }
     }
   },

@@ -1,9 +1,17 @@
 /** Holds the history of each address to the table of costs.ts. The costs of events that touch it together add up. */
 import { ANNOUNCE_INTERVAL_MS } from '../../../src/core/layer2/announcement-schedule.ts'
 import { WATCH_MS } from './address-causes.ts'
-import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isFault } from './causes.ts'
+import {
+  REACTION_MS,
+  ableOf,
+  aftermathOf,
+  concerns,
+  detectionOf,
+  electsAsMetalLb,
+  isFault,
+} from './causes.ts'
 import type { Cause } from './causes.ts'
-import { COSTS, GAP_MS, MEMBERLIST_MS, OVERLAP_MS } from './costs.ts'
+import { COSTS, GAP_MS, MEMBERLIST_MS, OVERLAP_MS, PATIENT_MS } from './costs.ts'
 import type { CostKind, Symptom } from './costs.ts'
 import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { AssignedService, History, Period, TimedEvidence, TimedInvariant } from './history.ts'
@@ -63,6 +71,7 @@ export function findTouching(
       it.cached,
       ...it.answering,
       ...it.servers,
+      ...it.losingUdp,
     ])
   const nodes = [...also, ...findNodes(period.until)]
   // The address may wait for the speaker that is late.
@@ -71,13 +80,13 @@ export function findTouching(
   return near.filter((it) => concerns(it, ...nodes) || isAwaited(it))
 }
 
-export function judgeDuration(
+export function findAllowedMs(
   history: History,
-  what: string,
   symptom: Symptom,
   period: Period,
   causes: readonly Cause[],
-): Verdict {
+): number {
+  const detection = detectionOf(history, period.at)
   let allowedMs = ALWAYS_ALLOWED_MS[symptom] ?? 0
   for (const [kind, all] of Map.groupBy(causes, (it) => it.kind)) {
     const { [symptom]: limit = 0, isDetected } = COSTS[kind]
@@ -87,9 +96,22 @@ export function judgeDuration(
     ]
     if (typeof limit !== 'number') allowedMs += Math.max(0, until + limit.afterMs - period.at)
     else if (limit > 0) allowedMs += limit + (all.length > 1 ? Math.max(0, lastAt - period.at) : 0)
-    if (electsAsMetalLb(history, period.at))
+    if (detection === 'patient' && isDetected && symptom !== 'hang') allowedMs += PATIENT_MS
+    if (detection === 'memberlist')
       allowedMs += MEMBERLIST_MS[kind === 'partition' ? kind : isDetected ? 'detection' : 'move']
   }
+  return allowedMs
+}
+
+export function judgeDuration(
+  history: History,
+  what: string,
+  symptom: Symptom,
+  period: Period,
+  causes: readonly Cause[],
+  extraMs = 0,
+): Verdict {
+  const allowedMs = findAllowedMs(history, symptom, period, causes) + extraMs
   const ms = period.until - period.at
   return (
     ms > allowedMs &&
@@ -169,6 +191,11 @@ export const COST_INVARIANTS = {
     const lately = valuesIn(demands, it.at - PROXY_DELAY_MS - 200, it.at)
     return ableOf(it).some((node) => lately.every(({ layer2 }) => layer2.includes(node)))
   }),
+
+  'new UDP flows succeed soon after new connections': limit(
+    'lostFlows',
+    (it) => it.losingUdp.length > 0 && ableOf(it).length > 0,
+  ),
 
   'a second owner stops in time': limit('wrongOwner', (it) => it.answering.length > 1),
 

@@ -5,6 +5,8 @@ export type Limit = number | { readonly afterMs: number }
 
 export const COLUMNS = {
   outage: 'connections fail or hang',
+  lostFlows: 'new UDP flows fail for longer',
+  hang: 'connections of that node hang for longer',
   silence: 'no node answers',
   wrongOwner: 'two owners, or a wrong one',
   wrongRoute: 'a BGP route is missing or wrong',
@@ -29,6 +31,7 @@ export interface Cost extends Partial<Record<Symptom, Limit>> {
 const lasting = (afterMs: number) => ({ afterMs })
 const all = (limit: Limit) => ({
   outage: limit,
+  lostFlows: limit,
   silence: limit,
   wrongOwner: limit,
   wrongRoute: limit,
@@ -88,13 +91,44 @@ const ROWS = {
     moves: 1,
     isDetected: true,
   },
+  stall: {
+    event: 'a node stalls: it is silent or frozen for up to 4 s',
+    outage: 1000,
+    lostFlows: 1000,
+    hang: lasting(1000),
+    silence: 1000,
+    wrongOwner: 1000,
+    wrongRoute: lasting(3000),
+    moves: 1,
+    isDetected: true,
+  },
+  patientStall: {
+    event: 'the same with `patient`',
+    outage: lasting(500),
+    lostFlows: lasting(500),
+    silence: lasting(500),
+  },
   nodeDown: {
     event: 'a node or its link is down',
     outage: 1000,
+    lostFlows: 1000,
+    hang: 6000,
     silence: 1000,
     wrongOwner: 1000,
     wrongRoute: 11_500,
     moves: 1,
+    breaks: 'of that node',
+    isDetected: true,
+  },
+  rack: {
+    event: 'up to a third of the nodes are down at once',
+    // Without two of its monitors, a node is dead only when its suspicion has expired.
+    outage: 8000,
+    lostFlows: 1000,
+    silence: 8000,
+    wrongOwner: 1000,
+    wrongRoute: 11_500,
+    moves: 2,
     breaks: 'of that node',
     isDetected: true,
   },
@@ -112,6 +146,7 @@ const ROWS = {
   filterHangs: {
     event: 'a connection filter hangs',
     outage: lasting(5000),
+    lostFlows: lasting(5000),
     breaks: 'through that node',
   },
   apiLost: {
@@ -140,6 +175,7 @@ const ROWS = {
   partition: {
     event: 'a partition between nodes',
     outage: lasting(2000),
+    lostFlows: lasting(2000),
     silence: 3000,
     wrongOwner: lasting(2000),
     moves: Infinity,
@@ -162,6 +198,10 @@ export const COSTS: Readonly<Record<CostKind, Cost>> = ROWS
 export const OVERLAP_MS = 250
 /** A client repeats its request after 1 s, so hardly one notices such a time without an ARP reply. */
 export const GAP_MS = 100
+/** The longest stall. */
+export const STALL_MS = 4000
+/** With `patient`: more time for the detection of a fault. */
+export const PATIENT_MS = 5000
 /** With `memberlist`: more time for the detection of a fault, and for each move, which has no handover. */
 export const MEMBERLIST_MS = { detection: 15_000, partition: 60_000, move: 1000 }
 

@@ -2,6 +2,7 @@
 import type { Dice } from './dice.ts'
 import { NAMES, USER_NAMESPACES, namespaceOf } from './objects.ts'
 import { EIP, EIP_POOL, EXTRA_POOL, IPV4 } from './pools.ts'
+import { stall } from './steps.ts'
 import type { ServiceOptions, Step } from './steps.ts'
 
 export type Nodes = readonly `w${number}`[]
@@ -30,6 +31,7 @@ export const listOptions = (dice: Dice) =>
     allNodes: () => ({ allNodes: dice.chance(0.8) }),
     egress: () => ({ egress: true }),
     affinity: () => ({ affinity: true }),
+    udpForwarding: () => ({ udpForwarding: false }),
     otherClass: () => (dice.chance(0.3) ? { otherClass: true } : {}),
     otherProxy: () => (dice.chance(0.5) ? { otherProxy: true } : {}),
   }) satisfies Record<string, () => ServiceOptions>
@@ -84,7 +86,12 @@ export function listFaults(dice: Dice, nodes: Nodes) {
     }),
     kill: () => ({ do: 'kill', target: node() }),
     pause: () => ({ do: 'pause', target: node(), ms: ms() }),
-    stall: () => ({ do: 'pause', target: node(), ms: dice.pick([1000, 6000]), onlyGossip: true }),
+    pauseGossip: () => ({
+      do: 'pause',
+      target: node(),
+      ms: dice.pick([1000, 6000]),
+      onlyGossip: true,
+    }),
     lateHost: () => [wait(4000), { do: 'addConflict', service: dice.pick(NAMES) }, wait(4000)],
     lateMove: () => {
       const late = node()
@@ -93,6 +100,8 @@ export function listFaults(dice: Dice, nodes: Nodes) {
     },
     replace: () => ({ do: 'replaceSpeakers', atOnce: dice.chance(0.5) }),
     cut: () => ({ do: 'cut', node: node(), ms: ms(), keepsCarrier: dice.chance(0.5) }),
+    stall: () =>
+      stall(node(), dice.pick([500, 1000, 2000, 3000, 4000]), { frozen: dice.chance(0.5) }),
     /** A node that has had a fault must detect the next one. */
     secondCut: () =>
       dice

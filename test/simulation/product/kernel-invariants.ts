@@ -3,14 +3,16 @@ import { MAX_ALL_NODES_ADDRESSES } from '../../../src/core/data-path/address-rec
 import {
   REACTION_MS,
   concerns,
+  detectionOf,
   electsAsMetalLb,
   findFailures,
   findFaults,
+  isDown,
   isFault,
 } from './causes.ts'
 import type { Cause } from './causes.ts'
 import { isJudged } from './cost-invariants.ts'
-import { COSTS } from './costs.ts'
+import { COSTS, PATIENT_MS } from './costs.ts'
 import { NOT_READY_MS } from './failures.ts'
 import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { TimedInvariant } from './history.ts'
@@ -58,7 +60,9 @@ export const KERNEL_INVARIANTS = {
           (it) =>
             overlaps(it, { at, until: at }, REACTION_MS) &&
             (it.kind === 'change' ||
-              (concerns(it, node) && COSTS[it.kind].breaks && it.kind !== 'restart') ||
+              (concerns(it, node) &&
+                (isDown(it) || COSTS[it.kind].breaks) &&
+                it.kind !== 'restart') ||
               (layer2.length > 1 && isFault(it))),
         )
         const isLimited = history.steps.some((it) => it.step.do === 'limit' && isIn(round, it))
@@ -73,9 +77,10 @@ export const KERNEL_INVARIANTS = {
       (it) => overlaps(it, round) && it.kind !== 'nodeJoins',
     )
     const [fault] = faults
-    if (fault?.kind !== 'nodeDown' || faults.length > 1) return
+    if (!fault || !isDown(fault) || faults.length > 1) return
     const [dead = ''] = fault.nodes ?? []
-    const from = fault.at + FILTER_MS
+    const from =
+      fault.at + FILTER_MS + (detectionOf(history, fault.at) === 'patient' ? PATIENT_MS : 0)
     // The last look comes just before Kubernetes removes the endpoints, or before a cut of 20 s ends.
     for (const at of [from, fault.at + NOT_READY_MS - 500]) {
       const { working, dropped, all } = valueAt(history.nodes, at)
@@ -132,15 +137,15 @@ export const KERNEL_INVARIANTS = {
   },
 
   *'no kernel drops connections to a node that works'({ history, round, now }) {
-    const faults = findFaults(history).filter((it) =>
-      ['nodeDown', 'partition', 'several', 'filterHangs'].includes(it.kind),
+    const faults = findFaults(history).filter(
+      (it) => isDown(it) || ['partition', 'several', 'filterHangs'].includes(it.kind),
     )
     // Of two live nodes, the one that is cut off cannot tell which of them has failed. Among more, its last suspicions can expire
     // as it returns, and are refuted at once.
     const wasCutOff = (node: string, at: number) =>
       faults.some(
         (it) =>
-          it.kind === 'nodeDown' &&
+          isDown(it) &&
           concerns(it, node) &&
           overlaps(
             it,

@@ -10,6 +10,7 @@ import {
   LOAD_BALANCER_IPS,
   NODE_AFFINITY,
   OPENELB,
+  UDP_FORWARDING,
 } from '../../../src/core/config/annotations.ts'
 import type { Family } from '../../../src/core/net/ip.ts'
 import { OTHER_CLASS } from './pools.ts'
@@ -48,6 +49,7 @@ export function buildService(id: number, options: ServiceOptions) {
     [ADDRESS_COUNT]: options.count,
     [ALL_NODES]: options.allNodes,
     [EGRESS]: options.egress,
+    [UDP_FORWARDING]: options.udpForwarding,
     [NODE_AFFINITY]: options.affinity && 'service-endpoints',
   }
   const entries = Object.entries(annotations).map(([key, it]) => [key, it?.toString() ?? null])

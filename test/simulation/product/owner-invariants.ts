@@ -1,7 +1,15 @@
 /** When and where addresses are announced, beyond the table of costs (docs/layer2.md). */
 import { RELEASE_TIMEOUT_MS } from '../../../src/core/election/address-handover.ts'
 import { WATCH_MS } from './address-causes.ts'
-import { REACTION_MS, ableOf, concerns, electsAsMetalLb, findFaults, isFault } from './causes.ts'
+import {
+  REACTION_MS,
+  ableOf,
+  concerns,
+  electsAsMetalLb,
+  findFaults,
+  isDown,
+  isFault,
+} from './causes.ts'
 import { COSTS } from './costs.ts'
 import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { TimedEvidence, TimedInvariant } from './history.ts'
@@ -112,7 +120,7 @@ export const OWNER_INVARIANTS = {
   },
 
   *'a speaker that has started takes no address from another in its hold-down'(evidence) {
-    const faults = faultsOf(evidence).filter(({ kind }) => kind !== 'nodeDown')
+    const faults = faultsOf(evidence).filter((it) => !isDown(it))
     const [fault] = faults
     if (
       !fault ||

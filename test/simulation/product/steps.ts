@@ -18,6 +18,7 @@ export interface ServiceOptions {
   readonly allNodes?: boolean
   readonly egress?: true
   readonly affinity?: true
+  readonly udpForwarding?: false
   /** Requests its pool or address by the annotations of OpenELB. */
   readonly openelb?: true
   /** Another controller gives it one IPv4 address. */
@@ -239,7 +240,7 @@ export interface Installation {
   /** manifests/bellwether.yaml, without the connection filter. Default: bellwether-full.yaml. */
   readonly plain?: true
   /** `--failure-detection`. Default: steady. */
-  readonly detection?: 'fast' | 'memberlist'
+  readonly detection?: 'fast' | 'patient' | 'memberlist'
   /** `--address-conflict`. Default: report. */
   readonly onConflict?: 'defend' | 'yield'
   /** The speakers have `--disable-failback`. */

@@ -19,9 +19,12 @@ import type { Case } from './run.ts'
 import type { ServiceOptions, Step } from './steps.ts'
 
 const ROUNDS = 4
+const RACK_CLUSTER_NODES = 12
 const STEPS_PER_ROUND = [1, 3, 6, 10]
 /** Longer than the product keeps anything for open connections. It takes most of the time of its case. */
 const LONG_WAIT_MS = 13 * 60_000
+
+const nameNodes = (length: number): Nodes => Array.from({ length }, (_, i) => `w${i + 1}` as const)
 
 type Lister = typeof listOptions | typeof listChanges | typeof listFaults | typeof listServiceSteps
 type KeysOf<T> = T extends unknown ? keyof T : never
@@ -36,7 +39,17 @@ const THEMES = {
   pools: ['families', 'count', 'pools', 'apply', 'delete'],
   spread: ['home', 'replace', 'powerFailure', 'reboot'],
   requests: ['ip', 'apply', 'delete', 'hosts', 'conflicts', 'lateHost', 'changeType'],
-  failover: ['families', 'cut', 'secondCut', 'kill', 'pause', 'stall', 'fail', 'powerFailure'],
+  failover: [
+    'families',
+    'cut',
+    'secondCut',
+    'kill',
+    'pause',
+    'pauseGossip',
+    'fail',
+    'powerFailure',
+  ],
+  stalls: ['families', 'local', 'allNodes', 'home', 'stall'],
   handover: ['local', 'egress', 'rollOut', 'home', 'drain', 'replace'],
   egress: ['local', 'egress', 'replace', 'kill'],
   allNodes: ['allNodes', 'local', 'edit', 'scale', 'replace'],
@@ -64,6 +77,28 @@ function drawLargeSteps(dice: Dice): Step[] {
     ...names.map((name) => apply(name, dice.chance(0.5))),
     { do: 'wait', ms: LONG_WAIT_MS },
   ]
+}
+
+/** Some of twelve nodes fail together, soon after addresses have moved. Such a case takes ten times as long as another one. */
+function drawRackCase(seed: number, dice: Dice): Case {
+  const nodes = nameNodes(RACK_CLUSTER_NODES)
+  const { families, local, allNodes, count } = listOptions(dice)
+  const services = listServiceSteps(dice, nodes, dice.some([families, local, allNodes, count]))
+  const rack: Step = {
+    do: 'rack',
+    nodes: dice.shuffle(nodes).slice(0, dice.pick([2, 3, 4, 4])),
+    loses: dice.pick(['power', 'carrier', 'frames']),
+    ms: dice.pick([20_000, 60_000]),
+  }
+  const applies = NAMES.map((name) => services.apply(name))
+  const moves = dice.some(NAMES).map(() => services.home())
+  return {
+    seed,
+    nodes: nodes.length,
+    ...(dice.chance(0.5) && { protects: true }),
+    ...(dice.chance(0.5) && { twoInterfaces: true }),
+    steps: [...applies, wait(30_000), ...moves, wait(10_000), rack],
+  }
 }
 
 /** MetalLB's election has one owner for each Service, so Services must share all their addresses or none (docs/reference/limits.md). */
@@ -160,6 +195,7 @@ function drawSteps(dice: Dice, nodes: Nodes, theme: Theme): Step[] {
 export function drawCase(seed: number): Case {
   const dice = new Dice(seed)
   if (dice.chance(0.01)) return { seed, nodes: 3, steps: drawLargeSteps(dice) }
+  if (dice.chance(0.02)) return drawRackCase(seed, dice)
   const theme = dice.pick<Theme>([
     ...(Object.keys(THEMES) as Theme[]),
     'any',
@@ -170,12 +206,13 @@ export function drawCase(seed: number): Case {
   const nodeCount = dice.chance(0.01)
     ? dice.pick([6, 8, 12])
     : dice.pick([3, 3, 3, 3, 3, 3, 3, 4, 4, 5])
-  const nodes = Array.from({ length: nodeCount }, (_, i) => `w${i + 1}` as const)
+  const nodes = nameNodes(nodeCount)
   const needsFilter = theme === 'allNodes' || theme === 'handover'
   const settings: Omit<Case, 'seed' | 'nodes' | 'steps'> = {
     ...(!needsFilter && dice.chance(0.25)
       ? { plain: true }
       : dice.chance(0.5) && { protects: true }),
+    ...(dice.chance(theme === 'stalls' ? 0.3 : 0.05) && { detection: 'patient' }),
     ...(!needsFilter &&
       dice.chance(0.18) && { detection: dice.chance(0.15) ? 'fast' : 'memberlist' }),
     ...(dice.chance(0.5) && { onConflict: dice.pick(['defend', 'yield']) }),

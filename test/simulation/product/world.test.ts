@@ -5,7 +5,8 @@ import { run } from './run.ts'
 import { describeFailure } from './shrink.ts'
 import { drawCase } from './workload.ts'
 
-const SEEDS = [4, 5, 9, 10]
+/** Between them: no connection filter, BGP, a partition, a deleted node, and a long rest. Choose anew when the workload changes. */
+const SEEDS = [121, 380, 953, 1726]
 
 for (const seed of SEEDS) {
   test(`seed ${seed} violates no invariant`, async () => {
