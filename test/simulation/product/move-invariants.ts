@@ -17,12 +17,20 @@ const FLAPPING_MS = 15 * 60_000
 
 /** Returns whether the home node must outlast a failover at this time; undefined: that depends on what the next owner has seen. */
 function keepsHome(
-  { installation, steps }: History,
+  { installation, steps, nodes }: History,
   { moments }: Timeline,
   home: string,
   at: number,
 ): boolean | undefined {
   if (installation.plain || installation.disablesFailback) return false
+  const deletion = steps.find(
+    (it) =>
+      it.step.do === 'deleteNode' &&
+      isIn({ at: at - REACTION_MS, until: at + ADOPTION_MS }, it) &&
+      valueAt(nodes, it.at).failure?.node === home,
+  )
+  // The wait ends when the Node is deleted, which can be too late for the controller to follow.
+  if (deletion) return deletion.at < at + REACTION_MS ? false : undefined
   const losses = pairsOf(valuesIn(moments, at - FLAPPING_MS, at)).filter(
     ([a, b]) => a.cached === home && b.cached !== home,
   )
