@@ -17,6 +17,12 @@ export type Weights = ReadonlyMap<string, number>
 /** Returns the address at which this node reaches another one. */
 type FindHop = (node: string) => string | undefined
 
+interface Absences {
+  readonly dead: ReadonlySet<string>
+  /** While this node is in hold-down, all members that are: they may have been away together, as in one rack. */
+  readonly returned: readonly string[]
+}
+
 /** The costly part of a plan, with the inputs that can change without the buckets. */
 interface Numbered {
   readonly order: string
@@ -83,22 +89,26 @@ export class AddressBuckets {
   }
 
   /** Chooses the next node of each bucket. The nodes of `weights` are alive. */
-  assign(owner: string, weights: Weights, dead: ReadonlySet<string>, now: number): void {
+  assign(owner: string, weights: Weights, { dead, returned }: Absences, now: number): void {
     if (weights.size === 0 && dead.has(owner)) return
-    const input = `${weights.size > 0 ? [...weights].join() : owner} ${[...dead].join()}`
+    const input = `${weights.size > 0 ? [...weights].join() : owner} ${[...dead].join()} ${returned.join()}`
     if (input === this.#assigned) return
     const nodes = weights.size > 0 ? assignBuckets(weights) : fillBuckets(owner)
     const before = this.#next?.nodes ?? this.#current
+    // Only if this node has had no bucket, its substitutes have UDP flows.
+    const isJoining = !before.includes(this.#self)
     if (nodes.some((node, i) => node !== before[i])) this.#next = { nodes, at: now + SWITCH_MS }
     this.#current = this.#current.map((node, i) => (dead.has(node) ? (nodes[i] ?? owner) : node))
-    const substitutes = this.#findSubstitutes(weights)
+    const substitutes = this.#findSubstitutes(weights, returned)
     for (const [i, history] of this.#histories.entries()) {
-      const isTaken = nodes[i] === this.#self && history.owners[0] !== this.#self
       // Many changes before a switch must not push the current node out of the history.
       history.add(this.#current[i] ?? owner, now)
       history.add(nodes[i] ?? owner, now)
       if (nodes[i] === this.#self)
-        history.addEarlier(substitutes.slice(i, i + 1), isTaken ? now : -Infinity)
+        history.addEarlier(
+          substitutes.flatMap((it) => it[i] ?? []),
+          isJoining ? now : -Infinity,
+        )
     }
     this.#assigned = input
     this.#numbered = undefined
@@ -121,10 +131,16 @@ export class AddressBuckets {
     return { byClient: this.byClient, ...this.#numbered.result }
   }
 
-  /** Returns the node that serves each bucket while this one is away. This speaker never sees that, but can compute it. */
-  #findSubstitutes(weights: Weights): string[] {
-    const others = new Map(weights)
-    return others.delete(this.#self) ? assignBuckets(others) : []
+  /**
+   * Returns the node that serves each bucket while this one is away: alone, or together with those that have returned with it. This
+   * speaker never sees that, but can compute it.
+   */
+  #findSubstitutes(weights: Weights, returned: readonly string[]): string[][] {
+    if (!weights.has(this.#self)) return []
+    const groups = returned.length > 1 ? [[this.#self], returned] : [[this.#self]]
+    return groups.map((away) =>
+      assignBuckets(new Map([...weights].filter(([it]) => !away.includes(it)))),
+    )
   }
 
   #number(findHop: FindHop, order: AskingOrder, now: number): Numbered {

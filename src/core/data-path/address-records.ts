@@ -87,6 +87,8 @@ export interface StepInputs {
   readonly ready: ReadonlySet<string>
   /** Members that have lost the API server. */
   readonly outdated?: readonly string[]
+  /** While this node is in hold-down, all members that are. */
+  readonly returned?: readonly string[]
   /** Nodes whose last network test has failed. */
   readonly failing?: readonly string[]
   /** Addresses whose Services have switched the forwarding of UDP off. */
@@ -214,7 +216,17 @@ export class AddressRecords {
 
   /** Follows the tables above, and returns what the kernel should have. Pauses after each address: thousands take long. */
   *step(
-    { requested, weighted, ready, outdated, failing = [], withoutUdp, names, hops }: StepInputs,
+    {
+      requested,
+      weighted,
+      ready,
+      outdated,
+      returned = [],
+      failing = [],
+      withoutUdp,
+      names,
+      hops,
+    }: StepInputs,
     now: number,
   ): Generator<void, Plan> {
     this.#assignPlaces(requested, now)
@@ -227,7 +239,12 @@ export class AddressRecords {
         this.#forget(ip, record)
         continue
       }
-      this.#moveBuckets(record, record.place.is === 'placed' ? byIp.get(ip) : undefined, hops, now)
+      this.#moveBuckets(
+        record,
+        record.place.is === 'placed' ? byIp.get(ip) : undefined,
+        { hops, returned },
+        now,
+      )
       this.#learnNames(record, names)
       const { history, buckets, unnamed = [] } = record
       const peers = choosePeers(ready, record.reported, outdated).concat(unnamed)
@@ -287,7 +304,7 @@ export class AddressRecords {
   #moveBuckets(
     record: AddressRecord,
     address: WeightedAddress | undefined,
-    hops: StepInputs['hops'],
+    { hops, returned }: Required<Pick<StepInputs, 'hops' | 'returned'>>,
     now: number,
   ): void {
     const { owner, history, use } = record
@@ -299,7 +316,8 @@ export class AddressRecords {
       if (use.is !== 'used') record.use = { is: 'used', since: now }
       if (address) record.buckets ??= new AddressBuckets(this.#self, () => history.copy())
     }
-    if (owner !== undefined) record.buckets?.assign(owner, weights, this.#dead, now)
+    if (owner !== undefined)
+      record.buckets?.assign(owner, weights, { dead: this.#dead, returned }, now)
     if (record.buckets && address) record.buckets.byClient = address.byClient
     record.buckets?.advance(now)
   }

@@ -76,6 +76,7 @@ export class ForwardingClient {
   /** The next hops of the last plan. */
   #hops: NextHops | undefined
   #members: ReadonlySet<string> = new Set()
+  #returned: readonly string[] = []
   /** Also the former members, as long as they are nodes. */
   #seenMembers: ReadonlySet<string> = new Set()
   readonly #writer: TableWriter
@@ -177,6 +178,8 @@ export class ForwardingClient {
     const others = members.filter(({ name }) => name !== this.#deps.self)
     const ready = others.flatMap(({ name, allNodesReady }) => (allNodesReady ? name : []))
     const outdated = others.flatMap(({ name, checks }) => (checks?.api === 'outdated' ? name : []))
+    const inHoldDown = members.flatMap(({ name, isInHoldDown }) => (isInHoldDown ? name : []))
+    this.#returned = inHoldDown.includes(this.#deps.self) && inHoldDown.length > 1 ? inHoldDown : []
     this.#ready.set(ready, now)
     this.#outdated.set(outdated, now)
     const changed = members.filter(
@@ -279,8 +282,9 @@ export class ForwardingClient {
     if (hops.length > 0) this.#updates.trigger()
   }
 
-  #findPeers(now: number): Pick<StepInputs, 'ready' | 'outdated'> {
-    return { ready: this.#ready.find(now), outdated: [...this.#outdated.find(now)] }
+  #findPeers(now: number): Pick<StepInputs, 'ready' | 'outdated' | 'returned'> {
+    const outdated = [...this.#outdated.find(now)]
+    return { ready: this.#ready.find(now), outdated, returned: this.#returned }
   }
 
   #findHops(): NextHops {

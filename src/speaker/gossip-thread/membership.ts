@@ -9,6 +9,7 @@ import {
   decodeVerificationTag,
   isBellwether,
   isInHoldDownAgain,
+  isStable,
 } from '../../core/memberlist/node-metadata.ts'
 import { anySucceeds } from '../../adapters/process/delay.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
@@ -200,6 +201,7 @@ export class Membership {
           state: state === 'suspect' ? state : ('alive' as const),
           ...(allNodesReady !== undefined && { allNodesReady }),
           ...(!isBellwether(meta) && { isPlain: true as const }),
+          ...(!isStable(meta) && { isInHoldDown: true as const }),
           ...(problem && { problem }),
           ...(addresses && { addresses }),
           checks: decodeChecks(meta),

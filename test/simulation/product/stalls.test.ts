@@ -147,3 +147,23 @@ test('when a rack fails, new UDP flows work 1 s after the failover, and no conne
     [],
   )
 })
+
+test('a rack that returns resets no connection of an all-nodes address', async () => {
+  const rack = ['w1', 'w2', 'w3']
+  const pods = Array.from({ length: 9 }, (_, i) => `w${i + 1}`)
+  const evidence = await runValid({
+    nodes: pods.length,
+    steps: [
+      ...['red/a', 'red/b'].map((name, i): Step => {
+        return { do: 'apply', name, pods: pods.slice(0, 9 - 2 * i), options: { allNodes: true } }
+      }),
+      wait(25_000),
+      { do: 'rack', nodes: rack, loses: 'carrier', ms: 20_000 },
+    ],
+  })
+  const reset = findInterrupted(evidence, 'reset')
+  assert.deepEqual(
+    reset.filter((node) => !rack.includes(node)),
+    [],
+  )
+})
