@@ -4,11 +4,12 @@
  *
  *   state       | meaning                                                             | the address may return
  *   ------------|---------------------------------------------------------------------|--------------------------
- *   passed      | a pod has answered, or the check shows nothing                      | yes
+ *   passed      | a pod has answered, or there is no port to check                    | yes
  *   unconfirmed | no pod has answered; this node asks the owner (peer-evidence.ts)    | after EVIDENCE_MS
  *   confirmed   | the pods answer the owner, but not this node                        | no, until a pod answers
  */
 import type { LostAddress } from './lost-rules.ts'
+import { isAnswer } from './proxy-rule-monitor.ts'
 import type { ProxyRuleResults } from './proxy-rule-monitor.ts'
 
 /** The owner needs a second to check an address, and to publish the result. */
@@ -56,10 +57,10 @@ export class AwaitedAddresses {
   /** Takes the results of a round, also those of other addresses. */
   update(now: number, results: ProxyRuleResults, answersOwner: (ip: string) => boolean): void {
     for (const [ip, result] of results) {
-      if (result === 'forwarded' || result === 'refused') {
+      if (isAnswer(result)) {
         this.#answeredAt[familyOf(ip)] = now
         this.#failures.delete(ip)
-      } else if (result !== 'unknown' && this.#awaited.has(ip)) {
+      } else if (this.#awaited.has(ip)) {
         const { since = now, isConfirmed = false } = this.#failures.get(ip) ?? {}
         this.#failures.set(ip, { since, isConfirmed: isConfirmed || answersOwner(ip) })
       }

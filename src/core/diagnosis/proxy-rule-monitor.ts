@@ -7,10 +7,20 @@ import type { Family } from '../net/ip.ts'
 
 /**
  * `refused`: there are rules, but the pod refuses the port. `unanswered`: there are rules, but no pod answers this node, for example
- * because of a NetworkPolicy. `missing`: there are no rules. `unknown`: the check shows nothing.
+ * because of a NetworkPolicy. `missing`: there are no rules. `answered`: a pod has answered, but perhaps through another node, so
+ * the check shows nothing about the rules. Nor does `unknown`, which has no answer.
  */
-export type ProxyRuleResult = 'forwarded' | 'refused' | 'unanswered' | 'missing' | 'unknown'
+export type ProxyRuleResult =
+  | 'forwarded'
+  | 'refused'
+  | 'unanswered'
+  | 'missing'
+  | 'answered'
+  | 'unknown'
 export type ProxyRuleResults = readonly (readonly [ip: string, ProxyRuleResult])[]
+
+export const isAnswer = (result: ProxyRuleResult): boolean =>
+  result === 'forwarded' || result === 'refused' || result === 'answered'
 
 const CHECK_INTERVAL_MS = 10_000
 /** Interval while rules seem to be missing. */
@@ -88,7 +98,7 @@ export class ProxyRuleMonitor {
       if (result === 'missing') {
         if (missing) Object.assign(missing, { lastAt: now, count: missing.count + 1 })
         else this.#missing.set(ip, { since: now, lastAt: now, checkedAt: now, count: 1 })
-      } else if (result !== 'unknown') {
+      } else if (result !== 'unknown' && result !== 'answered') {
         this.#forget(ip)
         this.#known.add(ip)
       }

@@ -44,7 +44,8 @@ export class UnansweredAddresses {
         const isLong = failures + 1 >= MIN_CHECKS && now - since >= MIN_MS
         const counts = { failures: failures + 1, answers: 0 }
         this.#suspects.set(ip, { since, ...counts, isConfirmed: isConfirmed || isLong })
-      } else if (before && result === 'unknown') this.#suspects.set(ip, before)
+      } else if (before && (result === 'unknown' || result === 'answered'))
+        this.#suspects.set(ip, before)
       else if (before?.isConfirmed && before.answers + 1 < ANSWERS_TO_END) {
         this.#suspects.set(ip, { ...before, answers: before.answers + 1 })
       }

@@ -5,7 +5,7 @@
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { findProxiedPort } from '../../core/config/proxied-ports.ts'
 import { AwaitedAddresses, EVIDENCE_MS } from '../../core/diagnosis/awaited-addresses.ts'
-import { ProxyRuleMonitor } from '../../core/diagnosis/proxy-rule-monitor.ts'
+import { ProxyRuleMonitor, isAnswer } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import type { ProxyRuleResult, ProxyRuleResults } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import { NO_LOST_RULES, judgeLostRules, takeTurns } from '../../core/diagnosis/lost-rules.ts'
 import type { LostAddress, LostRules } from '../../core/diagnosis/lost-rules.ts'
@@ -162,18 +162,17 @@ export class AddressMonitor {
 
   /** For `forwarded`, rules are enough: a NetworkPolicy can admit clients, but not nodes. */
   #publishEvidence(results: ProxyRuleResults): void {
-    const having = (wanted: ProxyRuleResult, among = this.#requested) =>
-      results.flatMap(([ip, result]) => (result === wanted && among.has(ip) ? ip : []))
+    const having = (wanted: ProxyRuleResult) =>
+      results.flatMap(([ip, result]) => (result === wanted && this.#requested.has(ip) ? ip : []))
     // Without rules, one check can be unanswered, too: if the kernel gives up its search for the neighbor just then.
     const silent = new Set(having('unanswered'))
     const twice = silent.intersection(this.#silent)
     this.#silent = silent
     if (twice.size < silent.size) this.checkSoon()
-    const answeredOf = (ips: ReadonlySet<string>) => [
-      ...having('forwarded', ips),
-      ...having('refused', ips),
-    ]
-    this.#deps.onForwarded([...answeredOf(this.#requested), ...twice], answeredOf(this.#doubted))
+    const answered = results.flatMap(([ip, it]) =>
+      isAnswer(it) && this.#doubted.has(ip) ? ip : [],
+    )
+    this.#deps.onForwarded([...having('forwarded'), ...having('refused'), ...twice], answered)
   }
 
   #rotateUnconfirmed(now: number): void {

@@ -60,7 +60,8 @@ function readResult(
 ): ProxyRuleResult {
   if (isUntranslated(connection, neighbor)) return 'missing'
   // Another node can have got the SYN, and forwarded it.
-  if (neighbor === 'valid' || !isDirectlyConnected(ip, addresses)) return 'unknown'
+  if (neighbor === 'valid' || !isDirectlyConnected(ip, addresses))
+    return connection.isAnswered() ? 'answered' : 'unknown'
   if (connection.isRefused()) return 'refused'
   if (connection.isAnswered()) return 'forwarded'
   // Many packets of clients can have pushed the SYN out of the queue.

@@ -49,6 +49,18 @@ for (const [what, leaveAndReturn] of Object.entries(RETURNS)) {
     }))
 }
 
+test('world/home-pod-network: addresses also wait if a check may have gone through another node', () =>
+  inCluster(async (world) => {
+    const [before, { node }] = [ownersOf(world), lastOf(world)]
+    for (const it of world.nodes) it.hasOldNeighbors = true
+    node.reachesPods = () => false
+    assert.equal(await countMoves(world, reboot(world)), 1)
+    assert.equal(countOnLast(world), 0)
+    node.reachesPods = () => true
+    await world.clock.advance(RECHECK_MS)
+    assert.deepEqual(ownersOf(world), before)
+  }))
+
 test('world/home-pod-network: more addresses wait than the metadata can name', () =>
   inCluster(async (world) => {
     const names = Array.from({ length: 14 }, (_, i) => `${i % 2 ? 'red' : 'blue'}/more${i}`)

@@ -49,6 +49,8 @@ export class Node implements Port {
   gossip: GossipListener = {}
   /** Until this time, pings that kube-proxy does not translate leave incomplete neighbor entries. */
   pingedUntil = 0
+  /** The kernel still has neighbor entries for the addresses of Services, from before it had their rules. */
+  hasOldNeighbors = false
   proxy: 'works' | 'hangs' | 'has no rules' = 'works'
   /** Returns whether the pods of an address answer this node. Only the checks of its speaker notice it. */
   reachesPods: (address: string) => boolean = () => true
@@ -181,6 +183,7 @@ export class Node implements Port {
       proxyRuleTests: {
         findNeighbor: (to) => {
           if (!hasRules(formatIp(to))) return isUnresolved(formatIp(to)) ? 'incomplete' : 'valid'
+          if (this.hasOldNeighbors) return 'valid'
           return process.now() < this.pingedUntil ? 'incomplete' : undefined
         },
         connect: (to) => ({
