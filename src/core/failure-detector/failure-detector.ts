@@ -97,6 +97,8 @@ export class FailureDetector {
       this.#resetAfterPause(now)
       this.#remove(name)
       if (member) this.hostMonitor.memberGone(member, monitored, now)
+      // Reports about its host can have come first, and count only now.
+      this.#deps.onHostChange(now)
     }
     if (!this.#assignment.isSet) this.#assignment.set(now + ASSIGN_DELAY_MS)
   }

@@ -64,7 +64,13 @@ export class NodeStates {
 
   #findHosts(now: number): DeadHost[] {
     const probed = this.#deps.findProbed()
-    const names = new Set(probed.map(({ node }) => node))
-    return [...probed, ...this.#reported.list(now).filter(({ node }) => !names.has(node))]
+    const hosts = new Map(probed.map((host) => [host.node, host]))
+    for (const reported of this.#reported.list(now)) {
+      const own = hosts.get(reported.node) ?? reported
+      // A member that has adopted the host does not know since when it is silent.
+      const { cause, silentSince } = this.#goneAt(reported) < this.#goneAt(own) ? reported : own
+      hosts.set(own.node, { ...own, cause, silentSince })
+    }
+    return [...hosts.values()]
   }
 }

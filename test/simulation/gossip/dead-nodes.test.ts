@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { FAST, PATIENT, STEADY } from '../../../src/core/failure-detector/detector-profiles.ts'
 import { assignMonitors } from '../../../src/core/failure-detector/ring.ts'
+import { decodePacket } from '../../../src/core/wire/memberlist/packet.ts'
 import { allAlive, cluster, othersSee, simulate } from './cluster.ts'
 import type { Network } from './network.ts'
 
@@ -231,3 +232,56 @@ for (const count of [2, 3, 12]) {
     )
   })
 }
+
+/** Returns the states of w2 that each other host has published, as its speaker reads them: only after a change. */
+function recordStates(network: Network): string[][] {
+  return network.hosts
+    .filter(({ name }) => name !== 'w2')
+    .map(({ node }) => {
+      const states: string[] = []
+      const takeEffects = node.takeEffects.bind(node)
+      node.takeEffects = () => {
+        const effects = takeEffects()
+        const isChanged = effects.some(({ kind }) => kind === 'membersChanged')
+        const dead = isChanged ? node.deadNodes(network.now) : []
+        const state = dead.find((it) => it.node === 'w2')?.state
+        if (state && state !== states.at(-1)) states.push(state)
+        return effects
+      }
+      return states
+    })
+}
+
+simulate('dead nodes: a node becomes gone also where the reports came before its death', (seed) => {
+  const network = cluster(seed, 8, STEADY)
+  network.run(5000)
+  const ring = network.hosts.map(({ name }) => ({ name, canMonitor: true }))
+  const monitors = assignMonitors(ring, STEADY.monitors).get('w2') ?? []
+  const states = recordStates(network)
+  // The other members get the death late.
+  for (const { name, node } of network.hosts) {
+    if (monitors.includes(name)) continue
+    const receive = node.receiveDatagram.bind(node)
+    node.receiveDatagram = (bytes, from, now) => {
+      const { messages } = decodePacket(bytes, network.host(name).security)
+      if (!messages.some(({ kind }) => kind === 'dead')) return receive(bytes, from, now)
+      network.after(300, () => receive(bytes, from, network.now))
+    }
+  }
+  network.powerOff('w2')
+  network.run(7000)
+  assert.deepEqual([...new Set(states.map((it) => it.join()))], ['silent,gone'])
+})
+
+simulate('dead nodes: a node stays gone for the member that adopts it', (seed) => {
+  const network = cluster(seed, 8, STEADY)
+  network.run(5000)
+  const ring = network.hosts.map(({ name }) => ({ name, canMonitor: true }))
+  const [monitor = ''] = assignMonitors(ring, STEADY.monitors).get('w2') ?? []
+  network.powerOff('w2')
+  network.run(10_000)
+  const states = recordStates(network)
+  network.host(monitor).node.leave(network.now)
+  network.run(3000)
+  assert.deepEqual([...new Set(states.flat())], ['gone'])
+})
