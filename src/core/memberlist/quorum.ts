@@ -1,6 +1,6 @@
 /**
  * Whether this node reaches most members. A node cannot tell a dead member from one that it is cut off from, and declares both
- * dead. So at the first sign of a failure it pings all members. The result is there before the failure detector's.
+ * dead. So at the first sign of a failure it pings the members. The result is there before the failure detector's.
  *
  *   state    | next     | when
  *   ---------|----------|-----------------------------------------------------------------------------------
@@ -24,7 +24,11 @@ import { PendingPings, QUORUM_SEQ, pingWithoutSource } from './pings.ts'
 
 /** Pings to a silent member in one round: some may be lost. */
 const ATTEMPTS = 4
-/** Bounds the pings of a node in a large cluster to 500 a second. */
+/** One lost ping starts a round. So in a large cluster, a random sample comes first, and ends the round if most of it answers. */
+const SAMPLE = 32
+/** Half of the members hardly ever have so many in a sample. */
+const MIN_SAMPLE_ANSWERS = 24
+/** Bounds the pings of a node without a quorum to 500 a second. */
 const MS_PER_PING = 2
 /** Members that reach each other again have exchanged their states within this time. */
 const REUNION_MS = 3000
@@ -55,6 +59,8 @@ export class Quorum {
   /** The last round in which exactly half of the voters answered. */
   #tie = { at: -Infinity, otherHalf: new Set<string>() }
   #attempts = 0
+  /** So far, this round has pinged only a sample. */
+  #isSampling = false
   #hasCarrier = true
 
   /** `intervalMs`: between two pings to a silent member. */
@@ -155,12 +161,24 @@ export class Quorum {
     if (this.#attempts++ === ATTEMPTS) return this.#endRound(unanswered, now)
     const { outbox } = this.#deps
     const probesHosts = this.#state === 'held' && this.#attempts === 2
-    for (const member of unanswered) {
+    const isFirst = this.#state === 'held' && this.#attempts === 1
+    this.#isSampling = isFirst && unanswered.length > SAMPLE && this.#answered.size === 0
+    for (const member of this.#isSampling ? this.#chooseSample() : unanswered) {
       const ping = pingWithoutSource(member.name, this.#pings.add(member.name))
       outbox.sendTo(member, [encodeMessage(ping)])
       if (probesHosts) outbox.emit({ kind: 'probeHost', to: addressOf(member) })
     }
-    this.#nextAttempt.set(now + Math.max(this.#intervalMs, MS_PER_PING * unanswered.length))
+    const minMs = this.#state === 'held' ? 0 : MS_PER_PING * unanswered.length
+    this.#nextAttempt.set(now + Math.max(this.#intervalMs, minMs))
+  }
+
+  #chooseSample(): Member[] {
+    const { members, random } = this.#deps
+    return members.chooseRandom(
+      SAMPLE,
+      random,
+      (it) => it.name !== members.self && isUsable(it.state),
+    )
   }
 
   #endRound(unanswered: readonly Member[], now: number): void {
@@ -181,7 +199,8 @@ export class Quorum {
     if (!this.#nextAttempt.isSet || !this.#isUsable(name)) return
     this.#answered.add(name)
     this.#silent.delete(name)
-    if (this.#margin() > 0 && this.#hasCarrier) this.reset(now)
+    const isSampleEnough = this.#isSampling && this.#answered.size >= MIN_SAMPLE_ANSWERS
+    if ((isSampleEnough || this.#margin() > 0) && this.#hasCarrier) this.reset(now)
   }
 
   /** Returns the number of voters that have answered, with this node, less that of the others. */
