@@ -200,7 +200,7 @@ export const LOG_EVENTS = {
       'dead-node-report-failed':
         'dead nodes could not be reported to the controller; repeated. See `api-unreachable`',
       'dead-nodes-inactive':
-        '`--dead-nodes` has no effect: failures of nodes are not detected. Enable memberlist, use `--failure-detection=steady`',
+        '`--dead-nodes` has no effect: failures of nodes are not detected. Enable memberlist, and use `--failure-detection=steady`, `fast` or `patient`',
       'exclude-list-invalid': 'the list has an invalid part; `inUse` is in use. See `problem`',
       'exclude-list-watch-failed':
         'the kernel reports no changes of the file; it is read every 30 s. Increase `fs.inotify.max_user_instances`',
