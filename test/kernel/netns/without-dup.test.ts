@@ -11,8 +11,11 @@ import { RELEASES, treeOf } from '../../simulation/gossip/releases/released-code
 import { NODES, VIPS, addressesOf, exec, inHost } from './forwarding-network.ts'
 import type { Node } from './forwarding-network.ts'
 import {
+  SEGMENT,
   filters,
   folder,
+  histories,
+  hops,
   move,
   openConnections,
   removeNodes,
@@ -125,6 +128,13 @@ test('netns/without-dup: control packets come back', async () => {
   assert.deepEqual(await testFilteredNetwork(), { reached: [], dropped: addressesOf('b') })
 })
 
+/** Sends the routes as the speaker of a former release does, which runs beside its own filter. */
+function sendFormerTable(node: Node): Promise<string> {
+  const plan = (histories.get(node) ?? assert.fail()).plan(performance.now(), hops)
+  const routes = plan.routes.map((it) => ({ ...it, udp: it.udp > 0 }))
+  return request(node, 'PUT', { ...SEGMENT, ...plan, routes })
+}
+
 for (const release of RELEASES.slice(RELEASES.indexOf('a89731b'))) {
   test(`netns/without-dup: a node goes back to ${release} and up again, with open connections`, async () => {
     const former = fileURLToPath(new URL('src/connection-filter/main.ts', treeOf(release)))
@@ -133,12 +143,14 @@ for (const release of RELEASES.slice(RELEASES.indexOf('a89731b'))) {
     await move('b')
     const extension = join(folder, 'libxt_pkttype.so')
     for (const program of [former, undefined]) {
-      // The former image lacks it.
-      if (program) renameSync(extension, `${extension}.off`)
-      else renameSync(`${extension}.off`, extension)
+      // The images before 94fffab lack it.
+      if (RELEASES.indexOf(release) < RELEASES.indexOf('94fffab')) {
+        if (program) renameSync(extension, `${extension}.off`)
+        else renameSync(`${extension}.off`, extension)
+      }
       await filters.get('b')?.stop()
       filters.set('b', await startFilter('b', folder, program))
-      await setOwner('b')
+      await (program ? sendFormerTable('b') : setOwner('b'))
       await assertTestPasses('a', 'b')
       await assertTestPasses('b', 'a')
     }
