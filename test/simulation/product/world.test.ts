@@ -5,7 +5,7 @@ import { run } from './run.ts'
 import { describeFailure } from './shrink.ts'
 import { drawCase } from './workload.ts'
 
-/** Between them: no connection filter, BGP, a partition, a deleted node, and a long rest. Choose anew when the workload changes. */
+/** Between them: no connection filter, BGP, a partition, a deleted node, and a long rest. Choose again when the workload changes. */
 const SEEDS = [121, 380, 953, 1726]
 
 for (const seed of SEEDS) {
