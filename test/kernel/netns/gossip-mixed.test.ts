@@ -97,18 +97,16 @@ describe('netns/gossip-mixed: mixed clusters', { concurrency: true }, () => {
 
           const [bellwether, memberlist] = [ofKind('bellwether')[0], ofKind('memberlist')[0]]
           assert.ok(bellwether && memberlist)
-          // A member that has left still answers pings, so only its broadcast removes it. A broadcast that is
-          // lost too often arrives with the next push/pull, after up to 30 s.
-          bellwether.leave()
-          await awaitAgreement(
-            'the Bellwether member left',
-            living.filter((peer) => peer !== bellwether),
-          )
-          if (peers.length === 3) return
-          memberlist.leave()
-          const rest = living.filter((peer) => peer !== bellwether && peer !== memberlist)
-          await awaitAgreement('the memberlist member left', rest)
-          const departed = [...killed, bellwether, memberlist]
+          // A member that has left still answers pings, so only its broadcast removes it. memberlist can spend all copies
+          // of that on the crashed members. So it leaves first, while the pings of a Bellwether member fetch one.
+          const leaving = peers.length > 3 ? [memberlist, bellwether] : [bellwether]
+          let rest = living
+          for (const leaver of leaving) {
+            leaver.leave()
+            rest = rest.filter((peer) => peer !== leaver)
+            await awaitAgreement(`${leaver.name} left`, rest)
+          }
+          const departed = [...killed, ...leaving]
           // A peer reports who left a moment after its list of members has changed.
           await passes('the reports', () => {
             for (const peer of rest) assert.deepEqual(peer.left.toSorted(), sortedNames(departed))
