@@ -15,6 +15,10 @@ const PEER = Uint8Array.of(10, 0, 0, 2)
 class Pair {
   /** Times of host probes. */
   readonly hostProbes: number[] = []
+  arpProbes = 0
+  dropsTcp = false
+  /** So many of the next ARP requests are lost. */
+  arpLosses = 0
   readonly deaths: { readonly cause: string; readonly at: number }[] = []
   readonly suppressed: string[] = []
   now = 0
@@ -54,7 +58,11 @@ class Pair {
         emit: (effect) => {
           assert.ok(effect.kind === 'probeHost')
           this.hostProbes.push(this.now)
-          if (this.hostAnswers) this.#soon((now) => this.#detector.hostAlive(effect.to.ip, now))
+          if (effect.byArp) this.arpProbes++
+          if (!this.hostAnswers || (this.dropsTcp && (!effect.byArp || this.arpLosses-- > 0)))
+            return
+          const method = this.dropsTcp ? 'arp' : 'tcp'
+          this.#soon((now) => this.#detector.hostAlive(effect.to.ip, now, method))
         },
       },
       onHostChange: () => undefined,
@@ -137,6 +145,21 @@ test('failure-detector/failure-detector: a host behind a new firewall is not exp
   const since = pair.now
   assert.equal(deathAfter(pair.run(5000), since)?.[0], 'speakerSilent')
 })
+
+for (const [what, before, fault, cause, arpProbes] of [
+  ['answers by TCP', {}, {}, 'speakerSilent', 0],
+  ['is silent', {}, { hostAnswers: false }, 'nodeGone', 1],
+  ['begins to drop TCP', {}, { dropsTcp: true }, 'speakerSilent', 8],
+  ['drops TCP, and loses two frames', { dropsTcp: true }, { arpLosses: 2 }, 'speakerSilent', 10],
+  ['drops TCP, and is silent', { dropsTcp: true }, { hostAnswers: false }, 'nodeGone', 3],
+] as const) {
+  test(`failure-detector/failure-detector: a host that ${what} gets ${arpProbes} ARP requests until ${cause}`, () => {
+    const pair = Object.assign(new Pair(), before).run(65_000)
+    assert.equal(pair.arpProbes > 0, pair.dropsTcp)
+    Object.assign(pair, { speakerAnswers: false, arpProbes: 0 }, fault).run(5000)
+    assert.deepEqual([pair.deaths[0]?.cause, pair.arpProbes], [cause, arpProbes])
+  })
+}
 
 test('failure-detector/failure-detector: without a carrier it declares no member dead', () => {
   const pair = new Pair().run(10_000)

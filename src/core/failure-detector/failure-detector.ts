@@ -3,7 +3,7 @@
  * (ring.ts) with frequent pings. Probes of the host show what failed, and each cause has a timeout:
  *
  * - `speakerGone`: the host reports ICMP port unreachable. No timeout.
- * - `nodeGone`: the host answers neither TCP nor, on a shared segment, ARP or neighbor discovery.
+ * - `nodeGone`: the host answers neither TCP nor, on a shared segment, ARP or neighbor discovery (arp-fallback.ts).
  *   `nodeTimeoutMs`, which is short because kernels do not pause.
  * - `speakerSilent`: only the host answers. `speakerTimeoutMs`: the node still forwards.
  *
@@ -17,6 +17,7 @@ import { Deadline } from '../timers.ts'
 import type { Timers } from '../timers.ts'
 import { sameBytes } from '../wire/bytes.ts'
 import type { FailureCause, SuppressionReason } from '../memberlist/counters.ts'
+import type { ProbeMethod } from './arp-fallback.ts'
 import type { DetectorProfile } from './detector-profiles.ts'
 import type { SocketAddress } from '../memberlist/effects.ts'
 import { HostMonitor } from './host-monitor.ts'
@@ -125,13 +126,20 @@ export class FailureDetector {
   }
 
   /** The host answered a probe. */
-  hostAlive(ip: Uint8Array, now: number): void {
+  hostAlive(ip: Uint8Array, now: number, method: ProbeMethod): void {
     for (const monitored of this.#monitored.values()) {
       if (!sameBytes(monitored.address.ip, ip)) continue
       if (this.#isIsolated(now)) this.reconnected(now)
-      monitored.recordHostAlive(now)
+      monitored.recordHostAlive(now, method)
     }
-    this.hostMonitor.hostAlive(ip, now)
+    this.hostMonitor.hostAlive(ip, now, method)
+  }
+
+  hostProbeSkipped(ip: Uint8Array, now: number): void {
+    for (const { address, arp } of this.#monitored.values()) {
+      if (sameBytes(address.ip, ip)) arp.recordSkipped(now)
+    }
+    this.hostMonitor.hostProbeSkipped(ip, now)
   }
 
   /** The state of this node's own link. */
@@ -235,8 +243,8 @@ export class FailureDetector {
   }
 
   #probeHost(monitored: MonitoredMember, now: number): void {
-    monitored.recordHostProbe(now)
-    this.#deps.outbox.emit({ kind: 'probeHost', to: monitored.address })
+    const byArp = monitored.recordHostProbe(now)
+    this.#deps.outbox.emit({ kind: 'probeHost', to: monitored.address, byArp })
   }
 
   /** Returns whether this process was paused and its timers have not fired yet. */

@@ -17,19 +17,26 @@ class Monitor {
   now = LOST_AT
   probes = 0
   hostAnswers = true
+  dropsTcp = false
+  hasBudget = true
+  arpProbes = 0
   link: Link = 'connected'
   readonly #timers = new Timers()
-  readonly hosts = new HostMonitor(STEADY, {
+  readonly hosts: HostMonitor = new HostMonitor(STEADY, {
     timers: this.#timers,
     link: () => this.link,
     onHostChange: () => undefined,
     members: { self: 'w1', get: () => undefined, usable: () => [] },
     outbox: {
       sendToEach: () => undefined,
-      emit: ({ kind }) => {
-        if (kind !== 'probeHost') return
+      emit: (effect) => {
+        if (effect.kind !== 'probeHost') return
         this.probes++
-        if (this.hostAnswers) this.#timers.set(this.now + 1, (at) => this.hosts.hostAlive(IP, at))
+        if (effect.byArp && !this.hasBudget) return this.hosts.hostProbeSkipped(IP, this.now)
+        if (effect.byArp) this.arpProbes++
+        if (!this.hostAnswers || (this.dropsTcp && !effect.byArp)) return
+        const method = this.dropsTcp ? 'arp' : 'tcp'
+        this.#timers.set(this.now + 1, (at) => this.hosts.hostAlive(IP, at, method))
       },
     },
   })
@@ -38,6 +45,7 @@ class Monitor {
     const monitored = {
       lastAckAt: LOST_AT - 100,
       hostAliveAt: LOST_AT - 100,
+      arp: { isNeeded: false },
       answersHostProbes: () => answersProbes,
     }
     this.hosts.memberGone(memberOf(member), monitored as unknown as MonitoredMember, LOST_AT)
@@ -99,6 +107,23 @@ test('failure-detector/host-monitor: silence of a host behind a firewall has no 
   assert.equal(monitor.run(10_000).dead, '')
 })
 
+test('failure-detector/host-monitor: a host gets no ARP request while it answers by TCP, and one when it stops', () => {
+  const monitor = new Monitor().lose({ state: 'left' }).run(10_000)
+  assert.equal(monitor.arpProbes, 0)
+  monitor.hostAnswers = false
+  assert.equal(monitor.run(60_000).arpProbes, 1)
+})
+
+test('failure-detector/host-monitor: a host that hides its closed port lives, also while no ARP request can be sent', () => {
+  const monitor = Object.assign(new Monitor(), { dropsTcp: true, hasBudget: false })
+  monitor.lose({ state: 'left' }).run(2000).hasBudget = true
+  assert.equal(monitor.run(10_000).dead, '')
+  // Its replies to three monitors count on its port.
+  assert.ok(3 * monitor.arpProbes <= 10 * 12, `${monitor.arpProbes} requests`)
+  monitor.hostAnswers = false
+  assert.equal(monitor.run(900).dead, 'w3 shutdown')
+})
+
 test('failure-detector/host-monitor: a node without a carrier judges no host', () => {
   const monitor = new Monitor().lose({ state: 'left' }).run(5000)
   Object.assign(monitor, { hostAnswers: false, link: 'down' })
@@ -131,7 +156,7 @@ test('failure-detector/host-monitor: the host of another monitor is adopted only
   monitor.hosts.memberGone(memberOf({ state: 'dead' }), undefined, monitor.now)
   monitor.hosts.adoptHosts(monitor.now)
   assert.equal(monitor.run(10_000).dead, '')
-  monitor.hosts.hostAlive(Uint8Array.of(10, 0, 0, 9), monitor.now)
+  monitor.hosts.hostAlive(Uint8Array.of(10, 0, 0, 9), monitor.now, 'tcp')
   monitor.hosts.adoptHosts(monitor.now)
   assert.equal(monitor.run(500).dead, '')
   assert.equal(monitor.run(200).dead, 'w3 nodeGone')

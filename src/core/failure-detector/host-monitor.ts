@@ -14,6 +14,8 @@ import { Deadline } from '../timers.ts'
 import type { Timers } from '../timers.ts'
 import { sameBytes } from '../wire/bytes.ts'
 import { encodeDeadNodes } from '../node-failure/dead-nodes-message.ts'
+import { ArpFallback } from './arp-fallback.ts'
+import type { ProbeMethod } from './arp-fallback.ts'
 import type { DetectorProfile } from './detector-profiles.ts'
 import type { SocketAddress } from '../memberlist/effects.ts'
 import { addressOf } from '../memberlist/members.ts'
@@ -50,6 +52,7 @@ interface LostHost {
 }
 
 interface MonitoredHost extends LostHost {
+  readonly arp: ArpFallback
   /** Last sign of life, as far as this node knows. */
   aliveAt: number
   probedAt: number
@@ -108,7 +111,7 @@ export class HostMonitor {
     const lost = { name, address, lostAt: now, suspectedAt, hasOutlivedSpeaker: state === 'left' }
     if (monitored?.lastAckAt === undefined) this.#otherHosts.set(name, lost)
     else if (monitored.answersHostProbes(monitored.lastAckAt)) {
-      const host = this.#monitor(lost, monitored.hostAliveAt, now)
+      const host = this.#monitor(lost, monitored.hostAliveAt, now, monitored.arp.isNeeded)
       // An isolated node loses all others. They answer when it is back.
       const isConnected = this.#deps.link(now) === 'connected'
       if (deathCause === 'nodeGone' && isConnected) this.#declareDead(host, true, now)
@@ -143,10 +146,11 @@ export class HostMonitor {
   }
 
   /** The host answered a probe. */
-  hostAlive(ip: Uint8Array, now: number): void {
+  hostAlive(ip: Uint8Array, now: number, method: ProbeMethod): void {
     this.#areProbesAnswered = true
     for (const host of this.#hosts.values()) {
       if (!sameBytes(host.address.ip, ip)) continue
+      host.arp.recordAnswer(method)
       host.aliveAt = now
       host.hasOutlivedSpeaker = true
       if (host.dead?.monitored) host.backSince ??= now
@@ -158,8 +162,15 @@ export class HostMonitor {
     }
   }
 
-  #monitor(lost: LostHost, aliveAt: number, now: number): MonitoredHost {
-    const host = { ...lost, aliveAt, probedAt: -Infinity, exemptUntil: -Infinity }
+  hostProbeSkipped(ip: Uint8Array, now: number): void {
+    for (const { address, arp } of this.#hosts.values()) {
+      if (sameBytes(address.ip, ip)) arp.recordSkipped(now)
+    }
+  }
+
+  #monitor(lost: LostHost, aliveAt: number, now: number, needsArp = false): MonitoredHost {
+    const arp = new ArpFallback(this.#profile.hostTimeoutMs, needsArp)
+    const host = { ...lost, arp, aliveAt, probedAt: -Infinity, exemptUntil: -Infinity }
     this.#hosts.set(host.name, host)
     if (this.#hosts.size > MAX_HOSTS) this.#forget([...this.#hosts.keys()][0] ?? '', now)
     this.#nextRound.set(now)
@@ -181,7 +192,9 @@ export class HostMonitor {
       isAnySilent ||= isUrgent && now - host.aliveAt > pingIntervalMs + fastProbeAfterMs
       if (!isUrgent && now - host.probedAt < DEAD_PROBE_INTERVAL_MS) continue
       host.probedAt = now
-      this.#deps.outbox.emit({ kind: 'probeHost', to: host.address })
+      const silentSince = Math.max(host.aliveAt, host.exemptUntil - hostTimeoutMs)
+      const byArp = isUrgent ? host.arp.takeAttempt(now, silentSince) : host.arp.isNeeded
+      this.#deps.outbox.emit({ kind: 'probeHost', to: host.address, byArp })
     }
     if (this.#hosts.size === 0) return
     this.#nextRound.set(now + (isAnySilent ? fastProbeIntervalMs : pingIntervalMs))
@@ -190,7 +203,8 @@ export class HostMonitor {
   #judge(host: MonitoredHost, link: Link, now: number): void {
     const silentMs = now - host.aliveAt
     const isOld = now - host.lostAt > SPEAKER_REMOVED_MS
-    const isSilent = silentMs >= this.#profile.hostTimeoutMs && now >= host.exemptUntil
+    const wasProbed = now >= host.exemptUntil && !host.arp.isOverdue(now)
+    const isSilent = silentMs >= this.#profile.hostTimeoutMs && wasProbed
     if (isSilent && !host.dead?.monitored) this.#declareDead(host, true, now)
     else if (!host.dead) {
       if (link === 'alone' && silentMs >= GONE_MS) this.#declareDead(host, false, now)

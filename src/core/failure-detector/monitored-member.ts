@@ -4,6 +4,8 @@
  */
 import type { Deadline } from '../timers.ts'
 import type { FailureCause, SuppressionReason } from '../memberlist/counters.ts'
+import { ArpFallback } from './arp-fallback.ts'
+import type { ProbeMethod } from './arp-fallback.ts'
 import type { DetectorProfile } from './detector-profiles.ts'
 import type { SocketAddress } from '../memberlist/effects.ts'
 import { addressOf } from '../memberlist/members.ts'
@@ -29,6 +31,7 @@ export class MonitoredMember {
   readonly member: Member
   readonly address: SocketAddress
   readonly nextPing: Deadline
+  readonly arp: ArpFallback
   /** All monitors, including this node. */
   monitors: readonly string[]
   /** Last reported suppression; reset by an ack. */
@@ -42,7 +45,7 @@ export class MonitoredMember {
   #isPortUnreachable = false
   /** Last sign of life of the kernel: an ack, an ICMP error, an answer to a host probe. */
   #hostAliveAt: number
-  #lastHostProbeAt: number
+  #lastHostProbeAt = -Infinity
   #lastHostAnswerAt: number | undefined
   /**
    * After a refutation this node does not suspect it again until then, unless another monitor does.
@@ -65,7 +68,7 @@ export class MonitoredMember {
     this.#profile = profile
     this.#lastPingAt = now
     this.#hostAliveAt = now
-    this.#lastHostProbeAt = now
+    this.arp = new ArpFallback(profile.nodeTimeoutMs)
   }
 
   /** Members that never answered this node are not judged by their silence. */
@@ -122,6 +125,7 @@ export class MonitoredMember {
 
   /** Returns whether neither member nor kernel answered for `ms`. */
   isHostSilent(now: number, ms: number): boolean {
+    if (this.arp.isNeeded && this.arp.isOverdue(now)) return false
     return this.isUnanswered && now - this.#hostAliveAt >= ms
   }
 
@@ -131,8 +135,13 @@ export class MonitoredMember {
     this.#unansweredSince ??= now
   }
 
-  recordHostProbe(now: number): void {
+  /** Returns whether the probe includes ARP. */
+  recordHostProbe(now: number): boolean {
+    const isPeriodic = this.isHostProbeDue(now)
+    const wasIgnored = (this.#lastHostAnswerAt ?? -Infinity) < this.#lastHostProbeAt
     this.#lastHostProbeAt = now
+    if (isPeriodic) return this.arp.isNeeded || (wasIgnored && this.hasAnswered)
+    return this.arp.takeAttempt(now, Math.max(this.#hostAliveAt, this.#unansweredSince ?? now))
   }
 
   recordAck(now: number): void {
@@ -147,7 +156,8 @@ export class MonitoredMember {
     this.#unansweredSince ??= now
   }
 
-  recordHostAlive(now: number): void {
+  recordHostAlive(now: number, method: ProbeMethod): void {
+    this.arp.recordAnswer(method)
     this.#hostAliveAt = now
     this.#lastHostAnswerAt = now
   }

@@ -3,6 +3,7 @@
  * out. Compatible with hashicorp/memberlist, so that MetalLB's speakers accept it as a member. This
  * class passes messages to its parts; memberlist/membership-state.ts handles changes of members.
  */
+import type { ProbeMethod } from '../failure-detector/arp-fallback.ts'
 import type { HoldDown } from '../memberlist/hold-down.ts'
 import type { DeadNode } from '../node-failure/dead-nodes.ts'
 import { PauseGuard } from '../process-pause.ts'
@@ -126,9 +127,14 @@ export class GossipNode {
   }
 
   /** The kernel at this address answered a host probe. */
-  hostAlive({ ip }: Pick<SocketAddress, 'ip'>, now: number): void {
-    this.#parts.failureDetector?.hostAlive(ip, now)
+  hostAlive({ ip }: Pick<SocketAddress, 'ip'>, now: number, method: ProbeMethod = 'tcp'): void {
+    this.#parts.failureDetector?.hostAlive(ip, now, method)
     this.#parts.quorum.hostAlive(ip, now)
+  }
+
+  /** A host probe was not sent by ARP, because of the rate limit. */
+  hostProbeSkipped(ip: Uint8Array, now: number): void {
+    this.#parts.failureDetector?.hostProbeSkipped(ip, now)
   }
 
   /** State of the link that this node uses for gossip. */

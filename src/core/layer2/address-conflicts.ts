@@ -3,7 +3,7 @@
  * either a speaker, which the election normally resolves within moments, or a foreign host.
  *
  * A MAC belongs to a speaker if the kernel at the speaker's own address has it, too. To find out, the caller
- * sends a request to all speakers when `observe` returns 'unidentified', and passes the replies to
+ * sends a request to the speakers when `observe` returns 'unidentified', and passes the replies to
  * `setSpeakerMac`.
  */
 import { LruMap } from '../lru-map.ts'
@@ -37,6 +37,8 @@ export interface ConflictChanges {
 
 /** Time for speakers to reply. Kernels on the same segment need a few ms. */
 export const IDENTIFY_MS = 100
+/** The requests may wait for the budget, but a stream of new MACs must not put the result off for ever. */
+const MAX_QUERY_WAIT_MS = 15_000
 /** A speaker that still uses the VIP after this time is reported, too. */
 export const DUPLICATE_AFTER_MS = 5000
 /** Until then, it is probed at this interval. */
@@ -79,6 +81,12 @@ export class AddressConflicts {
     MAX_SPEAKER_MACS,
   )
   readonly #warningBucket = new TokenBucket(1000 / WARNING_INTERVAL_MS, WARNING_BURST)
+  readonly #getQueriedAt: () => number
+
+  /** `getQueriedAt`: returns when the last request to a speaker was sent; Infinity while some wait. */
+  constructor(getQueriedAt = () => -Infinity) {
+    this.#getQueriedAt = getQueriedAt
+  }
 
   /**
    * Records that `mac` uses `ip`. Returns 'unidentified' if the speakers must be asked for their MACs, and
@@ -116,8 +124,8 @@ export class AddressConflicts {
     return this.#findSpeaker(mac, now) ? 'known' : 'unidentified'
   }
 
-  remove(ip: string, mac: string): void {
-    this.#conflicts.delete(conflictKey(ip, mac))
+  isUnidentified(ip: string): boolean {
+    return [...this.#conflicts.values()].some((it) => it.ip === ip && it.kind === undefined)
   }
 
   hasForeignHost(ip: string): boolean {
@@ -199,7 +207,7 @@ export class AddressConflicts {
             nextProbeAt(conflict),
             this.#nextWarningAt(conflict),
           )
-        : firstAt + IDENTIFY_MS
+        : this.#identifiedAt(firstAt)
       earliest = Math.min(earliest, at)
     }
     return earliest
@@ -217,7 +225,12 @@ export class AddressConflicts {
   #identify({ kind, mac, firstAt }: TrackedConflict, now: number): ConflictKind | undefined {
     // A foreign host may turn out to be a speaker, but not the other way round.
     if (kind === 'speaker' || this.#findSpeaker(mac, now)) return 'speaker'
-    return now - firstAt >= IDENTIFY_MS ? 'foreignHost' : undefined
+    return now >= this.#identifiedAt(firstAt) ? 'foreignHost' : kind
+  }
+
+  #identifiedAt(firstAt: number): number {
+    const queriedAt = Math.min(this.#getQueriedAt(), firstAt + MAX_QUERY_WAIT_MS)
+    return Math.max(firstAt, queriedAt) + IDENTIFY_MS
   }
 
   #nextWarningAt(conflict: TrackedConflict): number {

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { eth0 } from '../../../test/fakes/segment.ts'
 import { AnnouncementSchedule } from './announcement-schedule.ts'
+import { FrameBudget } from './frame-budget.ts'
 import { VipTable } from './vip-table.ts'
 
 const IPS = ['10.0.0.1', '10.0.0.2', '10.0.0.3', 'fd00::1'] as const
@@ -21,7 +22,7 @@ const change = fc.record({
 function takeAll(schedule: AnnouncementSchedule, now: number): string[] {
   const taken: string[] = []
   for (let at = schedule.deadline; at <= now; at = schedule.deadline) {
-    const due = schedule.takeDue(at, Infinity)
+    const due = [...schedule.takeDue(at, Infinity)]
     taken.push(...due.map(({ vip, iface, kind }) => `${at} ${vip.text} ${iface.name} ${kind}`))
   }
   return taken.sort()
@@ -30,7 +31,8 @@ function takeAll(schedule: AnnouncementSchedule, now: number): string[] {
 test('layer2/announcement-schedule: a partial update is equal to a complete one', () => {
   fc.assert(
     fc.property(fc.array(change, { maxLength: 12 }), (changes) => {
-      const [partial, complete] = [new AnnouncementSchedule(), new AnnouncementSchedule()]
+      const create = () => new AnnouncementSchedule(new FrameBudget(Infinity, () => 0))
+      const [partial, complete] = [create(), create()]
       const vips = new VipTable()
       let now = 0
       for (const { ip, interfaces, needsProbe, pauseMs } of changes) {

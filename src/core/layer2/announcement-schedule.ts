@@ -1,32 +1,24 @@
 /**
- * Schedules announcements and probes of VIPs. A VIP is announced at once and then every 1.1 s for 5 s, as by
- * MetalLB (internal/layer2/announcer.go, spamLoop). In addition it is probed for conflicts, and announced
- * again every `refreshMs` for as long as this node owns it.
+ * Schedules the announcements and probes of all VIPs (announcement-steps.ts), within the budget (frame-budget.ts).
  *
  * A doubt (vip-states.ts) adds two announcements with a probe between them, unless two are still scheduled. So
  * however many doubts come, a VIP is not announced much more often than every 1.1 s. If another speaker has used the VIP,
  * as when two take it over at the same moment, a doubt brings the second announcement forward.
  */
+import {
+  REPETITIONS,
+  STEPS,
+  STEP_NAMES,
+  VERIFY_DELAY_MS,
+  delayAfter,
+} from './announcement-steps.ts'
+import type { SingleStep, Step, StepName } from './announcement-steps.ts'
 import { interfaceKey } from './announcing-interfaces.ts'
 import type { AnnouncingInterface } from './announcing-interfaces.ts'
+import { DueQueue } from './due-queue.ts'
+import type { FrameBudget } from './frame-budget.ts'
 import { allowsInterface } from './vip-table.ts'
 import type { Vip } from './vip-table.ts'
-
-export const ANNOUNCE_INTERVAL_MS = 1100
-/**
- * A new VIP is probed twice, PROBE_INTERVAL_MS apart, and announced PROBE_DURATION_MS after the first probe.
- * A host that replies to either is identified by then (IDENTIFY_MS), and a thread that runs late still
- * announces within 200 ms.
- */
-export const PROBE_INTERVAL_MS = 40
-export const PROBE_DURATION_MS = 150
-/**
- * A node that has lost all other members probes for longer when its link returns: gossip looks for them twice in this
- * time, and the owner of the VIP may run on a busy machine.
- */
-const ALONE_PROBE_MS = 1000
-/** From an announcement to the probe that looks for other owners: all hosts have received it by then. */
-const VERIFY_DELAY_MS = 500
 
 /** One VIP on one interface. */
 export interface Announcement {
@@ -34,65 +26,17 @@ export interface Announcement {
   readonly iface: AnnouncingInterface
 }
 
-export interface Transmission extends Announcement {
-  readonly kind: 'announcement' | 'probe'
-  /** First announcement after this node became the owner, or after a doubt. */
-  readonly first: boolean
-}
+/** One frame. */
+export type Transmission = Announcement & Pick<Step, 'kind' | 'first'>
 
-/**
- * Returns the steps by priority, for when not all can be sent at once: takeovers, then new VIPs, then repetitions. New
- * VIPs whose probing has begun come before those whose probing has not. `nextMs`: time until the next step.
- */
-function createSteps(refreshMs: number | undefined) {
-  const announcement = { kind: 'announcement', first: false } as const
-  const first = { ...announcement, first: true, next: 'verify', nextMs: VERIFY_DELAY_MS } as const
-  const repeated = { ...announcement, nextMs: ANNOUNCE_INTERVAL_MS } as const
-  const probe = { kind: 'probe', first: false } as const
-  const refresh = { next: refreshMs === undefined ? undefined : 'refresh' } as const
-  const secondProbeMs = PROBE_DURATION_MS - PROBE_INTERVAL_MS
-  return {
-    first,
-    firstAfterProbes: first,
-    held: first,
-    again: { ...first, next: 'verifyAgain' },
-    earlySecond: { ...first, next: 'verifyEarly' },
-    secondProbe: { ...probe, next: 'firstAfterProbes', nextMs: secondProbeMs },
-    firstProbe: { ...probe, next: 'secondProbe', nextMs: PROBE_INTERVAL_MS },
-    aloneProbe: { ...probe, next: 'firstProbe', nextMs: ALONE_PROBE_MS },
-    verify: { ...probe, next: 'second', nextMs: ANNOUNCE_INTERVAL_MS - VERIFY_DELAY_MS },
-    verifyAgain: { ...probe, next: 'last', nextMs: ANNOUNCE_INTERVAL_MS - VERIFY_DELAY_MS },
-    verifyEarly: { ...probe, next: 'third', nextMs: ANNOUNCE_INTERVAL_MS - VERIFY_DELAY_MS },
-    second: { ...repeated, next: 'third' },
-    third: { ...repeated, next: 'fourth' },
-    fourth: { ...repeated, next: 'last' },
-    last: { ...repeated, ...refresh, nextMs: refreshMs ?? 0 },
-    refresh: { ...repeated, next: 'verifyRefresh', nextMs: VERIFY_DELAY_MS },
-    verifyRefresh: { ...probe, ...refresh, nextMs: (refreshMs ?? 0) - VERIFY_DELAY_MS },
-  } as const
-}
-type Steps = ReturnType<typeof createSteps>
-type StepName = keyof Steps
-const STEPS = Object.keys(createSteps(undefined)) as StepName[]
-/** The steps between the first announcement and the last repetition. */
-const REPEATING: readonly StepName[] = [
-  'verify',
-  'verifyAgain',
-  'verifyEarly',
-  'second',
-  'third',
-  'fourth',
-  'last',
-]
-const RESTING: readonly StepName[] = ['refresh', 'verifyRefresh']
-
-interface QueuedAnnouncement {
-  readonly announcement: Announcement
-  readonly at: number
+interface Sequence extends Announcement {
+  readonly key: string
+  readonly serial: number
+  /** The next one. */
+  step: StepName
   /** A doubt is newer than the last announcement. */
-  isDoubted?: boolean
+  isDoubted: boolean
 }
-type Queue = Map<string, QueuedAnnouncement>
 
 export interface UpdateOptions {
   /** Returns whether a new VIP must be probed before its first announcement. */
@@ -103,23 +47,22 @@ export interface UpdateOptions {
   readonly isHeld?: (vip: Vip) => boolean
 }
 
-/**
- * Has one queue per step. All entries of a queue wait equally long, so the first one is the earliest. Exceptions: those in
- * `held` wait until they are released, and those in `refresh` are up to VERIFY_DELAY_MS late. Times are in ms, by any clock
- * that never runs backwards.
- */
+/** Has one queue per step. Times are in ms, by any clock that never runs backwards. */
 export class AnnouncementSchedule {
-  /** Keys of the announcements by VIP. */
-  readonly #scheduled = new Map<string, ReadonlySet<string>>()
-  readonly #steps: Steps
-  readonly #queues: Readonly<Record<StepName, Queue>>
+  readonly #budget: FrameBudget
+  readonly #refreshMs: number
+  /** By VIP: one for each interface. */
+  readonly #sequences = new Map<string, readonly Sequence[]>()
+  readonly #queues = Object.fromEntries(
+    STEP_NAMES.map((name) => [name, new DueQueue<Announcement>()]),
+  ) as Record<StepName, DueQueue<Announcement>>
+  #nextSerial = 0
   #isHeld: (vip: Vip) => boolean = () => false
 
-  /** `refreshMs` undefined: no announcements after the first five. */
-  constructor(refreshMs?: number) {
-    this.#steps = createSteps(refreshMs)
-    const queues = STEPS.map((name) => [name, new Map<string, QueuedAnnouncement>()] as const)
-    this.#queues = Object.fromEntries(queues) as Record<StepName, Queue>
+  /** Without `refreshMs`, no announcements follow the first five. */
+  constructor(budget: FrameBudget, refreshMs = Infinity) {
+    this.#budget = budget
+    this.#refreshMs = refreshMs
   }
 
   /**
@@ -134,129 +77,143 @@ export class AnnouncementSchedule {
   ): void {
     this.#isHeld = options.isHeld ?? (() => false)
     for (const [ip, vip] of vips) {
-      const before = this.#scheduled.get(ip) ?? new Set()
-      const wanted = vip ? listAnnouncements(vip, interfaces) : new Map<string, Announcement>()
-      for (const [key, announcement] of wanted) {
-        if (!before.has(key)) this.#start(now, key, announcement, options)
-      }
-      for (const key of before) if (!wanted.has(key)) this.#remove(key)
-      if (wanted.size > 0) this.#scheduled.set(ip, new Set(wanted.keys()))
-      else this.#scheduled.delete(ip)
+      const before = new Map(this.#sequences.get(ip)?.map((it) => [it.key, it]))
+      const wanted = vip ? listAnnouncements(vip, interfaces) : []
+      const serial = this.#nextSerial
+      const sequences = wanted.map(
+        (it) => before.get(keyOf(it)) ?? this.#start(now, it, serial, options),
+      )
+      for (const { key } of sequences) before.delete(key)
+      for (const key of before.keys()) for (const name of STEP_NAMES) this.#queues[name].delete(key)
+      if (sequences.length > 0) this.#sequences.set(ip, sequences)
+      else this.#sequences.delete(ip)
     }
     this.releaseHeld(now)
   }
 
-  #start(
-    now: number,
-    key: string,
-    announcement: Announcement,
-    { needsProbe = () => false, isAlone = false }: UpdateOptions,
-  ): void {
-    const probeStep = isAlone ? 'aloneProbe' : 'firstProbe'
-    const step = isAlone || needsProbe(announcement.vip) ? probeStep : 'held'
-    this.#queues[step].set(key, { announcement, at: step === 'held' ? Infinity : now })
+  /** Adds one frame, unless the same is waiting already. */
+  add(now: number, step: SingleStep, announcement: Announcement): void {
+    const key = keyOf(announcement)
+    if (!this.#queues[step].has(key)) this.#queues[step].set(key, announcement, now)
   }
 
   /** Makes sure that an announcement of a scheduled VIP follows. `isAlone`: after probes, since another owner may be back. */
-  doubt(now: number, vip: Vip, interfaces: readonly AnnouncingInterface[], isAlone = false): void {
-    for (const [key, announcement] of listAnnouncements(vip, interfaces)) {
-      const step = STEPS.find((name) => this.#queues[name].has(key)) ?? 'refresh'
-      const queued = this.#queues[step].get(key)
+  doubt(now: number, vip: Vip, isAlone = false): void {
+    for (const sequence of this.#sequencesOf(vip)) {
+      const { step } = sequence
+      sequence.isDoubted = true
       // A node without other members sends no repetitions.
-      if (RESTING.includes(step) || (isAlone && REPEATING.includes(step))) {
-        this.#queues[step].delete(key)
-        this.#queues[isAlone ? 'firstProbe' : 'again'].set(key, { announcement, at: now })
-      } else if (queued) queued.isDoubted = true
+      if (step === 'refresh' || (isAlone && REPETITIONS.includes(step)))
+        this.#move(sequence, isAlone ? 'firstProbe' : 'again', now)
     }
   }
 
   /** Makes the second announcement of a VIP due, if this node has sent only the first one. */
-  advanceSecond(now: number, vip: Vip, interfaces: readonly AnnouncingInterface[]): void {
-    for (const [key, announcement] of listAnnouncements(vip, interfaces)) {
-      if (this.#queues.verify.delete(key) || this.#queues.second.delete(key))
-        this.#queues.earlySecond.set(key, { announcement, at: now })
+  advanceSecond(now: number, vip: Vip): void {
+    for (const sequence of this.#sequencesOf(vip)) {
+      if (sequence.step === 'second') this.#move(sequence, 'earlySecond', now)
     }
   }
 
   /** Announces the held VIPs that need not wait any longer. */
   releaseHeld(now: number): void {
-    for (const [key, { announcement }] of this.#queues.held) {
-      if (this.#isHeld(announcement.vip)) continue
-      this.#queues.held.delete(key)
-      this.#queues.first.set(key, { announcement, at: now })
+    for (const { value } of this.#queues.held.entries) {
+      if (this.#isHeld(value.vip)) continue
+      for (const sequence of this.#sequencesOf(value.vip)) {
+        if (sequence.step === 'held') this.#move(sequence, 'first', now)
+      }
     }
   }
 
   /** When `takeDue` returns something next; Infinity: never. */
   get deadline(): number {
-    let earliest = Infinity
-    for (const name of STEPS) {
-      for (const { at } of this.#queues[name].values()) {
-        earliest = Math.min(earliest, at)
-        break
+    return STEP_NAMES.reduce((earliest, name) => Math.min(earliest, this.#dueAt(name)), Infinity)
+  }
+
+  /** Takes up to `limit` frames that are due, by priority. The budget must have recorded each one before the next is taken. */
+  *takeDue(now: number, limit: number): Generator<Transmission> {
+    let left = limit
+    for (const name of STEP_NAMES) {
+      const queue = this.#queues[name]
+      while (queue.first && this.#dueAt(name) <= now) {
+        if (left-- === 0) return
+        const { key, value } = queue.first
+        const { kind, first, next, priority } = STEPS[name]
+        const sequence = next && this.#sequencesOf(value.vip).find((it) => it.key === key)
+        queue.delete(key)
+        if (!sequence) yield { vip: value.vip, iface: value.iface, kind, first }
+        else if (name === 'firstAfterProbes' && this.#isHeld(value.vip))
+          this.#move(sequence, 'held', Infinity)
+        else if (priority === 'optional' && this.#budget.pacedAt(value.iface.index, priority) > now)
+          this.#advance(now, sequence)
+        else yield this.#advance(now, sequence)
       }
     }
-    return earliest
   }
 
-  /** Takes what is due, by priority, up to about `limit` packets. */
-  takeDue(now: number, limit: number): Transmission[] {
-    const taken: Transmission[] = []
-    let packets = 0
-    for (const name of STEPS) {
-      for (const [key, { announcement, at }] of this.#queues[name]) {
-        if (at > now || packets >= limit) break
-        if (name === 'firstAfterProbes' && this.#isHeld(announcement.vip)) {
-          this.#queues[name].delete(key)
-          this.#queues.held.set(key, { announcement, at: Infinity })
-          continue
-        }
-        const transmission = this.#advance(now, name, key, announcement)
-        packets += countPackets(transmission)
-        taken.push(transmission)
-      }
+  /** As `takeDue`, for the first announcements of one VIP, ahead of its turn. If the budget is used up, they are the next frames. */
+  *expedite(now: number, vip: Vip): Generator<Transmission> {
+    for (const sequence of this.#sequencesOf(vip)) {
+      if (sequence.step !== 'first') continue
+      if (this.#budget.readyAt(sequence.iface.index, 'urgent') <= now)
+        yield this.#advance(now, sequence)
+      else this.#move(sequence, 'requested', now)
     }
-    return taken
   }
 
-  /** Takes the first announcements of a VIP ahead of its turn; returns none if they were sent already. */
-  expedite(now: number, vip: Vip, interfaces: readonly AnnouncingInterface[]): Transmission[] {
-    return interfaces.flatMap((iface) => {
-      const key = announcementKey(vip, iface)
-      const queued = this.#queues.first.get(key)
-      return queued ? [this.#advance(now, 'first', key, queued.announcement)] : []
-    })
+  #start(
+    now: number,
+    { vip, iface }: Announcement,
+    serial: number,
+    { needsProbe = () => false, isAlone = false }: UpdateOptions,
+  ): Sequence {
+    const probeStep = isAlone ? 'aloneProbe' : 'firstProbe'
+    const step = isAlone || needsProbe(vip) ? probeStep : 'held'
+    const key = keyOf({ vip, iface })
+    const sequence: Sequence = { vip, iface, key, serial, step, isDoubted: false }
+    this.#nextSerial = serial + 1
+    this.#move(sequence, step, step === 'held' ? Infinity : now)
+    return sequence
   }
 
-  #advance(now: number, name: StepName, key: string, announcement: Announcement): Transmission {
-    const { isDoubted = false } = this.#queues[name].get(key) ?? {}
-    const { kind, first, next, nextMs } = this.#steps[isDoubted && name === 'last' ? 'again' : name]
+  #advance(now: number, sequence: Sequence): Transmission {
+    const { vip, iface, key, serial, isDoubted } = sequence
+    const name = isDoubted && sequence.step === 'last' ? 'again' : sequence.step
+    const { kind, first, next = name } = STEPS[name]
     const isProbe = kind === 'probe'
-    this.#queues[name].delete(key)
-    const queued = { announcement, at: now + nextMs, isDoubted: isDoubted && isProbe }
-    if (next) this.#queues[next].set(key, queued)
-    return { ...announcement, kind, first: first || (isDoubted && !isProbe) }
+    sequence.isDoubted &&= isProbe
+    this.#move(sequence, next, now + delayAfter(name, serial, this.#refreshMs))
+    if (first || name === 'refresh') this.#queues.verify.set(key, sequence, now + VERIFY_DELAY_MS)
+    return { vip, iface, kind, first: first || (isDoubted && !isProbe) }
   }
 
-  #remove(key: string): void {
-    for (const name of STEPS) this.#queues[name].delete(key)
+  #move(sequence: Sequence, step: StepName, at: number): void {
+    this.#queues[sequence.step].delete(sequence.key)
+    this.#queues[step].set(sequence.key, sequence, at)
+    sequence.step = step
+  }
+
+  #dueAt(name: StepName): number {
+    const { first } = this.#queues[name]
+    if (!first) return Infinity
+    const { priority } = STEPS[name]
+    if (priority === 'optional') return first.at
+    return Math.max(first.at, this.#budget.pacedAt(first.value.iface.index, priority))
+  }
+
+  #sequencesOf({ text }: Vip): readonly Sequence[] {
+    return this.#sequences.get(text) ?? []
   }
 }
 
-const announcementKey = (vip: Vip, iface: AnnouncingInterface): string =>
-  `${vip.text} ${interfaceKey(iface)}`
+const keyOf = ({ vip, iface }: Announcement): string => `${vip.text} ${interfaceKey(iface)}`
 
-const countPackets = ({ vip, kind }: Transmission): number =>
-  kind === 'announcement' && vip.ip.family === 4 ? 2 : 1
-
-function listAnnouncements(
+/** Returns the VIP on each interface that it may be announced on, and that speaks its address family. */
+export const listAnnouncements = (
   vip: Vip,
   interfaces: readonly AnnouncingInterface[],
-): Map<string, Announcement> {
-  const allowed = interfaces.filter((iface) => isAnnouncedOn(vip, iface))
-  return new Map(allowed.map((iface) => [announcementKey(vip, iface), { vip, iface }]))
-}
-
-/** Returns whether the VIP may be announced on the interface and the interface speaks its address family. */
-export const isAnnouncedOn = (vip: Vip, { name, arp, linkLocal }: AnnouncingInterface): boolean =>
-  (vip.ip.family === 4 ? arp : linkLocal !== undefined) && allowsInterface(vip, name)
+): Announcement[] =>
+  interfaces
+    .filter(({ arp, linkLocal }) => (vip.ip.family === 4 ? arp : linkLocal !== undefined))
+    .filter(({ name }) => allowsInterface(vip, name))
+    .map((iface) => ({ vip, iface }))

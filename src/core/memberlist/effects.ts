@@ -25,10 +25,10 @@ export type Effect =
       readonly connected?: true
     }
   /**
-   * Test whether the host's kernel lives: connect by TCP and close; on a shared segment also ask by
+   * Test whether the host's kernel lives: connect by TCP and close; with `byArp`, also ask by
    * ARP or neighbor discovery. Report any answer, including a TCP reset, to `hostAlive(to, …)`.
    */
-  | { readonly kind: 'probeHost'; readonly to: SocketAddress }
+  | { readonly kind: 'probeHost'; readonly to: SocketAddress; readonly byArp?: boolean }
   /** Connect, send the request, read one reply and pass it to `handleReply(id, …)`. */
   | {
       readonly kind: 'streamRequest'

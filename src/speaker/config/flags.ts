@@ -48,7 +48,8 @@ export const FLAGS = {
     kind: 'number',
     env: 'BELLWETHER_ANNOUNCE_RATE',
     default: '5000',
-    description: 'Maximum number of announcement packets per second. 0: no limit.',
+    description:
+      'Maximum number of unsolicited ARP and neighbor discovery frames of a node in any second. 0: no limit, also for each interface.',
   },
   'announce-refresh': {
     kind: 'number',

@@ -182,7 +182,7 @@ export class GossipShell {
         if (effect.connected) return this.#datagrams?.sendConnected(effect.to, effect.bytes)
         return this.#datagrams?.send(effect.to, effect.bytes)
       case 'probeHost':
-        this.#options.probeHost?.(effect.to.ip)
+        if (effect.byArp) this.#options.probeHost?.(effect.to.ip)
         return void this.#probeByTcp(effect.to)
       case 'streamRequest':
         return void this.#request(effect)

@@ -1,35 +1,36 @@
-/** Sends the announcements and probes that follow from the states of the VIPs, at a limited rate. */
+/** Sends the announcements and probes that follow from the states of the VIPs, within the budget. */
 import { encodeGratuitousFrames, encodeProbe } from '../../core/layer2/announcement-frames.ts'
-import { AnnouncementSchedule, isAnnouncedOn } from '../../core/layer2/announcement-schedule.ts'
-import type { Announcement, Transmission } from '../../core/layer2/announcement-schedule.ts'
+import { AnnouncementSchedule, listAnnouncements } from '../../core/layer2/announcement-schedule.ts'
+import type { Transmission } from '../../core/layer2/announcement-schedule.ts'
+import type { SingleStep } from '../../core/layer2/announcement-steps.ts'
 import type { AnnouncingInterface } from '../../core/layer2/announcing-interfaces.ts'
+import type { FrameBudget } from '../../core/layer2/frame-budget.ts'
 import { awaitsAnnouncement } from '../../core/layer2/vip-states.ts'
 import type { VipStates } from '../../core/layer2/vip-states.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
 import type { Family } from '../../core/net/ip.ts'
-import { TokenBucket } from '../../core/token-bucket.ts'
-import type { AnnounceOptions } from '../messages/messages.ts'
 import { ProxyRuleChecker } from './proxy-rule-checker.ts'
 import type { ProxyRuleTests } from './kernel.ts'
 import type { PacketStats } from './packet-stats.ts'
 
-/** In a small cluster no VIP has to wait. */
-const BURST = 64
 /** Requests that arrive during a turn wait until it ends: some µs for each packet. */
 const MAX_PACKETS_PER_TURN = 8
 
 const NONE: readonly string[] = []
 
-/** Returns whether the frame was sent. */
+/** Sends an unsolicited frame, and records it in the budget. Returns whether it was sent. */
 export type SendFrame = (family: Family, ifindex: number, frame: Uint8Array) => boolean
 
 export interface AnnouncerDeps {
   readonly states: VipStates
+  readonly budget: FrameBudget
   readonly send: SendFrame
   readonly stats: PacketStats
   readonly proxyRuleTests: ProxyRuleTests
   /** Returns whether a node without other members leaves the VIP to another host. */
   readonly isSilent: (now: number, vip: Vip) => boolean
+  /** Returns whether a MAC uses the VIP that may be a speaker's or a foreign host's. */
+  readonly isUnidentified?: (vip: Vip) => boolean
   /** See SharedSegments. */
   readonly isMuted?: (vip: Vip, ifindex: number) => boolean
 }
@@ -38,15 +39,14 @@ export class Announcer {
   readonly #deps: AnnouncerDeps
   readonly #schedule: AnnouncementSchedule
   readonly #proxyRules: ProxyRuleChecker
-  readonly #bucket: TokenBucket
+  /** Too early if other frames have used the budget since. */
   #nextDueAt = Infinity
   #interfaces: readonly AnnouncingInterface[] = []
 
-  constructor({ refreshMs, packetsPerSecond }: AnnounceOptions, deps: AnnouncerDeps) {
+  constructor(refreshMs: number | undefined, deps: AnnouncerDeps) {
     this.#deps = deps
-    this.#schedule = new AnnouncementSchedule(refreshMs)
+    this.#schedule = new AnnouncementSchedule(deps.budget, refreshMs)
     this.#proxyRules = new ProxyRuleChecker(deps.proxyRuleTests)
-    this.#bucket = new TokenBucket(packetsPerSecond, BURST)
   }
 
   setInterfaces(now: number, interfaces: readonly AnnouncingInterface[]): void {
@@ -59,7 +59,7 @@ export class Announcer {
 
   /** Takes the addresses whose state may have changed. `isAlone`: see AnnouncementSchedule. */
   update(now: number, ips: readonly string[], isAlone = false): void {
-    const { states } = this.#deps
+    const { states, isUnidentified = () => false } = this.#deps
     const { checks } = this.#proxyRules
     const unannounced = [...checks.ips, ...ips].filter((ip) =>
       awaitsAnnouncement(states.phaseOf(ip)),
@@ -73,11 +73,9 @@ export class Announcer {
       const isOwn = phase === 'answering' || awaitsAnnouncement(phase)
       return [ip, isOwn ? states.vips.getByText(ip) : undefined] as const
     })
-    this.#schedule.update(now, vips, this.#interfaces, {
-      isAlone,
-      needsProbe: ({ text }) => states.phaseOf(text) === 'probing',
-      isHeld: (vip) => checks.isPending(vip),
-    })
+    const needsProbe = ({ text }: Vip) => states.phaseOf(text) === 'probing'
+    const isHeld = (vip: Vip) => checks.isPending(vip) || (needsProbe(vip) && isUnidentified(vip))
+    this.#schedule.update(now, vips, this.#interfaces, { isAlone, needsProbe, isHeld })
     this.#nextDueAt = this.#schedule.deadline
   }
 
@@ -87,15 +85,15 @@ export class Announcer {
     for (const ip of ips) {
       const vip = this.#findAnswering(ip)
       if (!vip) continue
-      if (!isAlone && contested?.has(ip)) this.#schedule.advanceSecond(now, vip, this.#interfaces)
-      this.#schedule.doubt(now, vip, this.#interfaces, isAlone)
+      if (!isAlone && contested?.has(ip)) this.#schedule.advanceSecond(now, vip)
+      this.#schedule.doubt(now, vip, isAlone)
     }
     this.#nextDueAt = this.#schedule.deadline
   }
 
   /** When to call `sendDue` next; Infinity: never. */
   get deadline(): number {
-    return Math.min(this.#proxyRules.deadline, Math.max(this.#nextDueAt, this.#bucket.readyAt))
+    return Math.min(this.#proxyRules.deadline, this.#nextDueAt)
   }
 
   /** Sends what is due, at most one turn's worth. Returns the VIPs that were announced for the first time, or after a doubt. */
@@ -105,27 +103,25 @@ export class Announcer {
       this.#nextDueAt = this.#schedule.deadline
     }
     if (this.#nextDueAt > now) return NONE
-    const packets = Math.min(MAX_PACKETS_PER_TURN, this.#bucket.available(now))
-    return packets === 0 ? NONE : this.#sendAll(now, this.#schedule.takeDue(now, packets))
+    return this.#sendAll(now, this.#schedule.takeDue(now, MAX_PACKETS_PER_TURN))
   }
 
   /**
    * Sends the first announcement of a VIP ahead of its turn, because a neighbor requests it. As `sendDue`.
    */
   expedite(now: number, vip: Vip): readonly string[] {
-    return this.#sendAll(now, this.#schedule.expedite(now, vip, this.#interfaces))
+    return this.#sendAll(now, this.#schedule.expedite(now, vip))
   }
 
   /** Announces a VIP once, against a foreign host that still uses it. */
   defend(now: number, ip: string): void {
     const vip = this.#findAnswering(ip)
-    if (!vip) return
-    for (const iface of this.#interfacesOf(vip)) this.#announce(now, { vip, iface })
+    if (vip) this.#add(now, 'defense', vip)
   }
 
-  /** Probes a VIP, outside the schedule. */
+  /** Probes a VIP once more. */
   probe(now: number, vip: Vip): void {
-    for (const iface of this.#interfacesOf(vip)) this.#probe(now, { vip, iface })
+    this.#add(now, 'conflictProbe', vip)
   }
 
   #findAnswering(ip: string): Vip | undefined {
@@ -133,20 +129,24 @@ export class Announcer {
     return states.phaseOf(ip) === 'answering' ? states.vips.getByText(ip) : undefined
   }
 
-  #interfacesOf(vip: Vip): AnnouncingInterface[] {
-    return this.#interfaces.filter((iface) => isAnnouncedOn(vip, iface))
+  #add(now: number, step: SingleStep, vip: Vip): void {
+    for (const it of listAnnouncements(vip, this.#interfaces)) this.#schedule.add(now, step, it)
+    this.#nextDueAt = this.#schedule.deadline
   }
 
-  #sendAll(now: number, transmissions: readonly Transmission[]): string[] {
+  #sendAll(now: number, transmissions: Iterable<Transmission>): string[] {
+    const { states, send } = this.#deps
     const firsts = new Set<string>()
     for (const transmission of transmissions) {
-      const { kind, first, vip } = transmission
-      if (kind === 'probe' || this.#mustProbe(now, transmission)) this.#probe(now, transmission)
+      const { kind, first, vip, iface } = transmission
+      const isProbe = kind === 'probe' || this.#mustProbe(now, transmission)
+      if (kind === 'reply') {
+        if (!isProbe) this.#announce(now, transmission)
+      } else if (isProbe) send(vip.ip.family, iface.index, encodeProbe(transmission))
       else {
         // As late as possible: the old owner answers until the first announcement is out.
-        const isFirst = this.#deps.states.onAnnounced(vip, Date.now()) || first
+        if (states.onAnnounced(vip, Date.now()) || first) firsts.add(vip.text)
         this.#announce(now, transmission)
-        if (isFirst) firsts.add(vip.text)
       }
     }
     this.#nextDueAt = this.#schedule.deadline
@@ -160,17 +160,13 @@ export class Announcer {
     return isSilent(now, vip) || (!first && states.phaseOf(vip.text) === 'answering')
   }
 
-  #announce(now: number, announcement: Announcement): void {
-    const { vip, iface } = announcement
-    if (this.#deps.isMuted?.(vip, iface.index)) return
-    for (const frame of encodeGratuitousFrames(announcement)) {
-      this.#bucket.take(now)
-      if (this.#deps.send(vip.ip.family, iface.index, frame)) this.#deps.stats.countGratuitous(vip)
-    }
-  }
-
-  #probe(now: number, announcement: Announcement): void {
-    this.#bucket.take(now)
-    this.#deps.send(announcement.vip.ip.family, announcement.iface.index, encodeProbe(announcement))
+  /** Sends one frame. The second one of gratuitous ARP waits for the first of the other VIPs: most hosts need only that. */
+  #announce(now: number, transmission: Transmission): void {
+    const { isMuted, send, stats } = this.#deps
+    const { kind, first, vip, iface } = transmission
+    if (isMuted?.(vip, iface.index)) return
+    const [frame, next] = encodeGratuitousFrames(transmission).slice(kind === 'reply' ? 1 : 0)
+    if (frame && send(vip.ip.family, iface.index, frame)) stats.countGratuitous(vip)
+    if (next) this.#schedule.add(now, first ? 'firstReply' : 'reply', transmission)
   }
 }

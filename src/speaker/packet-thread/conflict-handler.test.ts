@@ -6,6 +6,7 @@ import {
   CONFLICT_TIMEOUT_MS,
   IDENTIFY_MS,
 } from '../../core/layer2/address-conflicts.ts'
+import { FrameBudget } from '../../core/layer2/frame-budget.ts'
 import { VipStates } from '../../core/layer2/vip-states.ts'
 import type { ConflictPolicy, PacketToMain } from '../messages/messages.ts'
 import { ConflictHandler } from './conflict-handler.ts'
@@ -36,6 +37,7 @@ function start(policy: ConflictPolicy, isAnnounced: boolean) {
       probe: (_, { text }) => void sent.push(`probe ${text}`),
     },
     stats: { countConflict: () => undefined, countDrop: () => undefined },
+    budget: new FrameBudget(Infinity, () => 0),
     send: () => true,
     toMain: (message) => void messages.push(message),
   })

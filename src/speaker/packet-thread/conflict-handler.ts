@@ -7,7 +7,7 @@ import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { AddressConflicts } from '../../core/layer2/address-conflicts.ts'
 import type { AddressConflict } from '../../core/layer2/address-conflicts.ts'
 import type { AnnouncingInterface } from '../../core/layer2/announcing-interfaces.ts'
-import { encodeResolutionRequest } from '../../core/layer2/host-probe.ts'
+import type { FrameBudget } from '../../core/layer2/frame-budget.ts'
 import { isHostFirst } from '../../core/layer2/vip-states.ts'
 import type { VipStates } from '../../core/layer2/vip-states.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
@@ -16,10 +16,10 @@ import { formatIp, parseIps } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { formatMac } from '../../core/net/mac.ts'
 import type { Mac } from '../../core/net/mac.ts'
-import { TokenBucket } from '../../core/token-bucket.ts'
 import type { ConflictPolicy, PacketToMain } from '../messages/messages.ts'
 import type { Announcer, SendFrame } from './announcer.ts'
 import type { PacketStats } from './packet-stats.ts'
+import { SpeakerQueries } from './speaker-queries.ts'
 
 /** RFC 5227 section 2.4: DEFEND_INTERVAL. */
 const DEFEND_INTERVAL_MS = 10_000
@@ -27,21 +27,21 @@ const DEFEND_INTERVAL_MS = 10_000
 const QUERY_INTERVAL_MS = 1000
 const MAX_QUERIED_MACS = 1024
 const MAX_SPEAKER_MACS = 10_000
-const QUERIES_PER_SECOND = 500
-const QUERY_BURST = 1000
 
 export interface ConflictHandlerDeps {
   readonly policy: ConflictPolicy
   readonly states: VipStates
   readonly announcer: Pick<Announcer, 'update' | 'doubt' | 'defend' | 'probe'>
   readonly stats: Pick<PacketStats, 'countConflict' | 'countDrop'>
+  readonly budget: FrameBudget
   readonly send: SendFrame
   readonly toMain: (message: PacketToMain) => void
 }
 
 export class ConflictHandler {
   readonly #deps: ConflictHandlerDeps
-  readonly #conflicts = new AddressConflicts()
+  readonly #queries: SpeakerQueries
+  readonly #conflicts = new AddressConflicts(() => this.#queries.completedAt)
   /** Own addresses of the speakers, by canonical text. */
   #speakers: ReadonlyMap<string, Ip> = new Map()
   /**
@@ -49,7 +49,8 @@ export class ConflictHandler {
    * publish none.
    */
   readonly #speakerMacs = new LruMap<string, string>(MAX_SPEAKER_MACS)
-  readonly #queryBucket = new TokenBucket(QUERIES_PER_SECOND, QUERY_BURST)
+  /** Own addresses of the members that publish their MACs. */
+  #publishing: ReadonlySet<string> = new Set()
   readonly #queriedAt = new LruMap<string, number>(MAX_QUERIED_MACS)
   readonly #defendedAt = new Map<string, number>()
   /** The interface may change with each frame. */
@@ -61,6 +62,7 @@ export class ConflictHandler {
 
   constructor(deps: ConflictHandlerDeps) {
     this.#deps = deps
+    this.#queries = new SpeakerQueries(deps.budget, deps.send)
   }
 
   get all(): readonly AddressConflict[] {
@@ -69,7 +71,11 @@ export class ConflictHandler {
 
   /** When to call `update` next; Infinity: not before the next conflict. */
   get deadline(): number {
-    return this.#conflicts.deadline
+    return Math.min(this.#conflicts.deadline, this.#queries.deadline)
+  }
+
+  isUnidentified(ip: string): boolean {
+    return this.#conflicts.isUnidentified(ip)
   }
 
   setSpeakers(addresses: readonly string[]): void {
@@ -79,6 +85,7 @@ export class ConflictHandler {
 
   setSpeakerMacs(macs: readonly (readonly [mac: string, address: string])[]): void {
     for (const [mac, address] of macs) this.#speakerMacs.set(mac, address)
+    this.#publishing = new Set(macs.map(([, address]) => address))
   }
 
   /** Handles the use of a VIP by a MAC that is not this node's. */
@@ -90,10 +97,8 @@ export class ConflictHandler {
     }
     const result = this.#conflicts.observe(vip.text, mac, iface.name, now)
     if (result === 'limitReached') this.#deps.stats.countDrop('conflictLimit')
-    else if (result === 'unidentified' && !this.#querySpeakers(now, mac, iface)) {
-      this.#conflicts.remove(vip.text, mac)
-      this.#deps.stats.countDrop('conflictLimit')
-    } else if (this.#deps.policy === 'defend' && this.#conflicts.hasForeignHost(vip.text)) {
+    else if (result === 'unidentified') this.#querySpeakers(now, mac, iface)
+    else if (this.#deps.policy === 'defend' && this.#conflicts.hasForeignHost(vip.text)) {
       this.#defend(now, vip.text)
     }
   }
@@ -121,6 +126,7 @@ export class ConflictHandler {
   /** Does what is due. */
   update(now: number): void {
     const { policy, states, announcer, stats, toMain } = this.#deps
+    this.#queries.sendDue(now)
     const { detected, warnings, resolved, doubted, ipsToProbe } = this.#conflicts.update(now)
     const changed = [...detected, ...resolved].map(({ ip }) => ip)
     for (const ip of changed) states.setForeignHost(ip, this.#conflicts.hasForeignHost(ip))
@@ -157,19 +163,12 @@ export class ConflictHandler {
     this.#deps.announcer.defend(now, ip)
   }
 
-  /**
-   * Requests the MACs of all speakers, to see whether `mac` is one of them. Returns false at the rate limit.
-   */
-  #querySpeakers(now: number, mac: string, iface: AnnouncingInterface): boolean {
-    if (now - (this.#queriedAt.get(mac) ?? -Infinity) < QUERY_INTERVAL_MS) return true
-    if (this.#speakers.size > 0 && this.#queryBucket.available(now) === 0) return false
+  /** Requests the MACs of the speakers that publish none, to see whether `mac` is one of them. */
+  #querySpeakers(now: number, mac: string, iface: AnnouncingInterface): void {
+    if (now - (this.#queriedAt.get(mac) ?? -Infinity) < QUERY_INTERVAL_MS) return
     this.#queriedAt.set(mac, now)
-    for (const ip of this.#speakers.values()) {
-      const request = encodeResolutionRequest(ip, iface)
-      if (!request) continue
-      this.#queryBucket.take(now)
-      this.#deps.send(ip.family, iface.index, request)
+    for (const [address, ip] of this.#speakers) {
+      if (!this.#publishing.has(address)) this.#queries.add(ip, iface)
     }
-    return true
   }
 }

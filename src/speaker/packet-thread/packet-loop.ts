@@ -3,6 +3,7 @@
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import type { OwnershipLease } from '../../adapters/process/ownership-lease.ts'
+import { FrameBudget } from '../../core/layer2/frame-budget.ts'
 import { listGroupMemberships } from '../../core/layer2/solicited-node-groups.ts'
 import { VipStates } from '../../core/layer2/vip-states.ts'
 import { VipTable } from '../../core/layer2/vip-table.ts'
@@ -90,22 +91,36 @@ export class PacketLoop {
     })
     this.#states = new VipStates(options.conflict === 'yield')
     const [states, interfaces, stats] = [this.#states, this.#interfaces, this.#stats]
-    const send = (family: Family, ifindex: number, frame: Uint8Array) =>
-      this.#send(family === 4 ? this.#arp : this.#neighbor, ifindex, frame)
+    const budget = new FrameBudget(options.packetsPerSecond, () => states.vips.size)
+    const send = (family: Family, ifindex: number, frame: Uint8Array) => {
+      const isSent = this.#send(family === 4 ? this.#arp : this.#neighbor, ifindex, frame)
+      budget.record(performance.now(), ifindex)
+      return isSent
+    }
     const unconfirmed = new UnconfirmedReplies((now, vip) => announcer.probe(now, vip))
     const isSilent = (now: number, vip: Vip) => unconfirmed.isSilent(now, vip)
     this.#shared = new SharedSegments(interfaces, readFile)
     const isMuted = (vip: Vip, ifindex: number) => this.#shared.isMuted(vip, ifindex)
-    const announcer = new Announcer(options, {
+    const announcer: Announcer = new Announcer(options.refreshMs, {
       states,
+      budget,
       send,
       stats,
       proxyRuleTests,
       isSilent,
       isMuted,
+      isUnidentified: ({ text }) => conflicts.isUnidentified(text),
     })
     const policy = options.conflict
-    const conflicts = new ConflictHandler({ policy, states, announcer, stats, send, toMain })
+    const conflicts = new ConflictHandler({
+      policy,
+      states,
+      announcer,
+      stats,
+      budget,
+      send,
+      toMain,
+    })
     this.#frameHandler = new FrameHandler({
       states,
       interfaces,
@@ -120,6 +135,8 @@ export class PacketLoop {
     })
     this.#segment = new SegmentMonitor({
       sockets,
+      budget,
+      send,
       frameHandler: this.#frameHandler,
       conflicts,
       stats,

@@ -5,6 +5,7 @@
  */
 import type { ReceivedFrame } from '../../adapters/sockets/af-packet.ts'
 import { copySenderMac } from '../../core/layer2/conflict-detection.ts'
+import type { FrameBudget } from '../../core/layer2/frame-budget.ts'
 import {
   PendingHostProbes,
   createHostProbe,
@@ -14,6 +15,7 @@ import { ipFromBytes, ipToBytes } from '../../core/net/ip.ts'
 import { CarrierMonitor } from '../../core/net/links.ts'
 import type { LinkTable } from '../../core/net/links.ts'
 import type { PacketToGossip, SegmentMessage } from '../messages/messages.ts'
+import type { SendFrame } from './announcer.ts'
 import type { ConflictHandler } from './conflict-handler.ts'
 import type { FrameHandler } from './frame-handler.ts'
 import type { FrameSocket, FrameSockets } from './kernel.ts'
@@ -21,6 +23,8 @@ import type { PacketStats } from './packet-stats.ts'
 
 export interface SegmentMonitorDeps {
   readonly sockets: Pick<FrameSockets, 'arpReplies' | 'advertisements'>
+  readonly budget: FrameBudget
+  readonly send: SendFrame
   readonly frameHandler: FrameHandler
   readonly conflicts: ConflictHandler
   readonly stats: PacketStats
@@ -48,11 +52,11 @@ export class SegmentMonitor {
       case 'probeHost': {
         const probe = createHostProbe(ip, links)
         if (!probe) return
-        const { arpReplies, advertisements } = this.#deps.sockets
-        const socket = ip.family === 4 ? arpReplies : advertisements
-        const errno = socket.send(probe.ifindex, probe.frame)
-        if (errno !== 0) return this.#deps.stats.countDrop('sendFailed')
-        return this.#pendingProbes.add(ip, performance.now())
+        const { budget, send, toGossip } = this.#deps
+        const now = performance.now()
+        if (budget.readyAt(probe.ifindex, 'urgent') > now)
+          toGossip({ kind: 'hostProbeSkipped', ip: message.ip })
+        else if (send(ip.family, probe.ifindex, probe.frame)) this.#pendingProbes.add(ip, now)
       }
     }
   }

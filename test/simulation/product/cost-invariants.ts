@@ -1,5 +1,5 @@
 /** Holds the history of each address to the table of costs.ts. The costs of events that touch it together add up. */
-import { ANNOUNCE_INTERVAL_MS } from '../../../src/core/layer2/announcement-schedule.ts'
+import { ANNOUNCE_INTERVAL_MS } from '../../../src/core/layer2/announcement-steps.ts'
 import { WATCH_MS } from './address-causes.ts'
 import {
   REACTION_MS,
