@@ -59,15 +59,17 @@ export class Clients {
   }
 
   get history(): Omit<History, 'steps' | 'installation'> {
+    const { nodes, segment } = this.#world
     return {
       states: this.#states,
       nodes: this.#nodes,
       samples: new Map([...this.#addresses].map(([ip, { samples }]) => [ip, samples])),
       announcements: this.#announcements,
+      frames: new Map(nodes.map((it) => [it.name, segment.counters.framesOf(it)])),
       withdrawals: this.#world.router.withdrawn,
       interruptions: this.#connections.interruptions,
       reroutedFlows: this.#flows.rerouted,
-      lostSources: this.#world.nodes.flatMap(({ dataPath }) => dataPath.lostSources),
+      lostSources: nodes.flatMap(({ dataPath }) => dataPath.lostSources),
     }
   }
 

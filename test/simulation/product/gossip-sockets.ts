@@ -74,7 +74,7 @@ export function openGossipSockets(
         probeHost: (to, timeoutMs) =>
           new Promise((resolve) => {
             process.after(timeoutMs, () => resolve(false))
-            sendTo(to, (_, answer) => answer(() => resolve(true)))
+            if (!segment.dropsTcpProbes) sendTo(to, (_, answer) => answer(() => resolve(true)))
           }),
         exchange: (to, request, timeoutMs, read) =>
           new Promise((resolve) => {

@@ -1,5 +1,6 @@
 /** What clients and users have seen since the start, as plain data. Only the simulation records it. Lists are oldest first. */
 import type { Evidence, Verdict } from './observation.ts'
+import type { CountedFrame } from './port-counters.ts'
 import type { Case } from './run.ts'
 import type { Failure, Step } from './steps.ts'
 import type { UserService, UserState } from './users.ts'
@@ -83,6 +84,8 @@ export interface History {
   /** By address: each change. */
   readonly samples: ReadonlyMap<string, readonly Sample[]>
   readonly announcements: readonly AddressEvent[]
+  /** By node: all that it has sent unsolicited. */
+  readonly frames: ReadonlyMap<string, readonly CountedFrame[]>
   readonly withdrawals: readonly Withdrawal[]
   readonly interruptions: readonly Interruption[]
   /** Long UDP flows that have left `node`. */

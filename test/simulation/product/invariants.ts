@@ -3,6 +3,7 @@ import { ADDRESS_INVARIANTS } from './address-invariants.ts'
 import { ALLOCATION_INVARIANTS } from './allocation-invariants.ts'
 import { CONNECTION_INVARIANT } from './connection-invariant.ts'
 import { COST_INVARIANTS } from './cost-invariants.ts'
+import { FRAME_INVARIANT } from './frame-invariant.ts'
 import { KERNEL_INVARIANTS } from './kernel-invariants.ts'
 import { MOVE_INVARIANTS } from './move-invariants.ts'
 import { NODE_INVARIANTS } from './node-invariants.ts'
@@ -67,6 +68,7 @@ export const ALL_INVARIANTS = {
   ...CONNECTION_INVARIANT,
   ...OWNER_INVARIANTS,
   ...KERNEL_INVARIANTS,
+  ...FRAME_INVARIANT,
 }
 
 /** Adds the number of things that each invariant has judged to `judged`. */

@@ -15,6 +15,7 @@ import {
 } from '../../../src/core/wire/ndp.ts'
 import type { Clock } from '../../../src/ports/clock.ts'
 import { ip, mac } from '../../fakes/segment.ts'
+import { PortCounters } from './port-counters.ts'
 
 const MIN_LATENCY_MS = 0.2
 const LATENCY_SPREAD_MS = 0.6
@@ -51,6 +52,9 @@ interface AnnouncementInFlight {
 export class Segment {
   /** Share of the gossip datagrams that are lost. */
   loss = 0
+  /** The firewalls of the nodes drop host probes by TCP. */
+  dropsTcpProbes = false
+  readonly counters = new PortCounters()
   /** By their bytes: the same few are sent again and again. */
   readonly #frames = new Map<string, Frame>()
   readonly #announcements = new Set<AnnouncementInFlight>()
@@ -124,6 +128,7 @@ export class Segment {
     const key = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
     let frame = this.#frames.get(key)
     if (!frame) this.#frames.set(key, (frame = decodeFrame(new Uint8Array(bytes))))
+    if (!this.counters.count(this.#clock.now(), from, frame)) return
     const { destination } = frame
     const receivers = destination ? [this.#ports.get(destination)] : this.#ports.values()
     const isAnnouncement = !destination && frame.claims === frame.targetIp

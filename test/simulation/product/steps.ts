@@ -243,6 +243,10 @@ export interface Installation {
   readonly detection?: 'fast' | 'patient' | 'memberlist'
   /** `--address-conflict`. Default: report. */
   readonly onConflict?: 'defend' | 'yield'
+  /** `--announce-rate`. */
+  readonly announceRate?: number
+  /** The firewalls of the nodes drop host probes by TCP. */
+  readonly dropsTcpProbes?: true
   /** The speakers have `--disable-failback`. */
   readonly disablesFailback?: true
   /** The speakers have `--dead-nodes=protect`. */

@@ -79,6 +79,7 @@ export class World {
     this.#servesOpenElb = testCase.steps.some((it) => it.do === 'eip')
     this.router = new Router(clock)
     this.segment = new Segment(clock, this.randomFor('segment'))
+    this.segment.dropsTcpProbes = testCase.dropsTcpProbes === true
     this.client = new PlainHost(this.segment, 'c0', ['10.0.0.250', 'fd00::250'])
     this.clients = new Clients(this)
   }
