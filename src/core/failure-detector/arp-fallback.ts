@@ -18,6 +18,7 @@ const ATTEMPTS = { tcp: 1, arp: 3 }
 export class ArpFallback {
   readonly #timeoutMs: number
   #answeredBy: ProbeMethod
+  #tcpAnswerAt = -Infinity
   /** Start of the silence for which `#attempts` counts. */
   #silentSince = -Infinity
   #attempts = 0
@@ -44,8 +45,10 @@ export class ArpFallback {
     return true
   }
 
-  recordAnswer(method: ProbeMethod): void {
-    this.#answeredBy = method
+  recordAnswer(now: number, method: ProbeMethod): void {
+    if (method === 'tcp') this.#tcpAnswerAt = now
+    // A host that is back answers both parts of a probe, in any order.
+    this.#answeredBy = now - this.#tcpAnswerAt < TCP_SHARE * this.#timeoutMs ? 'tcp' : 'arp'
   }
 
   /** The budget had no frame left for the last attempt. */

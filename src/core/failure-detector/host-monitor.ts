@@ -150,7 +150,7 @@ export class HostMonitor {
     this.#areProbesAnswered = true
     for (const host of this.#hosts.values()) {
       if (!sameBytes(host.address.ip, ip)) continue
-      host.arp.recordAnswer(method)
+      host.arp.recordAnswer(now, method)
       host.aliveAt = now
       host.hasOutlivedSpeaker = true
       if (host.dead?.monitored) host.backSince ??= now

@@ -157,7 +157,7 @@ export class MonitoredMember {
   }
 
   recordHostAlive(now: number, method: ProbeMethod): void {
-    this.arp.recordAnswer(method)
+    this.arp.recordAnswer(now, method)
     this.#hostAliveAt = now
     this.#lastHostAnswerAt = now
   }
