@@ -51,7 +51,7 @@ const TABLE = {
   firstReply: { ...REPLY, first: true },
   /** Among many new VIPs, it would delay the announcements. */
   secondProbe: { ...PROBE, priority: 'optional', next: 'firstAfterProbes' },
-  firstProbe: { ...PROBE, next: 'secondProbe' },
+  firstProbe: { ...PROBE, priority: 'urgent', next: 'secondProbe' },
   aloneProbe: { ...PROBE, next: 'firstProbe' },
   defense: { ...FIRST, priority: 'routine' },
   conflictProbe: PROBE,
