@@ -13,6 +13,7 @@ import {
 } from './causes.ts'
 import type { Cause } from './causes.ts'
 import { COSTS } from './costs.ts'
+import { findFullPorts } from './frame-invariant.ts'
 import { findPeriods, overlaps, pairsOf, valueAt, valuesIn } from './history.ts'
 import type { History, Period } from './history.ts'
 import { poolOf } from './observation.ts'
@@ -283,5 +284,6 @@ export function findCauses(history: History, timeline: Omit<Timeline, 'causes'>)
     ...changes,
     ...findLateChanges(history, changes, faults),
     ...findConsequences(history, timeline, faults),
+    ...findFullPorts(history, timeline.ip),
   ]
 }

@@ -44,7 +44,9 @@ export const concerns = ({ nodes }: Cause, ...some: (string | undefined)[]): boo
   !nodes || nodes.some((it) => some.includes(it))
 
 export const isFault = ({ kind }: Cause): boolean =>
-  !['change', 'podsEnd', 'podAtStart', 'newAddress', 'unchecked', 'alone'].includes(kind)
+  !['change', 'podsEnd', 'podAtStart', 'newAddress', 'unchecked', 'alone', 'portFull'].includes(
+    kind,
+  )
 
 /** Returns whether no frame reaches the nodes of the event. */
 export const isDown = ({ kind }: Cause): boolean =>

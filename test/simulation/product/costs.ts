@@ -133,6 +133,12 @@ const ROWS = {
     isDetected: true,
   },
   alone: { event: 'only one speaker is left', silence: 500 },
+  portFull: {
+    event: 'the next owner has just reached its rate limit for ARP',
+    outage: 1100,
+    silence: 1100,
+    wrongOwner: 1100,
+  },
   rulesLost: {
     event: 'a node loses the rules of kube-proxy',
     outage: 45_000,

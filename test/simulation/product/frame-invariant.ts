@@ -1,5 +1,7 @@
 /** How many frames a node may send unsolicited (docs/platforms.md#for-the-network-team). */
+import { BUDGET_WINDOW_MS } from '../../../src/core/layer2/frame-budget.ts'
 import { countPerSecond } from '../../fakes/frame-rate.ts'
+import type { Cause } from './causes.ts'
 import { isIn, seconds, valuesIn } from './history.ts'
 import type { History, TimedInvariant } from './history.ts'
 import type { CountedFrame } from './port-counters.ts'
@@ -7,17 +9,34 @@ import type { CountedFrame } from './port-counters.ts'
 const WITHOUT_LAYER2 = 3
 const WITH_FEW_ADDRESSES = 12
 const PER_ADDRESS = 2
-/** An address is on a node that announces or probes it within this time. */
-const AROUND_MS = 2500
+/** From a deadline until the frame has reached the client. */
+const WAKE_UP_MS = 3
+/** An address is on a node that has answered, announced or probed for it in this time. A conflict has a probe every 10 s. */
+const BEFORE_MS = 11_000
+/** Or whose first frame for it still waits. */
+const AFTER_MS = 2500
 
 function countAddresses(history: History, node: string, at: number): number {
-  const near = history.frames.get(node)?.filter((it) => Math.abs(it.at - at) < AROUND_MS) ?? []
+  const period = { at: at - BEFORE_MS, until: at + AFTER_MS }
+  const near = history.frames.get(node)?.filter((it) => isIn(period, it)) ?? []
   return [...history.samples].filter(
     ([ip, samples]) =>
       near.some((it) => it.ip === ip) ||
-      valuesIn(samples, at - AROUND_MS, at).some((it) => it.answering.includes(node)),
+      valuesIn(samples, period.at, at).some((it) => it.answering.includes(node)),
   ).length
 }
+
+/** Returns the announcements of the address that have left a full port at the first moment that the limit allows. */
+export const findFullPorts = ({ announcements, frames }: History, ip: string): Cause[] =>
+  announcements.flatMap(({ at, node, ip: announced }, i) => {
+    const previous = () => announcements.findLast((it, j) => j < i && it.ip === ip)
+    if (announced !== ip || previous()?.node === node) return []
+    const window = { at: at - BUDGET_WINDOW_MS - WAKE_UP_MS, until: at - WAKE_UP_MS }
+    const sent = frames.get(node)?.filter((it) => isIn(window, it)) ?? []
+    const hasWaited =
+      sent.length >= WITH_FEW_ADDRESSES && sent.some((it) => it.at <= at - BUDGET_WINDOW_MS)
+    return hasWaited ? { kind: 'portFull', at: window.at, until: at, nodes: [node] } : []
+  })
 
 export const FRAME_INVARIANT = {
   *'no port sends more ARP and neighbor discovery than a switch allows'({ history, round }) {
