@@ -4,7 +4,7 @@
  *
  *   node test/bench/compare.ts [--only PART,…] [--services 1000] [--runs 3] [--manifest FILE IMAGE…]
  *
- * PART: `faults`, `stalls`, `reboots`, `dns` (through stalls and reboots), `memory`, `services`; only on request `all-nodes`,
+ * PART: `frames`, `faults`, `stalls`, `reboots`, `dns` (through stalls and reboots), `memory`, `services`; only on request `all-nodes`,
  * which needs Bellwether. `--services`: growing numbers. IMAGE: a docker-archive.
  */
 import { readFileSync } from 'node:fs'
@@ -12,11 +12,12 @@ import { parseArgs } from 'node:util'
 import { installFull, poolYaml, ready } from '../support/lab/bellwether.ts'
 import { parseProxyMode } from '../support/lab/context.ts'
 import { Lab } from '../support/lab/lab.ts'
-import { startBackendOnEachNode } from '../support/lab/services.ts'
+import { externalIp, startBackendOnEachNode } from '../support/lab/services.ts'
 import { until } from '../support/lab/until.ts'
 import { step } from '../../tools/host/progress.ts'
 import { measureAllNodesCost, measureAtRest, measureCreation } from './compare-costs.ts'
 import { measureFaults } from './compare-faults.ts'
+import { measureFrames } from './compare-frames.ts'
 import { measureReboots } from './compare-reboots.ts'
 import { measureStalls } from './compare-stalls.ts'
 import type { TrafficRows } from './compare-traffic.ts'
@@ -26,7 +27,7 @@ import type { Row } from './print-table.ts'
 
 const NAMESPACE = 'bench-compare'
 const FEW_SERVICES = 2
-const DEFAULT_PARTS = ['faults', 'stalls', 'reboots', 'dns', 'memory', 'services']
+const DEFAULT_PARTS = ['frames', 'faults', 'stalls', 'reboots', 'dns', 'memory', 'services']
 const PARTS = [...DEFAULT_PARTS, 'all-nodes']
 
 const { values, positionals: images } = parseArgs({
@@ -81,6 +82,9 @@ try {
   )
   await manyServices(lab, NAMESPACE, 0, FEW_SERVICES)
   await measure('memory', () => measureAtRest(lab, FEW_SERVICES))
+  await measure('frames', async () =>
+    measureFrames(lab, await externalIp(lab, `${NAMESPACE}/many-0`), runs),
+  )
   await measure('all-nodes', () => measureAllNodesCost(lab, NAMESPACE))
   await measure('faults', () => measureFaults(lab, NAMESPACE, runs))
   await measureWithDns('stalls', () => measureStalls(lab, NAMESPACE, runs))

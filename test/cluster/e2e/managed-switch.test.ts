@@ -1,0 +1,94 @@
+/** The tutorial behind a switch that disables a port above 15 ARP frames a second. No `arping` here: its replies would count. */
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { findPeak } from '../../fakes/frame-rate.ts'
+import { inspectArp } from '../../support/lab/arp-inspection.ts'
+import { NAMESPACE, allStable, ready, speakerOn } from '../../support/lab/bellwether.ts'
+import { externalIp } from '../../support/lab/services.ts'
+import { until } from '../../support/lab/until.ts'
+import { neighbor } from '../../support/lab/vip.ts'
+import { install, lab } from './harness.ts'
+
+const FILES = ['ip-pool', 'advertise', 'test-lb', 'test-lb2'].map(
+  (name) => `examples/tutorial/${name}.yaml`,
+)
+
+before(async () => {
+  await lab.up()
+  await install()
+  await allStable(lab)
+})
+after(async () => {
+  for (const file of FILES.toReversed())
+    await lab.kubectl('delete', '--ignore-not-found', '-f', file)
+})
+
+async function servicesAnswer(): Promise<void> {
+  for (const name of ['nginx', 'nginx2']) {
+    const curl = ['curl', '-sf', '-m', '2', `http://${await externalIp(lab, name)}/`]
+    await until(`${name} to answer`, async () => (await lab.exec('client', curl)).code === 0)
+  }
+}
+
+/** Lets a fault of the owner last until the client has another one. `begin`: returns a function that ends the fault. */
+async function moveBy(begin: (node: string) => Promise<() => unknown>): Promise<void> {
+  const ip = await externalIp(lab, 'nginx')
+  const node = await until('the owner', () => neighbor(lab, ip))
+  const end = await begin(node)
+  try {
+    await until('another owner', async () => ((await neighbor(lab, ip)) ?? node) !== node)
+  } finally {
+    await end()
+  }
+}
+
+const EVENTS: Record<string, () => Promise<unknown>> = {
+  async 'the tutorial'() {
+    for (const file of FILES) await lab.kubectl('apply', '-f', file)
+    await lab.kubectl('rollout', 'status', 'deployment/nginx', '--timeout=240s')
+  },
+  'a speaker that hangs': () =>
+    moveBy(async (node) => {
+      const { pid } = await speakerOn(lab, node)
+      lab.pause(pid)
+      return () => lab.resume(pid)
+    }),
+  'a stall': () => moveBy((node) => lab.disablePort(node).then(() => () => lab.heal(node))),
+  'a cut cable': () => moveBy((node) => lab.cut(node).then(() => () => lab.heal(node))),
+  async 'an update of the speakers'() {
+    await lab.kubectl('-n', NAMESPACE, 'rollout', 'restart', 'daemonset/speaker')
+    await ready(lab)
+  },
+}
+
+for (const [name, perform] of Object.entries(EVENTS)) {
+  test(`e2e/managed-switch: ${name} disables no port`, async (t) => {
+    const inspection = await inspectArp(lab)
+    try {
+      await perform()
+      await allStable(lab)
+      await servicesAnswer()
+    } finally {
+      const frames = await inspection.stop()
+      assert.deepEqual(inspection.listDisabled(), [], frames)
+    }
+    const peaks = lab.nodes.map((node) => findPeak(inspection.timesOf(node)))
+    t.diagnostic(`most frames in a second: ${peaks.join(', ')}`)
+    assert.ok(Math.max(...peaks) > 0, 'the switch has seen no frame')
+  })
+}
+
+test('e2e/managed-switch: the switch disables the port of a node that sends too much', async () => {
+  const inspection = await inspectArp(lab)
+  const flood = lab.spawn('w3', ['arping', '-W', '0.005', '-I', 'eth0', '172.18.0.29'])
+  try {
+    await until('the loss of the carrier', async () =>
+      (await lab.exec('w3', ['ip', 'link', 'show', 'eth0'])).stdout.includes('NO-CARRIER'),
+    )
+    assert.deepEqual(inspection.listDisabled(), ['w3'])
+  } finally {
+    await flood.stop()
+    await inspection.stop()
+  }
+  await allStable(lab)
+})
