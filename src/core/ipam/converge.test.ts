@@ -199,14 +199,20 @@ for (const [what, specs, it, message] of [
     'an unknown pool',
     twoPools,
     service('s', requestPool('x')),
-    /"default\/s": pool "x": does not exist$/,
+    /"default\/s": pool "x": does not exist\. Create an IPAddressPool with this name .*ConfigMap .* is not read/,
   ],
-  ['an unknown pool if there are no pools', {}, service('s', requestPool('x')), /does not exist$/],
+  ['an unknown pool without pools', {}, service('s', requestPool('x')), /not exist\. Create an IP/],
+  [
+    'an address if there are no pools',
+    {},
+    service('s', { loadBalancerIP: '10.0.2.1' }),
+    /is in no pool\. Create an IPAddressPool .*ConfigMap .* is not read/,
+  ],
   [
     'any address if there are no pools',
     {},
     service('s'),
-    /there is no IPAddressPool\. .*convert metallb/,
+    /there is no IPAddressPool\. .*is not read.*convert metallb/,
   ],
   [
     'any address if no pool has autoAssign',

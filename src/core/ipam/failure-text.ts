@@ -11,11 +11,14 @@ import type { LedgerView } from './ledger.ts'
 import { describeSharingProblem } from './sharing-conflicts.ts'
 import type { Claimant } from './sharing-conflicts.ts'
 
+const WHERE_POOLS_ARE =
+  'in the namespace of the controller (kubectl get ipaddresspools -A shows misplaced ones); the ConfigMap of MetalLB before 0.13 is not read: kubectl bellwether convert metallb'
+
 /** Returns what to do if there is no IPAddressPool. The controller sees neither other namespaces, nor Eips without its option. */
 export const fixMissingPools = ({ annotations, openelb }: Service): Remedy =>
   !openelb && readAnnotation(annotations, OPENELB) === 'openelb'
     ? 'set BELLWETHER_OPENELB=true for the controller, so that it reads the Eips of OpenELB (docs/openelb.md)'
-    : 'create an IPAddressPool in the namespace of the controller (kubectl get ipaddresspools -A shows misplaced ones); from a ConfigMap of MetalLB before 0.13: kubectl bellwether convert metallb'
+    : `create an IPAddressPool ${WHERE_POOLS_ARE}`
 
 /** Describes why no pool has an address for the Service. */
 export function describeFailure(
@@ -28,6 +31,12 @@ export function describeFailure(
     return formatAdvice({ text, remedy: fixMissingPools(service) })
   }
   const list = skipped.map(({ pool, reason }) => `pool ${quote(pool)}: ${reason}`).join('; ')
+  if (skipped.some(({ cause }) => cause === 'unknown')) {
+    const remedy: Remedy = service.openelb
+      ? 'create an Eip or an IPAddressPool with this name'
+      : `create an IPAddressPool with this name ${WHERE_POOLS_ARE}`
+    return formatAdvice({ text: list, remedy })
+  }
   return request.pool === undefined ? `no available IPs: ${list}` : list
 }
 

@@ -7,8 +7,9 @@ import type { AddressRequest } from './address-request.ts'
 import type { AllocatorView } from './allocator.ts'
 import { checkDisabled } from './candidate-pools.ts'
 import type { SkippedPool } from './candidate-pools.ts'
+import { formatAdvice } from '../reasons/advice.ts'
 import { AddressChooser } from './choose-addresses.ts'
-import { describeFailure } from './failure-text.ts'
+import { describeFailure, fixMissingPools } from './failure-text.ts'
 import { describeGatewayConflict } from './gateway-ports.ts'
 import { holdOf } from './ledger.ts'
 import { withPrefixOf } from './pool-prefix.ts'
@@ -43,6 +44,10 @@ export class AddressFinder {
   /** Finds addresses for a Service that keeps none. */
   findAll(request: AddressRequest): FoundAddresses {
     const { ips: requested, pool } = request
+    if (requested[0] && this.#view.pools.size === 0) {
+      const text = `${formatIp(requested[0])} is in no pool`
+      return failed(formatAdvice({ text, remedy: fixMissingPools(this.#service) }))
+    }
     if (requested.length > 0) return this.findExact(requested, 'requested', pool)
     const candidates = this.#view.candidatePools(this.#service, pool)
     const { skipped } = candidates
