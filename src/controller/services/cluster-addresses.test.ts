@@ -104,7 +104,7 @@ test('cluster-addresses: a Service leaves an address that a host used before, an
   assert.deepEqual(await it.addresses(), { a: ['10.0.0.4'], b: [], c: [], old: ['10.0.0.2'] })
   const failures = it.events.filter((text) => text.includes('AllocationFailed'))
   assert.deepEqual(failures, [
-    'b AllocationFailed Failed to allocate IP for "d/b": 10.0.0.1 cannot be used by a Service (in use by the host with MAC 02:00:00:00:00:02: change its address, or remove this one from the IPAddressPool)',
+    'b AllocationFailed Failed to allocate IP for "d/b": 10.0.0.1 cannot be used by a Service (in use by the host with MAC 02:00:00:00:00:02: change its address, or remove this one from the IPAddressPool; if that host answers by proxy ARP on another network, set spec.interfaces of the L2Advertisement)',
     'c AllocationFailed Failed to allocate IP for "d/c": 10.0.0.3 cannot be used by a Service (default gateway of node w1)',
   ])
   await it.reportUsed([])

@@ -14,6 +14,7 @@ import { isSubnetRouterAnycast, parseRange, rangeContains, rangesOverlap } from 
 import type { IpRange } from '../net/ip-range.ts'
 import { ipKey } from './address-index.ts'
 import type { AddressKey } from './address-index.ts'
+import { IF_PROXY_ARP } from '../reasons/address-conflicts.ts'
 
 /** Addresses that no Service can use. */
 export interface UnusableRange extends IpRange {
@@ -64,7 +65,7 @@ const usedRange = ({ ip, mac }: UsedAddress, node: string): readonly UnusableRan
     ip.includes(':') ? `${ip}/128` : `${ip}/32`,
     mac === undefined
       ? `default gateway of node ${node}`
-      : `in use by the host with MAC ${mac}: change its address, or remove this one from the IPAddressPool`,
+      : `in use by the host with MAC ${mac}: change its address, or remove this one from the IPAddressPool; ${IF_PROXY_ARP}`,
   ).map((range) => ({ ...range, isTaken: mac !== undefined }))
 
 /** Returns why no Service can use some addresses of the range: `loopback`. */

@@ -4,7 +4,8 @@
  *
  * A MAC belongs to a speaker if the kernel at the speaker's own address has it, too. To find out, the caller
  * sends a request to the speakers when `observe` returns 'unidentified', and passes the replies to
- * `setSpeakerMac`.
+ * `setReply`. A MAC that replies for several speakers is a device with proxy ARP. As a speaker, it takes no VIP away, but it is
+ * not reported: no second node announces the VIP.
  */
 import { LruMap } from '../lru-map.ts'
 import { TokenBucket } from '../token-bucket.ts'
@@ -72,14 +73,20 @@ interface TrackedConflict {
   /** Undefined until the speakers had time to reply. */
   kind?: ConflictKind | undefined
   speaker?: string | undefined
+  isProxy?: boolean
   warnedAt: number
+}
+
+interface SpeakerMac {
+  readonly address: string
+  readonly at: number
+  /** It has replied for another speaker, too. */
+  readonly isProxy: boolean
 }
 
 export class AddressConflicts {
   readonly #conflicts = new Map<string, TrackedConflict>()
-  readonly #speakerMacs = new LruMap<string, { readonly address: string; readonly at: number }>(
-    MAX_SPEAKER_MACS,
-  )
+  readonly #speakerMacs = new LruMap<string, SpeakerMac>(MAX_SPEAKER_MACS)
   readonly #warningBucket = new TokenBucket(1000 / WARNING_INTERVAL_MS, WARNING_BURST)
   readonly #getQueriedAt: () => number
 
@@ -141,8 +148,19 @@ export class AddressConflicts {
   }
 
   /** Records the MAC with which the kernel at a speaker's own address replies. */
+  setReply(address: string, mac: string, now: number): void {
+    const known = this.#findSpeaker(mac, now)
+    const isProxy = known !== undefined && (known.isProxy || known.address !== address)
+    this.#setMac(mac, { address, at: now, isProxy })
+  }
+
+  /** Records a MAC that a speaker has published. */
   setSpeakerMac(address: string, mac: string, now: number): void {
-    this.#speakerMacs.set(mac, { address, at: now })
+    this.#setMac(mac, { address, at: now, isProxy: false })
+  }
+
+  #setMac(mac: string, speaker: SpeakerMac): void {
+    this.#speakerMacs.set(mac, speaker)
     // A speaker that replied late was taken for a foreign host. `update` classifies its MAC address again.
     for (const conflict of this.#conflicts.values()) {
       if (conflict.mac === mac && conflict.kind === 'foreignHost') conflict.kind = undefined
@@ -173,9 +191,11 @@ export class AddressConflicts {
       }
       const kind = this.#identify(conflict, now)
       if (!kind) continue
+      const speaker = this.#findSpeaker(conflict.mac, now)
+      if (speaker) conflict.isProxy = speaker.isProxy
       if (conflict.kind !== kind) {
         conflict.kind = kind
-        conflict.speaker = this.#findSpeaker(conflict.mac, now)
+        conflict.speaker = speaker?.address
         conflict.warnedAt = -Infinity
         detected.push(...toAddressConflicts(conflict))
       }
@@ -214,12 +234,14 @@ export class AddressConflicts {
   }
 
   get all(): readonly AddressConflict[] {
-    return [...this.#conflicts.values()].flatMap(toAddressConflicts)
+    return [...this.#conflicts.values()]
+      .filter(({ isProxy }) => !isProxy)
+      .flatMap(toAddressConflicts)
   }
 
   /** Conflicts that users must know of: with foreign hosts, and with speakers that do not withdraw. */
   get confirmed(): readonly AddressConflict[] {
-    return [...this.#conflicts.values()].filter(isConfirmed).flatMap(toAddressConflicts)
+    return [...this.#conflicts.values()].filter(isReported).flatMap(toAddressConflicts)
   }
 
   #identify({ kind, mac, firstAt }: TrackedConflict, now: number): ConflictKind | undefined {
@@ -234,13 +256,13 @@ export class AddressConflicts {
   }
 
   #nextWarningAt(conflict: TrackedConflict): number {
-    if (!isConfirmed(conflict)) return Infinity
+    if (!isReported(conflict)) return Infinity
     return Math.max(conflict.warnedAt + REMINDER_MS, this.#warningBucket.readyAt)
   }
 
-  #findSpeaker(mac: string, now: number): string | undefined {
+  #findSpeaker(mac: string, now: number): SpeakerMac | undefined {
     const known = this.#speakerMacs.get(mac)
-    return known && now - known.at < SPEAKER_MAC_TTL_MS ? known.address : undefined
+    return known && now - known.at < SPEAKER_MAC_TTL_MS ? known : undefined
   }
 }
 
@@ -248,6 +270,9 @@ const conflictKey = (ip: string, mac: string): string => `${ip} ${mac}`
 
 const isConfirmed = ({ kind, firstAt, lastAt }: TrackedConflict): boolean =>
   kind !== 'speaker' || lastAt - firstAt >= DUPLICATE_AFTER_MS
+
+const isReported = (conflict: TrackedConflict): boolean =>
+  isConfirmed(conflict) && !conflict.isProxy
 
 /** A foreign host may ignore probes, so it counts as stopped only after the timeout. To announce earlier would be the policy `defend`. */
 function stopsAt({ activity, probedAt, lastAt }: TrackedConflict): number {

@@ -5,12 +5,21 @@
  */
 import { ADDRESS_BITS, isLinkLocal, networkOf } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
-import { IFA_F, IFF, hasCarrier, hasNeighbors, isAddressUsable } from '../net/links.ts'
+import {
+  IFA_F,
+  IFF,
+  hasCarrier,
+  hasNeighbors,
+  isAddressUsable,
+  isDirectlyConnected,
+} from '../net/links.ts'
 import type { Link, LinkAddress } from '../net/links.ts'
 import { formatMac } from '../net/mac.ts'
 import type { Mac } from '../net/mac.ts'
 import { formatPrefix } from '../wire/bgp/prefix.ts'
 import type { IpPrefix } from '../wire/bgp/prefix.ts'
+import { allowsInterface } from './vip-table.ts'
+import type { Vip } from './vip-table.ts'
 
 export interface AnnouncingInterface {
   readonly index: number
@@ -78,6 +87,22 @@ export function neighborAddressesOf(
     formatPrefix({ prefix: networkOf(ip, length), length }),
   )
   return [...bySubnet.values()].flatMap(([first]) => first?.ip ?? [])
+}
+
+/** Returns true if the VIP is announced on an interface in its subnet, and the one with this index is not in that subnet. */
+export function isOtherNetwork(
+  vip: Vip,
+  index: number,
+  interfaces: readonly AnnouncingInterface[],
+  addresses: readonly LinkAddress[],
+): boolean {
+  const inSubnet = new Set(
+    addresses.flatMap((it) => (isDirectlyConnected(vip.ip, [it]) ? it.index : [])),
+  )
+  return (
+    !inSubnet.has(index) &&
+    interfaces.some((it) => inSubnet.has(it.index) && allowsInterface(vip, it.name))
+  )
 }
 
 /** Returns a key that changes when the interface must announce its VIPs again. */

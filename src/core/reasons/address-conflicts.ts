@@ -20,8 +20,11 @@ export function describeConflict(conflict: ConflictingHost): string {
   return `${ip} is also ${user}: MAC ${mac} on interface ${interfaceName}`
 }
 
+export const IF_PROXY_ARP =
+  'if that host answers by proxy ARP on another network, set spec.interfaces of the L2Advertisement'
+
 /** `text`: a result of `describeConflict`, or one that begins with it. */
 export const conflictRemedy = (isForeignHost: boolean, text: string): Remedy =>
   isForeignHost
-    ? `change the address of the host with ${/MAC \S+/.exec(text)?.[0] ?? 'this address'}, or remove the address from the IPAddressPool`
+    ? `change the address of the host with ${/MAC \S+/.exec(text)?.[0] ?? 'this address'}, or remove the address from the IPAddressPool; ${IF_PROXY_ARP}`
     : 'open TCP and UDP port 7946 between the nodes, and set strictARP to true if kube-proxy uses IPVS'

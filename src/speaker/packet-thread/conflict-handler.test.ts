@@ -8,6 +8,8 @@ import {
 } from '../../core/layer2/address-conflicts.ts'
 import { FrameBudget } from '../../core/layer2/frame-budget.ts'
 import { VipStates } from '../../core/layer2/vip-states.ts'
+import { parseIps } from '../../core/net/ip.ts'
+import { formatMac } from '../../core/net/mac.ts'
 import type { ConflictPolicy, PacketToMain } from '../messages/messages.ts'
 import { ConflictHandler } from './conflict-handler.ts'
 
@@ -47,7 +49,7 @@ function start(policy: ConflictPolicy, isAnnounced: boolean) {
     const last = messages.findLast((message) => message.kind === 'conflicts')
     return last?.conflicts.map(({ ip, isPrior = false }) => [ip, isPrior])
   }
-  return { handler, states, sent, reported }
+  return { handler, states, sent, reported, vip: found, messages }
 }
 
 for (const policy of ['report', 'defend', 'yield'] as const) {
@@ -77,3 +79,31 @@ test('speaker/conflict-handler: a VIP that was announced before stays with the S
     [[[IP, false]], 'takingOver'],
   )
 })
+
+const NODES = ['10.0.0.1', '10.0.0.2']
+
+for (const [what, answersFor, isPublished, expected] of [
+  ['one node is that node', NODES.slice(0, 1), false, ['speaker']],
+  ['several nodes is no node, and takes no address away', NODES, false, []],
+  ['several nodes is a node if its speaker says so', NODES, true, ['speaker']],
+] as const) {
+  test(`speaker/conflict-handler: a MAC that answers for ${what}`, () => {
+    const { handler, states, vip, messages } = start('yield', true)
+    messages.length = 0
+    handler.setSpeakers(NODES)
+    if (isPublished) handler.setSpeakerMacs([[formatMac(MAC), '10.0.0.1']])
+    for (const ip of parseIps(answersFor)) handler.setHostMac(IDENTIFY_MS, ip, MAC)
+    for (let now = 1000; now < 10_000; now += 1000) {
+      handler.observe(now, vip, MAC, IFACE)
+      handler.update(now)
+      assert.ok(handler.deadline > now)
+    }
+    const warnings = messages.flatMap((it) => (it.kind === 'conflictChanges' ? it.warnings : []))
+    for (const list of [warnings, handler.all])
+      assert.deepEqual(
+        list.map(({ kind }) => kind),
+        expected,
+      )
+    assert.notEqual(states.phaseOf(IP), 'yielded')
+  })
+}

@@ -88,6 +88,11 @@ export class ConflictHandler {
     this.#publishing = new Set(macs.map(([, address]) => address))
   }
 
+  /** Returns whether a speaker has published this MAC. */
+  isSpeakerMac(mac: Mac): boolean {
+    return this.#speakerMacs.get(formatMac(mac)) !== undefined
+  }
+
   /** Handles the use of a VIP by a MAC that is not this node's. */
   observe(now: number, vip: Vip, senderMac: Mac, iface: AnnouncingInterface): void {
     const mac = formatMac(senderMac)
@@ -106,7 +111,9 @@ export class ConflictHandler {
   /** Takes the MAC with which the kernel at an address replied. */
   setHostMac(now: number, ip: Ip, mac: Mac): void {
     const address = formatIp(ip)
-    if (this.#speakers.has(address)) this.#conflicts.setSpeakerMac(address, formatMac(mac), now)
+    if (!this.#speakers.has(address)) return
+    if (this.isSpeakerMac(mac)) this.#conflicts.setSpeakerMac(address, formatMac(mac), now)
+    else this.#conflicts.setReply(address, formatMac(mac), now)
   }
 
   /** Call it after the election has changed the states of VIPs. */

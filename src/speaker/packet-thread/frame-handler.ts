@@ -97,10 +97,13 @@ export class FrameHandler {
     const vip = iface && findVipUsedBySender(frame, iface.name, states.vips)
     if (!vip) return
     for (const mac of interfaces.macs) if (isSenderMac(frame, mac)) return
-    usedByOther(vip)
+    // A firewall can answer there by proxy ARP.
+    const isElsewhere =
+      interfaces.isOtherNetwork(vip, iface.index) && !conflicts.isSpeakerMac(copySenderMac(frame))
+    if (!isElsewhere) usedByOther(vip)
     if (vip.releasing && states.phaseOf(vip.text) !== 'watching') {
       if (!vip.waitsForTaken && isAnnouncement(frame) && states.onClaimed(vip.text)) takenOver(vip)
-    } else if (this.isTableCurrent && !isSubnetRouterAnycast(vip.ip)) {
+    } else if (this.isTableCurrent && !isElsewhere && !isSubnetRouterAnycast(vip.ip)) {
       // Several nodes may reply for an anycast address (RFC 4862 section 5.4).
       conflicts.observe(performance.now(), vip, copySenderMac(frame), iface)
     }

@@ -2,14 +2,16 @@
 import { isDeepStrictEqual } from 'node:util'
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import {
+  isOtherNetwork,
   neighborAddressesOf,
   networksOf,
   selectAnnouncingInterfaces,
 } from '../../core/layer2/announcing-interfaces.ts'
 import type { AnnouncingInterface } from '../../core/layer2/announcing-interfaces.ts'
+import type { Vip } from '../../core/layer2/vip-table.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
-import type { LinkTable } from '../../core/net/links.ts'
+import type { LinkAddress, LinkTable } from '../../core/net/links.ts'
 import { formatMac } from '../../core/net/mac.ts'
 import type { Mac } from '../../core/net/mac.ts'
 import type { IpPrefix } from '../../core/wire/bgp/prefix.ts'
@@ -26,6 +28,8 @@ export class NodeInterfaces {
   #macs: readonly Mac[] = []
   #networks: readonly IpPrefix[] = []
   #addresses: readonly Ip[] = []
+  /** Those of the announcing interfaces. With IPVS, a node has thousands of others. */
+  #linkAddresses: readonly LinkAddress[] = []
   readonly #report: (message: InterfacesMessage) => void
 
   constructor(
@@ -56,6 +60,11 @@ export class NodeInterfaces {
     return this.#announcing?.get(index)
   }
 
+  /** Returns true if the clients of the VIP are on another interface than the one with this index. */
+  isOtherNetwork(vip: Vip, index: number): boolean {
+    return isOtherNetwork(vip, index, this.announcing, this.#linkAddresses)
+  }
+
   /** Selects the announcing interfaces again, and reports them. Returns whether they or their addresses have changed. */
   refresh(): boolean {
     const { addresses } = this.links
@@ -64,6 +73,7 @@ export class NodeInterfaces {
     const selected = selectAnnouncingInterfaces(links, addresses, this.exclude)
     const networks = networksOf(selected, addresses)
     const own = neighborAddressesOf(selected, addresses)
+    this.#linkAddresses = addresses.filter(({ index }) => selected.some((it) => it.index === index))
     // Most changes are about interfaces of pods.
     const isSame = isDeepStrictEqual(
       [selected, networks, own],

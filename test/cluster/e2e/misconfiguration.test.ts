@@ -132,7 +132,7 @@ describe('e2e/misconfiguration', { concurrency: true }, () => {
     assert.equal(await owner(lab, CONFLICTING), ANNOUNCING)
     await vips.createService('waiting', { spec: { loadBalancerIP: ROUTER } })
     const failure = await eventOf('Service', vips.key('waiting'), 'Warning AllocationFailed: ')
-    // The client replies on both of its interfaces.
+    // The client replies on both of its interfaces. Only the one in the subnet counts.
     assert.match(failure, /in use by the host with MAC ([0-9a-f]{2}:?){6}: change its address/)
     await atClient('ip', 'addr', 'del', `${ROUTER}/32`, 'dev', 'eth0')
     assert.equal(await externalIp(lab, vips.key('waiting')), ROUTER)
