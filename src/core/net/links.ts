@@ -12,6 +12,7 @@ export interface Link {
   readonly flags: number
   /** Index of the bridge, bond or VRF that the link belongs to; 0: none. */
   readonly master: number
+  readonly isBridge?: true
 }
 
 export interface LinkAddress {

@@ -69,6 +69,8 @@ const tracedInterface = z.object({
   hasPorts: z.boolean(),
   /** Name of the sysctl, if it is 0. */
   forwardingOff: z.string().optional(),
+  /** Name of the sysctl, if this is a bridge whose packets pass the rules of IP (br_netfilter). */
+  bridgeNetfilter: z.string().optional(),
   /** The value in effect. */
   rpFilter: z.number(),
 })

@@ -81,7 +81,11 @@ function decodeMessage(type: number, body: Uint8Array): DecodedMessage {
   }
 }
 
-const IFLA = { address: 1, name: 3, master: 10, wireless: 11 } as const
+const IFLA = { address: 1, name: 3, master: 10, wireless: 11, linkInfo: 18 } as const
+const IFLA_INFO_KIND = 1
+
+const readName = (bytes: Uint8Array = new Uint8Array()): string =>
+  String.fromCharCode(...bytes.subarray(0, 15)).replace(/\0.*$/s, '')
 
 function decodeLink(type: number, body: Uint8Array): DecodedMessage {
   if (body.length < LINK_HEADER_LENGTH) return drop('netlinkTruncated')
@@ -95,15 +99,17 @@ function decodeLink(type: number, body: Uint8Array): DecodedMessage {
   // An event of a Wi-Fi driver, such as the end of a scan, without the other attributes of the link.
   if (attributes.value.has(IFLA.wireless)) return decoded(undefined)
   const mac = attributes.value.get(IFLA.address)
-  const name = attributes.value.get(IFLA.name) ?? new Uint8Array()
+  const info = decodeAttributes(attributes.value.get(IFLA.linkInfo) ?? new Uint8Array())
+  const isBridge = info.ok && readName(info.value.get(IFLA_INFO_KIND)) === 'bridge'
   return decoded({
     kind: 'link',
     link: {
       index,
-      name: String.fromCharCode(...name.subarray(0, 15)).replace(/\0.*$/s, ''),
+      name: readName(attributes.value.get(IFLA.name)),
       mac: mac?.length === 6 ? mac.slice() : undefined,
       flags: view.getUint32(8, true),
       master: readUint32(attributes.value.get(IFLA.master)) ?? 0,
+      ...(isBridge && { isBridge }),
     },
   })
 }

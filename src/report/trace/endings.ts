@@ -26,6 +26,7 @@ export function endAtGap(
     place: 'unknown',
     text: outcome ? `this machine ${OUTCOMES[outcome]}` : symptom,
     remedy: `check the rules of ${node}, where the packet was last seen, and then the way to ${pod ? `pod ${pod.name}` : 'the pods'} and back`,
+    suspects: ['network policies', 'return path'],
   })
 }
 
@@ -79,5 +80,6 @@ function checkRepeats(path: Path, steps: readonly NamedFinding[]): Verdict {
     remedy: unrouted
       ? `repair the route on ${node}: ip route get ${unrouted.ip}`
       : `check the rules of ${node}: nft list ruleset; iptables-save; conntrack -S`,
+    suspects: unrouted ? [] : ['network policies'],
   })
 }

@@ -157,10 +157,12 @@ function followSimilar(seen: Observations, flow: Flow, outcome: Outcome): Follow
   return stopped(steps, 'client', { place: 'unknown', text: 'this machine got no answer', remedy })
 }
 
+const isOpen = ({ steps }: Verdict): boolean => steps.some(({ status }) => status !== 'ok')
+
 /** A failure at a known place says the most. */
 function rank({ place, steps }: Verdict): number {
   if (place) return place === 'unknown' ? 1 : 0
-  return steps.some(({ status }) => status !== 'ok') ? 2 : 3
+  return isOpen({ steps }) ? 2 : 3
 }
 
 /** Returns the steps of the worst connection of one client, and one line about all. */
@@ -176,21 +178,28 @@ function summarize(seen: Observations, all: readonly Followed[]): Verdict {
         ),
       ),
     ].sort()
-  const { failed = [], other = [] } = Object.groupBy(all, ({ place }) =>
-    place ? 'failed' : 'other',
-  )
+  const {
+    failed = [],
+    open = [],
+    passing = [],
+  } = Object.groupBy(all, (it) => (it.place ? 'failed' : isOpen(it) ? 'open' : 'passing'))
+  const without = (some: readonly Followed[], worse: readonly Followed[]) => [
+    ...new Set(podsOf(some)).difference(new Set(podsOf(worse))),
+  ]
   const used = new Set(all.map(({ path }) => path?.pod?.ip))
   const unused = (seen.target.pods ?? []).filter(({ ip, serving }) => serving && !used.has(ip))
   const lists = {
     'failed on the way to or from': podsOf(failed),
-    'no fault seen with': podsOf(other),
+    'result open with': without(open, failed),
+    'no fault seen with': without(passing, [...failed, ...open]),
     'no connection seen to': path?.pod ? unused.map(({ name }) => name) : [],
   }
   const details = Object.entries(lists).flatMap(([title, pods]) =>
     pods.length > 0 ? `${title} ${formatList(pods)}` : [],
   )
   if (all.length === 1 && details.length <= 1) return { ...verdict, steps }
-  const text = `${countOf(all.length, 'connection')}, of which ${failed.length} failed; the steps of one follow`
-  const status = failed.length > 0 ? 'warning' : 'ok'
+  const inDoubt = open.length > 0 ? `, and ${open.length} had no clear result` : ''
+  const text = `${countOf(all.length, 'connection')}, of which ${failed.length} failed${inDoubt}; the steps of one follow`
+  const status = failed.length > 0 ? 'warning' : open.length > 0 ? 'unknown' : 'ok'
   return { ...verdict, steps: [{ name: 'tried', status, text, details }, ...steps] }
 }

@@ -1,4 +1,5 @@
 /** Explains a packet that has left a node, and did not arrive or got no answer. */
+import { findBridgeNetfilter } from './bridge-netfilter.ts'
 import { findIncoming } from './flows.ts'
 import {
   findGap,
@@ -32,6 +33,7 @@ function findStuck(path: Path, sent: SeenPacket): Stop | undefined {
   if (countPorts(path, sent) !== 0) return undefined
   const { node, interface: name } = sent
   const gap = findGap(path.seen, node, 'handshakes')
+  const isTranslated = gap === undefined && path.back.requests.includes(sent)
   return {
     ...(gap === undefined ? { place: 'node', node } : { place: 'unknown' }),
     text: `was not seen on any port of ${name} on ${node}`,
@@ -40,6 +42,7 @@ function findStuck(path: Path, sent: SeenPacket): Stop | undefined {
         'possible causes: a port is down, a rule of the bridge, or the packet must leave by the port on which it came',
     ],
     remedy: `check the ports and rules of ${name} on ${node}: bridge -d link; nft list ruleset`,
+    ...(isTranslated && findBridgeNetfilter(path, [{ ip: sent.destination }])),
   }
 }
 
@@ -54,8 +57,9 @@ export function explainLostBetween(path: Path, sent: SeenPacket, to: string): St
       ...stop,
       details: [
         `if ${name} is a tunnel, it hides where its packets are lost: in the firewall of ${node} or ${to}, or between them`,
+        'some network cards, such as vmxnet3 of vSphere, give tunneled packets a wrong checksum',
       ],
-      remedy: `check that ${name} of ${node} leads to ${to}, and that all firewalls let it pass; VXLAN uses UDP port 8472 or 4789`,
+      remedy: `allow the tunnel in all firewalls (VXLAN: UDP port 8472 or 4789), or disable its checksum offload on ${node}: ethtool -K ${name} tx-checksum-ip-generic off; also check that ${name} leads to ${to}`,
     }
   }
   if (findNodeByMac(seen, destinationMac) === to) {
@@ -114,6 +118,7 @@ export function explainNoReply(path: Path, sent: SeenPacket): Stop | undefined {
         'possible causes: no program listens on this port and address, or a firewall in the pod',
       ],
       remedy: `check that pod ${podName} listens on port ${port} of ${destination}, or correct targetPort`,
+      suspects: ['endpoints'],
     }
   }
   const ports = countPorts(path, sent)
@@ -125,6 +130,7 @@ export function explainNoReply(path: Path, sent: SeenPacket): Stop | undefined {
         `possible causes: the interface of the pod is down or detached, or a rule or neighbor entry on ${node}`,
       ],
       remedy: `check the link of pod ${podName} on ${node}: bridge link; ip neigh`,
+      suspects: ['network policies'],
     }
   }
   if (seen.target.protocol === 'UDP') return undefined
@@ -144,6 +150,7 @@ export function explainNoReply(path: Path, sent: SeenPacket): Stop | undefined {
       `${node} sent the request to ${sent.destinationMac || name}: the trace does not show whether the pod has this interface`,
     ],
     remedy: `check the program, the firewall and the routes in pod ${podName}`,
+    suspects: ['network policies'],
   }
 }
 
@@ -173,7 +180,7 @@ export function explainWayBack(path: Path, sent: SeenPacket): Stop {
         `the ways differ: either the route or neighbor entry on ${node} is wrong, or a device on the way drops packets`,
         ...(isStatic ? [`the neighbor entry on ${node} is static`] : []),
       ],
-      remedy: `check that ${node} replies through the host from which the request came: ip route get ${ip}; ip neigh`,
+      remedy: `let ${node} reply through the host from which the request came, since a stateful router or firewall drops a connection of which it sees only one way: ip route get ${ip}; ip neigh`,
     }
   }
   const devices =

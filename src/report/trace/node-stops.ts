@@ -1,6 +1,7 @@
 /** Explains a packet that came into a node, and did not leave it. */
 import { formatList } from '../../core/format-list.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
+import { findBridgeNetfilter } from './bridge-netfilter.ts'
 import { findOutgoing } from './flows.ts'
 import {
   findAnnouncers,
@@ -27,6 +28,17 @@ const inNode = (node: string, text: string, remedy: Remedy, ...details: string[]
 
 const checkRules = (node: string): Remedy =>
   `check the rules of ${node}: nft list ruleset; iptables-save`
+
+/** The trace shows no cause. */
+const inRules = (
+  node: string,
+  text: string,
+  suspects: readonly string[],
+  ...details: string[]
+): Stop => ({
+  ...inNode(node, text, checkRules(node), ...details),
+  suspects,
+})
 
 /** Returns a setting with which the kernel does not forward this packet. */
 function findSetting(seen: Observations, packet: SeenPacket): Stop | undefined {
@@ -174,10 +186,13 @@ export function explainNotProxied(path: Path): Stop {
   }
   const policyToo = pods.some((it) => it.node === node) ? ' or a NetworkPolicy' : ''
   const causes = `possible causes: a firewall${policyToo} on ${node}, or missing or outdated rules of kube-proxy for ${ip}`
-  return inNode(
+  // A bridge refuses nothing.
+  const bridge = describeRefusal(path, node) === '' && findBridgeNetfilter(path, pods)
+  if (bridge) return inNode(node, text, bridge.remedy, ...bridge.details, `other ${causes}`)
+  return inRules(
     node,
     text,
-    checkRules(node),
+    [...(policyToo ? ['network policies'] : []), 'return path'],
     causes,
     'a pod network with IPsec would hide this step',
   )
@@ -200,10 +215,10 @@ export function explainNotDelivered(path: Path, packet: SeenPacket): Stop {
   return (
     findSetting(seen, packet) ??
     findDeadEnd(seen, node, destination, 'podNetwork') ??
-    inNode(
+    inRules(
       node,
       `did not leave ${node} for the pod${describeRefusal(path, node)}`,
-      checkRules(node),
+      ['network policies'],
       `possible causes: a firewall on ${node}, or a NetworkPolicy that does not allow ${packet.source}`,
     )
   )
@@ -232,10 +247,10 @@ export function explainReplyDropped({ seen, atProxy, back, ip }: Path, packet: S
       isLast ? ip : packet.destination,
       isLast ? 'returnPath' : 'podNetwork',
     ) ??
-    inNode(
+    inRules(
       node,
       `did not leave ${node}`,
-      checkRules(node),
+      isLast ? ['return path'] : [],
       `possible causes: a firewall or a routing rule on ${node}`,
     )
   )

@@ -9,6 +9,9 @@ import type { Observations, Outcome, SeenPacket } from './observations.ts'
 import { OUTCOMES, namesOf, passed, stopped, undecided, withPort } from './verdict.ts'
 import type { Stop, Verdict } from './verdict.ts'
 
+/** Checks of `explain` whose failure keeps packets from the nodes. */
+const BEFORE_NODES = ['conflicts', 'neighbors', 'subnet']
+
 /** `outcome`: undefined if the plugin has only waited. `flow`: packets for other hosts that a switch has flooded. */
 export function explainNotArrived(seen: Observations, outcome?: Outcome, flow?: Flow): Verdict {
   const { request } = namesOf(seen.target)
@@ -47,6 +50,7 @@ export function explainNotArrived(seen: Observations, outcome?: Outcome, flow?: 
   return stopped([...describeNodePort(seen), ...steps], request, {
     place: outcome ? 'network' : 'unknown',
     text: `${text}; ${symptom}`,
+    suspects: isAnswered || steps.length > 0 ? ['conflicts'] : BEFORE_NODES,
     ...stop,
   })
 }
@@ -157,6 +161,11 @@ function judgeByClient(
   return stopped(steps, 'client', {
     place: 'unknown',
     text,
+    suspects: [
+      ...BEFORE_NODES,
+      'return path',
+      ...(reachesNodePort(seen) ? [] : ['network policies']),
+    ],
     remedy: reachesNodePort(seen)
       ? `check the routes, neighbor entries and filters for ${ip} from this machine to the node: a pod answers at the node port`
       : outcome === 'refused'

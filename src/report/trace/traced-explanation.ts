@@ -11,16 +11,18 @@ import type { Observations, TraceTarget } from './observations.ts'
 import { PLACES, withPort } from './verdict.ts'
 
 export interface TraceResult
-  extends Omit<ClientVerdict, 'steps'>, Pick<TraceTarget, 'ip' | 'port' | 'protocol'> {
+  extends Omit<ClientVerdict, 'steps' | 'suspects'>, Pick<TraceTarget, 'ip' | 'port' | 'protocol'> {
   readonly checks: readonly CheckResult[]
 }
 
 export interface TracedExplanation extends Explanation {
+  /** General advice for the place of the loss, if `advice` is about a likely cause in the objects. */
+  readonly otherwise?: string
   /** One for each address and client. */
   readonly traces: readonly TraceResult[]
 }
 
-function toTraceResults(seen: Observations): TraceResult[] {
+function toTraceResults(seen: Observations): (TraceResult & Pick<ClientVerdict, 'suspects'>)[] {
   const { service, ip, port, protocol } = seen.target
   return judgeTrace(seen).map(({ steps, node, ...verdict }) => {
     const isInNode = verdict.place === 'node' && node !== undefined
@@ -49,12 +51,18 @@ export function addTraces(
   const located = traces.filter(({ place }) => place !== 'unknown' && place !== 'announcement')
   const ofObjects =
     explanation.fix === undefined ? [] : [{ object: explanation.fix, remedy: explanation.advice }]
-  const [fix] = [
+  const suspects = (located[0] ?? traces.find(({ place }) => place))?.suspects ?? []
+  const isExplained = located.length === 0 && explanation.status === 'error'
+  const [known] = isExplained
+    ? []
+    : fixesOf(explanation.checks.filter(({ name }) => suspects.includes(name)))
+  const [general] = [
     ...fixesOf(located.flatMap(({ checks }) => checks)),
     ...(explanation.status === 'error' ? ofObjects : []),
     ...fixesOf(steps),
     ...ofObjects,
   ]
+  const fix = known ?? general
   const isProven = traces.every(
     ({ checks }) =>
       checks.at(-1)?.status === 'ok' &&
@@ -67,9 +75,7 @@ export function addTraces(
     ...skipped,
   ]
   const success = traces[0]?.protocol === 'TCP' ? 'the handshake works' : 'the Service answers'
-  const result = isProven
-    ? success
-    : 'no fault was seen, but the lines with "?" leave the result open'
+  const result = isProven ? success : 'the lines with "?" leave the result open'
   const { service, addresses, checks } = explanation
   return {
     service,
@@ -81,7 +87,8 @@ export function addTraces(
     advice: fix?.remedy ?? `${result}; not checked: ${notChecked.join(', ')}`,
     ...(fix && { fix: fix.object }),
     remedies: [...new Set([...(fix ? [fix.remedy] : []), ...explanation.remedies])],
-    traces,
+    ...(general && general.remedy !== fix?.remedy && { otherwise: general.remedy }),
+    traces: traces.map(({ suspects: _, ...trace }) => trace),
   }
 }
 
@@ -99,6 +106,7 @@ export function formatTraced({
   traces,
   advice,
   fix,
+  otherwise,
 }: TracedExplanation): StyledText {
   const isInNode = traces.some(({ place }) => place === 'node')
   return [
@@ -112,5 +120,6 @@ export function formatTraced({
         paragraph(`It stops ${node ? `in node ${node}` : PLACES[place]}.`),
     ]),
     fix === undefined ? paragraph(advice) : paragraph({ style: 'error', text: 'Fix: ' }, advice),
+    otherwise !== undefined && paragraph(`Otherwise: ${otherwise}`),
   ]
 }

@@ -25,9 +25,11 @@ export interface Stop {
   /** Its possible causes. */
   readonly details?: readonly string[]
   readonly remedy: Remedy
+  /** The remedy is only general advice. If one of these checks of `explain` has failed, its remedy comes first. */
+  readonly suspects?: readonly string[]
 }
 
-export interface Verdict extends Partial<Pick<Stop, 'place' | 'node'>> {
+export interface Verdict extends Partial<Pick<Stop, 'place' | 'node' | 'suspects'>> {
   readonly steps: readonly NamedFinding[]
 }
 
@@ -41,10 +43,11 @@ export const undecided = (name: string, text: string): NamedFinding => ({
 export const stopped = (
   steps: readonly NamedFinding[],
   name: string,
-  { place, node, ...finding }: Stop,
+  { place, node, suspects, ...finding }: Stop,
 ): Verdict => ({
   steps: [...steps, { name, status: 'error', ...finding }],
   place,
+  ...(suspects && { suspects }),
   ...(node !== undefined && { node }),
 })
 

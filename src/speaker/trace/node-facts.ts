@@ -33,13 +33,14 @@ export function readNodeFacts(
     macs: links.flatMap(({ mac }) => (mac ? formatMac(mac) : [])),
     interfaces: links
       .filter(({ name }) => used.has(name))
-      .map(({ name, index, master }) => ({
+      .map(({ name, index, master, isBridge }) => ({
         name,
         addresses: addresses
           .filter((it) => it.index === index || it.index === master)
           .map(({ ip }) => formatIp(ip)),
         hasPorts: links.some((it) => it.master === index),
         ...readSettings(family, name),
+        ...(isBridge && readBridgeNetfilter(family)),
       })),
     routes: parseIps(routed).flatMap((ip) => readRoute(ip, byIndex) ?? []),
   }
@@ -69,6 +70,12 @@ function readSettings(family: Family, name: string) {
     }),
     rpFilter: Math.max(...['all', name].map((it) => Number(read(it, 'rp_filter') ?? 0))),
   }
+}
+
+function readBridgeNetfilter(family: Family) {
+  const setting = `bridge-nf-call-${family === 4 ? 'ip' : 'ip6'}tables`
+  const isOn = readFileIfExists(`/proc/sys/net/bridge/${setting}`)?.toString().trim() === '1'
+  return isOn && { bridgeNetfilter: `net.bridge.${setting}` }
 }
 
 function readRoute(ip: Ip, links: Links): TracedRoute | undefined {

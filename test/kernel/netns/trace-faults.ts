@@ -46,7 +46,7 @@ const POD_BRIDGE: Change = [
   'ip link del cni0',
 ]
 /** The owner chooses the pods on b and c in turn. */
-const IN_TURN: Change = [
+export const IN_TURN: Change = [
   'a',
   `nft 'insert rule ip proxy services ip daddr ${VIP} dnat to numgen inc mod 2 map { 0 : 10.98.2.2, 1 : 10.98.3.2 }'`,
   'true',
@@ -89,7 +89,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'the node of the pod drops the reply': [{}, [dropsReplies('b')], 'node b', /SYN-ACK +did not leave b/],
   'the switch drops packets of pods': [{}, [onSwitch('ip saddr 10.98.2.2 drop')], 'podNetwork', /SYN-ACK +did not arrive at a/],
   'the owner drops the reply': [{}, [dropsReplies('a')], 'node a', /SYN-ACK +did not leave a/],
-  'the reply takes another way': [ROUTED, [OTHER_WAY_BACK], 'returnPath', /came to a on eth0 from .*left a on eth1 to .*gateway 10.96.0.1/],
+  'the reply takes another way': [ROUTED, [OTHER_WAY_BACK], 'returnPath', /came to a on eth0 from .*left a on eth1 to .*gateway 10.96.0.1.*Fix: [^\n]*stateful router/s],
   'the router drops the reply': [ROUTED, [dropsReplies('router')], 'returnPath', /both ways are the same/],
   'the router drops the ACK': [{ ...ROUTED, ...ANSWERED }, [rule('router', 'forward', 'tcp flags == ack drop')], 'network', /although this machine got the SYN-ACK/],
   'the node of the pod drops the ACK': [{ ...ANSWERED, holdMs: 2500 }, [rule('b', 'forward', 'tcp flags == ack drop')], 'node b', /repeats its SYN-ACK/],
@@ -103,7 +103,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'UDP: the pod refuses it': [{ ...UDP, ...ANSWERED }, [rule('pod-b', 'input', 'udp dport 80 reject')], 'pod', /with an ICMP error/],
   'UDP: the node of the pod drops it': [UDP, [drops('b')], 'node b', /datagram +did not leave b/],
   'VXLAN: no fault': [ANSWERED, VXLAN, 'none', /left a on vx.*arrived at b on vx.*ACK +arrived/s],
-  'VXLAN: a firewall drops the tunnel': [{}, [...VXLAN, rule('b', 'input', 'udp dport 8472 drop')], 'podNetwork', /if vx is a tunnel, it hides/],
+  'VXLAN: a firewall drops the tunnel': [{}, [...VXLAN, rule('b', 'input', 'udp dport 8472 drop')], 'podNetwork', /if vx is a tunnel, it hides.*Fix: .*checksum offload.*ethtool -K vx/s],
   'BGP: no fault': [{ ...ROUTED, ...ANSWERED, bgp: true }, [], 'none', /of 10.97.0.2 arrived at a.*ACK +arrived/s],
   'BGP: the router has no route': [{ ...ROUTED, bgp: true }, [['router', `ip rule add to ${VIP} blackhole`, `ip rule del to ${VIP}`]], 'network', /has installed the BGP route/],
   'BGP: the client asks by ARP': [{ bgp: true }, [], 'announcement', /only BGP announces it/],

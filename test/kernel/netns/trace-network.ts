@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, afterEach, before } from 'node:test'
 import { localRequest } from '../../../src/adapters/http/local-request.ts'
+import type { CheckResult } from '../../../src/report/explain/check-result.ts'
 import { renderText } from '../../../src/report/text/text.ts'
 import type { Observations } from '../../../src/report/trace/observations.ts'
 import { addTraces, formatTraced } from '../../../src/report/trace/traced-explanation.ts'
@@ -119,9 +120,12 @@ export async function connectFrom(host = 'local'): Promise<Observations> {
 }
 
 /** Returns the output of the plugin, and the place of the first verdict: `node a`, `pod`, or `none`. */
-export function judge(...observations: readonly Observations[]): { text: string; place: string } {
-  const objects = { service: 'default/web', addresses: [], checks: [], advice: '', remedies: [] }
-  const traced = addTraces({ ...objects, status: 'ok' }, observations, [])
+export function judge(
+  seen: Observations,
+  checks: readonly CheckResult[] = [],
+): { text: string; place: string } {
+  const objects = { service: 'default/web', addresses: [], checks, advice: '', remedies: [] }
+  const traced = addTraces({ ...objects, status: 'ok' }, [seen], [])
   const { place = 'none', node = '' } = traced.traces[0] ?? {}
   return { text: renderText(formatTraced(traced)), place: `${place} ${node}`.trim() }
 }

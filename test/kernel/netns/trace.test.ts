@@ -9,11 +9,12 @@ import type { Observations } from '../../../src/report/trace/observations.ts'
 import { run } from '../../../tools/host/processes.ts'
 import { until } from '../../support/lab/until.ts'
 import { AllNodesSpeakers } from './all-nodes-speakers.ts'
-import { NODES, VIPS, addBridge, exec, inHost } from './forwarding-network.ts'
+import { NODES, VIPS, addBridge, exec, inHost, macOf } from './forwarding-network.ts'
 import { request, start } from './forwarding-nodes.ts'
 import { script } from './packet-namespaces.ts'
-import { ANSWERED, FAULTS, drops } from './trace-faults.ts'
+import { ANSWERED, FAULTS, IN_TURN, drops } from './trace-faults.ts'
 import {
+  added,
   change,
   connectFrom,
   createTracedNodes,
@@ -21,6 +22,7 @@ import {
   onSwitch,
   rule,
   stage,
+  sysctl,
   undoChanges,
 } from './trace-network.ts'
 import { SPEAKER_PORT, speakersOf, targetOf } from './trace-scene.ts'
@@ -69,6 +71,48 @@ test('netns/trace: the connection of another client is no all-clear', async () =
     })
   assert.equal(judgeWith('timeout').place, 'network')
   assert.match(judgeWith('answered').text, /\? +NAT.*result open/s)
+})
+
+const warningOf = (name: string) =>
+  ({
+    name,
+    status: 'warning',
+    text: '',
+    fix: { object: '', remedy: `correct the ${name}` },
+  }) as const
+
+test('netns/trace: hints: a warning that explains the loss comes before general advice', async () => {
+  const warnings = ['annotations', 'network policies'].map(warningOf)
+  await stage({}, [drops('b')])
+  const seen = await connectFrom()
+  assert.match(
+    judge(seen, warnings).text,
+    /Fix: correct the network policies\n+Otherwise: check the rules of b/,
+  )
+  assert.match(judge(seen, warnings.slice(0, 1)).text, /Fix: check the rules of b/)
+  await change(sysctl('b', 'net.ipv4.conf.eth0.forwarding', 0))
+  assert.match(judge(await connectFrom(), warnings).text, /Fix: run `sysctl/)
+})
+
+test('netns/trace: hints: no summary says "no fault" about a pod that does not reply', async () => {
+  await stage({ protocol: 'UDP', pods: ['b', 'c'] }, [
+    drops('pod-b', 'input'),
+    drops('pod-c', 'input'),
+  ])
+  const { text } = judge(await connectFrom())
+  assert.match(text, /\? +tried.*result open with web-.*did not come from the pod/s)
+  assert.doesNotMatch(text, /no fault/)
+})
+
+test('netns/trace: hints: no summary says "no fault" about a pod that loses some connections', async () => {
+  const everyOther = rule(
+    'pod-b',
+    'input',
+    'tcp flags syn numgen inc mod 2 0 reject with tcp reset',
+  )
+  await stage({ ...ANSWERED, pods: ['b', 'c'] }, [everyOther, IN_TURN])
+  const { text } = judge(await connectFrom())
+  assert.match(text, /to or from web-b on b\s+no fault seen with web-c on c\n/)
 })
 
 async function watch(scene: Scene, action: () => Promise<unknown>): Promise<Observations> {
@@ -157,5 +201,14 @@ test('netns/trace: the interface of the owner is a bridge', async () => {
   await undoChanges()
   // Without hairpin mode, the bridge sends no translated packet back through its only port.
   await stage({})
-  assertVerdict(await connectFrom(), 'node a', /not seen on any port of eth0/)
+  assertVerdict(await connectFrom(), 'node a', /not seen on any port of eth0.*Fix: .*br_netfilter/s)
+  // With a known neighbor, the packet does not even appear on the bridge.
+  await change(added('a', 'neigh', `10.98.0.2 lladdr ${macOf('b')} dev eth0`))
+  assertVerdict(
+    await connectFrom(),
+    'node a',
+    /did not leave a.*Fix: .*bridge-nf-call-iptables=0.*br_netfilter/s,
+  )
+  await change(sysctl('a', 'net.bridge.bridge-nf-call-iptables', 0), drops('a'))
+  assertVerdict(await connectFrom(), 'node a', /Fix: check the rules of a/)
 })
