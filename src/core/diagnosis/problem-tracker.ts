@@ -67,6 +67,11 @@ export class ProblemTracker {
     })
   }
 
+  /** Ends problems that an observation has disproved, without the usual wait. Call it just before `update`. */
+  end(reason: ProblemReason, subjects: readonly string[]): void {
+    for (const subject of subjects) this.#reasons.get(reason)?.occurrences.delete(subject)
+  }
+
   get activeProblems(): ActiveProblem[] {
     return [...this.#reasons].map(([reason, { occurrences }]) => {
       const sorted = sortBySubject(occurrences)

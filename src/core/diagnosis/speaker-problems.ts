@@ -46,10 +46,7 @@ export interface Observations {
 export function findSpeakerProblems(observations: Observations): SpeakerProblem[] {
   const { speakers, gossipFaults, secretEmpty, ofNode = [], outdated = [] } = observations
   const nodes = new Map(speakers.map(({ address, node }) => [address, node]))
-  const peerName = (address: string) => {
-    const node = nodes.get(address)
-    return node === undefined ? address : `${node} (${address})`
-  }
+  const peerName = (address: string) => formatPeer(address, nodes.get(address))
   const blockedPorts = speakers
     .filter((speaker) => isBlocked(speaker, observations))
     .map(({ address }): SpeakerProblem => {
@@ -75,6 +72,18 @@ export function findSpeakerProblems(observations: Observations): SpeakerProblem[
     ...(secretEmpty ? [notEncrypted] : []),
   ]
 }
+
+const formatPeer = (address: string, node: string | undefined): string =>
+  node === undefined ? address : `${node} (${address})`
+
+/** Returns the speakers whose gossip port accepts connections, as subjects of problems. */
+export const findOpenPorts = (
+  speakers: readonly Pod[],
+  tcpPorts: Observations['tcpPorts'],
+): string[] =>
+  speakers.flatMap(({ address, node }) =>
+    tcpPorts.get(address)?.state === 'open' ? formatPeer(address, node) : [],
+  )
 
 const FAULT_REASONS = {
   udpBlocked: 'GossipUDPBlocked',

@@ -5,7 +5,7 @@
 import type { TcpPortState } from '../../adapters/sockets/tcp-port-probe.ts'
 import { ProblemTracker } from '../../core/diagnosis/problem-tracker.ts'
 import type { ActiveProblem } from '../../core/diagnosis/problem-tracker.ts'
-import { findSpeakerProblems } from '../../core/diagnosis/speaker-problems.ts'
+import { findOpenPorts, findSpeakerProblems } from '../../core/diagnosis/speaker-problems.ts'
 import type { NetworkProblem } from '../../core/config/crd/configuration-state.ts'
 import type { ProblemReason, SpeakerProblem } from '../../core/diagnosis/speaker-problems.ts'
 import type { Pod } from '../../core/config/model.ts'
@@ -66,6 +66,7 @@ export class Diagnosis {
   setMembers(addresses: ReadonlySet<string>): void {
     const now = this.#deps.clock.now()
     for (const address of this.#members) this.#lastMemberAt.set(address, now)
+    for (const address of addresses.difference(this.#members)) this.#ports.recheck(address)
     this.#members = addresses
   }
 
@@ -90,10 +91,12 @@ export class Diagnosis {
   #check(): void {
     const { clock, log, recordEvent, publish, secretEmpty } = this.#deps
     const now = clock.now()
+    const tcpPorts = this.#ports.states(now)
+    this.#tracker.end('GossipPortBlocked', findOpenPorts(this.#speakers, tcpPorts))
     const problems = findSpeakerProblems({
       speakers: this.#speakers,
       gossipFaults: this.#gossipFaults,
-      tcpPorts: this.#ports.states(now),
+      tcpPorts,
       lastMemberMs: (address) => this.#lastMemberMs(address, now),
       secretEmpty,
       outdated: this.#outdated,

@@ -66,3 +66,17 @@ test('speaker/port-check: forgets removed addresses, and stops when closed', asy
   await clock.advance(60_000)
   assert.deepEqual(probed, [])
 })
+
+test('speaker/port-check: after a return, a closed port counts again only if a new probe fails', async () => {
+  const { clock, closed, check, states } = setUp('a', 'b')
+  closed.add('a').add('b')
+  await clock.advance(13_000)
+  closed.delete('a')
+  for (const address of ['a', 'b']) check.recheck(address)
+  assert.deepEqual(states(), {})
+  await clock.advance(1)
+  assert.deepEqual(states(), {
+    a: { state: 'open', durationMs: 1 },
+    b: { state: 'silent', durationMs: 10_001 },
+  })
+})

@@ -10,10 +10,19 @@ const ROUND_INTERVAL_MS = 3000
 /** Limit of closed ports per round; the others follow in the next rounds. */
 const MAX_CLOSED_PER_ROUND = 16
 
+interface Port {
+  readonly state: TcpPortState
+  readonly since: number
+  /** Start of the probe. An earlier one that ends later does not count. */
+  readonly probedAt: number
+  /** That probe still runs: the state is from before the return of the speaker. */
+  readonly isOutdated?: true
+}
+
 export class PortCheck {
   readonly #clock: Clock
   readonly #probePort: (address: string) => Promise<TcpPortState>
-  readonly #ports = new Map<string, { readonly state: TcpPortState; readonly since: number }>()
+  readonly #ports = new Map<string, Port>()
   /** Next to probe first. */
   #addresses: readonly string[] = []
 
@@ -32,13 +41,20 @@ export class PortCheck {
     this.#addresses = [...new Set([...known, ...addresses])]
   }
 
+  /** The speaker is a member again. If its port was closed, it has no state until a new probe has ended. */
+  recheck(address: string): void {
+    const port = this.#ports.get(address)
+    if (!port || port.state === 'open') return
+    this.#ports.set(address, { ...port, probedAt: this.#clock.now(), isOutdated: true })
+    void this.#probe(address)
+  }
+
   /** By address. */
   states(now: number): Map<string, TcpPortStatus> {
     return new Map(
-      [...this.#ports].map(([address, { state, since }]) => [
-        address,
-        { state, durationMs: now - since },
-      ]),
+      [...this.#ports]
+        .filter(([, { isOutdated }]) => !isOutdated)
+        .map(([address, { state, since }]) => [address, { state, durationMs: now - since }]),
     )
   }
 
@@ -50,16 +66,16 @@ export class PortCheck {
       ...this.#addresses.filter(isOpen).slice(0, 1),
     ]
     this.#addresses = [...this.#addresses.filter((it) => !batch.includes(it)), ...batch]
-    const startedAt = this.#clock.now()
-    await Promise.all(
-      batch.map(async (address) => {
-        const state = await this.#probePort(address)
-        if (!this.#addresses.includes(address)) return
-        const previous = this.#ports.get(address)
-        const unchanged = previous && (previous.state === 'open') === (state === 'open')
-        this.#ports.set(address, { state, since: unchanged ? previous.since : startedAt })
-      }),
-    )
+    await Promise.all(batch.map((address) => this.#probe(address)))
     this.#clock.after(ROUND_INTERVAL_MS, () => void this.#probeRound())
+  }
+
+  async #probe(address: string): Promise<void> {
+    const probedAt = this.#clock.now()
+    const state = await this.#probePort(address)
+    const previous = this.#ports.get(address)
+    if (!this.#addresses.includes(address) || probedAt < (previous?.probedAt ?? probedAt)) return
+    const unchanged = previous && (previous.state === 'open') === (state === 'open')
+    this.#ports.set(address, { state, since: unchanged ? previous.since : probedAt, probedAt })
   }
 }

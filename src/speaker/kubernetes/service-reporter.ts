@@ -71,6 +71,8 @@ export class ServiceReporter {
   /** Of two nodes, the other one may have failed. Of more, this one has: its takeovers never happened for clients. */
   #isOutnumbered = false
   readonly #announced = new Set<string>()
+  /** By Service: time of the takeover in its last event. */
+  readonly #recordedTakeovers = new Map<string, number>()
   readonly #interfaceReports: ReturnType<typeof delayReports>
   readonly #takeoverTimeouts: ReturnType<typeof delayReports>
   /** Services whose details of the takeover are overdue. */
@@ -102,6 +104,7 @@ export class ServiceReporter {
   }
 
   setCandidates({ changed, removed }: CandidateChanges): void {
+    for (const service of removed) this.#recordedTakeovers.delete(service)
     for (const service of removed) this.#candidates.delete(service)
     for (const { service, candidates } of changed) this.#candidates.set(service, candidates)
     this.#update([...removed, ...changed.map(({ service }) => service)])
@@ -258,7 +261,10 @@ export class ServiceReporter {
   }
 
   /** The message starts with MetalLB's text. */
-  #recordAssigned({ service, why, takeover }: OwnerView): void {
+  #recordAssigned({ service, why, takeover: last }: OwnerView): void {
+    // When its link returns, this node announces again. The history would show the old takeover as a new outage.
+    const takeover = last?.since === this.#recordedTakeovers.get(service) ? undefined : last
+    if (takeover) this.#recordedTakeovers.set(service, takeover.since)
     const details = takeover ? `; ${describeTakeover(takeover)}` : ''
     const message = `announcing from node "${this.#options.self}" with protocol "layer2": ${why}${details}`
     const { cause, from, outageMs } = takeover ?? {}

@@ -52,7 +52,7 @@ function toggleCable(cluster: SimulatedCluster): void {
   if (cluster.cutNode !== undefined) {
     console.log(`\nThe cable of ${cluster.cutNode} is back.`)
     console.log(
-      'The addresses stay where they are. The dashboard can need a minute to show the node as ready.',
+      'Addresses can return to it. The dashboard can need a minute to show the node as ready.',
     )
     return cluster.reconnect()
   }
