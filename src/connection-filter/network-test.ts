@@ -3,14 +3,17 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { findOwnAddress } from '../adapters/sockets/interface-addresses.ts'
+import { sendSyns } from '../adapters/sockets/send-syns.ts'
 import {
   CONTROL_PORTS,
   LIST_RETURNED,
+  LIST_RETURNED_SEGMENTS,
   TEST_PAYLOAD,
   replaceTestedNodes,
 } from '../core/data-path/network-test.ts'
 import type { TestResults } from '../core/data-path/network-test.ts'
-import { parseStoredNumbers } from '../core/data-path/stored-routes.ts'
+import { HANDSHAKES, SEGMENT_TTLS, judgeHandshakes } from '../core/data-path/one-sided-test.ts'
+import { parseStoredNumbers, parseStoredPairs } from '../core/data-path/stored-routes.ts'
 import type { Marks } from '../core/data-path/tee-rules.ts'
 import { formatIp } from '../core/net/ip.ts'
 import { runScript, runTool } from './run-tool.ts'
@@ -24,32 +27,42 @@ export async function testNetwork(
 ): Promise<TestResults> {
   const nodes = addresses.flatMap((to) => {
     const own = findOwnAddress(to)
-    return own ? { from: formatIp(own.address), to } : []
+    return own ? { own: own.address, from: formatIp(own.address), to } : []
   })
   if (nodes.length === 0) return { reached: [], dropped: [] }
   await runScript(replaceTestedNodes(nodes, marks))
   const families = nodes.map(({ to }) => (to.includes(':') ? 'ip6' : 'ip'))
-  const listings = LIST_RETURNED.filter((args) => families.some((it) => args.includes(it)))
+  const list = async (commands: readonly string[][]) => {
+    const needed = commands.filter((args) => families.some((it) => args.includes(it)))
+    return Promise.all(needed.map(async (args) => (await runTool('nft', args)).output))
+  }
   const returned = new Set<number>()
+  let handshakes: readonly ReturnType<typeof judgeHandshakes>[] = []
   const isReached = (_: unknown, i: number) => returned.has(i + 1)
+  const isDone = (i: number) => returned.has(i + 1) && (handshakes[i] ?? 'passed') === 'passed'
   for (const [round, waitMs] of WAITS_MS.entries()) {
-    for (const [i, { from, to }] of nodes.entries()) {
-      if (returned.has(i + 1)) continue
+    for (const [i, { own, from, to }] of nodes.entries()) {
+      if (isDone(i)) continue
       // First: rules that are there for the control packet are there for the test packet, too.
-      if (round > 0) await send(to, CONTROL_PORTS + i + 1)
+      if (round > 0 && !returned.has(i + 1)) await send(to, CONTROL_PORTS + i + 1)
+      for (let n = 0; n < HANDSHAKES; n++)
+        sendSyns(own, CONTROL_PORTS + i + 1, [SEGMENT_TTLS.syn, SEGMENT_TTLS.ack])
       await send(from, i + 1)
     }
     await delay(waitMs)
-    const lists = await Promise.all(listings.map((args) => runTool('nft', args)))
-    for (const { output } of lists) {
-      for (const port of parseStoredNumbers(output)) returned.add(port)
-    }
-    if (nodes.every(isReached)) break
+    for (const port of (await list(LIST_RETURNED)).flatMap(parseStoredNumbers)) returned.add(port)
+    // Sent before the test packet, and read after it: no need to wait for a node that returns only that one.
+    const segments = (await list(LIST_RETURNED_SEGMENTS)).flatMap(parseStoredPairs)
+    handshakes = nodes.map((_, i) => judgeHandshakes(segments, CONTROL_PORTS + i + 1))
+    if (nodes.every((_, i) => isDone(i))) break
   }
   const tested = nodes.map(({ to }) => to)
+  const passed = tested.filter((_, i) => handshakes[i] === 'passed')
+  const dropped = tested.filter((_, i) => handshakes[i] === 'dropped')
   return {
     reached: tested.filter(isReached),
     dropped: tested.filter((it, i) => !isReached(it, i) && returned.has(CONTROL_PORTS + i + 1)),
+    ...(passed.length + dropped.length > 0 && { oneSided: { passed, dropped } }),
   }
 }
 

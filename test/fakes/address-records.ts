@@ -7,6 +7,7 @@ export const NAMED_HOPS: StepInputs['hops'] = {
   find: (_, node) => node,
   findUnnamed: (hop) => hop,
   isNeighbor: () => true,
+  hasFirewall: () => false,
 }
 
 export class TestRecords extends AddressRecords {

@@ -43,6 +43,8 @@ export function setUp(stored: readonly string[] = []) {
     /** Addresses of nodes without rules. */
     silent: [] as string[],
     filtered: [] as string[],
+    /** Result of the handshakes with all reached nodes. */
+    oneSided: 'passed' as 'passed' | 'dropped' | 'none',
   }
   const fail = () => Promise.reject(Object.assign(new Error(state.error), { code: state.code }))
   const client = new ForwardingClient({
@@ -67,9 +69,11 @@ export function setUp(stored: readonly string[] = []) {
     testNodes: (addresses) =>
       new Promise((resolve) => {
         const reached = addresses.filter((it) => ![...state.filtered, ...state.silent].includes(it))
-        if (state.testMs > 0)
-          clock.after(state.testMs, () => resolve({ reached, dropped: state.filtered }))
-        else resolve({ reached, dropped: state.filtered })
+        const having = (result: string) => (state.oneSided === result ? reached : [])
+        const oneSided = { passed: having('passed'), dropped: having('dropped') }
+        const results = { reached, dropped: state.filtered, oneSided }
+        if (state.testMs > 0) clock.after(state.testMs, () => resolve(results))
+        else resolve(results)
       }),
     countConnections: (ips) => Promise.resolve(ips.length),
     subnetsOf(name) {

@@ -58,6 +58,11 @@ export class AddressBuckets {
     return this.#next?.at ?? Infinity
   }
 
+  /** The nodes that get new connections. */
+  get serving(): string[] {
+    return [...new Set(this.#current)]
+  }
+
   /** Gives all buckets to the owner at once. */
   startAt(owner: string, now: number): void {
     this.#current = fillBuckets(owner)

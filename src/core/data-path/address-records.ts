@@ -95,7 +95,7 @@ export interface StepInputs {
   readonly withoutUdp?: ReadonlySet<string>
   /** Names of the nodes by address. Undefined: the nodes without a name are no longer awaited. */
   readonly names?: ReadonlyMap<string, string> | undefined
-  readonly hops: Pick<NextHops, 'find' | 'findUnnamed' | 'isNeighbor'>
+  readonly hops: Pick<NextHops, 'find' | 'findUnnamed' | 'isNeighbor' | 'hasFirewall'>
 }
 
 export interface Plan extends Pick<ForwardingTable, 'routes' | 'allNodes'> {
@@ -240,6 +240,7 @@ export class AddressRecords {
         continue
       }
       this.#moveBuckets(
+        ip,
         record,
         record.place.is === 'placed' ? byIp.get(ip) : undefined,
         { hops, returned },
@@ -302,6 +303,7 @@ export class AddressRecords {
 
   /** Without an owner, the buckets keep their nodes: clients still send to the last one. */
   #moveBuckets(
+    ip: string,
     record: AddressRecord,
     address: WeightedAddress | undefined,
     { hops, returned }: Required<Pick<StepInputs, 'hops' | 'returned'>>,
@@ -315,6 +317,9 @@ export class AddressRecords {
         record.buckets?.catchUp(weights, address?.absent ?? [], now)
       if (use.is !== 'used') record.use = { is: 'used', since: now }
       if (address) record.buckets ??= new AddressBuckets(this.#self, () => history.copy())
+      // At once, also after a move: until the switch, the owner would pass new connections into the firewall.
+      if (record.buckets?.serving.some((it) => it !== owner && hops.hasFirewall(ip, it)))
+        record.buckets.startAt(owner, now)
     }
     if (owner !== undefined)
       record.buckets?.assign(owner, weights, { dead: this.#dead, returned }, now)
@@ -322,11 +327,16 @@ export class AddressRecords {
     record.buckets?.advance(now)
   }
 
-  /** Leaves out the nodes to which an owner cannot pass packets. */
+  /**
+   * Leaves out the nodes to which an owner cannot pass packets. With a firewall before any node, the owner serves alone: that node
+   * finds it on the way to all others, so only this rule gives all speakers the same buckets.
+   */
   #findWeights(address: WeightedAddress | undefined, hops: StepInputs['hops']): Weights {
     if (!address) return new Map()
     const { ip, weights } = address
-    return new Map([...weights].filter(([it]) => this.#isAlive(it) && hops.isNeighbor(ip, it)))
+    const usable = [...weights].filter(([it]) => this.#isAlive(it) && hops.isNeighbor(ip, it))
+    const behindFirewall = usable.filter(([it]) => hops.hasFirewall(ip, it))
+    return new Map(behindFirewall.length > 0 ? [] : usable)
   }
 
   /** An address keeps its place as long as a Service requests one. */

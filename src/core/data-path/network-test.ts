@@ -13,6 +13,7 @@
  * network that drops packets.
  */
 import * as z from 'zod'
+import { RETURNED_SEGMENTS, oneSidedRules } from './one-sided-test.ts'
 import { FAMILIES, LIFETIME_S, TABLE, isOf, replaceElements } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
 import { markBy } from './tee-rules.ts'
@@ -32,11 +33,15 @@ export const CONTROL_PORTS = 61000
 /** Source port of a control packet on its way back. */
 const RETURN_PORT = 9
 
+const addresses = z.array(z.string()).readonly()
+
 /** Addresses of nodes. From those in neither list, nothing has come back. */
 export const testResults = z.object({
-  reached: z.array(z.string()).readonly(),
+  reached: addresses,
   /** Only the control packet has come back. */
-  dropped: z.array(z.string()).readonly(),
+  dropped: addresses,
+  /** See one-sided-test.ts. Absent without any result, as with former releases. */
+  oneSided: z.object({ passed: addresses, dropped: addresses }).optional(),
 })
 export type TestResults = Readonly<z.infer<typeof testResults>>
 
@@ -50,33 +55,42 @@ export interface TestedNode {
   readonly to: string
 }
 
-export function testChains({ family }: Family, marks?: Marks): Chain[] {
+export function testChains(words: Family, marks?: Marks): Chain[] {
+  const { family } = words
   const source = SOURCES[family]
-  const send = marks
-    ? `${markBy('tested', 'udp dport')} accept`
-    : 'dup to udp dport map @tested drop'
+  const sendBy = (port: string) =>
+    marks ? `${markBy('tested', port)} accept` : `dup to ${port} map @tested drop`
   const back = RETURN_ADDRESSES[family]
   const isTest = `${IS_TEST} ${family} saddr ${source} ether saddr @${NODE_MACS}`
   const isControl = `${IS_TEST} udp dport > ${CONTROL_PORTS} ether saddr @${NODE_MACS}`
   const swap = `${family} saddr set ${family} daddr ${family} daddr set ether saddr map @${NODES_MAP}`
   // A busy node reads the set late. Each test empties it first.
   const record = `update @returned { udp dport timeout ${LIFETIME_S}s } drop`
+  const tcp = oneSidedRules(words, {
+    source,
+    back,
+    ports: CONTROL_PORTS,
+    send: sendBy('tcp dport'),
+  })
   return [
     {
       name: 'send-tests',
       hook: 'filter hook prerouting priority raw - 1',
       rules: [
+        ['iifname != "lo" accept', 'no test packet of this node'],
         [
-          `iifname "lo" ${IS_TEST} ${family} saddr set ${source} ${send}`,
+          `${IS_TEST} ${family} saddr set ${source} ${sendBy('udp dport')}`,
           'does the network carry packets of clients between nodes?',
         ],
+        ...tcp.sending,
       ],
     },
     {
       name: 'return-tests',
       hook: 'filter hook prerouting priority raw',
       rules: [
-        ['meta l4proto != udp accept', 'no test packet'],
+        [`meta l4proto != udp ${family} saddr != ${source} accept`, 'no test packet'],
+        ...tcp.returning,
         [`${isTest} ${family} daddr ${back} ${record}`, 'the test packet has come back'],
         [`${isTest} ${family} daddr @test-addresses ${record}`, 'the same, from a former release'],
         [
@@ -94,10 +108,12 @@ export function testChains({ family }: Family, marks?: Marks): Chain[] {
   ]
 }
 
+const listSet = (name: string) =>
+  FAMILIES.map(({ family }) => ['-j', 'list', 'set', family, TABLE, name])
+
 /** Commands whose output has the ports of the packets that have come back. */
-export const LIST_RETURNED = FAMILIES.map(({ family }) => [
-  ...['-j', 'list', 'set', family, TABLE, 'returned'],
-])
+export const LIST_RETURNED = listSet('returned')
+export const LIST_RETURNED_SEGMENTS = listSet(RETURNED_SEGMENTS.name)
 
 /** Returns a script. The number of a node is its place in the list, from 1. */
 export const replaceTestedNodes = (nodes: readonly TestedNode[], marks?: Marks): string =>
@@ -119,7 +135,9 @@ function testElements(words: Family, nodes: readonly TestedNode[], marks?: Marks
     kind: 'map',
     name,
     type: `type inet_service : ${type};`,
-    values: nodes.flatMap(({ to }, i) => (isOwn(to) ? `${i + 1} : ${valueOf(to)}` : [])),
+    values: nodes.flatMap(({ to }, i) =>
+      isOwn(to) ? [i + 1, CONTROL_PORTS + i + 1].map((port) => `${port} : ${valueOf(to)}`) : [],
+    ),
   })
   return [
     { kind: 'set', name: 'test-addresses', type: `type ${address};`, values: from },
@@ -129,6 +147,7 @@ function testElements(words: Family, nodes: readonly TestedNode[], marks?: Marks
       type: 'type inet_service; flags dynamic,timeout;',
       values: [],
     },
+    RETURNED_SEGMENTS,
     map('tested', address, (node) => node),
     ...(marks ? [map('tested-marks', 'mark', (node) => marks.of(node))] : []),
   ]

@@ -13,6 +13,8 @@ export interface Neighborhood {
   readonly subnets: readonly IpRange[]
   /** The network carries packets of clients to this address (tested-nodes.ts). */
   readonly isUsable: (address: string, node: string) => boolean
+  /** It drops connections whose replies take another way. Default: false. */
+  readonly dropsOneSided?: (address: string) => boolean
 }
 
 /** Common to the VIPs in the same subnets. */
@@ -28,7 +30,7 @@ export class NextHops {
   readonly #neighborhood: Neighborhood
   readonly #segments = new Map<string, Segment>()
   readonly #byVip = new Map<string, Segment>()
-  /** Names of the nodes that `find` has looked up, by address. */
+  /** Names of the nodes that the plan depends on, by address. */
   readonly nodes = new Map<string, string>()
 
   constructor(neighborhood: Neighborhood) {
@@ -52,6 +54,15 @@ export class NextHops {
   /** Returns whether the node has an address on the segment of the VIP. */
   isNeighbor(vip: string, node: string): boolean {
     return this.#findOnSegment(vip, node) !== undefined
+  }
+
+  /** Returns whether a stateful firewall would drop new connections to the VIP that this node passes to the other one. */
+  hasFirewall(vip: string, node: string): boolean {
+    const hop = this.#findOnSegment(vip, node)
+    if (hop === undefined || !this.#neighborhood.dropsOneSided?.(hop)) return false
+    // Its tests must go on, although it gets no bucket.
+    this.nodes.set(hop, node)
+    return true
   }
 
   /** A router between the nodes would send the packet to the owner of the VIP. */

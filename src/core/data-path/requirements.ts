@@ -54,6 +54,7 @@ export type AbsenceCause =
   | 'apiServer'
   | 'replaced'
   | 'forwarding'
+  | 'firewall'
 
 export interface AllNodesInactive {
   /** Addresses without a place (address-records.ts). */
@@ -89,9 +90,14 @@ const ABSENCES: Readonly<Record<AbsenceCause, (node: string) => Advice>> = {
     text: 'connection forwarding does not work there',
     remedy: `repair it as kubectl bellwether explain node/${node} says`,
   }),
+  firewall: () => ({
+    text: 'a stateful firewall between the nodes drops connections whose replies it does not see, so the owner serves alone',
+    remedy:
+      'allow invalid packets in the firewall of the hypervisors (Proxmox: nf_conntrack_allow_invalid: 1), or set the annotation bellwether.io/all-nodes to false',
+  }),
 }
 
-/** Returns the first cause. `noForwarding`: why this node has no connection forwarding. */
+/** Returns the cause that affects all nodes, or else the first one. `noForwarding`: why this node has no connection forwarding. */
 export function explainNoAllNodes(
   { waiting, nodes, causes }: AllNodesInactive,
   noForwarding?: Advice,
@@ -102,7 +108,7 @@ export function explainNoAllNodes(
       remedy: 'set the annotation bellwether.io/all-nodes of other Services to false',
     }
   }
-  const [cause = 'forwarding'] = causes
+  const cause = causes.includes('firewall') ? 'firewall' : (causes[0] ?? 'forwarding')
   const affected = noForwarding ? nodes : nodes.filter((_, i) => causes[i] === cause)
   const { text, remedy } = noForwarding ?? ABSENCES[cause](affected[0] ?? '')
   return { text: `${formatList(affected)} cannot serve with the others: ${text}`, remedy }

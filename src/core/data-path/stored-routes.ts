@@ -142,6 +142,13 @@ export function parseStoredRoutes(outputs: readonly string[]): StoredRoutes {
 export const parseStoredNumbers = (text: string): number[] =>
   parseElements(text).flatMap(({ elem }) => elem.flatMap(parseWith(key)).map(Number))
 
+const numberPair = z
+  .object({ elem: z.object({ val: z.object({ concat: z.tuple([z.number(), z.number()]) }) }) })
+  .transform(({ elem }) => elem.val.concat)
+
+export const parseStoredPairs = (text: string): (readonly [number, number])[] =>
+  parseElements(text).flatMap(({ elem }) => elem.flatMap(parseWith(numberPair)))
+
 /** Returns a function that parses an element; [] for another one. */
 const parseWith =
   <T>(schema: z.ZodType<T>) =>

@@ -14,7 +14,26 @@ const FIRST_TESTS_MS = 30_000
 /** Longer than any start of a speaker. The MAC of a speaker that has left is known for the same time. */
 export const SILENT_MS = LIFETIME_S * 1000
 
+/**
+ * Whether the network carries one side of a connection (one-sided-test.ts). `doubted`: it did, but not in the last test. A test
+ * without a result, as of a node that restarts, only ends a doubt.
+ */
+type OneSided = 'unknown' | 'passed' | 'doubted' | 'dropped'
+
+const ONE_SIDED_INTERVALS_MS: Readonly<Record<OneSided, number>> = {
+  unknown: REACHED_INTERVAL_MS,
+  passed: REACHED_INTERVAL_MS,
+  doubted: RETRY_MS,
+  dropped: FAILED_INTERVAL_MS,
+}
+
+function nextOneSided(state: OneSided, address: string, { oneSided }: TestResults): OneSided {
+  if (oneSided?.dropped.includes(address)) return state === 'passed' ? 'doubted' : 'dropped'
+  return oneSided?.passed.includes(address) || state === 'doubted' ? 'passed' : state
+}
+
 interface TestResult {
+  readonly oneSided: OneSided
   readonly reachedAt: number
   readonly testedAt: number
   /** In a row. */
@@ -25,7 +44,13 @@ interface TestResult {
   readonly failingSince?: number | undefined
 }
 
-const NEVER: TestResult = { reachedAt: -Infinity, testedAt: -Infinity, failures: 0, drops: 0 }
+const NEVER: TestResult = {
+  reachedAt: -Infinity,
+  testedAt: -Infinity,
+  failures: 0,
+  drops: 0,
+  oneSided: 'unknown',
+}
 
 export class TestedNodes {
   readonly #results = new Map<string, TestResult>()
@@ -50,6 +75,11 @@ export class TestedNodes {
     return !this.isUsable(address, now) && this.#get(address).drops > 1
   }
 
+  /** Returns true if a stateful firewall would drop the connections that this node passes to that one. */
+  dropsOneSided(address: string): boolean {
+    return this.#get(address).oneSided === 'dropped'
+  }
+
   /** Returns true if all tests have failed for SILENT_MS. */
   isSilent(address: string): boolean {
     const { testedAt, failingSince = Infinity } = this.#get(address)
@@ -64,7 +94,10 @@ export class TestedNodes {
 
   /** A node is back, or this one: tests those that have failed again at once. */
   retryFailed(): void {
-    for (const [address, { failures }] of this.#results) if (failures > 0) this.retest(address)
+    for (const [address, { failures, oneSided }] of this.#results) {
+      // A node without rules can return the test packet as a router, but no handshake.
+      if (failures > 0 || oneSided === 'unknown') this.retest(address)
+    }
   }
 
   /** Makes the next test of this node due. */
@@ -87,7 +120,8 @@ export class TestedNodes {
     return Math.min(...addresses.map((address) => this.#dueAt(address)))
   }
 
-  record(addresses: readonly string[], { reached, dropped }: TestResults, now: number): void {
+  record(addresses: readonly string[], results: TestResults, now: number): void {
+    const { reached, dropped } = results
     for (const address of addresses) {
       const { reachedAt, failures, drops, failingSince = now } = this.#get(address)
       const result = reached.includes(address)
@@ -98,13 +132,14 @@ export class TestedNodes {
             failures: failures + 1,
             drops: dropped.includes(address) ? drops + 1 : 0,
           }
-      this.#results.set(address, { ...result, testedAt: now })
+      const oneSided = nextOneSided(this.#get(address).oneSided, address, results)
+      this.#results.set(address, { ...result, oneSided, testedAt: now })
     }
   }
 
   #dueAt(address: string): number {
-    const { reachedAt, testedAt, failures, failingSince = 0 } = this.#get(address)
-    if (failures === 0) return testedAt + REACHED_INTERVAL_MS
+    const { reachedAt, testedAt, failures, failingSince = 0, oneSided } = this.#get(address)
+    if (failures === 0) return testedAt + ONE_SIDED_INTERVALS_MS[oneSided]
     if (reachedAt === -Infinity && testedAt - failingSince < FIRST_TESTS_MS)
       return testedAt + RETRY_MS
     return testedAt + Math.min(testedAt - failingSince + RETRY_MS, FAILED_INTERVAL_MS)

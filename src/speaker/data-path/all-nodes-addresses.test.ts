@@ -41,6 +41,7 @@ function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } =
     updates: 0,
     /** A node in another network. */
     distant: '',
+    behindFirewall: '',
     published: [] as boolean[],
     inactive: [] as string[],
   }
@@ -49,6 +50,7 @@ function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } =
     self: 'w1',
     allNodesReady: true,
     isNeighbor: (_, node) => node !== state.distant,
+    hasFirewall: (_, node) => node === state.behindFirewall,
     isWaiting: () => false,
     find: () =>
       service && config
@@ -192,6 +194,13 @@ test('speaker/all-nodes-addresses: names one cause, and the nodes that have it, 
   assert.match((await explain())?.text ?? '', /^w3 cannot .* no address in the network/)
   state.distant = ''
   assert.equal(await explain(), undefined)
+  setMembers({ w1: true, w2: false, w3: true })
+  state.behindFirewall = 'w3'
+  assert.match(
+    (await explain())?.text ?? '',
+    /^w3 cannot .* stateful firewall .* owner serves alone/,
+  )
+  assert.match((await explain())?.remedy ?? '', /nf_conntrack_allow_invalid/)
 })
 
 test('speaker/all-nodes-addresses: a node begins to serve only once its present speaker is ready', async () => {

@@ -39,6 +39,8 @@ export interface AllNodesAddressesDeps {
   readonly find: (service: string) => EligibilityInput | undefined
   /** Returns whether the node has an address on the segment of this address. */
   readonly isNeighbor: (ip: string, node: string) => boolean
+  /** Returns whether a stateful firewall would drop the connections that this node passes to that one. */
+  readonly hasFirewall: (ip: string, node: string) => boolean
   /** Returns whether the address has no place (core/data-path/address-records.ts). */
   readonly isWaiting: (ip: string) => boolean
   /** `requested`: also those without a ready pod, the oldest Service first. */
@@ -198,8 +200,10 @@ export class AllNodesAddresses {
   #findAbsence(ip: string, node: string): AbsenceCause | undefined {
     const participant = this.#participants.get(node)
     if (!participant) return 'noSpeaker'
-    if (participant.allNodesReady)
+    if (participant.allNodesReady) {
+      if (!this.#dead.has(node) && this.#deps.hasFirewall(ip, node)) return 'firewall'
       return this.#deps.isNeighbor(ip, node) ? undefined : 'otherNetwork'
+    }
     // The network plugin is the same on all nodes.
     if (this.#ownState.kubeProxy === REPLACED) return 'replaced'
     return this.#problems.get(node) ?? 'forwarding'

@@ -78,6 +78,7 @@ async function start(first: Record<string, ServiceInput>, kernel: readonly AllNo
       }
     },
     isNeighbor: () => true,
+    hasFirewall: () => false,
     isWaiting: (ip) => client.isWaiting(ip),
     onChange: (all, requested) => client.setAllNodes(all, requested),
     publishAllNodesReady: () => undefined,

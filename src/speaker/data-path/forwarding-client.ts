@@ -208,6 +208,10 @@ export class ForwardingClient {
     return this.#hops?.isNeighbor(ip, node) ?? true
   }
 
+  hasFirewall(ip: string, node: string): boolean {
+    return this.#hops?.hasFirewall(ip, node) ?? false
+  }
+
   /** Returns whether the owner serves the address alone, because all nodes serve too many others. */
   isWaiting(ip: string): boolean {
     return this.#records.isWaiting(ip)
@@ -293,6 +297,7 @@ export class ForwardingClient {
       addressesOf: (node) => this.#deps.nodes.get(node)?.addresses ?? [],
       allAddressesOf: (node) => this.#neighbors.addressesOf(node),
       subnets: this.#known.subnets.map(({ subnet }) => subnet),
+      dropsOneSided: (address) => this.#tested.dropsOneSided(address),
       // Gossip reports no death of a node that only the previous process has known.
       isUsable: (address, node) =>
         this.#tested.isUsable(address, now) &&

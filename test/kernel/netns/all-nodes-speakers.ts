@@ -1,12 +1,15 @@
 /** The speakers of three nodes (forwarding-nodes.ts) whose pods all serve the same addresses. */
 import { countBuckets } from '../../../src/core/data-path/address-buckets.ts'
+import { NextHops } from '../../../src/core/data-path/next-hops.ts'
+import { TestedNodes } from '../../../src/core/data-path/tested-nodes.ts'
 import { TestRecords } from '../../fakes/address-records.ts'
-import { NODES, VIPS, exec, moveTo } from './forwarding-network.ts'
+import { NODES, VIPS, addressesOf, exec, moveTo } from './forwarding-network.ts'
 import type { Node } from './forwarding-network.ts'
-import { SEGMENT, hops, request, reset } from './forwarding-nodes.ts'
+import { SEGMENT, neighborhood, request, reset, testNetwork } from './forwarding-nodes.ts'
 
 export class AllNodesSpeakers {
   readonly #records = new Map(NODES.map((node) => [node, new TestRecords(node)]))
+  readonly #tested = { a: new TestedNodes(), b: new TestedNodes(), c: new TestedNodes() }
   readonly #byClient: boolean
   /** Steps of a change take seconds: the time of the records is that of the test. */
   #now = 0
@@ -30,6 +33,7 @@ export class AllNodesSpeakers {
   /** Number of buckets of each node. */
   get shares(): ReadonlyMap<string, number> {
     const [[node, records] = []] = this.#records
+    const hops = this.#findHops(node ?? 'a')
     const [address] = records?.plan(this.#now, hops).allNodes ?? []
     return node && address ? countBuckets(address, node, hops.nodes) : new Map()
   }
@@ -59,10 +63,23 @@ export class AllNodesSpeakers {
     await this.#apply()
   }
 
+  /** These speakers test the network to the others. The next change uses the results. */
+  async testNetwork(nodes: readonly Node[] = NODES): Promise<void> {
+    for (const node of nodes) {
+      const others = NODES.filter((it) => it !== node).flatMap(addressesOf)
+      this.#tested[node].record(others, await testNetwork(node, others), this.#now)
+    }
+  }
+
+  #findHops(node: Node): NextHops {
+    const dropsOneSided = (address: string) => this.#tested[node].dropsOneSided(address)
+    return new NextHops({ ...neighborhood, dropsOneSided })
+  }
+
   /** All speakers do the steps that are due, one after another. */
   async #apply(): Promise<void> {
     for (const [node, records] of this.#records) {
-      await request(node, 'PUT', { ...SEGMENT, ...records.plan(this.#now, hops) })
+      await request(node, 'PUT', { ...SEGMENT, ...records.plan(this.#now, this.#findHops(node)) })
     }
   }
 }

@@ -65,6 +65,7 @@ test('netns/data-path: test packets show to which nodes the network carries pack
     assert.deepEqual(JSON.parse(await send('b', 'POST', '/test-packets', others.join('\n'))), {
       reached: addressesOf('c'),
       dropped: addressesOf('a'),
+      oneSided: { passed: addressesOf('c'), dropped: [] },
     })
     assert.deepEqual(await testNodes('a', [...addressesOf('b'), ...addressesOf('c')]), [])
   } finally {

@@ -5,6 +5,8 @@ import { join } from 'node:path'
 import { after, before } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { localRequest } from '../../../src/adapters/http/local-request.ts'
+import { testResults } from '../../../src/core/data-path/network-test.ts'
+import type { TestResults } from '../../../src/core/data-path/network-test.ts'
 import { NextHops } from '../../../src/core/data-path/next-hops.ts'
 import { parseIps } from '../../../src/core/net/ip.ts'
 import { parseRange } from '../../../src/core/net/ip-range.ts'
@@ -78,6 +80,9 @@ export const request = (node: Node, method: string, body?: unknown): Promise<str
 /** Returns the number of connections to the VIPs that the kernel of the node knows. */
 export const countConnections = async (node: Node): Promise<number> =>
   Number(await send(node, 'POST', '/connections', Object.values(VIPS).join('\n')))
+
+export const testNetwork = async (node: Node, others: readonly string[]): Promise<TestResults> =>
+  testResults.parse(JSON.parse(await send(node, 'POST', '/test-packets', others.join('\n'))))
 
 /** Returns the results of a network test from node a to node b, while the switch drops packets with the source of the test. */
 export async function testFilteredNetwork(): Promise<unknown> {

@@ -15,7 +15,7 @@ import { BUCKETS } from '../../../src/core/data-path/buckets.ts'
 import { RESET_COUNTERS, buildDeadEndpoints } from '../../../src/core/data-path/dead-endpoints.ts'
 import type { AllNodesAddress } from '../../../src/core/data-path/forwarding-table.ts'
 import { DUP_CHECK, buildMovedConnections } from '../../../src/core/data-path/moved-connections.ts'
-import { LIST_RETURNED } from '../../../src/core/data-path/network-test.ts'
+import { LIST_RETURNED, LIST_RETURNED_SEGMENTS } from '../../../src/core/data-path/network-test.ts'
 import { buildOwnAddresses } from '../../../src/core/data-path/own-addresses.ts'
 import { LIST_SETS, buildAffinityReset } from '../../../src/core/data-path/session-affinity.ts'
 import {
@@ -90,6 +90,8 @@ async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks)
     }),
   ]
   for (const script of scripts) await load(IMAGE, script)
+  const segments = '40000 . 61001 timeout 600s, 61001 . 40000 timeout 600s'
+  await load(IMAGE, `add element ip ${TABLE} returned-segments { ${segments} }`)
 }
 
 async function expectStoredRoutes(): Promise<void> {
@@ -130,7 +132,11 @@ for (const [version, program] of Object.entries(DEBIAN)) {
     // Now it also reads its own sets.
     await loadDataPath(ALL_NODES, new Marks())
     await expectStoredRoutes()
-    for (const args of [...LIST_RETURNED, ...RESET_COUNTERS.map((it) => [it])]) {
+    for (const args of [
+      ...LIST_RETURNED,
+      ...LIST_RETURNED_SEGMENTS,
+      ...RESET_COUNTERS.map((it) => [it]),
+    ]) {
       await nft(IMAGE, ...args)
     }
     assert.ok(hasProxyRules(await nft(IMAGE, 'list', 'chains')))

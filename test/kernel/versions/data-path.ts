@@ -18,6 +18,7 @@ import {
   start,
   startNodes,
   testFilteredNetwork,
+  testNetwork,
 } from '../netns/forwarding-nodes.ts'
 import { Clients } from './clients.ts'
 import type { Ask, Target } from './clients.ts'
@@ -161,6 +162,19 @@ for (const mode of MODES) {
 test('control packets of the network test come back', async () => {
   await new Speakers(FIRST_NETWORK).setOwner('a')
   assert.deepEqual(await testFilteredNetwork(), { reached: [], dropped: addressesOf('b') })
+})
+
+test('the network test finds a stateful firewall', async () => {
+  await new Speakers(FIRST_NETWORK).setOwner('a')
+  const b = addressesOf('b')
+  assert.deepEqual((await testNetwork('a', b)).oneSided, { passed: b, dropped: [] })
+  const chain = 'chain guests { type filter hook forward priority 0; ct state invalid drop; }'
+  await exec('router', 'nft', `table bridge firewall { ${chain}; }`)
+  try {
+    assert.deepEqual((await testNetwork('a', b)).oneSided, { passed: [], dropped: b })
+  } finally {
+    await exec('router', 'nft', 'delete table bridge firewall')
+  }
 })
 
 test('the scripts for dead endpoints, session affinity and the removal of all rules load', async () => {

@@ -104,7 +104,10 @@ export class DataPath {
       setOwnAddresses: (own) => request(() => this.#setOwn(own)),
       fetchRoutes: () => request(() => this.#readRoutes()),
       testNodes: (addresses) =>
-        request(() => ({ reached: addresses.filter(reaches), dropped: [] })),
+        request(() => {
+          const reached = addresses.filter(reaches)
+          return { reached, dropped: [], oneSided: { passed: reached, dropped: [] } }
+        }),
       setAddresses: (addresses) =>
         request(() => {
           this.#dropped = expiring(addresses, ADDRESS_TIMEOUT_S)

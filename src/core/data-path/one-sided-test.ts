@@ -1,0 +1,89 @@
+/**
+ * Part of the network test (network-test.ts): does the network carry a TCP connection of which it sees only the side of the client?
+ * With all-nodes, the replies do not pass the owner. A stateful firewall before it, such as that of Proxmox, takes the ACK after a
+ * SYN without a SYN-ACK for invalid. Moved connections pass there: the firewall has not seen their SYN.
+ *
+ * So a SYN and its ACK take the way of the test packet. The container may not open raw sockets: it sends two SYNs from one port to
+ * this node, and a rule makes the second one an ACK.
+ */
+import { LIFETIME_S } from './tables.ts'
+import type { Chain, Elements, Family } from './tables.ts'
+import { NODE_MACS } from './unknown-chain.ts'
+
+/** The rules recognize the two packets by their TTL. */
+export const SEGMENT_TTLS = { syn: 201, ack: 202 } as const
+/** In each round. Fewer lost ACKs prove nothing. */
+export const HANDSHAKES = 3
+
+/** Ports of those that have come back: of a SYN, source and destination; of an ACK, the reverse. */
+export const RETURNED_SEGMENTS: Elements = {
+  kind: 'set',
+  name: 'returned-segments',
+  type: 'type inet_service . inet_service; flags dynamic,timeout;',
+  values: [],
+}
+
+interface TestWay {
+  readonly source: string
+  /** Destination on the way back. */
+  readonly back: string
+  /** All destination ports are higher. */
+  readonly ports: number
+  /** Statement that sends a packet to the node of its port. */
+  readonly send: string
+}
+
+const [SYN, ACK] = [0x02, 0x10]
+
+/**
+ * Both packets get the same statements: if a kernel refuses one, no SYN leaves without its ACK. Linux 7.3 refuses `tcp flags set`,
+ * which also writes the data offset. The checksum of a local packet is computed later.
+ */
+const setHeader = (sequence: number, flags: number): string =>
+  `@th,104,8 set ${flags} tcp sequence set ${sequence} tcp ackseq set ${sequence - 1}`
+
+/** Rules for the chains of the network test. A former release could not remove its sets while a further chain uses them. */
+export function oneSidedRules(
+  { family, ttl }: Family,
+  { source, back, ports, send }: TestWay,
+): Readonly<Record<'sending' | 'returning', Chain['rules']>> {
+  const { syn, ack } = SEGMENT_TTLS
+  const isOwn = `tcp dport > ${ports} ${ttl}`
+  const leave = `${family} saddr set ${source} ${send}`
+  const isTest = `${family} saddr ${source} tcp dport > ${ports} ether saddr @${NODE_MACS}`
+  const isBack = `${isTest} ${family} daddr ${back}`
+  const record = (key: string) =>
+    `update @${RETURNED_SEGMENTS.name} { ${key} timeout ${LIFETIME_S}s } drop`
+  return {
+    sending: [
+      [`${isOwn} ${syn} ${setHeader(1, SYN)} ${leave}`, 'does it carry one side of a connection?'],
+      [`${isOwn} ${ack} ${setHeader(2, ACK)} ${leave}`, 'the ACK of that connection'],
+    ],
+    returning: [
+      [
+        `${isBack} tcp flags & syn != 0 ${record('tcp sport . tcp dport')}`,
+        'the SYN has come back',
+      ],
+      [`${isBack} ${record('tcp dport . tcp sport')}`, 'the ACK has come back'],
+      // There, kube-proxy drops the ACK as invalid.
+      [`${isTest} ${family} daddr @test-addresses drop`, 'routed by a former release: no result'],
+      [`${isTest} ${family} daddr set ${back} jump to-sender`, 'returns those of another node'],
+    ],
+  }
+}
+
+/**
+ * Judges the handshakes to one port; undefined: no SYN has come back. An ACK alone does not count: a firewall that has missed the
+ * SYN lets it pass.
+ */
+export function judgeHandshakes(
+  returned: readonly (readonly [number, number])[],
+  port: number,
+): 'passed' | 'dropped' | 'undecided' | undefined {
+  const syns = new Set(returned.flatMap(([from, to]) => (to === port ? from : [])))
+  const acks = new Set(returned.flatMap(([to, from]) => (to === port ? from : [])))
+  if (syns.size === 0) return undefined
+  const lead = syns.intersection(acks).size - syns.difference(acks).size
+  if (lead > 0) return 'passed'
+  return lead <= -HANDSHAKES ? 'dropped' : 'undecided'
+}
