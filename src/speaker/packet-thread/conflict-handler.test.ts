@@ -6,7 +6,7 @@ import {
   CONFLICT_TIMEOUT_MS,
   IDENTIFY_MS,
 } from '../../core/layer2/address-conflicts.ts'
-import { FrameBudget } from '../../core/layer2/frame-budget.ts'
+import { BUDGET_WINDOW_MS, FrameBudget } from '../../core/layer2/frame-budget.ts'
 import { VipStates } from '../../core/layer2/vip-states.ts'
 import { parseIps } from '../../core/net/ip.ts'
 import { formatMac } from '../../core/net/mac.ts'
@@ -19,6 +19,7 @@ const IFACE = { name: 'eth0', index: 2, mac: MAC, arp: true, linkLocal: undefine
 
 /** A VIP that another host begins to use at 0. */
 function start(policy: ConflictPolicy, isAnnounced: boolean) {
+  const budget = new FrameBudget(5000, () => 1)
   const states = new VipStates(policy === 'yield')
   const vip = { ip: IP, interfaces: 'all', releasing: false, probeFirst: true } as const
   states.set(vip)
@@ -39,8 +40,8 @@ function start(policy: ConflictPolicy, isAnnounced: boolean) {
       probe: (_, { text }) => void sent.push(`probe ${text}`),
     },
     stats: { countConflict: () => undefined, countDrop: () => undefined },
-    budget: new FrameBudget(Infinity, () => 0),
-    send: () => true,
+    budget,
+    send: () => sent.push('query') > 0,
     toMain: (message) => void messages.push(message),
   })
   handler.observe(0, found, MAC, IFACE)
@@ -49,7 +50,7 @@ function start(policy: ConflictPolicy, isAnnounced: boolean) {
     const last = messages.findLast((message) => message.kind === 'conflicts')
     return last?.conflicts.map(({ ip, isPrior = false }) => [ip, isPrior])
   }
-  return { handler, states, sent, reported, vip: found, messages }
+  return { handler, states, sent, reported, vip: found, messages, budget }
 }
 
 for (const policy of ['report', 'defend', 'yield'] as const) {
@@ -107,3 +108,19 @@ for (const [what, answersFor, isPublished, expected] of [
     assert.notEqual(states.phaseOf(IP), 'yielded')
   })
 }
+
+test('speaker/conflict-handler: a MAC is no foreign host until the speakers could be asked', () => {
+  const { handler, vip, sent, budget } = start('report', true)
+  const speakers = [1, 2, 3, 4, 5].map((i) => [`02:00:00:00:01:0${i}`, `10.0.0.${i}`] as const)
+  handler.setSpeakers(speakers.map(([, address]) => address))
+  handler.setSpeakerMacs(speakers.slice(1))
+  for (let i = 0; i < 12; i++) budget.record(1000, IFACE.index)
+  handler.observe(1000, vip, Uint8Array.of(2, 0, 0, 0, 0, 2), IFACE)
+  const sentAt = 1000 + BUDGET_WINDOW_MS
+  assert.equal(handler.deadline, sentAt)
+  handler.update(sentAt)
+  // One speaker publishes no MAC. The other two requests find proxy ARP.
+  assert.deepEqual([sent, handler.isUnidentified(IP)], [['query', 'query', 'query'], true])
+  handler.update(sentAt + IDENTIFY_MS)
+  assert.equal(handler.isUnidentified(IP), false)
+})

@@ -25,6 +25,8 @@ import { SpeakerQueries } from './speaker-queries.ts'
 const DEFEND_INTERVAL_MS = 10_000
 /** Between two queries about the same MAC. */
 const QUERY_INTERVAL_MS = 1000
+/** Requests for speakers whose MACs are known: a device with proxy ARP answers them, too. */
+const PROXY_QUERIES = 2
 const MAX_QUERIED_MACS = 1024
 const MAX_SPEAKER_MACS = 10_000
 
@@ -174,8 +176,9 @@ export class ConflictHandler {
   #querySpeakers(now: number, mac: string, iface: AnnouncingInterface): void {
     if (now - (this.#queriedAt.get(mac) ?? -Infinity) < QUERY_INTERVAL_MS) return
     this.#queriedAt.set(mac, now)
+    let spare = PROXY_QUERIES
     for (const [address, ip] of this.#speakers) {
-      if (!this.#publishing.has(address)) this.#queries.add(ip, iface)
+      if (!this.#publishing.has(address) || spare-- > 0) this.#queries.add(ip, iface)
     }
   }
 }

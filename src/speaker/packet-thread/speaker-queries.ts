@@ -1,4 +1,4 @@
-/** Queue of the requests for the MACs of speakers that publish none (core/layer2/address-conflicts.ts). */
+/** Queue of the requests for the MACs of speakers (core/layer2/address-conflicts.ts). */
 import type { AnnouncingInterface } from '../../core/layer2/announcing-interfaces.ts'
 import type { FrameBudget } from '../../core/layer2/frame-budget.ts'
 import { encodeResolutionRequest } from '../../core/layer2/host-probe.ts'
