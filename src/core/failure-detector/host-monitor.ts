@@ -27,6 +27,8 @@ import { isMonitor } from './ring.ts'
 
 /** Interval of probes to a dead host, and to all while no other member answers. */
 const DEAD_PROBE_INTERVAL_MS = 1000
+/** Rounds in one timeout, while a host is silent. */
+const FAST_ROUNDS = 10
 /** A speaker that does not return within this time was removed. */
 const SPEAKER_REMOVED_MS = 600_000
 /** A dead host that answers for this long without its speaker is alive. A booting one has its speaker by then. */
@@ -115,6 +117,8 @@ export class HostMonitor {
       // An isolated node loses all others. They answer when it is back.
       const isConnected = this.#deps.link(now) === 'connected'
       if (deathCause === 'nodeGone' && isConnected) this.#declareDead(host, true, now)
+      // ARP requests are rare, so the last answer can be older than the timeout.
+      else if (host.arp.isNeeded) host.exemptUntil = now + this.#profile.hostTimeoutMs
     }
   }
 
@@ -178,7 +182,7 @@ export class HostMonitor {
   }
 
   #round(now: number, lateMs: number): void {
-    const { pingIntervalMs, fastProbeAfterMs, fastProbeIntervalMs } = this.#profile
+    const { pingIntervalMs, fastProbeAfterMs } = this.#profile
     const { hostTimeoutMs, pauseThresholdMs } = this.#profile
     const link = this.#deps.link(now)
     let isAnySilent = false
@@ -197,7 +201,7 @@ export class HostMonitor {
       this.#deps.outbox.emit({ kind: 'probeHost', to: host.address, byArp })
     }
     if (this.#hosts.size === 0) return
-    this.#nextRound.set(now + (isAnySilent ? fastProbeIntervalMs : pingIntervalMs))
+    this.#nextRound.set(now + (isAnySilent ? hostTimeoutMs / FAST_ROUNDS : pingIntervalMs))
   }
 
   #judge(host: MonitoredHost, link: Link, now: number): void {

@@ -125,7 +125,6 @@ export class MonitoredMember {
 
   /** Returns whether neither member nor kernel answered for `ms`. */
   isHostSilent(now: number, ms: number): boolean {
-    if (this.arp.isNeeded && this.arp.isOverdue(now)) return false
     return this.isUnanswered && now - this.#hostAliveAt >= ms
   }
 
@@ -202,7 +201,7 @@ export class MonitoredMember {
     if (this.#isPortUnreachable) return 'speakerGone'
     const { nodeTimeoutMs, speakerTimeoutMs } = this.#profile
     const isNodeSilent = now - since >= nodeTimeoutMs && this.isHostSilent(now, nodeTimeoutMs)
-    if (isNodeSilent && this.answersHostProbes(since)) return 'nodeGone'
+    if (isNodeSilent && this.#canJudgeHost(since, now)) return 'nodeGone'
     return now - since >= speakerTimeoutMs ? 'speakerSilent' : undefined
   }
 
@@ -210,7 +209,7 @@ export class MonitoredMember {
   likelyCause(now: number): FailureCause | undefined {
     const cause = this.failureCause(now)
     const since = this.#unansweredSince
-    if (cause || since === undefined || !this.answersHostProbes(since)) return cause
+    if (cause || since === undefined || !this.#canJudgeHost(since, now)) return cause
     return this.isHostSilent(now, this.#profile.nodeTimeoutMs / 2) ? 'nodeGone' : undefined
   }
 
@@ -226,6 +225,11 @@ export class MonitoredMember {
       hostSilentMs: Math.round(now - this.#hostAliveAt),
       suspectedBy: [...this.#suspectedBy.keys()].sort(),
     }
+  }
+
+  /** A failover waits for the budget of ARP only if TCP cannot judge the host. */
+  #canJudgeHost(since: number, now: number): boolean {
+    return this.answersHostProbes(since) && !(this.arp.isNeeded && this.arp.isOverdue(now))
   }
 
   #reset(now: number, unansweredSince: number | undefined): void {

@@ -89,6 +89,19 @@ test('if the switch drops the end of each burst, the repetitions reach the clien
     assert.equal(countOn('w3'), 0)
   }))
 
+test('with `patient`, the node of a speaker that hangs behind a firewall is not dead', () =>
+  withAddresses(
+    { ipv4: 1, ipv6: 0 },
+    { dropsTcpProbes: true, detection: 'patient', protects: true },
+    async (world) => {
+      void perform(world, { do: 'pause', target: 'w3', ms: 20_000 })
+      await world.clock.advance(15_000)
+      const log = world.journal.map(({ text }) => text).join('\n')
+      assert.match(log, /^member-dead .*speakerSilent/m)
+      assert.doesNotMatch(log, /^dead-nodes-changed .*"w3"/m)
+    },
+  ))
+
 test('a speaker behind a firewall that hangs for 1.5 s keeps its addresses, also while the budget is used up', () =>
   withAddresses({ ipv4: 1, ipv6: 0 }, { dropsTcpProbes: true, announceRate: 1 }, async (world) => {
     void perform(world, { do: 'pause', target: 'w3', ms: 1500 })
