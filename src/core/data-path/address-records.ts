@@ -310,7 +310,7 @@ export class AddressRecords {
     now: number,
   ): void {
     const { owner, history, use } = record
-    const weights = this.#findWeights(address, hops)
+    const weights = this.#findWeights(address, owner, hops)
     if (this.#isAlive(owner)) {
       if (use.is === 'starting') record.buckets?.startAt(owner, now)
       if (use.is === 'restored' && owner !== this.#self)
@@ -331,11 +331,17 @@ export class AddressRecords {
    * Leaves out the nodes to which an owner cannot pass packets. With a firewall before any node, the owner serves alone: that node
    * finds it on the way to all others, so only this rule gives all speakers the same buckets.
    */
-  #findWeights(address: WeightedAddress | undefined, hops: StepInputs['hops']): Weights {
+  #findWeights(
+    address: WeightedAddress | undefined,
+    owner: string | undefined,
+    hops: StepInputs['hops'],
+  ): Weights {
     if (!address) return new Map()
     const { ip, weights } = address
     const usable = [...weights].filter(([it]) => this.#isAlive(it) && hops.isNeighbor(ip, it))
-    const behindFirewall = usable.filter(([it]) => hops.hasFirewall(ip, it))
+    // The owner may have no pod.
+    const involved = usable.map(([it]) => it).concat(owner ?? [])
+    const behindFirewall = involved.filter((it) => hops.hasFirewall(ip, it))
     return new Map(behindFirewall.length > 0 ? [] : usable)
   }
 
