@@ -283,3 +283,15 @@ test('layer2/announcement-schedule: VIPs are announced only on allowed interface
   update(schedule, 0, vips, [{ ...eth0, linkLocal: undefined }])
   assert.deepEqual(ips(take(schedule, 0, 10)), ['10.0.0.9'])
 })
+
+test('layer2/announcement-schedule: a new VIP is announced on no interface before it is probed on all', () => {
+  const budget = new FrameBudget(5000, () => 1)
+  const eth1 = { ...eth0, index: 3, name: 'eth1' }
+  for (let i = 0; i < 12; i++) budget.record(0, eth1.index)
+  const schedule = new AnnouncementSchedule(budget)
+  update(schedule, 0, one, [eth0, eth1], { needsProbe })
+  const sent: string[] = []
+  for (let at = 0; at < 1500; at = schedule.deadline)
+    sent.push(...take(schedule, at, 10).map(({ kind }) => kind))
+  assert.deepEqual(sent, ['probe', 'probe', 'probe', 'probe', 'announcement', 'announcement'])
+})

@@ -6,6 +6,7 @@
  * as when two take it over at the same moment, a doubt brings the second announcement forward.
  */
 import {
+  PROBE_DURATION_MS,
   REPETITIONS,
   STEPS,
   STEP_NAMES,
@@ -142,6 +143,8 @@ export class AnnouncementSchedule {
         const sequence = next && this.#sequencesOf(value.vip).find((it) => it.key === key)
         queue.delete(key)
         if (!sequence) yield { vip: value.vip, iface: value.iface, kind, first }
+        else if (name === 'firstAfterProbes' && this.#awaitsProbe(value.vip))
+          this.#move(sequence, name, now + PROBE_DURATION_MS)
         else if (name === 'firstAfterProbes' && this.#isHeld(value.vip))
           this.#move(sequence, 'held', Infinity)
         else if (priority === 'optional' && this.#budget.pacedAt(value.iface.index, priority) > now)
@@ -199,6 +202,11 @@ export class AnnouncementSchedule {
     const { priority } = STEPS[name]
     if (priority === 'optional') return first.at
     return Math.max(first.at, this.#budget.pacedAt(first.value.iface.index, priority))
+  }
+
+  /** The budget can delay the probe on one interface. An announcement on another one would put the VIP in service. */
+  #awaitsProbe(vip: Vip): boolean {
+    return this.#sequencesOf(vip).some(({ step }) => STEPS[step].kind === 'probe')
   }
 
   #sequencesOf({ text }: Vip): readonly Sequence[] {

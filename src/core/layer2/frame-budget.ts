@@ -5,7 +5,7 @@
  *   each interface | 12 frames, or two for each address of the node, which is what MetalLB sends
  *   the node       | `--announce-rate`
  *
- * Replies are not limited, and do not count: a client must not be able to delay an announcement.
+ * Replies are not limited, and do not count: a client must not be able to delay a takeover.
  */
 import { TokenBucket } from '../token-bucket.ts'
 

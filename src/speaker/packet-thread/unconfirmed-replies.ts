@@ -1,7 +1,7 @@
 /**
  * Replies of a node that has lost all other members. When its network is back, the owner of an address answers again,
  * moments before gossip knows it. So each reply first waits for an answer to a probe of the address (RFC 5227), and
- * is sent only if there is none.
+ * is sent only if there is none. It does not wait for a probe that the budget delays: one client could then silence the node.
  */
 import type { Vip } from '../../core/layer2/vip-table.ts'
 
