@@ -9,6 +9,7 @@ import { VipOwners } from '../../src/core/election/vip-owners.ts'
 import { withoutMember } from '../../src/core/election/available-nodes.ts'
 import type { EligibleMembers } from '../../src/core/election/available-nodes.ts'
 import { HomeNodeLedger } from '../../src/core/home-nodes/home-node-ledger.ts'
+import { FrameBudget } from '../../src/core/layer2/frame-budget.ts'
 import { VipStates } from '../../src/core/layer2/vip-states.ts'
 import type { Cluster } from '../../src/ports/cluster.ts'
 import { DeadlineTimer } from '../../src/ports/deadline-timer.ts'
@@ -88,12 +89,8 @@ export class SpeakerInProcess {
   private constructor(nodes: number) {
     this.#nodes = Array.from({ length: nodes }, (_, i) => `w${i}`)
     this.#members = toMembers(this.#nodes)
-    const options = {
-      refreshMs: undefined,
-      packetsPerSecond: Infinity,
-      conflict: 'report',
-    } as const
-    this.#announcer = new Announcer(options, {
+    this.#announcer = new Announcer(undefined, {
+      budget: new FrameBudget(Infinity, () => 0),
       states: this.#owned,
       send: () => true,
       stats: this.#stats,

@@ -156,7 +156,8 @@ for (const [what, before, fault, cause, arpProbes] of [
   test(`failure-detector/failure-detector: a host that ${what} gets ${arpProbes} ARP requests until ${cause}`, () => {
     const pair = Object.assign(new Pair(), before).run(65_000)
     assert.equal(pair.arpProbes > 0, pair.dropsTcp)
-    Object.assign(pair, { speakerAnswers: false, arpProbes: 0 }, fault).run(5000)
+    Object.assign(pair, { speakerAnswers: false, arpProbes: 0 }, fault)
+    pair.run(5000)
     assert.deepEqual([pair.deaths[0]?.cause, pair.arpProbes], [cause, arpProbes])
   })
 }

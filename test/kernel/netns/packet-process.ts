@@ -63,7 +63,7 @@ worker.on('message', (message: PacketToMain) => {
   write(message)
 })
 gossip.on('message', (message: PacketToGossip) => {
-  if (message.kind !== 'hostAlive') return write(message)
+  if (!('ip' in message)) return write(message)
   const ip = ipFromBytes(message.ip)
   write({ ...message, ip: ip ? formatIp(ip) : '?' })
 })
