@@ -187,8 +187,13 @@ export class GossipNode {
   }
 
   /** Exchanges states with another speaker. `onEnd` gets false if it did not answer. */
-  join(to: SocketAddress, now: number, onEnd: (ok: boolean, now: number) => void): void {
-    this.#parts.pushPull.join(to, now, onEnd)
+  join(
+    to: SocketAddress,
+    now: number,
+    onEnd: (ok: boolean, now: number) => void,
+    isCounted = true,
+  ): void {
+    this.#parts.pushPull.join(to, now, onEnd, isCounted)
   }
 
   /** As `join`, but the other speaker does not learn of this node. */

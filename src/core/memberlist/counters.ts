@@ -58,7 +58,7 @@ export const newCounters = () => ({
   refutations: 0,
   /** Messages from a second address that uses a member's name. */
   nameConflicts: 0,
-  /** Push/pulls to join a speaker, or to resync. */
+  /** Push/pulls to join a speaker, or to resync after a pause. */
   joins: { ok: 0, failed: 0 },
   members: { joined: 0, died: 0, left: 0 },
 })

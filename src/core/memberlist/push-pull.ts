@@ -36,12 +36,17 @@ export class PushPullSync {
     this.#deps = deps
   }
 
-  /** Exchanges states with a node that may not be a member yet. */
-  join(to: SocketAddress, requestedAt: number, onEnd: (ok: boolean, now: number) => void): void {
+  /** Exchanges states with a node that may not be a member yet. `isCounted`: in the metric of joins. */
+  join(
+    to: SocketAddress,
+    requestedAt: number,
+    onEnd: (ok: boolean, now: number) => void,
+    isCounted = true,
+  ): void {
     const { outbox, stats } = this.#deps
     outbox.request(to, this.#localState(true), this.#timeoutMs, (reply, now) => {
       const ok = reply?.kind === 'pushPull' && this.#merge(reply, now, requestedAt)
-      stats.counters.joins[ok ? 'ok' : 'failed']++
+      if (isCounted) stats.counters.joins[ok ? 'ok' : 'failed']++
       onEnd(ok, now)
     })
   }

@@ -68,7 +68,7 @@ export const GOSSIP_FAMILIES = [
     ],
     bellwether_gossip_joins_total: [
       'result',
-      'Push/pulls to join a speaker, or to resync after a pause or new gossip metadata: ok, failed',
+      'Push/pulls to join a speaker, or to resync after a pause: ok, failed',
       ({ gossip }) => gossip?.counters.joins,
     ],
     bellwether_gossip_datagrams_total: [

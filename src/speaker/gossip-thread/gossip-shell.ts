@@ -152,10 +152,10 @@ export class GossipShell {
   }
 
   /** Exchanges states with the speaker at an address. Resolves with false if it is unreachable or incompatible. */
-  join(host: string, port: number): Promise<boolean> {
+  join(host: string, port: number, isCounted = true): Promise<boolean> {
     const to = addressFrom(host, port)
     if (!to) return Promise.resolve(false)
-    return new Promise((resolve) => this.run((node, now) => node.join(to, now, resolve)))
+    return new Promise((resolve) => this.run((node, now) => node.join(to, now, resolve, isCounted)))
   }
 
   /** As `join`, but the speaker does not learn of this node. */

@@ -98,7 +98,7 @@ export class Membership {
     })
     this.#resyncTimer = new DeadlineTimer(clock, () => {
       // Two nodes that were cut off together would end each other's hold-down.
-      if (shell.node.holdDown.isStable) void this.resync()
+      if (shell.node.holdDown.isStable) void this.resync({ isCounted: false })
     })
     const sendFaults = sendChanges(
       (faults: GossipFault[]) => toMain({ kind: 'faults', faults }),
@@ -155,7 +155,7 @@ export class Membership {
   }
 
   /** Resolves when another member has sent its state, or after a time limit. */
-  async resync(): Promise<void> {
+  async resync({ isCounted = true } = {}): Promise<void> {
     const { clock, random } = this.#deps
     const { members } = this.shell.node
     const replies = members
@@ -164,7 +164,7 @@ export class Membership {
         random,
         ({ name, state }) => isUsable(state) && name !== members.self,
       )
-      .map(({ addr, port }) => this.shell.join(formatIpBytes(addr), port))
+      .map(({ addr, port }) => this.shell.join(formatIpBytes(addr), port, isCounted))
     await anySucceeds(clock, RESYNC_TIMEOUT_MS, replies)
   }
 
