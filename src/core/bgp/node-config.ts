@@ -9,6 +9,7 @@ import type { Pool } from '../config/model.ts'
 import { parseBgp } from '../config/parse/bgp.ts'
 import type { BgpObjects } from '../config/parse/bgp.ts'
 import type { BgpAdvertisement } from '../config/parse/bgp-advertisement.ts'
+import { canCoexist } from '../config/parse/bgp-peer.ts'
 import type { BgpPeer } from '../config/parse/bgp-peer.ts'
 import { trimSpec } from '../config/parse/object.ts'
 import { sameIp } from '../net/ip.ts'
@@ -74,14 +75,15 @@ export function parseNodeBgp(
     return own ? [{ ...own, spec: peer.spec, bfdProfile: peer.bfdProfile }] : []
   })
   // A router accepts only one session with this node: a peer waits for the end of one that stays in use.
-  for (const { name, address, interface: device, vrf } of settings) {
+  for (const { name, address, interface: device, vrf, spec } of settings) {
     const isTaken = previous.peers.some(
       (old) =>
         old.name !== name &&
         invalid.has(`BGPPeer/${old.name}`) &&
         sameIp(old.address, address) &&
         old.interface === device &&
-        old.vrf === vrf,
+        old.vrf === vrf &&
+        !canCoexist(old.spec, spec),
     )
     if (!isTaken) continue
     invalid.add(`BGPPeer/${name}`)

@@ -122,6 +122,11 @@ for (const [what, spec, reason] of [
   ['localASN of a peer in the AS of the node', { peerASN: 64500, localASN: 1 }, /localASN/],
   ['localASN of a peer in that AS', { localASN: 64501 }, /localASN/],
   ['another AS number of the node', { myASN: 1 }, /myASN is 64500 in BGPPeer p/],
+  [
+    'a second peer with the address',
+    { peerAddress: '10.9.0.1', peerPort: 1790 },
+    /BGPPeer p has it/,
+  ],
   ['another router ID', { routerID: '2.2.2.2' }, /routerID is 1\.1\.1\.1 in BGPPeer p/],
 ] as const) {
   test(`frr-k8s/frr-configuration: leaves out ${what}, which FRR would refuse`, () => {

@@ -72,6 +72,9 @@ function findRefusal({ spec }: NodePeer, accepted: readonly NodePeer[]): string 
     return 'FRR supports localASN only for a peer in another AS than myASN and localASN'
   }
   const ofVrf = accepted.filter((other) => (other.spec.vrf ?? '') === vrf)
+  const same = spec.peerAddress && ofVrf.find((it) => it.spec.peerAddress === spec.peerAddress)
+  if (same)
+    return `FRR has one session with each address: BGPPeer ${same.name} has it; set nodeSelectors`
   const [first] = ofVrf
   if (first && first.spec.myASN !== myASN) {
     return `FRR has one AS number for all peers of a node: myASN is ${first.spec.myASN} in BGPPeer ${first.name}`

@@ -7,6 +7,12 @@ type Values = Readonly<
   Record<string, readonly [help: string, read: (session: SessionReport) => number | undefined]>
 >
 
+/** Peers that differ only in their source address have the same labels. An established session represents them. */
+const withDistinctLabels = (sessions: readonly SessionReport[]): SessionReport[] =>
+  [...Map.groupBy(sessions, ({ address, vrf }) => `${address} ${vrf}`).values()].flatMap(
+    (same) => same.find(({ state }) => state === 'established') ?? same.slice(0, 1),
+  )
+
 const toFamilies = (
   prefix: string,
   type: MetricFamily['type'],
@@ -19,7 +25,7 @@ const toFamilies = (
     labels: ['peer', 'vrf'],
     help,
     read: ({ bgp = [] }) =>
-      bgp.flatMap((session) => {
+      withDistinctLabels(bgp).flatMap((session) => {
         const value = readOne(session)
         return value === undefined ? [] : [[{ peer: peerOf(session), vrf: session.vrf }, value]]
       }),
@@ -92,7 +98,7 @@ export const BGP_FAMILIES: readonly MetricFamily[] = [
     labels: ['peer', 'vrf', 'reason'],
     help: 'Received BGP messages with errors (RFC 7606)',
     read: ({ bgp = [] }) =>
-      bgp.flatMap(({ address: peer, vrf, malformed = {} }) =>
+      withDistinctLabels(bgp).flatMap(({ address: peer, vrf, malformed = {} }) =>
         Object.entries(malformed).map(([reason, count]) => [{ peer, vrf, reason }, count] as const),
       ),
   },

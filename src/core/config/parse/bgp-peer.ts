@@ -205,11 +205,12 @@ export function checkPeerConflicts(peers: readonly BgpPeer[], nodes: readonly La
     peers.filter(({ spec }) => anySelectorMatches(spec.nodeSelectors ?? [], labels))
   const duplicates = new Map<BgpPeer, BgpPeer>()
   for (const peersOfNode of nodes.length === 0 ? [peers] : nodes.map(selectedBy)) {
-    const byRouter = new Map<string, BgpPeer>()
+    const byRouter = new Map<string, readonly BgpPeer[]>()
     for (const peer of peersOfNode) {
       const router = `${peer.spec.vrf ?? ''} ${endpointOf(peer.spec)}`
-      const other = byRouter.get(router)
-      if (!other) byRouter.set(router, peer)
+      const accepted = byRouter.get(router) ?? []
+      const other = accepted.find(({ spec }) => !canCoexist(spec, peer.spec))
+      if (!other) byRouter.set(router, [...accepted, peer])
       else if (!duplicates.has(peer)) duplicates.set(peer, other)
     }
   }
@@ -222,6 +223,14 @@ export function checkPeerConflicts(peers: readonly BgpPeer[], nodes: readonly La
     problems.add('spec.peerAddress', message, true, error)
   }
 }
+
+/**
+ * Returns true if two peers with one address have different connections, as MetalLB's native mode allows: often each node has one of
+ * the source addresses. BFD finds its session by the address of the router alone.
+ */
+export const canCoexist = (a: PeerSpec, b: PeerSpec): boolean =>
+  [a, b].every((it) => !it.bfdProfile && !it.interface) &&
+  ((a.sourceAddress ?? '') !== (b.sourceAddress ?? '') || a.peerPort !== b.peerPort)
 
 const endpointOf = (spec: PeerSpec): string => spec.peerAddress || (spec.interface ?? '')
 
