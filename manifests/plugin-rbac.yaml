@@ -52,10 +52,10 @@ rules:
   - apiGroups: ['']
     resources: [pods]
     verbs: [get, list, watch]
-  # doctor and convert: the configuration of MetalLB before 0.13.
+  # doctor and convert: the configuration of MetalLB before 0.13. preflight: the excluded interfaces.
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [config, metallb]
+    resourceNames: [config, metallb, metallb-excludel2]
     verbs: [get]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]

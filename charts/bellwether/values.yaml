@@ -50,7 +50,7 @@ prometheus:
   scrapeAnnotations: false
   # -- HTTPS port of the metrics of controller and speakers.
   metricsPort: 9120
-  # -- With serviceMonitor: lets the service account below discover the pods and read their metrics.
+  # -- With serviceMonitor or podMonitor: lets the service account below discover the pods and read their metrics.
   rbacPrometheus: true
   # -- Service account of Prometheus. Required for rbacPrometheus.
   serviceAccount: ''

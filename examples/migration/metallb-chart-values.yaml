@@ -1,8 +1,11 @@
 # Values to upgrade a release of MetalLB's chart to Bellwether's chart (docs/migration.md). Set your image.
 metallbNames: true
+image: { repository: registry.example.com/bellwether, tag: '0.1.0' }
+connectionForwarding: true
+# Removes an image of MetalLB from the values of the release.
 controller:
-  image: { repository: registry.example.com/bellwether, tag: '0.1.0' }
+  image: { repository: '', tag: '' }
 speaker:
-  image: { repository: registry.example.com/bellwether, tag: '0.1.0' }
+  image: { repository: '', tag: '' }
   # Replaces a speaker only when you delete its pod.
   updateStrategy: { type: OnDelete }

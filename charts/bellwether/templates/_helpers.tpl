@@ -131,12 +131,16 @@ can have any keys.
 {{- $values := (get $root.Values $name).image -}}
 {{- $repository := $values.repository | default $shared.repository -}}
 {{- /* A published chart knows its image. A release of an earlier chart without this value goes on. */ -}}
-{{- if and (not $repository) (or $root.Release.IsUpgrade (not (hasPrefix "localhost/" $plain))) }}{{ $repository = $plain }}{{ end -}}
+{{- $ofMetallb := include "bellwether.metallbImage" $root -}}
+{{- if and (not $repository) (or (and $root.Release.IsUpgrade (not $ofMetallb)) (not (hasPrefix "localhost/" $plain))) }}{{ $repository = $plain }}{{ end -}}
 {{- if not $repository -}}
 {{- fail (printf "the %s has no image: set image.repository to the one that you built, such as registry.example.com/bellwether, or to %s if you copied it to each node" $name $plain) -}}
 {{- end -}}
 {{- if regexMatch "metallb/(controller|speaker)$" $repository -}}
 {{- fail (printf "image.repository: expected an image of Bellwether, got MetalLB's %s" $repository) -}}
+{{- end -}}
+{{- if and $values.tag (not $values.repository) (hasSuffix (printf ":%v" $values.tag) $ofMetallb) -}}
+{{- fail (printf "%s.image.tag: expected a tag of Bellwether, got MetalLB's %v: remove this value, and set image.tag" $name $values.tag) -}}
 {{- end -}}
 {{- $tag := trimPrefix (printf "%s:" $plain) (index . 2) -}}
 {{- /* Another repository has another digest. Without image.repository, earlier charts used the tag of the manifests. */ -}}
@@ -165,7 +169,7 @@ can have any keys.
 {{- if $all.prometheus.scrapeAnnotations -}}
 {{- $_ := set $annotations "prometheus.io/scrape" "true" -}}
 {{- $_ := set $annotations "prometheus.io/port" (printf "%v" $all.prometheus.metricsPort) -}}
-{{- $_ := set $annotations "prometheus.io/scheme" "https" -}}
+{{- $_ := set $annotations "prometheus.io/scheme" (include "bellwether.metricsScheme" $values) -}}
 {{- end -}}
 {{- with mergeOverwrite $annotations $values.podAnnotations -}}
 {{- $_ := set $template.metadata "annotations" . -}}
@@ -197,7 +201,7 @@ can have any keys.
 {{- range $probe := list "livenessProbe" "readinessProbe" -}}
 {{- $wanted := get $values $probe -}}
 {{- if not $wanted.enabled -}}{{- $_ := unset $container $probe -}}
-{{- else -}}
+{{- else if not (include "bellwether.isMetallbProbe" (list $root $wanted)) -}}
 {{- range $key, $value := omit $wanted "enabled" "port" -}}
 {{- if not (kindIs "invalid" $value) -}}{{- $_ := set (get $container $probe) $key $value -}}{{- end -}}
 {{- end -}}

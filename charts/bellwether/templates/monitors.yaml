@@ -12,6 +12,10 @@
 {{- $_ := set $object.spec "jobLabel" $values.jobLabel }}
 {{- range $endpoint := $object.spec.endpoints | default $object.spec.podMetricsEndpoints }}
 {{- with $own.tlsConfig }}{{- $_ := set $endpoint "tlsConfig" . }}{{- end }}
+{{- if eq (include "bellwether.metricsScheme" (get $.Values (include "bellwether.component" $object.metadata.labels))) "http" }}
+{{- $_ := set $endpoint "scheme" "http" }}
+{{- range list "authorization" "bearerTokenFile" "tlsConfig" }}{{- $_ := unset $endpoint . }}{{- end }}
+{{- end }}
 {{- range $field := list "interval" "metricRelabelings" "relabelings" }}
 {{- with get $values $field }}{{- $_ := set $endpoint $field . }}{{- end }}
 {{- end }}
@@ -22,7 +26,8 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if and $prometheus.serviceMonitor.enabled $prometheus.rbacPrometheus }}
+{{- $findsPods := and $prometheus.podMonitor.enabled $prometheus.serviceAccount $prometheus.namespace }}
+{{- if and (or $prometheus.serviceMonitor.enabled $findsPods) $prometheus.rbacPrometheus }}
 {{- $name := required "prometheus.serviceAccount: expected the name of Prometheus' service account while prometheus.serviceMonitor.enabled and prometheus.rbacPrometheus are true" $prometheus.serviceAccount }}
 {{- $namespace := required "prometheus.namespace: expected the namespace of Prometheus' service account while prometheus.serviceMonitor.enabled and prometheus.rbacPrometheus are true" $prometheus.namespace }}
 {{- range $text := regexSplit "(?m)^---\n" (include "bellwether.text" (list $ "rbac.yaml")) -1 }}

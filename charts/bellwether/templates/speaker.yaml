@@ -7,6 +7,7 @@
 {{- range $text := regexSplit "(?m)^---\n" (include "bellwether.text" (list $ "30-speaker.yaml")) -1 }}
 {{- $object := fromYaml $text }}
 {{- if eq $object.kind "DaemonSet" }}
+{{- include "bellwether.keepSpeakers" (list $ $object) }}
 {{- $flags := ternary (list "--ignore-exclude-lb") list $values.ignoreExcludeLB }}
 {{- if $values.releaseCordoned }}{{- $flags = append $flags "--release-cordoned" }}{{- end }}
 {{- if $values.disableFailback }}{{- $flags = append $flags "--disable-failback" }}{{- end }}

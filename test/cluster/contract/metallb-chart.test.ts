@@ -3,7 +3,7 @@
  * charts/metallb/templates in metallb/metallb, so that no existing object must be replaced.
  */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
@@ -151,6 +151,78 @@ for (const [name, values, full, label] of [
   })
 }
 
+test("metallb-chart: Prometheus finds and scrapes the pods as before, and MetalLB's default probes are ignored", async () => {
+  const probe = {
+    failureThreshold: 3,
+    initialDelaySeconds: 10,
+    periodSeconds: 10,
+    successThreshold: 1,
+    timeoutSeconds: 1,
+  }
+  const objects = await template('metallb', {
+    prometheus: {
+      ...allObjects.prometheus,
+      serviceMonitor: { enabled: false },
+      scrapeAnnotations: true,
+    },
+    speaker: {
+      extraArgs: ['--metrics-secure=false'],
+      livenessProbe: probe,
+      readinessProbe: { ...probe, timeoutSeconds: 2 },
+    },
+  })
+  const one = (kind: string, name: string) =>
+    objects.find((it) => it.kind === kind && it.metadata.name === `metallb-${name}`)
+  assert.equal(one('RoleBinding', 'prometheus-k8s')?.subjects?.[0]?.name, 'prometheus')
+  assert.partialDeepStrictEqual(one('PodMonitor', 'speaker-monitor')?.spec, {
+    podMetricsEndpoints: [{ scheme: 'http' }],
+  })
+  assert.partialDeepStrictEqual(one('DaemonSet', 'speaker')?.spec.template, {
+    metadata: { annotations: { 'prometheus.io/scheme': 'http' } },
+    spec: {
+      containers: [
+        { livenessProbe: { timeoutSeconds: 30 }, readinessProbe: { timeoutSeconds: 2 } },
+      ],
+    },
+  })
+})
+
+test('metallb-chart: the chart under the name metallb needs no metallbNames', async () => {
+  await must(['sh', join(VALUES, '../rename-chart.sh'), CHART, join(folder, 'renamed')])
+  const flags = ['--set=image.repository=a/b', '--kube-version=1.34']
+  const text = await release('template', RELEASE, join(folder, 'renamed/metallb'), ...flags)
+  assert.match(
+    text,
+    /^# Source: metallb\/templates\/speaker.yaml\napiVersion: apps.*\n(.+\n)+?  name: metallb-speaker$/m,
+  )
+})
+
+/** Tries upgrades of MetalLB's release with a mistake each. */
+async function assertRefusals(): Promise<void> {
+  const parent = join(folder, 'parent')
+  cpSync(join(VALUES, '../parent-chart'), parent, { recursive: true })
+  cpSync(CHART, join(parent, 'charts/bellwether'), { recursive: true })
+  await release('upgrade', RELEASE, parent, '--dry-run=server')
+  writeFileSync(
+    join(parent, 'Chart.yaml'),
+    JSON.stringify({ apiVersion: 'v2', name: 'network', version: '1.0.0' }),
+  )
+  const valid = 'metallbNames=true,image.repository=a/b'
+  for (const [chart, values, message] of [
+    [
+      CHART,
+      'image.repository=a/b',
+      /would delete the DaemonSet metallb-speaker .* set metallbNames=true/,
+    ],
+    [parent, 'metallb.metallbNames=true', /alias: metallb/],
+    [CHART, 'metallbNames=true', /has no image: set image.repository/],
+    [CHART, `${valid},nameOverride=lb`, /set fullnameOverride=metallb and nameOverride=metallb/],
+  ] as const) {
+    await assert.rejects(release('upgrade', RELEASE, chart, '--set', values), message)
+  }
+  assert.match(await release('status', RELEASE), /^REVISION: 1$/m)
+}
+
 test('metallb-chart: an upgrade keeps existing objects and grants the permissions', async () => {
   const old = join(folder, 'metallb')
   writeMetallbChart(old, { path: '/bin/true', vips: [], nodes: [], legacyKey: false })
@@ -173,6 +245,7 @@ test('metallb-chart: an upgrade keeps existing objects and grants the permission
   const before = await uids()
   const selector = (await get('daemonset', 'metallb-speaker')).spec.selector
 
+  await assertRefusals()
   await release('upgrade', RELEASE, CHART, '--reset-then-reuse-values', '-f', VALUES)
 
   assert.deepEqual(await uids(), before)
@@ -192,7 +265,17 @@ test('metallb-chart: an upgrade keeps existing objects and grants the permission
 
   // Last step of the migration.
   const rolling = ['--set', 'speaker.updateStrategy.type=RollingUpdate']
-  await release('upgrade', RELEASE, CHART, '--reset-then-reuse-values', ...rolling)
+  const tags = '--set=image.tag=next,controller.image.tag=own'
+  const notes = await release(
+    'upgrade',
+    RELEASE,
+    CHART,
+    '--reset-then-reuse-values',
+    ...rolling,
+    tags,
+  )
+  assert.match(notes, /image.tag: the controller keeps own/)
+  assert.match(JSON.stringify((await get('daemonset', 'metallb-speaker')).spec), /bellwether:next"/)
   const { updateStrategy } = (await get('daemonset', 'metallb-speaker')).spec
   assert.equal(updateStrategy?.type, 'RollingUpdate')
   assert.deepEqual(await uids(), before)

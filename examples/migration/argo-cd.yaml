@@ -1,0 +1,18 @@
+# An Application of MetalLB after the switch (docs/migration.md#argo-cd). Keep its name, its releaseName and your values.
+apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: { name: metallb, namespace: argocd }
+spec:
+  project: default
+  destination: { server: 'https://kubernetes.default.svc', namespace: metallb-system }
+  source:
+    repoURL: registry.example.com/charts
+    # From rename-chart.sh.
+    chart: metallb
+    targetRevision: 0.1.0
+    helm:
+      valuesObject:
+        metallbNames: true
+        image: { repository: registry.example.com/bellwether, tag: '0.1.0' }
+        connectionForwarding: true
+  syncPolicy: { automated: { prune: true } }

@@ -1,0 +1,25 @@
+# The full manifest in place of MetalLB's, in another namespace (docs/migration.md#kustomize).
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+namespace: load-balancer
+# The folder, not one of its files: it makes the admission policies follow the namespace.
+resources: [../../../manifests]
+components:
+  - ../../../manifests/from-metallb
+  - ../../../manifests/connection-forwarding
+  - ../../../manifests/dead-nodes
+images:
+  - { name: localhost/bellwether, newName: registry.example.com/bellwether, newTag: '0.1.0' }
+# Only for dead-nodes: its role for the Leases of the kubelets must stay in their namespace.
+transformers:
+  - |
+    apiVersion: builtin
+    kind: PatchTransformer
+    metadata: { name: node-leases }
+    target: { kind: Role|RoleBinding, name: 'metallb-system:controller-dead-nodes' }
+    patch: '[{ "op": "replace", "path": "/metadata/namespace", "value": "kube-node-lease" }]'
+replacements:
+  - source: { kind: ServiceAccount, name: controller, fieldPath: metadata.namespace }
+    targets:
+      - select: { kind: RoleBinding, name: 'metallb-system:controller-dead-nodes' }
+        fieldPaths: [subjects.0.namespace]
