@@ -17,7 +17,9 @@ async function report(cluster: FakeCluster, parts: Parts = {}): Promise<string> 
     problems.map((it) => it.remedy),
     explain(snapshot, 'web').remedies,
   )
-  return problems.map(({ reason, remedy }) => `${reason}: ${remedy}`).join()
+  return problems
+    .map(({ reason, remedy, remark }) => `${remark ? 'remark: ' : ''}${reason}: ${remedy}`)
+    .join()
 }
 
 test('clues: a pool in a wrong namespace, but not that of another installation', async () => {
@@ -29,6 +31,11 @@ test('clues: a pool in a wrong namespace, but not that of another installation',
   assert.match(
     await report(cluster, { pools: [], services: [service('web')] }),
     /^namespace: IPAddressPool b has no effect in namespace default: create .* metallb-system/,
+  )
+  const clues = await readClues(cluster, healthy(), [])
+  assert.deepEqual(
+    findProblems({ ...healthy(), clues }).map(({ remark }) => remark),
+    [true],
   )
 })
 
@@ -59,7 +66,10 @@ test('clues: NetworkPolicies that admit only pods, until one admits all', async 
   await add('outgoing', 'front', { policyTypes: ['Egress'] })
   assert.equal(await report(cluster), '')
   await add('only-pods', 'front', { ingress: [{ from: [{ namespaceSelector: {} }] }] })
-  assert.match(await report(cluster), /selected by only-pods, and no rule admits clients/)
+  assert.match(
+    await report(cluster),
+    /^remark: .*selected by only-pods, and no rule admits clients/,
+  )
   await add('public', 'front', { ingress: [{ ports: [{ port: 80 }] }] })
   assert.equal(await report(cluster), '')
 })

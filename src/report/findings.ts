@@ -15,6 +15,8 @@ export interface Finding extends Partial<Fix>, Symptom {
   /** One line. */
   readonly text: string
   readonly details?: readonly string[]
+  /** A warning that may be wrong, or harmless. It does not change the exit code. */
+  readonly remark?: true
 }
 
 /** Result of one check. Undefined: there is nothing to report. */
@@ -43,6 +45,8 @@ const failed =
 
 export const error = failed('error')
 export const warning = failed('warning')
+
+export const asRemark = (finding: Finding): Finding => ({ ...finding, remark: true })
 
 export interface NamedFinding extends Finding {
   /** One or two words, the same in all releases: `kube-proxy`. */

@@ -20,7 +20,8 @@ import {
   repairSpeaker,
 } from './explain/node-fixes.ts'
 import { checkConfiguration, checkController } from './explain/service-checks.ts'
-import type { Fix } from './findings.ts'
+import { asRemark } from './findings.ts'
+import type { Finding, Fix } from './findings.ts'
 import { NODE_NOT_READY } from './snapshot/bgp-sessions.ts'
 import { describeProblem, symptomOf } from './snapshot/network-problems.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
@@ -30,7 +31,7 @@ import type { Symptom } from './text/symptom.ts'
 import { checkList, paragraph } from './text/text.ts'
 import type { StyledText } from './text/text.ts'
 
-export interface ReportedProblem extends Symptom {
+export interface ReportedProblem extends Symptom, Pick<Finding, 'remark'> {
   /** `error`: something does not work. `warning`: it works in part, or may soon stop. */
   readonly severity: 'error' | 'warning'
   /** Object to change, `IPAddressPool/first`. */
@@ -59,7 +60,7 @@ export function findProblems(
     ...serviceProblems,
     ...findAdvertisementProblems(index).filter(({ object }) => !hasProblem(object)),
     ...toProblems(toResults({ configuration: checkConfiguration(index, true) })),
-    ...checkMisplaced(snapshot).flatMap((it) => toProblems(toResults({ namespace: it }))),
+    ...checkMisplaced(snapshot).flatMap((it) => toProblems(toResults({ namespace: asRemark(it) }))),
     ...findFailedPrograms(index),
     ...findReportedProblems(index),
     ...findForgottenDrains(index),
@@ -128,9 +129,16 @@ const toProblems = (
   checks: readonly CheckResult[],
   services: readonly string[] = [],
 ): ReportedProblem[] =>
-  listProblems(checks).map(({ name, status, text, fix, ...rest }) => {
+  listProblems(checks).map(({ name, status, text, fix, remark, ...rest }) => {
     const severity = status === 'error' ? 'error' : 'warning'
-    return { severity, ...fix, reason: `${name}: ${text}`, ...pickSymptom(rest), services }
+    return {
+      severity,
+      ...fix,
+      reason: `${name}: ${text}`,
+      ...pickSymptom(rest),
+      services,
+      ...(remark && { remark }),
+    }
   })
 
 /** Returns the problems that the speakers detect in the network. */
@@ -248,7 +256,10 @@ export function formatProblems(problems: readonly ReportedProblem[]): StyledText
     status: problem.severity,
     subject: problem.object,
     text: withSymptom(problem.reason, problem.symptom),
-    details: [`fix: ${problem.remedy}`, formatAffectedServices(problem) ?? []].flat(),
+    details: [
+      `${problem.remark ? 'fix, if needed' : 'fix'}: ${problem.remedy}`,
+      formatAffectedServices(problem) ?? [],
+    ].flat(),
   }))
   return [checkList(lines)]
 }

@@ -44,6 +44,8 @@ export interface AddressLocation extends AssignedAddress {
   readonly unavailable: readonly string[]
   /** Remedy of the first problem. */
   readonly advice?: string
+  /** The advice may be needless. */
+  readonly remark?: true
 }
 
 /**
@@ -112,7 +114,8 @@ function locateAddress(index: SnapshotIndex, ip: Ip): AddressLocation {
   const conflictsKnown =
     conflicts.length > 0 ||
     (node !== undefined && speakerViews.available.get(node)?.packet !== undefined)
-  const [problem] = service ? listProblems(runChecks(index, service, { onlyProblems: true })) : []
+  const problems = service ? listProblems(runChecks(index, service, { onlyProblems: true })) : []
+  const problem = problems.find(({ remark }) => !remark) ?? problems[0]
   const event =
     service &&
     index
@@ -131,6 +134,7 @@ function locateAddress(index: SnapshotIndex, ip: Ip): AddressLocation {
     ...(conflictsKnown && { conflicts }),
     unavailable: listUnavailable(index, node),
     ...(problem && { advice: problem.fix.remedy }),
+    ...(problem?.remark && { remark: true }),
   }
 }
 

@@ -2,7 +2,7 @@
  * Checks of `explain` for the dashboard, each at its step of the path. `explain` runs with the permissions of its user, the
  * dashboard with those of the controller: so it shows only texts that are listed here, and problems.
  */
-import { listProblems } from '../explain/check-result.ts'
+import { detailsToShow, listProblems } from '../explain/check-result.ts'
 import type { CheckResult } from '../explain/check-result.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import { withSymptom } from '../text/symptom.ts'
@@ -65,7 +65,8 @@ export function toPathChecks(index: SnapshotIndex, checks: readonly CheckResult[
   const problems = new Set<CheckResult>(listProblems(checks))
   const hide = hideOtherServices(index)
   return checks.map((check) => {
-    const { name, status, fix, details = [] } = check
+    const { name, status, fix } = check
+    const details = detailsToShow(check)
     const text = withSymptom(check.text, check.symptom)
     const rule = RULES.get(name) ?? OTHER_CHECK
     return {

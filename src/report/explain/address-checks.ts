@@ -87,7 +87,7 @@ function checkPools(
   const reasons = skipped.map(({ pool, reason }) => `${pool}: ${reason}`)
   if (pools.length > 0) {
     const origin = request.pool === undefined ? 'allowed' : 'requested by the Service'
-    return ok(`${formatList(pools.map((pool) => pool.name))} (${origin})`)
+    return ok(`${formatList(pools.map((pool) => pool.name))} (${origin})`, reasons)
   }
   const text =
     request.pool === undefined

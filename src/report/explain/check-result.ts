@@ -14,13 +14,14 @@ export type FailedCheck = CheckResult & { readonly fix: Fix }
 /** `checked`: the object to change, unless a finding names another one. */
 export const toResults = (checks: Checks, checked = ''): CheckResult[] =>
   listFindings(checks).map(
-    ({ name, status, text, object = checked, remedy, details, ...rest }) => ({
+    ({ name, status, text, object = checked, remedy, details, remark, ...rest }) => ({
       name,
       status,
       text: status === 'unknown' ? `not checked: ${text}` : text,
       ...pickSymptom(rest),
       ...(remedy !== undefined && { fix: { object, remedy } }),
       ...(details && { details }),
+      ...(remark && { remark }),
     }),
   )
 
@@ -30,6 +31,10 @@ export const firstProblem = <T extends Pick<CheckResult, 'status'>>(
 ): T | undefined =>
   results.find(({ status }) => status === 'error') ??
   results.find(({ status }) => status === 'warning')
+
+/** Returns true if all that the checks have found may be wrong. */
+export const hasOnlyRemarks = (results: readonly CheckResult[]): boolean =>
+  results.every(({ fix, remark }) => fix === undefined || remark)
 
 /** Checks that do not depend on each other. Other problems are often consequences of the first one. */
 const INDEPENDENT: readonly string[] = ['annotations', 'endpoints', 'advertisement', 'interfaces']
@@ -52,3 +57,7 @@ export function listProblems(results: readonly CheckResult[]): readonly FailedCh
       : !INDEPENDENT.includes(first.name) || !INDEPENDENT.includes(name)
   return [first, ...failed.filter((it) => it !== first && !isConsequence(it))]
 }
+
+/** Leaves out the pools and advertisements that a working Service does not use: only JSON has them. */
+export const detailsToShow = ({ name, status, details = [] }: CheckResult): readonly string[] =>
+  status === 'ok' && (name === 'pools' || name === 'advertisement') ? [] : details

@@ -2,7 +2,7 @@
 import { selectorMatches } from '../../core/config/label-selector.ts'
 import type { Service } from '../../core/config/model.ts'
 import { formatList } from '../../core/format-list.ts'
-import { ok, unknown, warning } from '../findings.ts'
+import { asRemark, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import type { MisplacedObject, NetworkPolicy } from '../snapshot/clues.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
@@ -59,7 +59,7 @@ export function checkNetworkPolicies({ snapshot }: SnapshotIndex, service: Servi
     return ok(`the pods are selected by ${namesOf(byPod.flat())}`, details)
   }
   const { name } = closed[0]
-  return warning(
+  const finding = warning(
     `the pods are selected by ${namesOf(closed)}, and no rule admits clients outside the cluster`,
     {
       object: `NetworkPolicy/${namespace}/${name}`,
@@ -67,4 +67,5 @@ export function checkNetworkPolicies({ snapshot }: SnapshotIndex, service: Servi
     },
     ['not checked: whether the network plugin enforces it, or has its own policies'],
   )
+  return asRemark(finding)
 }

@@ -128,7 +128,7 @@ export function checkAdvertisement(
   if (withoutLayer2 && !isAdvertisedByBgp(service, withoutLayer2, bgp.advertisements)) {
     return warning(text, creation, details)
   }
-  return ok(formatList(advertisements.map((ad) => ad.name)))
+  return ok(formatList(advertisements.map((ad) => ad.name)), details)
 }
 
 const explainMismatch = (ad: L2Advertisement, pool: string): string =>

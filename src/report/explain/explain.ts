@@ -15,7 +15,7 @@ import { STATUSES, checkList, heading, paragraph } from '../text/text.ts'
 import type { CheckStatus, StyledText } from '../text/text.ts'
 import { checkAddress } from './address-checks.ts'
 import { checkBgp } from './bgp-checks.ts'
-import { listProblems, toResults } from './check-result.ts'
+import { detailsToShow, listProblems, toResults } from './check-result.ts'
 import type { CheckResult } from './check-result.ts'
 import { checkNamespaces, checkNetworkPolicies } from './clue-checks.ts'
 import { checkEgress } from './egress-check.ts'
@@ -215,6 +215,7 @@ export function formatExplanation(explanation: Explanation): StyledText {
         subject: name,
         ...check,
         text: withSymptom(check.text, check.symptom),
+        details: detailsToShow({ name, ...check }),
       })),
     ),
     untested !== undefined && paragraph({ style: 'warning', text: untested }),

@@ -13,6 +13,8 @@ import {
 } from '../../../test/fakes/snapshot.ts'
 import type { Obj, Parts } from '../../../test/fakes/snapshot.ts'
 import { findProblems } from '../problems.ts'
+import { locate } from '../where.ts'
+import { hasOnlyRemarks } from './check-result.ts'
 import { explain, formatExplanation } from './explain.ts'
 
 const explainWeb = (parts: Parts) => explain(healthy(parts), 'default/web')
@@ -89,6 +91,23 @@ test('first hint: without a problem, explain names the test that remains, and no
   const text = JSON.stringify(formatExplanation(explanation))
   assert.match(text, /not checked: whether packets.*explain default\/web --connect/)
   assert.doesNotMatch(text, /unrelated/)
+  const withDetails = explanation.checks.filter((it) => it.details?.join().includes('unrelated'))
+  assert.deepEqual(
+    withDetails.map(({ name }) => name),
+    ['pools', 'advertisement'],
+  )
+})
+
+test('first hint: a pool that may be routed is a remark, a wrong interface is not', () => {
+  const remarks = [owner([ETH1]), { ...owner([ETH0, ETH1]), ...listing('eth1') }].map((parts) => [
+    findProblems(healthy(parts))[0]?.remark,
+    locate(healthy(parts), 'default/web').addresses[0]?.remark,
+    hasOnlyRemarks(explainWeb(parts).checks),
+  ])
+  assert.deepEqual(remarks, [
+    [true, true, true],
+    [undefined, undefined, false],
+  ])
 })
 
 test('first hint: a Service that works is not listed under the error of another one', () => {

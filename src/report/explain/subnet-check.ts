@@ -10,7 +10,7 @@ import { interfacesOn } from '../../core/election/selected-nodes.ts'
 import { memoize } from '../../core/memoize.ts'
 import { parseRange, rangeContains } from '../../core/net/ip-range.ts'
 import { formatIp, parseIp, parseIps } from '../../core/net/ip.ts'
-import { warning } from '../findings.ts'
+import { asRemark, warning } from '../findings.ts'
 import type { Finding } from '../findings.ts'
 import type { ServiceElection } from '../snapshot/elections.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
@@ -23,10 +23,17 @@ export function checkSubnets(
   election: ServiceElection,
 ): Finding | undefined {
   if (index.bgpNodes(service.key).length > 0) return undefined
-  const [reported] = SUBNET_REASONS.flatMap((it) => checkReported(index, service, it) ?? [])
+  const [reported] = SUBNET_REASONS.flatMap((it) => {
+    const finding = checkReported(index, service, it)
+    return finding ? weigh(it, finding) : []
+  })
   const finding = reported ?? checkViews(index, service, election)
   return finding && { ...finding, object: `IPAddressPool/${election.pools[0].name}` }
 }
+
+/** A router may have a route for a pool outside the subnets. */
+const weigh = (reason: (typeof SUBNET_REASONS)[number], finding: Finding): Finding =>
+  reason === 'AddressOutsideSubnets' ? asRemark(finding) : finding
 
 /** An owner reports the problem only after some seconds, and one of an earlier release never. */
 function checkViews(
@@ -43,7 +50,7 @@ function checkViews(
     const subnets = findKnownSubnets(interfacesOf(view), node.addresses)
     const problem = findSubnetProblem(ip, () => pool, interfacesOn(node, advertisements), subnets)
     if (problem && !requestedIps(speakerViews).some((it) => rangeContains(problem.range, it)))
-      return warning(problem.text, problem.remedy)
+      return weigh(problem.reason, warning(problem.text, problem.remedy))
   }
   return undefined
 }
