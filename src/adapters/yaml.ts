@@ -3,6 +3,7 @@ import { LineCounter, isCollection, isScalar, parseAllDocuments, visit } from 'y
 import type { Document, ScalarTag, Tags } from 'yaml'
 import { NOT_UNICODE, decodeText } from '../core/text.ts'
 import { parseYamlNumber } from '../core/yaml-number.ts'
+import { findOffset } from './yaml-path.ts'
 
 const NUMBER: ScalarTag = {
   tag: 'tag:yaml.org,2002:float',
@@ -48,6 +49,8 @@ export interface NotedDocument {
   readonly content: unknown
   /** Where the content differs from what is written: `line 3: 0123 counts as 83 …`. */
   readonly notes: readonly string[]
+  /** Returns the line of a field such as `spec.addresses[0]`, or of its nearest parent. */
+  readonly lineOf: (path: string) => number
 }
 
 /**
@@ -62,7 +65,7 @@ export function parseNotedDocuments(
   const text = decodeText(bytes)
   if (text === undefined) throw new Error(NOT_UNICODE)
   const objects = parseJsonObjects(text)
-  if (objects) return objects.map((content) => ({ content, notes: [] }))
+  if (objects) return objects
   const { documents, lineAt } = parseTemplate(text)
   return documents.map((document) => {
     const [error] = document.errors
@@ -70,14 +73,15 @@ export function parseNotedDocuments(
     rejectUnknownAliases(document, lineAt)
     const read = () => document.toJS({ maxAliasCount: MAX_ALIASES }) as unknown
     const content = read()
+    const lineOf = (path: string) => lineAt(findOffset(document.contents, path))
     const repeated = findRepeatedKeys(document, lineAt)
     if (!isStrict(content)) {
       const lost = repeated.map((it) => `${it}: the last value counts, ${AS_OTHERS}`)
-      return { content, notes: [...lost, ...findChangedTexts(document, lineAt)] }
+      return { content, notes: [...lost, ...findChangedTexts(document, lineAt)], lineOf }
     }
     if (repeated.length > 0) throw new Error(`${repeated[0]}: write both values below one of them`)
     restoreTexts(document)
-    return { content: read(), notes: [] }
+    return { content: read(), notes: [], lineOf }
   })
 }
 
@@ -220,7 +224,7 @@ function rejectUnknownAliases(document: Document, lineAt: LineAt): void {
 }
 
 /** Returns undefined unless the text consists of JSON objects, as `jq '.items[]'` prints them. */
-function parseJsonObjects(text: string): unknown[] | undefined {
+function parseJsonObjects(text: string): NotedDocument[] | undefined {
   if (!text.trimStart().startsWith('{')) return undefined
   const ends: number[] = []
   let depth = 0
@@ -231,7 +235,13 @@ function parseJsonObjects(text: string): unknown[] | undefined {
   try {
     const objects = ends.map((end, index) => text.slice(ends[index - 1] ?? 0, end))
     if (text.slice(ends.at(-1) ?? 0).trim() !== '') return undefined
-    return objects.map((object) => JSON.parse(object) as unknown)
+    return objects.map((object, index) => {
+      const lineOf = (path: string) => {
+        const offset = findOffset(parse(object).documents[0]?.contents, path)
+        return text.slice(0, (ends[index - 1] ?? 0) + offset).split('\n').length
+      }
+      return { content: JSON.parse(object) as unknown, notes: [], lineOf }
+    })
   } catch {
     // YAML also has braces.
     return undefined

@@ -27,6 +27,7 @@ test('cli/arguments: without flags, each option has its default', () => {
     context: undefined,
     namespace: undefined,
     metallbNamespace: 'metallb-system',
+    hasMetallbNamespace: false,
     requestTimeoutMs: 10_000,
     timeoutMs: 120_000,
     trace: undefined,

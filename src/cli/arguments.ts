@@ -18,6 +18,8 @@ export interface Options {
   readonly context: string | undefined
   readonly namespace: string | undefined
   readonly metallbNamespace: string
+  /** False: `metallbNamespace` is the default, and the cluster may have another one. */
+  readonly hasMetallbNamespace: boolean
   /** Infinity: no timeout. */
   readonly requestTimeoutMs: number
   readonly timeoutMs: number
@@ -117,6 +119,7 @@ function toOptions(values: GivenFlags, filenames: readonly string[], problems: s
     context: text('context'),
     namespace: text('namespace'),
     metallbNamespace: text('metallb-namespace') ?? 'metallb-system',
+    hasMetallbNamespace: text('metallb-namespace') !== undefined,
     requestTimeoutMs: timeout('request-timeout', 10_000),
     timeoutMs: timeout('timeout', values.watch ? 30_000 : 120_000),
     trace: (['watch', 'connect'] as const).find((name) => values[name]),

@@ -3,6 +3,7 @@ import { parseIp } from '../core/net/ip.ts'
 import { formatBgp, reportBgp } from '../report/bgp.ts'
 import { planDrain } from '../report/drain.ts'
 import { formatDoctor, runDoctor } from '../report/doctor/doctor.ts'
+import { hasOnlyRemarks } from '../report/explain/check-result.ts'
 import { explain, formatExplanation } from '../report/explain/explain.ts'
 import { findNode } from '../report/explain/node-checks.ts'
 import { formatMembers, reportMembers } from '../report/members.ts'
@@ -19,7 +20,7 @@ import { adopt } from './adopt.ts'
 import type { CommandInput, CommandResult } from './command-result.ts'
 import { SCRIPTS, SHELLS } from './completion.ts'
 import type { CompletableCommand } from './completion.ts'
-import { connect } from './connection.ts'
+import { connectToInstallation } from './find-installation.ts'
 import type { Connection } from './connection.ts'
 import { convertMetallb } from './convert-metallb.ts'
 import { convert } from './openelb/convert.ts'
@@ -27,6 +28,7 @@ import { drain, undrain } from './drain.ts'
 import { CliError, EXIT_OK, EXIT_PROBLEM, EXIT_USAGE } from './exit-codes.ts'
 import { withFormerKeys } from './former-keys.ts'
 import { fetchOpenConnections } from './open-connections.ts'
+import { preflight } from './preflight/preflight.ts'
 import { readEnvironment } from './read-environment.ts'
 import { rebalance } from './rebalance.ts'
 import { takeSnapshot } from './take-snapshot.ts'
@@ -64,7 +66,7 @@ async function takeSnapshotFor(connection: Connection, operand: string): Promise
 const onSnapshot =
   (report: (snapshot: Snapshot, operand: string, namespace?: string) => CommandResult) =>
   async ({ operand, options }: CommandInput): Promise<CommandResult> => {
-    const connection = connect(options)
+    const connection = await connectToInstallation(options)
     return report(await takeSnapshotFor(connection, operand), operand, connection.namespace)
   }
 
@@ -92,7 +94,7 @@ export const COMMANDS: readonly Command[] = [
       return result(
         withFormerKeys.status(report),
         formatStatus(report),
-        report.problems.length === 0,
+        report.problems.every(({ remark }) => remark),
       )
     }),
   },
@@ -104,7 +106,8 @@ export const COMMANDS: readonly Command[] = [
     run: onSnapshot((snapshot, query, namespace) => {
       const report = locate(snapshot, query, namespace)
       const ok =
-        report.message === undefined && report.addresses.every(({ advice }) => advice === undefined)
+        report.message === undefined &&
+        report.addresses.every(({ advice, remark }) => advice === undefined || remark)
       return result(withFormerKeys.where(report), formatWhere(report), ok)
     }),
   },
@@ -123,7 +126,7 @@ export const COMMANDS: readonly Command[] = [
     operandOptional: true,
     run: async ({ operand, options }) => {
       const pool = removeType(operand, /ipaddresspools?/)
-      const snapshot = await takeSnapshot(connect(options), false)
+      const snapshot = await takeSnapshot(await connectToInstallation(options), false)
       const report = reportPools(snapshot, pool === '' ? undefined : pool)
       if (pool !== '' && report.pools.length === 0) {
         throw new CliError(EXIT_USAGE, `there is no IPAddressPool "${pool}"`)
@@ -150,7 +153,7 @@ export const COMMANDS: readonly Command[] = [
     operand: 'service',
     operandOptional: true,
     run: async ({ operand, options }) => {
-      const connection = connect(options)
+      const connection = await connectToInstallation(options)
       const snapshot = await takeSnapshot(connection, false)
       requireInstallation(snapshot)
       if (operand !== '') requireService(snapshot, operand, connection.namespace)
@@ -170,21 +173,22 @@ export const COMMANDS: readonly Command[] = [
     usage: 'undrain NODE',
     summary: 'allows addresses on a drained node again',
     operand: 'node',
-    run: ({ operand, options }) => undrain(connect(options), toNodeName(operand), options),
+    run: async ({ operand, options }) =>
+      undrain(await connectToInstallation(options), toNodeName(operand), options),
   },
   {
     name: 'rebalance',
     usage: 'rebalance',
     summary:
       'shows which addresses to move for an even spread over the nodes, and moves them with --yes',
-    run: (input) => rebalance(connect(input.options), input),
+    run: async (input) => rebalance(await connectToInstallation(input.options), input),
   },
   {
     name: 'doctor',
     usage: 'doctor',
     summary: 'checks the installation and the network of the nodes; for Services see status',
     run: async ({ options }) => {
-      const connection = connect(options)
+      const connection = await connectToInstallation(options)
       const [snapshot, environment] = await Promise.all([
         takeSnapshot(connection, true),
         readEnvironment(connection),
@@ -193,6 +197,13 @@ export const COMMANDS: readonly Command[] = [
       const ok = checks.every(({ status }) => status !== 'error')
       return result(withFormerKeys.doctor(checks), formatDoctor(checks), ok)
     },
+  },
+  {
+    name: 'preflight',
+    usage: 'preflight',
+    summary:
+      'checks a cluster with MetalLB, and prints the steps of the switch; with -f, checks files',
+    run: ({ options }) => preflight(options),
   },
   {
     name: 'convert',
@@ -212,7 +223,8 @@ export const COMMANDS: readonly Command[] = [
     summary: "makes pools and peers independent of OpenELB's Eips and BgpPeers",
     operand: 'eip',
     operandOptional: true,
-    run: ({ operand, options }) => adopt(connect(options), removeType(operand, /eips?/), options),
+    run: async ({ operand, options }) =>
+      adopt(await connectToInstallation(options), removeType(operand, /eips?/), options),
   },
   {
     name: 'version',
@@ -241,13 +253,15 @@ const toNodeName = (operand: string): string => removeType(operand, /no|nodes?/)
 
 async function runExplain(input: CommandInput): Promise<CommandResult> {
   const { operand, options } = input
-  const connection = connect(options)
+  const connection = await connectToInstallation(options)
   const snapshot = await takeSnapshotFor(connection, operand)
   const checked = explain(snapshot, operand, connection.namespace)
   const traced = options.trace && (await traceService(connection, snapshot, checked, input))
   const explanation = traced ?? checked
   const text = traced ? formatTraced(traced) : formatExplanation(checked)
-  return result(withFormerKeys.explain(explanation), text, explanation.fix === undefined)
+  const checks = [explanation, ...(traced?.traces ?? [])].flatMap((it) => it.checks)
+  const ok = explanation.fix === undefined || hasOnlyRemarks(checks)
+  return result(withFormerKeys.explain(explanation), text, ok)
 }
 
 async function runDrain({
@@ -256,7 +270,7 @@ async function runDrain({
   reportProgress,
 }: CommandInput): Promise<CommandResult> {
   const node = toNodeName(operand)
-  const connection = connect(options)
+  const connection = await connectToInstallation(options)
   const snapshot = await takeSnapshot(connection, false, [
     'services',
     'pools',

@@ -6,6 +6,7 @@ import type { Options } from './arguments.ts'
 import { findNextWord, findValueFlag, formatCompletions } from './completion.ts'
 import type { CompletableCommand, Completion } from './completion.ts'
 import { connect, loadKubeConfig } from './connection.ts'
+import { connectToInstallation } from './find-installation.ts'
 import type { NameKind } from './flags.ts'
 
 /** The user waits after pressing Tab. */
@@ -40,7 +41,8 @@ async function readNames(kind: NameKind, options: Options, typed: string): Promi
       .getContexts()
       .map(({ name }) => ({ value: name }))
   }
-  const { cluster, namespace, metallbNamespace } = connect(options)
+  const { cluster, namespace, metallbNamespace } =
+    kind === 'pool' ? await connectToInstallation(options) : connect(options)
   if (kind !== 'service') {
     const resource = RESOURCES[kind]
     const objects = await cluster.list(resource, scopeOf(resource, metallbNamespace))

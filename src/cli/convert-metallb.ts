@@ -10,7 +10,8 @@ import { replaceControlCharacters } from '../report/text/text.ts'
 import { describePermission, requireAll, tryList, tryRead } from './api-reads.ts'
 import type { Options } from './arguments.ts'
 import type { CommandResult } from './command-result.ts'
-import { connect } from './connection.ts'
+import type { Connection } from './connection.ts'
+import { connectToInstallation } from './find-installation.ts'
 import { CliError, EXIT_OK, EXIT_PROBLEM, EXIT_USAGE } from './exit-codes.ts'
 import { DOUBTFUL, findConfigs, findHidden, isConfig } from './legacy-configs.ts'
 import type { FoundConfig } from './legacy-configs.ts'
@@ -18,11 +19,12 @@ import { readObjectFiles } from './object-files.ts'
 import type { FileObject } from './object-files.ts'
 
 export async function convertMetallb(options: Options): Promise<CommandResult> {
-  const { filenames, metallbNamespace: namespace } = options
-  const objects =
-    filenames.length > 0
-      ? await readObjectFiles(filenames, isConfig)
-      : (await readCluster(options)).map((object) => ({ file: '', object }))
+  const { filenames } = options
+  const connection = filenames.length === 0 ? await connectToInstallation(options) : undefined
+  const { metallbNamespace: namespace } = connection ?? options
+  const objects = connection
+    ? (await readCluster(connection)).map((object) => ({ file: '', object }))
+    : await readObjectFiles(filenames, isConfig)
   const { selected, others } = selectConfig(
     objects,
     filenames.join(', ') || `namespace ${namespace}`,
@@ -50,8 +52,8 @@ export async function convertMetallb(options: Options): Promise<CommandResult> {
 }
 
 /** Reads the AddressPools of MetalLB 0.13, which ignored the ConfigMap, or else the ConfigMap of earlier versions. */
-async function readCluster(options: Options): Promise<readonly KubeObject[]> {
-  const { cluster, metallbNamespace: namespace } = connect(options)
+async function readCluster(connection: Connection): Promise<readonly KubeObject[]> {
+  const { cluster, metallbNamespace: namespace } = connection
   const list = async (resource: Resource) =>
     // The items of a list have no kind.
     mapResult(await tryList(cluster, resource, { namespace }), (objects) =>

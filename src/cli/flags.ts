@@ -40,7 +40,8 @@ export const FLAGS = {
   'metallb-namespace': {
     value: 'NAMESPACE',
     choices: 'namespace',
-    summary: 'namespace of Bellwether (default metallb-system)',
+    summary:
+      'namespace of Bellwether or MetalLB (default: that of the speakers, or metallb-system)',
   },
   'request-timeout': {
     value: 'DURATION',
@@ -51,7 +52,7 @@ export const FLAGS = {
     value: 'FILE',
     choices: 'file',
     summary: 'file or folder to read, or - for standard input; repeatable (default: the cluster)',
-    commands: ['convert'],
+    commands: ['convert', 'preflight'],
   },
   connect: {
     summary: 'connect from this machine, and show where the packets stop',

@@ -1,5 +1,5 @@
 /** Reads Kubernetes objects as `kubectl apply -f` does: from files, folders and standard input. */
-import { readFileSync, readdirSync, statSync } from 'node:fs'
+import { lstatSync, readFileSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { parseNotedDocuments } from '../adapters/yaml.ts'
@@ -44,13 +44,19 @@ export function describeObject({ file, object: { kind, metadata } }: FileObject)
   return [file, kind && `${kind}/${name}`].filter(Boolean).join(': ')
 }
 
-/** Returns the files of a folder that kubectl would read, too. */
-function listFiles(path: string): string[] {
+/** Returns the files of a folder that kubectl would read, too. `isRecursive`: also those of subfolders that are not hidden. */
+export function listFiles(path: string, isRecursive = false): string[] {
+  const list = (folder: string): string[] =>
+    readdirSync(folder)
+      .sort()
+      .flatMap((name) => {
+        const file = join(folder, name)
+        if (lstatSync(file).isDirectory())
+          return isRecursive && !name.startsWith('.') ? list(file) : []
+        return /\.(ya?ml|json)$/.test(name) && !statSync(file).isDirectory() ? file : []
+      })
   try {
-    if (!statSync(path).isDirectory()) return [path]
-    const names = readdirSync(path).filter((name) => /\.(ya?ml|json)$/.test(name))
-    const files = names.sort().map((name) => join(path, name))
-    return files.filter((file) => !statSync(file).isDirectory())
+    return statSync(path).isDirectory() ? list(path) : [path]
   } catch (error) {
     throw new CliError(EXIT_USAGE, `cannot read ${path}: ${(error as Error).message}`)
   }
@@ -58,15 +64,21 @@ function listFiles(path: string): string[] {
 
 function parseObjects(file: string, read: () => Uint8Array, isStrict: IsStrict): FileObject[] {
   try {
-    const bytes = read()
-    rejectJsonComments(decodeText(bytes) ?? '')
-    return parseNotedDocuments(bytes, isStrict).flatMap((document) => {
-      const notes = document.notes.map((note) => `${file}: ${note}`)
-      return flattenList(document.content).map((object) => ({ file, object, notes }))
-    })
+    return parseFile(file, read(), isStrict)
   } catch (error) {
     throw new CliError(EXIT_USAGE, `${file}: ${(error as Error).message}`)
   }
+}
+
+/** Returns the objects with the lines of their fields. Throws an error that names the line. */
+export function parseFile(file: string, bytes: Uint8Array, isStrict?: IsStrict) {
+  rejectJsonComments(decodeText(bytes) ?? '')
+  return parseNotedDocuments(bytes, isStrict).flatMap((document) => {
+    const notes = document.notes.map((note) => `${file}: ${note}`)
+    return flattenList(document.content).map(({ object, prefix }) => {
+      return { file, object, notes, lineOf: (path: string) => document.lineOf(prefix + path) }
+    })
+  })
 }
 
 const JSON_START = /^\s*(?:\/[/*]|\{\s*["/])/
@@ -85,11 +97,14 @@ function rejectJsonComments(text: string): void {
   )
 }
 
-/** Returns the items of a List, as `kubectl get -o yaml` prints it. */
-function flattenList(object: unknown): KubeObject[] {
+/** Returns the items of a List, as `kubectl get -o yaml` prints it, with the start of their paths. */
+function flattenList(object: unknown, prefix = ''): { object: KubeObject; prefix: string }[] {
   if (typeof object !== 'object' || object === null) return []
   const { items, apiVersion = '', kind = '' } = object as Readonly<Record<string, unknown>>
-  if (Array.isArray(items)) return items.flatMap(flattenList)
+  if (Array.isArray(items))
+    return items.flatMap((it, i) => flattenList(it, `${prefix}items[${i}].`))
   // Files of other programs, such as Grafana's, have `apiVersion: 1`.
-  return typeof apiVersion === 'string' && typeof kind === 'string' ? [object as KubeObject] : []
+  return typeof apiVersion === 'string' && typeof kind === 'string'
+    ? [{ object: object as KubeObject, prefix }]
+    : []
 }

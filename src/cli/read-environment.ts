@@ -22,7 +22,12 @@ import {
   parseWebhooks,
   parseWorkload,
 } from '../report/doctor/environment.ts'
-import type { ClusterEnvironment, KubeProxy, PluginObject } from '../report/doctor/environment.ts'
+import type {
+  ClusterEnvironment,
+  EnvironmentObjects,
+  KubeProxy,
+  PluginObject,
+} from '../report/doctor/environment.ts'
 import { PLUGIN_KINDS } from '../report/doctor/other-load-balancers.ts'
 import { concatResults, mapResult } from '../report/snapshot/read-result.ts'
 import type { ReadResult } from '../report/snapshot/read-result.ts'
@@ -32,7 +37,17 @@ import { readMissingPermissions } from './read-permissions.ts'
 
 const SYSTEM_NAMESPACE = 'kube-system'
 
-export function readEnvironment(connection: Connection): Promise<ClusterEnvironment> {
+export async function readEnvironment(connection: Connection): Promise<ClusterEnvironment> {
+  const [objects, webhookProbe, missingPermissions] = await Promise.all([
+    readEnvironmentObjects(connection),
+    probeWebhook(connection),
+    readMissingPermissions(connection),
+  ])
+  return { ...objects, webhookProbe, missingPermissions }
+}
+
+/** Returns the part that needs only requests to read. */
+export function readEnvironmentObjects(connection: Connection): Promise<EnvironmentObjects> {
   const { cluster, metallbNamespace } = connection
   return resolveAll({
     kubernetes: tryRead('get the version of Kubernetes', () => cluster.version()).then((result) =>
@@ -49,12 +64,10 @@ export function readEnvironment(connection: Connection): Promise<ClusterEnvironm
     mutatingWebhooks: listParsed(cluster, MUTATING_WEBHOOK_CONFIGURATIONS, (it) =>
       parseWebhooks('', it),
     ),
-    webhookProbe: probeWebhook(connection),
     pluginObjects: readPluginObjects(connection),
     ciliumConfig: readConfigMap(connection, 'cilium-config'),
     legacyConfig: readConfigMap(connection, 'config', metallbNamespace),
     frrConfigurations: listFrrConfigurations(connection),
-    missingPermissions: readMissingPermissions(connection),
   })
 }
 
@@ -69,7 +82,7 @@ async function listFrrConfigurations({ cluster, metallbNamespace: namespace }: C
 type ConfigMapData = Readonly<Record<string, string>>
 
 /** Returns the data; undefined if the ConfigMap does not exist. */
-async function readConfigMap(
+export async function readConfigMap(
   { cluster }: Connection,
   name: string,
   namespace = SYSTEM_NAMESPACE,

@@ -6,7 +6,7 @@ import { table } from '../report/text/text.ts'
 import { tryList, tryRead } from './api-reads.ts'
 import type { Options } from './arguments.ts'
 import type { CommandResult } from './command-result.ts'
-import { connect } from './connection.ts'
+import { connectToInstallation } from './find-installation.ts'
 import { CliError, EXIT_OK } from './exit-codes.ts'
 
 export async function readVersions(options: Options): Promise<CommandResult> {
@@ -18,7 +18,7 @@ export async function readVersions(options: Options): Promise<CommandResult> {
 /** Returns the error as a value: the plugin's own version is known without a cluster. */
 async function readClusterVersions(options: Options): Promise<Record<string, string>> {
   try {
-    const { cluster, metallbNamespace: namespace } = connect(options)
+    const { cluster, metallbNamespace: namespace } = await connectToInstallation(options)
     const [kubernetes, pods] = await Promise.all([
       tryRead('get the version of Kubernetes', () => cluster.version()),
       tryList(cluster, PODS, { namespace }).then((list) => parseSnapshotObjects('pods', list)),

@@ -77,6 +77,11 @@ export const FRR_CONFIGURATIONS = frrK8s('FRRConfiguration')
 export const BGP_SESSION_STATES = frrK8s('BGPSessionState')
 export const FRR_NODE_STATES = clusterScoped('frrk8s.metallb.io', 'FRRNodeState', 'v1beta1')
 
+/** Of Flux, newest version first. */
+export const HELM_RELEASES = ['v2', 'v2beta2', 'v2beta1'].map((version) =>
+  namespaced('helm.toolkit.fluxcd.io', 'HelmRelease', version),
+)
+
 /** Kinds on which users get reports, by part of the snapshot (report/snapshot/snapshot.ts). */
 export const SNAPSHOT_RESOURCES = {
   services: SERVICES,

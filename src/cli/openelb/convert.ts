@@ -3,7 +3,7 @@ import { sourceOf } from '../../core/openelb/managed-objects.ts'
 import { convertOpenElb } from '../../report/openelb/convert.ts'
 import type { Options } from '../arguments.ts'
 import type { CommandResult } from '../command-result.ts'
-import { connect } from '../connection.ts'
+import { connectToInstallation } from '../find-installation.ts'
 import { CliError, EXIT_OK, EXIT_PROBLEM, EXIT_USAGE } from '../exit-codes.ts'
 import { readFromCluster, readFromFiles } from './objects.ts'
 import { formatConversion } from './yaml.ts'
@@ -17,7 +17,7 @@ export async function convert(options: Options): Promise<CommandResult> {
     leftOut,
     notes = [],
   } = filenames.length === 0
-    ? await readFromCluster(connect(options))
+    ? await readFromCluster(await connectToInstallation(options))
     : await readFromFiles(filenames, namespace)
   if (Object.values(openElb).every((objects: readonly unknown[]) => objects.length === 0)) {
     if (leftOut.length > 0) throw new CliError(EXIT_PROBLEM, leftOut.join('\n'))
@@ -37,7 +37,7 @@ export async function convert(options: Options): Promise<CommandResult> {
   return {
     data: { ...conversion, leftOut, notes },
     text: [],
-    document: formatConversion(conversion, namespace, snapshot.services.length > 0, [
+    document: formatConversion(conversion, snapshot.namespace, snapshot.services.length > 0, [
       ...leftOut,
       ...notes,
     ]),

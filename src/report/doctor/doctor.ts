@@ -31,10 +31,22 @@ import type { ClusterEnvironment } from './environment.ts'
 import { checkFrrConfigurations } from './frr-checks.ts'
 import { checkKubeProxy } from './kube-proxy-check.ts'
 import { checkOpenElb } from './openelb-checks.ts'
+import { isMetallbImage } from './other-load-balancers.ts'
 import { checkResourceLimits } from './resource-limits.ts'
 
 export function runDoctor(snapshot: Snapshot, environment: ClusterEnvironment): NamedFinding[] {
   const { namespace } = snapshot
+  if (hasOnlyMetallb(snapshot)) {
+    const text = `MetalLB runs in namespace ${namespace}, and Bellwether does not`
+    return listFindings({
+      Kubernetes: checkKubernetesVersion(environment),
+      'kube-proxy': checkKubeProxy(environment, new SnapshotIndex(snapshot)),
+      'other load balancers': warning(
+        text,
+        'run kubectl bellwether preflight: it checks the switch, and prints its steps',
+      ),
+    })
+  }
   const members = reportMembers(snapshot)
   const index = new SnapshotIndex(snapshot)
   const checkGossip = (reasons: readonly ProblemReason[], okText: string) =>
@@ -73,6 +85,9 @@ export function runDoctor(snapshot: Snapshot, environment: ClusterEnvironment): 
     images: checkImages(snapshot),
   })
 }
+
+const hasOnlyMetallb = ({ pods }: Snapshot): boolean =>
+  pods.length > 0 && pods.every(({ images }) => images.some(isMetallbImage))
 
 /** Returns an error if speakers detect one of these problems (core/diagnosis). */
 function findReported(

@@ -9,7 +9,7 @@ import { error, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import type { ReadResult } from '../snapshot/read-result.ts'
 import { parseCrd } from './environment.ts'
-import type { ClusterEnvironment, Crd, Webhook } from './environment.ts'
+import type { ClusterEnvironment, Crd, EnvironmentObjects, Webhook } from './environment.ts'
 import {
   detectNetworkPlugins,
   findByPluginObjects,
@@ -22,7 +22,7 @@ export const checkValue = <T>(result: ReadResult<T>, check: (value: T) => Findin
 
 const MIN_MINOR_VERSION = 31
 
-export const checkKubernetesVersion = ({ kubernetes }: ClusterEnvironment): Findings =>
+export const checkKubernetesVersion = ({ kubernetes }: EnvironmentObjects): Findings =>
   checkValue(kubernetes, (version) => {
     const [, major = 0, minor = 0] = (/^v?(\d+)\.(\d+)/.exec(version) ?? []).map(Number)
     if (major > 1 || minor >= MIN_MINOR_VERSION) return ok(version)
@@ -32,7 +32,7 @@ export const checkKubernetesVersion = ({ kubernetes }: ClusterEnvironment): Find
 
 /** `namespace`: that of Bellwether. */
 export function checkOtherLoadBalancers(
-  { workloads, pluginObjects, ciliumConfig }: ClusterEnvironment,
+  { workloads, pluginObjects, ciliumConfig }: EnvironmentObjects,
   namespace: string,
 ): Findings {
   const found = [

@@ -32,6 +32,8 @@ export interface ClusterEnvironment {
   readonly missingPermissions: ReadResult<readonly string[]>
 }
 
+export type EnvironmentObjects = Omit<ClusterEnvironment, 'webhookProbe' | 'missingPermissions'>
+
 const podSpec = z.object({ containers: z.array(container).default([]) })
 const metadata = z.object({ name: z.string(), namespace: z.string().default('') })
 const owners = z.array(z.object({ kind: z.string() })).default([])

@@ -5,13 +5,13 @@ import { joinRemedies } from '../../core/reasons/advice.ts'
 import { error, ok, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
-import type { ClusterEnvironment, KubeProxy } from './environment.ts'
+import type { EnvironmentObjects, KubeProxy } from './environment.ts'
 import { checkValue } from './environment-checks.ts'
 
 /** A client stays at its endpoint when it tries again, so the connection filter has no effect. */
 const NO_FILTER = 'new connections to pods of a dead node are not sent to other pods at once'
 
-export function checkKubeProxy(environment: ClusterEnvironment, index: SnapshotIndex): Findings {
+export function checkKubeProxy(environment: EnvironmentObjects, index: SnapshotIndex): Findings {
   const problems = index.networkProblems
   const failed = problems.filter(({ reason }) => reason === 'KubeProxyNotResponding')
   if (failed.length > 0) {

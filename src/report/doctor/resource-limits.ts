@@ -19,7 +19,11 @@ export function checkResourceLimits({ pods, namespace }: Snapshot): Findings {
 }
 
 /** A limit of 0 is none. */
-function describeLowLimits({ container, cpu = '0', memory = '0' }: ContainerLimits): string[] {
+export function describeLowLimits({
+  container,
+  cpu = '0',
+  memory = '0',
+}: ContainerLimits): string[] {
   if (!CONTAINERS.includes(container)) return []
   const mib = parseQuantity(memory) / 2 ** 20
   const low = [

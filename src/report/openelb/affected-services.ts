@@ -23,6 +23,7 @@ import { formatIp, includesIp, parseIp } from '../../core/net/ip.ts'
 import { rebuildAllocator, simulateAllAllocations } from '../snapshot/allocator.ts'
 import { isManaged } from '../snapshot/services.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
+import { quote } from '../text/shell.ts'
 
 export interface AffectedService {
   /** `namespace/name`. */
@@ -180,7 +181,3 @@ function annotate(service: Service, values: Labels): string {
 }
 
 const placeOf = ({ namespace, name }: Service): string => `--namespace ${namespace} ${name}`
-
-/** Quotes a word for the shell if needed. */
-const quote = (word: string): string =>
-  /^[\w./:=,@+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`

@@ -28,6 +28,7 @@ export type Block =
       readonly rows: readonly (readonly Span[])[]
     }
   | { readonly kind: 'checkList'; readonly lines: readonly CheckLine[] }
+  | { readonly kind: 'code'; readonly lines: readonly string[] }
 
 /** `false` is left out, so that a block can have a condition: `rows.length > 0 && table(…)`. */
 export type StyledText = readonly (Block | false)[]
@@ -35,6 +36,8 @@ export type StyledText = readonly (Block | false)[]
 export const heading = (text: string): Block => ({ kind: 'heading', text })
 export const paragraph = (...spans: readonly Span[]): Block => ({ kind: 'paragraph', spans })
 export const checkList = (lines: readonly CheckLine[]): Block => ({ kind: 'checkList', lines })
+/** Lines to copy, which are never wrapped. */
+export const code = (lines: readonly string[]): Block => ({ kind: 'code', lines })
 /** A table without titles has no head line. */
 export const table = (head: readonly string[], rows: readonly (readonly Span[])[]): Block => ({
   kind: 'table',
@@ -68,6 +71,8 @@ function renderBlock(block: Block, applyStyle: ApplyStyle, width: number): strin
       return [applyStyle('strong', replaceControlCharacters(block.text))]
     case 'paragraph':
       return renderParagraph(block.spans, applyStyle, width)
+    case 'code':
+      return block.lines.map(replaceControlCharacters)
     case 'table':
       return renderTable(block, applyStyle)
     case 'checkList':

@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { after, test } from 'node:test'
+import { runPlugin } from '../run.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'bellwether-preflight-'))
+after(() => rmSync(root, { recursive: true }))
+
+async function check(files: Readonly<Record<string, string | Buffer>>) {
+  const folder = mkdtempSync(join(root, 'case-'))
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true })
+    writeFileSync(join(folder, name), content)
+  }
+  let text = ''
+  const write = (part: string) => (text += part.replaceAll(`${folder}/`, ''))
+  const exit = await runPlugin(['preflight', '-f', folder], {
+    writeOutput: write,
+    writeError: write,
+    applyStyle: (_, part) => part,
+    isTerminal: false,
+  })
+  const places = [...text.matchAll(/^(warn|ERROR) +(\S+)/gm)].map((it) => `${it[1]} ${it[2]}`)
+  return { exit, text, places }
+}
+
+const POOL = `apiVersion: metallb.io/v1beta1
+kind: IPAddressPool
+metadata:
+  name: first
+  labels:
+spec:
+  addresses:
+    - 10.0.0.0/28
+`
+const WRONG_POOL = `${POOL}    - 10.0.1.0/33\n  autoAsign: false\n`
+const service = (name: string, ip: string) => `---
+apiVersion: v1
+kind: Service
+metadata:
+  name: ${name}
+  annotations:
+    metallb.io/loadBalancerIPs: ${ip}
+spec: { type: LoadBalancer, ports: [{ port: 80 }] }
+`
+
+test('preflight -f: accepts valid objects, and skips other kinds and files', async () => {
+  const { exit, text } = await check({
+    'a/pool.yaml': POOL + service('web', '10.0.0.1'),
+    'calico.yaml': 'apiVersion: projectcalico.org/v3\nkind: BGPPeer',
+    'template.yaml': 'a: [',
+    '.hidden/pool.yaml': WRONG_POOL,
+  })
+  assert.deepEqual([exit, text], [0, 'ok     files  2 objects checked\n'])
+})
+
+test('preflight -f: reports all problems at once, with file and line', async () => {
+  const peer = {
+    apiVersion: 'metallb.io/v1beta2',
+    kind: 'BGPPeer',
+    metadata: { name: 'a' },
+    spec: { myASN: '1' },
+  }
+  const { exit, text, places } = await check({
+    'a.yaml': WRONG_POOL + service('web', '10.0.0'),
+    'b.yaml': 'apiVersion: metallb.io/v1beta1\n\tkind: Community\n',
+    'c.json': JSON.stringify({ items: [peer] }, undefined, 2),
+    'd.yaml': 'kind: L2Advertisement\napiVersion: metallb.io/v1\nmetadata: { name: a }\n',
+  })
+  assert.deepEqual(
+    places,
+    ['a.yaml:9', 'a.yaml:10', 'a.yaml:17', 'b.yaml:2', 'c.json:10', 'd.yaml:2'].map(
+      (it) => `ERROR ${it}`,
+    ),
+    text,
+  )
+  assert.match(text, /spec.autoAsign: unknown field, did you mean autoAssign\?/)
+  assert.equal(exit, 1)
+})
+
+test('preflight -f: only warns of an address that other files may provide', async () => {
+  const { exit, places } = await check({ 'a.yaml': POOL, 'b.yaml': service('web', '10.9.0.1') })
+  assert.deepEqual([exit, places], [0, ['warn b.yaml:7']])
+})
+
+test('preflight -f: a file from Windows gives the same result', async () => {
+  const text = `\ufeff${WRONG_POOL.replaceAll('\n', '\r\n')}`
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    assert.deepEqual(
+      await check({ 'a.yaml': Buffer.from(text, encoding) }),
+      await check({ 'a.yaml': WRONG_POOL }),
+    )
+  }
+})
+
+test('preflight -f: fails if there is nothing to check', async () => {
+  assert.equal((await check({ 'a.yaml': 'kind: Pod' })).exit, 2)
+})

@@ -1,0 +1,175 @@
+/** Steps for a MetalLB from its chart: by Helm, by Flux, or by a tool whose files only the user can edit. */
+import { quote } from '../text/shell.ts'
+import { buildValues } from './carried-settings.ts'
+import { FLUX_KUSTOMIZATION } from './installation.ts'
+import type { HelmRelease } from './installation.ts'
+import {
+  CHECK_RESULT,
+  STOP_CONTROLLERS,
+  describeOption,
+  kubectl,
+  nameImage,
+  step,
+  waitForPods,
+  waitForStop,
+  writeFile,
+} from './steps.ts'
+import type { Plan, PlanContext, Step } from './steps.ts'
+
+const describeValues = (context: PlanContext): string =>
+  `Write the values to add to yours.${describeOption(context, 'remove connectionForwarding, and add --failure-detection=patient to speaker.extraArgs')}`
+
+const valuesOf = ({ installation, option }: PlanContext) => buildValues(installation, option)
+
+const writeValues = (context: PlanContext): Step =>
+  step(describeValues(context), ...writeFile(context, 'values.yaml', valuesOf(context)))
+
+export function planHelm(context: PlanContext): Plan {
+  const { installation } = context
+  const { namespace, release = '', chart = 'metallb-' } = installation
+  const helm = (verb: string) => `helm -n ${namespace} ${verb} ${quote(release)}`
+  const upgrade = `${helm('upgrade')} charts/bellwether --reset-then-reuse-values`
+  return {
+    steps: [
+      nameImage(context),
+      writeValues(context),
+      step(
+        'Switch. The condition protects a parent chart, whose other objects this upgrade would delete.',
+        `if ${helm('get manifest')} | grep -Eq '^# Source: (metallb|bellwether)/templates/speaker.yaml'`,
+        `then ${upgrade} -f switch/values.yaml`,
+        "else echo 'Nothing has changed: see docs/migration.md#parent-chart'; fi",
+      ),
+      waitForPods(installation),
+      CHECK_RESULT,
+    ],
+    wayBack: [
+      step(
+        'Find the last revision with MetalLB. Helm keeps ten.',
+        `REVISION=$(${helm('history')} | grep -v failed | grep -F ${quote(chart)} | awk 'END { print $1 }')`,
+      ),
+      // After `kubectl scale`, Helm 4 would leave the replicas to kubectl.
+      step(
+        STOP_CONTROLLERS,
+        `: "\${REVISION:?}" && ${upgrade} --set controller.replicas=0 --history-max=0`,
+        ...waitForStop(installation),
+      ),
+      step('Roll back.', `${helm('rollback')} "\${REVISION:?}"`),
+      waitForPods(installation),
+    ],
+  }
+}
+
+/** `why`: what the name prevents. */
+const pushChart = ({ version }: PlanContext, why: string): Step =>
+  step(
+    `Push Bellwether's chart to your registry under the name metallb: ${why}.`,
+    'CHARTS=oci://registry.example.com/charts',
+    'sh examples/migration/rename-chart.sh charts/bellwether switch',
+    `helm package switch/metallb --version ${version} -d switch`,
+    `helm push switch/metallb-${version}.tgz "$CHARTS"`,
+  )
+
+/** Two changes, since no tool stops one Deployment before it starts the next version. */
+const revertInRepository = ({ installation }: PlanContext): Step[] => [
+  step(
+    `${STOP_CONTROLLERS} Set the value controller.replicas to 0, and let ${installation.tool} apply it.`,
+    ...waitForStop(installation),
+  ),
+  step(
+    `Revert this change and the switch together, and let ${installation.tool} apply it, with pruning if that is optional.`,
+  ),
+  waitForPods(installation),
+]
+
+export function planFlux(context: PlanContext, { metadata, spec }: HelmRelease): Plan {
+  const { installation, version } = context
+  const { namespace, name } = metadata
+  const sourceRef = { kind: 'HelmRepository', name: 'bellwether', namespace }
+  const source = {
+    apiVersion: 'source.toolkit.fluxcd.io/v1',
+    kind: sourceRef.kind,
+    metadata: { name: sourceRef.name, namespace },
+    spec: { type: 'oci', url: '${CHARTS}' },
+  }
+  const patch = {
+    ...(!spec.chart && { chartRef: null }),
+    chart: { spec: { chart: 'metallb', version, sourceRef } },
+    values: valuesOf(context),
+  }
+  const prepare = [
+    nameImage(context),
+    pushChart(context, 'with another name, Flux would uninstall the release, with all pools'),
+    step(
+      describeValues(context),
+      ...writeFile(context, 'source.yaml', source),
+      ...writeFile(context, 'release.yaml', { spec: patch }),
+    ),
+  ]
+  const onRelease = (verb: string, flags: string) =>
+    kubectl(metadata, `${verb} helmrelease/${name} ${flags}`)
+  const wait = [
+    `GENERATION=$(${onRelease('get', "-o jsonpath='{.metadata.generation}'")})`,
+    onRelease('wait', `--for=jsonpath='{.status.observedGeneration}'="$GENERATION" --timeout=15m`),
+    onRelease('wait', '--for=condition=Ready'),
+  ]
+  const finish = [waitForPods(installation), CHECK_RESULT]
+  if (FLUX_KUSTOMIZATION in metadata.labels) {
+    const text = `In one commit, add switch/source.yaml to your repository, and merge switch/release.yaml into the HelmRelease ${namespace}/${name}; null removes a key. Keep its name, releaseName and namespaces. When Flux has fetched the commit:`
+    return {
+      steps: [...prepare, step(text, ...wait), ...finish],
+      wayBack: revertInRepository(context),
+    }
+  }
+  const restore = `'[{"op":"replace","path":"/spec","value":'"$(cat switch/metallb.json)"'}]'`
+  return {
+    steps: [
+      ...prepare,
+      step(
+        'Save the HelmRelease for the way back, and switch.',
+        `test -s switch/metallb.json || ${onRelease('get', "-o jsonpath='{.spec}' > switch/metallb.json")}`,
+        'kubectl apply -f switch/source.yaml',
+        onRelease('patch', '--type=merge --patch-file switch/release.yaml'),
+        ...wait,
+      ),
+      ...finish,
+    ],
+    wayBack: [
+      step(
+        STOP_CONTROLLERS,
+        onRelease('patch', `--type=merge -p '{"spec":{"values":{"controller":{"replicas":0}}}}'`),
+        ...waitForStop(installation),
+      ),
+      step(
+        'Restore the HelmRelease.',
+        onRelease('patch', `--type=json -p ${restore}`),
+        ...wait,
+        'kubectl delete -f switch/source.yaml',
+      ),
+      waitForPods(installation),
+    ],
+  }
+}
+
+/** For Argo CD, Terraform, a parent chart, and a chart that something only renders. */
+export function planChartSource(context: PlanContext): Plan {
+  const { installation, version } = context
+  const { tool, hasParentChart } = installation
+  const source = `set the repository to $CHARTS and the version to ${version}`
+  const inParent = `in the dependency metallb of its Chart.yaml, ${source}; run helm dependency update; merge switch/values.yaml into the values below the name of the dependency`
+  const change = hasParentChart
+    ? `Change your parent chart: ${inParent}.`
+    : `Where you name MetalLB's chart, ${source}, and merge switch/values.yaml into its values. With a parent chart: ${inParent}.`
+  return {
+    steps: [
+      nameImage(context),
+      pushChart(context, "it keeps the names of MetalLB's objects, so that none is deleted"),
+      writeValues(context),
+      step(
+        `${change} Keep the names of the release and its namespace. Let ${tool} apply all this at once.`,
+      ),
+      waitForPods(installation),
+      CHECK_RESULT,
+    ],
+    wayBack: revertInRepository(context),
+  }
+}

@@ -1,0 +1,171 @@
+/** Settings of MetalLB and of the nodes that do not carry over, or that would do harm. */
+import * as z from 'zod'
+import { formatList } from '../../core/format-list.ts'
+import { EXCLUDE_LABEL } from '../../core/election/selected-nodes.ts'
+import { describeLowLimits } from '../doctor/resource-limits.ts'
+import { error, ok, unknown, warning } from '../findings.ts'
+import type { Checks, Findings } from '../findings.ts'
+import type { Snapshot } from '../snapshot/snapshot.ts'
+import { findLostSettings, findOwnExclusions } from './carried-settings.ts'
+import { isOlder } from './installation.ts'
+import type { Installation } from './installation.ts'
+import { MIN_VERSION } from './plan.ts'
+import { plainMetricsPort } from './program.ts'
+
+export const checkInstallation = (installation: Installation, snapshot: Snapshot): Checks => ({
+  version: checkVersion(installation, snapshot),
+  rollout: checkRollout(installation, snapshot),
+  gossip: checkGossip(installation),
+  FRR: checkFrr(installation, snapshot),
+  'resource limits': checkLimits(installation),
+  'own settings': checkOwnSettings(installation),
+  metrics: checkMetrics(installation),
+  MicroK8s: snapshot.nodes.some(({ labels }) => 'microk8s.io/cluster' in labels)
+    ? warning(
+        'microk8s disable metallb deletes all pools, also after the switch',
+        'let the add-on stay enabled',
+      )
+    : undefined,
+})
+
+function checkVersion({ version, speaker }: Installation, { nodes }: Snapshot): Findings {
+  if (!version)
+    return unknown(`${speaker.main.image} names none; the steps need ${MIN_VERSION} or newer`)
+  if (!isOlder(version, MIN_VERSION)) return undefined
+  const tooOld = error(
+    `speakers of ${version} and of Bellwether would not agree on the owners`,
+    'upgrade MetalLB first',
+  )
+  const excluded = nodes.filter(({ labels }) => EXCLUDE_LABEL in labels).map(({ name }) => name)
+  if (excluded.length === 0) return tooOld
+  return [
+    tooOld,
+    warning(
+      `later versions announce nothing from ${formatList(excluded)}`,
+      `remove the label ${EXCLUDE_LABEL} from those that must announce`,
+    ),
+  ]
+}
+
+function checkRollout({ speaker }: Installation, { speakers }: Snapshot): Findings {
+  const unfinished = [...speakers.values()].filter(
+    (it) => !it.ready || !it.images.includes(speaker.main.image),
+  )
+  if (unfinished.length > 0) {
+    const nodes = formatList(unfinished.map(({ node }) => node))
+    return warning(
+      `the speakers on ${nodes} are not ready, or have another image`,
+      'wait for the end of the rollout, or repair them',
+    )
+  }
+  if (speaker.updateStrategy !== 'OnDelete') return undefined
+  return warning(
+    'with OnDelete, the steps may replace no speaker',
+    'see docs/migration.md#migrate-a-node',
+  )
+}
+
+function checkGossip({ hasGossip, hasWanConfig }: Installation): Findings {
+  if (!hasGossip) {
+    return warning(
+      'memberlist is off: the layer 2 addresses of a node do not work while its speaker is replaced, and the steps omit connection forwarding',
+      'let MetalLB use memberlist first, or switch at a quiet time',
+    )
+  }
+  if (!hasWanConfig) return undefined
+  return warning(
+    "--ml-wan-config keeps MetalLB's failure detection, so the steps omit connection forwarding",
+    'remove the flag after the switch, unless the nodes are far apart',
+  )
+}
+
+function checkFrr({ mode, version }: Installation, { bgp, config }: Snapshot): Findings {
+  if (mode === 'native' || bgp.peers.length === 0) return undefined
+  const hasIpv6 = [...config.pools.values()].some(({ ranges }) =>
+    ranges.some((it) => it.family === 6),
+  )
+  const differences = [
+    'bgpextras and other FRRConfigurations no longer apply to these sessions',
+    'the default of holdTime is 90 s',
+    ...(mode === 'frr-k8s' ? ['sourceAddress and localASN take effect'] : []),
+    ...(hasIpv6 && isOlder(version, '0.15')
+      ? ['both families over one session need dualStackAddressFamily']
+      : []),
+  ]
+  return warning(
+    `the speakers replace FRR: ${differences.join('; ')}`,
+    'see docs/migration.md#metallb-with-frr, and migrate node by node',
+  )
+}
+
+function checkLimits({ controller, speaker, helmRelease }: Installation): Findings {
+  const low = [controller, speaker].flatMap(({ component, main }) =>
+    describeLowLimits({ ...main.resources.limits, container: component }),
+  )
+  if (low.length === 0) return undefined
+  const sources =
+    helmRelease?.value?.spec.valuesFrom.map(({ kind, name }) => `${kind} ${name}`) ?? []
+  return warning(
+    `${low.join('; ')}: such limits can end or delay Bellwether's programs`,
+    sources.length > 0
+      ? `remove them from ${formatList(sources)} first; the steps remove only those in the HelmRelease`
+      : 'use the steps, which remove them; also remove them from your own files',
+  )
+}
+
+function checkOwnSettings(installation: Installation): Findings {
+  const { controller, speaker, excluded, isFromChart } = installation
+  const unread = excluded.unavailable === undefined ? [] : [unknown(excluded.unavailable)]
+  if (isFromChart) {
+    const values = ok(
+      "your values stay, except for images, limits, and probes with MetalLB's default of 1 s",
+    )
+    if (!findOwnExclusions(installation)) return [values, ...unread]
+    return [
+      values,
+      warning(
+        'the chart overwrites your ConfigMap metallb-excludel2',
+        'set spec.interfaces in the L2Advertisements instead',
+      ),
+    ]
+  }
+  const lost = [controller, speaker].flatMap((it) =>
+    findLostSettings(it).map((text) => `${text} of the ${it.component}`),
+  )
+  return [
+    lost.length === 0
+      ? ok('the steps keep flags, gossip settings, placement and excluded interfaces')
+      : warning(
+          `the steps drop ${lost.join(', ')}`,
+          'add what you need to switch/controller.yaml and switch/speaker.yaml',
+        ),
+    ...unread,
+  ]
+}
+
+function checkMetrics({ speaker }: Installation): Findings {
+  const port = plainMetricsPort(speaker)
+  const access = port ? `HTTP without a token on port ${port}` : 'HTTPS with a token'
+  return ok(`the steps keep ${access}, and the annotations and monitors for Prometheus`)
+}
+
+const MIN_KERNEL = '5.10'
+const withKernel = z.object({
+  metadata: z.object({ name: z.string() }),
+  status: z.object({ nodeInfo: z.object({ kernelVersion: z.string() }) }),
+})
+
+/** Returns `w1 (4.18.0)` for each node whose kernel cannot forward connections. */
+export const findOldKernels = (nodes: readonly unknown[]): string[] =>
+  nodes
+    .flatMap((node) => withKernel.safeParse(node).data ?? [])
+    .filter(({ status }) => isOlder(status.nodeInfo.kernelVersion, MIN_KERNEL))
+    .map(({ metadata, status }) => `${metadata.name} (${status.nodeInfo.kernelVersion})`)
+
+export const checkKernels = (old: readonly string[]): Findings =>
+  old.length === 0
+    ? ok(`none is older than Linux ${MIN_KERNEL}`)
+    : warning(
+        `too old for connection forwarding, so the steps omit it: ${formatList(old)}`,
+        `upgrade to Linux ${MIN_KERNEL} or newer`,
+      )

@@ -1,0 +1,169 @@
+/** Steps for a MetalLB with the names of its manifest: by kubectl, by a tool that applies a repository, or from its operator. */
+import { buildKustomization } from './carried-settings.ts'
+import type { Installation } from './installation.ts'
+import { hasLimits } from './program.ts'
+import type { Program } from './program.ts'
+import {
+  CHECK_RESULT,
+  STOP_CONTROLLERS,
+  describeOption,
+  kubectl,
+  nameImage,
+  step,
+  waitForPods,
+  waitForStop,
+  writeFile,
+} from './steps.ts'
+import type { Plan, PlanContext, Step } from './steps.ts'
+
+function prepare(context: PlanContext): Step[] {
+  const files = buildKustomization(context.installation, context.option)
+  const option = describeOption(
+    context,
+    'replace manifests/connection-forwarding by manifests/patient',
+  )
+  return [
+    nameImage(context),
+    step(
+      `Write the manifests, with your settings of MetalLB.${option}`,
+      'cp -R manifests switch/',
+      ...Object.entries(files).flatMap(([name, content]) => writeFile(context, name, content)),
+    ),
+  ]
+}
+
+/** `kubectl apply` removes only the fields that it has set. Limits often come from a patch. */
+const keepsFields = (program: Program): boolean =>
+  hasLimits(program) || !('kubectl.kubernetes.io/last-applied-configuration' in program.annotations)
+
+function apply({ controller, speaker }: Installation): Step {
+  const replace = [
+    "kubectl apply -k switch -l '!component'",
+    'mkdir -p switch/objects && kubectl kustomize switch -o switch/objects',
+    'for file in switch/objects/*apps_v1_*; do kubectl replace --save-config -f "$file"; done',
+  ]
+  const text = 'Switch. Kubernetes replaces one speaker after another.'
+  return step(
+    text,
+    ...([controller, speaker].some(keepsFields) ? replace : []),
+    'kubectl apply -k switch',
+  )
+}
+
+const DEAD_NODES = 'metallb-system:controller-dead-nodes'
+
+/** Includes the objects of the full manifest, which the user may have applied since. */
+const removeOwnObjects = (installation: Installation): Step[] => [
+  step(
+    STOP_CONTROLLERS,
+    kubectl(installation, 'scale deployment controller --replicas=0'),
+    ...waitForStop(installation),
+  ),
+  step(
+    'Delete the policies, permissions and other objects that only Bellwether has.',
+    'kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy -l app=metallb',
+    `kubectl delete --ignore-not-found clusterrolebinding,clusterrole metallb-system:metrics-reader ${DEAD_NODES}`,
+    `kubectl -n kube-node-lease delete --ignore-not-found rolebinding,role ${DEAD_NODES}`,
+    kubectl(
+      installation,
+      'delete --ignore-not-found rolebinding/bgp-passwords role/bgp-passwords poddisruptionbudget/controller',
+    ),
+    kubectl(
+      installation,
+      'delete --ignore-not-found service controller-monitor-service speaker-monitor-service',
+    ),
+  ),
+]
+
+export const manifestUrl = (version: string, mode: string): string =>
+  `https://raw.githubusercontent.com/metallb/metallb/v${version}/config/manifests/metallb-${mode.replace(/[^\w-]/g, '')}.yaml`
+
+export function planKubectl(context: PlanContext): Plan {
+  const { installation } = context
+  const { version, mode, namespace } = installation
+  const manifest =
+    version && namespace === 'metallb-system' ? manifestUrl(version, mode) : 'metallb.yaml'
+  return {
+    steps: [...prepare(context), apply(installation), waitForPods(installation), CHECK_RESULT],
+    wayBack: [
+      step(
+        'Name the manifest that installed MetalLB. If you had changed anything, it must be your own file.',
+        `METALLB=${manifest}`,
+      ),
+      ...removeOwnObjects(installation),
+      step(
+        'Apply MetalLB.',
+        'kubectl apply -f "$METALLB"',
+        kubectl(installation, 'scale deployment controller --replicas=1'),
+      ),
+      waitForPods(installation),
+    ],
+  }
+}
+
+export function planRepository(context: PlanContext): Plan {
+  const { installation } = context
+  const { tool } = installation
+  return {
+    steps: [
+      ...prepare(context),
+      step(
+        `Copy the folder switch to your repository. In one commit, use it in place of MetalLB's manifest and its patches. Keep your pools, and the name under which ${tool} applies them: a new one deletes the old objects. Let ${tool} apply it.`,
+      ),
+      waitForPods(installation),
+      CHECK_RESULT,
+    ],
+    wayBack: [
+      step(`Suspend ${tool} for these objects.`),
+      ...removeOwnObjects(installation),
+      step(
+        `Revert the commit, and let ${tool} apply it. Then start the controller.`,
+        kubectl(installation, 'scale deployment controller --replicas=1'),
+      ),
+      waitForPods(installation),
+    ],
+  }
+}
+
+export function planOperator(context: PlanContext): Plan {
+  const { installation } = context
+  const scale = (name: string, replicas: number) =>
+    kubectl(installation, `scale deployment metallb-operator-${name} --replicas=${replicas}`)
+  return {
+    steps: [
+      ...prepare(context),
+      step(
+        'Stop the operator, and release its workloads. Without --cascade=orphan, they would be deleted. Never delete the manifest of the operator: it contains the CRDs and the namespace.',
+        kubectl(installation, 'get metallbs.metallb.io -o yaml > switch/metallb-object.yaml'),
+        scale('controller-manager', 0),
+        kubectl(
+          installation,
+          'wait --for=delete pod -l control-plane=controller-manager --timeout=5m',
+        ),
+        'kubectl delete --ignore-not-found validatingwebhookconfiguration metallb-operator-webhook-configuration',
+        kubectl(installation, 'delete metallbs.metallb.io --all --cascade=orphan'),
+        scale('webhook-server', 0),
+      ),
+      step(
+        "Delete the operator's network policies, which block the webhooks of the controller.",
+        kubectl(installation, 'delete --ignore-not-found networkpolicy default-deny controller'),
+      ),
+      apply(installation),
+      waitForPods(installation),
+      CHECK_RESULT,
+    ],
+    wayBack: [
+      step('Name the manifest that installed the operator.', 'METALLB=metallb-operator.yaml'),
+      ...removeOwnObjects(installation),
+      step(
+        'Start the operator, which writes its workloads again.',
+        'kubectl apply -f "$METALLB"',
+        scale('controller-manager', 1),
+        scale('webhook-server', 1),
+        kubectl(installation, 'rollout status deployment/metallb-operator-controller-manager'),
+        'kubectl create -f switch/metallb-object.yaml',
+      ),
+      waitForPods(installation),
+    ],
+  }
+}

@@ -1,0 +1,233 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { stringify } from 'yaml'
+import { metallbWorkload } from '../../../test/fakes/metallb-workloads.ts'
+import type { WorkloadChanges } from '../../../test/fakes/metallb-workloads.ts'
+import { healthy, healthyObjects, service } from '../../../test/fakes/snapshot.ts'
+import type { Obj } from '../../../test/fakes/snapshot.ts'
+import { renderText } from '../text/text.ts'
+import { describeInstallation, parseHelmRelease } from './installation.ts'
+import type { InstallationObjects } from './installation.ts'
+import { formatPreflight, runPreflight } from './preflight.ts'
+import { parseProgram } from './program.ts'
+
+interface Case extends WorkloadChanges {
+  readonly others?: Partial<InstallationObjects>
+  readonly parts?: { readonly services?: readonly Obj[]; readonly bgpPeers?: readonly Obj[] }
+  readonly kernelVersion?: string
+  readonly proxyMode?: string
+}
+
+function run({ others, parts, kernelVersion = '6.1.0', proxyMode = '', ...changes }: Case = {}) {
+  const [controller, speaker] = (['controller', 'speaker'] as const).map((it) =>
+    parseProgram(it, metallbWorkload(it, changes)),
+  )
+  assert.ok(controller && speaker)
+  const [none, absent] = [{ value: [] }, { value: undefined }]
+  const report = runPreflight({
+    installation: describeInstallation({
+      controller,
+      speaker,
+      workloads: [],
+      pools: [],
+      excluded: absent,
+      ...others,
+    }),
+    snapshot: healthy({ ...parts, pods: [], views: {} }),
+    environment: {
+      kubernetes: { value: 'v1.34.0' },
+      kubeProxy: { value: { mode: proxyMode, strictARP: false } },
+      workloads: none,
+      crds: none,
+      webhooks: none,
+      mutatingWebhooks: none,
+      pluginObjects: none,
+      frrConfigurations: none,
+      legacyConfig: absent,
+      ciliumConfig: absent,
+    },
+    objects: {
+      pools: healthyObjects().pools as Obj[],
+      l2Advertisements: [],
+      bgpPeers: parts?.bgpPeers,
+    },
+    nodes: [{ metadata: { name: 'w1' }, status: { nodeInfo: { kernelVersion } } }],
+    hasAddressPools: false,
+    version: '1.2.3',
+    toYaml: (value) => stringify(value),
+  })
+  const failed = report.checks
+    .filter(({ status }) => status !== 'ok')
+    .map((it) => `${it.status} ${it.name}`)
+  return { ...report, failed, text: renderText(formatPreflight(report)) }
+}
+
+const annotations = { 'meta.helm.sh/release-name': 'metallb' }
+const labels = { 'helm.sh/chart': 'metallb-0.15.3' }
+const HELM = { instance: 'metallb', metadata: { annotations, labels } }
+const FLUX = {
+  ...HELM,
+  metadata: { annotations, labels: { ...labels, 'helm.toolkit.fluxcd.io/name': 'metallb' } },
+}
+const ARGO = { metadata: { managedFields: [{ manager: 'argocd-controller' }] } }
+const OPERATOR = { metadata: { ownerReferences: [{ kind: 'MetalLB', name: 'metallb' }] } }
+const operator = (labels = {}) => ({
+  workloads: [{ metadata: { name: 'metallb-operator-controller-manager', labels } }],
+})
+const flux = (labels = {}, chartName = 'metallb'): Case => {
+  const metadata = { name: 'metallb', namespace: 'flux-system', labels }
+  const status = { history: [{ chartName, chartVersion: '0.15.3' }] }
+  return {
+    ...FLUX,
+    others: { helmRelease: { value: parseHelmRelease({ metadata, spec: {}, status }) } },
+  }
+}
+const peer = (name: string, spec = {}) => ({
+  metadata: { name },
+  spec: { myASN: 64512, peerASN: 64513, peerAddress: '10.1.0.1', ...spec },
+})
+
+for (const [tool, how, given, expected] of [
+  [
+    'kubectl',
+    'a manifest',
+    {},
+    /^namespace: lb$[^]*^kubectl apply -k switch$[^]*--replicas=0[^]*--replicas=1$/m,
+  ],
+  [
+    'Helm',
+    'the chart',
+    HELM,
+    /^then helm -n lb upgrade metallb [^]*controller.replicas=0[^]*^helm -n lb rollback/m,
+  ],
+  [
+    'Helm',
+    'a parent chart',
+    { ...HELM, others: { pools: [{ metadata: { name: 'a', annotations } }] } },
+    /Change your parent chart/,
+  ],
+  [
+    'Flux',
+    'a HelmRelease',
+    flux(),
+    /chartRef: null[^]*chart: metallb$[^]*-n flux-system patch helmrelease\/metallb/m,
+  ],
+  [
+    'Flux',
+    'a HelmRelease in Git',
+    flux({ 'kustomize.toolkit.fluxcd.io/name': 'apps' }),
+    /In one commit, add/,
+  ],
+  ['Flux', 'a parent chart', flux({}, 'network'), /Change your parent chart/],
+  ['Argo CD', 'the chart', { ...ARGO, instance: 'metallb' }, /rename-chart[^]*metallbNames: true/],
+  ['Argo CD', 'a manifest', ARGO, /from-metallb[^]*Copy the folder switch/],
+  [
+    'metallb-operator',
+    'its manifest',
+    { ...OPERATOR, others: operator() },
+    /manager --replicas=0[^]*--all --cascade=orphan[^]*kubectl replace/,
+  ],
+] as const) {
+  test(`preflight: prints the steps for ${tool} with ${how}`, () => {
+    const { installation, failed, text } = run(given)
+    assert.partialDeepStrictEqual(installation, {
+      tool,
+      namespace: 'lb',
+      version: '0.15.3',
+      mode: 'native',
+    })
+    assert.deepEqual(failed, [])
+    assert.match(text, expected)
+    assert.match(
+      text,
+      /NET_ADMIN.*patient[^]*(connectionForwarding: true|- manifests\/connection-forwarding)[^]*The way back/,
+    )
+  })
+}
+
+const frrK8s = {
+  metadata: { name: 'metallb-frr-k8s', labels: { 'app.kubernetes.io/instance': 'metallb' } },
+}
+
+for (const [given, reason] of [
+  [{ tag: 'v0.12.1' }, /convert metallb/],
+  [{ ...OPERATOR, others: operator({ 'olm.owner': 'x' }) }, /OLM/],
+  [{ container: { image: 'bitnami/metallb-speaker:0.15.2' } }, /Bitnami/],
+  [{ metadata: { name: 'other' } }, /neither as in/],
+  [
+    { ...FLUX, others: { helmRelease: { unavailable: 'no permission' } } },
+    /HelmRelease: no permission/,
+  ],
+  [
+    { ...HELM, others: { workloads: [frrK8s] }, parts: { bgpPeers: [peer('a')] } },
+    /would remove frr-k8s/,
+  ],
+] as const) {
+  test(`preflight: prints no steps, and says why: ${reason.source}`, () => {
+    const { steps, wayBack, failed, text } = run(given)
+    assert.deepEqual([steps, wayBack, failed.at(-1)], [[], [], 'error steps'])
+    assert.match(text, reason)
+  })
+}
+
+for (const [given, failed, expected] of [
+  [
+    { tag: 'v0.13.9', metadata: { namespace: 'metallb-system' } },
+    'error version',
+    /metallb_enabled: false[^]*v0.14.9\/config/,
+  ],
+  [{ tag: 'main' }, 'unknown version', /names none/],
+  [
+    { ...HELM, container: { resources: { limits: { memory: '100Mi' } } } },
+    'warning resource limits',
+    /limits: null/,
+  ],
+  [
+    { container: { args: ['-enable-pprof', '--lb-class', 'a'] } },
+    'warning own settings',
+    /drop --enable-pprof[^]*- --lb-class=a/,
+  ],
+  [{ container: { env: [] } }, 'warning gossip', /from-metallb\nimages/],
+  [
+    { kernelVersion: '5.4.0-42-generic' },
+    'warning kernels',
+    /from-metallb\n +- manifests\/patient\nimages/,
+  ],
+  [
+    { proxyMode: 'ipvs' },
+    'error kube-proxy',
+    /strictARP[^]*Not ready for the switch.*kube-proxy\n$/,
+  ],
+] as const) {
+  test(`preflight: reports ${failed}`, () => {
+    const report = run(given)
+    assert.deepEqual(report.failed, [failed])
+    assert.match(report.text, expected)
+  })
+}
+
+test('preflight: says whether each Service keeps its address', () => {
+  const services = [
+    service('a', {}, { ips: ['10.0.0.1'] }),
+    service('b', { loadBalancerIP: '10.0.0.3' }, { ips: ['10.0.0.2'] }),
+  ]
+  const report = run({ parts: { services } })
+  assert.deepEqual(
+    report.services.map(({ keeps }) => keeps),
+    [true, false],
+  )
+  assert.match(report.text, /ERROR +addresses +default\/b has 10.0.0.2, and would get 10.0.0.3/)
+})
+
+test('preflight: peers that differ in source address or port keep their sessions, a duplicate does not', () => {
+  const [first, second] = [{ sourceAddress: '10.1.0.11' }, { sourceAddress: '10.1.0.12' }]
+  const bgpPeers = [
+    peer('a', first),
+    peer('b', second),
+    peer('c', { ...first, peerPort: 1790 }),
+    peer('d', second),
+  ]
+  const { nodes, text } = run({ parts: { bgpPeers } })
+  assert.deepEqual(nodes[0], { node: 'w1', peers: ['a', 'b', 'c'], lostPeers: ['d'] })
+  assert.match(text, /ERROR +BGP sessions +no session with d on w1, w2, w3/)
+})

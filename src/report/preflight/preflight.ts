@@ -1,0 +1,106 @@
+/** `preflight`: checks a cluster with MetalLB, and returns the steps of its switch to Bellwether. */
+import type { ConfigObjects } from '../../core/config/parse/config.ts'
+import { formatDoctor } from '../doctor/doctor.ts'
+import { checkKubernetesVersion, checkOtherLoadBalancers } from '../doctor/environment-checks.ts'
+import type { EnvironmentObjects } from '../doctor/environment.ts'
+import { checkKubeProxy } from '../doctor/kube-proxy-check.ts'
+import { listFindings, ok } from '../findings.ts'
+import type { NamedFinding } from '../findings.ts'
+import { mapResult } from '../snapshot/read-result.ts'
+import { SnapshotIndex } from '../snapshot/snapshot-index.ts'
+import type { Snapshot } from '../snapshot/snapshot.ts'
+import { isMetallbImage } from '../doctor/other-load-balancers.ts'
+import { code, heading, paragraph } from '../text/text.ts'
+import type { StyledText } from '../text/text.ts'
+import { checkInstallation, checkKernels, findOldKernels } from './installation-checks.ts'
+import type { Installation } from './installation.ts'
+import {
+  checkObjects,
+  checkServices,
+  checkSessions,
+  forecastServices,
+  forecastSessions,
+} from './object-checks.ts'
+import type { NodeForecast, ServiceForecast } from './object-checks.ts'
+import { choosePlan, findObstacle } from './plan.ts'
+import type { Plan, PlanContext, Step } from './steps.ts'
+
+export interface PreflightInput extends Omit<PlanContext, 'option'> {
+  readonly snapshot: Snapshot
+  readonly environment: EnvironmentObjects
+  readonly objects: ConfigObjects
+  readonly nodes: readonly unknown[]
+  /** The kind of MetalLB 0.13. */
+  readonly hasAddressPools: boolean
+}
+
+/** The steps are empty if no safe way is known. */
+export interface PreflightReport extends Plan {
+  readonly installation?: Pick<Installation, 'namespace' | 'version' | 'mode' | 'tool' | 'release'>
+  readonly checks: readonly NamedFinding[]
+  readonly services: readonly ServiceForecast[]
+  readonly nodes: readonly NodeForecast[]
+}
+
+export const onlyChecks = (checks: readonly NamedFinding[]): PreflightReport => ({
+  checks,
+  services: [],
+  nodes: [],
+  steps: [],
+  wayBack: [],
+})
+
+export function runPreflight(input: PreflightInput): PreflightReport {
+  const { installation, snapshot, environment, objects, hasAddressPools } = input
+  const { namespace, version, mode, tool, release, hasGossip, hasWanConfig } = installation
+  const services = forecastServices(snapshot)
+  const nodes = forecastSessions(snapshot, objects)
+  const oldKernels = findOldKernels(input.nodes)
+  const obstacle = findObstacle(installation, { hasPeers: nodes.length > 0, hasAddressPools })
+  const workloads = mapResult(environment.workloads, (all) =>
+    all.filter((it) => it.namespace !== namespace || !it.images.some(isMetallbImage)),
+  )
+  const checks = listFindings({
+    MetalLB: ok(
+      `${version ?? 'unknown version'} in namespace ${namespace}, mode ${mode}, managed by ${tool}${release ? ` as release ${release}` : ''}`,
+    ),
+    configuration: checkObjects(snapshot, objects),
+    addresses: checkServices(services),
+    'BGP sessions': checkSessions(snapshot, nodes),
+    ...checkInstallation(installation, snapshot),
+    Kubernetes: checkKubernetesVersion(environment),
+    kernels: checkKernels(oldKernels),
+    'kube-proxy': checkKubeProxy(environment, new SnapshotIndex(snapshot)),
+    'other load balancers': checkOtherLoadBalancers({ ...environment, workloads }, namespace),
+    steps: obstacle,
+  })
+  const possible = oldKernels.length > 0 ? 'patient' : 'connection-forwarding'
+  const option = hasGossip && !hasWanConfig ? possible : undefined
+  return {
+    installation: { namespace, version, mode, tool, release },
+    ...onlyChecks(checks),
+    services,
+    nodes,
+    ...(!obstacle && choosePlan({ ...input, option })),
+  }
+}
+
+const formatSteps = (title: string, steps: readonly Step[]): StyledText => [
+  steps.length > 0 && heading(title),
+  ...steps.flatMap(({ text, commands }, i) => [
+    paragraph(`${i + 1}. ${text}`),
+    commands.length > 0 && code(commands),
+  ]),
+]
+
+export function formatPreflight({ checks, steps, wayBack }: PreflightReport): StyledText {
+  const failed = new Set(checks.filter(({ status }) => status === 'error').map(({ name }) => name))
+  // The steps push the checks off the screen.
+  const reminder = `Not ready for the switch. See the errors at the top: ${[...failed].join(', ')}`
+  return [
+    ...formatDoctor(checks),
+    ...formatSteps('Steps', steps),
+    ...formatSteps('The way back (save it: preflight needs a running MetalLB)', wayBack),
+    steps.length > 0 && failed.size > 0 && paragraph({ style: 'error', text: reminder }),
+  ]
+}

@@ -1,0 +1,73 @@
+/** Steps of a switch, and those that all tools have in common. */
+import { quote } from '../text/shell.ts'
+import type { StallOption } from './carried-settings.ts'
+import type { Installation } from './installation.ts'
+import { formatSelector } from './program.ts'
+
+export interface Step {
+  readonly text: string
+  /** Lines for a POSIX shell. Empty: the text says all. */
+  readonly commands: readonly string[]
+}
+
+export interface Plan {
+  readonly steps: readonly Step[]
+  readonly wayBack: readonly Step[]
+}
+
+export interface PlanContext {
+  readonly installation: Installation
+  readonly option: StallOption
+  /** Of Bellwether. */
+  readonly version: string
+  readonly toYaml: (value: object) => string
+}
+
+export const step = (text: string, ...commands: readonly string[]): Step => ({ text, commands })
+
+export const kubectl = ({ namespace }: { readonly namespace: string }, words: string): string =>
+  `kubectl -n ${namespace} ${words}`
+
+/** Returns the lines that write a file in `switch`. The shell expands only the variables of the steps. */
+export function writeFile({ toYaml }: PlanContext, name: string, content: object): string[] {
+  const text = toYaml(content)
+    .replaceAll(/[\\`]|\$(?!\{(?:IMAGE|TAG|CHARTS)\})/g, '\\$&')
+    // A tag can look like a number.
+    .replaceAll(': ${TAG}', ': "${TAG}"')
+  return [`cat > switch/${name} <<EOF`, ...text.trimEnd().split('\n'), 'EOF']
+}
+
+export const nameImage = ({ version }: PlanContext): Step =>
+  step(
+    'In a checkout of Bellwether, with this cluster as the current context, name your image (docs/install.md).',
+    `IMAGE=registry.example.com/bellwether TAG=${version}`,
+    'mkdir -p switch',
+  )
+
+/** `refusal`: how to set `patient` instead. */
+export function describeOption({ option }: PlanContext, refusal: string): string {
+  if (option === undefined) return ''
+  const patient = 'a node that stalls for up to 4 s keeps its addresses, and a failover takes 5 s'
+  if (option === 'patient') return ` They set the failure detection to patient: ${patient}.`
+  return ` They enable connection forwarding, so that open connections survive when an address moves. It adds a container with NET_ADMIN to each node, which writes nftables rules, and nodes pass packets of clients to each other. If you do not want that, ${refusal}: ${patient}.`
+}
+
+export const waitForPods = (installation: Installation): Step =>
+  step(
+    'Wait until all pods are replaced.',
+    kubectl(installation, `rollout status deployment/${installation.controller.name}`),
+    kubectl(installation, `rollout status daemonset/${installation.speaker.name}`),
+  )
+
+export const CHECK_RESULT = step('Check the result.', 'kubectl bellwether doctor')
+
+export const STOP_CONTROLLERS =
+  "If you have added annotations of bellwether.io, first see docs/migration.md#roll-back. Stop Bellwether's controllers: MetalLB's would not wait for them."
+
+export const waitForStop = (installation: Installation): string[] => [
+  kubectl(
+    installation,
+    `wait --for=delete pod -l ${quote(formatSelector(installation.controller))} --timeout=5m`,
+  ),
+  kubectl(installation, 'delete --ignore-not-found lease/bellwether-controller'),
+]
