@@ -1,4 +1,4 @@
-/** Replaces MetalLB by the first command of docs/migration.md, while clients ask and connect. See also migration.test.ts. */
+/** Replaces MetalLB by the one command for kubectl in docs/migration.md, while clients ask and connect. See also migration.test.ts. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -55,7 +55,7 @@ test('e2e/switch: one command replaces MetalLB, without a changed address, anoth
   const watch = await AddressWatch.start(lab, ips)
   const checkSilence = timeLimit(t, 'time without an owner', 300)
 
-  await runDocumented('docs/migration.md', 'Migrate from MetalLB, and back', ROOT)
+  await runDocumented('docs/migration.md', 'kubectl', ROOT)
   await ready(lab)
   await allStable(lab)
 
