@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { parseAllDocuments, stringify } from 'yaml'
+import { metallbWorkload } from '../../test/fakes/metallb-workloads.ts'
 import { parseYamlDocuments } from '../adapters/yaml.ts'
 import { runPlugin } from './run.ts'
 
@@ -180,6 +181,7 @@ test('cli/convert-metallb: reads AddressPools and their communities from the clu
   const spec = { protocol: 'bgp', addresses: ['10.0.0.0/24'], bgpAdvertisements }
   const communities = [{ name: 'office', value: '64500:1' }]
   const lists: Readonly<Record<string, object>> = {
+    daemonsets: metallbWorkload('speaker'),
     addresspools: { metadata: { name: 'hall' }, spec },
     communities: { metadata: { name: 'c' }, spec: { communities } },
   }
@@ -205,6 +207,7 @@ test('cli/convert-metallb: reads AddressPools and their communities from the clu
     parse(out).map(({ kind, metadata }) => `${kind}/${metadata.name}`),
     ['BGPAdvertisement/hall-1', 'IPAddressPool/hall'],
   )
+  assert.match(out, /namespace: lb$/m)
 })
 
 test('cli/convert-metallb: different pools get different, valid names', async () => {

@@ -13,6 +13,8 @@ import { listFiles, parseFile } from '../object-files.ts'
 
 /** A repository also has templates, and files of other programs. */
 const MAY_BE_OURS = /metallb\.io|LoadBalancer/
+/** The note for `False` or `no`. In a field for texts, they are an error anyway. */
+const OF_BOOLEAN = / counts as (true|false),/
 
 export async function checkFiles(paths: readonly string[]): Promise<NamedFinding[]> {
   const objects: WrittenObject[] = []
@@ -25,7 +27,7 @@ export async function checkFiles(paths: readonly string[]): Promise<NamedFinding
       text = decodeText(bytes) ?? bytes.toString('latin1')
       const ours = parseFile(file, bytes).filter(isChecked)
       objects.push(...ours)
-      const notes = new Set(ours.flatMap((it) => it.notes))
+      const notes = new Set(ours.flatMap((it) => it.notes).filter((it) => !OF_BOOLEAN.test(it)))
       findings.push(
         ...[...notes].map((it) => toFinding('warning', file, it.slice(file.length + 2))),
       )
