@@ -420,13 +420,3 @@ test('doctor: the webhook of a policy engine is no problem', () => {
     ['ok'],
   )
 })
-
-test('doctor: beside MetalLB alone, it points to preflight', () => {
-  const spec = { nodeName: 'w1', containers: [{ image: 'quay.io/metallb/speaker:v0.15.3' }] }
-  const snapshot = healthy({ pods: [{ ...pod('speaker', 'w1'), spec }] })
-  const remedies = runDoctor(snapshot, { ...HEALTHY, crds: { value: [] } }).flatMap(
-    (it) => it.remedy ?? [],
-  )
-  assert.equal(remedies.length, 1)
-  assert.match(remedies.join(), /kubectl bellwether preflight/)
-})

@@ -75,6 +75,24 @@ test('preflight: other commands find the namespace, too, and the flag wins', asy
   assert.match(err, /in namespace default, got neither/)
 })
 
+test('preflight: beside MetalLB alone, doctor points to it', async () => {
+  const { metadata, spec } = metallbWorkload('speaker').spec.template
+  await api.apply({
+    apiVersion: 'v1',
+    kind: 'ServiceAccount',
+    metadata: { name: 'default', namespace: 'lb' },
+  })
+  await api.apply({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { ...metadata, name: 'speaker-a', namespace: 'lb' },
+    spec: { ...spec, nodeName: 'w1' },
+  })
+  const { exit, out } = await runPluginAs(viewer, 'doctor')
+  assert.match(out, /MetalLB runs in namespace lb.*\n +run kubectl bellwether preflight/)
+  assert.equal(exit, 0)
+})
+
 test('preflight: the steps keep the settings, and the way back leaves nothing that only Bellwether has', async () => {
   const { exit, out, err } = await runPluginAs(viewer, 'preflight', '-o', 'json')
   assert.equal(exit, 0, err + out)
