@@ -9,6 +9,8 @@ import {
   describeOption,
   kubectl,
   nameImage,
+  saveOnce,
+  savedFile,
   step,
   waitForPods,
   waitForStop,
@@ -120,13 +122,13 @@ export function planFlux(context: PlanContext, { metadata, spec }: HelmRelease):
       wayBack: revertInRepository(context),
     }
   }
-  const restore = `'[{"op":"replace","path":"/spec","value":'"$(cat switch/metallb.json)"'}]'`
+  const restore = `'[{"op":"replace","path":"/spec","value":'"$(cat ${savedFile(installation)})"'}]'`
   return {
     steps: [
       ...prepare,
       step(
         'Save the HelmRelease for the way back, and switch.',
-        `test -s switch/metallb.json || ${onRelease('get', "-o jsonpath='{.spec}' > switch/metallb.json")}`,
+        saveOnce(installation, onRelease('get', "-o jsonpath='{.spec}'")),
         'kubectl apply -f switch/source.yaml',
         onRelease('patch', '--type=merge --patch-file switch/release.yaml'),
         ...wait,

@@ -9,6 +9,8 @@ import {
   describeOption,
   kubectl,
   nameImage,
+  saveOnce,
+  savedFile,
   step,
   waitForPods,
   waitForStop,
@@ -134,7 +136,7 @@ export function planOperator(context: PlanContext): Plan {
       ...prepare(context),
       step(
         'Stop the operator, and release its workloads. Without --cascade=orphan, they would be deleted. Never delete the manifest of the operator: it contains the CRDs and the namespace.',
-        kubectl(installation, 'get metallbs.metallb.io -o yaml > switch/metallb-object.yaml'),
+        saveOnce(installation, kubectl(installation, 'get metallbs.metallb.io -o json')),
         scale('controller-manager', 0),
         kubectl(
           installation,
@@ -161,7 +163,7 @@ export function planOperator(context: PlanContext): Plan {
         scale('controller-manager', 1),
         scale('webhook-server', 1),
         kubectl(installation, 'rollout status deployment/metallb-operator-controller-manager'),
-        'kubectl create -f switch/metallb-object.yaml',
+        `kubectl create -f ${savedFile(installation)}`,
       ),
       waitForPods(installation),
     ],

@@ -145,6 +145,16 @@ for (const [tool, how, given, expected] of [
   })
 }
 
+test('preflight: neither another cluster nor a repeated step replaces the object for the way back', () => {
+  for (const given of [flux(), { ...OPERATOR, others: operator() }]) {
+    const { text } = run({ ...given, metadata: { ...given.metadata, uid: '0123abcd-4567' } })
+    assert.match(
+      text,
+      /^test -s (switch\/metallb-0123abcd.json) \|\| .* > \1$[^]*The way back[^]*\1/m,
+    )
+  }
+})
+
 const frrK8s = {
   metadata: { name: 'metallb-frr-k8s', labels: { 'app.kubernetes.io/instance': 'metallb' } },
 }

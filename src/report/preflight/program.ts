@@ -20,6 +20,7 @@ const workload = z.object({
   metadata: z.object({
     name: z.string(),
     namespace: z.string(),
+    uid: z.string().default(''),
     labels,
     annotations: labels,
     ownerReferences: listOf(z.object({ kind: z.string(), name: z.string() })),

@@ -37,6 +37,14 @@ export function writeFile({ toYaml }: PlanContext, name: string, content: object
   return [`cat > switch/${name} <<EOF`, ...text.trimEnd().split('\n'), 'EOF']
 }
 
+/** The file with an object for the way back. One checkout can switch several clusters. */
+export const savedFile = ({ speaker }: Installation): string =>
+  `switch/metallb-${speaker.uid.slice(0, 8)}.json`
+
+/** Saves the output of `command`. A repeated step keeps the state from before the switch. */
+export const saveOnce = (installation: Installation, command: string): string =>
+  `test -s ${savedFile(installation)} || ${command} > ${savedFile(installation)}`
+
 export const nameImage = ({ version }: PlanContext): Step =>
   step(
     'In a checkout of Bellwether, with this cluster as the current context, name your image (docs/install.md).',
