@@ -53,7 +53,10 @@ export function listFiles(path: string, isRecursive = false): string[] {
         const file = join(folder, name)
         if (lstatSync(file).isDirectory())
           return isRecursive && !name.startsWith('.') ? list(file) : []
-        return /\.(ya?ml|json)$/.test(name) && !statSync(file).isDirectory() ? file : []
+        return /\.(ya?ml|json)$/.test(name) &&
+          !statSync(file, { throwIfNoEntry: false })?.isDirectory()
+          ? file
+          : []
       })
   try {
     return statSync(path).isDirectory() ? list(path) : [path]

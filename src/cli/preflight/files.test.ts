@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { after, test } from 'node:test'
 import { runPlugin } from '../run.ts'
+import { checkFiles } from './files.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'bellwether-preflight-'))
 after(() => rmSync(root, { recursive: true }))
@@ -97,4 +98,21 @@ test('preflight -f: a file from Windows gives the same result', async () => {
 
 test('preflight -f: fails if there is nothing to check', async () => {
   assert.equal((await check({ 'a.yaml': 'kind: Pod' })).exit, 2)
+})
+
+test('preflight -f: reports a number in the selector or as the name of a port', async () => {
+  const spec = 'selector: { version: 1 }, ports: [{ name: 80,'
+  const { exit, text } = await check({
+    'a.yaml': service('web', '10.0.0.1').replace('ports: [{', spec),
+  })
+  assert.equal(exit, 1)
+  assert.match(text, /spec.selector.version[^]*spec.ports\[0\].name/)
+})
+
+test('preflight -f: a broken link is one problem among the others', async () => {
+  const folder = mkdtempSync(join(root, 'case-'))
+  symlinkSync('absent', join(folder, 'a.yaml'))
+  writeFileSync(join(folder, 'b.yaml'), WRONG_POOL)
+  const places = (await checkFiles([folder])).map(({ name }) => name.replace(`${folder}/`, ''))
+  assert.deepEqual(places, ['files', 'a.yaml:1', 'b.yaml:9', 'b.yaml:10'])
 })

@@ -41,7 +41,7 @@ export const isChecked = ({ object }: WrittenObject): boolean =>
   /^(IPAddressPool|L2Advertisement)$/.test(object.kind ?? '') ||
   (object.apiVersion?.split('/')[0] === GROUP && object.kind !== 'MetalLB')
 
-const idOf = ({ object }: WrittenObject): string => `${object.kind}/${nameOf(object) ?? '?'}`
+const idOf = ({ object }: WrittenObject): string => `${object.kind ?? '?'}/${nameOf(object) ?? '?'}`
 
 function toFinding(
   status: 'error' | 'warning',

@@ -82,7 +82,8 @@ const service = z.object({
   }),
   spec: z.looseObject({
     loadBalancerIP: z.string().optional(),
-    ports: z.array(z.looseObject({ port: z.number() })).optional(),
+    selector: labels,
+    ports: z.array(z.looseObject({ name: z.string().optional(), port: z.number() })).optional(),
     ipFamilies: z.array(z.enum(['IPv4', 'IPv6'])).optional(),
     ipFamilyPolicy: z.string().optional(),
   }),
