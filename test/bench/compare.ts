@@ -62,6 +62,12 @@ async function install(): Promise<void> {
   await ready(lab)
 }
 
+/** Replaces all pods, so that each run measures new processes. */
+async function restart(): Promise<void> {
+  await lab.kubectl('-n', 'metallb-system', 'rollout', 'restart', 'daemonset,deployment')
+  await ready(lab)
+}
+
 async function measure(part: string, work: () => Promise<Row[]>): Promise<void> {
   if (parts.includes(part)) rows.push(...(await step(part, work)))
 }
@@ -81,7 +87,11 @@ try {
     lab.apply(poolYaml(NAMESPACE, [POOL, 'fd00:18::4:10-fd00:18::4:30'])),
   )
   await manyServices(lab, NAMESPACE, 0, FEW_SERVICES)
-  await measure('memory', () => measureAtRest(lab, FEW_SERVICES))
+  for (let run = 0; run < runs; run++)
+    await measure('memory', async () => {
+      if (run > 0) await restart()
+      return measureAtRest(lab, FEW_SERVICES)
+    })
   await measure('frames', async () =>
     measureFrames(lab, await externalIp(lab, `${NAMESPACE}/many-0`), runs),
   )
