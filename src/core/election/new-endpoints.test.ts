@@ -42,13 +42,3 @@ test('election/new-endpoints: a Service is due when its next endpoint is not new
 test('election/new-endpoints: without an alternative, none is new', () => {
   assert.deepEqual(newNodes([0, 'w1', 'w2'], [1, 'w3'], [2], [3, 'w1']), [[], [], [], []])
 })
-
-test('election/new-endpoints: slices with lower versions than all Services count again after a change of policy', () => {
-  const endpoints = new NewEndpoints()
-  const on = (...nodes: readonly string[]) => nodes.map((nodeName) => ({ ...READY, nodeName }))
-  endpoints.update('default/web', on('w1'), 0, 1)
-  endpoints.onLocal('default/web', 1000, 0)
-  assert.deepEqual([...endpoints.update('default/web', on('w1', 'w2'), 10, 2)], [])
-  const later = endpoints.update('default/web', on('w1', 'w2', 'w3'), NEW_ENDPOINT_MS, 3)
-  assert.deepEqual([...later], ['w3'])
-})

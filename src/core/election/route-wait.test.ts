@@ -1,9 +1,8 @@
-/** The waits of route-wait.ts, as the packet thread sees them. */
+/** The wait for the routes of connection forwarding, as the packet thread sees it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { currentMembers, setAllCandidates } from '../../../test/fakes/address-candidates.ts'
 import { liveMember } from '../../../test/fakes/members.ts'
-import { ALL_INTERFACES } from '../layer2/interface-states.ts'
 import { REQUEST_TIMEOUT_MS } from './address-handover.ts'
 import type { EligibleMembers } from './available-nodes.ts'
 import { ServingNodes } from './serving-nodes.ts'
@@ -17,8 +16,8 @@ const members = (usable: string[], stable = usable) => ({
 })
 
 /** Returns speaker `a`, the first candidate of the address. */
-function createSpeaker(): VipOwners {
-  const a = new VipOwners({ self: 'a', seq: 0, member: liveMember, waitsForRoutes: true })
+function createSpeaker(waitsForRoutes = true): VipOwners {
+  const a = new VipOwners({ self: 'a', seq: 0, member: liveMember, waitsForRoutes })
   setAllCandidates(a, [{ service: 'default/web', nodes: ['a', 'b'], ip, interfaces: ['eth0'] }])
   return a
 }
@@ -26,7 +25,6 @@ function createSpeaker(): VipOwners {
 /** Speaker `a` has announced the address alone, and sees these members at time 0. */
 function returnTo(others: EligibleMembers): VipOwners {
   const a = createSpeaker()
-  a.onRoutes()
   a.setAlone(true)
   a.update(members(['a']), 0)
   a.onAnnounced([ip], 0)
@@ -40,18 +38,6 @@ const release = (a: VipOwners) =>
   a.receive({ kind: 'release', from: 'b', seq: 1, ips: [ip], tags: { receiver: 0, sender: 0 } }, 0)
 
 const takeChanged = (a: VipOwners) => a.takeEffects().vips?.changed.map((it) => it.ip) ?? []
-
-test('election/route-wait: after a boot, an address waits for the routes, but at most 1 s', () => {
-  for (const end of [(a: VipOwners) => a.onRoutes(), (a: VipOwners) => a.tick(6000)]) {
-    const a = createSpeaker()
-    a.awaitRoutes()
-    a.update(members(['a']), 5000)
-    a.tick(5999)
-    assert.deepEqual(takeChanged(a), [])
-    end(a)
-    assert.deepEqual(takeChanged(a), [ip])
-  }
-})
 
 const other = '172.18.0.11'
 
@@ -76,20 +62,17 @@ test('election/route-wait: an address that no node releases does not wait for th
   assert.deepEqual(takeChanged(a), [ip])
 })
 
-test('election/route-wait: at the start, a released address waits for the routes, but at most 1 s', () => {
-  for (const end of [(a: VipOwners) => a.onRoutes(), (a: VipOwners) => a.tick(1000)]) {
-    const a = startBeside(undefined)
-    release(a)
-    a.tick(999)
-    assert.deepEqual(takeChanged(a), [other])
-    end(a)
-    assert.ok(takeChanged(a).includes(ip))
-  }
+test('election/route-wait: at the start, a released address waits 1 s', () => {
+  const a = startBeside(undefined)
+  release(a)
+  a.tick(999)
+  assert.deepEqual(takeChanged(a), [other])
+  a.tick(1000)
+  assert.deepEqual(takeChanged(a), [ip])
 })
 
 test('election/route-wait: a speaker that writes no routes does not wait at the start', () => {
-  const a = createSpeaker()
-  a.onRoutes()
+  const a = createSpeaker(false)
   release(startBeside(undefined, a))
   assert.deepEqual(takeChanged(a).toSorted(), [ip, other])
 })
@@ -101,47 +84,17 @@ test('election/route-wait: at the start, an outdated speaker is reported as the 
   a.reports.takeCompletedTakeovers(0, 0)
   const reported = a.reports.takeOwnerChanges().map((it) => it.outdatedOwner)
   assert.deepEqual(reported, ['b', undefined])
-  a.onRoutes()
+  a.tick(1000)
   assert.deepEqual(takeChanged(a), [ip])
 })
 
 test('election/route-wait: after a return, an address that another node has owned waits 1 s', () => {
   const a = returnTo(members(['a', 'b', 'c']))
-  release(a)
   assert.deepEqual(a.takeEffects().vips?.removed, [ip])
-  a.onRoutes()
+  release(a)
   assert.deepEqual(takeChanged(a), [])
   assert.equal(a.nextDeadline(), 1000)
   a.tick(1000)
-  assert.deepEqual(takeChanged(a), [ip])
-})
-
-test('election/route-wait: a return just after the start is not ended by the first routes', () => {
-  const a = createSpeaker()
-  a.setAlone(true)
-  a.update(members(['a']), 0)
-  a.setAlone(false)
-  a.update(members(['a', 'b', 'c']), 500)
-  release(a)
-  a.onRoutes()
-  assert.deepEqual(takeChanged(a), [])
-  a.tick(1500)
-  assert.deepEqual(takeChanged(a), [ip])
-})
-
-test('election/route-wait: after a return, an address does not wait for a node whose interface is down', () => {
-  const interfaceStates = new Map([['b', new Map([[ALL_INTERFACES, 'down' as const]])]])
-  const a = returnTo({ ...members(['a', 'b', 'c']), interfaceStates })
-  release(a)
-  assert.equal(a.answered.length, 1)
-})
-
-test('election/route-wait: the wait after a return ends when a member is lost', () => {
-  const a = returnTo(members(['a', 'b', 'c']))
-  release(a)
-  a.update(members(['a', 'b', 'c', 'd']), 50)
-  assert.deepEqual(takeChanged(a), [])
-  a.update(members(['a', 'c', 'd']), 100)
   assert.deepEqual(takeChanged(a), [ip])
 })
 
@@ -150,14 +103,4 @@ test('election/route-wait: beside a member in hold-down, a node still answers, a
   assert.deepEqual(a.takeEffects().vips, { changed: [], removed: [], isAlone: false })
   a.tick(1000)
   assert.deepEqual(a.takeEffects().vips?.doubted, [ip])
-})
-
-test('election/route-wait: one of two speakers does not wait, since the other one gives the address up', () => {
-  const a = returnTo(members(['a', 'b']))
-  release(a)
-  assert.equal(a.answered.length, 1)
-})
-
-test('election/route-wait: a node in hold-down does not wait with an address that only it can own', () => {
-  assert.deepEqual(returnTo(members(['a', 'c', 'd'], ['c', 'd'])).takeEffects().vips?.doubted, [ip])
 })

@@ -381,32 +381,27 @@ test('speaker/candidate-table: the same endpoints are new, whenever their Servic
   assert.deepEqual(others, [first, first])
 })
 
-for (const [when, sliceVersion, expected] of [
-  ['before', 2, undefined],
-  ['after', 4, { w2: 'new' }],
-] as const) {
-  test(`speaker/candidate-table: a pod that comes ${when} the policy Local counts the same, whichever watch is faster`, () => {
-    for (const position of [0, 1]) {
-      const it = table()
-      it.setNode('w2', node('w2'))
-      const setPods = (version: number, ...nodes: string[]) => {
-        const endpoints = nodes.flatMap((nodeName) =>
-          slice('a').endpoints.map((pod) => ({ ...pod, nodeName })),
-        )
-        it.setEndpointSlice('default/a-slice', { ...slice('a'), endpoints }, version)
-      }
-      it.setService('default/a', service('a', '10.0.0.1'))
-      setPods(1, 'w1')
-      const results = [...(compute(it).candidates ?? [])]
-      const local = { ...service('a', '10.0.0.1'), externalTrafficPolicy: 'Local' } as const
-      const setPolicy = () => it.setService('default/a', local, 3)
-      const addPod = () => setPods(sliceVersion, 'w1', 'w2')
-      for (const change of [addPod].toSpliced(position, 0, setPolicy)) {
-        change()
-        results.push(...(compute(it).candidates ?? []))
-      }
-      assert.equal(results.at(-1)?.nodes.length, 2)
-      assert.deepEqual(results.at(-1)?.endpointGaps, expected)
+test('speaker/candidate-table: a pod that comes with the policy Local is new, whichever watch is faster', () => {
+  for (const position of [0, 1]) {
+    const it = table()
+    it.setNode('w2', node('w2'))
+    const setPods = (...nodes: string[]) => {
+      const endpoints = nodes.flatMap((nodeName) =>
+        slice('a').endpoints.map((pod) => ({ ...pod, nodeName })),
+      )
+      it.setEndpointSlice('default/a-slice', { ...slice('a'), endpoints })
     }
-  })
-}
+    it.setService('default/a', service('a', '10.0.0.1'))
+    setPods('w1')
+    const results = [...(compute(it).candidates ?? [])]
+    const local = { ...service('a', '10.0.0.1'), externalTrafficPolicy: 'Local' } as const
+    const setPolicy = () => it.setService('default/a', local)
+    const addPod = () => setPods('w1', 'w2')
+    for (const change of [addPod].toSpliced(position, 0, setPolicy)) {
+      change()
+      results.push(...(compute(it).candidates ?? []))
+    }
+    assert.equal(results.at(-1)?.nodes.length, 2)
+    assert.deepEqual(results.at(-1)?.endpointGaps, { w2: 'new' })
+  }
+})
