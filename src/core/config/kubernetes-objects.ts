@@ -153,7 +153,7 @@ export function parseNode(object: unknown): Node | undefined {
 const podObject = z.object({
   metadata: z.object({ name: z.string() }),
   spec: z.object({ nodeName: z.string().nullish() }).prefault({}),
-  status: z.object({ podIP: z.string().nullish() }).prefault({}),
+  status: z.object({ podIP: z.string().nullish(), phase: z.string().nullish() }).prefault({}),
 })
 
 export function parsePod(object: unknown): Pod | undefined {
@@ -164,6 +164,7 @@ export function parsePod(object: unknown): Pod | undefined {
     name: metadata.name,
     node: spec.nodeName ?? '',
     address: status.podIP ?? '',
+    ...(status.phase === 'Pending' && { pending: true }),
     ready: findCondition(object, 'Ready')?.isTrue === true,
   }
 }

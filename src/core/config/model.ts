@@ -138,6 +138,8 @@ export interface Pod {
   /** '' if the pod has no address yet. */
   readonly address: string
   readonly ready: boolean
+  /** Its containers have not all started. */
+  readonly pending?: true
 }
 
 /** Endpoint of a Service, from an EndpointSlice. */

@@ -56,3 +56,25 @@ for (const [alive, pulled] of [
     assert.deepEqual(requests, [...pulls, ...all.map((it) => `join ${it}`)])
   })
 }
+
+test('speaker/joiner: a new pod has 5 s after its start to join by itself', async () => {
+  const { clock, joiner, requests } = start(() => Promise.resolve(true))
+  joiner.setAddresses([])
+  await clock.advance(1)
+  joiner.setAddresses(['a'], ['a'])
+  await clock.advance(100_000)
+  joiner.setAddresses(['a'])
+  await clock.advance(4999)
+  joiner.setAddresses(['a'])
+  await clock.advance(0)
+  assert.deepEqual(requests, [], 'a speaker of MetalLB would be elected before it answers')
+  await clock.advance(1)
+  assert.deepEqual(requests, ['join a'])
+})
+
+test('speaker/joiner: the first round includes pending pods, whose status may be late', async () => {
+  const { clock, joiner, requests } = start(() => Promise.resolve(true))
+  joiner.setAddresses(['a'], ['a'])
+  await clock.advance(1)
+  assert.deepEqual(requests, ['pull a', 'join a'])
+})

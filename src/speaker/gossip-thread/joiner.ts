@@ -3,13 +3,14 @@
  * may be starting, then less often, to repair network partitions.
  *
  * MetalLB's speakers hand nothing over: they stop answering for the VIPs of a member as soon as they learn of it. So a
- * new speaker first learns VIPs and members, and only then makes itself known.
+ * new speaker first learns VIPs and members, and only then makes itself known. A new speaker of MetalLB does that, too, but it
+ * accepts joins from its start, and would be elected before it answers. So each new pod first gets time to join by itself.
  *
  *   state   | this node                                                    | until
  *   --------|--------------------------------------------------------------|-----------------------------------
  *   hidden  | neither joins other speakers nor lets them join              | it knows the VIPs
  *   joining | pulls the members from a few speakers, then joins each one   | each speaker has replied or failed
- *   joined  | joins those that are no members                              |
+ *   joined  | joins those that are no members, except new pods             |
  */
 import { anySucceeds } from '../../adapters/process/delay.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -28,6 +29,8 @@ const PULL_SPEAKERS = 3
 const PULL_TIMEOUT_MS = 2000
 /** A speaker that refuses the join may still be hidden. If it follows within this time, it needs no hold-down. */
 const HIDDEN_SPREAD_MS = 100
+/** A pod is new while it is pending, and for this time. A speaker of MetalLB needs 0.4 to 1.3 s in the lab. */
+const NEW_POD_MS = 5000
 
 export interface JoinerDeps {
   readonly clock: Clock
@@ -48,9 +51,11 @@ export class Joiner {
   readonly #deps: JoinerDeps
   readonly #timer: DeadlineTimer
   readonly #firstRoundEnd: DeadlineTimer
-  readonly #pending = new Set<string>()
+  readonly #joining = new Set<string>()
   /** Undefined until the API has listed the speakers. */
   #addresses: readonly string[] | undefined
+  /** By address: until when its pod is new; Infinity while it is pending. */
+  readonly #newUntil = new Map<string, number>()
   #state: 'hidden' | 'joining' | 'joined' = 'hidden'
   #startedAt = 0
   #pulled: Promise<void> | undefined
@@ -70,7 +75,12 @@ export class Joiner {
     return this.#state === 'joined'
   }
 
-  setAddresses(addresses: readonly string[]): void {
+  /** `pending`: those whose pod has not started. */
+  setAddresses(addresses: readonly string[], pending: readonly string[] = []): void {
+    const latest = this.#deps.clock.now() + NEW_POD_MS
+    for (const [address, until] of this.#newUntil)
+      this.#newUntil.set(address, Math.min(until, latest))
+    for (const address of pending) this.#newUntil.set(address, Infinity)
     this.#addresses = addresses.filter((address) => address !== this.#deps.self)
     void this.#joinMissing()
   }
@@ -95,26 +105,31 @@ export class Joiner {
     this.#timer.cancel()
     const { clock, log, join } = this.#deps
     const members = this.#deps.members()
-    const missing = this.#addresses.filter((it) => !members.has(it) && !this.#pending.has(it))
+    for (const [address, until] of this.#newUntil)
+      if (until <= clock.now()) this.#newUntil.delete(address)
+    const missing = this.#addresses
+      .filter((it) => !members.has(it) && !this.#joining.has(it))
+      .filter((it) => !this.joined || !this.#newUntil.has(it))
     this.#pulled ??= this.#startFirstRound(missing)
     const results = await Promise.all(
       missing.map(async (address) => {
-        this.#pending.add(address)
+        this.#joining.add(address)
         await this.#pulled
         const joined = await join(address)
-        this.#pending.delete(address)
+        this.#joining.delete(address)
         log[joined ? 'info' : 'debug'](joined ? 'gossip-joined' : 'gossip-join-failed', { address })
         return joined
       }),
     )
     if (this.#closed) return
-    if (this.#pending.size === 0 && !this.joined) {
+    if (this.#joining.size === 0 && !this.joined) {
       const endsAt = results.includes(false) ? this.#startedAt + HIDDEN_SPREAD_MS : -Infinity
       if (clock.now() < endsAt) this.#firstRoundEnd.set(endsAt)
       else this.#finishFirstRound()
     }
     const isStarting = clock.now() - this.#startedAt < FAST_RETRY_PERIOD_MS
-    this.#timer.setDelay(isStarting ? FAST_RETRY_MS : RETRY_MS)
+    const retryAt = clock.now() + (isStarting ? FAST_RETRY_MS : RETRY_MS)
+    this.#timer.set(Math.min(retryAt, ...this.#newUntil.values()))
   }
 
   /** Resolves when a speaker has sent its members, or none does. */

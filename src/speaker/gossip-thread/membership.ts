@@ -144,14 +144,14 @@ export class Membership {
     return node.isAlone || (node.members.size <= 1 && this.#speakerCount > 1)
   }
 
-  /** Takes the addresses of all speaker pods. */
-  setSpeakers(addresses: readonly string[]): void {
+  /** Takes the addresses of all speaker pods, and of those in the phase Pending. */
+  setSpeakers(addresses: readonly string[], pending?: readonly string[]): void {
     this.#speakerCount = addresses.length
     const speakers = new Set(addresses)
     this.shell.run((node) => {
       node.forgetOthers((ip) => speakers.has(formatIpBytes(ip)))
     })
-    this.joiner.setAddresses(addresses)
+    this.joiner.setAddresses(addresses, pending)
   }
 
   /** Resolves when another member has sent its state, or after a time limit. */

@@ -32,7 +32,8 @@ export function startReconciler(deps: MainThreadDeps, changes: Changes) {
       speakers(pods) {
         const addresses = pods.map(({ address }) => address)
         threads.toPacket({ kind: 'speakers', addresses })
-        threads.toGossip({ kind: 'join', addresses })
+        const pending = pods.flatMap((pod) => (pod.pending ? pod.address : []))
+        threads.toGossip({ kind: 'join', addresses, pending })
         const readyNodes = new Set(pods.flatMap(({ ready, node }) => (ready ? node : [])))
         changes.emit('speakers', pods, readyNodes)
       },
