@@ -85,8 +85,6 @@ export interface StepInputs {
   readonly weighted: readonly WeightedAddress[]
   /** Nodes that may be asked after the known owners (asked-peers.ts). */
   readonly ready: ReadonlySet<string>
-  /** Members that have lost the API server. */
-  readonly outdated?: readonly string[]
   /** While this node is in hold-down, all members that are. */
   readonly returned?: readonly string[]
   /** Nodes whose last network test has failed. */
@@ -147,7 +145,7 @@ export class AddressRecords {
     return record?.history.findPrevious(reported) ?? []
   }
 
-  /** Takes an owner and the result of its `findPreviousOwners`, or an outdated speaker that was elected before this node. */
+  /** Takes an owner and the result of its `findPreviousOwners`. */
   addPreviousOwners(ip: string, nodes: readonly string[], now: number): void {
     const record = this.#open(ip, now)
     const all = new Set([...nodes, ...(record.reported ?? [])])
@@ -220,7 +218,6 @@ export class AddressRecords {
       requested,
       weighted,
       ready,
-      outdated,
       returned = [],
       failing = [],
       withoutUdp,
@@ -248,7 +245,7 @@ export class AddressRecords {
       )
       this.#learnNames(record, names)
       const { history, buckets, unnamed = [] } = record
-      const peers = choosePeers(ready, record.reported, outdated).concat(unnamed)
+      const peers = choosePeers(ready, record.reported).concat(unnamed)
       const further = history.findPrevious(peers)
       const hasUdp = !withoutUdp?.has(ip)
       const findHop = (node: string) => {

@@ -5,13 +5,10 @@
  */
 import { MAX_PREVIOUS } from './owner-history.ts'
 
-/**
- * The kernel of a node goes on returning packets while its speaker restarts, or has the API server back but has not yet
- * published that it is ready. Later, its addresses expire.
- */
+/** The kernel of a node goes on returning packets while its speaker restarts. Later, its addresses expire. */
 const GRACE_MS = 60_000
 
-/** The ready nodes, or the outdated ones: each stays until GRACE_MS after it was last listed. */
+/** The ready nodes: each stays until GRACE_MS after it was last listed. */
 export class AskedPeers {
   /** Until when each node is asked. */
   readonly #until = new Map<string, number>()
@@ -37,15 +34,10 @@ export class AskedPeers {
 
 /**
  * `ready`: the other members that have published that their rules work. Other nodes may keep a packet.
- * `reported`: the previous owners of the address that this speaker may have missed. `outdated`: members that are or just were without
- * the API server. They are not ready, since they lack the rules for newer addresses, but have those for the addresses that they
- * have owned.
+ * `reported`: the previous owners of the address that this speaker may have missed.
  */
 export const choosePeers = (
   ready: ReadonlySet<string>,
   reported: readonly string[] = [],
-  outdated: readonly string[] = [],
-): string[] => [
-  ...(ready.size <= MAX_PREVIOUS ? ready : reported.filter((node) => ready.has(node))),
-  ...outdated.filter((node) => reported.includes(node)),
-]
+): string[] =>
+  ready.size <= MAX_PREVIOUS ? [...ready] : reported.filter((node) => ready.has(node))

@@ -105,13 +105,7 @@ export class ElectionReports {
     for (const ip of changed) this.#unreported.delete(ip)
     const needsReason = ({ owner, unserved }: ElectedOwner) =>
       owner === undefined || unserved === true || owner === this.#options.self
-    const outdated = this.#election.members?.serving?.outdated
-    return changed.map((ip) => {
-      const previous = this.#takeovers.previousOwner(ip)
-      const isOutdated = previous !== undefined && outdated?.has(previous)
-      const owners = this.#describeOwners(ip, needsReason)
-      return { ip, owners, ...(isOutdated && { outdatedOwner: previous }) }
-    })
+    return changed.map((ip) => ({ ip, owners: this.#describeOwners(ip, needsReason) }))
   }
 
   /** Number of addresses of which `takeOwnerChanges` would return the owners. */

@@ -38,15 +38,3 @@ test('election: an owner announces again when another speaker becomes outdated, 
   })
   assert.deepEqual(doubted, [[ip], undefined])
 })
-
-test('election: an outdated speaker takes an address back only after a long process pause', () => {
-  const answered = [true, false].map((isShort) => {
-    const a = electOnlyCandidate()
-    a.setOutdated(true)
-    a.receive({ kind: 'taken', from: 'b', seq: 1, ips: [ip], tags: { receiver: 0, sender: 0 } }, 0)
-    a.onPause(isShort)
-    a.update({ usable: names, stable: names }, 1000)
-    return a.answered.length
-  })
-  assert.deepEqual(answered, [0, 1])
-})

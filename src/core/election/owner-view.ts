@@ -19,11 +19,6 @@ export interface AddressOwners {
   readonly ip: string
   /** Empty: the address does not exist any more. */
   readonly owners: readonly OwnerView[]
-  /**
-   * A speaker without the API server that was elected before this node, also if this one was away then. Other nodes may have
-   * passed connections to it, although no status names it.
-   */
-  readonly outdatedOwner?: string
 }
 
 export interface CurrentOwner extends OwnerView {

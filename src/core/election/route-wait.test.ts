@@ -77,17 +77,6 @@ test('election/route-wait: a speaker that writes no routes does not wait at the 
   assert.deepEqual(takeChanged(a).toSorted(), [ip, other])
 })
 
-test('election/route-wait: at the start, an outdated speaker is reported as the previous owner', () => {
-  const a = startBeside('apiServer')
-  release(a)
-  assert.deepEqual(takeChanged(a), [other])
-  a.reports.takeCompletedTakeovers(0, 0)
-  const reported = a.reports.takeOwnerChanges().map((it) => it.outdatedOwner)
-  assert.deepEqual(reported, ['b', undefined])
-  a.tick(1000)
-  assert.deepEqual(takeChanged(a), [ip])
-})
-
 test('election/route-wait: after a return, an address that another node has owned waits 1 s', () => {
   const a = returnTo(members(['a', 'b', 'c']))
   assert.deepEqual(a.takeEffects().vips?.removed, [ip])

@@ -122,12 +122,6 @@ export class TakeoverTracker {
     return record?.outageSince === undefined ? record?.takeover : undefined
   }
 
-  /** Returns the node that was elected before this one; undefined if this node is not the owner. */
-  previousOwner(ip: string): string | undefined {
-    const record = this.#records.get(ip)
-    return record?.owner === this.#self ? record.previousOwner : undefined
-  }
-
   /** Returns for how many ms the elected owner has been the same. */
   ownedMs(ip: string, now: number): number | undefined {
     const record = this.#records.get(ip)

@@ -64,7 +64,6 @@ export class ForwardingClient {
   /** Buckets of the previous process can differ from those of other speakers until this time. Undefined: the first plan will show it. */
   #oldBucketsUntil: number | undefined
   readonly #ready = new AskedPeers()
-  readonly #outdated = new AskedPeers()
   readonly #tested = new TestedNodes()
   readonly #problems: ForwardingProblems
   #isTesting = false
@@ -102,12 +101,11 @@ export class ForwardingClient {
     const { self, clock } = this.#deps
     const now = clock.now()
     let isUrgent = false
-    for (const { ip, owners, outdatedOwner } of changes) {
+    for (const { ip, owners } of changes) {
       const owner = ownerOfAddress(owners, self)
       isUrgent ||= this.#records.isMove(ip, owner)
       if (owners.length === 0) this.#records.setUnused(ip, now)
       else this.#records.setOwner(ip, owner, now)
-      if (outdatedOwner) this.#records.addPreviousOwners(ip, [outdatedOwner], now)
     }
     if (isUrgent) this.#updates.trigger()
     else this.#budget.updateSoon()
@@ -150,7 +148,6 @@ export class ForwardingClient {
     const gone = namesOf(nodes.filter(({ state, isDoubtful }) => state === 'gone' && !isDoubtful))
     this.#records.setDeadNodes(namesOf(nodes), gone, this.#deps.clock.now())
     this.#ready.forget(gone)
-    this.#outdated.forget(gone)
     this.#isAnySilent = nodes.some(({ state }) => state === 'silent')
     this.#updates.trigger()
   }
@@ -177,11 +174,9 @@ export class ForwardingClient {
     const peers = this.#findPeers(now)
     const others = members.filter(({ name }) => name !== this.#deps.self)
     const ready = others.flatMap(({ name, allNodesReady }) => (allNodesReady ? name : []))
-    const outdated = others.flatMap(({ name, checks }) => (checks?.api === 'outdated' ? name : []))
     const inHoldDown = members.flatMap(({ name, isInHoldDown }) => (isInHoldDown ? name : []))
     this.#returned = inHoldDown.includes(this.#deps.self) && inHoldDown.length > 1 ? inHoldDown : []
     this.#ready.set(ready, now)
-    this.#outdated.set(outdated, now)
     const changed = members.filter(
       ({ name, addresses }) =>
         addresses && this.#neighbors.setAddresses(name, parseIps(addresses), now),
@@ -286,9 +281,8 @@ export class ForwardingClient {
     if (hops.length > 0) this.#updates.trigger()
   }
 
-  #findPeers(now: number): Pick<StepInputs, 'ready' | 'outdated' | 'returned'> {
-    const outdated = [...this.#outdated.find(now)]
-    return { ready: this.#ready.find(now), outdated, returned: this.#returned }
+  #findPeers(now: number): Pick<StepInputs, 'ready' | 'returned'> {
+    return { ready: this.#ready.find(now), returned: this.#returned }
   }
 
   #findHops(): NextHops {

@@ -16,7 +16,7 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'apply', name: 'red/a', pods: ['w1'], options: { sharingKey: 'x', local: true } },
     ],
   },
-  'a change to policy Local leaves an address on a node with a new pod': {
+  'the policy becomes Local while the owner has a new pod': {
     seed: 415651,
     nodes: 3,
     steps: [
@@ -95,7 +95,7 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'prefix', prefix: 1 },
     ],
   },
-  'an owner that sees its drain before the pods of a rollout goes on answering': {
+  'an owner sees its drain before the pods of a rollout': {
     seed: 172000109,
     nodes: 3,
     stepMs: 1,
@@ -105,22 +105,6 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'check' },
       { do: 'rollOut', name: 'red/a', pods: ['w2'] },
       { do: 'drain', node: 'w3' },
-    ],
-  },
-  'a speaker without the API server takes no address back after a process pause': {
-    seed: 1,
-    nodes: 3,
-    steps: [
-      { do: 'apply', name: 'red/a', pods: ['w1'], options: { local: true } },
-      { do: 'apply', name: 'red/b', pods: ['w1'], options: {} },
-      { do: 'check' },
-      { do: 'fail', node: 'w1', part: 'api' },
-      { do: 'check' },
-      { do: 'scale', name: 'red/a', pods: ['w1', 'w2'] },
-      { do: 'check' },
-      { do: 'pause', target: 'w1', ms: 1000 },
-      { do: 'check' },
-      { do: 'repair' },
     ],
   },
   'a speaker without the API server draws clients only briefly when a former owner stops': {
@@ -140,7 +124,7 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'check' },
     ],
   },
-  'an owner that sees the policy Local before the new pods goes on answering': {
+  'an owner sees the policy Local before the new pods': {
     seed: 2,
     nodes: 3,
     stepMs: 1,
@@ -173,7 +157,7 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'wait', ms: 8000 },
     ],
   },
-  'an owner that sees its drain before the first pods on other nodes goes on answering': {
+  'an owner sees its drain before the first pods on other nodes': {
     seed: 1,
     nodes: 3,
     stepMs: 1,

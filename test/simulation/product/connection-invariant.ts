@@ -15,6 +15,8 @@ import { isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
 import type { TimedInvariant } from './history.ts'
 import { timelinesOf } from './timeline.ts'
 
+const RESTARTS = ['nodeJoins', 'update']
+
 export const CONNECTION_INVARIANT = {
   *'an open connection breaks or hangs only as its events allow'(evidence) {
     const { history, round } = evidence
@@ -55,9 +57,14 @@ export const CONNECTION_INVARIANT = {
             (it) => it.kind === 'nodeJoins' && concerns(it, by) && overlaps(it, interruption),
           )
         if (isBooting && demand.layer2.every((it) => it === by || it === outdated)) continue
+        // A new speaker does not ask a former owner that has lost the API server (rare-cases.md).
+        const hasRestarted = timeline.causes.some(
+          (it) => RESTARTS.includes(it.kind) && concerns(it, by) && overlaps(it, forwarded),
+        )
+        if (node === outdated && hasRestarted) continue
         // A node that has booted knows only the last moves of a bucket, and cannot ask all others (docs/reference/limits.md).
         const hasForgotten =
-          (valueAt(history.nodes, at).all.length > MAX_PREVIOUS + 1 || node === outdated) &&
+          valueAt(history.nodes, at).all.length > MAX_PREVIOUS + 1 &&
           valueAt(timeline.demands, opened.at).isOnAllNodes &&
           history.steps.some(
             ({ step, ...it }) => step.do === 'reboot' && step.node === by && isIn(forwarded, it),

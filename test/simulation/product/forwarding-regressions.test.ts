@@ -221,7 +221,7 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'scale', name: 'red/c', pods: ['w1', 'w3'] },
     ],
   },
-  'a node that has booted asks a previous owner that has lost the API server': {
+  'a node that has booted resets only the connections of a node without the API server': {
     seed: 1,
     nodes: 3,
     steps: [
@@ -298,7 +298,7 @@ const CASES: Readonly<Record<string, Case>> = {
     nodes: 3,
     steps: RETURN_TO_MORE.filter((it) => it.do !== 'repair'),
   },
-  'an owner goes on asking a node that has just got the API server back': {
+  'connections survive when their node gets the API server back': {
     seed: 174000178,
     nodes: 4,
     stepMs: 1,
@@ -328,7 +328,7 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'repair' },
     ],
   },
-  'a speaker that has missed the election of an outdated node asks it about connections': {
+  'a speaker that has missed the election of an outdated node resets only its connections': {
     seed: 2,
     nodes: 3,
     protects: true,
@@ -339,19 +339,6 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'replaceSpeakers', atOnce: false },
       { do: 'apply', name: 'red/c', pods: [], options: { allNodes: true } },
       { do: 'drain', node: 'w3' },
-    ],
-  },
-  'the same, if all nodes serve the address only after the drain': {
-    seed: 2,
-    nodes: 3,
-    protects: true,
-    steps: [
-      { do: 'apply', name: 'red/c', pods: ['w3'], options: {} },
-      { do: 'fail', node: 'w2', part: 'api' },
-      { do: 'check' },
-      { do: 'replaceSpeakers', atOnce: false },
-      { do: 'drain', node: 'w3' },
-      { do: 'apply', name: 'red/c', pods: [], options: { allNodes: true } },
     ],
   },
   'with policy Local, an owner without a pod passes connections to an outdated node that has one': {
