@@ -114,17 +114,14 @@ for (const [what, order] of [
       [b, 'b'],
     ] as const) {
       setAllCandidates(speaker, [{ service: 'default/web', nodes: order, ...VIP }])
-      speaker.setAlone(true)
-      speaker.update(stable(name), 0)
+      speaker.update(stable(name), 0, { isAlone: true })
     }
     a.onAnnounced([VIP.ip], 0)
     assert.deepEqual(vips(), [[VIP], [VIP]])
-    a.setAlone(false)
     a.update(stable('a', 'b'), 0)
     assert.deepEqual(vips(), [[], [VIP]])
     assert.deepEqual(tableOf(a).releasing, [])
     if (order[0] === 'a') {
-      b.setAlone(false)
       b.update(stable('a', 'b'), 0)
       deliverAll()
       assert.deepEqual(tableOf(a).vips, [VIP], 'b has released it')
@@ -135,11 +132,9 @@ for (const [what, order] of [
 test('election/vip-owners: a node that lost all others keeps its addresses when one starts again', () => {
   const { a } = setUp()
   setAllCandidates(a, [{ service: 'default/web', nodes: ['a', 'b'], ...VIP }])
-  a.setAlone(true)
-  a.update(stable('a'), 0)
+  a.update(stable('a'), 0, { isAlone: true })
   assert.deepEqual(tableOf(a).vips, [VIP])
   assert.equal(a.takeEffects().vips?.isAlone, true)
-  a.setAlone(false)
   a.update({ usable: new Set(['a', 'b']), stable: new Set(['a']) }, 0)
   assert.deepEqual(tableOf(a).vips, [VIP])
 })

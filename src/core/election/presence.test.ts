@@ -25,11 +25,9 @@ function createSpeaker(waitsForRoutes = true): VipOwners {
 /** Speaker `a` has announced the address alone, and sees these members at time 0. */
 function returnTo(others: EligibleMembers): VipOwners {
   const a = createSpeaker()
-  a.setAlone(true)
-  a.update(members(['a']), 0)
+  a.update(members(['a']), 0, { isAlone: true })
   a.onAnnounced([ip], 0)
   a.takeEffects()
-  a.setAlone(false)
   a.update(others, 0)
   return a
 }
@@ -55,14 +53,14 @@ function startBeside(problem: 'apiServer' | undefined, a = createSpeaker()): Vip
   return a
 }
 
-test('election/route-wait: an address that no node releases does not wait for the routes', () => {
+test('election/presence: an address that no node releases does not wait for the routes', () => {
   const a = startBeside('apiServer')
   a.takeEffects()
   a.tick(REQUEST_TIMEOUT_MS)
   assert.deepEqual(takeChanged(a), [ip])
 })
 
-test('election/route-wait: at the start, a released address waits 1 s', () => {
+test('election/presence: at the start, a released address waits 1 s', () => {
   const a = startBeside(undefined)
   release(a)
   a.tick(999)
@@ -71,13 +69,13 @@ test('election/route-wait: at the start, a released address waits 1 s', () => {
   assert.deepEqual(takeChanged(a), [ip])
 })
 
-test('election/route-wait: a speaker that writes no routes does not wait at the start', () => {
+test('election/presence: a speaker that writes no routes does not wait at the start', () => {
   const a = createSpeaker(false)
   release(startBeside(undefined, a))
   assert.deepEqual(takeChanged(a).toSorted(), [ip, other])
 })
 
-test('election/route-wait: after a return, an address that another node has owned waits 1 s', () => {
+test('election/presence: after a return, an address that another node has owned waits 1 s', () => {
   const a = returnTo(members(['a', 'b', 'c']))
   assert.deepEqual(a.takeEffects().vips?.removed, [ip])
   release(a)
@@ -87,9 +85,22 @@ test('election/route-wait: after a return, an address that another node has owne
   assert.deepEqual(takeChanged(a), [ip])
 })
 
-test('election/route-wait: beside a member in hold-down, a node still answers, and announces again after 1 s', () => {
+test('election/presence: beside a member in hold-down, a node still answers, and announces again after 1 s', () => {
   const a = returnTo(members(['a', 'b'], ['a']))
   assert.deepEqual(a.takeEffects().vips, { changed: [], removed: [], isAlone: false })
   a.tick(1000)
   assert.deepEqual(a.takeEffects().vips?.doubted, [ip])
+})
+
+test('election/presence: the wait ends when the node is alone again, or meets MetalLB', () => {
+  for (const end of [
+    (a: VipOwners) => a.update(members(['a']), 100, { isAlone: true }),
+    (a: VipOwners) => a.update({ usable: new Set(['a', 'b', 'c']), stable: undefined }, 100),
+  ]) {
+    const a = startBeside(undefined)
+    release(a)
+    assert.deepEqual(takeChanged(a), [other])
+    end(a)
+    assert.deepEqual(takeChanged(a), [ip])
+  }
 })

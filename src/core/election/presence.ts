@@ -1,0 +1,60 @@
+/**
+ * How this speaker stands to the other members. Of the transitions, the first row that fits applies.
+ *
+ * | state    | meaning                                                                                               |
+ * | -------- | ----------------------------------------------------------------------------------------------------- |
+ * | starting | no election among members has run yet                                                                 |
+ * | paused   | the process was paused, and has given up all addresses: other nodes may have taken them               |
+ * | alone    | it has lost all other members, and answers only if no other node does                                 |
+ * | meeting  | it has just met the others: it announces no address that one of them releases, and none again         |
+ * | present  | the usual state                                                                                       |
+ *
+ * | from            | event                                         | to      |
+ * | --------------- | --------------------------------------------- | ------- |
+ * | any             | an election without the other members         | alone   |
+ * | starting, alone | an election, and the speaker waits for routes | meeting |
+ * | meeting         | the same                                      | meeting |
+ * | any             | an election                                   | present |
+ * | meeting         | ROUTE_WAIT_MS have passed                     | present |
+ * | any             | a process pause after the first election      | paused  |
+ *
+ * The others have answered while this speaker was `starting`, `paused` or `alone`. So when it leaves one of these states, it requests
+ * its addresses from them instead of just taking them (vip-owners.ts).
+ */
+
+/**
+ * Time for the kernel to get the routes that forward the open connections of other nodes. Meanwhile, the old owners answer.
+ * Shorter than RELEASE_TIMEOUT_MS (address-handover.ts).
+ */
+const ROUTE_WAIT_MS = 1000
+
+export type Presence =
+  | { readonly name: 'starting' | 'paused' | 'alone' | 'present' }
+  | { readonly name: 'meeting'; readonly until: number }
+
+interface Election {
+  readonly isAlone: boolean
+  readonly waitsForRoutes: boolean
+}
+
+export function afterElection(
+  state: Presence,
+  { isAlone, waitsForRoutes }: Election,
+  now: number,
+): Presence {
+  if (isAlone) return { name: 'alone' }
+  if (!waitsForRoutes) return { name: 'present' }
+  if (state.name === 'starting' || state.name === 'alone')
+    return { name: 'meeting', until: now + ROUTE_WAIT_MS }
+  return state.name === 'meeting' ? state : { name: 'present' }
+}
+
+export const afterPause = (state: Presence): Presence =>
+  state.name === 'starting' ? state : { name: 'paused' }
+
+export const afterTime = (state: Presence, now: number): Presence =>
+  now >= deadlineOf(state) ? { name: 'present' } : state
+
+/** Returns the time at which the state ends by itself; Infinity: never. */
+export const deadlineOf = (state: Presence): number =>
+  state.name === 'meeting' ? state.until : Infinity
