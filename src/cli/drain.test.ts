@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeCluster } from '../../test/fakes/cluster.ts'
-import { EXCLUDE_LABEL } from '../core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../core/election/candidates/eligibility.ts'
 import { NODES } from '../ports/resources.ts'
 import type { DrainPlan } from '../report/drain.ts'
 import type { ReadResult } from '../report/snapshot/read-result.ts'

@@ -5,7 +5,7 @@
 import { DRAINED_AT } from '../core/config/annotations.ts'
 import { NODE_LABEL, serviceKeyFromLabels } from '../core/config/crd/service-l2-status.ts'
 import { toLabelValue } from '../core/config/fit-name.ts'
-import { EXCLUDE_LABEL } from '../core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../core/election/candidates/eligibility.ts'
 import { countOf } from '../core/format-list.ts'
 import { MAX_AWAY_MS } from '../core/home-nodes/home-wait.ts'
 import { NOT_ANNOUNCED } from '../core/reasons/not-announced.ts'

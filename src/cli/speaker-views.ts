@@ -1,6 +1,6 @@
 /** Queries speakers for their views, each through a port-forward. take-snapshot.ts lists their pods. */
 import type { Service } from '../core/config/model.ts'
-import { storedHomesOf } from '../core/election/service-addresses.ts'
+import { storedHomesOf } from '../core/election/candidates/service-addresses.ts'
 import { ApiError } from '../ports/cluster.ts'
 import { PODS } from '../ports/resources.ts'
 import type { L2Status } from '../core/cluster-objects/objects.ts'

@@ -1,6 +1,6 @@
 /** `drain`: predicts what happens to the addresses of a node that is excluded from announcing. */
 import type { Service } from '../core/config/model.ts'
-import { EXCLUDE_LABEL, findCandidates } from '../core/election/eligibility.ts'
+import { EXCLUDE_LABEL, findCandidates } from '../core/election/candidates/eligibility.ts'
 import type { NotAnnouncedCode } from '../core/reasons/not-announced.ts'
 import { explainNoRoute } from './snapshot/bgp-announcements.ts'
 import { toEligibilityInput } from './snapshot/elections.ts'

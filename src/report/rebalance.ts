@@ -1,8 +1,8 @@
 /** `rebalance`: finds the fewest addresses to move so that all nodes have a similar number of them. */
 import { compareText } from '../core/compare.ts'
 import type { Service } from '../core/config/model.ts'
-import { findCandidates } from '../core/election/eligibility.ts'
-import { storedHomeOf } from '../core/election/service-addresses.ts'
+import { findCandidates } from '../core/election/candidates/eligibility.ts'
+import { storedHomeOf } from '../core/election/candidates/service-addresses.ts'
 import { groupAddresses, maxLoad } from '../core/home-nodes/bounded-loads.ts'
 import { formatIp } from '../core/net/ip.ts'
 import { addressesOf } from './snapshot/addresses.ts'

@@ -1,5 +1,5 @@
 /** `status`: problems first, then node failures, speakers, pools, and the node of every address. */
-import { EXCLUDE_LABEL } from '../core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../core/election/candidates/eligibility.ts'
 import { compareIp } from '../core/net/ip.ts'
 import { parseTime } from '../core/rfc3339.ts'
 import { formatNodeFailures, listNodeFailures } from './node-failures.ts'

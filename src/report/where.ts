@@ -1,7 +1,7 @@
 /** `where`: the node and interface of an address, since when and why, and the node that would take over. */
 import type { Service } from '../core/config/model.ts'
 import { formatList } from '../core/format-list.ts'
-import { describeTakeover } from '../core/election/ownership-text.ts'
+import { describeTakeover } from '../core/election/reports/ownership-text.ts'
 import { rangeContains } from '../core/net/ip-range.ts'
 import { formatIp, parseIp } from '../core/net/ip.ts'
 import type { Ip } from '../core/net/ip.ts'

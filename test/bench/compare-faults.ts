@@ -1,6 +1,6 @@
 /** What a client sees when a node fails or is drained. Each row has one figure for each run. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { EXCLUDE_LABEL } from '../../src/core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../../src/core/election/candidates/eligibility.ts'
 import { ready } from '../support/lab/bellwether.ts'
 import { nodesStable, readyEndpoints } from '../support/lab/endpoints.ts'
 import type { Lab } from '../support/lab/lab.ts'

@@ -1,10 +1,10 @@
 /** Candidates as the speakers compute them from the API, for addresses that every node may announce. */
 import { assignHomeNodes } from '../../src/core/home-nodes/bounded-loads.ts'
-import type { EligibleMembers } from '../../src/core/election/available-nodes.ts'
-import type { CandidateChanges } from '../../src/core/election/candidate-index.ts'
-import type { AddressCandidates } from '../../src/core/election/eligibility.ts'
-import { electionOrder } from '../../src/core/election/order.ts'
-import { ServingNodes } from '../../src/core/election/serving-nodes.ts'
+import type { EligibleMembers } from '../../src/core/election/members/available-nodes.ts'
+import type { CandidateChanges } from '../../src/core/election/choice/candidate-index.ts'
+import type { AddressCandidates } from '../../src/core/election/candidates/eligibility.ts'
+import { electionOrder } from '../../src/core/election/candidates/order.ts'
+import { ServingNodes } from '../../src/core/election/members/serving-nodes.ts'
 import type { VipOwners } from '../../src/core/election/vip-owners.ts'
 
 /** Returns one Service per address, oldest first, named like its address. */

@@ -8,7 +8,7 @@
  *   flooding  | waits        | quiet, when they have kept to that rate for FLOOD_END_MS
  *
  * The waiting reports follow one by one when all namespaces are quiet, or when they are OVERDUE_MS old. Each namespace has its own
- * state: a ServiceL2Status also protects its address (core/election/in-service.ts), so that of a quiet namespace must not wait.
+ * state: a ServiceL2Status also protects its address (core/election/reply/in-service.ts), so that of a quiet namespace must not wait.
  */
 import { namespaceOf } from '../../core/ipam/sharing.ts'
 import { LruMap } from '../../core/lru-map.ts'

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { startController } from '../../../test/fakes/controller.ts'
 import { service } from '../../../test/fakes/services.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
-import { addressesOf } from '../../core/election/service-addresses.ts'
+import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 
 const POOL = { addresses: ['10.0.0.0/27'] }
 const MAX = 'bellwether.io/max-address-count'

@@ -6,9 +6,9 @@ import { anySelectorMatches } from '../config/label-selector.ts'
 import type { Config, Endpoint, Node, Pool, Service } from '../config/model.ts'
 import type { BgpAdvertisement } from '../config/parse/bgp-advertisement.ts'
 import type { BgpPeer } from '../config/parse/bgp-peer.ts'
-import { EXCLUDE_LABEL } from '../election/eligibility.ts'
-import { addressesOf, groupByPool } from '../election/service-addresses.ts'
-import type { ServiceAddress } from '../election/service-addresses.ts'
+import { EXCLUDE_LABEL } from '../election/candidates/eligibility.ts'
+import { addressesOf, groupByPool } from '../election/candidates/service-addresses.ts'
+import type { ServiceAddress } from '../election/candidates/service-addresses.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import { haveConflict, toRoutes } from './advertised-routes.ts'
@@ -42,7 +42,7 @@ export interface ServiceRoutes {
 export interface ServiceRoutesInput {
   readonly service: Service
   readonly endpoints: readonly Endpoint[]
-  /** Nodes that have only new endpoints (election/new-endpoints.ts). */
+  /** Nodes that have only new endpoints (election/candidates/new-endpoints.ts). */
   readonly newNodes?: ReadonlySet<string>
   /** Endpoints on this node (endpoint-counts.ts). Matters only with policy Local. */
   readonly endpointCount?: number

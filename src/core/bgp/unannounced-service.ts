@@ -2,7 +2,7 @@
 import { anySelectorMatches } from '../config/label-selector.ts'
 import type { Node } from '../config/model.ts'
 import type { BgpPeer } from '../config/parse/bgp-peer.ts'
-import { addressesOf } from '../election/service-addresses.ts'
+import { addressesOf } from '../election/candidates/service-addresses.ts'
 import { formatIp } from '../net/ip.ts'
 import {
   NO_BGP_PEER,

@@ -1,9 +1,9 @@
 /** Which addresses all nodes serve, and how many ready pods each node has for them. */
 import { compareText } from '../compare.ts'
 import type { Service } from '../config/model.ts'
-import { findCandidates } from '../election/eligibility.ts'
-import type { EligibilityInput } from '../election/eligibility.ts'
-import { addressesOf } from '../election/service-addresses.ts'
+import { findCandidates } from '../election/candidates/eligibility.ts'
+import type { EligibilityInput } from '../election/candidates/eligibility.ts'
+import { addressesOf } from '../election/candidates/service-addresses.ts'
 import { formatIp } from '../net/ip.ts'
 
 export interface AllNodesCandidate {

@@ -2,7 +2,7 @@
 import type { Service } from '../config/model.ts'
 import { NOT_RESPONDING, REPLACED } from '../diagnosis/kube-proxy.ts'
 import type { ProxyState } from '../diagnosis/kube-proxy.ts'
-import type { ServiceAddress } from '../election/service-addresses.ts'
+import type { ServiceAddress } from '../election/candidates/service-addresses.ts'
 import { DEAD_NODES_NEED, findsDeadNodes } from '../failure-detector/detector-profiles.ts'
 import type { DetectionOptions } from '../failure-detector/detector-profiles.ts'
 import { formatList } from '../format-list.ts'

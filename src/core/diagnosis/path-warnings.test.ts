@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { ip, service } from '../../../test/fakes/services.ts'
 import type { Endpoint } from '../config/model.ts'
 import { parseConfig } from '../config/parse/config.ts'
-import { addressesOf } from '../election/service-addresses.ts'
+import { addressesOf } from '../election/candidates/service-addresses.ts'
 import { explainNoNeighbors, explainUnanswered } from './path-warnings.ts'
 
 const LAN = { family: 4, first: ip('10.0.0.0').value, last: ip('10.0.0.255').value } as const

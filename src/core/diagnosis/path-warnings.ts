@@ -1,6 +1,6 @@
 /** Warnings about a Service that is announced, but that clients cannot use. None of them moves an address. */
 import type { Endpoint, Service } from '../config/model.ts'
-import type { ServiceAddress } from '../election/service-addresses.ts'
+import type { ServiceAddress } from '../election/candidates/service-addresses.ts'
 import { formatList } from '../format-list.ts'
 import { formatRange, rangeContains } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'

@@ -2,7 +2,7 @@
  * Evidence that another node does better, from the results that its speaker publishes (memberlist/check-results.ts). A check can be
  * wrong, or fail on all nodes. So a node publishes a failure as an input of the election only with such evidence.
  */
-import type { RankedNodes } from '../election/ranked-nodes.ts'
+import type { RankedNodes } from '../election/candidates/ranked-nodes.ts'
 import type { CheckResults } from '../memberlist/check-results.ts'
 import type { NodeProblem } from '../reasons/serving-problems.ts'
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setAllCandidates } from '../../../test/fakes/address-candidates.ts'
 import { liveMember } from '../../../test/fakes/members.ts'
-import { ServingNodes } from './serving-nodes.ts'
+import { ServingNodes } from './members/serving-nodes.ts'
 import { VipOwners } from './vip-owners.ts'
 
 const [ip, names] = ['172.18.0.10', new Set(['a', 'b'])]

@@ -6,8 +6,8 @@ import { addressCandidates, setAllCandidates } from '../../../test/fakes/address
 import { liveMember } from '../../../test/fakes/members.ts'
 import type { Member } from '../memberlist/members.ts'
 import type { HandoverMessage } from '../wire/handover.ts'
-import type { AnsweredVip } from './answered-vips.ts'
-import type { AddressCandidates } from './eligibility.ts'
+import type { AnsweredVip } from './reply/answered-vips.ts'
+import type { AddressCandidates } from './candidates/eligibility.ts'
 import { VipOwners } from './vip-owners.ts'
 
 const TAGS = { receiver: 0, sender: 0 }

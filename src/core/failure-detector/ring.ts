@@ -3,7 +3,7 @@
  * few monitor each. All members compute the same ring from the same names. Hashing spreads nodes
  * with consecutive names, such as those of one rack.
  */
-import { electionHash } from '../election/order.ts'
+import { electionHash } from '../election/candidates/order.ts'
 import type { Member } from '../memberlist/members.ts'
 import { isBellwether } from '../memberlist/node-metadata.ts'
 

@@ -3,7 +3,7 @@
  *
  * The datagram must come from the address of the member that it names, because any member of the gossip cluster
  * could use another's name. It must have the verification tag of this node's start, because hosts without the
- * gossip key can replay recorded datagrams (core/election/handover.ts ignores replays since the start). Members of
+ * gossip key can replay recorded datagrams (core/election/handover/handover.ts ignores replays since the start). Members of
  * protocol version 1 have no tags: this protection is complete again when the last one is upgraded.
  */
 import { drop } from '../decoded.ts'

@@ -4,11 +4,11 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { addressCandidates } from '../../../test/fakes/address-candidates.ts'
 import { assignHomeNodes, maxLoad } from './bounded-loads.ts'
-import type { AddressCandidates } from '../election/eligibility.ts'
-import { electionOrder } from '../election/order.ts'
-import { electOwners } from '../election/elect-owners.ts'
-import { groupByAddress } from '../election/shared-address.ts'
-import type { EligibleMembers } from '../election/available-nodes.ts'
+import type { AddressCandidates } from '../election/candidates/eligibility.ts'
+import { electionOrder } from '../election/candidates/order.ts'
+import { electOwners } from '../election/choice/common-rule.ts'
+import { groupByAddress } from '../election/candidates/shared-address.ts'
+import type { EligibleMembers } from '../election/members/available-nodes.ts'
 
 const nodeNames = (count: number) => Array.from({ length: count }, (_, i) => `w${i + 1}`)
 const addresses = (count: number) =>

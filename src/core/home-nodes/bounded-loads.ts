@@ -5,7 +5,7 @@
  *
  * Home nodes are assigned from the oldest Service to the youngest, so a new Service rarely moves an older one:
  * only when it raises the limit, and then to the node that MetalLB would choose. Liveness and endpoints are
- * ignored here, so a failure moves only the addresses of the failed node. core/election/choose-owner.ts chooses a
+ * ignored here, so a failure moves only the addresses of the failed node. core/election/choice/preferences.ts chooses a
  * node for the time in which the home node is not available.
  */
 import { Counts } from '../counts.ts'

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { test } from 'node:test'
-import { electionOrder } from '../election/order.ts'
-import { RankedGroup } from '../election/ranked-nodes.ts'
+import { electionOrder } from '../election/candidates/order.ts'
+import { RankedGroup } from '../election/candidates/ranked-nodes.ts'
 import { NodeLoads, maxLoad } from './bounded-loads.ts'
 import { HomeNodeLedger } from './home-node-ledger.ts'
 

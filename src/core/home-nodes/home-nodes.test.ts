@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { electionOrder } from '../election/order.ts'
+import { electionOrder } from '../election/candidates/order.ts'
 import { HomeNodeLedger } from './home-node-ledger.ts'
 import { HomeNodes } from './home-nodes.ts'
 

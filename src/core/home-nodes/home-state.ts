@@ -1,6 +1,6 @@
 /**
  * When the home node of an address changes. The home node owns the address whenever it can. Each speaker keeps one record for
- * each address (election/home-tracker.ts). The owner reports where the address belongs in its ServiceL2Status, and the controller
+ * each address (election/choice/home-tracker.ts). The owner reports where the address belongs in its ServiceL2Status, and the controller
  * stores that node (home-nodes.ts). The election reads only what is stored, so speakers need not agree on these states.
  *
  *   state     | meaning

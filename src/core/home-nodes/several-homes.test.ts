@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { chooseOwner } from '../election/choose-owner.ts'
-import { groupByAddress } from '../election/shared-address.ts'
+import { chooseOwner } from '../election/choice/preferences.ts'
+import { groupByAddress } from '../election/candidates/shared-address.ts'
 import { chooseHomes } from './several-homes.ts'
 
 const NODES = ['a', 'b', 'c', 'd', 'e', 'f']

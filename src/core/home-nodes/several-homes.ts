@@ -1,6 +1,6 @@
 /**
  * Home nodes of a Service with several addresses of a family. They stay after a failover: while a home node is away, the
- * speakers give its address to a substitute, which is no home node (election/choose-owner.ts).
+ * speakers give its address to a substitute, which is no home node (election/choice/preferences.ts).
  *
  * Any new home node can change the substitutes, and so move their addresses. So while there are substitutes, a new address
  * gets a node that is away as its home node. It gets another one when all home nodes are back.

@@ -1,6 +1,6 @@
 /**
  * Limits that a pool sets for the annotations of its Services: how many addresses each has, and what else it requests in vain.
- * core/election/service-addresses.ts applies those of egress and all-nodes.
+ * core/election/candidates/service-addresses.ts applies those of egress and all-nodes.
  */
 import { MAX_ADDRESS_COUNT } from '../config/annotation-values.ts'
 import {

@@ -15,7 +15,7 @@ export interface AnnouncedVip {
   readonly ageMs?: number
   /** Another node takes the address over, or may do so: this one answers until that node announces it. */
   readonly releasing?: boolean
-  /** With `releasing`: that announcement is not enough, and the gossip thread ends the handover (election/handover.ts). */
+  /** With `releasing`: that announcement is not enough, and the gossip thread ends the handover (election/handover/handover.ts). */
   readonly waitsForTaken?: true
   /** The address is not in service: probe for conflicts first (RFC 5227). */
   readonly probeFirst?: boolean

@@ -126,7 +126,7 @@ export class MembershipState {
       observer?.memberChanged(member.name, now)
       outbox.emit({ kind: 'membersChanged' })
     } else if (!bootstrap && !isBellwether(member.meta)) {
-      // Without metadata, only the incarnation shows a restart (election/doubts.ts).
+      // Without metadata, only the incarnation shows a restart (election/reply/doubts.ts).
       outbox.emit({ kind: 'membersChanged' })
     }
     if (isBack) quorum.memberAlive(now)

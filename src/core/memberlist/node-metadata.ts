@@ -6,9 +6,9 @@
  * - The verification tag of its start (core/gossip/verify-handover.ts).
  * - The MACs with which it announces (core/layer2/address-conflicts.ts).
  * - The interfaces on which it cannot announce (core/layer2/interface-states.ts).
- * - The rolling update that created it (core/election/eligible-members.ts).
+ * - The rolling update that created it (core/election/members/eligible-members.ts).
  * - Whether its node can serve addresses together with others (core/data-path/all-nodes-rules.ts).
- * - That it elects the reported home node or the last owner of an address without a stored home node (core/election/choose-owner.ts).
+ * - That it elects the reported home node or the last owner of an address without a stored home node (core/election/choice/preferences.ts).
  * - Which addresses its node can serve at all, and its own ones (serving-state.ts).
  * - The results of its checks of kube-proxy and the API server (check-results.ts).
  *
@@ -17,7 +17,7 @@
  *            | 0 | protocol version | 4 bytes revision | 4 bytes start time in Unix seconds | serving state | check results
  *
  * Protocol versions: speakers of different releases work together during an upgrade because all of them elect
- * owners by the rule of the oldest version present (core/election/former-rules.ts), and send each member messages in
+ * owners by the rule of the oldest version present (core/election/choice/former-rules.ts), and send each member messages in
  * the form of its version (core/wire/handover.ts). A release that changes a rule or a message gets a new
  * version, appends its bytes at the end, and keeps the older rules and forms.
  *

@@ -16,7 +16,7 @@ export interface OwnStateOptions {
    * messages cannot be replayed.
    */
   readonly incarnation?: number
-  /** Identifies the pod template (core/election/eligible-members.ts), below 2^32; default: 0, unknown. */
+  /** Identifies the pod template (core/election/members/eligible-members.ts), below 2^32; default: 0, unknown. */
   readonly revision?: number
   /** Protocol versions; default: memberlist's. */
   readonly vsn?: Uint8Array

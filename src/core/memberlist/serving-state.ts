@@ -1,6 +1,6 @@
 /**
  * What a node can serve, as its speaker sees it. The other speakers learn it from the metadata of the member
- * (node-metadata.ts), and prefer nodes that can serve an address (core/election/serving-nodes.ts).
+ * (node-metadata.ts), and prefer nodes that can serve an address (core/election/members/serving-nodes.ts).
  *
  *     1 byte problem | 4 lists: networks of IPv4 and IPv6, unforwarded addresses of IPv4 and IPv6
  *     list: 1 byte length in bytes | prefixes as in BGP (wire/bgp/prefix.ts)

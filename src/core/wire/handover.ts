@@ -1,5 +1,5 @@
 /**
- * Messages by which two speakers hand over addresses (core/election/handover.ts). They are memberlist `user`
+ * Messages by which two speakers hand over addresses (core/election/handover/handover.ts). They are memberlist `user`
  * messages, which MetalLB's speakers ignore:
  *
  *   3 bytes: "bw", version of the form: 1, or the protocol version from 3 on (core/memberlist/node-metadata.ts)

@@ -1,6 +1,6 @@
 /** Model of the dashboard: receives API objects, and reports on them. Does not query speakers. */
 import type { Service } from '../../core/config/model.ts'
-import { storedHomeOf } from '../../core/election/service-addresses.ts'
+import { storedHomeOf } from '../../core/election/candidates/service-addresses.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { ReportedProblem } from '../problems.ts'
 import { SnapshotIndex } from '../snapshot/snapshot-index.ts'

@@ -1,6 +1,6 @@
 /** Content of the dashboard: the status report, with one row per Service, BGP sessions and failovers. */
 import type { Service } from '../../core/config/model.ts'
-import { addressesOf } from '../../core/election/service-addresses.ts'
+import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 import { describeAction, describeProtected } from '../node-failures.ts'
 import type { NodeFailure } from '../node-failures.ts'
 import { formatAffectedServices } from '../problems.ts'

@@ -1,7 +1,7 @@
 /** State of the dashboard and its changes as releases up to 8fc99668 sent them, for programs that read `/events`. */
 import * as z from 'zod'
 import { ALLOCATED_FROM_POOL } from '../../core/config/annotations.ts'
-import { EXCLUDE_LABEL } from '../../core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../../core/election/candidates/eligibility.ts'
 import { findDeadNodes } from '../snapshot/dead-nodes.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
 import { SpeakerViews } from '../snapshot/speaker-views.ts'

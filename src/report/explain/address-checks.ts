@@ -1,6 +1,6 @@
 /** Checks the address of a Service: allowed pools, sharing, and the allocation. */
 import type { Pool, Service } from '../../core/config/model.ts'
-import { addressesOf, poolsOf } from '../../core/election/service-addresses.ts'
+import { addressesOf, poolsOf } from '../../core/election/candidates/service-addresses.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { AddressRequest } from '../../core/ipam/address-request.ts'
 import { candidatePools } from '../../core/ipam/candidate-pools.ts'

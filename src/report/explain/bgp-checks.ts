@@ -2,7 +2,7 @@
 import { isFailing } from '../../core/bgp/peer-status.ts'
 import { isAdvertised } from '../../core/bgp/service-routes.ts'
 import type { Service } from '../../core/config/model.ts'
-import { addressesOf } from '../../core/election/service-addresses.ts'
+import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 import { formatList } from '../../core/format-list.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'

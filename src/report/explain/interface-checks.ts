@@ -1,8 +1,8 @@
 /** Checks whether the eligible nodes have a usable interface for a Service. */
 import { anySelectorMatches } from '../../core/config/label-selector.ts'
 import type { L2Advertisement, Service } from '../../core/config/model.ts'
-import { indexNodes } from '../../core/election/node-index.ts'
-import { interfacesOn } from '../../core/election/selected-nodes.ts'
+import { indexNodes } from '../../core/election/candidates/node-index.ts'
+import { interfacesOn } from '../../core/election/candidates/selected-nodes.ts'
 import { formatList } from '../../core/format-list.ts'
 import { ALL_INTERFACES } from '../../core/layer2/interface-states.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'

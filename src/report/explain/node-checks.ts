@@ -1,6 +1,6 @@
 /** `explain node/NAME`: checks everything that keeps a node from announcing addresses. */
 import { isFailing } from '../../core/bgp/peer-status.ts'
-import { EXCLUDE_LABEL } from '../../core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../../core/election/candidates/eligibility.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { NodeObject } from '../../core/cluster-objects/objects.ts'
 import { error, ok, unknown, warning } from '../findings.ts'

@@ -1,5 +1,5 @@
 /** Remedies for a node, the same in all reports: so one cause is one problem. */
-import { EXCLUDE_LABEL } from '../../core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../../core/election/candidates/eligibility.ts'
 import type { NodeObject } from '../../core/cluster-objects/objects.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'

@@ -1,7 +1,7 @@
 /** Checks which node announces a Service, according to the speakers, the API server and the segment. */
 import type { L2Status } from '../../core/cluster-objects/objects.ts'
 import type { Service } from '../../core/config/model.ts'
-import { describeTakeover, explainUnserved } from '../../core/election/ownership-text.ts'
+import { describeTakeover, explainUnserved } from '../../core/election/reports/ownership-text.ts'
 import { formatList } from '../../core/format-list.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { conflictRemedy, describeConflict } from '../../core/reasons/address-conflicts.ts'

@@ -5,8 +5,8 @@ import {
   findKnownSubnets,
   findSubnetProblem,
 } from '../../core/diagnosis/subnets.ts'
-import { indexNodes } from '../../core/election/node-index.ts'
-import { interfacesOn } from '../../core/election/selected-nodes.ts'
+import { indexNodes } from '../../core/election/candidates/node-index.ts'
+import { interfacesOn } from '../../core/election/candidates/selected-nodes.ts'
 import { memoize } from '../../core/memoize.ts'
 import { parseRange, rangeContains } from '../../core/net/ip-range.ts'
 import { formatIp, parseIp, parseIps } from '../../core/net/ip.ts'

@@ -1,7 +1,7 @@
 /** Settings of MetalLB and of the nodes that do not carry over, or that would do harm. */
 import * as z from 'zod'
 import { formatList } from '../../core/format-list.ts'
-import { EXCLUDE_LABEL } from '../../core/election/selected-nodes.ts'
+import { EXCLUDE_LABEL } from '../../core/election/candidates/selected-nodes.ts'
 import { describeLowLimits } from '../doctor/resource-limits.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
 import type { Checks, Findings } from '../findings.ts'

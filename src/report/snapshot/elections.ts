@@ -1,17 +1,24 @@
 /** Elections that follow from a snapshot, as the speakers compute them (speaker/kubernetes/candidate-table.ts). */
 import type { L2Advertisement, Pool, Service } from '../../core/config/model.ts'
-import { withoutMember } from '../../core/election/available-nodes.ts'
-import type { EligibleMembers } from '../../core/election/available-nodes.ts'
-import { electOwners } from '../../core/election/elect-owners.ts'
-import type { ElectedOwner } from '../../core/election/elect-owners.ts'
-import { findCandidates } from '../../core/election/eligibility.ts'
-import type { EligibilityInput, ServiceCandidates } from '../../core/election/eligibility.ts'
-import { RankedGroup } from '../../core/election/ranked-nodes.ts'
-import type { CandidatesByName } from '../../core/election/ranked-nodes.ts'
-import { addressesOf, advertisementsOf, poolsOf } from '../../core/election/service-addresses.ts'
-import type { ServiceAddress } from '../../core/election/service-addresses.ts'
-import { groupByAddress } from '../../core/election/shared-address.ts'
-import type { VipCandidatesByIp } from '../../core/election/shared-address.ts'
+import { withoutMember } from '../../core/election/members/available-nodes.ts'
+import type { EligibleMembers } from '../../core/election/members/available-nodes.ts'
+import { electOwners } from '../../core/election/choice/common-rule.ts'
+import type { ElectedOwner } from '../../core/election/choice/common-rule.ts'
+import { findCandidates } from '../../core/election/candidates/eligibility.ts'
+import type {
+  EligibilityInput,
+  ServiceCandidates,
+} from '../../core/election/candidates/eligibility.ts'
+import { RankedGroup } from '../../core/election/candidates/ranked-nodes.ts'
+import type { CandidatesByName } from '../../core/election/candidates/ranked-nodes.ts'
+import {
+  addressesOf,
+  advertisementsOf,
+  poolsOf,
+} from '../../core/election/candidates/service-addresses.ts'
+import type { ServiceAddress } from '../../core/election/candidates/service-addresses.ts'
+import { groupByAddress } from '../../core/election/candidates/shared-address.ts'
+import type { VipCandidatesByIp } from '../../core/election/candidates/shared-address.ts'
 import { assignHomeNodes } from '../../core/home-nodes/bounded-loads.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { canAnnounce } from './services.ts'

@@ -1,7 +1,7 @@
 /** Queries about the Services of a snapshot. */
 import type { Service } from '../../core/config/model.ts'
-import { withPermittedPools } from '../../core/election/other-classes.ts'
-import { isInPool } from '../../core/election/service-addresses.ts'
+import { withPermittedPools } from '../../core/election/candidates/other-classes.ts'
+import { isInPool } from '../../core/election/candidates/service-addresses.ts'
 import { parseIp, sameIp } from '../../core/net/ip.ts'
 import type { Snapshot } from './snapshot.ts'
 

@@ -1,6 +1,6 @@
 /** Lookups over a snapshot, and what follows from it. Computed once for all checks. */
 import type { Service } from '../../core/config/model.ts'
-import { addressesOf } from '../../core/election/service-addresses.ts'
+import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'

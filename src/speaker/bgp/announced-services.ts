@@ -5,7 +5,7 @@ import { EndpointCounts, countLocalEndpoints } from '../../core/bgp/endpoint-cou
 import { findServiceRoutes } from '../../core/bgp/service-routes.ts'
 import type { ServiceRoutes, ServiceRoutesInput } from '../../core/bgp/service-routes.ts'
 import { compareText } from '../../core/compare.ts'
-import { NEW_ENDPOINT_MS, NewEndpoints } from '../../core/election/new-endpoints.ts'
+import { NEW_ENDPOINT_MS, NewEndpoints } from '../../core/election/candidates/new-endpoints.ts'
 
 /** A node announces its new endpoints before the others rely on it: routers always have one of the routes. */
 const OWN_NEW_ENDPOINT_MS = NEW_ENDPOINT_MS - 500

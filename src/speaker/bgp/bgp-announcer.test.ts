@@ -5,8 +5,8 @@ import { BusyClock, FakeClock, flushPromises } from '../../../test/fakes/clock.t
 import { FakeCluster } from '../../../test/fakes/cluster.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { STABLE_MS } from '../../core/bgp/endpoint-counts.ts'
-import { EXCLUDE_LABEL } from '../../core/election/eligibility.ts'
-import { NEW_ADDRESS_MS } from '../../core/election/new-addresses.ts'
+import { EXCLUDE_LABEL } from '../../core/election/candidates/eligibility.ts'
+import { NEW_ADDRESS_MS } from '../../core/election/candidates/new-addresses.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Resource } from '../../ports/cluster.ts'
 import {

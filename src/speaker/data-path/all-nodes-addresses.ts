@@ -8,7 +8,7 @@ import { EndpointCounts } from '../../core/bgp/endpoint-counts.ts'
 import { SWITCH_MS } from '../../core/data-path/address-buckets.ts'
 import { findAllNodesRequest, mergeRequests } from '../../core/data-path/all-nodes-candidates.ts'
 import type { AllNodesRequest } from '../../core/data-path/all-nodes-candidates.ts'
-import type { EligibilityInput } from '../../core/election/eligibility.ts'
+import type { EligibilityInput } from '../../core/election/candidates/eligibility.ts'
 import { isAllNodesReady } from '../../core/data-path/requirements.ts'
 import type {
   AbsenceCause,

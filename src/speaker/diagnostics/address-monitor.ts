@@ -11,7 +11,7 @@ import { NO_LOST_RULES, judgeLostRules, takeTurns } from '../../core/diagnosis/l
 import type { LostAddress, LostRules } from '../../core/diagnosis/lost-rules.ts'
 import type { PeerEvidence } from '../../core/diagnosis/peer-evidence.ts'
 import { UnansweredAddresses } from '../../core/diagnosis/unanswered-addresses.ts'
-import { storedHomeOf } from '../../core/election/service-addresses.ts'
+import { storedHomeOf } from '../../core/election/candidates/service-addresses.ts'
 import type { AnnouncedVip } from '../../core/layer2/vip-table.ts'
 import { parseIp } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'

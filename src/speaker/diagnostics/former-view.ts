@@ -1,6 +1,6 @@
 /** Keys of earlier releases in `/debug/view`, beside the current ones: a plugin may be older than the cluster. */
 import type { ActiveProblem } from '../../core/diagnosis/problem-tracker.ts'
-import type { HandoverState } from '../../core/election/address-handover.ts'
+import type { HandoverState } from '../../core/election/handover/address-handover.ts'
 import type { TakeoverCause } from '../../core/reasons/takeover-causes.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
 import type { MemberView } from '../../core/gossip/view.ts'

@@ -1,7 +1,7 @@
 /** Metrics of a speaker in Prometheus' text format. */
 import { MetricSet } from '../../adapters/process/metric-set.ts'
 import { TAKEOVER_CAUSES } from '../../core/reasons/takeover-causes.ts'
-import type { Takeover } from '../../core/election/takeover.ts'
+import type { Takeover } from '../../core/election/reports/takeover.ts'
 import { withFormerMetrics } from './former-metrics.ts'
 import { METRIC_FAMILIES } from './metric-families.ts'
 import type { MetricsInput } from './metric-family.ts'

@@ -1,6 +1,6 @@
 /** Publishes on which interfaces this node cannot announce, and what it can serve, each time that changes. */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
-import type { CandidateChanges } from '../../core/election/candidate-index.ts'
+import type { CandidateChanges } from '../../core/election/choice/candidate-index.ts'
 import { ALL_INTERFACES, InterfaceStateTracker } from '../../core/layer2/interface-states.ts'
 import type { InterfaceState } from '../../core/layer2/interface-states.ts'
 import type { NodeState } from '../../core/memberlist/node-metadata.ts'

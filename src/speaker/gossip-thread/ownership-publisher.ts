@@ -4,8 +4,8 @@
  * many messages of other speakers and of the packet thread concern one address each.
  */
 import { delay } from '../../adapters/process/delay.ts'
-import { isSameOwner } from '../../core/election/owner-view.ts'
-import type { AddressOwners, OwnerView } from '../../core/election/owner-view.ts'
+import { isSameOwner } from '../../core/election/reports/owner-view.ts'
+import type { AddressOwners, OwnerView } from '../../core/election/reports/owner-view.ts'
 import type { VipOwners } from '../../core/election/vip-owners.ts'
 import type { HandoverMessage } from '../../core/wire/handover.ts'
 import type { Clock } from '../../ports/clock.ts'

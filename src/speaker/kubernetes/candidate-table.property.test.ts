@@ -5,8 +5,8 @@ import fc from 'fast-check'
 import { service } from '../../../test/fakes/services.ts'
 import type { Endpoint, Service } from '../../core/config/model.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
-import { CandidateIndex } from '../../core/election/candidate-index.ts'
-import { electOwners } from '../../core/election/elect-owners.ts'
+import { CandidateIndex } from '../../core/election/choice/candidate-index.ts'
+import { electOwners } from '../../core/election/choice/common-rule.ts'
 import { CandidateTable } from './candidate-table.ts'
 
 const NODES = ['w1', 'w2', 'w3', 'w4']

@@ -13,7 +13,7 @@ import {
 } from '../../../test/fakes/candidate-table.ts'
 import { withAddresses } from '../../../test/fakes/services.ts'
 import type { Config, Node } from '../../core/config/model.ts'
-import { CHECKED_ADDRESS_MS, NEW_ADDRESS_MS } from '../../core/election/new-addresses.ts'
+import { CHECKED_ADDRESS_MS, NEW_ADDRESS_MS } from '../../core/election/candidates/new-addresses.ts'
 import { parseIps } from '../../core/net/ip.ts'
 import { CandidateTable } from './candidate-table.ts'
 

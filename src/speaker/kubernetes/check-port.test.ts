@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { parseEndpointSlice } from '../../core/config/endpoint-slice.ts'
 import { parseService } from '../../core/config/kubernetes-objects.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
-import { NEW_ADDRESS_MS } from '../../core/election/new-addresses.ts'
+import { NEW_ADDRESS_MS } from '../../core/election/candidates/new-addresses.ts'
 import { CandidateTable } from './candidate-table.ts'
 
 const ADMIN = { name: 'admin', protocol: 'TCP', port: 9000 }

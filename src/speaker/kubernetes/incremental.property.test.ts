@@ -5,13 +5,13 @@ import fc from 'fast-check'
 import { pools, service } from '../../../test/fakes/services.ts'
 import { HOME_NODE } from '../../core/config/annotations.ts'
 import type { Config, Endpoint, L2Advertisement, Node, Service } from '../../core/config/model.ts'
-import type { EligibleMembers } from '../../core/election/available-nodes.ts'
-import { CandidateIndex } from '../../core/election/candidate-index.ts'
-import { electOwners } from '../../core/election/elect-owners.ts'
-import { EXCLUDE_LABEL } from '../../core/election/eligibility.ts'
-import type { ServiceCandidates } from '../../core/election/eligibility.ts'
-import { CHECKED_ADDRESS_MS } from '../../core/election/new-addresses.ts'
-import { OwnerElection } from '../../core/election/owner-election.ts'
+import type { EligibleMembers } from '../../core/election/members/available-nodes.ts'
+import { CandidateIndex } from '../../core/election/choice/candidate-index.ts'
+import { electOwners } from '../../core/election/choice/common-rule.ts'
+import { EXCLUDE_LABEL } from '../../core/election/candidates/eligibility.ts'
+import type { ServiceCandidates } from '../../core/election/candidates/eligibility.ts'
+import { CHECKED_ADDRESS_MS } from '../../core/election/candidates/new-addresses.ts'
+import { OwnerTable } from '../../core/election/choice/owner-table.ts'
 import { parseIps } from '../../core/net/ip.ts'
 import { CandidateDecoder, CandidateEncoder } from '../messages/candidate-delta.ts'
 import { CandidateTable } from './candidate-table.ts'
@@ -214,7 +214,7 @@ function checkHistory(steps: readonly Step[]): void {
   const objects = new Objects()
   const table = newTable(() => now)
   const index = new CandidateIndex()
-  const election = new OwnerElection(SELF)
+  const election = new OwnerTable(SELF)
   const [encoder, decoder] = [new CandidateEncoder(), new CandidateDecoder()]
   const reasons = new Map<string, ServiceCandidates | undefined>()
   assert.ok(objects.config)

@@ -2,7 +2,7 @@
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { findCondition } from '../../core/config/conditions.ts'
 import { ADDRESS_CONFLICT } from '../../core/config/crd/service-l2-status.ts'
-import type { CompletedTakeover } from '../../core/election/takeover.ts'
+import type { CompletedTakeover } from '../../core/election/reports/takeover.ts'
 import type { OwnerReport } from '../../core/home-nodes/owner-reports.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import type { KubeObject } from '../../ports/cluster.ts'

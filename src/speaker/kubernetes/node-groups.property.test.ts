@@ -5,12 +5,12 @@ import fc from 'fast-check'
 import { pools, service } from '../../../test/fakes/services.ts'
 import { HOME_NODE } from '../../core/config/annotations.ts'
 import type { Config, Endpoint, L2Advertisement, Node, Service } from '../../core/config/model.ts'
-import type { EligibleMembers } from '../../core/election/available-nodes.ts'
-import { CandidateIndex } from '../../core/election/candidate-index.ts'
-import { electOwners } from '../../core/election/elect-owners.ts'
-import { findCandidates } from '../../core/election/eligibility.ts'
-import { CHECKED_ADDRESS_MS } from '../../core/election/new-addresses.ts'
-import { OwnerElection } from '../../core/election/owner-election.ts'
+import type { EligibleMembers } from '../../core/election/members/available-nodes.ts'
+import { CandidateIndex } from '../../core/election/choice/candidate-index.ts'
+import { electOwners } from '../../core/election/choice/common-rule.ts'
+import { findCandidates } from '../../core/election/candidates/eligibility.ts'
+import { CHECKED_ADDRESS_MS } from '../../core/election/candidates/new-addresses.ts'
+import { OwnerTable } from '../../core/election/choice/owner-table.ts'
 import { formatIp, parseIps } from '../../core/net/ip.ts'
 import { CandidateDecoder, CandidateEncoder } from '../messages/candidate-delta.ts'
 import { CandidateTable } from './candidate-table.ts'
@@ -85,7 +85,7 @@ test('speaker/node-groups: the owners are those by complete lists of nodes', () 
         now: () => now,
       })
       const [encoder, decoder] = [new CandidateEncoder(), new CandidateDecoder()]
-      const election = new OwnerElection(OPTIONS.self)
+      const election = new OwnerTable(OPTIONS.self)
       const setNode = (node: Node, isGone = false) => {
         if (isGone) nodes.delete(node.name)
         else nodes.set(node.name, node)

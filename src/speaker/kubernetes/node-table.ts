@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Config, Node } from '../../core/config/model.ts'
 import { anySelectorMatches, selectorMatches } from '../../core/config/label-selector.ts'
-import { EXCLUDE_LABEL } from '../../core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../../core/election/candidates/eligibility.ts'
 
 export class NodeTable {
   readonly #byName = new Map<string, Node>()

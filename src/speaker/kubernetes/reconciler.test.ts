@@ -6,7 +6,7 @@ import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeCluster } from '../../../test/fakes/cluster.ts'
 import type { ConfigProblem } from '../../core/config/config-problem.ts'
 import type { Pod } from '../../core/config/model.ts'
-import { CandidateIndex } from '../../core/election/candidate-index.ts'
+import { CandidateIndex } from '../../core/election/choice/candidate-index.ts'
 import {
   ENDPOINT_SLICES,
   IP_ADDRESS_POOLS,

@@ -1,8 +1,11 @@
 /** The candidates of each Service, and what new results change for the other threads and the reports. */
 import { isDeepStrictEqual } from 'node:util'
-import type { CandidateChanges, IndexedService } from '../../core/election/candidate-index.ts'
-import type { ServiceCandidates } from '../../core/election/eligibility.ts'
-import type { NodeGroups } from '../../core/election/ranking.ts'
+import type {
+  CandidateChanges,
+  IndexedService,
+} from '../../core/election/choice/candidate-index.ts'
+import type { ServiceCandidates } from '../../core/election/candidates/eligibility.ts'
+import type { NodeGroups } from '../../core/election/candidates/ranking.ts'
 
 /** Changes since the last computation. Unchanged parts are absent. */
 export interface TableChanges {

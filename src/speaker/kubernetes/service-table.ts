@@ -1,10 +1,10 @@
 /**
  * Services that this cluster may announce, with their endpoints: those of its own class, and those of other controllers whose
- * class a pool lists (core/election/other-classes.ts).
+ * class a pool lists (core/election/candidates/other-classes.ts).
  */
 import type { Config, Endpoint, Service } from '../../core/config/model.ts'
-import { addressKey } from '../../core/election/node-index.ts'
-import { announcesClass, withPermittedPools } from '../../core/election/other-classes.ts'
+import { addressKey } from '../../core/election/candidates/node-index.ts'
+import { announcesClass, withPermittedPools } from '../../core/election/candidates/other-classes.ts'
 import { commonPorts, portsOf } from '../../core/ipam/sharing.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { ServiceEndpoints } from './service-endpoints.ts'

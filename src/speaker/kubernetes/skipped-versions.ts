@@ -1,6 +1,6 @@
 /**
  * Finds objects that change twice between two computations, as when a watch catches up after a short loss of the link. The changes
- * may cancel out here, while another speaker has elected itself by the version between them (core/election/doubts.ts).
+ * may cancel out here, while another speaker has elected itself by the version between them (core/election/reply/doubts.ts).
  */
 export class SkippedVersions {
   /** Keys of the Services that depend on a skipped version. */

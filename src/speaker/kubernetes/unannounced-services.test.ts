@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
-import type { ServiceCandidates } from '../../core/election/eligibility.ts'
+import type { ServiceCandidates } from '../../core/election/candidates/eligibility.ts'
 import type { OwnerView } from '../messages/messages.ts'
 import { OwnerTable } from './owner-table.ts'
 import { UnannouncedServices } from './unannounced-services.ts'

@@ -5,8 +5,11 @@
 import { sha256 } from '../../adapters/process/sha256.ts'
 import { runInSlices } from '../../adapters/process/slices.ts'
 import type { Steps } from '../../adapters/process/slices.ts'
-import type { NoCandidateReason, ServiceCandidates } from '../../core/election/eligibility.ts'
-import { electionOrder } from '../../core/election/order.ts'
+import type {
+  NoCandidateReason,
+  ServiceCandidates,
+} from '../../core/election/candidates/eligibility.ts'
+import { electionOrder } from '../../core/election/candidates/order.ts'
 import { formatAdvice } from '../../core/reasons/advice.ts'
 import type { Advice } from '../../core/reasons/advice.ts'
 import {

@@ -6,7 +6,7 @@ import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { readFileIfExists } from '../../adapters/program-flags.ts'
 import type { UsedAddress } from '../../core/config/crd/configuration-state.ts'
 import type { Config } from '../../core/config/model.ts'
-import { isInPool } from '../../core/election/service-addresses.ts'
+import { isInPool } from '../../core/election/candidates/service-addresses.ts'
 import { parseDefaultGateways } from '../../core/net/default-gateways.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
@@ -24,7 +24,7 @@ const ROUTES_INTERVAL_MS = 10_000
 export interface UsedAddressesDeps {
   readonly clock: Clock
   readonly getConfig: () => Config | undefined
-  /** See core/election/in-service.ts. */
+  /** See core/election/reply/in-service.ts. */
   readonly isInService: (ip: string) => boolean
   readonly putInService: (ip: string) => void
   readonly publish: (addresses: readonly UsedAddress[]) => void

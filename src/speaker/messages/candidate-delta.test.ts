@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { sha256 } from '../../adapters/process/sha256.ts'
-import type { CandidateChanges } from '../../core/election/candidate-index.ts'
-import { RankedGroup } from '../../core/election/ranked-nodes.ts'
+import type { CandidateChanges } from '../../core/election/choice/candidate-index.ts'
+import { RankedGroup } from '../../core/election/candidates/ranked-nodes.ts'
 import { CandidateDecoder, CandidateEncoder } from './candidate-delta.ts'
 
 const names = fc.uniqueArray(fc.constantFrom('w1', 'w2', 'w3', 'w4', 'w5'))

@@ -1,9 +1,16 @@
 /** Candidates as sent between the threads. Most Services have the same nodes, which are sent once. */
 import { sha256 } from '../../adapters/process/sha256.ts'
-import type { CandidateChanges, IndexedService } from '../../core/election/candidate-index.ts'
-import type { AddressCandidates } from '../../core/election/eligibility.ts'
-import { RankedGroup } from '../../core/election/ranked-nodes.ts'
-import type { CandidatesByName, NodeGroup, RankedNodes } from '../../core/election/ranked-nodes.ts'
+import type {
+  CandidateChanges,
+  IndexedService,
+} from '../../core/election/choice/candidate-index.ts'
+import type { AddressCandidates } from '../../core/election/candidates/eligibility.ts'
+import { RankedGroup } from '../../core/election/candidates/ranked-nodes.ts'
+import type {
+  CandidatesByName,
+  NodeGroup,
+  RankedNodes,
+} from '../../core/election/candidates/ranked-nodes.ts'
 
 /** A RankedGroup with the index of its group. */
 interface EncodedGroup {

@@ -38,7 +38,7 @@ export interface GossipThreadOptions extends Keyring {
   readonly startDelayMs: number
   /** Addresses also return after a failover or a drain (core/home-nodes/home-wait.ts). */
   readonly failback: boolean
-  /** Identifies the pod template (core/election/eligible-members.ts); 0: unknown. */
+  /** Identifies the pod template (core/election/members/eligible-members.ts); 0: unknown. */
   readonly revision: number
 }
 

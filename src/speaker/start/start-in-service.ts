@@ -1,4 +1,4 @@
-/** Connects all that puts an address in service (core/election/in-service.ts), and reports the hosts that were first. */
+/** Connects all that puts an address in service (core/election/reply/in-service.ts), and reports the hosts that were first. */
 import { formatIp } from '../../core/net/ip.ts'
 import type { MainContext } from './context.ts'
 import type { MainThreadDeps } from '../deps.ts'

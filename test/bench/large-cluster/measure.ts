@@ -2,7 +2,7 @@
 // The controller loads these on request. That would take real time.
 import '../../../src/controller/openelb/openelb.ts'
 import '../../../src/controller/openelb/other-controller.ts'
-import { EXCLUDE_LABEL } from '../../../src/core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../../../src/core/election/candidates/eligibility.ts'
 import { withParsed } from '../../../src/ports/cluster.ts'
 import type { KubeObject } from '../../../src/ports/cluster.ts'
 import * as kinds from '../../../src/ports/resources.ts'

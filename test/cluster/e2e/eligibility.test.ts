@@ -1,7 +1,7 @@
 /** Eligible nodes of a Service: labels, cordon, local endpoints, node conditions; and what is reported if none is. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EXCLUDE_LABEL } from '../../../src/core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../../../src/core/election/candidates/eligibility.ts'
 import type { Explanation } from '../../../src/report/explain/explain.ts'
 import { l2Status, requestHome, storedHome } from '../../support/lab/services.ts'
 import { Takeovers } from '../../support/lab/takeovers.ts'

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { after, beforeEach, test } from 'node:test'
 import type { TestContext } from 'node:test'
-import { EXCLUDE_LABEL } from '../../../src/core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../../../src/core/election/candidates/eligibility.ts'
 import { SegmentWatch } from '../../bench/segment-watch.ts'
 import {
   NAMESPACE,

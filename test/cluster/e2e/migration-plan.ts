@@ -1,5 +1,5 @@
 /** Nodes and Services of the migration tests. */
-import { electionOrder } from '../../../src/core/election/order.ts'
+import { electionOrder } from '../../../src/core/election/candidates/order.ts'
 import { workers } from '../../support/lab/topology.ts'
 
 /** Namespace of the Services. */

@@ -9,7 +9,7 @@ import { formatMessages, withSpeakers } from './speakers.ts'
 const VIP = '10.78.0.9'
 /** Longer than the test: no speaker ends its hold-down by time. */
 const PREEMPT_DELAY_MS = 60_000
-/** A member that has just become stable is not eligible at once (core/election/eligible-members.ts). */
+/** A member that has just become stable is not eligible at once (core/election/members/eligible-members.ts). */
 const STABLE_AFTER_MS = 500
 
 before(ensureLabPackages)

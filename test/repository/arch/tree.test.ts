@@ -42,3 +42,13 @@ test('arch/tree: all files that ARCHITECTURE.md names exist', () => {
   )
   assert.deepEqual(missing, [])
 })
+
+test('arch/tree: all files in the diagram of the election exist', () => {
+  const [, diagram = ''] = readFileSync(join(ROOT, 'ARCHITECTURE.md'), 'utf8').split('```')
+  const paths = diagram.match(/\S+\.ts$/gm) ?? []
+  assert.ok(paths.length >= 7)
+  const missing = paths.filter(
+    (path) => !['src/core', 'src/core/election'].some((it) => existsSync(join(ROOT, it, path))),
+  )
+  assert.deepEqual(missing, [])
+})

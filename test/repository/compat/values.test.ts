@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { ANNOTATION_ROWS } from '../../../src/core/config/annotations.ts'
 import type * as objects from '../../../src/core/config/kubernetes-objects.ts'
 import type * as configs from '../../../src/core/config/parse/config.ts'
-import type * as eligibility from '../../../src/core/election/eligibility.ts'
+import type * as eligibility from '../../../src/core/election/candidates/eligibility.ts'
 import { treeOf } from '../../simulation/gossip/releases/released-code.ts'
 import type { Release } from '../../simulation/gossip/releases/released-code.ts'
 
@@ -32,7 +32,8 @@ async function loadElectionInput(release: Release) {
     import(new URL(`src/core/${file}`, treeOf(release)).href) as Promise<T>
   const { parseNode, parseService } = await load<typeof objects>('config/kubernetes-objects.ts')
   const { parseConfig } = await load<typeof configs>('config/parse/config.ts')
-  const { findCandidates } = await load<typeof eligibility>('election/eligibility.ts')
+  const folder = release === 'present' ? 'election/candidates' : 'election'
+  const { findCandidates } = await load<typeof eligibility>(`${folder}/eligibility.ts`)
   const nodes = ['w1', 'w2'].flatMap((name) => parseNode({ metadata: { name } }) ?? [])
   const endpoints = [
     { nodeName: 'w2', family: 4, ready: true, serving: true, terminating: false },

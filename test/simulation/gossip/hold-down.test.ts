@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict'
 import { STEADY } from '../../../src/core/failure-detector/detector-profiles.ts'
-import { toEligibleMembers } from '../../../src/core/election/eligible-members.ts'
+import { toEligibleMembers } from '../../../src/core/election/members/eligible-members.ts'
 import { RECONNECT_INTERVAL_MS } from '../../../src/core/failure-detector/reconnector.ts'
 import { allAlive, cluster, describeDisagreement, othersSee, simulate } from './cluster.ts'
 import type { Network } from './network.ts'

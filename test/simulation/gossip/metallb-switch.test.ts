@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { electionOrder } from '../../../src/core/election/order.ts'
+import { electionOrder } from '../../../src/core/election/candidates/order.ts'
 import { startSpeaker } from './releases/load-speaker.ts'
 import { SimulatedNetwork, useNetwork } from './releases/simulated-network.ts'
 

@@ -1,11 +1,11 @@
 /** Owners of addresses in a simulated cluster, as elected by each host. */
 import { assignHomeNodes } from '../../../src/core/home-nodes/bounded-loads.ts'
-import type { AddressCandidates } from '../../../src/core/election/eligibility.ts'
-import { electionOrder } from '../../../src/core/election/order.ts'
-import { electOwners } from '../../../src/core/election/elect-owners.ts'
-import type { ElectedOwner } from '../../../src/core/election/elect-owners.ts'
-import { groupByAddress } from '../../../src/core/election/shared-address.ts'
-import { toEligibleMembers } from '../../../src/core/election/eligible-members.ts'
+import type { AddressCandidates } from '../../../src/core/election/candidates/eligibility.ts'
+import { electionOrder } from '../../../src/core/election/candidates/order.ts'
+import { electOwners } from '../../../src/core/election/choice/common-rule.ts'
+import type { ElectedOwner } from '../../../src/core/election/choice/common-rule.ts'
+import { groupByAddress } from '../../../src/core/election/candidates/shared-address.ts'
+import { toEligibleMembers } from '../../../src/core/election/members/eligible-members.ts'
 import type { GossipNode } from '../../../src/core/gossip/node.ts'
 import type { Network } from './network.ts'
 

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { STEADY } from '../../../src/core/failure-detector/detector-profiles.ts'
-import { toEligibleMembers } from '../../../src/core/election/eligible-members.ts'
+import { toEligibleMembers } from '../../../src/core/election/members/eligible-members.ts'
 import type { GossipNode } from '../../../src/core/gossip/node.ts'
 import { cluster, othersSee, simulate } from './cluster.ts'
 import type { Network } from './network.ts'

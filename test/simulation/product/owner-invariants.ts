@@ -1,5 +1,5 @@
 /** When and where addresses are announced, beyond the table of costs (docs/layer2.md). */
-import { RELEASE_TIMEOUT_MS } from '../../../src/core/election/address-handover.ts'
+import { RELEASE_TIMEOUT_MS } from '../../../src/core/election/handover/address-handover.ts'
 import { WATCH_MS } from './address-causes.ts'
 import {
   REACTION_MS,

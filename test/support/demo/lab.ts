@@ -3,7 +3,7 @@
  * replaces all speakers and drains the owner of an address under open connections, and measures a failover.
  * The cluster keeps running until `make demo-down`.
  */
-import { EXCLUDE_LABEL } from '../../../src/core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../../../src/core/election/candidates/eligibility.ts'
 import { closeConnections, openConnections } from '../../bench/open-connections-run.ts'
 import { NAMESPACE, allStable, installFull, ready } from '../lab/bellwether.ts'
 import { Demo } from './lab-steps.ts'

@@ -159,7 +159,7 @@ export async function allStable(lab: Lab): Promise<void> {
     },
     { timeoutMs: 180_000 },
   )
-  // A member that has just become stable takes its addresses a moment later (core/election/eligible-members.ts).
+  // A member that has just become stable takes its addresses a moment later (core/election/members/eligible-members.ts).
   await delay(1000)
 }
 

@@ -1,5 +1,5 @@
 /** Prepares a running lab for the next test: removes injected faults and loads the current images. */
-import { EXCLUDE_LABEL } from '../../../src/core/election/eligibility.ts'
+import { EXCLUDE_LABEL } from '../../../src/core/election/candidates/eligibility.ts'
 import { projectImage } from './images.ts'
 import type { Lab } from './lab.ts'
 import { step } from '../../../tools/host/progress.ts'

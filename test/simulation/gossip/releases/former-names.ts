@@ -1,5 +1,5 @@
 /** Names in the gossip threads of earlier releases. */
-import type { AnsweredVipChanges } from '../../../../src/core/election/answered-vips.ts'
+import type { AnsweredVipChanges } from '../../../../src/core/election/reply/answered-vips.ts'
 import type { HomeNode } from '../../../../src/core/home-nodes/bounded-loads.ts'
 import { candidateChanges } from '../../../fakes/address-candidates.ts'
 import type { Release } from './released-code.ts'

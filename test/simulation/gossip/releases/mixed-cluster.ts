@@ -3,7 +3,7 @@
  * how long addresses are answered by no node, or by two.
  */
 import { assignHomeNodes } from '../../../../src/core/home-nodes/bounded-loads.ts'
-import { electionOrder } from '../../../../src/core/election/order.ts'
+import { electionOrder } from '../../../../src/core/election/candidates/order.ts'
 import { startSpeaker } from './load-speaker.ts'
 import type { AnsweredTable, SimulatedAddress } from './former-names.ts'
 import type { SimulatedSpeaker } from './load-speaker.ts'

@@ -1,0 +1,139 @@
+/**
+ * One record for each address of a Service: what its annotations and the configuration say about it. Election, BGP, data
+ * path, home nodes and reports read it here, so that they agree. A new option of an address is a new field.
+ */
+import {
+  ALLOCATED_FROM_POOL,
+  ALL_NODES,
+  EGRESS,
+  HOME_NODE,
+  NODE_AFFINITY,
+  readAnnotation,
+} from '../../config/annotations.ts'
+import { anySelectorMatches } from '../../config/label-selector.ts'
+import type { Config, L2Advertisement, Pool, Service } from '../../config/model.ts'
+import { sameIp } from '../../net/ip.ts'
+import type { Ip } from '../../net/ip.ts'
+import { rangeContains } from '../../net/ip-range.ts'
+
+export interface ServiceAddress extends StoredHome {
+  readonly ip: Ip
+  /** Undefined: no pool contains it. */
+  readonly pool: Pool | undefined
+  /** L2Advertisements of the pool that select the Service. */
+  readonly advertisements: readonly L2Advertisement[]
+  /** When it moves, it prefers nodes with a ready pod. */
+  readonly prefersPods: boolean
+  /** All nodes serve it (core/data-path/all-nodes-rules.ts). */
+  readonly allNodes: boolean
+  /** The pods of the Service ask for it as their source (core/data-path/egress.ts). */
+  readonly egress: boolean
+}
+
+interface StoredHome {
+  /** Home node as stored with the Service; undefined: none. */
+  readonly home: string | undefined
+  /** Only if the Service stores several home nodes: all of them, and the position of this address in its family. */
+  readonly spread: Spread | undefined
+}
+
+export interface Spread {
+  readonly homes: readonly string[]
+  readonly index: number
+}
+
+/** Returns the records in the order of the status. `ips`: of these addresses instead. */
+export function addressesOf(
+  service: Service,
+  config: Config,
+  ips: readonly Ip[] = service.ips,
+): ServiceAddress[] {
+  const { annotations } = service
+  const allNodes = readAnnotation(annotations, ALL_NODES)
+  const egress = readAnnotation(annotations, EGRESS) === true
+  const prefersPods = Boolean(readAnnotation(annotations, NODE_AFFINITY))
+  const recorded = config.pools.get(annotations[ALLOCATED_FROM_POOL] ?? '')
+  const commonPool = ips.length > 1 ? findPool(ips, config, recorded) : undefined
+  // An address in no pool belongs to the recorded pool if that has an invalid range or a changing prefix.
+  const fallback = recorded?.isIncomplete ? recorded : undefined
+  return ips.map((ip) => {
+    const pool = commonPool ?? findPool([ip], config, recorded) ?? fallback
+    const advertisements = pool ? findAdvertisements(service, pool, config) : []
+    return {
+      ip,
+      pool,
+      advertisements,
+      ...storedHomeOf(service, ip),
+      prefersPods,
+      allNodes: !pool?.forbidsAllNodes && advertisements.some((it) => allNodes ?? it.allNodes),
+      egress: egress && !pool?.forbidsEgress,
+    }
+  })
+}
+
+/** Returns one home node, one for each address of a family, or none. */
+export const storedHomesOf = ({ annotations }: Pick<Service, 'annotations'>): readonly string[] =>
+  readAnnotation(annotations, HOME_NODE) ?? []
+
+/** Returns the only home node of the Service if it has replaced another one. */
+export function findNewHome(before: Service, after: Service): string | undefined {
+  const [[former], [home, second]] = [storedHomesOf(before), storedHomesOf(after)]
+  return former && former !== home && second === undefined ? home : undefined
+}
+
+/** The part of the record that needs no configuration. */
+export function storedHomeOf(service: Service, ip: Ip): StoredHome {
+  const { ips } = service
+  const homes = storedHomesOf(service)
+  if (homes.length < 2) return { home: homes[0] || undefined, spread: undefined }
+  const index = ips.filter(({ family }) => family === ip.family).findIndex((it) => sameIp(it, ip))
+  return { home: homes[index], spread: { homes, index } }
+}
+
+/** Addresses of one Service in the same pool. They have the same advertisements. */
+export interface PoolAddresses extends Pick<ServiceAddress, 'pool' | 'advertisements'> {
+  readonly addresses: readonly ServiceAddress[]
+}
+
+export const groupByPool = (addresses: readonly ServiceAddress[]): PoolAddresses[] =>
+  Array.from(
+    Map.groupBy(addresses, ({ pool }) => pool),
+    ([pool, addresses]) => ({
+      pool,
+      advertisements: addresses[0]?.advertisements ?? [],
+      addresses,
+    }),
+  )
+
+/** Returns each pool once; undefined if an address is in no pool. */
+export function poolsOf(addresses: readonly ServiceAddress[]): readonly Pool[] | undefined {
+  const pools = addresses.flatMap(({ pool }) => pool ?? [])
+  return pools.length === addresses.length ? [...new Set(pools)] : undefined
+}
+
+/** Returns each advertisement once. */
+export const advertisementsOf = (addresses: readonly ServiceAddress[]): L2Advertisement[] => [
+  ...new Set(addresses.flatMap(({ advertisements }) => advertisements)),
+]
+
+/** Returns whether the ranges of a pool contain the address, whichever Service has it. */
+export const isInPool = (ip: Ip, config: Config): boolean => findPool([ip], config) !== undefined
+
+/**
+ * Returns the pool that contains all the addresses. `recorded`: the pool that the controller has written to the Service.
+ * It decides while pools overlap.
+ */
+function findPool(ips: readonly Ip[], config: Config, recorded?: Pool): Pool | undefined {
+  const containsAll = (pool: Pool) => ips.every((ip) => contains(pool, ip))
+  if (recorded && containsAll(recorded)) return recorded
+  return [...config.pools.values()].find(containsAll)
+}
+
+const contains = ({ ranges, overlaps = [] }: Pool, ip: Ip): boolean =>
+  ranges.some((range) => rangeContains(range, ip)) ||
+  overlaps.some((range) => rangeContains(range, ip))
+
+const findAdvertisements = ({ labels }: Service, pool: Pool, config: Config): L2Advertisement[] =>
+  config.l2Advertisements.filter(
+    (it) => it.pools.includes(pool.name) && anySelectorMatches(it.serviceSelectors, labels),
+  )

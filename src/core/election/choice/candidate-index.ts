@@ -1,0 +1,130 @@
+/**
+ * Candidates of all addresses. A change of one Service computes only its own addresses again, except while owners
+ * depend on the home nodes of all Services: beside speakers of protocol version 2, and while an address has neither
+ * a stored home node nor a last owner.
+ */
+import { assignHomeNodes } from '../../home-nodes/bounded-loads.ts'
+import type { EligibleMembers } from '../members/available-nodes.ts'
+import { needsComputedHome } from './preferences.ts'
+import type { AddressCandidates } from '../candidates/eligibility.ts'
+import { asKnownTo, findFormerRule } from './former-rules.ts'
+import type { UnannouncedChanges } from '../reply/in-service.ts'
+import type { NodeGroup, RankedNodes } from '../candidates/ranked-nodes.ts'
+import { groupByAddress, mergeServices } from '../candidates/shared-address.ts'
+import type { VipCandidates, VipCandidatesByIp } from '../candidates/shared-address.ts'
+
+/** A Service with addresses. */
+export interface IndexedService {
+  /** `namespace/name`. */
+  readonly service: string
+  /** Creation time and key: the order of the Services, which must be the same on all speakers. */
+  readonly age: string
+  /** All addresses in canonical form. */
+  readonly ips: readonly string[]
+  /** Those that a node can announce. */
+  readonly candidates: readonly AddressCandidates[]
+  /** See ServiceCandidates. */
+  readonly homeCandidates: RankedNodes
+}
+
+export interface CandidateChanges {
+  readonly changed: readonly IndexedService[]
+  /** Keys of Services that no longer exist or have no address. */
+  readonly removed: readonly string[]
+  /** With other nodes than before. Services that refer to them may be unchanged. */
+  readonly groups?: readonly NodeGroup[]
+  /** This speaker has skipped a version of a Node or of the configuration, by which others may have elected. */
+  readonly hasSkipped?: true
+  readonly unannounced?: UnannouncedChanges
+}
+
+export class CandidateIndex {
+  readonly #services = new Map<string, IndexedService>()
+  readonly #addresses = new Map<string, VipCandidates>()
+  /** Addresses of Services without a stored home node. */
+  readonly #withoutHome = new Map<string, VipCandidates>()
+  #changed = new Set<string>()
+  /** Result of `computeAll` since the last change. */
+  #all: VipCandidatesByIp | undefined
+
+  /** Without computed home nodes. */
+  get addresses(): VipCandidatesByIp {
+    return this.#addresses
+  }
+
+  apply({ changed, removed, groups }: CandidateChanges): void {
+    for (const service of removed) this.#set(service, undefined)
+    for (const addresses of changed) this.#set(addresses.service, addresses)
+    if (groups) this.#mergeAgain()
+    this.#all = undefined
+  }
+
+  /** Returns the addresses that have changed since the last call. */
+  takeChanged(): ReadonlySet<string> {
+    const changed = this.#changed
+    this.#changed = new Set()
+    return changed
+  }
+
+  /** Returns whether the owners depend on the home nodes that `computeAll` assigns. */
+  dependsOnAll(members: EligibleMembers | undefined): boolean {
+    if (!members) return false
+    const former = findFormerRule(members)
+    if (former) return former.dependsOnAll
+    return [...this.#withoutHome.values()].some((it) => needsComputedHome(asKnownTo(members, it)))
+  }
+
+  /** Returns all addresses, those of the oldest Service first, with computed home nodes. */
+  computeAll(): VipCandidatesByIp {
+    if (this.#all) return this.#all
+    const byAge = [...this.#services.values()].sort((a, b) => (a.age < b.age ? -1 : 1))
+    const homes = assignHomeNodes(
+      byAge.map(({ ips, homeCandidates }) => ({ ips, nodes: homeCandidates })),
+    )
+    const candidates = byAge.flatMap((service) =>
+      service.candidates.map((address) => {
+        const home = homes.get(address.ip)
+        return home ? { ...address, home } : address
+      }),
+    )
+    return (this.#all = groupByAddress(candidates))
+  }
+
+  /** Merged lists do not change with the groups. */
+  #mergeAgain(): void {
+    for (const { ip, nodes, services } of [...this.#addresses.values()]) {
+      if (nodes !== services[0]?.nodes) this.#setAddress(ip, services)
+    }
+  }
+
+  #set(service: string, addresses: IndexedService | undefined): void {
+    const previous = this.#services.get(service)?.candidates ?? []
+    if (addresses) this.#services.set(service, addresses)
+    else this.#services.delete(service)
+    const current = addresses?.candidates ?? []
+    for (const ip of new Set([...previous, ...current].map((it) => it.ip))) {
+      const others = (this.#addresses.get(ip)?.services ?? []).filter(
+        (it) => it.service !== service,
+      )
+      // The same list if possible: there are thousands.
+      const own = current.every((it) => it.ip === ip)
+        ? current
+        : current.filter((it) => it.ip === ip)
+      this.#setAddress(ip, others.length === 0 ? own : this.#sortByAge([...others, ...own]))
+    }
+  }
+
+  #setAddress(ip: string, services: readonly AddressCandidates[]): void {
+    this.#changed.add(ip)
+    const address = services.length > 0 ? mergeServices(ip, services) : undefined
+    if (address) this.#addresses.set(ip, address)
+    else this.#addresses.delete(ip)
+    if (address && address.storedHome === undefined) this.#withoutHome.set(ip, address)
+    else this.#withoutHome.delete(ip)
+  }
+
+  #sortByAge(candidates: readonly AddressCandidates[]): AddressCandidates[] {
+    const ageOf = ({ service }: AddressCandidates) => this.#services.get(service)?.age ?? ''
+    return candidates.toSorted((a, b) => (ageOf(a) < ageOf(b) ? -1 : 1))
+  }
+}

@@ -1,0 +1,85 @@
+/**
+ * The rule that all members have in common, applied to each address: preferences.ts, or former-rules.ts beside speakers of MetalLB
+ * and of earlier releases. A pure function, so all speakers with the same candidates and members elect the same owners.
+ */
+import { withoutMember } from '../members/available-nodes.ts'
+import type { EligibleMembers } from '../members/available-nodes.ts'
+import { chooseOwner } from './preferences.ts'
+import type { Choice, OwnerReason } from './preferences.ts'
+import { asKnownTo, findFormerRule } from './former-rules.ts'
+import { canServe } from '../candidates/shared-address.ts'
+import type { VipCandidates, VipCandidatesByIp } from '../candidates/shared-address.ts'
+
+/** Owner of an address of a Service. */
+export interface ElectedOwner {
+  readonly service: string
+  readonly ip: string
+  /** Undefined: no candidate is alive. */
+  readonly owner: string | undefined
+  /** The owner can only serve other Services that share the address. */
+  readonly unserved?: true
+}
+
+/**
+ * Returns the owner of each address for each Service on it. `members` undefined: membership is off, every node
+ * counts as alive.
+ */
+export const electOwners = (
+  addresses: VipCandidatesByIp,
+  members: EligibleMembers | undefined,
+): ElectedOwner[] => electAddresses([...addresses.values()], members).flat()
+
+/** The same, address by address. */
+export function electAddresses(
+  addresses: readonly VipCandidates[],
+  members: EligibleMembers | undefined,
+): ElectedOwner[][] {
+  const former = findFormerRule(members)?.elect(addresses)
+  return addresses.map((address, i) => {
+    const { ip, services } = address
+    const chosen = former?.[i] ?? choose(address, members)
+    if ('byService' in chosen) {
+      return services.map(({ service }, j) => ({ service, ip, owner: chosen.byService[j] }))
+    }
+    const { owner } = chosen
+    return services.map((it) => {
+      // Its owner can always serve a Service that is alone on its address.
+      const isServed = services.length === 1 || owner === undefined || canServe(it, owner)
+      return { service: it.service, ip, owner, ...(!isServed && { unserved: true }) }
+    })
+  })
+}
+
+/** Returns why the election chooses the owner of the address. */
+export const reasonOfOwner = (
+  address: VipCandidates,
+  members: EligibleMembers | undefined,
+): OwnerReason => findFormerRule(members)?.reason ?? choose(address, members).reason
+
+const choose = (address: VipCandidates, members: EligibleMembers | undefined): Choice =>
+  members
+    ? chooseOwner(asKnownTo(members, address), members)
+    : { owner: address.nodes.find(() => true), reason: 'first' }
+
+/**
+ * Returns the owner of an address from those of its Services. By MetalLB's rule, they can be different. Then each of
+ * these nodes announces it, so `self` counts before others.
+ */
+export const ownerOfAddress = (owned: readonly ElectedOwner[], self: string): string | undefined =>
+  owned.some(({ owner }) => owner === self) ? self : owned[0]?.owner
+
+/** Returns the node that takes over if `self` fails, for each address that it owns, in the order of `owned`. */
+export function nextOwners(
+  addresses: VipCandidatesByIp,
+  owned: readonly ElectedOwner[],
+  members: EligibleMembers | undefined,
+  self: string,
+): (string | undefined)[] {
+  const others = members && electOwners(addresses, withoutMember(members, self))
+  const keyOf = ({ service, ip }: ElectedOwner) => `${service} ${ip}`
+  const next = others && new Map(others.map((it) => [keyOf(it), it.owner]))
+  return owned.map((it) => {
+    if (it.owner !== self) return undefined
+    return next ? next.get(keyOf(it)) : addresses.get(it.ip)?.nodes.find((node) => node !== self)
+  })
+}

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { currentMembers } from '../../../../test/fakes/address-candidates.ts'
+import type { IndexedService } from './candidate-index.ts'
+import type { AddressCandidates } from '../candidates/eligibility.ts'
+import { OwnerTable } from './owner-table.ts'
+
+const NODES = ['w1', 'w2']
+const MEMBERS = currentMembers(NODES)
+
+function service(n: number, fields: Partial<AddressCandidates>): IndexedService {
+  const [service, ip] = [`d/s${n}`, `10.0.0.${n}`]
+  const candidates = [{ service, ip, nodes: NODES, interfaces: 'all' as const, ...fields }]
+  return { service, age: service, ips: [ip], candidates, homeCandidates: NODES }
+}
+
+for (const [what, fields, members, isComplete] of [
+  ['a last owner', { lastOwner: 'w2' }, MEMBERS, false],
+  ['node affinity', { nodesWithPods: ['w2'] }, MEMBERS, false],
+  ['no owner yet', {}, MEMBERS, true],
+  [
+    'a last owner that some member ignores',
+    { lastOwner: 'w2' },
+    { ...MEMBERS, electsLastOwner: false },
+    true,
+  ],
+] as const) {
+  const extent = isComplete ? 'all addresses' : 'only its own address'
+  test(`election/owner-table: beside a Service without a home node and with ${what}, a change elects ${extent}`, () => {
+    const election = new OwnerTable('w1')
+    const changed = [
+      service(1, fields),
+      service(2, { storedHome: 'w1' }),
+      service(3, { storedHome: 'w1' }),
+    ]
+    election.setCandidates({ changed, removed: [] })
+    election.update(members)
+    election.setCandidates({ changed: [service(3, { storedHome: 'w2' })], removed: [] })
+    const result = election.update(members)
+    assert.deepEqual([result.isComplete, result.owners.size], [isComplete, isComplete ? 3 : 1])
+    assert.equal(result.owners.get('10.0.0.3'), 'w2')
+  })
+}
+
+test('election/owner-table: the reported home node counts only if all members know that rule', () => {
+  const owners = [true, false].map((electsReportedHome) => {
+    const election = new OwnerTable('w1')
+    const changed = [service(1, { lastOwner: 'w1', reportedHome: 'w2' })]
+    election.setCandidates({ changed, removed: [] })
+    return election.update({ ...MEMBERS, electsReportedHome }).owners.get('10.0.0.1')
+  })
+  assert.deepEqual(owners, ['w2', 'w1'])
+})
+
+test('election/owner-table: the last owner awaits its address as soon as all members know that rule', () => {
+  const election = new OwnerTable('w1')
+  election.setCandidates({ changed: [service(1, { lastOwner: 'w1' })], removed: [] })
+  const inHoldDown = { ...MEMBERS, stable: new Set(['w2']) }
+  election.update({ ...inHoldDown, protocolVersion: 1, electsLastOwner: false })
+  assert.deepEqual([election.owners.get('10.0.0.1'), election.awaitsReturn], ['w2', false])
+  election.update(inHoldDown)
+  assert.deepEqual([election.owners.get('10.0.0.1'), election.awaitsReturn], ['w2', true])
+})
+
+test('election/owner-table: any node keeps its hold-down for an address whose home node is away', () => {
+  const results = ['w2', 'w3'].map((storedHome) => {
+    const election = new OwnerTable('w1')
+    election.setCandidates({ changed: [service(1, { storedHome })], removed: [] })
+    election.update({ ...MEMBERS, stable: new Set(['w2']) })
+    return election.awaitsReturn
+  })
+  assert.deepEqual(results, [false, true])
+})

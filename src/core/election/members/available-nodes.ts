@@ -1,0 +1,124 @@
+/** Nodes that can own an address now, by the state of their speakers and interfaces. */
+import { ALL_INTERFACES } from '../../layer2/interface-states.ts'
+import type { ProtocolVersion } from '../../memberlist/node-metadata.ts'
+import type { InterfaceState, InterfaceStates } from '../../layer2/interface-states.ts'
+import type { AddressCandidates } from '../candidates/eligibility.ts'
+import type { ServingProblem } from '../../reasons/serving-problems.ts'
+import type { ServingNodes } from './serving-nodes.ts'
+import type { VipCandidates } from '../candidates/shared-address.ts'
+
+/** Members of the gossip cluster as the election sees them. */
+export interface EligibleMembers {
+  /** The oldest one among the members: all elect by its rule (core/memberlist/node-metadata.ts). Default: the present one. */
+  readonly protocolVersion?: ProtocolVersion
+  /** Names of the members that are alive or suspect. */
+  readonly usable: ReadonlySet<string>
+  /**
+   * Those of them that are not in hold-down (core/memberlist/hold-down.ts). Undefined if some member is not
+   * Bellwether: MetalLB has no hold-down and no bounded loads, and all must elect the same owner.
+   */
+  readonly stable: ReadonlySet<string> | undefined
+  /** All members do so if an address has no stored home node. */
+  readonly electsLastOwner?: boolean
+  /** All members prefer the home node that this owner has reported. */
+  readonly electsReportedHome?: boolean
+  /** Members that a rolling update has already replaced (core/election/members/eligible-members.ts). */
+  readonly newest?: ReadonlySet<string>
+  /** By member, the interfaces on which it cannot announce. */
+  readonly interfaceStates?: ReadonlyMap<string, InterfaceStates>
+  /** Members whose connection forwarding does not work. No input of the election, only of home-tracker.ts. */
+  readonly withoutForwarding?: ReadonlySet<string>
+  /** Undefined: not all members publish what they can serve. */
+  readonly serving?: ServingNodes | undefined
+}
+
+/** Returns the members without `name`. */
+export function withoutMember(members: EligibleMembers, name: string): EligibleMembers {
+  const { usable, stable, serving } = members
+  const others = (names: ReadonlySet<string>) => names.difference(new Set([name]))
+  return {
+    ...members,
+    usable: others(usable),
+    stable: stable && others(stable),
+    serving: serving?.without(name),
+  }
+}
+
+/** Whether a node can own an address now. */
+type Readiness = 'ready' | 'holdDown' | 'unable' | 'gone'
+
+/** An address is never left without an owner if one node is not `gone`. */
+const USABLE: readonly Readiness[] = ['ready', 'holdDown', 'unable']
+
+/**
+ * Yields the nodes that can own the address now and are equally good, in election order. First come those that can
+ * serve it at all, then the tier, then stable nodes, then the weight. Lazy: usually the first node is chosen.
+ */
+export function* bestNodes(
+  address: VipCandidates,
+  members: EligibleMembers,
+): Generator<string, void> {
+  const stateOf = (node: string) => readiness(node, address, members)
+  const findTier = (states: readonly Readiness[]) =>
+    address.tiers.find((tier) => tier.some((node) => states.includes(stateOf(node))))
+  const tier = findTier(['ready', 'holdDown']) ?? findTier(['unable']) ?? []
+  const state = USABLE.find((it) => tier.some((node) => stateOf(node) === it))
+  const best = tier.find((node) => stateOf(node) === state)
+  if (best === undefined) return
+  yield best
+  const weightOf = (node: string) => address.weights?.[node] ?? 0
+  for (const node of tier) {
+    if (weightOf(node) < weightOf(best)) return
+    if (node !== best && stateOf(node) === state) yield node
+  }
+}
+
+/** Returns true if no other node is a better owner now: if the node is as good as the first of the best ones. */
+export function isBest(node: string, address: VipCandidates, members: EligibleMembers): boolean {
+  // The usual case, for thousands of addresses after each change of members.
+  const isFirstTier = !address.weights && address.tiers[0]?.includes(node) === true
+  if (isFirstTier && readiness(node, address, members) === 'ready') return true
+  const [best] = bestNodes(address, members)
+  if (best === undefined || best === node) return best !== undefined
+  const { tiers, weights = {} } = address
+  return (
+    (weights[node] ?? 0) === (weights[best] ?? 0) &&
+    readiness(node, address, members) === readiness(best, address, members) &&
+    tiers.find((tier) => tier.includes(best))?.includes(node) === true
+  )
+}
+
+function readiness(node: string, address: VipCandidates, members: EligibleMembers): Readiness {
+  if (!members.usable.has(node)) return 'gone'
+  if (isUnable(node, address, members)) return 'unable'
+  const isReady = !interfaceStateOf(node, address, members) && isStable(node, members)
+  return isReady ? 'ready' : 'holdDown'
+}
+
+/** Returns whether the node cannot announce or serve the address. */
+export const isUnable = (node: string, address: VipCandidates, members: EligibleMembers): boolean =>
+  interfaceStateOf(node, address, members) === 'down' ||
+  servingProblemOf(node, address, members) !== undefined
+
+export const servingProblemOf = (
+  node: string,
+  { ip, nodes }: Pick<VipCandidates, 'ip' | 'nodes'>,
+  { serving }: EligibleMembers,
+): ServingProblem | undefined => serving?.problemOf(node, ip, nodes)
+
+export const isStable = (node: string, { usable, stable }: EligibleMembers): boolean =>
+  usable.has(node) && (stable?.has(node) ?? true)
+
+/** Returns the state of the best interface on which the node would announce the address; undefined: up. */
+export function interfaceStateOf(
+  node: string,
+  { interfacesByNode }: Pick<AddressCandidates, 'interfacesByNode'>,
+  members: EligibleMembers,
+): InterfaceState | undefined {
+  const reported = members.interfaceStates?.get(node)
+  if (!reported || reported.size === 0) return undefined
+  const listed = interfacesByNode?.[node] ?? [ALL_INTERFACES]
+  const states = listed.map((name) => reported.get(name))
+  if (states.some((state) => state === undefined)) return undefined
+  return states.includes('holdDown') ? 'holdDown' : 'down'
+}
