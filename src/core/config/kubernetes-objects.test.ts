@@ -6,7 +6,7 @@ import { formatIp } from '../net/ip.ts'
 import { findDeprecatedAnnotations } from '../ipam/service-warnings.ts'
 import { ADDRESS_POOL, readAnnotation } from './annotations.ts'
 import { parseEndpointSlice } from './endpoint-slice.ts'
-import { parseNode, parseService } from './kubernetes-objects.ts'
+import { parseNode, parsePod, parseService } from './kubernetes-objects.ts'
 import { selectorMatches } from './label-selector.ts'
 
 const metadata = { namespace: 'default', name: 'nginx', uid: 'u' }
@@ -196,4 +196,14 @@ test('config: the parsers never throw, whatever the input', () => {
       parseEndpointSlice(object)
     }),
   )
+})
+
+test('config/kubernetes-objects: a pod is pending until its first container runs', () => {
+  const isPending = (phase: string, ...states: string[]) => {
+    const containerStatuses = states.map((it) => ({ state: { [it]: {} } }))
+    return parsePod({ metadata: { name: 'a' }, status: { phase, containerStatuses } })?.pending
+  }
+  assert.equal(isPending('Pending', 'waiting', 'waiting'), true)
+  assert.equal(isPending('Pending', 'running', 'waiting'), undefined)
+  assert.equal(isPending('Running', 'waiting'), undefined)
 })

@@ -153,18 +153,27 @@ export function parseNode(object: unknown): Node | undefined {
 const podObject = z.object({
   metadata: z.object({ name: z.string() }),
   spec: z.object({ nodeName: z.string().nullish() }).prefault({}),
-  status: z.object({ podIP: z.string().nullish(), phase: z.string().nullish() }).prefault({}),
+  status: z
+    .object({
+      podIP: z.string().nullish(),
+      phase: z.string().nullish(),
+      containerStatuses: z
+        .array(z.object({ state: z.object({ running: z.object({}).nullish() }).nullish() }))
+        .nullish(),
+    })
+    .prefault({}),
 })
 
 export function parsePod(object: unknown): Pod | undefined {
   const parsed = podObject.safeParse(object)
   if (!parsed.success) return undefined
   const { metadata, spec, status } = parsed.data
+  const runs = status.containerStatuses?.some(({ state }) => state?.running)
   return {
     name: metadata.name,
     node: spec.nodeName ?? '',
     address: status.podIP ?? '',
-    ...(status.phase === 'Pending' && { pending: true }),
+    ...(status.phase === 'Pending' && !runs && { pending: true }),
     ready: findCondition(object, 'Ready')?.isTrue === true,
   }
 }

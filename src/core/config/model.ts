@@ -138,7 +138,7 @@ export interface Pod {
   /** '' if the pod has no address yet. */
   readonly address: string
   readonly ready: boolean
-  /** Its containers have not all started. */
+  /** None of its containers has started. */
   readonly pending?: true
 }
 

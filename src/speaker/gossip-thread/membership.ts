@@ -144,7 +144,7 @@ export class Membership {
     return node.isAlone || (node.members.size <= 1 && this.#speakerCount > 1)
   }
 
-  /** Takes the addresses of all speaker pods, and of those in the phase Pending. */
+  /** Takes the addresses of all speaker pods, and of those that have not started. */
   setSpeakers(addresses: readonly string[], pending?: readonly string[]): void {
     this.#speakerCount = addresses.length
     const speakers = new Set(addresses)
