@@ -104,3 +104,9 @@ test('election/presence: the wait ends when the node is alone again, or meets Me
     assert.deepEqual(takeChanged(a), [ip])
   }
 })
+
+test('election/presence: one of two speakers does not wait, since the other one gives the address up', () => {
+  const a = returnTo(members(['a', 'b']))
+  release(a)
+  assert.equal(a.answered.length, 1)
+})

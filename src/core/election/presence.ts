@@ -12,7 +12,7 @@
  * | from            | event                                         | to      |
  * | --------------- | --------------------------------------------- | ------- |
  * | any             | an election without the other members         | alone   |
- * | starting, alone | an election, and the speaker waits for routes | meeting |
+ * | starting, alone | an election, if it needs routes and can wait  | meeting |
  * | meeting         | the same                                      | meeting |
  * | any             | an election                                   | present |
  * | meeting         | ROUTE_WAIT_MS have passed                     | present |
@@ -21,10 +21,11 @@
  * The others have answered while this speaker was `starting`, `paused` or `alone`. So when it leaves one of these states, it requests
  * its addresses from them instead of just taking them (vip-owners.ts).
  */
+import type { EligibleMembers } from './members/available-nodes.ts'
 
 /**
- * Time for the kernel to get the routes that forward the open connections of other nodes. Meanwhile, the old owners answer.
- * Shorter than RELEASE_TIMEOUT_MS (address-handover.ts).
+ * Time for the kernel to get the routes that forward the open connections of other nodes. Meanwhile, the old owners answer,
+ * unless all speakers have started together. Shorter than RELEASE_TIMEOUT_MS (address-handover.ts).
  */
 const ROUTE_WAIT_MS = 1000
 
@@ -33,17 +34,20 @@ export type Presence =
   | { readonly name: 'meeting'; readonly until: number }
 
 interface Election {
+  readonly members: EligibleMembers
   readonly isAlone: boolean
   readonly waitsForRoutes: boolean
 }
 
 export function afterElection(
   state: Presence,
-  { isAlone, waitsForRoutes }: Election,
+  { members: { usable, stable }, isAlone, waitsForRoutes }: Election,
   now: number,
 ): Presence {
   if (isAlone) return { name: 'alone' }
-  if (!waitsForRoutes) return { name: 'present' }
+  // Speakers of MetalLB stop answering at once. So does the other one of a stable pair, which was alone, too.
+  const isPair = state.name === 'alone' && usable.size === 2 && stable?.size === 2
+  if (!waitsForRoutes || !stable || isPair) return { name: 'present' }
   if (state.name === 'starting' || state.name === 'alone')
     return { name: 'meeting', until: now + ROUTE_WAIT_MS }
   return state.name === 'meeting' ? state : { name: 'present' }
