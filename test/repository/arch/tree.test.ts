@@ -47,8 +47,6 @@ test('arch/tree: all files in the diagram of the election exist', () => {
   const [, diagram = ''] = readFileSync(join(ROOT, 'ARCHITECTURE.md'), 'utf8').split('```')
   const paths = diagram.match(/\S+\.ts$/gm) ?? []
   assert.ok(paths.length >= 7)
-  const missing = paths.filter(
-    (path) => !['src/core', 'src/core/election'].some((it) => existsSync(join(ROOT, it, path))),
-  )
+  const missing = paths.filter((path) => !existsSync(join(ROOT, 'src/core/election', path)))
   assert.deepEqual(missing, [])
 })

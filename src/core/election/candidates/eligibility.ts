@@ -233,14 +233,14 @@ function findPreferences(
 /** `selected`: by labels. */
 function findEligible(input: EligibilityInput, selected: CandidatesByName): CandidatesByName {
   const { withoutNetwork, cordoned } = indexNodes(input.nodes)
-  const able = findAble(input, selected)
+  const allowed = findByPolicy(input, selected)
   // A network plugin that restarts everywhere sets the condition on all nodes, but their kernels go on forwarding.
-  const connected = withoutNodes(able, withoutNetwork)
+  const connected = withoutNodes(allowed, withoutNetwork)
   return input.releaseCordoned ? withoutNodes(connected, cordoned) : connected
 }
 
 /** With policy Local, a node needs an endpoint. */
-function findAble(
+function findByPolicy(
   { service, endpoints }: EligibilityInput,
   selected: CandidatesByName,
 ): CandidatesByName {
@@ -270,13 +270,13 @@ export function ineligibleNodes(
   advertisements: readonly L2Advertisement[],
 ): Record<string, IneligibleReason> {
   const { withoutNetwork } = indexNodes(input.nodes)
-  const able = findAble(input, selectNodes(input, advertisements).nodes)
-  const hasConnected = !withoutNetwork.isSupersetOf(able)
+  const allowed = findByPolicy(input, selectNodes(input, advertisements).nodes)
+  const hasConnected = !withoutNetwork.isSupersetOf(allowed)
   const reasonOf = (node: Node): IneligibleReason | undefined => {
     const reason = notSelectedReason(node, input, advertisements)
     if (reason) return reason
     if (hasConnected && withoutNetwork.has(node.name)) return 'nodeNetworkUnavailable'
-    return able.has(node.name) ? undefined : 'noLocalEndpoints'
+    return allowed.has(node.name) ? undefined : 'noLocalEndpoints'
   }
   const reasons = input.nodes.map((node) => [node.name, reasonOf(node)] as const)
   return Object.fromEntries(reasons.flatMap(([name, reason]) => (reason ? [[name, reason]] : [])))

@@ -45,9 +45,9 @@ export function withoutMember(members: EligibleMembers, name: string): EligibleM
 }
 
 /** Whether a node can own an address now. */
-type Readiness = 'ready' | 'holdDown' | 'unable' | 'gone'
+type Readiness = 'ready' | 'holdDown' | 'unable' | 'absent'
 
-/** An address is never left without an owner if one node is not `gone`. */
+/** An address is never left without an owner if one node is not `absent`. */
 const USABLE: readonly Readiness[] = ['ready', 'holdDown', 'unable']
 
 /**
@@ -89,7 +89,7 @@ export function isBest(node: string, address: VipCandidates, members: EligibleMe
 }
 
 function readiness(node: string, address: VipCandidates, members: EligibleMembers): Readiness {
-  if (!members.usable.has(node)) return 'gone'
+  if (!members.usable.has(node)) return 'absent'
   if (isUnable(node, address, members)) return 'unable'
   const isReady = !interfaceStateOf(node, address, members) && isStable(node, members)
   return isReady ? 'ready' : 'holdDown'
