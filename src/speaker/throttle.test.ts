@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock, flushPromises } from '../../test/fakes/clock.ts'
+import { TABLE_WRITES, costOfTable } from './data-path/table-writer.ts'
 import { Throttle } from './throttle.ts'
 
 test('speaker/throttle: runs at once, then merges the triggers during the pause into one run', async () => {
@@ -46,4 +47,32 @@ test('speaker/throttle: no pause after work that takes no time, no run after clo
   slow.close()
   await clock.advance(1000)
   assert.equal(runs, 6)
+})
+
+/** Adds addresses each second beside 5,000 others. Returns the seconds of the writes. */
+async function listWrites(seconds: number, perSecond: number): Promise<number[]> {
+  const clock = new FakeClock()
+  const startedAt = clock.now()
+  const times: number[] = []
+  let added = 0
+  const write = (): void => {
+    times.push((clock.now() - startedAt) / 1000)
+    throttle.charge(costOfTable(5000, added))
+    added = 0
+  }
+  const throttle = new Throttle(clock, 0, write, { budget: TABLE_WRITES })
+  for (let i = 0; i < seconds; i++) {
+    added += perSecond
+    throttle.triggerSoon()
+    await clock.advance(1000)
+  }
+  return times
+}
+
+test('speaker/throttle: a large table is written less often while many addresses come', async () => {
+  assert.deepEqual(await listWrites(60, 20), [0, 1, 45])
+})
+
+test('speaker/throttle: ten new addresses wait for nothing, also in a large table', async () => {
+  assert.deepEqual(await listWrites(10, 1), [0, 1, 2, 3, 4, 5, 6, 7, 8, 9])
 })

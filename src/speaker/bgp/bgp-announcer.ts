@@ -100,12 +100,9 @@ export class BgpAnnouncer {
     this.#options = options
     this.#outputs = outputs
     this.#startsAt = clock.now() + options.startDelayMs
-    this.#throttle = new Throttle(
-      clock,
-      REST_FACTOR,
-      () => runInSlices(clock, this.#reconcile()),
-      MAX_PAUSE_MS,
-    )
+    this.#throttle = new Throttle(clock, REST_FACTOR, () => runInSlices(clock, this.#reconcile()), {
+      maxPauseMs: MAX_PAUSE_MS,
+    })
     this.#timer = new DeadlineTimer(clock, () => this.#throttle.trigger())
     this.#services = new AnnouncedServices(options.self)
     const onChange = () => {

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { renewIngressAddresses } from '../../core/data-path/all-nodes-rules.ts'
 import { buildMovedConnections } from '../../core/data-path/moved-connections.ts'
-import { TABLE_WRITES } from '../update-budget.ts'
+import { TABLE_WRITES } from './table-writer.ts'
 import { ADDRESSES, VIP, dead, setUp, silent } from '../../../test/fakes/forwarding-client.ts'
 
 test('speaker/forwarding-client: the route to the owner is there before this node takes the address', async () => {

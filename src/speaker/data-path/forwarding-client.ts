@@ -25,10 +25,9 @@ import type { IpRange } from '../../core/net/ip-range.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { AddressOwners, DeadNodes, MemberSummary } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
-import { TABLE_WRITES, UpdateBudget } from '../update-budget.ts'
 import { ForwardingProblems } from './forwarding-problems.ts'
 import type { ForwardingProblemsDeps } from './forwarding-problems.ts'
-import { REFRESH_MS, TableWriter } from './table-writer.ts'
+import { REFRESH_MS, TABLE_WRITES, TableWriter } from './table-writer.ts'
 import type { Shares } from './table-writer.ts'
 
 /** The delay doubles after each failure. */
@@ -55,7 +54,6 @@ type Requests = Pick<StepInputs, 'requested' | 'weighted'>
 export class ForwardingClient {
   readonly #deps: ForwardingClientDeps
   readonly #updates: Throttle
-  readonly #budget: UpdateBudget
   readonly #timer: DeadlineTimer
   readonly #startedAt: number
   readonly #records: AddressRecords
@@ -91,9 +89,8 @@ export class ForwardingClient {
     this.#problems = new ForwardingProblems(deps, this.#tested)
     this.#neighbors = new NeighborNodes(deps.nodes)
     // One request at a time, without a pause.
-    this.#updates = new Throttle(deps.clock, 0, () => this.#update())
-    this.#budget = new UpdateBudget(deps.clock, TABLE_WRITES, () => this.#updates.trigger())
-    this.#writer = new TableWriter((table) => deps.setTable(table), this.#budget)
+    this.#updates = new Throttle(deps.clock, 0, () => this.#update(), { budget: TABLE_WRITES })
+    this.#writer = new TableWriter((table) => deps.setTable(table), this.#updates)
     this.#timer = new DeadlineTimer(deps.clock, () => this.#updates.trigger())
   }
 
@@ -108,7 +105,7 @@ export class ForwardingClient {
       else this.#records.setOwner(ip, owner, now)
     }
     if (isUrgent) this.#updates.trigger()
-    else this.#budget.updateSoon()
+    else this.#updates.triggerSoon()
   }
 
   findPreviousOwners(ip: string): string[] {
@@ -122,7 +119,7 @@ export class ForwardingClient {
     this.#records.addPreviousOwners(ip, nodes, this.#deps.clock.now())
     if (isDeepStrictEqual(before, this.findPreviousOwners(ip))) return
     if (this.#records.isOwn(ip)) this.#updates.trigger()
-    else this.#budget.updateSoon()
+    else this.#updates.triggerSoon()
   }
 
   /** Takes all addresses that all nodes should serve. `requested`: also those without a ready pod, the oldest first. */
@@ -132,7 +129,7 @@ export class ForwardingClient {
   ): void {
     const requests = { requested, weighted: addresses }
     // This is also called for each change of another Service, or of the addresses of a node.
-    if (isDeepStrictEqual(requests, this.#requests)) return this.#budget.updateSoon()
+    if (isDeepStrictEqual(requests, this.#requests)) return this.#updates.triggerSoon()
     this.#requests = requests
     this.#updates.trigger()
   }
@@ -140,7 +137,7 @@ export class ForwardingClient {
   /** Takes the addresses whose UDP flows are not forwarded. */
   setWithoutUdp(ips: ReadonlySet<string>): void {
     this.#withoutUdp = ips
-    this.#budget.updateSoon()
+    this.#updates.triggerSoon()
   }
 
   setDeadNodes({ nodes }: DeadNodes): void {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { sendOwnAddresses } from './own-address-client.ts'
-import { TABLE_WRITES } from '../update-budget.ts'
+import { TABLE_WRITES } from './table-writer.ts'
 
 test('speaker/own-address-client: sends changes at once unless many can wait, and all again before they expire', async () => {
   const clock = new FakeClock()

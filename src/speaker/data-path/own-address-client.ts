@@ -10,7 +10,7 @@ import type { OwnAddresses } from '../../core/data-path/own-addresses.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import { Throttle } from '../throttle.ts'
-import { TABLE_WRITES, UpdateBudget, costOfTable } from '../update-budget.ts'
+import { TABLE_WRITES, costOfTable } from './table-writer.ts'
 
 const REFRESH_MS = (OWN_LIFETIME_S * 1000) / 3
 /** The container may start later than the speaker. */
@@ -48,7 +48,7 @@ export function sendOwnAddresses(
     // A refresh must not make the next change wait.
     if (!isDeepStrictEqual(addresses, tried)) {
       const added = addresses.addresses.length - (tried ?? addresses).addresses.length
-      budget.count(costOfTable(deps.countServices?.() ?? 0, added))
+      updates.charge(costOfTable(deps.countServices?.() ?? 0, added))
     }
     tried = addresses
     try {
@@ -60,11 +60,13 @@ export function sendOwnAddresses(
       onResult(error)
     }
   }
-  const updates = new Throttle(clock, REST_FACTOR, update, MAX_REST_MS)
+  const updates = new Throttle(clock, REST_FACTOR, update, {
+    maxPauseMs: MAX_REST_MS,
+    budget: TABLE_WRITES,
+  })
   const timer = new DeadlineTimer(clock, () => {
     sent = undefined
     updates.trigger()
   })
-  const budget = new UpdateBudget(clock, TABLE_WRITES, () => updates.trigger())
-  return (change) => (change?.canWait ? budget.updateSoon() : updates.trigger())
+  return (change) => (change?.canWait ? updates.triggerSoon() : updates.trigger())
 }

@@ -2,29 +2,38 @@
 import { isDeepStrictEqual } from 'node:util'
 import { ALL_NODES_LIFETIME_S } from '../../core/data-path/all-nodes-rules.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
-import { costOfTable } from '../update-budget.ts'
-import type { UpdateBudget } from '../update-budget.ts'
+import type { Throttle } from '../throttle.ts'
 
 /** The table is written several times before it expires. A write also ends the forwarding of UDP. */
 export const REFRESH_MS = 60_000
 /** An equal table is not written again so soon: each write starts programs. */
 const MIN_REWRITE_MS = 10_000
 
+/** Each write to the connection filter replaces a whole table. */
+export const TABLE_WRITES = { intervalMs: 5000, burst: 10 }
+
+/**
+ * A large table is written less often, since each write takes longer. But a write costs at most one
+ * update for each address by which the table grows or shrinks: a few Services must not make all others wait.
+ */
+export const costOfTable = (addresses: number, added: number): number =>
+  Math.max(1, Math.min(addresses / 500, Math.abs(added), TABLE_WRITES.burst - 1))
+
 /** Number of buckets of each node, by address that all nodes serve. */
 export type Shares = ReadonlyMap<string, ReadonlyMap<string, number>>
 
 export class TableWriter {
   readonly #send: (table: ForwardingTable) => Promise<void>
-  readonly #budget: UpdateBudget
+  readonly #throttle: Throttle
   /** Undefined during a write, and after one has failed. */
   #inKernel: ForwardingTable | undefined
   /** Shares and time of the last table that the kernel has accepted. */
   #shares: Shares = new Map()
   #writtenAt = -Infinity
 
-  constructor(send: (table: ForwardingTable) => Promise<void>, budget: UpdateBudget) {
+  constructor(send: (table: ForwardingTable) => Promise<void>, throttle: Throttle) {
     this.#send = send
-    this.#budget = budget
+    this.#throttle = throttle
   }
 
   get refreshAt(): number {
@@ -43,7 +52,7 @@ export class TableWriter {
     const { length } = table.routes
     const added = length - (this.#inKernel ?? table).routes.length
     this.#inKernel = undefined
-    if (!isRefresh) this.#budget.count(costOfTable(length, added))
+    if (!isRefresh) this.#throttle.charge(costOfTable(length, added))
     await this.#send(table)
     this.#inKernel = table
     this.#shares = shares
