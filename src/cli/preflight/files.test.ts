@@ -62,7 +62,7 @@ test('preflight -f: reports all problems at once, with file and line', async () 
     apiVersion: 'metallb.io/v1beta2',
     kind: 'BGPPeer',
     metadata: { name: 'a' },
-    spec: { myASN: '1' },
+    spec: { myASN: '1', peerASN: 1, peerAddress: '10.1.0.1' },
   }
   const { exit, text, places } = await check({
     'a.yaml': WRONG_POOL + service('web', '10.0.0'),
@@ -115,4 +115,47 @@ test('preflight -f: a broken link is one problem among the others', async () => 
   writeFileSync(join(folder, 'b.yaml'), WRONG_POOL)
   const places = (await checkFiles([folder])).map(({ name }) => name.replace(`${folder}/`, ''))
   assert.deepEqual(places, ['files', 'a.yaml:1', 'b.yaml:9', 'b.yaml:10'])
+})
+
+test('preflight -f: an anchor that contains itself is one problem among the others', async () => {
+  const { text, places } = await check({
+    'a.yaml': `${POOL.replace('spec:', 'spec: &a')}    - *a\n---\n${WRONG_POOL}`,
+  })
+  assert.deepEqual(places, ['ERROR a.yaml:9', 'ERROR a.yaml:19', 'ERROR a.yaml:20'])
+  assert.match(text, /spec.addresses\[1\]: the anchor contains itself/)
+})
+
+test('preflight -f: a wrong type hides no other error of its pool', async () => {
+  const pool = POOL.replace('first', 'second').replace('labels:', 'labels: { rack: 1 }')
+  const { text, places } = await check({
+    'a.yaml': POOL,
+    'b.yaml': `${pool}    - 5\n    - 10.0.1.0/33\n  autoAssign: 'no'\n`,
+  })
+  assert.deepEqual(
+    places,
+    [5, 7, 9, 10, 11].map((it) => `ERROR b.yaml:${it}`),
+    text,
+  )
+  assert.match(text, /overlaps/)
+})
+
+test('preflight -f: a wrong type in a peer neither hides nor causes other errors', async () => {
+  const peer = (name: string, spec: object) =>
+    JSON.stringify({
+      apiVersion: 'metallb.io/v1beta2',
+      kind: 'BGPPeer',
+      metadata: { name },
+      spec: { myASN: 1, peerASN: 2, peerAddress: '10.1.0.1', ...spec },
+    })
+  const { text } = await check({
+    'a.json': peer('a', {}),
+    'b.json': peer('b', {
+      myASN: '1',
+      peerASN: '2',
+      ebgpMultiHop: true,
+      nodeSelectors: { rack: 'b' },
+      routerID: 'x',
+    }),
+  })
+  assert.deepEqual(text.match(/(?<=spec\.)\w+/g), ['myASN', 'nodeSelectors', 'peerASN', 'routerID'])
 })

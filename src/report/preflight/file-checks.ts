@@ -2,20 +2,18 @@
 import * as z from 'zod'
 import { findMissingPools } from '../../core/admission/advertisement-warnings.ts'
 import { findWarnings } from '../../core/admission/admit.ts'
-import { convertBgpPeer } from '../../core/admission/convert.ts'
 import { findJoinedNames } from '../../core/admission/joined-names.ts'
 import { annotationPath } from '../../core/config/annotation-problems.ts'
 import { canonicalJson } from '../../core/config/config-problem.ts'
 import { GROUP } from '../../core/config/crd/build-crd.ts'
 import { parseService } from '../../core/config/kubernetes-objects.ts'
 import type { Service } from '../../core/config/model.ts'
-import { parseConfig } from '../../core/config/parse/config.ts'
-import { nameOf } from '../../core/config/parse/object.ts'
 import { parseAddressRequest } from '../../core/ipam/address-request.ts'
 import type { NamedFinding } from '../findings.ts'
 import { rebuildAllocator, simulateAllAllocations } from '../snapshot/allocator.ts'
 import { buildSnapshot } from '../snapshot/snapshot.ts'
-import { completeService, dropNulls, findTypeProblems } from './written-object.ts'
+import { findConfigProblems, idOf } from './config-problems.ts'
+import { completeService, dropNulls, findCycle, findTypeProblems } from './written-object.ts'
 import type { FieldProblem } from './written-object.ts'
 
 export interface WrittenObject {
@@ -41,14 +39,12 @@ export const isChecked = ({ object }: WrittenObject): boolean =>
   /^(IPAddressPool|L2Advertisement)$/.test(object.kind ?? '') ||
   (object.apiVersion?.split('/')[0] === GROUP && object.kind !== 'MetalLB')
 
-const idOf = ({ object }: WrittenObject): string => `${object.kind ?? '?'}/${nameOf(object) ?? '?'}`
-
 function toFinding(
   status: 'error' | 'warning',
   written: WrittenObject,
   { path, message }: FieldProblem,
 ): FileFinding {
-  const [file, line, object] = [written.file, written.lineOf(path), idOf(written)]
+  const [file, line, object] = [written.file, written.lineOf(path), idOf(written.object)]
   const text = `${object}${path && ` ${path}`}: ${message}`
   return { name: `${file}:${line}`, status, text, object, file, line }
 }
@@ -61,17 +57,26 @@ function toProblem(text: string): FieldProblem {
 
 /** `objects`: those for which `isChecked` is true. */
 export function checkWrittenObjects(objects: readonly WrittenObject[]): FileFinding[] {
-  const all = objects.map((it) => ({ ...it, object: dropNulls(it.object) }))
+  const cycles: FileFinding[] = []
+  const all: WrittenObject[] = []
+  for (const it of objects) {
+    const cycle = findCycle(it.object)
+    if (cycle) cycles.push(toFinding('error', it, cycle))
+    else all.push({ ...it, object: dropNulls(it.object) })
+  }
   const { services = [], config = [] } = Object.groupBy(all, ({ object }) =>
     object.kind === 'Service' ? 'services' : 'config',
   )
   // As with `kubectl apply`, the last one counts.
-  const byId = new Map(config.map((it) => [idOf(it), it]))
-  const pools = objectsOf([...byId.values()], 'IPAddressPool')
+  const byId = new Map(config.map((it) => [idOf(it.object), it]))
+  const pools = [...byId.values()].flatMap(({ object }) =>
+    object.kind === 'IPAddressPool' ? object : [],
+  )
   return [
+    ...cycles,
     ...checkTogether([...byId.values()]),
     ...config.flatMap((it) => {
-      const last = byId.get(idOf(it)) ?? it
+      const last = byId.get(idOf(it.object)) ?? it
       const isReplaced = canonicalJson(last.object) !== canonicalJson(it.object)
       const errors = [
         ...findTypeProblems(it.object),
@@ -96,25 +101,9 @@ export function checkWrittenObjects(objects: readonly WrittenObject[]): FileFind
   ]
 }
 
-const objectsOf = (all: readonly WrittenObject[], kind: string): object[] =>
-  all.map(({ object }) => object).filter((it) => it.kind === kind)
-
 function checkTogether(all: readonly WrittenObject[]): FileFinding[] {
-  const parsed = parseConfig({
-    pools: objectsOf(all, 'IPAddressPool'),
-    l2Advertisements: objectsOf(all, 'L2Advertisement'),
-    bgpAdvertisements: objectsOf(all, 'BGPAdvertisement'),
-    bgpPeers: objectsOf(all, 'BGPPeer').map((peer) => {
-      const converted = convertBgpPeer(peer, `${GROUP}/v1beta2`)
-      return converted.ok ? converted.object : peer
-    }),
-    bfdProfiles: objectsOf(all, 'BFDProfile'),
-    communities: objectsOf(all, 'Community'),
-    // Objects with node selectors may be for different nodes.
-    nodes: [{}],
-  })
-  const byId = Map.groupBy(all, idOf)
-  return (parsed.ok ? parsed.conflicts : parsed.problems).flatMap((problem) => {
+  const byId = Map.groupBy(all, ({ object }) => idOf(object))
+  return findConfigProblems(all.map(({ object }) => object)).flatMap((problem) => {
     const isReference = problem.transient && /^spec\.(bfdProfile|communities)/.test(problem.path)
     return (byId.get(problem.object) ?? []).map((it) =>
       toFinding(isReference ? 'warning' : 'error', it, problem),

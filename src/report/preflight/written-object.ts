@@ -117,3 +117,19 @@ export function dropNulls<T>(value: T): T {
   const entries = Object.entries(value).filter(([, part]) => part !== null)
   return Object.fromEntries(entries.map(([key, part]) => [key, dropNulls(part)])) as T
 }
+
+/** Finds a YAML alias within its own anchor. No other check would end on such an object. */
+export function findCycle(
+  value: unknown,
+  path: readonly PropertyKey[] = [],
+  parents: readonly unknown[] = [],
+): FieldProblem | undefined {
+  if (typeof value !== 'object' || value === null) return undefined
+  if (parents.includes(value))
+    return { path: formatPath(path), message: 'the anchor contains itself: replace this alias' }
+  for (const [key, part] of Array.isArray(value) ? value.entries() : Object.entries(value)) {
+    const cycle = findCycle(part, [...path, key], [...parents, value])
+    if (cycle) return cycle
+  }
+  return undefined
+}

@@ -1,0 +1,83 @@
+/** Finds all problems of objects of metallb.io. The parser alone skips the further checks of an object that violates its schema. */
+import * as z from 'zod'
+import { convertBgpPeer } from '../../core/admission/convert.ts'
+import { formatPath, formatProblem } from '../../core/config/config-problem.ts'
+import type { ConfigProblem } from '../../core/config/config-problem.ts'
+import { GROUP } from '../../core/config/crd/build-crd.ts'
+import { CUSTOM_RESOURCES } from '../../core/config/crd/custom-resources.ts'
+import { metadata } from '../../core/config/crd/schema.ts'
+import { parseConfig } from '../../core/config/parse/config.ts'
+import { nameOf, trimSpec } from '../../core/config/parse/object.ts'
+
+interface ConfigObject {
+  readonly kind?: string
+}
+
+export const idOf = (object: ConfigObject): string =>
+  `${object.kind ?? '?'}/${nameOf(object) ?? '?'}`
+
+export function findConfigProblems(written: readonly ConfigObject[]): ConfigProblem[] {
+  const objects = written.map((it) => {
+    const converted = it.kind === 'BGPPeer' && convertBgpPeer(it, `${GROUP}/v1beta2`)
+    return converted && converted.ok ? converted.object : it
+  })
+  const cleared = objects.map(clearInvalidFields)
+  const places = cleared.flatMap(({ object, paths }) => paths.map((it) => `${idOf(object)} ${it}.`))
+  const further = [
+    ...parse(cleared.map(({ object }) => object).filter(({ kind }) => kind === 'IPAddressPool')),
+    // Each object alone: without its selectors, it would seem to conflict with others.
+    ...cleared.flatMap(({ object }) => parse([object])).filter(({ transient }) => !transient),
+  ].filter(({ object, path }) => !places.some((it) => `${object} ${path}.`.startsWith(it)))
+  return [...new Map([...parse(objects), ...further].map((it) => [formatProblem(it), it])).values()]
+}
+
+function parse(objects: readonly ConfigObject[]): readonly ConfigProblem[] {
+  const ofKind = (kind: string) => objects.filter((it) => it.kind === kind)
+  const parsed = parseConfig({
+    pools: ofKind('IPAddressPool'),
+    l2Advertisements: ofKind('L2Advertisement'),
+    bgpAdvertisements: ofKind('BGPAdvertisement'),
+    bgpPeers: ofKind('BGPPeer'),
+    bfdProfiles: ofKind('BFDProfile'),
+    communities: ofKind('Community'),
+    // Objects with node selectors may be for different nodes.
+    nodes: [{}],
+  })
+  return parsed.ok ? parsed.conflicts : parsed.problems
+}
+
+/** The only required number is `myASN`. This one is reserved (RFC 7300), so it differs from that of the peer. */
+const RESERVED_ASN = 65_535
+const PLACEHOLDERS: Readonly<Record<string, unknown>> = {
+  string: '',
+  number: RESERVED_ASN,
+  array: [],
+  object: {},
+}
+
+/** Removes each field that violates the schema. Required fields get a placeholder, as do entries of lists, whose indexes must stay. */
+function clearInvalidFields(written: ConfigObject): { object: ConfigObject; paths: string[] } {
+  const spec = CUSTOM_RESOURCES.find(({ kind }) => kind === written.kind)?.spec ?? z.unknown()
+  const schema = z.object({ metadata, spec: spec.optional() })
+  let object = trimSpec(written)
+  const findIssues = () => schema.safeParse(object).error?.issues ?? []
+  const paths = findIssues().map(({ path }) => {
+    const entry = path.findIndex((key) => typeof key === 'number')
+    return entry < 0 ? path : path.slice(0, entry + 1)
+  })
+  for (const path of paths) object = replaceAt(object, path, undefined)
+  for (const issue of findIssues()) {
+    if (issue.code === 'invalid_type')
+      object = replaceAt(object, issue.path, PLACEHOLDERS[issue.expected])
+  }
+  return { object: object as ConfigObject, paths: paths.map((it) => formatPath(it)) }
+}
+
+function replaceAt(value: unknown, [key, ...rest]: readonly PropertyKey[], part: unknown): unknown {
+  if (key === undefined) return part
+  const fields = (value ?? {}) as Readonly<Record<PropertyKey, unknown>>
+  const { [key]: old, ...others } = fields
+  const next = replaceAt(old, rest, part)
+  if (Array.isArray(value)) return value.with(Number(key), next)
+  return next === undefined ? others : { ...others, [key]: next }
+}
