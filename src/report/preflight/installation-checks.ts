@@ -2,6 +2,8 @@
 import * as z from 'zod'
 import { formatList } from '../../core/format-list.ts'
 import { EXCLUDE_LABEL } from '../../core/election/candidates/selected-nodes.ts'
+import { frrConfigurationName } from '../../core/frr-k8s/objects.ts'
+import type { EnvironmentObjects } from '../doctor/environment.ts'
 import { describeLowLimits } from '../doctor/resource-limits.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
 import type { Checks, Findings } from '../findings.ts'
@@ -9,7 +11,7 @@ import type { Snapshot } from '../snapshot/snapshot.ts'
 import { findLostSettings, findOwnExclusions } from './carried-settings.ts'
 import { isOlder } from './installation.ts'
 import type { Installation } from './installation.ts'
-import { MIN_VERSION } from './plan.ts'
+import { MIN_VERSION, removesFrrK8s } from './plan.ts'
 import { plainMetricsPort } from './program.ts'
 
 export const checkInstallation = (installation: Installation, snapshot: Snapshot): Checks => ({
@@ -96,6 +98,24 @@ function checkFrr({ mode, version }: Installation, { bgp, config }: Snapshot): F
     `the speakers replace FRR: ${differences.join('; ')}`,
     'see docs/migration.md#metallb-with-frr, and migrate node by node',
   )
+}
+
+/** frr-k8s can have sessions without any BGPPeer. */
+export function checkBundledFrrK8s(
+  installation: Installation,
+  { nodes }: Snapshot,
+  { frrConfigurations }: EnvironmentObjects,
+): Findings {
+  if (!removesFrrK8s(installation)) return undefined
+  const loss = `${installation.tool} would remove frr-k8s, and with it the BGP sessions of your own FRRConfigurations`
+  const remedy =
+    'install frr-k8s apart from MetalLB in a maintenance window, and save these objects first; or delete them if they are unused'
+  if (frrConfigurations.unavailable !== undefined)
+    return warning(`${loss}, if you have any: ${frrConfigurations.unavailable}`, remedy)
+  const ofSpeakers = new Set(nodes.map(({ name }) => frrConfigurationName(name)))
+  const own = frrConfigurations.value.filter(({ name }) => !ofSpeakers.has(name))
+  if (own.length === 0) return undefined
+  return error(`${loss}: ${formatList(own.map((it) => `${it.namespace}/${it.name}`))}`, remedy)
 }
 
 function checkLimits({ controller, speaker, helmRelease }: Installation): Findings {

@@ -68,9 +68,11 @@ export function describeInstallation(objects: InstallationObjects) {
     isFromChart: instance !== undefined,
     /** False is not certain: a parent chart need not leave a trace. */
     hasParentChart: hasPools || isParentChart(objects.helmRelease?.value, chart),
-    /** True if the tool would remove frr-k8s with MetalLB's chart. */
-    includesFrrK8s: workloads.some(
-      (it) => it.name.endsWith('frr-k8s') && it.labels['app.kubernetes.io/instance'] === instance,
+    /** True if frr-k8s came with MetalLB's chart or manifest. */
+    includesFrrK8s: workloads.some((it) =>
+      instance === undefined
+        ? it.name === 'frr-k8s-daemon'
+        : it.name.endsWith('frr-k8s') && it.labels['app.kubernetes.io/instance'] === instance,
     ),
     operator: workloads.find(({ name }) => name === 'metallb-operator-controller-manager'),
     hasGossip:

@@ -19,6 +19,9 @@ const NO_WAY = 'no safe way is known'
 const hasManifestNames = ({ name, component, selector }: Program): boolean =>
   name === component && canonicalJson(selector) === canonicalJson({ app: 'metallb', component })
 
+export const removesFrrK8s = ({ includesFrrK8s, isFromChart, tool }: Installation): boolean =>
+  includesFrrK8s && (isFromChart || (tool !== 'kubectl' && tool !== 'metallb-operator'))
+
 export function findObstacle(
   installation: Installation,
   { hasPeers, hasAddressPools }: Readonly<Record<'hasPeers' | 'hasAddressPools', boolean>>,
@@ -46,8 +49,7 @@ export function findObstacle(
     const reason = helmRelease.unavailable ?? 'it does not exist in this cluster'
     return error(`the steps depend on the HelmRelease: ${reason}`, 'see docs/migration.md#flux')
   }
-  const isPruned = isFromChart || (tool !== 'kubectl' && tool !== 'metallb-operator')
-  if (hasPeers && installation.includesFrrK8s && isPruned) {
+  if (hasPeers && removesFrrK8s(installation)) {
     return error(
       `${NO_WAY}: ${tool} would remove frr-k8s, and with it the BGP sessions of all nodes at once`,
       'see docs/migration.md#metallb-with-frr, and switch in a maintenance window',

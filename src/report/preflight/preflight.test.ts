@@ -5,6 +5,7 @@ import { metallbWorkload } from '../../../test/fakes/metallb-workloads.ts'
 import type { WorkloadChanges } from '../../../test/fakes/metallb-workloads.ts'
 import { healthy, healthyObjects, service } from '../../../test/fakes/snapshot.ts'
 import type { Obj } from '../../../test/fakes/snapshot.ts'
+import type { EnvironmentObjects } from '../doctor/environment.ts'
 import { renderText } from '../text/text.ts'
 import { describeInstallation, parseHelmRelease } from './installation.ts'
 import type { InstallationObjects } from './installation.ts'
@@ -16,9 +17,17 @@ interface Case extends WorkloadChanges {
   readonly parts?: { readonly services?: readonly Obj[]; readonly bgpPeers?: readonly Obj[] }
   readonly kernelVersion?: string
   readonly proxyMode?: string
+  readonly frr?: EnvironmentObjects['frrConfigurations']
 }
 
-function run({ others, parts, kernelVersion = '6.1.0', proxyMode = '', ...changes }: Case = {}) {
+function run({
+  others,
+  parts,
+  frr,
+  kernelVersion = '6.1.0',
+  proxyMode = '',
+  ...changes
+}: Case = {}) {
   const [controller, speaker] = (['controller', 'speaker'] as const).map((it) =>
     parseProgram(it, metallbWorkload(it, changes)),
   )
@@ -42,7 +51,7 @@ function run({ others, parts, kernelVersion = '6.1.0', proxyMode = '', ...change
       webhooks: none,
       mutatingWebhooks: none,
       pluginObjects: none,
-      frrConfigurations: none,
+      frrConfigurations: frr ?? none,
       legacyConfig: absent,
       ciliumConfig: absent,
     },
@@ -158,6 +167,31 @@ test('preflight: neither another cluster nor a repeated step replaces the object
 const frrK8s = {
   metadata: { name: 'metallb-frr-k8s', labels: { 'app.kubernetes.io/instance': 'metallb' } },
 }
+
+test("preflight: reports the user's own FRRConfigurations if the steps remove frr-k8s", () => {
+  const chart = { ...HELM, others: { workloads: [frrK8s] } }
+  const manifest = {
+    others: {
+      workloads: [
+        {
+          metadata: { name: 'frr-k8s-daemon', labels: { 'app.kubernetes.io/instance': 'frr-k8s' } },
+        },
+      ],
+    },
+  }
+  const named = (name: string) => ({ value: [{ name, namespace: 'lb', labels: {} }] })
+  const frr = named('metallb-uplink')
+  assert.match(run({ ...chart, frr }).text, /ERROR +frr-k8s .*lb\/metallb-uplink[^]*Not ready/)
+  for (const [given, failed] of [
+    [{ ...chart, frr: named('metallb-w1') }, []],
+    [{ ...chart, frr: { unavailable: 'no permission' } }, ['warning frr-k8s']],
+    [{ ...HELM, frr }, []],
+    [{ ...manifest, frr }, []],
+    [{ ...manifest, ...ARGO, frr }, ['error frr-k8s']],
+  ] as const) {
+    assert.deepEqual(run(given).failed, failed)
+  }
+})
 
 for (const [given, reason] of [
   [{ tag: 'v0.12.1' }, /convert metallb/],

@@ -12,7 +12,12 @@ import type { Snapshot } from '../snapshot/snapshot.ts'
 import { isMetallbImage } from '../doctor/other-load-balancers.ts'
 import { code, heading, paragraph } from '../text/text.ts'
 import type { StyledText } from '../text/text.ts'
-import { checkInstallation, checkKernels, findOldKernels } from './installation-checks.ts'
+import {
+  checkBundledFrrK8s,
+  checkInstallation,
+  checkKernels,
+  findOldKernels,
+} from './installation-checks.ts'
 import type { Installation } from './installation.ts'
 import {
   checkObjects,
@@ -68,6 +73,7 @@ export function runPreflight(input: PreflightInput): PreflightReport {
     addresses: checkServices(services),
     'BGP sessions': checkSessions(snapshot, nodes),
     ...checkInstallation(installation, snapshot),
+    'frr-k8s': checkBundledFrrK8s(installation, snapshot, environment),
     Kubernetes: checkKubernetesVersion(environment),
     kernels: checkKernels(oldKernels),
     'kube-proxy': checkKubeProxy(environment, new SnapshotIndex(snapshot)),
