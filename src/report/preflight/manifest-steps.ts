@@ -24,10 +24,15 @@ function prepare(context: PlanContext): Step[] {
     context,
     'replace manifests/connection-forwarding by manifests/patient',
   )
+  const { namespace } = context.installation
+  const folder =
+    namespace === 'metallb-system'
+      ? ''
+      : ` Use the folder, not a single file such as bellwether-full.yaml: only then do all admission policies follow the namespace ${namespace}.`
   return [
     nameImage(context),
     step(
-      `Write the manifests, with your settings of MetalLB.${option}`,
+      `Write the manifests, with your settings of MetalLB.${folder}${option}`,
       'cp -R manifests switch/',
       ...Object.entries(files).flatMap(([name, content]) => writeFile(context, name, content)),
     ),

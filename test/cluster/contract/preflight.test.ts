@@ -102,6 +102,11 @@ test('preflight: the steps keep the settings, and the way back leaves nothing th
   const before = await uids()
 
   await runSteps(steps)
+  assert.match(out, /Use the folder, not a single file/)
+  assert.equal(
+    await get('validatingadmissionpolicybinding', '-o', 'jsonpath={..matchLabels.*}'),
+    'lb',
+  )
   const speaker = parseProgram('speaker', JSON.parse(await get('daemonset/speaker', '-o', 'json')))
   assert.ok(speaker?.isBellwether)
   assert.deepEqual(speaker.main.args, ['--log-level=info', '--port=7472', '--metrics-secure=false'])
