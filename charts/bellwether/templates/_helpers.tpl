@@ -131,7 +131,7 @@ can have any keys.
 {{- $values := (get $root.Values $name).image -}}
 {{- $repository := $values.repository | default $shared.repository -}}
 {{- /* A published chart knows its image. A release of an earlier chart without this value goes on. */ -}}
-{{- $ofMetallb := include "bellwether.metallbImage" $root -}}
+{{- $ofMetallb := include "bellwether.metallbImages" $root -}}
 {{- if and (not $repository) (or (and $root.Release.IsUpgrade (not $ofMetallb)) (not (hasPrefix "localhost/" $plain))) }}{{ $repository = $plain }}{{ end -}}
 {{- if not $repository -}}
 {{- fail (printf "the %s has no image: set image.repository to the one that you built, such as registry.example.com/bellwether, or to %s if you copied it to each node" $name $plain) -}}
@@ -139,7 +139,7 @@ can have any keys.
 {{- if regexMatch "metallb/(controller|speaker)$" $repository -}}
 {{- fail (printf "image.repository: expected an image of Bellwether, got MetalLB's %s" $repository) -}}
 {{- end -}}
-{{- if and $values.tag (not $values.repository) (hasSuffix (printf ":%v" $values.tag) $ofMetallb) -}}
+{{- if and $values.tag (not $values.repository) (contains (printf ":%v " $values.tag) $ofMetallb) -}}
 {{- fail (printf "%s.image.tag: expected a tag of Bellwether, got MetalLB's %v: remove this value, and set image.tag" $name $values.tag) -}}
 {{- end -}}
 {{- $tag := trimPrefix (printf "%s:" $plain) (index . 2) -}}

@@ -1,5 +1,5 @@
 {{/*
-Returns the DaemonSet of this release that has the selector of MetalLB's chart, as JSON; {} if there is none, or if Helm only renders.
+Returns the DaemonSets of this release that have the selector of MetalLB's chart, by name, as JSON; {} if there is none, or if Helm only renders.
 */}}
 {{- define "bellwether.runningSpeakers" -}}
 {{- $found := dict -}}
@@ -7,7 +7,7 @@ Returns the DaemonSet of this release that has the selector of MetalLB's chart, 
 {{- range (lookup "apps/v1" "DaemonSet" .Release.Namespace "").items -}}
 {{- $release := dig "metadata" "annotations" "meta.helm.sh/release-name" "" . -}}
 {{- $component := dig "spec" "selector" "matchLabels" "app.kubernetes.io/component" "" . -}}
-{{- if and (eq $release $.Release.Name) (eq $component "speaker") -}}{{- $found = . -}}{{- end -}}
+{{- if and (eq $release $.Release.Name) (eq $component "speaker") -}}{{- $_ := set $found .metadata.name . -}}{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- toJson $found -}}
@@ -17,20 +17,27 @@ Returns the DaemonSet of this release that has the selector of MetalLB's chart, 
 {{- define "bellwether.keepSpeakers" -}}
 {{- $root := index . 0 -}}
 {{- $new := index . 1 -}}
-{{- with fromJson (include "bellwether.runningSpeakers" $root) -}}
-{{- if not $root.Values.metallbNames -}}
-{{- fail (printf "this upgrade would delete the DaemonSet %s with all speakers: set metallbNames=true. In a parent chart, also give the dependency `alias: metallb`" .metadata.name) -}}
+{{- $running := fromJson (include "bellwether.runningSpeakers" $root) -}}
+{{- range $running -}}
+{{- if and (hasKey $running $new.metadata.name) (ne .metadata.name $new.metadata.name) -}}
+{{- /* A parent chart may render the other DaemonSet itself. */ -}}
+{{- if not (or (contains "/charts/" $root.Template.BasePath) (eq (get .metadata.annotations "helm.sh/resource-policy") "keep")) -}}
+{{- fail (printf "this upgrade would delete the DaemonSet %s, since this chart has only %s: delete it first, or annotate it with helm.sh/resource-policy=keep" .metadata.name $new.metadata.name) -}}
 {{- end -}}
-{{- if or (ne .metadata.name $new.metadata.name) (ne (toJson .spec.selector) (toJson $new.spec.selector)) -}}
+{{- else if not $root.Values.metallbNames -}}
+{{- fail (printf "this upgrade would delete the DaemonSet %s with all speakers: set metallbNames=true. In a parent chart, also give the dependency `alias: metallb`" .metadata.name) -}}
+{{- else if or (ne .metadata.name $new.metadata.name) (ne (toJson .spec.selector) (toJson $new.spec.selector)) -}}
 {{- fail (printf "this upgrade would change the name or the selector of the DaemonSet %s: set fullnameOverride=%s and nameOverride=%s" .metadata.name (trimSuffix "-speaker" .metadata.name) (get .spec.selector.matchLabels "app.kubernetes.io/name")) -}}
 {{- end -}}
 {{- end -}}
 {{- end }}
 
-{{/* Returns the image of the speakers if this upgrade replaces MetalLB, else nothing. */}}
-{{- define "bellwether.metallbImage" -}}
-{{- range dig "spec" "template" "spec" "containers" list (fromJson (include "bellwether.runningSpeakers" .)) -}}
-{{- if and (hasSuffix "speaker" .name) (not (contains "speaker.js" (toJson .command))) -}}{{- .image -}}{{- end -}}
+{{/* Returns the images of MetalLB's speakers in this release, each followed by a space. */}}
+{{- define "bellwether.metallbImages" -}}
+{{- range fromJson (include "bellwether.runningSpeakers" .) -}}
+{{- range .spec.template.spec.containers -}}
+{{- if and (hasSuffix "speaker" .name) (not (contains "speaker.js" (toJson .command))) -}}{{- printf "%s " .image -}}{{- end -}}
+{{- end -}}
 {{- end -}}
 {{- end }}
 

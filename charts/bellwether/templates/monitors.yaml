@@ -33,7 +33,12 @@
 {{- range $text := regexSplit "(?m)^---\n" (include "bellwether.text" (list $ "rbac.yaml")) -1 }}
 {{- $object := fromYaml $text }}
 {{- range $object.subjects }}{{- $_ := set . "name" $name }}{{- $_ := set . "namespace" $namespace }}{{- end }}
+{{- /* Earlier charts left these roles to the users of podMonitor, and Helm refuses an object that the release does not own. */}}
+{{- $existing := lookup $object.apiVersion $object.kind ($object.metadata.namespace | default "") $object.metadata.name }}
+{{- $release := dig "metadata" "annotations" "meta.helm.sh/release-name" "" $existing }}
+{{- if or $prometheus.serviceMonitor.enabled (not $existing) (eq $release $.Release.Name) }}
 ---
 {{ toYaml $object }}
+{{- end }}
 {{- end }}
 {{- end }}

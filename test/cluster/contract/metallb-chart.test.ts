@@ -10,6 +10,7 @@ import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { parseAllDocuments } from 'yaml'
 import { CHART, helmBinary } from '../../../tools/host/helm.ts'
+import { metallbWorkload } from '../../fakes/metallb-workloads.ts'
 import { RELEASE, writeMetallbChart } from '../../support/lab/metallb/chart.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { ApiServer } from './api-server.ts'
@@ -202,12 +203,29 @@ async function assertRefusals(): Promise<void> {
   const parent = join(folder, 'parent')
   cpSync(join(VALUES, '../parent-chart'), parent, { recursive: true })
   cpSync(CHART, join(parent, 'charts/bellwether'), { recursive: true })
+  const valid = 'metallbNames=true,image.repository=a/b'
+  // The API server lists it before metallb-speaker.
+  const metadata = {
+    name: 'edge-speaker',
+    namespace: NAMESPACE,
+    annotations: { 'meta.helm.sh/release-name': RELEASE },
+  }
+  await api.apply(metallbWorkload('speaker', { instance: 'edge', metadata }))
   await release('upgrade', RELEASE, parent, '--dry-run=server')
+  await assert.rejects(
+    release('upgrade', RELEASE, CHART, '--set', valid),
+    /would delete the DaemonSet edge-speaker/,
+  )
+  await api.kubectl('-n', NAMESPACE, 'annotate', 'ds/edge-speaker', 'helm.sh/resource-policy=keep')
+  await assert.rejects(
+    release('upgrade', RELEASE, CHART, '--set', `${valid},speaker.image.tag=v0.15.3`),
+    /got MetalLB's v0.15.3/,
+  )
+  await api.kubectl('-n', NAMESPACE, 'delete', 'ds/edge-speaker')
   writeFileSync(
     join(parent, 'Chart.yaml'),
     JSON.stringify({ apiVersion: 'v2', name: 'network', version: '1.0.0' }),
   )
-  const valid = 'metallbNames=true,image.repository=a/b'
   for (const [chart, values, message] of [
     [
       CHART,
@@ -279,4 +297,25 @@ test('metallb-chart: an upgrade keeps existing objects and grants the permission
   const { updateStrategy } = (await get('daemonset', 'metallb-speaker')).spec
   assert.equal(updateStrategy?.type, 'RollingUpdate')
   assert.deepEqual(await uids(), before)
+})
+
+test('metallb-chart: podMonitor omits only those roles of Prometheus that the user has applied', async () => {
+  await api.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } })
+  const apiVersion = 'rbac.authorization.k8s.io/v1'
+  const metadata = { name: 'prometheus-k8s', namespace: NAMESPACE }
+  await api.apply({ apiVersion, kind: 'Role', metadata })
+  await api.apply({
+    apiVersion,
+    kind: 'RoleBinding',
+    metadata: { ...metadata, annotations: { 'meta.helm.sh/release-name': RELEASE } },
+    roleRef: { kind: 'Role', name: 'prometheus-k8s' },
+  })
+  const values =
+    'image.repository=a/b,prometheus.podMonitor.enabled=true,prometheus.serviceAccount=a,prometheus.namespace=b'
+  const flags = ['--dry-run=server', '--kube-version=1.34', '-s', 'templates/monitors.yaml']
+  const text = await release('template', RELEASE, CHART, '--set', values, ...flags)
+  assert.deepEqual(
+    text.match(/(?<=^kind: ).*Role.*(?=\n(?:.*\n){1,4}  name: \S*prometheus-k8s)/gm),
+    ['ClusterRoleBinding', 'RoleBinding'],
+  )
 })
