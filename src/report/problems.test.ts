@@ -77,14 +77,25 @@ test('problems: a dead node is one before Kubernetes notices it', () => {
   )
   const { checks } = explain(onW3, 'web')
   assert.equal(checks.find(({ name }) => name === 'endpoints')?.fix?.object, 'Node/w3')
-  assert.match(
-    explain(healthy({ views, l2Statuses }), 'web')
-      .checks.map(({ text }) => text)
-      .join(),
-    /but no answer from w3/,
-  )
+  const working = explain(healthy({ views, l2Statuses }), 'web')
+  const find = (check: string) => working.checks.find(({ name }) => name === check)
+  assert.equal(find('candidates')?.text, '2 of 3 nodes eligible')
+  assert.equal(find('candidates')?.details?.at(-1), 'w3: does not answer')
+  assert.equal(find('speakers')?.text, 'no answer from w3; ready on w1, w2')
+  assert.deepEqual([working.advice, find('speakers')?.remark], ['repair node w3', true])
   const [harmless] = findProblems(healthy({ views, l2Statuses }))
   assert.deepEqual([harmless?.severity, harmless?.object], ['warning', 'Node/w3'])
+})
+
+test('explain: a node that is not ready is eligible only while its speaker is a live member', () => {
+  const nodes = [node('w1'), node('w2', {}, false), node('w3')]
+  const describeW2 = (members: readonly string[]) => {
+    const gossip = { members: members.map((name) => ({ name, state: 'alive' })) }
+    const { checks } = explain(healthy({ nodes, views: { w1: view('w1', { gossip }) } }), 'web')
+    return checks.find(({ name }) => name === 'candidates')?.details?.[1]
+  }
+  assert.equal(describeW2(['w1', 'w2', 'w3']), 'w2: eligible')
+  assert.equal(describeW2(['w1', 'w3']), 'w2: not ready')
 })
 
 test('problems: a failed node is one entry, without the Services that others announce', () => {

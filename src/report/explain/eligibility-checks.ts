@@ -3,6 +3,7 @@
  * labels.
  */
 import { isAdvertised as isAdvertisedByBgp } from '../../core/bgp/service-routes.ts'
+import type { NodeObject } from '../../core/cluster-objects/objects.ts'
 import type { Endpoint, L2Advertisement, Service } from '../../core/config/model.ts'
 import { explainTargetPorts } from '../../core/diagnosis/target-ports.ts'
 import { findCandidates, ineligibleNodes } from '../../core/election/candidates/eligibility.ts'
@@ -137,7 +138,7 @@ const explainMismatch = (ad: L2Advertisement, pool: string): string =>
     : `does not include pool ${pool}`
 
 export function checkCandidates(
-  { snapshot }: SnapshotIndex,
+  { snapshot, deadNodes, speakerViews }: SnapshotIndex,
   service: Service,
   election: ServiceElection,
 ): Finding {
@@ -145,11 +146,16 @@ export function checkCandidates(
   const { advertisements, reason } = election
   if (unavailable.nodes !== undefined) return unknown(unavailable.nodes)
   const ineligible = ineligibleNodes(toEligibilityInput(snapshot, service), advertisements)
-  const count = nodes.filter((node) => ineligible[node.name] === undefined).length
+  // A node that is not ready can still announce addresses, if only its kubelet has failed.
+  const isDead = ({ name, ready }: NodeObject) =>
+    ready ? deadNodes.includes(name) : speakerViews.member(name)?.state !== 'alive'
+  const count = nodes.filter((node) => ineligible[node.name] === undefined && !isDead(node)).length
   const text = `${count} of ${nodes.length} nodes eligible`
   const details = nodes.map((node) => {
     const reason = ineligible[node.name]
-    return `${node.name}: ${reason ? `${reason}: ${NOT_ANNOUNCED[reason].text}` : 'eligible'}`
+    if (reason) return `${node.name}: ${reason}: ${NOT_ANNOUNCED[reason].text}`
+    if (!isDead(node)) return `${node.name}: eligible`
+    return `${node.name}: ${node.ready ? 'does not answer' : 'not ready'}`
   })
   if (election.nodes.length > 0) return ok(text, details)
   if (reason !== 'noEligibleNode') {

@@ -7,7 +7,7 @@ import { formatIp } from '../../core/net/ip.ts'
 import { conflictRemedy, describeConflict } from '../../core/reasons/address-conflicts.ts'
 import { parseTime } from '../../core/rfc3339.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
-import { error, ok, unknown, warning } from '../findings.ts'
+import { asRemark, error, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import { describeProblem, symptomOf } from '../snapshot/network-problems.ts'
 import type { NetworkProblem } from '../snapshot/network-problems.ts'
@@ -31,10 +31,7 @@ export const checkSpeakers = perNodes((index, { nodes: candidates }): Finding =>
     (node) => !isReady(node) && (speakers.has(node) || ready.length === 0),
   )
   const [node] = notReady
-  // Kubernetes calls the pods of a dead node ready for about a minute.
-  const dead = ready.filter((it) => index.deadNodes.includes(it))
-  const exception = dead.length > 0 ? `, but no answer from ${formatList(dead)}` : ''
-  if (node === undefined) return ok(`ready on ${formatList(ready)}${exception}`)
+  if (node === undefined) return checkAnswers(index, ready)
   const details = notReady.map(
     (it) => `${it}: ${speakers.get(it)?.notReadyReason ?? 'no speaker pod'}`,
   )
@@ -43,6 +40,14 @@ export const checkSpeakers = perNodes((index, { nodes: candidates }): Finding =>
   const text = `not ready on ${formatList(notReady)}; ready on ${formatList(ready)}`
   return warning(text, fix, details)
 })
+
+/** Kubernetes calls the pods of a dead node ready for about a minute. Only a remark: the node may be back in a moment. */
+function checkAnswers({ deadNodes }: SnapshotIndex, ready: readonly string[]): Finding {
+  const dead = ready.filter((it) => deadNodes.includes(it))
+  const text = `ready on ${formatList(ready.filter((it) => !dead.includes(it))) || 'no other node'}`
+  if (dead[0] === undefined) return ok(text)
+  return asRemark(warning(`no answer from ${formatList(dead)}; ${text}`, repairNode(dead[0])))
+}
 
 export function describeElection(
   index: SnapshotIndex,
