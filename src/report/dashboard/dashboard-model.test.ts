@@ -13,6 +13,7 @@ import {
   slice,
 } from '../../../test/fakes/snapshot.ts'
 import type { Parts } from '../../../test/fakes/snapshot.ts'
+import { DEAD_NODE_REPORT } from '../../core/config/annotations.ts'
 import { NODE_NAME_LABEL } from '../../core/config/crd/configuration-state.ts'
 import { buildNodeFailureEvent } from '../../core/node-failure/action.ts'
 import { findProblems } from '../problems.ts'
@@ -150,6 +151,29 @@ test('dashboard: a problem that ends soon is never shown, but all those at the s
   assert.deepEqual(problems(model, 4000), [])
   assert.deepEqual(problems(model, 4000 + GRACE_PERIOD_MS - 1), [])
   assert.equal(problems(model, 4000 + GRACE_PERIOD_MS).length, 1)
+})
+
+test('dashboard: a dead node is back when all its monitors have withdrawn their reports', () => {
+  const model = createModel()
+  const since = '2026-01-02T03:00:00Z'
+  const takeover = { cause: 'nodeGone', from: 'w3' }
+  fill(model, { l2Statuses: [l2Status('web', 'w1', { since, takeover })] })
+  const nodes = [{ node: 'w3', cause: 'nodeGone', silentMs: 800 }]
+  const dead = {
+    [DEAD_NODE_REPORT]: JSON.stringify({ sequence: 1, aliveSpeakers: 2, allSpeakers: 3, nodes }),
+  }
+  const isReadyAfter = (name: string, annotations: object) => {
+    model.put('configurationStates', name, { metadata: { name, annotations } })
+    return model.report(Date.parse(since)).speakers.at(-1)?.speaker === 'ready'
+  }
+  assert.equal(isReadyAfter('speaker-w1', {}), false)
+  assert.equal(isReadyAfter('speaker-w1', dead), false)
+  assert.equal(isReadyAfter('speaker-w2', dead), false)
+  assert.equal(isReadyAfter('speaker-w1', {}), false)
+  assert.equal(isReadyAfter('speaker-w2', {}), true)
+  assert.equal(isReadyAfter('speaker-w1', dead), false)
+  model.remove('configurationStates', 'speaker-w1')
+  assert.equal(isReadyAfter('speaker-w2', {}), false)
 })
 
 test('dashboard: a failover has only the address that moved, of several ones of a Service', () => {

@@ -11,6 +11,7 @@ import type { DashboardReport } from './dashboard-report.ts'
 import { FailoverHistory } from './failover-history.ts'
 import { toFormerState } from './former-state.ts'
 import type { FormerState } from './former-state.ts'
+import { ReturnedNodes } from './returned-nodes.ts'
 import { findPath } from './service-path.ts'
 import type { ServicePath } from './service-path.ts'
 
@@ -38,6 +39,7 @@ export class DashboardModel {
     const found = this.#objects.services.get(service)
     return found ? findMoved(found, from, to) : []
   })
+  readonly #returnedNodes = new ReturnedNodes()
   /** When each current problem appeared; undefined before the first report. */
   #problemsSince: ReadonlyMap<string, number> | undefined
   #index: SnapshotIndex | undefined
@@ -59,6 +61,7 @@ export class DashboardModel {
       const status = l2Statuses.get(key)
       if (status) this.#failovers.addFromStatus(status)
     }
+    if (part === 'configurationStates') this.#returnedNodes.put(key, object)
     if (part === 'events') {
       const event = events.get(key)
       if (event) this.#failovers.addFromEvent(event)
@@ -69,6 +72,7 @@ export class DashboardModel {
 
   remove(part: SnapshotPart, key: string): void {
     if (part === 'services') this.#failovers.removeService(key)
+    if (part === 'configurationStates') this.#returnedNodes.remove(key)
     this.#objects[part].delete(key)
   }
 
@@ -124,7 +128,8 @@ export class DashboardModel {
       ] as const
     })
     const snapshot = buildSnapshot(Object.fromEntries(results), { namespace, takenAt, views: [] })
-    return { ...snapshot, flags: { ...snapshot.flags, loadBalancerClass } }
+    const flags = { ...snapshot.flags, loadBalancerClass }
+    return { ...snapshot, flags, returnedNodes: this.#returnedNodes.all }
   }
 }
 

@@ -14,7 +14,7 @@ const MAX_AGE_MS = 60_000
  * views, or else by the addresses that they took over.
  */
 export function findDeadNodes(
-  { nodes, l2Statuses, takenAt }: Snapshot,
+  { nodes, l2Statuses, takenAt, returnedNodes }: Snapshot,
   views: SpeakerViews,
 ): string[] {
   const lostAt = new Map<string, number>()
@@ -30,6 +30,7 @@ export function findDeadNodes(
     }
   }
   const isLost = (node: string) => {
+    if (returnedNodes?.has(node)) return false
     const time = lostAt.get(node) ?? -Infinity
     return takenAt - time < MAX_AGE_MS && time > (aliveAt.get(node) ?? 0)
   }

@@ -125,6 +125,8 @@ export interface Snapshot {
   readonly nodeEvents: readonly NodeEvent[]
   readonly views: SpeakerViewResults
   readonly clues?: Clues
+  /** Nodes that answer again after a failure. Only the dashboard, which watches the cluster, knows them. */
+  readonly returnedNodes?: ReadonlySet<string>
 }
 
 /** Parsed objects, in any order. */
