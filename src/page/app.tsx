@@ -95,7 +95,7 @@ function App() {
       <main aria-busy={!report}>
         {report && (
           <>
-            <Problems problems={report.problems} />
+            <Problems problems={report.problems} speakers={report.speakers} />
             <div class="columns">
               <Services rows={found} total={countServices(rows)} query={query} />
               <Segment

@@ -53,6 +53,12 @@ export function search(all: readonly Row[], query: string): readonly Row[] {
 export const formatPlace = ({ owner, bgp }: ServiceRow): string =>
   [owner?.node, bgp].filter(Boolean).join(', ') || 'not announced'
 
+export type Speaker = DashboardReport['speakers'][number]
+
+/** The speakers notice the failure of a node about a minute before Kubernetes does. */
+export const hasFailed = ({ nodeReady, speaker }: Speaker): boolean =>
+  !nodeReady || speaker === 'node does not answer'
+
 /** Failovers with one cause: the failure of a node, its drain, or its return. */
 export interface Incident {
   /** The earliest failover. */

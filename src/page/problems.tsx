@@ -1,7 +1,8 @@
-/** Current problems with their fixes. Errors are open, warnings are folded. */
+/** Current problems with their fixes. Failed nodes and errors are open, warnings are folded. */
 import { useState } from 'preact/hooks'
 import { countOf, formatList } from '../core/format-list.ts'
 import type { DashboardReport } from '../report/dashboard/dashboard-report.ts'
+import { hasFailed } from './model.ts'
 import { linkTo } from './route.ts'
 import { StatusMark } from './status-mark.tsx'
 
@@ -11,15 +12,28 @@ const MORE_COUNT = 100
 
 type Props = Pick<DashboardReport, 'problems'>
 
-export function Problems({ problems }: Props) {
-  const { error = [], warning = [] } = Object.groupBy(problems, ({ severity }) => severity)
-  const status = error.length > 0 ? 'error' : warning.length > 0 ? 'warning' : 'ok'
+export function Problems({ problems, speakers }: Props & Pick<DashboardReport, 'speakers'>) {
+  const failedNodes = new Set(speakers.filter(hasFailed).map(({ node }) => `Node/${node}`))
+  const groups = Object.groupBy(problems, (it) =>
+    failedNodes.has(it.object) ? 'failed' : it.severity,
+  )
+  const { failed = [], error = [], warning = [] } = groups
+  const failedCount = new Set(failed.map(({ object }) => object)).size
+  const status = failedCount + error.length > 0 ? 'error' : warning.length > 0 ? 'warning' : 'ok'
   return (
     <section id="problems" aria-labelledby="problems-title" class={status}>
       <h2 id="problems-title" aria-live="polite">
         <StatusMark status={status} />
         {problems.length > 0 ? countOf(problems.length, 'problem') : 'No problems'}
       </h2>
+      {failedCount > 0 && (
+        <details key="failed" id="failed-nodes" class="error" open>
+          <summary>
+            <strong>{countOf(failedCount, 'failed node')}</strong>
+          </summary>
+          <ProblemList problems={failed} />
+        </details>
+      )}
       {error.length > 0 && (
         <details key="error" class="error" open>
           <summary>

@@ -1,9 +1,8 @@
 /** Nodes of the segment, each with the Services that it announces. A Service that moves is animated. */
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { countOf } from '../core/format-list.ts'
-import type { DashboardReport } from '../report/dashboard/dashboard-report.ts'
-import { compare, countServices } from './model.ts'
-import type { Row } from './model.ts'
+import { compare, countServices, hasFailed } from './model.ts'
+import type { Row, Speaker } from './model.ts'
 import { Features, ServiceLink } from './service-link.tsx'
 
 /** A card with more Services shows only the newest ones, and the number of the others. */
@@ -12,8 +11,6 @@ const NEWEST_SERVICES = 4
 const MAX_CARDS = 60
 const ANIMATION_MS = 900
 const MAX_ANIMATIONS = 40
-
-type Speaker = DashboardReport['speakers'][number]
 
 interface Card {
   /** '' for Services without a node. */
@@ -105,10 +102,8 @@ function selectRows(
   return rows.filter((row) => selected.has(row))
 }
 
-const DEAD = 'node does not answer'
-
 function toneOf({ speaker }: Card): string {
-  if (!speaker?.nodeReady || speaker.speaker === DEAD) return 'bad'
+  if (!speaker || hasFailed(speaker)) return 'bad'
   return speaker.speaker === 'ready' && !speaker.excluded ? 'good' : 'off'
 }
 
@@ -117,7 +112,7 @@ function describeState({ name, speaker }: Card): string {
   if (!speaker) return 'not a node of this cluster'
   const { nodeReady, speaker: state, excluded } = speaker
   if (!nodeReady) return 'node not ready'
-  if (state === DEAD) return state
+  if (hasFailed(speaker)) return state
   if (excluded) return 'excluded by label'
   if (state === 'none') return 'no speaker'
   return state === 'ready' ? state : 'speaker not ready'

@@ -159,7 +159,7 @@ test('page: the first screen has the Services with their features, and their nam
   })
 })
 
-test('page: errors are open, warnings are folded, and failing Services come first', async () => {
+test('page: failed nodes and errors are open, warnings are folded, and failing Services come first', async () => {
   const fill = async (objects: SegmentObjects) => {
     await faultySegment(objects)
     for (const i of [1, 2, 3, 4]) {
@@ -167,12 +167,16 @@ test('page: errors are open, warnings are folded, and failing Services come firs
     }
   }
   await withPage(fill, {}, async (page) => {
-    assert.equal(await page.locator('#problems .error li:visible').count(), 4)
+    assert.match(
+      await page.locator('#failed-nodes').innerText(),
+      /1 failed node[^]*repair node node-4/,
+    )
+    assert.equal(await page.locator('#problems .error li:visible').count(), 1 + 4)
     const warnings = page.locator('#problems details.warning')
     assert.equal(await warnings.locator('li:visible').count(), 0)
-    assert.match(await warnings.innerText(), /warnings.*Node\/node-4/)
+    assert.match(await warnings.innerText(), /warning.*IPAddressPool\//)
     await warnings.locator('summary').click()
-    await warnings.getByText('Fix: repair node node-4').waitFor()
+    await warnings.getByText('Fix: correct IPAddressPool/edge').waitFor()
     const first = page.locator('#services tbody').first()
     assert.match(await first.innerText(), /z\/empty-1/)
     assert.equal(await first.getByRole('img').getAttribute('aria-label'), 'error')
