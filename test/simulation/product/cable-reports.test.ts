@@ -22,7 +22,7 @@ for (const seconds of [20, 80]) {
   test(`sim/cable-reports: no report blames the gossip port after ${seconds} s without a cable`, () =>
     withTutorial(async (cluster, ip) => {
       const { world } = cluster
-      cluster.cutOwner(ip, () => undefined)
+      cluster.cutOwner(ip)
       await world.clock.advance(seconds * 1000)
       cluster.reconnect()
       for (let i = 1; i <= 10; i++) {
@@ -38,7 +38,7 @@ test('sim/cable-reports: the history has outages only of the node whose cable wa
     const { world } = cluster
     for (let i = 0; i < 6; i++) {
       const before = new Map([...world.objects(EVENTS)].map(([key, { count = 1 }]) => [key, count]))
-      cluster.cutOwner(ip, () => undefined)
+      cluster.cutOwner(ip)
       const { cutNode } = cluster
       await world.clock.advance(5000)
       cluster.reconnect()

@@ -21,7 +21,7 @@ const TERMINAL = `
 function startDemo(t: TestContext, preload: string, DURATION = '') {
   const argv = ['--import', `data:text/javascript,${encodeURIComponent(preload)}`]
   const child = spawn(process.execPath, [...argv, 'test/support/demo/main.ts'], {
-    env: { ...process.env, SIMULATE: '', DURATION },
+    env: { ...process.env, SIMULATE: '', FORCE_COLOR: '0', DURATION },
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   t.after(() => child.kill())
@@ -39,28 +39,30 @@ function startDemo(t: TestContext, preload: string, DURATION = '') {
   return { read, ended, press: (key: string) => child.stdin.write(key) }
 }
 
-const FAILOVER = /(w\d) announces 172\.18\.0\.10\. Its cable is cut[^]*?Failover: (?!\1)(w\d) /
-
-test('demo: without root, says why, simulates the tutorial and a failover, and ends by itself', async (t) => {
+test('demo: without root, says why, shows a broken Service, a stall and a dead node, and ends by itself', async (t) => {
   const { read, ended } = startDemo(t, LAPTOP, '0')
   await read(/real Kubernetes needs (root|Linux)\.\n[^]*times are simulated/)
-  await read(/no problems[^]*172\.18\.0\.20 .*default\/nginx2/)
-  await read(FAILOVER)
-  await read(/Service default\/nginx: 172\.18\.0\.10/)
+  await read(/172\.18\.0\.20 .*default\/nginx2/)
+  await read(/explain default\/shop[^]*?Fix: .*172\.18\.1\.25/)
+  await read(
+    /stalls.*\n.*0 work, 8 wait.*\n.*Failover.*\n.*runs again.*\n.*8 work, 0 wait, 0 reset/,
+  )
+  const [dead] = await read(/(w\d) loses its cable/)
+  await read(/0 work, 0 wait, 8 reset.*\n.*connects again.*8 work/)
+  assert.deepEqual(await read(/2 of 3 nodes eligible[^]*?(w\d): does not answer/), [dead])
   assert.deepEqual(await ended, [0, null])
 })
 
-test('demo: serves the dashboard; a key brings the node back, and cuts the next one', async (t) => {
+test('demo: a key cuts a cable, and the dashboard has the same dead node and outage', async (t) => {
   const { read, ended, press } = startDemo(t, LAPTOP + TERMINAL)
-  const [first = '', second = ''] = await read(FAILOVER)
   const [url = ''] = await read(/(http:\/\/127\S+)\n/)
   const get = async (path: string) => (await fetch(url + path)).text()
   assert.match(await get('style.css'), /simulated cluster/)
-  assert.match(await get('services/default/nginx'), /172\.18\.0\.10/)
   press(' ')
-  assert.deepEqual(await read(/The cable of (w\d) is back/), [first])
+  const [dead, outage] = await read(/(w\d) loses its cable[^]*?(outage at most \d+ ms)/)
+  assert.match(await get('services/default/nginx'), RegExp(`${dead}: does not answer.*${outage}`))
   press(' ')
-  assert.equal((await read(FAILOVER))[0], second)
+  assert.deepEqual(await read(/(w\d) has its cable back/), [dead])
   press('q')
   assert.deepEqual(await ended, [0, null])
 })

@@ -16,7 +16,7 @@ const REMOVAL_MS = 1000
 
 export class SimulatedCluster {
   readonly world: World
-  #cut: { readonly node: string; readonly at: number; readonly undo: () => void } | undefined
+  #cut: { readonly node: string; readonly undo: () => void } | undefined
 
   constructor(clock: SimulatedClock) {
     const setup = { seed: 1, nodes: 3, protects: true, nodePrefix: '172.18.0.' } as const
@@ -63,8 +63,8 @@ export class SimulatedCluster {
     return this.#cut?.node
   }
 
-  /** Cuts the cable of the owner of the address. Calls `onFailover` when the client learns of another owner. */
-  cutOwner(ip: string, onFailover: (node: string, outageMs: number) => void): void {
+  /** Cuts the cable of the owner of the address. */
+  cutOwner(ip: string): void {
     const { clock, failures, users } = this.world
     const node = this.ownerOf(ip)
     if (!node) throw new Error(`no node announces ${ip}`)
@@ -77,13 +77,7 @@ export class SimulatedCluster {
       reconnect()
       void failures.repair().then(() => users.setUnreadyNode(undefined))
     }
-    const cut = (this.#cut = { node: node.name, at: clock.now(), undo })
-    const look = () => {
-      const owner = this.ownerOf(ip)
-      if (owner && owner !== node) onFailover(owner.name, clock.now() - cut.at)
-      else if (this.#cut === cut) clock.after(10, look)
-    }
-    look()
+    this.#cut = { node: node.name, undo }
   }
 
   reconnect(): void {

@@ -1,20 +1,29 @@
 /**
- * The demo without a lab: the tutorial and a failover on the simulated cluster. Its clock starts in the past, so that these steps
- * need no waiting. Then it follows the real clock, by which the browser computes the ages in the dashboard.
+ * The demo without a lab: the tutorial on the simulated cluster, and then a fault for each key. The clock starts in the past, so that
+ * the tutorial needs no waiting. Then it follows the real clock, by which the browser computes the ages in the dashboard.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import { styleText } from 'node:util'
+import { STYLES } from '../../../src/cli/output.ts'
 import { formatExplanation } from '../../../src/report/explain/explain.ts'
 import { formatStatus } from '../../../src/report/status.ts'
 import { renderText } from '../../../src/report/text/text.ts'
-import type { StyledText } from '../../../src/report/text/text.ts'
+import type { ApplyStyle, StyledText } from '../../../src/report/text/text.ts'
 import { runReports } from '../../simulation/product/reports.ts'
 import { withSimulatedTime } from '../../simulation/product/time.ts'
 import { startDashboard } from './dashboard.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
+import { STALL_S, SimulatedFaults } from './simulated-faults.ts'
 
 const SERVICE = 'default/nginx'
-const FILES = ['ip-pool', 'advertise', 'test-lb', 'test-lb2']
-/** Simulated times: until the speakers are stable, and after each of the two steps. */
+const BROKEN_SERVICE = 'default/shop'
+const FILES = [
+  ...['ip-pool', 'advertise', 'test-lb', 'test-lb2'].map((it) => `examples/tutorial/${it}.yaml`),
+  'test/support/demo/broken-service.yaml',
+]
+/** Without a terminal, the demo presses these keys. */
+const SCRIPT = ['b', 's', ' ', 'e']
+/** Simulated times: until the speakers are stable, and after the tutorial and each key of the script. */
 const [START_MS, STEP_MS] = [45_000, 10_000]
 const TICK_MS = 50
 /** After a laptop has slept, the simulation catches up in such steps, and reads keys in between. */
@@ -23,18 +32,21 @@ const MAX_TICK_MS = 30_000
 const DEFAULT_DURATION_S = 20
 /** With Ctrl-C and Ctrl-D, which a raw terminal passes on. */
 const QUIT_KEYS = ['q', '\x03', '\x04']
+const FAULT_KEYS = ['s', ' ']
 
 const realNow = Date.now
 const hasTerminal = process.stdin.isTTY && process.stdout.isTTY
 const durationS = Number(process.env['DURATION'] || (hasTerminal ? Infinity : DEFAULT_DURATION_S))
 
+const applyStyle: ApplyStyle = (style, text) => styleText(STYLES[style], text)
+
 function printReport(command: string, text: StyledText): void {
   console.log(`\n$ kubectl bellwether ${command}`)
-  console.log(renderText(text, undefined, process.stdout.columns || 120).trimEnd())
+  console.log(renderText(text, applyStyle, process.stdout.columns || 120).trimEnd())
 }
 
 async function followTutorial(cluster: SimulatedCluster): Promise<void> {
-  for (const file of FILES.map((name) => `examples/tutorial/${name}.yaml`)) {
+  for (const file of FILES) {
     console.log(`$ kubectl apply -f ${file}`)
     await cluster.apply(file)
   }
@@ -42,35 +54,35 @@ async function followTutorial(cluster: SimulatedCluster): Promise<void> {
   printReport('status', formatStatus((await runReports(cluster.world)).status))
 }
 
-async function explain({ world }: SimulatedCluster): Promise<void> {
+async function explain({ world }: SimulatedCluster, service: string): Promise<void> {
   const { explanations } = await runReports(world)
-  const explanation = explanations.find(({ service }) => service === SERVICE)
-  if (explanation) printReport(`explain ${SERVICE}`, formatExplanation(explanation))
-}
-
-function toggleCable(cluster: SimulatedCluster): void {
-  if (cluster.cutNode !== undefined) {
-    console.log(`\nThe cable of ${cluster.cutNode} is back.`)
-    console.log(
-      'Addresses can return to it. The dashboard can need a minute to show the node as ready.',
-    )
-    return cluster.reconnect()
-  }
-  const ip = cluster.addressOf(SERVICE)
-  cluster.cutOwner(ip, (node, outageMs) => {
-    const seconds = (outageMs / 1000).toFixed(2)
-    console.log(`Failover: ${node} announces ${ip} after ${seconds} s (simulated time).`)
-  })
-  console.log(`\n${cluster.cutNode} announces ${ip}. Its cable is cut now.`)
+  const explanation = explanations.find((it) => it.service === service)
+  if (explanation) printReport(`explain ${service}`, formatExplanation(explanation))
 }
 
 function printKeys({ cutNode }: SimulatedCluster): void {
-  const action = cutNode ? `plug ${cutNode} back in` : 'cut the cable of the announcing node'
-  console.log(`Keys: [space] ${action}   [e] explain   [q] quit`)
+  const faults = cutNode
+    ? `[space] plug ${cutNode} back in`
+    : `[s] stall the node of nginx for ${STALL_S} s   [space] cut its cable, or plug it in`
+  const reports = '[e] explain nginx   [b] explain the broken Service   [q] quit'
+  if (hasTerminal) console.log(styleText('bold', `\n${faults}\n${reports}`))
+}
+
+/** One fault at a time: the last of three nodes has no majority. */
+async function press(
+  key: string,
+  cluster: SimulatedCluster,
+  faults: SimulatedFaults,
+): Promise<void> {
+  if (key === ' ') return faults.toggleCable()
+  if (key === 's' && !cluster.cutNode) return faults.stallOwner()
+  if (key === 'e') await explain(cluster, SERVICE)
+  if (key === 'b') await explain(cluster, BROKEN_SERVICE)
+  printKeys(cluster)
 }
 
 /** Keys wait in a queue, because only one caller at a time may advance the clock. */
-async function runInRealTime(cluster: SimulatedCluster): Promise<void> {
+async function runInRealTime(cluster: SimulatedCluster, faults: SimulatedFaults): Promise<void> {
   const { clock, journal } = cluster.world
   const keys: string[] = []
   if (hasTerminal) {
@@ -81,12 +93,13 @@ async function runInRealTime(cluster: SimulatedCluster): Promise<void> {
     await clock.advance(Math.max(0, Math.min(MAX_TICK_MS, realNow() - Date.now())))
     // Only tests read the journal, which would grow without end.
     journal.length = 0
-    for (const key of keys.splice(0)) {
-      if (QUIT_KEYS.includes(key)) return
-      if (key === ' ') toggleCable(cluster)
-      if (key === 'e') await explain(cluster)
-      printKeys(cluster)
-    }
+    const pressed = keys.splice(0)
+    if (pressed.some((key) => QUIT_KEYS.includes(key))) return
+    // An arrow key sends several characters.
+    const [key] = pressed
+    if (key === undefined) continue
+    if (faults.isStalling && FAULT_KEYS.includes(key)) console.log('Wait for the end of the stall.')
+    else await press(key, cluster, faults)
   }
 }
 
@@ -95,19 +108,23 @@ if (!(durationS >= 0)) {
   process.exit(2)
 }
 console.log(`SIMULATION: the real controller, speakers and dashboard run in this process.
-Kubernetes, its three nodes, the network and all times are simulated. You cannot connect to the Services.\n`)
-const startsAt = realNow() - START_MS - 2 * STEP_MS
+Kubernetes, three nodes, the network, a client and all times are simulated.
+The cluster has the full manifest. You cannot connect to its Services.\n`)
+const script = hasTerminal ? [] : SCRIPT
+const startsAt = realNow() - START_MS - (1 + script.length) * STEP_MS
 await withSimulatedTime(async (clock) => {
   const cluster = new SimulatedCluster(clock)
   await cluster.start()
   const url = await startDashboard(cluster.world)
   await clock.advance(START_MS)
   await followTutorial(cluster)
-  toggleCable(cluster)
-  await clock.advance(STEP_MS)
-  await explain(cluster)
-  console.log(`\nThe dashboard of the simulated cluster shows the failover: ${url}`)
-  await runInRealTime(cluster)
+  const faults = new SimulatedFaults(cluster, SERVICE)
+  for (const key of script) {
+    await press(key, cluster, faults)
+    await clock.advance(STEP_MS)
+  }
+  console.log(`\n${BROKEN_SERVICE} is broken on purpose. Open the dashboard: ${url}`)
+  await runInRealTime(cluster, faults)
 }, startsAt)
 // The server and the terminal would keep the process alive.
 process.stdout.write('The simulation has ended. There is nothing to remove.\n', () =>
