@@ -74,17 +74,6 @@ test('docs/links: the links that programs and alerts print are valid, and only t
   assert.deepEqual(unused, [])
 })
 
-test('docs/links: links to the headings of release 2e7463e0 are still valid', () => {
-  const argv = ['grep', '-E', '^(##+ |<a id=)', '2e7463e0', '--', 'docs/*.md', 'README.md']
-  const found = execFileSync('git', argv, { cwd: ROOT, encoding: 'utf8' })
-  const links = [...found.matchAll(/^\w+:(.+?):(.*)$/gm)].map(
-    ([, page, line = '']) => `${page}#${anchorsOf(line)[0]}`,
-  )
-  assert.ok(links.includes('docs/upgrade.md#before-you-go-back'))
-  const broken = links.filter((link) => !isValid('README.md', link))
-  assert.deepEqual(broken, [], 'keep the former name by <a id="NAME"></a>')
-})
-
 test('docs/links: the README of the plugin names other pages, since its package lacks them', () => {
   const readme = packageReadme(readPage('docs/plugin.md'))
   const outside = linksOf(readme).filter((link) => !link.startsWith('#'))
