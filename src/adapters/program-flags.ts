@@ -36,7 +36,7 @@ export const COMMON_FLAGS = {
     env: 'BELLWETHER_DEAD_NODES',
     default: 'off',
     description:
-      'Endpoints on failed nodes (docs/node-failure.md). `protect`: removes them within a second. `report`: only writes events. `off`: Kubernetes removes them after 40 to 60 s.',
+      'Endpoints on failed nodes (docs/node-failure.md). `protect`: removes them within seconds. `report`: only writes events. `off`: Kubernetes removes them after about a minute.',
   },
   port: { kind: 'number', default: '9120', description: 'Port of the metrics. 0: no metrics.' },
   'metrics-secure': {

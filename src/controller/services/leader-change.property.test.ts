@@ -32,7 +32,7 @@ test('leader change: a new leader after any step changes no address', async () =
         const differing = Object.keys(expected).filter(
           (it) => !isDeepStrictEqual(actual[it], expected[it]),
         )
-        // If a step without a leader frees an address for which several Services wait, their order is open (docs/reference/limits.md).
+        // If a step without a leader frees an address for which several Services wait, their order is open (rare-cases.md).
         const haveWaited = differing.every((name) =>
           steady.events.some((it) => new RegExp(`^${name} \\w+Failed`).test(it)),
         )

@@ -24,7 +24,7 @@ import { GossipShell } from './gossip-shell.ts'
 import type { GossipShellDeps, GossipShellOptions } from './gossip-shell.ts'
 import { Joiner } from './joiner.ts'
 
-/** Members with which a resync exchanges states. docs/reference/limits.md depends on this number. */
+/** Members with which a resync exchanges states. test/simulation/product/rare-cases.md depends on this number. */
 const RESYNC_MEMBERS = 3
 /** Between two checks for network and configuration faults. */
 const FAULT_INTERVAL_MS = 1000

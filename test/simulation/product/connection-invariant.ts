@@ -62,7 +62,7 @@ export const CONNECTION_INVARIANT = {
           (it) => RESTARTS.includes(it.kind) && concerns(it, by) && overlaps(it, forwarded),
         )
         if (node === outdated && hasRestarted) continue
-        // A node that has booted knows only the last moves of a bucket, and cannot ask all others (docs/reference/limits.md).
+        // A node that has booted knows only the last moves of a bucket, and cannot ask all others (rare-cases.md).
         const hasForgotten =
           valueAt(history.nodes, at).all.length > MAX_PREVIOUS + 1 &&
           valueAt(timeline.demands, opened.at).isOnAllNodes &&

@@ -184,7 +184,7 @@ export const NODE_INVARIANTS = {
         const owned = allowed.filter((ip) => now.answering.get(ip)?.includes(node))
         return owned.map((ip) => podAddress(id, node, familyOf(ip)))
       })
-      // A drained node has no egress for an address that waits for the node without the API server (docs/reference/limits.md).
+      // A drained node has no egress for an address that waits for the node without the API server (rare-cases.md).
       const optional = now.services
         .filter((it) => node === now.drained && dependsOnOutdated(now, it))
         .flatMap(({ id, ips }) => ips.map((ip) => podAddress(id, node, familyOf(ip))))

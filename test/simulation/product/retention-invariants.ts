@@ -76,7 +76,7 @@ function mayBeLeftToSharer(
   { at, until }: Period,
 ): boolean {
   const termAt = (time: number) => valueAt(history.nodes, time).termCount
-  // A new leader retains a shared address for only one of its Services (docs/reference/limits.md).
+  // A new leader retains a shared address for only one of its Services (rare-cases.md).
   const wasShared = findViews(history, at).some((it) => holdersOf(it, ip).length > 1)
   if (wasShared && termAt(at) !== termAt(until)) return true
   // A waiting Service gets the address before its status shows it.
