@@ -13,6 +13,7 @@ import { run } from 'node:test'
 import { spec } from 'node:test/reporters'
 import { parseArgs } from 'node:util'
 import { inBackground } from './support/runner/background.ts'
+import { END_FILE, notifyOfFailure } from './support/runner/file-processes.ts'
 import { ON_DEMAND, SUITES } from './support/runner/suites.ts'
 import type { Suite } from './support/runner/suites.ts'
 import { SuiteTimes } from './support/runner/times.ts'
@@ -44,9 +45,12 @@ process.env['GOGC'] ??= '400'
 /** A file that runs alone may belong to one of these suites. */
 const isLong = (word: string): boolean =>
   word !== 'install' && (ON_DEMAND.includes(word) || !isSuite(word))
-/** Ends a test that hangs, so that the others still run and the result arrives. No bound of the product. */
+/**
+ * Ends a test that hangs, so that the others still run and the result arrives. No bound of the product. A test in the
+ * background can take as long as all other suites together.
+ */
 const timeoutMsOf = ({ isBackground }: Suite): number =>
-  (positionals.some(isLong) ? 180 : isBackground ? 60 : 20) * 60_000
+  (positionals.some(isLong) || isBackground ? 180 : 20) * 60_000
 /** Files that took longer are listed. */
 const SLOW_MS = 5000
 const PROCESSORS = availableParallelism()
@@ -83,11 +87,17 @@ const interruption = new AbortController()
 /** Runs the files in one process. */
 async function runFiles(files: readonly string[], suite: Suite): Promise<void> {
   let [file = ''] = files
+  // The timeout of a test ends neither a hook nor an endless loop.
+  const silence = new AbortController()
+  const watchdog = setTimeout(
+    () => silence.abort(new Error('the file hangs: it reports no more results')),
+    timeoutMsOf(suite) + 60_000,
+  )
   const stream = run({
     ...(files.length > 1 ? { files: ['test/support/runner/batch.ts'], argv: files } : { files }),
-    execArgv: optionsFor(files),
+    execArgv: ['--import', END_FILE, ...optionsFor(files)],
     timeout: timeoutMsOf(suite),
-    signal: interruption.signal,
+    signal: AbortSignal.any([interruption.signal, silence.signal]),
     ...(values.only === undefined ? {} : { testNamePatterns: [escape(values.only)] }),
   })
   // In test/support/runner/batch.ts, each file is a suite.
@@ -95,6 +105,7 @@ async function runFiles(files: readonly string[], suite: Suite): Promise<void> {
     if (files.includes(name)) file = name
   })
   stream.on('test:complete', ({ name, details: { duration_ms: ms } }) => {
+    watchdog.refresh()
     if (!files.includes(name) || ms < SLOW_MS) return
     console.log(`${(ms / 1000).toFixed(0).padStart(6)} s  ${name}`)
   })
@@ -102,6 +113,7 @@ async function runFiles(files: readonly string[], suite: Suite): Promise<void> {
     if (event.details.type !== 'suite' && event.skip === undefined) passed++
   })
   stream.on('test:fail', (event) => {
+    notifyOfFailure(file)
     const { error } = event.details
     // A parent fails with its children, which say why.
     if ('failureType' in error && error.failureType === 'subtestsFailed') return
@@ -114,6 +126,7 @@ async function runFiles(files: readonly string[], suite: Suite): Promise<void> {
     stream.on('test:stderr', ({ message }) => process.stderr.write(message))
     for await (const _ of stream) void _
   }
+  clearTimeout(watchdog)
   // Clusters that no file needs any more would take processor time from the other suites.
   if (keepsLabs || !usesLab(suite) || queues.get(suite)?.length !== 0) return
   const others = [...running.values()].filter((it) => it === suite).length - 1

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict'
-import { globSync } from 'node:fs'
-import { getPriority } from 'node:os'
+import { subscribe } from 'node:diagnostics_channel'
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { getPriority, tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
-import { must } from '../../../tools/host/processes.ts'
+import { must, run } from '../../../tools/host/processes.ts'
+import { startTime } from '../lab/daemons.ts'
+import { until } from '../lab/until.ts'
 import { inBackground } from './background.ts'
 import { SUITES } from './suites.ts'
 import { SuiteTimes } from './times.ts'
@@ -38,4 +42,63 @@ test('runner: only processes in the background have a low priority', async () =>
   const readNice = async () => Number(await must(argv))
   assert.equal(await inBackground(readNice), Math.max(10, getPriority()))
   assert.equal(await readNice(), getPriority())
+})
+
+/** Leaves all that keeps a process or its output open. The shell ends, and its child runs until the test ends. */
+const PRELUDE = `
+  import { spawn } from 'node:child_process'
+  import { writeFileSync } from 'node:fs'
+  import { createServer } from 'node:net'
+  import { after, before, describe, test } from 'node:test'
+  import { Worker } from 'node:worker_threads'
+  function leak(message) {
+    createServer().listen(0, '127.0.0.1')
+    setInterval(() => console.log('still running'), 50_000)
+    new Worker('setInterval(() => {}, 1000)', { eval: true, execArgv: [] })
+    writeFileSync(import.meta.filename + '.pid', String(spawn('sleep', ['3600'], { stdio: 'inherit' }).pid))
+    spawn('sh', ['-c', 'while [ -e "$0" ]; do sleep 1; done &', import.meta.filename], { stdio: 'inherit' })
+    throw new Error(message)
+  }
+`
+const LEAKING_FILES = {
+  test: `
+    test('fails', () => leak('in test'))
+    await new Promise((resolve) => setTimeout(resolve, 300))
+    for (let i = 0; i < 300; i++) test('x'.repeat(1000), () => {})`,
+  before: `
+    before(() => leak('in before'))
+    after(() => new Promise((resolve) => setTimeout(resolve, 100)).then(() => console.log('cleaned up')))
+    test('fails', () => {})`,
+  after: `after(() => leak('in after')); test('passes', () => {})`,
+  suite: `describe('fails', () => { after(() => leak('in suite')); test('passes', () => {}) })`,
+  callback: `test('fails', () => new Promise(() => setImmediate(leak, 'in callback')))`,
+  late: `test('passes', () => void setTimeout(leak, 100, 'in late'))`,
+}
+
+let hasTestEvents = false
+subscribe('tracing:node.test:start', () => (hasTestEvents = true))
+
+test('runner: a failed file ends with all its results, whatever it leaves open', async (t) => {
+  if (!hasTestEvents) return t.skip('with this Node.js, only the timeout of the runner ends a file')
+  const folder = mkdtempSync(join(tmpdir(), 'bellwether-runner-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  const files = Object.entries(LEAKING_FILES).map(([name, code]) => {
+    const file = join(folder, `${name}.mjs`)
+    writeFileSync(file, PRELUDE + code)
+    return file
+  })
+  const { code, stdout } = await run([process.execPath, 'test/run.ts', ...files], {
+    env: { NODE_TEST_CONTEXT: undefined },
+    timeoutMs: 300_000,
+  })
+  const output = stdout.replaceAll(/.*xxx.*\n/g, '')
+  assert.match(output, /\n303 passed, 6 failed\n$/)
+  for (const name of Object.keys(LEAKING_FILES)) assert.match(output, RegExp(`in ${name}`))
+  assert.match(output, /cleaned up/)
+  assert.doesNotMatch(output, /still running/)
+  assert.equal(code, 1)
+  for (const file of files) {
+    const pid = Number(readFileSync(`${file}.pid`, 'utf8'))
+    await until(`the child of ${file} to end`, () => startTime(pid) === undefined)
+  }
 })
