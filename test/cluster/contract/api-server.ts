@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { KubeConfig } from '@kubernetes/client-node'
 import { KubeCluster } from '../../../src/adapters/kubernetes/cluster.ts'
+import { DEFAULT_TIMEOUTS } from '../../../src/adapters/kubernetes/http.ts'
 import type { Log } from '../../../src/ports/log.ts'
 import { ApiReader } from '../../support/lab/api-reader.ts'
 import { binaries } from '../../support/lab/binaries.ts'
@@ -13,6 +14,9 @@ import { freePorts } from '../../support/lab/free-ports.ts'
 import { Pki } from '../../support/lab/pki.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { until } from '../../support/lab/until.ts'
+
+/** Longer than the API server's own limit of a minute: a busy machine misses the timeout of the product. */
+const TIMEOUTS = { ...DEFAULT_TIMEOUTS, responseMs: 120_000 }
 
 export class ApiServer {
   readonly kubeconfig: string
@@ -142,12 +146,12 @@ export class ApiServer {
   connect(log: Log): KubeCluster {
     const config = new KubeConfig()
     config.loadFromFile(this.kubeconfig)
-    return new KubeCluster(config, log)
+    return new KubeCluster(config, log, TIMEOUTS)
   }
 
   /** Connects with a bearer token. */
   connectAs(token: string, log: Log): KubeCluster {
-    return new KubeCluster(this.configOf(token), log)
+    return new KubeCluster(this.configOf(token), log, TIMEOUTS)
   }
 
   /** Writes a kubeconfig for a service account. Returns its path. */

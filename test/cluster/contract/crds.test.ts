@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { CUSTOM_RESOURCES } from '../../../src/core/config/crd/custom-resources.ts'
 import { parseRange } from '../../../src/core/net/ip-range.ts'
-import { ApiError } from '../../../src/ports/cluster.ts'
+import { ApiError, hasStatus } from '../../../src/ports/cluster.ts'
 import type { Cluster, Resource } from '../../../src/ports/cluster.ts'
 import { until } from '../../support/lab/until.ts'
 import { ApiServer } from './api-server.ts'
@@ -340,14 +340,22 @@ test("crds: kubectl's columns are MetalLB's", async () => {
   }
 })
 
+/** The rules take seconds of processor time. After 34 s, the API server answers 504, which says nothing about their cost. */
+async function createLarge(kind: string, spec: object, attempts = 5): Promise<void> {
+  await create(kind, spec).catch((error: unknown) => {
+    if (!hasStatus(error, 504) || attempts === 1) throw error
+    return createLarge(kind, spec, attempts - 1)
+  })
+}
+
 test('crds: the largest pool and the longest lists stay within the cost limit of CEL rules', async () => {
   const addresses = Array.from(
     { length: 8192 },
     (_, i) => `10.${i >> 8}.${i & 255}.1-10.${i >> 8}.${i & 255}.200`,
   )
-  assert.equal(await rejectionOf('IPAddressPool', pool(...addresses)), '')
+  await createLarge('IPAddressPool', pool(...addresses))
   const nodeSelectors = Array.from({ length: 1024 }, (_, i) => ({
     matchExpressions: [{ key: `k${i}`, operator: 'Exists' }],
   }))
-  assert.equal(await rejectionOf('L2Advertisement', { nodeSelectors }), '')
+  await createLarge('L2Advertisement', { nodeSelectors })
 })

@@ -2,9 +2,8 @@
  * Webhooks in this process, called by a real API server as in a cluster: through the Service and the webhook
  * configuration of the manifests, with the permissions of the controller.
  */
-import { KubeConfig } from '@kubernetes/client-node'
 import { systemClock } from '../../../src/adapters/process/clock.ts'
-import { KubeCluster } from '../../../src/adapters/kubernetes/cluster.ts'
+import type { KubeCluster } from '../../../src/adapters/kubernetes/cluster.ts'
 import { SharedInformers } from '../../../src/adapters/kubernetes/shared-informers.ts'
 import { ownerFinder } from '../../../src/controller/owner-references.ts'
 import { startWebhooks } from '../../../src/controller/webhooks/webhooks.ts'
@@ -16,19 +15,8 @@ import { MemoryLog } from '../../fakes/memory-log.ts'
 
 /** Connects as a service account of the manifests. */
 export async function connectAs(api: ApiServer, account: string): Promise<KubeCluster> {
-  const admin = new KubeConfig()
-  admin.loadFromFile(api.kubeconfig)
-  const cluster = admin.getCurrentCluster()
-  if (!cluster) throw new Error('the kubeconfig has no cluster')
-  const token = (await api.kubectl('create', 'token', account, '-n', NAMESPACE)).trim()
-  const config = new KubeConfig()
-  config.loadFromOptions({
-    clusters: [cluster],
-    users: [{ name: account, token }],
-    contexts: [{ name: account, cluster: cluster.name, user: account }],
-    currentContext: account,
-  })
-  return new KubeCluster(config, new MemoryLog())
+  const token = await api.kubectl('create', 'token', account, '-n', NAMESPACE)
+  return api.connectAs(token.trim(), new MemoryLog())
 }
 
 export interface Replica {
