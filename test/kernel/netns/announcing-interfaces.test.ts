@@ -71,7 +71,7 @@ test('netns/announcing-interfaces: a new interface answers', async (t) => {
   await node('link', 'set', 'plug0', 'up')
   const upMs = performance.timeOrigin + performance.now()
   const answer = () => parseArpEvents(lines).find(({ mac }) => mac !== undefined)
-  const first = await until('an answer', answer, { timeoutMs: 10_000, everyMs: 20 })
+  const first = await until('an answer', answer, { everyMs: 20 })
   client.kill()
   await once(client, 'exit')
   assert.equal(first.mac, PLUG_MAC)

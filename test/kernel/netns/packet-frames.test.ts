@@ -94,7 +94,7 @@ async function countFrame(frame: Uint8Array): Promise<string> {
       const own = increased.filter((key) => key !== 'noPendingProbe' && key !== 'ndUnsolicited')
       return own.length > 0 && own.join()
     },
-    { timeoutMs: 5000, everyMs: 10 },
+    { everyMs: 10 },
   )
 }
 

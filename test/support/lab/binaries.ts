@@ -54,7 +54,7 @@ async function findInstalled(name: (typeof NAMES)[number]): Promise<string | und
     .find((file) => existsSync(file))
   if (path === undefined) return undefined
   const command = name === 'kubectl' ? [path, 'version', '--client'] : [path, '--version']
-  const { stdout } = await run(command, { timeoutMs: 10_000 }).catch(() => ({ stdout: '' }))
+  const { stdout } = await run(command, { timeoutMs: 60_000 }).catch(() => ({ stdout: '' }))
   const expected = name === 'etcd' ? ETCD_VERSION.slice(1) : KUBERNETES_VERSION
   const minor = expected.split('.').slice(0, 2).join('.')
   return stdout.includes(`${minor}.`) ? path : undefined
