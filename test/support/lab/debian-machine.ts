@@ -7,6 +7,7 @@ import {
   copyFileSync,
   mkdirSync,
   mkdtempSync,
+  readFileSync,
   readdirSync,
   readlinkSync,
   rmSync,
@@ -40,6 +41,12 @@ interface Outcome {
 
 /** For the files of this machine. The kernel loads all others when it needs them. */
 const FILE_MODULES = ['virtio_pci', '9pnet_virtio', '9p', 'overlay']
+
+/** Turns off what is slow in an emulator and has no effect on packets: hardening, self-tests and tracing. */
+const FAST_KERNEL = [
+  'mitigations=off norandmaps nokaslr init_on_alloc=0 random.trust_cpu=on',
+  'cryptomgr.notests initcall_blacklist=trace_eval_init,tracer_init_tracefs',
+]
 
 const quote = (word: string): string => `'${word.replaceAll("'", String.raw`'\''`)}'`
 
@@ -91,7 +98,7 @@ export async function runWithDebianKernel({
   memoryMiB = 2048,
   onOutput = () => undefined,
 }: Program): Promise<Outcome> {
-  await ensureFiles({ 'qemu-system-x86_64': 'qemu-system-x86' })
+  await ensureFiles({ 'qemu-system-x86_64': 'qemu-system-x86', xz: 'xz-utils' })
   const kernel = await debianKernel(release, 'amd64')
   const folder = mkdtempSync(join(tmpdir(), 'bellwether-machine-'))
   try {
@@ -101,12 +108,30 @@ export async function runWithDebianKernel({
       ...['sh', '-c', 'nice 2>/dev/null >/proc/self/autogroup; exec "$@"', 'sh'],
       // Ends with this process, also if that is killed.
       ...['setpriv', '--pdeathsig', 'KILL', 'qemu-system-x86_64'],
-      // Vector instructions and the defenses against speculation are slow in an emulator.
-      ...['-machine', 'q35', '-cpu', 'Westmere', '-smp', '1', '-m', `${memoryMiB}`, '-nic', 'none'],
+      // Vector instructions are slow in an emulator. Without RDRAND, the kernel spins to collect entropy.
+      ...[
+        '-machine',
+        'q35',
+        '-cpu',
+        'Westmere,+rdrand',
+        '-smp',
+        '1',
+        '-m',
+        `${memoryMiB}`,
+        '-nic',
+        'none',
+      ],
       // Its clock counts instructions, so that no timeout in it depends on how busy this machine is.
       ...['-icount', 'shift=0,sleep=on'],
-      ...['-nographic', '-no-reboot', '-kernel', kernel.image, '-initrd', files],
-      ...['-append', 'console=ttyS0 panic=-1 quiet mitigations=off norandmaps nokaslr'],
+      ...[
+        '-nographic',
+        '-no-reboot',
+        '-kernel',
+        await unpack(kernel.image, folder),
+        '-initrd',
+        files,
+      ],
+      ...['-append', ['console=ttyS0 panic=-1 quiet', ...FAST_KERNEL].join(' ')],
       ...['-virtfs', 'local,path=/,mount_tag=files,security_model=none,readonly=on'],
     ]
     const output = await step(`running a program on Linux ${kernel.version}`, () =>
@@ -117,6 +142,18 @@ export async function runWithDebianKernel({
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
+}
+
+/** Returns the path of the kernel without its XZ compression, if it has that: QEMU starts the ELF file at its PVH entry. */
+async function unpack(image: string, folder: string): Promise<string> {
+  const bytes = readFileSync(image)
+  // `setup_sects` and `payload_offset` (Linux, Documentation/arch/x86/boot.rst).
+  const payload = bytes.subarray((bytes.readUInt8(0x1f1) + 1) * 512 + bytes.readUInt32LE(0x248))
+  if (payload.toString('latin1', 1, 5) !== '7zXZ') return image
+  const file = join(folder, 'vmlinux')
+  writeFileSync(`${file}.xz`, payload)
+  await must(['xz', '--decompress', '--single-stream', `${file}.xz`])
+  return file
 }
 
 /** Returns the path of the archive. */
