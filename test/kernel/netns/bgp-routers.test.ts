@@ -121,11 +121,13 @@ test('netns/bgp-routers: a changed and a withdrawn route reset no session', asyn
     await usesNextHops(kind, AGGREGATE, [ipv4Of(NODES.w3)])
     await usesNextHops(kind, IPV6, [NODES.w1, NODES.w3].map(ipv6Of))
     await usesNextHops(kind, IPV4, nodeAddresses.map(ipv4Of))
-    const paths = await router(kind).paths(IPV4)
-    assert.deepEqual(
-      paths.map(({ communities }) => communities),
-      [['65000:1'], [], []],
-    )
+    await passes('the community', async () => {
+      const paths = await router(kind).paths(IPV4)
+      assert.deepEqual(
+        paths.map(({ communities }) => communities),
+        [['65000:1'], [], []],
+      )
+    })
   }
   assert.deepEqual(await countSessions(), before)
 })
@@ -142,7 +144,9 @@ test('netns/bgp-routers: a node with asPathPrepend gets traffic only when no oth
   announce(2)
   for (const kind of KINDS) {
     await usesNextHops(kind, IPV4, [backup])
-    assert.equal((await router(kind).paths(IPV4))[0]?.asPath, '65001 65001 65001')
+    await passes('the longer path', async () => {
+      assert.equal((await router(kind).paths(IPV4))[0]?.asPath, '65001 65001 65001')
+    })
   }
 })
 

@@ -233,11 +233,11 @@ test('netns/bgp-sessions: a router that vanishes is noticed after the hold time'
 
 test('netns/bgp-sessions: a planned stop withdraws the routes and reports the shutdown', async () => {
   await internal.stop()
-  await passes('the reason', async () => {
+  await passes('the reason, and no route', async () => {
     const { lastNotificationReason } = await neighbor(ipv6Of(HOSTS.internal))
     assert.equal(lastNotificationReason, 'Cease/Administrative Shutdown')
+    assert.deepEqual(await frr.paths(IPV4), [])
   })
-  assert.deepEqual(await frr.paths(IPV4), [])
 })
 
 test('netns/bgp-sessions: a wrong password and a peer behind a router are named', async () => {

@@ -85,6 +85,7 @@ test('netns/bgp-vrf: sessions and BFD with an address, and without one', async (
     [IPV4, ipv4Of(HOSTS.w1)],
     [IPV6, ipv6Of(HOSTS.w1)],
   ] as const) {
+    await until(`a path to ${prefix}`, async () => (await router.paths(prefix)).length > 0)
     assert.deepEqual(
       (await router.paths(prefix)).map((path) => path.nextHop),
       [nextHop],

@@ -196,7 +196,9 @@ test('frr-k8s: a restarted speaker ends no session, and changes routes', async (
   sessions.setPeers(peers)
   sessions.setRoutes(new Map([['ipv4', [route('172.30.0.11')]]]))
   await until('the new route', async () => (await router.paths('172.30.0.11/32')).length === 1)
-  assert.deepEqual([await router.paths(IPV4), await router.paths(IPV6)], [[], []])
+  await passes('the end of the old routes', async () => {
+    assert.deepEqual([await router.paths(IPV4), await router.paths(IPV6)], [[], []])
+  })
   const after = await sessionOf(SOURCE)
   assert.equal(after.connectionsEstablished, before.connectionsEstablished)
 })

@@ -19,6 +19,7 @@ import { join } from 'node:path'
 import { removeTree } from '../../../tools/host/mounts.ts'
 import { ensureFiles } from '../../../tools/host/packages.ts'
 import { must, run } from '../../../tools/host/processes.ts'
+import { runVtyCommand } from './frr-vty.ts'
 import { parseBirdPaths, parseFrrPaths, parseGobgpPaths } from './router-paths.ts'
 import type { RouterPath } from './router-paths.ts'
 import { until } from './until.ts'
@@ -149,6 +150,9 @@ export class Router {
 
   /** Runs a command inside the router, such as `vtysh -c 'show bgp summary'`. Rejects if it fails. */
   run(...argv: readonly string[]): Promise<string> {
+    // Tests poll with these.
+    const [, command] = /^vtysh -c (show bgp .* json)$/.exec(argv.join(' ')) ?? []
+    if (command) return runVtyCommand(join(this.#folder, 'run/frr/bgpd.vty'), command)
     return must(this.#inside(argv))
   }
 
