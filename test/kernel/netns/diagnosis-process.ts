@@ -13,6 +13,7 @@ import { Diagnosis } from '../../../src/speaker/diagnostics/diagnosis.ts'
 import { GossipShell } from '../../../src/speaker/gossip-thread/gossip-shell.ts'
 import { Joiner } from '../../../src/speaker/gossip-thread/joiner.ts'
 import { MemoryLog } from '../../fakes/memory-log.ts'
+import './flush-compile-cache.ts'
 
 const PORT = 7946
 const text = { type: 'string', default: '' } as const

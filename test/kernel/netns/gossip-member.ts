@@ -11,6 +11,7 @@ import type { Security } from '../../../src/core/wire/memberlist/security.ts'
 import { watchKeys, readKeys } from '../../../src/speaker/config/gossip-keys.ts'
 import { GossipShell } from '../../../src/speaker/gossip-thread/gossip-shell.ts'
 import type { Log } from '../../../src/ports/log.ts'
+import './flush-compile-cache.ts'
 
 const text = { type: 'string', default: '' } as const
 const on = { type: 'string', default: 'true' } as const

@@ -12,6 +12,7 @@ import type { MainToGossip } from '../../../src/speaker/messages/messages.ts'
 import { DEFAULT_SECURITY } from '../../../src/speaker/config/memberlist-file.ts'
 import { startThreads } from '../../../src/speaker/messages/start-threads.ts'
 import type { ThreadOptions } from '../../../src/speaker/messages/start-threads.ts'
+import './flush-compile-cache.ts'
 
 type Options = Omit<ThreadOptions, 'keys' | 'profile' | 'securityOptions'> & {
   readonly keys: string[]

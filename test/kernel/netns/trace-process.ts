@@ -15,6 +15,7 @@ import { MemoryLog } from '../../fakes/memory-log.ts'
 import { NODES } from './forwarding-network.ts'
 import { SPEAKER_PORT, speakersOf, targetOf } from './trace-scene.ts'
 import type { Scene } from './trace-scene.ts'
+import './flush-compile-cache.ts'
 
 const [folder = '', host = ''] = process.argv.slice(2)
 const readScene = () => JSON.parse(readFileSync(join(folder, 'scene'), 'utf8')) as Scene
