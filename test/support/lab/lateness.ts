@@ -4,6 +4,7 @@
  */
 
 import { readFileSync } from 'node:fs'
+import { clearInterval, setInterval } from 'node:timers'
 
 const INTERVAL_MS = 10
 /** Shorter delays are normal and not counted. */
@@ -17,16 +18,27 @@ function update(): void {
   lastMs = now
   if (lateMs >= MIN_MS) totalMs += lateMs
 }
-setInterval(update, INTERVAL_MS).unref()
 
-/** Returns a function that returns the total delay in ms since this call. */
-export function lateness(): () => number {
+/** Runs only during measurements: it takes about 1 % of a processor. */
+let timer: NodeJS.Timeout | undefined
+let measurements = 0
+
+/** Returns a function that returns the total delay in ms since this call. Its `end` may be called once. */
+export function lateness(): { (): number; end(): void } {
+  if (measurements++ === 0) {
+    lastMs = performance.now()
+    timer = setInterval(update, INTERVAL_MS).unref()
+  }
   update()
   const before = totalMs
-  return () => {
+  const read = () => {
     update()
     return totalMs - before
   }
+  read.end = () => {
+    if (--measurements === 0) clearInterval(timer)
+  }
+  return read
 }
 
 /** Returns the time in µs in which some process of the machine waited for a CPU (Linux, `Documentation/accounting/psi.rst`). */

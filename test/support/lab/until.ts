@@ -18,12 +18,16 @@ export async function until<T>(
     const isLast = performance.now() - started - late() > timeoutMs
     try {
       const result = await poll()
-      if (result !== undefined && result !== false) return result
+      if (result !== undefined && result !== false) {
+        late.end()
+        return result
+      }
       last = result
     } catch (error) {
       last = error instanceof Error ? error.message : error
     }
     if (isLast) {
+      late.end()
       throw new Error(`waited ${timeoutMs / 1000} s for ${what}; last: ${String(last)}`)
     }
     await delay(everyMs)
