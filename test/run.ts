@@ -8,7 +8,7 @@
  */
 import { globSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
-import { resolve } from 'node:path'
+import { matchesGlob, resolve } from 'node:path'
 import { run } from 'node:test'
 import { spec } from 'node:test/reporters'
 import { parseArgs } from 'node:util'
@@ -159,9 +159,11 @@ async function prepare(suite: Suite): Promise<void> {
   try {
     const files = await listRunnable(suite)
     if (files.length > 0) await suite.prepare?.()
-    const { processes = files.length, together } = suite
-    const byProcess = Map.groupBy(files, (file) =>
-      together?.includes(file) ? 'together' : files.indexOf(file) % processes,
+    const { processes = files.length, together = [] } = suite
+    const byProcess = Map.groupBy(
+      files,
+      (file) =>
+        together.find((pattern) => matchesGlob(file, pattern)) ?? files.indexOf(file) % processes,
     )
     queues.set(suite, [...byProcess.values()])
   } catch (error) {

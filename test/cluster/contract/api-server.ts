@@ -45,6 +45,13 @@ export class ApiServer {
     this.#daemons = parts.daemons
     this.#etcdArgv = etcdArgv
     this.#argv = argv
+    process.once('exit', this.#kill)
+  }
+
+  /** For a server that no hook has stopped. */
+  readonly #kill = (): void => {
+    for (const name of this.#daemons.names()) void this.#daemons.stop(name)
+    rmSync(this.#folder, { recursive: true, maxRetries: 5 })
   }
 
   /** `flags`: additional flags of kube-apiserver. */
@@ -100,9 +107,8 @@ export class ApiServer {
       async () => {
         if (this.#daemons.pid('apiserver') === undefined)
           throw new Error(this.#daemons.tail('apiserver'))
-        // First, since kubectl would take the processor from the server while it starts.
         await reader.get('/api/v1/namespaces/default')
-        return (await this.kubectl('get', '--raw', '/readyz')) === 'ok'
+        return reader.isReady()
       },
       { timeoutMs: 180_000 },
     )
@@ -125,6 +131,7 @@ export class ApiServer {
   async stop(): Promise<void> {
     await this.#daemons.stop('apiserver')
     await this.#daemons.stop('etcd')
+    process.off('exit', this.#kill)
     rmSync(this.#folder, { recursive: true })
   }
 

@@ -1,6 +1,6 @@
 /** Controller with a real API server: many Services, restarts, outages. */
 import assert from 'node:assert/strict'
-import { after, afterEach, before, test } from 'node:test'
+import { afterEach, before, test } from 'node:test'
 import { systemClock } from '../../../src/adapters/process/clock.ts'
 import type { Cluster } from '../../../src/ports/cluster.ts'
 import { EVENTS, IP_ADDRESS_POOLS, SECRETS, SERVICES } from '../../../src/ports/resources.ts'
@@ -8,16 +8,16 @@ import { ingressOf } from '../../fakes/controller.ts'
 import { startController } from '../../fakes/running-controller.ts'
 import { until } from '../../support/lab/until.ts'
 import type { ApiServer } from './api-server.ts'
-import { NAMESPACE, startInstalledApiServer } from './installed-manifest.ts'
+import { NAMESPACE } from './installed-manifest.ts'
+import { takeSharedApiServer } from './shared-api-server.ts'
 import { MemoryLog } from '../../fakes/memory-log.ts'
 
 let api: ApiServer
 let cluster: Cluster
 before(async () => {
-  api = await startInstalledApiServer()
+  api = await takeSharedApiServer()
   cluster = api.connect(new MemoryLog())
 })
-after(() => api.stop())
 afterEach(async () => {
   await api.kubectl('delete', 'services', '--all', '-n', 'default', '--wait=false')
   await api.kubectl('delete', 'ipaddresspools', '--all', '-n', NAMESPACE)

@@ -18,14 +18,11 @@ let cluster: Cluster
 before(async () => {
   api = await ApiServer.start()
   await api.kubectl('create', 'namespace', NAMESPACE)
-  for (const { plural } of CUSTOM_RESOURCES) {
-    const file = new URL(`../../../crds/metallb.io_${plural}.yaml`, import.meta.url)
-    await api.apply(readFileSync(file, 'utf8'))
-  }
+  const plurals = CUSTOM_RESOURCES.map(({ plural }) => plural)
+  const files = plurals.map((it) => new URL(`../../../crds/metallb.io_${it}.yaml`, import.meta.url))
+  await api.apply(files.map((file) => readFileSync(file, 'utf8')).join('\n---\n'))
   cluster = api.connect(new MemoryLog())
-  for (const { plural } of CUSTOM_RESOURCES) {
-    await until(`the kind ${plural}`, () => api.kubectl('get', plural, '-n', NAMESPACE))
-  }
+  await until('the kinds', () => api.kubectl('get', plurals.join(), '-n', NAMESPACE))
 })
 after(() => api.stop())
 

@@ -1,7 +1,7 @@
 /** Permissions and policies of manifests/dead-nodes/: the controller may change readiness, and nothing else. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { after, before, test } from 'node:test'
+import { before, test } from 'node:test'
 import { EndpointWriter } from '../../../src/controller/node-failure/endpoint-writer.ts'
 import { systemClock } from '../../../src/adapters/process/clock.ts'
 import { KubeletLeases } from '../../../src/controller/node-failure/kubelet-leases.ts'
@@ -11,7 +11,7 @@ import { CONFIGURATION_STATES, ENDPOINT_SLICES, NODES, PODS } from '../../../src
 import { MemoryLog } from '../../fakes/memory-log.ts'
 import { until } from '../../support/lab/until.ts'
 import type { ApiServer } from './api-server.ts'
-import { startInstalledApiServer } from './installed-manifest.ts'
+import { takeSharedApiServer } from './shared-api-server.ts'
 
 const RBAC = new URL('../../../manifests/dead-nodes/rbac.yaml', import.meta.url)
 const NAMESPACE = 'default'
@@ -32,7 +32,7 @@ let writer: EndpointWriter
 let attempts = 0
 
 before(async () => {
-  api = await startInstalledApiServer()
+  api = await takeSharedApiServer()
   await api.apply(readFileSync(RBAC, 'utf8'))
   admin = api.connect(new MemoryLog())
   const token = await api.kubectl('create', 'token', 'controller', '-n', 'metallb-system')
@@ -56,7 +56,6 @@ before(async () => {
     return !refusals.includes(undefined)
   })
 })
-after(() => api.stop())
 
 /** There is no controller that creates it, and pods need it. */
 const createServiceAccount = (namespace: string) =>

@@ -10,7 +10,8 @@ import { L2StatusWriter } from '../../../src/speaker/kubernetes/l2-status-writer
 import { statusLabels } from '../../../src/speaker/kubernetes/status-object.ts'
 import { until } from '../../support/lab/until.ts'
 import type { ApiServer } from './api-server.ts'
-import { NAMESPACE, startInstalledApiServer } from './installed-manifest.ts'
+import { NAMESPACE } from './installed-manifest.ts'
+import { takeSharedApiServer } from './shared-api-server.ts'
 import { MemoryLog } from '../../fakes/memory-log.ts'
 
 const SERVICE = 'default/nginx'
@@ -21,13 +22,10 @@ let cluster: KubeCluster
 const log = new MemoryLog()
 const stop = new AbortController()
 before(async () => {
-  api = await startInstalledApiServer()
+  api = await takeSharedApiServer()
   cluster = api.connect(log)
 })
-after(async () => {
-  stop.abort()
-  await api.stop()
-})
+after(() => stop.abort())
 
 function startWriter(self: string, to = cluster): L2StatusWriter {
   const pod = { apiVersion: 'v1', kind: 'Pod', name: `speaker-${self}`, uid: `uid-${self}` }

@@ -51,9 +51,8 @@ async function restore(api: ApiServer, content: Content): Promise<boolean> {
 }
 
 let shared: { readonly api: ApiServer; readonly content: Content } | undefined
-process.once('beforeExit', () => void shared?.api.stop())
 
-/** Returns the server, which ends with this process. Do not stop or pause it, and stop its clients at the end of the file. */
+/** Returns the server, which ends with this process. Leave it running, and stop its clients at the end of the file. */
 export async function takeSharedApiServer(): Promise<ApiServer> {
   if (shared && (await restore(shared.api, shared.content))) return shared.api
   await shared?.api.stop()

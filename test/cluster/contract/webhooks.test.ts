@@ -22,7 +22,8 @@ import {
 import { startController } from '../../fakes/running-controller.ts'
 import { until } from '../../support/lab/until.ts'
 import type { ApiServer } from './api-server.ts'
-import { NAMESPACE, startInstalledApiServer } from './installed-manifest.ts'
+import { NAMESPACE } from './installed-manifest.ts'
+import { takeSharedApiServer } from './shared-api-server.ts'
 import { MemoryLog } from '../../fakes/memory-log.ts'
 import { connectAs, routeWebhooksTo, startReplica } from './webhook-replica.ts'
 import type { Replica } from './webhook-replica.ts'
@@ -42,16 +43,13 @@ const KINDS = [
 ]
 
 before(async () => {
-  api = await startInstalledApiServer()
+  api = await takeSharedApiServer()
   cluster = api.connect(new MemoryLog())
   replica = await startReplica(api)
   await routeWebhooksTo(api, replica.webhooks.port() ?? 0)
   await waitForWebhooks()
 })
-after(async () => {
-  replica.stop()
-  await api.stop()
-})
+after(() => replica.stop())
 afterEach(clear)
 
 async function clear() {

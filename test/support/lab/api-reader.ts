@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { Agent, get } from 'node:https'
 import type { IncomingMessage } from 'node:http'
-import { json } from 'node:stream/consumers'
+import { json, text } from 'node:stream/consumers'
 import type { Kubeconfig } from './pki.ts'
 
 export class ApiReader {
@@ -24,14 +24,22 @@ export class ApiReader {
 
   /** `path`: of an object or a list, such as `/api/v1/nodes`. */
   async get<T>(path: string): Promise<T> {
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const options = { agent: this.#agent, timeout: 10_000 }
+    const response = await this.#request(path)
+    const body = await json(response)
+    if (response.statusCode === 200) return body as T
+    throw new Error(`GET ${path}: ${(body as { message?: string }).message}`)
+  }
+
+  async isReady(): Promise<boolean> {
+    return (await text(await this.#request('/readyz'))) === 'ok'
+  }
+
+  #request(path: string): Promise<IncomingMessage> {
+    return new Promise<IncomingMessage>((resolve, reject) => {
+      const options = { agent: this.#agent, timeout: 30_000 }
       const request = get(`${this.#server}${path}`, options, resolve)
       request.on('error', reject)
       request.on('timeout', () => request.destroy(new Error(`no response to GET ${path}`)))
     })
-    const body = await json(response)
-    if (response.statusCode === 200) return body as T
-    throw new Error(`GET ${path}: ${(body as { message?: string }).message}`)
   }
 }

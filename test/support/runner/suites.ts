@@ -12,6 +12,13 @@ const e2e = (...names: readonly string[]) => names.map((name) => `test/cluster/e
 /** They install and remove the whole product. */
 const INSTALLING = ['helm', 'openelb', 'metallb-chart']
 
+/** Each row shares an API server (test/cluster/contract/shared-api-server.ts). Its last file leaves one that no other can use. */
+const SHARING_API_SERVER = [
+  'bgp-status,manifests,metrics,permissions,plugin,pool-status,service-l2-status',
+  'controller,dead-nodes',
+  'shared-api-server,webhooks',
+].map((names) => `test/cluster/contract/{${names}}.test.ts`)
+
 export interface Suite {
   /** Patterns. Files start in this order. */
   readonly files: readonly string[]
@@ -20,7 +27,7 @@ export interface Suite {
   readonly maxAtOnce?: number
   /** Spreads the files over this number of processes. Default: one for each file. */
   readonly processes?: number
-  /** Those of its files that run in one process, one after another. */
+  /** Patterns. The files that match the same one first run in one process, one after another. */
   readonly together?: readonly string[]
   /** Its files only compute, on a simulated clock. They run beside all others, with a low priority. */
   readonly isBackground?: boolean
@@ -71,21 +78,21 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       'test/simulation/{gossip,gossip-soak,product}/*.test.ts',
       'test/support/demo/*.test.ts',
     ],
+    // Each process spends seconds on optimizing the same code. The code of former releases would slow the others down.
+    together: [
+      'test/simulation/gossip/!(releases).test.ts',
+      'test/simulation/gossip-soak/*',
+      'test/simulation/product/[a-g]*',
+      'test/simulation/product/[h-l]*',
+      'test/simulation/product/[m-r]*',
+      'test/simulation/product/*',
+    ],
     isBackground: true,
   },
   supply: { files: ['test/repository/arch/supply.test.ts'] },
   contract: {
     files: ['test/cluster/{contract,monitoring}/*.test.ts'],
-    // They share an API server (test/cluster/contract/shared-api-server.ts).
-    together: [
-      'bgp-status',
-      'manifests',
-      'metrics',
-      'permissions',
-      'plugin',
-      'pool-status',
-      'shared-api-server',
-    ].map((name) => `test/cluster/contract/${name}.test.ts`),
+    together: SHARING_API_SERVER,
   },
   page: { files: ['test/cluster/page/*.test.ts'] },
   netns: {
