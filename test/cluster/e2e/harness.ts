@@ -29,6 +29,9 @@ export const PREEMPT_DELAY_S = 6
 
 export const install = (): Promise<void> => installOn(lab, PREEMPT_DELAY_S)
 
+/** For objects that no test is about: the validation doubles the processor time of kubectl. */
+const apply = (manifest: string | object) => lab.apply(manifest, '--validate=false')
+
 export interface Fixture {
   /** Namespace of the Services and backends. */
   readonly namespace: string
@@ -54,10 +57,10 @@ export function fixture(
   const namespace = `e2e-${name}`
   before(async () => {
     await lab.up()
-    await lab.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
+    await apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
     const backends = replicas > 0 && startBackends(namespace, replicas)
     await setUp()
-    await lab.apply(poolYaml(namespace, addresses))
+    await apply(poolYaml(namespace, addresses))
     await Promise.all([allStable(lab), backends])
   })
   after(async () => {
@@ -131,7 +134,7 @@ export async function startBackends(namespace: string, replicas: number): Promis
     command: ['sh', '-c', START_NGINX],
     ports: [{ containerPort: 80 }],
   }
-  await lab.apply({
+  await apply({
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata: { namespace, name: 'backend' },

@@ -94,7 +94,7 @@ async function startNodes(lab: LabContext, kubeconfig: string): Promise<void> {
       }
       return (await must([...kubectl, 'nodes', '-o', condition])) === ready
     },
-    { timeoutMs: 180_000 },
+    { timeoutMs: 180_000, everyMs: 1000 },
   )
   // Pods without `serviceAccountName` need it.
   await until('the default service account', () => must([...kubectl, 'serviceaccount', 'default']))

@@ -3,9 +3,10 @@
  * manager on a worker if the lab has that option.
  */
 import { join } from 'node:path'
+import { ApiReader } from './api-reader.ts'
 import { prepareAudit } from './audit.ts'
 import type { LabContext } from './context.ts'
-import { must, run } from '../../../tools/host/processes.ts'
+import { must } from '../../../tools/host/processes.ts'
 import { CONTROL_PLANE, SERVICE_CIDRS, inHost, ipv4 } from './topology.ts'
 import type { Host } from './topology.ts'
 import { until } from './until.ts'
@@ -89,15 +90,15 @@ export function startApiServer(lab: LabContext, host = CONTROL_PLANE): void {
 }
 
 export async function apiServerReady(lab: LabContext, kubeconfig: string): Promise<void> {
-  const command = [lab.binaries.kubectl, '--kubeconfig', kubeconfig, 'get', '--raw', '/readyz']
+  const reader = new ApiReader(kubeconfig)
   await until(
     'the API server to be ready',
-    async () => {
+    () => {
       for (const name of ['etcd', 'apiserver']) {
         if (lab.daemons.pid(name) === undefined)
           throw new Error(`${name}:\n${lab.daemons.tail(name)}`)
       }
-      return (await run(command, { timeoutMs: 5000 })).code === 0
+      return reader.isReady()
     },
     { timeoutMs: 180_000 },
   )

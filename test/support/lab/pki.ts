@@ -35,7 +35,16 @@ export class Pki {
     mkdirSync(this.folder, { recursive: true })
     const ca = ['-keyout', this.key('ca'), '-out', this.cert('ca'), '-subj', '/CN=lab-ca']
     await must(['openssl', 'req', '-x509', ...NEW_KEY, '-days', '3650', ...ca])
-    await must(['openssl', 'genrsa', '-out', this.key('sa'), '2048'])
+    await must([
+      'openssl',
+      'ecparam',
+      '-genkey',
+      '-noout',
+      '-name',
+      'prime256v1',
+      '-out',
+      this.key('sa'),
+    ])
   }
 
   cert(name: string): string {
