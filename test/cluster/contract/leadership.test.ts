@@ -114,8 +114,8 @@ test('leadership: the standby takes over from a leader that is killed, stopped o
   const first = await waitForAddress('first')
   assert.equal(two.isLeader(), false)
 
-  // Killed: the Lease must expire.
-  await waitForShortLease()
+  // Killed: the Lease must expire. Only the time limit needs the short one, which a busy machine may never reach.
+  if (process.env['BELLWETHER_BENCH'] === '1') await waitForShortLease()
   const checkKill = timeLimit(t, 'address after SIGKILL', 5000)
   const killedAt = performance.now()
   await one.end('SIGKILL')
