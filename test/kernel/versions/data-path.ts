@@ -27,6 +27,11 @@ import type { Network, Policy, ProxyMode } from './networks.ts'
 import { Speakers } from './speakers.ts'
 
 const MODES: readonly ProxyMode[] = ['nftables', 'ipvs']
+/** `make test` has each mode and each network once, `make soak` all pairs. */
+const networksOf = (mode: ProxyMode): readonly Network[] =>
+  process.env['BELLWETHER_SOAK'] === '1'
+    ? [FIRST_NETWORK, VLAN]
+    : [mode === 'ipvs' ? VLAN : FIRST_NETWORK]
 const CLIENT = ['10.97.0.2', 'fd97::2']
 /** Whole, and in three fragments. */
 const SIZES = [1, 4000]
@@ -148,7 +153,7 @@ for (const mode of MODES) {
     await setOwnAddresses('a', {})
   })
 
-  for (const network of [FIRST_NETWORK, VLAN]) {
+  for (const network of networksOf(mode)) {
     test(`${mode}, ${network.interface}: flows keep their path when the address moves, and new ones work`, () =>
       checkMoves(mode, network))
     test(`${mode}, ${network.interface}: all nodes serve`, async () => {

@@ -40,6 +40,7 @@ export function testKernel(release: string): void {
           'env',
           `FILTER_BUNDLE=${join(outdir, 'filter.mjs')}`,
           'NO_COLOR=1',
+          `BELLWETHER_SOAK=${process.env['BELLWETHER_SOAK'] ?? ''}`,
           process.execPath,
           '--test-reporter=tap',
           join(outdir, 'test.mjs'),

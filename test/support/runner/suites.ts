@@ -104,7 +104,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     files: [
       'test/simulation/{gossip-soak,gossip}/*.test.ts',
       'test/kernel/netns/{gossip-mixed,frr-k8s,bgp-vrf}.test.ts',
-      'test/kernel/versions/!(debian-12).test.ts',
+      'test/kernel/versions/*.test.ts',
       'src/**/*.test.ts',
     ],
     prepare: () => labPackages().then(binaries),
