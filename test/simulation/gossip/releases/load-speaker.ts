@@ -7,6 +7,7 @@ import { NAMES } from './former-names.ts'
 import type { AnsweredTable, SimulatedAddress } from './former-names.ts'
 import { treeOf } from './released-code.ts'
 import type { Release } from './released-code.ts'
+import * as sockets from './simulated-network.ts'
 
 export interface SpeakerOptions {
   readonly node: string
@@ -74,6 +75,8 @@ export async function startSpeaker(
     unixMs,
     startedAtMs: unixMs(),
     log: silent,
+    // Another test of this process may have loaded the present code before the hook.
+    sockets,
     renewLease: () => undefined,
     toMain(message: { readonly kind: string }) {
       if (message.kind === 'left') onLeft()
