@@ -158,4 +158,7 @@ test('preflight -f: a wrong type in a peer neither hides nor causes other errors
     }),
   })
   assert.deepEqual(text.match(/(?<=spec\.)\w+/g), ['myASN', 'nodeSelectors', 'peerASN', 'routerID'])
+  const spec = { peerASN: undefined, dynamicASN: 'External', peerAddress: undefined, interface: 5 }
+  const unnumbered = await check({ 'a.json': peer('a', spec) })
+  assert.deepEqual(unnumbered.text.match(/(?<=spec\.)\w+/g), ['dynamicASN', 'interface'])
 })

@@ -16,13 +16,21 @@ interface ConfigObject {
 export const idOf = (object: ConfigObject): string =>
   `${object.kind ?? '?'}/${nameOf(object) ?? '?'}`
 
+/** A peer needs one of two fields. If the first one is invalid, the second one is not missing. */
+const ALTERNATIVES = new Map([
+  ['spec.dynamicASN', 'spec.peerASN'],
+  ['spec.interface', 'spec.peerAddress'],
+])
+
 export function findConfigProblems(written: readonly ConfigObject[]): ConfigProblem[] {
   const objects = written.map((it) => {
     const converted = it.kind === 'BGPPeer' && convertBgpPeer(it, `${GROUP}/v1beta2`)
     return converted && converted.ok ? converted.object : it
   })
   const cleared = objects.map(clearInvalidFields)
-  const places = cleared.flatMap(({ object, paths }) => paths.map((it) => `${idOf(object)} ${it}.`))
+  const places = cleared.flatMap(({ object, paths }) =>
+    paths.flatMap((it) => [it, ALTERNATIVES.get(it) ?? it]).map((it) => `${idOf(object)} ${it}.`),
+  )
   const further = [
     ...parse(cleared.map(({ object }) => object).filter(({ kind }) => kind === 'IPAddressPool')),
     // Each object alone: without its selectors, it would seem to conflict with others.

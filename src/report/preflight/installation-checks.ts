@@ -109,7 +109,7 @@ export function checkBundledFrrK8s(
   if (!removesFrrK8s(installation)) return undefined
   const loss = `${installation.tool} would remove frr-k8s, and with it the BGP sessions of your own FRRConfigurations`
   const remedy =
-    'install frr-k8s apart from MetalLB in a maintenance window, and save these objects first; or delete them if they are unused'
+    'install frr-k8s by itself in another namespace, in a maintenance window, and save these objects first; or delete them if they are unused'
   if (frrConfigurations.unavailable !== undefined)
     return warning(`${loss}, if you have any: ${frrConfigurations.unavailable}`, remedy)
   const ofSpeakers = new Set(nodes.map(({ name }) => frrConfigurationName(name)))
