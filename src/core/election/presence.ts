@@ -1,12 +1,12 @@
 /**
- * How this speaker stands to the other members. Of the transitions, the first row that fits applies.
+ * States of this speaker in the gossip cluster. Of the transitions, the first row that fits applies.
  *
  * | state    | meaning                                                                                               |
  * | -------- | ----------------------------------------------------------------------------------------------------- |
  * | starting | no election among members has run yet                                                                 |
  * | paused   | the process was paused, and has given up all addresses: other nodes may have taken them               |
  * | alone    | it has lost all other members, and answers only if no other node does                                 |
- * | meeting  | it has just met the others: it announces no address that one of them releases, and none again         |
+ * | meeting  | it has just met the others: it delays the takeover of released addresses, and repetitions             |
  * | present  | the usual state                                                                                       |
  *
  * | from            | event                                         | to      |

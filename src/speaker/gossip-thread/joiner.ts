@@ -4,7 +4,7 @@
  *
  * MetalLB's speakers hand nothing over: they stop answering for the VIPs of a member as soon as they learn of it. So a
  * new speaker first learns VIPs and members, and only then makes itself known. A new speaker of MetalLB does that, too, but it
- * accepts joins from its start, and would be elected before it answers. So a pod that was pending first gets time to join by itself.
+ * accepts joins from its start, and would be elected before it answers. So a new pod (NEW_POD_MS) gets time to join by itself.
  *
  *   state   | this node                                                    | until
  *   --------|--------------------------------------------------------------|-----------------------------------
