@@ -10,13 +10,31 @@ import {
 } from '../../simulation/product/costs.ts'
 import { readPage } from './pages.ts'
 
-test('docs/limits: the costs of faults are those of test/simulation/product/costs.ts', () => {
-  const [, section = ''] =
-    /## What a fault may cost\n(.*?)\n#/s.exec(readPage('docs/reference/limits.md')) ?? []
-  const rows = [...section.matchAll(/^\| (?!---)(.*)\|$/gm)].map(([, row = '']) =>
+const parseTable = (text: string): string[][] =>
+  [...text.matchAll(/^\| (?!---)(.*)\|$/gm)].map(([, row = '']) =>
     row.split('|').map((cell) => cell.trim()),
   )
-  assert.deepEqual(rows, tabulateCosts())
+
+test('docs/limits: each cost in the manual is a cell of the table of the simulation', () => {
+  const [, section = ''] =
+    /## What a fault may cost\n(.*?)\n#/s.exec(readPage('docs/reference/limits.md')) ?? []
+  const [head = [], ...rows] = parseTable(section)
+  const [allColumns = [], ...allRows] = tabulateCosts()
+  assert.ok(rows.length > 0)
+  for (const row of rows) {
+    const source = allRows.find(([event]) => event === row[0])
+    assert.deepEqual(
+      row,
+      head.map((column) => source?.[allColumns.indexOf(column)]),
+    )
+  }
+  assert.match(section, new RegExp(`patient., add ${PATIENT_MS / 1000} s`))
+  assert.match(section, new RegExp(`memberlist., add ${MEMBERLIST_MS.detection / 1000} s`))
+})
+
+test('docs/limits: the table of the simulation is that of costs.ts', () => {
+  const section = readPage('test/simulation/product/costs.md')
+  assert.deepEqual(parseTable(section), tabulateCosts())
   const { detection, partition, move } = MEMBERLIST_MS
   assert.match(section, new RegExp(`With .patient., add ${PATIENT_MS / 1000} s`))
   assert.match(section, new RegExp(`no node may answer for ${GAP_MS / 1000} s`))

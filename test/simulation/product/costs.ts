@@ -1,4 +1,4 @@
-/** What each kind of event may cost the clients of an address that it touches. docs/reference/limits.md shows this table. */
+/** What each kind of event may cost the clients of an address that it touches. costs.md shows this table. */
 
 /** In ms. `afterMs`: while the event lasts, and for this time after it. */
 export type Limit = number | { readonly afterMs: number }
@@ -216,7 +216,7 @@ function formatLimit(limit: Limit | undefined): string {
   return typeof limit === 'number' ? `${limit / 1000} s` : `T + ${limit.afterMs / 1000} s`
 }
 
-/** Returns the cells of the table in the manual, with its head. */
+/** Returns the cells of the table in costs.md, with its head. */
 export const tabulateCosts = (): string[][] => [
   ['event', ...Object.values(COLUMNS), 'moves', 'broken connections'],
   ...Object.values(COSTS).map((cost) => [
