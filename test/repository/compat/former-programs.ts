@@ -3,7 +3,7 @@ import * as resources from '../../../src/ports/resources.ts'
 import { FakeController } from '../../fakes/controller.ts'
 import { treeOf } from '../../simulation/gossip/releases/released-code.ts'
 
-export const FORMER_RELEASES = ['8fc9966', 'a89731b', '2e7463e', '94fffab'] as const
+export const FORMER_RELEASES = ['8fc9966', 'a89731b', '2e7463e', '94fffab', '9ea93f8'] as const
 export type FormerRelease = (typeof FORMER_RELEASES)[number]
 
 const KINDS = [
@@ -57,12 +57,14 @@ export async function listAnnounced(former: FakeController, release: FormerRelea
   const stop = new AbortController()
   const { signal } = stop
   const options = { namespace: 'metallb-system', self: 'w1', podLabels: '', clock }
+  const isGrouped = FORMER_RELEASES.indexOf(release) >= FORMER_RELEASES.indexOf('9ea93f8')
+  const folder = isGrouped ? 'src/core/election/choice' : 'src/core/election'
   const [table, index] = await Promise.all([
     construct(release, ['src/speaker/kubernetes/candidate-table.ts', 'CandidateTable'], {
       self: 'w1',
       now: () => clock.now(),
     }),
-    construct<CandidateIndex>(release, ['src/core/election/candidate-index.ts', 'CandidateIndex']),
+    construct<CandidateIndex>(release, [`${folder}/candidate-index.ts`, 'CandidateIndex']),
   ])
   const outputs = {
     candidates: (changes: unknown) => index.apply(changes),

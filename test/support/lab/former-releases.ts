@@ -39,6 +39,7 @@ export const RELEASES: readonly Release[] = [
   { ...FULL, commit: 'a89731bc' },
   { ...FULL, commit: '2e7463e0' },
   { ...FULL, commit: '94fffaba' },
+  { ...FULL, commit: '9ea93f80' },
 ]
 
 /** Returns false in a shallow clone, and in sources without a git history. */

@@ -109,5 +109,6 @@ export const NAMES: Readonly<Record<Release, Names>> = {
   a89731b: THIRD_RELEASE,
   '2e7463e': THIRD_RELEASE,
   '94fffab': THIRD_RELEASE,
+  '9ea93f8': THIRD_RELEASE,
   present: THIRD_RELEASE,
 }

@@ -5,7 +5,15 @@ import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
 /** The releases whose speakers must work beside the present ones, the oldest first. */
-export const RELEASES = ['3b3c75d', 'bc74c93', '8fc9966', 'a89731b', '2e7463e', '94fffab'] as const
+export const RELEASES = [
+  '3b3c75d',
+  'bc74c93',
+  '8fc9966',
+  'a89731b',
+  '2e7463e',
+  '94fffab',
+  '9ea93f8',
+] as const
 export type Release = (typeof RELEASES)[number] | 'present'
 
 /** Returns the URL of the tree of a release, with `src` and `test/fakes`. Its modules use the installed packages. */
