@@ -16,7 +16,7 @@ import { startDataPath } from './start/start-data-path.ts'
 import type { MainThreadDeps } from './deps.ts'
 import { startDiagnosis } from './start/start-diagnosis.ts'
 import { startServingChecks } from './start/start-serving-checks.ts'
-import { OwnerTable } from './kubernetes/owner-table.ts'
+import { ReportedOwners } from './kubernetes/reported-owners.ts'
 import { startInService } from './start/start-in-service.ts'
 import { startNodeChecks } from './start/start-node-checks.ts'
 import { startPathChecks } from './start/start-path-checks.ts'
@@ -39,7 +39,7 @@ export function startMainThread(deps: MainThreadDeps) {
   const context: MainContext = {
     changes,
     table,
-    owners: new OwnerTable(),
+    owners: new ReportedOwners(),
     recordEvent,
     diagnosis: startDiagnosis(deps, changes, configurationState),
     configurationState,

@@ -12,7 +12,7 @@ const RETRY_MS = 5000
 /** No doubling in this time for a node that was never reached: after its hold-down, this node needs the route at once. */
 const FIRST_TESTS_MS = 30_000
 /** Longer than any start of a speaker. The MAC of a speaker that has left is known for the same time. */
-export const SILENT_MS = LIFETIME_S * 1000
+export const LONG_FAILURE_MS = LIFETIME_S * 1000
 
 /**
  * Whether the network carries one side of a connection (one-sided-test.ts). `doubted`: it did, but not in the last test. A test
@@ -80,10 +80,10 @@ export class TestedNodes {
     return this.#get(address).oneSided === 'dropped'
   }
 
-  /** Returns true if all tests have failed for SILENT_MS. */
-  isSilent(address: string): boolean {
+  /** Returns true if all tests have failed for LONG_FAILURE_MS. */
+  hasFailedForLong(address: string): boolean {
     const { testedAt, failingSince = Infinity } = this.#get(address)
-    return testedAt - failingSince > SILENT_MS
+    return testedAt - failingSince > LONG_FAILURE_MS
   }
 
   /** Returns whether packets of clients reach any of these nodes; undefined: not known yet. */

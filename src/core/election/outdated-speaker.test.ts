@@ -17,7 +17,7 @@ function electOnlyCandidate(): VipOwners {
 test('election: an outdated speaker probes before it answers, and takes no address back', () => {
   const a = electOnlyCandidate()
   a.setOutdated(true)
-  assert.equal(a.takeEffects().vips?.isAlone, true)
+  assert.equal(a.takeEffects().vips?.othersMayAnswer, true)
   a.receive({ kind: 'taken', from: 'b', seq: 1, ips: [ip], tags: { receiver: 0, sender: 0 } }, 0)
   a.tick(600_000)
   assert.equal(a.answered.length, 0)

@@ -87,7 +87,7 @@ test('election/presence: after a return, an address that another node has owned 
 
 test('election/presence: beside a member in hold-down, a node still answers, and announces again after 1 s', () => {
   const a = returnTo(members(['a', 'b'], ['a']))
-  assert.deepEqual(a.takeEffects().vips, { changed: [], removed: [], isAlone: false })
+  assert.deepEqual(a.takeEffects().vips, { changed: [], removed: [], othersMayAnswer: false })
   a.tick(1000)
   assert.deepEqual(a.takeEffects().vips?.doubted, [ip])
 })

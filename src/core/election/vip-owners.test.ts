@@ -134,7 +134,7 @@ test('election/vip-owners: a node that lost all others keeps its addresses when 
   setAllCandidates(a, [{ service: 'default/web', nodes: ['a', 'b'], ...VIP }])
   a.update(stable('a'), 0, { isAlone: true })
   assert.deepEqual(tableOf(a).vips, [VIP])
-  assert.equal(a.takeEffects().vips?.isAlone, true)
+  assert.equal(a.takeEffects().vips?.othersMayAnswer, true)
   a.update({ usable: new Set(['a', 'b']), stable: new Set(['a']) }, 0)
   assert.deepEqual(tableOf(a).vips, [VIP])
 })

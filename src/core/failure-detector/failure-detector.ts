@@ -97,7 +97,7 @@ export class FailureDetector {
     else {
       this.#resetAfterPause(now)
       this.#remove(name)
-      if (member) this.hostMonitor.memberGone(member, monitored, now)
+      if (member) this.hostMonitor.memberLost(member, monitored, now)
       // Reports about its host can have come first, and count only now.
       this.#deps.onHostChange(now)
     }

@@ -48,7 +48,7 @@ class Monitor {
       arp: { isNeeded: false },
       answersHostProbes: () => answersProbes,
     }
-    this.hosts.memberGone(memberOf(member), monitored as unknown as MonitoredMember, LOST_AT)
+    this.hosts.memberLost(memberOf(member), monitored as unknown as MonitoredMember, LOST_AT)
     return this
   }
 
@@ -153,7 +153,7 @@ test('failure-detector/host-monitor: a host that stays silent is reported when o
 test('failure-detector/host-monitor: the host of another monitor is adopted only if some host answers probes', () => {
   const monitor = new Monitor()
   monitor.hostAnswers = false
-  monitor.hosts.memberGone(memberOf({ state: 'dead' }), undefined, monitor.now)
+  monitor.hosts.memberLost(memberOf({ state: 'dead' }), undefined, monitor.now)
   monitor.hosts.adoptHosts(monitor.now)
   assert.equal(monitor.run(10_000).dead, '')
   monitor.hosts.hostAlive(Uint8Array.of(10, 0, 0, 9), monitor.now, 'tcp')

@@ -107,7 +107,7 @@ export class HostMonitor {
   }
 
   /** A member died or left. `monitored`: undefined if this node did not monitor it. */
-  memberGone(member: Member, monitored: MonitoredMember | undefined, now: number): void {
+  memberLost(member: Member, monitored: MonitoredMember | undefined, now: number): void {
     const { name, state, deathCause, suspectedAt } = member
     const address = addressOf(member)
     const lost = { name, address, lostAt: now, suspectedAt, hasOutlivedSpeaker: state === 'left' }
@@ -222,7 +222,7 @@ export class HostMonitor {
   #declareDead(host: MonitoredHost, monitored: boolean, now: number): void {
     const { name: node, hasOutlivedSpeaker, aliveAt: silentSince } = host
     const cause = hasOutlivedSpeaker ? 'shutdown' : 'nodeGone'
-    host.dead = { node, cause, silentSince, monitored, ...(!monitored && { isDoubtful: true }) }
+    host.dead = { node, cause, silentSince, monitored, ...(!monitored && { mayBeCutOff: true }) }
     this.#changed(host, now)
   }
 

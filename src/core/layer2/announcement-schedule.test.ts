@@ -32,8 +32,8 @@ function update(
 }
 type RemoveFirstTwo<T> = T extends [unknown, unknown, ...infer Others] ? Others : never
 
-function doubt(schedule: AnnouncementSchedule, now: number, isAlone = false): void {
-  for (const vip of one) schedule.doubt(now, vip, isAlone)
+function doubt(schedule: AnnouncementSchedule, now: number, othersMayAnswer = false): void {
+  for (const vip of one) schedule.doubt(now, vip, othersMayAnswer)
 }
 
 const take = (schedule: AnnouncementSchedule, now: number, limit: number) => [
@@ -123,7 +123,7 @@ test('layer2/announcement-schedule: a VIP that moves from another node is announ
 
 test('layer2/announcement-schedule: a node without other members probes for a second longer', () => {
   const schedule = new AnnouncementSchedule(unlimited)
-  update(schedule, 0, one, [eth0], { isAlone: true })
+  update(schedule, 0, one, [eth0], { othersMayAnswer: true })
   assert.deepEqual(takeAll(schedule, 1000 + PROBE_DURATION_MS + 1), [
     '0 probe',
     '1000 probe',
@@ -200,7 +200,7 @@ test('layer2/announcement-schedule: an update starts only new VIPs', () => {
   assert.deepEqual(ips(take(schedule, 400, 10)), ['10.0.0.8'])
 })
 
-for (const [when, at, isAlone, expected] of [
+for (const [when, at, othersMayAnswer, expected] of [
   ['at rest', 9000, false, ['9000 announcement first', '9500 probe', '10100 announcement']],
   ['during the repetitions', 3000, false, ['3290 announcement first', '4390 announcement']],
   [
@@ -215,8 +215,11 @@ for (const [when, at, isAlone, expected] of [
     const schedule = new AnnouncementSchedule(unlimited, 150_000)
     update(schedule, 0, one, [eth0])
     takeAll(schedule, at)
-    doubt(schedule, at, isAlone)
-    assert.deepEqual(takeAll(schedule, isAlone ? at + PROBE_DURATION_MS : 100_000), expected)
+    doubt(schedule, at, othersMayAnswer)
+    assert.deepEqual(
+      takeAll(schedule, othersMayAnswer ? at + PROBE_DURATION_MS : 100_000),
+      expected,
+    )
   })
 }
 

@@ -43,7 +43,7 @@ export interface UpdateOptions {
   /** Returns whether a new VIP must be probed before its first announcement. */
   readonly needsProbe?: (vip: Vip) => boolean
   /** True if this node has lost all other members: another owner may be back. */
-  readonly isAlone?: boolean
+  readonly othersMayAnswer?: boolean
   /** Returns whether the first announcement of a VIP must wait for `releaseHeld`. */
   readonly isHeld?: (vip: Vip) => boolean
 }
@@ -98,14 +98,14 @@ export class AnnouncementSchedule {
     if (!this.#queues[step].has(key)) this.#queues[step].set(key, announcement, now)
   }
 
-  /** Makes sure that an announcement of a scheduled VIP follows. `isAlone`: after probes, since another owner may be back. */
-  doubt(now: number, vip: Vip, isAlone = false): void {
+  /** Makes sure that an announcement of a scheduled VIP follows. `othersMayAnswer`: after probes, since another owner may be back. */
+  doubt(now: number, vip: Vip, othersMayAnswer = false): void {
     for (const sequence of this.#sequencesOf(vip)) {
       const { step } = sequence
       sequence.isDoubted = true
       // A node without other members sends no repetitions.
-      if (step === 'refresh' || (isAlone && REPETITIONS.includes(step)))
-        this.#move(sequence, isAlone ? 'firstProbe' : 'again', now)
+      if (step === 'refresh' || (othersMayAnswer && REPETITIONS.includes(step)))
+        this.#move(sequence, othersMayAnswer ? 'firstProbe' : 'again', now)
     }
   }
 
@@ -168,10 +168,10 @@ export class AnnouncementSchedule {
     now: number,
     { vip, iface }: Announcement,
     serial: number,
-    { needsProbe = () => false, isAlone = false }: UpdateOptions,
+    { needsProbe = () => false, othersMayAnswer = false }: UpdateOptions,
   ): Sequence {
-    const probeStep = isAlone ? 'aloneProbe' : 'firstProbe'
-    const step = isAlone || needsProbe(vip) ? probeStep : 'held'
+    const probeStep = othersMayAnswer ? 'aloneProbe' : 'firstProbe'
+    const step = othersMayAnswer || needsProbe(vip) ? probeStep : 'held'
     const key = keyOf({ vip, iface })
     const sequence: Sequence = { vip, iface, key, serial, step, isDoubted: false }
     this.#nextSerial = serial + 1

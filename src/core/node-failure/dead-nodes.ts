@@ -42,7 +42,7 @@ export interface DeadNode {
    */
   readonly monitored: boolean
   /** This speaker reaches no other one, so its own node may be the one that is cut off. It reports and forgets nothing. */
-  readonly isDoubtful?: true
+  readonly mayBeCutOff?: true
 }
 
 /** All nodes that are dead now. A node is removed when its speaker answers again, or has been deleted. */

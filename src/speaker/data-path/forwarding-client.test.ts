@@ -89,7 +89,7 @@ test('speaker/forwarding-client: a node that may be cut off itself forgets no ow
   client.setInterfaces(['eth0'])
   for (const owner of ['w2', 'w1']) await setOwner(owner)
   const { nodes, ...counts } = dead('w2')
-  client.setDeadNodes({ ...counts, nodes: nodes.map((it) => ({ ...it, isDoubtful: true })) })
+  client.setDeadNodes({ ...counts, nodes: nodes.map((it) => ({ ...it, mayBeCutOff: true })) })
   await clock.advance(1)
   assert.equal(next(), undefined)
   client.setDeadNodes(dead())

@@ -142,7 +142,7 @@ export class ForwardingClient {
 
   setDeadNodes({ nodes }: DeadNodes): void {
     const namesOf = (some: typeof nodes) => new Set(some.map(({ node }) => node))
-    const gone = namesOf(nodes.filter(({ state, isDoubtful }) => state === 'gone' && !isDoubtful))
+    const gone = namesOf(nodes.filter(({ state, mayBeCutOff }) => state === 'gone' && !mayBeCutOff))
     this.#records.setDeadNodes(namesOf(nodes), gone, this.#deps.clock.now())
     this.#ready.forget(gone)
     this.#isAnySilent = nodes.some(({ state }) => state === 'silent')

@@ -1,7 +1,7 @@
 /** Reports why connections would break when an address moves to this node, and whether it can forward at all. */
 import { FilterFailures } from '../../core/data-path/filter-failures.ts'
 import type { NextHops } from '../../core/data-path/next-hops.ts'
-import { SILENT_MS } from '../../core/data-path/tested-nodes.ts'
+import { LONG_FAILURE_MS } from '../../core/data-path/tested-nodes.ts'
 import type { TestedNodes } from '../../core/data-path/tested-nodes.ts'
 import type { Clock } from '../../ports/clock.ts'
 
@@ -21,7 +21,7 @@ type Owners = Iterable<readonly [ip: string, owner: string | undefined]>
 
 export class ForwardingProblems {
   readonly #deps: ForwardingProblemsDeps
-  readonly #tested: Pick<TestedNodes, 'reachesAny' | 'isDropped' | 'isSilent'>
+  readonly #tested: Pick<TestedNodes, 'reachesAny' | 'isDropped' | 'hasFailedForLong'>
   readonly #failures = new FilterFailures()
 
   constructor(deps: ForwardingProblemsDeps, tested: TestedNodes) {
@@ -56,9 +56,9 @@ export class ForwardingProblems {
     if (dropped !== '') {
       return `test packets come back from ${dropped} only with the addresses of the nodes, not with that of a client. Allow all addresses on the ports of the nodes, in the switch or hypervisor, or switch connection forwarding off`
     }
-    const silent = find((it) => this.#tested.isSilent(it))
-    if (silent === '') return undefined
-    return `no test packet has come back from ${silent} for ${SILENT_MS / 60_000} minutes. Check that connection forwarding runs there, and that the network between the nodes carries UDP from any address`
+    const failing = find((it) => this.#tested.hasFailedForLong(it))
+    if (failing === '') return undefined
+    return `no test packet has come back from ${failing} for ${LONG_FAILURE_MS / 60_000} minutes. Check that connection forwarding runs there, and that the network between the nodes carries UDP from any address`
   }
 
   /** Names the nodes whose connections would break if their addresses moved to this one. */

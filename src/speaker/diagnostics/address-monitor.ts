@@ -17,7 +17,7 @@ import { parseIp } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { CandidateTable } from '../kubernetes/candidate-table.ts'
-import type { OwnerTable } from '../kubernetes/owner-table.ts'
+import type { ReportedOwners } from '../kubernetes/reported-owners.ts'
 import type { DeadNodes, OwnerView } from '../messages/messages.ts'
 
 /** Longer than a round, which the next one would abort. */
@@ -30,7 +30,7 @@ const TURN_MS = 60_000
 export interface AddressMonitorDeps {
   readonly clock: Clock
   readonly self: string
-  readonly owners: Pick<OwnerTable, 'all' | 'onAddress'>
+  readonly owners: Pick<ReportedOwners, 'all' | 'onAddress'>
   readonly table: Pick<CandidateTable, 'find' | 'keys'>
   readonly evidence: Pick<
     PeerEvidence,

@@ -6,7 +6,7 @@ import type { KubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import type { BgpBackend } from '../bgp/bgp-backend.ts'
 import type { BgpReporter } from '../bgp/bgp-reporter.ts'
 import type { ConfigHealth } from '../kubernetes/config-health.ts'
-import type { OwnerTable } from '../kubernetes/owner-table.ts'
+import type { ReportedOwners } from '../kubernetes/reported-owners.ts'
 import type { ServiceReporter } from '../kubernetes/service-reporter.ts'
 import type { UnannouncedServices } from '../kubernetes/unannounced-services.ts'
 import type { CurrentOwner, GossipThreadView, PacketCounters } from '../messages/messages.ts'
@@ -27,7 +27,7 @@ export interface RouteSources {
   readonly packetCounters: ThreadQuery<PacketCounters>
   readonly currentOwners: ThreadQuery<readonly CurrentOwner[]>
   /** Last reported owners, used if the gossip thread does not answer. */
-  readonly owners: Pick<OwnerTable, 'all'>
+  readonly owners: Pick<ReportedOwners, 'all'>
   readonly bgp: {
     readonly sessions: Pick<BgpBackend, 'fetchView'>
     readonly reporter: Pick<BgpReporter, 'addresses'>

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ip } from '../../../test/fakes/services.ts'
-import { newAddressFinder } from './moved-node.ts'
+import { watchNodeAddress } from './moved-node.ts'
 
 for (const [what, reported, local, expected] of [
   ['keeps its address', ['10.0.0.1'], ['10.0.0.1'], undefined],
@@ -14,7 +14,7 @@ for (const [what, reported, local, expected] of [
 ] as const) {
   test(`speaker/moved-node: the node ${what}`, () => {
     let addresses: readonly string[] = ['10.0.0.1']
-    const findNewAddress = newAddressFinder('10.0.0.1', () => new Set(addresses))
+    const findNewAddress = watchNodeAddress('10.0.0.1', () => new Set(addresses))
     addresses = local
     const node = { addresses: reported.map(ip) }
     assert.equal(findNewAddress(node), expected)
@@ -23,6 +23,6 @@ for (const [what, reported, local, expected] of [
 }
 
 test('speaker/moved-node: ignores an address that no interface had at the start', () => {
-  const findNewAddress = newAddressFinder('127.1.2.3', () => new Set(['10.0.0.2']))
+  const findNewAddress = watchNodeAddress('127.1.2.3', () => new Set(['10.0.0.2']))
   assert.equal(findNewAddress({ addresses: [ip('10.0.0.2')] }), undefined)
 })

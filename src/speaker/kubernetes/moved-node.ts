@@ -9,7 +9,7 @@ import { formatIp } from '../../core/net/ip.ts'
  * `bindAddress`: of the gossip sockets. The returned function returns the new address once; undefined while the old one exists,
  * and until the kubelet has reported another one that does.
  */
-export function newAddressFinder(
+export function watchNodeAddress(
   bindAddress: string,
   listLocal: () => ReadonlySet<string>,
 ): (node: Pick<Node, 'addresses'> | undefined) => string | undefined {

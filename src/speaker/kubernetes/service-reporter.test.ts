@@ -5,7 +5,7 @@ import { FakeClock } from '../../../test/fakes/clock.ts'
 import type { AddressCandidates } from '../../core/election/candidates/eligibility.ts'
 import type { ConflictPolicy, OwnerView } from '../messages/messages.ts'
 import type { AnnouncedService } from './l2-status-writer.ts'
-import { OwnerTable } from './owner-table.ts'
+import { ReportedOwners } from './reported-owners.ts'
 import { ServiceReporter } from './service-reporter.ts'
 
 const addressCandidates = (
@@ -26,7 +26,7 @@ function setUp(policy: ConflictPolicy = 'report') {
   const clock = new FakeClock()
   const events: string[] = []
   const announced = new Map<string, AnnouncedService>()
-  const owners = new OwnerTable()
+  const owners = new ReportedOwners()
   const checks: (() => boolean)[] = []
   const reporter = new ServiceReporter({
     self: 'w1',

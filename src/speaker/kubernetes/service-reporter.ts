@@ -15,7 +15,7 @@ import type { CandidateChanges, ConflictPolicy, OwnerView } from '../messages/me
 import { conflictResolved, conflictWarning, toConflictCondition } from './conflict-text.ts'
 import { delayReports } from './delayed-reports.ts'
 import type { AnnouncedService } from './l2-status-writer.ts'
-import type { OwnerTable } from './owner-table.ts'
+import type { ReportedOwners } from './reported-owners.ts'
 
 /** Most addresses of a lost interface belong to another node a moment later. */
 const INTERFACE_GRACE_MS = 1000
@@ -50,7 +50,7 @@ export interface ServiceReporterOptions {
   readonly self: string
   readonly policy: ConflictPolicy
   readonly clock: Clock
-  readonly owners: Pick<OwnerTable, 'onAddress' | 'ofService'>
+  readonly owners: Pick<ReportedOwners, 'onAddress' | 'ofService'>
   readonly record: RecordEvent
   /** Takes a Service that this node announces; undefined: no longer. */
   readonly publish: (service: string, announced: AnnouncedService | undefined) => void

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import type { ServiceCandidates } from '../../core/election/candidates/eligibility.ts'
 import type { OwnerView } from '../messages/messages.ts'
-import { OwnerTable } from './owner-table.ts'
+import { ReportedOwners } from './reported-owners.ts'
 import { UnannouncedServices } from './unannounced-services.ts'
 
 const SERVICE = 'default/nginx'
@@ -23,7 +23,7 @@ function setUp(self = 'w1', ...members: string[]) {
   const bgp = new Map<string, string>()
   const clock = new FakeClock()
   const events: string[] = []
-  const owners = new OwnerTable()
+  const owners = new ReportedOwners()
   const services = new UnannouncedServices({
     self,
     clock,

@@ -21,7 +21,7 @@ import {
 import type { Clock } from '../../ports/clock.ts'
 import { Throttle } from '../throttle.ts'
 import { delayReports } from './delayed-reports.ts'
-import type { OwnerTable } from './owner-table.ts'
+import type { ReportedOwners } from './reported-owners.ts'
 import type { RecordEvent } from './service-reporter.ts'
 
 /** Longer than a new Service or a rollout is usually without endpoints. */
@@ -46,7 +46,7 @@ interface UnannouncedCause extends UnannouncedService {
 export interface UnannouncedServicesOptions {
   readonly self: string
   readonly clock: Clock
-  readonly owners: Pick<OwnerTable, 'ofService'>
+  readonly owners: Pick<ReportedOwners, 'ofService'>
   readonly record: RecordEvent
   /** Returns why no node announces the Service by BGP; '' if one does, undefined if no BGPAdvertisement selects it. */
   readonly explainBgp: (service: string) => string | undefined

@@ -28,7 +28,7 @@ export interface AnnouncerDeps {
   readonly stats: PacketStats
   readonly proxyRuleTests: ProxyRuleTests
   /** Returns whether a node without other members leaves the VIP to another host. */
-  readonly isSilent: (now: number, vip: Vip) => boolean
+  readonly isLeftToOther: (now: number, vip: Vip) => boolean
   /** Returns whether a MAC uses the VIP that may be a speaker's or a foreign host's. */
   readonly isUnidentified?: (vip: Vip) => boolean
   /** See SharedSegments. */
@@ -50,15 +50,15 @@ export class Announcer {
   }
 
   setInterfaces(now: number, interfaces: readonly AnnouncingInterface[]): void {
-    const { vips, isAlone } = this.#deps.states
+    const { vips, othersMayAnswer } = this.#deps.states
     this.#interfaces = interfaces
     const ips = Array.from(vips, ({ text }) => text)
     // A node without other members was perhaps cut off itself.
-    this.update(now, ips, isAlone)
+    this.update(now, ips, othersMayAnswer)
   }
 
-  /** Takes the addresses whose state may have changed. `isAlone`: see AnnouncementSchedule. */
-  update(now: number, ips: readonly string[], isAlone = false): void {
+  /** Takes the addresses whose state may have changed. `othersMayAnswer`: see AnnouncementSchedule. */
+  update(now: number, ips: readonly string[], othersMayAnswer = false): void {
     const { states, isUnidentified = () => false } = this.#deps
     const { checks } = this.#proxyRules
     const unannounced = [...checks.ips, ...ips].filter((ip) =>
@@ -75,18 +75,18 @@ export class Announcer {
     })
     const needsProbe = ({ text }: Vip) => states.phaseOf(text) === 'probing'
     const isHeld = (vip: Vip) => checks.isPending(vip) || (needsProbe(vip) && isUnidentified(vip))
-    this.#schedule.update(now, vips, this.#interfaces, { isAlone, needsProbe, isHeld })
+    this.#schedule.update(now, vips, this.#interfaces, { othersMayAnswer, needsProbe, isHeld })
     this.#nextDueAt = this.#schedule.deadline
   }
 
   /** Announces the addresses again, because neighbors may have another MAC for them. `contested`: another speaker has used these. */
   doubt(now: number, ips: readonly string[], contested?: ReadonlySet<string>): void {
-    const { isAlone } = this.#deps.states
+    const { othersMayAnswer } = this.#deps.states
     for (const ip of ips) {
       const vip = this.#findAnswering(ip)
       if (!vip) continue
-      if (!isAlone && contested?.has(ip)) this.#schedule.advanceSecond(now, vip)
-      this.#schedule.doubt(now, vip, isAlone)
+      if (!othersMayAnswer && contested?.has(ip)) this.#schedule.advanceSecond(now, vip)
+      this.#schedule.doubt(now, vip, othersMayAnswer)
     }
     this.#nextDueAt = this.#schedule.deadline
   }
@@ -155,9 +155,9 @@ export class Announcer {
 
   /** A node without other members repeats no announcement: another owner may be back. */
   #mustProbe(now: number, { vip, first }: Transmission): boolean {
-    const { states, isSilent } = this.#deps
-    if (!states.isAlone) return false
-    return isSilent(now, vip) || (!first && states.phaseOf(vip.text) === 'answering')
+    const { states, isLeftToOther } = this.#deps
+    if (!states.othersMayAnswer) return false
+    return isLeftToOther(now, vip) || (!first && states.phaseOf(vip.text) === 'answering')
   }
 
   /** Sends one frame. The second one of gratuitous ARP waits for the first of the other VIPs: most hosts need only that. */

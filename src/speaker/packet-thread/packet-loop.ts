@@ -98,7 +98,7 @@ export class PacketLoop {
       return isSent
     }
     const unconfirmed = new UnconfirmedReplies((now, vip) => announcer.probe(now, vip))
-    const isSilent = (now: number, vip: Vip) => unconfirmed.isSilent(now, vip)
+    const isLeftToOther = (now: number, vip: Vip) => unconfirmed.isLeftToOther(now, vip)
     this.#shared = new SharedSegments(interfaces, readFile)
     const isMuted = (vip: Vip, ifindex: number) => this.#shared.isMuted(vip, ifindex)
     const announcer: Announcer = new Announcer(options.refreshMs, {
@@ -107,7 +107,7 @@ export class PacketLoop {
       send,
       stats,
       proxyRuleTests,
-      isSilent,
+      isLeftToOther,
       isMuted,
       isUnidentified: ({ text }) => conflicts.isUnidentified(text),
     })
@@ -129,7 +129,7 @@ export class PacketLoop {
       receiveMessages: () => this.#receiveMessages(),
       expedite: (vip) => this.#reportAnnounced(announcer.expedite(performance.now(), vip)),
       usedByOther: (vip) => {
-        if (states.isAlone) unconfirmed.usedByOther(performance.now(), vip)
+        if (states.othersMayAnswer) unconfirmed.usedByOther(performance.now(), vip)
       },
       takenOver: (vip) => toGossip({ kind: 'claimed', ips: [vip.text] }),
     })
@@ -231,7 +231,7 @@ export class PacketLoop {
       const { ifindex } = frame
       const sendReply = (bytes: Uint8Array) =>
         this.#stats.countRequest(vip, requestKind, this.#send(socket, ifindex, bytes))
-      if (this.#states.isAlone) this.#confirm(vip, reply, sendReply)
+      if (this.#states.othersMayAnswer) this.#confirm(vip, reply, sendReply)
       else sendReply(reply)
     }
     return true
@@ -276,15 +276,20 @@ export class PacketLoop {
       case 'stop': {
         const removed = Array.from(this.#states.vips, ({ text }) => text)
         this.#stopped = true
-        return this.#applyElection({ kind: 'announce', changed: [], removed, isAlone: false })
+        return this.#applyElection({
+          kind: 'announce',
+          changed: [],
+          removed,
+          othersMayAnswer: false,
+        })
       }
     }
   }
 
-  #applyElection({ changed, removed, doubted = [], isAlone }: AnnounceMessage): void {
+  #applyElection({ changed, removed, doubted = [], othersMayAnswer }: AnnounceMessage): void {
     const now = performance.now()
-    this.#states.isAlone = isAlone
-    if (!isAlone) this.#unconfirmed.clear()
+    this.#states.othersMayAnswer = othersMayAnswer
+    if (!othersMayAnswer) this.#unconfirmed.clear()
     for (const ip of removed) this.#states.remove(ip)
     for (const vip of changed) this.#states.set(vip)
     this.#conflicts.statesChanged()

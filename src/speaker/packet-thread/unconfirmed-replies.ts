@@ -8,7 +8,7 @@ import type { Vip } from '../../core/layer2/vip-table.ts'
 /** Speakers answer a probe within some ms; the rest is for busy machines. Clients repeat a request after 1 s. */
 const CONFIRM_MS = 200
 /** Time for gossip to find the other members (core/failure-detector/reconnector.ts). */
-const SILENT_MS = 2000
+const LEFT_MS = 2000
 /** A flood of requests must not take memory: neighbors repeat theirs. */
 const MAX_PENDING = 256
 
@@ -22,7 +22,7 @@ export class UnconfirmedReplies {
   readonly #probe: (now: number, vip: Vip) => void
   #pending: PendingReply[] = []
   /** By VIP: another host has answered for it. */
-  readonly #silentUntil = new Map<string, number>()
+  readonly #leftUntil = new Map<string, number>()
 
   constructor(probe: (now: number, vip: Vip) => void) {
     this.#probe = probe
@@ -35,7 +35,7 @@ export class UnconfirmedReplies {
 
   /** Calls `send` later, or never. Returns false if it is already known that another host answers. */
   add(now: number, vip: Vip, send: () => void): boolean {
-    if (this.isSilent(now, vip)) return false
+    if (this.isLeftToOther(now, vip)) return false
     if (this.#pending.length >= MAX_PENDING) return false
     if (!this.#pending.some((it) => it.vip.text === vip.text)) this.#probe(now, vip)
     this.#pending.push({ vip, send, at: now + CONFIRM_MS })
@@ -44,13 +44,13 @@ export class UnconfirmedReplies {
 
   /** Another host uses the VIP. */
   usedByOther(now: number, { text }: Vip): void {
-    this.#silentUntil.set(text, now + SILENT_MS)
+    this.#leftUntil.set(text, now + LEFT_MS)
     this.#pending = this.#pending.filter(({ vip }) => vip.text !== text)
   }
 
   /** Returns whether the VIP is left to another host for the moment. */
-  isSilent(now: number, { text }: Vip): boolean {
-    return now < (this.#silentUntil.get(text) ?? -Infinity)
+  isLeftToOther(now: number, { text }: Vip): boolean {
+    return now < (this.#leftUntil.get(text) ?? -Infinity)
   }
 
   sendDue(now: number): void {
@@ -60,6 +60,6 @@ export class UnconfirmedReplies {
   /** Other members are back: the election decides again. */
   clear(): void {
     this.#pending = []
-    this.#silentUntil.clear()
+    this.#leftUntil.clear()
   }
 }

@@ -3,7 +3,7 @@ import type { ConfigurationStateWriter } from '../../adapters/kubernetes/configu
 import type { Changes } from './changes.ts'
 import type { Diagnosis } from '../diagnostics/diagnosis.ts'
 import type { CandidateTable } from '../kubernetes/candidate-table.ts'
-import type { OwnerTable } from '../kubernetes/owner-table.ts'
+import type { ReportedOwners } from '../kubernetes/reported-owners.ts'
 import type { RecordEvent } from '../kubernetes/service-reporter.ts'
 import type { StatusWriterOptions } from '../kubernetes/service-status-writer.ts'
 
@@ -11,7 +11,7 @@ export interface MainContext {
   readonly changes: Changes
   /** Services, endpoints, nodes and pools. */
   readonly table: CandidateTable
-  readonly owners: OwnerTable
+  readonly owners: ReportedOwners
   readonly recordEvent: RecordEvent
   /** Takes problems of this speaker. */
   readonly diagnosis: Diagnosis

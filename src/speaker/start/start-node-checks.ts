@@ -2,7 +2,7 @@
 import { formatIp } from '../../core/net/ip.ts'
 import type { MainContext } from './context.ts'
 import type { MainThreadDeps } from '../deps.ts'
-import { newAddressFinder } from '../kubernetes/moved-node.ts'
+import { watchNodeAddress } from '../kubernetes/moved-node.ts'
 import { NodePrefixes } from '../kubernetes/node-prefixes.ts'
 
 export function startNodeChecks(
@@ -21,7 +21,7 @@ export function startNodeChecks(
     )
     nodePrefixes.setOutdatedNodes(outdated.map(({ name }) => name))
   })
-  const findNewAddress = newAddressFinder(
+  const findNewAddress = watchNodeAddress(
     options.bindAddress,
     () => new Set(host.listInterfaceAddresses().map(({ address }) => formatIp(address))),
   )

@@ -33,7 +33,7 @@ after(removeNamespaces)
 const addToPeer = () => must(['ip', '-n', PEER, 'addr', 'add', `${V4}/24`, 'dev', 'eth0'])
 
 test('netns/lone-node: announces its addresses and answers if no other host does', async () => {
-  await thread.announce([V4, V6], { isAlone: true })
+  await thread.announce([V4, V6], { othersMayAnswer: true })
   for (const ip of [V4, V6]) await thread.waitFor('announced', ({ ips }) => ips.includes(ip))
   await assertAnswered(V4)
   const mac = await must(inNamespace(PEER, 'ndisc6', '-q', '-r', '5', V6, 'eth0'))
@@ -41,7 +41,7 @@ test('netns/lone-node: announces its addresses and answers if no other host does
 })
 
 test('netns/lone-node: is silent when another owner is reachable again', async () => {
-  await thread.announce([V4], { isAlone: true })
+  await thread.announce([V4], { othersMayAnswer: true })
   await thread.waitFor('announced', ({ ips }) => ips.includes(V4))
   await addToPeer()
   const { stdout } = await run(inNamespace(PEER, 'arping', '-c', '3', '-w', '1', '-i', 'eth0', V4))
@@ -52,7 +52,7 @@ test('netns/lone-node: is silent when another owner is reachable again', async (
 })
 
 test('netns/lone-node: sends only probes when its link returns beside another owner', async () => {
-  await thread.announce([V4], { isAlone: true })
+  await thread.announce([V4], { othersMayAnswer: true })
   await thread.waitFor('announced', ({ ips }) => ips.includes(V4))
   await must(['ip', '-n', NODE, 'link', 'set', 'eth0', 'down'])
   await until('no interface', async () => (await thread.counters()).interfaces.length === 0)

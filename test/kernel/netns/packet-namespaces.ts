@@ -106,7 +106,7 @@ interface AnnounceFlags {
   readonly doubted?: readonly string[]
   readonly releasing?: readonly string[]
   readonly probeFirst?: readonly string[]
-  readonly isAlone?: boolean
+  readonly othersMayAnswer?: boolean
 }
 
 /** Runs the packet thread in the node's namespace. */
@@ -157,7 +157,7 @@ export class PacketProcess {
   /** Answers for these VIPs only. Returns when the thread has applied it. */
   async announce(
     vips: readonly (string | AnnouncedVip)[],
-    { doubted = [], releasing = [], probeFirst = [], isAlone = false }: AnnounceFlags = {},
+    { doubted = [], releasing = [], probeFirst = [], othersMayAnswer = false }: AnnounceFlags = {},
   ): Promise<void> {
     const changed = vips
       .map((vip) => (typeof vip === 'string' ? { ip: vip, interfaces: 'all' as const } : vip))
@@ -169,7 +169,7 @@ export class PacketProcess {
     const ips = changed.map(({ ip }) => ip)
     const removed = this.#announced.filter((ip) => !ips.includes(ip))
     this.#announced = ips
-    this.send({ kind: 'announce', changed, removed, isAlone, doubted })
+    this.send({ kind: 'announce', changed, removed, othersMayAnswer, doubted })
     await this.counters()
   }
 

@@ -57,7 +57,7 @@ simulate('steady: a node that was cut off harms no other one when it is back', (
       network
         .host('w1')
         .node.deadNodes(network.now)
-        .every((it) => it.isDoubtful),
+        .every((it) => it.mayBeCutOff),
     )
     network.heal()
     const isLost = () => network.view('w2')['w3'] === 'dead' || network.view('w3')['w2'] === 'dead'

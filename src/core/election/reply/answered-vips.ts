@@ -18,7 +18,7 @@ export interface AnsweredVipChanges {
   /** Addresses to announce again (doubts.ts). */
   readonly doubted?: readonly string[]
   /** This node has lost all other members, or it alone has lost the API server: another node may answer, too. */
-  readonly isAlone: boolean
+  readonly othersMayAnswer: boolean
 }
 
 export class AnsweredVips {
@@ -28,7 +28,7 @@ export class AnsweredVips {
   readonly #electedAt = new Map<string, number>()
   /** State of the packet thread. */
   readonly #published = new Map<string, AnsweredVip>()
-  #isAlone = false
+  #othersMayAnswer = false
 
   get published(): ReadonlyMap<string, AnsweredVip> {
     return this.#published
@@ -53,7 +53,7 @@ export class AnsweredVips {
   /** Takes the addresses that may have changed; undefined: not answered. Returns undefined if there is nothing to send. */
   publish(
     vips: Iterable<readonly [ip: string, vip: AnsweredVip | undefined]>,
-    isAlone: boolean,
+    othersMayAnswer: boolean,
     doubted: readonly string[],
   ): AnsweredVipChanges | undefined {
     const changed: AnsweredVip[] = []
@@ -69,17 +69,18 @@ export class AnsweredVips {
         removed.push(ip)
       }
     }
-    const isSameTable = changed.length + removed.length === 0 && isAlone === this.#isAlone
-    this.#isAlone = isAlone
-    if (doubted.length > 0) return { changed, removed, doubted, isAlone }
-    return isSameTable ? undefined : { changed, removed, isAlone }
+    const isSameTable =
+      changed.length + removed.length === 0 && othersMayAnswer === this.#othersMayAnswer
+    this.#othersMayAnswer = othersMayAnswer
+    if (doubted.length > 0) return { changed, removed, doubted, othersMayAnswer }
+    return isSameTable ? undefined : { changed, removed, othersMayAnswer }
   }
 
   /** Returns the changes after which the packet thread answers for no address. */
   removeAll(): AnsweredVipChanges {
     const removed = [...this.#published.keys()]
     this.#published.clear()
-    return { changed: [], removed, isAlone: false }
+    return { changed: [], removed, othersMayAnswer: false }
   }
 
   /** The address does not exist any more. */

@@ -1,7 +1,7 @@
 /** Owners of all addresses, by the reports of the gossip thread. */
 import type { AddressOwners, OwnerView } from '../messages/messages.ts'
 
-export class OwnerTable {
+export class ReportedOwners {
   readonly #byIp = new Map<string, readonly OwnerView[]>()
   readonly #byService = new Map<string, readonly OwnerView[]>()
   readonly #announced = new Set<string>()
