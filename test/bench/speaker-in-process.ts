@@ -95,7 +95,7 @@ export class SpeakerInProcess {
       send: () => true,
       stats: this.#stats,
       proxyRuleTests: fakeProxyRuleTests(true),
-      isLeftToOther: () => false,
+      unconfirmed: { isLeftToOther: () => false, wasUsedByOther: () => false },
     })
     this.#announcer.setInterfaces(0, [INTERFACE])
     this.#vips = new VipOwners({ self: SELF, seq: 0, member: () => undefined })

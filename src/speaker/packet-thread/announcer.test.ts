@@ -33,7 +33,7 @@ function start(now: number, vips: readonly AnnouncedVip[], rate = Infinity, refr
     },
     stats: new PacketStats(),
     proxyRuleTests: fakeProxyRuleTests(false),
-    isLeftToOther: () => false,
+    unconfirmed: { isLeftToOther: () => false, wasUsedByOther: () => false },
   })
   const own = (more: readonly AnnouncedVip[]) => {
     for (const vip of more) states.set(vip)

@@ -12,6 +12,7 @@ import type { Family } from '../../core/net/ip.ts'
 import { ProxyRuleChecker } from './proxy-rule-checker.ts'
 import type { ProxyRuleTests } from './kernel.ts'
 import type { PacketStats } from './packet-stats.ts'
+import type { UnconfirmedReplies } from './unconfirmed-replies.ts'
 
 /** Requests that arrive during a turn wait until it ends: some µs for each packet. */
 const MAX_PACKETS_PER_TURN = 8
@@ -27,8 +28,8 @@ export interface AnnouncerDeps {
   readonly send: SendFrame
   readonly stats: PacketStats
   readonly proxyRuleTests: ProxyRuleTests
-  /** Returns whether a node without other members leaves the VIP to another host. */
-  readonly isLeftToOther: (now: number, vip: Vip) => boolean
+  /** Knows which VIPs other hosts use while this node has no other members. */
+  readonly unconfirmed: Pick<UnconfirmedReplies, 'isLeftToOther' | 'wasUsedByOther'>
   /** Returns whether a MAC uses the VIP that may be a speaker's or a foreign host's. */
   readonly isUnidentified?: (vip: Vip) => boolean
   /** See SharedSegments. */
@@ -153,11 +154,16 @@ export class Announcer {
     return [...firsts]
   }
 
-  /** A node without other members repeats no announcement: another owner may be back. */
+  /**
+   * Returns whether a probe replaces an announcement, which would draw the clients away from another owner. The last of two nodes has
+   * no sign of such an owner, so it repeats and refreshes its announcements.
+   */
   #mustProbe(now: number, { vip, first }: Transmission): boolean {
-    const { states, isLeftToOther } = this.#deps
+    const { states, unconfirmed } = this.#deps
     if (!states.othersMayAnswer) return false
-    return isLeftToOther(now, vip) || (!first && states.phaseOf(vip.text) === 'answering')
+    if (unconfirmed.isLeftToOther(now, vip)) return true
+    const isRepetition = !first && states.phaseOf(vip.text) === 'answering'
+    return isRepetition && (states.isCutOff || unconfirmed.wasUsedByOther(vip))
   }
 
   /** Sends one frame. The second one of gratuitous ARP waits for the first of the other VIPs: most hosts need only that. */

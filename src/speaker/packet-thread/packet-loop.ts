@@ -98,7 +98,6 @@ export class PacketLoop {
       return isSent
     }
     const unconfirmed = new UnconfirmedReplies((now, vip) => announcer.probe(now, vip))
-    const isLeftToOther = (now: number, vip: Vip) => unconfirmed.isLeftToOther(now, vip)
     this.#shared = new SharedSegments(interfaces, readFile)
     const isMuted = (vip: Vip, ifindex: number) => this.#shared.isMuted(vip, ifindex)
     const announcer: Announcer = new Announcer(options.refreshMs, {
@@ -107,7 +106,7 @@ export class PacketLoop {
       send,
       stats,
       proxyRuleTests,
-      isLeftToOther,
+      unconfirmed,
       isMuted,
       isUnidentified: ({ text }) => conflicts.isUnidentified(text),
     })
@@ -286,9 +285,11 @@ export class PacketLoop {
     }
   }
 
-  #applyElection({ changed, removed, doubted = [], othersMayAnswer }: AnnounceMessage): void {
+  #applyElection(message: AnnounceMessage): void {
+    const { changed, removed, doubted = [], othersMayAnswer, isCutOff = false } = message
     const now = performance.now()
     this.#states.othersMayAnswer = othersMayAnswer
+    this.#states.isCutOff = isCutOff
     if (!othersMayAnswer) this.#unconfirmed.clear()
     for (const ip of removed) this.#states.remove(ip)
     for (const vip of changed) this.#states.set(vip)

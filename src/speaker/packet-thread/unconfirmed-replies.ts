@@ -53,6 +53,11 @@ export class UnconfirmedReplies {
     return now < (this.#leftUntil.get(text) ?? -Infinity)
   }
 
+  /** Returns whether another host has used the VIP at any time since the last `clear`. */
+  wasUsedByOther({ text }: Vip): boolean {
+    return this.#leftUntil.has(text)
+  }
+
   sendDue(now: number): void {
     while (this.deadline <= now) this.#pending.shift()?.send()
   }

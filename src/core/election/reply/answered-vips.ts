@@ -19,7 +19,11 @@ export interface AnsweredVipChanges {
   readonly doubted?: readonly string[]
   /** This node has lost all other members, or it alone has lost the API server: another node may answer, too. */
   readonly othersMayAnswer: boolean
+  /** That loss is probably a fault of this node, so it repeats no announcement. */
+  readonly isCutOff?: true
 }
+
+type Isolation = Pick<AnsweredVipChanges, 'othersMayAnswer' | 'isCutOff'>
 
 export class AnsweredVips {
   /** How to announce each address that this node owns, or owned before and still answers for. */
@@ -28,7 +32,7 @@ export class AnsweredVips {
   readonly #electedAt = new Map<string, number>()
   /** State of the packet thread. */
   readonly #published = new Map<string, AnsweredVip>()
-  #othersMayAnswer = false
+  #isolation: Isolation = { othersMayAnswer: false }
 
   get published(): ReadonlyMap<string, AnsweredVip> {
     return this.#published
@@ -53,7 +57,7 @@ export class AnsweredVips {
   /** Takes the addresses that may have changed; undefined: not answered. Returns undefined if there is nothing to send. */
   publish(
     vips: Iterable<readonly [ip: string, vip: AnsweredVip | undefined]>,
-    othersMayAnswer: boolean,
+    isolation: Isolation,
     doubted: readonly string[],
   ): AnsweredVipChanges | undefined {
     const changed: AnsweredVip[] = []
@@ -70,10 +74,12 @@ export class AnsweredVips {
       }
     }
     const isSameTable =
-      changed.length + removed.length === 0 && othersMayAnswer === this.#othersMayAnswer
-    this.#othersMayAnswer = othersMayAnswer
-    if (doubted.length > 0) return { changed, removed, doubted, othersMayAnswer }
-    return isSameTable ? undefined : { changed, removed, othersMayAnswer }
+      changed.length + removed.length === 0 &&
+      isolation.othersMayAnswer === this.#isolation.othersMayAnswer &&
+      isolation.isCutOff === this.#isolation.isCutOff
+    this.#isolation = isolation
+    if (doubted.length > 0) return { changed, removed, doubted, ...isolation }
+    return isSameTable ? undefined : { changed, removed, ...isolation }
   }
 
   /** Returns the changes after which the packet thread answers for no address. */
