@@ -167,7 +167,7 @@ export class ClusterObjects {
     const ingress = options.otherClass ? [{ ip: ipv4('10.5', i) }] : []
     const service = {
       metadata,
-      spec: { ...spec, clusterIPs },
+      spec: { ...spec, clusterIPs, ports: spec.ports.slice(0, 1) },
       status: { loadBalancer: { ingress } },
     }
     await write(this.#cluster, kinds.SERVICES, ref, service)

@@ -29,15 +29,11 @@ type Spec = ReturnType<typeof buildService>['spec']
 export const portOf = ({ id, options }: UserService): number =>
   buildService(id, options).spec.ports[0]?.port ?? 0
 
-/** Returns a Service of the workload for these pods, also with UDP. The API server chooses its clusterIPs. */
+/** Returns a Service of the workload for these pods. The API server chooses its clusterIPs. */
 export function adaptService<T extends object>(service: T): T {
   if (!('spec' in service)) return service
   const { clusterIPs: _, ports, ...spec } = service.spec as Spec
-  const both = ports.flatMap(({ port }) =>
-    ['TCP', 'UDP'].map((protocol) => {
-      return { name: `${protocol.toLowerCase()}-${port}`, protocol, port, targetPort: POD_PORT }
-    }),
-  )
+  const both = ports.map((it) => ({ ...it, name: `${it.name}-${it.port}`, targetPort: POD_PORT }))
   return { ...service, spec: { ...spec, ports: both } }
 }
 

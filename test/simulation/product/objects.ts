@@ -62,7 +62,11 @@ export function buildService(id: number, options: ServiceOptions) {
       type: 'LoadBalancer',
       ...(options.otherClass && { loadBalancerClass: OTHER_CLASS }),
       selector: { app: options.commonPods ? 'common' : `app-${id}` },
-      ports: [{ protocol: 'TCP', port: options.port ?? 8000 + id }],
+      ports: ['TCP', 'UDP'].map((protocol) => ({
+        name: protocol.toLowerCase(),
+        protocol,
+        port: options.port ?? 8000 + id,
+      })),
       clusterIPs: families.map((it) => (it === 4 ? `10.96.0.${id}` : `fd96::${id}`)),
       ipFamilies: families.map((it) => `IPv${it}`),
       ipFamilyPolicy:
