@@ -33,7 +33,7 @@ export interface AllNodesAddressesDeps {
   readonly clock: Clock
   /** Name of this node. */
   readonly self: string
-  /** Whether it can take part, until `setOwnState` knows better. */
+  /** Whether this node can take part, until `setOwnState` knows better. */
   readonly allNodesReady: boolean
   /** Returns a Service with all that its candidates depend on; undefined: this cluster does not announce it. */
   readonly find: (service: string) => EligibilityInput | undefined
@@ -73,6 +73,8 @@ export class AllNodesAddresses {
   #servesAt: ReadonlyMap<string, number> | undefined
   #ownState: OwnReadiness = {}
   #dead: ReadonlySet<string> = new Set()
+  /** Members that were away, and are not stable yet. A flapping node would lose its share of the connections each time. */
+  #returning: ReadonlySet<string> = new Set()
   #isSynced = false
   #isJoined = false
   /** By node, as its speaker publishes them. */
@@ -135,6 +137,7 @@ export class AllNodesAddresses {
       const isInherited = allNodesReady === undefined
       if (value !== undefined) this.#participants.set(name, { allNodesReady: value, isInherited })
     }
+    this.#returning = new Set(members.flatMap((it) => (it.isInHoldDownAgain ? it.name : [])))
     this.#problems = new Map(
       members.flatMap(({ name, problem }) =>
         problem && problem !== 'removal' ? [[name, problem]] : [],
@@ -175,7 +178,7 @@ export class AllNodesAddresses {
       const weights = new Map<string, number>()
       for (const [node, count] of pods) {
         const { allNodesReady, isInherited } = this.#participants.get(node) ?? {}
-        if (!allNodesReady) continue
+        if (!allNodesReady || this.#returning.has(node)) continue
         const key = `${ip} ${node}`
         const servesAt = this.#servesAt?.get(key)
         // Old rules suffice only for an address that the node serves already, and a dead node boots without any.

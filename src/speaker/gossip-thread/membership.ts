@@ -144,6 +144,13 @@ export class Membership {
     return node.isAlone || (node.members.size <= 1 && this.#speakerCount > 1)
   }
 
+  /** True if this node is in hold-down after an absence. */
+  get isReturning(): boolean {
+    const { members } = this.shell.node
+    const self = members.get(members.self)
+    return self !== undefined && isInHoldDownAgain(self.meta)
+  }
+
   /** Takes the addresses of all speaker pods, and of those that have not started. */
   setSpeakers(addresses: readonly string[], pending?: readonly string[]): void {
     this.#speakerCount = addresses.length
@@ -202,6 +209,7 @@ export class Membership {
           ...(allNodesReady !== undefined && { allNodesReady }),
           ...(!isBellwether(meta) && { isPlain: true as const }),
           ...(!isStable(meta) && { isInHoldDown: true as const }),
+          ...(isInHoldDownAgain(meta) && { isInHoldDownAgain: true as const }),
           ...(problem && { problem }),
           ...(addresses && { addresses }),
           checks: decodeChecks(meta),
