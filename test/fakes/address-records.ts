@@ -13,6 +13,7 @@ export const NAMED_HOPS: StepInputs['hops'] = {
 export class TestRecords extends AddressRecords {
   peers: readonly string[] = []
   absent: readonly string[] = []
+  #silent: readonly string[] = []
   #weighted: StepInputs['weighted'] = []
 
   setOwners(ips: readonly string[], owner: string | undefined, now: number): void {
@@ -20,10 +21,12 @@ export class TestRecords extends AddressRecords {
   }
 
   setGone(nodes: readonly string[], now: number): void {
+    this.#silent = []
     this.setDeadNodes(new Set(nodes), new Set(nodes), now)
   }
 
   setSilent(nodes: readonly string[], now: number): void {
+    this.#silent = nodes
     this.setDeadNodes(new Set(nodes), new Set(), now)
   }
 
@@ -36,7 +39,13 @@ export class TestRecords extends AddressRecords {
   plan(now: number, hops = NAMED_HOPS): Omit<Plan, 'switchAt'> {
     const requested = this.#weighted.map(({ ip }) => ip)
     const steps = this.step(
-      { requested, weighted: this.#weighted, ready: new Set(this.peers), hops },
+      {
+        requested,
+        weighted: this.#weighted,
+        ready: new Set(this.peers),
+        silent: this.#silent,
+        hops,
+      },
       now,
     )
     for (;;) {

@@ -75,8 +75,8 @@ export class AddressBuckets {
     if (changed.length > 0) this.#assigned = this.#numbered = undefined
   }
 
-  endUdp(nodes: ReadonlySet<string>): void {
-    for (const history of this.#histories) history.endUdp(nodes)
+  endUdp(nodes: ReadonlySet<string>, cordoned: ReadonlySet<string>): void {
+    for (const history of this.#histories) history.endUdp(nodes, cordoned)
     this.#numbered = undefined
   }
 

@@ -89,6 +89,8 @@ export interface StepInputs {
   readonly returned?: readonly string[]
   /** Nodes whose last network test has failed. */
   readonly failing?: readonly string[]
+  /** Dead nodes that may be back soon. They are asked last, so that their connections go on before gossip has found them again. */
+  readonly silent?: readonly string[]
   /** Addresses whose Services have switched the forwarding of UDP off. */
   readonly withoutUdp?: ReadonlySet<string>
   /** Names of the nodes by address. Undefined: the nodes without a name are no longer awaited. */
@@ -192,7 +194,7 @@ export class AddressRecords {
     record.owner = undefined
   }
 
-  /** No node asks a dead one. `gone`: those of them whose connections are lost; the others are asked again when they are back. */
+  /** A dead node serves nothing. `gone`: those of them whose connections are lost; the others are asked again when they are back. */
   setDeadNodes(dead: ReadonlySet<string>, gone: ReadonlySet<string>, now: number): void {
     this.#dead = dead
     this.#gone = gone
@@ -204,11 +206,11 @@ export class AddressRecords {
     }
   }
 
-  /** Takes nodes whose speakers have stopped. Call it before their addresses get other owners. */
-  endUdp(nodes: ReadonlySet<string>): void {
+  /** Takes nodes whose speakers have stopped, and those of them that are cordoned. Call it before their addresses get other owners. */
+  endUdp(nodes: ReadonlySet<string>, cordoned: ReadonlySet<string>): void {
     for (const { history, buckets } of this.#records.values()) {
-      history.endUdp(nodes)
-      buckets?.endUdp(nodes)
+      history.endUdp(nodes, cordoned)
+      buckets?.endUdp(nodes, cordoned)
     }
   }
 
@@ -220,6 +222,7 @@ export class AddressRecords {
       ready,
       returned = [],
       failing = [],
+      silent = [],
       withoutUdp,
       names,
       hops,
@@ -248,20 +251,23 @@ export class AddressRecords {
       const peers = choosePeers(ready, record.reported).concat(unnamed)
       const further = history.findPrevious(peers)
       const hasUdp = !withoutUdp?.has(ip)
+      const order = { further, failing: [...failing, ...silent] }
+      // While an address has no live owner, a silent node keeps its buckets. It must get no new connections.
+      const askedSilent = silent.filter((node) => !buckets?.serving.includes(node))
       const findHop = (node: string) => {
         if (unnamed.includes(node)) return hops.findUnnamed(node)
-        return this.#dead.has(node) ? undefined : hops.find(ip, node)
+        return this.#dead.has(node) && !askedSilent.includes(node) ? undefined : hops.find(ip, node)
       }
       if (buckets) {
         // The nodes must have passed their test before a failure brings a bucket to this one.
         for (const node of further) findHop(node)
         // An owner serves the buckets of the nodes that it cannot reach.
-        const plan = buckets.plan(findHop, { further, failing }, now)
+        const plan = buckets.plan(findHop, order, now)
         allNodes.push({ ip, ...plan, udp: hasUdp ? plan.udp : plan.udp.map(() => 0) })
         switchAt = Math.min(switchAt, buckets.switchAt)
       } else {
         const isReachable = (node: string) => findHop(node) !== undefined
-        const asked = history.findAsked({ further, failing }, isReachable, now)
+        const asked = history.findAsked(order, isReachable, now)
         const nodes = asked.nodes.flatMap((node) => findHop(node) ?? [])
         routes.push({ ip, nodes, udp: hasUdp ? asked.udp : 0 })
       }

@@ -122,22 +122,22 @@ test('data-path/owner-history: only the owners of the last two minutes are asked
   assert.deepEqual(routes, [{ ip: VIP, nodes: ['d', 'c', 'b'], udp: 2 }])
 })
 
-test('data-path/owner-history: a silent node is not asked until it is back', () => {
+test('data-path/owner-history: a silent node is asked last until it is back, and not about UDP', () => {
   const records = afterOwners('c', 'b', 'a')
   records.setSilent(['b'], 2 * MINUTE)
-  assert.deepEqual(records.plan(2 * MINUTE).routes, [{ ip: VIP, nodes: ['c'], udp: 1 }])
+  assert.deepEqual(records.plan(2 * MINUTE).routes, [{ ip: VIP, nodes: ['c', 'b'], udp: 1 }])
   records.setSilent([], 2 * MINUTE)
   assert.deepEqual(records.plan(2 * MINUTE).routes, [{ ip: VIP, nodes: ['b', 'c'], udp: 2 }])
 })
 
 test('data-path/owner-history: a node whose speaker stops keeps its UDP flows only if it was still the owner', () => {
   const records = afterOwners('c', 'b')
-  records.endUdp(new Set(['b', 'c']))
+  records.endUdp(new Set(['b', 'c']), new Set())
   records.setOwner(VIP, 'a', MINUTE)
   assert.deepEqual(records.plan(MINUTE).routes, [{ ip: VIP, nodes: ['b', 'c'], udp: 1 }])
 })
 
-test('data-path/owner-history: a silent node loses its buckets at once, and is asked about them when it is back', () => {
+test('data-path/owner-history: a silent node loses its buckets at once, and is still asked about them', () => {
   const records = afterOwners('a')
   records.request([VIP], ['a', 'b'])
   records.plan(0)
@@ -149,7 +149,7 @@ test('data-path/owner-history: a silent node loses its buckets at once, and is a
   const { serves } = countOfB(MINUTE)
   assert.ok(serves > 0)
   records.setSilent(['b'], MINUTE)
-  assert.deepEqual(countOfB(MINUTE), { serves: 0, isAsked: 0 })
+  assert.deepEqual(countOfB(MINUTE), { serves: 0, isAsked: serves })
   records.request([VIP], ['a'])
   records.setSilent([], MINUTE)
   assert.ok(countOfB(MINUTE).isAsked >= serves)

@@ -28,8 +28,8 @@ export interface AskingOrder {
   /** Nodes to ask after the owners. */
   readonly further: readonly string[]
   /**
-   * Nodes whose last network test has failed. One that returns no packet would keep it from all later ones. It is asked last, since it may
-   * only be cut off for a moment.
+   * Nodes that are silent, or whose last network test has failed. One that returns no packet would keep it from all later ones. It is
+   * asked last, since it may only be cut off for a moment.
    */
   readonly failing: readonly string[]
 }
@@ -78,11 +78,12 @@ export class OwnerHistory {
   }
 
   /**
-   * Takes nodes whose speakers have stopped. One that had lost the address before is probably drained, and about to boot. New UDP flows
-   * would wait for it until it counts as silent.
+   * Takes nodes whose speakers have stopped. One that is cordoned, or had lost the address before, is probably about to boot. New UDP
+   * flows would wait for it until it counts as silent.
    */
-  endUdp(nodes: ReadonlySet<string>): void {
-    const isEnded = ({ node, until }: Owner) => nodes.has(node) && Number.isFinite(until)
+  endUdp(nodes: ReadonlySet<string>, cordoned: ReadonlySet<string>): void {
+    const isEnded = ({ node, until }: Owner) =>
+      nodes.has(node) && (cordoned.has(node) || Number.isFinite(until))
     if (this.#owners.some(isEnded))
       this.#owners = this.#owners.map((it) => (isEnded(it) ? { ...it, until: -Infinity } : it))
   }

@@ -74,14 +74,9 @@ test('speaker/forwarding-client: unknown packets are dropped until a silent node
     await clock.advance(1)
     results.push(`${next()} ${tables.at(-1)?.dropsUnknown}`)
   }
+  const asked = `${ADDRESSES.w2} true`
   const back = `${ADDRESSES.w2} false`
-  assert.deepEqual(results, [
-    'undefined true',
-    back,
-    'undefined true',
-    'undefined false',
-    'undefined false',
-  ])
+  assert.deepEqual(results, [asked, back, asked, 'undefined false', 'undefined false'])
 })
 
 test('speaker/forwarding-client: a node that may be cut off itself forgets no owner', async () => {

@@ -42,7 +42,7 @@ export interface ForwardingClientDeps
     ForwardingProblemsDeps,
     Pick<ConnectionFilter, 'setTable' | 'fetchRoutes' | 'testNodes' | 'countConnections'> {
   /** Node objects by name. */
-  readonly nodes: ReadonlyMap<string, Pick<Node, 'addresses'>>
+  readonly nodes: ReadonlyMap<string, Pick<Node, 'addresses' | 'cordoned'>>
   /** Returns the subnets of an interface; none without a link. */
   readonly subnetsOf: (name: string) => readonly IpRange[]
   /** The kernel has the routes: called after each change. */
@@ -65,7 +65,7 @@ export class ForwardingClient {
   readonly #tested = new TestedNodes()
   readonly #problems: ForwardingProblems
   #isTesting = false
-  #isAnySilent = false
+  #silent: readonly string[] = []
   #withoutUdp: ReadonlySet<string> = new Set()
   /** Undefined: not known yet. */
   #requests: Requests | undefined
@@ -145,7 +145,7 @@ export class ForwardingClient {
     const gone = namesOf(nodes.filter(({ state, mayBeCutOff }) => state === 'gone' && !mayBeCutOff))
     this.#records.setDeadNodes(namesOf(nodes), gone, this.#deps.clock.now())
     this.#ready.forget(gone)
-    this.#isAnySilent = nodes.some(({ state }) => state === 'silent')
+    this.#silent = nodes.flatMap(({ node, state }) => (state === 'silent' ? node : []))
     this.#updates.trigger()
   }
 
@@ -163,7 +163,8 @@ export class ForwardingClient {
     this.#members = new Set(members.map(({ name }) => name))
     const lost = before.difference(this.#members)
     if (lost.size > 0) {
-      this.#records.endUdp(lost)
+      const cordoned = [...lost].filter((node) => this.#deps.nodes.get(node)?.cordoned)
+      this.#records.endUdp(lost, new Set(cordoned))
       this.#updates.trigger()
       this.#deps.clock.after(RETEST_MS, () => this.#retest(lost))
     }
@@ -247,17 +248,25 @@ export class ForwardingClient {
     })
     const hops = this.#findHops()
     this.#hops = hops
-    const wasAnySilent = this.#isAnySilent
+    const silent = this.#silent
     const withoutUdp = this.#withoutUdp
-    const inputs = { ...requests, ...this.#findPeers(now), failing, withoutUdp, names, hops }
+    const inputs = {
+      ...requests,
+      ...this.#findPeers(now),
+      failing,
+      silent,
+      withoutUdp,
+      names,
+      hops,
+    }
     const { routes, allNodes, switchAt } = yield* this.#records.step(inputs, now)
     this.#oldBucketsUntil ??= switchAt === Infinity ? now : switchAt
     const hasOldBuckets = now < this.#oldBucketsUntil && switchAt < Infinity
     const nextStep = Math.min(switchAt, this.#neighbors.deadline)
     const nodes = this.#neighbors.findSenders(this.#known.subnets)
     const shares = new Map(allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)]))
-    // If a silent node is back during the plan, the first routes still lack it.
-    const dropsUnknown = wasAnySilent || this.#isAnySilent
+    // The silent nodes can change during the plan.
+    const dropsUnknown = silent.length + this.#silent.length > 0
     const table = { routes, allNodes, nodes, interfaces, dropsUnknown }
     return this.#writer.write(table, shares, now).then(() => {
       // The routes lack a node until its first test.

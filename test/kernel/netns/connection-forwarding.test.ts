@@ -225,7 +225,8 @@ test('netns/connection-forwarding: connections through a silent node wait for it
   await reset('a', 'Cluster', ['b', 'c'])
   const client = await openConnections()
   const history = histories.get('b') ?? assert.fail()
-  history.setSilent(['a'], performance.now())
+  // Node a is in no route, so only the drop of unknown packets saves its connections.
+  history.setDeadNodes(new Set(['a']), new Set(), performance.now())
   const table = { ...SEGMENT, ...history.plan(performance.now(), hops), dropsUnknown: true }
   await request('b', 'PUT', table)
   await moveTo('b')

@@ -1,0 +1,134 @@
+/** Ordinary faults that must cost the clients no more than they do with MetalLB. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { BUCKETS } from '../../../src/core/data-path/buckets.ts'
+import { NODES, SERVICES } from '../../../src/ports/resources.ts'
+import { SETTLE_MS } from './home-cluster.ts'
+import type { Node } from './node.ts'
+import { addressesOf } from './observation.ts'
+import { CLIENT_BUCKETS, PacketWays } from './packet-ways.ts'
+import { perform } from './perform.ts'
+import type { ServiceOptions } from './steps.ts'
+import { withSimulatedTime } from './time.ts'
+import { UdpFlows } from './udp-flows.ts'
+import { World } from './world.ts'
+
+interface Scene {
+  readonly world: World
+  readonly ways: PacketWays
+  readonly ip: string
+  /** The first owner of the address. */
+  readonly owner: Node
+  readonly other: Node
+}
+
+const withService = (
+  nodes: number,
+  options: ServiceOptions,
+  work: (scene: Scene) => Promise<void>,
+) =>
+  withSimulatedTime(async (clock) => {
+    const world = new World(clock, { seed: 1, nodes, steps: [] })
+    await world.start()
+    await clock.advance(10_000)
+    const pods = world.nodes.map(({ name }) => name)
+    await perform(world, { do: 'apply', name: 'red/a', pods, options })
+    await clock.advance(SETTLE_MS)
+    const [ip = ''] = addressesOf(world.objects(SERVICES).get('red/a'))
+    const ways = new PacketWays(world)
+    const owner = ways.findOwner(ip)
+    const other = world.nodes.findLast((it) => it !== owner)
+    assert.ok(owner && other)
+    await work({ world, ways, ip, owner, other })
+  })
+
+/** Returns the number of gratuitous frames that the client gets in this time. */
+async function countAnnouncements({ client, clock }: World, ms: number): Promise<number> {
+  let count = 0
+  client.onAnnouncement = () => count++
+  await clock.advance(ms)
+  return count
+}
+
+for (const nodes of [2, 3]) {
+  test(`after a failover among ${nodes} nodes, the new owner repeats and refreshes its announcement`, () =>
+    withService(nodes, {}, async ({ world, owner }) => {
+      owner.cut(true)
+      assert.ok((await countAnnouncements(world, 6000)) >= 10)
+      await world.clock.advance(SETTLE_MS)
+      assert.ok((await countAnnouncements(world, 150_000)) >= 2)
+    }))
+}
+
+test('a node that receives nothing does not repeat its announcement of the address of another node', () =>
+  withService(3, {}, async ({ world, other }) => {
+    const senders: string[] = []
+    world.client.onAnnouncement = (_ip, mac) => senders.push(mac)
+    world.segment.partition([...world.nodes, world.client], [other])
+    await world.clock.advance(20_000)
+    // With repetitions, it would send ten frames or more.
+    assert.ok(senders.filter((mac) => mac === other.macText).length <= 4)
+  }))
+
+test('two nodes without gossip do not take an address from each other by refreshes', () =>
+  withService(2, {}, async ({ world }) => {
+    const { segment, client, clock } = world
+    // Only announcements still arrive.
+    segment.carry = () => undefined
+    await clock.advance(SETTLE_MS)
+    const senders = new Set<string>()
+    client.onAnnouncement = (_ip, mac) => senders.add(mac)
+    await clock.advance(150_000)
+    assert.ok(senders.size <= 1)
+  }))
+
+for (const allNodes of [false, true]) {
+  test(`a connection goes on at the very end of a stall${allNodes ? ', with all-nodes' : ''}`, () =>
+    withService(3, { allNodes }, async ({ world, ways, ip, owner }) => {
+      const bucket = CLIENT_BUCKETS.find((it) => ways.findServer(owner, ip, it) === owner)
+      const endStall = owner.cut(true)
+      await world.clock.advance(3000)
+      endStall()
+      const next = ways.findOwner(ip)
+      assert.ok(next && next !== owner && bucket !== undefined)
+      const end = ways.follow(next, { protocol: 'tcp', ip, bucket, knownBy: owner })
+      assert.equal(end.is === 'delivered' && end.node.name, owner.name)
+    }))
+}
+
+for (const [what, unschedulable, options, waits] of [
+  ['wait for an owner whose speaker has stopped', false, {}, true],
+  ['do not wait for it if its node is cordoned', true, {}, false],
+  ['do not wait for it without UDP forwarding', false, { udpForwarding: false }, false],
+] as const) {
+  test(`new UDP flows ${what}`, () =>
+    withService(3, options, async ({ world, ip, owner }) => {
+      const { clock, cluster, speakers } = world
+      await cluster.patch(NODES, { name: owner.name }, { spec: { unschedulable } })
+      await clock.advance(2000)
+      const speaker = speakers.find(({ node }) => node === owner)
+      assert.ok(speaker)
+      const { pod } = speaker
+      void speaker.replace()
+      while (speaker.pod === pod) await clock.advance(100)
+      speaker.kill(20_000)
+      await clock.advance(5000)
+      owner.cut(true)
+      assert.deepEqual(new UdpFlows(world).begin(ip).losingUdp, waits ? [owner.name] : [])
+    }))
+}
+
+test('a flapping node gets its share of an all-nodes address back only when it is stable', () =>
+  withService(3, { allNodes: true }, async ({ world: { clock }, ways, ip, owner, other }) => {
+    const buckets = Array.from({ length: BUCKETS }, (_, i) => i)
+    const hasShare = () => buckets.some((it) => ways.findServer(owner, ip, it) === other)
+    for (const keepsCarrier of [false, true, false]) {
+      const repair = other.cut(keepsCarrier)
+      await clock.advance(2000)
+      repair()
+      await clock.advance(10_000)
+      assert.equal(hasShare(), false)
+    }
+    await clock.advance(SETTLE_MS)
+    assert.equal(hasShare(), true)
+  }))
