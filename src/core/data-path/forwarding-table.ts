@@ -13,6 +13,9 @@ export const FORWARDING_MAPS = ['previous-1', 'previous-2', 'previous-3', 'previ
 /** For each of these maps, the set of the addresses whose UDP flows it applies to. */
 export const UDP_SETS = ['udp-flows', 'udp-flows-2', 'udp-flows-3', 'udp-flows-4'] as const
 
+/** A search asks at most this many other nodes (connection-search.ts). */
+export const MAX_SEARCH_NODES = 31
+
 const isOneFamily = ({ ip, nodes }: { readonly ip: string; readonly nodes: readonly string[] }) =>
   nodes.every((node) => isIpv6(node) === isIpv6(ip))
 const ONE_FAMILY = { message: 'expected node addresses of the same family as the VIP' }
@@ -25,6 +28,8 @@ const route = z
     nodes: z.array(ipAddress).max(FORWARDING_MAPS.length).readonly(),
     /** So many of the first nodes are also asked about UDP, which has no flag for a new flow. */
     udp: z.int().min(0).max(FORWARDING_MAPS.length),
+    /** BGP announces the address: `searchNodes` take the place of `nodes`, except for UDP from the segment. */
+    isSearched: z.boolean().optional(),
   })
   .refine(isOneFamily, ONE_FAMILY)
 export type ForwardingRoute = Readonly<z.infer<typeof route>>
@@ -74,6 +79,12 @@ export const forwardingTable = z.strictObject({
     .readonly(),
   /** Absent from the routes. */
   allNodes: z.array(allNodesAddress).readonly(),
+  /** The nodes to ask about connections to BGP addresses, in this order, for both families. */
+  searchNodes: z
+    .array(ipAddress)
+    .max(2 * MAX_SEARCH_NODES)
+    .readonly()
+    .optional(),
   /** A node is silent, and may know a TCP connection that no other node knows: its packets are dropped, and not reset. */
   dropsUnknown: z.boolean().optional(),
 })

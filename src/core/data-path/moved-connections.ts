@@ -1,5 +1,5 @@
 /**
- * Packets of connections that this node does not know go to the nodes that owned the address before, whose kernels still know
+ * Packets of connections that this node does not know go to the nodes that got them before, whose kernels still know
  * them (docs/open-connections.md). unknown-chain.ts has the way of a packet.
  *
  * The hook is after conntrack, which says whether a connection is known, and before kube-proxy, which would choose an
@@ -12,6 +12,7 @@ import {
   allNodesRules,
   bucketMaps,
 } from './all-nodes-rules.ts'
+import { confirmationRules, searchPart, searchRule } from './connection-search.ts'
 import { copyChains } from './copies.ts'
 import { FORWARDING_MAPS, UDP_SETS } from './forwarding-table.ts'
 import type { ForwardingTable } from './forwarding-table.ts'
@@ -48,41 +49,53 @@ export const DUP_CHECK = FAMILIES.map(
 
 /** `marks`: the rules of tee-rules.ts send the copies; undefined: the kernel has `dup`. */
 export const buildMovedConnections = (table: ForwardingTable, marks?: Marks): string =>
-  FAMILIES.map((family) => replacePart(family, partOf(family, table, marks))).join('')
+  FAMILIES.map((family) => {
+    const hasSearch = table.routes.some(({ ip, isSearched }) => isSearched && isOf(family)(ip))
+    return replacePart(family, partOf(family, table, hasSearch, marks))
+  }).join('')
 
 export const deleteMovedConnections = (marks?: Marks): string =>
-  FAMILIES.map((family) => deletePart(family, partOf(family, EMPTY, marks))).join('')
+  FAMILIES.map((family) => deletePart(family, partOf(family, EMPTY, true, marks))).join('')
 
 const EMPTY: ForwardingTable = { interfaces: [], nodes: [], routes: [], allNodes: [] }
+const NO_SEARCH = { counters: [], chains: [], elements: [] }
 
-const partOf = (family: Family, table: ForwardingTable, marks?: Marks): Part => ({
-  counters: ['forwarded', 'passed'],
-  chains: [
-    ...movedChains(family, marks),
-    ...copyChains(family, ['addresses', ...ALL_NODES_SETS]),
-    ...testChains(family, marks),
-    ...(marks ? [NOT_COPIED] : []),
-  ],
-  elements: [
-    ...movedElements(family, table, marks),
-    ...allNodesElements(family, table.allNodes),
-    ...bucketMaps(family, marks),
-    ...declareTests(family, marks),
-  ],
-})
+/** `hasSearch`: false without BGP addresses, so that such a cluster pays nothing for them. */
+function partOf(family: Family, table: ForwardingTable, hasSearch: boolean, marks?: Marks): Part {
+  const search = hasSearch ? searchPart(family, table, marks) : NO_SEARCH
+  return {
+    counters: ['forwarded', 'passed', ...search.counters],
+    chains: [
+      ...search.chains,
+      ...movedChains(family, hasSearch, marks),
+      ...copyChains(family, ['addresses', ...ALL_NODES_SETS]),
+      ...testChains(family, marks),
+      ...(marks ? [NOT_COPIED] : []),
+    ],
+    elements: [
+      ...search.elements,
+      ...movedElements(family, table, marks),
+      ...allNodesElements(family, table.allNodes),
+      ...bucketMaps(family, marks),
+      ...declareTests(family, marks),
+    ],
+  }
+}
 
-function movedChains(family: Family, marks?: Marks): Chain[] {
+function movedChains(family: Family, hasSearch: boolean, marks?: Marks): Chain[] {
+  const search = hasSearch ? [searchRule(family)] : []
   const { icmpErrors } = family
   const toVip = `${family.family} daddr`
   return [
     toSenderChain(marks),
-    unknownChain('unknown', family, { prefix: '', key: toVip }, marks),
+    unknownChain('unknown', family, { prefix: '', key: toVip, search }, marks),
     ...allNodesChains(family, marks),
     {
       name: 'moved-connections',
       hook: `filter hook prerouting priority mangle${marks ? ' - 1' : ''}`,
       rules: [
         ...(marks ? [[`${IS_MARKED} accept`, 'has got its node already'] as const] : []),
+        ...(hasSearch ? confirmationRules(family) : []),
         ['ct state { established, related, untracked } accept', 'this node knows the connection'],
         ['iifname != @interfaces accept', 'not from the network'],
         ...allNodesRules(family),

@@ -3,6 +3,7 @@ import * as z from 'zod'
 import { BUCKETS_MAP, BUCKET_MAPS } from './all-nodes-rules.ts'
 import { parseBucket } from './bucket-key.ts'
 import { BUCKETS } from './buckets.ts'
+import { SEARCH_NODES } from './connection-search.ts'
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import { MAX_PREVIOUS } from './owner-history.ts'
 import { parseJson } from '../parse-json.ts'
@@ -69,6 +70,8 @@ export const storedRoutes = z.strictObject({
   previous: z.record(z.string(), z.array(z.string()).readonly()),
   buckets: z.record(z.string(), z.string()),
   senders: z.record(z.string(), z.string()),
+  /** As in the ForwardingTable, but in any order. Absent without any. */
+  searchNodes: z.array(z.string()).readonly().optional(),
 })
 export type StoredRoutes = Readonly<z.infer<typeof storedRoutes>>
 
@@ -131,7 +134,11 @@ export function parseStoredRoutes(outputs: readonly string[]): StoredRoutes {
   const isFormer = all.some(({ name }) => formerMaps.includes(name))
   if (previous.size === 0)
     add(TABLE, [...FORWARDING_MAPS, ...(isFormer ? FORMER_BUCKET_MAPS : BUCKET_MAPS)])
+  const searchNodes = all
+    .filter(({ name }) => name === SEARCH_NODES)
+    .flatMap(({ elem }) => elem.flatMap(parseWith(key)))
   return {
+    ...(searchNodes.length > 0 && { searchNodes }),
     previous: Object.fromEntries(previous),
     buckets: Object.fromEntries(pairsOf(TABLE, isFormer ? FORMER_BUCKETS_MAP : BUCKETS_MAP)),
     senders: Object.fromEntries(pairsOf(TABLE, NODES_MAP)),

@@ -8,7 +8,7 @@
  *   prerouting   raw           network-test.ts        test packets from other nodes, and those that come back
  *   prerouting   raw           own-addresses.ts       too many pings
  *   prerouting   raw           all-nodes-rules.ts     what `ingress` has left: fragments, or all without `fwd`
- *   prerouting   mangle        moved-connections.ts   of connections that only a previous owner of the address knows
+ *   prerouting   mangle        moved-connections.ts   of connections that only another node knows
  *   prerouting   mangle + 1    tee-rules.ts           without `dup`: those that iptables should have copied
  *   prerouting   dstnat - 10   own-addresses.ts       pings to an address of this node
  *   prerouting   dstnat        (kube-proxy)           new connections to Services get an endpoint

@@ -20,6 +20,10 @@ export const IS_MARKED = 'meta pkttype other'
 export const markBy = (map: string, key: string): string =>
   `meta mark set ${key} map @${map}-marks meta pkttype set other`
 
+/** The same for a certain node. */
+export const markFor = (node: string, marks: Marks): string =>
+  `meta mark set ${marks.of(node)} meta pkttype set other`
+
 /** Uses no set and no other chain: a former release could not delete those. */
 export const NOT_COPIED: Chain = {
   name: 'not-copied',

@@ -6,7 +6,8 @@
  *
  *   client ──▶ this node ──▶ B ──▶ this node ──▶ A ──▶ pod
  *
- * The other nodes need no history of their own: the speakers may have learned of the moves at different times.
+ * The other nodes need no history of their own: the speakers may have learned of the moves at different times. For a BGP
+ * address, connection-search.ts chooses the nodes to ask.
  */
 import { FORWARDING_MAPS, UDP_SETS } from './forwarding-table.ts'
 import type { Chain, Family } from './tables.ts'
@@ -25,13 +26,13 @@ export const DROP_SET = 'drop-unknown'
  * The TTL says how far a packet has come: the nodes are asked with these values. Each copy has one less, so the asked node gets
  * the value - 1, and what it returns arrives with the value - 2. The last ones suffice for a pod on a third node.
  */
-const QUESTIONS = [14, 11, 8, 5] as const
+export const QUESTIONS = [14, 11, 8, 5] as const
 const [FIRST] = QUESTIONS
 /**
  * Releases up to 8fc99668 ask with this value. They expect that the other node returns UDP, with RETURN_TTL, and asks the next one
  * about TCP.
  */
-const FORMER_QUESTION = 16
+export const FORMER_QUESTION = 16
 export const RETURN_TTL = 32
 
 /** How rules find the next node of a packet. */
@@ -39,6 +40,8 @@ export interface Lookup {
   /** Before the names of the maps. */
   readonly prefix: '' | 'buckets-'
   readonly key: string
+  /** Rules for the addresses that have no list of owners. */
+  readonly search?: Chain['rules']
 }
 
 /** Returns a statement that sends the packet to its node, and ends its way here. Without an element, it has no effect. */
@@ -64,7 +67,7 @@ export const toSenderChain = (marks?: Marks): Chain => ({
 export function unknownChain(
   name: string,
   { ttl }: Family,
-  { prefix, key }: Lookup,
+  { prefix, key, search = [] }: Lookup,
   marks?: Marks,
 ): Chain {
   const isFromNode = `ether saddr @${NODE_MACS}`
@@ -82,6 +85,7 @@ export function unknownChain(
         `ether saddr != @${NODE_MACS} ${ttl} <= ${RETURN_TTL} return`,
         'a router may have sent it back: kube-proxy decides',
       ],
+      ...search,
       [
         `${isFromNode} ${ttl} { ${QUESTIONS.map((it) => it - 1).join(', ')} } ${toSender}`,
         'another node asks: back to it',

@@ -73,9 +73,10 @@ const DEAD_ENDPOINT = '10.244.1.2'
 async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks): Promise<void> {
   const interfaces = ['lo']
   const nodes = [{ mac: '02:00:00:00:00:11', addresses: ['192.0.2.11', 'fd00::11'] }]
-  const routes = [{ ip: '192.0.2.1', nodes: ['192.0.2.11'], udp: 1 }]
+  const routes = [{ ip: '192.0.2.1', nodes: ['192.0.2.11'], udp: 1, isSearched: true }]
+  const table = { interfaces, nodes, routes, allNodes, searchNodes: ['192.0.2.11', '192.0.2.12'] }
   const scripts = [
-    buildMovedConnections({ interfaces, nodes, routes, allNodes }, marks) + DELETE_FORMER_TABLES,
+    buildMovedConnections(table, marks) + DELETE_FORMER_TABLES,
     new BucketElements((it) => bucketContents(it, marks)).buildCommands(allNodes),
     buildIngress(interfaces),
     new BucketElements(ingressContents).buildCommands(allNodes),
@@ -92,12 +93,15 @@ async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks)
   for (const script of scripts) await load(IMAGE, script)
   const segments = '40000 . 61001 timeout 600s, 61001 . 40000 timeout 600s'
   await load(IMAGE, `add element ip ${TABLE} returned-segments { ${segments} }`)
+  const found = [1, 2].map((port) => `203.0.113.1 . ${port} . 192.0.2.1 . 80 . 7 timeout 600s`)
+  await load(IMAGE, `add element ip ${TABLE} found { ${found.join(', ')} }`)
 }
 
 async function expectStoredRoutes(): Promise<void> {
   const commands = LIST_TABLES.filter((args) => args.includes(TABLE))
   const outputs = await Promise.all(commands.map((args) => nft(IMAGE, ...args)))
-  const { previous, buckets, senders } = parseStoredRoutes(outputs)
+  const { previous, buckets, senders, searchNodes } = parseStoredRoutes(outputs)
+  assert.deepEqual(searchNodes?.toSorted(), ['192.0.2.11', '192.0.2.12'])
   assert.deepEqual(previous['192.0.2.1'], ['192.0.2.11'])
   assert.deepEqual(senders, { '02:00:00:00:00:11': 'fd00::11' })
   assert.deepEqual([buckets['192.0.2.2 1'], buckets['fd00::2 1']], ['192.0.2.11', 'fd00::11'])

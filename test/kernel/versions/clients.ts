@@ -21,7 +21,7 @@ const PROGRAM = `
   }
   const ask = (flow) => new Promise((resolve) => {
     if (flow.error) return resolve(flow.error)
-    const timer = setTimeout(resolve, 5000, 'silent')
+    const timer = setTimeout(resolve, Number(process.argv[1]), 'silent')
     flow.onReply = (text) => { clearTimeout(timer); resolve(text) }
     flow.send()
   })
@@ -46,8 +46,9 @@ export class Clients {
   readonly #lines: AsyncIterator<string>
   #count = 0
 
-  constructor(host: string) {
-    const [file = '', ...args] = inHost(host, process.execPath, '-e', PROGRAM)
+  /** `timeoutMs`: a flow counts as `silent` after this time. */
+  constructor(host: string, timeoutMs = 5000) {
+    const [file = '', ...args] = inHost(host, process.execPath, '-e', PROGRAM, `${timeoutMs}`)
     this.#child = spawn(file, args, { stdio: ['pipe', 'pipe', 'inherit'] })
     this.#lines = createInterface(this.#child.stdout)[Symbol.asyncIterator]()
   }

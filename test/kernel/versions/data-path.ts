@@ -102,6 +102,24 @@ async function checkMoves(mode: ProxyMode, network: Network): Promise<void> {
   )
 }
 
+async function checkSearch(mode: ProxyMode, network: Network): Promise<void> {
+  const speakers = await setUp(mode, 'Cluster', network)
+  await speakers.startSearch()
+  await speakers.routeTo('c')
+  // One connection to each pod. Node c is the last one that the others ask.
+  const targets = network.vips.flatMap((host) =>
+    NODES.map((): Target => ({ host, protocol: 'tcp' })),
+  )
+  const ask = (clients.get(network.clientHost) ?? assert.fail()).open(targets)
+  for (const node of ['c', 'a', 'b', 'a'] as const) {
+    await speakers.routeTo(node)
+    assert.deepEqual([...new Set(await ask())], ['answered'], node)
+  }
+  const counters = await exec('a', 'nft', 'reset', 'counters')
+  assert.equal(counters.match(/search-forwarded \{\s+packets [1-9]/g)?.length, 2, counters)
+  await openFlows(network, 1)
+}
+
 async function checkAllNodes(mode: ProxyMode, network: Network): Promise<void> {
   const speakers = await setUp(mode, 'Local', network)
   // The owner has no share, so each flow shows that it was passed on.
@@ -156,6 +174,8 @@ for (const mode of MODES) {
   for (const network of networksOf(mode)) {
     test(`${mode}, ${network.interface}: flows keep their path when the address moves, and new ones work`, () =>
       checkMoves(mode, network))
+    test(`${mode}, ${network.interface}: connections to a BGP address are found`, () =>
+      checkSearch(mode, network))
     test(`${mode}, ${network.interface}: all nodes serve`, async () => {
       await forgetConnections()
       await checkAllNodes(mode, network)
@@ -193,6 +213,7 @@ test('the scripts for dead endpoints, session affinity and the removal of all ru
 
 test('ipvs, without dup: iptables sends the copies', async () => {
   await restartFilters('dup to')
+  await checkSearch('ipvs', VLAN)
   await checkMoves('ipvs', VLAN)
   assert.match(await exec('b', 'iptables', '-t', 'mangle', '-S'), /-j TEE/)
   assert.deepEqual(await testFilteredNetwork(), { reached: [], dropped: addressesOf('b') })

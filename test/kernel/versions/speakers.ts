@@ -49,9 +49,8 @@ export class Speakers {
 
   /** `serving`: the nodes that serve the addresses together; undefined: the owner alone. Nothing is sent meanwhile. */
   async setOwner(owner: Node, serving?: readonly Node[], byClient = false): Promise<void> {
-    const { vips, routerInterface } = this.#network
-    const neighbor = `lladdr ${macOf(owner)} dev ${routerInterface} nud permanent`
-    await ip('router', ...vips.map((vip) => `neighbor replace ${vip} ${neighbor}`))
+    const { vips } = this.#network
+    await this.routeTo(owner)
     for (const { node, records } of this.#nodes) {
       records.setOwners(vips, owner, this.#now)
       if (serving) records.request(vips, serving, byClient)
@@ -63,6 +62,27 @@ export class Speakers {
       })
     }
     this.#now += STEP_MS
+  }
+
+  /** BGP announces the addresses: each node searches all others. */
+  async startSearch(): Promise<void> {
+    const { vips, addressesOf } = this.#network
+    for (const node of NODES) {
+      await request(node, 'PUT', {
+        interfaces: NETWORKS.map((it) => it.interface),
+        nodes: neighbors.findSenders(SUBNETS),
+        routes: vips.map((vip) => ({ ip: vip, nodes: [], udp: 0, isSearched: true })),
+        allNodes: [],
+        searchNodes: NODES.filter((it) => it !== node).flatMap(addressesOf),
+      })
+    }
+  }
+
+  /** The router sends all packets to that node. */
+  async routeTo(node: Node): Promise<void> {
+    const { vips, routerInterface } = this.#network
+    const neighbor = `lladdr ${macOf(node)} dev ${routerInterface} nud permanent`
+    await ip('router', ...vips.map((vip) => `neighbor replace ${vip} ${neighbor}`))
   }
 
   /** Returns the addresses of the other nodes through which test packets of this one come back. */

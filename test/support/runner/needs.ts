@@ -41,7 +41,7 @@ export const NEEDS: Needs = [
     machine.history,
     'test/repository/compat/{values,way-back}.test.ts',
     'test/repository/docs/links.test.ts',
-    'test/kernel/netns/{former-forwarding,stateful-firewall,without-dup}.test.ts',
+    'test/kernel/netns/{connection-search,former-forwarding,stateful-firewall,without-dup}.test.ts',
     'test/cluster/page/former-events.test.ts',
     'test/simulation/gossip/releases.test.ts',
   ],
