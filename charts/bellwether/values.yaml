@@ -276,6 +276,8 @@ speaker:
   releaseCordoned: false
   # -- After a failover or a drain, an address stays on its new node, also with connectionForwarding.
   disableFailback: false
+  # -- connectionForwarding applies only to layer 2, and not to BGP.
+  disableBgpForwarding: false
   # -- Program that has the BGP sessions: the speaker itself, or an existing installation of frr-k8s (docs/bgp.md).
   # @one of native frr-k8s
   bgpBackend: native

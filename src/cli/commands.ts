@@ -1,14 +1,13 @@
 /** All commands of the plugin. */
 import { parseIp } from '../core/net/ip.ts'
 import { formatBgp, reportBgp } from '../report/bgp.ts'
-import { planDrain } from '../report/drain.ts'
+import { describeDrainEffect, planDrain } from '../report/drain.ts'
 import { formatDoctor, runDoctor } from '../report/doctor/doctor.ts'
 import { hasOnlyRemarks } from '../report/explain/check-result.ts'
 import { explain, formatExplanation } from '../report/explain/explain.ts'
 import { findNode } from '../report/explain/node-checks.ts'
 import { formatMembers, reportMembers } from '../report/members.ts'
 import { formatPools, reportPools } from '../report/pools.ts'
-import { describeMoveEffect } from '../core/cluster-objects/pods.ts'
 import { findServices, namespaceIn } from '../report/snapshot/services.ts'
 import type { Snapshot } from '../report/snapshot/snapshot.ts'
 import { formatStatus, reportStatus } from '../report/status.ts'
@@ -287,7 +286,7 @@ async function runDrain({
   }
   const plan = planDrain(snapshot, node)
   // Before the addresses move: the user can still interrupt it.
-  const moveEffect = describeMoveEffect(snapshot.flags)
+  const moveEffect = describeDrainEffect(snapshot, node)
   if (plan.movable.length > 0) reportProgress(moveEffect)
   const speaker = snapshot.pods.find((it) => it.component === 'speaker' && it.node === node)
   return drain(connection, {

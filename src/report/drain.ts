@@ -1,4 +1,5 @@
 /** `drain`: predicts what happens to the addresses of a node that is excluded from announcing. */
+import { describeMoveEffect } from '../core/cluster-objects/pods.ts'
 import type { Service } from '../core/config/model.ts'
 import { EXCLUDE_LABEL, findCandidates } from '../core/election/candidates/eligibility.ts'
 import type { NotAnnouncedCode } from '../core/reasons/not-announced.ts'
@@ -83,6 +84,15 @@ export function planDrain(snapshot: Snapshot, node: string): DrainPlan {
     else movable.push({ service: key, addresses })
   }
   return { movable, unmovable }
+}
+
+/** Returns what the drain does to open connections. With BGP, that depends on the network, which only the speakers know. */
+export function describeDrainEffect({ flags, bgpStatuses }: Snapshot, node: string): string {
+  const effect = describeMoveEffect(flags)
+  if (!flags.connectionForwarding || !bgpStatuses.some((it) => it.node === node)) return effect
+  return flags.bgpForwarding
+    ? `${effect} For the exceptions with BGP: kubectl bellwether explain SERVICE`
+    : 'Open connections to BGP addresses break: the speakers run with --disable-bgp-forwarding.'
 }
 
 /** Returns the expected owners of the Services without a ServiceL2Status: among many new ones, it is written late. */

@@ -3,6 +3,7 @@ import { FakeClock, flushPromises } from './clock.ts'
 import type { ForwardingTable } from '../../src/core/data-path/forwarding-table.ts'
 import { parseIp } from '../../src/core/net/ip.ts'
 import { parseRange } from '../../src/core/net/ip-range.ts'
+import type { BgpForwarding } from '../../src/speaker/data-path/bgp-forwarding.ts'
 import { ForwardingClient } from '../../src/speaker/data-path/forwarding-client.ts'
 
 export const VIP = '172.18.0.10'
@@ -26,7 +27,7 @@ export const dead = (...nodes: string[]) => deadNodes(nodes, 'gone')
 export const silent = (...nodes: string[]) => deadNodes(nodes, 'silent')
 
 /** `stored`: the previous nodes in the kernel. */
-export function setUp(stored: readonly string[] = []) {
+export function setUp(stored: readonly string[] = [], bgp?: BgpForwarding) {
   const clock = new FakeClock()
   const tables: ForwardingTable[] = []
   const problems: (string | undefined)[] = []
@@ -49,6 +50,7 @@ export function setUp(stored: readonly string[] = []) {
   const fail = () => Promise.reject(Object.assign(new Error(state.error), { code: state.code }))
   const client = new ForwardingClient({
     clock,
+    bgp,
     self: 'w1',
     nodes: NODES,
     setTable(table) {

@@ -140,6 +140,7 @@ speaker:
   ignoreExcludeLB: false
   releaseCordoned: false
   disableFailback: false
+  disableBgpForwarding: false
   bgpBackend: native
   bgpDebounceTimeout: null
   gratuitousARPInterval: null

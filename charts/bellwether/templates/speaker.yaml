@@ -11,6 +11,7 @@
 {{- $flags := ternary (list "--ignore-exclude-lb") list $values.ignoreExcludeLB }}
 {{- if $values.releaseCordoned }}{{- $flags = append $flags "--release-cordoned" }}{{- end }}
 {{- if $values.disableFailback }}{{- $flags = append $flags "--disable-failback" }}{{- end }}
+{{- if $values.disableBgpForwarding }}{{- $flags = append $flags "--disable-bgp-forwarding" }}{{- end }}
 {{- with $values.gratuitousARPInterval }}{{- $flags = append $flags (printf "--gratuitous-arp-interval=%d" (int .)) }}{{- end }}
 {{- if $.Values.connectionForwarding }}{{- $flags = append $flags "--connection-forwarding" }}{{- end }}
 {{- if ne $values.bgpBackend "native" }}{{- $flags = append $flags (printf "--bgp-backend=%s" $values.bgpBackend) }}{{- end }}

@@ -133,6 +133,24 @@ export const isAdvertised = (
   pool !== undefined &&
   advertisements.some((it) => selectsService(it, service) && includesPool(it.pools, pool))
 
+/** Returns true if another node can announce each address of the Service that has an advertisement. */
+export const hasOtherAnnouncer = (input: ServiceRoutesInput): boolean =>
+  addressesOf(input.service, input.config).every((address) => {
+    const own = input.allAdvertisements.filter((it) => isAdvertised(input.service, address, [it]))
+    return own.length === 0 || canOtherAnnounce(input, own)
+  })
+
+function canOtherAnnounce(
+  input: ServiceRoutesInput,
+  advertisements: readonly BgpAdvertisement[],
+): boolean {
+  const { service, endpoints, nodes, self } = input
+  const serving = new Set(endpoints.filter((it) => it.serving).map(({ nodeName }) => nodeName))
+  const canServe = ({ name }: Node) =>
+    name !== self && (service.externalTrafficPolicy === 'Cluster' || serving.has(name))
+  return [...nodes.values()].some((it) => canServe(it) && canAnnounce(it, input, advertisements))
+}
+
 /** By name: the advertisements may have been parsed with an earlier version of the pool. */
 const includesPool = (pools: readonly Pool[], { name }: Pool): boolean =>
   pools.some((pool) => pool.name === name)
@@ -152,18 +170,11 @@ function ownReason(
   input: ServiceRoutesInput,
   advertisements: readonly BgpAdvertisement[],
 ): NoRouteReason | undefined {
-  const { service, endpoints, nodes, self } = input
-  const node = nodes.get(self)
+  const node = input.nodes.get(input.self)
   if (!node?.networkUnavailable && !node?.problem) return nodeReason(node, input)
-  const serving = endpoints.filter((endpoint) => endpoint.serving)
-  const servingNodes = new Set(serving.map(({ nodeName }) => nodeName))
-  const canServe = ({ name }: Node) =>
-    service.externalTrafficPolicy === 'Cluster' || servingNodes.has(name)
   // MetalLB always withdraws for this condition, so it needs no evidence.
   const others = node.networkUnavailable ? { ...input, hasSession: undefined } : input
-  const isReplaced = [...nodes.values()].some(
-    (it) => canServe(it) && canAnnounce(it, others, advertisements),
-  )
+  const isReplaced = canOtherAnnounce(others, advertisements)
   return nodeReason(isReplaced ? node : withoutProblems(node), input)
 }
 

@@ -84,6 +84,7 @@ const FLAGS_BY_VARIABLE: Readonly<Record<string, string>> = {
   BELLWETHER_RELEASE_CORDONED: 'release-cordoned',
   BELLWETHER_CONNECTION_FORWARDING: 'connection-forwarding',
   BELLWETHER_DISABLE_FAILBACK: 'disable-failback',
+  BELLWETHER_DISABLE_BGP_FORWARDING: 'disable-bgp-forwarding',
   BELLWETHER_BGP_BACKEND: 'bgp-backend',
 }
 
@@ -112,6 +113,8 @@ export interface ComponentFlags {
   readonly connectionForwarding: boolean
   /** The same without `--disable-failback`: addresses also return after a failover or a drain. */
   readonly failback: boolean
+  /** `--connection-forwarding` without `--disable-bgp-forwarding`. */
+  readonly bgpForwarding: boolean
   /** `--bgp-backend=frr-k8s` of the speakers. */
   readonly usesFrrK8s: boolean
   /** `--openelb` of the controller: it serves the kinds and annotations of OpenELB. */
@@ -131,6 +134,7 @@ export function readComponentFlags(pods: readonly PodObject[]): ComponentFlags {
     releaseCordoned: isSet('release-cordoned'),
     connectionForwarding: isSet('connection-forwarding'),
     failback: isSet('connection-forwarding') && !isSet('disable-failback'),
+    bgpForwarding: isSet('connection-forwarding') && !isSet('disable-bgp-forwarding'),
     usesFrrK8s: read('bgp-backend', 'speaker') === 'frr-k8s',
     openelb: isSet('openelb', 'controller'),
   }

@@ -53,6 +53,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ['addresses', { step: 'nodes' }],
   ['shares', { step: 'nodes', hasDetails: true }],
   ['BGP routes', { step: 'nodes', hasDetails: true }],
+  ['connections', { step: 'nodes' }],
   ['endpoints', { step: 'pods' }],
   ['pod network', { step: 'pods' }],
   ['traffic policy', { step: 'pods' }],

@@ -13,6 +13,7 @@ import type { NodeAnnouncement, NotAnnouncedReason } from '../snapshot/bgp-annou
 import { NODE_NOT_READY } from '../snapshot/bgp-sessions.ts'
 import type { ExpectedSession } from '../snapshot/bgp-sessions.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
+import { checkBgpConnections } from './bgp-connections-check.ts'
 import { includeNode, repairNode, speakerLog } from './node-fixes.ts'
 
 /** Returns undefined if no BGPAdvertisement selects the Service, or if there is no BGPPeer. */
@@ -29,6 +30,11 @@ export function checkBgp(index: SnapshotIndex, service: Service): Checks | undef
   return {
     'BGP routes': checkRoutes(index, service, announcements),
     'BGP sessions': announcing.length > 0 ? checkSessions(index, announcing) : undefined,
+    connections: checkBgpConnections(
+      index,
+      service,
+      announcing.map(({ node }) => node),
+    ),
   }
 }
 

@@ -1,6 +1,7 @@
 /** Views of the speakers (`/debug/view`): parses one tolerantly, and combines those of all nodes. */
 import * as z from 'zod'
 import { compareText } from '../../core/compare.ts'
+import { SEARCH_RESULTS } from '../../core/data-path/search-nodes.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { EligibleMembers } from '../../core/election/members/available-nodes.ts'
 import { ServingNodes } from '../../core/election/members/serving-nodes.ts'
@@ -96,6 +97,15 @@ const speakerView = z.object({
   ),
   /** Absent from speakers without the connection filter, and of earlier releases. */
   allNodes: listOf(allNodesAddress),
+  /** The nodes that it asks about connections to BGP addresses. Absent: its kernel has no rules for them. */
+  bgpForwarding: optional(
+    z.object({
+      nodes: listOf(
+        z.object({ node: z.string(), family: z.number(), result: z.enum(SEARCH_RESULTS) }),
+      ),
+      unsearched: listOf(z.string()),
+    }),
+  ),
   /** TCP ports that the pods refuse, by address that the node announces. */
   refusedPorts: z.record(z.string(), z.number()).catch({}),
   /** Absent from speakers of earlier releases. */

@@ -1,14 +1,11 @@
 /** Routes and sessions of a speaker on w1, from API objects. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { BusyClock, FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
-import { FakeCluster } from '../../../test/fakes/cluster.ts'
-import { MemoryLog } from '../../../test/fakes/memory-log.ts'
+import { ESTABLISHED, namespace, ready, setUp } from '../../../test/fakes/bgp-announcer.ts'
+import { BusyClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { STABLE_MS } from '../../core/bgp/endpoint-counts.ts'
 import { EXCLUDE_LABEL } from '../../core/election/candidates/eligibility.ts'
 import { NEW_ADDRESS_MS } from '../../core/election/candidates/new-addresses.ts'
-import { formatIp } from '../../core/net/ip.ts'
-import type { Resource } from '../../ports/cluster.ts'
 import {
   BGP_ADVERTISEMENTS,
   BGP_PEERS,
@@ -19,133 +16,7 @@ import {
   SECRETS,
   SERVICES,
 } from '../../ports/resources.ts'
-import { CandidateTable } from '../kubernetes/candidate-table.ts'
-import { Reconciler } from '../kubernetes/reconciler.ts'
-import type { PeerRoutes, PeerSettings } from '../messages/bgp-messages.ts'
 import { LEAVING_MS } from './announced-services.ts'
-import { BgpAnnouncer } from './bgp-announcer.ts'
-import type { BgpAnnouncement } from './bgp-announcer.ts'
-
-const namespace = 'metallb-system'
-
-const ready = (nodeName: string) => ({ nodeName, conditions: { ready: true } })
-
-const ESTABLISHED = { nodes: 2, establishedNodes: 2, failingNodes: [] }
-
-async function setUp(startDelayMs = 0, clock = new FakeClock()) {
-  const cluster = new FakeCluster()
-  const stop = new AbortController()
-  /** Last outputs. */
-  const last: {
-    peers?: readonly PeerSettings[]
-    routes?: PeerRoutes
-    announced?: ReadonlyMap<string, BgpAnnouncement>
-    problems?: readonly string[]
-  } = {}
-  const counts = { peers: 0, routes: 0 }
-
-  const create = async (kind: Resource, name: string, spec: object, rest: object = {}) => {
-    await cluster.create(kind, { metadata: { name, namespace }, spec, ...rest })
-    await flushPromises()
-  }
-  await cluster.create(NODES, { metadata: { name: 'w1', labels: { zone: 'a' } } })
-  await cluster.create(NODES, { metadata: { name: 'w2' } })
-  await create(IP_ADDRESS_POOLS, 'a', { addresses: ['10.0.0.0/24'] })
-  const addService = async (name: string, ip: string, spec: object = {}) => {
-    const labels = { 'kubernetes.io/service-name': name }
-    await cluster.create(ENDPOINT_SLICES, {
-      metadata: { name, namespace: 'default', labels },
-      addressType: 'IPv4',
-      endpoints: [ready('w1')],
-    })
-    await cluster.create(SERVICES, {
-      metadata: { name, namespace: 'default' },
-      spec: { type: 'LoadBalancer', clusterIP: '10.96.0.1', ...spec },
-      status: { loadBalancer: { ingress: [{ ip }] } },
-    })
-    await flushPromises()
-  }
-  await addService('web', '10.0.0.1')
-
-  const table: CandidateTable = new CandidateTable({
-    self: 'w1',
-    ignoreExcludeLabel: false,
-    loadBalancerClass: undefined,
-    now: () => clock.now(),
-    onChange: (services) => announcer.setChanged(services),
-  })
-  table.addProtocol({ isAnnounced: (service) => announcer.isAnnounced(service) })
-  const deps = { cluster, clock, log: new MemoryLog(), signal: stop.signal }
-  const announcer = new BgpAnnouncer(
-    deps,
-    {
-      namespace,
-      self: 'w1',
-      ignoreExcludeLabel: false,
-      readsPasswords: true,
-      startDelayMs,
-      table,
-    },
-    {
-      peers(peers) {
-        last.peers = peers
-        counts.peers++
-      },
-      routes(routes) {
-        last.routes = routes
-        counts.routes++
-      },
-      announced: (services) => (last.announced = services),
-      configProblems: (problems) => (last.problems = problems.map(({ path }) => path)),
-      updated: () => undefined,
-    },
-  )
-  new Reconciler(
-    deps,
-    table,
-    { namespace, self: 'w1', podLabels: '' },
-    {
-      candidates: () => undefined,
-      withoutCandidates: () => undefined,
-      speakers: () => undefined,
-      configProblems: () => undefined,
-      updated: () => undefined,
-    },
-  )
-  await flushPromises()
-  announcer.setSpeakers(new Set(['w1', 'w2']))
-  return {
-    cluster,
-    clock,
-    last,
-    counts,
-    announcer,
-    create,
-    addService,
-    setPeerStatus: (status: object) =>
-      cluster.patch(BGP_PEERS, { namespace, name: 'p' }, { status }, { subresource: 'status' }),
-    addPeer: (name: string, spec: object = {}) =>
-      create(BGP_PEERS, name, {
-        myASN: 1,
-        peerASN: 2,
-        peerAddress: `10.9.0.${name.length}`,
-        ...spec,
-      }),
-    addAdvertisement: (name: string, spec: object = {}) => create(BGP_ADVERTISEMENTS, name, spec),
-    patch: async (kind: Resource, name: string, patch: object, inNamespace?: string) => {
-      const ref = { name, ...(inNamespace !== undefined && { namespace: inNamespace }) }
-      await cluster.patch(kind, ref, patch)
-      await flushPromises()
-    },
-    routes: () =>
-      Object.fromEntries(
-        [...(last.routes ?? [])].map(([peer, routes]) => [
-          peer,
-          routes.map((it) => formatIp(it.prefix)),
-        ]),
-      ),
-  }
-}
 
 test('speaker/bgp-announcer: a node that has booted starts its sessions at once, and announces later', async () => {
   const it = await setUp(10_000)
@@ -426,4 +297,20 @@ test('speaker/bgp-announcer: a new peer is published together with its routes', 
   assert.deepEqual(last.peers ?? [], [], 'it has paused')
   await clock.advance(10_000)
   assert.deepEqual([last.peers?.length, last.routes?.get('p')?.length], [1, 2])
+})
+
+test('speaker/bgp-announcer: the first routes wait for connection forwarding, unless no other node announces', async () => {
+  for (const cause of ['prepared', 'timeout', 'alone']) {
+    const it = await setUp()
+    it.announcer.setSpeakers(new Set(['w1', 'w2']))
+    await it.addPeer('p')
+    await it.setPeerStatus(ESTABLISHED)
+    const setPrepared = it.announcer.awaitForwarding()
+    await it.addAdvertisement('ad')
+    assert.deepEqual(it.routes(), { p: [] })
+    if (cause === 'prepared') setPrepared()
+    if (cause === 'alone') it.announcer.setSpeakers(new Set(['w1']))
+    await it.clock.advance(cause === 'timeout' ? 10_000 : 200)
+    assert.deepEqual(it.routes(), { p: ['10.0.0.1'] }, cause)
+  }
 })

@@ -10,6 +10,7 @@ import { findSessions } from '../../core/bgp/established-sessions.ts'
 import { parseNodeBgp } from '../../core/bgp/node-config.ts'
 import type { NodeBgpConfig, NodePeer } from '../../core/bgp/node-config.ts'
 import { isRouteFor, routesTo } from '../../core/bgp/advertised-routes.ts'
+import { hasOtherAnnouncer } from '../../core/bgp/service-routes.ts'
 import { explainUnannounced } from '../../core/bgp/unannounced-service.ts'
 import type { ConfigProblem } from '../../core/config/config-problem.ts'
 import type { Labels } from '../../core/config/label-selector.ts'
@@ -28,6 +29,8 @@ import { WatchedBgpObjects } from './bgp-objects.ts'
 const REST_FACTOR = 1
 /** A run in slices includes other work, and a withdrawal waits for the next one. */
 const MAX_PAUSE_MS = 100
+/** Longest wait for connection forwarding. Less than START_TIMEOUT_MS, after which a rolling update stops the next speaker. */
+const FORWARDING_TIMEOUT_MS = 10_000
 
 /** Service that this node announces to at least one peer. */
 export interface BgpAnnouncement {
@@ -50,6 +53,8 @@ export interface BgpAnnouncerOptions {
 }
 
 export interface BgpOutputs {
+  /** Takes the BGP objects in use, each time they change. */
+  config(config: NodeBgpConfig): void
   /** Takes all peers of this node, each time they change. */
   peers(peers: readonly NodePeer[]): void
   /** Takes all routes to all peers. */
@@ -79,8 +84,11 @@ export class BgpAnnouncer {
   readonly #timer: DeadlineTimer
   readonly #triggerOnce = oncePerTurn(() => this.#throttle.trigger())
   readonly #startsAt: number
+  #awaitsForwarding = false
   /** The peers have changed since the last publication. */
   #hasNewPeers = false
+  /** The same for the routes. */
+  #hasNewRoutes = false
   #publishedPeers: readonly NodePeer[] | undefined
   #bgp: NodeBgpConfig | undefined
   #inputs: ConfigInputs | undefined
@@ -133,6 +141,21 @@ export class BgpAnnouncer {
     if (isDeepStrictEqual(problems, this.#problems)) return
     this.#problems = problems
     this.setChanged(this.#options.table.keys())
+  }
+
+  /**
+   * The first routes of a node make routers send it connections of other nodes. So they wait until the result is called, unless
+   * a Service has no other node.
+   */
+  awaitForwarding(): () => void {
+    const end = () => {
+      if (!this.#awaitsForwarding) return
+      this.#awaitsForwarding = false
+      this.#throttle.trigger()
+    }
+    this.#awaitsForwarding = true
+    this.#clock.after(FORWARDING_TIMEOUT_MS, end)
+    return end
   }
 
   /** Returns true if this node has a route for the Service. */
@@ -188,12 +211,17 @@ export class BgpAnnouncer {
       return this.#timer.set(this.#startsAt)
     }
     const find = (key: string) => (hasPeers ? table.find(key) : undefined)
-    const hasNewRoutes = yield* this.#services.update(input, find, now)
+    if (yield* this.#services.update(input, find, now)) this.#hasNewRoutes = true
     this.#timer.set(this.#services.nextDeadline)
     // In the same turn: a new peer without its routes would withdraw them.
     this.#publishPeers(peers)
-    if (this.#hasNewPeers || hasNewRoutes) this.#publish(peers)
-    this.#hasNewPeers = false
+    this.#awaitsForwarding &&= this.#services.sorted.every(([key]) => {
+      const found = table.find(key)
+      return found && hasOtherAnnouncer({ ...found, ...input })
+    })
+    if (this.#awaitsForwarding && this.#services.sorted.length > 0) return
+    if (this.#hasNewPeers || this.#hasNewRoutes) this.#publish(peers)
+    this.#hasNewPeers = this.#hasNewRoutes = false
     this.#outputs.updated()
   }
 
@@ -213,6 +241,7 @@ export class BgpAnnouncer {
     this.#outputs.configProblems(parsed.problems)
     if (isDeepStrictEqual(previous, parsed.config)) return
     this.#bgp = parsed.config
+    this.#outputs.config(parsed.config)
     this.#services.setChanged(this.#options.table.keys())
     if (isDeepStrictEqual(previous?.peers, parsed.config.peers)) return
     this.#hasNewPeers = true

@@ -76,6 +76,11 @@ export const FLAGS = {
     env: 'BELLWETHER_CONNECTION_FORWARDING',
     description: 'Open connections survive when an address moves (docs/open-connections.md).',
   },
+  'disable-bgp-forwarding': {
+    kind: 'boolean',
+    env: 'BELLWETHER_DISABLE_BGP_FORWARDING',
+    description: 'Connection forwarding applies only to layer 2, and not to BGP.',
+  },
   'connection-filter': {
     kind: 'text',
     env: 'BELLWETHER_CONNECTION_FILTER',

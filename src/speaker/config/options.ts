@@ -35,6 +35,8 @@ export interface SpeakerOptions extends CommonOptions, Omit<ThreadOptions, 'keys
   readonly connectionFilter: string
   /** `--connection-forwarding`: open connections survive when an address moves (docs/open-connections.md). */
   readonly connectionForwarding: boolean
+  /** Connection forwarding can work, and there is no `--disable-bgp-forwarding`. */
+  readonly bgpForwarding: boolean
   /** `--bgp-backend`: program that has the BGP sessions. */
   readonly bgpBackend: (typeof BGP_BACKENDS)[number]
   readonly frrK8sNamespace: string
@@ -106,6 +108,7 @@ export function parseSpeakerOptions(
       announce,
       connectionFilter,
       connectionForwarding: flags['connection-forwarding'],
+      bgpForwarding: forwards && !flags['disable-bgp-forwarding'],
       bgpBackend,
       frrK8sNamespace: flags['frrk8s-namespace'] || common.namespace,
     },

@@ -25,6 +25,7 @@ import type { IpRange } from '../../core/net/ip-range.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { AddressOwners, DeadNodes, MemberSummary } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
+import type { BgpForwarding } from './bgp-forwarding.ts'
 import { ForwardingProblems } from './forwarding-problems.ts'
 import type { ForwardingProblemsDeps } from './forwarding-problems.ts'
 import { REFRESH_MS, TABLE_WRITES, TableWriter } from './table-writer.ts'
@@ -47,6 +48,8 @@ export interface ForwardingClientDeps
   readonly subnetsOf: (name: string) => readonly IpRange[]
   /** The kernel has the routes: called after each change. */
   readonly onPrepared: () => void
+  /** Undefined: connections to BGP addresses are not forwarded. */
+  readonly bgp?: BgpForwarding | undefined
 }
 
 type Requests = Pick<StepInputs, 'requested' | 'weighted'>
@@ -59,6 +62,8 @@ export class ForwardingClient {
   readonly #records: AddressRecords
   /** The records include what the previous process has left in the kernel. */
   #isRestored = false
+  /** The gossip thread has reported its first election, which may have no address. */
+  #hasElected = false
   /** Buckets of the previous process can differ from those of other speakers until this time. Undefined: the first plan will show it. */
   #oldBucketsUntil: number | undefined
   readonly #ready = new AskedPeers()
@@ -97,6 +102,7 @@ export class ForwardingClient {
   setOwners(changes: readonly AddressOwners[]): void {
     const { self, clock } = this.#deps
     const now = clock.now()
+    this.#hasElected = true
     let isUrgent = false
     for (const { ip, owners } of changes) {
       const owner = ownerOfAddress(owners, self)
@@ -145,6 +151,7 @@ export class ForwardingClient {
     const gone = namesOf(nodes.filter(({ state, mayBeCutOff }) => state === 'gone' && !mayBeCutOff))
     this.#records.setDeadNodes(namesOf(nodes), gone, this.#deps.clock.now())
     this.#ready.forget(gone)
+    this.#deps.bgp?.setDeadNodes(nodes)
     this.#silent = nodes.flatMap(({ node, state }) => (state === 'silent' ? node : []))
     this.#updates.trigger()
   }
@@ -191,6 +198,15 @@ export class ForwardingClient {
     this.#updates.trigger()
   }
 
+  /** The part for BGP addresses has changed. */
+  setBgpChanged(): void {
+    this.#updates.trigger()
+  }
+
+  get bgpView(): BgpForwarding['view'] {
+    return this.#deps.bgp?.view
+  }
+
   /** The shares that the kernel has. */
   get shares(): Shares {
     return this.#writer.sharesAt(this.#deps.clock.now())
@@ -210,23 +226,29 @@ export class ForwardingClient {
     return this.#records.isWaiting(ip)
   }
 
-  /** Returns the number of open connections that end with this node although their address is on another one. */
-  countMovedConnections(): Promise<number> {
-    const { self, countConnections } = this.#deps
-    const moved = [...this.#records.owners()].flatMap(([ip, owner]) => (owner === self ? [] : ip))
-    return countConnections(moved)
+  /**
+   * Returns the number of open connections that end with this node although their address is on other ones. `routed`: the addresses
+   * that it announces by BGP.
+   */
+  countMovedConnections(routed: readonly string[] = []): Promise<number> {
+    const { bgp, countConnections } = this.#deps
+    const all = new Set([...new Map(this.#records.owners()).keys(), ...(bgp?.ips ?? [])])
+    const others = [...all.difference(new Set(routed))]
+    return countConnections(others.filter((ip) => !this.#records.isOwn(ip)))
   }
 
   async #update(): Promise<void> {
-    const { clock, subnetsOf } = this.#deps
+    const { clock, subnetsOf, bgp } = this.#deps
     this.#known.update(this.#interfaces, subnetsOf, clock.now())
     const interfaces = this.#known.names
     // Until all is known, the routes of the previous start stay.
     if (interfaces.length === 0 || !this.#requests) return
-    if (!this.#isRestored && this.#records.owners().next().done) return
+    const hasAddresses = !this.#records.owners().next().done || (this.#hasElected && bgp?.isInUse)
+    if (!this.#isRestored && !hasAddresses) return
     const startedAt = clock.now()
     try {
       if (!this.#isRestored) await this.#restore()
+      if (bgp?.canPlan === false) return
       await runInSlices(clock, this.#plan(this.#requests, interfaces))
       this.#retryMs = FIRST_RETRY_MS
     } catch (error) {
@@ -236,7 +258,7 @@ export class ForwardingClient {
 
   /** A change during a pause can be in a part of the table. It triggers the next update, too. */
   *#plan(requests: Requests, interfaces: readonly string[]): Steps<Promise<void>> {
-    const { clock, self, onPrepared } = this.#deps
+    const { clock, self, onPrepared, bgp } = this.#deps
     const now = clock.now()
     this.#neighbors.expire(now, this.#members)
     // Unnamed next hops end after LIFETIME_S: a node whose speaker has not returned by then has lost its rules.
@@ -260,20 +282,23 @@ export class ForwardingClient {
       hops,
     }
     const { routes, allNodes, switchAt } = yield* this.#records.step(inputs, now)
+    const { subnets } = this.#known
+    const search = bgp && (yield* bgp.plan({ routes, allNodes }, { ...inputs, subnets }))
     this.#oldBucketsUntil ??= switchAt === Infinity ? now : switchAt
     const hasOldBuckets = now < this.#oldBucketsUntil && switchAt < Infinity
     const nextStep = Math.min(switchAt, this.#neighbors.deadline)
-    const nodes = this.#neighbors.findSenders(this.#known.subnets)
+    const nodes = this.#neighbors.findSenders(subnets)
     const shares = new Map(allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)]))
     // The silent nodes can change during the plan.
     const dropsUnknown = silent.length + this.#silent.length > 0
-    const table = { routes, allNodes, nodes, interfaces, dropsUnknown }
+    const table = { routes, allNodes, nodes, interfaces, dropsUnknown, ...search }
     return this.#writer.write(table, shares, now).then(() => {
       // The routes lack a node until its first test.
       const isTested = [...hops.nodes.keys()].every(
         (it) => this.#tested.hasPassed(it) !== undefined,
       )
       if (isTested && !hasOldBuckets) onPrepared()
+      bgp?.setWritten()
       const speakers = new Set(nodes.flatMap(({ addresses }) => addresses))
       this.#problems.reportNetwork(hops, speakers, this.#records.owners())
       void this.#testNodes([...hops.nodes.keys()], Math.min(nextStep, this.#writer.refreshAt))
@@ -335,11 +360,13 @@ export class ForwardingClient {
 
   /** Reads what the previous process has left in the kernel. */
   async #restore(): Promise<void> {
-    const { self, clock, fetchRoutes } = this.#deps
+    const { self, clock, fetchRoutes, bgp } = this.#deps
     const stored = await fetchRoutes()
     this.#neighbors.restore(stored.senders, clock.now())
     // The previous process has tested these nodes.
-    this.#tested.restore(Object.values(stored.previous).flat(), clock.now())
+    const tested = [...Object.values(stored.previous), stored.searchNodes ?? []]
+    this.#tested.restore(tested.flat(), clock.now())
+    bgp?.restore(stored)
     const addresses = groupByAddress(stored, self, this.#neighbors.names)
     this.#records.restore(addresses, this.#startedAt, clock.now())
     if (addresses.every(({ buckets }) => !buckets)) this.#oldBucketsUntil = -Infinity

@@ -5,6 +5,7 @@ import { usesKubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import type { KubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import type { BgpBackend } from '../bgp/bgp-backend.ts'
 import type { BgpReporter } from '../bgp/bgp-reporter.ts'
+import type { BgpForwardingView } from '../data-path/bgp-forwarding.ts'
 import type { ConfigHealth } from '../kubernetes/config-health.ts'
 import type { ReportedOwners } from '../kubernetes/reported-owners.ts'
 import type { ServiceReporter } from '../kubernetes/service-reporter.ts'
@@ -42,7 +43,8 @@ export interface RouteSources {
     | {
         /** Number of buckets of each node, by address that all nodes serve. */
         readonly shares: ReadonlyMap<string, ReadonlyMap<string, number>>
-        countMovedConnections(): Promise<number>
+        readonly bgpView?: BgpForwardingView | undefined
+        countMovedConnections(routed: readonly string[]): Promise<number>
       }
     | undefined
   readonly addressMonitor: Pick<AddressMonitor, 'refusedPorts'>
@@ -86,10 +88,11 @@ export function speakerRoutes(sources: RouteSources): SpeakerRoutes {
  * Open connections through this node to addresses that have moved away. Undefined: connection forwarding is off, or they
  * cannot be counted.
  */
-async function countMovedConnections({ kubeProxy, forwardingClient }: RouteSources) {
+async function countMovedConnections({ kubeProxy, forwardingClient, bgp }: RouteSources) {
   // A program that has replaced kube-proxy keeps them elsewhere. The first checks find out whether there is one.
   const isCountable = usesKubeProxy(kubeProxy.state)
-  return isCountable ? forwardingClient?.countMovedConnections() : undefined
+  const routed = bgp.reporter.addresses.map(({ ip }) => ip)
+  return isCountable ? forwardingClient?.countMovedConnections(routed) : undefined
 }
 
 const jsonResponse = (value: object): HttpResponse => ({
@@ -137,6 +140,7 @@ async function buildView(sources: RouteSources) {
       ]),
     ),
     allNodes: toShares(sources.forwardingClient?.shares),
+    bgpForwarding: sources.forwardingClient?.bgpView,
     refusedPorts: sources.addressMonitor.refusedPorts,
     serviceWarnings: sources.warnings.current,
     gossip,

@@ -3,6 +3,7 @@
  * updates a table (context.ts) before it emits the change. No listener may depend on the order of the others.
  */
 import type { EventEmitter } from 'node:events'
+import type { NodeBgpConfig } from '../../core/bgp/node-config.ts'
 import type { ConfigProblem } from '../../core/config/config-problem.ts'
 import type { Pod } from '../../core/config/model.ts'
 import type { ProxyRuleResults } from '../../core/diagnosis/proxy-rule-monitor.ts'
@@ -78,6 +79,12 @@ interface FromFeatures {
   bgpAnnounced: [all: ReadonlyMap<string, { readonly ips: readonly string[] }>]
   /** The reasons why BGP does not announce a Service may have changed. */
   bgpEvaluated: []
+  /** The BGP objects in use have changed. */
+  bgpConfig: [config: NodeBgpConfig]
+  /** Whether any BGP session of this node is established. */
+  hasBgpSession: [hasSession: boolean]
+  /** The kernel passes connections to BGP addresses on to their nodes. */
+  bgpForwardingPrepared: []
   kubeProxy: [state: ProxyState | undefined]
   /** Whether connection forwarding works on this node. */
   canForward: [canForward: boolean]

@@ -28,7 +28,13 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
     publishSessions: (bgpSessions) => configurationState.extend({ bgpSessions }),
     startStatusWriter: () => writeBgpStatuses(deps, statusOptions),
   })
-  const onSessions = (list: readonly SessionStatus[]) => reporter.setSessions(list)
+  const onSessions = (list: readonly SessionStatus[]) => {
+    reporter.setSessions(list)
+    changes.emit(
+      'hasBgpSession',
+      list.some(({ state }) => state === 'established'),
+    )
+  }
   const frrOptions = { node: self, namespace: options.frrK8sNamespace }
   const hasJustBooted = isAfterBoot(deps.host.uptimeS())
   const usesFrr = bgpBackend === 'frr-k8s'
@@ -48,6 +54,7 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
     { namespace, self, ignoreExcludeLabel, readsPasswords, startDelayMs, table },
     {
       configProblems: (problems) => changes.emit('configProblems', 'bgp', problems),
+      config: (config) => changes.emit('bgpConfig', config),
       updated: () => changes.emit('bgpEvaluated'),
       peers: (peers) => sessions.setPeers(peers),
       routes(routes) {
@@ -62,6 +69,7 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
     },
   )
   table.addProtocol(announcer)
+  if (options.bgpForwarding) changes.once('bgpForwardingPrepared', announcer.awaitForwarding())
 
   // Before that, it is not known which of them are still true.
   changes.once('bgpAnnounced', () => {

@@ -13,6 +13,7 @@ import type { OwnAddresses } from '../../../src/core/data-path/own-addresses.ts'
 import type { StoredRoutes } from '../../../src/core/data-path/stored-routes.ts'
 import { LIFETIME_S } from '../../../src/core/data-path/tables.ts'
 import type { LostSource } from './history.ts'
+import { familyOf } from './objects.ts'
 import type { Process } from './process.ts'
 
 /** Time that `nft` takes. */
@@ -21,9 +22,7 @@ const WRITE_MS = 20
 interface Asked {
   /** Addresses of the nodes that are asked, one after another. */
   readonly nodes: readonly string[]
-  /** So many of them are asked about a UDP flow. */
-  readonly udp: number
-  /** A TCP packet that none of them knows is dropped. */
+  /** A packet that none of them knows is dropped. */
   readonly dropsUnknown: boolean
 }
 
@@ -75,13 +74,17 @@ export class DataPath {
   }
 
   /** Returns what this node does with a packet of an unknown connection. */
-  findAsked(ip: string, bucket: number): Asked {
+  findAsked(protocol: 'tcp' | 'udp', ip: string, bucket: number): Asked {
     const shared = this.#findAllNodes(ip)
     const route = this.table?.routes.find((it) => it.ip === ip)
     const nodes = shared ? previousOf(shared, bucket) : (route?.nodes ?? [])
     const udp = (shared ? shared.udp[bucket] : route?.udp) ?? 0
     const dropsUnknown = (shared ?? route) !== undefined && unexpired(this.#dropsUnknown) === true
-    return { nodes, udp, dropsUnknown }
+    if (protocol === 'udp') return { nodes: nodes.slice(0, udp), dropsUnknown: false }
+    if (!route?.isSearched) return { nodes, dropsUnknown }
+    // The memory of found connections is left out: it only shortens the way.
+    const searched = this.table?.searchNodes?.filter((it) => familyOf(it) === familyOf(ip)) ?? []
+    return { nodes: searched, dropsUnknown: dropsUnknown && searched.length > 0 }
   }
 
   /** Returns whether a packet that the node with this MAC asks about goes back to it. */
@@ -137,7 +140,7 @@ export class DataPath {
   }
 
   #readRoutes(): StoredRoutes {
-    const { routes = [], allNodes = [], nodes = [] } = this.table ?? {}
+    const { routes = [], allNodes = [], nodes = [], searchNodes = [] } = this.table ?? {}
     const previous: Record<string, readonly string[]> = {}
     const buckets: Record<string, string> = {}
     for (const { ip, nodes } of routes) if (nodes.length > 0) previous[ip] = nodes
@@ -151,7 +154,7 @@ export class DataPath {
       }
     }
     const senders = nodes.map(({ mac, addresses: [address = ''] }) => [mac, address] as const)
-    return { previous, buckets, senders: Object.fromEntries(senders) }
+    return { previous, buckets, searchNodes, senders: Object.fromEntries(senders) }
   }
 }
 

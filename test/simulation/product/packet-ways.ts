@@ -54,15 +54,15 @@ export class PacketWays {
     if (!this.#carries(owner, server))
       return { is: 'lost', by: (owner.isConnected ? server : owner).name }
     if (server === knownBy) return { is: 'delivered', node: server }
-    const { nodes, udp, dropsUnknown } = server.dataPath.findAsked(ip, bucket)
-    for (const address of protocol === 'udp' ? nodes.slice(0, udp) : nodes) {
+    const { nodes, dropsUnknown } = server.dataPath.findAsked(protocol, ip, bucket)
+    for (const address of nodes) {
       const asked = this.#nodeAt(address)
       if (!asked || !this.#carries(server, asked)) return { is: 'lost', by: asked?.name ?? address }
       if (asked === knownBy || !asked.dataPath.returnsTo(server.macText))
         return { is: 'delivered', node: asked }
       if (!this.#carries(asked, server)) return { is: 'lost', by: asked.name }
     }
-    if (protocol === 'tcp' && dropsUnknown) return { is: 'lost', by: server.name }
+    if (dropsUnknown) return { is: 'lost', by: server.name }
     return { is: 'delivered', node: server }
   }
 

@@ -33,7 +33,10 @@ export class UdpFlows {
     if (!owner) return { losingUdp: [] }
     const losing = CLIENT_BUCKETS.flatMap((bucket) => {
       const server = ways.findServer(owner, ip, bucket)
-      if (server.dataPath.findAsked(ip, bucket).udp === 0 || !ways.accepts(owner, server, ip))
+      if (
+        server.dataPath.findAsked('udp', ip, bucket).nodes.length === 0 ||
+        !ways.accepts(owner, server, ip)
+      )
         return []
       const end = ways.follow(owner, { protocol: 'udp', ip, bucket })
       if (end.is === 'lost') return end.by

@@ -1,0 +1,72 @@
+/** Says whether the open connections of a Service survive when a router chooses another node for them (docs/open-connections.md). */
+import { findPeersOf, isInVrf } from '../../core/bgp/forwarded-addresses.ts'
+import type { Service } from '../../core/config/model.ts'
+import { MAX_SEARCH_NODES } from '../../core/data-path/forwarding-table.ts'
+import type { SearchResult } from '../../core/data-path/search-nodes.ts'
+import { REPLACED } from '../../core/diagnosis/kube-proxy.ts'
+import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
+import { formatIp } from '../../core/net/ip.ts'
+import type { Ip } from '../../core/net/ip.ts'
+import { ok, unknown } from '../findings.ts'
+import type { Finding } from '../findings.ts'
+import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
+import type { SpeakerView } from '../snapshot/speaker-views.ts'
+
+const WHEN = 'when a node begins or ceases to announce the Service'
+
+/** Connections break with MetalLB, too: that is no fault of the Service. */
+const breaks = (reason: string): Finding => ok(`can break ${WHEN}: ${reason}`)
+
+const NOT_ASKED: Readonly<
+  Record<Exclude<SearchResult, 'asked'> | 'unknown', (node: string, other: string) => string>
+> = {
+  unknown: (node, other) => `${node} has no report that connection forwarding works on ${other}`,
+  otherSegment: (node, other) => `${other} has no address on the segment of ${node}`,
+  tooMany: (node) => `more than ${MAX_SEARCH_NODES + 1} nodes speak BGP on the segment of ${node}`,
+  untested: (node, other) => `no test packet of ${node} has come back from ${other}`,
+}
+
+/** `announcing`: the nodes that announce the Service. */
+export function checkBgpConnections(
+  { snapshot, speakerViews }: SnapshotIndex,
+  service: Service,
+  announcing: readonly string[],
+): Finding | undefined {
+  const { flags, bgp, config, unavailable } = snapshot
+  if (announcing.length === 0 || !service.ports.some(({ protocol }) => protocol === 'TCP'))
+    return undefined
+  if (unavailable.pods !== undefined) return unknown(unavailable.pods)
+  if (!flags.connectionForwarding) return breaks('connection forwarding is off')
+  if (!flags.bgpForwarding) return breaks('the speakers run with --disable-bgp-forwarding')
+  const cluster = { allPeers: bgp.peers, allAdvertisements: bgp.advertisements }
+  const addresses = addressesOf(service, config)
+    .map((it) => ({ ip: it.ip, peers: findPeersOf(service, it, cluster) }))
+    .filter(({ peers }) => peers.length > 0)
+  const inVrf = addresses.flatMap(({ peers }) => peers).find(isInVrf)
+  if (inVrf) return breaks(`BGPPeer ${inVrf.name} is in a VRF`)
+  const views = announcing.flatMap((node) => speakerViews.available.get(node) ?? [])
+  if (views.length === 0) return unknown(speakerViews.explainMissing(announcing[0]))
+  const [reason] = views.flatMap((view) =>
+    addresses.flatMap(({ ip }) => explainBreak(view, ip, announcing) ?? []),
+  )
+  return reason === undefined ? ok(`TCP connections survive ${WHEN}`) : breaks(reason)
+}
+
+/** Returns undefined if the node finds the connections of all others. */
+function explainBreak(view: SpeakerView, ip: Ip, announcing: readonly string[]) {
+  const { node, bgpForwarding, kubeProxy, allNodes } = view
+  if (kubeProxy === REPLACED) return 'another program has replaced kube-proxy'
+  if (allNodes.some((it) => it.ip === formatIp(ip))) return undefined
+  if (!bgpForwarding)
+    return `${node} has no rules for BGP addresses; see kubectl bellwether explain node/${node}`
+  const known = bgpForwarding.nodes.filter(({ family }) => family === ip.family)
+  // A single node will be replaced by any other one, when its pod moves.
+  const others = announcing.length > 1 ? announcing : known.map((it) => it.node)
+  for (const other of others.filter((it) => it !== node)) {
+    const result = known.find((it) => it.node === other)?.result ?? 'unknown'
+    if (result !== 'asked') return NOT_ASKED[result](node, other)
+  }
+  return bgpForwarding.unsearched.includes(formatIp(ip))
+    ? `${node} asks only the nodes that it knows from layer 2, at most four`
+    : undefined
+}

@@ -1,0 +1,172 @@
+/** The part of the forwarding table for BGP addresses: follows the addresses, and the nodes to search (core/data-path/search-nodes.ts). */
+import type { Steps } from '../../adapters/process/slices.ts'
+import { findPeersOf, isInVrf, speaksBgp } from '../../core/bgp/forwarded-addresses.ts'
+import type { NodeBgpConfig } from '../../core/bgp/node-config.ts'
+import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
+import { SearchNodes, addBgpRoutes } from '../../core/data-path/search-nodes.ts'
+import type { SearchInputs, SearchResult } from '../../core/data-path/search-nodes.ts'
+import type { StoredRoutes } from '../../core/data-path/stored-routes.ts'
+import { formatIp } from '../../core/net/ip.ts'
+import { GONE_MS } from '../../core/node-failure/dead-nodes.ts'
+import type { DeadNode } from '../../core/node-failure/dead-nodes.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { CandidateTable } from '../kubernetes/candidate-table.ts'
+
+export interface BgpForwardingDeps {
+  readonly clock: Clock
+  readonly table: Pick<CandidateTable, 'nodes' | 'find' | 'addressesOf' | 'keys'>
+  /** The next plan may differ. */
+  readonly onChange: () => void
+  /** Routers may send this node the connections of other nodes: its kernel passes them on, as far as the network allows it. */
+  readonly onPrepared: () => void
+}
+
+/** What the kernel has, for `explain`. */
+export interface BgpForwardingView {
+  /** The other nodes whose connection forwarding works, once for each family of the BGP addresses. */
+  readonly nodes: readonly { node: string; family: number; result: SearchResult }[]
+  /** BGP addresses about which only their owners in layer 2 are asked. */
+  readonly unsearched: readonly string[]
+}
+
+type Routes = Pick<ForwardingTable, 'routes' | 'allNodes'>
+type PlanInputs = Pick<SearchInputs, 'ready' | 'names' | 'subnets' | 'hops'> & {
+  /** Nodes whose last network test has failed. */
+  readonly failing: readonly string[]
+}
+
+export class BgpForwarding {
+  readonly #deps: BgpForwardingDeps
+  readonly #nodes = new SearchNodes()
+  /** Undefined: the BGP objects are not listed yet. */
+  #config: NodeBgpConfig | undefined
+  /** The forwarded addresses of each Service that has any. */
+  readonly #addresses = new Map<string, readonly string[]>()
+  readonly #changed = new Set<string>()
+  #dead: readonly DeadNode[] = []
+  /** Since when this node has a BGP session; Infinity: it has none. */
+  #routedSince = Infinity
+  #hasStoredSearch = false
+  #planned: BgpForwardingView | undefined
+  #written: BgpForwardingView | undefined
+
+  constructor(deps: BgpForwardingDeps) {
+    this.#deps = deps
+  }
+
+  /** Whether any node may announce an address by BGP. */
+  get isInUse(): boolean {
+    return !!this.#config?.allPeers.length && this.#config.allAdvertisements.length > 0
+  }
+
+  /** False while a plan would remove the search that the previous process has left in the kernel. */
+  get canPlan(): boolean {
+    return this.#config !== undefined || !this.#hasStoredSearch
+  }
+
+  /** The addresses of the last plan. */
+  get ips(): ReadonlySet<string> {
+    return new Set([...this.#addresses.values()].flat())
+  }
+
+  get view(): BgpForwardingView | undefined {
+    return this.#written
+  }
+
+  setConfig(config: NodeBgpConfig): void {
+    this.#config = config
+    if (this.isInUse) this.setChanged(this.#deps.table.keys())
+    else this.#addresses.clear()
+    this.#deps.onChange()
+  }
+
+  /** Takes the keys of Services whose objects or pools have changed. The next plan reads them. */
+  setChanged(services: Iterable<string>): void {
+    if (this.isInUse) for (const service of services) this.#changed.add(service)
+  }
+
+  setDeadNodes(dead: readonly DeadNode[]): void {
+    this.#dead = dead
+    this.#forgetLost()
+  }
+
+  setHasSession(hasSession: boolean): void {
+    const { clock, onChange } = this.#deps
+    if (hasSession === this.#routedSince < Infinity) return
+    this.#routedSince = hasSession ? clock.now() : Infinity
+    if (this.#dead.length > 0) clock.after(hasSession ? GONE_MS : 0, onChange)
+  }
+
+  restore({ searchNodes = [], senders }: StoredRoutes): void {
+    this.#nodes.restore(searchNodes)
+    this.#hasStoredSearch = searchNodes.length > 0
+    // The previous process has done what can be done on this node.
+    if (Object.keys(senders).length > 0) this.#deps.onPrepared()
+  }
+
+  /** Takes the routes of layer 2. Returns the fields of the table that BGP changes. */
+  *plan(layer2: Routes, inputs: PlanInputs): Steps<Partial<ForwardingTable>> {
+    yield* this.#readServices()
+    const config = this.#config
+    if (!config) return {}
+    const { ips } = this
+    const { nodes } = this.#deps.table
+    this.#forgetLost()
+    const search = this.#nodes.plan({
+      ...inputs,
+      bgp: {
+        ips,
+        routers: config.peers.flatMap(({ address, vrf }) => (vrf ? [] : address)),
+        isSelected: (node) => speaksBgp(nodes.get(node)?.labels ?? {}, config),
+      },
+      failing: new Set([...inputs.failing, ...this.#dead.map(({ node }) => node)]),
+      skipped: this.#findSkipped(),
+    })
+    const routes = ips.size > 0 ? addBgpRoutes(layer2, ips, search) : []
+    this.#planned = {
+      nodes: [...search.results].flatMap(([family, results]) =>
+        [...results].map(([node, result]) => ({ node, family, result })),
+      ),
+      unsearched: routes.flatMap(({ ip, isSearched }) => (ips.has(ip) && !isSearched ? ip : [])),
+    }
+    return ips.size > 0 ? { routes, searchNodes: search.hops } : {}
+  }
+
+  /** The kernel has accepted the last plan. */
+  setWritten(): void {
+    this.#written = this.#planned
+    if (this.#written?.nodes.every(({ result }) => result !== 'untested')) this.#deps.onPrepared()
+  }
+
+  *#readServices(): Steps {
+    const { table } = this.#deps
+    for (const key of this.#changed) {
+      this.#changed.delete(key)
+      const service = table.find(key)?.service
+      const ips = table.addressesOf(key).flatMap((address) => {
+        const peers = service && this.#config ? findPeersOf(service, address, this.#config) : []
+        return peers.length > 0 && !peers.some(isInVrf) ? formatIp(address.ip) : []
+      })
+      if (ips.length > 0) this.#addresses.set(key, ips)
+      else this.#addresses.delete(key)
+      yield
+    }
+  }
+
+  #forgetLost(): void {
+    const isGone = (name: string) =>
+      this.#dead.some((it) => it.node === name && it.state === 'gone' && !it.mayBeCutOff)
+    this.#nodes.forget((node) => isGone(node) || !this.#deps.table.nodes.has(node))
+  }
+
+  /**
+   * A speaker that reaches no other one cannot know who is cut off, but a BGP session shows that its own link works. Without one,
+   * the other nodes stay in the search: when the link is back, the router may be faster than gossip.
+   */
+  #findSkipped(): ReadonlySet<string> {
+    const hasPeers = !!this.#config?.peers.length
+    const isConnected = !hasPeers || this.#deps.clock.now() - this.#routedSince >= GONE_MS
+    const gone = this.#dead.filter((it) => it.state === 'gone' && (isConnected || !it.mayBeCutOff))
+    return new Set(gone.map(({ node }) => node))
+  }
+}

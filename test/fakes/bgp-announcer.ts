@@ -1,0 +1,144 @@
+/** A BgpAnnouncer on the node w1, with a pool and one Service. */
+import { FakeClock, flushPromises } from './clock.ts'
+import { FakeCluster } from './cluster.ts'
+import { MemoryLog } from './memory-log.ts'
+import type { NodeBgpConfig } from '../../src/core/bgp/node-config.ts'
+import { formatIp } from '../../src/core/net/ip.ts'
+import type { Resource } from '../../src/ports/cluster.ts'
+import {
+  BGP_ADVERTISEMENTS,
+  BGP_PEERS,
+  ENDPOINT_SLICES,
+  IP_ADDRESS_POOLS,
+  NODES,
+  SERVICES,
+} from '../../src/ports/resources.ts'
+import { CandidateTable } from '../../src/speaker/kubernetes/candidate-table.ts'
+import { Reconciler } from '../../src/speaker/kubernetes/reconciler.ts'
+import type { PeerRoutes, PeerSettings } from '../../src/speaker/messages/bgp-messages.ts'
+import { BgpAnnouncer } from '../../src/speaker/bgp/bgp-announcer.ts'
+import type { BgpAnnouncement } from '../../src/speaker/bgp/bgp-announcer.ts'
+
+export const namespace = 'metallb-system'
+
+export const ready = (nodeName: string) => ({ nodeName, conditions: { ready: true } })
+
+export const ESTABLISHED = { nodes: 2, establishedNodes: 2, failingNodes: [] }
+
+export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
+  const cluster = new FakeCluster()
+  const stop = new AbortController()
+  /** Last outputs. */
+  const last: {
+    config?: NodeBgpConfig
+    peers?: readonly PeerSettings[]
+    routes?: PeerRoutes
+    announced?: ReadonlyMap<string, BgpAnnouncement>
+    problems?: readonly string[]
+  } = {}
+  const counts = { peers: 0, routes: 0 }
+
+  const create = async (kind: Resource, name: string, spec: object, rest: object = {}) => {
+    await cluster.create(kind, { metadata: { name, namespace }, spec, ...rest })
+    await flushPromises()
+  }
+  await cluster.create(NODES, { metadata: { name: 'w1', labels: { zone: 'a' } } })
+  await cluster.create(NODES, { metadata: { name: 'w2' } })
+  await create(IP_ADDRESS_POOLS, 'a', { addresses: ['10.0.0.0/24'] })
+  const addService = async (name: string, ip: string, spec: object = {}) => {
+    const labels = { 'kubernetes.io/service-name': name }
+    await cluster.create(ENDPOINT_SLICES, {
+      metadata: { name, namespace: 'default', labels },
+      addressType: 'IPv4',
+      endpoints: [ready('w1')],
+    })
+    await cluster.create(SERVICES, {
+      metadata: { name, namespace: 'default' },
+      spec: { type: 'LoadBalancer', clusterIP: '10.96.0.1', ...spec },
+      status: { loadBalancer: { ingress: [{ ip }] } },
+    })
+    await flushPromises()
+  }
+  await addService('web', '10.0.0.1')
+
+  const table: CandidateTable = new CandidateTable({
+    self: 'w1',
+    ignoreExcludeLabel: false,
+    loadBalancerClass: undefined,
+    now: () => clock.now(),
+    onChange: (services) => announcer.setChanged(services),
+  })
+  table.addProtocol({ isAnnounced: (service) => announcer.isAnnounced(service) })
+  const deps = { cluster, clock, log: new MemoryLog(), signal: stop.signal }
+  const announcer = new BgpAnnouncer(
+    deps,
+    {
+      namespace,
+      self: 'w1',
+      ignoreExcludeLabel: false,
+      readsPasswords: true,
+      startDelayMs,
+      table,
+    },
+    {
+      peers(peers) {
+        last.peers = peers
+        counts.peers++
+      },
+      routes(routes) {
+        last.routes = routes
+        counts.routes++
+      },
+      announced: (services) => (last.announced = services),
+      configProblems: (problems) => (last.problems = problems.map(({ path }) => path)),
+      config: (config) => (last.config = config),
+      updated: () => undefined,
+    },
+  )
+  new Reconciler(
+    deps,
+    table,
+    { namespace, self: 'w1', podLabels: '' },
+    {
+      candidates: () => undefined,
+      withoutCandidates: () => undefined,
+      speakers: () => undefined,
+      configProblems: () => undefined,
+      updated: () => undefined,
+    },
+  )
+  await flushPromises()
+  announcer.setSpeakers(new Set(['w1', 'w2']))
+  return {
+    cluster,
+    clock,
+    last,
+    counts,
+    announcer,
+    table,
+    create,
+    addService,
+    setPeerStatus: (status: object) =>
+      cluster.patch(BGP_PEERS, { namespace, name: 'p' }, { status }, { subresource: 'status' }),
+    addPeer: (name: string, spec: object = {}) =>
+      create(BGP_PEERS, name, {
+        myASN: 1,
+        peerASN: 2,
+        peerAddress: `10.9.0.${name.length}`,
+        ...spec,
+      }),
+    addAdvertisement: (name: string, spec: object = {}) => create(BGP_ADVERTISEMENTS, name, spec),
+    patch: async (kind: Resource, name: string, patch: object, inNamespace?: string) => {
+      const ref = { name, ...(inNamespace !== undefined && { namespace: inNamespace }) }
+      await cluster.patch(kind, ref, patch)
+      await flushPromises()
+    },
+    routes: () =>
+      Object.fromEntries(
+        [...(last.routes ?? [])].map(([peer, routes]) => [
+          peer,
+          routes.map((it) => formatIp(it.prefix)),
+        ]),
+      ),
+  }
+}
