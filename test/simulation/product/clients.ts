@@ -15,6 +15,7 @@ import type { AddressEvent, ApiState, History, NodeStates, Sample, Timed } from 
 import type { Node } from './node.ts'
 import { familyOf } from './objects.ts'
 import { addressesOf, holdersOf } from './observation.ts'
+import { RoutedConnections } from './routed-connections.ts'
 import { decodeFrame } from './segment.ts'
 import type { Frame } from './segment.ts'
 import { UdpFlows } from './udp-flows.ts'
@@ -43,6 +44,7 @@ interface Address {
 export class Clients {
   readonly #world: World
   readonly #connections: Connections
+  readonly #routed: RoutedConnections
   readonly #flows: UdpFlows
   readonly #addresses = new Map<string, Address>()
   readonly #states: ApiState[] = []
@@ -55,6 +57,7 @@ export class Clients {
   constructor(world: World) {
     this.#world = world
     this.#connections = new Connections(world)
+    this.#routed = new RoutedConnections(world)
     this.#flows = new UdpFlows(world)
   }
 
@@ -68,6 +71,7 @@ export class Clients {
       frames: new Map(nodes.map((it) => [it.name, segment.counters.framesOf(it)])),
       withdrawals: this.#world.router.withdrawn,
       interruptions: this.#connections.interruptions,
+      routedResets: this.#routed.resets,
       reroutedFlows: this.#flows.rerouted,
       lostSources: nodes.flatMap(({ dataPath }) => dataPath.lostSources),
     }
@@ -116,9 +120,11 @@ export class Clients {
     if (now - this.#eventAt > CLOSE_MS && now - this.#lookedAt < QUIET_MS) return
     this.#lookedAt = now
     const state = this.#states.at(-1)
+    const routes = this.#world.router.findRoutes()
     for (const ip of this.#addresses.keys()) {
       const holders = state ? holdersOf(state, ip) : []
       this.#connections.send(ip, holders)
+      this.#routed.send(ip, holders, routes.get(ip) ?? [])
       this.#flows.send(ip, holders)
     }
     // A new table in a kernel can end a loss without a log line.

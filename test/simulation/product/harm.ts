@@ -56,6 +56,12 @@ const MEASURES = {
     history.reroutedFlows.filter(
       ({ ip, at }) => ip === timeline.ip && isJudged(timeline, { at, until: at }),
     ).length,
+  'connections through the router that are reset': ({ ip }, { history }) =>
+    history.routedResets.filter((it) => it.ip === ip).length,
+  'of those, with connection forwarding, and although their node was up': (
+    { ip },
+    { history, now },
+  ) => history.routedResets.filter((it) => it.ip === ip && it.isNodeUp && now.forwards).length,
 } satisfies Record<string, Measure>
 
 export type Harm = Record<keyof typeof MEASURES, number>

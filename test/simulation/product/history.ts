@@ -69,6 +69,14 @@ export interface Interruption extends AddressEvent, Period {
   readonly opened: Period
 }
 
+/** A connection that `node` had got from the router was reset. */
+export interface RoutedReset extends AddressEvent {
+  /** The node that sent the reset. */
+  readonly by: string
+  /** `node` was on the segment, and still knew the connection. */
+  readonly isNodeUp: boolean
+}
+
 /** A pod has ceased to send from this address. */
 export interface LostSource extends Timed {
   readonly pod: string
@@ -88,6 +96,7 @@ export interface History {
   readonly frames: ReadonlyMap<string, readonly CountedFrame[]>
   readonly withdrawals: readonly Withdrawal[]
   readonly interruptions: readonly Interruption[]
+  readonly routedResets: readonly RoutedReset[]
   /** Long UDP flows that have left `node`. */
   readonly reroutedFlows: readonly AddressEvent[]
   readonly lostSources: readonly LostSource[]
