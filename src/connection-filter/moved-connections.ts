@@ -12,6 +12,7 @@ import type { TestResults } from '../core/data-path/network-test.ts'
 import {
   DELETE_FORMER_TABLES,
   LIST_TABLES,
+  findListCommands,
   parseStoredRoutes,
 } from '../core/data-path/stored-routes.ts'
 import type { StoredRoutes } from '../core/data-path/stored-routes.ts'
@@ -28,10 +29,10 @@ export class MovedConnections {
   #marks: Marks | undefined = new Marks()
   readonly #buckets = new BucketElements((addresses) => bucketContents(addresses, this.#marks))
   #ingress = new IngressRules()
-  /** Script that removes them, until it has run. */
+  /** Script that removes the tables of former releases; empty once it has run. */
   #formerTables = DELETE_FORMER_TABLES
   readonly #inTurn = serialize()
-  /** Tests share their elements in the kernel. */
+  /** Network tests run one after another: they share their elements in the kernel. */
   readonly #afterTests = serialize()
 
   /** Replaces all routes; null: removes the rules. Rejects if `nft` fails. */
@@ -54,8 +55,11 @@ export class MovedConnections {
 
   /** Returns the routes in the kernel; none without the tables. */
   readonly readRoutes = coalesce(async (): Promise<StoredRoutes> => {
-    const lists = await Promise.all(LIST_TABLES.map((args) => runTool('nft', args)))
-    return parseStoredRoutes(lists.map(({ output }) => output))
+    const tables = await Promise.all(LIST_TABLES.map((args) => runTool('nft', args)))
+    const lists: string[] = []
+    for (const args of tables.flatMap(({ output }) => findListCommands(output)))
+      lists.push((await runTool('nft', args)).output)
+    return parseStoredRoutes(lists)
   })
 
   /** Another program has changed the tables: the next `setTable` writes everything. */

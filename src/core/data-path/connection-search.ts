@@ -43,7 +43,7 @@ const NUMBERS = 'search-numbers'
 /** The node to ask next, by the MAC of the one that has returned the packet. */
 const NEXT = 'search-next'
 /** Connections, each with the number of its node. */
-const FOUND = 'found'
+export const FOUND = 'found'
 
 /** The number of a node must outlast the connection filter. It stands in the priority of a packet, as a bucket does (bucket-key.ts). */
 const numberOf = (node: string): number => crc32(encodeUtf8(node))

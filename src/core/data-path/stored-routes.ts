@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { BUCKETS_MAP, BUCKET_MAPS } from './all-nodes-rules.ts'
 import { parseBucket } from './bucket-key.ts'
 import { BUCKETS } from './buckets.ts'
-import { SEARCH_NODES } from './connection-search.ts'
+import { FOUND, SEARCH_NODES } from './connection-search.ts'
 import { FORWARDING_MAPS } from './forwarding-table.ts'
 import { MAX_PREVIOUS } from './owner-history.ts'
 import { parseJson } from '../parse-json.ts'
@@ -38,10 +38,38 @@ function parseElements(text: string): readonly z.infer<typeof content>[] {
   return (parsed.data?.nftables ?? []).flatMap((it) => storedElements.safeParse(it).data ?? [])
 }
 
-/** Arguments of `nft` for `parseStoredRoutes`. */
+/** Arguments of `nft` for `findListCommands`. These commands read no elements. */
 export const LIST_TABLES = FAMILIES.flatMap(({ family }) =>
-  [TABLE, FORMER_TABLE].map((table) => ['-j', 'list', 'table', family, table]),
+  [TABLE, FORMER_TABLE].map((table) => ['-j', '--terse', 'list', 'table', family, table]),
 )
+
+const declaration = z.object({ family: z.string(), table: z.string(), name: z.string() })
+const declared = z.union([
+  z.object({ map: declaration }).transform(({ map }) => ({ kind: 'map', ...map })),
+  z.object({ set: declaration }).transform(({ set }) => ({ kind: 'set', ...set })),
+])
+const READ_NAMES = new Set<string>([
+  ...FORWARDING_MAPS,
+  ...BUCKET_MAPS,
+  ...FORMER_BUCKET_MAPS,
+  BUCKETS_MAP,
+  FORMER_BUCKETS_MAP,
+  NODES_MAP,
+  SEARCH_NODES,
+])
+
+/**
+ * Takes the output for one of LIST_TABLES, and returns arguments of `nft` for `parseStoredRoutes`. They leave out the found
+ * connections, for which `nft` can need seconds and 200 MiB.
+ */
+export function findListCommands(text: string): string[][] {
+  const all = output.safeParse(parseJson(text)).data?.nftables.flatMap(parseWith(declared)) ?? []
+  if (!all.some(({ name }) => name === FOUND))
+    return all.slice(0, 1).map(({ family, table }) => ['-j', 'list', 'table', family, table])
+  return all
+    .filter(({ name }) => READ_NAMES.has(name))
+    .map(({ kind, family, table, name }) => ['-j', 'list', kind, family, table, name])
+}
 
 /** Removes the tables and maps of former releases; succeeds also without them. */
 export const DELETE_FORMER_TABLES = FAMILIES.map(

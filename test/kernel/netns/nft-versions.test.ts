@@ -21,6 +21,7 @@ import { LIST_SETS, buildAffinityReset } from '../../../src/core/data-path/sessi
 import {
   DELETE_FORMER_TABLES,
   LIST_TABLES,
+  findListCommands,
   parseStoredRoutes,
 } from '../../../src/core/data-path/stored-routes.ts'
 import { TABLE } from '../../../src/core/data-path/tables.ts'
@@ -99,7 +100,9 @@ async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks)
 
 async function expectStoredRoutes(): Promise<void> {
   const commands = LIST_TABLES.filter((args) => args.includes(TABLE))
-  const outputs = await Promise.all(commands.map((args) => nft(IMAGE, ...args)))
+  const list = (all: readonly string[][]) => Promise.all(all.map((args) => nft(IMAGE, ...args)))
+  const outputs = await list((await list(commands)).flatMap(findListCommands))
+  assert.doesNotMatch(outputs.join(), /203\.0\.113\.1/, 'found connections are not read')
   const { previous, buckets, senders, searchNodes } = parseStoredRoutes(outputs)
   assert.deepEqual(searchNodes?.toSorted(), ['192.0.2.11', '192.0.2.12'])
   assert.deepEqual(previous['192.0.2.1'], ['192.0.2.11'])
