@@ -11,6 +11,8 @@ const SUBNETS = [
   ['eth0', '10.0.0.0/25'],
   ['eth1', '10.1.0.0/25'],
   ['eth1', 'fe80::/64'],
+  ['eth1', 'fd02::1/128'],
+  ['eth1', 'fd03::/64'],
   ['eth1', 'fd01::/64'],
 ].map(([name = '', text = '']) => {
   const subnet = parseRange(text)
@@ -21,6 +23,9 @@ const SUBNETS = [
 const named = (...nodes: number[]) => new Set(nodes.map(String))
 const upTo = (length: number) => named(...Array.from({ length }, (_, i) => i + 1))
 
+const addressesOf = (node: string) =>
+  parseIps(['10.0.0.', '10.1.0.', 'fd01::', 'fd03::'].map((prefix) => prefix + node))
+
 const inputsOf = (inputs: Partial<SearchInputs>, bgp?: Partial<BgpAddresses>): SearchInputs => ({
   bgp: { ips: new Set([VIP]), routers: [], isSelected: () => true, ...bgp },
   ready: named(),
@@ -28,10 +33,11 @@ const inputsOf = (inputs: Partial<SearchInputs>, bgp?: Partial<BgpAddresses>): S
   skipped: named(),
   names: new Map(),
   subnets: SUBNETS,
+  addressesOf,
   hops: new NextHops({
     subnets: SUBNETS.map(({ subnet }) => subnet),
     addressesOf: (node) => parseIps([`10.0.0.${node}`]),
-    allAddressesOf: (node) => parseIps([`10.0.0.${node}`, `10.1.0.${node}`, `fd01::${node}`]),
+    allAddressesOf: addressesOf,
     isUsable: (_, node) => node !== '99',
   }),
   ...inputs,
@@ -65,7 +71,7 @@ test('search-nodes: above 32 nodes, only those that speak BGP are asked, or none
   assert.deepEqual(plan(nodes, { ready }, { isSelected: (it) => it === '2' }), [1, 2])
 })
 
-test('search-nodes: both families use the interface of the router', () => {
+test('search-nodes: both families use the interface of the router, and the first address of a node there', () => {
   const bgp = { ips: new Set([VIP, '2001:db8::1']), routers: parseIps(['10.1.0.126']) }
   const { hops } = new SearchNodes().plan(inputsOf({ ready: named(1) }, bgp))
   assert.deepEqual(hops, ['10.1.0.1', 'fd01::1'])

@@ -13,6 +13,7 @@
 import { formatIp, isLinkLocal } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import { rangeContains } from '../net/ip-range.ts'
+import type { IpRange } from '../net/ip-range.ts'
 import { MAX_SEARCH_NODES } from './forwarding-table.ts'
 import type { ForwardingRoute, ForwardingTable } from './forwarding-table.ts'
 import type { InterfaceSubnet } from './known-interfaces.ts'
@@ -38,6 +39,8 @@ export interface SearchInputs {
   /** Names of the nodes by address. Undefined: the nodes without a name are no longer awaited. */
   readonly names: ReadonlyMap<string, string> | undefined
   readonly subnets: readonly InterfaceSubnet[]
+  /** Returns the addresses of a node in all its networks. */
+  readonly addressesOf: (node: string) => readonly Ip[]
   readonly hops: Pick<NextHops, 'find' | 'findUnnamed' | 'isNeighbor'>
 }
 
@@ -82,12 +85,12 @@ export class SearchNodes {
     const nodes = [...this.#known.difference(skipped)].sort().sort((a, b) => rankOf(a) - rankOf(b))
     const plan = { hops: [] as string[], results: new Map<Family, Map<string, SearchResult>>() }
     for (const family of new Set([...bgp.ips].map(familyOf))) {
-      const segment = findSegment(family, inputs)
-      const neighbors = nodes.filter((node) => hops.isNeighbor(segment, node))
+      const segments = findNeighbors(family, nodes, inputs)
+      const neighbors = [...segments.keys()]
       const results = new Map<string, SearchResult>(nodes.map((node) => [node, 'otherSegment']))
       for (const node of neighbors) results.set(node, 'tooMany')
       const named = fitToLimit(neighbors, bgp, before).flatMap((node) => {
-        const hop = hops.find(segment, node)
+        const hop = hops.find(segments.get(node) ?? '', node)
         results.set(node, hop === undefined ? 'untested' : 'asked')
         this.#asked.add(node)
         return hop ?? []
@@ -103,17 +106,30 @@ export class SearchNodes {
 }
 
 /**
- * Returns an address on the segment through which clients come: the other node may check the reverse path. If no router is a
- * neighbor, the address is in no subnet, which stands for the first network of the nodes.
+ * Returns the subnets of the interface through which clients come: the other node may check the reverse path. None: no router is a
+ * neighbor.
  */
-function findSegment(family: Family, { bgp, subnets }: SearchInputs): string {
+function findClientSubnets(family: Family, { bgp, subnets }: SearchInputs): IpRange[] {
+  const global = subnets.filter(isGlobal)
   const [name] = bgp.routers.flatMap((router) =>
-    subnets.flatMap((it) => (isGlobal(it) && rangeContains(it.subnet, router) ? it.name : [])),
+    global.flatMap((it) => (rangeContains(it.subnet, router) ? it.name : [])),
   )
-  const found = subnets.find(
-    (it) => it.name === name && it.subnet.family === family && isGlobal(it),
-  )
-  return formatIp({ family, value: found?.subnet.first ?? 0n })
+  return global.flatMap((it) => (it.name === name && it.subnet.family === family ? it.subnet : []))
+}
+
+/** Returns the nodes on the segment of the clients, each with an address that makes `NextHops` choose that segment. */
+function findNeighbors(family: Family, nodes: readonly string[], inputs: SearchInputs) {
+  const subnets = findClientSubnets(family, inputs)
+  const neighbors = new Map<string, string>()
+  for (const node of nodes) {
+    // The same address as for returned packets (neighbor-nodes.ts). One in no subnet stands for the first network of the nodes.
+    const ip =
+      subnets.length > 0
+        ? inputs.addressesOf(node).find((it) => subnets.some((subnet) => rangeContains(subnet, it)))
+        : { family, value: 0n }
+    if (ip && inputs.hops.isNeighbor(formatIp(ip), node)) neighbors.set(node, formatIp(ip))
+  }
+  return neighbors
 }
 
 const isGlobal = ({ subnet }: InterfaceSubnet): boolean =>

@@ -1,5 +1,5 @@
 /** Says whether the open connections of a Service survive when a router chooses another node for them (docs/open-connections.md). */
-import { findPeersOf, isInVrf } from '../../core/bgp/forwarded-addresses.ts'
+import { findPeersOf, isInVrf, speaksBgp } from '../../core/bgp/forwarded-addresses.ts'
 import type { Service } from '../../core/config/model.ts'
 import { MAX_SEARCH_NODES } from '../../core/data-path/forwarding-table.ts'
 import type { SearchResult } from '../../core/data-path/search-nodes.ts'
@@ -46,22 +46,25 @@ export function checkBgpConnections(
   if (inVrf) return breaks(`BGPPeer ${inVrf.name} is in a VRF`)
   const views = announcing.flatMap((node) => speakerViews.available.get(node) ?? [])
   if (views.length === 0) return unknown(speakerViews.explainMissing(announcing[0]))
+  // With the policy Local, the next pod can be on any node.
+  const nodes = snapshot.nodes.flatMap(({ name, labels }) =>
+    snapshot.speakers.get(name)?.ready && speaksBgp(labels, cluster) ? name : [],
+  )
+  const others = service.externalTrafficPolicy === 'Local' ? nodes : announcing
   const [reason] = views.flatMap((view) =>
-    addresses.flatMap(({ ip }) => explainBreak(view, ip, announcing) ?? []),
+    addresses.flatMap(({ ip }) => explainBreak(view, ip, others) ?? []),
   )
   return reason === undefined ? ok(`TCP connections survive ${WHEN}`) : breaks(reason)
 }
 
 /** Returns undefined if the node finds the connections of all others. */
-function explainBreak(view: SpeakerView, ip: Ip, announcing: readonly string[]) {
+function explainBreak(view: SpeakerView, ip: Ip, others: readonly string[]) {
   const { node, bgpForwarding, kubeProxy, allNodes } = view
   if (kubeProxy === REPLACED) return 'another program has replaced kube-proxy'
   if (allNodes.some((it) => it.ip === formatIp(ip))) return undefined
   if (!bgpForwarding)
     return `${node} has no rules for BGP addresses; see kubectl bellwether explain node/${node}`
   const known = bgpForwarding.nodes.filter(({ family }) => family === ip.family)
-  // A single node will be replaced by any other one, when its pod moves.
-  const others = announcing.length > 1 ? announcing : known.map((it) => it.node)
   for (const other of others.filter((it) => it !== node)) {
     const result = known.find((it) => it.node === other)?.result ?? 'unknown'
     if (result !== 'asked') return NOT_ASKED[result](node, other)

@@ -29,7 +29,7 @@ import { WatchedBgpObjects } from './bgp-objects.ts'
 const REST_FACTOR = 1
 /** A run in slices includes other work, and a withdrawal waits for the next one. */
 const MAX_PAUSE_MS = 100
-/** Longest wait for connection forwarding. Less than START_TIMEOUT_MS, after which a rolling update stops the next speaker. */
+/** Longest wait for connection forwarding, after the start delay. It leaves time for a second network test. */
 const FORWARDING_TIMEOUT_MS = 10_000
 
 /** Service that this node announces to at least one peer. */
@@ -154,7 +154,7 @@ export class BgpAnnouncer {
       this.#throttle.trigger()
     }
     this.#awaitsForwarding = true
-    this.#clock.after(FORWARDING_TIMEOUT_MS, end)
+    this.#clock.after(this.#options.startDelayMs + FORWARDING_TIMEOUT_MS, end)
     return end
   }
 

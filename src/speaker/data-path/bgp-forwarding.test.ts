@@ -9,13 +9,13 @@ import { BgpForwarding } from './bgp-forwarding.ts'
 const VIP = '10.0.0.1'
 
 /** Only w2 announces the address. `peer`: further fields of its BGPPeer; undefined: there is none. */
-async function setUp(peer: object | undefined) {
+async function setUp(peer: object | undefined, isOn = () => true) {
   const objects = await setUpAnnouncer()
   if (peer) await objects.addPeer('p', peer)
   const notHere = { matchExpressions: [{ key: 'zone', operator: 'DoesNotExist' }] }
   await objects.addAdvertisement('ad', { nodeSelectors: [notHere] })
   const onChange = (): void => client.setBgpChanged()
-  const bgp = new BgpForwarding({ ...objects, onChange, onPrepared: () => undefined })
+  const bgp = new BgpForwarding({ ...objects, isOn, onChange, onPrepared: () => undefined })
   const { client, clock, tables } = setUpClient([], bgp)
   bgp.setConfig(objects.last.config ?? assert.fail())
   client.setInterfaces(['eth0'])
@@ -41,6 +41,12 @@ test('speaker/bgp-forwarding: a node passes and counts the connections of an add
 test('speaker/bgp-forwarding: an address gets no rules without a BGPPeer, or in a VRF', async () => {
   assert.equal(await (await setUp(undefined)).tableAfter(100), undefined)
   assert.deepEqual((await (await setUp({ vrf: 'red' })).tableAfter(100))?.routes, [])
+})
+
+test('speaker/bgp-forwarding: switched off, it replaces the table of the previous process, and counts nothing', async () => {
+  const { client, tableAfter } = await setUp({}, () => false)
+  assert.deepEqual((await tableAfter(100))?.routes, [])
+  assert.equal(await client.countMovedConnections([]), 0)
 })
 
 test('speaker/bgp-forwarding: a node that is alone asks the others until a session shows that its link works', async () => {

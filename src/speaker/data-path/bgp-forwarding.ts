@@ -15,6 +15,8 @@ import type { CandidateTable } from '../kubernetes/candidate-table.ts'
 export interface BgpForwardingDeps {
   readonly clock: Clock
   readonly table: Pick<CandidateTable, 'nodes' | 'find' | 'addressesOf' | 'keys'>
+  /** Returns false if the plans must have no BGP addresses. Such a plan also removes those of the previous process. */
+  readonly isOn: () => boolean
   /** The next plan may differ. */
   readonly onChange: () => void
   /** Routers may send this node the connections of other nodes: its kernel passes them on, as far as the network allows it. */
@@ -30,7 +32,7 @@ export interface BgpForwardingView {
 }
 
 type Routes = Pick<ForwardingTable, 'routes' | 'allNodes'>
-type PlanInputs = Pick<SearchInputs, 'ready' | 'names' | 'subnets' | 'hops'> & {
+type PlanInputs = Pick<SearchInputs, 'ready' | 'names' | 'subnets' | 'addressesOf' | 'hops'> & {
   /** Nodes whose last network test has failed. */
   readonly failing: readonly string[]
 }
@@ -64,9 +66,10 @@ export class BgpForwarding {
     return this.#config !== undefined || !this.#hasStoredSearch
   }
 
-  /** The addresses of the last plan. */
-  get ips(): ReadonlySet<string> {
-    return new Set([...this.#addresses.values()].flat())
+  /** The addresses whose connections other nodes pass to this one. Without neighbors, they reset them, which this kernel does not see. */
+  get forwardedIps(): readonly string[] {
+    const hasNeighbors = this.#written?.nodes.some(({ result }) => result === 'asked')
+    return hasNeighbors ? [...this.#addresses.values()].flat() : []
   }
 
   get view(): BgpForwardingView | undefined {
@@ -109,7 +112,7 @@ export class BgpForwarding {
     yield* this.#readServices()
     const config = this.#config
     if (!config) return {}
-    const { ips } = this
+    const ips = new Set(this.#deps.isOn() ? [...this.#addresses.values()].flat() : [])
     const { nodes } = this.#deps.table
     this.#forgetLost()
     const search = this.#nodes.plan({

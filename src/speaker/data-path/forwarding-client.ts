@@ -48,7 +48,7 @@ export interface ForwardingClientDeps
   readonly subnetsOf: (name: string) => readonly IpRange[]
   /** The kernel has the routes: called after each change. */
   readonly onPrepared: () => void
-  /** Undefined: connections to BGP addresses are not forwarded. */
+  /** Adds the BGP addresses to each table. */
   readonly bgp?: BgpForwarding | undefined
 }
 
@@ -232,7 +232,7 @@ export class ForwardingClient {
    */
   countMovedConnections(routed: readonly string[] = []): Promise<number> {
     const { bgp, countConnections } = this.#deps
-    const all = new Set([...new Map(this.#records.owners()).keys(), ...(bgp?.ips ?? [])])
+    const all = new Set([...new Map(this.#records.owners()).keys(), ...(bgp?.forwardedIps ?? [])])
     const others = [...all.difference(new Set(routed))]
     return countConnections(others.filter((ip) => !this.#records.isOwn(ip)))
   }
@@ -283,7 +283,9 @@ export class ForwardingClient {
     }
     const { routes, allNodes, switchAt } = yield* this.#records.step(inputs, now)
     const { subnets } = this.#known
-    const search = bgp && (yield* bgp.plan({ routes, allNodes }, { ...inputs, subnets }))
+    const addressesOf = (node: string) => this.#neighbors.addressesOf(node)
+    const search =
+      bgp && (yield* bgp.plan({ routes, allNodes }, { ...inputs, subnets, addressesOf }))
     this.#oldBucketsUntil ??= switchAt === Infinity ? now : switchAt
     const hasOldBuckets = now < this.#oldBucketsUntil && switchAt < Infinity
     const nextStep = Math.min(switchAt, this.#neighbors.deadline)
