@@ -52,11 +52,6 @@ export class Gateway {
   }
 
   async start(): Promise<void> {
-    const sysctl = (host: string, setting: string) =>
-      must(this.#lab.commandIn(host, ['sysctl', '-qw', setting]))
-    // As for IPv4: the connections of the client spread over the nodes.
-    await sysctl(GATEWAY, 'net.ipv6.fib_multipath_hash_policy=1')
-    await sysctl(CLIENT.name, 'net.ipv6.conf.eth0.accept_redirects=0')
     this.#router = await startGatewayRouter(this.#lab, CONFIG)
     const monitor = this.#lab.commandIn(GATEWAY, ['ip', 'monitor', 'route', 'nexthop'])
     // It ends with the lab.

@@ -7,6 +7,7 @@ import { after, before, test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import { route } from '../../fakes/bgp-routes.ts'
 import { must } from '../../../tools/host/processes.ts'
+import { HASH_BY_PORTS } from '../../support/lab/gateway-router.ts'
 import { Router, ensureRouters } from '../../support/lab/routers.ts'
 import { until } from '../../support/lab/until.ts'
 import {
@@ -61,7 +62,7 @@ before(async () => {
       'router',
       'sysctl',
       '-qw',
-      ...['net.ipv4.ip_forward=1', 'net.ipv4.fib_multipath_hash_policy=1'],
+      ...['net.ipv4.ip_forward=1', ...HASH_BY_PORTS],
       ...['net.ipv4.conf.all.send_redirects=0', 'net.ipv4.conf.eth0.send_redirects=0'],
     ),
   )
