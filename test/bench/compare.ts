@@ -4,7 +4,7 @@
  *
  *   node test/bench/compare.ts [--only PART,…] [--services 1000] [--runs 3] [--manifest FILE IMAGE…]
  *
- * PART: `frames`, `faults`, `stalls`, `reboots`, `dns` (through stalls and reboots), `memory`, `services`; only on request `all-nodes`,
+ * PART: `frames`, `faults`, `stalls`, `reboots`, `dns` (through stalls and reboots), `bgp`, `memory`, `services`; only on request `all-nodes`,
  * which needs Bellwether. `--services`: growing numbers. IMAGE: a docker-archive.
  */
 import { readFileSync } from 'node:fs'
@@ -15,6 +15,7 @@ import { Lab } from '../support/lab/lab.ts'
 import { externalIp, startBackendOnEachNode } from '../support/lab/services.ts'
 import { until } from '../support/lab/until.ts'
 import { step } from '../../tools/host/progress.ts'
+import { measureBgp } from './compare-bgp.ts'
 import { measureAllNodesCost, measureAtRest, measureCreation } from './compare-costs.ts'
 import { measureFaults } from './compare-faults.ts'
 import { measureFrames } from './compare-frames.ts'
@@ -27,7 +28,7 @@ import type { Row } from './print-table.ts'
 
 const NAMESPACE = 'bench-compare'
 const FEW_SERVICES = 2
-const DEFAULT_PARTS = ['frames', 'faults', 'stalls', 'reboots', 'dns', 'memory', 'services']
+const DEFAULT_PARTS = ['frames', 'faults', 'stalls', 'reboots', 'dns', 'bgp', 'memory', 'services']
 const PARTS = [...DEFAULT_PARTS, 'all-nodes']
 
 const { values, positionals: images } = parseArgs({
@@ -99,6 +100,7 @@ try {
   await measure('faults', () => measureFaults(lab, NAMESPACE, runs))
   await measureWithDns('stalls', () => measureStalls(lab, NAMESPACE, runs))
   await measureWithDns('reboots', () => measureReboots(lab, NAMESPACE, runs))
+  await measure('bgp', () => measureBgp(lab, NAMESPACE, runs))
   for (const [i, size] of parts.includes('services') ? sizes.entries() : []) {
     const before = sizes[i - 1] ?? 0
     await measure('services', () =>

@@ -17,22 +17,30 @@ export async function createServices(lab: Lab, namespace: string): Promise<strin
   return (await Promise.all(addresses)).flat()
 }
 
-/** Creates a backend with the label `app=open` on each node. */
-export async function createBackends(lab: Lab, namespace: string): Promise<void> {
-  const labels = { app: 'open' }
+/** Creates a backend with the label `app=NAME` on each node. */
+export async function createBackends(
+  lab: Lab,
+  namespace: string,
+  name = 'open',
+  shutdownDelayMs = 0,
+): Promise<void> {
+  const labels = { app: name }
   await lab.apply({
     apiVersion: 'apps/v1',
     kind: 'DaemonSet',
-    metadata: { namespace, name: 'open' },
+    metadata: { namespace, name },
     spec: {
       selector: { matchLabels: labels },
       template: {
         metadata: { labels },
-        spec: { terminationGracePeriodSeconds: 0, containers: [backendContainer()] },
+        spec: {
+          terminationGracePeriodSeconds: Math.ceil((2 * shutdownDelayMs) / 1000),
+          containers: [backendContainer(shutdownDelayMs)],
+        },
       },
     },
   })
-  await lab.kubectl('-n', namespace, 'rollout', 'status', 'daemonset/open', '--timeout=240s')
+  await lab.kubectl('-n', namespace, 'rollout', 'status', `daemonset/${name}`, '--timeout=240s')
 }
 
 async function createService(lab: Lab, namespace: string, policy: string): Promise<string[]> {
@@ -63,8 +71,10 @@ export async function openConnections(
   ips: readonly string[],
   intervalMs = 20,
   count = 50,
+  silenceMs?: number,
 ): Promise<Running> {
   const options = [ips.join(), '80', String(count), String(intervalMs)]
+  if (silenceMs !== undefined) options.push(String(silenceMs))
   const client = lab.spawn('client', [process.execPath, CLIENT, ...options])
   await until('all connections', () => client.stdout.includes('open'))
   return client

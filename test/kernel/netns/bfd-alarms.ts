@@ -87,7 +87,9 @@ export async function countFalseAlarms(minutes: number): Promise<FalseAlarms> {
   const routers: Router[] = []
   try {
     await createHosts(HOSTS)
-    const config = bfdConfig('router', 'bellwether', 'frr') + exampleConfig('frr.conf')
+    // A false alarm must not end the BGP session.
+    const bgp = exampleConfig('frr.conf').replace(' neighbor nodes bfd\n', '')
+    const config = bfdConfig('router', 'bellwether', 'frr') + bgp
     const router = await Router.start('frr', netnsOf('router'), config)
     routers.push(router)
     routers.push(await Router.start('frr', netnsOf('frr'), bfdConfig('frr', 'router')))

@@ -34,12 +34,13 @@ const IPV6 = 'fd00:30::10/128'
 // At 100 ms, a busy machine has false alarms.
 const BFD = toBfdSettings({ transmitInterval: 300, receiveInterval: 300 }, false)
 
-const CONFIG = readFileSync(new URL('../../../examples/bgp/frr.conf', import.meta.url), 'utf8')
-  .replace('! neighbor nodes bfd', 'neighbor nodes bfd')
-  .replace(
-    '! neighbor eth1 interface',
-    LINKS.map(([port]) => `neighbor ${port} interface`).join(' peer-group nodes\n '),
-  )
+const CONFIG = readFileSync(
+  new URL('../../../examples/bgp/frr.conf', import.meta.url),
+  'utf8',
+).replace(
+  '! neighbor eth1 interface',
+  LINKS.map(([port]) => `neighbor ${port} interface`).join(' peer-group nodes\n '),
+)
 
 let router: Router
 const speakers = new Map<Node, BgpSpeaker>()

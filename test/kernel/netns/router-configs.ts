@@ -11,7 +11,7 @@ export const frrWithBfd = (intervalMs: number): string => `bfd
   receive-interval ${intervalMs}
  exit
 exit
-${exampleConfig('frr.conf').replace('! neighbor nodes bfd', 'neighbor nodes bfd profile fast')}`
+${exampleConfig('frr.conf').replace('neighbor nodes bfd', 'neighbor nodes bfd profile fast')}`
 
 export const BFD_CONFIGS = {
   frr: frrWithBfd(300),

@@ -2,7 +2,10 @@
 import { projectImage } from './images.ts'
 
 const PROGRAM = `
+const delayMs = Number(process.argv[1])
+let exitAt = Infinity
 const server = http.createServer({ keepAliveTimeout: 0 }, ({ url }, response) => {
+  if (Date.now() > exitAt - delayMs / 3) response.setHeader('Connection', 'close')
   const target = url.split('/dial?')[1]
   if (target === undefined) return response.end('ok')
   http.get(target, { agent: false }, (answer) => answer.pipe(response)).on('error', () => response.end())
@@ -11,12 +14,15 @@ server.listen(80)
 const socket = dgram.createSocket('udp6')
 socket.on('message', (message, from) => socket.send(message, from.port, from.address))
 socket.bind(80)
-process.on('SIGTERM', () => setTimeout(() => process.exit(), Number(process.argv[1])))
+process.on('SIGTERM', () => {
+  exitAt = Date.now() + delayMs
+  setTimeout(() => process.exit(), delayMs)
+})
 `
 
 /**
- * Returns a container that answers HTTP and echoes datagrams on port 80, until `shutdownDelayMs` after SIGTERM. `/dial?URL`
- * returns what the pod gets from that URL on a new connection.
+ * Returns a container that answers HTTP and echoes datagrams on port 80, until `shutdownDelayMs` after SIGTERM. In the last third of
+ * that time, it closes each connection after an answer. `/dial?URL` returns what the pod gets from that URL on a new connection.
  */
 export const backendContainer = (shutdownDelayMs = 0) => ({
   name: 'server',

@@ -131,6 +131,17 @@ async function isRetransmitting(lab: Lab, host: string): Promise<boolean> {
   return /timer:\(on,[^,]*,[1-9]/.test(stdout)
 }
 
+export async function apiConnectionsRecovered(lab: Lab): Promise<void> {
+  await until(
+    'all connections to the API server to catch up',
+    async () => {
+      const hosts = [CONTROL_PLANE.name, ...lab.nodes]
+      return !(await Promise.all(hosts.map((host) => isRetransmitting(lab, host)))).includes(true)
+    },
+    { timeoutMs: 180_000 },
+  )
+}
+
 /** Waits until no speaker sees another one as dead, or in hold-down. */
 export async function membersStable(lab: Lab): Promise<void> {
   await until(
@@ -151,14 +162,7 @@ export async function membersStable(lab: Lab): Promise<void> {
  */
 export async function allStable(lab: Lab): Promise<void> {
   await membersStable(lab)
-  await until(
-    'all connections to the API server to catch up',
-    async () => {
-      const hosts = [CONTROL_PLANE.name, ...lab.nodes]
-      return !(await Promise.all(hosts.map((host) => isRetransmitting(lab, host)))).includes(true)
-    },
-    { timeoutMs: 180_000 },
-  )
+  await apiConnectionsRecovered(lab)
   // A member that has just become stable takes its addresses a moment later (core/election/members/eligible-members.ts).
   await delay(1000)
 }
