@@ -2,6 +2,7 @@
 import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import type { SharedInformers } from '../../adapters/kubernetes/shared-informers.ts'
 import { identityOf } from '../../adapters/kubernetes/reflector-store.ts'
+import { findLocalRoutes } from '../../core/bgp/local-routes.ts'
 import { findCondition } from '../../core/config/conditions.ts'
 import type { ClusterState } from '../../core/node-failure/node-failures.ts'
 import { parsePodEndpoints } from '../../core/node-failure/removal.ts'
@@ -9,12 +10,20 @@ import type { PodEndpoints } from '../../core/node-failure/removal.ts'
 import { parseTime } from '../../core/rfc3339.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Change, Cluster, KubeObject, Store } from '../../ports/cluster.ts'
-import { ENDPOINT_SLICES, NODES, SERVICES } from '../../ports/resources.ts'
+import {
+  BGP_ADVERTISEMENTS,
+  ENDPOINT_SLICES,
+  IP_ADDRESS_POOLS,
+  NODES,
+  SERVICES,
+} from '../../ports/resources.ts'
 
 export class ClusterView {
   readonly #stores: readonly Store[]
   readonly #nodes: Store
   readonly #services: Store
+  readonly #pools: Store
+  readonly #advertisements: Store
   /** By key of the EndpointSlice. */
   readonly #slices = new Map<string, PodEndpoints>()
   readonly #clock: Clock
@@ -25,6 +34,7 @@ export class ClusterView {
     cluster: Pick<Cluster, 'watch'>,
     informers: Pick<SharedInformers, 'watch'>,
     clock: Clock,
+    namespace: string,
     signal: AbortSignal,
   ) {
     this.#clock = clock
@@ -32,6 +42,13 @@ export class ClusterView {
     const setSlice = parseInto(this.#slices, parsePodEndpoints)
     this.#nodes = informers.watch(NODES, {}, (...change) => this.#setNode(...change), signal)
     this.#services = informers.watch(SERVICES, {}, () => undefined, signal)
+    this.#pools = informers.watch(IP_ADDRESS_POOLS, { namespace }, () => undefined, signal)
+    this.#advertisements = informers.watch(
+      BGP_ADVERTISEMENTS,
+      { namespace },
+      () => undefined,
+      signal,
+    )
     const slices = cluster.watch(ENDPOINT_SLICES, { store }, setSlice, signal)
     this.#stores = [this.#nodes, this.#services, slices]
   }
@@ -57,6 +74,8 @@ export class ClusterView {
   }
 
   state(node: string): Omit<ClusterState, 'kubeletsAlive'> {
+    const list = ({ objects }: Store) => [...objects.values()]
+    const hasLocalRoutes = findLocalRoutes(list(this.#pools), list(this.#advertisements))
     return {
       allNodes: this.#nodes.objects.size,
       readyMs: this.readyMs(node),
@@ -65,6 +84,10 @@ export class ClusterView {
         .map((slice) => ({
           ...slice,
           isExposed: this.#specOf(slice.service)?.type === 'LoadBalancer',
+          // Parses only the Services of this node.
+          hasLocalRoutes:
+            slice.endpoints.some((it) => it.node === node) &&
+            hasLocalRoutes(this.#services.objects.get(slice.service)),
         })),
     }
   }

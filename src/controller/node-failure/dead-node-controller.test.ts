@@ -4,7 +4,14 @@ import { test } from 'node:test'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { DeadNodeCluster, WORKERS } from '../../../test/fakes/dead-node-cluster.ts'
 import { ApiError } from '../../ports/cluster.ts'
-import { ENDPOINT_SLICES, NODES, PODS, SERVICES } from '../../ports/resources.ts'
+import {
+  BGP_ADVERTISEMENTS,
+  ENDPOINT_SLICES,
+  IP_ADDRESS_POOLS,
+  NODES,
+  PODS,
+  SERVICES,
+} from '../../ports/resources.ts'
 
 test('controller/dead-nodes: pods of a dead node, except the last endpoint of a Service', async (t) => {
   const it = await new DeadNodeCluster().start({ a: WORKERS, b: ['w1', 'w3'], c: ['w3'] })
@@ -62,6 +69,31 @@ test('controller/dead-nodes: endpoints that only clients on their node use stay 
   await it.cluster.patch(SERVICES, { namespace: 'd', name: 'a' }, { spec })
   await it.keepReporting(3, 'w3')
   assert.equal(await it.notReady(), 'b-w3')
+})
+
+test('controller/dead-nodes: pods on which BGP routes depend stay ready until their node is gone', async (t) => {
+  const it = await new DeadNodeCluster().start({ cluster: WORKERS, l2: WORKERS, local: WORKERS })
+  t.after(() => it.stop())
+  for (const [i, name] of ['cluster', 'l2', 'local'].entries()) {
+    const [metadata, ip] = [{ namespace: 'metallb-system', name }, `10.0.${i}.1`]
+    await it.cluster.create(IP_ADDRESS_POOLS, { metadata, spec: { addresses: [`${ip}/32`] } })
+    if (name !== 'l2') {
+      await it.cluster.create(BGP_ADVERTISEMENTS, { metadata, spec: { ipAddressPools: [name] } })
+    }
+    const externalTrafficPolicy = name === 'cluster' ? 'Cluster' : 'Local'
+    const spec = { type: 'LoadBalancer', clusterIP: '10.96.0.1', externalTrafficPolicy }
+    const ref = { namespace: 'd', name }
+    await it.cluster.patch(SERVICES, ref, { spec })
+    const status = { loadBalancer: { ingress: [{ ip }] } }
+    await it.cluster.patch(SERVICES, ref, { status }, { subresource: 'status' })
+  }
+  await it.keepReporting(5, 'w3')
+  assert.equal(await it.notReady(), 'cluster-w3,l2-w3')
+  await it.keepReporting(3, 'w3')
+  assert.equal(await it.notReady(), 'cluster-w3,l2-w3,local-w3')
+  assert.equal(it.patchedPods, 3)
+  await it.report()
+  assert.equal(await it.notReady(), '')
 })
 
 test('controller/dead-nodes: excluded pods stay ready', async (t) => {

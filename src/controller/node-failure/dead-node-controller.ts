@@ -47,7 +47,7 @@ export function handleDeadNodes(deps: DeadNodeControllerDeps, signal: AbortSigna
   const { cluster, informers, clock, log, recorder, metrics, isLeader, mode } = deps
   const client = createUrgentClient(clock, cluster, deps.clientWithTimeout)
   const failures = new NodeFailures()
-  const view = new ClusterView(cluster, informers, clock, signal)
+  const view = new ClusterView(cluster, informers, clock, deps.namespace, signal)
   const leases = new KubeletLeases(clock)
   const failureLog = new FailureLog(clock, log, 'dead-node-failed')
   let retryMs = MIN_RETRY_MS
@@ -97,7 +97,7 @@ export function handleDeadNodes(deps: DeadNodeControllerDeps, signal: AbortSigna
     // Looks again, because reports may have become old during the request.
     const assessment = assess(node, kubeletsAlive)
     if (isSuppressed(node, assessment)) return
-    const { removal, silentMs } = assessment
+    const { removal, isPartial, silentMs } = assessment
     if (mode === 'protect') {
       await remover.remove({ node, removal, silentMs, renewTime })
     } else if (removal.pods.length > 0) {
@@ -105,7 +105,7 @@ export function handleDeadNodes(deps: DeadNodeControllerDeps, signal: AbortSigna
       const counts = { pods: pods.length, services: services.length, protectedServices }
       report({ action: 'reported', node, ...counts, ms: silentMs })
     }
-    failures.handled(node)
+    failures.handled(node, isPartial)
   }
 
   const assess = (node: string, kubeletsAlive: boolean | undefined): Assessment =>

@@ -2,10 +2,11 @@
  * State of all node failures in one controller: the nodes that died, those it has handled, and false alarms.
  * guard-rails.ts decides whether it may act.
  */
+import { GONE_MS } from './dead-nodes.ts'
 import { RECENT_DEATH_MS, suppressionReason } from './guard-rails.ts'
 import type { Situation, GuardRail } from './guard-rails.ts'
 import { ReceivedReports } from './received-reports.ts'
-import { planRemoval } from './removal.ts'
+import { findRoutedPods, planRemoval } from './removal.ts'
 import type { PodEndpoints, Removal } from './removal.ts'
 
 const LIVE_KUBELET_MS = 600_000
@@ -22,17 +23,20 @@ interface Death {
   readonly silentSince: number
   /** The node is not reported any more. */
   isOver: boolean
-  isHandled: boolean
+  /** Time from which the node must be assessed; Infinity: all its pods are handled. */
+  dueAt: number
   readonly loggedReasons: Set<GuardRail>
 }
 
 /** State of the cluster by the API server. */
 export type ClusterState = Pick<Situation, 'allNodes' | 'readyMs' | 'kubeletsAlive'> & {
-  readonly slices: Iterable<PodEndpoints>
+  readonly slices: readonly PodEndpoints[]
 }
 
 export interface Assessment {
   readonly removal: Removal
+  /** More pods follow when the node is gone. */
+  readonly isPartial: boolean
   /** Time since the last sign of life of the node. */
   readonly silentMs: number
   /** Undefined: the controller may act. */
@@ -48,7 +52,7 @@ export class NodeFailures {
   #falseAlarms: { readonly node: string; readonly sign: LifeSign; readonly at: number }[] = []
   #waitsForGoneUntil = -Infinity
 
-  /** Returns the dead nodes that must be assessed: each one is handled once per death. */
+  /** Returns the dead nodes that must be assessed. */
   update(now: number): string[] {
     const reported = this.reports.nodes
     for (const [node, death] of this.#deaths) {
@@ -68,12 +72,12 @@ export class NodeFailures {
         startedAt: now,
         silentSince,
         isOver: false,
-        isHandled: false,
+        dueAt: now,
         loggedReasons: new Set(),
       })
     }
-    return [...this.#deaths].flatMap(([node, { isOver, isHandled }]) =>
-      isOver || isHandled || !this.#isReported(node, now) ? [] : node,
+    return [...this.#deaths].flatMap(([node, { isOver, dueAt }]) =>
+      isOver || now < dueAt || !this.#isReported(node, now) ? [] : node,
     )
   }
 
@@ -95,7 +99,10 @@ export class NodeFailures {
     const silentMs = Math.round(now - (death?.silentSince ?? now))
     const waitsForGone = now < this.#waitsForGoneUntil
     const own = { reports, deadNodes, silentMs, waitsForGone, hadLiveKubelet, removal }
-    return { removal, silentMs, reason: suppressionReason({ ...cluster, ...own }) }
+    const reason = suppressionReason({ ...cluster, ...own })
+    const spared = reason || silentMs >= GONE_MS ? undefined : findRoutedPods(slices)
+    const first = spared?.size ? planRemoval(node, slices, new Set(reported), spared) : removal
+    return { removal: first, isPartial: first.pods.length < removal.pods.length, silentMs, reason }
   }
 
   #isReported(node: string, now: number): boolean {
@@ -103,9 +110,9 @@ export class NodeFailures {
   }
 
   /** The controller has acted on the node, or found nothing to do. */
-  handled(node: string): void {
+  handled(node: string, isPartial = false): void {
     const death = this.#deaths.get(node)
-    if (death) death.isHandled = true
+    if (death) death.dueAt = isPartial ? death.silentSince + GONE_MS : Infinity
   }
 
   /** Returns whether to report that a guard rail prevents an action: once per death and reason. */

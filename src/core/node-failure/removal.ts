@@ -20,6 +20,8 @@ export interface PodEndpoints {
   readonly isManaged: boolean
   /** Whether the Service has the type LoadBalancer. */
   readonly isExposed?: boolean
+  /** Whether a node withdraws its BGP routes for the Service when its pods are not ready. */
+  readonly hasLocalRoutes?: boolean
   readonly endpoints: readonly {
     readonly node: string
     readonly pod: PodRef
@@ -53,11 +55,12 @@ export function parsePodEndpoints(object: unknown): PodEndpoints | undefined {
   }
 }
 
-/** `deadNodes`: endpoints on these nodes do not count as ready. */
+/** `deadNodes`: endpoints on these nodes do not count as ready. `spared`: uids of pods that stay ready. */
 export function planRemoval(
   node: string,
   slices: Iterable<PodEndpoints>,
   deadNodes: ReadonlySet<string>,
+  spared: ReadonlySet<string> = new Set(),
 ): Removal {
   /** Ready pods on the node, by Service and address family. */
   const affected = new Map<string, { readonly service: string; readonly pods: PodRef[] }>()
@@ -79,7 +82,9 @@ export function planRemoval(
   const isLast = ([key]: (typeof groups)[number]) => !servedElsewhere.has(key)
   const needed = new Set(groups.filter(isLast).flatMap(([, { pods }]) => pods.map(keyOf)))
   const removable = groups.flatMap(([, { service, pods }]) =>
-    pods.filter((pod) => !needed.has(keyOf(pod))).map((pod) => ({ service, pod })),
+    pods
+      .filter((pod) => !needed.has(keyOf(pod)) && !spared.has(pod.uid))
+      .map((pod) => ({ service, pod })),
   )
   const pods = new Map(removable.map(({ pod }) => [keyOf(pod), pod]))
   return {
@@ -91,6 +96,13 @@ export function planRemoval(
     protectedServices: unique(groups.filter(isLast).map(([, { service }]) => service)),
   }
 }
+
+/**
+ * Returns the uids of the pods on which BGP routes depend. They stay ready while their node is only silent: it cannot withdraw
+ * a route then, and would do so after its return.
+ */
+export const findRoutedPods = (slices: readonly PodEndpoints[]): Set<string> =>
+  new Set(slices.flatMap((it) => (it.hasLocalRoutes ? it.endpoints.map(({ pod }) => pod.uid) : [])))
 
 const gatedPod = z.object({
   spec: z.object({ readinessGates: z.array(z.object({ conditionType: z.string() })) }),
