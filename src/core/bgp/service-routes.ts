@@ -44,6 +44,8 @@ export interface ServiceRoutesInput {
   readonly endpoints: readonly Endpoint[]
   /** Nodes that have only new endpoints (election/candidates/new-endpoints.ts). */
   readonly newNodes?: ReadonlySet<string>
+  /** Those of them that were already new when the endpoints of this node began to terminate. */
+  readonly awaitedNodes?: readonly string[]
   /** Endpoints on this node (endpoint-counts.ts). Matters only with policy Local. */
   readonly endpointCount?: number
   readonly config: Config
@@ -196,27 +198,25 @@ const canForward = (
 /**
  * With policy Local, a node whose endpoints all terminate announces only until another node can take over. So
  * routers send new connections elsewhere before the last pod stops. A node with only new endpoints waits for its
- * kube-proxy while others serve. `advertisements`: of the Service, for all nodes.
+ * kube-proxy while others serve, and a terminating node waits for it: a rollout takes out one node at a time.
+ * `advertisements`: of the Service, for all nodes.
  */
 function endpointReason(
   family: Family,
   input: ServiceRoutesInput,
   advertisements: readonly BgpAdvertisement[],
 ): NoRouteReason | undefined {
-  const { service, self, newNodes } = input
+  const { service, self, newNodes, awaitedNodes = [] } = input
   const serving = input.endpoints.filter((it) => it.family === family && it.serving)
   if (service.externalTrafficPolicy === 'Cluster') {
     return serving.length === 0 ? 'noEndpoints' : undefined
   }
   const local = serving.filter(({ nodeName }) => nodeName === self)
-  const canReplace = (name: string | undefined) => {
-    const node = input.nodes.get(name ?? '')
-    return (
-      node !== undefined &&
-      newNodes?.has(node.name) !== true &&
-      canAnnounce(node, input, advertisements)
-    )
+  const isAnnouncer = (name: string) => {
+    const node = input.nodes.get(name)
+    return node !== undefined && canAnnounce(node, input, advertisements)
   }
+  const canReplace = (name = '') => newNodes?.has(name) !== true && isAnnouncer(name)
   if (local.some(({ terminating }) => !terminating)) {
     const isServedElsewhere = serving.some(({ nodeName }) => canReplace(nodeName))
     return newNodes?.has(self) && isServedElsewhere ? 'noLocalEndpoints' : undefined
@@ -224,7 +224,9 @@ function endpointReason(
   const isReplaced = serving.some(
     ({ ready, terminating, nodeName }) => ready && !terminating && canReplace(nodeName),
   )
-  return local.length === 0 || isReplaced ? 'noLocalEndpoints' : undefined
+  return local.length === 0 || (isReplaced && !awaitedNodes.some(isAnnouncer))
+    ? 'noLocalEndpoints'
+    : undefined
 }
 
 /**

@@ -13,7 +13,10 @@ const OWN_NEW_ENDPOINT_MS = NEW_ENDPOINT_MS - 500
 export const LEAVING_MS = 1000
 
 type ServiceState = Pick<ServiceRoutesInput, 'service' | 'endpoints'>
-type CommonInput = Omit<ServiceRoutesInput, keyof ServiceState | 'newNodes' | 'endpointCount'>
+type CommonInput = Omit<
+  ServiceRoutesInput,
+  keyof ServiceState | 'newNodes' | 'awaitedNodes' | 'endpointCount'
+>
 
 export class AnnouncedServices {
   /** By key. */
@@ -22,6 +25,8 @@ export class AnnouncedServices {
   readonly #endpointCounts = new EndpointCounts()
   /** Times of the withdrawal. */
   readonly #leavingUntil = new Map<string, number>()
+  /** By Service whose endpoints on this node terminate. */
+  readonly #awaitedNodes = new Map<string, readonly string[]>()
   #changed = new Set<string>()
 
   /** `self`: name of this node. */
@@ -91,7 +96,9 @@ export class AnnouncedServices {
     const newNodes = this.#newEndpoints.update(key, endpoints, now)
     const localCount = countLocalEndpoints(endpoints, input.self)
     const endpointCount = this.#endpointCounts.update(key, localCount, now)
-    const result = state && findServiceRoutes({ ...state, ...input, newNodes, endpointCount })
+    const awaitedNodes = this.#updateAwaited(key, isTerminating(endpoints, input.self), newNodes)
+    const result =
+      state && findServiceRoutes({ ...state, ...input, newNodes, awaitedNodes, endpointCount })
     const previous = this.#routes.get(key)
     if (previous && result?.isStillServed) {
       const until = this.#leavingUntil.get(key) ?? now + LEAVING_MS
@@ -101,6 +108,19 @@ export class AnnouncedServices {
     this.#leavingUntil.delete(key)
     return result?.routes.length ? result : undefined
   }
+
+  /** The list only shrinks: a node that becomes new later neither delays the withdrawal nor brings the routes back. */
+  #updateAwaited(key: string, isWaiting: boolean, newNodes: ReadonlySet<string>): string[] {
+    const awaited = (this.#awaitedNodes.get(key) ?? [...newNodes]).filter((it) => newNodes.has(it))
+    if (isWaiting) this.#awaitedNodes.set(key, awaited)
+    else this.#awaitedNodes.delete(key)
+    return awaited
+  }
+}
+
+function isTerminating(endpoints: ServiceState['endpoints'], node: string): boolean {
+  const serving = endpoints.filter((it) => it.nodeName === node && it.serving)
+  return serving.length > 0 && serving.every(({ terminating }) => terminating)
 }
 
 const leave = (it: ServiceRoutes['routes'][0]): ServiceRoutes['routes'][0] => ({
