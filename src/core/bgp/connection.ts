@@ -136,7 +136,8 @@ export class Connection {
    * routes of the previous speaker.
    */
   get canRestart(): boolean {
-    const isOffered = this.#options.open.capabilities.gracefulRestart
+    const { gracefulRestart, restartSeconds } = this.#options.open.capabilities
+    const isOffered = gracefulRestart && restartSeconds !== undefined
     return isOffered && (this.#state !== 'established' || this.#rib?.options.endOfRib === true)
   }
 

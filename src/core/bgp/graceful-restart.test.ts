@@ -48,10 +48,25 @@ for (const [what, hasJustBooted, expected] of [
     link.run((session) => session.tick(link.session.nextDeadline() ?? NaN))
     const sent = link.effects.flatMap((it) => (it.kind === 'send' ? Buffer.from(it.bytes) : []))
     const flags = sent.flatMap((bytes) => {
-      // RFC 4724: code 64, flags R without N, 120 s; then each family with its flag F.
-      const match = /400a8078000101([08]0)000201\1/.exec(bytes.toString('hex'))
+      // RFC 4724: code 64, no flag N, 120 s; then each family with its flag F.
+      const match = /400a[08]078000101([08]0)000201\1/.exec(bytes.toString('hex'))
       return match ? [match[1] === '80'] : []
     })
     assert.deepEqual(flags, expected)
+  })
+}
+
+for (const [what, gracefulRestart, expected] of [
+  ['a plain peer offers the capability of a helper', false, ['40020000', '40020000']],
+  ['only the first session claims a restart', true, ['40068078', '40060078']],
+] as const) {
+  test(`bgp/graceful-restart: ${what}, so that a router that restarts waits for the routes`, () => {
+    const link = new BgpLink({ gracefulRestart, families: [4] }, { asn: 64501 })
+    link.run((session) => session.connection?.closed(undefined, 1000))
+    link.run((session) => session.tick(link.session.nextDeadline() ?? NaN))
+    const sent = link.effects.flatMap((it) => (it.kind === 'send' ? Buffer.from(it.bytes) : []))
+    // Code 64, length, flags and restart time.
+    const offers = sent.flatMap((it) => /400[26][08]0(?:00|78)/.exec(it.toString('hex')) ?? [])
+    assert.deepEqual(offers, expected)
   })
 }

@@ -30,7 +30,8 @@ export const allCapabilities = ({
   families,
   routeRefresh: true,
   fourOctetAsn: localAsn,
-  gracefulRestart,
+  // Without a restart time, it only makes a router that restarts wait for our routes (RFC 4724, section 4.1).
+  gracefulRestart: true,
   extendedNextHop: unnumbered !== undefined,
   ...(gracefulRestart && { restartSeconds: RESTART_SECONDS }),
 })

@@ -62,7 +62,7 @@ export class BgpSession {
   #settings: PeerSettings
   /** Offered to the peer. */
   #capabilities: Capabilities
-  #forwardingLost: boolean
+  #wasEstablished = false
   #connectDeadline = 0
   /** Time of the last `connect` effect. */
   #lastSynAt = 0
@@ -75,7 +75,6 @@ export class BgpSession {
     this.#options = options
     this.#settings = settings
     this.#capabilities = allCapabilities(settings)
-    this.#forwardingLost = options.hasJustBooted ?? false
     this.#backoff = new ConnectBackoff(options.random)
     this.#connectTimer = new Deadline(this.#timers, (at) => {
       if (this.#status.state === 'idle') return this.#connect(at)
@@ -223,8 +222,11 @@ export class BgpSession {
 
   #createConnection(nextHops: NextHops, now: number): Connection {
     const settings = this.#settings
-    const { nodeName, random } = this.#options
-    const capabilities = { ...this.#capabilities, forwardingLost: this.#forwardingLost }
+    const { nodeName, random, hasJustBooted = false } = this.#options
+    const hasRestarted = !this.#wasEstablished
+    // After the first session, the peer has no routes from before the boot.
+    const forwardingLost = hasRestarted && hasJustBooted
+    const capabilities = { ...this.#capabilities, hasRestarted, forwardingLost }
     return new Connection(
       {
         settings,
@@ -288,8 +290,7 @@ export class BgpSession {
   #established(now: number): void {
     const { lastError, ...status } = this.#status
     this.#status = { ...status, state: 'established', since: now }
-    // From now on, the peer has only routes of after the boot.
-    this.#forwardingLost = false
+    this.#wasEstablished = true
     this.#log('info', 'bgp-session-up', { address: status.address })
   }
 

@@ -21,6 +21,8 @@ export interface Capabilities {
   readonly extendedNextHop: boolean
   /** Time in which the peer keeps the routes of a sender that restarts, in seconds. Only encoded. */
   readonly restartSeconds?: number
+  /** This is the first session of the sender since its start. Only encoded. */
+  readonly hasRestarted?: boolean
   /** The sender did not go on forwarding while it restarted. Only encoded. */
   readonly forwardingLost?: boolean
 }
@@ -66,11 +68,11 @@ const FORWARDING_PRESERVED = 0x80
 
 /** Encodes graceful restart. Without a restart time, it means only End-of-RIB. */
 function encodeRestart(capabilities: Capabilities): Uint8Array {
-  const { families = [4], restartSeconds = 0, forwardingLost = false } = capabilities
+  const { families = [4], restartSeconds = 0, hasRestarted, forwardingLost = false } = capabilities
   if (restartSeconds === 0) return bigEndian(0, 2)
   const flags = forwardingLost ? 0 : FORWARDING_PRESERVED
   return concat(
-    bigEndian(HAS_RESTARTED | restartSeconds, 2),
+    bigEndian((hasRestarted ? HAS_RESTARTED : 0) | restartSeconds, 2),
     ...families.map((family) => Uint8Array.of(0, AFI[family], SAFI_UNICAST, flags)),
   )
 }
