@@ -4,6 +4,7 @@ import { formatList } from '../../core/format-list.ts'
 import { error, ok, unknown } from '../findings.ts'
 import type { Checks, Finding } from '../findings.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
+import { checkBgpSettings } from './bgp-settings-check.ts'
 import type { ClusterEnvironment, Workload } from './environment.ts'
 
 /** Returns nothing if there is no BGPPeer. */
@@ -12,7 +13,11 @@ export function checkSpeakerBgp(index: SnapshotIndex, environment: ClusterEnviro
   if (bgp.peers.length === 0) return {}
   const sessions = checkSessions(index)
   const others = checkDaemons(environment, flags.usesFrrK8s, sessions.status !== 'ok')
-  return { 'BGP sessions': sessions, 'other BGP daemons': others }
+  return {
+    'BGP sessions': sessions,
+    'BGP settings': checkBgpSettings(bgp.peers, flags.usesFrrK8s),
+    'other BGP daemons': others,
+  }
 }
 
 /** The speakers connect to each peer, so their errors also say whether the port of the router is reachable. */

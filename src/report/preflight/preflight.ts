@@ -1,5 +1,6 @@
 /** `preflight`: checks a cluster with MetalLB, and returns the steps of its switch to Bellwether. */
 import type { ConfigObjects } from '../../core/config/parse/config.ts'
+import { checkBgpSettings } from '../doctor/bgp-settings-check.ts'
 import { formatDoctor } from '../doctor/doctor.ts'
 import { checkKubernetesVersion, checkOtherLoadBalancers } from '../doctor/environment-checks.ts'
 import type { EnvironmentObjects } from '../doctor/environment.ts'
@@ -72,6 +73,7 @@ export function runPreflight(input: PreflightInput): PreflightReport {
     configuration: checkObjects(snapshot, objects),
     addresses: checkServices(services),
     'BGP sessions': checkSessions(snapshot, nodes),
+    'BGP settings': checkBgpSettings(snapshot.bgp.peers, false),
     ...checkInstallation(installation, snapshot),
     'frr-k8s': checkBundledFrrK8s(installation, snapshot, environment),
     Kubernetes: checkKubernetesVersion(environment),

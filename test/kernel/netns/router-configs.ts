@@ -1,4 +1,4 @@
-/** Configurations of docs/bgp.md for routers, with their optional lines for BFD. */
+/** Configurations of docs/bgp.md for routers. */
 import { readFileSync } from 'node:fs'
 
 export const exampleConfig = (file: 'frr.conf' | 'bird.conf'): string =>
@@ -15,7 +15,5 @@ ${exampleConfig('frr.conf').replace('neighbor nodes bfd', 'neighbor nodes bfd pr
 
 export const BFD_CONFIGS = {
   frr: frrWithBfd(300),
-  bird: exampleConfig('bird.conf')
-    .replace('# protocol bfd {}', 'protocol bfd {}')
-    .replace('# bfd on;', 'bfd on;'),
+  bird: exampleConfig('bird.conf'),
 } as const

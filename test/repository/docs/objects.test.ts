@@ -41,6 +41,7 @@ test('docs/objects: the objects of each page fit together', () => {
       pools: ofKind('IPAddressPool'),
       l2Advertisements: ofKind('L2Advertisement'),
       bgpPeers: ofKind('BGPPeer'),
+      bfdProfiles: ofKind('BFDProfile'),
       bgpAdvertisements: ofKind('BGPAdvertisement'),
     })
     assert.deepEqual(parsed.ok ? parsed.conflicts : parsed.problems, [], page)
