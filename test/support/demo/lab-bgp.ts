@@ -1,8 +1,9 @@
 /**
- * `make demo BGP=1`: announces a Service by BGP to FRR, which spreads its connections over three nodes, and measures
- * the failure of a node. Cluster and router keep running until `make demo-down`.
+ * `make demo BGP=1`: announces a Service by BGP to FRR, which spreads its connections over three nodes, replaces all speakers
+ * and drains a node under open connections, and measures the failure of a node. Cluster and router keep running until `make demo-down`.
  */
-import { install } from '../lab/bellwether.ts'
+import { installFull } from '../lab/bellwether.ts'
+import { bfdSessionsUp } from '../lab/ecmp.ts'
 import { Demo } from './lab-steps.ts'
 import { GATEWAY, startGatewayRouter } from '../lab/gateway-router.ts'
 import { run } from '../../../tools/host/processes.ts'
@@ -25,7 +26,7 @@ async function startRouter(): Promise<Router> {
 }
 
 async function announceService(router: Router): Promise<string> {
-  await step('apply manifests/bellwether.yaml', () => install(lab))
+  await step('apply manifests/bellwether-full.yaml', () => installFull(lab))
   const files = ['tutorial/test-lb.yaml', 'bgp/bgp.yaml', 'bgp/test-bgp.yaml']
   for (const file of files) await demo.apply(file)
   await lab.kubectl('scale', 'deployment/nginx', '--replicas=3')
@@ -51,6 +52,7 @@ const nextHops = (router: Router, ip: string, count: number): Promise<boolean> =
 
 async function failNode(router: Router, ip: string): Promise<void> {
   const [node = ''] = lab.nodes
+  await bfdSessionsUp(router, lab.nodes.length)
   console.log(`\nThe network link of ${node} fails now …`)
   const probing = await probe(lab, ip)
   const start = performance.now()
@@ -59,7 +61,7 @@ async function failNode(router: Router, ip: string): Promise<void> {
     await nextHops(router, ip, lab.nodes.length - 1)
     const seconds = (performance.now() - start) / 1000
     await demo.exec(GATEWAY, `ip route show ${ip}`)
-    demo.addResult(`router has removed ${node} after`, `${seconds.toFixed(1)} s (holdTime: 3s)`)
+    demo.addResult(`router has removed ${node} after`, `${seconds.toFixed(1)} s (BFD)`)
     const { failed, total } = await probing.stop()
     demo.addResult(
       `failed until then, also at the pod on ${node}`,
@@ -74,6 +76,11 @@ async function failNode(router: Router, ip: string): Promise<void> {
 await lab.up()
 const router = await step('start FRR on the gateway', startRouter)
 const ip = await announceService(router)
+await demo.moveOpenConnections(ip, {
+  choose: () => Promise.resolve('w2'),
+  drained: () => nextHops(router, ip, lab.nodes.length - 1),
+})
+await nextHops(router, ip, lab.nodes.length)
 await failNode(router, ip)
 demo.printResults([
   'kubectl -n metallb-system describe bgppeer router',

@@ -1,10 +1,23 @@
 /** Steps that both demos show: commands with their output, and a summary of the results. */
 import { readFileSync } from 'node:fs'
+import { EXCLUDE_LABEL } from '../../../src/core/election/candidates/eligibility.ts'
+import { closeConnections, countBroken, openConnections } from '../../bench/open-connections-run.ts'
+import { NAMESPACE, ready } from '../lab/bellwether.ts'
 import { Lab } from '../lab/lab.ts'
 import { until } from '../lab/until.ts'
 
 const readExample = (path: string): string =>
   readFileSync(new URL(`../../../examples/${path}`, import.meta.url), 'utf8')
+
+/** Each connection sends a request every 200 ms: nginx closes it after 1000 of them. */
+const REQUEST_INTERVAL_MS = 200
+
+interface Drain {
+  /** Returns a node that serves the address. */
+  readonly choose: () => Promise<string>
+  /** Waits until the node gets no more traffic. */
+  readonly drained: (node: string) => Promise<unknown>
+}
 
 export class Demo {
   readonly lab = new Lab()
@@ -43,6 +56,22 @@ export class Demo {
     const title = /<title>(.*)<\/title>/.exec(page)?.[1] ?? page.slice(0, 60)
     console.log(`\nclient$ curl http://${ip}/\n<title>${title}</title>`)
     return title
+  }
+
+  /** Replaces all speakers, drains a node, and counts the connections that break. */
+  async moveOpenConnections(ip: string, { choose, drained }: Drain): Promise<void> {
+    console.log(
+      '\n50 connections stay open while all speakers are replaced and a node is drained …',
+    )
+    const client = await openConnections(this.lab, [ip], REQUEST_INTERVAL_MS)
+    await this.kubectl('-n', NAMESPACE, 'rollout', 'restart', 'daemonset/speaker')
+    await ready(this.lab)
+    const node = await choose()
+    await this.kubectl('label', 'node', node, `${EXCLUDE_LABEL}=demo`)
+    await drained(node)
+    const result = await closeConnections(client)
+    await this.kubectl('label', 'node', node, `${EXCLUDE_LABEL}-`)
+    this.addResult('open connections that broke', `${countBroken(result)} of ${result.connections}`)
   }
 
   printResults(nextSteps: readonly string[]): void {

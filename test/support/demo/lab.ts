@@ -3,9 +3,7 @@
  * replaces all speakers and drains the owner of an address under open connections, and measures a failover.
  * The cluster keeps running until `make demo-down`.
  */
-import { EXCLUDE_LABEL } from '../../../src/core/election/candidates/eligibility.ts'
-import { closeConnections, openConnections } from '../../bench/open-connections-run.ts'
-import { NAMESPACE, allStable, installFull, ready } from '../lab/bellwether.ts'
+import { allStable, installFull } from '../lab/bellwether.ts'
 import { Demo } from './lab-steps.ts'
 import { step } from '../../../tools/host/progress.ts'
 import { externalIp, l2Status } from '../lab/services.ts'
@@ -64,25 +62,6 @@ async function findServingPods(): Promise<{ node: string }[]> {
   return (await Promise.all(pods)).flat()
 }
 
-/** Each connection sends a request every 200 ms: nginx closes it after 1000 of them. */
-const REQUEST_INTERVAL_MS = 200
-
-async function moveOpenConnections(ip: string): Promise<void> {
-  console.log(
-    '\n50 connections stay open while all speakers are replaced and the owner is drained …',
-  )
-  const client = await openConnections(lab, [ip], REQUEST_INTERVAL_MS)
-  await demo.kubectl('-n', NAMESPACE, 'rollout', 'restart', 'daemonset/speaker')
-  await ready(lab)
-  const drained = await owner(lab, ip)
-  await demo.kubectl('label', 'node', drained, `${EXCLUDE_LABEL}=demo`)
-  await owner(lab, ip, drained)
-  const { broken, connections } = await closeConnections(client)
-  await demo.kubectl('label', 'node', drained, `${EXCLUDE_LABEL}-`)
-  const count = Object.values(broken).reduce((sum, it) => sum + it, 0)
-  demo.addResult('open connections that broke', `${count} of ${connections}`)
-}
-
 async function measureFailover(ip: string): Promise<void> {
   const before = await owner(lab, ip)
   await until('ServiceL2Status to name the owner', async () => {
@@ -110,7 +89,10 @@ async function measureFailover(ip: string): Promise<void> {
 await lab.up()
 const ip = await followTutorial()
 await serveByAllNodes()
-await moveOpenConnections(ip)
+await demo.moveOpenConnections(ip, {
+  choose: () => owner(lab, ip),
+  drained: (node) => owner(lab, ip, node),
+})
 await measureFailover(ip)
 demo.printResults([
   'kubectl get svc -A',
