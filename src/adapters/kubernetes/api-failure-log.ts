@@ -7,6 +7,9 @@ import { ApiError } from '../../ports/cluster.ts'
 import type { Log } from '../../ports/log.ts'
 import { FailureLog } from '../process/failure-log.ts'
 
+/** An API server that starts refuses requests until it has read the roles and the CRDs. */
+export const API_START_MS = 10_000
+
 const REMEDIES: Readonly<Record<number, string>> = {
   401: 'the API server rejects the service account token: restart the pod',
   403: 'apply the roles of manifests/bellwether.yaml',
@@ -18,11 +21,18 @@ export class ApiFailureLog {
   readonly #log: Log
   readonly #unreachable: FailureLog
   readonly #rejected = new Map<string, FailureLog>()
+  /** By resource: the status of its last attempt, or 0 without a response. */
+  readonly #statuses = new Map<string, number>()
 
   constructor(clock: Clock, log: Log) {
     this.#clock = clock
     this.#log = log
     this.#unreachable = new FailureLog(clock, log, 'api-unreachable', 'api-reachable')
+  }
+
+  /** True if no watch gets a response. */
+  get isUnreachable(): boolean {
+    return this.#statuses.size > 0 && [...this.#statuses.values()].every((status) => status === 0)
   }
 
   /** `resource`: plural name. */
@@ -31,16 +41,20 @@ export class ApiFailureLog {
     const message = error instanceof Error ? error.message : String(error)
     // An outdated resourceVersion is normal: the reflector lists again.
     if (status === 410) return
+    // A refusal of the very first attempt is no sign of a restart.
+    const graceMs = this.#statuses.has(resource) ? API_START_MS : 0
+    this.#statuses.set(resource, status)
     const remedy = REMEDIES[status]
     if (remedy === undefined) {
       this.#unreachable.failed({ resource, error: message }, resource)
       return
     }
     this.#unreachable.recovered(resource)
-    this.#rejectionsOf(resource).failed({ error: message, remedy })
+    this.#rejectionsOf(resource).failed({ error: message, remedy }, '', graceMs)
   }
 
   recovered(resource: string): void {
+    this.#statuses.set(resource, 200)
     this.#unreachable.recovered(resource)
     this.#rejected.get(resource)?.recovered()
   }

@@ -16,7 +16,8 @@ export class FailureLog {
   readonly #failingSubjects = new Set<string>()
   #count = 0
   #firstAt = 0
-  #loggedAt = 0
+  /** Undefined: the current failure has not been logged. */
+  #loggedAt: number | undefined
   #reminderMs = MIN_REMINDER_MS
 
   constructor(
@@ -35,12 +36,14 @@ export class FailureLog {
     return this.#failingSubjects.size > 0
   }
 
-  /** Records a failure. `subject`: the object that failed, if there are several. */
-  failed(fields: object, subject = ''): void {
+  /** Records a failure. `subject`: the object that failed, if there are several. `graceMs`: a shorter failure is not logged. */
+  failed(fields: object, subject = '', graceMs = 0): void {
     const now = this.#clock.now()
     this.#failingSubjects.add(subject)
-    if (this.#count++ === 0) {
-      this.#firstAt = this.#loggedAt = now
+    if (this.#count++ === 0) this.#firstAt = now
+    if (this.#loggedAt === undefined) {
+      if (now - this.#firstAt < graceMs) return
+      this.#loggedAt = now
       this.#reminderMs = MIN_REMINDER_MS
       return this.#log.warn(this.#failureEvent, fields)
     }
@@ -53,8 +56,9 @@ export class FailureLog {
   /** Records a success of `subject`. Logs the recovery when no subject is failing any more. */
   recovered(subject = ''): void {
     if (!this.#failingSubjects.delete(subject) || this.#failingSubjects.size > 0) return
-    this.#log.info(this.#recoveryEvent, this.#summary())
+    if (this.#loggedAt !== undefined) this.#log.info(this.#recoveryEvent, this.#summary())
     this.#count = 0
+    this.#loggedAt = undefined
   }
 
   #summary() {

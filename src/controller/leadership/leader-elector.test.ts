@@ -277,6 +277,7 @@ test('leader-elector: without permission it logs the remedy once, and leads when
   const { clock, startController } = setUp()
   const a = startController('a')
   a.api = new ApiError(403, 'Forbidden', 'leases is forbidden')
+  await flushPromises()
   await clock.advance(30_000)
   assert.match(
     a.elector.permissionProblem ?? '',

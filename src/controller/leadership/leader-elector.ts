@@ -3,6 +3,7 @@
  * terms: a term ends before another controller can lead.
  */
 import { delay, withTimeout } from '../../adapters/process/delay.ts'
+import { API_START_MS } from '../../adapters/kubernetes/api-failure-log.ts'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import {
   LONG_LEASE,
@@ -238,7 +239,8 @@ export class LeaderElector {
     // Read the Lease again: another controller changed it, or it was deleted.
     this.#lease = undefined
     if (hasStatus(error, 404, 409)) return this.#answered(false)
-    if (hasStatus(error, 401, 403)) this.#forbidden.failed({ error, remedy: REMEDY })
+    if (hasStatus(error, 401, 403))
+      this.#forbidden.failed({ error, remedy: REMEDY }, '', API_START_MS)
     else this.#unreachable.failed({ error })
     return false
   }
