@@ -12,7 +12,7 @@ import type { Block, Span } from './text/text.ts'
 export interface NodeFailure extends Omit<NodeEvent, 'lastSeenAt' | 'ms'> {
   /** RFC 3339. */
   readonly at: string
-  /** RFC 3339; absent: the node has not returned, or no endpoint had been removed. */
+  /** RFC 3339; absent: the node has not returned. */
   readonly returnedAt?: string
   readonly falseAlarm?: true
 }

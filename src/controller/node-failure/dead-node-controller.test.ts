@@ -335,3 +335,13 @@ for (const [year, waitMs, notReady] of [
     assert.equal(await it.notReady(), notReady)
   })
 }
+
+test('controller/dead-nodes: records the return of a node whose pods stayed ready', async (t) => {
+  const it = await new DeadNodeCluster().start({ a: ['w3'] })
+  t.after(() => it.stop())
+  await it.keepReporting(20, 'w3')
+  assert.match(it.events.join('\n'), /^suppressed w3: .*$/)
+  await it.report()
+  await it.clock.advance(5000)
+  assert.match(it.events.at(-1) ?? '', /^restored w3: .* none of its pods$/)
+})

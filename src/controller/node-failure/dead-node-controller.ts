@@ -22,6 +22,7 @@ import { ClusterView } from './cluster-view.ts'
 import { EndpointRemover } from './endpoint-remover.ts'
 import { KubeletLeases } from './kubelet-leases.ts'
 import { readReports } from './report-reader.ts'
+import { UnchangedNodes } from './unchanged-nodes.ts'
 
 /** The leader acts first. */
 const STANDBY_DELAY_MS = 200
@@ -54,12 +55,17 @@ export function handleDeadNodes(deps: DeadNodeControllerDeps, signal: AbortSigna
   /** Nodes that are being handled. */
   const active = new Set<string>()
 
-  const report = (action: NodeFailureInput) => {
+  const record = (action: NodeFailureInput) => {
     const { type, reason, message, annotations } = buildNodeFailureEvent(action)
     log.warn('node-failure', { ...action, message })
-    metrics.countNodeFailure(action)
     const node = view.node(action.node)
     if (node) recorder.record(involvedObjectOf(node, NODES), type, reason, message, annotations)
+  }
+  const unchanged = new UnchangedNodes({ clock, signal, view, failures, record })
+  const report = (action: NodeFailureInput) => {
+    metrics.countNodeFailure(action)
+    record(action)
+    if (action.action === 'suppressed' || action.action === 'reported') unchanged.add(action.node)
   }
   const remover = new EndpointRemover({ client, clock, signal, view, failures, report })
 
@@ -99,6 +105,7 @@ export function handleDeadNodes(deps: DeadNodeControllerDeps, signal: AbortSigna
     if (isSuppressed(node, assessment)) return
     const { removal, isPartial, silentMs } = assessment
     if (mode === 'protect') {
+      if (removal.pods.length > 0) unchanged.delete(node)
       await remover.remove({ node, removal, silentMs, renewTime })
     } else if (removal.pods.length > 0) {
       const { pods, services, protectedServices } = removal

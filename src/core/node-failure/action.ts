@@ -50,7 +50,7 @@ const nodeFailure = z.object({
   excludedPods: z.number().default(0),
   /**
    * Time in ms. `removed`: from the last sign of life of the node to the last change. `restored`, `falseAlarm`:
-   * for how long the endpoints were removed.
+   * for how long the endpoints were removed; absent if none were.
    */
   ms: z.number().optional(),
 })
@@ -78,7 +78,8 @@ const MESSAGES: Readonly<Record<NodeFailureAction, (value: NodeFailureAnnotation
     `the node does not respond: --dead-nodes=protect would set ${scopeOf(value)} to not ready${exceptions(value)}`,
   suppressed: ({ reason = '' }) =>
     `the node does not respond, but its pods stay ready: ${SUPPRESSION_TEXTS[reason as GuardRail]}`,
-  restored: ({ ms = 0 }) => `the node responds again; its pods were not ready for ${seconds(ms)}`,
+  restored: ({ ms }) =>
+    `the node responds again; ${ms === undefined ? 'the controller had changed none of its pods' : `its pods were not ready for ${seconds(ms)}`}`,
   falseAlarm: ({ reason }) =>
     'the node was alive, although speakers got no answer from it' +
     (reason === undefined ? '' : `; ${SUPPRESSION_TEXTS.falseAlarms}`),
