@@ -7,6 +7,7 @@ import type { Snapshot, SnapshotContext, SnapshotPart } from '../report/snapshot
 import type { SpeakerViewResults } from '../report/snapshot/speaker-views.ts'
 import { describePermission, requireAll, resolveAll, tryList } from './api-reads.ts'
 import type { Connection } from './connection.ts'
+import { readControllerProblem } from './controller-readiness.ts'
 import { readClues } from './read-clues.ts'
 import { findRelevantNodes, readSpeakerViews, selectSpeakers } from './speaker-views.ts'
 
@@ -87,5 +88,9 @@ export async function takeSnapshot(
   const snapshot = buildSnapshot({ ...results, pools, events }, context)
   if (!withSpeakerViews) return snapshot
   const services = topic ? findServices(snapshot, topic, connection.namespace) : snapshot.services
-  return { ...snapshot, clues: await readClues(cluster, snapshot, services) }
+  const [clues, controllerProblem] = await Promise.all([
+    readClues(cluster, snapshot, services),
+    readControllerProblem(connection, snapshot.controllers),
+  ])
+  return { ...snapshot, clues: { ...clues, controllerProblem } }
 }

@@ -15,12 +15,19 @@ import { optionsOrExit } from '../adapters/program-flags.ts'
 import { stopSignal } from '../adapters/process/stop-signal.ts'
 import { SharedInformers } from '../adapters/kubernetes/shared-informers.ts'
 import { SHORT_LEASE } from '../core/leader-election/lease-state.ts'
+import { formatAdvice } from '../core/reasons/advice.ts'
 import { startDashboard } from './dashboard/dashboard-thread.ts'
 import { ControllerMetrics } from './metrics.ts'
 import { controllerOptions } from './options.ts'
 import { ownerFinder, prefetchOwners } from './owner-references.ts'
 import { runController } from './run.ts'
 import { startWebhooks } from './webhooks/webhooks.ts'
+
+const NO_API_SERVER = formatAdvice({
+  text: 'the controller does not reach the API server',
+  remedy:
+    'check the way from pods to the Service "kubernetes": firewalls of the nodes, network policies, kube-proxy and the network plugin. The log of the controller has the error',
+})
 
 const options = optionsOrExit(controllerOptions(process.argv.slice(2), process.env))
 const { namespace, deployment, webhookMode, healthPort, dashboardPort } = options
@@ -55,10 +62,11 @@ const deps = {
 const webhooks = webhookMode === 'disabled' ? undefined : startWebhooks({ ...deps, options }, stop)
 const controller =
   webhookMode === 'onlywebhook' ? undefined : runController({ ...deps, options, identity }, stop)
-const routes = healthRoutes(() => [
-  ...(controller?.notReady() ?? []),
-  ...(webhooks?.notReady() ?? []),
-])
+const routes = healthRoutes(() => {
+  const missing = [...(controller?.notReady() ?? []), ...(webhooks?.notReady() ?? [])]
+  // The plugin shows the first line.
+  return missing.length > 0 && cluster.isUnreachable ? [NO_API_SERVER, ...missing] : missing
+})
 const health = await serveHttp({ address: '', port: healthPort, routes })
 // Not awaited: creating the certificate takes time.
 void serveMetrics(

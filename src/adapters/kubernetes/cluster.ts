@@ -52,6 +52,10 @@ export class KubeCluster implements Cluster {
     this.#failureLog = new ApiFailureLog(systemClock, log)
   }
 
+  get isUnreachable(): boolean {
+    return this.#failureLog.isUnreachable
+  }
+
   /**
    * Returns a client with another response timeout and its own connections; the same one for the same
    * timeout.

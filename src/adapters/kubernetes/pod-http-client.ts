@@ -28,7 +28,7 @@ export class PodHttpClient {
   /**
    * Returns the body of `http://127.0.0.1:port/path` in the pod. Rejects with ApiError, whose status is
    * that of the API server if it refuses the port-forward, that of the pod if it is not 200, or 0 when
-   * `signal` aborts.
+   * `signal` aborts. The body of such a response is its `cause`.
    */
   async fetch(
     pod: Required<ObjectRef>,
@@ -79,7 +79,9 @@ async function fetchOver(stream: Duplex, options: RequestOptions, target: string
     const [response] = (await once(sent, 'response')) as [IncomingMessage]
     const body = await text(response)
     if (response.statusCode === 200) return body
-    throw new ApiError(response.statusCode ?? 0, '', `${target}: ${body.slice(0, 200).trim()}`)
+    throw new ApiError(response.statusCode ?? 0, '', `${target}: ${body.slice(0, 200).trim()}`, {
+      cause: body,
+    })
   } catch (error) {
     return throwApiError(target, error)
   }

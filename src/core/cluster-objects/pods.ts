@@ -147,7 +147,7 @@ export const describeMoveEffect = ({ connectionForwarding }: ComponentFlags): st
     : 'Open connections break: connection forwarding is off.'
 
 /** Reads `--name=value`, `--name value` or `--name` (''), with one dash or two. */
-function readFlag(args: readonly string[], name: string): string | undefined {
+export function readFlag(args: readonly string[], name: string): string | undefined {
   for (const [i, arg] of args.entries()) {
     const [flag, value] = new RegExp(`^--?${name}(?:=(.*))?$`).exec(arg) ?? []
     if (flag === undefined) continue

@@ -13,6 +13,7 @@ import { findForbiddenRequests } from '../../core/ipam/pool-limits.ts'
 import { commonPorts, portsOf } from '../../core/ipam/sharing.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'
+import { parseAdvice } from '../../core/reasons/advice.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
@@ -166,7 +167,7 @@ export function checkConfiguration(
 
 /** `works`: the Service has an address, so that a missing controller is only a warning. */
 export function checkController({ snapshot }: SnapshotIndex, works: boolean): Finding {
-  const { controllers, unavailable, namespace } = snapshot
+  const { controllers, unavailable, namespace, clues } = snapshot
   if (unavailable.pods !== undefined) return unknown(unavailable.pods)
   const ready = controllers.filter((pod) => pod.ready)
   if (ready.length > 0) return ok(`${ready.length} of ${controllers.length} pods ready`)
@@ -175,6 +176,7 @@ export function checkController({ snapshot }: SnapshotIndex, works: boolean): Fi
   const remedy: Remedy = pod
     ? podRemedy(pod, namespace)
     : `find out why the controller has no pod: kubectl -n ${namespace} describe deployment controller`
-  const fix = { object: `Deployment/${namespace}/controller`, remedy }
-  return works ? warning(text, fix) : error(text, fix)
+  const own = clues?.controllerProblem ? parseAdvice(clues.controllerProblem, remedy) : undefined
+  const fix = { object: `Deployment/${namespace}/controller`, remedy: own?.remedy ?? remedy }
+  return { ...(works ? warning : error)(text, fix), ...(own && { symptom: own.text }) }
 }

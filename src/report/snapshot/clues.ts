@@ -11,6 +11,8 @@ export interface Clues {
   readonly misplaced?: readonly MisplacedObject[]
   /** Why the DaemonSet of the speakers cannot create pods. */
   readonly speakerRefusal?: string | undefined
+  /** Why no controller is ready, in the words of one. */
+  readonly controllerProblem?: string | undefined
   readonly networkPolicies?: ReadResult<readonly NetworkPolicy[]>
   /** Labels of each pod, by Service. Only of some Services in namespaces with policies. */
   readonly podLabels?: ReadonlyMap<string, readonly Labels[]>
