@@ -131,8 +131,16 @@ groups:
         annotations:
           message: the speaker on {{ $labels.member }} has lost the API server
           runbook: docs/alerts.md#bellwetherapiserverlost
+      - alert: BellwetherPacketLoss
+        expr: min by (member) (bellwether_gossip_packet_loss_ratio) >= 0.04
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          message: '{{ $value | humanizePercentage }} of the pings to {{ $labels.member }} are lost'
+          runbook: docs/alerts.md#bellwetherpacketloss
       - alert: BellwetherNetworkProblem
-        expr: max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost"}) > 0
+        expr: max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost", reason!~".*PacketLoss"}) > 0
         for: 1m
         labels:
           severity: warning

@@ -118,10 +118,10 @@ const findDeadNodeProblems = (index: SnapshotIndex): ReportedProblem[] =>
     }
   })
 
-/** Returns nodes that do not answer, and pods of Bellwether that are not ready. */
-export const findFailedPrograms = (index: SnapshotIndex): ReportedProblem[] => [
+/** Returns nodes that do not answer, and pods of Bellwether that are not ready. `works`: a missing controller is only a warning. */
+export const findFailedPrograms = (index: SnapshotIndex, works = true): ReportedProblem[] => [
   ...findDeadNodeProblems(index),
-  ...toProblems(toResults({ controller: checkController(index, true) })),
+  ...toProblems(toResults({ controller: checkController(index, works) })),
   ...findSpeakerProblems(index),
 ]
 

@@ -2,6 +2,7 @@
  * Prometheus alerts: those of MetalLB, with its names, labels and thresholds, and those of Bellwether.
  * files.ts generates the rule files; docs/alerts.md describes each alert and its remedy.
  */
+import { MIN_LOSS_RATIO } from '../../src/core/failure-detector/packet-loss.ts'
 
 export interface Alert {
   readonly alert: string
@@ -181,8 +182,16 @@ export const BELLWETHER: readonly Alert[] = [
     message: 'the speaker on {{ $labels.member }} has lost the API server',
   },
   {
+    alert: 'BellwetherPacketLoss',
+    // A node with a bad link measures loss to its neighbors, too, but their other monitors do not.
+    expr: `min by (member) (bellwether_gossip_packet_loss_ratio) >= ${MIN_LOSS_RATIO}`,
+    for: '1m',
+    labels: { severity: 'warning' },
+    message: '{{ $value | humanizePercentage }} of the pings to {{ $labels.member }} are lost',
+  },
+  {
     alert: 'BellwetherNetworkProblem',
-    expr: 'max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost"}) > 0',
+    expr: 'max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost", reason!~".*PacketLoss"}) > 0',
     for: '1m',
     labels: { severity: 'warning' },
     message: 'speakers report {{ $labels.reason }}',

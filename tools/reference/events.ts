@@ -1,6 +1,6 @@
 /** docs/reference/events.md: Kubernetes events, and the reasons that they and the metrics contain. */
-import { RESOLVED_MESSAGES, formatProblems } from '../../src/core/diagnosis/speaker-problems.ts'
-import type { ProblemReason } from '../../src/core/diagnosis/speaker-problems.ts'
+import { RESOLVED_MESSAGES, formatProblems } from '../../src/core/diagnosis/problem-texts.ts'
+import type { ProblemReason } from '../../src/core/diagnosis/problem-texts.ts'
 import {
   NODE_FAILURE_EVENTS,
   SUPPRESSION_TEXTS,
@@ -21,14 +21,20 @@ const textTable = (head: string, texts: Readonly<Record<string, string>>): strin
     Object.entries(texts).map(([name, text]) => [code(name), text]),
   )
 
+const SAMPLE_DETAILS: Partial<Record<ProblemReason, string>> = {
+  GossipPortBlocked: 'no answer',
+  GossipMtuTooSmall: '1400',
+  NodePacketLoss: 'w1',
+  PathPacketLoss: 'w1 and w2',
+  ConntrackTableFull: '120000 of 131072',
+  NodeAddressChanged: '10.0.0.1 to 10.0.0.9',
+}
+
 /** Returns the messages as users see them, with sample values. */
 const problemRows = (): string[][] =>
   (Object.keys(RESOLVED_MESSAGES) as ProblemReason[]).map((reason) => [
     code(reason),
-    formatProblems(
-      [{ reason, subject: 'w1', detail: reason === 'GossipMtuTooSmall' ? '1400' : 'CAUSE' }],
-      7946,
-    ),
+    formatProblems([{ reason, subject: 'w1', detail: SAMPLE_DETAILS[reason] ?? 'CAUSE' }], 7946),
   ])
 
 const nodeFailureRows = (): string[][] =>

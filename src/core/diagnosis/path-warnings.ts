@@ -60,7 +60,7 @@ export function explainUnanswered(
   )
   if (service.externalTrafficPolicy === 'Local' || others.length === 0) return undefined
   return {
-    text: `node ${node} announces the address, but does not reach the pods on ${formatList([...new Set(others)].sort())}: its test connections get no answer`,
+    text: `node ${node} announces the address, but does not reach the pods on ${formatList([...new Set(others)].sort())}: its test connections get no answer, as with a filter, heavy packet loss or overloaded pods`,
     remedy:
       'allow the traffic of the pod network between the nodes, such as the UDP port of VXLAN, and let their firewalls forward it; if a NetworkPolicy selects the pods, allow the addresses of the nodes in it, or with Cilium the entity remote-node in a CiliumNetworkPolicy; kubectl bellwether explain --connect shows where the packets stop',
   }

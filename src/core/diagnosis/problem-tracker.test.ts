@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ProblemTracker } from './problem-tracker.ts'
-import type { SpeakerProblem } from './speaker-problems.ts'
+import type { SpeakerProblem } from './problem-texts.ts'
 
 const GOSSIP_PORT = 7946
 

@@ -5,8 +5,8 @@
  */
 import { compareText } from '../compare.ts'
 import type { KubeEvent } from '../event-message.ts'
-import { RESOLVED_MESSAGES, formatProblems } from './speaker-problems.ts'
-import type { ProblemReason, SpeakerProblem } from './speaker-problems.ts'
+import { RESOLVED_MESSAGES, formatProblems } from './problem-texts.ts'
+import type { ProblemReason, SpeakerProblem } from './problem-texts.ts'
 
 /** A problem that has not occurred for this long is resolved. */
 const RESOLVED_AFTER_MS = 10_000

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { findSpeakerProblems, formatProblems } from './speaker-problems.ts'
-import type { Observations, ProblemReason, TcpPortStatus } from './speaker-problems.ts'
+import { formatProblems } from './problem-texts.ts'
+import { findSpeakerProblems } from './speaker-problems.ts'
+import type { ProblemReason } from './problem-texts.ts'
+import type { Observations, TcpPortStatus } from './speaker-problems.ts'
 
 const speaker = (n: number, ready = true) => ({
   name: `speaker-${n}`,
@@ -15,6 +17,7 @@ const tcpPort = (state: string, durationMs: number): ReadonlyMap<string, TcpPort
   new Map([['10.0.0.2', { state, durationMs }]])
 
 const observe = (changes: Partial<Observations> = {}): Observations => ({
+  node: 'w1',
   speakers: [speaker(2), speaker(3)],
   tcpPorts: tcpPort('open', 60_000),
   lastMemberMs: () => 0,
@@ -36,7 +39,7 @@ for (const [name, changes, message] of [
   [
     'closed port of a member that others reach',
     { tcpPorts: tcpPort('ECONNREFUSED', 10_000) },
-    'cannot connect to TCP port 7946 of w2 (10.0.0.2): connection refused. Allow TCP and UDP 7946 between the nodes',
+    'cannot connect to TCP port 7946 of w2 (10.0.0.2): connection refused. Check that the speaker listens on this address; if it does, allow TCP and UDP 7946 between the nodes',
   ],
   [
     'none for a port without an answer for less than 10 s',
@@ -57,6 +60,27 @@ for (const [name, changes, message] of [
     'member that failed a minute ago while its pod is still ready',
     { tcpPorts: tcpPort('silent', 60_000), lastMemberMs: () => 60_000 },
     'cannot connect to TCP port 7946 of w2 (10.0.0.2): no answer. Allow TCP and UDP 7946 between the nodes',
+  ],
+  [
+    'member that accepts no new flows',
+    { tcpPorts: tcpPort('silent', 10_000) },
+    'cannot connect to TCP port 7946 of w2 (10.0.0.2): new connections get no answer, but its gossip goes on. Check whether other ports accept new connections: if not, look for a full conntrack table or link at both ends; if so, for a firewall rule on this port',
+  ],
+  [
+    'member that answers neither TCP nor UDP',
+    {
+      tcpPorts: tcpPort('silent', 10_000),
+      gossipFaults: [{ kind: 'unanswered', address: '10.0.0.2' }],
+    },
+    'cannot connect to TCP port 7946 of w2 (10.0.0.2): no answer. Allow TCP and UDP 7946 between the nodes',
+  ],
+  [
+    'none for a port behind packet loss',
+    {
+      tcpPorts: tcpPort('silent', 10_000),
+      gossipFaults: [{ kind: 'packetLoss', address: '10.0.0.2', place: 'unknown' }],
+    },
+    '',
   ],
   [
     'UDP blocked',

@@ -13,6 +13,8 @@ import type { DeadNode } from '../node-failure/dead-nodes.ts'
 /** `patient` sits out 4 s. The measured silence also includes the ping intervals before and after it. */
 const MAX_PATIENT_MS = 4800
 
+const IF_LOSS = 'Heavy packet loss looks the same: kubectl bellwether doctor names it'
+
 export interface Stall {
   readonly node: string
   readonly silentMs: number
@@ -85,5 +87,9 @@ export function buildStallEvent({ node, silentMs }: Stall, detection: DetectionM
     detection !== 'patient' && silentMs <= MAX_PATIENT_MS
       ? `set --failure-detection=patient, which sits out 4 s, or ${forwarding}`
       : forwarding
-  return { type: 'Warning', reason: 'NodeStalled', message: formatAdvice({ text, remedy }) }
+  return {
+    type: 'Warning',
+    reason: 'NodeStalled',
+    message: formatAdvice({ text, remedy: `${remedy}. ${IF_LOSS}` }),
+  }
 }

@@ -27,6 +27,7 @@ import type { Member, Members } from '../memberlist/members.ts'
 import { MonitoredMember } from './monitored-member.ts'
 import type { MonitoringView } from './monitored-member.ts'
 import { MtuProbe } from './mtu-probe.ts'
+import { PacketLoss } from './packet-loss.ts'
 import type { Outbox } from '../memberlist/outbox.ts'
 import { DETECTOR_SEQ, PendingPings, pingWithoutSource } from '../memberlist/pings.ts'
 import type { Ticks } from '../memberlist/ticks.ts'
@@ -65,11 +66,12 @@ export interface FailureDetectorDeps extends Pick<HostMonitorDeps, 'onHostChange
 
 export class FailureDetector {
   readonly mtuProbe: MtuProbe
+  readonly packetLoss = new PacketLoss()
   readonly hostMonitor: HostMonitor
   readonly #options: FailureDetectorOptions
   readonly #deps: FailureDetectorDeps
   readonly #monitored = new Map<string, MonitoredMember>()
-  readonly #pings: PendingPings<string>
+  readonly #pings: PendingPings<{ readonly name: string; readonly sentAt: number }>
   readonly #assignment: Deadline
   #hasCarrier = true
 
@@ -108,7 +110,10 @@ export class FailureDetector {
   handleAck(seqNo: number, now: number): boolean {
     if (seqNo < DETECTOR_SEQ) return false
     if (this.mtuProbe.handleAck(seqNo)) return true
-    const monitored = this.#monitored.get(this.#pings.take(seqNo) ?? '')
+    const ping = this.#pings.take(seqNo)
+    if (!ping) return true
+    this.packetLoss.recordAck(ping.name, ping.sentAt, now)
+    const monitored = this.#monitored.get(ping.name)
     if (monitored) {
       if (this.#isIsolated(now)) this.reconnected(now)
       monitored.recordAck(now)
@@ -237,7 +242,8 @@ export class FailureDetector {
     const { member, address } = monitored
     if (monitored.needsFirstFastProbe(now)) this.#deps.onSilent(now)
     monitored.recordPing(now, isFastProbe)
-    const ping = pingWithoutSource(member.name, this.#pings.add(member.name))
+    this.packetLoss.recordPing(member, now)
+    const ping = pingWithoutSource(member.name, this.#pings.add({ name: member.name, sentAt: now }))
     this.#deps.outbox.sendConnected(address, ping)
     if (isFastProbe || monitored.isHostProbeDue(now)) this.#probeHost(monitored, now)
   }

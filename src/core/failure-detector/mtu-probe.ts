@@ -18,6 +18,8 @@ const ROUND_MS = 2000
  */
 const FAULT_LOSSES = 6
 
+export type MtuFault = Extract<GossipFault, { kind: 'mtuTooSmall' }>
+
 export interface MtuPeer {
   readonly member: { readonly name: string }
   readonly address: SocketAddress
@@ -37,6 +39,7 @@ interface ProbeState {
   pending?: number | undefined
   /** Consecutive. */
   losses: number
+  hasPassed?: true
 }
 
 export class MtuProbe {
@@ -64,15 +67,21 @@ export class MtuProbe {
       if (state.pending !== seqNo) continue
       state.pending = undefined
       state.losses = 0
+      state.hasPassed = true
     }
     return true
   }
 
-  faults(): GossipFault[] {
+  faults(): MtuFault[] {
     return [...this.#byName.values()]
       .filter(({ losses }) => losses >= FAULT_LOSSES)
-      .map(({ address: { ip } }) => {
-        return { kind: 'mtuTooSmall', address: formatIpBytes(ip), bytes: this.#bytes } as const
+      .map(({ address: { ip }, hasPassed }) => {
+        return {
+          kind: 'mtuTooSmall',
+          address: formatIpBytes(ip),
+          bytes: this.#bytes,
+          ...(hasPassed && { hasPassed }),
+        } as const
       })
   }
 

@@ -215,7 +215,8 @@ export class GossipNode {
     const faults = this.stats.faults(now)
     if (!failureDetector) return faults
     const unanswered = this.#unansweredPings.faults(this.members.usable(), failureDetector, now)
-    return [...faults, ...unanswered, ...failureDetector.mtuProbe.faults()]
+    const { packetLoss, mtuProbe } = failureDetector
+    return [...faults, ...unanswered, ...packetLoss.faults(mtuProbe.faults(), now)]
   }
 
   view(now: number): GossipView {

@@ -20,6 +20,9 @@ import { Quorum } from '../memberlist/quorum.ts'
 import { Ticks } from '../memberlist/ticks.ts'
 import { Reconnector } from '../failure-detector/reconnector.ts'
 
+/** Without monitors, only a series of failed probes tells a filter from packet loss. */
+const UNMONITORED_UDP_BLOCKED_MS = 15_000
+
 /** Parts that do not depend on others. */
 interface SharedParts {
   readonly members: Members
@@ -47,7 +50,7 @@ export function createParts(options: GossipNodeOptions): GossipParts {
   const peerKeys = new PeerKeys()
   const shared: SharedParts = {
     members,
-    stats: new GossipStats(profile),
+    stats: new GossipStats(profile, detectorProfile ? 0 : UNMONITORED_UDP_BLOCKED_MS),
     timers: new Timers(),
     ticks: new Ticks(random),
     awareness: new Awareness(profile.awarenessMaxMultiplier),
@@ -61,6 +64,8 @@ export function createParts(options: GossipNodeOptions): GossipParts {
       ...shared,
       onFailure: (member, now) => membership.suspectMember(member, now),
       onUdpBlocked: (member, now) => {
+        // Packet loss fails a probe in the same way, since only TCP retransmits.
+        if (failureDetector && !failureDetector.packetLoss.isUnanswered(member.name)) return
         const check = 'UDP port 7946 between the nodes'
         outbox.log('warn', 'gossip-udp-blocked', { member: member.name, check })
         stats.recordUdpBlocked(member.addr, members.size, now)

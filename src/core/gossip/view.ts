@@ -40,6 +40,7 @@ export function viewMembers(
   const view = ({ name, addr, port, state, changedAt, incarnation, meta, deathCause }: Member) => {
     const ip = formatIpBytes(addr)
     const serving = decodeServing(meta)
+    const packetLoss = failureDetector?.packetLoss.ratio(name, now)
     const lastReceivedAt = stats.lastReceivedAt(addr)
     return {
       name,
@@ -74,6 +75,8 @@ export function viewMembers(
       monitors: monitors?.get(name) ?? [],
       /** Undefined if this node does not monitor it. */
       monitoring: failureDetector?.view(name, now),
+      /** Share of this node's pings to it that were lost in the last minute. */
+      ...(packetLoss !== undefined && { packetLoss }),
     }
   }
   return members.all().map(view).sort(byName)

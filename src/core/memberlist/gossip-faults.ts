@@ -24,8 +24,21 @@ export type GossipFault =
   | { readonly kind: 'keyMismatch'; readonly address: string; readonly reason: KeyMismatchReason }
   /** Two members have the same name. */
   | { readonly kind: 'nameConflict'; readonly name: string; readonly addresses: readonly string[] }
-  /** Datagrams of this size are lost while small ones arrive. */
-  | { readonly kind: 'mtuTooSmall'; readonly address: string; readonly bytes: number }
+  /** Datagrams of this size are lost while small ones arrive. `hasPassed`: they have arrived earlier. */
+  | {
+      readonly kind: 'mtuTooSmall'
+      readonly address: string
+      readonly bytes: number
+      readonly hasPassed?: true
+    }
+  /** Some pings are lost: only those to this `member`, or those on `allPaths` of this node. */
+  | {
+      readonly kind: 'packetLoss'
+      readonly address: string
+      readonly place: 'member' | 'allPaths' | 'unknown'
+    }
+  /** The member answers no ping of the failure detector. It is only evidence for other faults. */
+  | { readonly kind: 'unanswered'; readonly address: string }
 
 const MAX_OBSERVATIONS = 256
 

@@ -27,10 +27,12 @@ export class GossipStats {
   /** Time of the last valid message, by address. */
   readonly #lastReceived = new LruMap<string, number>(MAX_SENDERS)
   readonly #keyMismatches = new Observations(MIN_MISMATCH_MS)
-  readonly #udpBlocked = new Observations()
+  readonly #udpBlocked: Observations
   readonly #nameConflicts = new Observations()
 
-  constructor(profile: MemberlistProfile) {
+  /** `udpBlockedMs`: for how long UDP must fail until that is a fault. */
+  constructor(profile: MemberlistProfile, udpBlockedMs = 0) {
+    this.#udpBlocked = new Observations(udpBlockedMs)
     this.#profile = profile
   }
 

@@ -55,7 +55,7 @@ export const EVENTS = {
   AddressConflict:
     'another host (`ForeignHost`) uses the address. Change the address of that host, or exclude it from the pool',
   DuplicateAnnouncement:
-    'two nodes announce the address; also recorded under the former name `AnnouncedTwice`. Open TCP and UDP port 7946 between the nodes; with IPVS, set `strictARP: true`',
+    'two nodes announce the address; also recorded under the former name `AnnouncedTwice`. If `kubectl bellwether members` shows that the speakers agree, an interface of that node has the address: from another program, or from IPVS without `strictARP: true`',
   AddressConflictResolved: 'no other host uses the address any more',
   UsageHigh: 'the usage of the pool has reached a threshold of `bellwether.io/warn-at-usage`',
   PrefixUnclear:

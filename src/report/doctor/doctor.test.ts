@@ -5,6 +5,7 @@ import type { Obj, Parts } from '../../../test/fakes/snapshot.ts'
 import { buildCrd } from '../../core/config/crd/build-crd.ts'
 import { CUSTOM_RESOURCES } from '../../core/config/crd/custom-resources.ts'
 import { OPENELB_RESOURCES } from '../../core/openelb/crd/resources.ts'
+import { explain } from '../explain/explain.ts'
 import { runDoctor } from './doctor.ts'
 import { parseCrd, parseKubeProxy, parseWebhooks, parseWorkload } from './environment.ts'
 import type { ClusterEnvironment } from './environment.ts'
@@ -418,5 +419,40 @@ test('doctor: the webhook of a policy engine is no problem', () => {
       .filter(({ name }) => name.startsWith('webhook'))
       .map(({ status }) => status),
     ['ok'],
+  )
+})
+
+test('doctor: packet loss names one node, and no setting is judged', () => {
+  const report = (name: string, reason: string, subject: string) =>
+    view(name, { problems: [{ reason, message: 'seen', subjects: [subject], ageMs: 0 }] })
+  const views = {
+    w1: report('w1', 'NodePacketLoss', 'w2 (172.18.0.2)'),
+    w2: report('w2', 'PathPacketLoss', ''),
+    w3: report('w3', 'GossipPortBlocked', 'w2 (172.18.0.2)'),
+  }
+  assert.deepEqual(problems({}, { views }), [
+    'gossip port unknown: not judged because of NodePacketLoss',
+    'MTU unknown: not judged because of NodePacketLoss',
+    'packet loss error: NodePacketLoss, reported by w1 (seen)',
+  ])
+  const statusOf = (name: string) => explain(healthy({ views }), `node/${name}`).status
+  assert.deepEqual(['w1', 'w2'].map(statusOf), ['ok', 'warning'])
+})
+
+test('doctor: without a ready controller, its own reason is the only error', () => {
+  const snapshot = healthy({ pods: [pod('controller', 'w1', false), pod('speaker', 'w3')] })
+  const clues = { controllerProblem: 'no API server. Check the way' }
+  const webhookProbe = { value: { rejected: false, response: 'accepted' } }
+  const environment = {
+    ...HEALTHY,
+    webhookProbe,
+    webhooks: { value: webhooks('metallb-system', '') },
+  }
+  const errors = runDoctor({ ...snapshot, clues }, environment).filter(
+    (it) => it.status === 'error',
+  )
+  assert.deepEqual(
+    errors.map((it) => [it.name, it.symptom, it.remedy]),
+    [['pods', 'no API server', 'check the way']],
   )
 })

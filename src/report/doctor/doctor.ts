@@ -1,5 +1,6 @@
 /** `doctor`: checks the cluster for everything outside Bellwether that makes addresses unreachable. */
-import type { ProblemReason } from '../../core/diagnosis/speaker-problems.ts'
+import { FILTER_LIKE } from '../../core/diagnosis/problem-texts.ts'
+import type { ProblemReason } from '../../core/diagnosis/problem-texts.ts'
 import { countOf, formatList } from '../../core/format-list.ts'
 import { checkMisplaced } from '../explain/clue-checks.ts'
 import { checkExcludedNodes } from '../explain/node-checks.ts'
@@ -51,10 +52,16 @@ export function runDoctor(snapshot: Snapshot, environment: ClusterEnvironment): 
   const index = new SnapshotIndex(snapshot)
   const checkGossip = (reasons: readonly ProblemReason[], okText: string) =>
     findReported(index, reasons) ?? okIfQueried(index, members, okText)
+  const isControllerDown = snapshot.pods.length > 0 && !snapshot.controllers.some((it) => it.ready)
+  const cause = index.networkProblems.find(({ reason }) => FILTER_LIKE.includes(reason))
+  const checkSetting = (reasons: readonly ProblemReason[], okText: string) =>
+    cause
+      ? (findReported(index, reasons) ?? unknown(`not judged because of ${cause.reason}`))
+      : checkGossip(reasons, okText)
   return listFindings({
     Kubernetes: checkKubernetesVersion(environment),
     'kube-proxy': checkKubeProxy(environment, index),
-    'gossip port': checkGossip(
+    'gossip port': checkSetting(
       ['GossipPortBlocked', 'GossipUDPBlocked', 'GossipAnswersBlocked'],
       'the speakers reach each other on port 7946, over TCP and UDP',
     ),
@@ -62,7 +69,10 @@ export function runDoctor(snapshot: Snapshot, environment: ClusterEnvironment): 
       ['GossipSecretMismatch', 'GossipNotEncrypted', 'GossipNameConflict'],
       'all speakers use the same key',
     ),
-    MTU: checkGossip(['GossipMtuTooSmall'], 'large datagrams reach all speakers'),
+    MTU: checkSetting(['GossipMtuTooSmall'], 'large datagrams reach all speakers'),
+    'packet loss': findReported(index, ['NodePacketLoss', 'PathPacketLoss']),
+    conntrack: findReported(index, ['ConntrackTableFull']),
+    'node address': findReported(index, ['NodeAddressChanged']),
     // Options that most clusters do not use.
     'connection filter': findReported(index, ['ConnectionFilterInactive']),
     'connection forwarding': findReported(index, ['ConnectionForwardingInactive']),
@@ -76,8 +86,10 @@ export function runDoctor(snapshot: Snapshot, environment: ClusterEnvironment): 
     'foreign addresses': checkOutsidePools(snapshot),
     'network plugin': checkNetworkPlugin(environment),
     CRDs: checkCrds(environment),
-    webhooks: checkWebhooks(environment, namespace),
-    'webhook reachable': checkWebhookProbe(environment),
+    webhooks: checkWebhooks(environment, namespace, isControllerDown),
+    'webhook reachable': isControllerDown
+      ? unknown('not judged, because no controller is ready')
+      : checkWebhookProbe(environment),
     OpenELB: checkOpenElb(environment, snapshot),
     pods: checkPods(index),
     'resource limits': checkResourceLimits(snapshot),
@@ -151,7 +163,7 @@ function checkPods(index: SnapshotIndex): Findings {
   const { pods, unavailable } = index.snapshot
   if (unavailable.pods !== undefined) return unknown(unavailable.pods)
   if (pods.length === 0) return []
-  const problems = findFailedPrograms(index)
+  const problems = findFailedPrograms(index, false)
   if (problems.length === 0) return ok('controller and speakers ready')
   return problems.map(({ severity: status, reason: text, remedy, ...rest }) => ({
     status,

@@ -85,8 +85,12 @@ export function findCrdProblem(
   return warning(`${name} ${list(different)} is from another release than this plugin`, remedy)
 }
 
-/** `namespace`: that of Bellwether. */
-export function checkWebhooks(environment: ClusterEnvironment, namespace: string): Findings {
+/** `namespace`: that of Bellwether. The caBundle is judged only if a controller can write it. */
+export function checkWebhooks(
+  environment: ClusterEnvironment,
+  namespace: string,
+  isControllerDown = false,
+): Findings {
   const { value: webhooks, unavailable } = environment.webhooks
   if (unavailable !== undefined) return unknown(unavailable)
   if (webhooks.length === 0) {
@@ -96,7 +100,7 @@ export function checkWebhooks(environment: ClusterEnvironment, namespace: string
   const isOurs = ({ service }: Webhook) => service?.split('/')[0] === namespace
   // Other webhooks, for example of a policy engine, may review these objects, too.
   const foreign = webhooks.filter((it) => !isOurs(it) && it.name.endsWith('.metallb.io'))
-  const withoutCa = webhooks.filter((it) => isOurs(it) && !it.hasCaBundle)
+  const withoutCa = webhooks.filter((it) => isOurs(it) && !it.hasCaBundle && !isControllerDown)
   return [
     ...firstByConfiguration(foreign).map((it) =>
       error(

@@ -282,7 +282,7 @@ testExplain([
     check: 'conflicts',
     status: 'warning',
     fix: 'Service/default/web',
-    advice: /^wait a moment: the speakers agree about the owner again/,
+    advice: /^wait a moment: the speakers agree about the owner; /,
   },
   {
     name: 'an address conflict, according to the condition',
@@ -333,7 +333,7 @@ testExplain([
     },
     check: 'gossip',
     fix: 'DaemonSet/speaker',
-    advice: /^open TCP and UDP port 7946 between the nodes/,
+    advice: /^run kubectl bellwether doctor/,
   },
   {
     name: 'a speaker reports a blocked port',

@@ -1,11 +1,12 @@
 /** `explain node/NAME`: checks everything that keeps a node from announcing addresses. */
 import { isFailing } from '../../core/bgp/peer-status.ts'
+import { FILTER_LIKE } from '../../core/diagnosis/problem-texts.ts'
 import { EXCLUDE_LABEL } from '../../core/election/candidates/eligibility.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { NodeObject } from '../../core/cluster-objects/objects.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
 import type { Checks, Finding, Findings } from '../findings.ts'
-import { toAdvice } from '../snapshot/network-problems.ts'
+import { symptomOf, toAdvice } from '../snapshot/network-problems.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
 import { fixSession } from './bgp-checks.ts'
@@ -58,11 +59,17 @@ function checkSpeaker(index: SnapshotIndex, { name }: NodeObject): Finding {
   return error(text, repairSpeaker(index, name))
 }
 
-/** Checks what the speaker reports about its network. */
-function checkView({ speakerViews }: SnapshotIndex, { name }: NodeObject): Finding {
+/** Checks what the speakers report about the network of the node. */
+function checkView(
+  { speakerViews, networkProblems }: SnapshotIndex,
+  { name }: NodeObject,
+): Finding {
+  const cause = networkProblems.find((it) => it.node === name && FILTER_LIKE.includes(it.reason))
+  if (cause) return { ...warning(cause.reason, cause.remedy), ...symptomOf(cause) }
   const view = speakerViews.available.get(name)
   if (!view) return unknown(speakerViews.explainMissing(name))
-  const [problem] = view.problems
+  // A monitor reports this loss only if its own link works.
+  const problem = view.problems.find(({ reason }) => reason !== 'NodePacketLoss')
   if (problem) {
     const { text, remedy } = toAdvice(problem.message)
     return { ...warning(problem.reason, remedy), code: problem.reason, symptom: text }

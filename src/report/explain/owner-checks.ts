@@ -2,9 +2,14 @@
 import type { L2Status } from '../../core/cluster-objects/objects.ts'
 import type { Service } from '../../core/config/model.ts'
 import { describeTakeover, explainUnserved } from '../../core/election/reports/ownership-text.ts'
+import { FILTER_LIKE } from '../../core/diagnosis/problem-texts.ts'
 import { formatList } from '../../core/format-list.ts'
 import { formatIp } from '../../core/net/ip.ts'
-import { conflictRemedy, describeConflict } from '../../core/reasons/address-conflicts.ts'
+import {
+  FIND_INTERFACE,
+  conflictRemedy,
+  describeConflict,
+} from '../../core/reasons/address-conflicts.ts'
 import { parseTime } from '../../core/rfc3339.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { asRemark, error, ok, unknown, warning } from '../findings.ts'
@@ -19,7 +24,8 @@ import { formatAge } from '../text/age.ts'
 import { firstProblem } from './check-result.ts'
 import { fixNetwork, repairNode, repairSpeaker, speakerLog } from './node-fixes.ts'
 
-const OPEN_GOSSIP_PORT = 'open TCP and UDP port 7946 between the nodes'
+const FIND_PARTITION =
+  'run kubectl bellwether doctor, and kubectl bellwether members: it shows which speakers do not reach each other'
 
 export const checkSpeakers = perNodes((index, { nodes: candidates }): Finding => {
   const { speakers, unavailable } = index.snapshot
@@ -92,14 +98,18 @@ export function checkGossip(
       ([owner, its]) => `${owner} according to ${formatList(its.map((it) => it.reportedBy))}`,
     )
     const text = `the speakers disagree about the owner of ${disputed.ip}`
-    const remedy: Remedy = `${OPEN_GOSSIP_PORT}; kubectl bellwether members shows which speakers do not reach each other`
-    return error(text, { object: 'DaemonSet/speaker', remedy }, [...opinions, ...missing])
+    const cause = problems.find(
+      ({ reason }) => reason.startsWith('Gossip') || FILTER_LIKE.includes(reason),
+    )
+    const fix = { object: 'DaemonSet/speaker', remedy: cause?.remedy ?? FIND_PARTITION }
+    return { ...error(text, fix, [...opinions, ...missing]), ...(cause && symptomOf(cause)) }
   }
   const announcing = index.statuses(service.key).map(({ node }) => node)
   const breaksService = ({ reason, node = '' }: NetworkProblem) =>
     reason === 'KubeProxyNotResponding' && announcing.includes(node)
   const breaking = problems.find(breaksService)
-  const problem = breaking ?? problems[0]
+  const problem =
+    breaking ?? problems.find(({ node = '' }) => announcing.includes(node)) ?? problems[0]
   if (problem) {
     const report = breaking ? error : warning
     const finding = report(describeProblem(problem), fixNetwork(snapshot, problem), missing)
@@ -131,7 +141,7 @@ export function checkOwner(
   if (statuses.length > (election.addresses[0]?.spread?.homes.length ?? 1)) {
     const nodes = [...byNode.keys()]
     const text = nodes.length === 2 ? `both ${nodes.join(' and ')}` : formatList(nodes)
-    const remedy: Remedy = `wait a moment, the address is moving; if this persists, ${OPEN_GOSSIP_PORT}`
+    const remedy: Remedy = `wait a moment, the address is moving; if this persists, ${FIND_PARTITION}`
     return warning(text, remedy, describeOwner(newest))
   }
   const results = statuses.map((status) => checkStatus(index, status, election))
@@ -234,7 +244,7 @@ export function checkAddressConflicts(index: SnapshotIndex, service: Service): F
     const owners = new Set(speakerViews.owners(conflict.ip).map((it) => it.owner))
     if (!isForeignHost(conflict) && owners.size === 1) {
       // After a partition, the speakers forget the conflict within 30 s.
-      const remedy: Remedy = `wait a moment: the speakers agree about the owner again; if this persists, set strictARP to true if kube-proxy uses IPVS`
+      const remedy: Remedy = `wait a moment: the speakers agree about the owner; if this persists, ${FIND_INTERFACE}`
       return warning(text, remedy, details)
     }
     return toCheck(text, isForeignHost(conflict), details)

@@ -2,6 +2,7 @@
  * Problems that the speakers detect in the network. One fault is reported by several speakers: it belongs to the node that
  * most of their reports have in common, usually the one whose firewall blocks the others.
  */
+import { FILTER_LIKE, SETTING_REASONS } from '../../core/diagnosis/problem-texts.ts'
 import { formatList } from '../../core/format-list.ts'
 import { parseAdvice } from '../../core/reasons/advice.ts'
 import type { Advice } from '../../core/reasons/advice.ts'
@@ -10,7 +11,7 @@ import type { Snapshot } from './snapshot.ts'
 import type { SpeakerViews } from './speaker-views.ts'
 
 export interface NetworkProblem extends Advice {
-  /** A ProblemReason (core/diagnosis/speaker-problems.ts), or one of a newer release. */
+  /** A ProblemReason (core/diagnosis/problem-texts.ts), or one of a newer release. */
   readonly reason: string
   /** Undefined: several nodes have it. */
   readonly node: string | undefined
@@ -61,7 +62,20 @@ export function findNetworkProblems(
       })
     }),
   )
-  return [...Map.groupBy(reports, ({ reason }) => reason).values()].flatMap(combine)
+  return [...Map.groupBy(dropConsequences(reports), ({ reason }) => reason).values()].flatMap(
+    combine,
+  )
+}
+
+/** Leaves out the reports that the report of another speaker explains. */
+function dropConsequences(reports: readonly Report[]): Report[] {
+  const nodesWith = (reasons: readonly string[]) =>
+    new Set(reports.filter((it) => reasons.includes(it.reason)).map((it) => it.subject))
+  const [unwell, lossy] = [nodesWith(FILTER_LIKE), nodesWith(['NodePacketLoss'])]
+  return reports.filter(({ reason, subject, reporter }) => {
+    if (reason === 'PathPacketLoss') return !lossy.has(reporter)
+    return !SETTING_REASONS.includes(reason) || !(unwell.has(subject) || unwell.has(reporter))
+  })
 }
 
 /** `reports`: of one reason. */

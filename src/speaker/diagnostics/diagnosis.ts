@@ -7,7 +7,7 @@ import { ProblemTracker } from '../../core/diagnosis/problem-tracker.ts'
 import type { ActiveProblem } from '../../core/diagnosis/problem-tracker.ts'
 import { findOpenPorts, findSpeakerProblems } from '../../core/diagnosis/speaker-problems.ts'
 import type { NetworkProblem } from '../../core/config/crd/configuration-state.ts'
-import type { ProblemReason, SpeakerProblem } from '../../core/diagnosis/speaker-problems.ts'
+import type { ProblemReason, SpeakerProblem } from '../../core/diagnosis/problem-texts.ts'
 import type { Pod } from '../../core/config/model.ts'
 import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -22,6 +22,7 @@ export interface DiagnosisDeps {
   readonly log: Log
   /** Address of this speaker. */
   readonly self: string
+  readonly node: string
   readonly gossipPort: number
   /** The memberlist secret exists but has no content. */
   readonly secretEmpty: boolean
@@ -54,7 +55,13 @@ export class Diagnosis {
 
   /** `pods`: all speaker pods, including this one. */
   setSpeakers(pods: readonly Pod[]): void {
-    this.#speakers = pods.filter(({ address }) => address !== this.#deps.self)
+    const { clock, node: ownNode, self } = this.#deps
+    const before = new Map(this.#speakers.map(({ name, address }) => [name, address]))
+    this.#speakers = pods.filter(({ address, node }) => address !== self && node !== ownNode)
+    for (const { name, address } of this.#speakers) {
+      // A speaker listens on the new address of its node only after its restart: it gets the time of a failed member.
+      if ((before.get(name) || address) !== address) this.#lastMemberAt.set(address, clock.now())
+    }
     const addresses = this.#speakers.map(({ address }) => address)
     this.#ports.setAddresses(addresses)
     for (const address of this.#lastMemberAt.keys()) {
@@ -94,6 +101,7 @@ export class Diagnosis {
     const tcpPorts = this.#ports.states(now)
     this.#tracker.end('GossipPortBlocked', findOpenPorts(this.#speakers, tcpPorts))
     const problems = findSpeakerProblems({
+      node: this.#deps.node,
       speakers: this.#speakers,
       gossipFaults: this.#gossipFaults,
       tcpPorts,

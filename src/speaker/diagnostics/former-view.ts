@@ -29,6 +29,8 @@ const FINDING: Readonly<Record<GossipFault['kind'], string>> = {
   nameConflict: 'nameConflict',
   mtuTooSmall: 'mtuTooSmall',
   answersBlocked: 'answersBlocked',
+  packetLoss: 'packetLoss',
+  unanswered: 'unanswered',
 }
 const RIVAL: Readonly<Record<ConflictKind, string>> = {
   foreignHost: 'stranger',

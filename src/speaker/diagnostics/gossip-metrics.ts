@@ -24,6 +24,16 @@ export const GOSSIP_FAMILIES = [
         return lost && countKeys(lost.map(({ name }) => name))
       },
     ],
+    bellwether_gossip_packet_loss_ratio: [
+      'member',
+      'Share of the pings to each monitored node that were lost in the last minute, on the way there or back',
+      ({ gossip }) => {
+        const ratios = gossip?.members.flatMap(({ name, packetLoss }) =>
+          packetLoss === undefined ? [] : [[name, packetLoss] as const],
+        )
+        return ratios && Object.fromEntries(ratios)
+      },
+    ],
     bellwether_gossip_health_score: [
       '',
       'Local health score (Lifeguard): 0 is healthy, 7 the worst',

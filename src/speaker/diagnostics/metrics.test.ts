@@ -112,7 +112,7 @@ test('speaker/metrics: gossip counters have labels', async () => {
   } as const
   const members = [
     { ...member, ...details, state: 'dead' as const },
-    { ...member, ...details, state: 'alive' as const },
+    { ...member, ...details, state: 'alive' as const, name: 'w3', packetLoss: 0.2 },
   ]
   const text = await new SpeakerMetrics().render(
     metricsInput({
@@ -133,6 +133,7 @@ test('speaker/metrics: gossip counters have labels', async () => {
     'bellwether_gossip_members{state="dead"} 1',
     'bellwether_handovers_total{kind="taken"} 2',
     'bellwether_gossip_health_score 3',
+    'bellwether_gossip_packet_loss_ratio{member="w3"} 0.2',
     'bellwether_services_not_announced{reason="noEndpoints"} 2',
     'bellwether_problems{reason="GossipUDPBlocked"} 1',
   ]) {

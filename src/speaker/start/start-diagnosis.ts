@@ -6,9 +6,10 @@ import { PODS } from '../../ports/resources.ts'
 import type { Changes } from './changes.ts'
 import type { SpeakerDeps } from '../deps.ts'
 import { Diagnosis } from '../diagnostics/diagnosis.ts'
+import { monitorNodeHealth } from '../diagnostics/node-health-monitor.ts'
 
-/** Far more than a TCP connection between two nodes takes. */
-const PORT_PROBE_TIMEOUT_MS = 2000
+/** Longer than the 3 s after which the kernel reports that no host has the address. */
+const PORT_PROBE_TIMEOUT_MS = 3500
 
 export function startDiagnosis(
   { cluster, clock, host, log, options, recorder }: SpeakerDeps,
@@ -20,6 +21,7 @@ export function startDiagnosis(
     clock,
     log,
     self: bindAddress,
+    node: options.node,
     gossipPort: bindPort,
     secretEmpty: secretEmpty && profile !== 'off',
     probePort: (address) => host.probeTcpPort(address, bindPort, PORT_PROBE_TIMEOUT_MS),
@@ -33,6 +35,7 @@ export function startDiagnosis(
     },
   })
 
+  monitorNodeHealth({ clock, host, options }, diagnosis)
   changes
     .on('speakers', (pods) => diagnosis.setSpeakers(pods))
     .on('members', (members) => diagnosis.setMembers(new Set(members.map(hostOf))))

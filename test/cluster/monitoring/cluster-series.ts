@@ -149,3 +149,8 @@ export function withChanges(changes: Readonly<Record<string, string | undefined>
 }
 
 export const failedWrites = writes('failed')
+
+/** Packet loss that the speaker on `node` measures. */
+export const loss = (node: number, member: string, ratio: number) => ({
+  [series('bellwether_gossip_packet_loss_ratio', { ...speaker(node), member })]: constant(ratio),
+})

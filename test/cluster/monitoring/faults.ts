@@ -4,6 +4,7 @@ import {
   bgp,
   controller,
   failedWrites,
+  loss,
   members,
   series,
   outages,
@@ -15,7 +16,7 @@ import {
 } from './cluster-series.ts'
 import { exhausted, familyFull, soonFull, usage } from './pool-alerts.ts'
 import type { Firing } from './pool-alerts.ts'
-import { NO_LEADER, down, duplicate, failover, partition } from './program-alerts.ts'
+import { NO_LEADER, down, duplicate, failover, lossy, partition } from './program-alerts.ts'
 
 export interface Fault {
   readonly name: string
@@ -258,6 +259,12 @@ export const FAULTS: readonly Fault[] = [
         message: 'the speaker on w3 has lost the API server',
       },
     ],
+  },
+  {
+    name: 'a node that loses packets',
+    changes: { ...loss(1, 'w3', 0.2), ...loss(3, 'w2', 0.2), ...loss(1, 'w2', 0) },
+    at: '2m',
+    firing: [lossy('w3', 20)],
   },
   {
     name: 'no metrics from a speaker',

@@ -30,3 +30,9 @@ export const down = (labels: Readonly<Record<string, string>>): Firing => ({
   labels,
   message: `no metrics from the speaker at ${labels['instance']} for more than 2 min`,
 })
+
+export const lossy = (member: string, percent: number): Firing => ({
+  alert: 'BellwetherPacketLoss',
+  labels: { member },
+  message: `${percent}% of the pings to ${member} are lost`,
+})

@@ -30,6 +30,7 @@ const diagnosis = new Diagnosis({
   clock: systemClock,
   log,
   self,
+  node: name,
   gossipPort: PORT,
   secretEmpty: false,
   probePort: (address) => probeTcpPort(address, PORT, 2000),

@@ -10,6 +10,8 @@ const RETRANSMIT_MS = 200
 export interface LinkQuality {
   /** Share of lost packets, each way. */
   readonly loss: number
+  /** The only host whose link loses them. */
+  readonly lossAt?: string
   /** Share of datagrams that arrive twice. */
   readonly duplication: number
   /** One-way delay: `delayMs` and up to `jitterMs` at random, which also reorders packets. */
@@ -54,7 +56,9 @@ export class Links {
 
   /** Returns the delay of one packet in ms; undefined if it is lost. */
   packet(from: string, to: string): number | undefined {
-    if (!this.isOpen(from, to) || this.#happens(this.quality.loss)) return undefined
+    const { loss, lossAt = from } = this.quality
+    const isLossy = lossAt === from || lossAt === to
+    if (!this.isOpen(from, to) || (isLossy && this.#happens(loss))) return undefined
     return this.quality.delayMs + this.quality.jitterMs * this.#random()
   }
 
