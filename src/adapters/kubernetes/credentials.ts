@@ -5,6 +5,7 @@ import type { KubeConfig } from '@kubernetes/client-node'
 // The bundle contains only these parts of undici: tools/tree-shaking.ts.
 import { Agent, ProxyAgent } from 'undici'
 import type { Dispatcher } from 'undici'
+import { isGoaway } from './goaway.ts'
 import { PING_INTERVAL_MS, connectWithPingTimeout } from './ping-timeout.ts'
 
 const HTTP2 = { h2Options: { pingInterval: PING_INTERVAL_MS } }
@@ -57,7 +58,12 @@ async function createDispatcher(config: KubeConfig, options: RequestOptions): Pr
   if (type === 'proxy') return new ProxyAgent(merged as ProxyAgent.Options)
   if (type !== 'socks') {
     const { connect: tcp, ...others } = merged as Agent.Options
-    return new Agent({ ...others, connect: connectWithPingTimeout({ ...tcp, allowH2 }) })
+    // After a GOAWAY, undici sends no more pings, and only the idle timeout judges the remaining watches.
+    let sendsPings = true
+    const connect = connectWithPingTimeout({ ...tcp, allowH2 }, () => sendsPings)
+    return new Agent({ ...others, connect }).on('disconnect', (_origin, _targets, error) => {
+      if (isGoaway(error)) sendsPings = false
+    })
   }
   const { promise, resolve } = Promise.withResolvers<Dispatcher>()
   const context = { setHeaderParam: () => undefined, setDispatcher: resolve }

@@ -262,3 +262,15 @@ test('kube/http: uses a renewed client certificate', async (t) => {
   await http.fetch(REQUEST)
   assert.equal(sessions.length, 2)
 })
+
+test('kube/http: reads the token again after a 401', async (t) => {
+  const { port, sessions, lists, received } = await serve(t)
+  const config = configure(new KubeConfig(), insecure(port))
+  const http = new KubeHttp(config)
+  await http.fetch(REQUEST)
+  config.users = [{ name: 'u', token: 'new' }]
+  sessions[0]?.once('stream', () => lists[0]?.respond({ ':status': 401 }, { endStream: true }))
+  await assert.rejects(http.fetch(LIST), { status: 401 })
+  await http.fetch(REQUEST)
+  assert.equal(received.at(-1)?.authorization, 'Bearer new')
+})

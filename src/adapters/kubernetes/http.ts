@@ -5,9 +5,12 @@ import manifest from '../../../package.json' with { type: 'json' }
 import { ApiError } from '../../ports/cluster.ts'
 import { readCredentials } from './credentials.ts'
 import type { Credentials } from './credentials.ts'
+import { isGoaway, watchGoaways } from './goaway.ts'
 
 /** Interval for reading the credentials again: the kubelet renews service account tokens on disk. */
 const CREDENTIALS_MS = 60_000
+/** Attempts of a request that crosses one GOAWAY after another. */
+const MAX_ATTEMPTS = 5
 
 export interface HttpTimeouts {
   /** Timeout of a complete response, except for watches and with `extendTimeout`. */
@@ -41,6 +44,8 @@ export class KubeHttp {
   readonly #timeouts: HttpTimeouts
   readonly #userAgent: string
   #dispatcher: Dispatcher | undefined
+  /** For each dispatcher, the signal that ends its watches (goaway.ts). */
+  readonly #watchEnds = new WeakMap<Dispatcher, AbortSignal>()
   #headers: Credentials['headers'] = {}
   #certificate = ''
   #credentialsExpireAt = 0
@@ -60,6 +65,16 @@ export class KubeHttp {
 
   /** Returns the parsed body. Rejects with ApiError. */
   async fetch(request: ApiRequest): Promise<unknown> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#fetchOnce(request)
+      } catch (error) {
+        if (!isGoaway(error) || attempt === MAX_ATTEMPTS) throw error
+      }
+    }
+  }
+
+  async #fetchOnce(request: ApiRequest): Promise<unknown> {
     // Before the timeout starts: a login can ask the user for a password.
     const dispatcher = await this.#authenticate(request)
     let silentSince = performance.now()
@@ -93,7 +108,7 @@ export class KubeHttp {
 
   /**
    * Returns the lines of a response when its headers arrive. The iteration ends with the response or after
-   * the idle timeout, and throws an ApiError if the connection breaks.
+   * the idle timeout, and throws an ApiError if the connection breaks. After an error that `isGoaway`, resume at once.
    */
   async stream(
     request: ApiRequest & { readonly signal: AbortSignal },
@@ -103,10 +118,12 @@ export class KubeHttp {
     const startedAt = performance.now()
     const late = new AbortController()
     const timer = setTimeout(() => late.abort(new Error('response timeout')), idleMs)
-    const signal = AbortSignal.any([request.signal, late.signal])
+    const signal = AbortSignal.any(
+      [request.signal, late.signal].concat(this.#watchEnds.get(dispatcher) ?? []),
+    )
     try {
       const options = { signal, headersTimeout: idleMs, bodyTimeout: idleMs }
-      const { body } = await this.#send(dispatcher, request, options)
+      const { body } = await untilAborted(signal, this.#send(dispatcher, request, options))
       return readLines(request, body)
     } catch (error) {
       if (late.signal.aborted || isUntrusted(error)) this.#discard(dispatcher, startedAt)
@@ -140,6 +157,8 @@ export class KubeHttp {
       body: body ? JSON.stringify(body) : null,
     })
     this.#answeredAt = performance.now()
+    // The kubelet may have written a new token since the last look.
+    if (response.statusCode === 401) this.#credentialsExpireAt = 0
     if (response.statusCode >= 400) throw await errorOf(response)
     return response
   }
@@ -173,7 +192,12 @@ export class KubeHttp {
     this.#headers = headers
     this.#certificate = certificate
     this.#credentialsExpireAt = performance.now() + CREDENTIALS_MS
-    return (this.#dispatcher ??= await createDispatcher())
+    if (this.#dispatcher) return this.#dispatcher
+    const dispatcher = await createDispatcher()
+    // undici would confuse the streams of the next connection with those of the old one.
+    const discard = () => this.#discard(dispatcher, Infinity)
+    this.#watchEnds.set(dispatcher, watchGoaways(dispatcher, discard))
+    return (this.#dispatcher = dispatcher)
   }
 }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createSecureServer } from 'node:http2'
-import type { ServerHttp2Session } from 'node:http2'
+import type { ServerHttp2Session, ServerHttp2Stream } from 'node:http2'
 import { connect, createServer } from 'node:net'
 import type { AddressInfo, Server, Socket } from 'node:net'
 import { test } from 'node:test'
@@ -52,4 +52,28 @@ test('kube/http: pings idle connections, and closes them if the API server does 
   const ended = assert.rejects(watch[Symbol.asyncIterator]().next(), /no answer to pings/)
   t.mock.timers.tick(60_000)
   await ended
+})
+
+test('kube/http: a quiet watch goes on after a GOAWAY, which ends the pings', async (t) => {
+  t.mock.timers.enable({ apis: ['setInterval'] })
+  const api = createSecureServer(await newCertificateAuthority('test', new Date(), 1))
+  api.on('stream', (stream) => stream.respond({ ':status': 200 }))
+  const server = `https://127.0.0.1:${await listen(api)}`
+  const config = new KubeConfig()
+  config.loadFromClusterAndUser({ name: 'c', server, skipTLSVerify: true }, { name: 'u' })
+  const requested = once(api, 'stream') as Promise<[ServerHttp2Stream]>
+  const { signal } = new AbortController()
+  const watch = await new KubeHttp(config).stream({ method: 'GET', path: '/', signal })
+  const lines = watch[Symbol.asyncIterator]()
+  const [stream] = await requested
+  t.after(() => {
+    stream.session?.destroy()
+    api.close()
+  })
+  stream.session?.goaway()
+  for (const line of ['first', 'second']) {
+    stream.write(`${line}\n`)
+    assert.equal((await lines.next()).value, line)
+    t.mock.timers.tick(75_000)
+  }
 })

@@ -13,22 +13,24 @@ const MAX_SILENT_CHECKS = 3
 /** Same as undici's connector, but the connections have this timeout. */
 export function connectWithPingTimeout(
   options: buildConnector.BuildOptions,
+  sendsPings: () => boolean,
 ): buildConnector.connector {
   const connect = buildConnector(options)
   return (target, callback) =>
     connect(target, (...result) => {
       const [, socket] = result
-      if (socket && 'alpnProtocol' in socket && socket.alpnProtocol === 'h2') closeIfSilent(socket)
+      if (socket && 'alpnProtocol' in socket && socket.alpnProtocol === 'h2')
+        closeIfSilent(socket, sendsPings)
       callback(...result)
     })
 }
 
 type Socket = NonNullable<Parameters<buildConnector.Callback>[1]>
 
-function closeIfSilent(socket: Socket): void {
+function closeIfSilent(socket: Socket, sendsPings: () => boolean): void {
   let [received, silentChecks] = [socket.bytesRead, 0]
   const timer = setInterval(() => {
-    silentChecks = socket.bytesRead === received ? silentChecks + 1 : 0
+    silentChecks = sendsPings() && socket.bytesRead === received ? silentChecks + 1 : 0
     received = socket.bytesRead
     if (silentChecks === MAX_SILENT_CHECKS) socket.destroy(new Error('no answer to pings'))
   }, CHECK_INTERVAL_MS).unref()

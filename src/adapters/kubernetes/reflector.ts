@@ -9,6 +9,7 @@ import { delay } from '../process/delay.ts'
 import { runInSlices } from '../process/slices.ts'
 import type { Steps } from '../process/slices.ts'
 import type { ApiFailureLog } from './api-failure-log.ts'
+import { isGoaway } from './goaway.ts'
 import type { ApiRequest, KubeHttp } from './http.ts'
 import { collectionPath } from './paths.ts'
 import type { ReflectorStore, WatchEvent } from './reflector-store.ts'
@@ -164,6 +165,11 @@ export class Reflector {
         this.#apply(JSON.parse(line) as WatchEvent)
       }
     } catch (error) {
+      if (isGoaway(error)) {
+        // The server is healthy, and only asks for another connection.
+        this.#interrupted = false
+        return
+      }
       if (!signal.aborted) throw error
     } finally {
       stable?.cancel()
