@@ -12,7 +12,7 @@ const COUNT = 500
 const VERDICT_MS = 480
 
 /** Runs one check, in which only the first members answer. */
-function check(reachable: number) {
+function check(reachable: number, lostPings = 0) {
   const [members, timers] = [new Members('w0'), new Timers()]
   for (let i = 0; i < COUNT; i++) {
     const addr = Uint8Array.of(10, 0, i >> 8, i)
@@ -32,7 +32,7 @@ function check(reachable: number) {
         const ping = decodeMessage(bytes)
         assert.ok(ping.ok && ping.value.kind === 'ping')
         const { node, seqNo } = ping.value
-        if (Number(node.slice(1)) < reachable)
+        if (Number(node.slice(1)) < reachable && pings > lostPings)
           timers.set(now + 1, (at) => quorum.handleAck(seqNo, at))
       },
     },
@@ -44,7 +44,11 @@ function check(reachable: number) {
 }
 
 test('memberlist/quorum: a node that reaches nearly all members pings only a few', () => {
-  assert.deepEqual(check(COUNT - 5), { state: 'held', pings: 32 })
+  assert.deepEqual(check(COUNT - 5), { state: 'held', pings: 8 })
+})
+
+test('memberlist/quorum: lost pings are repeated within the sample', () => {
+  assert.deepEqual(check(COUNT, 3), { state: 'held', pings: 11 })
 })
 
 test('memberlist/quorum: a minority knows that it is one before it can declare a member dead', () => {

@@ -24,10 +24,13 @@ import { PendingPings, QUORUM_SEQ, pingWithoutSource } from './pings.ts'
 
 /** Pings to a silent member in one round: some may be lost. */
 const ATTEMPTS = 4
-/** One lost ping starts a round. So in a large cluster, a random sample comes first, and ends the round if most of it answers. */
-const SAMPLE = 32
-/** Half of the members hardly ever have so many in a sample. */
-const MIN_SAMPLE_ANSWERS = 24
+/**
+ * Size of the random sample with which a round begins in a large cluster. One lost ping starts a round, and the kernel may send an ARP
+ * request for each member that is pinged. Switches with ARP inspection allow 15 a second.
+ */
+const SAMPLE = 8
+/** So many answers end the round. A third of the members has them in one sample of 400, and each suspicion draws another one. */
+const MIN_SAMPLE_ANSWERS = 7
 /** Bounds the pings of a node without a quorum to 500 a second. */
 const MS_PER_PING = 2
 /** Members that reach each other again have exchanged their states within this time. */
@@ -59,8 +62,8 @@ export class Quorum {
   /** The last round in which exactly half of the voters answered. */
   #tie = { at: -Infinity, otherHalf: new Set<string>() }
   #attempts = 0
-  /** So far, this round has pinged only a sample. */
-  #isSampling = false
+  /** The members that this round has pinged so far. Undefined: all. */
+  #sample: readonly Member[] | undefined
   #hasCarrier = true
 
   /** `intervalMs`: between two pings to a silent member. */
@@ -152,6 +155,8 @@ export class Quorum {
   #startRound(now: number): void {
     this.#answered = new Set()
     this.#attempts = 0
+    const isLarge = this.#state === 'held' && this.#others().length > SAMPLE
+    this.#sample = isLarge ? this.#chooseSample() : undefined
     this.#attempt(now)
   }
 
@@ -161,9 +166,11 @@ export class Quorum {
     if (this.#attempts++ === ATTEMPTS) return this.#endRound(unanswered, now)
     const { outbox } = this.#deps
     const probesHosts = this.#state === 'held' && this.#attempts === 2
-    const isFirst = this.#state === 'held' && this.#attempts === 1
-    this.#isSampling = isFirst && unanswered.length > SAMPLE && this.#answered.size === 0
-    for (const member of this.#isSampling ? this.#chooseSample() : unanswered) {
+    // A sample that has mostly answered gets a second attempt: a link that loses some frames must not cause pings to all members.
+    const sampleAttempts = this.#answered.size > SAMPLE / 2 ? 2 : 1
+    if (this.#attempts > sampleAttempts) this.#sample = undefined
+    for (const member of this.#sample ?? unanswered) {
+      if (this.#answered.has(member.name)) continue
       const ping = pingWithoutSource(member.name, this.#pings.add(member.name))
       outbox.sendTo(member, [encodeMessage(ping)])
       if (probesHosts) outbox.emit({ kind: 'probeHost', to: addressOf(member) })
@@ -199,7 +206,7 @@ export class Quorum {
     if (!this.#nextAttempt.isSet || !this.#isUsable(name)) return
     this.#answered.add(name)
     this.#silent.delete(name)
-    const isSampleEnough = this.#isSampling && this.#answered.size >= MIN_SAMPLE_ANSWERS
+    const isSampleEnough = this.#sample !== undefined && this.#answered.size >= MIN_SAMPLE_ANSWERS
     if ((isSampleEnough || this.#margin() > 0) && this.#hasCarrier) this.reset(now)
   }
 
