@@ -82,7 +82,13 @@ const speaker = runSpeaker(
 const health = await serveHttp({
   address: '127.0.0.1',
   port: options.healthPort,
-  routes: { ...healthRoutes(() => speaker.notReady()), ...speaker.routes },
+  routes: {
+    ...healthRoutes(
+      () => speaker.notReady(),
+      () => speaker.notAlive(),
+    ),
+    ...speaker.routes,
+  },
   postRoutes: traceRoutes({ cluster, clock: systemClock, log }, speaker.traceSources),
 })
 // Not awaited: it creates a certificate first.

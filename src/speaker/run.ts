@@ -21,6 +21,8 @@ const STOP_TIMEOUT_MS = 300
 export interface Speaker {
   /** Reasons why the speaker is not ready. */
   notReady(): readonly string[]
+  /** Reasons why the kubelet should restart the speaker. */
+  notAlive(): readonly string[]
   readonly routes: SpeakerRoutes
   readonly traceSources: TraceSources
   /** Resolves after the shutdown; rejects when a thread fails. */
@@ -54,6 +56,11 @@ export function runSpeaker(deps: SpeakerDeps, stop: AbortSignal): Speaker {
   const threads = { metrics, gossipView, packetCounters, currentOwners }
   return {
     notReady,
+    notAlive: () => [
+      ...(gossipView.checkHung() ? ['the gossip thread hangs'] : []),
+      ...(packetCounters.checkHung() ? ['the packet thread hangs'] : []),
+      ...(bgp.sessions.checkHung?.() ? ['the BGP thread hangs'] : []),
+    ],
     routes: speakerRoutes({ ...mainThread, ...threads, node: deps.options.node, notReady }),
     traceSources: toTraceSources(mainThread),
     done: Promise.race([shutdown(), failure]).finally(() => running.abort()),

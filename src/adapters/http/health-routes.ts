@@ -2,13 +2,12 @@
 import { textResponse } from './http-server.ts'
 import type { Routes } from './http-server.ts'
 
-/** `notReady` returns one line per missing condition; none: ready. */
-export function healthRoutes(notReady: () => readonly string[]): Routes {
-  return {
-    '/healthz': () => textResponse(200, 'ok'),
-    '/readyz': () => {
-      const missing = notReady()
-      return missing.length > 0 ? textResponse(503, missing.join('\n')) : textResponse(200, 'ok')
-    },
-  }
+/** Returns one line for each problem. */
+type Check = () => readonly string[]
+
+export function healthRoutes(notReady: Check, notAlive: Check = () => []): Routes {
+  return { '/healthz': () => respond(notAlive()), '/readyz': () => respond(notReady()) }
 }
+
+const respond = (problems: readonly string[]) =>
+  problems.length > 0 ? textResponse(503, problems.join('\n')) : textResponse(200, 'ok')

@@ -24,6 +24,8 @@ export interface BgpBackend {
   /** Returns why the speaker should not count as ready. A peer that is down does not matter for long. */
   notReady(): readonly string[]
   fetchView(): Promise<SessionReports>
+  /** As that of ThreadQuery. Absent if the sessions need no thread. */
+  checkHung?(): boolean
   /** Called when the speaker stops. `isReplaced`: returns true if another one starts on this node. */
   stop(timeoutMs: number, isReplaced: () => Promise<boolean>): Promise<void>
 }

@@ -79,6 +79,10 @@ export class BgpSessions implements BgpBackend {
     return { isRunning, sessions: view?.answer }
   }
 
+  checkHung(): boolean {
+    return this.#thread !== undefined && this.#view.checkHung()
+  }
+
   /**
    * Withdraws all routes, then closes the sessions. If `isReplaced` returns true, peers with graceful restart keep the
    * routes for the next speaker.

@@ -16,6 +16,7 @@ const START_SPREAD_MS = 3000
 
 export interface Program {
   notReady(): readonly string[]
+  notAlive?(): readonly string[]
   readonly done: Promise<void>
 }
 
@@ -61,6 +62,11 @@ export class Replica {
 
   get pod(): string {
     return `${this.#deps.component}-${this.node.name}-${this.#generation}`
+  }
+
+  /** Returns the problems that the liveness probe finds. */
+  probeLiveness(): readonly string[] {
+    return this.#container?.program.notAlive?.() ?? []
   }
 
   /** The program runs, is ready, and has got no SIGTERM. */
