@@ -2567,6 +2567,7 @@ spec:
             - --no-opt
             - --invocation-count-for-maglev=4000
             - --no-node-snapshot
+            - --no-minor-gc-task
             - --expose-gc
             - /app/speaker.js
           args:

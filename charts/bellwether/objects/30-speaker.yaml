@@ -39,6 +39,7 @@ spec:
           # The heap grows by 20 % between two garbage collections, by default several times. V8 optimizes functions later,
           # and never with its slower compiler, which needs 10 MiB and rarely wins back its own time.
           # The startup snapshot of Node.js contains modules that are never used.
+          # The packet thread never returns to its event loop, so tasks of the garbage collector would pile up there.
           command:
             - node
             - --max-semi-space-size=1
@@ -46,6 +47,7 @@ spec:
             - --no-opt
             - --invocation-count-for-maglev=4000
             - --no-node-snapshot
+            - --no-minor-gc-task
             - --expose-gc
             - /app/speaker.js
           args: [--log-level=info]

@@ -96,7 +96,9 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   page: { files: ['test/cluster/page/*.test.ts'] },
   netns: {
-    files: ['test/kernel/netns/!(gossip-flood|packet-load|bfd-load|frr-k8s|bgp-vrf).test.ts'],
+    files: [
+      'test/kernel/netns/!(gossip-flood|packet-load|packet-memory|bfd-load|frr-k8s|bgp-vrf).test.ts',
+    ],
     prepare: labPackages,
     isLight: true,
   },
@@ -112,7 +114,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   /** Each keeps all processors busy: other tests beside it would fail. */
   floods: {
     files: [
-      'test/kernel/netns/{gossip-flood,packet-load,bfd-load}.test.ts',
+      'test/kernel/netns/{gossip-flood,packet-load,packet-memory,bfd-load}.test.ts',
       'test/cluster/e2e/{port-floods,trace-flood}.test.ts',
     ],
     prepare: () => labPackages().then(labImages),
