@@ -2087,6 +2087,22 @@ spec:
                         type: string
                     required:
                       - ip
+                interfaceAddresses:
+                  description: Addresses on the announcing interfaces that the Node object does not list, at most 64.
+                    They count as addresses of the node. Bellwether extension.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      ip:
+                        type: string
+                        description: The address.
+                      interface:
+                        type: string
+                        description: Name of the interface.
+                    required:
+                      - ip
+                      - interface
                 prefixes:
                   description: IPv6 prefixes of the interfaces that annotations bellwether.io/prefix-from name.
                     Bellwether extension.

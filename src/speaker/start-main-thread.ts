@@ -18,6 +18,7 @@ import { startDiagnosis } from './start/start-diagnosis.ts'
 import { startServingChecks } from './start/start-serving-checks.ts'
 import { ReportedOwners } from './kubernetes/reported-owners.ts'
 import { startInService } from './start/start-in-service.ts'
+import { startInterfaceAddresses } from './start/start-interface-addresses.ts'
 import { startNodeChecks } from './start/start-node-checks.ts'
 import { startPathChecks } from './start/start-path-checks.ts'
 import { startReconciler } from './start/start-reconciler.ts'
@@ -65,6 +66,7 @@ export function startMainThread(deps: MainThreadDeps) {
     routed: bgp.reporter,
   })
   startNodeChecks(deps, context)
+  startInterfaceAddresses(deps, context)
   startInService(deps, context, reconciler, reports.statusWriter)
   startDeadNodeReports(deps, changes, state)
   startStallEvents(deps, context, dataPath.forwardingClient !== undefined)

@@ -67,6 +67,7 @@ const EXTENSIONS = [
   'bgpSessions',
   'networkProblems',
   'usedAddresses',
+  'interfaceAddresses',
   'refusedPorts',
   'prefixes',
   'serviceWarnings',

@@ -9,8 +9,8 @@ import { parseConfigurationState } from '../../core/cluster-objects/objects.ts'
 import type { ConfigurationState } from '../../core/cluster-objects/objects.ts'
 import { canCombinePools } from '../../core/config/crd/configuration-state.ts'
 import type { NodePrefix } from '../../core/ipam/pool-prefix.ts'
-import { usedRanges } from '../../core/ipam/special-addresses.ts'
-import type { UnusableRange } from '../../core/ipam/special-addresses.ts'
+import { usedRanges, usesOfInterfaces } from '../../core/ipam/special-addresses.ts'
+import type { AddressUse, UnusableRange } from '../../core/ipam/special-addresses.ts'
 import { memoize } from '../../core/memoize.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
@@ -27,6 +27,7 @@ const LIST_TIMEOUT_MS = 3000
 
 /** Each change of a pod or a state reads the states of all nodes. */
 const parseState = memoize((object: KubeObject) => parseConfigurationState(object))
+const parseUses = memoize((state: ConfigurationState) => usesOfInterfaces(state))
 
 export class Speakers {
   readonly #states: Store
@@ -88,6 +89,12 @@ export class Speakers {
     return usedRanges([...this.#formerStates, ...this.#findStates('usedAddresses')])
   }
 
+  get interfaceAddresses(): readonly AddressUse[] {
+    return [...this.#formerStates, ...this.#findStates('interfaceAddresses')].flatMap((it) =>
+      parseUses(it),
+    )
+  }
+
   /** Sorted by node. */
   get prefixes(): readonly NodePrefix[] {
     // Only ready speakers count: the node of another one may be dead.
@@ -108,7 +115,7 @@ export class Speakers {
   /** The state is deleted with the pod of its speaker, but the hosts that it has found are still there. */
   #keepReport(object: KubeObject, onExpired: () => void): void {
     const state = parseConfigurationState(object)
-    if (!state?.usedAddresses.length) return
+    if (!state || state.usedAddresses.length + state.interfaceAddresses.length === 0) return
     this.#formerStates.add(state)
     this.#clock.after(REPLACEMENT_MS, () => {
       this.#formerStates.delete(state)

@@ -23,6 +23,7 @@ export class ClusterAddresses {
   readonly #services = new Map<string, readonly AddressUse[]>()
   readonly #serviceCidrs = new Map<string, readonly UnusableRange[]>()
   #usedAddresses: readonly UnusableRange[] = []
+  #interfaceAddresses: readonly AddressUse[] = []
   /** Addresses that the allocator got last, as text. */
   #applied = ''
 
@@ -44,6 +45,13 @@ export class ClusterAddresses {
     return true
   }
 
+  /** Takes the further addresses that speakers find on their nodes. Returns whether they have changed. */
+  setInterfaceAddresses(uses: readonly AddressUse[]): boolean {
+    if (isDeepStrictEqual(uses, this.#interfaceAddresses)) return false
+    this.#interfaceAddresses = uses
+    return true
+  }
+
   deleteService(key: string): void {
     this.#services.delete(key)
   }
@@ -54,7 +62,11 @@ export class ClusterAddresses {
    */
   apply(allocator: Allocator): readonly Ip[] {
     // Most load balancers and nodes have addresses that are in no pool.
-    const all = [...this.#nodes.values(), ...this.#services.values()].flat()
+    const all = [
+      ...this.#nodes.values(),
+      this.#interfaceAddresses,
+      ...this.#services.values(),
+    ].flat()
     const uses = all.filter(({ ip }) => allocator.isInPool(ip))
     const cidrs = [...[...this.#serviceCidrs.values()].flat(), ...this.#usedAddresses]
     const texts = uses.map(

@@ -172,11 +172,12 @@ export class Reconciler {
 
   /** During an upgrade, speakers of earlier releases run, too. */
   #onSpeakerChange(): void {
-    const { combinesPools, usedAddresses, prefixes } = this.#speakers
+    const { combinesPools, usedAddresses, interfaceAddresses, prefixes } = this.#speakers
     const hasPrefixes = this.#pools.prefixes.setNodes(prefixes, this.#time.now())
     const isChanged = this.#clusterAddresses.setUsedAddresses(usedAddresses)
+    const hasNodeChanged = this.#clusterAddresses.setInterfaceAddresses(interfaceAddresses)
     if (combinesPools !== this.#allocator.combinesPools || isChanged) this.#allDirty = true
-    else if (!hasPrefixes && this.#restored) return
+    else if (!hasPrefixes && !hasNodeChanged && this.#restored) return
     this.#allocator.combinesPools = combinesPools
     if (this.#informers.synced) this.#reconcile()
   }

@@ -163,6 +163,7 @@ export function parseConfigurationState(object: unknown) {
     errorSummary: errors.length > 0 ? errors.join('\n') : (status.errorSummary ?? ''),
     bgpSessions: status.bgpSessions ?? [],
     networkProblems: status.networkProblems ?? [],
+    interfaceAddresses: status.interfaceAddresses ?? [],
     usedAddresses: status.usedAddresses ?? [],
     refusedPorts: status.refusedPorts ?? [],
     prefixes: status.prefixes ?? [],

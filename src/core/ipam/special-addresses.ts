@@ -6,9 +6,9 @@
  *   binds the address on all nodes, which then cannot reach its node any more.
  */
 import { compareText } from '../compare.ts'
-import type { UsedAddress } from '../config/crd/configuration-state.ts'
+import type { InterfaceAddress, UsedAddress } from '../config/crd/configuration-state.ts'
 import type { Node, Service } from '../config/model.ts'
-import { compareIp, formatIp, sameIp } from '../net/ip.ts'
+import { compareIp, formatIp, parseIps, sameIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import { isSubnetRouterAnycast, parseRange, rangeContains, rangesOverlap } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
@@ -95,6 +95,16 @@ export interface AddressUse {
 /** Returns the uses of a node's addresses. */
 export const usesOfNode = ({ name, addresses }: Node): readonly AddressUse[] =>
   addresses.map((ip) => ({ ip, description: `the address of node ${name}`, by: 'node' }))
+
+/** Returns the uses of the addresses that a program such as kube-vip or keepalived has put on a node. */
+export const usesOfInterfaces = (state: {
+  readonly node: string
+  readonly interfaceAddresses: readonly InterfaceAddress[]
+}): readonly AddressUse[] =>
+  state.interfaceAddresses.flatMap((it) => {
+    const description = `an address of node ${state.node}, on interface ${it.interface}`
+    return parseIps([it.ip]).map((ip) => ({ ip, description, by: 'node' as const }))
+  })
 
 /**
  * Returns the uses of external IPs, and of the addresses in the status if another load balancer serves the

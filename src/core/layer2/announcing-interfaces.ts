@@ -65,7 +65,10 @@ export function networksOf(
   )
   const networks = addresses
     .filter((it) => families.get(it.index)?.[it.ip.family] === true && isAddressUsable(it))
-    .map(({ ip, prefixLength: length }) => {
+    .map(({ ip, prefixLength, flags }) => {
+      // The primary address gives the subnet. A secondary one, as from keepalived, is a network of its own, so that it stays on this node.
+      const isSecondary = ip.family === 4 && (flags & IFA_F.temporary) !== 0
+      const length = isSecondary ? ADDRESS_BITS[4] : prefixLength
       const network = { prefix: networkOf(ip, length), length }
       return [formatPrefix(network), network] as const
     })

@@ -20,7 +20,8 @@
  */
 
 /**
- * `nodeGone`: the speaker and the kernel stopped answering together: power, cable, kernel panic.
+ * `nodeGone`: the speaker and the kernel stopped answering together: power, cable, kernel panic. This published name says nothing about
+ * the state: the node can still be only silent.
  * `shutdown`: the speaker left or stopped first, and the kernel later: a reboot without a drain.
  */
 export const NODE_FAILURE_CAUSES = ['nodeGone', 'shutdown'] as const

@@ -5,6 +5,7 @@ export const SERVING_PROBLEMS = {
   apiServer: 'its speaker has lost the API server',
   notForwarded: 'kube-proxy has no rules for the address, or does not reach its pods',
   otherNetwork: 'not in the network of the address',
+  onOtherNode: 'another node has the address on an interface',
 } as const
 
 export type ServingProblem = keyof typeof SERVING_PROBLEMS

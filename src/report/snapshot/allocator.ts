@@ -13,6 +13,7 @@ import { inRestoreOrder, restoreAllocation } from '../../core/ipam/restore.ts'
 import {
   SpecialAddresses,
   usedRanges,
+  usesOfInterfaces,
   usesOfNode,
   usesOfService,
 } from '../../core/ipam/special-addresses.ts'
@@ -41,8 +42,9 @@ export function rebuildAllocator(snapshot: Snapshot): Allocator {
   const uses = services.flatMap((service) =>
     usesOfService(service, isServedByOther(allocator, service, isManaged(snapshot, service))),
   )
+  const ofNodes = [...nodes.flatMap(usesOfNode), ...configurationStates.flatMap(usesOfInterfaces)]
   const used = usedRanges(configurationStates)
-  allocator.setSpecial(new SpecialAddresses([...nodes.flatMap(usesOfNode), ...uses], used))
+  allocator.setSpecial(new SpecialAddresses([...ofNodes, ...uses], used))
   return allocator
 }
 

@@ -4,6 +4,7 @@ import type { CandidateChanges } from '../../core/election/choice/candidate-inde
 import { ALL_INTERFACES, InterfaceStateTracker } from '../../core/layer2/interface-states.ts'
 import type { InterfaceState } from '../../core/layer2/interface-states.ts'
 import type { NodeState } from '../../core/memberlist/node-metadata.ts'
+import { ADDRESS_BITS } from '../../core/net/ip.ts'
 import { formatPrefix } from '../../core/wire/bgp/prefix.ts'
 import type { IpPrefix } from '../../core/wire/bgp/prefix.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -92,16 +93,18 @@ export class NodeStatePublisher {
     this.#tracker.update(names, usable, this.#options.clock.now())
     const { current, nextDeadline } = this.#tracker
     this.#timer.set(nextDeadline)
-    // While all interfaces are in hold-down, their networks need no hold-down of their own.
+    // While all interfaces are in hold-down, their networks need no hold-down of their own. Nor does a single address that
+    // is back: the kernel answers for it at once.
     const isInHoldDown = current.get(ALL_INTERFACES) === 'holdDown'
-    const isPublished = (state: InterfaceState | undefined) =>
-      state === undefined || (isInHoldDown && state === 'holdDown')
+    const isPublished = ({ prefix, length }: IpPrefix, state: InterfaceState | undefined) =>
+      state === undefined ||
+      (state === 'holdDown' && (isInHoldDown || length === ADDRESS_BITS[prefix.family]))
     this.#publish({
       interfaceStates: new Map([...current].filter(([name]) => !this.#networks.has(name))),
       servingState: {
         problem,
         networks: [...this.#networks].flatMap(([key, it]) =>
-          isPublished(current.get(key)) ? it : [],
+          isPublished(it, current.get(key)) ? it : [],
         ),
         unforwarded,
       },

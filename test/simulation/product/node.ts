@@ -2,7 +2,7 @@
 import type { Host } from '../../../src/adapters/host.ts'
 import type { ReceivedFrame } from '../../../src/adapters/sockets/af-packet.ts'
 import { networkOf, formatIp } from '../../../src/core/net/ip.ts'
-import { IFF, LinkTable } from '../../../src/core/net/links.ts'
+import { IFA_F, IFF, LinkTable } from '../../../src/core/net/links.ts'
 import type { LinkAddress } from '../../../src/core/net/links.ts'
 import { formatMac } from '../../../src/core/net/mac.ts'
 import type { Mac } from '../../../src/core/net/mac.ts'
@@ -64,6 +64,8 @@ export class Node implements Port {
   readonly #deps: NodeDeps
   readonly #number: number
   #global: LinkAddress | undefined
+  /** Addresses that another program has put on the interface. */
+  readonly #added = new Set<string>()
   readonly #links = new LinkTable()
   /** Number of faults that keep the node from the segment. */
   #cuts = 0
@@ -132,7 +134,7 @@ export class Node implements Port {
   }
 
   receive(frame: Frame): void {
-    this.#deps.segment.answer(this, this.addresses, frame)
+    this.#deps.segment.answer(this, [...this.addresses, ...this.#added], frame)
     this.#onFrame?.(frame)
   }
 
@@ -228,11 +230,25 @@ export class Node implements Port {
       openSynSocket: () => undefined,
       uptimeS: () => (process.now() - this.bootedAt) / 1000,
       listInterfaceAddresses: () =>
-        this.addresses.map(ip).map((address) => {
+        [...this.addresses, ...this.#added].map(ip).map((address) => {
           const { family, value: first } = networkOf(address, PREFIX_LENGTH[address.family])
           const last = first + (family === 4 ? 255n : 2n ** 64n - 1n)
           return { name: INTERFACE.name, address, subnet: { family, first, last } }
         }),
+    }
+  }
+
+  /** Adds an IPv4 address, as kube-vip does. Returns a function that removes it. */
+  addAddress(text: string, prefixLength: 24 | 32): () => void {
+    const flags = prefixLength === 24 ? IFA_F.temporary : 0
+    const address = { index: INTERFACE.index, ip: ip(text), prefixLength, flags }
+    this.#added.add(text)
+    this.#links.apply({ kind: 'address', address })
+    this.#onLinks?.()
+    return () => {
+      this.#added.delete(text)
+      this.#links.apply({ kind: 'addressDeleted', address })
+      this.#onLinks?.()
     }
   }
 

@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BUCKETS } from '../../../src/core/data-path/buckets.ts'
-import { NODES, SERVICES } from '../../../src/ports/resources.ts'
+import { EVENTS, NODES, SERVICES } from '../../../src/ports/resources.ts'
 import { SETTLE_MS } from './home-cluster.ts'
 import type { Node } from './node.ts'
 import { addressesOf } from './observation.ts'
 import { CLIENT_BUCKETS, PacketWays } from './packet-ways.ts'
 import { perform } from './perform.ts'
+import { runReports } from './reports.ts'
 import type { ServiceOptions } from './steps.ts'
 import { withSimulatedTime } from './time.ts'
 import { UdpFlows } from './udp-flows.ts'
@@ -131,4 +132,57 @@ test('a flapping node gets its share of an all-nodes address back only when it i
     }
     await clock.advance(SETTLE_MS)
     assert.equal(hasShare(), true)
+  }))
+
+test('no Service gets an address that kube-vip has put on a node, also while it moves', () =>
+  withService(3, {}, async ({ world, ip, other }) => {
+    const { clock } = world
+    const create = async (name: string, options: ServiceOptions = {}) => {
+      await perform(world, { do: 'apply', name, pods: ['w1'], options })
+      await clock.advance(3000)
+      const ips = addressesOf(world.objects(SERVICES).get(name))
+      assert.equal(ips.length, 1)
+      return ips[0]
+    }
+    const next = ip.replace(/\d+$/, (it) => `${Number(it) + 1}`)
+    const remove = other.addAddress(next, 32)
+    await clock.advance(1000)
+    assert.notEqual(await create('red/b'), next)
+    remove()
+    await clock.advance(15_000)
+    assert.notEqual(await create('red/c'), next)
+    assert.equal(await create('blue/a', { ip: next }), next)
+    assert.match(
+      JSON.stringify([...world.objects(EVENTS).values()]),
+      new RegExp(`${next} is an address of node ${other.name}, on interface eth0`),
+    )
+  }))
+
+for (const length of [32, 24] as const) {
+  test(`a Service keeps an address that a node gets as /${length}, and its owner follows that address`, () =>
+    withService(3, {}, async ({ world, ways, ip, owner, other }) => {
+      for (const holder of [other, owner, other]) {
+        const remove = holder.addAddress(ip, length)
+        await world.clock.advance(3000)
+        assert.equal(ways.findOwner(ip)?.name, holder.name)
+        remove()
+      }
+      assert.deepEqual(addressesOf(world.objects(SERVICES).get('red/a')), [ip])
+      assert.match(
+        JSON.stringify(await runReports(world)),
+        /is an address of node w\d, on interface eth0/,
+      )
+    }))
+}
+
+test('the liveness probe fails for a thread that hangs, but not for one that answers 20 s late', () =>
+  withService(3, {}, async ({ world: { clock, speakers } }) => {
+    const speaker = speakers[0] ?? assert.fail()
+    const results = []
+    for (const pauseMs of [20_000, 20_000, 50_000, 0, 0]) {
+      if (pauseMs > 0) speaker.pause(pauseMs, true)
+      results.push(speaker.probeLiveness().join())
+      await clock.advance(30_000)
+    }
+    assert.deepEqual(results, ['', '', '', 'the gossip thread hangs', ''])
   }))

@@ -66,6 +66,13 @@ const usedAddress = z.object({
   mac: text('MAC address of the host that uses it. Absent for a default gateway of the node.'),
 })
 
+const interfaceAddress = z.object({
+  ip: z.string().describe('The address.'),
+  interface: z.string().describe('Name of the interface.'),
+})
+
+export type InterfaceAddress = z.infer<typeof interfaceAddress>
+
 const prefix = z.object({
   interface: z.string().describe('Name of the interface.'),
   prefix: z.string().describe('Its newest global prefix, for example 2001:db8:1:2::/64.'),
@@ -110,6 +117,10 @@ export const configurationStateStatus = z.object({
   usedAddresses: optionalList(
     'Addresses of pools that something outside the cluster used before a Service: no Service gets them. Bellwether extension.',
     usedAddress,
+  ),
+  interfaceAddresses: optionalList(
+    'Addresses on the announcing interfaces that the Node object does not list, at most 64. They count as addresses of the node. Bellwether extension.',
+    interfaceAddress,
   ),
   prefixes: optionalList(
     'IPv6 prefixes of the interfaces that annotations bellwether.io/prefix-from name. Bellwether extension.',

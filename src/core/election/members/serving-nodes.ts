@@ -69,13 +69,25 @@ export class ServingNodes {
     if (problem) return problem
     if (this.#unforwarded.get(ip)?.has(node)) return 'notForwarded'
     if (this.#byNetwork.size === 0) return undefined
-    const near = this.#findNear(ip, candidates)
+    const parsed = parseIp(ip)
+    if (!parsed) return undefined
+    const holders = this.#findHolders(parsed)
+    if (holders && isAnyIn(holders, candidates))
+      return holders.has(node) ? undefined : 'onOtherNode'
+    const near = this.#findNear(parsed, candidates)
     return near && !near.has(node) ? 'otherNetwork' : undefined
   }
 
-  #findNear(ip: string, candidates: { includes(node: string): boolean }): Nodes | undefined {
-    const parsed = parseIp(ip)
-    if (!parsed) return undefined
+  /**
+   * Returns the nodes that have the address itself, as from kube-vip, and forward it. Any other owner would draw the clients of that
+   * program away. Earlier releases lack this rule, but it needs no flag: the kernel of a holder answers whatever the speakers elect.
+   */
+  #findHolders(ip: Ip): Nodes | undefined {
+    const holders = this.#byNetwork.get(networkKey(ip, ADDRESS_BITS[ip.family]))
+    return holders?.difference(this.#unforwarded.get(formatIp(ip)) ?? new Set())
+  }
+
+  #findNear(parsed: Ip, candidates: { includes(node: string): boolean }): Nodes | undefined {
     const connected = [...this.#prefixLengths[parsed.family]].flatMap(
       (length) => this.#byNetwork.get(networkKey(parsed, length)) ?? [],
     )
