@@ -203,5 +203,16 @@ export function findFaults(history: History): Cause[] {
     until,
     nodes: [node],
   }))
-  return [start, ...groups.flat(), ...several, ...findUnconfirmed(groups.flat()), ...apiLosses]
+  // Lost announcements add to the cost of a fault, but do not make it `several`.
+  const lostArp = history.steps.flatMap(({ step, at, until }): Cause[] =>
+    step.do === 'loseArp' ? [{ kind: 'lostArp', at, until }] : [],
+  )
+  return [
+    start,
+    ...groups.flat(),
+    ...lostArp,
+    ...several,
+    ...findUnconfirmed(groups.flat()),
+    ...apiLosses,
+  ]
 }

@@ -75,6 +75,11 @@ const ROWS = {
     moves: 6,
     breaks: 'opened meanwhile',
   },
+  lostArp: {
+    event: 'the announcements of a failover are lost',
+    outage: lasting(1200),
+    wrongOwner: lasting(1200),
+  },
   speakerKilled: {
     event: 'a speaker is killed',
     silence: 500,

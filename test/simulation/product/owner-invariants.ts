@@ -79,6 +79,11 @@ export const OWNER_INVARIANTS = {
         causes.some(
           (it) => it.kind === 'lateChange' && overlaps(it, { at, until: at }, RETRANSMIT_MS),
         )
+      // The switch may have dropped one refresh.
+      const findMaxGap = (at: number, until: number) =>
+        causes.some((it) => it.kind === 'lostArp' && overlaps(it, { at, until }))
+          ? 2 * REFRESH_MS
+          : REFRESH_MS
       for (const node of evidence.now.nodes) {
         const times = history.announcements
           .filter((it) => it.ip === ip && it.node === node)
@@ -112,7 +117,7 @@ export const OWNER_INVARIANTS = {
           if (isTakeover && end > at + REPEAT_MS && !mayBeReleasing(at + REPEAT_MS) && !awaitsStart)
             yield (later[0] ?? end) > at + REPEAT_MS && `${ip} at ${seconds(at)}: only once`
           for (const [last, next] of pairsOf([at, ...later, end]))
-            if (next - last > REFRESH_MS && !mayBeReleasing(last + REFRESH_MS))
+            if (next - last > findMaxGap(last, next) && !mayBeReleasing(last + REFRESH_MS))
               yield `${ip} at ${seconds(last)}: no refresh`
         }
       }

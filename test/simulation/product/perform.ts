@@ -101,6 +101,11 @@ async function performSimulated(world: World, step: SimulatedStep): Promise<void
       await delay(clock, step.ms)
       segment.loss = 0
       return
+    case 'loseArp':
+      segment.losesAnnouncements = true
+      await delay(clock, step.ms)
+      segment.losesAnnouncements = false
+      return
     case 'loseRules':
       if (!node) return
       node.proxy = 'has no rules'

@@ -3,9 +3,10 @@
  * often each invariant has judged something: a long search fails if one never has. Prints the sums of harm.ts, for which each case
  * runs to its end.
  *
- *   node test/simulation/product/search.ts [--seed FIRST] [--count 200] [--keep-going] [--journal]
+ *   node test/simulation/product/search.ts [--seed FIRST] [--count 200] [--keep-going] [--journal] [--no-lost-arp]
  *
  * `--keep-going`: lists all seeds that fail, and shrinks none. `--journal`: prints what the programs did in the shrunk case.
+ * `--no-lost-arp`: appends no failovers with lost announcements.
  */
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
@@ -17,7 +18,7 @@ import { findOpenCase } from './open-cases.ts'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
 import { describeFailure, shrink } from './shrink.ts'
-import { drawCase } from './workload.ts'
+import { addLostArp, drawCase } from './workload.ts'
 
 /** A long search may be stopped before its end. */
 const PROGRESS_SEEDS = 100
@@ -29,6 +30,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: `${randomInt(2 ** 30)}` },
     count: { type: 'string', default: '200' },
     'keep-going': { type: 'boolean' },
+    'no-lost-arp': { type: 'boolean' },
     journal: { type: 'boolean' },
   },
 })
@@ -64,7 +66,7 @@ function printTotal(): void {
 console.log(`first seed: ${first}`)
 for (let seed = first; seed < first + Number(values.count); seed++) {
   if (total.seeds > 0 && total.seeds % PROGRESS_SEEDS === 0) printTotal()
-  const testCase = drawCase(seed)
+  const testCase = values['no-lost-arp'] ? drawCase(seed) : addLostArp(drawCase(seed))
   const before = process.cpuUsage()
   const violations: Violation[] = []
   let last: TimedEvidence | undefined

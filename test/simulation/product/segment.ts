@@ -52,6 +52,7 @@ interface AnnouncementInFlight {
 export class Segment {
   /** Share of the gossip datagrams that are lost. */
   loss = 0
+  losesAnnouncements = false
   /** The firewalls of the nodes drop host probes by TCP. */
   dropsTcpProbes = false
   readonly counters = new PortCounters()
@@ -132,6 +133,7 @@ export class Segment {
     const { destination } = frame
     const receivers = destination ? [this.#ports.get(destination)] : this.#ports.values()
     const isAnnouncement = !destination && frame.claims === frame.targetIp
+    if (isAnnouncement && this.losesAnnouncements) return
     for (const to of receivers) {
       if (!to || to === from) continue
       if (to.isTap) {

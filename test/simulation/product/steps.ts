@@ -202,6 +202,8 @@ export type SimulatedStep =
   | { readonly do: 'setClock'; readonly node: string; readonly offsetMs: number }
   /** A part of the gossip datagrams. */
   | { readonly do: 'loseDatagrams'; readonly ms: number }
+  /** The switch drops all gratuitous ARP and unsolicited advertisements. */
+  | { readonly do: 'loseArp'; readonly ms: number }
   /** kube-proxy has no rules on this node. */
   | { readonly do: 'loseRules'; readonly node: string; readonly ms: number }
   /** As `scale`, but the former pods serve for some seconds while they terminate. */
@@ -220,6 +222,7 @@ const SIMULATED_STEPS: readonly Step['do'][] = [
   'expireWatches',
   'setClock',
   'loseDatagrams',
+  'loseArp',
   'loseRules',
   'rollOut',
   'removeHosts',

@@ -244,3 +244,24 @@ export function drawCase(seed: number): Case {
   const valid = electsAsMetalLb ? withoutPartlyShared(steps).map(withoutApiLoss) : steps
   return { seed, nodes: nodeCount, ...settings, steps: valid }
 }
+
+/**
+ * Appends two failovers whose first announcements are lost to some cases of three nodes. The second one leaves a single node. The
+ * earlier steps stay as they are.
+ */
+export function addLostArp(testCase: Case): Case {
+  const { seed, nodes, detection, steps } = testCase
+  const dice = new Dice(~seed)
+  const isSteady = !detection && !steps.some((it) => 'detection' in it)
+  if (nodes !== 3 || !isSteady || !dice.chance(0.2)) return testCase
+  const lose = (): Step[] => [{ do: 'check' }, { do: 'loseArp', ms: dice.pick([1200, 2500]) }]
+  const failovers: Step[] = [
+    { do: 'check' },
+    { do: 'repair' },
+    ...lose(),
+    { do: 'fail', node: 'w3', part: 'power' },
+    ...lose(),
+    { do: 'reboot', node: dice.pick(['w1', 'w2']), ms: 20_000 },
+  ]
+  return { ...testCase, steps: [...steps, ...failovers] }
+}
