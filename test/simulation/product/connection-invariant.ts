@@ -1,6 +1,8 @@
 /** Holds open connections to the table of costs.ts. */
 import { MAX_PREVIOUS } from '../../../src/core/data-path/owner-history.ts'
+import { GONE_MS } from '../../../src/core/node-failure/dead-nodes.ts'
 import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isDown } from './causes.ts'
+import { LOOK_MS } from './clients.ts'
 import {
   LONGER_AFTERMATH_MS,
   RETURN_MS,
@@ -117,6 +119,12 @@ export const CONNECTION_INVARIANT = {
           yield `${what} is reset by ${by} at ${seconds(at)}, after ${kindsOf(causes)}`
           continue
         }
+        // The connection of a dead node waits until that is gone, also if a move interrupts the wait.
+        const endsWhenGone = breaking.some(
+          (it) =>
+            concerns(it, node) && it.at <= at && interruption.until <= it.at + GONE_MS + LOOK_MS,
+        )
+        if (endsWhenGone) continue
         // A connection that no node knows waits for each silent one.
         const awaited = timeline.causes.filter(
           (it) =>

@@ -1,6 +1,7 @@
 /** How many frames a node may send unsolicited (docs/platforms.md#for-the-network-team). */
 import { BUDGET_WINDOW_MS } from '../../../src/core/layer2/frame-budget.ts'
 import { countPerSecond } from '../../fakes/frame-rate.ts'
+import { REACTION_MS, electsAsMetalLb } from './causes.ts'
 import type { Cause } from './causes.ts'
 import { isIn, seconds, valuesIn } from './history.ts'
 import type { History, TimedInvariant } from './history.ts'
@@ -38,6 +39,18 @@ export const findFullPorts = ({ announcements, frames }: History, ip: string): C
     return hasWaited ? { kind: 'portFull', at: window.at, until: at, nodes: [node] } : []
   })
 
+/** Returns a remark if the node, with `memberlist`, has just returned, and has missed the deletion of a Service (open-cases.ts). */
+function describeReturn(history: History, node: string, at: number): string {
+  const isOutdated = history.steps.some(
+    ({ step, ...cut }) =>
+      step.do === 'cut' &&
+      step.node === node &&
+      isIn({ at: cut.until, until: cut.until + REACTION_MS }, { at }) &&
+      history.steps.some((it) => it.step.do === 'delete' && isIn(cut, it)),
+  )
+  return isOutdated && electsAsMetalLb(history, at) ? ', with memberlist and outdated Services' : ''
+}
+
 export const FRAME_INVARIANT = {
   *'no port sends more ARP and neighbor discovery than a switch allows'({ history, round }) {
     const { announceRate = Infinity, dropsTcpProbes } = history.installation
@@ -54,7 +67,11 @@ export const FRAME_INVARIANT = {
         return count > least && count > PER_ADDRESS * countAddresses(history, node, frame.at)
       }
       const index = frames.findIndex(isTooMuch)
-      yield index >= 0 && `${node}: ${counts[index]} frames at ${seconds(frames[index]?.at ?? 0)}`
+      const at = frames[index]?.at ?? 0
+      yield (
+        index >= 0 &&
+        `${node}: ${counts[index]} frames at ${seconds(at)}${describeReturn(history, node, at)}`
+      )
     }
   },
 } satisfies Record<string, TimedInvariant>

@@ -23,8 +23,8 @@ import { timelinesOf } from './timeline.ts'
 const FILTER_MS = 2500
 /** From its return until they do not; without a speaker, the elements expire. */
 const UNFILTER_MS = 25_000
-/** For a refutation, and two writes of the filter. */
-const REFUTE_MS = 200
+/** A suspicion and its refutation each wait up to 200 ms for a round of gossip. Two writes of the filter follow. */
+const REFUTE_MS = 500
 /** A move waits 2 s for new endpoints, and the switch of buckets takes 1 s. The rest is for the watch and the next sample. */
 const FOLLOW_MS = 3200
 /** After a fault, a node gets its share back when its hold-down has ended, and it has passed the network test. */

@@ -5,8 +5,14 @@ import { ALL_INVARIANTS, findViolations } from './invariants.ts'
 import { OPEN_CASES, findOpenCase } from './open-cases.ts'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
+import { drawCase } from './workload.ts'
 
-const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {}
+const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
+  'with memberlist, a node that returns with outdated Services sends too many frames':
+    drawCase(240_000_203),
+  'an address whose pool is deleted in a rollout stays with the terminating pod':
+    drawCase(240_000_443),
+}
 
 test('open: each known fault has a case', () => {
   assert.deepEqual(Object.keys(CASES), Object.keys(OPEN_CASES))

@@ -4,7 +4,16 @@
  */
 import type { ALL_INVARIANTS, Violation } from './invariants.ts'
 
-export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]> = {}
+export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]> = {
+  'with memberlist, a node that returns with outdated Services sends too many frames': [
+    'no port sends more ARP and neighbor discovery than a switch allows',
+    /with memberlist and outdated Services$/,
+  ],
+  'an address whose pool is deleted in a rollout stays with the terminating pod': [
+    'an address leaves terminating pods before they end',
+    /without a pool$/,
+  ],
+}
 
 export const findOpenCase = ({ invariant, text }: Violation): string | undefined =>
   Object.entries(OPEN_CASES).find(([, it]) => it[0] === invariant && it[1].test(text))?.[0]
