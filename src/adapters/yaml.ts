@@ -1,6 +1,6 @@
 /** Parses YAML and JSON as kubectl does: YAML 1.1 with merge keys, several documents, JSON objects one after the other. */
 import { LineCounter, isCollection, isScalar, parseAllDocuments, visit } from 'yaml'
-import type { Document, ScalarTag, Tags } from 'yaml'
+import type { Document, Node, ScalarTag, Tags } from 'yaml'
 import { NOT_UNICODE, decodeText } from '../core/text.ts'
 import { parseYamlNumber } from '../core/yaml-number.ts'
 import { findOffset } from './yaml-path.ts'
@@ -70,7 +70,7 @@ export function parseNotedDocuments(
   return documents.map((document) => {
     const [error] = document.errors
     if (error) throw new Error([error.message.split('\n')[0], ...findCauses(text)].join(' '))
-    rejectUnknownAliases(document, lineAt)
+    rejectWrongAliases(document, lineAt)
     const read = () => document.toJS({ maxAliasCount: MAX_ALIASES }) as unknown
     const content = read()
     const lineOf = (path: string) => lineAt(findOffset(document.contents, path))
@@ -146,6 +146,7 @@ function parseTemplate(text: string): ReturnType<typeof parse> {
         if (!isMap) return undefined
         const map = document.createNode({ [shown]: '' })
         if (node.anchor) map.anchor = node.anchor
+        if (node.range) map.range = node.range
         return map
       },
     })
@@ -209,16 +210,20 @@ function restoreTexts(document: Document): void {
   })
 }
 
-/** An unquoted text such as `*.example.com` is an alias for YAML. */
-function rejectUnknownAliases(document: Document, lineAt: LineAt): void {
-  const anchors = new Set<string>()
+/** An unquoted text such as `*.example.com` is an alias for YAML. An alias within its own anchor would give an endless object. */
+function rejectWrongAliases(document: Document, lineAt: LineAt): void {
+  const anchors = new Map<string, Node>()
   visit(document, {
     Node: (_, node) => {
-      if ('anchor' in node && node.anchor !== undefined) anchors.add(node.anchor)
+      if ('anchor' in node && node.anchor !== undefined) anchors.set(node.anchor, node)
     },
-    Alias: (_, { source, range }) => {
-      if (anchors.has(source)) return
-      throw new Error(`line ${lineAt(range?.[0] ?? 0)}: quote the text that starts with *${source}`)
+    Alias: (_, { source, range }, parents) => {
+      const anchor = anchors.get(source)
+      if (anchor && !parents.includes(anchor)) return
+      const problem = anchor
+        ? 'the anchor contains itself: replace'
+        : 'quote the text that starts with'
+      throw new Error(`line ${lineAt(range?.[0] ?? 0)}: ${problem} *${source}`)
     },
   })
 }

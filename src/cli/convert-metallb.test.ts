@@ -383,3 +383,11 @@ test('cli/convert-metallb: without a configuration, names what may hide it', asy
     /^expected one ConfigMap .*, got 0\n\S+\.yaml: HelmRelease\/ spec\.values: the text is encr/,
   )
 })
+
+test('cli/convert-metallb: refuses an anchor that contains itself', async () => {
+  const file = join(folder, 'cycle.yaml')
+  writeFileSync(file, 'metallb: &a\n  values: *a\n')
+  const { exit, err } = await convert(file)
+  assert.equal(exit, 2)
+  assert.match(err, /line 2: the anchor contains itself/)
+})

@@ -1,31 +1,20 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { runPlugin } from '../run.ts'
+import {
+  ADVERTISEMENT,
+  check as checkOnly,
+  object,
+  service,
+} from '../../../test/fakes/preflight-files.ts'
 import { checkFiles } from './files.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'bellwether-preflight-'))
 after(() => rmSync(root, { recursive: true }))
 
-async function check(files: Readonly<Record<string, string | Buffer>>) {
-  const folder = mkdtempSync(join(root, 'case-'))
-  for (const [name, content] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true })
-    writeFileSync(join(folder, name), content)
-  }
-  let text = ''
-  const write = (part: string) => (text += part.replaceAll(`${folder}/`, ''))
-  const exit = await runPlugin(['preflight', '-f', folder], {
-    writeOutput: write,
-    writeError: write,
-    applyStyle: (_, part) => part,
-    isTerminal: false,
-  })
-  const places = [...text.matchAll(/^(warn|ERROR) +(\S+)/gm)].map((it) => `${it[1]} ${it[2]}`)
-  return { exit, text, places }
-}
+const check: typeof checkOnly = (files) => checkOnly({ ...files, 'l2.yaml': ADVERTISEMENT })
 
 const POOL = `apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
@@ -37,15 +26,6 @@ spec:
     - 10.0.0.0/28
 `
 const WRONG_POOL = `${POOL}    - 10.0.1.0/33\n  autoAsign: false\n`
-const service = (name: string, ip: string) => `---
-apiVersion: v1
-kind: Service
-metadata:
-  name: ${name}
-  annotations:
-    metallb.io/loadBalancerIPs: ${ip}
-spec: { type: LoadBalancer, ports: [{ port: 80 }] }
-`
 
 test('preflight -f: accepts valid objects, and skips other kinds and files', async () => {
   const { exit, text } = await check({
@@ -54,7 +34,7 @@ test('preflight -f: accepts valid objects, and skips other kinds and files', asy
     'template.yaml': 'a: [',
     '.hidden/pool.yaml': WRONG_POOL,
   })
-  assert.deepEqual([exit, text], [0, 'ok     files  2 objects checked\n'])
+  assert.deepEqual([exit, text], [0, 'ok     files  3 objects checked\n'])
 })
 
 test('preflight -f: reports all problems at once, with file and line', async () => {
@@ -97,7 +77,7 @@ test('preflight -f: a file from Windows gives the same result', async () => {
 })
 
 test('preflight -f: fails if there is nothing to check', async () => {
-  assert.equal((await check({ 'a.yaml': 'kind: Pod' })).exit, 2)
+  assert.equal((await checkOnly({ 'a.yaml': 'kind: Pod' })).exit, 2)
 })
 
 test('preflight -f: reports a number in the selector or as the name of a port', async () => {
@@ -106,13 +86,13 @@ test('preflight -f: reports a number in the selector or as the name of a port', 
     'a.yaml': service('web', '10.0.0.1').replace('ports: [{', spec),
   })
   assert.equal(exit, 1)
-  assert.match(text, /spec.selector.version[^]*spec.ports\[0\].name/)
+  assert.match(text, /spec.ports\[0\].name[^]*spec.selector.version/)
 })
 
 test('preflight -f: a broken link is one problem among the others', async () => {
   const folder = mkdtempSync(join(root, 'case-'))
   symlinkSync('absent', join(folder, 'a.yaml'))
-  writeFileSync(join(folder, 'b.yaml'), WRONG_POOL)
+  writeFileSync(join(folder, 'b.yaml'), WRONG_POOL + ADVERTISEMENT)
   const places = (await checkFiles([folder])).map(({ name }) => name.replace(`${folder}/`, ''))
   assert.deepEqual(places, ['files', 'a.yaml:1', 'b.yaml:9', 'b.yaml:10'])
 })
@@ -122,7 +102,7 @@ test('preflight -f: an anchor that contains itself is one problem among the othe
     'a.yaml': `${POOL.replace('spec:', 'spec: &a')}    - *a\n---\n${WRONG_POOL}`,
   })
   assert.deepEqual(places, ['ERROR a.yaml:9', 'ERROR a.yaml:19', 'ERROR a.yaml:20'])
-  assert.match(text, /spec.addresses\[1\]: the anchor contains itself/)
+  assert.match(text, /the anchor contains itself: replace \*a/)
 })
 
 test('preflight -f: a wrong type hides no other error of its pool', async () => {
@@ -161,4 +141,39 @@ test('preflight -f: a wrong type in a peer neither hides nor causes other errors
   const spec = { peerASN: undefined, dynamicASN: 'External', peerAddress: undefined, interface: 5 }
   const unnumbered = await check({ 'a.json': peer('a', spec) })
   assert.deepEqual(unnumbered.text.match(/(?<=spec\.)\w+/g), ['dynamicASN', 'interface'])
+})
+
+test('preflight -f: a wrong type in a Service or Community hides no other error', async () => {
+  const { text } = await check({
+    'a.yaml': service('web', '10.0.0').replace('80', '"80"'),
+    'b.yaml': object(
+      'Community',
+      'a',
+      '{ communities: [{ name: 1, value: b }, 2, { name: c, value: d }] }',
+    ),
+  })
+  assert.match(text, /invalid metallb.io\/loadBalancerIPs[^]*spec.ports\[0\].port/)
+  assert.deepEqual(text.match(/(?<=communities)\S+(?=:)/g)?.sort(), [
+    '[0].name',
+    '[0].value',
+    '[1]',
+    '[2].value',
+  ])
+})
+
+test('preflight -f: reports what the API server refuses', async () => {
+  const web = service('web', '10.0.0.1')
+  const nodeSelectors = Array.from({ length: 1025 }, (_, i) => ({ matchLabels: { a: `${i}` } }))
+  for (const [content, expected] of [
+    [POOL.replace('first', 'LAN_Pool'), /metadata.name: .* got "LAN_Pool"/],
+    [POOL.replace('labels:', 'namepsace: a'), /did you mean namespace\?/],
+    [web.replace('type:', 'loadBalancerIp: 10.0.0.1, type:'), /did you mean loadBalancerIP\?/],
+    [web.replace('type: LoadBalancer', 'type: Loadbalancer'), /expected LoadBalancer, got/],
+    [web.replace('80 }', '80 }, { name: b, port: 81 }'), /ports\[0\].name/],
+    [object('L2Advertisement', 'a', JSON.stringify({ nodeSelectors })), /at most 1024 entries/],
+  ] as const) {
+    const { exit, text, places } = await check({ 'a.yaml': content })
+    assert.deepEqual([exit, places.length], [1, 1], text)
+    assert.match(text, expected)
+  }
 })

@@ -17,6 +17,7 @@ import {
   NODES,
 } from '../../ports/resources.ts'
 import { listFindings, ok } from '../../report/findings.ts'
+import { formatFileFindings } from '../../report/preflight/file-findings.ts'
 import {
   FLUX_HELM,
   describeInstallation,
@@ -39,14 +40,14 @@ import { takeSnapshot } from '../take-snapshot.ts'
 import { checkFiles } from './files.ts'
 
 export async function preflight(options: Options): Promise<CommandResult> {
-  const report =
-    options.filenames.length > 0
-      ? onlyChecks(await checkFiles(options.filenames))
-      : await checkCluster(await connectToInstallation(options))
+  const hasFiles = options.filenames.length > 0
+  const report = hasFiles
+    ? onlyChecks(await checkFiles(options.filenames))
+    : await checkCluster(await connectToInstallation(options))
   const hasError = report.checks.some(({ status }) => status === 'error')
   return {
     data: report,
-    text: formatPreflight(report),
+    text: hasFiles ? formatFileFindings(report.checks) : formatPreflight(report),
     exitCode: hasError ? EXIT_PROBLEM : EXIT_OK,
   }
 }

@@ -23,11 +23,14 @@ const ALTERNATIVES = new Map([
 ])
 
 export function findConfigProblems(written: readonly ConfigObject[]): ConfigProblem[] {
-  const objects = written.map((it) => {
+  const objects = written.map((it): ConfigObject => {
     const converted = it.kind === 'BGPPeer' && convertBgpPeer(it, `${GROUP}/v1beta2`)
     return converted && converted.ok ? converted.object : it
   })
-  const cleared = objects.map(clearInvalidFields)
+  const cleared = objects.map((it) => {
+    const spec = CUSTOM_RESOURCES.find(({ kind }) => kind === it.kind)?.spec ?? z.unknown()
+    return clearInvalidFields(it, z.object({ metadata, spec: spec.optional() }))
+  })
   const places = cleared.flatMap(({ object, paths }) =>
     paths.flatMap((it) => [it, ALTERNATIVES.get(it) ?? it]).map((it) => `${idOf(object)} ${it}.`),
   )
@@ -54,29 +57,34 @@ function parse(objects: readonly ConfigObject[]): readonly ConfigProblem[] {
   return parsed.ok ? parsed.conflicts : parsed.problems
 }
 
-/** The only required number is `myASN`. This one is reserved (RFC 7300), so it differs from that of the peer. */
+/** The required numbers are a port and `myASN`. This ASN is reserved (RFC 7300), so it differs from that of the peer. */
 const RESERVED_ASN = 65_535
 const PLACEHOLDERS: Readonly<Record<string, unknown>> = {
-  string: '',
+  string: '?',
   number: RESERVED_ASN,
   array: [],
   object: {},
 }
 
 /** Removes each field that violates the schema. Required fields get a placeholder, as do entries of lists, whose indexes must stay. */
-function clearInvalidFields(written: ConfigObject): { object: ConfigObject; paths: string[] } {
-  const spec = CUSTOM_RESOURCES.find(({ kind }) => kind === written.kind)?.spec ?? z.unknown()
-  const schema = z.object({ metadata, spec: spec.optional() })
+export function clearInvalidFields(
+  written: ConfigObject,
+  schema: z.ZodType,
+): { object: ConfigObject; paths: string[] } {
   let object = trimSpec(written)
   const findIssues = () => schema.safeParse(object).error?.issues ?? []
   const paths = findIssues().map(({ path }) => {
     const entry = path.findIndex((key) => typeof key === 'number')
-    return entry < 0 ? path : path.slice(0, entry + 1)
+    // The name and the value of an alias are checked separately.
+    return entry < 0 || written.kind === 'Community' ? path : path.slice(0, entry + 1)
   })
   for (const path of paths) object = replaceAt(object, path, undefined)
-  for (const issue of findIssues()) {
-    if (issue.code === 'invalid_type')
-      object = replaceAt(object, issue.path, PLACEHOLDERS[issue.expected])
+  // The second pass fills the required fields of the entries that the first one has added.
+  for (let pass = 0; pass < 2; pass++) {
+    for (const issue of findIssues()) {
+      if (issue.code === 'invalid_type')
+        object = replaceAt(object, issue.path, PLACEHOLDERS[issue.expected])
+    }
   }
   return { object: object as ConfigObject, paths: paths.map((it) => formatPath(it)) }
 }

@@ -1,153 +1,93 @@
-/** `preflight -f`: checks objects of metallb.io and Services without a cluster. What other files may solve is only a warning. */
+/**
+ * `preflight -f`: checks objects of metallb.io and Services without a cluster. A repository can hold several clusters, so
+ * only objects that are applied together can conflict. What other files may solve is only a warning.
+ */
 import * as z from 'zod'
-import { findMissingPools } from '../../core/admission/advertisement-warnings.ts'
 import { findWarnings } from '../../core/admission/admit.ts'
 import { findJoinedNames } from '../../core/admission/joined-names.ts'
-import { annotationPath } from '../../core/config/annotation-problems.ts'
+import { findClose } from '../../core/closest.ts'
 import { canonicalJson } from '../../core/config/config-problem.ts'
 import { GROUP } from '../../core/config/crd/build-crd.ts'
-import { parseService } from '../../core/config/kubernetes-objects.ts'
-import type { Service } from '../../core/config/model.ts'
-import { parseAddressRequest } from '../../core/ipam/address-request.ts'
-import type { NamedFinding } from '../findings.ts'
-import { rebuildAllocator, simulateAllAllocations } from '../snapshot/allocator.ts'
-import { buildSnapshot } from '../snapshot/snapshot.ts'
 import { findConfigProblems, idOf } from './config-problems.ts'
-import { completeService, dropNulls, findCycle, findTypeProblems } from './written-object.ts'
-import type { FieldProblem } from './written-object.ts'
+import { isResolved, namespaceOf, toFindings, toProblem } from './file-findings.ts'
+import type { FileFinding, WrittenObject } from './file-findings.ts'
+import { checkReferences } from './file-references.ts'
+import { checkServices } from './file-services.ts'
+import { findPlaceholders } from './placeholders.ts'
+import { findMetadataProblems, findTypeProblems } from './written-object.ts'
 
-export interface WrittenObject {
-  readonly file: string
-  readonly object: { readonly apiVersion?: string; readonly kind?: string }
-  /** Returns the line of a field such as `spec.addresses[0]`, or of its nearest parent. */
-  readonly lineOf: (path: string) => number
-}
+const service = z.object({ kind: z.literal('Service'), spec: z.object({ type: z.unknown() }) })
 
-export interface FileFinding extends NamedFinding {
-  readonly file: string
-  readonly line: number
-}
-
-const loadBalancer = z.object({
-  kind: z.literal('Service'),
-  spec: z.object({ type: z.literal('LoadBalancer') }),
-})
-
-/** Includes our kinds with a wrong group, except those that other projects have, too. `MetalLB` belongs to the operator. */
-export const isChecked = ({ object }: WrittenObject): boolean =>
-  loadBalancer.safeParse(object).success ||
-  /^(IPAddressPool|L2Advertisement)$/.test(object.kind ?? '') ||
-  (object.apiVersion?.split('/')[0] === GROUP && object.kind !== 'MetalLB')
-
-function toFinding(
-  status: 'error' | 'warning',
-  written: WrittenObject,
-  { path, message }: FieldProblem,
-): FileFinding {
-  const [file, line, object] = [written.file, written.lineOf(path), idOf(written.object)]
-  const text = `${object}${path && ` ${path}`}: ${message}`
-  return { name: `${file}:${line}`, status, text, object, file, line }
-}
-
-/** Splits a message of the webhooks. */
-function toProblem(text: string): FieldProblem {
-  const [, path = '', message = text] = /^((?:spec|metadata)\S*): ([^]*)/.exec(text) ?? []
-  return { path, message }
-}
-
-/** `objects`: those for which `isChecked` is true. */
-export function checkWrittenObjects(objects: readonly WrittenObject[]): FileFinding[] {
-  const cycles: FileFinding[] = []
-  const all: WrittenObject[] = []
-  for (const it of objects) {
-    const cycle = findCycle(it.object)
-    if (cycle) cycles.push(toFinding('error', it, cycle))
-    else all.push({ ...it, object: dropNulls(it.object) })
-  }
-  const { services = [], config = [] } = Object.groupBy(all, ({ object }) =>
-    object.kind === 'Service' ? 'services' : 'config',
+/** Includes misspelled types, and our kinds with a wrong group, unless other projects have them, too. `MetalLB` belongs to the operator. */
+export function isChecked(object: WrittenObject['object']): boolean {
+  const type = service.safeParse(object).data?.spec.type
+  return (
+    (typeof type === 'string' && findClose(type, ['LoadBalancer']) !== undefined) ||
+    findPlaceholders(type).length > 0 ||
+    /^(IPAddressPool|L2Advertisement)$/.test(object.kind ?? '') ||
+    (object.apiVersion?.split('/')[0] === GROUP && object.kind !== 'MetalLB')
   )
-  // As with `kubectl apply`, the last one counts.
-  const byId = new Map(config.map((it) => [idOf(it.object), it]))
-  const pools = [...byId.values()].flatMap(({ object }) =>
-    object.kind === 'IPAddressPool' ? object : [],
-  )
+}
+
+/**
+ * `groups`: objects that are applied together; an object can be in several. `skippedKinds`: those of which the files have
+ * further objects, for example in templates.
+ */
+export function checkWrittenObjects(
+  groups: readonly (readonly WrittenObject[])[],
+  skippedKinds: ReadonlySet<string>,
+): FileFinding[] {
+  const isConfig = ({ object }: WrittenObject) => object.kind !== 'Service'
+  const config = [...new Set(groups.flat())].filter(isConfig)
+  const findings = [
+    ...config.flatMap(checkAlone),
+    ...groups.flatMap((group) => checkTogether(group.filter(isConfig))),
+    ...checkReferences(config, skippedKinds),
+    ...checkServices(groups, skippedKinds),
+  ]
+  return [...new Map(findings.map((it) => [`${it.name} ${it.text}`, it])).values()]
+}
+
+function checkAlone(written: WrittenObject): FileFinding[] {
+  const { object } = written
   return [
-    ...cycles,
-    ...checkTogether([...byId.values()]),
-    ...config.flatMap((it) => {
-      const last = byId.get(idOf(it.object)) ?? it
-      const isReplaced = canonicalJson(last.object) !== canonicalJson(it.object)
-      const errors = [
-        ...findTypeProblems(it.object),
-        ...findJoinedNames(it.object, undefined).map(toProblem),
-      ]
-      const warnings = [
-        ...findWarnings(it.object.kind ?? '', it.object),
-        ...(pools.length > 0 ? findMissingPools(it.object, pools) : []),
-        ...(isReplaced
-          ? [
-              `${last.file}:${last.lineOf('')} replaces it: check the files of one cluster at a time`,
-            ]
-          : []),
-      ]
-      return [
-        ...errors.map((problem) => toFinding('error', it, problem)),
-        ...warnings.map((text) => toFinding('warning', it, toProblem(text))),
-        ...(isReplaced ? checkTogether([it]).filter(({ status }) => status === 'error') : []),
-      ]
-    }),
-    ...checkServices(services, pools),
+    ...toFindings('error', written, [
+      ...findTypeProblems(object),
+      ...findMetadataProblems(object),
+      ...findJoinedNames(object, undefined).map(toProblem),
+    ]),
+    ...toFindings('warning', written, findWarnings(object.kind ?? '', object).map(toProblem)),
   ]
 }
 
-function checkTogether(all: readonly WrittenObject[]): FileFinding[] {
-  const byId = Map.groupBy(all, ({ object }) => idOf(object))
-  return findConfigProblems(all.map(({ object }) => object)).flatMap((problem) => {
-    const isReference = problem.transient && /^spec\.(bfdProfile|communities)/.test(problem.path)
-    return (byId.get(problem.object) ?? []).map((it) =>
-      toFinding(isReference ? 'warning' : 'error', it, problem),
-    )
-  })
-}
-
-function checkServices(all: readonly WrittenObject[], pools: readonly object[]): FileFinding[] {
-  const parsed = all.map((written) => {
-    const { object, problems } = completeService(written.object)
-    return { written, problems, service: parseService(object) }
-  })
-  const services = [
-    ...new Map(parsed.flatMap(({ service }) => (service ? [[service.key, service]] : []))).values(),
-  ]
-  const snapshot = buildSnapshot(
-    { services: { value: services }, pools: { value: pools } },
-    { namespace: '', takenAt: 0, views: [] },
+function checkTogether(group: readonly WrittenObject[]): FileFinding[] {
+  // As with `kubectl apply`, the last object of a name counts.
+  const known = group.filter((it) =>
+    isResolved(it, 'metadata.name', it.object.kind === 'IPAddressPool' ? 'spec.addresses' : 'spec'),
   )
-  const canAllocate = pools.length > 0 && snapshot.configProblems.length === 0
-  const results = canAllocate
-    ? simulateAllAllocations(rebuildAllocator(snapshot), snapshot)
-    : undefined
-  return parsed.flatMap(({ written, problems, service }) => {
-    if (!service) return problems.map((it) => toFinding('error', written, it))
-    const request = parseAddressRequest(service)
-    const path = findRequestPath(service)
-    const warnings = findWarnings('Service', written.object).map(toProblem)
-    const result = results?.get(service.key)
-    if (request.ok && result?.ips.length === 0) {
-      const reasons = result.events.map(({ message }) => message).join('; ')
-      warnings.push({ path, message: `no address from the pools in these files: ${reasons}` })
-    }
-    return [
-      ...(request.ok ? [] : [toFinding('error', written, { path, message: request.problem })]),
-      ...warnings
-        .filter((it) => request.ok || it.path !== path)
-        .map((it) => toFinding('warning', written, it)),
-    ]
-  })
+  const byId = new Map(known.map((it) => [idOf(it.object), it]))
+  const others = group.filter((it) => byId.get(idOf(it.object)) !== it)
+  return [
+    ...findErrors([...byId.values()]),
+    ...others.flatMap((it) => {
+      const last = byId.get(idOf(it.object)) ?? it
+      const isReplaced =
+        last.file === it.file &&
+        namespaceOf(last) === namespaceOf(it) &&
+        canonicalJson(last.object) !== canonicalJson(it.object)
+      const message = `the object in line ${last.lineOf('')} has the same name, and replaces it`
+      const warnings = isReplaced ? [{ path: '', message }] : []
+      return [...findErrors([it]), ...toFindings('warning', it, warnings)]
+    }),
+  ]
 }
 
-function findRequestPath({ annotations, loadBalancerIP }: Service): string {
-  const key = Object.keys(annotations).find((it) => it.endsWith('/loadBalancerIPs'))
-  if (key !== undefined) return annotationPath(key)
-  return loadBalancerIP === undefined ? '' : 'spec.loadBalancerIP'
+function findErrors(all: readonly WrittenObject[]): FileFinding[] {
+  const byId = new Map(all.map((it) => [idOf(it.object), it]))
+  return findConfigProblems(all.map(({ object }) => object)).flatMap((problem) => {
+    // `checkReferences` looks for these names in all files.
+    const isReference = problem.transient && /^spec\.(bfdProfile|communities)/.test(problem.path)
+    const written = byId.get(problem.object)
+    return written && !isReference ? toFindings('error', written, [problem]) : []
+  })
 }

@@ -1,10 +1,9 @@
-/** Checks one object of a file for what the API server would refuse: its kind, its version, and unknown fields. */
+/** Checks one object of a file for what the API server would refuse: its kind and version, its names, unknown fields and long lists. */
 import * as z from 'zod'
 import { findClose } from '../../core/closest.ts'
 import { formatPath } from '../../core/config/config-problem.ts'
 import { GROUP, buildCrd } from '../../core/config/crd/build-crd.ts'
 import { CUSTOM_RESOURCES } from '../../core/config/crd/custom-resources.ts'
-import { labels } from '../../core/config/crd/schema.ts'
 import type { CustomResource } from '../../core/config/crd/schema.ts'
 import { memoize } from '../../core/memoize.ts'
 import { parseCrd } from '../doctor/environment.ts'
@@ -13,9 +12,13 @@ export interface FieldProblem {
   /** `spec.addresses[0]`. */
   readonly path: string
   readonly message: string
+  /** The name of the field is wrong, whatever its value is. */
+  readonly isOfKey?: true
 }
 
-interface Schema {
+export interface Schema {
+  readonly maxItems?: number
+  readonly maxLength?: number
   readonly properties?: Readonly<Record<string, Schema>>
   readonly items?: Schema
 }
@@ -41,7 +44,7 @@ export function findTypeProblems(object: {
     return [{ path: 'kind', message: `expected a kind of ${GROUP}, got "${kind}"${hint}` }]
   }
   const version = versionsOf(resource).find(({ name }) => apiVersion === `${GROUP}/${name}`)
-  if (version) return findUnknownFields(object, version.schema as Schema, [])
+  if (version) return findFieldProblems(object, version.schema as Schema, [])
   return [
     {
       path: 'apiVersion',
@@ -50,64 +53,80 @@ export function findTypeProblems(object: {
   ]
 }
 
-function suggest(word: string, candidates: readonly string[]): string {
+export function suggest(word: string, candidates: readonly string[]): string {
   const close = findClose(word, candidates)
   return close === undefined ? '' : `, did you mean ${close}?`
 }
 
-function findUnknownFields(
+/** Finds unknown fields, and values above the limits that only the API server checks. */
+export function findFieldProblems(
   value: unknown,
-  { properties, items }: Schema,
+  { properties, items, maxItems = Infinity, maxLength = Infinity }: Schema,
   path: readonly PropertyKey[],
 ): FieldProblem[] {
-  if (Array.isArray(value))
-    return value.flatMap((it, i) => findUnknownFields(it, items ?? {}, [...path, i]))
+  const checkLength = (length: number, max: number, unit: string) =>
+    length > max
+      ? [{ path: formatPath(path), message: `expected at most ${max} ${unit}, got ${length}` }]
+      : []
+  if (typeof value === 'string')
+    return checkLength(Array.from(value).length, maxLength, 'characters')
+  if (Array.isArray(value)) {
+    return [
+      ...checkLength(value.length, maxItems, 'entries'),
+      ...value.flatMap((it, i) => findFieldProblems(it, items ?? {}, [...path, i])),
+    ]
+  }
   if (!properties || typeof value !== 'object' || value === null) return []
   return Object.entries(value).flatMap(([key, part]) =>
     Object.hasOwn(properties, key)
-      ? findUnknownFields(part, properties[key] ?? {}, [...path, key])
+      ? findFieldProblems(part, properties[key] ?? {}, [...path, key])
       : {
           path: formatPath([...path, key]),
           message: `unknown field${suggest(key, Object.keys(properties))}`,
+          isOfKey: true,
         },
   )
 }
 
-const service = z.object({
-  metadata: z.object({
-    name: z.string(),
-    namespace: z.string().default('default'),
-    labels,
-    annotations: labels,
-  }),
-  spec: z.looseObject({
-    loadBalancerIP: z.string().optional(),
-    selector: labels,
-    ports: z.array(z.looseObject({ name: z.string().optional(), port: z.number() })).optional(),
-    ipFamilies: z.array(z.enum(['IPv4', 'IPv6'])).optional(),
-    ipFamilyPolicy: z.string().optional(),
-  }),
-})
+/** All fields of ObjectMeta. */
+const METADATA: Schema = {
+  properties: Object.fromEntries(
+    [
+      'annotations',
+      'creationTimestamp',
+      'deletionGracePeriodSeconds',
+      'deletionTimestamp',
+      'finalizers',
+      'generateName',
+      'generation',
+      'labels',
+      'managedFields',
+      'name',
+      'namespace',
+      'ownerReferences',
+      'resourceVersion',
+      'selfLink',
+      'uid',
+    ].map((key) => [key, {}]),
+  ),
+}
 
-/** Returns the Service as the API server would create it, or its problems. Without `ipFamilies`, any family may be the cluster's. */
-export function completeService(object: unknown): {
-  readonly object?: object
-  readonly problems: FieldProblem[]
-} {
-  const { data, error } = service.safeParse(object)
-  if (!data)
-    return {
-      problems: error.issues.map(({ path, message }) => ({ path: formatPath(path), message })),
-    }
-  const { ipFamilies, ipFamilyPolicy } = data.spec
-  const isDual = ipFamilyPolicy?.endsWith('DualStack')
-  const families = (!isDual && ipFamilies) || ['IPv4', 'IPv6']
-  const spec = {
-    ...data.spec,
-    clusterIPs: families.map((it) => (it === 'IPv4' ? '192.0.2.1' : '2001:db8::1')),
-    ...(!isDual && !ipFamilies && { ipFamilyPolicy: 'PreferDualStack' }),
-  }
-  return { object: { ...data, spec }, problems: [] }
+const withMetadata = z.object({ metadata: z.record(z.string(), z.unknown()) })
+/** RFC 1123. */
+const DNS_LABEL = /^[a-z\d](?:[a-z\d-]*[a-z\d])?$/
+
+export function findMetadataProblems(object: { readonly kind?: string }): FieldProblem[] {
+  const metadata = withMetadata.safeParse(object).data?.metadata ?? {}
+  const wrongNames = ['name', 'namespace'].flatMap((key) => {
+    const name = metadata[key]
+    if (typeof name !== 'string' || (key === 'namespace' && name === '')) return []
+    const hasDots = key === 'name' && object.kind !== 'Service'
+    const [labels, max] = hasDots ? [name.split('.'), 253] : [[name], 63]
+    if (name.length <= max && labels.every((it) => DNS_LABEL.test(it))) return []
+    const message = `expected at most ${max} lower-case letters and digits, with ${hasDots ? '"-" or "."' : '"-"'} between them, got "${name}"`
+    return { path: `metadata.${key}`, message }
+  })
+  return [...wrongNames, ...findFieldProblems(metadata, METADATA, ['metadata'])]
 }
 
 /** The API server drops a key without a value. */
@@ -116,20 +135,4 @@ export function dropNulls<T>(value: T): T {
   if (typeof value !== 'object' || value === null) return value
   const entries = Object.entries(value).filter(([, part]) => part !== null)
   return Object.fromEntries(entries.map(([key, part]) => [key, dropNulls(part)])) as T
-}
-
-/** Finds a YAML alias within its own anchor. No other check would end on such an object. */
-export function findCycle(
-  value: unknown,
-  path: readonly PropertyKey[] = [],
-  parents: readonly unknown[] = [],
-): FieldProblem | undefined {
-  if (typeof value !== 'object' || value === null) return undefined
-  if (parents.includes(value))
-    return { path: formatPath(path), message: 'the anchor contains itself: replace this alias' }
-  for (const [key, part] of Array.isArray(value) ? value.entries() : Object.entries(value)) {
-    const cycle = findCycle(part, [...path, key], [...parents, value])
-    if (cycle) return cycle
-  }
-  return undefined
 }

@@ -1,0 +1,137 @@
+/** Finds the patches and replacements of kustomize, Flux and Argo CD, and the fields that they change. */
+import { dirname, resolve } from 'node:path'
+import * as z from 'zod'
+import { isRelevantKey } from '../../core/config/annotation-problems.ts'
+import { nameOf } from '../../core/config/parse/object.ts'
+import { parseDocuments } from './documents.ts'
+import type { FileDocument } from './documents.ts'
+import { isKustomization } from './kustomizations.ts'
+
+const text = z.string().optional()
+const target = z.object({ kind: text, name: text })
+/** A text is a path, or the patch itself. */
+const entry = z
+  .union([
+    z.string().transform((it) => ({ [it.includes('\n') ? 'patch' : 'path']: it })),
+    z.unknown(),
+  ])
+  .pipe(
+    z
+      .looseObject({ path: text, patch: z.unknown().optional(), target: target.optional() })
+      .catch({}),
+  )
+const entries = z.array(entry).catch([])
+const lists = z.object({
+  patches: entries,
+  patchesStrategicMerge: entries,
+  patchesJson6902: entries,
+  replacements: entries,
+})
+const gitOpsLists = z.union([
+  z.object({ kind: z.literal('Kustomization'), spec: lists }).transform(({ spec }) => spec),
+  z
+    .object({ spec: z.object({ source: z.object({ kustomize: lists }) }) })
+    .transform(({ spec }) => spec.source.kustomize),
+])
+
+const operation = z.object({ op: z.string(), path: z.string() })
+const replacement = z.object({
+  targets: z.array(z.object({ select: target, fieldPaths: z.array(z.string()).default([]) })),
+})
+
+type Target = z.infer<typeof target>
+interface Change extends Target {
+  readonly paths: readonly string[]
+}
+
+export class Patches {
+  readonly #files = new Set<string>()
+  readonly #changes: Change[] = []
+
+  constructor(documents: readonly FileDocument[]) {
+    const byFile = Map.groupBy(documents, ({ file }) => resolve(file))
+    for (const { file, object } of documents.flatMap(({ objects }) => objects)) {
+      const found =
+        gitOpsLists.safeParse(object).data ??
+        (isKustomization(file) && lists.safeParse(object).data)
+      for (const it of found ? Object.values(found).flat() : []) {
+        const path = it.path && resolve(dirname(file), it.path)
+        if (path) this.#files.add(path)
+        const inline =
+          typeof it.patch === 'string' ? parseDocuments(file, Buffer.from(it.patch)) : undefined
+        const sources = path ? (byFile.get(path) ?? []) : inline
+        const parts = sources?.flatMap(({ objects }) => objects.map((part) => part.object)) ?? [
+          it.patch ?? it,
+        ]
+        this.#changes.push(...parts.flat().flatMap((part) => listChanges(part, it.target)))
+      }
+    }
+  }
+
+  isPatch(file: string): boolean {
+    return this.#files.has(resolve(file))
+  }
+
+  /** Returns the paths that any patch may change. A target can be a regular expression, which counts as a match. */
+  findChangedFields(object: { readonly kind?: string }): string[] {
+    const matches = (pattern = '', value = '') => pattern === value || !/^[\w.-]+$/.test(pattern)
+    const own = nameOf(object)
+    return this.#changes
+      .filter(({ kind, name }) => matches(kind, object.kind) && matches(name, own))
+      .flatMap(({ paths }) => paths)
+  }
+}
+
+const REQUIRED_FIELDS = new Map([
+  ['IPAddressPool', 'addresses'],
+  ['BGPPeer', 'myASN'],
+  ['Service', 'ports'],
+])
+const withSpec = z.object({ spec: z.record(z.string(), z.unknown()) })
+
+/** Returns true for an object that lacks its main field, as patches do. */
+export function isFragment(object: { readonly kind?: string }): boolean {
+  const field = REQUIRED_FIELDS.get(object.kind ?? '')
+  return (
+    field !== undefined && [withSpec.safeParse(object).data?.spec[field] ?? []].flat().length === 0
+  )
+}
+
+/** `patch`: an operation of a JSON patch, a replacement, or a strategic merge patch. */
+function listChanges(patch: unknown, selected: Target | undefined): Change[] {
+  const pointer = operation.safeParse(patch).data?.path
+  if (pointer !== undefined) {
+    const keys = pointer
+      .split('/')
+      .slice(1)
+      .map((it) => it.replaceAll('~1', '/'))
+    return [{ ...selected, paths: toField(keys) }]
+  }
+  const targets = replacement.safeParse(patch).data?.targets
+  if (targets) {
+    const split = (path: string) => path.match(/(?<=\[)[^\]]+|(?:\\.|[^.[\]])+/g) ?? []
+    return targets.map(({ select, fieldPaths }) => ({
+      ...select,
+      paths: fieldPaths.flatMap((it) => toField(split(it).map((key) => key.replaceAll('\\', '')))),
+    }))
+  }
+  const kind = target.safeParse(patch).data?.kind
+  const paths = listKeys(patch, 3)
+    .flatMap(toField)
+    .filter((it) => !/^(?:apiVersion|kind|metadata\.name(?:space)?)$/.test(it))
+  return [{ ...(selected ?? { kind, name: nameOf(patch) }), paths }]
+}
+
+const listKeys = (value: unknown, depth: number): string[][] =>
+  depth > 0 && typeof value === 'object' && value !== null
+    ? Object.entries(value).flatMap(([key, it]) =>
+        listKeys(it, depth - 1).map((rest) => [key, ...rest]),
+      )
+    : [[]]
+
+/** Returns the field of `spec` or `metadata` that contains the path; none for an annotation of another program. */
+function toField(keys: readonly string[]): string[] {
+  if (keys.slice(0, 2).includes('$patch')) return ['spec']
+  const isForeign = keys[1] === 'annotations' && keys[2] !== undefined && !isRelevantKey(keys[2])
+  return isForeign || keys.length === 0 ? [] : [keys.slice(0, 2).join('.')]
+}

@@ -1,0 +1,92 @@
+/** Input and output of the checks of `preflight -f`: objects as files have them, and findings with file and line. */
+import * as z from 'zod'
+import { compareText } from '../../core/compare.ts'
+import { countOf } from '../../core/format-list.ts'
+import type { NamedFinding } from '../findings.ts'
+import { STATUSES, checkList } from '../text/text.ts'
+import type { StyledText } from '../text/text.ts'
+import { idOf } from './config-problems.ts'
+import type { FieldProblem } from './written-object.ts'
+
+export interface WrittenObject {
+  readonly file: string
+  readonly object: { readonly apiVersion?: string; readonly kind?: string }
+  /** Returns the line of a field such as `spec.addresses[0]`, or of its nearest parent. */
+  readonly lineOf: (path: string) => number
+  /** Paths of the fields whose value in the cluster is unknown, because of a placeholder or a patch. */
+  readonly unresolved: readonly string[]
+}
+
+interface Place {
+  readonly file: string
+  readonly line: number
+}
+
+export interface FileFinding extends NamedFinding, Place {}
+
+/** A document, or some fields of it, that cannot be judged. */
+export interface Skipped extends Place {
+  readonly reason: string
+  /** Kinds of the objects that it may add to the cluster. */
+  readonly kinds?: readonly string[]
+}
+
+export const byPlace = (a: Place, b: Place): number =>
+  compareText(a.file, b.file) || a.line - b.line
+
+const withNamespace = z.object({ metadata: z.object({ namespace: z.string() }) })
+
+export const namespaceOf = ({ object }: WrittenObject): string | undefined =>
+  withNamespace.safeParse(object).data?.metadata.namespace
+
+const toPrefix = (path: string): string => path && `${path.replace(/\["?(.*?)"?\]/g, '.$1')}.`
+const isWithin = (path: string, parent: string): boolean =>
+  toPrefix(path).startsWith(toPrefix(parent))
+
+/** Returns true if these fields are known completely. */
+export const isResolved = ({ unresolved }: WrittenObject, ...paths: readonly string[]): boolean =>
+  !unresolved.some((it) => paths.some((path) => isWithin(it, path) || isWithin(path, it)))
+
+/** Leaves out the problems of unresolved fields. */
+export const toFindings = (
+  status: 'error' | 'warning',
+  written: WrittenObject,
+  problems: readonly FieldProblem[],
+): FileFinding[] =>
+  problems
+    .filter(({ path, isOfKey }) =>
+      isOfKey || path === ''
+        ? !written.unresolved.some((it) => it !== path && isWithin(path, it))
+        : isResolved(written, path),
+    )
+    .map(({ path, message }) => {
+      const [file, line, object] = [written.file, written.lineOf(path), idOf(written.object)]
+      const text = `${object}${path && ` ${path}`}: ${message}`
+      return { name: `${file}:${line}`, status, text, object, file, line }
+    })
+
+/** Splits a message of the webhooks. */
+export function toProblem(text: string): FieldProblem {
+  const [, path = '', message = text] = /^((?:spec|metadata)\S*): ([^]*)/.exec(text) ?? []
+  return { path, message }
+}
+
+export const describeSkipped = (skipped: readonly Skipped[]): NamedFinding => ({
+  name: 'not checked',
+  status: 'warning',
+  remark: true,
+  text: `parts of ${countOf(new Set(skipped.map(({ file }) => file)).size, 'file')}. To check them, pipe the rendered objects of one cluster to preflight -f -`,
+  details: skipped.toSorted(byPlace).map(({ file, line, reason }) => `${file}:${line}: ${reason}`),
+})
+
+const MAX_DETAILS = 20
+
+export function formatFileFindings(findings: readonly NamedFinding[]): StyledText {
+  const sorted = STATUSES.flatMap((status) => findings.filter((it) => it.status === status))
+  const lines = sorted.map(({ name, status, text, details = [] }) => {
+    const rest = details.length - MAX_DETAILS
+    const more = rest > 0 ? [`and ${rest} more, which -o json lists`] : []
+    return { status, subject: name, text, details: [...details.slice(0, MAX_DETAILS), ...more] }
+  })
+  return [checkList(lines)]
+}

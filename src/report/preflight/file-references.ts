@@ -1,0 +1,95 @@
+/** Warns of names that no file defines, and of pools that no file advertises. */
+import * as z from 'zod'
+import { labelSelector } from '../../core/config/crd/schema.ts'
+import { classifyCommunity, resolveCommunity } from '../../core/config/parse/community.ts'
+import { nameOf, trimSpec } from '../../core/config/parse/object.ts'
+import { parsePool, selectAdvertisedPools } from '../../core/config/parse/pool.ts'
+import { memoize } from '../../core/memoize.ts'
+import { idOf } from './config-problems.ts'
+import { isResolved, namespaceOf, toFindings } from './file-findings.ts'
+import type { FileFinding, WrittenObject } from './file-findings.ts'
+import { suggest } from './written-object.ts'
+
+const names = z.array(z.string().catch('')).catch([])
+/** Other checks report wrong types. */
+const references = z.object({
+  ipAddressPools: names,
+  ipAddressPoolSelectors: z.array(labelSelector).catch([]),
+  peers: names,
+  communities: names,
+  bfdProfile: z.string().catch(''),
+})
+const referrer = z.object({ spec: references.catch(() => references.parse({})) })
+const referencesOf = memoize(({ object }: WrittenObject) => referrer.parse(trimSpec(object)).spec)
+
+const community = z.object({
+  spec: z.object({ communities: z.array(z.object({ name: z.string() }).catch({ name: '' })) }),
+})
+
+const ADVERTISEMENTS = ['L2Advertisement', 'BGPAdvertisement']
+
+export function checkReferences(
+  all: readonly WrittenObject[],
+  skippedKinds: ReadonlySet<string>,
+): FileFinding[] {
+  const ofKind = (kind: string) => all.filter(({ object }) => object.kind === kind)
+  const check = (
+    field: 'ipAddressPools' | 'peers' | 'communities' | 'bfdProfile',
+    kind: string,
+  ) => {
+    const isAlias = kind === 'Community'
+    const isKnown = ofKind(kind).every((it) => isResolved(it, isAlias ? 'spec' : 'metadata.name'))
+    if (skippedKinds.has(kind) || !isKnown) return []
+    const defined = ofKind(kind).flatMap(isAlias ? listAliases : (it) => nameOf(it.object) ?? [])
+    return all.flatMap((written) => {
+      const problems = [referencesOf(written)[field]].flat().flatMap((name, i) => {
+        if (name === '' || defined.includes(name) || (isAlias && !needsAlias(name))) return []
+        return {
+          path: field === 'bfdProfile' ? `spec.${field}` : `spec.${field}[${i}]`,
+          message: `these files have no ${isAlias ? 'Community with the alias' : kind} "${name}"${suggest(name, defined)}`,
+        }
+      })
+      return toFindings('warning', written, problems)
+    })
+  }
+  const pools = ADVERTISEMENTS.some((it) => skippedKinds.has(it)) ? [] : ofKind('IPAddressPool')
+  const advertisements = ADVERTISEMENTS.flatMap(ofKind)
+  return [
+    ...check('ipAddressPools', 'IPAddressPool'),
+    ...check('peers', 'BGPPeer'),
+    ...check('communities', 'Community'),
+    ...check('bfdProfile', 'BFDProfile'),
+    ...pools.flatMap((it) => checkAdvertised(it, advertisements)),
+  ]
+}
+
+const listAliases = ({ object }: WrittenObject): string[] =>
+  community.safeParse(trimSpec(object)).data?.spec.communities.map(({ name }) => name) ?? []
+
+const needsAlias = (text: string): boolean =>
+  classifyCommunity(resolveCommunity(text, new Map())) === 'alias'
+
+function checkAdvertised(
+  written: WrittenObject,
+  advertisements: readonly WrittenObject[],
+): FileFinding[] {
+  const pool = parsePool(written.object, [])
+  if (!pool || !isResolved(written, 'metadata.name', 'metadata.labels')) return []
+  const selecting = advertisements.filter((it) => {
+    const { ipAddressPools, ipAddressPoolSelectors } = referencesOf(it)
+    return (
+      !isResolved(it, 'spec.ipAddressPools', 'spec.ipAddressPoolSelectors') ||
+      selectAdvertisedPools([pool], ipAddressPools, ipAddressPoolSelectors).length > 0
+    )
+  })
+  if (selecting.some((it) => mayShareNamespace(it, written))) return []
+  const [other] = selecting
+  const message = other
+    ? `${idOf(other.object)} is in namespace ${namespaceOf(other)}, and the pool in ${namespaceOf(written)}: put both in the namespace of the speakers`
+    : 'no advertisement in these files selects the pool, so no node announces its addresses: add an L2Advertisement or a BGPAdvertisement'
+  return toFindings('warning', written, [{ path: '', message }])
+}
+
+const mayShareNamespace = (a: WrittenObject, b: WrittenObject): boolean =>
+  namespaceOf(a) === namespaceOf(b) ||
+  [a, b].some((it) => !namespaceOf(it) || !isResolved(it, 'metadata.namespace'))

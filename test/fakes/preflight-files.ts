@@ -1,0 +1,43 @@
+/** Runs `preflight -f` on a temporary folder. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { runPlugin } from '../../src/cli/run.ts'
+
+/** `places`: status, file and line of each warning and error. */
+export async function check(files: Readonly<Record<string, string | Buffer>>) {
+  const folder = mkdtempSync(join(tmpdir(), 'bellwether-preflight-'))
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true })
+    writeFileSync(join(folder, name), content)
+  }
+  let text = ''
+  const write = (part: string) => (text += part.replaceAll(`${folder}/`, ''))
+  const exit = await runPlugin(['preflight', '-f', folder], {
+    writeOutput: write,
+    writeError: write,
+    applyStyle: (_, part) => part,
+    isTerminal: false,
+  }).finally(() => rmSync(folder, { recursive: true }))
+  const places = [...text.matchAll(/^(warn|ERROR) +(\S+:\d+)/gm)].map((it) => `${it[1]} ${it[2]}`)
+  return { exit, text, places }
+}
+
+/** Returns a document of metallb.io, whose `spec` is in line 5. */
+export const object = (kind: string, name: string, spec: string) => `---
+apiVersion: metallb.io/${kind === 'BGPPeer' ? 'v1beta2' : 'v1beta1'}
+kind: ${kind}
+metadata: { name: ${name} }
+spec: ${spec}
+`
+export const ADVERTISEMENT = object('L2Advertisement', 'all', '{}')
+
+export const service = (name: string, ip: string) => `---
+apiVersion: v1
+kind: Service
+metadata:
+  name: ${name}
+  annotations:
+    metallb.io/loadBalancerIPs: ${ip}
+spec: { type: LoadBalancer, ports: [{ port: 80 }] }
+`
