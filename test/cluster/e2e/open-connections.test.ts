@@ -2,14 +2,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
+import { DRAIN, END_OF_DRAIN } from '../../bench/ecmp-events.ts'
+import { listBroken, runEvent } from '../../bench/ecmp-run.ts'
 import {
   closeConnections,
+  createBackends,
   createServices,
   openConnections,
 } from '../../bench/open-connections-run.ts'
 import { backendContainer } from '../../support/lab/backend.ts'
 import { NAMESPACE, allStable, ready, speakersReady } from '../../support/lab/bellwether.ts'
 import { installWithComponents } from '../../support/lab/components.ts'
+import { Ecmp } from '../../support/lab/ecmp.ts'
 import { CLIENT, ipv4 as ipv4Of, withPodTunnel, workers } from '../../support/lab/topology.ts'
 import { until } from '../../support/lab/until.ts'
 import { arpResponders, forwarded, owner } from '../../support/lab/vip.ts'
@@ -190,4 +194,14 @@ test('e2e/open-connections: moved connections survive when the only pod is not r
     // Before the address is back at the node that knows them.
     assert.deepEqual((await closeConnections(client)).broken, {})
   })
+})
+
+test('e2e/open-connections: behind a BGP router, no connection breaks in a drain or at its end', async (t) => {
+  const ecmp = new Ecmp(lab, vips.namespace)
+  t.after(() => ecmp.remove())
+  await createBackends(lab, vips.namespace)
+  await ecmp.start({ Cluster: 'open', Local: 'open' })
+  for (const event of [DRAIN, END_OF_DRAIN]) {
+    assert.deepEqual(listBroken(await runEvent(ecmp, event)), [])
+  }
 })

@@ -170,6 +170,7 @@ export async function allStable(lab: Lab): Promise<void> {
 export interface DebugView {
   readonly owners: readonly OwnerView[]
   readonly gossip: GossipThreadView | null
+  readonly bgpForwarding?: { readonly nodes: readonly { node: string; result: string }[] } | null
   readonly allNodes:
     | readonly { readonly ip: string; readonly shares: Readonly<Record<string, number>> }[]
     | null

@@ -1,5 +1,5 @@
 /** Services behind a router with ECMP: FRR on the gateway of a lab, with a BGP session to each node for each family. */
-import { NAMESPACE } from './bellwether.ts'
+import { NAMESPACE, debugView } from './bellwether.ts'
 import { startGatewayRouter } from './gateway-router.ts'
 import type { Lab } from './lab.ts'
 import type { Router } from './routers.ts'
@@ -102,6 +102,8 @@ export class Ecmp {
         await this.lab.apply(peerObject(family, PEERS[kind]))
       }
       this.#peer = kind
+      await this.nextHops()
+      await networkTested(this.lab)
     }
     await this.nextHops()
     if (hasBfd && this.#router) {
@@ -109,10 +111,12 @@ export class Ecmp {
     }
   }
 
-  /** Waits until the kernel of the router has this number of next hops for each address. */
+  /** Waits until this number of nodes announce each address, and the kernel of the router uses them. */
   async nextHops(count = this.lab.nodes.length): Promise<void> {
     for (const ip of this.ips) {
-      const isReached = async () => (await this.#router?.kernelNextHops(ip))?.length === count
+      const isReached = async () =>
+        (await this.#router?.kernelNextHops(ip))?.length === count &&
+        (await this.countPaths(ip)) === count
       await until(`${count} next hops for ${ip}`, isReached, { timeoutMs: 120_000 })
     }
   }
@@ -135,6 +139,17 @@ export class Ecmp {
     await this.lab.kubectl('-n', NAMESPACE, 'delete', `${kind}.metallb.io`, '-l', `test=${NAME}`)
   }
 }
+
+/** Waits until the speakers that forward BGP connections have tested the paths to the other nodes. */
+export const networkTested = (lab: Lab, nodes = lab.nodes): Promise<boolean> =>
+  until('the network test between the nodes', async () => {
+    // MetalLB has no such view.
+    const views = await Promise.all(nodes.map((it) => debugView(lab, it).catch(() => undefined)))
+    return views
+      .flatMap((view) => view?.bgpForwarding ?? [])
+      .map((it) => it.nodes.filter(({ node }) => nodes.includes(node)))
+      .every((others) => others.length > 0 && others.every(({ result }) => result === 'asked'))
+  })
 
 /** Waits until FRR has this number of BFD sessions that are up. */
 export const bfdSessionsUp = (router: Router, count: number): Promise<boolean> =>

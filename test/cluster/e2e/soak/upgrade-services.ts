@@ -1,6 +1,7 @@
 /** Services of several kinds that must survive an upgrade, and Services that were deleted and keep their addresses. */
 import { GRANTED, findCondition } from '../../../../src/core/config/conditions.ts'
 import { NAMESPACE, poolYaml } from '../../../support/lab/bellwether.ts'
+import { RELEASES } from '../../../support/lab/former-releases.ts'
 import type { Release } from '../../../support/lab/former-releases.ts'
 import {
   externalIp,
@@ -44,8 +45,12 @@ const pool = (name: string, addresses: readonly string[], annotations = {}) => (
   spec: { addresses, autoAssign: false },
 })
 
+/** Open connections are tested with the last release. Its BGPPeer has graceful restart, which the upgrade notes ask for. */
+export const keepsConnections = (release: Release): boolean => release === RELEASES.at(-1)
+
 /** Creates everything with a release that is installed. */
-export async function createServices({ retainAnnotation, hasBgp }: Release): Promise<void> {
+export async function createServices(release: Release): Promise<void> {
+  const { retainAnnotation, hasBgp } = release
   await startBackendOnEachNode(lab, APPS)
   await lab.apply(
     poolYaml('upgrade', ['172.18.18.10-172.18.18.40', 'fd00:18::18:10-fd00:18::18:40']),
@@ -53,7 +58,7 @@ export async function createServices({ retainAnnotation, hasBgp }: Release): Pro
   const retaining = ['172.18.18.50-172.18.18.80']
   await lab.apply(pool('upgrade-retained', retaining, { [retainAnnotation]: '24h' }))
   const services = { ...SERVICES, ...(hasBgp && { bgp: BGP_SERVICE }) }
-  if (hasBgp) await createPeer()
+  if (hasBgp) await createPeer(keepsConnections(release))
   for (const [name, options] of Object.entries(services)) {
     await lab.apply(serviceObject(APPS, name, options))
     await externalIp(lab, `${APPS}/${name}`)
@@ -61,14 +66,20 @@ export async function createServices({ retainAnnotation, hasBgp }: Release): Pro
   await createAndDelete()
 }
 
-async function createPeer(): Promise<void> {
+async function createPeer(enableGracefulRestart: boolean): Promise<void> {
   const metadata = { name: 'upgrade', namespace: NAMESPACE }
   await lab.apply(pool('upgrade-bgp', ['172.30.0.130-172.30.0.139']))
   await lab.apply({
     apiVersion: 'metallb.io/v1beta2',
     kind: 'BGPPeer',
     metadata,
-    spec: { myASN: 65001, peerASN: 65000, peerAddress: '172.18.0.1', holdTime: '9s' },
+    spec: {
+      myASN: 65001,
+      peerASN: 65000,
+      peerAddress: '172.18.0.1',
+      holdTime: '9s',
+      enableGracefulRestart,
+    },
   })
   await lab.apply({
     apiVersion: 'metallb.io/v1beta1',

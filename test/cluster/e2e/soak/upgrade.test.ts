@@ -8,6 +8,11 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { TestContext } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
+import {
+  closeConnections,
+  countBroken,
+  openConnections,
+} from '../../../bench/open-connections-run.ts'
 import { AddressWatch } from '../../../support/lab/address-watch.ts'
 import type { AddressResult } from '../../../support/lab/address-watch.ts'
 import { startGatewayRouter } from '../../../support/lab/gateway-router.ts'
@@ -29,6 +34,7 @@ import {
   changeSharedPort,
   createServices,
   getsAddressBack,
+  keepsConnections,
   removeServices,
   waitForGrant,
 } from './upgrade-services.ts'
@@ -37,9 +43,14 @@ import * as upgrade from './upgrade-steps.ts'
 /** Time in which a handover may overlap on a busy machine. */
 const MAX_DOUBLE_MS = 100
 
+const OPEN_PER_ADDRESS = 15
+/** nginx closes a connection after 1,000 requests. */
+const REQUEST_INTERVAL_MS = 500
+
 const COLUMNS = [
   'step                     ',
   'failed connections',
+  'broken open ones',
   'moves',
   'moved for good',
   'no owner',
@@ -65,10 +76,14 @@ async function measure(
   const ipsBefore = await addresses(release)
   const all = [...new Set([...ipsBefore.values()].flat())]
   const watch = await AddressWatch.start(lab, all)
+  const client =
+    keepsConnections(release) &&
+    (await openConnections(lab, all, REQUEST_INTERVAL_MS, OPEN_PER_ADDRESS * all.length))
   const [since, late] = [new Date().toISOString(), contention(1000)]
   const left = await change()
   await allReleasesStable(lab)
   const results = await watch.stop()
+  const open = client ? await closeConnections(client) : undefined
   const changed = [...(await addresses(release))].filter(
     ([name, ips]) => !isDeepStrictEqual(ips, ipsBefore.get(name)),
   )
@@ -78,6 +93,7 @@ async function measure(
   print([
     `${release.commit}: ${title}`,
     `${total(({ tcp }) => tcp.failed)} of ${total(({ tcp }) => tcp.total)}`,
+    open ? `${countBroken(open)} of ${open.connections}` : '',
     `${total(({ arp }) => countMoves(arp))}`,
     `${total(({ arp }) => Number(arp.owners[0] !== arp.owners.at(-1)))}`,
     `${(total(({ arp }) => arp.withoutOwnerMs) / 1000).toFixed(2)} s`,
@@ -94,6 +110,7 @@ async function measure(
       countUnexpected(tcp, countMoves(arp)) > 0 ||
       Math.max(arp.withoutOwnerMs, arp.severalOwnersMs) > maxMs,
   )
+  assert.deepEqual(open?.each.filter(({ reason }) => reason) ?? [], [])
   const message = JSON.stringify({ since, noticed, changed, isRetained }, null, 1)
   assert.ok(noticed.length + changed.length === 0 && isRetained, message)
 }
