@@ -53,6 +53,8 @@ interface DebianPackage {
   readonly arch: string
   /** Its entry in dpkg's database. */
   readonly record: string
+  /** The source package, by which advisories name it: `glibc`, or `libmnl@1.0.4-3` if its version differs. */
+  readonly source: string
 }
 
 /** Returns the packages of these files, sorted by name. */
@@ -69,6 +71,7 @@ function packagesOf(files: readonly string[]): DebianPackage[] {
       version: field('Version'),
       arch: field('Architecture'),
       record,
+      source: field('Source').replace(/ \((.*)\)/, '@$1') || field('Package'),
     }
   })
 }
@@ -92,8 +95,10 @@ for (const { name, record } of packages) writeFileSync(join(records, name), reco
 
 const file = join(image, 'app/sbom.json')
 const bom = JSON.parse(readFileSync(file, 'utf8')) as { components: object[] }
-const components = packages.map(({ name, version, arch }) => {
-  const purl = `pkg:deb/debian/${name}@${encodeURIComponent(version)}?arch=${arch}`
+const release = parseInt(readFileSync('/etc/debian_version', 'utf8'), 10)
+const components = packages.map(({ name, version, arch, source }) => {
+  const qualifiers = new URLSearchParams({ arch, distro: `debian-${release}`, upstream: source })
+  const purl = `pkg:deb/debian/${name}@${encodeURIComponent(version)}?${qualifiers.toString()}`
   return { type: 'library', name, version, purl, 'bom-ref': purl }
 })
 bom.components.push(...components)

@@ -11,7 +11,10 @@ const file = readFileSync(
   'utf8',
 )
 
-const [libc, zod] = ['pkg:deb/debian/libc6@2.36?arch=amd64', 'pkg:npm/zod@4.0.0']
+const [libc, zod] = [
+  'pkg:deb/debian/libc6@2.36?arch=amd64&distro=debian-12&upstream=glibc',
+  'pkg:npm/zod@4.0.0',
+]
 const bom = (nodeVersion: string) =>
   JSON.stringify({
     components: [
@@ -21,24 +24,37 @@ const bom = (nodeVersion: string) =>
     ],
   })
 
-test('audit: lists the known vulnerabilities of the packages in an SBOM, and of Node.js', async () => {
-  const databases = (url: string, { body }: RequestInit) => {
-    if (url === NODE_DATABASE) return Promise.resolve(new Response(file))
-    const queries = [libc, zod].map((purl) => ({ package: { purl } }))
-    assert.deepEqual(JSON.parse(body as string), { queries })
-    return Promise.resolve(Response.json({ results: [{ vulns: [{ id: 'CVE-1' }] }, {}] }))
+const affected = (ecosystem: string, ...events: object[]) => ({
+  package: { ecosystem, name: 'glibc' },
+  ranges: [{ events: [{ introduced: '0' }, ...events] }],
+})
+
+test('audit: lists the vulnerabilities of the packages and of Node.js, and which have a fix in this release of Debian', async () => {
+  const glibc = { package: { ecosystem: 'Debian:12', name: 'glibc' }, version: '2.36' }
+  const fixed = { id: 'CVE-1', affected: [affected('Debian:12', { fixed: '2.37' })] }
+  const open = {
+    id: 'CVE-2',
+    affected: [affected('Debian:12'), affected('Debian:13', { fixed: '2.41' })],
   }
-  assert.deepEqual(await vulnerable([bom('24.14.0')], databases), [
-    'libc6 2.36: CVE-1',
-    'node 24.14.0: CVE-1-1',
+  const answers = new Map<unknown, object>([
+    [JSON.stringify(glibc), { vulns: [fixed], next_page_token: 'a' }],
+    [JSON.stringify({ ...glibc, page_token: 'a' }), { vulns: [open] }],
+    [JSON.stringify({ package: { ecosystem: 'npm', name: 'zod' }, version: '4.0.0' }), {}],
   ])
-  assert.deepEqual(await vulnerable([bom('24.14.1')], databases), ['libc6 2.36: CVE-1'])
+  const databases = (url: string, { body }: RequestInit) =>
+    Promise.resolve(url === NODE_DATABASE ? new Response(file) : Response.json(answers.get(body)))
+  assert.deepEqual(await vulnerable([bom('24.14.0')], databases), [
+    { component: 'libc6 2.36', id: 'CVE-1', hasFix: true },
+    { component: 'libc6 2.36', id: 'CVE-2', hasFix: false },
+    { component: 'node 24.14.0', id: 'CVE-1-1', hasFix: true },
+  ])
+  assert.equal((await vulnerable([bom('24.14.1')], databases)).length, 2)
 })
 
 test('audit: says that a database is out of reach, or that an SBOM lacks Node.js', async () => {
   const offline = () => Promise.reject(new TypeError('fetch failed'))
   await assert.rejects(vulnerable([bom('24.0.0')], offline), /run this with internet access/)
-  const packages = () => Promise.resolve(Response.json({ results: [] }))
+  const packages = () => Promise.resolve(Response.json({}))
   await assert.rejects(vulnerable(['{"components":[]}'], packages), /one without Node\.js/)
 })
 
