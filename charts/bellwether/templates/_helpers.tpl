@@ -191,7 +191,8 @@ can have any keys.
 
 {{- $_ := set $container "image" (include "bellwether.image" (list $root .name $container.image)) -}}
 {{- with $values.image.pullPolicy -}}{{- $_ := set $container "imagePullPolicy" . -}}{{- end -}}
-{{- with $values.resources -}}{{- $_ := set $container "resources" . -}}{{- end -}}
+{{- /* `limits: null` alone, as the switch from MetalLB sets it, keeps the requests of the manifests. */ -}}
+{{- if or $values.resources.limits (omit $values.resources "limits") -}}{{- $_ := set $container "resources" $values.resources -}}{{- end -}}
 {{- range $port := $container.ports -}}
 {{- if eq $port.name "metricshttps" -}}{{- $_ := set $port "containerPort" $all.prometheus.metricsPort -}}{{- end -}}
 {{- end -}}

@@ -168,6 +168,7 @@ test("metallb-chart: Prometheus finds and scrapes the pods as before, and MetalL
     },
     speaker: {
       extraArgs: ['--metrics-secure=false'],
+      resources: { limits: null },
       livenessProbe: probe,
       readinessProbe: { ...probe, timeoutSeconds: 2 },
     },
@@ -182,7 +183,11 @@ test("metallb-chart: Prometheus finds and scrapes the pods as before, and MetalL
     metadata: { annotations: { 'prometheus.io/scheme': 'http' } },
     spec: {
       containers: [
-        { livenessProbe: { timeoutSeconds: 30 }, readinessProbe: { timeoutSeconds: 2 } },
+        {
+          resources: { requests: { cpu: '100m' } },
+          livenessProbe: { timeoutSeconds: 30 },
+          readinessProbe: { timeoutSeconds: 2 },
+        },
       ],
     },
   })
