@@ -7,7 +7,7 @@ spec:
   destination: { server: 'https://kubernetes.default.svc', namespace: metallb-system }
   source:
     repoURL: registry.example.com/charts
-    # From rename-chart.sh.
+    # Bellwether's chart, under the name of MetalLB's.
     chart: metallb
     targetRevision: 0.1.0
     helm:

@@ -11,7 +11,7 @@ spec:
   interval: 1h
   chart:
     spec:
-      # From rename-chart.sh. With another name, Flux uninstalls the release, which deletes all pools.
+      # Bellwether's chart. With another name, Flux uninstalls the release, which deletes all pools.
       chart: metallb
       version: 0.1.0
       sourceRef: { kind: HelmRepository, name: bellwether }

@@ -1,4 +1,4 @@
-# Values to upgrade a release of MetalLB's chart to Bellwether's chart (docs/migration.md). Set your image.
+# Values to upgrade a release of MetalLB's chart to Bellwether's chart (docs/migration.md).
 metallbNames: true
 image: { repository: registry.example.com/bellwether, tag: '0.1.0' }
 connectionForwarding: true

@@ -12,6 +12,11 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [get, list, watch, update]
+  # The Leases of the kubelets show which nodes reach the API server. A Role would not do: the `namespace` of a
+  # kustomization moves it out of kube-node-lease.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [get, list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -23,31 +28,6 @@ subjects:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:controller-dead-nodes
----
-# The Leases of the kubelets show which nodes reach the API server.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: metallb-system:controller-dead-nodes
-  namespace: kube-node-lease
-  labels: { app: metallb }
-rules:
-  - apiGroups: [coordination.k8s.io]
-    resources: [leases]
-    verbs: [get, list]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: metallb-system:controller-dead-nodes
-  namespace: kube-node-lease
-  labels: { app: metallb }
-subjects:
-  - { kind: ServiceAccount, name: controller, namespace: metallb-system }
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
   name: metallb-system:controller-dead-nodes
 ---
 apiVersion: admissionregistration.k8s.io/v1

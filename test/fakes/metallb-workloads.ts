@@ -5,7 +5,10 @@ export interface WorkloadChanges {
   readonly tag?: string
   readonly metadata?: object
   readonly pod?: object
+  readonly podLabels?: object
   readonly container?: object
+  /** The start of the container's name. */
+  readonly containerPrefix?: string
 }
 
 export function metallbWorkload(component: string, changes: WorkloadChanges = {}) {
@@ -18,7 +21,7 @@ export function metallbWorkload(component: string, changes: WorkloadChanges = {}
       }
     : { app: 'metallb', component }
   const container = {
-    name: component,
+    name: `${changes.containerPrefix ?? ''}${component}`,
     image: `quay.io/metallb/${component}:${tag}`,
     args: ['--port=7472', '--log-level=info'],
     env: [{ name: 'METALLB_ML_LABELS', value: 'app=metallb,component=speaker' }],
@@ -37,7 +40,7 @@ export function metallbWorkload(component: string, changes: WorkloadChanges = {}
     spec: {
       selector: { matchLabels: labels },
       template: {
-        metadata: { labels, annotations },
+        metadata: { labels: { ...labels, ...changes.podLabels }, annotations },
         spec: { containers: [container], ...changes.pod },
       },
     },

@@ -10,16 +10,3 @@ components:
   - ../../../manifests/dead-nodes
 images:
   - { name: localhost/bellwether, newName: registry.example.com/bellwether, newTag: '0.1.0' }
-# Only for dead-nodes: its role for the Leases of the kubelets must stay in their namespace.
-transformers:
-  - |
-    apiVersion: builtin
-    kind: PatchTransformer
-    metadata: { name: node-leases }
-    target: { kind: Role|RoleBinding, name: 'metallb-system:controller-dead-nodes' }
-    patch: '[{ "op": "replace", "path": "/metadata/namespace", "value": "kube-node-lease" }]'
-replacements:
-  - source: { kind: ServiceAccount, name: controller, fieldPath: metadata.namespace }
-    targets:
-      - select: { kind: RoleBinding, name: 'metallb-system:controller-dead-nodes' }
-        fieldPaths: [subjects.0.namespace]

@@ -35,6 +35,7 @@ import type { CommandResult } from '../command-result.ts'
 import type { Connection } from '../connection.ts'
 import { CliError, EXIT_OK, EXIT_PROBLEM, EXIT_USAGE } from '../exit-codes.ts'
 import { connectToInstallation } from '../find-installation.ts'
+import published from '../published.json' with { type: 'json' }
 import { readConfigMap, readEnvironmentObjects } from '../read-environment.ts'
 import { takeSnapshot } from '../take-snapshot.ts'
 import { checkFiles } from './files.ts'
@@ -102,6 +103,7 @@ async function checkCluster(connection: Connection): Promise<PreflightReport> {
     }),
     hasAddressPools: Boolean(addressPools.value?.length),
     version: manifest.version,
+    published: published.registry ? published : undefined,
     toYaml: (value) =>
       stringify(value, { ...KUBECTL_YAML, aliasDuplicateObjects: false, lineWidth: 0 }),
   })

@@ -86,6 +86,7 @@ const FLAGS_BY_VARIABLE: Readonly<Record<string, string>> = {
   BELLWETHER_DISABLE_FAILBACK: 'disable-failback',
   BELLWETHER_DISABLE_BGP_FORWARDING: 'disable-bgp-forwarding',
   BELLWETHER_BGP_BACKEND: 'bgp-backend',
+  BELLWETHER_DEAD_NODES: 'dead-nodes',
 }
 
 /** Reads the label of our manifests, or that of MetalLB's Helm chart. */

@@ -42,7 +42,7 @@ export function runDoctor(snapshot: Snapshot, environment: ClusterEnvironment): 
     return listFindings({
       Kubernetes: checkKubernetesVersion(environment),
       'kube-proxy': checkKubeProxy(environment, new SnapshotIndex(snapshot)),
-      'other load balancers': warning(
+      'other load balancers': error(
         text,
         'run kubectl bellwether preflight: it checks the switch, and prints its steps',
       ),

@@ -90,10 +90,15 @@ const version = z.object({
   schema: z.object({ openAPIV3Schema: z.unknown() }).optional(),
 })
 const crd = z
-  .object({ metadata, spec: z.object({ versions: z.array(version) }) })
+  .object({
+    metadata: metadata.extend({ annotations: z.record(z.string(), z.string()).optional() }),
+    spec: z.object({ versions: z.array(version) }),
+  })
   .transform(({ metadata, spec }) => ({
     /** `ipaddresspools.metallb.io`. */
     name: metadata.name,
+    /** The release of Helm that has installed it. */
+    release: metadata.annotations?.['meta.helm.sh/release-name'],
     /** Served versions. */
     versions: spec.versions
       .filter(({ served }) => served)

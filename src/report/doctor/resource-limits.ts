@@ -34,7 +34,7 @@ export function describeLowLimits({
 }
 
 /** Parses a quantity of Kubernetes: `100m`, `128Mi`, `1G`, `129e6`. NaN: invalid. */
-function parseQuantity(text: string): number {
+export function parseQuantity(text: string): number {
   const [, number, prefix, binary] = /^([\d.]+)([mkKMGTPE])(i?)$/.exec(text) ?? []
   if (prefix === undefined) return Number(text)
   const power = prefix === 'm' ? -1 : 'KMGTPE'.indexOf(prefix.toUpperCase()) + 1

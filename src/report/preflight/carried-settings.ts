@@ -2,9 +2,8 @@
 import type { Installation } from './installation.ts'
 import { flagsOf, hasLimits, plainMetricsPort, variableOf } from './program.ts'
 import type { Program } from './program.ts'
-
-/** What protects open connections when a node stalls. Neither works without Bellwether's failure detector. */
-export type StallOption = 'connection-forwarding' | 'patient' | undefined
+import { chartImage, kustomizeImage } from './sources.ts'
+import type { PlanContext } from './steps.ts'
 
 const CARRIED_FLAG =
   /^--(log-level|lb-class|ignore-exclude-lb|gratuitous-arp-interval|tls-[a-z-]+|ml-(wan-config|bindaddr|bindport|labels))(=|$)/
@@ -12,18 +11,43 @@ const CARRIED_FLAG =
 const REPLACED_FLAG =
   /^--(port|health-probe-port|webhook-mode|cert-service-name|frrk8s-[a-z-]+|bgp-debounce-timeout)(=|$)/
 const CARRIED_VARIABLES = ['METALLB_ML_BIND_ADDR', 'METALLB_ML_BIND_PORT']
+const REPLACED_VARIABLE =
+  /^(FRR(K8S)?_\w+|METALLB_(BGP_TYPE|DEPLOYMENT|HOST|NAMESPACE|(NODE|POD)_NAME|ML_(LABELS|NAMESPACE|SECRET_\w+)))$/
+const TOOL_LABEL = /^(helm\.sh\/chart|app\.kubernetes\.io\/(managed-by|version))$/
+/** Fields of a pod that the steps drop, with their defaults. */
+const LOST_POD_FIELDS = {
+  dnsPolicy: 'ClusterFirst',
+  dnsConfig: undefined,
+  hostAliases: undefined,
+  schedulerName: 'default-scheduler',
+  topologySpreadConstraints: undefined,
+}
 const FRR_OR_PROXY = /^(frr|reloader|frr-metrics|kube-rbac-proxy.*)$/
 /** Bellwether excludes them, too. */
 const DEFAULT_INTERFACES =
   /["']?\^?\b(docker|cbr|dummy|virbr|lxcbr|veth|lo|cali|tunl|flannel|kube-ipvs|cni|nodelocaldns|lxc)(\.\*|\$)?["']?/g
 
-/** Returns the flags and containers that the kustomization lacks. */
-export const findLostSettings = (program: Program): string[] => [
-  ...flagsOf(program).filter((it) => !CARRIED_FLAG.test(it) && !REPLACED_FLAG.test(it)),
-  ...program.pod.containers
-    .filter((it) => it !== program.main && !FRR_OR_PROXY.test(it.name))
-    .map(({ name }) => `container ${name}`),
-]
+/** Returns the settings of a pod that the steps do not copy. */
+export function findLostSettings(program: Program): string[] {
+  const { main, pod, podLabels, selector } = program
+  const variables = main.env.map(({ name }) => name)
+  return [
+    ...flagsOf(program).filter((it) => !CARRIED_FLAG.test(it) && !REPLACED_FLAG.test(it)),
+    ...variables
+      .filter((it) => !CARRIED_VARIABLES.includes(it) && !REPLACED_VARIABLE.test(it))
+      .map((it) => `variable ${it}`),
+    ...(main.envFrom.length > 0 ? ['envFrom'] : []),
+    ...Object.keys(podLabels)
+      .filter((it) => !(it in selector) && !TOOL_LABEL.test(it))
+      .map((it) => `pod label ${it}`),
+    ...Object.entries(LOST_POD_FIELDS)
+      .filter(([field, usual]) => (pod[field] ?? usual) !== usual)
+      .map(([field]) => field),
+    ...pod.containers
+      .filter((it) => it !== main && !FRR_OR_PROXY.test(it.name))
+      .map(({ name }) => `container ${name}`),
+  ]
+}
 
 /** Returns the data of the ConfigMap metallb-excludel2 if the user has added interfaces. */
 export function findOwnExclusions({ excluded: { value } }: Installation) {
@@ -41,10 +65,8 @@ function findOtherSecret({ pod }: Program): string | undefined {
 const named = (name: string) => ({ name, namespace: 'metallb-system' })
 
 /** Returns the files by name, for a folder that has a copy of `manifests`. */
-export function buildKustomization(
-  installation: Installation,
-  option: StallOption,
-): Record<string, object> {
+export function buildKustomization(context: PlanContext): Record<string, object> {
+  const { installation, option } = context
   const { namespace, controller, speaker } = installation
   const secret = findOtherSecret(speaker)
   const data = findOwnExclusions(installation)
@@ -75,7 +97,7 @@ export function buildKustomization(
       namespace,
       resources: ['manifests'],
       components: ['from-metallb', ...(option ? [option] : [])].map((it) => `manifests/${it}`),
-      images: [{ name: 'localhost/bellwether', newName: '${IMAGE}', newTag: '${TAG}' }],
+      images: [kustomizeImage(context)],
       patches: [...Object.keys(patches).map((path) => ({ path })), ...(secret ? [permission] : [])],
     },
     ...patches,
@@ -94,7 +116,7 @@ const POD_FIELDS = [
 function buildPatch(program: Program, secret: string | undefined): object {
   const { component, pod } = program
   const isSpeaker = component === 'speaker'
-  const port = plainMetricsPort(program)
+  const port = plainMetricsPort(program)?.containerPort
   const env = [
     ...CARRIED_VARIABLES.flatMap((name) => {
       const value = variableOf(program, name)?.value
@@ -134,25 +156,39 @@ function buildPatch(program: Program, secret: string | undefined): object {
 const isScraped = ({ podAnnotations }: Program): boolean =>
   podAnnotations['prometheus.io/scrape'] === 'true'
 
+/** In Bitnami's chart, `command` and `initContainers` have other types, and the speakers have only the user's tolerations. */
+const FROM_BITNAMI = {
+  controller: { command: '' },
+  speaker: { command: '', initContainers: null, tolerateMaster: false },
+}
+
 /** Returns the values to add to those of the release. */
-export function buildValues(installation: Installation, option: StallOption): object {
-  const { controller, speaker, hasWanConfig } = installation
-  const port = plainMetricsPort(speaker)
+export function buildValues(context: PlanContext): object {
+  const { installation, option } = context
+  const { controller, speaker, hasWanConfig, isFromBitnami } = installation
+  const port = plainMetricsPort(speaker)?.containerPort
   const name = speaker.selector['app.kubernetes.io/name']
   const valuesOf = (program: Program, flags: readonly (string | false)[] = []) => {
-    const extraArgs = [port && '--metrics-secure=false', ...flags].filter(Boolean)
+    // Bitnami's chart takes flags from the value `args`, which ours lacks.
+    const own = isFromBitnami
+      ? flagsOf(program).filter((it) => CARRIED_FLAG.test(it) && !it.startsWith('--log-level'))
+      : []
+    const extraArgs = [...new Set([port && '--metrics-secure=false', ...own, ...flags])].filter(
+      Boolean,
+    )
     return {
       // They would take precedence over `image`.
       image: { repository: '', tag: '' },
       ...(hasLimits(program) && { resources: { limits: null } }),
       ...(extraArgs.length > 0 && { extraArgs }),
+      ...(isFromBitnami && FROM_BITNAMI[program.component]),
     }
   }
   return {
     metallbNames: true,
     // The alias in a parent chart sets this label, too.
     ...(name !== 'metallb' && { nameOverride: name }),
-    image: { repository: '${IMAGE}', tag: '${TAG}' },
+    image: chartImage(context),
     ...(option === 'connection-forwarding' && { connectionForwarding: true }),
     ...(port && { prometheus: { metricsPort: port } }),
     controller: valuesOf(controller),

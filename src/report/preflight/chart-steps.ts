@@ -3,12 +3,12 @@ import { quote } from '../text/shell.ts'
 import { buildValues } from './carried-settings.ts'
 import { FLUX_KUSTOMIZATION } from './installation.ts'
 import type { HelmRelease } from './installation.ts'
+import { chartArguments, nameCharts, nameSources, provideRenamedChart } from './sources.ts'
 import {
   CHECK_RESULT,
   STOP_CONTROLLERS,
   describeOption,
   kubectl,
-  nameImage,
   saveOnce,
   savedFile,
   step,
@@ -21,23 +21,21 @@ import type { Plan, PlanContext, Step } from './steps.ts'
 const describeValues = (context: PlanContext): string =>
   `Write the values to add to yours.${describeOption(context, 'remove connectionForwarding, and add --failure-detection=patient to speaker.extraArgs')}`
 
-const valuesOf = ({ installation, option }: PlanContext) => buildValues(installation, option)
-
 const writeValues = (context: PlanContext): Step =>
-  step(describeValues(context), ...writeFile(context, 'values.yaml', valuesOf(context)))
+  step(describeValues(context), ...writeFile(context, 'values.yaml', buildValues(context)))
 
 export function planHelm(context: PlanContext): Plan {
   const { installation } = context
   const { namespace, release = '', chart = 'metallb-' } = installation
   const helm = (verb: string) => `helm -n ${namespace} ${verb} ${quote(release)}`
-  const upgrade = `${helm('upgrade')} charts/bellwether --reset-then-reuse-values`
+  const upgrade = `${helm('upgrade')} ${chartArguments(context)} --reset-then-reuse-values`
   return {
     steps: [
-      nameImage(context),
+      nameSources(context, 'chart'),
       writeValues(context),
       step(
         'Switch. The condition protects a parent chart, whose other objects this upgrade would delete.',
-        `if ${helm('get manifest')} | grep -Eq '^# Source: (metallb|bellwether)/templates/speaker.yaml'`,
+        `if ${helm('get manifest')} | grep -Eq '^# Source: (metallb|bellwether)/templates/speaker(/daemonset)?.yaml'`,
         `then ${upgrade} -f switch/values.yaml`,
         "else echo 'Nothing has changed: see docs/migration.md#parent-chart'; fi",
       ),
@@ -52,6 +50,7 @@ export function planHelm(context: PlanContext): Plan {
       // After `kubectl scale`, Helm 4 would leave the replicas to kubectl.
       step(
         STOP_CONTROLLERS,
+        ...nameCharts(context),
         `: "\${REVISION:?}" && ${upgrade} --set controller.replicas=0 --history-max=0`,
         ...waitForStop(installation),
       ),
@@ -60,16 +59,6 @@ export function planHelm(context: PlanContext): Plan {
     ],
   }
 }
-
-/** `why`: what the name prevents. */
-const pushChart = ({ version }: PlanContext, why: string): Step =>
-  step(
-    `Push Bellwether's chart to your registry under the name metallb: ${why}.`,
-    'CHARTS=oci://registry.example.com/charts',
-    'sh examples/migration/rename-chart.sh charts/bellwether switch',
-    `helm package switch/metallb --version ${version} -d switch`,
-    `helm push switch/metallb-${version}.tgz "$CHARTS"`,
-  )
 
 /** Two changes, since no tool stops one Deployment before it starts the next version. */
 const revertInRepository = ({ installation }: PlanContext): Step[] => [
@@ -96,11 +85,13 @@ export function planFlux(context: PlanContext, { metadata, spec }: HelmRelease):
   const patch = {
     ...(!spec.chart && { chartRef: null }),
     chart: { spec: { chart: 'metallb', version, sourceRef } },
-    values: valuesOf(context),
+    values: buildValues(context),
   }
   const prepare = [
-    nameImage(context),
-    pushChart(context, 'with another name, Flux would uninstall the release, with all pools'),
+    ...provideRenamedChart(
+      context,
+      'with another name, Flux would uninstall the release, with all pools',
+    ),
     step(
       describeValues(context),
       ...writeFile(context, 'source.yaml', source),
@@ -158,14 +149,23 @@ export function planChartSource(context: PlanContext): Plan {
   const { tool, hasParentChart } = installation
   const source = `set the repository to $CHARTS and the version to ${version}`
   const inParent = `in the dependency metallb of its Chart.yaml, ${source}; run helm dependency update; merge switch/values.yaml into the values below the name of the dependency`
+  const isApplication = tool === 'Argo CD' && !hasParentChart
+  const fields = { repoURL: '${CHARTS#oci://}', chart: 'metallb', targetRevision: version }
+  const writeSource = step(
+    'Write the source of the Application. Beside the field chart, Argo CD needs the URL without oci://.',
+    ...writeFile(context, 'source.yaml', fields),
+  )
   const change = hasParentChart
     ? `Change your parent chart: ${inParent}.`
-    : `Where you name MetalLB's chart, ${source}, and merge switch/values.yaml into its values. With a parent chart: ${inParent}.`
+    : `Where you name MetalLB's chart, ${isApplication ? 'set the three fields of switch/source.yaml' : source}, and merge switch/values.yaml into its values. With a parent chart: ${inParent}.`
   return {
     steps: [
-      nameImage(context),
-      pushChart(context, "it keeps the names of MetalLB's objects, so that none is deleted"),
+      ...provideRenamedChart(
+        context,
+        "it keeps the names of MetalLB's objects, so that none is deleted",
+      ),
       writeValues(context),
+      ...(isApplication ? [writeSource] : []),
       step(
         `${change} Keep the names of the release and its namespace. Let ${tool} apply all this at once.`,
       ),

@@ -1,27 +1,21 @@
-/** Settings of MetalLB and of the nodes that do not carry over, or that would do harm. */
+/** States of MetalLB and of the nodes in which the switch would do harm. */
 import * as z from 'zod'
 import { formatList } from '../../core/format-list.ts'
 import { EXCLUDE_LABEL } from '../../core/election/candidates/selected-nodes.ts'
 import { frrConfigurationName } from '../../core/frr-k8s/objects.ts'
 import type { EnvironmentObjects } from '../doctor/environment.ts'
-import { describeLowLimits } from '../doctor/resource-limits.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
 import type { Checks, Findings } from '../findings.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
-import { findLostSettings, findOwnExclusions } from './carried-settings.ts'
 import { isOlder } from './installation.ts'
 import type { Installation } from './installation.ts'
 import { MIN_VERSION, removesFrrK8s } from './plan.ts'
-import { plainMetricsPort } from './program.ts'
 
 export const checkInstallation = (installation: Installation, snapshot: Snapshot): Checks => ({
   version: checkVersion(installation, snapshot),
   rollout: checkRollout(installation, snapshot),
   gossip: checkGossip(installation),
   FRR: checkFrr(installation, snapshot),
-  'resource limits': checkLimits(installation),
-  'own settings': checkOwnSettings(installation),
-  metrics: checkMetrics(installation),
   MicroK8s: snapshot.nodes.some(({ labels }) => 'microk8s.io/cluster' in labels)
     ? warning(
         'microk8s disable metallb deletes all pools, also after the switch',
@@ -116,57 +110,6 @@ export function checkBundledFrrK8s(
   const own = frrConfigurations.value.filter(({ name }) => !ofSpeakers.has(name))
   if (own.length === 0) return undefined
   return error(`${loss}: ${formatList(own.map((it) => `${it.namespace}/${it.name}`))}`, remedy)
-}
-
-function checkLimits({ controller, speaker, helmRelease }: Installation): Findings {
-  const low = [controller, speaker].flatMap(({ component, main }) =>
-    describeLowLimits({ ...main.resources.limits, container: component }),
-  )
-  if (low.length === 0) return undefined
-  const sources =
-    helmRelease?.value?.spec.valuesFrom.map(({ kind, name }) => `${kind} ${name}`) ?? []
-  return warning(
-    `${low.join('; ')}: such limits can end or delay Bellwether's programs`,
-    sources.length > 0
-      ? `remove them from ${formatList(sources)} first; the steps remove only those in the HelmRelease`
-      : 'use the steps, which remove them; also remove them from your own files',
-  )
-}
-
-function checkOwnSettings(installation: Installation): Findings {
-  const { controller, speaker, excluded, isFromChart } = installation
-  const unread = excluded.unavailable === undefined ? [] : [unknown(excluded.unavailable)]
-  if (isFromChart) {
-    const values = ok(
-      "your values stay, except for images, limits, and probes with MetalLB's default of 1 s",
-    )
-    if (!findOwnExclusions(installation)) return [values, ...unread]
-    return [
-      values,
-      warning(
-        'the chart overwrites your ConfigMap metallb-excludel2',
-        'set spec.interfaces in the L2Advertisements instead',
-      ),
-    ]
-  }
-  const lost = [controller, speaker].flatMap((it) =>
-    findLostSettings(it).map((text) => `${text} of the ${it.component}`),
-  )
-  return [
-    lost.length === 0
-      ? ok('the steps keep flags, gossip settings, placement and excluded interfaces')
-      : warning(
-          `the steps drop ${lost.join(', ')}`,
-          'add what you need to switch/controller.yaml and switch/speaker.yaml',
-        ),
-    ...unread,
-  ]
-}
-
-function checkMetrics({ speaker }: Installation): Findings {
-  const port = plainMetricsPort(speaker)
-  const access = port ? `HTTP without a token on port ${port}` : 'HTTPS with a token'
-  return ok(`the steps keep ${access}, and the annotations and monitors for Prometheus`)
 }
 
 const MIN_KERNEL = '5.10'

@@ -66,6 +66,12 @@ export function describeInstallation(objects: InstallationObjects) {
     /** `metallb-0.15.3`. */
     chart,
     isFromChart: instance !== undefined,
+    /** Only Bitnami's chart gives the container this name. Its image can be any. */
+    isFromBitnami: instance !== undefined && speaker.main.name === 'metallb-speaker',
+    /** Helm does not record the release in a hook. */
+    hasPoolsAsHooks: metadataOf(objects.pools).some((it) => 'helm.sh/hook' in it.annotations),
+    /** True if pools are part of the release. */
+    hasPools,
     /** False is not certain: a parent chart need not leave a trace. */
     hasParentChart: hasPools || isParentChart(objects.helmRelease?.value, chart),
     /** True if frr-k8s came with MetalLB's chart or manifest. */

@@ -3,12 +3,12 @@ import { buildKustomization } from './carried-settings.ts'
 import type { Installation } from './installation.ts'
 import { hasLimits } from './program.ts'
 import type { Program } from './program.ts'
+import { copyManifests, nameSources } from './sources.ts'
 import {
   CHECK_RESULT,
   STOP_CONTROLLERS,
   describeOption,
   kubectl,
-  nameImage,
   saveOnce,
   savedFile,
   step,
@@ -19,7 +19,7 @@ import {
 import type { Plan, PlanContext, Step } from './steps.ts'
 
 function prepare(context: PlanContext): Step[] {
-  const files = buildKustomization(context.installation, context.option)
+  const files = buildKustomization(context)
   const option = describeOption(
     context,
     'replace manifests/connection-forwarding by manifests/patient',
@@ -30,10 +30,10 @@ function prepare(context: PlanContext): Step[] {
       ? ''
       : ` Use the folder, not a single file such as bellwether-full.yaml: only then do all admission policies follow the namespace ${namespace}.`
   return [
-    nameImage(context),
+    nameSources(context, 'manifests'),
     step(
       `Write the manifests, with your settings of MetalLB.${folder}${option}`,
-      'cp -R manifests switch/',
+      copyManifests(context),
       ...Object.entries(files).flatMap(([name, content]) => writeFile(context, name, content)),
     ),
   ]
@@ -70,7 +70,6 @@ const removeOwnObjects = (installation: Installation): Step[] => [
     'Delete the policies, permissions and other objects that only Bellwether has.',
     'kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy -l app=metallb',
     `kubectl delete --ignore-not-found clusterrolebinding,clusterrole metallb-system:metrics-reader ${DEAD_NODES}`,
-    `kubectl -n kube-node-lease delete --ignore-not-found rolebinding,role ${DEAD_NODES}`,
     kubectl(
       installation,
       'delete --ignore-not-found rolebinding/bgp-passwords role/bgp-passwords poddisruptionbudget/controller',
@@ -136,6 +135,7 @@ export function planOperator(context: PlanContext): Plan {
   const { installation } = context
   const scale = (name: string, replicas: number) =>
     kubectl(installation, `scale deployment metallb-operator-${name} --replicas=${replicas}`)
+  const getWorkloads = kubectl(installation, 'get deployment/controller daemonset/speaker -o json')
   return {
     steps: [
       ...prepare(context),
@@ -152,6 +152,10 @@ export function planOperator(context: PlanContext): Plan {
         scale('webhook-server', 0),
       ),
       step(
+        'Save both workloads for the way back.',
+        saveOnce(installation, `${getWorkloads} | grep -v '"resourceVersion":'`, 'workloads'),
+      ),
+      step(
         "Delete the operator's network policies, which block the webhooks of the controller.",
         kubectl(installation, 'delete --ignore-not-found networkpolicy default-deny controller'),
       ),
@@ -163,8 +167,12 @@ export function planOperator(context: PlanContext): Plan {
       step('Name the manifest that installed the operator.', 'METALLB=metallb-operator.yaml'),
       ...removeOwnObjects(installation),
       step(
-        'Start the operator, which writes its workloads again.',
+        "Restore MetalLB's permissions and workloads. The operator would keep the fields that Bellwether has set.",
         'kubectl apply -f "$METALLB"',
+        `kubectl replace -f ${savedFile(installation, 'workloads')}`,
+      ),
+      step(
+        'Start the operator.',
         scale('controller-manager', 1),
         scale('webhook-server', 1),
         kubectl(installation, 'rollout status deployment/metallb-operator-controller-manager'),

@@ -33,10 +33,17 @@ export function findObstacle(
       `run kubectl bellwether convert metallb, and upgrade to MetalLB ${UPGRADE_VERSION} with these objects in a maintenance window`,
     )
   }
-  if (speaker.main.image.includes('bitnami')) {
+  if (installation.isFromBitnami && installation.hasPools) {
     return error(
-      `${NO_WAY}: Bitnami's chart has other values and objects`,
-      "move to MetalLB's own chart first",
+      "your pools are part of the release: if they come from extraDeploy of Bitnami's chart, the switch would delete them",
+      'see docs/migration.md#bitnamis-chart',
+    )
+  }
+  const gossipSecret = speaker.pod.volumes.find(({ name }) => name.startsWith('memberlist'))?.secret
+  if (gossipSecret?.items.some(({ key }) => key !== 'secretkey')) {
+    return error(
+      `Bellwether's speakers would not find the gossip key in the Secret ${gossipSecret.secretName}`,
+      'add its value under the key secretkey, and let MetalLB use that key first',
     )
   }
   if (tool === 'metallb-operator' && (!operator || 'olm.owner' in operator.labels)) {
@@ -85,7 +92,7 @@ function planUpgrade(installation: Installation): Plan {
     hasParentChart,
   } = installation
   const install = (target: string): string[] => {
-    if (tool === 'Helm' && !hasParentChart) {
+    if (tool === 'Helm' && !hasParentChart && !installation.isFromBitnami) {
       const chart = `metallb --repo https://metallb.github.io/metallb --version ${target}`
       return [
         `helm -n ${namespace} get manifest ${quote(release)} | grep -q '^# Source: metallb/templates/speaker.yaml' &&`,

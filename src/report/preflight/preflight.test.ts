@@ -11,10 +11,13 @@ import { describeInstallation, parseHelmRelease } from './installation.ts'
 import type { InstallationObjects } from './installation.ts'
 import { formatPreflight, runPreflight } from './preflight.ts'
 import { parseProgram } from './program.ts'
+import type { Publication } from './steps.ts'
 
 interface Case extends WorkloadChanges {
   readonly others?: Partial<InstallationObjects>
   readonly parts?: { readonly services?: readonly Obj[]; readonly bgpPeers?: readonly Obj[] }
+  readonly published?: Publication
+  readonly crds?: EnvironmentObjects['crds']
   readonly kernelVersion?: string
   readonly proxyMode?: string
   readonly frr?: EnvironmentObjects['frrConfigurations']
@@ -24,6 +27,8 @@ function run({
   others,
   parts,
   frr,
+  crds,
+  published,
   kernelVersion = '6.1.0',
   proxyMode = '',
   ...changes
@@ -47,7 +52,7 @@ function run({
       kubernetes: { value: 'v1.34.0' },
       kubeProxy: { value: { mode: proxyMode, strictARP: false } },
       workloads: none,
-      crds: none,
+      crds: crds ?? none,
       webhooks: none,
       mutatingWebhooks: none,
       pluginObjects: none,
@@ -63,10 +68,11 @@ function run({
     nodes: [{ metadata: { name: 'w1' }, status: { nodeInfo: { kernelVersion } } }],
     hasAddressPools: false,
     version: '1.2.3',
+    published,
     toYaml: (value) => stringify(value),
   })
   const failed = report.checks
-    .filter(({ status }) => status !== 'ok')
+    .filter(({ status, remark }) => status !== 'ok' && !remark)
     .map((it) => `${it.status} ${it.name}`)
   return { ...report, failed, text: renderText(formatPreflight(report)) }
 }
@@ -74,6 +80,7 @@ function run({
 const annotations = { 'meta.helm.sh/release-name': 'metallb' }
 const labels = { 'helm.sh/chart': 'metallb-0.15.3' }
 const HELM = { instance: 'metallb', metadata: { annotations, labels } }
+const BITNAMI = { ...HELM, containerPrefix: 'metallb-' }
 const FLUX = {
   ...HELM,
   metadata: { annotations, labels: { ...labels, 'helm.toolkit.fluxcd.io/name': 'metallb' } },
@@ -128,7 +135,12 @@ for (const [tool, how, given, expected] of [
     /In one commit, add/,
   ],
   ['Flux', 'a parent chart', flux({}, 'network'), /Change your parent chart/],
-  ['Argo CD', 'the chart', { ...ARGO, instance: 'metallb' }, /rename-chart[^]*metallbNames: true/],
+  [
+    'Argo CD',
+    'the chart',
+    { ...ARGO, instance: 'metallb' },
+    /rename-chart[^]*metallbNames: true[^]*^repoURL: \$\{CHARTS#oci:\/\/\}\nchart: metallb\ntargetRevision: 1.2.3$/m,
+  ],
   ['Argo CD', 'a manifest', ARGO, /from-metallb[^]*Copy the folder switch/],
   [
     'metallb-operator',
@@ -151,6 +163,15 @@ for (const [tool, how, given, expected] of [
       text,
       /NET_ADMIN.*patient[^]*(connectionForwarding: true|- manifests\/connection-forwarding)[^]*The way back/,
     )
+  })
+
+  test(`preflight: the steps of a release for ${tool} with ${how} need no checkout and no registry`, () => {
+    const { text } = run({ ...given, published: { registry: 'ghcr.io/a', url: 'https://b.test' } })
+    assert.match(
+      text,
+      /^IMAGE=ghcr.io\/a\/bellwether\n(CHARTS=oci:\/\/ghcr.io\/a\/charts|FILES=https:\/\/b.test)$/m,
+    )
+    assert.doesNotMatch(text, /checkout|example|localhost|helm push|cp -R| charts\/|TAG/)
   })
 }
 
@@ -196,7 +217,15 @@ test("preflight: reports the user's own FRRConfigurations if the steps remove fr
 for (const [given, reason] of [
   [{ tag: 'v0.12.1' }, /convert metallb/],
   [{ ...OPERATOR, others: operator({ 'olm.owner': 'x' }) }, /OLM/],
-  [{ container: { image: 'bitnami/metallb-speaker:0.15.2' } }, /Bitnami/],
+  [{ ...BITNAMI, others: { pools: [{ metadata: { name: 'a', annotations } }] } }, /extraDeploy/],
+  [
+    {
+      pod: {
+        volumes: [{ name: 'memberlist', secret: { secretName: 'a', items: [{ key: 'b' }] } }],
+      },
+    },
+    /secretkey/,
+  ],
   [{ metadata: { name: 'other' } }, /neither as in/],
   [
     { ...FLUX, others: { helmRelease: { unavailable: 'no permission' } } },
@@ -230,6 +259,48 @@ for (const [given, failed, expected] of [
     { container: { args: ['-enable-pprof', '--lb-class', 'a'] } },
     'warning own settings',
     /drop --enable-pprof[^]*- --lb-class=a/,
+  ],
+  [
+    {
+      container: { env: [{ name: 'METALLB_ML_LABELS' }, { name: 'KUBERNETES_SERVICE_HOST' }] },
+      podLabels: { team: 'a' },
+      pod: { dnsPolicy: 'Default' },
+    },
+    'warning own settings',
+    /drop variable KUBERNETES_SERVICE_HOST .*pod label team .*dnsPolicy /,
+  ],
+  [
+    {
+      ...BITNAMI,
+      container: { args: ['--lb-class=a'], ports: [{ name: 'metrics', containerPort: 7472 }] },
+    },
+    'warning own settings',
+    /Bitnami[^]*from metrics to metricshttps[^]*metricsPort: 7472[^]*- --lb-class=a[^]*tolerateMaster: false/,
+  ],
+  [
+    { ...HELM, container: { resources: { requests: { cpu: '1', memory: '64Mi' } } } },
+    'warning resource requests',
+    /: controller memory 64Mi instead of 112Mi, speaker memory/,
+  ],
+  [
+    {
+      ...HELM,
+      crds: {
+        value: [{ name: 'ipaddresspools.metallb.io', release: undefined, versions: [] as [] }],
+      },
+    },
+    'warning CRDs',
+    /no step updates them/,
+  ],
+  [
+    {
+      ...HELM,
+      others: {
+        pools: [{ metadata: { name: 'a', annotations: { 'helm.sh/hook': 'post-install' } } }],
+      },
+    },
+    'warning parent chart',
+    /hooks/,
   ],
   [{ container: { env: [] } }, 'warning gossip', /from-metallb\nimages/],
   [

@@ -29,6 +29,7 @@ import {
 } from './object-checks.ts'
 import type { NodeForecast, ServiceForecast } from './object-checks.ts'
 import { choosePlan, findObstacle } from './plan.ts'
+import { checkSettings } from './settings-checks.ts'
 import type { Plan, PlanContext, Step } from './steps.ts'
 
 export interface PreflightInput extends Omit<PlanContext, 'option'> {
@@ -75,6 +76,7 @@ export function runPreflight(input: PreflightInput): PreflightReport {
     'BGP sessions': checkSessions(snapshot, nodes),
     'BGP settings': checkBgpSettings(snapshot.bgp.peers, false),
     ...checkInstallation(installation, snapshot),
+    ...checkSettings(installation, environment),
     'frr-k8s': checkBundledFrrK8s(installation, snapshot, environment),
     Kubernetes: checkKubernetesVersion(environment),
     kernels: checkKernels(oldKernels),

@@ -6,14 +6,18 @@ import { labels, listOf, optional } from '../../core/config/crd/schema.ts'
 const programContainer = container.extend({
   name: z.string(),
   ports: listOf(z.object({ name: optional(z.string()), containerPort: z.number() })),
-  resources: z.object({ limits: labels }).prefault({}),
+  envFrom: listOf(z.unknown()),
+  resources: z.object({ limits: labels, requests: labels }).prefault({}),
+})
+
+const secretVolume = z.object({
+  secretName: z.string(),
+  items: listOf(z.object({ key: z.string() })),
 })
 
 const podSpec = z.looseObject({
   containers: listOf(programContainer),
-  volumes: listOf(
-    z.object({ name: z.string(), secret: optional(z.object({ secretName: z.string() })) }),
-  ),
+  volumes: listOf(z.object({ name: z.string(), secret: optional(secretVolume) })),
 })
 
 const workload = z.object({
@@ -29,7 +33,10 @@ const workload = z.object({
   spec: z.object({
     selector: z.object({ matchLabels: labels }),
     updateStrategy: z.object({ type: z.string().default('RollingUpdate') }).prefault({}),
-    template: z.object({ metadata: z.object({ annotations: labels }).prefault({}), spec: podSpec }),
+    template: z.object({
+      metadata: z.object({ labels, annotations: labels }).prefault({}),
+      spec: podSpec,
+    }),
   }),
 })
 
@@ -55,6 +62,7 @@ export function parseProgram(component: Component, object: unknown) {
     component,
     selector,
     updateStrategy: spec.updateStrategy.type,
+    podLabels: spec.template.metadata.labels,
     podAnnotations: spec.template.metadata.annotations,
     pod,
     main,
@@ -74,10 +82,11 @@ export const flagsOf = ({ main: { args } }: Program): string[] =>
   })
 
 /** Returns the port of the metrics if they have neither TLS nor a proxy, as before MetalLB 0.16. */
-export function plainMetricsPort({ pod, main }: Program): number | undefined {
+export function plainMetricsPort({ pod, main }: Program) {
   if (pod.containers.some(({ ports }) => ports.some((it) => it.name === 'metricshttps')))
     return undefined
-  return main.ports.find(({ name }) => name === 'monitoring')?.containerPort
+  // The second name is that of Bitnami's chart.
+  return main.ports.find(({ name }) => name === 'monitoring' || name === 'metrics')
 }
 
 export const hasLimits = ({ main }: Program): boolean =>

@@ -1,6 +1,5 @@
 /** Steps of a switch, and those that all tools have in common. */
 import { quote } from '../text/shell.ts'
-import type { StallOption } from './carried-settings.ts'
 import type { Installation } from './installation.ts'
 import { formatSelector } from './program.ts'
 
@@ -15,11 +14,24 @@ export interface Plan {
   readonly wayBack: readonly Step[]
 }
 
+/** What protects open connections when a node stalls. Neither works without Bellwether's failure detector. */
+type StallOption = 'connection-forwarding' | 'patient' | undefined
+
+/** Where a release is. `make tag` and `make release` write it to cli/published.json. */
+export interface Publication {
+  /** Host and path of the image and the charts. */
+  readonly registry: string
+  /** Folder with the other files. Empty: users get them in another way. */
+  readonly url: string
+}
+
 export interface PlanContext {
   readonly installation: Installation
   readonly option: StallOption
   /** Of Bellwether. */
   readonly version: string
+  /** Undefined: this plugin is from no release. */
+  readonly published: Publication | undefined
   readonly toYaml: (value: object) => string
 }
 
@@ -31,26 +43,19 @@ export const kubectl = ({ namespace }: { readonly namespace: string }, words: st
 /** Returns the lines that write a file in `switch`. The shell expands only the variables of the steps. */
 export function writeFile({ toYaml }: PlanContext, name: string, content: object): string[] {
   const text = toYaml(content)
-    .replaceAll(/[\\`]|\$(?!\{(?:IMAGE|TAG|CHARTS)\})/g, '\\$&')
+    .replaceAll(/[\\`]|\$(?!\{(?:IMAGE|TAG|CHARTS|CHARTS#oci:\/\/)\})/g, '\\$&')
     // A tag can look like a number.
     .replaceAll(': ${TAG}', ': "${TAG}"')
   return [`cat > switch/${name} <<EOF`, ...text.trimEnd().split('\n'), 'EOF']
 }
 
-/** The file with an object for the way back. One checkout can switch several clusters. */
-export const savedFile = ({ speaker }: Installation): string =>
-  `switch/metallb-${speaker.uid.slice(0, 8)}.json`
+/** The file with an object for the way back. One folder can switch several clusters. */
+export const savedFile = ({ speaker }: Installation, name = 'metallb'): string =>
+  `switch/${name}-${speaker.uid.slice(0, 8)}.json`
 
 /** Saves the output of `command`. A repeated step keeps the state from before the switch. */
-export const saveOnce = (installation: Installation, command: string): string =>
-  `test -s ${savedFile(installation)} || ${command} > ${savedFile(installation)}`
-
-export const nameImage = ({ version }: PlanContext): Step =>
-  step(
-    'In a checkout of Bellwether, with this cluster as the current context, name your image (docs/install.md).',
-    `IMAGE=registry.example.com/bellwether TAG=${version}`,
-    'mkdir -p switch',
-  )
+export const saveOnce = (installation: Installation, command: string, name?: string): string =>
+  `test -s ${savedFile(installation, name)} || ${command} > ${savedFile(installation, name)}`
 
 /** `refusal`: how to set `patient` instead. */
 export function describeOption({ option }: PlanContext, refusal: string): string {

@@ -11,6 +11,7 @@ import type { Step } from '../../../src/report/preflight/steps.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { metallbWorkload } from '../../fakes/metallb-workloads.ts'
 import { binaries } from '../../support/lab/binaries.ts'
+import { until } from '../../support/lab/until.ts'
 import { ApiServer } from './api-server.ts'
 import { createUser, runPluginAs } from './plugin-users.ts'
 
@@ -54,11 +55,11 @@ after(async () => {
   rmSync(folder, { recursive: true })
 })
 
-/** Leaves out the commands that need pods. */
+/** Leaves out the commands that need pods, or the operator's kind MetalLB. */
 async function runSteps(steps: readonly Step[]): Promise<void> {
   const lines = steps
     .flatMap(({ commands }) => commands)
-    .filter((it) => !/rollout status|bellwether doctor/.test(it))
+    .filter((it) => !/rollout status|bellwether doctor|metallbs|kubectl create/.test(it))
   const PATH = [dirname((await binaries()).kubectl), process.env['PATH']].join(delimiter)
   await must(['sh', '-euc', lines.join('\n')], {
     cwd: folder,
@@ -75,7 +76,7 @@ test('preflight: other commands find the namespace, too, and the flag wins', asy
   assert.match(err, /in namespace default, got neither/)
 })
 
-test('preflight: beside MetalLB alone, doctor points to it', async () => {
+test('preflight: beside MetalLB alone, doctor fails, and points to it', async () => {
   const { metadata, spec } = metallbWorkload('speaker').spec.template
   await api.apply({
     apiVersion: 'v1',
@@ -90,7 +91,7 @@ test('preflight: beside MetalLB alone, doctor points to it', async () => {
   })
   const { exit, out } = await runPluginAs(viewer, 'doctor')
   assert.match(out, /MetalLB runs in namespace lb.*\n +run kubectl bellwether preflight/)
-  assert.equal(exit, 0)
+  assert.equal(exit, 1)
 })
 
 test('preflight: the steps keep the settings, and the way back leaves nothing that only Bellwether has', async () => {
@@ -157,5 +158,49 @@ test('preflight: in the example for kustomize, all policies follow the namespace
   const text = await api.kubectl('kustomize', join(ROOT, 'examples/migration/kustomize'))
   assert.deepEqual(text.match(/^.*: metallb-system$/gm), null)
   assert.equal(text.match(/metadata\.name: load-balancer$/gm)?.length, 2)
-  assert.equal(text.match(/namespace: kube-node-lease$/gm)?.length, 2)
+})
+
+test('preflight: the way back to the operator restores both workloads', async () => {
+  await api.kubectl('replace', '-f', join(folder, 'metallb.yaml'))
+  const owner = { apiVersion: 'metallb.io/v1beta1', kind: 'MetalLB', name: 'metallb', uid: '1' }
+  const patch = JSON.stringify({ metadata: { ownerReferences: [owner] } })
+  await api.kubectl('-n', 'lb', 'patch', 'daemonset/speaker', '-p', patch)
+  const items = ['controller-manager', 'webhook-server'].map((it) =>
+    metallbWorkload(`metallb-operator-${it}`),
+  )
+  const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
+  writeFileSync(join(folder, 'metallb-operator.yaml'), manifest)
+  await api.apply(manifest)
+  const specs = () =>
+    get('deployment/controller', 'daemonset/speaker', '-o', 'jsonpath={.items[*].spec}')
+  const before = await specs()
+  const { out } = await runPluginAs(viewer, 'preflight', '-o', 'json')
+  const { steps, wayBack } = JSON.parse(out) as PreflightReport
+  await runSteps(steps)
+  assert.notEqual(await specs(), before)
+  await runSteps(wayBack)
+  assert.equal(await specs(), before)
+})
+
+test('preflight: with dead-nodes in another namespace, the controller has its permissions, and doctor misses them otherwise', async () => {
+  await api.kubectl('apply', '-k', join(ROOT, 'examples/migration/kustomize'))
+  const namespace = 'load-balancer'
+  const path = '-o=jsonpath={.spec.template}'
+  const template = await api.kubectl('-n', namespace, 'get', 'deployment/controller', path)
+  const { metadata, spec } = JSON.parse(template) as { metadata: object; spec: object }
+  await api.apply({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { ...metadata, name: 'controller-a', namespace },
+    spec: { ...spec, nodeName: 'w1' },
+  })
+  const untilDoctorSays = (text: string) =>
+    until(text, async () =>
+      (
+        await runPluginAs(api.kubeconfig, 'doctor', `--metallb-namespace=${namespace}`)
+      ).out.includes(text),
+    )
+  await untilDoctorSays('controller and speakers have theirs')
+  await api.kubectl('delete', 'clusterrolebinding', 'metallb-system:controller-dead-nodes')
+  await untilDoctorSays('controller: list leases in kube-node-lease')
 })

@@ -40,4 +40,10 @@ export const EXCEPTIONS: readonly Exception[] = [
       /^(?!(api-away|config-refused|died|gossip-detected|leader-lost|leading|lease-refused|service-write-failed|service-written|standing-by)$)/,
     reason: 'only events for which there are alarms are logged with both names',
   },
+  {
+    surface: 'objects',
+    names: /^Role(Binding)? kube-node-lease /,
+    reason:
+      'the ClusterRole of the same name has the permission, in any namespace of a kustomization',
+  },
 ]

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { RELEASE_PASSAGE } from '../../../tools/release/pages.ts'
 
 export const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 
@@ -38,8 +39,9 @@ export interface Block {
   readonly notRun: string | undefined
 }
 
-/** Returns all code blocks with the language `sh`. */
-export function findBlocks(page: string, text: string): Block[] {
+/** Returns all code blocks with the language `sh`, except those that only a release shows. */
+export function findBlocks(page: string, source: string): Block[] {
+  const text = source.replaceAll(RELEASE_PASSAGE, (it) => it.replaceAll(/./g, ''))
   const found = text.matchAll(
     /(?:<!-- (?:not run: |run by )(.+?) -->\s*)?^ *```sh\n([^]*?)^ *```/gm,
   )

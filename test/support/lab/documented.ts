@@ -1,6 +1,7 @@
 /** Commands of the documentation, so that tests run exactly what users are asked to run. */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { RELEASE_PASSAGE } from '../../../tools/release/pages.ts'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 
@@ -9,7 +10,7 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
  * there are none.
  */
 export function commandsBelow(path: string, heading: string): string {
-  const lines = readFileSync(`${ROOT}/${path}`, 'utf8').split('\n')
+  const lines = readFileSync(`${ROOT}/${path}`, 'utf8').replaceAll(RELEASE_PASSAGE, '').split('\n')
   const start = lines.findIndex((line) => /^#+ /.test(line) && line.replace(/^#+ /, '') === heading)
   const rest = lines.slice(start + 1)
   let [shell, notRun] = [false, false]

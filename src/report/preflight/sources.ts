@@ -1,0 +1,65 @@
+/** Where the steps take Bellwether from: a published release, or a checkout with the user's own image. */
+import { quote } from '../text/shell.ts'
+import { step } from './steps.ts'
+import type { PlanContext, Step } from './steps.ts'
+
+/** The file of a release with the folders charts, crds, examples and manifests. */
+export const FILES_ARCHIVE = 'bellwether-files.tar.gz'
+
+/** Returns the lines that set $CHARTS for a release. */
+export const nameCharts = ({ published }: PlanContext): string[] =>
+  published ? [`CHARTS=oci://${published.registry}/charts`] : []
+
+/** The first step sets the variables that the others use. */
+export function nameSources(context: PlanContext, kind: 'chart' | 'manifests'): Step {
+  const { published, version } = context
+  if (!published) {
+    return step(
+      'In a checkout of Bellwether, with this cluster as the current context, name your image (docs/install.md).',
+      `IMAGE=registry.example.com/bellwether TAG=${version}`,
+      'mkdir -p switch',
+    )
+  }
+  const { registry, url } = published
+  return step(
+    `In ${url ? 'any folder' : 'the folder with the files of the release'}, with this cluster as the current context, name the sources of Bellwether ${version}. Change them only if you use a mirror.`,
+    `IMAGE=${registry}/bellwether`,
+    ...(kind === 'chart' ? nameCharts(context) : [`FILES=${url ? quote(url) : '"file://$PWD"'}`]),
+    'mkdir -p switch',
+  )
+}
+
+export const copyManifests = ({ published }: PlanContext): string =>
+  published
+    ? `curl -fsSL "$FILES/${FILES_ARCHIVE}" | tar -xzf - -C switch manifests`
+    : 'cp -R manifests switch/'
+
+/** Returns the entry of `images` in a kustomization. Its name must be that in the manifests, or it has no effect. */
+export const kustomizeImage = ({ published, version }: PlanContext): object => ({
+  name: `${published?.registry ?? 'localhost'}/bellwether`,
+  newName: '${IMAGE}',
+  newTag: published ? version : '${TAG}',
+})
+
+/** Returns the value `image`. A published chart knows its tag, and one in the values would outlast the next upgrade. */
+export const chartImage = ({ published }: PlanContext): object => ({
+  repository: '${IMAGE}',
+  ...(!published && { tag: '${TAG}' }),
+})
+
+/** Returns the chart as arguments of `helm upgrade`. */
+export const chartArguments = ({ published, version }: PlanContext): string =>
+  published ? `"$CHARTS/bellwether" --version ${version}` : 'charts/bellwether'
+
+/** Returns the steps after which $CHARTS has the chart under the name metallb. `why`: what this name prevents. */
+export function provideRenamedChart(context: PlanContext, why: string): Step[] {
+  const { published, version } = context
+  const push = step(
+    `Push Bellwether's chart to your registry under the name metallb: ${why}.`,
+    'CHARTS=oci://registry.example.com/charts',
+    'sh examples/migration/rename-chart.sh charts/bellwether switch',
+    `helm package switch/metallb --version ${version} -d switch`,
+    `helm push switch/metallb-${version}.tgz "$CHARTS"`,
+  )
+  return [nameSources(context, 'chart'), ...(published ? [] : [push])]
+}
