@@ -216,7 +216,7 @@ sbom: bundle ## list the contents of the image as CycloneDX
 	@echo dist/sbom.json
 
 .PHONY: audit
-audit: deps ## list known vulnerabilities of the packages in the image (root)
+audit: deps ## list known vulnerabilities of the packages in the image, and fail if one has a fix (root)
 	@node test/support/lab/cli.ts sbom dist/image-sbom.json
 	@node tools/audit.ts dist/image-sbom.json
 
@@ -226,10 +226,10 @@ licenses: bundle ## list the licenses of the contents of the image
 licences: licenses
 
 .PHONY: tag
-tag: deps ## tag a release, whose workflow publishes it: VERSION=1.2.3 REGISTRY=registry.example.com/team
-	@node tools/release/tag.ts --version='$(VERSION)' --registry='$(REGISTRY)'
+tag: deps ## tag a release, whose workflow publishes it: VERSION=1.2.3; without GitHub also REGISTRY=registry.example.com/team URL=https://example.com/1.2.3
+	@node tools/release/tag.ts --version='$(VERSION)' --registry='$(REGISTRY)' --url='$(URL)'
 
 .PHONY: release
-release: deps ## push image and chart, write all files to dist/release: VERSION=1.2.3 REGISTRY=registry.example.com/team KEY=cosign.key (root)
+release: deps ## push image and charts, write all files to dist/release: VERSION=1.2.3 REGISTRY=registry.example.com/team KEY=cosign.key (root)
 	@node tools/release/release.ts --version='$(VERSION)' --registry='$(REGISTRY)' \
 	  $(if $(KEY),--key='$(KEY)') $(if $(BASE),--base='$(BASE)') $(if $(URL),--url='$(URL)') $(if $(NO_CACHE),--no-cache)

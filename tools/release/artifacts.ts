@@ -1,10 +1,12 @@
-/** Files of a release whose image is in the registry already. Also pushes the chart, and signs everything. */
+/** Files of a release whose image is in the registry already. Also pushes the charts, and signs everything. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { FILES_ARCHIVE } from '../../src/report/preflight/sources.ts'
 import { must } from '../host/processes.ts'
 import { step } from '../host/progress.ts'
 import { pinnedBaseImage } from '../base-image.ts'
-import { packageChart, pushChart } from './chart.ts'
+import { archive } from './archive.ts'
+import { releaseCharts } from './chart.ts'
 import { checksumFile, checksums } from './checksums.ts'
 import { buildExecutables } from './executables.ts'
 import type { ReleasedImage } from './image.ts'
@@ -17,15 +19,17 @@ import { setImage } from './source-tree.ts'
 import type { SourceTree } from './source-tree.ts'
 
 const MANIFESTS = ['bellwether.yaml', 'bellwether-full.yaml']
+/** The folders that commands of the manual name. */
+const FOLDERS = ['charts/bellwether', 'crds', 'examples', 'manifests']
 
-/** Writes all files to the empty `folder`. Returns the names of image and chart with their digests. */
+/** Writes all files to the empty `folder`. Returns the names of image and charts with their digests. */
 export async function writeArtifacts(
   request: ReleaseRequest,
   sources: SourceTree,
   image: ReleasedImage,
   folder: string,
 ): Promise<string[]> {
-  const { version, registry, base, key, url } = request
+  const { version, base, key, url } = request
   const write = (name: string, text: string) => writeFileSync(join(folder, name), text)
   const read = (path: string) => readFileSync(join(sources.folder, path), 'utf8')
 
@@ -34,21 +38,22 @@ export async function writeArtifacts(
   for (const name of MANIFESTS) {
     copyFileSync(join(sources.folder, 'manifests', name), join(folder, name))
   }
-  const chart = await pushChart(await packageChart(sources, folder, version), registry, version)
+  await archive(sources.folder, FOLDERS, join(folder, FILES_ARCHIVE), sources.epoch)
+  const charts = await releaseCharts(sources, folder, request)
   await packPlugin(sources, folder)
   await buildExecutables(sources, folder)
   if (url !== undefined) write('krew.yaml', krewManifest(version, url, checksums(folder)))
   if (key !== undefined) write(PUBLIC_KEY, await publicKey(key))
   const signedBy = signer(key, process.env)
-  const artifacts = { image, chart, signer: signedBy }
+  const artifacts = { image, charts, signer: signedBy }
   write('release-notes.md', releaseNotes(read('CHANGELOG.md'), request, artifacts))
 
-  const pushed = [image, chart].map(({ name, digest }) => ({ name, sha256: digest.slice(7) }))
+  const pushed = [image, ...charts].map(({ name, digest }) => ({ name, sha256: digest.slice(7) }))
   const usedBase = base ?? pinnedBaseImage(read('Dockerfile'))
   const subjects = [...checksums(folder), ...pushed]
   write('provenance.json', provenance(subjects, request, sources, usedBase, process.env))
   write('SHA256SUMS', checksumFile(checksums(folder)))
-  const names = [image, chart].map(({ name, digest }) => `${name}@${digest}`)
+  const names = [image, ...charts].map(({ name, digest }) => `${name}@${digest}`)
   if (signedBy === undefined) console.log('not signed: set KEY to a private key of cosign')
   else await step('signing', () => sign(folder, names, signedBy.sign))
   return names

@@ -1,9 +1,10 @@
-/** Helm chart of a release: a reproducible archive, which is also pushed to the registry. */
+/** Helm charts of a release: reproducible archives, which are also pushed to the registry. */
 import { join } from 'node:path'
 import { isLocalRegistry } from '../host/buildah.ts'
 import { helmBinary } from '../host/helm.ts'
-import { run } from '../host/processes.ts'
+import { must, run } from '../host/processes.ts'
 import { archive } from './archive.ts'
+import type { ReleaseRequest } from './request.ts'
 import type { SourceTree } from './source-tree.ts'
 
 export interface ReleasedChart {
@@ -12,22 +13,33 @@ export interface ReleasedChart {
   readonly digest: string
 }
 
-/** Writes bellwether-VERSION.tgz to `output`. `helm package` would store the current time. */
-export async function packageChart(
+/**
+ * Writes NAME-VERSION.tgz to `output` and pushes it, for the names bellwether and metallb. The second one replaces MetalLB's
+ * chart under Flux, which uninstalls a release whose chart gets another name.
+ */
+export async function releaseCharts(
   { folder, epoch }: SourceTree,
   output: string,
-  version: string,
-): Promise<string> {
-  const file = join(output, `bellwether-${version}.tgz`)
-  await archive(join(folder, 'charts'), 'bellwether', file, epoch)
-  return file
+  request: ReleaseRequest,
+): Promise<ReleasedChart[]> {
+  await must(['sh', 'examples/migration/rename-chart.sh', 'charts/bellwether', 'charts'], {
+    cwd: folder,
+  })
+  const charts: ReleasedChart[] = []
+  for (const name of ['bellwether', 'metallb']) {
+    const file = join(output, `${name}-${request.version}.tgz`)
+    // `helm package` would store the current time.
+    await archive(join(folder, 'charts'), [name], file, epoch)
+    charts.push(await pushChart(file, name, request))
+  }
+  return charts
 }
 
-/** Pushes the chart as an OCI artifact below `registry`/charts: its name and tag are those of the image. */
-export async function pushChart(
+/** Pushes a chart as an OCI artifact below `registry`/charts. */
+async function pushChart(
   file: string,
-  registry: string,
-  version: string,
+  name: string,
+  { registry, version }: ReleaseRequest,
 ): Promise<ReleasedChart> {
   const parent = `${registry}/charts`
   const options = isLocalRegistry(registry) ? ['--plain-http'] : []
@@ -37,5 +49,5 @@ export async function pushChart(
   ])
   const [digest] = /sha256:[0-9a-f]{64}/.exec(stdout + stderr) ?? []
   if (code !== 0 || digest === undefined) throw new Error(`helm push: ${stderr.trim()}`)
-  return { name: `${parent}/bellwether:${version}`, digest }
+  return { name: `${parent}/${name}:${version}`, digest }
 }

@@ -107,7 +107,7 @@ export async function buildExecutables(sources: SourceTree, output: string): Pro
       const parent = join(folder, '..')
       await archive(
         parent,
-        'kubectl-bellwether',
+        ['kubectl-bellwether'],
         join(output, archiveName(platform)),
         sources.epoch,
       )

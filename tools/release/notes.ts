@@ -19,35 +19,36 @@ export function changelogSection(changelog: string, version: string): string {
 
 interface Artifacts {
   readonly image: ReleasedImage
-  readonly chart: ReleasedChart
+  readonly charts: readonly ReleasedChart[]
   readonly signer: Signer | undefined
 }
 
-const verification = ({ image, chart, signer }: Artifacts): string =>
+const verification = ({ image, charts, signer }: Artifacts): string =>
   signer === undefined
     ? ''
     : `## Verify
 
-The signature of \`SHA256SUMS\` covers all files; image and chart have their own.
+The signature of \`SHA256SUMS\` covers all files; image and charts have their own.
 
 \`\`\`sh
 cosign verify-blob ${signer.verify.join(' ')} --bundle=${SIGNATURE} SHA256SUMS
 sha256sum --check --ignore-missing SHA256SUMS
-cosign verify ${signer.verify.join(' ')} ${image.name}
-cosign verify ${signer.verify.join(' ')} ${chart.name}
+${[image, ...charts].map(({ name }) => `cosign verify ${signer.verify.join(' ')} ${name}`).join('\n')}
 \`\`\`
 
 `
 
 export const releaseNotes = (
   changelog: string,
-  { version, url }: ReleaseRequest,
+  { version, registry, url }: ReleaseRequest,
   artifacts: Artifacts,
 ): string => `# Bellwether ${version}
 
 ${changelogSection(changelog, version)}
 
 ## Install
+
+If the cluster runs MetalLB, install the plugin instead, and run \`kubectl bellwether preflight\`.
 
 \`\`\`sh
 kubectl apply -f ${url === undefined ? '' : `${url}/`}bellwether-full.yaml
@@ -58,11 +59,10 @@ or use Helm:
 \`\`\`sh
 kubectl create namespace metallb-system
 kubectl label namespace metallb-system pod-security.kubernetes.io/enforce=privileged
-helm install bellwether oci://${artifacts.chart.name.replace(/:[^:/]+$/, '')} --version ${version} -n metallb-system
+helm install bellwether oci://${registry}/charts/bellwether --version ${version} -n metallb-system --set connectionForwarding=true,deadNodes=protect
 \`\`\`
 
 ${verification(artifacts)}| artifact | digest |
 | --- | --- |
-| \`${artifacts.image.name}\` | \`${artifacts.image.digest}\` |
-| \`${artifacts.chart.name}\` | \`${artifacts.chart.digest}\` |
+${[artifacts.image, ...artifacts.charts].map(({ name, digest }) => `| \`${name}\` | \`${digest}\` |`).join('\n')}
 `

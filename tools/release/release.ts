@@ -1,15 +1,18 @@
 /**
- * Builds a release from the current commit, pushes its image and chart, and writes all other files to a folder:
+ * Builds a release from the current commit, pushes its image and charts, and writes all other files to a folder:
  *
  *   node tools/release/release.ts --version 1.2.3 --registry registry.example.com/team [--key cosign.key]
- *     [--base IMAGE] [--folder dist/release] [--no-cache]
+ *     [--url URL] [--base IMAGE] [--folder dist/release] [--no-cache]
  *
+ * In a checkout of a tag, the registry and the URL are those of `make tag` by default.
  * Reproducible: a second build of the commit has the same files and digests, except for the signatures.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import manifest from '../../package.json' with { type: 'json' }
+import published from '../../src/cli/published.json' with { type: 'json' }
 import { orCleanUp } from '../host/interruption.ts'
 import { ensureFiles } from '../host/packages.ts'
 import { needRoot } from '../host/processes.ts'
@@ -25,7 +28,7 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 
 async function release(request: ReleaseRequest, scratch: string): Promise<void> {
   const { version, registry } = request
-  const sources = await exportSources(ROOT, join(scratch, 'sources'), version)
+  const sources = await exportSources(ROOT, join(scratch, 'sources'), request)
   // Fails before the long steps.
   changelogSection(readFileSync(join(sources.folder, 'CHANGELOG.md'), 'utf8'), version)
   const folder = resolve(request.folder)
@@ -37,7 +40,9 @@ async function release(request: ReleaseRequest, scratch: string): Promise<void> 
 }
 
 try {
-  const request = parseRequest(process.argv.slice(2), join(ROOT, 'dist/release'))
+  const request = parseRequest(process.argv.slice(2), join(ROOT, 'dist/release'), (version) =>
+    version === manifest.version ? published : {},
+  )
   needRoot()
   await checkCleanTree(ROOT)
   const scratch = mkdtempSync(join(tmpdir(), 'bellwether-release-'))

@@ -1,6 +1,7 @@
 /** Parses the arguments of `make release`, and checks what a release requires before anything is built. */
 import { existsSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import type { Publication } from '../../src/report/preflight/steps.ts'
 import { must } from '../host/processes.ts'
 
 export interface ReleaseRequest {
@@ -14,7 +15,7 @@ export interface ReleaseRequest {
   readonly base?: string | undefined
   /** Private key of cosign. Without it, nothing is signed. */
   readonly key?: string | undefined
-  /** Folder from which users will download the files. Default: the release of this version at GitHub, in its workflow. */
+  /** Folder from which users will download the files. Default: the release of this version at GitHub. */
   readonly url?: string | undefined
   /** Builds all layers of the image again, to check that the release is reproducible. */
   readonly noCache: boolean
@@ -24,8 +25,20 @@ const VERSION = /^\d+\.\d+\.\d+(-[0-9A-Za-z-]+(\.[0-9A-Za-z-]+)*)?$/
 /** Host with an optional port, then lower-case path segments. */
 const REGISTRY = /^[a-z0-9.-]+(:\d+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*$/
 
-/** Throws an error of one sentence if an argument is missing or invalid. */
-export function parseRequest(argv: readonly string[], defaultFolder: string): ReleaseRequest {
+/** Returns the places of a release if `remote` is the URL of a repository at GitHub. */
+export function placesAtGitHub(remote: string, version: string): Partial<Publication> {
+  const [, owner, name] = /github\.com[:/]([\w-]+)\/([\w.-]+?)(?:\.git)?\/?$/.exec(remote) ?? []
+  if (!owner) return {}
+  const url = `https://github.com/${owner}/${name}/releases/download/v${version}`
+  return { registry: `ghcr.io/${owner}`, url }
+}
+
+/** Throws an error of one sentence if an argument is missing or invalid. `findPlaces` returns the defaults for a version. */
+export function parseRequest(
+  argv: readonly string[],
+  defaultFolder: string,
+  findPlaces: (version: string) => Partial<Publication> = () => ({}),
+): ReleaseRequest {
   const { values } = parseArgs({
     args: [...argv],
     options: {
@@ -41,7 +54,9 @@ export function parseRequest(argv: readonly string[], defaultFolder: string): Re
   if (!VERSION.test(values.version)) {
     throw new Error(`VERSION: expected a version such as 1.2.3, got "${values.version}"`)
   }
-  const registry = values.registry.replace(/\/+$/, '')
+  const places = findPlaces(values.version)
+  // An account can have capital letters, the name of an image cannot.
+  const registry = (values.registry || places.registry || '').replace(/\/+$/, '').toLowerCase()
   if (!REGISTRY.test(registry)) {
     throw new Error(
       `REGISTRY: expected host and path such as registry.example.com/team, got "${values.registry}"`,
@@ -52,7 +67,10 @@ export function parseRequest(argv: readonly string[], defaultFolder: string): Re
       `KEY: expected the private key of cosign, got "${values.key}", which does not exist`,
     )
   }
-  const url = values.url ?? gitHubRelease(values.version, process.env)
+  const url = (values.url || places.url || gitHubRelease(values.version, process.env))?.replace(
+    /\/+$/,
+    '',
+  )
   return { ...values, url, registry, noCache: values['no-cache'] }
 }
 

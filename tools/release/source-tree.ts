@@ -1,7 +1,9 @@
 /** Source tree of a release: the files of the commit, with the version and the image of the release. */
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { must } from '../host/processes.ts'
+import { releaseExample, releasePage } from './pages.ts'
+import type { ReleaseRequest } from './request.ts'
 
 export interface SourceTree {
   readonly folder: string
@@ -10,18 +12,19 @@ export interface SourceTree {
   readonly epoch: number
 }
 
-/** Exports the current commit of the repository to an empty folder, and sets the version. */
+/** Exports the current commit of the repository to an empty folder, and writes the names of the release into it. */
 export async function exportSources(
   repository: string,
   folder: string,
-  version: string,
+  request: ReleaseRequest,
 ): Promise<SourceTree> {
   mkdirSync(folder, { recursive: true })
   const git = (...args: string[]) => must(['git', '-C', repository, ...args])
   const commit = (await git('rev-parse', 'HEAD')).trim()
   const epoch = Number(await git('show', '--no-patch', '--format=%ct', commit))
   await must(['sh', '-c', 'git -C "$0" archive "$1" | tar -x -C "$2"', repository, commit, folder])
-  setVersion(folder, version)
+  setVersion(folder, request.version)
+  setPublication(folder, request)
   symlinkSync(join(repository, 'node_modules'), join(folder, 'node_modules'))
   return { folder, commit, epoch }
 }
@@ -41,6 +44,20 @@ export function setVersion(folder: string, version: string): void {
   edit('package-lock.json', project, `$1"${version}"$2"${version}"`)
   edit('charts/bellwether/Chart.yaml', /^version: .*$/m, `version: ${version}`)
   edit('charts/bellwether/Chart.yaml', /^appVersion: .*$/m, `appVersion: ${version}`)
+}
+
+/** Writes the places of the release to the plugin, the examples and the manual. */
+function setPublication(folder: string, { version, registry, url = '' }: ReleaseRequest): void {
+  const json = JSON.stringify({ registry, url }, undefined, 2)
+  writeFileSync(join(folder, 'src/cli/published.json'), `${json}\n`)
+  const rewrite = (patterns: string[], convert: typeof releasePage) => {
+    for (const path of globSync(patterns, { cwd: folder })) {
+      const file = join(folder, path)
+      writeFileSync(file, convert(readFileSync(file, 'utf8'), { version, registry, url }))
+    }
+  }
+  rewrite(['examples/**/*.yaml'], releaseExample)
+  if (url) rewrite(['*.md', 'docs/**/*.md'], releasePage)
 }
 
 /** Writes the name of the image to the manifests and the chart. */

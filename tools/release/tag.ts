@@ -1,23 +1,25 @@
 /**
- * Tags a release: creates a commit on top of the current one that has the version, and the name of the published image in
- * the manifests and the chart, so that users can install from the URL of the repository. No branch changes.
+ * Tags a release: creates a commit on top of the current one whose manifests, chart, plugin and manual name the release.
+ * No branch changes. The registry and the URL follow from the remote `origin`, if that is at GitHub.
  *
- *   node tools/release/tag.ts --version 1.2.3 --registry registry.example.com/team
+ *   node tools/release/tag.ts --version 1.2.3 [--registry registry.example.com/team --url https://example.com/1.2.3]
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { must, run } from '../host/processes.ts'
-import { checkCleanTree, parseRequest } from './request.ts'
+import { checkCleanTree, parseRequest, placesAtGitHub } from './request.ts'
+import type { ReleaseRequest } from './request.ts'
 import { exportSources, setImage } from './source-tree.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 
 /** Creates both tags and returns their names. */
-async function tag(version: string, image: string, scratch: string): Promise<string[]> {
-  const sources = await exportSources(ROOT, join(scratch, 'sources'), version)
-  await setImage(sources, image)
+async function tag(request: ReleaseRequest, scratch: string): Promise<string[]> {
+  const { version, registry } = request
+  const sources = await exportSources(ROOT, join(scratch, 'sources'), request)
+  await setImage(sources, `${registry}/bellwether:${version}`)
   await must([process.execPath, 'tools/plugin.ts'], { cwd: sources.folder })
 
   const git = (args: readonly string[], env: Readonly<Record<string, string>> = {}) =>
@@ -43,11 +45,18 @@ async function tag(version: string, image: string, scratch: string): Promise<str
 
 const scratch = mkdtempSync(join(tmpdir(), 'bellwether-tag-'))
 try {
-  const { version, registry } = parseRequest(process.argv.slice(2), '')
+  const origin = (await run(['git', '-C', ROOT, 'remote', 'get-url', 'origin'])).stdout.trim()
+  const request = parseRequest(process.argv.slice(2), '', (it) => placesAtGitHub(origin, it))
+  const { version, url } = request
+  if (url === undefined) {
+    throw new Error(
+      'URL: expected the folder from which users will download the files, since origin is not at GitHub',
+    )
+  }
   await checkCleanTree(ROOT)
   const exists = ['git', '-C', ROOT, 'rev-parse', '--quiet', '--verify', `refs/tags/v${version}`]
   if ((await run(exists)).code === 0) throw new Error(`the tag v${version} exists already`)
-  const names = await tag(version, `${registry}/bellwether:${version}`, scratch)
+  const names = await tag(request, scratch)
   console.log(`created two tags. To publish the release: git push origin ${names.join(' ')}`)
 } catch (error) {
   console.error(error instanceof Error ? error.message : error)

@@ -14,8 +14,8 @@ import { Running } from '../../support/lab/running.ts'
 import { until } from '../../support/lab/until.ts'
 import { MAKE, Published, VERSION, cloneRepository } from './published.ts'
 
-const REGISTRY = 'registry.example.com/team'
-const TAG = [...MAKE, 'tag', `VERSION=${VERSION}`, `REGISTRY=${REGISTRY}`]
+const REGISTRY = 'ghcr.io/example'
+const TAG = [...MAKE, 'tag', `VERSION=${VERSION}`]
 const scratch = mkdtempSync(join(tmpdir(), 'bellwether-url-'))
 const repository = join(scratch, 'bellwether.git')
 let url: string
@@ -23,6 +23,10 @@ let server: Running
 
 before(async () => {
   cloneRepository(repository)
+  // The tag takes its names from this remote, and does not connect to it.
+  await must(['git', 'remote', 'add', 'origin', 'git@github.com:Example/bellwether.git'], {
+    cwd: repository,
+  })
   await must(TAG, { cwd: repository })
   // In a URL, Debian's buildah finds branches, but no tags.
   await must(['git', 'branch', 'release', `v${VERSION}`], { cwd: repository })

@@ -1,34 +1,37 @@
-/** Verifies a release and installs it in a cluster as a new user does, by the commands of its notes and of docs/install.md. */
+/** Verifies and installs a release as a new user does: by its notes, by the pages of its tag, and by the steps of its plugin. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdtempSync, readFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { findBlocks, readPage } from '../../repository/docs/pages.ts'
-import { NAMESPACE, poolYaml, ready } from '../../support/lab/bellwether.ts'
-import { binaries } from '../../support/lab/binaries.ts'
+import type { PreflightReport } from '../../../src/report/preflight/preflight.ts'
+import { NATIVE } from '../../../tools/host/buildah.ts'
 import { cosignBinary } from '../../../tools/host/cosign.ts'
-import { helmBinary } from '../../../tools/host/helm.ts'
-import { publicImages } from '../../support/lab/images.ts'
 import { must } from '../../../tools/host/processes.ts'
+import { findBlocks } from '../../repository/docs/pages.ts'
+import { NAMESPACE, poolYaml, ready } from '../../support/lab/bellwether.ts'
+import { metallbSpeaker } from '../../support/lab/go-memberlist.ts'
+import { publicImages } from '../../support/lab/images.ts'
+import { toChartObject, writeMetallbChart } from '../../support/lab/metallb/chart.ts'
+import { memberlistSecret } from '../../support/lab/metallb/objects.ts'
 import { externalIp } from '../../support/lab/services.ts'
 import { takeTestLab } from '../../support/lab/test-labs.ts'
+import { ipv4, workers } from '../../support/lab/topology.ts'
 import { until } from '../../support/lab/until.ts'
 import { Published, VERSION } from './published.ts'
+import { createUser } from './user.ts'
+import type { User } from './user.ts'
 
+/** The address that the Service of the README gets, and keeps in all tests. */
+const IP = '172.18.0.10'
 const lab = await takeTestLab()
 let published: Published
-/** For all commands of the user: where the tools are, and the cluster. */
-let env: { readonly PATH: string; readonly KUBECONFIG: string }
+let user: User
 
 before(async () => {
   published = await Published.open()
   await lab.up(publicImages)
   published.registry.serveIn(lab)
-  const tools = [(await binaries()).kubectl, await helmBinary(), await cosignBinary()]
-  const folders = tools.map((tool) => dirname(tool)).filter((folder) => folder !== '.')
-  const PATH = [...folders, process.env['PATH']].join(delimiter)
-  env = { PATH, KUBECONFIG: lab.kubeconfig }
+  user = await createUser(published, lab.kubeconfig)
 })
 after(async () => {
   await lab.stopSpawned()
@@ -36,76 +39,121 @@ after(async () => {
   await published.stop()
 })
 
-/** Runs the command of docs/install.md that installs a release by this tool. */
-async function install(tool: 'kubectl' | 'helm'): Promise<void> {
-  const page = 'docs/install.md'
-  const commands = findBlocks(page, readPage(page)).flatMap((block) => block.commands)
-  const command = commands.find((it) => it.startsWith(tool) && it.includes('OWNER')) ?? ''
-  const local = command
-    .replace(/https:\S+(?=\/)/, published.folder)
-    .replace('ghcr.io/OWNER', published.path)
-  await must(['sh', '-c', tool === 'helm' ? `${local} --plain-http` : local], { env })
-  await ready(lab)
-}
+const get = (what: string, path: string) =>
+  lab.kubectl('-n', NAMESPACE, 'get', what, '-o', `jsonpath=${path}`)
+const createPool = () => until('a pool', () => lab.apply(poolYaml('ip-pool', [`${IP}/32`])))
 
-/** Creates a pool and waits until a client reaches the Service. */
-async function reachable(): Promise<void> {
-  await lab.apply(poolYaml('first', ['172.18.9.0/28']))
-  const ip = await externalIp(lab, 'default/web')
+async function assertServed(): Promise<void> {
+  assert.equal(await externalIp(lab, 'default/nginx'), IP)
   await until('an answer', async () => {
-    const { code } = await lab.exec('client', ['curl', '-sf', '--max-time', '2', `http://${ip}`])
+    // With an old ARP entry, the client would need no speaker.
+    await lab.exec('client', ['ip', 'neigh', 'flush', 'all'])
+    const { code } = await lab.exec('client', ['curl', '-sf', '--max-time', '2', `http://${IP}`])
     return code === 0
   })
 }
 
-/** Checks that all pods have the image of the release. */
-async function imagesAreReleased(): Promise<void> {
-  const path = 'jsonpath={.items[*].spec.containers[*].image}'
-  const images = await lab.kubectl('-n', NAMESPACE, 'get', 'pods', '-o', path)
-  for (const image of images.split(' ')) {
+async function assertReleasedImages(): Promise<void> {
+  for (const image of (await get('deployment,daemonset', '{..containers[*].image}')).split(' ')) {
     assert.match(image, new RegExp(`^${published.path}/bellwether:${VERSION}@sha256:`))
   }
 }
 
-test('release/install: the commands of the release notes verify files, image and chart', async () => {
+test('release/install: the commands of the release notes verify files, image and charts', async () => {
   const cwd = published.folder
+  const env = { PATH: [dirname(await cosignBinary()), process.env['PATH']].join(delimiter) }
   const notes = readFileSync(join(cwd, 'release-notes.md'), 'utf8')
   const [, verify = ''] = notes.split('## Verify')
   const commands = findBlocks('release-notes.md', verify).flatMap((block) => block.commands)
-  assert.equal(commands.length, 4)
+  assert.equal(commands.length, 5)
   for (const command of commands) await must(['sh', '-c', command], { cwd, env })
   const [signature = ''] = commands
   const other = signature.replace(/SHA256SUMS$/, 'provenance.json')
   await assert.rejects(must(['sh', '-c', other], { cwd, env }), /invalid signature/)
 })
 
-test('release/install: kubectl installs the manifest, and a client reaches a Service', async () => {
-  await install('kubectl')
-  await lab.kubectl('create', 'deployment', 'web', '--image=docker.io/library/nginx:1.27')
-  await lab.kubectl('expose', 'deployment', 'web', '--type=LoadBalancer', '--port=80')
-  await reachable()
-  await imagesAreReleased()
+test('release/install: the README installs Bellwether and its plugin, and a client reaches a Service', async () => {
+  const read = (words: string) => user.read('README.md', words)
+  await user.run(...read('bellwether-full.yaml'))
+  await ready(lab)
+  // The last commands of these blocks connect to the Service, which only the client can.
+  await user.run(...read('bellwether-files'), ...read('test-lb.yaml').slice(0, -1))
+  await user.run(
+    ...read('sudo install')
+      .slice(0, -1)
+      .map((it) => it.replace('amd64', NATIVE)),
+  )
+  await assertServed()
+  await assertReleasedImages()
+  assert.match(await user.run('kubectl bellwether where nginx'), new RegExp(IP))
 })
 
-test('release/install: npm installs the plugin from its file, and kubectl runs it', async () => {
-  const prefix = mkdtempSync(join(tmpdir(), 'bellwether-npm-'))
-  try {
-    const file = join(published.folder, `kubectl-bellwether-${VERSION}.tgz`)
-    await must(['npm', 'install', '--global', '--prefix', prefix, file])
-    const PATH = [join(prefix, 'bin'), env.PATH].join(delimiter)
-    const run = (command: string) => must(['sh', '-c', command], { env: { ...env, PATH } })
-    const versions = await run('kubectl bellwether version')
-    assert.match(versions, /^plugin +1\.2\.3$/m)
-    assert.match(versions, new RegExp(`^speaker +${published.path}/bellwether:${VERSION}`, 'm'))
-    assert.match(await run('kubectl bellwether where web'), /172\.18\.9\.\d+/)
-  } finally {
-    rmSync(prefix, { recursive: true })
-  }
+test('release/install: npm installs the plugin from its file', async () => {
+  const prefix = mkdtempSync(join(published.site.folder, 'npm-'))
+  const file = join(published.folder, `kubectl-bellwether-${VERSION}.tgz`)
+  await must(['npm', 'install', '--global', '--prefix', prefix, file])
+  const env = { KUBECONFIG: lab.kubeconfig }
+  const versions = await must([join(prefix, 'bin/kubectl-bellwether'), 'version'], { env })
+  assert.match(versions, /^plugin +1\.2\.3$/m)
+  assert.match(versions, new RegExp(`^speaker +${published.path}/bellwether:${VERSION}`, 'm'))
 })
+
+const remove = () =>
+  user.run(`${user.read('docs/install.md', 'kubectl delete').join()} --ignore-not-found`)
 
 test('release/install: Helm installs the chart from the registry', async () => {
-  await lab.kubectl('delete', '-f', join(published.folder, 'bellwether-full.yaml'))
-  await install('helm')
-  await reachable()
-  await imagesAreReleased()
+  await remove()
+  await user.run(...user.read('docs/install.md', 'helm install'))
+  await ready(lab)
+  await createPool()
+  await assertServed()
+  await assertReleasedImages()
+})
+
+/** Installs the substitute for MetalLB's chart, whose speakers announce the address. */
+async function installMetallb(): Promise<void> {
+  const chart = join(published.site.folder, 'metallb')
+  const nodes = workers(3).map(ipv4)
+  writeMetallbChart(chart, { path: await metallbSpeaker(), vips: [IP], nodes, legacyKey: true })
+  await user.run(
+    `kubectl create namespace ${NAMESPACE}`,
+    `kubectl label namespace ${NAMESPACE} pod-security.kubernetes.io/enforce=privileged`,
+    `helm -n ${NAMESPACE} install metallb ${chart}`,
+    // No server answers its webhooks, so they would reject the pool.
+    'kubectl delete validatingwebhookconfiguration metallb-webhook-configuration',
+  )
+  const owner = await get('deployment/metallb-controller', '{.metadata.uid}')
+  await lab.apply(toChartObject(memberlistSecret('bm90IHNvIHNlY3JldCBrZX', owner)))
+  await createPool()
+  await user.run(`kubectl -n ${NAMESPACE} rollout status daemonset/metallb-speaker`)
+}
+
+test("release/install: the printed steps replace MetalLB's chart, and the client is served", async () => {
+  await user.run(`helm -n ${NAMESPACE} uninstall bellwether --wait --cascade=foreground`)
+  await remove()
+  await installMetallb()
+  await assertServed()
+  const uids = () => get('deployment,daemonset,ipaddresspool', '{.items[*].metadata.uid}')
+  const before = await uids()
+  const { steps } = JSON.parse(
+    await user.run('kubectl bellwether preflight -o json'),
+  ) as PreflightReport
+  await user.run(...steps.flatMap(({ commands }) => commands))
+  await assertReleasedImages()
+  await assertServed()
+  assert.equal(await uids(), before)
+})
+
+test('release/install: the chart metallb has the same workloads, and takes the image of a mirror', async () => {
+  const chart = `metallb oci://${published.path}/charts/metallb --version ${VERSION} -n ${NAMESPACE}`
+  const templates = () => get('deployment,daemonset', '{.items[*].spec.template}')
+  const before = await templates()
+  await user.run(`helm upgrade ${chart} --reset-then-reuse-values`)
+  assert.equal(await templates(), before)
+  assert.match(
+    await user.run(
+      `helm template ${chart} --kube-version=1.34 --set image.repository=mirror.example.com/b`,
+    ),
+    /name: metallb-speaker$[^]*image: mirror\.example\.com\/b:1\.2\.3$/m,
+  )
 })

@@ -5,10 +5,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { PLATFORMS, archiveName } from '../../../tools/release/executables.ts'
-import { withFilesOf } from '../../../tools/host/buildah.ts'
+import { NATIVE, withFilesOf } from '../../../tools/host/buildah.ts'
 import { ensureFiles } from '../../../tools/host/packages.ts'
 import { must } from '../../../tools/host/processes.ts'
+import type { PreflightReport } from '../../../src/report/preflight/preflight.ts'
+import { metallbWorkload } from '../../fakes/metallb-workloads.ts'
+import { ApiServer } from '../contract/api-server.ts'
 import { Published, VERSION } from './published.ts'
+import { createUser } from './user.ts'
 
 /** Output of file(1) by platform. */
 const TYPES: Readonly<Record<string, RegExp>> = {
@@ -67,4 +71,20 @@ test('release/plugin: the executable for Linux on arm64 runs under emulation', a
       /^plugin +1\.2\.3$/m,
     )
   })
+})
+
+test('release/plugin: the steps for kubectl download the manifests, and take the image of a mirror', async (t) => {
+  const api = await ApiServer.start()
+  t.after(() => api.stop())
+  await api.kubectl('create', 'namespace', 'lb')
+  for (const component of ['controller', 'speaker']) await api.apply(metallbWorkload(component))
+  const user = await createUser(published, api.kubeconfig)
+  const report = await user.run(`${await unpack(`linux_${NATIVE}`)} preflight -o json`)
+  // The last two steps need pods.
+  const lines = (JSON.parse(report) as PreflightReport).steps
+    .slice(0, -2)
+    .flatMap((it) => it.commands)
+  await user.run(...lines.map((it) => it.replace(/^IMAGE=.*/, 'IMAGE=mirror.example.com/b')))
+  const images = await api.kubectl('-n', 'lb', 'get', 'deploy,daemonset', '-o=jsonpath={..image}')
+  assert.deepEqual(images.split(' '), Array<string>(3).fill(`mirror.example.com/b:${VERSION}`))
 })

@@ -1,11 +1,13 @@
 /**
- * A release for tests: `make release` in a clone of this work tree, pushed to a registry on loopback. `make test-release`
- * builds one for all test files; a file that runs alone builds its own.
+ * A release for tests: `make tag` and `make release` in a clone of this work tree. A registry and a web server on loopback
+ * publish it. `make test-release` builds one for all test files; a file that runs alone builds its own.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { cosignBinary } from '../../../tools/host/cosign.ts'
 import { freePorts } from '../../support/lab/free-ports.ts'
@@ -27,6 +29,8 @@ export function cloneRepository(folder: string): void {
   // Creates a commit, but changes no file and no branch. Prints nothing if there are no changes.
   const commit = git(ROOT, 'stash', 'create') || git(ROOT, 'rev-parse', 'HEAD')
   git(folder, 'init', '--quiet', '--initial-branch=main')
+  git(folder, 'config', 'user.name', 'test')
+  git(folder, 'config', 'user.email', 'test@example.com')
   git(folder, 'fetch', '--quiet', '--depth=1', `file://${ROOT}`, commit)
   git(folder, 'checkout', '--quiet', '-B', 'main', 'FETCH_HEAD')
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
@@ -39,6 +43,8 @@ interface Site {
   readonly folder: string
   /** Of the registry. The names of the images contain it. */
   readonly port: number
+  /** The port of the web server with the other files. */
+  readonly filesPort: number
   /** Copy of the base image in the registry. */
   readonly base: string
 }
@@ -56,10 +62,17 @@ export async function shareRelease(): Promise<void> {
 export class Published {
   readonly site: Site
   readonly registry: Registry
+  readonly #files = createServer(({ url = '' }, response) => {
+    readFile(join(this.folder, basename(url))).then(
+      (content) => response.end(content),
+      () => response.writeHead(404).end(),
+    )
+  })
 
   private constructor(site: Site, registry: Registry) {
     this.site = site
     this.registry = registry
+    this.#files.listen(site.filesPort, '127.0.0.1').unref()
   }
 
   /** Starts the registry with the shared release, or with a new one. */
@@ -74,16 +87,17 @@ export class Published {
   static async build(): Promise<Published> {
     const folder = mkdtempSync(join(tmpdir(), 'bellwether-published-'))
     process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
-    const [port = 0] = await freePorts(1)
+    const [port = 0, filesPort = 0] = await freePorts(2)
     const registry = await Registry.start(join(folder, 'registry'), port)
     try {
-      const site = { folder, port, base: await pushBaseImage(registry) }
+      const site = { folder, port, filesPort, base: await pushBaseImage(registry) }
       const published = new Published(site, registry)
       cloneRepository(published.repository)
       const generateKeys = [await cosignBinary(), 'generate-key-pair']
       // Git ignores its own folder.
       const cwd = join(published.repository, '.git')
       await must(generateKeys, { cwd, env: { COSIGN_PASSWORD: '' } })
+      await published.#tag()
       await published.release()
       return published
     } catch (error) {
@@ -106,16 +120,24 @@ export class Published {
     return `${this.registry.host}/team`
   }
 
+  /** Tags the release, and checks the tag out, as the workflow does. */
+  async #tag(): Promise<void> {
+    const places = [`REGISTRY=${this.path}`, `URL=http://127.0.0.1:${this.site.filesPort}`]
+    await must([...MAKE, 'tag', `VERSION=${VERSION}`, ...places], { cwd: this.repository })
+    git(this.repository, 'checkout', '--quiet', `v${VERSION}`)
+  }
+
   /** Runs `make release` with the variables of these arguments (`NAME=value`). */
   async release(...variables: readonly string[]): Promise<void> {
-    const target = [`VERSION=${VERSION}`, `REGISTRY=${this.path}`, `BASE=${this.site.base}`]
+    const target = [`VERSION=${VERSION}`, `BASE=${this.site.base}`]
     const argv = [...MAKE, 'release', ...target, 'KEY=.git/cosign.key', ...variables]
     const options = { cwd: this.repository, env: { COSIGN_PASSWORD: '' } }
     await step('make release', () => must(argv, options))
   }
 
-  /** Stops the registry. */
+  /** Stops both servers. */
   async stop(): Promise<void> {
+    this.#files.close()
     await this.registry.stop()
   }
 }

@@ -49,9 +49,11 @@ test('release: the image is a list for amd64 and arm64, and the manifests name i
   }
 })
 
-test('release: the registry has the chart, which installs the same image', async () => {
-  const { body } = await registryManifest('charts/bellwether', VERSION)
-  assert.equal(body.config?.mediaType, 'application/vnd.cncf.helm.config.v1+json')
+test('release: the registry has the chart under both names', async () => {
+  for (const name of ['bellwether', 'metallb']) {
+    const { body } = await registryManifest(`charts/${name}`, VERSION)
+    assert.equal(body.config?.mediaType, 'application/vnd.cncf.helm.config.v1+json')
+  }
 })
 
 test('release: the checksums are correct, and the provenance has the same', async () => {
@@ -61,10 +63,10 @@ test('release: the checksums are correct, and the provenance has the same', asyn
     subject: { name: string; digest: { sha256: string } }[]
   }
   const lines = sums.trim().split('\n')
-  for (const { name, digest } of subject.slice(0, -2)) {
+  for (const { name, digest } of subject.slice(0, -3)) {
     assert.ok(lines.includes(`${digest.sha256}  ${name}`), name)
   }
-  assert.equal(subject.length, lines.length + 1)
+  assert.equal(subject.length, lines.length + 2)
 })
 
 test('release: the tools in the image for arm64 find their libraries', async () => {
@@ -86,7 +88,8 @@ test('release: the SBOM names Node.js, npm packages and Debian packages of each 
     }
     const names = components.map((it) => it.name)
     for (const name of ['node', 'zod', 'libc6', 'nftables']) assert.ok(names.includes(name), name)
-    assert.ok(components.some((it) => it.purl?.endsWith(`arch=${arch}`)))
+    const { purl = '' } = components.find(({ name }) => name === 'libc6') ?? {}
+    assert.match(purl, new RegExp(`arch=${arch}&distro=debian-\\d+&upstream=glibc$`))
   }
 })
 

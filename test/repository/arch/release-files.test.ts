@@ -9,8 +9,9 @@ import { parse } from 'yaml'
 import { PLATFORMS, archiveName } from '../../../tools/release/executables.ts'
 import { krewManifest } from '../../../tools/release/krew.ts'
 import { changelogSection } from '../../../tools/release/notes.ts'
+import { releaseExample, releasePage } from '../../../tools/release/pages.ts'
 import { provenance } from '../../../tools/release/provenance.ts'
-import { parseRequest } from '../../../tools/release/request.ts'
+import { parseRequest, placesAtGitHub } from '../../../tools/release/request.ts'
 import { signer } from '../../../tools/release/signatures.ts'
 import { setVersion } from '../../../tools/release/source-tree.ts'
 
@@ -108,12 +109,47 @@ test('release: workflow files call existing make targets, and actions pinned by 
   const targets = [...read('Makefile').matchAll(/^([a-z-]+):/gm)].map(([, name]) => name)
   for (const file of files) {
     const { jobs } = parse(read(file)) as {
-      jobs: Record<string, { steps: { run?: string; uses?: string }[] }>
+      jobs: Record<string, { steps?: { run?: string; uses?: string }[] }>
     }
-    const steps = Object.values(jobs).flatMap((job) => job.steps)
+    const steps = Object.values(jobs).flatMap((job) => job.steps ?? [])
     const called = steps.flatMap(({ run }) => /\bmake ([a-z-]+)(?= |$)/.exec(run ?? '')?.[1] ?? [])
     assert.ok(called.length > 0, file)
     for (const name of called) assert.ok(targets.includes(name), `${file}: make ${name}`)
     for (const { uses } of steps) assert.match(uses ?? '@'.padEnd(41, '0'), /@[0-9a-f]{40}$/)
+  }
+})
+
+test('release: the registry and the URL follow from a remote at GitHub', () => {
+  for (const remote of ['git@github.com:My-Team/lb.git', 'https://github.com/My-Team/lb']) {
+    assert.partialDeepStrictEqual(
+      parseRequest(['--version=1.2.3', '--url='], '', (it) => placesAtGitHub(remote, it)),
+      {
+        registry: 'ghcr.io/my-team',
+        url: 'https://github.com/My-Team/lb/releases/download/v1.2.3',
+      },
+    )
+  }
+  assert.deepEqual(placesAtGitHub('https://example.com/team/lb.git', '1.2.3'), {})
+})
+
+const NAMES = { version: '1.2.3', registry: 'ghcr.io/team', url: 'https://files.test/1.2.3' }
+
+test('release: the pages of a tag have no placeholder, need no own image, and keep their headings', () => {
+  const stale =
+    /OWNER|\{(version|registry|url)\}|<!-- \/?(checkout|release)|cat IMAGE\)#registry|localhost\/bellwether:dev|no published|(not|been) published|没有发布/
+  for (const path of globSync(['*.md', 'docs/**/*.md'], { cwd: ROOT })) {
+    const page = releasePage(read(path), NAMES)
+    assert.equal(stale.exec(page)?.[0], undefined, path)
+    assert.deepEqual(page.match(/^##.*/gm), read(path).match(/^##.*/gm), path)
+  }
+})
+
+test('release: the examples of a tag name its image and charts', () => {
+  for (const path of globSync('examples/{kustomize,migration}/**/*.yaml', { cwd: ROOT })) {
+    assert.doesNotMatch(
+      releaseExample(read(path), NAMES),
+      /localhost|example\.com|0\.1\.0|file:/,
+      path,
+    )
   }
 })

@@ -32,7 +32,8 @@ export function writeMetallbChart(folder: string, fakeSpeaker: FakeSpeaker): voi
   const chart = { apiVersion: 'v2', name: RELEASE, version: '0.16.0' }
   writeFileSync(join(folder, 'Chart.yaml'), JSON.stringify(chart))
   const text = objects.map((object) => `---\n${JSON.stringify(object)}\n`).join('')
-  writeFileSync(join(folder, 'templates/all.yaml'), text)
+  // The steps of `preflight` recognize MetalLB's chart by this name.
+  writeFileSync(join(folder, 'templates/speaker.yaml'), text)
 }
 
 /** Converts an object of the manifest to that of the chart. */
