@@ -1,8 +1,9 @@
-# Checks and tests of each pull request. The end-to-end tests create clusters in network namespaces, as root.
+# Checks and tests of each pull request and release. The end-to-end tests create clusters in network namespaces, as root.
 name: checks
 on:
   pull_request:
   push: { branches: [main] }
+  workflow_call:
 permissions: { contents: read }
 jobs:
   test:
@@ -13,13 +14,17 @@ jobs:
       image: docker.io/library/node:24-bookworm-slim@sha256:873f586f3794f52281bd039bf02c048a0be08fde619338f9941bad1eb6b34530
       # The runner's first process does not reap the daemons of a lab that have ended.
       options: --privileged --init
-      # containerd cannot put its overlays on that of the container.
-      volumes: [/var/lib/bellwether-lab]
+      # containerd cannot put its overlays on that of the container. The runner has not loaded br_netfilter.
+      volumes: [/var/lib/bellwether-lab, '/lib/modules:/lib/modules:ro']
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git kmod make
+      - run: modprobe br_netfilter
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with: { fetch-depth: 0, persist-credentials: false }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Take the parent of a tag, whose own image does not exist yet
+        if: github.ref_type == 'tag'
+        run: git checkout HEAD^
       - run: make test NO_SKIP=1
   test-install:
     runs-on: ubuntu-24.04
@@ -27,14 +32,19 @@ jobs:
     container:
       image: docker.io/library/node:24-bookworm-slim@sha256:873f586f3794f52281bd039bf02c048a0be08fde619338f9941bad1eb6b34530
       options: --privileged --init
-      volumes: [/var/lib/bellwether-lab]
+      volumes: [/var/lib/bellwether-lab, '/lib/modules:/lib/modules:ro']
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git kmod make
+      - run: modprobe br_netfilter
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with: { fetch-depth: 0, persist-credentials: false }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Take the parent of a tag, whose own image does not exist yet
+        if: github.ref_type == 'tag'
+        run: git checkout HEAD^
       - run: make test-install NO_SKIP=1
   codeql:
+    if: github.ref_type != 'tag'
     runs-on: ubuntu-24.04
     permissions: { contents: read, security-events: write }
     steps:

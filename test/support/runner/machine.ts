@@ -1,6 +1,6 @@
 /** What this machine offers to the tests and the demo. Only a machine that passes `root` gets Debian packages. */
 import { spawnSync } from 'node:child_process'
-import { accessSync, constants } from 'node:fs'
+import { accessSync, constants, existsSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { helmBinary } from '../../../tools/host/helm.ts'
 import { LAB_PACKAGES, isPresent } from '../../../tools/host/packages.ts'
@@ -71,6 +71,9 @@ export const root = allOf(
     return missing && `Debian, or these files: ${missing}`
   },
 )
+
+export const bridgeNetfilter: Need = () =>
+  unless(existsSync('/proc/sys/net/bridge'), 'a kernel module (modprobe br_netfilter)')
 
 export const lab = allOf(root, () => {
   const folders = hierarchies()

@@ -29,6 +29,7 @@ export const NEEDS: Needs = [
     'src/controller/webhooks/webhooks.test.ts',
     'src/speaker/config/{exclude-file,gossip-keys}.test.ts',
   ],
+  [machine.bridgeNetfilter, 'test/kernel/netns/{stateful-firewall,trace}.test.ts'],
   [machine.ipv6, 'src/adapters/sockets/{bgp-socket,half-open-connection}.test.ts'],
   [machine.openssl, 'src/controller/webhooks/certificates.test.ts'],
   [
