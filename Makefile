@@ -139,7 +139,7 @@ bench-bgp-failover: deps ## measure failures, updates and reboots of nodes behin
 	@node test/bench/bgp-failover.ts $(if $(RUNS),--runs '$(RUNS)') $(if $(MINUTES),--minutes '$(MINUTES)')
 
 .PHONY: bench-compare
-bench-compare: deps ## measure the README's comparison: ONLY=stalls,reboots,dns for some rows, MANIFEST=file IMAGES='a.tar b.tar' for another load balancer (root)
+bench-compare: deps ## measure the README's comparison: ONLY=stalls,reboots,dns,bgp for some rows, MANIFEST=file IMAGES='a.tar b.tar' for another load balancer (root)
 	@node test/bench/compare.ts $(if $(ONLY),--only '$(ONLY)') $(COMPARED)
 
 .PHONY: bench-failover
