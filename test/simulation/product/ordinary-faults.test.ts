@@ -9,7 +9,7 @@ import { addressesOf } from './observation.ts'
 import { CLIENT_BUCKETS, PacketWays } from './packet-ways.ts'
 import { perform } from './perform.ts'
 import { runReports } from './reports.ts'
-import type { ServiceOptions } from './steps.ts'
+import type { Installation, ServiceOptions } from './steps.ts'
 import { withSimulatedTime } from './time.ts'
 import { UdpFlows } from './udp-flows.ts'
 import { World } from './world.ts'
@@ -27,9 +27,10 @@ const withService = (
   nodes: number,
   options: ServiceOptions,
   work: (scene: Scene) => Promise<void>,
+  installation: Installation = {},
 ) =>
   withSimulatedTime(async (clock) => {
-    const world = new World(clock, { seed: 1, nodes, steps: [] })
+    const world = new World(clock, { seed: 1, nodes, steps: [], ...installation })
     await world.start()
     await clock.advance(10_000)
     const pods = world.nodes.map(({ name }) => name)
@@ -60,6 +61,31 @@ for (const nodes of [2, 3]) {
       assert.ok((await countAnnouncements(world, 150_000)) >= 2)
     }))
 }
+
+test('without connection forwarding, the last of two nodes repeats only when a stall would be over', () =>
+  withService(
+    2,
+    {},
+    async ({ world, owner, other }) => {
+      const { client, clock } = world
+      // A new home node would cause one more announcement. A node that stalls learns of none.
+      other.apiCuts++
+      const cutAt = clock.now()
+      const times: number[] = []
+      client.onAnnouncement = () => times.push(clock.now() - cutAt)
+      owner.cut(true)
+      await clock.advance(6000)
+      assert.deepEqual(
+        times.filter((ms) => ms > 1000 && ms < 4400),
+        [],
+      )
+      assert.ok(times.some((ms) => ms >= 4400))
+      other.apiCuts--
+      await clock.advance(SETTLE_MS)
+      assert.ok((await countAnnouncements(world, 150_000)) >= 2)
+    },
+    { plain: true },
+  ))
 
 test('a node that receives nothing does not repeat its announcement of the address of another node', () =>
   withService(3, {}, async ({ world, other }) => {

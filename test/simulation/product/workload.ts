@@ -250,7 +250,7 @@ export function drawCase(seed: number): Case {
  * earlier steps stay as they are.
  */
 export function addLostArp(testCase: Case): Case {
-  const { seed, nodes, detection, steps } = testCase
+  const { seed, nodes, detection, plain, steps } = testCase
   const dice = new Dice(~seed)
   const isSteady = !detection && !steps.some((it) => 'detection' in it)
   if (nodes !== 3 || !isSteady || !dice.chance(0.2)) return testCase
@@ -260,7 +260,8 @@ export function addLostArp(testCase: Case): Case {
     { do: 'repair' },
     ...lose(),
     { do: 'fail', node: 'w3', part: 'power' },
-    ...lose(),
+    // Without connection forwarding, the last node repeats its announcements only after 4 s.
+    ...(plain ? [{ do: 'check' } as const] : lose()),
     { do: 'reboot', node: dice.pick(['w1', 'w2']), ms: 20_000 },
   ]
   return { ...testCase, steps: [...steps, ...failovers] }
