@@ -1,60 +1,19 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import {
+  HEALTHY,
+  crds,
+  daemonSet,
+  openElbCrds,
+  problems,
+  webhooks,
+} from '../../../test/fakes/doctor.ts'
 import { healthy, node, pod, pool, service, state, view } from '../../../test/fakes/snapshot.ts'
 import type { Obj, Parts } from '../../../test/fakes/snapshot.ts'
-import { buildCrd } from '../../core/config/crd/build-crd.ts'
-import { CUSTOM_RESOURCES } from '../../core/config/crd/custom-resources.ts'
-import { OPENELB_RESOURCES } from '../../core/openelb/crd/resources.ts'
 import { explain } from '../explain/explain.ts'
 import { runDoctor } from './doctor.ts'
-import { parseCrd, parseKubeProxy, parseWebhooks, parseWorkload } from './environment.ts'
+import { parseKubeProxy, parseWorkload } from './environment.ts'
 import type { ClusterEnvironment } from './environment.ts'
-
-const crds = CUSTOM_RESOURCES.flatMap((resource) => parseCrd(buildCrd(resource)) ?? [])
-const openElbCrds = OPENELB_RESOURCES.flatMap((resource) => parseCrd(buildCrd(resource)) ?? [])
-const webhooks = (
-  namespace: string,
-  caBundle = 'Zm9v',
-  name = 'metallb-webhook-configuration',
-  webhook = 'w.metallb.io',
-) =>
-  parseWebhooks('metallb.io', {
-    metadata: { name },
-    webhooks: [
-      {
-        name: webhook,
-        failurePolicy: 'Ignore',
-        clientConfig: { caBundle, service: { namespace, name: 's' } },
-        rules: [{ apiGroups: ['metallb.io'] }],
-      },
-    ],
-  })
-const daemonSet = (namespace: string, name: string, image: string, container: object = {}) =>
-  parseWorkload('DaemonSet', {
-    metadata: { namespace, name },
-    spec: { template: { spec: { containers: [{ image, ...container }] } } },
-  }) ?? assert.fail('a workload')
-
-const HEALTHY: ClusterEnvironment = {
-  kubernetes: { value: 'v1.34.4' },
-  kubeProxy: { value: parseKubeProxy({ mode: 'nftables' }) },
-  workloads: { value: [daemonSet('kube-system', 'kube-proxy', 'kube-proxy:v1.34.4')] },
-  crds: { value: crds },
-  webhooks: { value: webhooks('metallb-system') },
-  mutatingWebhooks: { value: [] },
-  webhookProbe: { value: { rejected: true, response: '' } },
-  pluginObjects: { value: [] },
-  legacyConfig: { value: undefined },
-  ciliumConfig: { value: undefined },
-  frrConfigurations: { value: [] },
-  missingPermissions: { value: [] },
-}
-
-/** Returns all checks that are not ok, as `name status: text`. */
-const problems = (changes: Partial<ClusterEnvironment>, parts: Parts = {}): string[] =>
-  runDoctor(healthy(parts), { ...HEALTHY, ...changes })
-    .filter(({ status }) => status !== 'ok')
-    .map((it) => `${it.name} ${it.status}: ${it.text}${it.symptom ? ` (${it.symptom})` : ''}`)
 
 test('doctor: IPVS with strictARP is ok, and has one sentence about its limit', () => {
   const kubeProxy = { value: parseKubeProxy({ mode: 'ipvs', ipvs: { strictARP: true } }) }
