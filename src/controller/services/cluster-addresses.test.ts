@@ -35,7 +35,7 @@ test('cluster-addresses: a Service gets the address of a node on request, with a
   assert.deepEqual(await it.addresses(), { a: ['10.0.0.8'], b: ['10.0.0.5'] })
   const warnings = it.events.filter((text) => text.includes('AddressInUse'))
   assert.deepEqual(warnings, [
-    'b AddressInUse 10.0.0.5 is the address of node w1: only this node can announce it',
+    'b AddressInUse 10.0.0.5 is the address of node w1: in layer 2, only a node that has it can announce it',
   ])
   it.kill()
   it.start()

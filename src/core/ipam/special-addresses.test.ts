@@ -90,7 +90,10 @@ test('ipam/special: a pool of nothing but addresses of nodes is used last', () =
   assert.deepEqual(run(service('second')).ips, ['10.0.1.0'])
   const last = run(service('third', sharing('k', 80)))
   assert.deepEqual(last.ips, ['10.0.0.0'])
-  assert.match(messages(last), /10\.0\.0\.0 is in use: only this node can announce it/)
+  assert.match(
+    messages(last),
+    /10\.0\.0\.0 is in use: in layer 2, only a node that has it can announce it/,
+  )
   assert.deepEqual(run(service('fourth', sharing('k', 81))).ips, ['10.0.0.0'])
   assert.ok(run(service('fifth')).waiting)
 })

@@ -184,7 +184,8 @@ export class SpecialAddresses {
     if (!use || use.service === service) return undefined
     const text = formatIp(ip)
     if (use.by !== 'node' && !namesOthers) return `${text} is in use by another Service`
-    const consequence = use.by === 'node' ? ': only this node can announce it' : ''
+    const consequence =
+      use.by === 'node' ? ': in layer 2, only a node that has it can announce it' : ''
     return `${text} is ${use.description}${consequence}`
   }
 
