@@ -24,7 +24,7 @@ spec:
   myASN: 65001 # the nodes
   peerASN: 65000 # the router
   peerAddress: 172.18.0.1
-  bfdProfile: fast # the router removes a failed node after 0.9 s
+  bfdProfile: fast # the router removes a failed node after 0.9 s; delete this line if it has no BFD
   enableGracefulRestart: true # it keeps the routes while a speaker is updated
   holdTime: 20s # a router without BFD removes a failed node after this time
 ---
