@@ -217,7 +217,7 @@ export const LOG_EVENTS = {
       'gossip-name-conflict': 'two addresses use the same member name. See `GossipNameConflict`',
       'gossip-socket-error': 'error of a gossip socket. See `error`',
       'gossip-udp-blocked':
-        'a member responds by TCP, but not by UDP. Allow UDP 7946 between the nodes',
+        'a member responds by TCP, but not by UDP. If a filter is the cause, the event `GossipUDPBlocked` follows',
       'gossip-versions-incompatible':
         'a member uses an unsupported protocol version. Run the same version of all speakers',
       'l2-status-overwritten':

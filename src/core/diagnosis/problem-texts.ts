@@ -15,7 +15,7 @@ export interface SpeakerProblem {
   /** Affected peer or member name; empty for a problem of this speaker alone. */
   readonly subject: string
   readonly detail: string
-  /** The same check has passed earlier, so load is as likely as a setting. */
+  /** The same check has passed earlier, so a fault is as likely as a setting. */
   readonly hasWorked?: true
 }
 
@@ -56,7 +56,8 @@ const SEE_CONTAINER =
 function findPortRemedy(problems: readonly SpeakerProblem[], port: number): Remedy {
   const allow: Remedy = `allow TCP and UDP ${port} between the nodes`
   const has = (text?: string) => problems.some(({ detail }) => detail === text)
-  if (has(TCP_ERROR_TEXT['silent'])) return allow
+  // The old address of a node is silent, too, until its neighbor entry expires.
+  if (problems.some((it) => it.detail === TCP_ERROR_TEXT['silent'] && !it.hasWorked)) return allow
   if (has(NO_NEW_CONNECTIONS)) {
     return 'check whether other ports accept new connections: if not, look for a full conntrack table or link at both ends; if so, for a firewall rule on this port'
   }
@@ -104,7 +105,7 @@ function explain(first: SpeakerProblem, problems: readonly SpeakerProblem[], por
       return {
         text: `datagrams of ${first.detail} bytes are lost on the way to ${peers}, small ones are not`,
         remedy: first.hasWorked
-          ? 'check whether the MTU of the network between the nodes was lowered, or a link is full: they have arrived earlier'
+          ? 'check whether the MTU of the network between the nodes was lowered, or a link is full: large datagrams have arrived earlier'
           : `raise the MTU of the network between the nodes, or lower UDPBufferSize in the memberlist config`,
       }
     case 'NodePacketLoss':

@@ -83,6 +83,22 @@ for (const [name, changes, message] of [
     '',
   ],
   [
+    'silent port that was open',
+    {
+      tcpPorts: new Map([['10.0.0.2', { state: 'silent', durationMs: 60_000, wasOpen: true }]]),
+      lastMemberMs: () => 60_000,
+    },
+    'cannot connect to TCP port 7946 of w2 (10.0.0.2): no answer. Check the link and the route to these nodes, and that they still have these addresses; if ping works, allow TCP and UDP 7946 between the nodes',
+  ],
+  [
+    'none for UDP just after a change of the own address',
+    {
+      gossipFaults: [{ kind: 'udpBlocked', address: '10.0.0.3' }],
+      active: [{ reason: 'NodeAddressChanged' }],
+    },
+    '',
+  ],
+  [
     'UDP blocked',
     { gossipFaults: [{ kind: 'udpBlocked', address: '10.0.0.3' }] },
     'gossip works over TCP but not over UDP with w3 (10.0.0.3). Allow UDP 7946 between the nodes, in both directions',

@@ -18,6 +18,8 @@ export interface TcpPortStatus {
   readonly state: string
   /** Time since the port opened or closed. */
   readonly durationMs: number
+  /** The port is closed, and has accepted connections earlier. */
+  readonly wasOpen?: true
 }
 
 export interface Observations {
@@ -35,6 +37,8 @@ export interface Observations {
   readonly outdated?: readonly string[]
   /** Found by other parts of this speaker, about its own node. */
   readonly ofNode?: readonly SpeakerProblem[]
+  /** Problems that are not resolved yet. Their effects on gossip outlast them by some seconds. */
+  readonly active?: readonly Pick<SpeakerProblem, 'reason'>[]
 }
 
 export function findSpeakerProblems(observations: Observations): SpeakerProblem[] {
@@ -45,7 +49,13 @@ export function findSpeakerProblems(observations: Observations): SpeakerProblem[
     .filter((speaker) => isBlocked(speaker, observations))
     .map(({ address }): SpeakerProblem => {
       const detail = describePort(address, observations)
-      return { reason: 'GossipPortBlocked', subject: peerName(address), detail }
+      const hasWorked = observations.tcpPorts.get(address)?.wasOpen
+      return {
+        reason: 'GossipPortBlocked',
+        subject: peerName(address),
+        detail,
+        ...(hasWorked && { hasWorked }),
+      }
     })
   const faults = gossipFaults
     // Any host can send garbage: an undecryptable datagram only matters if a speaker sent it.
@@ -59,8 +69,9 @@ export function findSpeakerProblems(observations: Observations): SpeakerProblem[
   }))
   const losses = gossipFaults.filter((it) => it.kind === 'packetLoss')
   const isUnwell =
-    ofNode.some(({ reason }) => FILTER_LIKE.includes(reason)) ||
-    losses.some(({ place }) => place === 'allPaths')
+    [...ofNode, ...(observations.active ?? [])].some(
+      ({ reason }) => reason !== 'NodePacketLoss' && FILTER_LIKE.includes(reason),
+    ) || losses.some(({ place }) => place === 'allPaths')
   const isExplained = ({ reason, subject }: SpeakerProblem) =>
     SETTING_REASONS.includes(reason) &&
     (isUnwell || losses.some(({ address }) => peerName(address) === subject))

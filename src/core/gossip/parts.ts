@@ -66,7 +66,7 @@ export function createParts(options: GossipNodeOptions): GossipParts {
       onUdpBlocked: (member, now) => {
         // Packet loss fails a probe in the same way, since only TCP retransmits.
         if (failureDetector && !failureDetector.packetLoss.isUnanswered(member.name)) return
-        const check = 'UDP port 7946 between the nodes'
+        const check = 'kubectl bellwether doctor'
         outbox.log('warn', 'gossip-udp-blocked', { member: member.name, check })
         stats.recordUdpBlocked(member.addr, members.size, now)
       },

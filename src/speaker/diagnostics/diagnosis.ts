@@ -108,6 +108,7 @@ export class Diagnosis {
       lastMemberMs: (address) => this.#lastMemberMs(address, now),
       secretEmpty,
       outdated: this.#outdated,
+      active: this.activeProblems,
       ofNode: [...this.#ofNode.values()],
     })
     const events = this.#tracker.update(problems, now)

@@ -13,6 +13,7 @@ const MAX_CLOSED_PER_ROUND = 16
 interface Port {
   readonly state: TcpPortState
   readonly since: number
+  readonly wasOpen: boolean
   /** Start of the probe. An earlier one that ends later does not count. */
   readonly probedAt: number
   /** That probe still runs: the state is from before the return of the speaker. */
@@ -54,7 +55,10 @@ export class PortCheck {
     return new Map(
       [...this.#ports]
         .filter(([, { isOutdated }]) => !isOutdated)
-        .map(([address, { state, since }]) => [address, { state, durationMs: now - since }]),
+        .map(([address, { state, since, wasOpen }]) => [
+          address,
+          { state, durationMs: now - since, ...(wasOpen && state !== 'open' && { wasOpen }) },
+        ]),
     )
   }
 
@@ -76,6 +80,12 @@ export class PortCheck {
     const previous = this.#ports.get(address)
     if (!this.#addresses.includes(address) || probedAt < (previous?.probedAt ?? probedAt)) return
     const unchanged = previous && (previous.state === 'open') === (state === 'open')
-    this.#ports.set(address, { state, since: unchanged ? previous.since : probedAt, probedAt })
+    const wasOpen = state === 'open' || previous?.wasOpen === true
+    this.#ports.set(address, {
+      state,
+      since: unchanged ? previous.since : probedAt,
+      probedAt,
+      wasOpen,
+    })
   }
 }
