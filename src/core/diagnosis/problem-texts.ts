@@ -42,7 +42,7 @@ export const TCP_ERROR_TEXT: Readonly<Record<string, string>> = {
   ENETUNREACH: 'network unreachable',
 }
 
-export const NO_NEW_CONNECTIONS = 'new connections get no answer, but its gossip goes on'
+export const NO_NEW_CONNECTIONS = 'new connections get no answer, but it is still a member'
 
 /** Formats all problems of one reason as one message. `port`: the gossip port. */
 export function formatProblems(problems: readonly SpeakerProblem[], port: number): string {

@@ -64,7 +64,7 @@ for (const [name, changes, message] of [
   [
     'member that accepts no new flows',
     { tcpPorts: tcpPort('silent', 10_000) },
-    'cannot connect to TCP port 7946 of w2 (10.0.0.2): new connections get no answer, but its gossip goes on. Check whether other ports accept new connections: if not, look for a full conntrack table or link at both ends; if so, for a firewall rule on this port',
+    'cannot connect to TCP port 7946 of w2 (10.0.0.2): new connections get no answer, but it is still a member. Check whether other ports accept new connections: if not, look for a full conntrack table or link at both ends; if so, for a firewall rule on this port',
   ],
   [
     'member that answers neither TCP nor UDP',
