@@ -140,7 +140,7 @@ groups:
           message: '{{ $value | humanizePercentage }} of the pings to {{ $labels.member }} are lost'
           runbook: docs/alerts.md#bellwetherpacketloss
       - alert: BellwetherNetworkProblem
-        expr: max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost", reason!~".*PacketLoss"}) > 0
+        expr: max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost"} unless (bellwether_problems{reason=~".*PacketLoss"} and on () (min by (member) (bellwether_gossip_packet_loss_ratio) >= 0.04))) > 0
         for: 1m
         labels:
           severity: warning

@@ -4,6 +4,9 @@
  */
 import { MIN_LOSS_RATIO } from '../../src/core/failure-detector/packet-loss.ts'
 
+/** A node with a bad link measures loss to its neighbors, too, but their other monitors do not. */
+const LOSSY_NODES = `min by (member) (bellwether_gossip_packet_loss_ratio) >= ${MIN_LOSS_RATIO}`
+
 export interface Alert {
   readonly alert: string
   /** PromQL expression; each series of its result is one alert. */
@@ -183,15 +186,15 @@ export const BELLWETHER: readonly Alert[] = [
   },
   {
     alert: 'BellwetherPacketLoss',
-    // A node with a bad link measures loss to its neighbors, too, but their other monitors do not.
-    expr: `min by (member) (bellwether_gossip_packet_loss_ratio) >= ${MIN_LOSS_RATIO}`,
+    expr: LOSSY_NODES,
     for: '1m',
     labels: { severity: 'warning' },
     message: '{{ $value | humanizePercentage }} of the pings to {{ $labels.member }} are lost',
   },
   {
     alert: 'BellwetherNetworkProblem',
-    expr: 'max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost", reason!~".*PacketLoss"}) > 0',
+    // The ratio shows neither a full link that passes small pings, nor loss on a single path.
+    expr: `max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost"} unless (bellwether_problems{reason=~".*PacketLoss"} and on () (${LOSSY_NODES}))) > 0`,
     for: '1m',
     labels: { severity: 'warning' },
     message: 'speakers report {{ $labels.reason }}',
