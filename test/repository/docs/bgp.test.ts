@@ -18,7 +18,9 @@ test('docs/bgp: shows the objects of examples/bgp, and links to each router conf
 })
 
 test('docs/bgp: the errors in the table exist in the sources', () => {
-  const sources = globSync('src/core/{bgp,wire/bgp}/*.ts', { cwd: ROOT }).map(readPage).join('\n')
+  const sources = globSync('src/core/{bfd,bgp,wire/bgp}/*.ts', { cwd: ROOT })
+    .map(readPage)
+    .join('\n')
   const [, section = ''] = PAGE.split('\n### The session is not established\n')
   const [table = ''] = section.split('\n### ')
   const cells = [...table.matchAll(/^\| (`.*?) +\|/gm)].map(([, cell = '']) => cell)
