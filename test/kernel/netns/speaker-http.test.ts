@@ -61,6 +61,7 @@ test('netns/speaker-http: /debug/view has members, owners and problems', async (
     'interfaces',
     'unannounced',
     'allNodes',
+    'bgpForwarding',
     'refusedPorts',
     'serviceWarnings',
     'gossip',
