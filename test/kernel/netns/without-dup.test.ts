@@ -128,7 +128,7 @@ test('netns/without-dup: control packets come back', async () => {
   assert.deepEqual(await testFilteredNetwork(), { reached: [], dropped: addressesOf('b') })
 })
 
-/** Sends the routes as the speaker of a former release does, which runs beside its own filter. */
+/** Sends the routes as a speaker up to 94fffab does, which runs beside its own filter. */
 function sendFormerTable(node: Node): Promise<string> {
   const plan = (histories.get(node) ?? assert.fail()).plan(performance.now(), hops)
   const routes = plan.routes.map((it) => ({ ...it, udp: it.udp > 0 }))
@@ -150,7 +150,8 @@ for (const release of RELEASES.slice(RELEASES.indexOf('a89731b'))) {
       }
       await filters.get('b')?.stop()
       filters.set('b', await startFilter('b', folder, program))
-      await (program ? sendFormerTable('b') : setOwner('b'))
+      const hasFormerTable = RELEASES.indexOf(release) <= RELEASES.indexOf('94fffab')
+      await (program && hasFormerTable ? sendFormerTable('b') : setOwner('b'))
       await assertTestPasses('a', 'b')
       await assertTestPasses('b', 'a')
     }
