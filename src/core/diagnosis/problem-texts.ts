@@ -1,5 +1,5 @@
 /**
- * Reasons of the problems of a speaker, with their messages. A remedy begins with a setting only if the evidence tells it from
+ * Reasons of the problems of a speaker, with their messages. A remedy begins with a setting only if the evidence distinguishes it from
  * packet loss, load and a restart.
  */
 import { formatList } from '../format-list.ts'

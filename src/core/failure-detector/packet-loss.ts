@@ -1,5 +1,5 @@
 /**
- * Finds packet loss, and tells it from a filter and from a small MTU. A lost ping does not show which end of its path has lost it.
+ * Finds packet loss, and distinguishes it from a filter and from a small MTU. A lost ping does not show which end of its path has lost it.
  * So a monitor names a member only if its path to another one is clean.
  *
  * The result is no input of the election: a full link would follow the address.

@@ -20,7 +20,7 @@ import { Quorum } from '../memberlist/quorum.ts'
 import { Ticks } from '../memberlist/ticks.ts'
 import { Reconnector } from '../failure-detector/reconnector.ts'
 
-/** Without monitors, only a series of failed probes tells a filter from packet loss. */
+/** Without monitors, only a series of failed probes distinguishes a filter from packet loss. */
 const UNMONITORED_UDP_BLOCKED_MS = 15_000
 
 /** Parts that do not depend on others. */

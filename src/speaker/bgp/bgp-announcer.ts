@@ -144,8 +144,8 @@ export class BgpAnnouncer {
   }
 
   /**
-   * The first routes of a node make routers send it connections of other nodes. So they wait until the result is called, unless
-   * a Service has no other node.
+   * The first routes of a node make routers send it connections of other nodes. So they wait, unless a Service has no other
+   * node. Returns the function that ends the wait.
    */
   awaitForwarding(): () => void {
     const end = () => {

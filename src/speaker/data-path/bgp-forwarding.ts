@@ -163,7 +163,7 @@ export class BgpForwarding {
   }
 
   /**
-   * A speaker that reaches no other one cannot know who is cut off, but a BGP session shows that its own link works. Without one,
+   * A speaker that reaches no other one cannot know which side is cut off, but a BGP session shows that its own link works. Without one,
    * the other nodes stay in the search: when the link is back, the router may be faster than gossip.
    */
   #findSkipped(): ReadonlySet<string> {

@@ -62,7 +62,7 @@ simulate('packet-loss: two nodes name their path, and measure both ways', (seed)
   assert.ok(Math.abs(ratio - 0.19) < 0.1, `${ratio}`)
 })
 
-simulate('packet-loss: no node is to be drained if the whole network loses packets', (seed) => {
+simulate('packet-loss: no drain is advised if the whole network loses packets', (seed) => {
   const network = start(seed, 3)
   network.setLinkQuality({ loss: 0.05 })
   const reasons = watch(network, 180).map((it) => it.split(' ')[0])
