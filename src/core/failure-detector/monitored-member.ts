@@ -17,6 +17,8 @@ export interface MonitoringView {
   readonly unansweredMs: number | undefined
   /** Time since the last sign of life of its kernel. */
   readonly hostSilentMs: number
+  /** If false, this node cannot tell a dead node from a silent speaker, and waits for the longer timeout. */
+  readonly answersHostProbes: boolean
   readonly suspectedBy: readonly string[]
 }
 
@@ -223,6 +225,7 @@ export class MonitoredMember {
     return {
       unansweredMs: since === undefined ? undefined : Math.round(now - since),
       hostSilentMs: Math.round(now - this.#hostAliveAt),
+      answersHostProbes: this.answersHostProbes(now),
       suspectedBy: [...this.#suspectedBy.keys()].sort(),
     }
   }

@@ -9,7 +9,7 @@ function findFaults(unansweredMs: number | undefined, ...acksMs: number[]): stri
   const now = 1_000_000
   const pings = new UnansweredPings()
   for (const ackMs of acksMs) pings.recordAck(MEMBER.addr, now - ackMs)
-  const view = () => ({ unansweredMs, hostSilentMs: 0, suspectedBy: [] })
+  const view = () => ({ unansweredMs, hostSilentMs: 0, answersHostProbes: true, suspectedBy: [] })
   return pings.faults([MEMBER], { view }, now).map((fault) => JSON.stringify(fault))
 }
 

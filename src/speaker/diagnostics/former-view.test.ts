@@ -50,7 +50,12 @@ const VIEW = {
         deathCause: 'nodeGone',
         lastReceivedMs: 9,
         monitors: ['w1'],
-        monitoring: { unansweredMs: 1, hostSilentMs: 2, suspectedBy: ['w3'] },
+        monitoring: {
+          unansweredMs: 1,
+          hostSilentMs: 2,
+          answersHostProbes: true,
+          suspectedBy: ['w3'],
+        },
       },
     ],
     counters,

@@ -22,12 +22,23 @@ const profile = { suspicionMult: 1000 }
 const threeSpeakers = (family: 4 | 6) =>
   [false, true, true].map((firewall) => ({ family, firewall, profile }))
 
+/** The first host probe is by TCP. Behind a firewall, the first answer comes only with the second probe, 2 s later. */
+async function awaitHostAnswers(victim: Speaker, monitors: readonly Speaker[]): Promise<void> {
+  for (const monitor of monitors) {
+    await until(`${victim.name} to answer a host probe of ${monitor.name}`, async () => {
+      const { members } = await monitor.view()
+      return members.find(({ name }) => name === victim.name)?.monitoring?.answersHostProbes
+    })
+  }
+}
+
 /** Runs `fault` and returns the first failure cause that another speaker logs, and after how many ms. */
 async function fail(
   victim: Speaker,
   others: readonly Speaker[],
   fault: () => unknown,
 ): Promise<{ readonly cause: string; readonly ms: number }> {
+  await awaitHostAnswers(victim, others)
   const since = performance.now()
   await fault()
   await until(
@@ -51,7 +62,7 @@ for (const family of [4, 6] as const) {
         disconnect(victim, 'nomaster'),
       )
       t.diagnostic(`${cause} after ${ms.toFixed()} ms`)
-      assert.equal(cause, 'nodeGone')
+      assert.equal(cause, 'nodeGone', formatMessages([first, second]))
       assert.ok(ms >= STEADY.nodeTimeoutMs, `${ms} ms`)
     })
   })

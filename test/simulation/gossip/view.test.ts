@@ -27,6 +27,7 @@ simulate('view: all members with their monitors and the age of the last message'
       `${name}: ${lastReceivedMs} ms ago`,
     )
     assert.ok(monitoring.hostSilentMs < 400)
+    assert.ok(monitoring.answersHostProbes)
     assert.deepEqual(monitoring.suspectedBy, [])
   }
 })
