@@ -36,3 +36,9 @@ export const lossy = (member: string, percent: number): Firing => ({
   labels: { member },
   message: `${percent}% of the pings to ${member} are lost`,
 })
+
+export const networkProblem = (reason: string): Firing => ({
+  alert: 'BellwetherNetworkProblem',
+  labels: { reason },
+  message: `speakers report ${reason}`,
+})

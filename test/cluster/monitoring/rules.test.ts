@@ -12,11 +12,13 @@ import { withChanges } from './cluster-series.ts'
 import { FAULTS } from './faults.ts'
 import type { Fault } from './faults.ts'
 import type { Firing } from './pool-alerts.ts'
+import { POOL_FAULTS } from './pool-faults.ts'
 import { ensurePrometheus } from './prometheus.ts'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const RULES = join(ROOT, 'manifests/prometheus/rules.yaml')
 const ALERTS = [...METALLB, ...BELLWETHER]
+const ALL_FAULTS = [...FAULTS, ...POOL_FAULTS]
 
 const folder = mkdtempSync(join(tmpdir(), 'bellwether-rules-'))
 before(ensurePrometheus)
@@ -65,7 +67,7 @@ test('monitoring/rules: promtool accepts the rules', async () => {
   assert.match(await must(['promtool', 'check', 'rules', RULES]), /SUCCESS: \d+ rules found/)
 })
 
-for (const [i, fault] of FAULTS.entries()) {
+for (const [i, fault] of ALL_FAULTS.entries()) {
   const what = fault.firing.map(({ alert }) => alert).join(', ') || 'no alert'
   test(`monitoring/rules: ${fault.name}: ${what}`, async () => {
     const file = join(folder, `${i}.yaml`)
@@ -78,7 +80,7 @@ for (const [i, fault] of FAULTS.entries()) {
 }
 
 test('monitoring/rules: each alert has a fault', () => {
-  const tested = new Set(FAULTS.flatMap(({ firing }) => firing.map(definitionOf)))
+  const tested = new Set(ALL_FAULTS.flatMap(({ firing }) => firing.map(definitionOf)))
   assert.deepEqual(
     ALERTS.filter((alert) => !tested.has(alert)).map(({ alert }) => alert),
     [],
