@@ -68,6 +68,7 @@ export function findSpeakerProblems(observations: Observations): SpeakerProblem[
     detail: '',
   }))
   const losses = gossipFaults.filter((it) => it.kind === 'packetLoss')
+  // NodePacketLoss is about another node, and explains only the problems with that one.
   const isUnwell =
     [...ofNode, ...(observations.active ?? [])].some(
       ({ reason }) => reason !== 'NodePacketLoss' && FILTER_LIKE.includes(reason),

@@ -17,7 +17,7 @@ export interface MonitoringView {
   readonly unansweredMs: number | undefined
   /** Time since the last sign of life of its kernel. */
   readonly hostSilentMs: number
-  /** If false, this node cannot tell a dead node from a silent speaker, and waits for the longer timeout. */
+  /** If false, a dead node looks like a silent speaker, and is detected only after `speakerTimeoutMs`. */
   readonly answersHostProbes: boolean
   readonly suspectedBy: readonly string[]
 }
