@@ -53,7 +53,14 @@ function open(host = '') {
   })
   socket.on('error', (error: NodeJS.ErrnoException) => end(error.code ?? error.message))
   socket.on('close', () => end('closed'))
-  return { state, socket, isWaiting: () => !isDone && state.broken === '' }
+  /**
+   * Sends an empty line, which an HTTP server ignores. If a node has acknowledged the request and failed before the answer,
+   * TCP has nothing to repeat, and only a packet can get a reset.
+   */
+  const probe = () => {
+    if (isWaiting && state.broken === '') socket.write('\r\n')
+  }
+  return { state, probe, isWaiting: () => !isDone && state.broken === '' }
 }
 
 let stoppedAt = Infinity
@@ -67,6 +74,7 @@ const started = setInterval(() => {
 const stop = async () => {
   if (stoppedAt < Infinity) return
   stoppedAt = performance.now()
+  for (const { probe } of connections) probe()
   const deadline = stoppedAt + Number(silence)
   while (connections.some((it) => it.isWaiting()) && performance.now() < deadline) {
     await delay(intervalMs)

@@ -9,7 +9,7 @@ import {
 import { NAMESPACE, allStable, debugView, manifest } from '../../support/lab/bellwether.ts'
 import { installWithComponents } from '../../support/lab/components.ts'
 import { requestHome } from '../../support/lab/services.ts'
-import { assertSurvivesStall, hasLostPacket } from '../../support/lab/stall.ts'
+import { assertSurvivesStall } from '../../support/lab/stall.ts'
 import { until } from '../../support/lab/until.ts'
 import { forwarded } from '../../support/lab/vip.ts'
 import { PREEMPT_DELAY_S, fixture, lab } from './harness.ts'
@@ -74,8 +74,6 @@ test('e2e/stalls: the connections of an owner that stays away are reset, and do 
   const client = await openConnections(lab, ips.slice(2))
   await lab.disablePort('w2')
   try {
-    // The client ends at once if all its requests have an answer.
-    await until('a connection to lose a packet', () => hasLostPacket(lab))
     const { ECONNRESET: reset = 0, ...others } = (await closeConnections(client)).broken
     assert.deepEqual(others, {})
     // Sixteen go to the all-nodes address, and the other nodes serve some of them.

@@ -62,7 +62,7 @@ export async function assertSurvivesStall(
 }
 
 /** Returns whether one of the client's 50 connections repeats a packet, or is gone. */
-export async function hasLostPacket(lab: Lab): Promise<boolean> {
+async function hasLostPacket(lab: Lab): Promise<boolean> {
   const list = ['ss', '-Htno', 'state', 'established', 'dport = :80']
   const { stdout } = await lab.exec('client', list)
   // The last number counts the retransmissions.
