@@ -4,9 +4,9 @@ import { dirname } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { MemberView } from '../../../src/core/gossip/view.ts'
 import type { GossipThreadView, OwnerView } from '../../../src/speaker/messages/messages.ts'
-import { API_PORT } from './control-plane.ts'
+import { apiConnectionsRecovered } from './api-connections.ts'
 import type { Lab } from './lab.ts'
-import { CONTROL_PLANE, FIRST_SEGMENT } from './topology.ts'
+import { FIRST_SEGMENT } from './topology.ts'
 import { until } from './until.ts'
 
 const MANIFESTS = new URL('../../../manifests/', import.meta.url)
@@ -119,28 +119,6 @@ const isSettled = ({ state, stable, interfaceStates, serving }: MemberView): boo
   interfaceStates?.['*'] === undefined &&
   // Speakers of earlier releases publish no networks.
   FIRST_SEGMENT.every((network) => serving?.networks.includes(network) ?? true)
-
-/**
- * Returns whether a connection to the API server waits for a retransmission. After a cut, that can take as long again, and
- * the node learns of no change meanwhile. The default hold-down covers this time, the short one of the tests does not.
- */
-async function isRetransmitting(lab: Lab, host: string): Promise<boolean> {
-  const filter = `( sport = :${API_PORT} or dport = :${API_PORT} )`
-  const { stdout } = await lab.exec(host, ['ss', '-Htno', 'state', 'established', filter])
-  // The last number counts the retransmissions.
-  return /timer:\(on,[^,]*,[1-9]/.test(stdout)
-}
-
-export async function apiConnectionsRecovered(lab: Lab): Promise<void> {
-  await until(
-    'all connections to the API server to catch up',
-    async () => {
-      const hosts = [CONTROL_PLANE.name, ...lab.nodes]
-      return !(await Promise.all(hosts.map((host) => isRetransmitting(lab, host)))).includes(true)
-    },
-    { timeoutMs: 180_000 },
-  )
-}
 
 /** Waits until no speaker sees another one as dead, or in hold-down. */
 export async function membersStable(lab: Lab): Promise<void> {
