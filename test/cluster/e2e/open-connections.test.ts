@@ -60,9 +60,13 @@ test('e2e/open-connections: no connection breaks when the owner is drained and p
     await whileDrained(ipv4(), async (node) => void (await owner(lab, ipv4(), node)))
     await allStable(lab)
     assert.deepEqual((await closeConnections(client)).broken, {})
-    const { out } = await plugin('where', ipv4())
-    assert.match(out, /^interfaces +eth0 .*eth1 /m)
-    assert.doesNotMatch(out, /flannel/)
+    // The address returns after the drain, and its owner writes the status later.
+    const report = await until('the owner to report its interfaces', async () => {
+      const { out } = await plugin('where', ipv4())
+      return out.includes('(MAC ') && out
+    })
+    assert.match(report, /^interfaces +eth0 .*eth1 /m)
+    assert.doesNotMatch(report, /flannel/)
   })
 })
 
