@@ -1,6 +1,6 @@
-/** The parts of the data path of this node (core/data-path/tables.ts). */
+/** The parts of the data path of this node (core/data-path/rules/tables.ts). */
 import type { ForwardingTable } from '../core/data-path/forwarding-table.ts'
-import type { OwnAddresses } from '../core/data-path/own-addresses.ts'
+import type { OwnAddresses } from '../core/data-path/rules/own-addresses.ts'
 import type { Ip } from '../core/net/ip.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Log } from '../ports/log.ts'

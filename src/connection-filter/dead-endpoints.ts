@@ -6,8 +6,8 @@ import {
   RESET_COUNTERS,
   buildDeadEndpoints,
   parseDroppedPackets,
-} from '../core/data-path/dead-endpoints.ts'
-import { LIST_SETS, buildAffinityReset } from '../core/data-path/session-affinity.ts'
+} from '../core/data-path/rules/dead-endpoints.ts'
+import { LIST_SETS, buildAffinityReset } from '../core/data-path/plan/session-affinity.ts'
 import type { Log } from '../ports/log.ts'
 import { coalesce } from './coalesce.ts'
 import { deleteConntrackEntries, runScript, runTool } from './run-tool.ts'

@@ -1,10 +1,10 @@
-/** Ends the UDP flows of pods whose source has changed (core/data-path/egress-flows.ts). Runs `nft` and `conntrack`. */
-import { EGRESS_MAP } from '../core/data-path/egress.ts'
-import type { EgressSource } from '../core/data-path/egress.ts'
-import { findStaleFlows, parseSources } from '../core/data-path/egress-flows.ts'
-import type { SourceChange, Sources } from '../core/data-path/egress-flows.ts'
-import { FAMILIES, TABLE, isOf } from '../core/data-path/tables.ts'
-import type { Family } from '../core/data-path/tables.ts'
+/** Ends the UDP flows of pods whose source has changed (core/data-path/rules/egress-flows.ts). Runs `nft` and `conntrack`. */
+import { EGRESS_MAP } from '../core/data-path/rules/egress.ts'
+import type { EgressSource } from '../core/data-path/rules/egress.ts'
+import { findStaleFlows, parseSources } from '../core/data-path/rules/egress-flows.ts'
+import type { SourceChange, Sources } from '../core/data-path/rules/egress-flows.ts'
+import { FAMILIES, TABLE, isOf } from '../core/data-path/rules/tables.ts'
+import type { Family } from '../core/data-path/rules/tables.ts'
 import type { Log } from '../ports/log.ts'
 import { deleteConntrackEntries, runTool } from './run-tool.ts'
 

@@ -1,11 +1,11 @@
-/** Rules of the ingress hook, which pass packets of addresses that all nodes serve (core/data-path/all-nodes-rules.ts). */
+/** Rules of the ingress hook, which pass packets of addresses that all nodes serve (core/data-path/rules/all-nodes-rules.ts). */
 import { findOwnAddress } from '../adapters/sockets/interface-addresses.ts'
 import {
   DELETE_INGRESS,
   buildIngress,
   renewIngressAddresses,
-} from '../core/data-path/all-nodes-rules.ts'
-import { BucketElements, ingressContents } from '../core/data-path/bucket-elements.ts'
+} from '../core/data-path/rules/all-nodes-rules.ts'
+import { BucketElements, ingressContents } from '../core/data-path/rules/bucket-elements.ts'
 import type { AllNodesAddress } from '../core/data-path/forwarding-table.ts'
 import { runScript, runTool } from './run-tool.ts'
 

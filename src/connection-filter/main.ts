@@ -1,6 +1,6 @@
 /**
  * Entry point of the connection filter: a container beside the speaker, and the only program with the capability
- * NET_ADMIN. It writes the data path of the node (core/data-path/tables.ts). It takes requests only from the speaker, through
+ * NET_ADMIN. It writes the data path of the node (core/data-path/rules/tables.ts). It takes requests only from the speaker, through
  * a UNIX socket (server.ts).
  *
  *   node connection-filter.js SOCKET
@@ -13,7 +13,7 @@ import { returnFreedMemory } from '../adapters/process/freed-memory.ts'
 import { collectGarbageAtRest } from '../adapters/process/garbage.ts'
 import { createLog } from '../adapters/process/log.ts'
 import { stopSignal } from '../adapters/process/stop-signal.ts'
-import { describeSocketError } from '../core/data-path/filter-failures.ts'
+import { describeSocketError } from '../core/data-path/plan/filter-failures.ts'
 import { startDataPath } from './data-path.ts'
 import { serveConnectionFilter } from './server.ts'
 

@@ -7,17 +7,17 @@ import {
   DUP_CHECK,
   buildMovedConnections,
   deleteMovedConnections,
-} from '../core/data-path/moved-connections.ts'
-import type { TestResults } from '../core/data-path/network-test.ts'
+} from '../core/data-path/rules/moved-connections.ts'
+import type { TestResults } from '../core/data-path/rules/network-test.ts'
 import {
   DELETE_FORMER_TABLES,
   LIST_TABLES,
   findListCommands,
   parseStoredRoutes,
-} from '../core/data-path/stored-routes.ts'
-import type { StoredRoutes } from '../core/data-path/stored-routes.ts'
-import { Marks } from '../core/data-path/tee-rules.ts'
-import { BucketElements, bucketContents } from '../core/data-path/bucket-elements.ts'
+} from '../core/data-path/rules/stored-routes.ts'
+import type { StoredRoutes } from '../core/data-path/rules/stored-routes.ts'
+import { Marks } from '../core/data-path/rules/tee-rules.ts'
+import { BucketElements, bucketContents } from '../core/data-path/rules/bucket-elements.ts'
 import { coalesce, serialize } from './coalesce.ts'
 import { IngressRules, runWithElements } from './ingress-rules.ts'
 import { testNetwork } from './network-test.ts'

@@ -1,4 +1,4 @@
-/** Sends test packets to other nodes, and returns the nodes through which they come back (core/data-path/network-test.ts). */
+/** Sends test packets to other nodes, and returns the nodes through which they come back (core/data-path/rules/network-test.ts). */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -10,11 +10,15 @@ import {
   LIST_RETURNED_SEGMENTS,
   TEST_PAYLOAD,
   replaceTestedNodes,
-} from '../core/data-path/network-test.ts'
-import type { TestResults } from '../core/data-path/network-test.ts'
-import { HANDSHAKES, SEGMENT_TTLS, judgeHandshakes } from '../core/data-path/one-sided-test.ts'
-import { parseStoredNumbers, parseStoredPairs } from '../core/data-path/stored-routes.ts'
-import type { Marks } from '../core/data-path/tee-rules.ts'
+} from '../core/data-path/rules/network-test.ts'
+import type { TestResults } from '../core/data-path/rules/network-test.ts'
+import {
+  HANDSHAKES,
+  SEGMENT_TTLS,
+  judgeHandshakes,
+} from '../core/data-path/rules/one-sided-test.ts'
+import { parseStoredNumbers, parseStoredPairs } from '../core/data-path/rules/stored-routes.ts'
+import type { Marks } from '../core/data-path/rules/tee-rules.ts'
 import { formatIp } from '../core/net/ip.ts'
 import { runScript, runTool } from './run-tool.ts'
 

@@ -1,7 +1,7 @@
-/** Writes the rules for pings, closed ports and egress (core/data-path/own-addresses.ts). Runs `nft` and `conntrack`. */
-import { buildOwnAddresses } from '../core/data-path/own-addresses.ts'
-import type { OwnAddresses } from '../core/data-path/own-addresses.ts'
-import { FAMILIES, isOf } from '../core/data-path/tables.ts'
+/** Writes the rules for pings, closed ports and egress (core/data-path/rules/own-addresses.ts). Runs `nft` and `conntrack`. */
+import { buildOwnAddresses } from '../core/data-path/rules/own-addresses.ts'
+import type { OwnAddresses } from '../core/data-path/rules/own-addresses.ts'
+import { FAMILIES, isOf } from '../core/data-path/rules/tables.ts'
 import type { Log } from '../ports/log.ts'
 import { coalesce } from './coalesce.ts'
 import { EgressFlows } from './egress-flows.ts'

@@ -4,7 +4,7 @@ import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { once } from 'node:events'
 import { release } from 'node:os'
 import { text } from 'node:stream/consumers'
-import { describeNftError } from '../core/data-path/nft-errors.ts'
+import { describeNftError } from '../core/data-path/rules/nft-errors.ts'
 
 /** Later runs wait for a tool that hangs. Longer than a request of the speaker, which must not take an aborted listing for empty. */
 const MAX_RUN_MS = 60_000

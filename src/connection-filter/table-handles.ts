@@ -6,7 +6,7 @@ import {
   openNetlink,
   receiveNetlink,
 } from '../adapters/sockets/netlink-socket.ts'
-import { FAMILIES, TABLE } from '../core/data-path/tables.ts'
+import { FAMILIES, TABLE } from '../core/data-path/rules/tables.ts'
 import { decodeTableHandle, encodeTableRequest } from '../core/wire/nftables-table.ts'
 
 const MAX_REPLY_BYTES = 1024

@@ -1,9 +1,9 @@
 /** Rules of iptables that copy marked packets to nodes, for kernels without the nftables statement `dup`. */
-import { deleteMangleObjects, parseMangleTable } from '../core/data-path/mangle-table.ts'
-import type { MangleObjects } from '../core/data-path/mangle-table.ts'
-import { describeTeeError } from '../core/data-path/nft-errors.ts'
-import { TEE_CHAIN, TEE_JUMP } from '../core/data-path/tee-rules.ts'
-import type { Marks } from '../core/data-path/tee-rules.ts'
+import { deleteMangleObjects, parseMangleTable } from '../core/data-path/rules/mangle-table.ts'
+import type { MangleObjects } from '../core/data-path/rules/mangle-table.ts'
+import { describeTeeError } from '../core/data-path/rules/nft-errors.ts'
+import { TEE_CHAIN, TEE_JUMP } from '../core/data-path/rules/tee-rules.ts'
+import type { Marks } from '../core/data-path/rules/tee-rules.ts'
 import { runTool } from './run-tool.ts'
 
 const TOOLS = [

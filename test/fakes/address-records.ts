@@ -1,6 +1,6 @@
 /** The records of one speaker, with steps that do not pause. */
-import { AddressRecords } from '../../src/core/data-path/address-records.ts'
-import type { Plan, StepInputs } from '../../src/core/data-path/address-records.ts'
+import { AddressRecords } from '../../src/core/data-path/plan/address-records.ts'
+import type { Plan, StepInputs } from '../../src/core/data-path/plan/address-records.ts'
 
 /** The address of each node is its name. */
 export const NAMED_HOPS: StepInputs['hops'] = {

@@ -1,11 +1,11 @@
 /** Requests to the connection filter on this node (connection-filter/server.ts). */
-import { ALL_NODES_LIFETIME_S } from '../../core/data-path/all-nodes-rules.ts'
+import { ALL_NODES_LIFETIME_S } from '../../core/data-path/rules/all-nodes-rules.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
-import { testResults } from '../../core/data-path/network-test.ts'
-import type { TestResults } from '../../core/data-path/network-test.ts'
-import type { OwnAddresses } from '../../core/data-path/own-addresses.ts'
-import { storedRoutes } from '../../core/data-path/stored-routes.ts'
-import type { StoredRoutes } from '../../core/data-path/stored-routes.ts'
+import { testResults } from '../../core/data-path/rules/network-test.ts'
+import type { TestResults } from '../../core/data-path/rules/network-test.ts'
+import type { OwnAddresses } from '../../core/data-path/rules/own-addresses.ts'
+import { storedRoutes } from '../../core/data-path/rules/stored-routes.ts'
+import type { StoredRoutes } from '../../core/data-path/rules/stored-routes.ts'
 import { localRequest } from './local-request.ts'
 
 /**

@@ -1,6 +1,6 @@
 /** Addresses of the interfaces of this node. */
 import { networkInterfaces } from 'node:os'
-import type { NodeInterface } from '../../core/data-path/plan-own-addresses.ts'
+import type { NodeInterface } from '../../core/data-path/plan/plan-own-addresses.ts'
 import { parseIp } from '../../core/net/ip.ts'
 import { parseRange, rangeContains } from '../../core/net/ip-range.ts'
 

@@ -2,7 +2,6 @@
  * Message of the speaker to the connection filter: the contents of the nftables sets and maps of moved-connections.ts.
  */
 import * as z from 'zod'
-import { BUCKETS } from './buckets.ts'
 import { interfaceName, ipAddress, mac } from './message-values.ts'
 
 const isIpv6 = (text: string): boolean => text.includes(':')
@@ -10,8 +9,14 @@ const isIpv6 = (text: string): boolean => text.includes(':')
 /** Maps with the nodes that had an address before, the latest first. */
 export const FORWARDING_MAPS = ['previous-1', 'previous-2', 'previous-3', 'previous-4'] as const
 
+/** The rules ask at most this many previous owners. */
+export const MAX_PREVIOUS = FORWARDING_MAPS.length
+
 /** For each of these maps, the set of the addresses whose UDP flows it applies to. */
 export const UDP_SETS = ['udp-flows', 'udp-flows-2', 'udp-flows-3', 'udp-flows-4'] as const
+
+/** The connections to an address that all nodes serve fall into this many buckets (plan/buckets.ts). */
+export const BUCKETS = 256
 
 /** A search asks at most this many other nodes (connection-search.ts). */
 export const MAX_SEARCH_NODES = 31
@@ -25,9 +30,9 @@ const route = z
   .strictObject({
     ip: ipAddress,
     /** The latest first. */
-    nodes: z.array(ipAddress).max(FORWARDING_MAPS.length).readonly(),
+    nodes: z.array(ipAddress).max(MAX_PREVIOUS).readonly(),
     /** So many of the first nodes are also asked about UDP, which has no flag for a new flow. */
-    udp: z.int().min(0).max(FORWARDING_MAPS.length),
+    udp: z.int().min(0).max(MAX_PREVIOUS),
     /** BGP announces the address: `searchNodes` take the place of `nodes`, except for UDP from the segment. */
     isSearched: z.boolean().optional(),
   })
@@ -52,7 +57,7 @@ const allNodesAddress = z
     /** The node that serves the bucket; none: this one. */
     current: buckets,
     /** As FORWARDING_MAPS. */
-    previous: z.array(buckets).length(FORWARDING_MAPS.length).readonly(),
+    previous: z.array(buckets).length(MAX_PREVIOUS).readonly(),
     /** Per bucket, as in a route. */
     udp: buckets,
   })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { forwardingTable } from './forwarding-table.ts'
-import { ownAddresses } from './own-addresses.ts'
+import { ownAddresses } from './rules/own-addresses.ts'
 import { parseValidEntries } from './valid-entries.ts'
 
 const BAD = '010.244.1.9'

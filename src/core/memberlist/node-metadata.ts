@@ -7,7 +7,7 @@
  * - The MACs with which it announces (core/layer2/address-conflicts.ts).
  * - The interfaces on which it cannot announce (core/layer2/interface-states.ts).
  * - The rolling update that created it (core/election/members/eligible-members.ts).
- * - Whether its node can serve addresses together with others (core/data-path/all-nodes-rules.ts).
+ * - Whether its node can serve addresses together with others (core/data-path/rules/all-nodes-rules.ts).
  * - That it elects the reported home node or the last owner of an address without a stored home node (core/election/choice/preferences.ts).
  * - Which addresses its node can serve at all, and its own ones (serving-state.ts).
  * - The results of its checks of kube-proxy and the API server (check-results.ts).

@@ -1,8 +1,12 @@
 /** Path of one Service: from the client to its addresses, the nodes and the pods. Computed on request. */
 import { compareText } from '../../core/compare.ts'
 import type { Service } from '../../core/config/model.ts'
-import { findAllNodesRequest, mergeRequests } from '../../core/data-path/all-nodes-candidates.ts'
-import { BUCKETS, assignBuckets } from '../../core/data-path/buckets.ts'
+import {
+  findAllNodesRequest,
+  mergeRequests,
+} from '../../core/data-path/plan/all-nodes-candidates.ts'
+import { assignBuckets } from '../../core/data-path/plan/buckets.ts'
+import { BUCKETS } from '../../core/data-path/forwarding-table.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { runChecks } from '../explain/explain.ts'
 import { toEligibilityInput } from '../snapshot/elections.ts'

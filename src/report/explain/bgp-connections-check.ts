@@ -2,7 +2,7 @@
 import { findPeersOf, isInVrf, speaksBgp } from '../../core/bgp/forwarded-addresses.ts'
 import type { Service } from '../../core/config/model.ts'
 import { MAX_SEARCH_NODES } from '../../core/data-path/forwarding-table.ts'
-import type { SearchResult } from '../../core/data-path/search-nodes.ts'
+import type { SearchResult } from '../../core/data-path/plan/search-nodes.ts'
 import { REPLACED } from '../../core/diagnosis/kube-proxy.ts'
 import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 import { formatIp } from '../../core/net/ip.ts'

@@ -1,6 +1,6 @@
 /** Checks that the pods of a Service with egress have its address as source (docs/egress.md). */
 import type { Service } from '../../core/config/model.ts'
-import { FORWARDING_OFF, explainNoEgress } from '../../core/data-path/requirements.ts'
+import { FORWARDING_OFF, explainNoEgress } from '../../core/data-path/plan/requirements.ts'
 import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'

@@ -1,6 +1,6 @@
 /** Checks that all nodes with ready pods serve an address for which this is enabled (docs/all-nodes.md). */
 import type { Service } from '../../core/config/model.ts'
-import { findAllNodesCandidates } from '../../core/data-path/all-nodes-candidates.ts'
+import { findAllNodesCandidates } from '../../core/data-path/plan/all-nodes-candidates.ts'
 import { formatList } from '../../core/format-list.ts'
 import { parseAdvice } from '../../core/reasons/advice.ts'
 import { ok, unknown, warning } from '../findings.ts'

@@ -1,7 +1,7 @@
 /** Views of the speakers (`/debug/view`): parses one tolerantly, and combines those of all nodes. */
 import * as z from 'zod'
 import { compareText } from '../../core/compare.ts'
-import { SEARCH_RESULTS } from '../../core/data-path/search-nodes.ts'
+import { SEARCH_RESULTS } from '../../core/data-path/plan/search-nodes.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { EligibleMembers } from '../../core/election/members/available-nodes.ts'
 import { ServingNodes } from '../../core/election/members/serving-nodes.ts'

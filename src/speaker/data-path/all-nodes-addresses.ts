@@ -1,27 +1,30 @@
 /**
- * Follows which addresses all nodes serve (core/data-path/all-nodes-candidates.ts), and which nodes can take part. All speakers come
+ * Follows which addresses all nodes serve (core/data-path/plan/all-nodes-candidates.ts), and which nodes can take part. All speakers come
  * to the same result, since they have the same objects and members.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { EndpointCounts } from '../../core/bgp/endpoint-counts.ts'
-import { SWITCH_MS } from '../../core/data-path/address-buckets.ts'
-import { findAllNodesRequest, mergeRequests } from '../../core/data-path/all-nodes-candidates.ts'
-import type { AllNodesRequest } from '../../core/data-path/all-nodes-candidates.ts'
+import { SWITCH_MS } from '../../core/data-path/plan/address-buckets.ts'
+import {
+  findAllNodesRequest,
+  mergeRequests,
+} from '../../core/data-path/plan/all-nodes-candidates.ts'
+import type { AllNodesRequest } from '../../core/data-path/plan/all-nodes-candidates.ts'
 import type { EligibilityInput } from '../../core/election/candidates/eligibility.ts'
-import { isAllNodesReady } from '../../core/data-path/requirements.ts'
+import { isAllNodesReady } from '../../core/data-path/plan/requirements.ts'
 import type {
   AbsenceCause,
   AllNodesInactive,
   OwnReadiness,
-} from '../../core/data-path/requirements.ts'
-import { LIFETIME_S } from '../../core/data-path/tables.ts'
+} from '../../core/data-path/plan/requirements.ts'
+import { LIFETIME_S } from '../../core/data-path/rules/tables.ts'
 import { REPLACED } from '../../core/diagnosis/kube-proxy.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { DeadNodes, MemberSummary } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
-import type { WeightedAddress } from '../../core/data-path/address-records.ts'
+import type { WeightedAddress } from '../../core/data-path/plan/address-records.ts'
 
 /** A speaker that has just started does not know yet whether its node can take part. */
 const REPORT_DELAY_MS = 30_000
@@ -41,7 +44,7 @@ export interface AllNodesAddressesDeps {
   readonly isNeighbor: (ip: string, node: string) => boolean
   /** Returns whether a stateful firewall would drop the connections that this node passes to that one. */
   readonly hasFirewall: (ip: string, node: string) => boolean
-  /** Returns whether the address has no place (core/data-path/address-records.ts). */
+  /** Returns whether the address has no place (core/data-path/plan/address-records.ts). */
   readonly isWaiting: (ip: string) => boolean
   /** `requested`: also those without a ready pod, the oldest Service first. */
   readonly onChange: (addresses: readonly WeightedAddress[], requested: readonly string[]) => void

@@ -1,11 +1,11 @@
-/** The part of the forwarding table for BGP addresses: follows the addresses, and the nodes to search (core/data-path/search-nodes.ts). */
+/** The part of the forwarding table for BGP addresses: follows the addresses, and the nodes to search (core/data-path/plan/search-nodes.ts). */
 import type { Steps } from '../../adapters/process/slices.ts'
 import { findPeersOf, isInVrf, speaksBgp } from '../../core/bgp/forwarded-addresses.ts'
 import type { NodeBgpConfig } from '../../core/bgp/node-config.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
-import { SearchNodes, addBgpRoutes } from '../../core/data-path/search-nodes.ts'
-import type { SearchInputs, SearchResult } from '../../core/data-path/search-nodes.ts'
-import type { StoredRoutes } from '../../core/data-path/stored-routes.ts'
+import { SearchNodes, addBgpRoutes } from '../../core/data-path/plan/search-nodes.ts'
+import type { SearchInputs, SearchResult } from '../../core/data-path/plan/search-nodes.ts'
+import type { StoredRoutes } from '../../core/data-path/rules/stored-routes.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { GONE_MS } from '../../core/node-failure/dead-nodes.ts'
 import type { DeadNode } from '../../core/node-failure/dead-nodes.ts'

@@ -5,7 +5,7 @@ import { FakeClock } from '../../../test/fakes/clock.ts'
 import { ip, service, withAddresses } from '../../../test/fakes/services.ts'
 import { parseEndpointSlice } from '../../core/config/endpoint-slice.ts'
 import type { Service } from '../../core/config/model.ts'
-import { FORWARDING_OFF } from '../../core/data-path/requirements.ts'
+import { FORWARDING_OFF } from '../../core/data-path/plan/requirements.ts'
 import { EgressServices } from './egress-services.ts'
 
 const KEY = 'default/mail'

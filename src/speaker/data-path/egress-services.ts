@@ -1,15 +1,15 @@
 /**
- * Follows the Services whose pods use its address as source (core/data-path/egress.ts), and reports on the node that announces
+ * Follows the Services whose pods use its address as source (core/data-path/rules/egress.ts), and reports on the node that announces
  * it which pods cannot.
  */
 import { EGRESS, readAnnotation } from '../../core/config/annotations.ts'
 import type { Endpoint, Service } from '../../core/config/model.ts'
-import type { EgressSource } from '../../core/data-path/egress.ts'
-import { findEgressInterfaces } from '../../core/data-path/egress-interfaces.ts'
-import type { NodeNetworks } from '../../core/data-path/egress-interfaces.ts'
-import { EgressPods } from '../../core/data-path/egress-pods.ts'
-import { UDP_MS } from '../../core/data-path/owner-history.ts'
-import { explainNoEgress } from '../../core/data-path/requirements.ts'
+import type { EgressSource } from '../../core/data-path/rules/egress.ts'
+import { findEgressInterfaces } from '../../core/data-path/plan/egress-interfaces.ts'
+import type { NodeNetworks } from '../../core/data-path/plan/egress-interfaces.ts'
+import { EgressPods } from '../../core/data-path/plan/egress-pods.ts'
+import { UDP_MS } from '../../core/data-path/plan/owner-history.ts'
+import { explainNoEgress } from '../../core/data-path/plan/requirements.ts'
 import { findCandidates } from '../../core/election/candidates/eligibility.ts'
 import { formatList } from '../../core/format-list.ts'
 import { formatIp } from '../../core/net/ip.ts'

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { flushPromises } from '../../../test/fakes/clock.ts'
-import { renewIngressAddresses } from '../../core/data-path/all-nodes-rules.ts'
-import { buildMovedConnections } from '../../core/data-path/moved-connections.ts'
+import { renewIngressAddresses } from '../../core/data-path/rules/all-nodes-rules.ts'
+import { buildMovedConnections } from '../../core/data-path/rules/moved-connections.ts'
 import { TABLE_WRITES } from './table-writer.ts'
 import { ADDRESSES, VIP, dead, setUp, silent } from '../../../test/fakes/forwarding-client.ts'
 

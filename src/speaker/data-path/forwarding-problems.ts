@@ -1,8 +1,8 @@
 /** Reports why connections would break when an address moves to this node, and whether it can forward at all. */
-import { FilterFailures } from '../../core/data-path/filter-failures.ts'
-import type { NextHops } from '../../core/data-path/next-hops.ts'
-import { LONG_FAILURE_MS } from '../../core/data-path/tested-nodes.ts'
-import type { TestedNodes } from '../../core/data-path/tested-nodes.ts'
+import { FilterFailures } from '../../core/data-path/plan/filter-failures.ts'
+import type { NextHops } from '../../core/data-path/plan/next-hops.ts'
+import { LONG_FAILURE_MS } from '../../core/data-path/plan/tested-nodes.ts'
+import type { TestedNodes } from '../../core/data-path/plan/tested-nodes.ts'
 import type { Clock } from '../../ports/clock.ts'
 
 export interface ForwardingProblemsDeps {

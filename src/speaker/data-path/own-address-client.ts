@@ -1,12 +1,12 @@
 /**
  * Sends the connection filter the addresses that this node announces, so that it answers pings, and refuses what no Service
- * takes (core/data-path/own-addresses.ts).
+ * takes (core/data-path/rules/own-addresses.ts).
  */
 import { isDeepStrictEqual } from 'node:util'
-import { planOwnAddresses } from '../../core/data-path/plan-own-addresses.ts'
-import type { OwnAddressesInput } from '../../core/data-path/plan-own-addresses.ts'
-import { OWN_LIFETIME_S } from '../../core/data-path/own-addresses.ts'
-import type { OwnAddresses } from '../../core/data-path/own-addresses.ts'
+import { planOwnAddresses } from '../../core/data-path/plan/plan-own-addresses.ts'
+import type { OwnAddressesInput } from '../../core/data-path/plan/plan-own-addresses.ts'
+import { OWN_LIFETIME_S } from '../../core/data-path/rules/own-addresses.ts'
+import type { OwnAddresses } from '../../core/data-path/rules/own-addresses.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import { Throttle } from '../throttle.ts'

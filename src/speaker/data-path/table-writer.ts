@@ -1,6 +1,6 @@
 /** Sends forwarding tables to the connection filter, and remembers what the kernel has. */
 import { isDeepStrictEqual } from 'node:util'
-import { ALL_NODES_LIFETIME_S } from '../../core/data-path/all-nodes-rules.ts'
+import { ALL_NODES_LIFETIME_S } from '../../core/data-path/rules/all-nodes-rules.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import type { Throttle } from '../throttle.ts'
 

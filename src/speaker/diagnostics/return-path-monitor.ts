@@ -1,8 +1,8 @@
 /** Watches new connections on interfaces without the default route, if clients of this node's addresses can be there (core/diagnosis/return-path.ts). */
 import type { Host } from '../../adapters/host.ts'
 import type { SynSocket } from '../../adapters/sockets/syn-socket.ts'
-import { findEgressInterfaces, hasSubnet } from '../../core/data-path/egress-interfaces.ts'
-import type { NodeInterface } from '../../core/data-path/plan-own-addresses.ts'
+import { findEgressInterfaces, hasSubnet } from '../../core/data-path/plan/egress-interfaces.ts'
+import type { NodeInterface } from '../../core/data-path/plan/plan-own-addresses.ts'
 import { ReturnPaths } from '../../core/diagnosis/return-path.ts'
 import type { ArrivedSyn, Detour } from '../../core/diagnosis/return-path.ts'
 import { parseRange, rangeContains } from '../../core/net/ip-range.ts'

@@ -1,6 +1,6 @@
 /** HTTP routes of a speaker: `/metrics`, `/debug/view` and `/debug/connections`. */
 import type { HttpResponse } from '../../adapters/http/http-server.ts'
-import { BUCKETS } from '../../core/data-path/buckets.ts'
+import { BUCKETS } from '../../core/data-path/forwarding-table.ts'
 import { usesKubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import type { KubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import type { BgpBackend } from '../bgp/bgp-backend.ts'

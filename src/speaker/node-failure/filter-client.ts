@@ -4,8 +4,8 @@
  */
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
-import { ADDRESS_TIMEOUT_S } from '../../core/data-path/dead-endpoints.ts'
-import { FilterFailures } from '../../core/data-path/filter-failures.ts'
+import { ADDRESS_TIMEOUT_S } from '../../core/data-path/rules/dead-endpoints.ts'
+import { FilterFailures } from '../../core/data-path/plan/filter-failures.ts'
 import {
   filteredNodes,
   findFilteredAddresses,

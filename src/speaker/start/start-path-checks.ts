@@ -1,8 +1,8 @@
 /** Connects the checks of the path from a client to the pods and back (core/diagnosis/path-warnings.ts). */
 import { findProxiedPort } from '../../core/config/proxied-ports.ts'
 import { buildSubnetsAnnotation } from '../../core/config/subnets-annotation.ts'
-import { hasSubnet } from '../../core/data-path/egress-interfaces.ts'
-import type { NodeNetworks } from '../../core/data-path/egress-interfaces.ts'
+import { hasSubnet } from '../../core/data-path/plan/egress-interfaces.ts'
+import type { NodeNetworks } from '../../core/data-path/plan/egress-interfaces.ts'
 import {
   explainDetour,
   explainNoNeighbors,

@@ -1,8 +1,8 @@
 /** Reads the elements of the connection filter from the kernel of a node. */
-import { ALL_NODES_SETS } from '../../../src/core/data-path/all-nodes-rules.ts'
-import { BUCKETS } from '../../../src/core/data-path/buckets.ts'
-import { parseStoredRoutes } from '../../../src/core/data-path/stored-routes.ts'
-import { FAMILIES, TABLE } from '../../../src/core/data-path/tables.ts'
+import { ALL_NODES_SETS } from '../../../src/core/data-path/rules/all-nodes-rules.ts'
+import { BUCKETS } from '../../../src/core/data-path/forwarding-table.ts'
+import { parseStoredRoutes } from '../../../src/core/data-path/rules/stored-routes.ts'
+import { FAMILIES, TABLE } from '../../../src/core/data-path/rules/tables.ts'
 import type { Lab } from '../../support/lab/lab.ts'
 import type { Kernel } from '../../simulation/product/observation.ts'
 

@@ -1,7 +1,7 @@
 /** The speakers of three nodes (forwarding-nodes.ts) whose pods all serve the same addresses. */
-import { countBuckets } from '../../../src/core/data-path/address-buckets.ts'
-import { NextHops } from '../../../src/core/data-path/next-hops.ts'
-import { TestedNodes } from '../../../src/core/data-path/tested-nodes.ts'
+import { countBuckets } from '../../../src/core/data-path/plan/address-buckets.ts'
+import { NextHops } from '../../../src/core/data-path/plan/next-hops.ts'
+import { TestedNodes } from '../../../src/core/data-path/plan/tested-nodes.ts'
 import { TestRecords } from '../../fakes/address-records.ts'
 import { NODES, VIPS, addressesOf, exec, moveTo } from './forwarding-network.ts'
 import type { Node } from './forwarding-network.ts'

@@ -1,7 +1,7 @@
 /** One address, served by the pods of three nodes, with the client's address. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { BUCKETS } from '../../../src/core/data-path/buckets.ts'
+import { BUCKETS } from '../../../src/core/data-path/forwarding-table.ts'
 import { closeConnections } from '../../bench/open-connections-run.ts'
 import { AllNodesSpeakers, clientsOf, isClient } from './all-nodes-speakers.ts'
 import { NODES, VIPS, addressesOf, exec, hostName } from './forwarding-network.ts'

@@ -1,8 +1,8 @@
-/** Connections to BGP addresses on 32 nodes, while the router changes its next hops (core/data-path/connection-search.ts). */
+/** Connections to BGP addresses on 32 nodes, while the router changes its next hops (core/data-path/rules/connection-search.ts). */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { BURST_S, QUESTIONS_PER_S } from '../../../src/core/data-path/connection-search.ts'
-import type * as Rules from '../../../src/core/data-path/moved-connections.ts'
+import { BURST_S, QUESTIONS_PER_S } from '../../../src/core/data-path/rules/connection-search.ts'
+import type * as Rules from '../../../src/core/data-path/rules/moved-connections.ts'
 import { ensureFiles, ensureLabPackages } from '../../../tools/host/packages.ts'
 import { treeOf } from '../../simulation/gossip/releases/released-code.ts'
 import { until } from '../../support/lab/until.ts'

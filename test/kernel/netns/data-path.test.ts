@@ -1,7 +1,7 @@
-/** What the data path of a node (core/data-path/tables.ts) does on networks and with programs of other people. */
+/** What the data path of a node (core/data-path/rules/tables.ts) does on networks and with programs of other people. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { OwnAddresses } from '../../../src/core/data-path/own-addresses.ts'
+import type { OwnAddresses } from '../../../src/core/data-path/rules/own-addresses.ts'
 import { run } from '../../../tools/host/processes.ts'
 import type { Running } from '../../support/lab/running.ts'
 import { until } from '../../support/lab/until.ts'

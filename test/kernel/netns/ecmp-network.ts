@@ -5,7 +5,7 @@
  *                      └── pod
  */
 import type { ForwardingTable } from '../../../src/core/data-path/forwarding-table.ts'
-import { buildMovedConnections } from '../../../src/core/data-path/moved-connections.ts'
+import { buildMovedConnections } from '../../../src/core/data-path/rules/moved-connections.ts'
 import { must, run } from '../../../tools/host/processes.ts'
 import { PORT, VIPS, exec, hostName, inHost, ip } from './forwarding-network.ts'
 

@@ -1,9 +1,9 @@
-/** Pods use the address of their Service as source (core/data-path/egress.ts), beside a network plugin that masquerades. */
+/** Pods use the address of their Service as source (core/data-path/rules/egress.ts), beside a network plugin that masquerades. */
 import assert from 'node:assert/strict'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
-import type { EgressSource } from '../../../src/core/data-path/egress.ts'
+import type { EgressSource } from '../../../src/core/data-path/rules/egress.ts'
 import type { Running } from '../../support/lab/running.ts'
 import { stopped } from '../../support/lab/stopped.ts'
 import { until } from '../../support/lab/until.ts'

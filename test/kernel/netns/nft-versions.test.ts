@@ -4,28 +4,37 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, beforeEach, test } from 'node:test'
-import { buildIngress } from '../../../src/core/data-path/all-nodes-rules.ts'
+import { buildIngress } from '../../../src/core/data-path/rules/all-nodes-rules.ts'
 import {
   BucketElements,
   bucketContents,
   ingressContents,
-} from '../../../src/core/data-path/bucket-elements.ts'
-import { formatBucketKey, storeBucket } from '../../../src/core/data-path/bucket-key.ts'
-import { BUCKETS } from '../../../src/core/data-path/buckets.ts'
-import { RESET_COUNTERS, buildDeadEndpoints } from '../../../src/core/data-path/dead-endpoints.ts'
+} from '../../../src/core/data-path/rules/bucket-elements.ts'
+import { formatBucketKey, storeBucket } from '../../../src/core/data-path/rules/bucket-key.ts'
+import { BUCKETS } from '../../../src/core/data-path/forwarding-table.ts'
+import {
+  RESET_COUNTERS,
+  buildDeadEndpoints,
+} from '../../../src/core/data-path/rules/dead-endpoints.ts'
 import type { AllNodesAddress } from '../../../src/core/data-path/forwarding-table.ts'
-import { DUP_CHECK, buildMovedConnections } from '../../../src/core/data-path/moved-connections.ts'
-import { LIST_RETURNED, LIST_RETURNED_SEGMENTS } from '../../../src/core/data-path/network-test.ts'
-import { buildOwnAddresses } from '../../../src/core/data-path/own-addresses.ts'
-import { LIST_SETS, buildAffinityReset } from '../../../src/core/data-path/session-affinity.ts'
+import {
+  DUP_CHECK,
+  buildMovedConnections,
+} from '../../../src/core/data-path/rules/moved-connections.ts'
+import {
+  LIST_RETURNED,
+  LIST_RETURNED_SEGMENTS,
+} from '../../../src/core/data-path/rules/network-test.ts'
+import { buildOwnAddresses } from '../../../src/core/data-path/rules/own-addresses.ts'
+import { LIST_SETS, buildAffinityReset } from '../../../src/core/data-path/plan/session-affinity.ts'
 import {
   DELETE_FORMER_TABLES,
   LIST_TABLES,
   findListCommands,
   parseStoredRoutes,
-} from '../../../src/core/data-path/stored-routes.ts'
-import { TABLE } from '../../../src/core/data-path/tables.ts'
-import { Marks } from '../../../src/core/data-path/tee-rules.ts'
+} from '../../../src/core/data-path/rules/stored-routes.ts'
+import { TABLE } from '../../../src/core/data-path/rules/tables.ts'
+import { Marks } from '../../../src/core/data-path/rules/tee-rules.ts'
 import { hasProxyRules } from '../../../src/core/diagnosis/kube-proxy.ts'
 import { parseIp } from '../../../src/core/net/ip.ts'
 import { must } from '../../../tools/host/processes.ts'

@@ -1,10 +1,10 @@
-/** Nodes as with Talos Linux: iptables sends the copies (core/data-path/tee-rules.ts), beside other programs that mark packets. */
+/** Nodes as with Talos Linux: iptables sends the copies (core/data-path/rules/tee-rules.ts), beside other programs that mark packets. */
 import assert from 'node:assert/strict'
 import { globSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { Marks } from '../../../src/core/data-path/tee-rules.ts'
+import { Marks } from '../../../src/core/data-path/rules/tee-rules.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { closeConnections } from '../../bench/open-connections-run.ts'
 import { RELEASES, treeOf } from '../../simulation/gossip/releases/released-code.ts'

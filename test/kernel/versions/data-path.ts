@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import type { OwnAddresses } from '../../../src/core/data-path/own-addresses.ts'
+import type { OwnAddresses } from '../../../src/core/data-path/rules/own-addresses.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { until } from '../../support/lab/until.ts'
 import { NODES, addBridge, addressesOf, exec, podOf } from '../netns/forwarding-network.ts'

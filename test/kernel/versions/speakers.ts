@@ -1,7 +1,7 @@
 /** Plans the data path of three nodes as their speakers do, and sends it to their connection filters. */
 import assert from 'node:assert/strict'
-import { NextHops } from '../../../src/core/data-path/next-hops.ts'
-import { NeighborNodes } from '../../../src/core/data-path/neighbor-nodes.ts'
+import { NextHops } from '../../../src/core/data-path/plan/next-hops.ts'
+import { NeighborNodes } from '../../../src/core/data-path/plan/neighbor-nodes.ts'
 import { parseIps } from '../../../src/core/net/ip.ts'
 import { parseRange } from '../../../src/core/net/ip-range.ts'
 import { TestRecords } from '../../fakes/address-records.ts'

@@ -1,5 +1,5 @@
 /** Holds open connections to the table of costs.ts. */
-import { MAX_PREVIOUS } from '../../../src/core/data-path/owner-history.ts'
+import { MAX_PREVIOUS } from '../../../src/core/data-path/forwarding-table.ts'
 import { GONE_MS } from '../../../src/core/node-failure/dead-nodes.ts'
 import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isDown } from './causes.ts'
 import { LOOK_MS } from './clients.ts'

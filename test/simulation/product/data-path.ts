@@ -1,17 +1,17 @@
 /** The connection filter of a node and its elements in the kernel, as data. They outlast the speaker, and expire. */
 import { REQUEST_TIMEOUT_MS } from '../../../src/adapters/http/connection-filter.ts'
 import type { ConnectionFilter } from '../../../src/adapters/http/connection-filter.ts'
-import { ALL_NODES_LIFETIME_S } from '../../../src/core/data-path/all-nodes-rules.ts'
-import { ADDRESS_TIMEOUT_S } from '../../../src/core/data-path/dead-endpoints.ts'
+import { ALL_NODES_LIFETIME_S } from '../../../src/core/data-path/rules/all-nodes-rules.ts'
+import { ADDRESS_TIMEOUT_S } from '../../../src/core/data-path/rules/dead-endpoints.ts'
 import type {
   AllNodesAddress,
   ForwardingTable,
 } from '../../../src/core/data-path/forwarding-table.ts'
-import { DROP_LIFETIME_S } from '../../../src/core/data-path/moved-connections.ts'
-import { OWN_LIFETIME_S } from '../../../src/core/data-path/own-addresses.ts'
-import type { OwnAddresses } from '../../../src/core/data-path/own-addresses.ts'
-import type { StoredRoutes } from '../../../src/core/data-path/stored-routes.ts'
-import { LIFETIME_S } from '../../../src/core/data-path/tables.ts'
+import { DROP_LIFETIME_S } from '../../../src/core/data-path/rules/moved-connections.ts'
+import { OWN_LIFETIME_S } from '../../../src/core/data-path/rules/own-addresses.ts'
+import type { OwnAddresses } from '../../../src/core/data-path/rules/own-addresses.ts'
+import type { StoredRoutes } from '../../../src/core/data-path/rules/stored-routes.ts'
+import { LIFETIME_S } from '../../../src/core/data-path/rules/tables.ts'
 import type { LostSource } from './history.ts'
 import { familyOf } from './objects.ts'
 import type { Process } from './process.ts'

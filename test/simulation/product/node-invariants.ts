@@ -17,7 +17,7 @@ import { ALL_ADDRESSES, EXTRA_POOL, isLimited } from './pools.ts'
 const MAX_LINGER_MS = 13 * 60_000
 /** docs/all-nodes.md: the owners serve further addresses alone. */
 const MAX_ALL_NODES = 100
-/** Beyond that limit, while their connections may be open (core/data-path/address-records.ts). */
+/** Beyond that limit, while their connections may be open (core/data-path/plan/address-records.ts). */
 const MAX_LEAVING = 50
 
 /** Without the API server, a speaker has old objects. */

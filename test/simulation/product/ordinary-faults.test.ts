@@ -1,7 +1,7 @@
 /** Ordinary faults that must cost the clients no more than they do with MetalLB. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { BUCKETS } from '../../../src/core/data-path/buckets.ts'
+import { BUCKETS } from '../../../src/core/data-path/forwarding-table.ts'
 import { EVENTS, NODES, SERVICES } from '../../../src/ports/resources.ts'
 import { SETTLE_MS } from './home-cluster.ts'
 import type { Node } from './node.ts'

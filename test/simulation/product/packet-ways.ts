@@ -1,5 +1,5 @@
-/** The way of a client's packet through the nodes, as core/data-path/unknown-chain.ts describes it. */
-import { BUCKETS } from '../../../src/core/data-path/buckets.ts'
+/** The way of a client's packet through the nodes, as core/data-path/rules/unknown-chain.ts describes it. */
+import { BUCKETS } from '../../../src/core/data-path/forwarding-table.ts'
 import type { Node } from './node.ts'
 import { servingPodsOf } from './users.ts'
 import type { UserService } from './users.ts'

@@ -1,5 +1,5 @@
 /** TCP connections of a client behind the BGP router. It hashes each one to a next hop, again after each change of the next hops. */
-import { BUCKETS } from '../../../src/core/data-path/buckets.ts'
+import { BUCKETS } from '../../../src/core/data-path/forwarding-table.ts'
 import type { RoutedReset } from './history.ts'
 import type { Node } from './node.ts'
 import { PacketWays, isServedBy } from './packet-ways.ts'

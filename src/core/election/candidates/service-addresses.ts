@@ -24,9 +24,9 @@ export interface ServiceAddress extends StoredHome {
   readonly advertisements: readonly L2Advertisement[]
   /** When it moves, it prefers nodes with a ready pod. */
   readonly prefersPods: boolean
-  /** All nodes serve it (core/data-path/all-nodes-rules.ts). */
+  /** All nodes serve it (core/data-path/rules/all-nodes-rules.ts). */
   readonly allNodes: boolean
-  /** The pods of the Service ask for it as their source (core/data-path/egress.ts). */
+  /** The pods of the Service ask for it as their source (core/data-path/rules/egress.ts). */
   readonly egress: boolean
 }
 

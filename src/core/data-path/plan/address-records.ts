@@ -1,0 +1,373 @@
+/**
+ * All that a speaker remembers for open connections: one record for each address. What the previous process has left in the kernel
+ * becomes ordinary records at the start. A record has two independent states, `use` and `place`.
+ *
+ * `use` says whether the address is announced:
+ *
+ *   use       | next      | when
+ *   ----------|-----------|---------------------------------------------------------------------------------
+ *   unused    | starting  | the election lists the address
+ *             | (expired) | after KEPT_MS: its owners and buckets are forgotten
+ *   starting  | used      | the address has a live owner, which gets all buckets, as on a speaker without old buckets
+ *   restored  | used      | the address has a live owner. If that is another node, the buckets of nodes without pods move at once
+ *   any       | unused    | the election lists it no longer: its Service, its pool or its last pod is gone
+ *
+ * `place` says whether all nodes serve it, which the kernel has room for at MAX_ALL_NODES_ADDRESSES addresses. A bucket is a share of
+ * the connections to such an address, with the node that serves it (address-buckets.ts).
+ * Only a placed address gets buckets. In the other states, the owner serves alone, and
+ * buckets stay while there is room, since connections can be open on each of their nodes.
+ *
+ *   place     | next      | when
+ *   ----------|-----------|---------------------------------------------------------------------------------
+ *   none      | waiting   | a Service requests all nodes
+ *   waiting   | placed    | a place is free, and no older Service waits; can follow in the same step
+ *   placed    | waiting   | an older Service needs the place within SETTLE_MS; the kernel had more addresses than places
+ *   any       | none      | no Service requests all nodes
+ *
+ * An address with buckets in the kernel begins as `placed`. If the election lists the address already, and the speaker has
+ * started less than ALL_NODES_LIFETIME_S ago, the address goes to `restored` and keeps its buckets.
+ */
+import { AddressBuckets } from './address-buckets.ts'
+import type { Weights } from './address-buckets.ts'
+import { ALL_NODES_LIFETIME_S } from '../rules/all-nodes-rules.ts'
+import { choosePeers } from './asked-peers.ts'
+import type { AllNodesAddress, ForwardingRoute, ForwardingTable } from '../forwarding-table.ts'
+import type { NextHops } from './next-hops.ts'
+import { OwnerHistory } from './owner-history.ts'
+import { MAX_PREVIOUS } from '../forwarding-table.ts'
+import type { StoredAddress } from './stored-addresses.ts'
+
+/**
+ * Number of places. Each address has more than a thousand elements in the kernel: with many of them, the connection filter would not
+ * answer in time, and connection forwarding would end for all addresses.
+ */
+export const MAX_ALL_NODES_ADDRESSES = 100
+/** Further addresses keep their buckets for KEPT_MS: a new address must not end the connections of one that has left its place. */
+const MAX_LEAVING = 50
+/** A Service can be without a ready pod for a moment, while its connections are open. */
+const KEPT_MS = 10 * 60_000
+/**
+ * Speakers learn of two new requests at different times, and must choose the same one. After this time, age counts no more: an old
+ * Service could displace running addresses whenever it likes.
+ */
+const SETTLE_MS = 10_000
+
+interface State<Name> {
+  readonly is: Name
+  readonly since: number
+}
+
+interface AddressRecord {
+  use: State<'unused' | 'starting' | 'restored' | 'used'>
+  place: State<'none' | 'waiting' | 'placed'>
+  /** Undefined: no candidate is alive, or the address is unused. */
+  owner?: string | undefined
+  history: OwnerHistory
+  /** The previous owners that this speaker may have missed, the latest first. */
+  reported?: readonly string[] | undefined
+  /** Next hops of the previous process whose nodes are not known yet. Each one moves to `history` when gossip names its node. */
+  unnamed?: readonly string[] | undefined
+  buckets?: AddressBuckets | undefined
+}
+
+export interface WeightedAddress {
+  readonly ip: string
+  readonly weights: Weights
+  /** Nodes with ready pods whose speakers cannot take part, or have not said so yet. */
+  readonly absent?: readonly string[]
+  /** All connections of a client go to the same node. */
+  readonly byClient: boolean
+}
+
+export interface StepInputs {
+  /** The addresses that all nodes should serve, those of the oldest Service first. */
+  readonly requested: readonly string[]
+  /** The requested addresses that have pods. */
+  readonly weighted: readonly WeightedAddress[]
+  /** Nodes that may be asked after the known owners (asked-peers.ts). */
+  readonly ready: ReadonlySet<string>
+  /** While this node is in hold-down, all members that are. */
+  readonly returned?: readonly string[]
+  /** Nodes whose last network test has failed. */
+  readonly failing?: readonly string[]
+  /** Dead nodes that may be back soon. They are asked last, so that their connections go on before gossip has found them again. */
+  readonly silent?: readonly string[]
+  /** Addresses whose Services have switched the forwarding of UDP off. */
+  readonly withoutUdp?: ReadonlySet<string>
+  /** Names of the nodes by address. Undefined: the nodes without a name are no longer awaited. */
+  readonly names?: ReadonlyMap<string, string> | undefined
+  readonly hops: Pick<NextHops, 'find' | 'findUnnamed' | 'isNeighbor' | 'hasFirewall'>
+}
+
+export interface Plan extends Pick<ForwardingTable, 'routes' | 'allNodes'> {
+  /** When buckets move next; Infinity: never. */
+  readonly switchAt: number
+}
+
+const byTimeOfPlace = (a: AddressRecord, b: AddressRecord) => a.place.since - b.place.since
+
+export class AddressRecords {
+  readonly #self: string
+  readonly #records = new Map<string, AddressRecord>()
+  #dead: ReadonlySet<string> = new Set()
+  #gone: ReadonlySet<string> = new Set()
+
+  constructor(self: string) {
+    this.#self = self
+  }
+
+  /** The addresses that the election lists, each with its owner. */
+  *owners(): Generator<readonly [ip: string, owner: string | undefined], void> {
+    for (const [ip, { use, owner }] of this.#records) if (use.is !== 'unused') yield [ip, owner]
+  }
+
+  /** Returns whether open connections can depend on the next plan, if the address gets this owner. */
+  isMove(ip: string, owner: string | undefined): boolean {
+    const record = this.#records.get(ip)
+    if (!record || record.owner === owner) return false
+    return (
+      record.place.is !== 'none' ||
+      record.buckets !== undefined ||
+      record.history.owners.length > 0 ||
+      record.owner !== undefined
+    )
+  }
+
+  isOwn(ip: string): boolean {
+    return this.#records.get(ip)?.owner === this.#self
+  }
+
+  isWaiting(ip: string): boolean {
+    return this.#records.get(ip)?.place.is === 'waiting'
+  }
+
+  /** Returns the other nodes that have owned the address, the latest first. */
+  findPreviousOwners(ip: string): string[] {
+    const record = this.#records.get(ip)
+    const reported = record?.reported?.filter((node) => !this.#gone.has(node)) ?? []
+    return record?.history.findPrevious(reported) ?? []
+  }
+
+  /** Takes an owner and the result of its `findPreviousOwners`. */
+  addPreviousOwners(ip: string, nodes: readonly string[], now: number): void {
+    const record = this.#open(ip, now)
+    const all = new Set([...nodes, ...(record.reported ?? [])])
+    record.reported = [...all].slice(0, MAX_PREVIOUS + 1)
+  }
+
+  /** Restores the owners and buckets that the kernel has had since `startedAt`. Call it before the first `step`. */
+  restore(stored: readonly StoredAddress[], startedAt: number, now: number): void {
+    const isJustStarted = now - startedAt < ALL_NODES_LIFETIME_S * 1000
+    for (const { ip, previous, unnamed, buckets } of stored) {
+      const record = this.#open(ip, startedAt)
+      record.unnamed = unnamed
+      record.history.addEarlier(previous)
+      if (!buckets) continue
+      // When all speakers restart, this one can get a bucket before it knows its peers. The other buckets name them.
+      const others = new Set(buckets.flat().filter((node) => node !== this.#self))
+      if (others.size <= MAX_PREVIOUS) record.history.addEarlier([...others])
+      record.buckets = new AddressBuckets(this.#self, (i) => {
+        const history = new OwnerHistory(this.#self)
+        history.add(buckets[i]?.[0] ?? this.#self, now)
+        history.addEarlier(buckets[i] ?? [])
+        return history
+      })
+      if (record.use.is === 'starting' && isJustStarted) record.use = { is: 'restored', since: now }
+      // The kernel also has the buckets of addresses without a place. So an address that several nodes serve counts as older.
+      const isSpread = new Set(buckets.map(([node]) => node)).size > 1
+      record.place = { is: 'placed', since: startedAt - SETTLE_MS * (isSpread ? 2 : 1) }
+    }
+    this.setDeadNodes(this.#dead, this.#gone, now)
+  }
+
+  /** `owner` is undefined if no candidate is alive. */
+  setOwner(ip: string, owner: string | undefined, now: number): void {
+    const record = this.#open(ip, now)
+    if (record.use.is === 'unused') record.use = { is: 'starting', since: now }
+    record.owner = owner
+    if (this.#isAlive(owner)) record.history.add(owner, now)
+  }
+
+  setUnused(ip: string, now: number): void {
+    const record = this.#records.get(ip)
+    if (!record || record.use.is === 'unused') return
+    record.use = { is: 'unused', since: now }
+    record.owner = undefined
+  }
+
+  /** A dead node serves nothing. `gone`: those of them whose connections are lost; the others are asked again when they are back. */
+  setDeadNodes(dead: ReadonlySet<string>, gone: ReadonlySet<string>, now: number): void {
+    this.#dead = dead
+    this.#gone = gone
+    for (const { owner, history, buckets } of this.#records.values()) {
+      history.forget(gone)
+      buckets?.forget(gone)
+      // A node that is back may own the same addresses as before.
+      if (this.#isAlive(owner)) history.add(owner, now)
+    }
+  }
+
+  /** Takes nodes whose speakers have stopped, and those of them that are cordoned. Call it before their addresses get other owners. */
+  endUdp(nodes: ReadonlySet<string>, cordoned: ReadonlySet<string>): void {
+    for (const { history, buckets } of this.#records.values()) {
+      history.endUdp(nodes, cordoned)
+      buckets?.endUdp(nodes, cordoned)
+    }
+  }
+
+  /** Follows the tables above, and returns what the kernel should have. Pauses after each address: thousands take long. */
+  *step(
+    {
+      requested,
+      weighted,
+      ready,
+      returned = [],
+      failing = [],
+      silent = [],
+      withoutUdp,
+      names,
+      hops,
+    }: StepInputs,
+    now: number,
+  ): Generator<void, Plan> {
+    this.#assignPlaces(requested, now)
+    const byIp = new Map(weighted.map((it) => [it.ip, it]))
+    const routes: ForwardingRoute[] = []
+    const allNodes: AllNodesAddress[] = []
+    let switchAt = Infinity
+    for (const [ip, record] of this.#records) {
+      if (record.use.is === 'unused' && now - record.use.since >= KEPT_MS) {
+        this.#forget(ip, record)
+        continue
+      }
+      this.#moveBuckets(
+        ip,
+        record,
+        record.place.is === 'placed' ? byIp.get(ip) : undefined,
+        { hops, returned },
+        now,
+      )
+      this.#learnNames(record, names)
+      const { history, buckets, unnamed = [] } = record
+      const peers = choosePeers(ready, record.reported).concat(unnamed)
+      const further = history.findPrevious(peers)
+      const hasUdp = !withoutUdp?.has(ip)
+      const order = { further, failing: [...failing, ...silent] }
+      // While an address has no live owner, a silent node keeps its buckets. It must get no new connections.
+      const askedSilent = silent.filter((node) => !buckets?.serving.includes(node))
+      const findHop = (node: string) => {
+        if (unnamed.includes(node)) return hops.findUnnamed(node)
+        return this.#dead.has(node) && !askedSilent.includes(node) ? undefined : hops.find(ip, node)
+      }
+      if (buckets) {
+        // The nodes must have passed their test before a failure brings a bucket to this one.
+        for (const node of further) findHop(node)
+        // An owner serves the buckets of the nodes that it cannot reach.
+        const plan = buckets.plan(findHop, order, now)
+        allNodes.push({ ip, ...plan, udp: hasUdp ? plan.udp : plan.udp.map(() => 0) })
+        switchAt = Math.min(switchAt, buckets.switchAt)
+      } else {
+        const isReachable = (node: string) => findHop(node) !== undefined
+        const asked = history.findAsked(order, isReachable, now)
+        const nodes = asked.nodes.flatMap((node) => findHop(node) ?? [])
+        routes.push({ ip, nodes, udp: hasUdp ? asked.udp : 0 })
+      }
+      yield
+    }
+    return { routes, allNodes, switchAt }
+  }
+
+  #learnNames(record: AddressRecord, names: StepInputs['names']): void {
+    const { history, unnamed } = record
+    if (!unnamed) return
+    history.addEarlier(unnamed.map((it) => names?.get(it)).filter((it) => this.#isAlive(it)))
+    record.unnamed = names && unnamed.filter((it) => !names.has(it))
+  }
+
+  #assignPlaces(ips: readonly string[], now: number): void {
+    // -Infinity: the record of an address that is only requested counts as expired, so it puts nothing into the kernel.
+    const requested = new Set(ips.map((ip) => this.#open(ip, -Infinity)))
+    const settled = [...requested]
+      .filter(({ place }) => place.is === 'placed' && now - place.since >= SETTLE_MS)
+      .sort(byTimeOfPlace)
+    const placed = new Set(
+      [...new Set([...settled, ...requested])].slice(0, MAX_ALL_NODES_ADDRESSES),
+    )
+    const leaving: AddressRecord[] = []
+    for (const record of this.#records.values()) {
+      const is = placed.has(record) ? 'placed' : requested.has(record) ? 'waiting' : 'none'
+      if (is !== record.place.is) record.place = { is, since: now }
+      if (is !== 'placed' && record.buckets) leaving.push(record)
+    }
+    for (const [i, record] of leaving.sort(byTimeOfPlace).entries()) {
+      const room = MAX_ALL_NODES_ADDRESSES + (now - record.place.since < KEPT_MS ? MAX_LEAVING : 0)
+      if (placed.size + leaving.length - i > room) record.buckets = undefined
+    }
+  }
+
+  /** Without an owner, the buckets keep their nodes: clients still send to the last one. */
+  #moveBuckets(
+    ip: string,
+    record: AddressRecord,
+    address: WeightedAddress | undefined,
+    { hops, returned }: Required<Pick<StepInputs, 'hops' | 'returned'>>,
+    now: number,
+  ): void {
+    const { owner, history, use } = record
+    const weights = this.#findWeights(address, owner, hops)
+    if (this.#isAlive(owner)) {
+      if (use.is === 'starting') record.buckets?.startAt(owner, now)
+      if (use.is === 'restored' && owner !== this.#self)
+        record.buckets?.catchUp(weights, address?.absent ?? [], now)
+      if (use.is !== 'used') record.use = { is: 'used', since: now }
+      if (address) record.buckets ??= new AddressBuckets(this.#self, () => history.copy())
+      // At once, also after a move: until the switch, the owner would pass new connections into the firewall.
+      if (record.buckets?.serving.some((it) => it !== owner && hops.hasFirewall(ip, it)))
+        record.buckets.startAt(owner, now)
+    }
+    if (owner !== undefined)
+      record.buckets?.assign(owner, weights, { dead: this.#dead, returned }, now)
+    if (record.buckets && address) record.buckets.byClient = address.byClient
+    record.buckets?.advance(now)
+  }
+
+  /**
+   * Leaves out the nodes to which an owner cannot pass packets. With a firewall before any node, the owner serves alone: that node
+   * finds it on the way to all others, so only this rule gives all speakers the same buckets.
+   */
+  #findWeights(
+    address: WeightedAddress | undefined,
+    owner: string | undefined,
+    hops: StepInputs['hops'],
+  ): Weights {
+    if (!address) return new Map()
+    const { ip, weights } = address
+    const usable = [...weights].filter(([it]) => this.#isAlive(it) && hops.isNeighbor(ip, it))
+    // The owner may have no pod.
+    const involved = usable.map(([it]) => it).concat(owner ?? [])
+    const behindFirewall = involved.filter((it) => hops.hasFirewall(ip, it))
+    return new Map(behindFirewall.length > 0 ? [] : usable)
+  }
+
+  /** An address keeps its place as long as a Service requests one. */
+  #forget(ip: string, record: AddressRecord): void {
+    if (record.place.is === 'none') this.#records.delete(ip)
+    record.history = new OwnerHistory(this.#self)
+    record.buckets = record.reported = record.unnamed = undefined
+  }
+
+  /** Returns the record of an address. A new record is `unused` from the time `since`. */
+  #open(ip: string, since: number): AddressRecord {
+    const record = this.#records.get(ip) ?? {
+      use: { is: 'unused', since },
+      place: { is: 'none', since },
+      history: new OwnerHistory(this.#self),
+    }
+    this.#records.set(ip, record)
+    return record
+  }
+
+  #isAlive(node: string | undefined): node is string {
+    return node !== undefined && !this.#dead.has(node)
+  }
+}

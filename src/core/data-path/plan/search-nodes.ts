@@ -1,0 +1,171 @@
+/**
+ * The nodes that this one asks about unknown connections to BGP addresses (connection-search.ts). It does not matter which of them
+ * announce an address now: a node that has withdrawn it still has its connections.
+ *
+ *   state    | since                                                         | asked
+ *   ---------|---------------------------------------------------------------|-------------------------------------------
+ *   unknown  | the start; its Node is deleted; it is gone                    | no
+ *   ready    | its speaker publishes that its rules work                     | yes
+ *   doubtful | it is silent, fails its network test, or is no longer ready   | last: it may keep packets from later nodes
+ *
+ * The nodes in the kernel of the previous process begin as doubtful.
+ */
+import { formatIp, isLinkLocal } from '../../net/ip.ts'
+import type { Family, Ip } from '../../net/ip.ts'
+import { rangeContains } from '../../net/ip-range.ts'
+import type { IpRange } from '../../net/ip-range.ts'
+import { MAX_SEARCH_NODES } from '../forwarding-table.ts'
+import type { ForwardingRoute, ForwardingTable } from '../forwarding-table.ts'
+import type { InterfaceSubnet } from './known-interfaces.ts'
+import type { NextHops } from './next-hops.ts'
+
+/** What the BGP objects and the Services say. */
+export interface BgpAddresses {
+  /** The addresses that any node may announce. */
+  readonly ips: ReadonlySet<string>
+  /** Addresses of the BGPPeers of this node. */
+  readonly routers: readonly Ip[]
+  /** Returns whether a BGPPeer and a BGPAdvertisement select the node. */
+  readonly isSelected: (node: string) => boolean
+}
+
+export interface SearchInputs {
+  readonly bgp: BgpAddresses
+  readonly ready: ReadonlySet<string>
+  /** Nodes that are dead, or whose last network test has failed. */
+  readonly failing: ReadonlySet<string>
+  /** Nodes that are not asked now, but stay known: they are gone, unless it is this node that is cut off. */
+  readonly skipped: ReadonlySet<string>
+  /** Names of the nodes by address. Undefined: the nodes without a name are no longer awaited. */
+  readonly names: ReadonlyMap<string, string> | undefined
+  readonly subnets: readonly InterfaceSubnet[]
+  /** Returns the addresses of a node in all its networks. */
+  readonly addressesOf: (node: string) => readonly Ip[]
+  readonly hops: Pick<NextHops, 'find' | 'findUnnamed' | 'isNeighbor'>
+}
+
+export const SEARCH_RESULTS = ['asked', 'otherSegment', 'tooMany', 'untested'] as const
+/** Whether a known node is asked, or why not. `untested`: no test packet has come back from it. */
+export type SearchResult = (typeof SEARCH_RESULTS)[number]
+
+export interface SearchPlan {
+  /** The addresses of the nodes to ask, in this order. */
+  readonly hops: readonly string[]
+  /** By family of the BGP addresses, and by node. */
+  readonly results: ReadonlyMap<Family, ReadonlyMap<string, SearchResult>>
+}
+
+const familyOf = (address: string): Family => (address.includes(':') ? 6 : 4)
+
+export class SearchNodes {
+  /** The ready and the doubtful nodes. */
+  #known: ReadonlySet<string> = new Set()
+  /** Next hops of the previous process whose nodes are not known yet. */
+  #unnamed: readonly string[] = []
+  /** The nodes of the last plan. */
+  #asked = new Set<string>()
+
+  restore(hops: readonly string[]): void {
+    this.#unnamed = hops
+  }
+
+  /** Takes a test for the nodes that are gone or deleted. */
+  forget(isLost: (node: string) => boolean): void {
+    this.#known = new Set([...this.#known].filter((node) => !isLost(node)))
+  }
+
+  plan(inputs: SearchInputs): SearchPlan {
+    const { bgp, ready, failing, skipped, names, hops } = inputs
+    const restored = new Set(this.#unnamed.flatMap((hop) => names?.get(hop) ?? []))
+    this.#unnamed = names ? this.#unnamed.filter((hop) => !names.has(hop)) : []
+    this.#known = this.#known.union(ready).union(restored)
+    const before = this.#asked.union(restored)
+    this.#asked = new Set()
+    const rankOf = (node: string) => (failing.has(node) ? 2 : ready.has(node) ? 0 : 1)
+    const nodes = [...this.#known.difference(skipped)].sort().sort((a, b) => rankOf(a) - rankOf(b))
+    const plan = { hops: [] as string[], results: new Map<Family, Map<string, SearchResult>>() }
+    for (const family of new Set([...bgp.ips].map(familyOf))) {
+      const segments = findNeighbors(family, nodes, inputs)
+      const neighbors = [...segments.keys()]
+      const results = new Map<string, SearchResult>(nodes.map((node) => [node, 'otherSegment']))
+      for (const node of neighbors) results.set(node, 'tooMany')
+      const named = fitToLimit(neighbors, bgp, before).flatMap((node) => {
+        const hop = hops.find(segments.get(node) ?? '', node)
+        results.set(node, hop === undefined ? 'untested' : 'asked')
+        this.#asked.add(node)
+        return hop ?? []
+      })
+      const unnamed = this.#unnamed
+        .filter((hop) => familyOf(hop) === family)
+        .flatMap((hop) => hops.findUnnamed(hop) ?? [])
+      plan.hops.push(...[...new Set([...named, ...unnamed])].slice(0, MAX_SEARCH_NODES))
+      plan.results.set(family, results)
+    }
+    return plan
+  }
+}
+
+/**
+ * Returns the subnets of the interface through which clients come: the other node may check the reverse path. None: no router is a
+ * neighbor.
+ */
+function findClientSubnets(family: Family, { bgp, subnets }: SearchInputs): IpRange[] {
+  const global = subnets.filter(isGlobal)
+  const [name] = bgp.routers.flatMap((router) =>
+    global.flatMap((it) => (rangeContains(it.subnet, router) ? it.name : [])),
+  )
+  return global.flatMap((it) => (it.name === name && it.subnet.family === family ? it.subnet : []))
+}
+
+/** Returns the nodes on the segment of the clients, each with an address that makes `NextHops` choose that segment. */
+function findNeighbors(family: Family, nodes: readonly string[], inputs: SearchInputs) {
+  const subnets = findClientSubnets(family, inputs)
+  const neighbors = new Map<string, string>()
+  for (const node of nodes) {
+    // The same address as for returned packets (neighbor-nodes.ts). One in no subnet stands for the first network of the nodes.
+    const ip =
+      subnets.length > 0
+        ? inputs.addressesOf(node).find((it) => subnets.some((subnet) => rangeContains(subnet, it)))
+        : { family, value: 0n }
+    if (ip && inputs.hops.isNeighbor(formatIp(ip), node)) neighbors.set(node, formatIp(ip))
+  }
+  return neighbors
+}
+
+const isGlobal = ({ subnet }: InterfaceSubnet): boolean =>
+  !isLinkLocal({ family: subnet.family, value: subnet.first })
+
+/** In a large cluster, often only a few nodes speak BGP. One that is no longer selected stays as long as there is room. */
+function fitToLimit(
+  nodes: readonly string[],
+  { isSelected }: BgpAddresses,
+  before: ReadonlySet<string>,
+): readonly string[] {
+  const lists = [
+    nodes,
+    nodes.filter((node) => isSelected(node) || before.has(node)),
+    nodes.filter(isSelected),
+  ]
+  return lists.find(({ length }) => length <= MAX_SEARCH_NODES) ?? []
+}
+
+/**
+ * Returns the routes of layer 2 together with those of the BGP addresses. An address with both kinds of advertisement gets no
+ * search if that would miss one of its owners. An address that all nodes serve needs no search: each node finds the same bucket.
+ */
+export function addBgpRoutes(
+  { routes, allNodes }: Pick<ForwardingTable, 'routes' | 'allNodes'>,
+  ips: ReadonlySet<string>,
+  { hops }: SearchPlan,
+): ForwardingRoute[] {
+  const others = ips.difference(new Set([...routes, ...allNodes].map(({ ip }) => ip)))
+  const all: ForwardingRoute[] = [
+    ...routes,
+    ...[...others].map((ip) => ({ ip, nodes: [], udp: 0 })),
+  ]
+  return all.map((route) =>
+    ips.has(route.ip) && route.nodes.every((node) => hops.includes(node))
+      ? { ...route, isSearched: true }
+      : route,
+  )
+}

@@ -1,0 +1,151 @@
+/** Results of the network tests (network-test.ts): to which nodes may this one forward packets of clients? */
+import type { TestResults } from '../rules/network-test.ts'
+import { LIFETIME_S } from '../rules/tables.ts'
+
+/** A node that was reached stays usable for this time: tests fail also while a node restarts. */
+const REACHED_MS = 10 * 60_000
+/** After a success. A test starts three programs. */
+const REACHED_INTERVAL_MS = 3 * 60_000
+const FAILED_INTERVAL_MS = 60_000
+/** After the first failure, then doubled: the other node may have no rules yet. */
+const RETRY_MS = 5000
+/** No doubling in this time for a node that was never reached: after its hold-down, this node needs the route at once. */
+const FIRST_TESTS_MS = 30_000
+/** Longer than any start of a speaker. The MAC of a speaker that has left is known for the same time. */
+export const LONG_FAILURE_MS = LIFETIME_S * 1000
+
+/**
+ * Whether the network carries one side of a connection (one-sided-test.ts). `doubted`: it did, but not in the last test. A test
+ * without a result, as of a node that restarts, only ends a doubt.
+ */
+type OneSided = 'unknown' | 'passed' | 'doubted' | 'dropped'
+
+const ONE_SIDED_INTERVALS_MS: Readonly<Record<OneSided, number>> = {
+  unknown: REACHED_INTERVAL_MS,
+  passed: REACHED_INTERVAL_MS,
+  doubted: RETRY_MS,
+  dropped: FAILED_INTERVAL_MS,
+}
+
+function nextOneSided(state: OneSided, address: string, { oneSided }: TestResults): OneSided {
+  if (oneSided?.dropped.includes(address)) return state === 'passed' ? 'doubted' : 'dropped'
+  return oneSided?.passed.includes(address) || state === 'doubted' ? 'passed' : state
+}
+
+interface TestResult {
+  readonly oneSided: OneSided
+  readonly reachedAt: number
+  readonly testedAt: number
+  /** In a row. */
+  readonly failures: number
+  /** Failures in a row in which the control packet came back. */
+  readonly drops: number
+  /** First of the failures since the speakers last changed. */
+  readonly failingSince?: number | undefined
+}
+
+const NEVER: TestResult = {
+  reachedAt: -Infinity,
+  testedAt: -Infinity,
+  failures: 0,
+  drops: 0,
+  oneSided: 'unknown',
+}
+
+export class TestedNodes {
+  readonly #results = new Map<string, TestResult>()
+
+  /** Takes nodes to which the previous process has forwarded packets. */
+  restore(addresses: Iterable<string>, now: number): void {
+    for (const address of addresses) this.#results.set(address, { ...NEVER, reachedAt: now })
+  }
+
+  isUsable(address: string, now: number): boolean {
+    return now - this.#get(address).reachedAt < REACHED_MS
+  }
+
+  /** Returns the result of the last test; undefined: there was none. */
+  hasPassed(address: string): boolean | undefined {
+    const result = this.#results.get(address)
+    return result && result.failures === 0
+  }
+
+  /** Returns true if the node returns control packets, but again and again no test packet. */
+  isDropped(address: string, now: number): boolean {
+    return !this.isUsable(address, now) && this.#get(address).drops > 1
+  }
+
+  /** Returns true if a stateful firewall would drop the connections that this node passes to that one. */
+  dropsOneSided(address: string): boolean {
+    return this.#get(address).oneSided === 'dropped'
+  }
+
+  /** Returns true if all tests have failed for LONG_FAILURE_MS. */
+  hasFailedForLong(address: string): boolean {
+    const { testedAt, failingSince = Infinity } = this.#get(address)
+    return testedAt - failingSince > LONG_FAILURE_MS
+  }
+
+  /** Returns whether packets of clients reach any of these nodes; undefined: not known yet. */
+  reachesAny(addresses: readonly string[], now: number): boolean | undefined {
+    if (addresses.length === 0 || addresses.some((it) => this.isUsable(it, now))) return true
+    return addresses.some((it) => this.#get(it).failures > 1) ? false : undefined
+  }
+
+  /** A node is back, or this one: tests those that have failed again at once. */
+  retryFailed(): void {
+    for (const [address, { failures, oneSided }] of this.#results) {
+      // A node without rules can return the test packet as a router, but no handshake.
+      if (failures > 0 || oneSided === 'unknown') this.retest(address)
+    }
+  }
+
+  /** Makes the next test of this node due. */
+  retest(address: string): void {
+    const result = this.#results.get(address)
+    if (result)
+      this.#results.set(address, { ...result, testedAt: -Infinity, failingSince: undefined })
+  }
+
+  /** Returns those that it is time to test. Reached nodes that are due soon join them, so that one test serves all. */
+  findDue(addresses: readonly string[], now: number): string[] {
+    const isDue = (address: string) => now >= this.#dueAt(address)
+    const isDueSoon = (address: string) =>
+      this.#get(address).failures === 0 && now + REACHED_INTERVAL_MS / 2 >= this.#dueAt(address)
+    return addresses.some(isDue) ? addresses.filter((it) => isDue(it) || isDueSoon(it)) : []
+  }
+
+  /** Time of the next test; Infinity without addresses. */
+  nextDue(addresses: readonly string[]): number {
+    return Math.min(...addresses.map((address) => this.#dueAt(address)))
+  }
+
+  record(addresses: readonly string[], results: TestResults, now: number): void {
+    const { reached, dropped } = results
+    for (const address of addresses) {
+      const { reachedAt, failures, drops, failingSince = now } = this.#get(address)
+      const result = reached.includes(address)
+        ? { ...NEVER, reachedAt: now }
+        : {
+            reachedAt,
+            failingSince,
+            failures: failures + 1,
+            drops: dropped.includes(address) ? drops + 1 : 0,
+          }
+      const oneSided = nextOneSided(this.#get(address).oneSided, address, results)
+      this.#results.set(address, { ...result, oneSided, testedAt: now })
+    }
+  }
+
+  #dueAt(address: string): number {
+    const { reachedAt, testedAt, failures, failingSince = 0, oneSided } = this.#get(address)
+    if (failures === 0) return testedAt + ONE_SIDED_INTERVALS_MS[oneSided]
+    if (reachedAt === -Infinity && testedAt - failingSince < FIRST_TESTS_MS)
+      return testedAt + RETRY_MS
+    return testedAt + Math.min(testedAt - failingSince + RETRY_MS, FAILED_INTERVAL_MS)
+  }
+
+  #get(address: string): TestResult {
+    return this.#results.get(address) ?? NEVER
+  }
+}

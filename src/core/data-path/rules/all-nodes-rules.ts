@@ -1,0 +1,175 @@
+/**
+ * Rules for addresses that all nodes serve. The owner of the address answers ARP, and passes each connection to the node of
+ * its bucket (buckets.ts). kube-proxy there chooses a pod, which replies to the client directly. If the bucket had another
+ * node before, packets of unknown connections go there (unknown-chain.ts).
+ *
+ *   client ──▶ owner ──▶ node of the bucket ──▶ pod ──▶ client
+ *
+ * The ingress hook of the interface passes packets with the least work. The hook `prerouting` gets what is left: fragments, and
+ * all packets on a kernel without `fwd`.
+ */
+import { bucketKey, bucketKeyType, storeBucket } from './bucket-key.ts'
+import { FORWARDING_MAPS, UDP_SETS } from '../forwarding-table.ts'
+import type { AllNodesAddress } from '../forwarding-table.ts'
+import { FAMILIES, TABLE, addressSet, deleteTable, replaceElements } from './tables.ts'
+import type { Chain, Elements, Family } from './tables.ts'
+import type { Marks } from './tee-rules.ts'
+import { RETURN_TTL, forwardBy, unknownChain } from './unknown-chain.ts'
+
+/** Node that serves a bucket, by VIP and bucket. */
+export const BUCKETS_MAP = 'buckets-current'
+/** Buckets whose UDP flows another node may know. */
+export const BUCKET_UDP_SETS = UDP_SETS.map((name) => `buckets-${name}` as const)
+/** Nodes that had a bucket before. */
+export const BUCKET_MAPS = FORWARDING_MAPS.map((name) => `buckets-${name}` as const)
+
+/** A set with one element, as long as the maps of the table have their contents (bucket-elements.ts). */
+export const FILLED = 'filled'
+
+/**
+ * Without a speaker, the buckets lead to nodes that may be down, so their addresses expire early. The speaker renews them
+ * each minute, which leaves two minutes for its replacement.
+ */
+export const ALL_NODES_LIFETIME_S = 180
+
+/** The TTL of a packet that was passed. Clients more than 30 hops away are served by the owner. */
+const PASSED_TTL = RETURN_TTL + 2
+
+/**
+ * What a bucket depends on: the client and its port, or the client alone, for `sessionAffinity: ClientIP`. `quoted`: the same
+ * in an ICMP error about a packet to the client. Of IPv6 addresses, only the last 64 bits: nft has no more registers.
+ */
+const HASHES = [
+  {
+    vips: 'all-nodes',
+    byClient: false,
+    ip: { packet: 'ip saddr . th sport', quoted: '@th,192,32 . @th,240,16' },
+    ip6: { packet: '@nh,128,64 . th sport', quoted: '@th,320,64 . @th,400,16' },
+  },
+  {
+    vips: 'all-nodes-by-client',
+    byClient: true,
+    ip: { packet: 'ip saddr', quoted: '@th,192,32' },
+    // In two parts: nft 1.0.6 has no registers for one in the ingress hook.
+    ip6: { packet: '@nh,128,32 . @nh,160,32', quoted: '@th,320,64' },
+  },
+] as const
+
+/** Names of the sets with the addresses. */
+export const ALL_NODES_SETS = HASHES.map(({ vips }) => vips)
+
+export function allNodesChains(words: Family, marks?: Marks): Chain[] {
+  const { family, ttl } = words
+  const key = bucketKey(words)
+  const unknownBy = (name: string, fields: string): Chain => {
+    const { rules } = unknownChain(name, words, { prefix: 'buckets-', key }, marks)
+    return { name, rules: [[storeBucket(fields), 'the bucket of this client'], ...rules] }
+  }
+  return [
+    {
+      name: 'pass-on',
+      // With marks, conntrack comes first.
+      hook: `filter hook prerouting priority ${marks ? 'mangle - 2' : 'raw'}`,
+      rules: HASHES.map(({ vips, [family]: { packet } }) => [
+        `iifname @interfaces ${family} daddr @${vips} ${ttl} > ${PASSED_TTL} meta l4proto { tcp, udp } ` +
+          `${ttl} set ${PASSED_TTL + 1} ${storeBucket(packet)} ${forwardBy(BUCKETS_MAP, key, marks, 'passed')}`,
+        'to the node that serves this client',
+      ]),
+    },
+    ...HASHES.flatMap(({ vips, [family]: { packet, quoted } }) => [
+      unknownBy(`${vips}-unknown`, packet),
+      unknownBy(`${vips}-errors`, quoted),
+    ]),
+  ]
+}
+
+/** Rules of the chain `moved-connections`. */
+export const allNodesRules = ({ family, icmpErrors }: Family): Chain['rules'] =>
+  HASHES.flatMap(({ vips }) => {
+    const toVip = `${family} daddr @${vips}`
+    return [
+      [`${toVip} tcp flags & syn == 0 goto ${vips}-unknown`, 'a connection that began elsewhere'],
+      [`${toVip} ${icmpErrors} goto ${vips}-errors`, 'about such a connection'],
+      [
+        `${toVip} meta l4proto udp ct status & confirmed == 0 goto ${vips}-unknown`,
+        'a flow without a reply yet',
+      ],
+      [`${toVip} accept`, 'a new connection for this node'],
+    ] as const
+  })
+
+/** Sets and maps of the buckets. Their elements stay: bucket-elements.ts changes them. */
+export function bucketMaps(words: Family, marks?: Marks): Elements[] {
+  const key = `type ${bucketKeyType(words)}`
+  const declare = (kind: Elements['kind'], name: string, type: string): Elements => ({
+    kind,
+    name,
+    type,
+    values: [],
+    keepsOthers: true,
+  })
+  return [
+    declare('set', FILLED, 'type inet_service;'),
+    ...BUCKET_UDP_SETS.map((name) => declare('set', name, `${key};`)),
+    ...[BUCKETS_MAP, ...BUCKET_MAPS].flatMap((name) => {
+      const byNode = declare('map', name, `${key} : ${words.address};`)
+      return marks ? [byNode, declare('map', `${name}-marks`, `${key} : mark;`)] : [byNode]
+    }),
+  ]
+}
+
+export const DELETE_INGRESS = deleteTable(`netdev ${TABLE}`)
+
+/** Returns a script for the ingress hook, without elements. The kernel refuses it without `fwd`. */
+export function buildIngress(interfaces: readonly string[]): string {
+  const maps = FAMILIES.flatMap((words) => [
+    `set ${FILLED} { type inet_service; }`,
+    `map ${ingressMap(words.family)} { type ${bucketKeyType(words)} : ${words.address}; }`,
+    ...HASHES.map(
+      ({ vips }) =>
+        `set ${vips}-${words.family} { type ifname . ${words.address}; flags timeout; }`,
+    ),
+  ])
+  const chains = interfaces.map((name, i) => {
+    const rules = FAMILIES.flatMap((words) =>
+      HASHES.map(({ vips, [words.family]: { packet } }) => {
+        const { family, ttl, isWhole } = words
+        return (
+          `iifname . ${family} daddr @${vips}-${family} ${ttl} > ${PASSED_TTL} ${isWhole} meta l4proto { tcp, udp } ` +
+          `${ttl} set ${PASSED_TTL + 1} ${storeBucket(packet)} ` +
+          `fwd ${family} to ${bucketKey(words)} map @${ingressMap(family)} device "${name}" ` +
+          'comment "to the node that serves this client"'
+        )
+      }),
+    )
+    const lines = [`type filter hook ingress device "${name}" priority 0`, ...rules]
+    return `chain interface-${i} {\n${lines.map((line) => `    ${line}\n`).join('')}  }`
+  })
+  return `${DELETE_INGRESS}table netdev ${TABLE} {\n${[...maps, ...chains].map((it) => `  ${it}\n`).join('')}}\n`
+}
+
+/**
+ * Returns commands that renew the addresses of the ingress hook. `addresses`: by the interface that leads to their nodes. Packets
+ * from another one need a route. So do those of a VLAN, which also pass the hook of the interface below.
+ */
+export const renewIngressAddresses = (
+  addresses: ReadonlyMap<string, readonly AllNodesAddress[]>,
+): string =>
+  FAMILIES.flatMap((words) =>
+    HASHES.map(({ vips }, i) => {
+      const values = [...addresses].flatMap(([name, ofInterface]) =>
+        (allNodesElements(words, ofInterface)[i]?.values ?? []).map((it) => `"${name}" . ${it}`),
+      )
+      return replaceElements('netdev', { kind: 'set', name: `${vips}-${words.family}`, values })
+    }),
+  ).join('')
+
+/** Without an element here, the buckets of an address have no effect. */
+export function allNodesElements(words: Family, addresses: readonly AllNodesAddress[]): Elements[] {
+  return HASHES.map(({ vips, byClient }) => {
+    const ips = addresses.filter((it) => it.byClient === byClient).map(({ ip }) => ip)
+    return addressSet(words, vips, ips, ALL_NODES_LIFETIME_S)
+  })
+}
+
+export const ingressMap = (family: string): string => `buckets-${family}`

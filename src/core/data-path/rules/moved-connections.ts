@@ -1,0 +1,158 @@
+/**
+ * Packets of connections that this node does not know go to the nodes that got them before, whose kernels still know
+ * them (docs/open-connections.md). unknown-chain.ts has the way of a packet.
+ *
+ * The hook is after conntrack, which says whether a connection is known, and before kube-proxy, which would choose an
+ * endpoint. `drop` keeps conntrack from storing the connection, and the copy is untracked.
+ */
+import {
+  ALL_NODES_SETS,
+  allNodesChains,
+  allNodesElements,
+  allNodesRules,
+  bucketMaps,
+} from './all-nodes-rules.ts'
+import { confirmationRules, searchPart, searchRule } from './connection-search.ts'
+import { copyChains } from './copies.ts'
+import { FORWARDING_MAPS, UDP_SETS } from '../forwarding-table.ts'
+import type { ForwardingTable } from '../forwarding-table.ts'
+import { declareTests, testChains } from './network-test.ts'
+import {
+  FAMILIES,
+  LIFETIME_S,
+  addressSet,
+  deletePart,
+  interfaceSet,
+  isOf,
+  replacePart,
+} from './tables.ts'
+import type { Chain, Elements, Family, Part } from './tables.ts'
+import { IS_MARKED, NOT_COPIED } from './tee-rules.ts'
+import type { Marks } from './tee-rules.ts'
+import {
+  DROP_SET,
+  NETWORKS_MAP,
+  NODES_MAP,
+  NODE_MACS,
+  toSenderChain,
+  unknownChain,
+} from './unknown-chain.ts'
+
+/** A node is silent for a few seconds, and an equal table is not written again at once. Without a speaker, resets must resume. */
+export const DROP_LIFETIME_S = 20
+
+/** Refused by a kernel without `dup`. */
+export const DUP_CHECK = FAMILIES.map(
+  ({ family }) =>
+    `table ${family} bellwether-check { chain copies { dup to ${family === 'ip' ? '192.0.2.1' : '2001:db8::1'}; }; }\n`,
+).join('')
+
+/** `marks`: the rules of tee-rules.ts send the copies; undefined: the kernel has `dup`. */
+export const buildMovedConnections = (table: ForwardingTable, marks?: Marks): string =>
+  FAMILIES.map((family) => {
+    const hasSearch = table.routes.some(({ ip, isSearched }) => isSearched && isOf(family)(ip))
+    return replacePart(family, partOf(family, table, hasSearch, marks))
+  }).join('')
+
+export const deleteMovedConnections = (marks?: Marks): string =>
+  FAMILIES.map((family) => deletePart(family, partOf(family, EMPTY, true, marks))).join('')
+
+const EMPTY: ForwardingTable = { interfaces: [], nodes: [], routes: [], allNodes: [] }
+const NO_SEARCH = { counters: [], chains: [], elements: [] }
+
+/** `hasSearch`: false without BGP addresses, so that such a cluster pays nothing for them. */
+function partOf(family: Family, table: ForwardingTable, hasSearch: boolean, marks?: Marks): Part {
+  const search = hasSearch ? searchPart(family, table, marks) : NO_SEARCH
+  return {
+    counters: ['forwarded', 'passed', ...search.counters],
+    chains: [
+      ...search.chains,
+      ...movedChains(family, hasSearch, marks),
+      ...copyChains(family, ['addresses', ...ALL_NODES_SETS]),
+      ...testChains(family, marks),
+      ...(marks ? [NOT_COPIED] : []),
+    ],
+    elements: [
+      ...search.elements,
+      ...movedElements(family, table, marks),
+      ...allNodesElements(family, table.allNodes),
+      ...bucketMaps(family, marks),
+      ...declareTests(family, marks),
+    ],
+  }
+}
+
+function movedChains(family: Family, hasSearch: boolean, marks?: Marks): Chain[] {
+  const search = hasSearch ? [searchRule(family)] : []
+  const { icmpErrors } = family
+  const toVip = `${family.family} daddr`
+  return [
+    toSenderChain(marks),
+    unknownChain('unknown', family, { prefix: '', key: toVip, search }, marks),
+    ...allNodesChains(family, marks),
+    {
+      name: 'moved-connections',
+      hook: `filter hook prerouting priority mangle${marks ? ' - 1' : ''}`,
+      rules: [
+        ...(marks ? [[`${IS_MARKED} accept`, 'has got its node already'] as const] : []),
+        ...(hasSearch ? confirmationRules(family) : []),
+        ['ct state { established, related, untracked } accept', 'this node knows the connection'],
+        ['iifname != @interfaces accept', 'not from the network'],
+        ...allNodesRules(family),
+        [`${toVip} != @addresses accept`, 'not to an address of a Service'],
+        ['tcp flags & (syn | ack) != syn jump unknown', 'a connection that began elsewhere'],
+        [`${icmpErrors} jump unknown`, 'about such a connection'],
+        ['meta l4proto udp ct status & confirmed == 0 jump unknown', 'a flow without a reply yet'],
+      ],
+    },
+  ]
+}
+
+function movedElements(family: Family, table: ForwardingTable, marks?: Marks): Elements[] {
+  const { address } = family
+  const isOwn = isOf(family)
+  const routes = table.routes.filter(({ ip }) => isOwn(ip))
+  const allSenders = table.nodes.flatMap(({ addresses, ...sender }) =>
+    addresses.filter(isOwn).map((ip) => ({ ...sender, ip })),
+  )
+  const senders = allSenders.flatMap((it) => (it.interface ? [] : [[it.mac, it.ip] as const]))
+  const byInterface = allSenders.flatMap((it) =>
+    it.interface ? [[`"${it.interface}" . ${it.mac}`, it.ip] as const] : [],
+  )
+  const vips = routes.map(({ ip }) => ip)
+  const udpVips = (i: number) => routes.flatMap(({ ip, udp }) => (udp > i ? ip : []))
+  const previous = (i: number) =>
+    routes.flatMap(({ ip, nodes }) => (nodes[i] ? [[ip, nodes[i]] as const] : []))
+  /** With marks, there is a second map with the mark of each node. */
+  const maps = (name: string, key: string, pairs: readonly (readonly [string, string])[]) => {
+    const map = (suffix: string, type: string, valueOf: (node: string) => string): Elements => ({
+      kind: 'map',
+      name: `${name}${suffix}`,
+      type: `type ${key} : ${type}; flags timeout;`,
+      values: pairs.map(([key, node]) => `${key} timeout ${LIFETIME_S}s : ${valueOf(node)}`),
+    })
+    const byNode = map('', address, (node) => node)
+    return marks ? [byNode, map('-marks', 'mark', (node) => marks.of(node))] : [byNode]
+  }
+  return [
+    ...maps(NODES_MAP, 'ether_addr', senders),
+    ...maps(NETWORKS_MAP, 'ifname . ether_addr', byInterface),
+    {
+      kind: 'set',
+      name: NODE_MACS,
+      type: 'type ether_addr; flags timeout;',
+      values: senders.map(([mac]) => `${mac} timeout ${LIFETIME_S}s`),
+    },
+    interfaceSet('interfaces', table.interfaces),
+    addressSet(family, 'addresses', vips),
+    ...UDP_SETS.map((name, i) => addressSet(family, name, udpVips(i))),
+    {
+      kind: 'set',
+      name: DROP_SET,
+      type: 'type inet_proto; flags timeout;',
+      // By its number: a name needs /etc/protocols.
+      values: table.dropsUnknown ? [`6 timeout ${DROP_LIFETIME_S}s`] : [],
+    },
+    ...FORWARDING_MAPS.flatMap((name, i) => maps(name, address, previous(i))),
+  ]
+}

@@ -1,0 +1,117 @@
+/**
+ * Chain for packets of connections that this node does not know. It asks the nodes that had the address before, one after
+ * another, the latest first. One that knows the connection keeps the packet, another one returns it. In the end, kube-proxy
+ * on this node decides as if there were no forwarding. While a node is silent, a TCP packet is dropped instead: the client repeats it,
+ * and the connection goes on if that node is back in time.
+ *
+ *   client ──▶ this node ──▶ B ──▶ this node ──▶ A ──▶ pod
+ *
+ * The other nodes need no history of their own: the speakers may have learned of the moves at different times. For a BGP
+ * address, connection-search.ts chooses the nodes to ask.
+ */
+import { FORWARDING_MAPS, UDP_SETS } from '../forwarding-table.ts'
+import type { Chain, Family } from './tables.ts'
+import { markBy } from './tee-rules.ts'
+import type { Marks } from './tee-rules.ts'
+
+/** Address of each node by its MAC. */
+export const NODES_MAP = 'nodes'
+/** The same by interface and MAC, for the other networks of the nodes. */
+export const NETWORKS_MAP = 'nodes-by-interface'
+/** Keys of NODES_MAP. Before Linux 6.5, a rule cannot use a map as a set. */
+export const NODE_MACS = 'node-macs'
+/** Has the element `tcp` while a node is silent. */
+export const DROP_SET = 'drop-unknown'
+/**
+ * The TTL says how far a packet has come: the nodes are asked with these values. Each copy has one less, so the asked node gets
+ * the value - 1, and what it returns arrives with the value - 2. The last ones suffice for a pod on a third node.
+ */
+export const QUESTIONS = [14, 11, 8, 5] as const
+const [FIRST] = QUESTIONS
+/**
+ * Releases up to 8fc99668 ask with this value. They expect that the other node returns UDP, with RETURN_TTL, and asks the next one
+ * about TCP.
+ */
+export const FORMER_QUESTION = 16
+export const RETURN_TTL = 32
+
+/** How rules find the next node of a packet. */
+export interface Lookup {
+  /** Before the names of the maps. */
+  readonly prefix: '' | 'buckets-'
+  readonly key: string
+  /** Rules for the addresses that have no list of owners. */
+  readonly search?: Chain['rules']
+}
+
+/** Returns a statement that sends the packet to its node, and ends its way here. Without an element, it has no effect. */
+export const forwardBy = (
+  map: string,
+  key: string,
+  marks?: Marks,
+  counter: 'forwarded' | 'passed' = 'forwarded',
+): string =>
+  marks
+    ? `${markBy(map, key)} counter name ${counter} accept`
+    : `dup to ${key} map @${map} counter name ${counter} drop`
+
+/** The packet goes back through the network from which it came: the other node may check the reverse path. */
+export const toSenderChain = (marks?: Marks): Chain => ({
+  name: 'to-sender',
+  rules: [
+    [forwardBy(NETWORKS_MAP, 'iifname . ether saddr', marks), 'in another network of the nodes'],
+    [forwardBy(NODES_MAP, 'ether saddr', marks), 'in their first network'],
+  ],
+})
+
+export function unknownChain(
+  name: string,
+  { ttl }: Family,
+  { prefix, key, search = [] }: Lookup,
+  marks?: Marks,
+): Chain {
+  const isFromNode = `ether saddr @${NODE_MACS}`
+  const toSender = 'jump to-sender'
+  const isNewFlow = (i: number) => `meta l4proto udp ${key} != @${prefix}${UDP_SETS[i]}`
+  const ask = (i: number) => {
+    const map = `${prefix}${FORWARDING_MAPS[i]}`
+    return `${ttl} set ${QUESTIONS[i]} ${forwardBy(map, key, marks)}`
+  }
+  return {
+    name,
+    rules: [
+      [
+        // The rules below raise the TTL: the packet would circle for ever. Also if a node with an unknown MAC has sent it.
+        `ether saddr != @${NODE_MACS} ${ttl} <= ${RETURN_TTL} return`,
+        'a router may have sent it back: kube-proxy decides',
+      ],
+      ...search,
+      [
+        `${isFromNode} ${ttl} { ${QUESTIONS.map((it) => it - 1).join(', ')} } ${toSender}`,
+        'another node asks: back to it',
+      ],
+      [
+        `${isFromNode} meta l4proto udp ${ttl} ${FIRST}-${FORMER_QUESTION} ${ttl} set ${RETURN_TTL} ${toSender}`,
+        'a node with a former release asks',
+      ],
+      [
+        `${isFromNode} ${ttl} ${FORMER_QUESTION + 1}-${RETURN_TTL} return`,
+        'a node with a former release returns it: kube-proxy decides',
+      ],
+      [`${isNewFlow(0)} return`, 'no move for two minutes: a new flow'],
+      ...QUESTIONS.slice(0, -1).flatMap((question, i) => {
+        const cameBack = `${isFromNode} ${ttl} ${question - 2}`
+        return [
+          [
+            `${cameBack} ${isNewFlow(i + 1)} ${ttl} set ${RETURN_TTL} return`,
+            'came back: a new flow',
+          ],
+          [`${cameBack} ${ask(i + 1)}`, 'came back: to the next node'],
+        ] as const
+      }),
+      [`${ttl} >= ${FIRST} ${ask(0)}`, 'to the previous node'],
+      [`meta l4proto @${DROP_SET} drop`, 'a silent node may know it: the client repeats it'],
+      [`${ttl} < ${FIRST} ${ttl} set ${RETURN_TTL}`, 'no node knows it: kube-proxy decides'],
+    ],
+  }
+}
