@@ -102,7 +102,7 @@ export class MessageHandler {
 }
 
 /** The field has the name that released speakers log. */
-const toLogged = ({ allNodesReady, verificationTag: _, ...member }: MemberSummary) => ({
+const toLogged = ({ canForward, verificationTag: _, ...member }: MemberSummary) => ({
   ...member,
-  canServe: allNodesReady,
+  canServe: canForward,
 })

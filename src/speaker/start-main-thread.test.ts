@@ -300,7 +300,7 @@ test('speaker/main-thread: a node without kube-proxy stops serving with the othe
   await speaker.start(t)
   await speaker.serve('web')
   const published = () =>
-    speaker.toGossip.flatMap((it) => (it.kind === 'allNodesReady' ? it.value : []))
+    speaker.toGossip.flatMap((it) => (it.kind === 'canForward' ? it.value : []))
   assert.deepEqual(published(), [true])
   speaker.proxy = 'ended'
   await speaker.clock.advance(SETTLE_MS)

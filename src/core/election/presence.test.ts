@@ -16,8 +16,8 @@ const members = (usable: string[], stable = usable) => ({
 })
 
 /** Returns speaker `a`, the first candidate of the address. */
-function createSpeaker(waitsForRoutes = true): VipOwners {
-  const a = new VipOwners({ self: 'a', seq: 0, member: liveMember, waitsForRoutes })
+function createSpeaker(hasForwarding = true): VipOwners {
+  const a = new VipOwners({ self: 'a', seq: 0, member: liveMember, hasForwarding })
   setAllCandidates(a, [{ service: 'default/web', nodes: ['a', 'b'], ip, interfaces: ['eth0'] }])
   return a
 }

@@ -36,18 +36,18 @@ export type Presence =
 interface Election {
   readonly members: EligibleMembers
   readonly isAlone: boolean
-  readonly waitsForRoutes: boolean
+  readonly hasForwarding: boolean
 }
 
 export function afterElection(
   state: Presence,
-  { members: { usable, stable }, isAlone, waitsForRoutes }: Election,
+  { members: { usable, stable }, isAlone, hasForwarding }: Election,
   now: number,
 ): Presence {
   if (isAlone) return { name: 'alone' }
   // Speakers of MetalLB stop answering at once. So does the other one of a stable pair, which was alone, too.
   const isPair = state.name === 'alone' && usable.size === 2 && stable?.size === 2
-  if (!waitsForRoutes || !stable || isPair) return { name: 'present' }
+  if (!hasForwarding || !stable || isPair) return { name: 'present' }
   if (state.name === 'starting' || state.name === 'alone')
     return { name: 'meeting', until: now + ROUTE_WAIT_MS }
   return state.name === 'meeting' ? state : { name: 'present' }

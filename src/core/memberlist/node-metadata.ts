@@ -47,8 +47,8 @@ const STABLE = 0x01
 /** Set by version 1 only. */
 const VERSION_1 = 0x02
 /** Both are absent in releases that do not know the feature, and until the speaker has found out. */
-const ALL_NODES_READY = 0x04
-const ALL_NODES_NOT_READY = 0x08
+const CAN_FORWARD = 0x04
+const CANNOT_FORWARD = 0x08
 /** Absent in earlier releases. */
 const ELECTS_LAST_OWNER = 0x10
 /** Absent in releases that do not know the problem `apiServer`. */
@@ -86,7 +86,7 @@ export interface NodeState {
   /** MACs with which this node announces. */
   readonly macs?: readonly Mac[]
   /** This node can serve addresses together with others; undefined: not known yet. */
-  readonly allNodesReady?: boolean
+  readonly canForward?: boolean
   readonly servingState?: ServingState
   /** One in each network in which this node announces. Published with `servingState`. */
   readonly addresses?: readonly Ip[]
@@ -105,7 +105,7 @@ export function encodeNodeMetadata(
   {
     interfaceStates = new Map(),
     macs = [],
-    allNodesReady,
+    canForward,
     servingState,
     addresses,
     checks,
@@ -114,8 +114,7 @@ export function encodeNodeMetadata(
   { revision, startedAt }: Rollout = { revision: 0, startedAt: 0 },
 ): Uint8Array {
   const trailer = servingState ? [...encodeServingState(servingState)] : []
-  const allNodes =
-    allNodesReady === undefined ? 0 : allNodesReady ? ALL_NODES_READY : ALL_NODES_NOT_READY
+  const allNodes = canForward === undefined ? 0 : canForward ? CAN_FORWARD : CANNOT_FORWARD
   const stability = stable ? STABLE : wasStable ? WAS_STABLE : 0
   const flags = ELECTS_LAST_OWNER | ELECTS_REPORTED_HOME | KNOWS_API_PROBLEM | allNodes | stability
   const bytes = [...MAGIC, flags, ...bigEndian(verificationTag, TAG_BYTES)]
@@ -181,9 +180,9 @@ export const isInHoldDownAgain = (meta: Uint8Array): boolean =>
   isBellwether(meta) && ((meta[FLAGS_AT] ?? 0) & WAS_STABLE) !== 0
 
 /** Returns whether the node can serve addresses together with others; undefined: not known. */
-export function decodeAllNodesReady(meta: Uint8Array): boolean | undefined {
+export function decodeCanForward(meta: Uint8Array): boolean | undefined {
   const flags = isBellwether(meta) ? (meta[FLAGS_AT] ?? 0) : 0
-  return flags & ALL_NODES_READY ? true : flags & ALL_NODES_NOT_READY ? false : undefined
+  return flags & CAN_FORWARD ? true : flags & CANNOT_FORWARD ? false : undefined
 }
 
 export const electsLastOwner = (meta: Uint8Array): boolean =>

@@ -48,7 +48,7 @@ function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } =
   const addresses = new AllNodesAddresses({
     clock,
     self: 'w1',
-    allNodesReady: true,
+    canForward: true,
     isNeighbor: (_, node) => node !== state.distant,
     hasFirewall: (_, node) => node === state.behindFirewall,
     isWaiting: () => false,
@@ -67,16 +67,16 @@ function setUp({ ofService = '', ofAdvertisement = 'true', affinity = 'None' } =
       assert.ok(++state.updates < 1000, 'the timer fires without an end')
       state.addresses = addresses
     },
-    publishAllNodesReady: (value) => state.published.push(value),
+    publishCanForward: (value) => state.published.push(value),
     onInactive: (service, { nodes }) => state.inactive.push(`${service}: ${nodes.join()}`),
   })
   const setMembers = (members: Readonly<Record<string, boolean | undefined>>) =>
     addresses.setMembers(
-      Object.entries(members).map(([name, allNodesReady]) => ({
+      Object.entries(members).map(([name, canForward]) => ({
         name,
         address: '',
         state: 'alive',
-        ...(allNodesReady !== undefined && { allNodesReady }),
+        ...(canForward !== undefined && { canForward }),
       })),
     )
   const start = async (members = {}) => {

@@ -12,7 +12,7 @@ import {
 } from '../../core/data-path/plan/all-nodes-candidates.ts'
 import type { AllNodesRequest } from '../../core/data-path/plan/all-nodes-candidates.ts'
 import type { EligibilityInput } from '../../core/election/candidates/eligibility.ts'
-import { isAllNodesReady } from '../../core/data-path/plan/requirements.ts'
+import { canNodeForward } from '../../core/data-path/plan/requirements.ts'
 import type {
   AbsenceCause,
   AllNodesInactive,
@@ -37,7 +37,7 @@ export interface AllNodesAddressesDeps {
   /** Name of this node. */
   readonly self: string
   /** Whether this node can take part, until `setOwnState` knows better. */
-  readonly allNodesReady: boolean
+  readonly canForward: boolean
   /** Returns a Service with all that its candidates depend on; undefined: this cluster does not announce it. */
   readonly find: (service: string) => EligibilityInput | undefined
   /** Returns whether the node has an address on the segment of this address. */
@@ -49,13 +49,13 @@ export interface AllNodesAddressesDeps {
   /** `requested`: also those without a ready pod, the oldest Service first. */
   readonly onChange: (addresses: readonly WeightedAddress[], requested: readonly string[]) => void
   /** Sends other speakers whether this node can take part. */
-  readonly publishAllNodesReady: (allNodesReady: boolean) => void
+  readonly publishCanForward: (canForward: boolean) => void
   /** Takes why not all nodes with ready pods serve a Service, once. */
   readonly onInactive: (service: string, inactive: AllNodesInactive) => void
 }
 
 interface Participant {
-  readonly allNodesReady: boolean
+  readonly canForward: boolean
   /** The value is that of a speaker that has left. The node has its old rules at most. */
   readonly isInherited?: boolean
   /** Undefined: the node is a member. */
@@ -71,7 +71,7 @@ export class AllNodesAddresses {
   readonly #services = new Map<string, AllNodesRequest>()
   readonly #counts = new EndpointCounts()
   readonly #participants = new Map<string, Participant>()
-  readonly #publishAllNodesReady: (allNodesReady: boolean) => void
+  readonly #publishCanForward: (canForward: boolean) => void
   /** When each node gets its first buckets, by address and node. Undefined before the first update. */
   #servesAt: ReadonlyMap<string, number> | undefined
   #ownState: OwnReadiness = {}
@@ -87,9 +87,9 @@ export class AllNodesAddresses {
   constructor(deps: AllNodesAddressesDeps) {
     const { clock } = deps
     this.#deps = deps
-    this.#publishAllNodesReady = sendChanges(deps.publishAllNodesReady)
+    this.#publishCanForward = sendChanges(deps.publishCanForward)
     this.#startedAt = clock.now()
-    this.#participants.set(deps.self, { allNodesReady: deps.allNodesReady })
+    this.#participants.set(deps.self, { canForward: deps.canForward })
     this.#updates = new Throttle(clock, REST_FACTOR, () => this.#update())
     this.#timer = new DeadlineTimer(clock, () => this.#updates.trigger())
   }
@@ -120,25 +120,25 @@ export class AllNodesAddresses {
   /** Takes what decides whether this node can take part. */
   setOwnState(changes: OwnReadiness): void {
     this.#ownState = { ...this.#ownState, ...changes }
-    const allNodesReady = isAllNodesReady(this.#ownState)
-    if (allNodesReady === undefined) return
+    const canForward = canNodeForward(this.#ownState)
+    if (canForward === undefined) return
     const { self } = this.#deps
-    this.#publishAllNodesReady(allNodesReady)
-    if (allNodesReady === this.#participants.get(self)?.allNodesReady) return
-    this.#participants.set(self, { allNodesReady })
+    this.#publishCanForward(canForward)
+    if (canForward === this.#participants.get(self)?.canForward) return
+    this.#participants.set(self, { canForward })
     this.#timer.setDelay(0)
   }
 
   /** Takes all gossip members. */
   setMembers(members: readonly MemberSummary[]): void {
     const now = this.#deps.clock.now()
-    for (const { name, allNodesReady } of members) {
+    for (const { name, canForward } of members) {
       if (name === this.#deps.self) continue
       const before = this.#participants.get(name)
       // A restarted speaker needs a moment until it knows. Its node goes on serving.
-      const value = allNodesReady ?? before?.allNodesReady
-      const isInherited = allNodesReady === undefined
-      if (value !== undefined) this.#participants.set(name, { allNodesReady: value, isInherited })
+      const value = canForward ?? before?.canForward
+      const isInherited = canForward === undefined
+      if (value !== undefined) this.#participants.set(name, { canForward: value, isInherited })
     }
     this.#returning = new Set(members.flatMap((it) => (it.isInHoldDownAgain ? it.name : [])))
     this.#problems = new Map(
@@ -148,9 +148,8 @@ export class AllNodesAddresses {
     )
     const names = new Set(members.map(({ name }) => name))
     names.add(this.#deps.self)
-    for (const [name, { allNodesReady, leftAt = now }] of this.#participants) {
-      if (!names.has(name))
-        this.#participants.set(name, { allNodesReady, isInherited: true, leftAt })
+    for (const [name, { canForward, leftAt = now }] of this.#participants) {
+      if (!names.has(name)) this.#participants.set(name, { canForward, isInherited: true, leftAt })
     }
     this.#timer.setDelay(0)
   }
@@ -180,8 +179,8 @@ export class AllNodesAddresses {
     const addresses = candidates.map(({ ip, pods, byClient }) => {
       const weights = new Map<string, number>()
       for (const [node, count] of pods) {
-        const { allNodesReady, isInherited } = this.#participants.get(node) ?? {}
-        if (!allNodesReady || this.#returning.has(node)) continue
+        const { canForward, isInherited } = this.#participants.get(node) ?? {}
+        if (!canForward || this.#returning.has(node)) continue
         const key = `${ip} ${node}`
         const servesAt = this.#servesAt?.get(key)
         // Old rules suffice only for an address that the node serves already, and a dead node boots without any.
@@ -206,7 +205,7 @@ export class AllNodesAddresses {
   #findAbsence(ip: string, node: string): AbsenceCause | undefined {
     const participant = this.#participants.get(node)
     if (!participant) return 'noSpeaker'
-    if (participant.allNodesReady) {
+    if (participant.canForward) {
       if (!this.#dead.has(node) && this.#deps.hasFirewall(ip, node)) return 'firewall'
       return this.#deps.isNeighbor(ip, node) ? undefined : 'otherNetwork'
     }

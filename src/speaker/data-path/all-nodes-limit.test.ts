@@ -60,7 +60,7 @@ async function start(first: Record<string, ServiceInput>, kernel: readonly AllNo
   const addresses = new AllNodesAddresses({
     clock,
     self: 'w1',
-    allNodesReady: true,
+    canForward: true,
     find(name) {
       const { year, isOff, pods = NAMES, ...rest } = inputs.get(name) ?? assert.fail()
       const annotations = { 'bellwether.io/all-nodes': String(!isOff) }
@@ -81,7 +81,7 @@ async function start(first: Record<string, ServiceInput>, kernel: readonly AllNo
     hasFirewall: () => false,
     isWaiting: (ip) => client.isWaiting(ip),
     onChange: (all, requested) => client.setAllNodes(all, requested),
-    publishAllNodesReady: () => undefined,
+    publishCanForward: () => undefined,
     onInactive: (name, it) => state.events.push(`${name}: ${formatAdvice(explainNoAllNodes(it))}`),
   })
   const apply = async (changes: Record<string, ServiceInput>, ms = 12_000) => {
@@ -94,7 +94,7 @@ async function start(first: Record<string, ServiceInput>, kernel: readonly AllNo
     await clock.advance(ms)
   }
   client.setInterfaces(['eth0'])
-  addresses.setMembers([{ name: 'w2', address: '', state: 'alive', allNodesReady: true }])
+  addresses.setMembers([{ name: 'w2', address: '', state: 'alive', canForward: true }])
   addresses.setSynced()
   addresses.setJoined()
   await apply(first, 2000)

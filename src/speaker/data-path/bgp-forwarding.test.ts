@@ -19,7 +19,7 @@ async function setUp(peer: object | undefined, isOn = () => true) {
   const { client, clock, tables } = setUpClient([], bgp)
   bgp.setConfig(objects.last.config ?? assert.fail())
   client.setInterfaces(['eth0'])
-  client.setMembers([{ name: 'w2', allNodesReady: true } as MemberSummary])
+  client.setMembers([{ name: 'w2', canForward: true } as MemberSummary])
   client.setOwners([])
   const tableAfter = async (ms: number) => {
     await objects.clock.advance(ms)

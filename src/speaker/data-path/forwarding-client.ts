@@ -178,7 +178,7 @@ export class ForwardingClient {
     this.#seenMembers = this.#seenMembers.intersection(this.#deps.nodes).union(this.#members)
     const peers = this.#findPeers(now)
     const others = members.filter(({ name }) => name !== this.#deps.self)
-    const ready = others.flatMap(({ name, allNodesReady }) => (allNodesReady ? name : []))
+    const ready = others.flatMap(({ name, canForward }) => (canForward ? name : []))
     const inHoldDown = members.flatMap(({ name, isInHoldDown }) => (isInHoldDown ? name : []))
     this.#returned = inHoldDown.includes(this.#deps.self) && inHoldDown.length > 1 ? inHoldDown : []
     this.#ready.set(ready, now)

@@ -2,7 +2,7 @@
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import {
   decodeAddresses,
-  decodeAllNodesReady,
+  decodeCanForward,
   decodeChecks,
   decodeMacs,
   decodeServing,
@@ -199,14 +199,14 @@ export class Membership {
     const members = this.usable
       .map(({ name, addr, port, state, meta }) => {
         const address = `${formatIpBytes(addr)}:${port}`
-        const allNodesReady = decodeAllNodesReady(meta)
+        const canForward = decodeCanForward(meta)
         const problem = decodeServing(meta)?.problem
         const addresses = decodeAddresses(meta)?.map(formatIp)
         return {
           name,
           address,
           state: state === 'suspect' ? state : ('alive' as const),
-          ...(allNodesReady !== undefined && { allNodesReady }),
+          ...(canForward !== undefined && { canForward }),
           ...(!isBellwether(meta) && { isPlain: true as const }),
           ...(!isStable(meta) && { isInHoldDown: true as const }),
           ...(isInHoldDownAgain(meta) && { isInHoldDownAgain: true as const }),

@@ -90,7 +90,7 @@ export class MeteredSpeaker {
         name: nodeName(i),
         address: `${nodeAddress(i)}:7946`,
         state: 'alive' as const,
-        allNodesReady: true,
+        canForward: true,
         addresses: [nodeAddress(i)],
       }))
       this.#toMain({ kind: 'members', members })

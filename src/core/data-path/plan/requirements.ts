@@ -39,7 +39,7 @@ export interface OwnReadiness {
 }
 
 /** Returns whether the node can serve addresses together with others; undefined: not known yet. */
-export const isAllNodesReady = ({
+export const canNodeForward = ({
   canForward,
   kubeProxy,
   isOutdated,

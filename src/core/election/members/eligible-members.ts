@@ -4,7 +4,7 @@ import { ALL_INTERFACES } from '../../layer2/interface-states.ts'
 import type { Member } from '../../memberlist/members.ts'
 import {
   PROTOCOL_VERSION,
-  decodeAllNodesReady,
+  decodeCanForward,
   decodeInterfaceStates,
   decodeRollout,
   decodeServing,
@@ -41,7 +41,7 @@ export function toEligibleMembers(usable: readonly Member[]): EligibleMembers {
 
 /** A node whose kube-proxy hangs, or that has lost the API server, is not ready either. Its interfaces count as down until that is over. */
 const lacksForwarding = (meta: Uint8Array): boolean =>
-  decodeAllNodesReady(meta) === false && !decodeInterfaceStates(meta).has(ALL_INTERFACES)
+  decodeCanForward(meta) === false && !decodeInterfaceStates(meta).has(ALL_INTERFACES)
 
 /**
  * Returns the members that a rolling update has already replaced; empty if all have the same pod template. An address that must
