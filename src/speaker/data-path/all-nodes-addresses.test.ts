@@ -4,7 +4,7 @@ import { FakeClock } from '../../../test/fakes/clock.ts'
 import type { Endpoint } from '../../core/config/model.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
 import { parseNode, parseService } from '../../core/config/kubernetes-objects.ts'
-import type { WeightedAddress } from '../../core/data-path/plan/address-records.ts'
+import type { WeightedAddress } from '../../core/data-path/plan/bucket-moves.ts'
 import { explainNoAllNodes, explainNoForwarding } from '../../core/data-path/plan/requirements.ts'
 import { AllNodesAddresses } from './all-nodes-addresses.ts'
 

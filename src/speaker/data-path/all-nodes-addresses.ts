@@ -24,7 +24,7 @@ import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { DeadNodes, MemberSummary } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
-import type { WeightedAddress } from '../../core/data-path/plan/address-records.ts'
+import type { WeightedAddress } from '../../core/data-path/plan/bucket-moves.ts'
 
 /** A speaker that has just started does not know yet whether its node can take part. */
 const REPORT_DELAY_MS = 30_000
@@ -44,7 +44,7 @@ export interface AllNodesAddressesDeps {
   readonly isNeighbor: (ip: string, node: string) => boolean
   /** Returns whether a stateful firewall would drop the connections that this node passes to that one. */
   readonly hasFirewall: (ip: string, node: string) => boolean
-  /** Returns whether the address has no place (core/data-path/plan/address-records.ts). */
+  /** Returns whether the address has no place (core/data-path/plan/address-places.ts). */
   readonly isWaiting: (ip: string) => boolean
   /** `requested`: also those without a ready pod, the oldest Service first. */
   readonly onChange: (addresses: readonly WeightedAddress[], requested: readonly string[]) => void

@@ -9,16 +9,9 @@ import { RequestFailed } from '../../adapters/http/local-request.ts'
 import { runInSlices } from '../../adapters/process/slices.ts'
 import type { Steps } from '../../adapters/process/slices.ts'
 import { ownerOfAddress } from '../../core/election/choice/common-rule.ts'
-import { countBuckets } from '../../core/data-path/plan/address-buckets.ts'
 import { AddressRecords } from '../../core/data-path/plan/address-records.ts'
-import type { StepInputs, WeightedAddress } from '../../core/data-path/plan/address-records.ts'
-import { AskedPeers } from '../../core/data-path/plan/asked-peers.ts'
-import { NextHops } from '../../core/data-path/plan/next-hops.ts'
-import { KnownInterfaces } from '../../core/data-path/plan/known-interfaces.ts'
+import type { WeightedAddress } from '../../core/data-path/plan/bucket-moves.ts'
 import { NeighborNodes } from '../../core/data-path/plan/neighbor-nodes.ts'
-import { groupByAddress } from '../../core/data-path/plan/stored-addresses.ts'
-import { LIFETIME_S } from '../../core/data-path/rules/tables.ts'
-import { TestedNodes } from '../../core/data-path/plan/tested-nodes.ts'
 import type { Node } from '../../core/config/model.ts'
 import { formatIp, parseIps } from '../../core/net/ip.ts'
 import type { IpRange } from '../../core/net/ip-range.ts'
@@ -26,8 +19,12 @@ import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { AddressOwners, DeadNodes, MemberSummary } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
 import type { BgpForwarding } from './bgp-forwarding.ts'
+import { ForwardingPeers } from './forwarding-peers.ts'
+import { ForwardingPlanner } from './forwarding-planner.ts'
+import type { Requests } from './forwarding-planner.ts'
 import { ForwardingProblems } from './forwarding-problems.ts'
 import type { ForwardingProblemsDeps } from './forwarding-problems.ts'
+import { NetworkTests } from './network-tests.ts'
 import { REFRESH_MS, TABLE_WRITES, TableWriter } from './table-writer.ts'
 import type { Shares } from './table-writer.ts'
 
@@ -35,8 +32,6 @@ import type { Shares } from './table-writer.ts'
 const FIRST_RETRY_MS = 1000
 /** While the container does not answer: it may start later than the speaker. A script that fails costs more. */
 const MAX_UNANSWERED_RETRY_MS = 2000
-/** From the loss of a member to the test of its node: the writes of the failover come first. */
-const RETEST_MS = 1000
 
 export interface ForwardingClientDeps
   extends
@@ -52,47 +47,45 @@ export interface ForwardingClientDeps
   readonly bgp?: BgpForwarding | undefined
 }
 
-type Requests = Pick<StepInputs, 'requested' | 'weighted'>
-
 export class ForwardingClient {
   readonly #deps: ForwardingClientDeps
   readonly #updates: Throttle
   readonly #timer: DeadlineTimer
-  readonly #startedAt: number
   readonly #records: AddressRecords
-  /** The records include what the previous process has left in the kernel. */
-  #isRestored = false
-  /** The gossip thread has reported its first election, which may have no address. */
-  #hasElected = false
-  /** Buckets of the previous process can differ from those of other speakers until this time. Undefined: the first plan will show it. */
-  #oldBucketsUntil: number | undefined
-  readonly #ready = new AskedPeers()
-  readonly #tested = new TestedNodes()
-  readonly #problems: ForwardingProblems
-  #isTesting = false
-  #silent: readonly string[] = []
-  #withoutUdp: ReadonlySet<string> = new Set()
-  /** Undefined: not known yet. */
-  #requests: Requests | undefined
   readonly #neighbors: NeighborNodes
-  /** The next hops of the last plan. */
-  #hops: NextHops | undefined
-  #members: ReadonlySet<string> = new Set()
-  #returned: readonly string[] = []
-  /** Also the former members, as long as they are nodes. */
-  #seenMembers: ReadonlySet<string> = new Set()
+  readonly #peers: ForwardingPeers
+  readonly #tests: NetworkTests
+  readonly #planner: ForwardingPlanner
   readonly #writer: TableWriter
+  readonly #problems: ForwardingProblems
+  /** True if the gossip thread has reported its first election, which may have no address. */
+  #hasElected = false
+  #withoutUdp: ReadonlySet<string> = new Set()
+  /** The requests for all nodes; undefined: they are not known yet. */
+  #requests: Requests | undefined
   /** The interfaces that have a link. */
   #interfaces: readonly string[] = []
-  readonly #known = new KnownInterfaces()
   #retryMs = FIRST_RETRY_MS
 
   constructor(deps: ForwardingClientDeps) {
     this.#deps = deps
-    this.#startedAt = deps.clock.now()
     this.#records = new AddressRecords(deps.self)
-    this.#problems = new ForwardingProblems(deps, this.#tested)
+    this.#peers = new ForwardingPeers(deps.self, deps.nodes)
+    this.#tests = new NetworkTests({
+      ...deps,
+      findNodes: () => this.#planner.hops?.nodes ?? new Map(),
+      onChange: () => this.#updates.trigger(),
+      onFailure: (error, startedAt) => this.#retryLater(error, startedAt),
+    })
+    this.#problems = new ForwardingProblems(deps, this.#tests.results)
     this.#neighbors = new NeighborNodes(deps.nodes)
+    this.#planner = new ForwardingPlanner({
+      ...deps,
+      records: this.#records,
+      neighbors: this.#neighbors,
+      peers: this.#peers,
+      tests: this.#tests,
+    })
     // One request at a time, without a pause.
     this.#updates = new Throttle(deps.clock, 0, () => this.#update(), { budget: TABLE_WRITES })
     this.#writer = new TableWriter((table) => deps.setTable(table), this.#updates)
@@ -150,45 +143,38 @@ export class ForwardingClient {
     const namesOf = (some: typeof nodes) => new Set(some.map(({ node }) => node))
     const gone = namesOf(nodes.filter(({ state, mayBeCutOff }) => state === 'gone' && !mayBeCutOff))
     this.#records.setDeadNodes(namesOf(nodes), gone, this.#deps.clock.now())
-    this.#ready.forget(gone)
+    this.#peers.setDeadNodes(nodes, gone)
     this.#deps.bgp?.setDeadNodes(nodes)
-    this.#silent = nodes.flatMap(({ node, state }) => (state === 'silent' ? node : []))
     this.#updates.trigger()
   }
 
   /** Takes the MACs of all speakers, each with the address of its speaker, whenever they change. */
   setMacs(macs: readonly (readonly [mac: string, address: string])[]): void {
     // A node that failed its test may be back.
-    this.#tested.retryFailed()
+    this.#tests.results.retryFailed()
     this.#neighbors.setMacs(macs, this.#deps.clock.now())
     this.#updates.trigger()
   }
 
   setMembers(members: readonly MemberSummary[]): void {
     const now = this.#deps.clock.now()
-    const before = this.#members
-    this.#members = new Set(members.map(({ name }) => name))
-    const lost = before.difference(this.#members)
+    const before = this.#peers.members
+    const peers = this.#peers.find(now)
+    this.#peers.setMembers(members, now)
+    const lost = before.difference(this.#peers.members)
     if (lost.size > 0) {
       const cordoned = [...lost].filter((node) => this.#deps.nodes.get(node)?.cordoned)
       this.#records.endUdp(lost, new Set(cordoned))
       this.#updates.trigger()
-      this.#deps.clock.after(RETEST_MS, () => this.#retest(lost))
+      this.#tests.retestLost(lost)
     }
-    this.#seenMembers = this.#seenMembers.intersection(this.#deps.nodes).union(this.#members)
-    const peers = this.#findPeers(now)
-    const others = members.filter(({ name }) => name !== this.#deps.self)
-    const ready = others.flatMap(({ name, canForward }) => (canForward ? name : []))
-    const inHoldDown = members.flatMap(({ name, isInHoldDown }) => (isInHoldDown ? name : []))
-    this.#returned = inHoldDown.includes(this.#deps.self) && inHoldDown.length > 1 ? inHoldDown : []
-    this.#ready.set(ready, now)
     const changed = members.filter(
       ({ name, addresses }) =>
         addresses && this.#neighbors.setAddresses(name, parseIps(addresses), now),
     )
-    if (changed.length === 0 && isDeepStrictEqual(peers, this.#findPeers(now))) return
+    if (changed.length === 0 && isDeepStrictEqual(peers, this.#peers.find(now))) return
     // A link or the rules of a node may be back.
-    this.#tested.retryFailed()
+    this.#tests.results.retryFailed()
     this.#updates.trigger()
   }
 
@@ -214,11 +200,11 @@ export class ForwardingClient {
 
   /** Returns whether the node has an address on the segment of this address; true until that is known. */
   isNeighbor(ip: string, node: string): boolean {
-    return this.#hops?.isNeighbor(ip, node) ?? true
+    return this.#planner.hops?.isNeighbor(ip, node) ?? true
   }
 
   hasFirewall(ip: string, node: string): boolean {
-    return this.#hops?.hasFirewall(ip, node) ?? false
+    return this.#planner.hops?.hasFirewall(ip, node) ?? false
   }
 
   /** Returns whether the owner serves the address alone, because all nodes serve too many others. */
@@ -238,97 +224,38 @@ export class ForwardingClient {
   }
 
   async #update(): Promise<void> {
-    const { clock, subnetsOf, bgp } = this.#deps
-    this.#known.update(this.#interfaces, subnetsOf, clock.now())
-    const interfaces = this.#known.names
+    const { clock, subnetsOf, fetchRoutes, bgp } = this.#deps
+    const planner = this.#planner
+    planner.interfaces.update(this.#interfaces, subnetsOf, clock.now())
     // Until all is known, the routes of the previous start stay.
-    if (interfaces.length === 0 || !this.#requests) return
+    if (planner.interfaces.names.length === 0 || !this.#requests) return
     const hasAddresses = !this.#records.owners().next().done || (this.#hasElected && bgp?.isInUse)
-    if (!this.#isRestored && !hasAddresses) return
+    if (!planner.isRestored && !hasAddresses) return
     const startedAt = clock.now()
     try {
-      if (!this.#isRestored) await this.#restore()
+      if (!planner.isRestored) planner.restore(await fetchRoutes())
       if (bgp?.canPlan === false) return
-      await runInSlices(clock, this.#plan(this.#requests, interfaces))
+      await runInSlices(clock, this.#write({ ...this.#requests, withoutUdp: this.#withoutUdp }))
       this.#retryMs = FIRST_RETRY_MS
     } catch (error) {
       this.#retryLater(error, startedAt)
     }
   }
 
-  /** A change during a pause can be in a part of the table. It triggers the next update, too. */
-  *#plan(requests: Requests, interfaces: readonly string[]): Steps<Promise<void>> {
-    const { clock, self, onPrepared, bgp } = this.#deps
+  /** Plans a table, and sends it in the same turn as the last step of the plan. */
+  *#write(requests: Requests): Steps<Promise<void>> {
+    const { clock, onPrepared, bgp } = this.#deps
     const now = clock.now()
-    this.#neighbors.expire(now, this.#members)
-    // Unnamed next hops end after LIFETIME_S: a node whose speaker has not returned by then has lost its rules.
-    const names = now - this.#startedAt < LIFETIME_S * 1000 ? this.#neighbors.names : undefined
-    const failing = [...(this.#hops?.nodes ?? [])].flatMap(([address, node]) => {
-      if (this.#tested.hasPassed(address) !== false) return []
-      // An unnamed node may have got its name since the last plan.
-      return node === address ? (names?.get(address) ?? node) : node
-    })
-    const hops = this.#findHops()
-    this.#hops = hops
-    const silent = this.#silent
-    const withoutUdp = this.#withoutUdp
-    const inputs = {
-      ...requests,
-      ...this.#findPeers(now),
-      failing,
-      silent,
-      withoutUdp,
-      names,
-      hops,
-    }
-    const { routes, allNodes, switchAt } = yield* this.#records.step(inputs, now)
-    const { subnets } = this.#known
-    const addressesOf = (node: string) => this.#neighbors.addressesOf(node)
-    const search =
-      bgp && (yield* bgp.plan({ routes, allNodes }, { ...inputs, subnets, addressesOf }))
-    this.#oldBucketsUntil ??= switchAt === Infinity ? now : switchAt
-    const hasOldBuckets = now < this.#oldBucketsUntil && switchAt < Infinity
-    const nextStep = Math.min(switchAt, this.#neighbors.deadline)
-    const nodes = this.#neighbors.findSenders(subnets)
-    const shares = new Map(allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)]))
-    // The silent nodes can change during the plan.
-    const dropsUnknown = silent.length + this.#silent.length > 0
-    const table = { routes, allNodes, nodes, interfaces, dropsUnknown, ...search }
+    const { table, shares, hops, hasOldBuckets, nextStep } = yield* this.#planner.plan(
+      requests,
+      now,
+    )
     return this.#writer.write(table, shares, now).then(() => {
-      // The routes lack a node until its first test.
-      const isTested = [...hops.nodes.keys()].every(
-        (it) => this.#tested.hasPassed(it) !== undefined,
-      )
-      if (isTested && !hasOldBuckets) onPrepared()
+      if (this.#tests.isComplete && !hasOldBuckets) onPrepared()
       bgp?.setWritten()
-      const speakers = new Set(nodes.flatMap(({ addresses }) => addresses))
+      const speakers = new Set(table.nodes.flatMap(({ addresses }) => addresses))
       this.#problems.reportNetwork(hops, speakers, this.#records.owners())
-      void this.#testNodes([...hops.nodes.keys()], Math.min(nextStep, this.#writer.refreshAt))
-    })
-  }
-
-  /** Gossip finds no dead node behind a switch that answers ARP for it, nor behind a firewall that drops all probes. */
-  #retest(lost: ReadonlySet<string>): void {
-    const hops = [...(this.#hops?.nodes ?? [])].filter(([, node]) => lost.has(node))
-    for (const [address] of hops) this.#tested.retest(address)
-    if (hops.length > 0) this.#updates.trigger()
-  }
-
-  #findPeers(now: number): Pick<StepInputs, 'ready' | 'returned'> {
-    return { ready: this.#ready.find(now), returned: this.#returned }
-  }
-
-  #findHops(): NextHops {
-    const now = this.#deps.clock.now()
-    return new NextHops({
-      addressesOf: (node) => this.#deps.nodes.get(node)?.addresses ?? [],
-      allAddressesOf: (node) => this.#neighbors.addressesOf(node),
-      subnets: this.#known.subnets.map(({ subnet }) => subnet),
-      dropsOneSided: (address) => this.#tested.dropsOneSided(address),
-      // Gossip reports no death of a node that only the previous process has known.
-      isUsable: (address, node) =>
-        this.#tested.isUsable(address, now) &&
-        (this.#seenMembers.has(node) || this.#tested.hasPassed(address) === true),
+      this.#timer.set(Math.min(this.#tests.startDue(), nextStep, this.#writer.refreshAt))
     })
   }
 
@@ -337,41 +264,5 @@ export class ForwardingClient {
     this.#timer.setDelay(this.#retryMs)
     const maxMs = error instanceof RequestFailed ? REFRESH_MS : MAX_UNANSWERED_RETRY_MS
     this.#retryMs = Math.min(2 * this.#retryMs, maxMs)
-  }
-
-  /** Tests the nodes whose test is due, beside the updates. `nextStep`: time of the next update. */
-  async #testNodes(addresses: readonly string[], nextStep: number): Promise<void> {
-    const { clock, testNodes } = this.#deps
-    const due = this.#tested.findDue(addresses, clock.now())
-    const nextTest = due.length > 0 ? Infinity : this.#tested.nextDue(addresses)
-    this.#timer.set(Math.min(nextTest, nextStep))
-    if (due.length === 0 || this.#isTesting) return
-    this.#isTesting = true
-    const startedAt = clock.now()
-    try {
-      const results = await testNodes(due)
-      this.#tested.record(due, results, clock.now())
-      // Also tests nodes that have come up meanwhile.
-      this.#updates.trigger()
-    } catch (error) {
-      this.#retryLater(error, startedAt)
-    } finally {
-      this.#isTesting = false
-    }
-  }
-
-  /** Reads what the previous process has left in the kernel. */
-  async #restore(): Promise<void> {
-    const { self, clock, fetchRoutes, bgp } = this.#deps
-    const stored = await fetchRoutes()
-    this.#neighbors.restore(stored.senders, clock.now())
-    // The previous process has tested these nodes.
-    const tested = [...Object.values(stored.previous), stored.searchNodes ?? []]
-    this.#tested.restore(tested.flat(), clock.now())
-    bgp?.restore(stored)
-    const addresses = groupByAddress(stored, self, this.#neighbors.names)
-    this.#records.restore(addresses, this.#startedAt, clock.now())
-    if (addresses.every(({ buckets }) => !buckets)) this.#oldBucketsUntil = -Infinity
-    this.#isRestored = true
   }
 }

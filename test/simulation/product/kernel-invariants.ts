@@ -1,5 +1,5 @@
 /** The rules for pods over time: their sources (docs/egress.md), their shares (docs/all-nodes.md), and dead nodes (docs/node-failure.md). */
-import { MAX_ALL_NODES_ADDRESSES } from '../../../src/core/data-path/plan/address-records.ts'
+import { MAX_ALL_NODES_ADDRESSES } from '../../../src/core/data-path/plan/address-places.ts'
 import {
   REACTION_MS,
   concerns,

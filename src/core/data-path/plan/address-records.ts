@@ -1,34 +1,13 @@
 /**
  * All that a speaker remembers for open connections: one record for each address. What the previous process has left in the kernel
- * becomes ordinary records at the start. A record has two independent states, `use` and `place`.
- *
- * `use` says whether the address is announced:
- *
- *   use       | next      | when
- *   ----------|-----------|---------------------------------------------------------------------------------
- *   unused    | starting  | the election lists the address
- *             | (expired) | after KEPT_MS: its owners and buckets are forgotten
- *   starting  | used      | the address has a live owner, which gets all buckets, as on a speaker without old buckets
- *   restored  | used      | the address has a live owner. If that is another node, the buckets of nodes without pods move at once
- *   any       | unused    | the election lists it no longer: its Service, its pool or its last pod is gone
- *
- * `place` says whether all nodes serve it, which the kernel has room for at MAX_ALL_NODES_ADDRESSES addresses. A bucket is a share of
- * the connections to such an address, with the node that serves it (address-buckets.ts).
- * Only a placed address gets buckets. In the other states, the owner serves alone, and
- * buckets stay while there is room, since connections can be open on each of their nodes.
- *
- *   place     | next      | when
- *   ----------|-----------|---------------------------------------------------------------------------------
- *   none      | waiting   | a Service requests all nodes
- *   waiting   | placed    | a place is free, and no older Service waits; can follow in the same step
- *   placed    | waiting   | an older Service needs the place within SETTLE_MS; the kernel had more addresses than places
- *   any       | none      | no Service requests all nodes
- *
- * An address with buckets in the kernel begins as `placed`. If the election lists the address already, and the speaker has
- * started less than ALL_NODES_LIFETIME_S ago, the address goes to `restored` and keeps its buckets.
+ * becomes ordinary records at the start. address-record.ts has the states of a record.
  */
 import { AddressBuckets } from './address-buckets.ts'
-import type { Weights } from './address-buckets.ts'
+import { SETTLE_MS, assignPlaces } from './address-places.ts'
+import { KEPT_MS } from './address-record.ts'
+import type { AddressRecord } from './address-record.ts'
+import { moveBuckets } from './bucket-moves.ts'
+import type { WeightedAddress } from './bucket-moves.ts'
 import { ALL_NODES_LIFETIME_S } from '../rules/all-nodes-rules.ts'
 import { choosePeers } from './asked-peers.ts'
 import type { AllNodesAddress, ForwardingRoute, ForwardingTable } from '../forwarding-table.ts'
@@ -36,48 +15,6 @@ import type { NextHops } from './next-hops.ts'
 import { OwnerHistory } from './owner-history.ts'
 import { MAX_PREVIOUS } from '../forwarding-table.ts'
 import type { StoredAddress } from './stored-addresses.ts'
-
-/**
- * Number of places. Each address has more than a thousand elements in the kernel: with many of them, the connection filter would not
- * answer in time, and connection forwarding would end for all addresses.
- */
-export const MAX_ALL_NODES_ADDRESSES = 100
-/** Further addresses keep their buckets for KEPT_MS: a new address must not end the connections of one that has left its place. */
-const MAX_LEAVING = 50
-/** A Service can be without a ready pod for a moment, while its connections are open. */
-const KEPT_MS = 10 * 60_000
-/**
- * Speakers learn of two new requests at different times, and must choose the same one. After this time, age counts no more: an old
- * Service could displace running addresses whenever it likes.
- */
-const SETTLE_MS = 10_000
-
-interface State<Name> {
-  readonly is: Name
-  readonly since: number
-}
-
-interface AddressRecord {
-  use: State<'unused' | 'starting' | 'restored' | 'used'>
-  place: State<'none' | 'waiting' | 'placed'>
-  /** Undefined: no candidate is alive, or the address is unused. */
-  owner?: string | undefined
-  history: OwnerHistory
-  /** The previous owners that this speaker may have missed, the latest first. */
-  reported?: readonly string[] | undefined
-  /** Next hops of the previous process whose nodes are not known yet. Each one moves to `history` when gossip names its node. */
-  unnamed?: readonly string[] | undefined
-  buckets?: AddressBuckets | undefined
-}
-
-export interface WeightedAddress {
-  readonly ip: string
-  readonly weights: Weights
-  /** Nodes with ready pods whose speakers cannot take part, or have not said so yet. */
-  readonly absent?: readonly string[]
-  /** All connections of a client go to the same node. */
-  readonly byClient: boolean
-}
 
 export interface StepInputs {
   /** The addresses that all nodes should serve, those of the oldest Service first. */
@@ -103,8 +40,6 @@ export interface Plan extends Pick<ForwardingTable, 'routes' | 'allNodes'> {
   /** When buckets move next; Infinity: never. */
   readonly switchAt: number
 }
-
-const byTimeOfPlace = (a: AddressRecord, b: AddressRecord) => a.place.since - b.place.since
 
 export class AddressRecords {
   readonly #self: string
@@ -215,7 +150,7 @@ export class AddressRecords {
     }
   }
 
-  /** Follows the tables above, and returns what the kernel should have. Pauses after each address: thousands take long. */
+  /** Advances the states of all records, and returns what the kernel should have. Pauses after each address: thousands take long. */
   *step(
     {
       requested,
@@ -230,7 +165,9 @@ export class AddressRecords {
     }: StepInputs,
     now: number,
   ): Generator<void, Plan> {
-    this.#assignPlaces(requested, now)
+    // -Infinity: the record of an address that is only requested counts as expired, so it puts nothing into the kernel.
+    const requestedRecords = new Set(requested.map((ip) => this.#open(ip, -Infinity)))
+    assignPlaces(this.#records.values(), requestedRecords, now)
     const byIp = new Map(weighted.map((it) => [it.ip, it]))
     const routes: ForwardingRoute[] = []
     const allNodes: AllNodesAddress[] = []
@@ -240,13 +177,8 @@ export class AddressRecords {
         this.#forget(ip, record)
         continue
       }
-      this.#moveBuckets(
-        ip,
-        record,
-        record.place.is === 'placed' ? byIp.get(ip) : undefined,
-        { hops, returned },
-        now,
-      )
+      const placed = record.place.is === 'placed' ? byIp.get(ip) : undefined
+      moveBuckets(ip, record, placed, { self: this.#self, dead: this.#dead, returned, hops }, now)
       this.#learnNames(record, names)
       const { history, buckets, unnamed = [] } = record
       const peers = choosePeers(ready, record.reported).concat(unnamed)
@@ -282,71 +214,6 @@ export class AddressRecords {
     if (!unnamed) return
     history.addEarlier(unnamed.map((it) => names?.get(it)).filter((it) => this.#isAlive(it)))
     record.unnamed = names && unnamed.filter((it) => !names.has(it))
-  }
-
-  #assignPlaces(ips: readonly string[], now: number): void {
-    // -Infinity: the record of an address that is only requested counts as expired, so it puts nothing into the kernel.
-    const requested = new Set(ips.map((ip) => this.#open(ip, -Infinity)))
-    const settled = [...requested]
-      .filter(({ place }) => place.is === 'placed' && now - place.since >= SETTLE_MS)
-      .sort(byTimeOfPlace)
-    const placed = new Set(
-      [...new Set([...settled, ...requested])].slice(0, MAX_ALL_NODES_ADDRESSES),
-    )
-    const leaving: AddressRecord[] = []
-    for (const record of this.#records.values()) {
-      const is = placed.has(record) ? 'placed' : requested.has(record) ? 'waiting' : 'none'
-      if (is !== record.place.is) record.place = { is, since: now }
-      if (is !== 'placed' && record.buckets) leaving.push(record)
-    }
-    for (const [i, record] of leaving.sort(byTimeOfPlace).entries()) {
-      const room = MAX_ALL_NODES_ADDRESSES + (now - record.place.since < KEPT_MS ? MAX_LEAVING : 0)
-      if (placed.size + leaving.length - i > room) record.buckets = undefined
-    }
-  }
-
-  /** Without an owner, the buckets keep their nodes: clients still send to the last one. */
-  #moveBuckets(
-    ip: string,
-    record: AddressRecord,
-    address: WeightedAddress | undefined,
-    { hops, returned }: Required<Pick<StepInputs, 'hops' | 'returned'>>,
-    now: number,
-  ): void {
-    const { owner, history, use } = record
-    const weights = this.#findWeights(address, owner, hops)
-    if (this.#isAlive(owner)) {
-      if (use.is === 'starting') record.buckets?.startAt(owner, now)
-      if (use.is === 'restored' && owner !== this.#self)
-        record.buckets?.catchUp(weights, address?.absent ?? [], now)
-      if (use.is !== 'used') record.use = { is: 'used', since: now }
-      if (address) record.buckets ??= new AddressBuckets(this.#self, () => history.copy())
-      // At once, also after a move: until the switch, the owner would pass new connections into the firewall.
-      if (record.buckets?.serving.some((it) => it !== owner && hops.hasFirewall(ip, it)))
-        record.buckets.startAt(owner, now)
-    }
-    if (owner !== undefined)
-      record.buckets?.assign(owner, weights, { dead: this.#dead, returned }, now)
-    if (record.buckets && address) record.buckets.byClient = address.byClient
-    record.buckets?.advance(now)
-  }
-
-  /**
-   * Leaves out the nodes to which an owner cannot pass packets. With a firewall before any node, the owner serves alone: that node
-   * finds it on the way to all others, so only this rule gives all speakers the same buckets.
-   */
-  #findWeights(
-    address: WeightedAddress | undefined,
-    owner: string | undefined,
-    hops: StepInputs['hops'],
-  ): Weights {
-    if (!address) return new Map()
-    const { ip, weights } = address
-    const usable = [...weights].filter(([it]) => this.#isAlive(it) && hops.isNeighbor(ip, it))
-    // The owner may have no pod.
-    const involved = usable.map(([it]) => it).concat(owner ?? [])
-    const behindFirewall = involved.filter((it) => hops.hasFirewall(ip, it))
-    return new Map(behindFirewall.length > 0 ? [] : usable)
   }
 
   /** An address keeps its place as long as a Service requests one. */

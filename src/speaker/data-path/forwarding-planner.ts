@@ -1,0 +1,125 @@
+/** Plans the forwarding table from the records of the addresses and from what is known about the other nodes. */
+import type { Steps } from '../../adapters/process/slices.ts'
+import type { Node } from '../../core/config/model.ts'
+import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
+import { countBuckets } from '../../core/data-path/plan/address-buckets.ts'
+import type { AddressRecords, StepInputs } from '../../core/data-path/plan/address-records.ts'
+import { KnownInterfaces } from '../../core/data-path/plan/known-interfaces.ts'
+import type { NeighborNodes } from '../../core/data-path/plan/neighbor-nodes.ts'
+import { NextHops } from '../../core/data-path/plan/next-hops.ts'
+import { groupByAddress } from '../../core/data-path/plan/stored-addresses.ts'
+import type { StoredRoutes } from '../../core/data-path/rules/stored-routes.ts'
+import { LIFETIME_S } from '../../core/data-path/rules/tables.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { BgpForwarding } from './bgp-forwarding.ts'
+import type { ForwardingPeers } from './forwarding-peers.ts'
+import type { NetworkTests } from './network-tests.ts'
+import type { Shares } from './table-writer.ts'
+
+export interface ForwardingPlannerDeps {
+  readonly clock: Clock
+  /** Name of this node. */
+  readonly self: string
+  /** Node objects by name. */
+  readonly nodes: ReadonlyMap<string, Pick<Node, 'addresses'>>
+  readonly records: AddressRecords
+  readonly neighbors: NeighborNodes
+  readonly peers: ForwardingPeers
+  readonly tests: NetworkTests
+  readonly bgp?: BgpForwarding | undefined
+}
+
+/** What the Services ask for. */
+export type Requests = Pick<StepInputs, 'requested' | 'weighted' | 'withoutUdp'>
+
+export interface ForwardingPlan {
+  readonly table: ForwardingTable
+  readonly shares: Shares
+  readonly hops: NextHops
+  /** True while buckets of the previous process can differ from those of other speakers. */
+  readonly hasOldBuckets: boolean
+  /** Time at which the plan changes without any news. */
+  readonly nextStep: number
+}
+
+export class ForwardingPlanner {
+  readonly interfaces = new KnownInterfaces()
+  readonly #deps: ForwardingPlannerDeps
+  readonly #startedAt: number
+  #isRestored = false
+  /** End of `hasOldBuckets`. Undefined: the first plan will show it. */
+  #oldBucketsUntil: number | undefined
+  #hops: NextHops | undefined
+
+  constructor(deps: ForwardingPlannerDeps) {
+    this.#deps = deps
+    this.#startedAt = deps.clock.now()
+  }
+
+  /** True if the records include what the previous process has left in the kernel. */
+  get isRestored(): boolean {
+    return this.#isRestored
+  }
+
+  /** The next hops of the last plan. */
+  get hops(): NextHops | undefined {
+    return this.#hops
+  }
+
+  /** Takes what the previous process has left in the kernel. */
+  restore(stored: StoredRoutes): void {
+    const { self, clock, records, neighbors, tests, bgp } = this.#deps
+    neighbors.restore(stored.senders, clock.now())
+    // The previous process has tested these nodes.
+    const tested = [...Object.values(stored.previous), stored.searchNodes ?? []]
+    tests.results.restore(tested.flat(), clock.now())
+    bgp?.restore(stored)
+    const addresses = groupByAddress(stored, self, neighbors.names)
+    records.restore(addresses, this.#startedAt, clock.now())
+    if (addresses.every(({ buckets }) => !buckets)) this.#oldBucketsUntil = -Infinity
+    this.#isRestored = true
+  }
+
+  /** A change during a pause can be in a part of the table. It triggers the next update, too. */
+  *plan(requests: Requests, now: number): Steps<ForwardingPlan> {
+    const { self, records, neighbors, peers, tests, bgp } = this.#deps
+    neighbors.expire(now, peers.members)
+    // Unnamed next hops end after LIFETIME_S: a node whose speaker has not returned by then has lost its rules.
+    const names = now - this.#startedAt < LIFETIME_S * 1000 ? neighbors.names : undefined
+    const failing = tests.findFailing(names)
+    const hops = this.#findHops(now)
+    this.#hops = hops
+    const { silent } = peers
+    const inputs = { ...requests, ...peers.find(now), failing, silent, names, hops }
+    const { routes, allNodes, switchAt } = yield* records.step(inputs, now)
+    const { subnets, names: interfaces } = this.interfaces
+    const addressesOf = (node: string) => neighbors.addressesOf(node)
+    const search =
+      bgp && (yield* bgp.plan({ routes, allNodes }, { ...inputs, subnets, addressesOf }))
+    this.#oldBucketsUntil ??= switchAt === Infinity ? now : switchAt
+    const nodes = neighbors.findSenders(subnets)
+    // The silent nodes can change during the plan.
+    const dropsUnknown = silent.length + peers.silent.length > 0
+    return {
+      table: { routes, allNodes, nodes, interfaces, dropsUnknown, ...search },
+      shares: new Map(allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)])),
+      hops,
+      hasOldBuckets: now < this.#oldBucketsUntil && switchAt < Infinity,
+      nextStep: Math.min(switchAt, neighbors.deadline),
+    }
+  }
+
+  #findHops(now: number): NextHops {
+    const { nodes, neighbors, peers, tests } = this.#deps
+    return new NextHops({
+      addressesOf: (node) => nodes.get(node)?.addresses ?? [],
+      allAddressesOf: (node) => neighbors.addressesOf(node),
+      subnets: this.interfaces.subnets.map(({ subnet }) => subnet),
+      dropsOneSided: (address) => tests.results.dropsOneSided(address),
+      // Gossip reports no death of a node that only the previous process has known.
+      isUsable: (address, node) =>
+        tests.results.isUsable(address, now) &&
+        (peers.wasMember(node) || tests.results.hasPassed(address) === true),
+    })
+  }
+}
