@@ -6,9 +6,9 @@ import type { Clock } from '../ports/clock.ts'
 import type { Log } from '../ports/log.ts'
 import { DeadEndpoints } from './dead-endpoints.ts'
 import { MovedConnections } from './moved-connections.ts'
+import { readTableHandles } from './nftables-objects.ts'
 import { OwnAddressRules } from './own-addresses.ts'
 import { PartWriter } from './part-writer.ts'
-import { openTableHandles } from './table-handles.ts'
 
 const CHECK_INTERVAL_MS = 2000
 
@@ -21,7 +21,7 @@ export interface DataPath {
 }
 
 export function startDataPath(clock: Clock, log: Log): DataPath {
-  const common = { clock, log, readHandles: openTableHandles() }
+  const common = { clock, log, readHandles: readTableHandles }
   const movedConnections = new MovedConnections()
   const forwarding = new PartWriter<ForwardingTable | null>({
     ...common,

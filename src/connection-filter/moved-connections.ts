@@ -8,10 +8,11 @@ import {
   buildMovedConnections,
   deleteMovedConnections,
 } from '../core/data-path/rules/moved-connections.ts'
+import { RESTART_DEADLINES } from '../core/data-path/rules/deadline.ts'
 import type { TestResults } from '../core/data-path/rules/network-test.ts'
 import {
   DELETE_FORMER_TABLES,
-  LIST_TABLES,
+  LIST_DECLARATIONS,
   findListCommands,
   parseStoredRoutes,
 } from '../core/data-path/rules/stored-routes.ts'
@@ -21,6 +22,7 @@ import { BucketElements, bucketContents } from '../core/data-path/rules/bucket-e
 import { coalesce, serialize } from './coalesce.ts'
 import { IngressRules, runWithElements } from './ingress-rules.ts'
 import { testNetwork } from './network-test.ts'
+import { OverduePorts } from './overdue-ports.ts'
 import { runScript, runTool } from './run-tool.ts'
 import { removeTeeRules, setTeeRules } from './tee-rules.ts'
 
@@ -31,6 +33,9 @@ export class MovedConnections {
   #ingress = new IngressRules()
   /** Script that removes the tables of former releases; empty once it has run. */
   #formerTables = DELETE_FORMER_TABLES
+  /** The last table that the kernel has accepted from this process. */
+  #table: ForwardingTable | null = null
+  readonly #overduePorts = new OverduePorts()
   readonly #inTurn = serialize()
   /** Network tests run one after another: they share their elements in the kernel. */
   readonly #afterTests = serialize()
@@ -50,16 +55,23 @@ export class MovedConnections {
       for (const address of addresses) marks.of(address)
       await this.#inTurn(() => setTeeRules(marks))
     }
-    return this.#afterTests(() => testNetwork(addresses, marks))
+    return this.#afterTests(async () =>
+      testNetwork(addresses, await this.#overduePorts.find(this.#table), marks),
+    )
   }
 
   /** Returns the routes in the kernel; none without the tables. */
   readonly readRoutes = coalesce(async (): Promise<StoredRoutes> => {
-    const tables = await Promise.all(LIST_TABLES.map((args) => runTool('nft', args)))
-    const lists: string[] = []
-    for (const args of tables.flatMap(({ output }) => findListCommands(output)))
-      lists.push((await runTool('nft', args)).output)
-    return parseStoredRoutes(lists)
+    // One program after another would delay the first table, and all at once would need much memory.
+    const lists = await Promise.all(
+      LIST_DECLARATIONS.map(async (declarations) => {
+        const outputs: string[] = []
+        for (const args of findListCommands((await runTool('nft', declarations)).output))
+          outputs.push((await runTool('nft', args)).output)
+        return outputs
+      }),
+    )
+    return parseStoredRoutes(lists.flat())
   })
 
   /** Another program has changed the tables: the next `setTable` writes everything. */
@@ -77,12 +89,15 @@ export class MovedConnections {
     const marks = this.#marks
     if (!table) {
       await runScript(deleteMovedConnections(marks) + DELETE_FORMER_TABLES)
+      this.#table = null
       this.#buckets.setApplied(undefined)
       await this.#ingress.setAddresses([], [])
       if (marks) await removeTeeRules()
       return
     }
-    const rules = buildMovedConnections(table, marks)
+    // Since the last table, connections may have waited for a silent node, or for one that did not confirm them.
+    const keepsDeadlines = this.#table?.hasDeadline && !this.#table.dropsUnknown
+    const rules = buildMovedConnections(table, marks) + (keepsDeadlines ? '' : RESTART_DEADLINES)
     // A mark that is not asked for may go to another node, while unchanged elements still have it.
     for (const node of new Set(table.allNodes.flatMap(({ nodes }) => nodes))) marks?.of(node)
     const writeTee = async () => marks && (await setTeeRules(marks))
@@ -91,6 +106,7 @@ export class MovedConnections {
     // the packet type that these rules require.
     const isFirstWrite = this.#formerTables !== ''
     await (isFirstWrite ? write().finally(writeTee) : writeTee().then(write))
+    this.#table = table
     this.#formerTables = ''
     await this.#ingress.setAddresses(table.interfaces, table.allNodes)
   }

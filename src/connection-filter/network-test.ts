@@ -7,6 +7,7 @@ import { sendSyns } from '../adapters/sockets/send-syns.ts'
 import {
   CONTROL_PORTS,
   LIST_RETURNED,
+  LIST_RETURNED_QUESTIONS,
   LIST_RETURNED_SEGMENTS,
   TEST_PAYLOAD,
   replaceTestedNodes,
@@ -19,31 +20,42 @@ import {
 } from '../core/data-path/rules/one-sided-test.ts'
 import { parseStoredNumbers, parseStoredPairs } from '../core/data-path/rules/stored-routes.ts'
 import type { Marks } from '../core/data-path/rules/tee-rules.ts'
+import { TEST_QUESTION_TTL } from '../core/data-path/rules/test-question.ts'
+import type { Destination } from '../core/data-path/rules/test-question.ts'
 import { formatIp } from '../core/net/ip.ts'
 import { runScript, runTool } from './run-tool.ts'
 
 /** A packet can get lost, and a busy node is slow. */
 const WAITS_MS = [20, 100, 400]
 
+const isIpv6 = (address: string): boolean => address.includes(':')
+
+/** `destinations`: each node must also return a question about the one of its family. */
 export async function testNetwork(
   addresses: readonly string[],
+  destinations: readonly Destination[],
   marks?: Marks,
 ): Promise<TestResults> {
   const nodes = addresses.flatMap((to) => {
     const own = findOwnAddress(to)
-    return own ? { own: own.address, from: formatIp(own.address), to } : []
+    const question = destinations.find(({ ip }) => isIpv6(ip) === isIpv6(to))
+    return own ? { own: own.address, from: formatIp(own.address), to, question } : []
   })
   if (nodes.length === 0) return { reached: [], dropped: [] }
   await runScript(replaceTestedNodes(nodes, marks))
-  const families = nodes.map(({ to }) => (to.includes(':') ? 'ip6' : 'ip'))
+  const families = nodes.map(({ to }) => (isIpv6(to) ? 'ip6' : 'ip'))
   const list = async (commands: readonly string[][]) => {
     const needed = commands.filter((args) => families.some((it) => args.includes(it)))
     return Promise.all(needed.map(async (args) => (await runTool('nft', args)).output))
   }
   const returned = new Set<number>()
   let handshakes: readonly ReturnType<typeof judgeHandshakes>[] = []
-  const isReached = (_: unknown, i: number) => returned.has(i + 1)
-  const isDone = (i: number) => returned.has(i + 1) && (handshakes[i] ?? 'passed') === 'passed'
+  /** Ports of the nodes whose test questions have not come back. */
+  const unanswered = new Set(
+    nodes.flatMap(({ question }, i) => (question ? CONTROL_PORTS + i + 1 : [])),
+  )
+  const isReached = (i: number) => returned.has(i + 1) && !unanswered.has(CONTROL_PORTS + i + 1)
+  const isDone = (i: number) => isReached(i) && (handshakes[i] ?? 'passed') === 'passed'
   for (const [round, waitMs] of WAITS_MS.entries()) {
     for (const [i, { own, from, to }] of nodes.entries()) {
       if (isDone(i)) continue
@@ -51,10 +63,14 @@ export async function testNetwork(
       if (round > 0 && !returned.has(i + 1)) await send(to, CONTROL_PORTS + i + 1)
       for (let n = 0; n < HANDSHAKES; n++)
         sendSyns(own, CONTROL_PORTS + i + 1, [SEGMENT_TTLS.syn, SEGMENT_TTLS.ack])
+      if (unanswered.has(CONTROL_PORTS + i + 1))
+        sendSyns(own, CONTROL_PORTS + i + 1, [TEST_QUESTION_TTL])
       await send(from, i + 1)
     }
     await delay(waitMs)
     for (const port of (await list(LIST_RETURNED)).flatMap(parseStoredNumbers)) returned.add(port)
+    const answers = unanswered.size > 0 ? await list(LIST_RETURNED_QUESTIONS) : []
+    for (const port of answers.flatMap(parseStoredNumbers)) unanswered.delete(port)
     // Sent before the test packet, and read after it: no need to wait for a node that returns only that one.
     const segments = (await list(LIST_RETURNED_SEGMENTS)).flatMap(parseStoredPairs)
     handshakes = nodes.map((_, i) => judgeHandshakes(segments, CONTROL_PORTS + i + 1))
@@ -64,14 +80,14 @@ export async function testNetwork(
   const passed = tested.filter((_, i) => handshakes[i] === 'passed')
   const dropped = tested.filter((_, i) => handshakes[i] === 'dropped')
   return {
-    reached: tested.filter(isReached),
-    dropped: tested.filter((it, i) => !isReached(it, i) && returned.has(CONTROL_PORTS + i + 1)),
+    reached: tested.filter((_, i) => isReached(i)),
+    dropped: tested.filter((_, i) => !returned.has(i + 1) && returned.has(CONTROL_PORTS + i + 1)),
     ...(passed.length + dropped.length > 0 && { oneSided: { passed, dropped } }),
   }
 }
 
 async function send(address: string, port: number): Promise<void> {
-  const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4')
+  const socket = createSocket(isIpv6(address) ? 'udp6' : 'udp4')
   // A packet that cannot be sent counts as lost.
   socket.on('error', () => undefined)
   socket.send(TEST_PAYLOAD, port, address, () => socket.close())

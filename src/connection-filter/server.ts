@@ -2,8 +2,9 @@
  * HTTP server of the connection filter on a UNIX socket:
  *
  *   PUT /               all addresses to filter, one per line; returns the number of packets dropped since the start
- *   PUT /forwarding     a ForwardingTable, or null to remove its rules
+ *   PUT /forwarding     a ForwardingTable, or null to remove its rules; returns an AcceptedTable
  *   GET /forwarding     returns the routes in the kernel
+ *   GET /counters       returns the ForwardingCounters
  *   POST /test-packets  tests the network to these nodes, one address per line; returns TestResults
  *   POST /network-test  the same for speakers of former releases; returns only the reached nodes
  *   PUT /own-addresses  OwnAddresses
@@ -17,6 +18,7 @@ import { rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import * as z from 'zod'
+import type { AcceptedTable } from '../core/data-path/forwarding-state.ts'
 import { forwardingTable } from '../core/data-path/forwarding-table.ts'
 import { ipAddress } from '../core/data-path/message-values.ts'
 import { FORMER_TEST_PATH } from '../core/data-path/rules/network-test.ts'
@@ -27,6 +29,7 @@ import { parseIps } from '../core/net/ip.ts'
 import type { Log } from '../ports/log.ts'
 import { coalesce } from './coalesce.ts'
 import type { DataPath } from './data-path.ts'
+import { hasFlowtable, readCounters } from './nftables-objects.ts'
 import { countOpenConnections } from './open-connections.ts'
 import { runTool } from './run-tool.ts'
 
@@ -66,7 +69,10 @@ export async function serveConnectionFilter(
         await dataPath.deadAddresses.set(parseIps(await readAddresses(request)))
         return deadEndpoints.droppedPackets
       case 'PUT /forwarding':
-        return dataPath.forwarding.set(await readJson(request, forwardingTable.nullable()))
+        await dataPath.forwarding.set(await readJson(request, forwardingTable.nullable()))
+        return { confirms: !hasFlowtable() } satisfies AcceptedTable
+      case 'GET /counters':
+        return readCounters()
       case 'GET /forwarding':
         return movedConnections.readRoutes()
       case `POST ${FORMER_TEST_PATH}`:

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TestContext } from 'node:test'
+import { ACCEPTED, NO_FAILURES } from '../../test/fakes/forwarding-state.ts'
 import { FakeClock } from '../../test/fakes/clock.ts'
 import { FakeCluster } from '../../test/fakes/cluster.ts'
 import { MemoryLog } from '../../test/fakes/memory-log.ts'
@@ -186,7 +187,11 @@ class Speaker {
     return {
       connectionFilter: () => ({
         setAddresses: () => Promise.resolve(0),
-        setTable: (table) => Promise.resolve(void (this.table = table)),
+        setTable: (table) => {
+          this.table = table
+          return Promise.resolve(ACCEPTED)
+        },
+        fetchCounters: () => Promise.resolve(NO_FAILURES),
         removeTable: () => Promise.resolve(),
         fetchRoutes: () => Promise.resolve({ previous: {}, buckets: {}, senders: {} }),
         testNodes: (reached) => Promise.resolve({ reached, dropped: [] }),

@@ -1,4 +1,5 @@
 /** A ForwardingClient on the node w1, whose connection filter records its tables. */
+import { ACCEPTED, NO_FAILURES } from './forwarding-state.ts'
 import { FakeClock, flushPromises } from './clock.ts'
 import type { ForwardingTable } from '../../src/core/data-path/forwarding-table.ts'
 import { parseIp } from '../../src/core/net/ip.ts'
@@ -41,6 +42,7 @@ export function setUp(stored: readonly string[] = [], bgp?: BgpForwarding) {
     prepared: 0,
     canForward: false,
     hasLink: true,
+    counters: NO_FAILURES,
     /** Addresses of nodes without rules. */
     silent: [] as string[],
     filtered: [] as string[],
@@ -58,8 +60,9 @@ export function setUp(stored: readonly string[] = [], bgp?: BgpForwarding) {
         return new Promise<void>((end) => clock.after(state.hangMs, end)).then(fail)
       if (state.error) return fail()
       tables.push(table)
-      return Promise.resolve()
+      return Promise.resolve(ACCEPTED)
     },
+    fetchCounters: () => Promise.resolve(state.counters),
     fetchRoutes() {
       if (state.error) return fail()
       return Promise.resolve({
@@ -83,6 +86,7 @@ export function setUp(stored: readonly string[] = [], bgp?: BgpForwarding) {
       return subnet.ok && name === 'eth0' && state.hasLink ? [subnet.value] : []
     },
     onPrepared: () => state.prepared++,
+    onTraits: () => undefined,
     onCanForward: (canForward) => (state.canForward = canForward),
     onProblem: (detail) => problems.push(detail),
   })

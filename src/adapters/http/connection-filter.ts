@@ -1,5 +1,7 @@
 /** Requests to the connection filter on this node (connection-filter/server.ts). */
 import { ALL_NODES_LIFETIME_S } from '../../core/data-path/rules/all-nodes-rules.ts'
+import { acceptedTable, forwardingCounters } from '../../core/data-path/forwarding-state.ts'
+import type { AcceptedTable, ForwardingCounters } from '../../core/data-path/forwarding-state.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import { testResults } from '../../core/data-path/rules/network-test.ts'
 import type { TestResults } from '../../core/data-path/rules/network-test.ts'
@@ -32,8 +34,13 @@ export function connectionFilter(socketPath: string) {
     async setAddresses(addresses: readonly string[]): Promise<number> {
       return Number(await send('PUT', '/', addresses.join('\n')))
     },
-    async setTable(table: ForwardingTable): Promise<void> {
-      await send('PUT', '/forwarding', JSON.stringify(table))
+    async setTable(table: ForwardingTable): Promise<AcceptedTable> {
+      const answer = await send('PUT', '/forwarding', JSON.stringify(table))
+      // The filter of a former release answers with null.
+      return acceptedTable.parse(answer ?? { confirms: false })
+    },
+    async fetchCounters(): Promise<ForwardingCounters> {
+      return forwardingCounters.parse(await send('GET', '/counters'))
     },
     async removeTable(): Promise<void> {
       await send('PUT', '/forwarding', 'null')

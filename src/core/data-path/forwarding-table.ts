@@ -35,6 +35,8 @@ const route = z
     udp: z.int().min(0).max(MAX_PREVIOUS),
     /** BGP announces the address: `searchNodes` take the place of `nodes`, except for UDP from the segment. */
     isSearched: z.boolean().optional(),
+    /** Those of `searchNodes` that probably know its connections. They are asked first, if the table has a deadline. */
+    likelyNodes: z.array(ipAddress).max(MAX_SEARCH_NODES).readonly().optional(),
   })
   .refine(isOneFamily, ONE_FAMILY)
 export type ForwardingRoute = Readonly<z.infer<typeof route>>
@@ -92,5 +94,7 @@ export const forwardingTable = z.strictObject({
     .optional(),
   /** A node is silent, and may know a TCP connection that no other node knows: its packets are dropped, and not reset. */
   dropsUnknown: z.boolean().optional(),
+  /** All nodes in the table confirm their connections. So one without a confirmation is lost, and is reset (rules/deadline.ts). */
+  hasDeadline: z.boolean().optional(),
 })
 export type ForwardingTable = Readonly<z.infer<typeof forwardingTable>>

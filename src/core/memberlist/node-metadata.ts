@@ -8,13 +8,14 @@
  * - The interfaces on which it cannot announce (core/layer2/interface-states.ts).
  * - The rolling update that created it (core/election/members/eligible-members.ts).
  * - Whether its node can serve addresses together with others (core/data-path/rules/all-nodes-rules.ts).
+ * - What its kernel does with the connections that other nodes forward to it.
  * - That it elects the reported home node or the last owner of an address without a stored home node (core/election/choice/preferences.ts).
  * - Which addresses its node can serve at all, and its own ones (serving-state.ts).
  * - The results of its checks of kube-proxy and the API server (check-results.ts).
  *
  *     "bw" 1 | flags | 4 bytes tag | number of MACs | 6 bytes each
  *            | per interface: 1 byte state and name length | name, Latin-1
- *            | 0 | protocol version | 4 bytes revision | 4 bytes start time in Unix seconds | serving state | check results
+ *            | 0 | 2 flags, 6 bits protocol version | 4 bytes revision | 4 bytes start time in Unix seconds | serving state | check results
  *
  * Protocol versions: speakers of different releases work together during an upgrade because all of them elect
  * owners by the rule of the oldest version present (core/election/choice/former-rules.ts), and send each member messages in
@@ -65,6 +66,10 @@ const MAC_BYTES = 6
 const MAX_MACS = 32
 const HOLD_DOWN = 0x80
 const END_OF_INTERFACES = 0
+/** These flags are in the byte of the version. Earlier releases take them for a later version, which they treat as their own. */
+const CONFIRMS = 0x40
+const FILTERS_QUESTIONS = 0x80
+const VERSION_BITS = 0x3f
 const ROLLOUT_BYTES = 8
 const TRAILER_BYTES = 2 + ROLLOUT_BYTES
 
@@ -79,6 +84,14 @@ export interface Rollout {
   readonly startedAt: number
 }
 
+/** What the kernel of a node does with forwarded connections. Both are false in earlier releases. */
+export interface ForwardingTraits {
+  /** It confirms those that it knows (core/data-path/rules/confirmation.ts). */
+  readonly confirms: boolean
+  /** Its `rp_filter` drops those to IPv4 addresses of BGP (core/data-path/plan/search-interface.ts). */
+  readonly filtersQuestions: boolean
+}
+
 /** What the threads of a speaker find out about its node. */
 export interface NodeState {
   /** Interfaces on which this node cannot announce. */
@@ -87,6 +100,8 @@ export interface NodeState {
   readonly macs?: readonly Mac[]
   /** This node can serve addresses together with others; undefined: not known yet. */
   readonly canForward?: boolean
+  /** Published with `canForward`. */
+  readonly forwardingTraits?: ForwardingTraits
   readonly servingState?: ServingState
   /** One in each network in which this node announces. Published with `servingState`. */
   readonly addresses?: readonly Ip[]
@@ -106,6 +121,7 @@ export function encodeNodeMetadata(
     interfaceStates = new Map(),
     macs = [],
     canForward,
+    forwardingTraits,
     servingState,
     addresses,
     checks,
@@ -125,7 +141,10 @@ export function encodeNodeMetadata(
     bytes.push(name.length | (state === 'holdDown' ? HOLD_DOWN : 0))
     for (let i = 0; i < name.length; i++) bytes.push(name.charCodeAt(i))
   }
-  bytes.push(END_OF_INTERFACES, PROTOCOL_VERSION)
+  const traits =
+    (forwardingTraits?.confirms ? CONFIRMS : 0) |
+    (forwardingTraits?.filtersQuestions ? FILTERS_QUESTIONS : 0)
+  bytes.push(END_OF_INTERFACES, traits | PROTOCOL_VERSION)
   bytes.push(...bigEndian(revision, 4), ...bigEndian(startedAt, 4), ...trailer)
   if (servingState && addresses) {
     bytes.push(...encodeAddresses(addresses, MAX_META_BYTES - bytes.length))
@@ -141,9 +160,20 @@ export const isBellwether = (meta: Uint8Array): boolean =>
 export function protocolVersionOf(meta: Uint8Array): ProtocolVersion {
   if (!isBellwether(meta)) return 0
   if (((meta[FLAGS_AT] ?? 0) & VERSION_1) !== 0) return 1
+  return (readVersionByte(meta) & VERSION_BITS) < PROTOCOL_VERSION ? 2 : PROTOCOL_VERSION
+}
+
+/** Returns 0 if there is none. */
+function readVersionByte(meta: Uint8Array): number {
   const { end } = readInterfaces(meta)
-  const version = meta[end] === END_OF_INTERFACES ? meta[end + 1] : undefined
-  return version === undefined || version < PROTOCOL_VERSION ? 2 : PROTOCOL_VERSION
+  return meta[end] === END_OF_INTERFACES ? (meta[end + 1] ?? 0) : 0
+}
+
+/** Returns undefined as long as `decodeCanForward` does: until then, the kernel has the rules of the previous speaker. */
+export function decodeForwardingTraits(meta: Uint8Array): ForwardingTraits | undefined {
+  if (decodeCanForward(meta) === undefined) return undefined
+  const byte = readVersionByte(meta)
+  return { confirms: (byte & CONFIRMS) !== 0, filtersQuestions: (byte & FILTERS_QUESTIONS) !== 0 }
 }
 
 /** Returns undefined for members whose version does not publish it. */

@@ -24,6 +24,9 @@ const NOT_ASKED: Readonly<
   otherSegment: (node, other) => `${other} has no address on the segment of ${node}`,
   tooMany: (node) => `more than ${MAX_SEARCH_NODES + 1} nodes speak BGP on the segment of ${node}`,
   untested: (node, other) => `no test packet of ${node} has come back from ${other}`,
+  failing: (node, other) => `${other} does not answer ${node}`,
+  reversePath: (_, other) =>
+    `rp_filter=1 on ${other} would drop the packets that other nodes pass to it; set it to 2`,
 }
 
 /** `announcing`: the nodes that announce the Service. */

@@ -1,6 +1,7 @@
 /** More addresses request all nodes than they can serve: from the Services to the table of the connection filter. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ACCEPTED, NO_FAILURES } from '../../../test/fakes/forwarding-state.ts'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import { ip, service } from '../../../test/fakes/services.ts'
 import { parseNode } from '../../core/config/kubernetes-objects.ts'
@@ -48,12 +49,17 @@ async function start(first: Record<string, ServiceInput>, kernel: readonly AllNo
     clock,
     self: 'w1',
     nodes: new Map(NAMES.map((name, i) => [name, { addresses: [ip(`10.0.0.${i + 1}`)] }])),
-    setTable: ({ allNodes }) => Promise.resolve(void (state.kernel = allNodes)),
+    setTable: ({ allNodes }) => {
+      state.kernel = allNodes
+      return Promise.resolve(ACCEPTED)
+    },
+    fetchCounters: () => Promise.resolve(NO_FAILURES),
     fetchRoutes: () => Promise.resolve(stored),
     testNodes: (reached) => Promise.resolve({ reached, dropped: [] }),
     countConnections: () => Promise.resolve(0),
     subnetsOf: () => (subnet.ok ? [subnet.value] : []),
     onPrepared: () => undefined,
+    onTraits: () => undefined,
     onCanForward: () => undefined,
     onProblem: (detail) => assert.equal(detail, undefined),
   })

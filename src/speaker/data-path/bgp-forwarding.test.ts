@@ -15,7 +15,14 @@ async function setUp(peer: object | undefined, isOn = () => true) {
   const notHere = { matchExpressions: [{ key: 'zone', operator: 'DoesNotExist' }] }
   await objects.addAdvertisement('ad', { nodeSelectors: [notHere] })
   const onChange = (): void => client.setBgpChanged()
-  const bgp = new BgpForwarding({ ...objects, isOn, onChange, onPrepared: () => undefined })
+  const bgp = new BgpForwarding({
+    ...objects,
+    self: 'w1',
+    readFile: () => '',
+    isOn,
+    onChange,
+    onPrepared: () => undefined,
+  })
   const { client, clock, tables } = setUpClient([], bgp)
   bgp.setConfig(objects.last.config ?? assert.fail())
   client.setInterfaces(['eth0'])

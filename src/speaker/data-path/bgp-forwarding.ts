@@ -2,9 +2,17 @@
 import type { Steps } from '../../adapters/process/slices.ts'
 import { findPeersOf, isInVrf, speaksBgp } from '../../core/bgp/forwarded-addresses.ts'
 import type { NodeBgpConfig } from '../../core/bgp/node-config.ts'
-import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
-import { SearchNodes, addBgpRoutes } from '../../core/data-path/plan/search-nodes.ts'
-import type { SearchInputs, SearchResult } from '../../core/data-path/plan/search-nodes.ts'
+import { isAdvertised } from '../../core/bgp/service-routes.ts'
+import type { ForwardingRoute, ForwardingTable } from '../../core/data-path/forwarding-table.ts'
+import { LikelyNodes } from '../../core/data-path/plan/likely-nodes.ts'
+import type { Announcement } from '../../core/data-path/plan/likely-nodes.ts'
+import { filtersQuestions } from '../../core/data-path/plan/search-interface.ts'
+import { SearchNodes, addBgpRoutes, familyOf } from '../../core/data-path/plan/search-nodes.ts'
+import type {
+  SearchInputs,
+  SearchPlan,
+  SearchResult,
+} from '../../core/data-path/plan/search-nodes.ts'
 import type { StoredRoutes } from '../../core/data-path/rules/stored-routes.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { GONE_MS } from '../../core/node-failure/dead-nodes.ts'
@@ -14,6 +22,9 @@ import type { CandidateTable } from '../kubernetes/candidate-table.ts'
 
 export interface BgpForwardingDeps {
   readonly clock: Clock
+  /** Name of this node. */
+  readonly self: string
+  readonly readFile: (path: string) => string
   readonly table: Pick<CandidateTable, 'nodes' | 'find' | 'addressesOf' | 'keys'>
   /** Returns false if the plans must have no BGP addresses. Such a plan also removes those of the previous process. */
   readonly isOn: () => boolean
@@ -32,7 +43,10 @@ export interface BgpForwardingView {
 }
 
 type Routes = Pick<ForwardingTable, 'routes' | 'allNodes'>
-type PlanInputs = Pick<SearchInputs, 'ready' | 'names' | 'subnets' | 'addressesOf' | 'hops'> & {
+type PlanInputs = Pick<
+  SearchInputs,
+  'ready' | 'filtering' | 'names' | 'subnets' | 'addressesOf' | 'hops'
+> & {
   /** Nodes whose last network test has failed. */
   readonly failing: readonly string[]
 }
@@ -40,15 +54,17 @@ type PlanInputs = Pick<SearchInputs, 'ready' | 'names' | 'subnets' | 'addressesO
 export class BgpForwarding {
   readonly #deps: BgpForwardingDeps
   readonly #nodes = new SearchNodes()
+  readonly #likely = new LikelyNodes()
   /** Undefined: the BGP objects are not listed yet. */
   #config: NodeBgpConfig | undefined
   /** The forwarded addresses of each Service that has any. */
-  readonly #addresses = new Map<string, readonly string[]>()
+  readonly #addresses = new Map<string, readonly (Announcement & { readonly ip: string })[]>()
   readonly #changed = new Set<string>()
   #dead: readonly DeadNode[] = []
   /** Since when this node has a BGP session; Infinity: it has none. */
   #routedSince = Infinity
   #hasStoredSearch = false
+  #filtersQuestions = false
   #planned: BgpForwardingView | undefined
   #written: BgpForwardingView | undefined
 
@@ -68,8 +84,15 @@ export class BgpForwarding {
 
   /** The addresses whose connections other nodes pass to this one. Without neighbors, they reset them, which this kernel does not see. */
   get forwardedIps(): readonly string[] {
-    const hasNeighbors = this.#written?.nodes.some(({ result }) => result === 'asked')
-    return hasNeighbors ? [...this.#addresses.values()].flat() : []
+    const hasNeighbors = this.#written?.nodes.some(({ result }) =>
+      ['asked', 'failing'].includes(result),
+    )
+    return hasNeighbors ? [...this.#addresses.values()].flat().map(({ ip }) => ip) : []
+  }
+
+  /** True if `rp_filter` of this node drops the packets that others would pass to it, by the last plan. */
+  get filtersQuestions(): boolean {
+    return this.#filtersQuestions
   }
 
   get view(): BgpForwardingView | undefined {
@@ -112,14 +135,24 @@ export class BgpForwarding {
     yield* this.#readServices()
     const config = this.#config
     if (!config) return {}
-    const ips = new Set(this.#deps.isOn() ? [...this.#addresses.values()].flat() : [])
-    const { nodes } = this.#deps.table
+    const {
+      self,
+      readFile,
+      isOn,
+      table: { nodes },
+    } = this.#deps
+    const byIp = Map.groupBy(isOn() ? [...this.#addresses.values()].flat() : [], ({ ip }) => ip)
+    const ips = new Set(byIp.keys())
+    const peers = config.peers.filter(({ vrf }) => !vrf)
+    const ownAddresses = nodes.get(self)?.addresses ?? []
+    this.#filtersQuestions =
+      ips.size > 0 && filtersQuestions({ peers, subnets: inputs.subnets, ownAddresses, readFile })
     this.#forgetLost()
     const search = this.#nodes.plan({
       ...inputs,
       bgp: {
         ips,
-        routers: config.peers.flatMap(({ address, vrf }) => (vrf ? [] : address)),
+        routers: peers.map(({ address }) => address),
         isSelected: (node) => speaksBgp(nodes.get(node)?.labels ?? {}, config),
       },
       failing: new Set([...inputs.failing, ...this.#dead.map(({ node }) => node)]),
@@ -132,7 +165,11 @@ export class BgpForwarding {
       ),
       unsearched: routes.flatMap(({ ip, isSearched }) => (ips.has(ip) && !isSearched ? ip : [])),
     }
-    return ips.size > 0 ? { routes, searchNodes: search.hops } : {}
+    if (ips.size === 0) return {}
+    const known = [...search.results.values()].flatMap((results) => [...results.keys()])
+    const labels = new Map(known.map((node) => [node, nodes.get(node)?.labels ?? {}]))
+    this.#likely.update(labels, config.allPeers, config.allAdvertisements)
+    return { routes: yield* this.#addLikelyNodes(routes, byIp, search), searchNodes: search.hops }
   }
 
   /** The kernel has accepted the last plan. */
@@ -141,16 +178,28 @@ export class BgpForwarding {
     if (this.#written?.nodes.every(({ result }) => result !== 'untested')) this.#deps.onPrepared()
   }
 
+  *#addLikelyNodes(
+    routes: readonly ForwardingRoute[],
+    announcements: ReadonlyMap<string, readonly Announcement[]>,
+    { named }: SearchPlan,
+  ): Steps<ForwardingRoute[]> {
+    const results: ForwardingRoute[] = []
+    for (const route of routes) {
+      const hops = route.isSearched ? named.get(familyOf(route.ip)) : undefined
+      const likely = this.#likely.find(announcements.get(route.ip) ?? [], [...(hops?.keys() ?? [])])
+      const likelyNodes = likely.flatMap((node) => hops?.get(node) ?? [])
+      results.push(likelyNodes.length > 0 ? { ...route, likelyNodes } : route)
+      yield
+    }
+    return results
+  }
+
   *#readServices(): Steps {
     const { table } = this.#deps
     for (const key of this.#changed) {
       this.#changed.delete(key)
-      const service = table.find(key)?.service
-      const ips = table.addressesOf(key).flatMap((address) => {
-        const peers = service && this.#config ? findPeersOf(service, address, this.#config) : []
-        return peers.length > 0 && !peers.some(isInVrf) ? formatIp(address.ip) : []
-      })
-      if (ips.length > 0) this.#addresses.set(key, ips)
+      const addresses = this.#config ? findAddresses(table, key, this.#config) : []
+      if (addresses.length > 0) this.#addresses.set(key, addresses)
       else this.#addresses.delete(key)
       yield
     }
@@ -172,4 +221,18 @@ export class BgpForwarding {
     const gone = this.#dead.filter((it) => it.state === 'gone' && (isConnected || !it.mayBeCutOff))
     return new Set(gone.map(({ node }) => node))
   }
+}
+
+/** Returns the addresses of a Service whose connections are searched. */
+function findAddresses(table: BgpForwardingDeps['table'], key: string, config: NodeBgpConfig) {
+  const { service, endpoints = [] } = table.find(key) ?? {}
+  if (!service) return []
+  const isLocal = service.externalTrafficPolicy === 'Local'
+  const podNodes = isLocal ? endpoints.flatMap(({ nodeName }) => nodeName ?? []) : undefined
+  return table.addressesOf(key).flatMap((address) => {
+    const peers = findPeersOf(service, address, config)
+    if (peers.length === 0 || peers.some(isInVrf)) return []
+    const own = config.allAdvertisements.filter((it) => isAdvertised(service, address, [it]))
+    return { ip: formatIp(address.ip), advertisements: own.map(({ name }) => name), podNodes }
+  })
 }

@@ -13,12 +13,15 @@ import { AddressRecords } from '../../core/data-path/plan/address-records.ts'
 import type { WeightedAddress } from '../../core/data-path/plan/bucket-moves.ts'
 import { NeighborNodes } from '../../core/data-path/plan/neighbor-nodes.ts'
 import type { Node } from '../../core/config/model.ts'
+import type { ForwardingCounters } from '../../core/data-path/forwarding-state.ts'
+import type { ForwardingTraits } from '../../core/memberlist/node-metadata.ts'
 import { formatIp, parseIps } from '../../core/net/ip.ts'
 import type { IpRange } from '../../core/net/ip-range.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { AddressOwners, DeadNodes, MemberSummary } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
 import type { BgpForwarding } from './bgp-forwarding.ts'
+import { CounterWatch } from './counter-watch.ts'
 import { ForwardingPeers } from './forwarding-peers.ts'
 import { ForwardingPlanner } from './forwarding-planner.ts'
 import type { Requests } from './forwarding-planner.ts'
@@ -36,13 +39,18 @@ const MAX_UNANSWERED_RETRY_MS = 2000
 export interface ForwardingClientDeps
   extends
     ForwardingProblemsDeps,
-    Pick<ConnectionFilter, 'setTable' | 'fetchRoutes' | 'testNodes' | 'countConnections'> {
+    Pick<
+      ConnectionFilter,
+      'setTable' | 'fetchRoutes' | 'fetchCounters' | 'testNodes' | 'countConnections'
+    > {
   /** Node objects by name. */
   readonly nodes: ReadonlyMap<string, Pick<Node, 'addresses' | 'cordoned'>>
   /** Returns the subnets of an interface; none without a link. */
   readonly subnetsOf: (name: string) => readonly IpRange[]
   /** The kernel has the routes: called after each change. */
   readonly onPrepared: () => void
+  /** Takes what the kernel does with the connections of other nodes, after each write, and before `onCanForward`. */
+  readonly onTraits: (traits: ForwardingTraits) => void
   /** Adds the BGP addresses to each table. */
   readonly bgp?: BgpForwarding | undefined
 }
@@ -55,6 +63,7 @@ export class ForwardingClient {
   readonly #neighbors: NeighborNodes
   readonly #peers: ForwardingPeers
   readonly #tests: NetworkTests
+  readonly #counters: CounterWatch
   readonly #planner: ForwardingPlanner
   readonly #writer: TableWriter
   readonly #problems: ForwardingProblems
@@ -74,10 +83,18 @@ export class ForwardingClient {
     this.#tests = new NetworkTests({
       ...deps,
       findNodes: () => this.#planner.hops?.nodes ?? new Map(),
+      mustAnswer: (node) => this.#peers.mustAnswer(node),
       onChange: () => this.#updates.trigger(),
       onFailure: (error, startedAt) => this.#retryLater(error, startedAt),
     })
-    this.#problems = new ForwardingProblems(deps, this.#tests.results)
+    this.#counters = new CounterWatch({
+      ...deps,
+      onRise: (loss) => {
+        if (loss === 'overdue') this.#tests.retestAll()
+        this.#updates.trigger()
+      },
+    })
+    this.#problems = new ForwardingProblems(deps, this.#tests.results, this.#counters)
     this.#neighbors = new NeighborNodes(deps.nodes)
     this.#planner = new ForwardingPlanner({
       ...deps,
@@ -193,6 +210,10 @@ export class ForwardingClient {
     return this.#deps.bgp?.view
   }
 
+  get counters(): ForwardingCounters | undefined {
+    return this.#counters.latest
+  }
+
   /** The shares that the kernel has. */
   get shares(): Shares {
     return this.#writer.sharesAt(this.#deps.clock.now())
@@ -244,7 +265,7 @@ export class ForwardingClient {
 
   /** Plans a table, and sends it in the same turn as the last step of the plan. */
   *#write(requests: Requests): Steps<Promise<void>> {
-    const { clock, onPrepared, bgp } = this.#deps
+    const { clock, onPrepared, onTraits, bgp } = this.#deps
     const now = clock.now()
     const { table, shares, hops, hasOldBuckets, nextStep } = yield* this.#planner.plan(
       requests,
@@ -253,8 +274,13 @@ export class ForwardingClient {
     return this.#writer.write(table, shares, now).then(() => {
       if (this.#tests.isComplete && !hasOldBuckets) onPrepared()
       bgp?.setWritten()
+      onTraits({
+        confirms: this.#writer.confirms,
+        filtersQuestions: bgp?.filtersQuestions ?? false,
+      })
+      this.#counters.start()
       const speakers = new Set(table.nodes.flatMap(({ addresses }) => addresses))
-      this.#problems.reportNetwork(hops, speakers, this.#records.owners())
+      this.#problems.reportNetwork(hops, speakers, this.#records.owners(), bgp?.view)
       this.#timer.set(Math.min(this.#tests.startDue(), nextStep, this.#writer.refreshAt))
     })
   }

@@ -1,6 +1,6 @@
 /** What gossip says about the other nodes, as far as connection forwarding depends on it. */
 import { AskedPeers } from '../../core/data-path/plan/asked-peers.ts'
-import type { StepInputs } from '../../core/data-path/plan/address-records.ts'
+import type { ForwardingTraits } from '../../core/memberlist/node-metadata.ts'
 import type { DeadNodes, MemberSummary } from '../messages/messages.ts'
 
 export class ForwardingPeers {
@@ -11,6 +11,10 @@ export class ForwardingPeers {
   #members: ReadonlySet<string> = new Set()
   /** The present and the former members, as long as they are nodes. */
   #seen: ReadonlySet<string> = new Set()
+  /** The last ones that each node has published. Its rules stay while its speaker restarts. */
+  readonly #traits = new Map<string, ForwardingTraits>()
+  /** The members whose present speaker has written the rules of this release. */
+  #prepared: ReadonlySet<string> = new Set()
   #returned: readonly string[] = []
   #silent: readonly string[] = []
 
@@ -34,9 +38,21 @@ export class ForwardingPeers {
     return this.#seen.has(node)
   }
 
+  /** Returns true if nothing excuses a failed network test: the node is alive, and has its rules. */
+  mustAnswer(node: string): boolean {
+    return this.#prepared.has(node) && !this.#silent.includes(node)
+  }
+
   /** Returns the inputs of a plan that depend on the members. */
-  find(now: number): Pick<StepInputs, 'ready' | 'returned'> {
-    return { ready: this.#ready.find(now), returned: this.#returned }
+  find(now: number) {
+    const having = (trait: keyof ForwardingTraits) =>
+      new Set([...this.#traits].flatMap(([node, traits]) => (traits[trait] ? node : [])))
+    return {
+      ready: this.#ready.find(now),
+      returned: this.#returned,
+      confirming: having('confirms'),
+      filtering: having('filtersQuestions'),
+    }
   }
 
   setMembers(members: readonly MemberSummary[], now: number): void {
@@ -47,6 +63,11 @@ export class ForwardingPeers {
     const others = members.filter(({ name }) => name !== this.#self)
     const ready = others.flatMap(({ name, canForward }) => (canForward ? name : []))
     this.#ready.set(ready, now)
+    this.#prepared = new Set(others.flatMap((it) => (it.forwardingTraits?.confirms ? it.name : [])))
+    for (const node of this.#traits.keys()) if (!this.#seen.has(node)) this.#traits.delete(node)
+    for (const { name, forwardingTraits } of others) {
+      if (forwardingTraits) this.#traits.set(name, forwardingTraits)
+    }
   }
 
   /** `gone`: those of the dead nodes whose connections are lost. */

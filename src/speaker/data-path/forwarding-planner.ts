@@ -100,8 +100,11 @@ export class ForwardingPlanner {
     const nodes = neighbors.findSenders(subnets)
     // The silent nodes can change during the plan.
     const dropsUnknown = silent.length + peers.silent.length > 0
+    const hasDeadline = [...hops.nodes].every(
+      ([address, node]) => inputs.confirming.has(node) || !tests.results.isUsable(address, now),
+    )
     return {
-      table: { routes, allNodes, nodes, interfaces, dropsUnknown, ...search },
+      table: { routes, allNodes, nodes, interfaces, dropsUnknown, hasDeadline, ...search },
       shares: new Map(allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)])),
       hops,
       hasOldBuckets: now < this.#oldBucketsUntil && switchAt < Infinity,

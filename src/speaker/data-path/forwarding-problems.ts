@@ -3,7 +3,14 @@ import { FilterFailures } from '../../core/data-path/plan/filter-failures.ts'
 import type { NextHops } from '../../core/data-path/plan/next-hops.ts'
 import { LONG_FAILURE_MS } from '../../core/data-path/plan/tested-nodes.ts'
 import type { TestedNodes } from '../../core/data-path/plan/tested-nodes.ts'
+import { formatList } from '../../core/format-list.ts'
 import type { Clock } from '../../ports/clock.ts'
+import type { BgpForwardingView } from './bgp-forwarding.ts'
+import { RECENT_MS } from './counter-watch.ts'
+import type { CounterWatch } from './counter-watch.ts'
+
+/** A single packet between two nodes can get lost on any network. */
+const MIN_LOST_PACKETS = 3
 
 export interface ForwardingProblemsDeps {
   readonly clock: Clock
@@ -21,12 +28,14 @@ type Owners = Iterable<readonly [ip: string, owner: string | undefined]>
 
 export class ForwardingProblems {
   readonly #deps: ForwardingProblemsDeps
-  readonly #tested: Pick<TestedNodes, 'reachesAny' | 'isDropped' | 'hasFailedForLong'>
+  readonly #tested: TestedNodes
+  readonly #counters: Pick<CounterWatch, 'countRecent'>
   readonly #failures = new FilterFailures()
 
-  constructor(deps: ForwardingProblemsDeps, tested: TestedNodes) {
+  constructor(deps: ForwardingProblemsDeps, tested: TestedNodes, counters: CounterWatch) {
     this.#deps = deps
     this.#tested = tested
+    this.#counters = counters
   }
 
   /** A request to the connection filter has failed. */
@@ -38,12 +47,22 @@ export class ForwardingProblems {
   }
 
   /** The kernel has accepted a table. `speakers`: addresses of nodes with a speaker. The others return no test packets. */
-  reportNetwork(hops: NextHops, speakers: ReadonlySet<string>, owners: Owners): void {
+  reportNetwork(
+    hops: NextHops,
+    speakers: ReadonlySet<string>,
+    owners: Owners,
+    bgp?: BgpForwardingView,
+  ): void {
     const { clock, onCanForward, onProblem } = this.#deps
     this.#failures.recordSuccess()
     const canForward = this.#tested.reachesAny([...hops.nodes.keys()], clock.now())
     if (canForward !== undefined) onCanForward(canForward)
-    onProblem(this.#explainTests(hops, speakers) ?? this.#explainDistantOwners(hops, owners))
+    onProblem(
+      this.#explainTests(hops, speakers) ??
+        explainReversePath(bgp) ??
+        this.#explainDistantOwners(hops, owners) ??
+        this.#explainLosses(hops),
+    )
   }
 
   #explainTests(hops: NextHops, speakers: ReadonlySet<string>): string | undefined {
@@ -56,9 +75,24 @@ export class ForwardingProblems {
     if (dropped !== '') {
       return `test packets come back from ${dropped} only with the addresses of the nodes, not with that of a client. Allow all addresses on the ports of the nodes, in the switch or hypervisor, or switch connection forwarding off`
     }
+    const leftOut = find((it) => this.#tested.isLeftOut(it))
+    if (leftOut !== '') {
+      return `packets that this node passes to ${leftOut} no longer come back, so it passes none there. Check firewalls, VLANs and conntrack tables, there and on this node`
+    }
     const failing = find((it) => this.#tested.hasFailedForLong(it))
     if (failing === '') return undefined
     return `no test packet has come back from ${failing} for ${LONG_FAILURE_MS / 60_000} minutes. Check that connection forwarding runs there, and that the network between the nodes carries UDP from any address`
+  }
+
+  /** Reports connections that were lost although no node is left out. */
+  #explainLosses(hops: NextHops): string | undefined {
+    const recently = `in the last ${RECENT_MS / 60_000} minutes`
+    if (this.#counters.countRecent('undelivered') >= MIN_LOST_PACKETS) {
+      return `${this.#deps.self} has dropped packets that other nodes passed to it ${recently}, so its moved connections were reset. Check its firewall, and rp_filter of its interfaces`
+    }
+    if (this.#counters.countRecent('overdue') < MIN_LOST_PACKETS) return undefined
+    const asked = [...new Set(hops.nodes.values())].sort()
+    return `connections were reset ${recently}, since no answer came from ${formatList(asked) || 'other nodes'} within 10 s. Check the events of their speakers, and the metric bellwether_forwarding_failures_total`
   }
 
   /** Names the nodes whose connections would break if their addresses moved to this one. */
@@ -70,6 +104,14 @@ export class ForwardingProblems {
     if (distant.length === 0) return undefined
     return `no address of ${listNames(distant)} is on the segment of this node. Give the nodes an address in the network of the pool`
   }
+}
+
+function explainReversePath(bgp: BgpForwardingView | undefined): string | undefined {
+  const nodes = listNames(
+    bgp?.nodes.flatMap((it) => (it.result === 'reversePath' ? it.node : [])) ?? [],
+  )
+  if (nodes === '') return undefined
+  return `rp_filter=1 on ${nodes} would drop the packets of BGP clients from other nodes, so this node passes none there. Set rp_filter to 2 on the interface with the address of the Node object`
 }
 
 const listNames = (nodes: readonly string[]): string => [...new Set(nodes)].sort().join(', ')

@@ -6,6 +6,10 @@ import type { Clock } from '../../ports/clock.ts'
 
 /** From the loss of a member to the test of its node: the writes of the failover come first. */
 const RETEST_MS = 1000
+/** Overdue connections start a test at most this often: a flood of stray packets can cause them. */
+const OVERDUE_INTERVAL_MS = 15_000
+/** For this time after such a test, a failure has no excuse. It includes the repetition of the test. */
+const HARM_MS = 2 * OVERDUE_INTERVAL_MS
 
 /** Names of nodes by address. */
 type Nodes = NextHops['nodes']
@@ -14,6 +18,8 @@ export interface NetworkTestsDeps extends Pick<ConnectionFilter, 'testNodes'> {
   readonly clock: Clock
   /** Returns the nodes of the last plan. */
   readonly findNodes: () => Nodes
+  /** Returns true if the node is alive, and has its rules. */
+  readonly mustAnswer: (node: string) => boolean
   /** A result has come, or a test has become due. The next plan starts that test. */
   readonly onChange: () => void
   readonly onFailure: (error: unknown, startedAt: number) => void
@@ -23,6 +29,8 @@ export class NetworkTests {
   readonly results = new TestedNodes()
   readonly #deps: NetworkTestsDeps
   #isRunning = false
+  /** Time at which overdue connections have last started a test. */
+  #overdueAt = -Infinity
 
   constructor(deps: NetworkTestsDeps) {
     this.#deps = deps
@@ -53,6 +61,14 @@ export class NetworkTests {
     })
   }
 
+  /** Connections have missed their deadline. Any node on their way may be the cause. */
+  retestAll(): void {
+    const { clock, findNodes } = this.#deps
+    if (clock.now() - this.#overdueAt < OVERDUE_INTERVAL_MS) return
+    this.#overdueAt = clock.now()
+    for (const address of findNodes().keys()) this.results.retest(address)
+  }
+
   /** Starts the tests that are due. Returns the time of the next ones; Infinity: `onChange` comes first. */
   startDue(): number {
     const addresses = [...this.#deps.findNodes().keys()]
@@ -63,12 +79,15 @@ export class NetworkTests {
   }
 
   async #run(addresses: readonly string[]): Promise<void> {
-    const { clock, testNodes, onChange, onFailure } = this.#deps
+    const { clock, testNodes, findNodes, mustAnswer, onChange, onFailure } = this.#deps
     this.#isRunning = true
     const startedAt = clock.now()
     try {
       const results = await testNodes(addresses)
-      this.results.record(addresses, results, clock.now())
+      const now = clock.now()
+      const isSuspect = (address: string) =>
+        now - this.#overdueAt < HARM_MS || mustAnswer(findNodes().get(address) ?? '')
+      this.results.record(addresses, results, now, isSuspect)
       onChange()
     } catch (error) {
       onFailure(error, startedAt)

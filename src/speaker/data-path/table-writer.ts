@@ -1,6 +1,7 @@
 /** Sends forwarding tables to the connection filter, and remembers what the kernel has. */
 import { isDeepStrictEqual } from 'node:util'
 import { ALL_NODES_LIFETIME_S } from '../../core/data-path/rules/all-nodes-rules.ts'
+import type { AcceptedTable } from '../../core/data-path/forwarding-state.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import type { Throttle } from '../throttle.ts'
 
@@ -23,17 +24,23 @@ export const costOfTable = (addresses: number, added: number): number =>
 export type Shares = ReadonlyMap<string, ReadonlyMap<string, number>>
 
 export class TableWriter {
-  readonly #send: (table: ForwardingTable) => Promise<void>
+  readonly #send: (table: ForwardingTable) => Promise<AcceptedTable>
   readonly #throttle: Throttle
   /** Undefined during a write, and after one has failed. */
   #inKernel: ForwardingTable | undefined
   /** Shares and time of the last table that the kernel has accepted. */
   #shares: Shares = new Map()
   #writtenAt = -Infinity
+  #confirms = false
 
-  constructor(send: (table: ForwardingTable) => Promise<void>, throttle: Throttle) {
+  constructor(send: (table: ForwardingTable) => Promise<AcceptedTable>, throttle: Throttle) {
     this.#send = send
     this.#throttle = throttle
+  }
+
+  /** True if the kernel confirms forwarded connections, by its answer to the last table. */
+  get confirms(): boolean {
+    return this.#confirms
   }
 
   get refreshAt(): number {
@@ -53,7 +60,7 @@ export class TableWriter {
     const added = length - (this.#inKernel ?? table).routes.length
     this.#inKernel = undefined
     if (!isRefresh) this.#throttle.charge(costOfTable(length, added))
-    await this.#send(table)
+    this.#confirms = (await this.#send(table)).confirms
     this.#inKernel = table
     this.#shares = shares
     this.#writtenAt = now

@@ -26,6 +26,11 @@ const SPEAKER_FAMILIES: readonly MetricFamily[] = [
       'First packets of new connections, dropped because their endpoint is on a dead node; the clients send them again',
       ({ connectionFilter }) => connectionFilter?.droppedPackets,
     ],
+    bellwether_forwarding_failures_total: [
+      'reason',
+      'Packets of moved connections that were not delivered: limited (too many searches), overdue (no other node answered in 10 s, so the client got a reset), undelivered (this node drops what others pass to it)',
+      ({ forwarding }) => forwarding,
+    ],
   }),
   ...familiesOf<MetricsInput>('gauge', {
     bellwether_services_not_announced: [

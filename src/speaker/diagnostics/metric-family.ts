@@ -1,6 +1,7 @@
 /** Values that the metrics of a speaker are read from, and a helper to count them. */
 import type { MetricFamily as Family } from '../../adapters/process/metric-family.ts'
 import type { SessionReport } from '../../core/bgp/session-view.ts'
+import type { ForwardingCounters } from '../../core/data-path/forwarding-state.ts'
 import type { ConfigHealthView } from '../kubernetes/config-health.ts'
 import type { GossipThreadView, PacketCounters } from '../messages/messages.ts'
 import type { FilterView } from '../node-failure/filter-client.ts'
@@ -23,6 +24,8 @@ export interface MetricsInput {
   readonly config: ConfigHealthView
   /** Undefined: it does not run. */
   readonly connectionFilter?: FilterView | undefined
+  /** Undefined: connection forwarding is off, or has no rules yet. */
+  readonly forwarding?: ForwardingCounters | undefined
   /** By thread. `bgp` is absent if the thread does not run. */
   readonly responding: Readonly<Partial<Record<'gossip' | 'packet' | 'bgp', boolean>>>
 }

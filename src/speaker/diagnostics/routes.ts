@@ -1,5 +1,6 @@
 /** HTTP routes of a speaker: `/metrics`, `/debug/view` and `/debug/connections`. */
 import type { HttpResponse } from '../../adapters/http/http-server.ts'
+import type { ForwardingCounters } from '../../core/data-path/forwarding-state.ts'
 import { BUCKETS } from '../../core/data-path/forwarding-table.ts'
 import { usesKubeProxy } from '../../core/diagnosis/kube-proxy.ts'
 import type { KubeProxy } from '../../core/diagnosis/kube-proxy.ts'
@@ -44,6 +45,7 @@ export interface RouteSources {
         /** Number of buckets of each node, by address that all nodes serve. */
         readonly shares: ReadonlyMap<string, ReadonlyMap<string, number>>
         readonly bgpView?: BgpForwardingView | undefined
+        readonly counters?: ForwardingCounters | undefined
         countMovedConnections(routed: readonly string[]): Promise<number>
       }
     | undefined
@@ -70,6 +72,7 @@ export function speakerRoutes(sources: RouteSources): SpeakerRoutes {
         unannouncedReasons: [...sources.unannounced.current.values()].map(({ reason }) => reason),
         problemReasons: sources.diagnosis.activeProblems.map(({ reason }) => reason),
         config: sources.configHealth.view,
+        forwarding: sources.forwardingClient?.counters,
         connectionFilter: sources.filterClient?.view,
       })
       return { status: 200, contentType: metrics.contentType, body }

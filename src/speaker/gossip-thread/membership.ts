@@ -3,6 +3,7 @@ import { sendChanges } from '../../adapters/process/send-changes.ts'
 import {
   decodeAddresses,
   decodeCanForward,
+  decodeForwardingTraits,
   decodeChecks,
   decodeMacs,
   decodeServing,
@@ -206,7 +207,10 @@ export class Membership {
           name,
           address,
           state: state === 'suspect' ? state : ('alive' as const),
-          ...(canForward !== undefined && { canForward }),
+          ...(canForward !== undefined && {
+            canForward,
+            forwardingTraits: decodeForwardingTraits(meta),
+          }),
           ...(!isBellwether(meta) && { isPlain: true as const }),
           ...(!isStable(meta) && { isInHoldDown: true as const }),
           ...(isInHoldDownAgain(meta) && { isInHoldDownAgain: true as const }),

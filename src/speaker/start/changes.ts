@@ -14,6 +14,7 @@ import type { GossipFault } from '../../core/memberlist/gossip-faults.ts'
 import type { L2Status } from '../../core/cluster-objects/objects.ts'
 import type { Change } from '../../ports/cluster.ts'
 import type { ConfigPart } from '../kubernetes/config-health.ts'
+import type { ForwardingTraits } from '../../core/memberlist/node-metadata.ts'
 import type {
   AddressConflict,
   AddressOwners,
@@ -88,6 +89,8 @@ interface FromFeatures {
   kubeProxy: [state: ProxyState | undefined]
   /** Whether connection forwarding works on this node. */
   canForward: [canForward: boolean]
+  /** What the kernel does with the connections that other nodes forward to it, after each write. */
+  forwardingTraits: [traits: ForwardingTraits]
   /** Other pods than before may use the address of a Service as their source. */
   egressSources: []
 }

@@ -2,6 +2,7 @@
  * The main thread of a speaker, and the election of its gossip thread. The other members exist only as a list. Packet thread,
  * BGP thread and connection filter only acknowledge.
  */
+import { ACCEPTED, NO_FAILURES } from '../../fakes/forwarding-state.ts'
 import { EventRecorder } from '../../../src/adapters/kubernetes/event-recorder.ts'
 import type { Host } from '../../../src/adapters/host.ts'
 import { clockUntil } from '../../../src/adapters/process/clock.ts'
@@ -205,7 +206,8 @@ export class MeteredSpeaker {
     } as const
     return {
       connectionFilter: () => ({
-        setTable: put,
+        setTable: (table) => put(table).then(() => ACCEPTED),
+        fetchCounters: () => answer(NO_FAILURES),
         setOwnAddresses: put,
         removeTable: () => put({}),
         fetchRoutes: () => answer({ previous: {}, buckets: {}, senders: {} }),

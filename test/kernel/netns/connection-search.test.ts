@@ -72,7 +72,9 @@ test('netns/connection-search: no connection breaks when nodes leave and join, a
   await setTable(1, tableOf(1, ALL.toReversed()))
   await takeCounters()
   await expectAll(ask)
-  assert.deepEqual(Object.keys(await takeCounters()), ['search-forwarded'])
+  // `forwarded` counts the confirmations.
+  const { forwarded: _, ...others } = await takeCounters()
+  assert.deepEqual(Object.keys(others), ['search-forwarded'])
 })
 
 test('netns/connection-search: without nodes to ask, connections are reset as without the rules', async () => {

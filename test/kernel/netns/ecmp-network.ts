@@ -108,6 +108,7 @@ export const tableOf = (
     isSearched: true,
   })),
   allNodes: [],
+  hasDeadline: true,
   searchNodes: asked.filter((it) => it !== node).flatMap(addressesOf),
 })
 

@@ -29,7 +29,7 @@ import { buildOwnAddresses } from '../../../src/core/data-path/rules/own-address
 import { LIST_SETS, buildAffinityReset } from '../../../src/core/data-path/plan/session-affinity.ts'
 import {
   DELETE_FORMER_TABLES,
-  LIST_TABLES,
+  LIST_DECLARATIONS,
   findListCommands,
   parseStoredRoutes,
 } from '../../../src/core/data-path/rules/stored-routes.ts'
@@ -108,9 +108,8 @@ async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks)
 }
 
 async function expectStoredRoutes(): Promise<void> {
-  const commands = LIST_TABLES.filter((args) => args.includes(TABLE))
   const list = (all: readonly string[][]) => Promise.all(all.map((args) => nft(IMAGE, ...args)))
-  const outputs = await list((await list(commands)).flatMap(findListCommands))
+  const outputs = await list((await list(LIST_DECLARATIONS)).flatMap(findListCommands))
   assert.doesNotMatch(outputs.join(), /203\.0\.113\.1/, 'found connections are not read')
   const { previous, buckets, senders, searchNodes } = parseStoredRoutes(outputs)
   assert.deepEqual(searchNodes?.toSorted(), ['192.0.2.11', '192.0.2.12'])

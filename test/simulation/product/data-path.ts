@@ -1,4 +1,5 @@
 /** The connection filter of a node and its elements in the kernel, as data. They outlast the speaker, and expire. */
+import { ACCEPTED, NO_FAILURES } from '../../fakes/forwarding-state.ts'
 import { REQUEST_TIMEOUT_MS } from '../../../src/adapters/http/connection-filter.ts'
 import type { ConnectionFilter } from '../../../src/adapters/http/connection-filter.ts'
 import { ALL_NODES_LIFETIME_S } from '../../../src/core/data-path/rules/all-nodes-rules.ts'
@@ -102,7 +103,12 @@ export class DataPath {
         } else process.after(ms, () => resolve(work()))
       })
     return {
-      setTable: (table) => request(() => this.#setTable(table)),
+      setTable: (table) =>
+        request(() => {
+          this.#setTable(table)
+          return ACCEPTED
+        }),
+      fetchCounters: () => request(() => NO_FAILURES),
       removeTable: () => request(() => void (this.#table = this.#allNodes = undefined)),
       setOwnAddresses: (own) => request(() => this.#setOwn(own)),
       fetchRoutes: () => request(() => this.#readRoutes()),

@@ -31,6 +31,7 @@ const inputsOf = (inputs: Partial<SearchInputs>, bgp?: Partial<BgpAddresses>): S
   ready: named(),
   failing: named(),
   skipped: named(),
+  filtering: named(),
   names: new Map(),
   subnets: SUBNETS,
   addressesOf,

@@ -8,7 +8,7 @@
  *   ready    | its speaker publishes that its rules work                     | yes
  *   doubtful | it is silent, fails its network test, or is no longer ready   | last: it may keep packets from later nodes
  *
- * The nodes in the kernel of the previous process begin as doubtful.
+ * A node whose `rp_filter` would drop the packets is not asked in any state. The nodes in the kernel of the previous process begin as doubtful.
  */
 import { formatIp, isLinkLocal } from '../../net/ip.ts'
 import type { Family, Ip } from '../../net/ip.ts'
@@ -36,6 +36,8 @@ export interface SearchInputs {
   readonly failing: ReadonlySet<string>
   /** Nodes that are not asked now, but stay known: they are gone, unless it is this node that is cut off. */
   readonly skipped: ReadonlySet<string>
+  /** Nodes that would drop the packets of IPv4 (search-interface.ts). */
+  readonly filtering: ReadonlySet<string>
   /** Names of the nodes by address. Undefined: the nodes without a name are no longer awaited. */
   readonly names: ReadonlyMap<string, string> | undefined
   readonly subnets: readonly InterfaceSubnet[]
@@ -44,18 +46,30 @@ export interface SearchInputs {
   readonly hops: Pick<NextHops, 'find' | 'findUnnamed' | 'isNeighbor'>
 }
 
-export const SEARCH_RESULTS = ['asked', 'otherSegment', 'tooMany', 'untested'] as const
-/** Whether a known node is asked, or why not. `untested`: no test packet has come back from it. */
+export const SEARCH_RESULTS = [
+  'asked',
+  'otherSegment',
+  'tooMany',
+  'untested',
+  'reversePath',
+  'failing',
+] as const
+/**
+ * Whether a known node is asked, or why not. `untested`: no test packet has come back from it, or it is left out. `failing`: it is asked,
+ * but is silent, or has failed its last test.
+ */
 export type SearchResult = (typeof SEARCH_RESULTS)[number]
 
 export interface SearchPlan {
   /** The addresses of the nodes to ask, in this order. */
   readonly hops: readonly string[]
+  /** The same addresses by family and by name, without those whose nodes are not known yet. */
+  readonly named: ReadonlyMap<Family, ReadonlyMap<string, string>>
   /** By family of the BGP addresses, and by node. */
   readonly results: ReadonlyMap<Family, ReadonlyMap<string, SearchResult>>
 }
 
-const familyOf = (address: string): Family => (address.includes(':') ? 6 : 4)
+export const familyOf = (address: string): Family => (address.includes(':') ? 6 : 4)
 
 export class SearchNodes {
   /** The ready and the doubtful nodes. */
@@ -75,7 +89,7 @@ export class SearchNodes {
   }
 
   plan(inputs: SearchInputs): SearchPlan {
-    const { bgp, ready, failing, skipped, names, hops } = inputs
+    const { bgp, ready, failing, skipped, filtering, names, hops } = inputs
     const restored = new Set(this.#unnamed.flatMap((hop) => names?.get(hop) ?? []))
     this.#unnamed = names ? this.#unnamed.filter((hop) => !names.has(hop)) : []
     this.#known = this.#known.union(ready).union(restored)
@@ -83,22 +97,32 @@ export class SearchNodes {
     this.#asked = new Set()
     const rankOf = (node: string) => (failing.has(node) ? 2 : ready.has(node) ? 0 : 1)
     const nodes = [...this.#known.difference(skipped)].sort().sort((a, b) => rankOf(a) - rankOf(b))
-    const plan = { hops: [] as string[], results: new Map<Family, Map<string, SearchResult>>() }
+    const plan = {
+      hops: [] as string[],
+      named: new Map<Family, Map<string, string>>(),
+      results: new Map<Family, Map<string, SearchResult>>(),
+    }
     for (const family of new Set([...bgp.ips].map(familyOf))) {
       const segments = findNeighbors(family, nodes, inputs)
       const neighbors = [...segments.keys()]
       const results = new Map<string, SearchResult>(nodes.map((node) => [node, 'otherSegment']))
       for (const node of neighbors) results.set(node, 'tooMany')
-      const named = fitToLimit(neighbors, bgp, before).flatMap((node) => {
-        const hop = hops.find(segments.get(node) ?? '', node)
-        results.set(node, hop === undefined ? 'untested' : 'asked')
+      const named = new Map<string, string>()
+      for (const node of fitToLimit(neighbors, bgp, before)) {
         this.#asked.add(node)
-        return hop ?? []
-      })
+        if (family === 4 && filtering.has(node)) {
+          results.set(node, 'reversePath')
+          continue
+        }
+        const hop = hops.find(segments.get(node) ?? '', node)
+        if (hop !== undefined) named.set(node, hop)
+        results.set(node, hop === undefined ? 'untested' : failing.has(node) ? 'failing' : 'asked')
+      }
       const unnamed = this.#unnamed
         .filter((hop) => familyOf(hop) === family)
         .flatMap((hop) => hops.findUnnamed(hop) ?? [])
-      plan.hops.push(...[...new Set([...named, ...unnamed])].slice(0, MAX_SEARCH_NODES))
+      plan.hops.push(...[...new Set([...named.values(), ...unnamed])].slice(0, MAX_SEARCH_NODES))
+      plan.named.set(family, named)
       plan.results.set(family, results)
     }
     return plan
@@ -109,9 +133,13 @@ export class SearchNodes {
  * Returns the subnets of the interface through which clients come: the other node may check the reverse path. None: no router is a
  * neighbor.
  */
-function findClientSubnets(family: Family, { bgp, subnets }: SearchInputs): IpRange[] {
+export function findClientSubnets(
+  family: Family,
+  routers: readonly Ip[],
+  subnets: readonly InterfaceSubnet[],
+): IpRange[] {
   const global = subnets.filter(isGlobal)
-  const [name] = bgp.routers.flatMap((router) =>
+  const [name] = routers.flatMap((router) =>
     global.flatMap((it) => (rangeContains(it.subnet, router) ? it.name : [])),
   )
   return global.flatMap((it) => (it.name === name && it.subnet.family === family ? it.subnet : []))
@@ -119,7 +147,7 @@ function findClientSubnets(family: Family, { bgp, subnets }: SearchInputs): IpRa
 
 /** Returns the nodes on the segment of the clients, each with an address that makes `NextHops` choose that segment. */
 function findNeighbors(family: Family, nodes: readonly string[], inputs: SearchInputs) {
-  const subnets = findClientSubnets(family, inputs)
+  const subnets = findClientSubnets(family, inputs.bgp.routers, inputs.subnets)
   const neighbors = new Map<string, string>()
   for (const node of nodes) {
     // The same address as for returned packets (neighbor-nodes.ts). One in no subnet stands for the first network of the nodes.

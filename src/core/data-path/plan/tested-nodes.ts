@@ -1,4 +1,14 @@
-/** Results of the network tests (network-test.ts): to which nodes may this one forward packets of clients? */
+/**
+ * Results of the network tests (network-test.ts): to which nodes may this one forward packets of clients?
+ *
+ *   state    | usable | since
+ *   ---------|--------|---------------------------------------------------------------------------------
+ *   untested | no     | the start; REACHED_MS after the last passed test
+ *   reached  | yes    | a passed test
+ *   failing  | yes    | a failed test with an excuse, such as a stall, a restart, or a cut cable of this node
+ *   suspect  | yes    | a failed test without one
+ *   left out | no     | it has been suspect for SUSPECT_MS, and has failed again
+ */
 import type { TestResults } from '../rules/network-test.ts'
 import { LIFETIME_S } from '../rules/tables.ts'
 
@@ -9,6 +19,8 @@ const REACHED_INTERVAL_MS = 3 * 60_000
 const FAILED_INTERVAL_MS = 60_000
 /** After the first failure, then doubled: the other node may have no rules yet. */
 const RETRY_MS = 5000
+/** Longer than a stall that connections must survive. */
+const SUSPECT_MS = RETRY_MS
 /** No doubling in this time for a node that was never reached: after its hold-down, this node needs the route at once. */
 const FIRST_TESTS_MS = 30_000
 /** Longer than any start of a speaker. The MAC of a speaker that has left is known for the same time. */
@@ -42,6 +54,9 @@ interface TestResult {
   readonly drops: number
   /** First of the failures since the speakers last changed. */
   readonly failingSince?: number | undefined
+  /** First of the failures in a row that have no excuse. */
+  readonly suspectSince?: number | undefined
+  readonly isLeftOut?: boolean
 }
 
 const NEVER: TestResult = {
@@ -50,6 +65,23 @@ const NEVER: TestResult = {
   failures: 0,
   drops: 0,
   oneSided: 'unknown',
+}
+
+function afterFailure(
+  before: TestResult,
+  now: number,
+  { isDropped, isSuspect }: Readonly<Record<'isDropped' | 'isSuspect', boolean>>,
+): TestResult {
+  const { reachedAt, failures, drops, failingSince = now, suspectSince = now } = before
+  const staysSuspect = isSuspect && now - suspectSince >= SUSPECT_MS
+  return {
+    ...before,
+    failingSince,
+    failures: failures + 1,
+    drops: isDropped ? drops + 1 : 0,
+    suspectSince: isSuspect ? suspectSince : undefined,
+    isLeftOut: before.isLeftOut === true || (staysSuspect && reachedAt > -Infinity),
+  }
 }
 
 export class TestedNodes {
@@ -61,7 +93,12 @@ export class TestedNodes {
   }
 
   isUsable(address: string, now: number): boolean {
-    return now - this.#get(address).reachedAt < REACHED_MS
+    return now - this.#get(address).reachedAt < REACHED_MS && !this.isLeftOut(address)
+  }
+
+  /** Returns true if the node has passed a test before, and now swallows packets. */
+  isLeftOut(address: string): boolean {
+    return this.#get(address).isLeftOut ?? false
   }
 
   /** Returns the result of the last test; undefined: there was none. */
@@ -120,18 +157,21 @@ export class TestedNodes {
     return Math.min(...addresses.map((address) => this.#dueAt(address)))
   }
 
-  record(addresses: readonly string[], results: TestResults, now: number): void {
-    const { reached, dropped } = results
+  /** `isSuspect`: returns true if a failure of this node has no excuse. */
+  record(
+    addresses: readonly string[],
+    results: TestResults,
+    now: number,
+    isSuspect: (address: string) => boolean = () => false,
+  ): void {
+    const { reached } = results
     for (const address of addresses) {
-      const { reachedAt, failures, drops, failingSince = now } = this.#get(address)
       const result = reached.includes(address)
         ? { ...NEVER, reachedAt: now }
-        : {
-            reachedAt,
-            failingSince,
-            failures: failures + 1,
-            drops: dropped.includes(address) ? drops + 1 : 0,
-          }
+        : afterFailure(this.#get(address), now, {
+            isDropped: results.dropped.includes(address),
+            isSuspect: isSuspect(address),
+          })
       const oneSided = nextOneSided(this.#get(address).oneSided, address, results)
       this.#results.set(address, { ...result, oneSided, testedAt: now })
     }

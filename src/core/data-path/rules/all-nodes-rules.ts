@@ -14,7 +14,8 @@ import type { AllNodesAddress } from '../forwarding-table.ts'
 import { FAMILIES, TABLE, addressSet, deleteTable, replaceElements } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
 import type { Marks } from './tee-rules.ts'
-import { RETURN_TTL, forwardBy, unknownChain } from './unknown-chain.ts'
+import { forwardBy, unknownChain } from './unknown-chain.ts'
+import { RETURN_TTL } from './ttls.ts'
 
 /** Node that serves a bucket, by VIP and bucket. */
 export const BUCKETS_MAP = 'buckets-current'
@@ -58,11 +59,11 @@ const HASHES = [
 /** Names of the sets with the addresses. */
 export const ALL_NODES_SETS = HASHES.map(({ vips }) => vips)
 
-export function allNodesChains(words: Family, marks?: Marks): Chain[] {
+export function allNodesChains(words: Family, hasDeadline: boolean, marks?: Marks): Chain[] {
   const { family, ttl } = words
   const key = bucketKey(words)
-  const unknownBy = (name: string, fields: string): Chain => {
-    const { rules } = unknownChain(name, words, { prefix: 'buckets-', key }, marks)
+  const unknownBy = (name: string, fields: string, hasDeadline: boolean): Chain => {
+    const { rules } = unknownChain(name, words, { prefix: 'buckets-', key, hasDeadline }, marks)
     return { name, rules: [[storeBucket(fields), 'the bucket of this client'], ...rules] }
   }
   return [
@@ -77,8 +78,8 @@ export function allNodesChains(words: Family, marks?: Marks): Chain[] {
       ]),
     },
     ...HASHES.flatMap(({ vips, [family]: { packet, quoted } }) => [
-      unknownBy(`${vips}-unknown`, packet),
-      unknownBy(`${vips}-errors`, quoted),
+      unknownBy(`${vips}-unknown`, packet, hasDeadline),
+      unknownBy(`${vips}-errors`, quoted, false),
     ]),
   ]
 }

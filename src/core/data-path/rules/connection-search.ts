@@ -4,111 +4,132 @@
  * nodes of a list, one after another. The MAC of a returned packet says which node is next.
  *
  *   first packet:   client ──▶ this node ⇄ B    returns it
- *                              this node ⇄ A    knows the connection, and confirms it
+ *                              this node ⇄ A    knows the connection, and confirms it (confirmation.ts)
  *                              this node ─▶ A ──▶ pod
  *   later packets:  client ──▶ this node ─▶ A ──▶ pod
  *
- * Only a confirmation is stored, so stray packets take no memory. Their copies have a rate limit, which found connections do not pass.
- *
- * A confirmation is the packet itself, sent back as a question. Every release returns it, also one that stores nothing.
+ * If few nodes of a large segment announce the address, these likely nodes are asked before the list, with a rate limit of their own.
+ * So stray packets, which go on to all nodes, do not delay the connections that have moved. Found connections pass no limit.
  */
-import { crc32 } from '../../wire/crc32.ts'
-import { encodeUtf8 } from '../../wire/utf8.ts'
 import type { ForwardingTable } from '../forwarding-table.ts'
-import { LIFETIME_S, addressSet, isOf } from './tables.ts'
-import type { Chain, Elements, Family, Part } from './tables.ts'
+import { endDeadline, lacksDeadline } from './deadline.ts'
+import {
+  FOUND,
+  LIKELY,
+  NEXT,
+  NEXT_LIKELY,
+  NUMBERS,
+  SEARCH_ADDRESSES,
+  numberOf,
+  searchElements,
+} from './search-elements.ts'
+import { LIFETIME_S, connectionKey, isOf } from './tables.ts'
+import type { Chain, Family, Part } from './tables.ts'
 import { markBy, markFor } from './tee-rules.ts'
 import type { Marks } from './tee-rules.ts'
-import { FORMER_QUESTION, NODE_MACS, QUESTIONS, RETURN_TTL } from './unknown-chain.ts'
+import { CONFIRM, FORMER_QUESTION, QUESTIONS, RETURN_TTL } from './ttls.ts'
 
-/** Questions a second of all searches of one node, in each family. A search counts as if it asked all nodes. */
+/** Questions a second of all searches of one node through the whole list, in each family. A search counts as if it asked all nodes. */
 export const QUESTIONS_PER_S = 20_000
 /** A change of the next hops brings many connections at once. */
 export const BURST_S = 2
-/** Found connections of one node, in each family. Each packet of a further one needs a search. */
-export const MAX_FOUND = 65_535
+/** Counter of the packets that a limit has kept from a search. */
+export const LIMITED = 'search-limited'
 /** A connection stays found for this time after its node has returned a packet, which may only have been outside of the TCP window. */
 const DOUBT_S = 1
+/** The same after a FIN or a reset of the client. If the connection goes on, its next confirmation renews the element. */
+const CLOSING_S = 5
 
-/** TTLs of the copies. As in unknown-chain.ts, a copy arrives with one less, and comes back with two less. */
-const [ASK, FORWARD, , CONFIRM] = QUESTIONS
+const [ASK, FORWARD, ASK_LIKELY] = QUESTIONS
 /** A packet with one of these has passed no router, so its client has found this node by layer 2. */
 const INITIAL_TTLS = [64, 128, 255]
+const IS_CLOSING = 'tcp flags & (fin | rst) != 0'
 
-/** Addresses of the nodes that are asked. No rule reads this set, but the next speaker does. */
-export const SEARCH_NODES = 'search-nodes'
-const ADDRESSES = 'search-addresses'
-/** The number of a node, by its MAC. */
-const NUMBERS = 'search-numbers'
-/** The node to ask next, by the MAC of the one that has returned the packet. */
-const NEXT = 'search-next'
-/** Connections, each with the number of its node. */
-export const FOUND = 'found'
+type Rules = Chain['rules']
 
-/** The number of a node must outlast the connection filter. It stands in the priority of a packet, as a bucket does (bucket-key.ts). */
-const numberOf = (node: string): number => crc32(encodeUtf8(node))
-
-/** Rules of the node that knows a connection. They come before the rule that accepts its packets. */
-export function confirmationRules({ family, ttl }: Family): Chain['rules'] {
-  const isKnown = `ct state established ${family} daddr @${ADDRESSES} ether saddr @${NODE_MACS}`
-  return [
-    [
-      `${ttl} ${ASK - 1} ${isKnown} tcp flags & (syn | fin | rst) == 0 ${ttl} set ${CONFIRM} jump to-sender`,
-      'another node searches this connection: confirm it',
-    ],
-    [
-      `${ttl} ${CONFIRM - 2} ${isKnown} ${ttl} set ${FORWARD}`,
-      'the confirmation has come back: enough hops to reach the pod',
-    ],
-  ]
+/** What the rules of one family depend on. */
+interface Search {
+  readonly words: Family
+  /** Addresses of the nodes to ask, in this order. */
+  readonly nodes: readonly string[]
+  readonly hasDeadline: boolean
+  readonly marks: Marks | undefined
 }
 
 /** Rule of the chain `unknown`, which goes on with the packets that the search leaves. */
-export const searchRule = ({ family }: Family): Chain['rules'][number] => [
-  `${family} daddr @${ADDRESSES} jump search`,
+export const searchRule = ({ family }: Family): Rules[number] => [
+  `${family} daddr @${SEARCH_ADDRESSES} jump search`,
   'a BGP address: any node may know the connection',
 ]
 
-/** Uses no other chain, set or counter of the table: after a rollback, a former release could not delete those. */
+/** Uses no chain of another part, and no set or counter of a former release: after a rollback, that could not delete those. */
 export function searchPart(words: Family, table: ForwardingTable, marks?: Marks): Required<Part> {
   const nodes = (table.searchNodes ?? []).filter(isOf(words))
+  const hasDeadline = table.hasDeadline === true
+  const limited: Rules = [
+    ...(hasDeadline
+      ? [[`${lacksDeadline(words)} accept`, 'could hang: kube-proxy decides'] as const]
+      : []),
+    ['drop', 'the client repeats it'],
+  ]
   return {
-    counters: ['search-questions', 'search-limited', 'search-forwarded'],
-    chains: [{ name: 'search', rules: searchRules(words, nodes, marks) }],
+    counters: ['search-questions', LIMITED, 'search-forwarded'],
+    chains: [
+      { name: 'over-limit', rules: limited },
+      { name: 'search', rules: searchRules({ words, nodes, hasDeadline, marks }) },
+    ],
     elements: searchElements(words, nodes, table, marks),
   }
 }
 
-function searchRules(words: Family, nodes: readonly string[], marks?: Marks): Chain['rules'] {
-  const { family, ttl } = words
+function searchRules(search: Search): Rules {
+  const { words, nodes, hasDeadline, marks } = search
+  const { ttl } = words
+  const isFromClient = `${ttl} > ${RETURN_TTL}`
   const [first] = nodes
-  if (first === undefined)
-    return [[`${ttl} > ${RETURN_TTL} accept`, 'no node to ask: kube-proxy decides']]
-  const key = `${family} saddr . tcp sport . ${family} daddr . tcp dport . meta priority`
-  const bySender = `meta priority set ether saddr map @${NUMBERS}`
-  const keepFor = (seconds: number) => `update @${FOUND} { ${key} timeout ${seconds}s }`
-  const end = (counter: string) => `counter name search-${counter} ${marks ? 'accept' : 'drop'}`
-  const sendTo = (node: string) =>
-    `meta priority set 0 ${marks ? markFor(node, marks) : `dup to ${node}`}`
-  const sendToNext = marks ? markBy(NEXT, 'ether saddr') : `dup to ether saddr map @${NEXT}`
-  const limit = (perS: number) =>
-    `limit rate over ${perS}/second burst ${perS * BURST_S} packets counter name search-limited drop`
-  const cameBack = `${ttl} ${ASK - 2}`
-  const isNotLast = `${bySender} meta priority != ${numberOf(nodes.at(-1) ?? first)} meta priority set 0`
+  if (first === undefined) {
+    return [
+      ...(hasDeadline ? [endDeadline(words, isFromClient)] : []),
+      [`${isFromClient} accept`, 'no node to ask: kube-proxy decides'],
+    ]
+  }
   return [
     [
-      `meta l4proto udp ${ttl} > ${RETURN_TTL} ${ttl} != { ${INITIAL_TTLS.join(', ')} } accept`,
+      `meta l4proto udp ${isFromClient} ${ttl} != { ${INITIAL_TTLS.join(', ')} } accept`,
       'a new flow through a router: no detour',
     ],
     ['meta l4proto udp return', 'from the segment: as in layer 2'],
-    [`${ttl} ${CONFIRM - 1} ${bySender} ${keepFor(LIFETIME_S)}`, 'the sender knows the connection'],
+    ...answerRules(search),
+    ...foundRules(search),
+    // A node of a former release would not confirm these questions.
+    ...(hasDeadline ? likelyRules(search) : []),
+    [limit(Math.floor(QUESTIONS_PER_S / nodes.length)), 'too many searches'],
+    [`${ttl} set ${ASK} ${sendTo(first, marks)} ${end('questions', marks)}`, 'to the first node'],
+  ]
+}
+
+/** Returns the rules for packets from other nodes. Of these, only the ones that a likely node has returned go on in the chain. */
+function answerRules({ words, nodes, hasDeadline, marks }: Search): Rules {
+  const { ttl } = words
+  const bySender = `meta priority set ether saddr map @${NUMBERS}`
+  const isConfirmation = `${ttl} ${CONFIRM - 1}`
+  const cameBack = `${ttl} ${ASK - 2}`
+  const isRefused = `${ttl} ${FORWARD - 2}`
+  const isNotLast = `${bySender} meta priority != ${numberOf(nodes.at(-1) ?? '')} meta priority set 0`
+  return [
     [
-      `${ttl} ${FORWARD - 2} ${bySender} ${key} @${FOUND} ${keepFor(DOUBT_S)} drop`,
+      `${isConfirmation} ${bySender} ${keepFound(words, LIFETIME_S)}`,
+      'the sender knows the connection',
+    ],
+    [`${isConfirmation} ${IS_CLOSING} ${bySender} ${keepFound(words, CLOSING_S)}`, 'but it ends'],
+    ...(hasDeadline ? [endDeadline(words, isRefused)] : []),
+    [
+      `${isRefused} ${bySender} ${isFound(words)} ${keepFound(words, DOUBT_S)} drop`,
       'its node has returned it: a later repetition starts a search',
     ],
     [`${cameBack} ${limit(2 * QUESTIONS_PER_S)}`, 'circles, since a node has the MAC of another'],
     [
-      `${cameBack} ${isNotLast} ${ttl} set ${ASK} ${sendToNext} ${end('questions')}`,
+      `${cameBack} ${isNotLast} ${ttl} set ${ASK} ${sendBy(NEXT, 'ether saddr', marks)}`,
       'came back: to the next node',
     ],
     [
@@ -116,65 +137,53 @@ function searchRules(words: Family, nodes: readonly string[], marks?: Marks): Ch
       'as after the last question: the owners of layer 2 were asked, too',
     ],
     [
-      `${ttl} <= ${RETURN_TTL} ${ttl} != ${ASK}-${FORMER_QUESTION} meta priority set 0 return`,
+      `${ttl} <= ${RETURN_TTL} ${ttl} != ${ASK}-${FORMER_QUESTION} ${ttl} != ${ASK_LIKELY - 2} meta priority set 0 return`,
       'another node asks, or no node knows it',
     ],
-    ...nodes.map(
-      (node) =>
-        [
-          `meta priority set ${numberOf(node)} ${key} @${FOUND} ${keepFor(LIFETIME_S)} ` +
-            `${ttl} set ${FORWARD} ${sendTo(node)} ${end('forwarded')}`,
-          'found on this node before',
-        ] as const,
-    ),
-    [limit(Math.floor(QUESTIONS_PER_S / nodes.length)), 'too many searches: the client repeats it'],
-    [`${ttl} set ${ASK} ${sendTo(first)} ${end('questions')}`, 'to the first node'],
   ]
 }
 
-function searchElements(
-  words: Family,
-  nodes: readonly string[],
-  table: ForwardingTable,
-  marks?: Marks,
-): Elements[] {
-  const { address } = words
-  const byMac = new Map(
-    table.nodes.flatMap(({ mac, addresses }) =>
-      nodes.flatMap((node) => (addresses.includes(node) ? [[mac, node] as const] : [])),
-    ),
-  )
-  const next = new Map(
-    [...byMac].flatMap(([mac, node]) => {
-      const following = nodes[nodes.indexOf(node) + 1]
-      return following === undefined ? [] : [[mac, following] as const]
-    }),
-  )
-  const map = (
-    name: string,
-    type: string,
-    pairs: ReadonlyMap<string, string>,
-    valueOf: (node: string) => string | number,
-  ): Elements => ({
-    kind: 'map',
-    name,
-    type: `type ether_addr : ${type};`,
-    values: [...pairs].map(([mac, node]) => `${mac} : ${valueOf(node)}`),
-  })
-  const ips = table.routes.flatMap(({ ip, isSearched }) => (isSearched ? ip : []))
-  const end = `${address} . inet_service`
+function foundRules({ words, nodes, marks }: Search): Rules {
+  const isOn = (node: string) => `meta priority set ${numberOf(node)} ${isFound(words)}`
+  return nodes.flatMap((node): Rules => [
+    [`${IS_CLOSING} ${isOn(node)} ${keepFound(words, CLOSING_S)}`, 'the connection ends'],
+    [
+      `${isOn(node)} ${words.ttl} set ${FORWARD} ${sendTo(node, marks)} ${end('forwarded', marks)}`,
+      'found on this node before',
+    ],
+  ])
+}
+
+/** A rule whose map has no element has no effect but the new TTL. So the search goes on with the whole list. */
+function likelyRules({ words: { family, ttl }, marks }: Search): Rules {
+  const cameBack = `${ttl} ${ASK_LIKELY - 2}`
+  const askBy = (map: string, key: string) =>
+    `${ttl} set ${ASK_LIKELY} meta priority set 0 ${sendBy(map, key, marks)}`
   return [
-    addressSet(words, ADDRESSES, ips),
-    addressSet(words, SEARCH_NODES, nodes),
-    map(NUMBERS, 'classid', byMac, numberOf),
-    map(NEXT, address, next, (node) => node),
-    ...(marks ? [map(`${NEXT}-marks`, 'mark', next, (node) => marks.of(node))] : []),
-    {
-      kind: 'set',
-      name: FOUND,
-      type: `type ${end} . ${end} . classid; flags dynamic,timeout; size ${MAX_FOUND};`,
-      values: [],
-      keepsOthers: true,
-    },
+    [`${cameBack} ${limit(2 * QUESTIONS_PER_S)}`, 'too many questions to likely nodes'],
+    [
+      `${cameBack} ${askBy(NEXT_LIKELY, `${family} daddr . ether saddr`)}`,
+      'came back: to the next likely node',
+    ],
+    [`${ttl} >= ${ASK} ${askBy(LIKELY, `${family} daddr`)}`, 'to the first likely node'],
   ]
 }
+
+/** These need the number of a node in the priority of the packet. */
+const foundKey = (words: Family): string => `${connectionKey(words)} . meta priority`
+const isFound = (words: Family): string => `${foundKey(words)} @${FOUND}`
+const keepFound = (words: Family, seconds: number): string =>
+  `update @${FOUND} { ${foundKey(words)} timeout ${seconds}s }`
+
+const limit = (perS: number): string =>
+  `limit rate over ${perS}/second burst ${perS * BURST_S} packets counter name ${LIMITED} goto over-limit`
+
+const end = (counter: 'questions' | 'forwarded', marks?: Marks): string =>
+  `counter name search-${counter} ${marks ? 'accept' : 'drop'}`
+
+const sendTo = (node: string, marks?: Marks): string =>
+  `meta priority set 0 ${marks ? markFor(node, marks) : `dup to ${node}`}`
+
+/** Returns statements that send a question to the node in a map. */
+const sendBy = (map: string, key: string, marks?: Marks): string =>
+  `${marks ? markBy(map, key) : `dup to ${key} map @${map}`} ${end('questions', marks)}`

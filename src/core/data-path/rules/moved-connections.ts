@@ -12,8 +12,15 @@ import {
   allNodesRules,
   bucketMaps,
 } from './all-nodes-rules.ts'
-import { confirmationRules, searchPart, searchRule } from './connection-search.ts'
+import {
+  UNDELIVERED,
+  confirmationChains,
+  confirmationElements,
+  confirmationRules,
+} from './confirmation.ts'
+import { searchPart, searchRule } from './connection-search.ts'
 import { copyChains } from './copies.ts'
+import { OVERDUE, deadlineElements } from './deadline.ts'
 import { FORWARDING_MAPS, UDP_SETS } from '../forwarding-table.ts'
 import type { ForwardingTable } from '../forwarding-table.ts'
 import { declareTests, testChains } from './network-test.ts'
@@ -58,22 +65,27 @@ export const deleteMovedConnections = (marks?: Marks): string =>
   FAMILIES.map((family) => deletePart(family, partOf(family, EMPTY, true, marks))).join('')
 
 const EMPTY: ForwardingTable = { interfaces: [], nodes: [], routes: [], allNodes: [] }
+/** The sets with the addresses of Services. */
+const ADDRESS_SETS = ['addresses', ...ALL_NODES_SETS]
 const NO_SEARCH = { counters: [], chains: [], elements: [] }
 
 /** `hasSearch`: false without BGP addresses, so that such a cluster pays nothing for them. */
 function partOf(family: Family, table: ForwardingTable, hasSearch: boolean, marks?: Marks): Part {
   const search = hasSearch ? searchPart(family, table, marks) : NO_SEARCH
   return {
-    counters: ['forwarded', 'passed', ...search.counters],
+    counters: ['forwarded', 'passed', OVERDUE, UNDELIVERED, ...search.counters],
     chains: [
       ...search.chains,
-      ...movedChains(family, hasSearch, marks),
-      ...copyChains(family, ['addresses', ...ALL_NODES_SETS]),
+      ...confirmationChains(family),
+      ...movedChains(family, { hasSearch, hasDeadline: table.hasDeadline === true }, marks),
+      ...copyChains(family, ADDRESS_SETS),
       ...testChains(family, marks),
       ...(marks ? [NOT_COPIED] : []),
     ],
     elements: [
       ...search.elements,
+      ...deadlineElements(family),
+      ...confirmationElements(family),
       ...movedElements(family, table, marks),
       ...allNodesElements(family, table.allNodes),
       ...bucketMaps(family, marks),
@@ -82,20 +94,24 @@ function partOf(family: Family, table: ForwardingTable, hasSearch: boolean, mark
   }
 }
 
-function movedChains(family: Family, hasSearch: boolean, marks?: Marks): Chain[] {
+function movedChains(
+  family: Family,
+  { hasSearch, hasDeadline }: Readonly<Record<'hasSearch' | 'hasDeadline', boolean>>,
+  marks?: Marks,
+): Chain[] {
   const search = hasSearch ? [searchRule(family)] : []
   const { icmpErrors } = family
   const toVip = `${family.family} daddr`
   return [
     toSenderChain(marks),
-    unknownChain('unknown', family, { prefix: '', key: toVip, search }, marks),
-    ...allNodesChains(family, marks),
+    unknownChain('unknown', family, { prefix: '', key: toVip, search, hasDeadline }, marks),
+    ...allNodesChains(family, hasDeadline, marks),
     {
       name: 'moved-connections',
       hook: `filter hook prerouting priority mangle${marks ? ' - 1' : ''}`,
       rules: [
         ...(marks ? [[`${IS_MARKED} accept`, 'has got its node already'] as const] : []),
-        ...(hasSearch ? confirmationRules(family) : []),
+        ...confirmationRules(family, ADDRESS_SETS),
         ['ct state { established, related, untracked } accept', 'this node knows the connection'],
         ['iifname != @interfaces accept', 'not from the network'],
         ...allNodesRules(family),

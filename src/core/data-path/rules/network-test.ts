@@ -13,11 +13,14 @@
  * network that drops packets.
  */
 import * as z from 'zod'
-import { RETURNED_SEGMENTS, oneSidedRules } from './one-sided-test.ts'
+import { OVERDUE_PORTS } from './deadline.ts'
+import { RETURNED_SEGMENTS, TO_ACK, oneSidedRules } from './one-sided-test.ts'
 import { FAMILIES, LIFETIME_S, TABLE, isOf, replaceElements } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
 import { markBy } from './tee-rules.ts'
 import type { Marks } from './tee-rules.ts'
+import { RETURNED_QUESTIONS, testQuestionElements, testQuestionRules } from './test-question.ts'
+import type { Destination } from './test-question.ts'
 import { NODES_MAP, NODE_MACS } from './unknown-chain.ts'
 
 /** Contents of the datagram. Former releases send only the first 8 bytes, and expect the packet back with its destination. */
@@ -53,6 +56,8 @@ export interface TestedNode {
   readonly from: string
   /** Address of the other node. */
   readonly to: string
+  /** That node gets a test question about it, too. */
+  readonly question?: Destination | undefined
 }
 
 export function testChains(words: Family, marks?: Marks): Chain[] {
@@ -72,6 +77,12 @@ export function testChains(words: Family, marks?: Marks): Chain[] {
     ports: CONTROL_PORTS,
     send: sendBy('tcp dport'),
   })
+  const question = testQuestionRules(words, {
+    source,
+    ports: CONTROL_PORTS,
+    toAck: TO_ACK,
+    send: sendBy('tcp sport'),
+  })
   return [
     {
       name: 'send-tests',
@@ -83,6 +94,7 @@ export function testChains(words: Family, marks?: Marks): Chain[] {
           'does the network carry packets of clients between nodes?',
         ],
         ...tcp.sending,
+        question.sending,
       ],
     },
     {
@@ -90,6 +102,7 @@ export function testChains(words: Family, marks?: Marks): Chain[] {
       hook: 'filter hook prerouting priority raw',
       rules: [
         [`meta l4proto != udp ${family} saddr != ${source} accept`, 'no test packet'],
+        question.returning,
         ...tcp.returning,
         [`${isTest} ${family} daddr ${back} ${record}`, 'the test packet has come back'],
         [`${isTest} ${family} daddr @test-addresses ${record}`, 'the same, from a former release'],
@@ -114,6 +127,9 @@ const listSet = (name: string) =>
 /** Commands whose output has the ports of the packets that have come back. */
 export const LIST_RETURNED = listSet('returned')
 export const LIST_RETURNED_SEGMENTS = listSet(RETURNED_SEGMENTS.name)
+export const LIST_RETURNED_QUESTIONS = listSet(RETURNED_QUESTIONS)
+/** Commands whose output has the destinations for test questions. */
+export const LIST_OVERDUE_PORTS = listSet(OVERDUE_PORTS)
 
 /** Returns a script. The number of a node is its place in the list, from 1. */
 export const replaceTestedNodes = (nodes: readonly TestedNode[], marks?: Marks): string =>
@@ -139,7 +155,11 @@ function testElements(words: Family, nodes: readonly TestedNode[], marks?: Marks
       isOwn(to) ? [i + 1, CONTROL_PORTS + i + 1].map((port) => `${port} : ${valueOf(to)}`) : [],
     ),
   })
+  const questions = nodes.flatMap(({ question }, i) =>
+    question ? [[CONTROL_PORTS + i + 1, question] as const] : [],
+  )
   return [
+    ...testQuestionElements(words, new Map(questions)),
     { kind: 'set', name: 'test-addresses', type: `type ${address};`, values: from },
     {
       kind: 'set',

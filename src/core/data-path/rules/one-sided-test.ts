@@ -42,6 +42,9 @@ const [SYN, ACK] = [0x02, 0x10]
 const setHeader = (sequence: number, flags: number): string =>
   `@th,104,8 set ${flags} tcp sequence set ${sequence} tcp ackseq set ${sequence - 1}`
 
+/** Statement that makes a SYN its ACK. */
+export const TO_ACK = setHeader(2, ACK)
+
 /** Rules for the chains of the network test. A former release could not remove its sets while a further chain uses them. */
 export function oneSidedRules(
   { family, ttl }: Family,
@@ -57,7 +60,7 @@ export function oneSidedRules(
   return {
     sending: [
       [`${isOwn} ${syn} ${setHeader(1, SYN)} ${leave}`, 'does it carry one side of a connection?'],
-      [`${isOwn} ${ack} ${setHeader(2, ACK)} ${leave}`, 'the ACK of that connection'],
+      [`${isOwn} ${ack} ${TO_ACK} ${leave}`, 'the ACK of that connection'],
     ],
     returning: [
       [

@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { BUCKETS_MAP, BUCKET_MAPS } from './all-nodes-rules.ts'
 import { parseBucket } from './bucket-key.ts'
 import { FORWARDING_MAPS } from '../forwarding-table.ts'
-import { FOUND, SEARCH_NODES } from './connection-search.ts'
+import { SEARCH_NODES } from './search-elements.ts'
 import { parseJson } from '../../parse-json.ts'
 import { FAMILIES, TABLE, deletePart, deleteTable } from './tables.ts'
 import type { Elements, Family } from './tables.ts'
@@ -11,6 +11,7 @@ import { NODES_MAP } from './unknown-chain.ts'
 
 /** Table of the releases up to 8fc99668, with the same maps. */
 const FORMER_TABLE = 'bellwether-moved'
+const FORMER_MAPS = ['from-clients', 'from-nodes']
 /** Maps of the releases whose keys had the number of the bucket. The kernel refuses another type under the same name. */
 const FORMER_BUCKETS_MAP = 'buckets'
 const FORMER_BUCKET_MAPS = FORWARDING_MAPS.map((name) => `bucket-${name}`)
@@ -36,9 +37,9 @@ function parseElements(text: string): readonly z.infer<typeof content>[] {
   return (parsed.data?.nftables ?? []).flatMap((it) => storedElements.safeParse(it).data ?? [])
 }
 
-/** Arguments of `nft` for `findListCommands`. These commands read no elements. */
-export const LIST_TABLES = FAMILIES.flatMap(({ family }) =>
-  [TABLE, FORMER_TABLE].map((table) => ['-j', '--terse', 'list', 'table', family, table]),
+/** Arguments of `nft` for `findListCommands`. These commands read no elements, whereas `--terse list table` only prints none. */
+export const LIST_DECLARATIONS = FAMILIES.flatMap(({ family }) =>
+  ['sets', 'maps'].map((kinds) => ['-j', '--terse', 'list', kinds, family]),
 )
 
 const declaration = z.object({ family: z.string(), table: z.string(), name: z.string() })
@@ -47,6 +48,7 @@ const declared = z.union([
   z.object({ set: declaration }).transform(({ set }) => ({ kind: 'set', ...set })),
 ])
 const READ_NAMES = new Set<string>([
+  ...FORMER_MAPS,
   ...FORWARDING_MAPS,
   ...BUCKET_MAPS,
   ...FORMER_BUCKET_MAPS,
@@ -57,15 +59,13 @@ const READ_NAMES = new Set<string>([
 ])
 
 /**
- * Takes the output for one of LIST_TABLES, and returns arguments of `nft` for `parseStoredRoutes`. They leave out the found
+ * Takes the output for one of LIST_DECLARATIONS, and returns arguments of `nft` for `parseStoredRoutes`. They leave out the sets of
  * connections, for which `nft` can need seconds and 200 MiB.
  */
 export function findListCommands(text: string): string[][] {
   const all = output.safeParse(parseJson(text)).data?.nftables.flatMap(parseWith(declared)) ?? []
-  if (!all.some(({ name }) => name === FOUND))
-    return all.slice(0, 1).map(({ family, table }) => ['-j', 'list', 'table', family, table])
   return all
-    .filter(({ name }) => READ_NAMES.has(name))
+    .filter(({ table, name }) => [TABLE, FORMER_TABLE].includes(table) && READ_NAMES.has(name))
     .map(({ kind, family, table, name }) => ['-j', 'list', kind, family, table, name])
 }
 
@@ -100,8 +100,6 @@ export const storedRoutes = z.strictObject({
   searchNodes: z.array(z.string()).readonly().optional(),
 })
 export type StoredRoutes = Readonly<z.infer<typeof storedRoutes>>
-
-const FORMER_MAPS = ['from-clients', 'from-nodes']
 
 /** `outputs`: of each command. */
 export function parseStoredRoutes(outputs: readonly string[]): StoredRoutes {
@@ -139,12 +137,18 @@ export function parseStoredRoutes(outputs: readonly string[]): StoredRoutes {
 export const parseStoredNumbers = (text: string): number[] =>
   parseElements(text).flatMap(({ elem }) => elem.flatMap(parseWith(key)).map(Number))
 
-const numberPair = z
-  .object({ elem: z.object({ val: z.object({ concat: z.tuple([z.number(), z.number()]) }) }) })
-  .transform(({ elem }) => elem.val.concat)
+const storedPair = <T>(first: z.ZodType<T>) =>
+  z
+    .object({ elem: z.object({ val: z.object({ concat: z.tuple([first, z.number()]) }) }) })
+    .transform(({ elem }) => elem.val.concat)
+const portPair = storedPair(z.number())
+const addressWithPort = storedPair(z.string())
 
 export const parseStoredPairs = (text: string): (readonly [number, number])[] =>
-  parseElements(text).flatMap(({ elem }) => elem.flatMap(parseWith(numberPair)))
+  parseElements(text).flatMap(({ elem }) => elem.flatMap(parseWith(portPair)))
+
+export const parseStoredPorts = (text: string): (readonly [ip: string, port: number])[] =>
+  parseElements(text).flatMap(({ elem }) => elem.flatMap(parseWith(addressWithPort)))
 
 /** Returns a function that parses an element; [] for another one. */
 const parseWith =

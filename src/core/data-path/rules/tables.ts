@@ -12,11 +12,13 @@
  *   prerouting   mangle + 1    tee-rules.ts           without `dup`: those that iptables should have copied
  *   prerouting   dstnat - 10   own-addresses.ts       pings to an address of this node
  *   prerouting   dstnat        (kube-proxy)           new connections to Services get an endpoint
+ *   input        filter + 50   confirmation.ts        forwarded ones that reach a pod with the host network, or IPVS
  *   output       dstnat - 10   own-addresses.ts       pings of the node itself
  *   output       around IPVS   copies.ts              copies for other nodes, which these parts have made
  *   forward      filter - 10   dead-endpoints.ts      new connections to an endpoint on a dead node
  *   forward      filter        (kube-proxy, CNI)      what they refuse
  *   forward      filter + 10   own-addresses.ts       what no Service has taken
+ *   postrouting  filter + 50   confirmation.ts        forwarded ones that leave for their pod
  *   postrouting  srcnat - 10   egress.ts              new connections from pods with the address of their Service
  *   postrouting  srcnat        (kube-proxy, CNI)      new connections that get the address of the node
  *
@@ -95,6 +97,30 @@ export const addressSet = (
 export function interfaceSet(name: string, interfaces: readonly string[]): Elements {
   return { kind: 'set', name, type: 'type ifname;', values: interfaces.map((it) => `"${it}"`) }
 }
+
+/** Returns the key of the TCP connection of a packet. */
+export const connectionKey = ({ family }: Family): string =>
+  `${family} saddr . tcp sport . ${family} daddr . tcp dport`
+
+/**
+ * Set of connections that the rules fill. `further`: types that follow in each key. The kernel limits it to 65,535 elements. With a
+ * `size`, it would reserve their memory at once.
+ */
+export const connectionSet = (
+  { address }: Family,
+  name: string,
+  further: readonly string[] = [],
+): Elements => ({
+  kind: 'set',
+  name,
+  type: `type ${[address, 'inet_service', address, 'inet_service', ...further].join(' . ')}; flags dynamic,timeout;`,
+  values: [],
+  keepsOthers: true,
+})
+
+/** Returns statements that end an element, if there is one. In kernels before 6.5, `delete` may never free its place in the set. */
+export const expireFrom = (set: string, key: string): string =>
+  `${key} @${set} update @${set} { ${key} timeout 10ms }`
 
 export interface Part {
   readonly chains: readonly Chain[]

@@ -2,7 +2,7 @@
  * Chain for packets of connections that this node does not know. It asks the nodes that had the address before, one after
  * another, the latest first. One that knows the connection keeps the packet, another one returns it. In the end, kube-proxy
  * on this node decides as if there were no forwarding. While a node is silent, a TCP packet is dropped instead: the client repeats it,
- * and the connection goes on if that node is back in time.
+ * and the connection goes on if that node is back in time. deadline.ts ends the wait of a connection whose packets get lost.
  *
  *   client ──▶ this node ──▶ B ──▶ this node ──▶ A ──▶ pod
  *
@@ -10,9 +10,11 @@
  * address, connection-search.ts chooses the nodes to ask.
  */
 import { FORWARDING_MAPS, UDP_SETS } from '../forwarding-table.ts'
+import { deadlineRules, endDeadline } from './deadline.ts'
 import type { Chain, Family } from './tables.ts'
 import { markBy } from './tee-rules.ts'
 import type { Marks } from './tee-rules.ts'
+import { FORMER_QUESTION, QUESTIONS, RETURN_TTL } from './ttls.ts'
 
 /** Address of each node by its MAC. */
 export const NODES_MAP = 'nodes'
@@ -22,18 +24,8 @@ export const NETWORKS_MAP = 'nodes-by-interface'
 export const NODE_MACS = 'node-macs'
 /** Has the element `tcp` while a node is silent. */
 export const DROP_SET = 'drop-unknown'
-/**
- * The TTL says how far a packet has come: the nodes are asked with these values. Each copy has one less, so the asked node gets
- * the value - 1, and what it returns arrives with the value - 2. The last ones suffice for a pod on a third node.
- */
-export const QUESTIONS = [14, 11, 8, 5] as const
+
 const [FIRST] = QUESTIONS
-/**
- * Releases up to 8fc99668 ask with this value. They expect that the other node returns UDP, with RETURN_TTL, and asks the next one
- * about TCP.
- */
-export const FORMER_QUESTION = 16
-export const RETURN_TTL = 32
 
 /** How rules find the next node of a packet. */
 export interface Lookup {
@@ -42,6 +34,8 @@ export interface Lookup {
   readonly key: string
   /** Rules for the addresses that have no list of owners. */
   readonly search?: Chain['rules']
+  /** As in the ForwardingTable. */
+  readonly hasDeadline?: boolean | undefined
 }
 
 /** Returns a statement that sends the packet to its node, and ends its way here. Without an element, it has no effect. */
@@ -66,10 +60,11 @@ export const toSenderChain = (marks?: Marks): Chain => ({
 
 export function unknownChain(
   name: string,
-  { ttl }: Family,
-  { prefix, key, search = [] }: Lookup,
+  words: Family,
+  { prefix, key, search = [], hasDeadline }: Lookup,
   marks?: Marks,
 ): Chain {
+  const { ttl } = words
   const isFromNode = `ether saddr @${NODE_MACS}`
   const toSender = 'jump to-sender'
   const isNewFlow = (i: number) => `meta l4proto udp ${key} != @${prefix}${UDP_SETS[i]}`
@@ -85,6 +80,7 @@ export function unknownChain(
         `ether saddr != @${NODE_MACS} ${ttl} <= ${RETURN_TTL} return`,
         'a router may have sent it back: kube-proxy decides',
       ],
+      ...(hasDeadline ? deadlineRules(words) : []),
       ...search,
       [
         `${isFromNode} ${ttl} { ${QUESTIONS.map((it) => it - 1).join(', ')} } ${toSender}`,
@@ -111,6 +107,7 @@ export function unknownChain(
       }),
       [`${ttl} >= ${FIRST} ${ask(0)}`, 'to the previous node'],
       [`meta l4proto @${DROP_SET} drop`, 'a silent node may know it: the client repeats it'],
+      ...(hasDeadline ? [endDeadline(words, '')] : []),
       [`${ttl} < ${FIRST} ${ttl} set ${RETURN_TTL}`, 'no node knows it: kube-proxy decides'],
     ],
   }

@@ -1,0 +1,56 @@
+/** Asks the kernel about objects of nftables, without starting a program. Each function throws if the kernel refuses the socket. */
+import { close, sendto } from '../adapters/sockets/libc.ts'
+import {
+  NETLINK_NETFILTER,
+  netlinkAddress,
+  openNetlink,
+  receiveNetlink,
+} from '../adapters/sockets/netlink-socket.ts'
+import type { ForwardingCounters } from '../core/data-path/forwarding-state.ts'
+import { UNDELIVERED } from '../core/data-path/rules/confirmation.ts'
+import { LIMITED } from '../core/data-path/rules/connection-search.ts'
+import { OVERDUE } from '../core/data-path/rules/deadline.ts'
+import { FAMILIES, TABLE } from '../core/data-path/rules/tables.ts'
+import {
+  decodeCounter,
+  decodeTableHandle,
+  encodeCounterRequest,
+  encodeFlowtablesRequest,
+  encodeTableRequest,
+  isFlowtable,
+} from '../core/wire/nftables.ts'
+
+/** The kernel cuts a longer reply off. */
+const reply = new Uint8Array(1024)
+let shared: number | undefined
+
+/** Returns the first reply, which is valid until the next call. */
+function ask(request: Uint8Array, fd = (shared ??= openNetlink(0, NETLINK_NETFILTER))): Uint8Array {
+  // The kernel replies before this call returns.
+  sendto(fd, request, netlinkAddress(0))
+  return reply.subarray(0, Math.max(0, receiveNetlink(fd, reply)))
+}
+
+/** Returns the handles of all our tables, as one text. A table that is created again has another one. */
+export const readTableHandles = (): string =>
+  FAMILIES.map(({ family }) => decodeTableHandle(ask(encodeTableRequest(family, TABLE)))).join()
+
+/** Returns the sums of both families. A counter that does not exist is 0. */
+export function readCounters(): ForwardingCounters {
+  const read = (name: string) =>
+    FAMILIES.map(
+      ({ family }) => decodeCounter(ask(encodeCounterRequest(family, TABLE, name))) ?? 0,
+    ).reduce((sum, packets) => sum + packets)
+  return { limited: read(LIMITED), overdue: read(OVERDUE), undelivered: read(UNDELIVERED) }
+}
+
+/** Returns true if any program has a flowtable. The packets of its connections can bypass all our rules. */
+export function hasFlowtable(): boolean {
+  // A list has further replies, which end with the socket.
+  const fd = openNetlink(0, NETLINK_NETFILTER)
+  try {
+    return isFlowtable(ask(encodeFlowtablesRequest(), fd))
+  } finally {
+    close(fd)
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * Deadline for each TCP connection whose packets this node passes to other nodes. A packet can be lost on its way for many reasons,
+ * and its client would repeat it for minutes. After the deadline, kube-proxy on this node gets the packet instead, so the client gets
+ * a reset, as without forwarding. The kernel keeps the states in two sets, and needs no speaker for them.
+ *
+ *   state      | in `awaited` | in `in-time` | a packet of the client       | ends
+ *   -----------|--------------|--------------|------------------------------|------------------------------------------------------
+ *   unknown    | no           | no           | is passed on; next: awaited  |
+ *   awaited    | yes          | yes          | is passed on                 | by a confirmation; when no node knows it; DEADLINE_S
+ *   confirmed  | no           | yes          | is passed on                 | after CONFIRMED_S; next: unknown
+ *   overdue    | yes          | no           | goes to kube-proxy           | soon after that packet
+ *
+ * confirmation.ts has the rules of the other side. Each set holds 65,535 connections, and a further one gets no deadline.
+ */
+import { FAMILIES, TABLE, connectionKey, connectionSet, expireFrom } from './tables.ts'
+import type { Chain, Elements, Family } from './tables.ts'
+import { CONFIRM, RETURN_TTL } from './ttls.ts'
+
+/** After a confirmation, the packets of this time need none. */
+export const CONFIRMED_S = 1
+/** After a stall of 4 s, TCP may repeat a packet as late as 8 s. With CONFIRMED_S, a connection hangs for at most 10 s. */
+export const DEADLINE_S = 10 - CONFIRMED_S
+/** TCP repeats a packet after at most 120 s. */
+const AWAITED_S = 130
+/** The packets that a client has sent together go to kube-proxy together. */
+const OVERDUE_S = 1
+
+const AWAITED = 'awaited'
+const IN_TIME = 'in-time'
+/** Counter of the packets that came after their deadline. */
+export const OVERDUE = 'overdue'
+/** Addresses and ports of some connections that were overdue in the last minute. The network test asks about one of them. */
+export const OVERDUE_PORTS = 'overdue-ports'
+
+type Rules = Chain['rules']
+
+/** A reset needs no answer, and a SYN-ACK has the timeout of the handshake. */
+const NEEDS_DEADLINE = 'tcp flags & (syn | rst) == 0'
+
+/** Returns the rules that come before any question. */
+export function deadlineRules(words: Family): Rules {
+  const { family, ttl } = words
+  const key = connectionKey(words)
+  const isConfirmation = `${ttl} ${CONFIRM - 1}`
+  const isLate = `${ttl} > ${RETURN_TTL} ${NEEDS_DEADLINE} ${key} != @${IN_TIME}`
+  const isOverdue = `${isLate} ${key} @${AWAITED}`
+  const store = (set: string, seconds: number) => `update @${set} { ${key} timeout ${seconds}s }`
+  return [
+    [`${isConfirmation} ${expireFrom(AWAITED, key)}`, 'a confirmation ends the deadline'],
+    [`${isConfirmation} ${store(IN_TIME, CONFIRMED_S)}`, 'the next packets get none'],
+    [
+      `${isOverdue} update @${OVERDUE_PORTS} { ${family} daddr . tcp dport timeout 60s }`,
+      'for the network test',
+    ],
+    [
+      `${isOverdue} ${store(AWAITED, OVERDUE_S)} counter name ${OVERDUE} accept`,
+      'no confirmation in time: kube-proxy decides',
+    ],
+    [`${isLate} ${store(IN_TIME, DEADLINE_S)} ${store(AWAITED, AWAITED_S)}`, 'the deadline begins'],
+  ]
+}
+
+/** Returns the rule for a packet that needs no confirmation any more. `condition`: which packets these are. */
+export function endDeadline(words: Family, condition: string): Rules[number] {
+  const key = connectionKey(words)
+  const rule = `${condition} ${expireFrom(AWAITED, key)} ${expireFrom(IN_TIME, key)}`
+  return [rule.trim(), 'all questions are answered: the deadline ends']
+}
+
+/** Returns a condition for packets that must not be dropped, since nothing would end the wait of their clients. */
+export const lacksDeadline = (words: Family): string =>
+  `${NEEDS_DEADLINE} ${connectionKey(words)} != @${AWAITED}`
+
+export const deadlineElements = (words: Family): Elements[] => [
+  connectionSet(words, AWAITED),
+  connectionSet(words, IN_TIME),
+  {
+    kind: 'set',
+    name: OVERDUE_PORTS,
+    type: `type ${words.address} . inet_service; flags dynamic,timeout; size 16;`,
+    values: [],
+    keepsOthers: true,
+  },
+]
+
+/**
+ * Commands that forget all deadlines. They must follow a stall: a client may not repeat the packet that was lost in it, or
+ * repeat it to another node. Its next packet through this node would then be overdue.
+ */
+export const RESTART_DEADLINES = FAMILIES.flatMap(({ family }) =>
+  // In this order, a deadline that begins between the two commands is not overdue at once.
+  [IN_TIME, AWAITED].map((name) => `flush set ${family} ${TABLE} ${name}\n`),
+).join('')

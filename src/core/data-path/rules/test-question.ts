@@ -1,0 +1,80 @@
+/**
+ * Part of the network test (network-test.ts) after a connection has missed its deadline: a real question about a connection that does
+ * not exist, with the address and port of the one that was overdue. The test packet has the address of a node, and is returned before
+ * conntrack. So it passes a firewall for the addresses of Services, and a full conntrack table, which both swallow questions.
+ *
+ * As in one-sided-test.ts, the container sends a SYN to this node, and a rule changes it.
+ */
+import { LIFETIME_S, isOf } from './tables.ts'
+import type { Chain, Elements, Family } from './tables.ts'
+import { QUESTIONS } from './ttls.ts'
+import { NODE_MACS } from './unknown-chain.ts'
+
+/** The rule recognizes the SYN by this TTL. */
+export const TEST_QUESTION_TTL = 203
+/** Source ports of the questions that have come back. */
+export const RETURNED_QUESTIONS = 'returned-questions'
+const ADDRESS_MAP = 'question-address'
+const PORT_MAP = 'question-port'
+
+/** What the question is about. */
+export interface Destination {
+  readonly ip: string
+  readonly port: number
+}
+
+interface QuestionWay {
+  readonly source: string
+  /** The port of each node is higher. It is the destination port of the SYN, and the source port of the question. */
+  readonly ports: number
+  /** Statement that makes the SYN an ACK. */
+  readonly toAck: string
+  /** Statement that sends a packet to the node of its source port. */
+  readonly send: string
+}
+
+/** Rules for the chains of the network test. */
+export function testQuestionRules(
+  { family, ttl }: Family,
+  { source, ports, toAck, send }: QuestionWay,
+): Readonly<Record<'sending' | 'returning', Chain['rules'][number]>> {
+  const [first] = QUESTIONS
+  const setEnds =
+    `tcp sport set tcp dport tcp dport set tcp sport map @${PORT_MAP} ` +
+    `${family} saddr set ${source} ${family} daddr set tcp sport map @${ADDRESS_MAP}`
+  const cameBack = `${family} saddr ${source} ${ttl} ${first - 2} tcp sport > ${ports} ether saddr @${NODE_MACS}`
+  return {
+    sending: [
+      `tcp dport > ${ports} ${ttl} ${TEST_QUESTION_TTL} ${toAck} ${setEnds} ${ttl} set ${first} ${send}`,
+      'does the node answer questions?',
+    ],
+    returning: [
+      `${cameBack} update @${RETURNED_QUESTIONS} { tcp sport timeout ${LIFETIME_S}s } drop`,
+      'the question has come back',
+    ],
+  }
+}
+
+/** `questions`: by the port of each node that gets one. */
+export function testQuestionElements(
+  words: Family,
+  questions: ReadonlyMap<number, Destination>,
+): Elements[] {
+  const own = [...questions].filter(([, { ip }]) => isOf(words)(ip))
+  const map = (name: string, type: string, field: keyof Destination): Elements => ({
+    kind: 'map',
+    name,
+    type: `type inet_service : ${type};`,
+    values: own.map(([port, destination]) => `${port} : ${destination[field]}`),
+  })
+  return [
+    map(ADDRESS_MAP, words.address, 'ip'),
+    map(PORT_MAP, 'inet_service', 'port'),
+    {
+      kind: 'set',
+      name: RETURNED_QUESTIONS,
+      type: 'type inet_service; flags dynamic,timeout;',
+      values: [],
+    },
+  ]
+}

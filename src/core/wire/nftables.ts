@@ -1,0 +1,99 @@
+/** Asks nfnetlink for objects of nftables. Headers are in host byte order, which is little-endian, and values in network byte order. */
+import { toDataView } from './ethernet.ts'
+import { encodeUtf8 } from './utf8.ts'
+
+/** `struct nlmsghdr` and `struct nfgenmsg`. */
+const HEADER_LENGTH = 20
+const FAMILY_AT = 16
+const ATTRIBUTE_HEADER_LENGTH = 4
+/** The higher bits of the type of an attribute are flags. */
+const ATTRIBUTE_TYPE_MASK = 0x3fff
+/** linux/netfilter/nf_tables.h, in the subsystem 10. */
+const TYPE = {
+  newTable: 0x0a00,
+  getTable: 0x0a01,
+  newObject: 0x0a12,
+  getObject: 0x0a13,
+  newFlowtable: 0x0a16,
+  getFlowtable: 0x0a17,
+} as const
+const ATTRIBUTE = { tableHandle: 4, objectData: 4, counterPackets: 2 } as const
+const OBJECT_COUNTER = Uint8Array.of(0, 0, 0, 1)
+const NLM_F_REQUEST = 1
+const NLM_F_DUMP = 0x300
+const NFPROTO = { any: 0, ip: 2, ip6: 10 } as const
+
+type Family = keyof typeof NFPROTO
+
+const align = (length: number): number => (length + 3) & ~3
+const encodeName = (name: string): Uint8Array => encodeUtf8(`${name}\0`)
+
+/** `values`: those of the attributes 1, 2 and so on. */
+function encodeRequest(
+  type: number,
+  flags: number,
+  family: Family,
+  values: readonly Uint8Array[],
+): Uint8Array {
+  const sizeOf = ({ length }: Uint8Array) => align(ATTRIBUTE_HEADER_LENGTH + length)
+  const bytes = new Uint8Array(values.reduce((sum, it) => sum + sizeOf(it), HEADER_LENGTH))
+  const view = toDataView(bytes)
+  view.setUint32(0, bytes.length, true)
+  view.setUint16(4, type, true)
+  view.setUint16(6, NLM_F_REQUEST | flags, true)
+  view.setUint8(FAMILY_AT, NFPROTO[family])
+  let at = HEADER_LENGTH
+  for (const [i, value] of values.entries()) {
+    view.setUint16(at, ATTRIBUTE_HEADER_LENGTH + value.length, true)
+    view.setUint16(at + 2, i + 1, true)
+    bytes.set(value, at + ATTRIBUTE_HEADER_LENGTH)
+    at += sizeOf(value)
+  }
+  return bytes
+}
+
+export const encodeTableRequest = (family: Family, table: string): Uint8Array =>
+  encodeRequest(TYPE.getTable, 0, family, [encodeName(table)])
+
+export const encodeCounterRequest = (family: Family, table: string, name: string): Uint8Array =>
+  encodeRequest(TYPE.getObject, 0, family, [encodeName(table), encodeName(name), OBJECT_COUNTER])
+
+export const encodeFlowtablesRequest = (): Uint8Array =>
+  encodeRequest(TYPE.getFlowtable, NLM_F_DUMP, 'any', [])
+
+/** Returns the attributes of a reply; undefined for one of another type, such as an error. */
+const attributesOf = (reply: Uint8Array, type: number): Uint8Array | undefined =>
+  reply.length >= HEADER_LENGTH && toDataView(reply).getUint16(4, true) === type
+    ? reply.subarray(HEADER_LENGTH)
+    : undefined
+
+/** Returns the value of the first attribute of this type. */
+function findValue(attributes: Uint8Array | undefined, type: number): Uint8Array | undefined {
+  if (!attributes) return undefined
+  const view = toDataView(attributes)
+  let at = 0
+  while (at + ATTRIBUTE_HEADER_LENGTH <= attributes.length) {
+    const length = Math.max(view.getUint16(at, true), ATTRIBUTE_HEADER_LENGTH)
+    if ((view.getUint16(at + 2, true) & ATTRIBUTE_TYPE_MASK) === type)
+      return attributes.subarray(at + ATTRIBUTE_HEADER_LENGTH, at + length)
+    at += align(length)
+  }
+  return undefined
+}
+
+const toUint64 = (value: Uint8Array | undefined): bigint | undefined =>
+  value?.length === 8 ? toDataView(value).getBigUint64(0) : undefined
+
+/** Returns the number that the kernel gave the table at its creation; undefined for all other bytes, such as an error. */
+export const decodeTableHandle = (reply: Uint8Array): bigint | undefined =>
+  toUint64(findValue(attributesOf(reply, TYPE.newTable), ATTRIBUTE.tableHandle))
+
+/** Returns the packets of a counter; undefined for all other bytes. */
+export function decodeCounter(reply: Uint8Array): number | undefined {
+  const data = findValue(attributesOf(reply, TYPE.newObject), ATTRIBUTE.objectData)
+  const packets = toUint64(findValue(data, ATTRIBUTE.counterPackets))
+  return packets === undefined ? undefined : Number(packets)
+}
+
+export const isFlowtable = (reply: Uint8Array): boolean =>
+  attributesOf(reply, TYPE.newFlowtable) !== undefined
