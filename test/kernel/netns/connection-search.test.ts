@@ -18,6 +18,7 @@ import {
   sendStrayPackets,
   setTable,
   tableOf,
+  tableWithLikely,
   takeCounters,
 } from './ecmp-network.ts'
 import { VIPS, exec, ip } from './forwarding-network.ts'
@@ -77,6 +78,31 @@ test('netns/connection-search: no connection breaks when nodes leave and join, a
   assert.deepEqual(Object.keys(others), ['search-forwarded'])
 })
 
+test('netns/connection-search: the likely nodes are asked first, and then all others', async () => {
+  const [likely, unlikely] = [await open([32], 1), await open([30], 1)]
+  await setTable(1, tableWithLikely(1, [31, 32]))
+  // The whole list begins with this node.
+  await ip('router', 'link set n2 nomaster')
+  await routeTo([1])
+  await expectAll(likely)
+  await ip('router', 'link set n2 master br0')
+  await expectAll(unlikely)
+})
+
+test('netns/connection-search: a node forgets a found connection soon after its end', async () => {
+  await setTable(3)
+  await nft(3, 'flush set ip bellwether found\nflush set ip6 bellwether found')
+  const clients = new Clients('client', TIMEOUT_MS)
+  await routeTo([4])
+  const ask = clients.open(Object.values(VIPS).map((host) => ({ host, protocol: 'tcp' })))
+  await expectAll(ask)
+  await routeTo([3])
+  await expectAll(ask)
+  assert.equal(await countFound(3), 2)
+  clients.stop()
+  await until('the end of the elements', async () => (await countFound(3)) === 0)
+})
+
 test('netns/connection-search: without nodes to ask, connections are reset as without the rules', async () => {
   const ask = await open([2])
   await setTable(1, { ...tableOf(1, []), dropsUnknown: true })
@@ -117,23 +143,25 @@ test('netns/connection-search: with both kinds of advertisement, only UDP from t
   assert.deepEqual(await neighbor(), paths)
 })
 
-test('netns/connection-search: a node goes back to 9ea93f8, answers and asks there, and comes up again', async () => {
-  const file = new URL('src/core/data-path/moved-connections.ts', treeOf('9ea93f8'))
-  const former = (await import(file.href)) as typeof Rules
-  await setTable(1)
-  const all = [await open([2]), await open([3])]
-  await nft(2, former.buildMovedConnections(tableOf(2, [], [3])))
-  for (const node of [1, 2]) {
-    await routeTo([node])
+for (const release of ['9ea93f8', 'e3afb1a'] as const) {
+  test(`netns/connection-search: a node goes back to ${release}, answers and asks there, and comes up again`, async () => {
+    const file = new URL('src/core/data-path/moved-connections.ts', treeOf(release))
+    const former = (await import(file.href)) as typeof Rules
+    await setTable(1, { ...tableOf(1), hasDeadline: false })
+    const all = [await open([2]), await open([3])]
+    await nft(2, former.buildMovedConnections(tableOf(2, [3], [3])))
+    for (const node of [1, 2]) {
+      await routeTo([node])
+      for (const ask of all) await expectAll(ask)
+    }
+    await routeTo([3])
+    await nft(2, former.deleteMovedConnections())
+    await setTable(2)
     for (const ask of all) await expectAll(ask)
-  }
-  await routeTo([3])
-  await nft(2, former.deleteMovedConnections())
-  await setTable(2)
-  for (const ask of all) await expectAll(ask)
-})
+  })
+}
 
-test('netns/connection-search: stray packets take no memory and few copies, and break no found connection', async (t) => {
+test('netns/connection-search: stray packets take few copies, and break no found connection', async (t) => {
   const count = process.env['BELLWETHER_SOAK'] === '1' ? 500_000 : 5000
   await setTable(1)
   const ask = await open([32], 50)

@@ -112,6 +112,17 @@ export const tableOf = (
   searchNodes: asked.filter((it) => it !== node).flatMap(addressesOf),
 })
 
+/** Returns the table of a node that first asks these likely nodes. */
+export function tableWithLikely(node: number, likely: readonly number[]): ForwardingTable {
+  const table = tableOf(node)
+  const others = likely.filter((it) => it !== node)
+  const routes = table.routes.map((route, i) => ({
+    ...route,
+    likelyNodes: others.flatMap((it) => addressesOf(it)[i] ?? []),
+  }))
+  return { ...table, routes }
+}
+
 export const setTable = (node: number, table = tableOf(node)): Promise<string> =>
   nft(node, buildMovedConnections(table))
 

@@ -149,6 +149,7 @@ export const hops = new NextHops(neighborhood)
 export const SEGMENT = {
   interfaces: ['eth0'],
   nodes: NODES.map((node) => ({ mac: macOf(node), addresses: addressesOf(node) })),
+  hasDeadline: true,
 }
 
 export const sendTable = (node: Node, history: TestRecords): Promise<string> =>

@@ -83,8 +83,23 @@ const DEAD_ENDPOINT = '10.244.1.2'
 async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks): Promise<void> {
   const interfaces = ['lo']
   const nodes = [{ mac: '02:00:00:00:00:11', addresses: ['192.0.2.11', 'fd00::11'] }]
-  const routes = [{ ip: '192.0.2.1', nodes: ['192.0.2.11'], udp: 1, isSearched: true }]
-  const table = { interfaces, nodes, routes, allNodes, searchNodes: ['192.0.2.11', '192.0.2.12'] }
+  const routes = [
+    {
+      ip: '192.0.2.1',
+      nodes: ['192.0.2.11'],
+      udp: 1,
+      isSearched: true,
+      likelyNodes: ['192.0.2.11', '192.0.2.12'],
+    },
+  ]
+  const table = {
+    interfaces,
+    nodes,
+    routes,
+    allNodes,
+    searchNodes: ['192.0.2.11', '192.0.2.12'],
+    hasDeadline: true,
+  }
   const scripts = [
     buildMovedConnections(table, marks) + DELETE_FORMER_TABLES,
     new BucketElements((it) => bucketContents(it, marks)).buildCommands(allNodes),
@@ -105,6 +120,10 @@ async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks)
   await load(IMAGE, `add element ip ${TABLE} returned-segments { ${segments} }`)
   const found = [1, 2].map((port) => `203.0.113.1 . ${port} . 192.0.2.1 . 80 . 7 timeout 600s`)
   await load(IMAGE, `add element ip ${TABLE} found { ${found.join(', ')} }`)
+  for (const [set, end] of Object.entries({ awaited: '', confirmed: ' . 02:00:00:00:00:11' })) {
+    const keys = [1, 2].map((port) => `203.0.113.1 . ${port} . 192.0.2.1 . 80${end} timeout 600s`)
+    await load(IMAGE, `add element ip ${TABLE} ${set} { ${keys.join(', ')} }`)
+  }
 }
 
 async function expectStoredRoutes(): Promise<void> {

@@ -6,8 +6,10 @@ import {
   VIPS,
   addressesOf,
   exec,
+  hostName,
   inHost,
   ip,
+  macOf,
   podOf,
 } from '../netns/forwarding-network.ts'
 import type { Node } from '../netns/forwarding-network.ts'
@@ -44,17 +46,26 @@ export const VLAN: Network = {
   clientHost: 'router',
 }
 
-export async function addVlan(): Promise<void> {
-  const add = (host: string, parent: string, [ipv4, ipv6]: readonly string[]) =>
+/** `cables`: for a kernel without VLANs, a second bridge takes its place. */
+export async function addVlan(kind: 'tags' | 'cables' = 'tags'): Promise<void> {
+  const hasTags = kind === 'tags'
+  const addAddresses = (host: string, name: string, [ipv4, ipv6]: readonly string[]) =>
     ip(
       host,
-      `link add link ${parent} name ${parent}.5 up type vlan id 5`,
-      `addr add ${ipv4}/24 dev ${parent}.5`,
-      `addr add ${ipv6}/64 dev ${parent}.5 nodad`,
+      `link set ${name} up`,
+      `addr add ${ipv4}/24 dev ${name}`,
+      `addr add ${ipv6}/64 dev ${name} nodad`,
     )
-  await add('router', 'br0', ['10.95.0.254', 'fd95::254'])
+  await ip(
+    'router',
+    hasTags ? 'link add link br0 name br0.5 type vlan id 5' : 'link add br0.5 type bridge',
+  )
+  await addAddresses('router', 'br0.5', ['10.95.0.254', 'fd95::254'])
   for (const node of NODES) {
-    await add(node, 'eth0', VLAN.addressesOf(node))
+    const peer = `name eth0.5 address ${macOf(node)} netns ${hostName(node)}`
+    if (hasTags) await ip(node, 'link add link eth0 name eth0.5 type vlan id 5')
+    else await ip('router', `link add vlan-${node} up master br0.5 type veth peer ${peer}`)
+    await addAddresses(node, 'eth0.5', VLAN.addressesOf(node))
     // As in RHEL: a packet of a client that arrives through the other network is dropped.
     await exec(node, 'sysctl', '-qw', 'net.ipv4.conf.all.rp_filter=1')
   }

@@ -59,21 +59,27 @@ export class Speakers {
         interfaces: NETWORKS.map((it) => it.interface),
         nodes: neighbors.findSenders(SUBNETS),
         ...records.plan(this.#now + STEP_MS, hops),
+        hasDeadline: true,
       })
     }
     this.#now += STEP_MS
   }
 
-  /** BGP announces the addresses: each node searches all others. */
-  async startSearch(): Promise<void> {
-    const { vips, addressesOf } = this.#network
+  /** BGP announces the addresses: each node searches all others, in the network `between`. `hasLikely`: it first asks them in reverse. */
+  async startSearch(between = this.#network, hasLikely = false): Promise<void> {
     for (const node of NODES) {
+      const others = NODES.filter((it) => it !== node).map(between.addressesOf)
+      const routes = this.#network.vips.map((vip) => {
+        const likelyNodes = others.flatMap((it) => it[vip.includes(':') ? 1 : 0] ?? []).reverse()
+        return { ip: vip, nodes: [], udp: 0, isSearched: true, ...(hasLikely && { likelyNodes }) }
+      })
       await request(node, 'PUT', {
         interfaces: NETWORKS.map((it) => it.interface),
         nodes: neighbors.findSenders(SUBNETS),
-        routes: vips.map((vip) => ({ ip: vip, nodes: [], udp: 0, isSearched: true })),
+        routes,
         allNodes: [],
-        searchNodes: NODES.filter((it) => it !== node).flatMap(addressesOf),
+        searchNodes: others.flat(),
+        hasDeadline: true,
       })
     }
   }

@@ -3,7 +3,14 @@ import * as resources from '../../../src/ports/resources.ts'
 import { FakeController } from '../../fakes/controller.ts'
 import { treeOf } from '../../simulation/gossip/releases/released-code.ts'
 
-export const FORMER_RELEASES = ['8fc9966', 'a89731b', '2e7463e', '94fffab', '9ea93f8'] as const
+export const FORMER_RELEASES = [
+  '8fc9966',
+  'a89731b',
+  '2e7463e',
+  '94fffab',
+  '9ea93f8',
+  'e3afb1a',
+] as const
 export type FormerRelease = (typeof FORMER_RELEASES)[number]
 
 const KINDS = [

@@ -40,6 +40,7 @@ export const RELEASES: readonly Release[] = [
   { ...FULL, commit: '2e7463e0' },
   { ...FULL, commit: '94fffaba' },
   { ...FULL, commit: '9ea93f80' },
+  { ...FULL, commit: 'e3afb1a5' },
 ]
 
 /** Returns false in a shallow clone, and in sources without a git history. */

@@ -110,5 +110,6 @@ export const NAMES: Readonly<Record<Release, Names>> = {
   '2e7463e': THIRD_RELEASE,
   '94fffab': THIRD_RELEASE,
   '9ea93f8': THIRD_RELEASE,
+  e3afb1a: THIRD_RELEASE,
   present: THIRD_RELEASE,
 }

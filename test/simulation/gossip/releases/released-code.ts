@@ -13,6 +13,7 @@ export const RELEASES = [
   '2e7463e',
   '94fffab',
   '9ea93f8',
+  'e3afb1a',
 ] as const
 export type Release = (typeof RELEASES)[number] | 'present'
 

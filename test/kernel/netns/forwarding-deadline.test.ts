@@ -1,0 +1,120 @@
+/** A moved connection survives or ends, in both modes (core/data-path/rules/deadline.ts). */
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { timeLimit } from '../../support/lab/time-limit.ts'
+import { until } from '../../support/lab/until.ts'
+import { Clients } from '../versions/clients.ts'
+import {
+  checkDeadline,
+  countElements,
+  expectAll,
+  expectResets,
+  openAndMove,
+  passDeadlines,
+  readCounters,
+  withFirewall,
+} from '../versions/deadlines.ts'
+import type { Mode, Scene } from '../versions/deadlines.ts'
+import { FIRST_NETWORK, VLAN, addVlan, startProxy } from '../versions/networks.ts'
+import { Speakers } from '../versions/speakers.ts'
+import { NODES, VIPS, exec } from './forwarding-network.ts'
+import {
+  SEGMENT,
+  filters,
+  removeNodes,
+  request,
+  restartFilters,
+  startFilter,
+  startNodes,
+} from './forwarding-nodes.ts'
+
+let clients: Clients
+
+before(async () => {
+  await startNodes()
+  await addVlan('cables')
+  clients = new Clients('client', 120_000)
+})
+after(async () => {
+  clients.stop()
+  await removeNodes()
+})
+
+async function setUp(mode: Mode): Promise<Scene> {
+  for (const node of NODES) {
+    await request(node, 'PUT', null)
+    await startProxy(node, 'nftables', 'Local', FIRST_NETWORK)
+  }
+  return { mode, network: FIRST_NETWORK, speakers: new Speakers(FIRST_NETWORK), clients }
+}
+
+for (const mode of ['layer 2', 'search'] as const) {
+  for (const place of ['before our rules', 'after our rules'] as const) {
+    test(`netns/forwarding-deadline: ${mode}: a firewall ${place} makes no connection hang`, async () => {
+      await checkDeadline(await setUp(mode), place)
+    })
+  }
+}
+
+test('netns/forwarding-deadline: the kernel alone resets a connection, and not before 8 s', async (t) => {
+  const ask = await openAndMove(await setUp('layer 2'))
+  await filters.get('a')?.stop('SIGKILL')
+  await withFirewall('before our rules', async () => {
+    const checkTime = timeLimit(t, 'the reset', 15_000)
+    const startedAt = performance.now()
+    await expectAll(ask, 'ECONNRESET')
+    const ms = performance.now() - startedAt
+    assert.ok(ms > 8000, `${ms}`)
+    // TCP repeats a packet after 6.4 s and after 13 s.
+    checkTime(ms)
+  })
+  filters.set('a', await startFilter('a'))
+})
+
+test('netns/forwarding-deadline: a connection is reset if rp_filter drops what another network has passed on', async () => {
+  const { speakers } = await setUp('search')
+  await speakers.startSearch(VLAN)
+  await speakers.routeTo('b')
+  // Linux has this setting only for IPv4.
+  const ask = clients.open([1, 2].map(() => ({ host: VIPS[4], protocol: 'tcp' })))
+  await expectAll(ask)
+  await speakers.routeTo('a')
+  await expectResets(ask)
+  assert.ok((await readCounters('b')).undelivered > 0)
+})
+
+test('netns/forwarding-deadline: a packet that was lost in a stall starts no deadline for later ones', async () => {
+  const scene = await setUp('layer 2')
+  const ask = await openAndMove(scene)
+  const routes = FIRST_NETWORK.vips.map((ip) => ({ ip, nodes: [], udp: 0 }))
+  await request('a', 'PUT', { ...SEGMENT, routes, allNodes: [], dropsUnknown: true })
+  const answers = expectAll(ask)
+  await until('the deadlines', async () => (await countElements('a', 'awaited')) === 2, {
+    everyMs: 50,
+  })
+  // The stalled node is back, and gets the repetitions itself.
+  await scene.speakers.setOwner('b')
+  await answers
+  await scene.speakers.setOwner('a')
+  await passDeadlines('a')
+  await expectAll(ask)
+})
+
+test('netns/forwarding-deadline: a connection that no node knows leaves no deadline behind', async () => {
+  for (const mode of ['layer 2', 'search'] as const) {
+    const ask = await openAndMove(await setUp(mode))
+    await exec('b', 'conntrack', '-F')
+    await expectAll(ask, 'ECONNRESET')
+    await until('no deadline', async () => (await countElements('a', 'awaited')) === 0, {
+      everyMs: 50,
+    })
+    assert.equal((await readCounters('a')).overdue, 0)
+  }
+})
+
+// The last one: the filters stay without `dup`.
+test('netns/forwarding-deadline: without dup, no connection hangs', async () => {
+  await restartFilters('dup to')
+  await checkDeadline(await setUp('layer 2'), 'after our rules')
+  await checkDeadline(await setUp('likely'), 'before our rules')
+})

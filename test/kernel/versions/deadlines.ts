@@ -1,0 +1,105 @@
+/** Checks of the deadline for moved connections (core/data-path/rules/deadline.ts), for this kernel and for emulated ones. */
+import assert from 'node:assert/strict'
+import { forwardingCounters } from '../../../src/core/data-path/forwarding-state.ts'
+import { until } from '../../support/lab/until.ts'
+import { NODES, PORT, exec, macOf } from '../netns/forwarding-network.ts'
+import type { Node } from '../netns/forwarding-network.ts'
+import { send, testNetwork } from '../netns/forwarding-nodes.ts'
+import type { Ask, Clients } from './clients.ts'
+import type { Network } from './networks.ts'
+import type { Speakers } from './speakers.ts'
+
+const FAMILIES = ['ip', 'ip6']
+
+/** `search`: the addresses are announced by BGP. `likely`: the same, and the nodes have a list of likely nodes. */
+export type Mode = 'layer 2' | 'search' | 'likely'
+
+export interface Scene {
+  readonly mode: Mode
+  readonly network: Network
+  readonly speakers: Speakers
+  /** They wait for longer than any deadline. */
+  readonly clients: Clients
+}
+
+export const readCounters = async (node: Node) =>
+  forwardingCounters.parse(JSON.parse(await send(node, 'GET', '/counters')))
+
+/** Returns the number of elements in both families. */
+export async function countElements(node: Node, set: string): Promise<number> {
+  let count = 0
+  for (const family of FAMILIES) {
+    const text = await exec(node, 'nft', `list set ${family} bellwether ${set}`)
+    count += text.match(/expires/g)?.length ?? 0
+  }
+  return count
+}
+
+/** Has the effect of 10 s in which no confirmation comes. */
+export const passDeadlines = (node: Node): Promise<string> =>
+  exec(node, 'nft', FAMILIES.map((it) => `flush set ${it} bellwether in-time`).join(';'))
+
+export async function expectAll(ask: Ask, reply = 'answered'): Promise<void> {
+  assert.deepEqual([...new Set(await ask())], [reply])
+}
+
+/** Opens a connection to each address on node b, and moves the addresses to node a. */
+export async function openAndMove({ mode, network, speakers, clients }: Scene): Promise<Ask> {
+  await (mode === 'layer 2' ? speakers.setOwner('b') : speakers.routeTo('b'))
+  if (mode !== 'layer 2') await speakers.startSearch(network, mode === 'likely')
+  const ask = clients.open(network.vips.map((host) => ({ host, protocol: 'tcp' })))
+  await expectAll(ask)
+  await (mode === 'layer 2' ? speakers.setOwner('a') : speakers.routeTo('a'))
+  return ask
+}
+
+/** The connections must be reset once their deadlines have passed. */
+export async function expectResets(ask: Ask): Promise<void> {
+  const { overdue } = await readCounters('a')
+  const resets = expectAll(ask, 'ECONNRESET')
+  await until('the deadlines', async () => (await countElements('a', 'awaited')) >= 2, {
+    everyMs: 100,
+  })
+  await passDeadlines('a')
+  await resets
+  assert.ok((await readCounters('a')).overdue > overdue)
+}
+
+/** Where a firewall of node b drops what other nodes pass to the Service. */
+const HOOKS = {
+  'before our rules': ['prerouting priority raw'],
+  'after our rules': ['forward priority filter', 'input priority filter'],
+}
+export type Place = keyof typeof HOOKS
+
+export async function withFirewall(place: Place, work: () => Promise<void>): Promise<void> {
+  const rule = `ether saddr { ${NODES.map(macOf).join(', ')} } tcp dport ${PORT} drop`
+  const chains = HOOKS[place].map(
+    (hook, i) => `chain c${i} { type filter hook ${hook}; ${rule}; };`,
+  )
+  await exec('b', 'nft', `table inet wall { ${chains.join(' ')} }`)
+  try {
+    await work()
+  } finally {
+    await exec('b', 'nft', 'delete table inet wall')
+  }
+}
+
+/** Moved connections survive their deadline. Behind a firewall they are reset, and the counters or the network test show the node. */
+export async function checkDeadline(scene: Scene, place: Place): Promise<void> {
+  const { addressesOf } = scene.network
+  const others = [...addressesOf('b'), ...addressesOf('c')]
+  const ask = await openAndMove(scene)
+  await expectAll(ask)
+  await until('the confirmations', async () => (await countElements('a', 'in-time')) === 0, {
+    everyMs: 100,
+  })
+  await expectAll(ask)
+  const { undelivered } = await readCounters('b')
+  await withFirewall(place, async () => {
+    await expectResets(ask)
+    if (place === 'after our rules') assert.ok((await readCounters('b')).undelivered > undelivered)
+    else assert.deepEqual((await testNetwork('a', others)).reached, addressesOf('c'))
+  })
+  assert.deepEqual((await testNetwork('a', others)).reached, others)
+}
