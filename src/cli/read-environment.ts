@@ -65,7 +65,7 @@ export function readEnvironmentObjects(connection: Connection): Promise<Environm
       parseWebhooks('', it),
     ),
     pluginObjects: readPluginObjects(connection),
-    ciliumConfig: readConfigMap(connection, 'cilium-config'),
+    ciliumConfig: readCiliumConfig(connection),
     legacyConfig: readConfigMap(connection, 'config', metallbNamespace),
     frrConfigurations: listFrrConfigurations(connection),
   })
@@ -92,6 +92,9 @@ export async function readConfigMap(
   const result = await tryRead(permission, () => cluster.get(CONFIG_MAPS, ref))
   return mapResult(result, (object) => object && ((object['data'] ?? {}) as ConfigMapData))
 }
+
+export const readCiliumConfig = (connection: Connection) =>
+  readConfigMap(connection, 'cilium-config')
 
 /** Parses the format of kubeadm; undefined for any other. */
 function parseKubeProxyConfigMap(data: ConfigMapData): KubeProxy | undefined {

@@ -9,6 +9,7 @@ import { describePermission, requireAll, resolveAll, tryList } from './api-reads
 import type { Connection } from './connection.ts'
 import { readControllerProblem } from './controller-readiness.ts'
 import { readClues } from './read-clues.ts'
+import { readCiliumConfig } from './read-environment.ts'
 import { findRelevantNodes, readSpeakerViews, selectSpeakers } from './speaker-views.ts'
 
 const FILTERS: { readonly [P in SnapshotPart]?: ListOptions } = {
@@ -88,9 +89,10 @@ export async function takeSnapshot(
   const snapshot = buildSnapshot({ ...results, pools, events }, context)
   if (!withSpeakerViews) return snapshot
   const services = topic ? findServices(snapshot, topic, connection.namespace) : snapshot.services
-  const [clues, controllerProblem] = await Promise.all([
+  const [clues, controllerProblem, { value: ciliumConfig }] = await Promise.all([
     readClues(cluster, snapshot, services),
     readControllerProblem(connection, snapshot.controllers),
+    readCiliumConfig(connection),
   ])
-  return { ...snapshot, clues: { ...clues, controllerProblem } }
+  return { ...snapshot, clues: { ...clues, controllerProblem, ciliumConfig } }
 }

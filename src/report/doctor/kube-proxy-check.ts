@@ -4,6 +4,7 @@ import { formatList } from '../../core/format-list.ts'
 import { joinRemedies } from '../../core/reasons/advice.ts'
 import { error, ok, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
+import { findServiceProxy, nameReplacement } from '../snapshot/service-proxy.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { EnvironmentObjects, KubeProxy } from './environment.ts'
 import { checkValue } from './environment-checks.ts'
@@ -40,10 +41,8 @@ export function checkKubeProxy(environment: EnvironmentObjects, index: SnapshotI
     const remedy = 'start it there, unless another program has replaced it on these nodes'
     return warning(text, remedy)
   }
-  const cilium = environment.ciliumConfig.value
-  if (replaced.length > 0 || cilium?.['kube-proxy-replacement'] === 'true') {
-    return ok(`replaced by another program: ${NO_FILTER}`)
-  }
+  const replacement = nameReplacement(findServiceProxy(known, environment.ciliumConfig.value))
+  if (replacement) return ok(`replaced by ${replacement}: ${NO_FILTER}`)
   const mode = known.find(
     ({ kubeProxy }) => kubeProxy !== NOT_RESPONDING && kubeProxy !== UNKNOWN_MODE,
   )?.kubeProxy

@@ -16,6 +16,7 @@ interface Cluster {
   readonly peer?: Obj
   /** The view of this speaker. */
   readonly w2?: Obj
+  readonly ciliumConfig?: Record<string, string>
 }
 
 const CASES: readonly (readonly [Cluster, RegExp])[] = [
@@ -29,10 +30,14 @@ const CASES: readonly (readonly [Cluster, RegExp])[] = [
   [{ w2: asking('w1', 'untested') }, /no test packet of w2 has come back from w1/],
   [{ w2: asking('w3', 'asked') }, /no report that connection forwarding works on w1/],
   [{ w2: asking('w1', 'asked', ['10.0.0.1']) }, /at most four/],
+  [{ w2: { kubeProxy: 'replaced' } }, /another program has replaced kube-proxy/],
+  [{ ciliumConfig: { 'kube-proxy-replacement': 'true' } }, /^can break .*: Cilium has replaced/],
+  [{ ciliumConfig: { 'kube-proxy-replacement': 'strict' } }, /^can break .*: Cilium has replaced/],
+  [{ ciliumConfig: { 'kube-proxy-replacement': 'false' } }, /^TCP connections survive/],
 ]
 
 test('report/explain: says whether the connections of a BGP Service survive, and why not', () => {
-  for (const [{ args = [ON], peer, w2 = asking('w1', 'asked') }, expected] of CASES) {
+  for (const [{ args = [ON], peer, w2 = asking('w1', 'asked'), ciliumConfig }, expected] of CASES) {
     const spec = { myASN: 65001, peerASN: 65000, peerAddress: '172.18.0.1', ...peer }
     const snapshot = healthy({
       pods: [pod('controller', 'w1'), ...NODES.map((node) => pod('speaker', node, true, args))],
@@ -44,7 +49,8 @@ test('report/explain: says whether the connections of a BGP Service survive, and
       })),
       views: { w1: view('w1', asking('w2', 'asked')), w2: view('w2', w2) },
     })
-    const check = explain(snapshot, 'web').checks.find(({ name }) => name === 'connections')
+    const { checks } = explain({ ...snapshot, clues: { ciliumConfig } }, 'web')
+    const check = checks.find(({ name }) => name === 'connections')
     assert.equal(check?.status, 'ok')
     assert.match(check.text, expected)
   }

@@ -3,12 +3,12 @@ import { findPeersOf, isInVrf, speaksBgp } from '../../core/bgp/forwarded-addres
 import type { Service } from '../../core/config/model.ts'
 import { MAX_SEARCH_NODES } from '../../core/data-path/forwarding-table.ts'
 import type { SearchResult } from '../../core/data-path/plan/search-nodes.ts'
-import { REPLACED } from '../../core/diagnosis/kube-proxy.ts'
 import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { ok, unknown } from '../findings.ts'
 import type { Finding } from '../findings.ts'
+import { findServiceProxy, nameReplacement } from '../snapshot/service-proxy.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { SpeakerView } from '../snapshot/speaker-views.ts'
 
@@ -48,6 +48,8 @@ export function checkBgpConnections(
   const inVrf = addresses.flatMap(({ peers }) => peers).find(isInVrf)
   if (inVrf) return breaks(`BGPPeer ${inVrf.name} is in a VRF`)
   const views = announcing.flatMap((node) => speakerViews.available.get(node) ?? [])
+  const replacement = nameReplacement(findServiceProxy(views, snapshot.clues?.ciliumConfig))
+  if (replacement) return breaks(`${replacement} has replaced kube-proxy`)
   if (views.length === 0) return unknown(speakerViews.explainMissing(announcing[0]))
   // With the policy Local, the next pod can be on any node.
   const nodes = snapshot.nodes.flatMap(({ name, labels }) =>
@@ -62,8 +64,7 @@ export function checkBgpConnections(
 
 /** Returns undefined if the node finds the connections of all others. */
 function explainBreak(view: SpeakerView, ip: Ip, others: readonly string[]) {
-  const { node, bgpForwarding, kubeProxy, allNodes } = view
-  if (kubeProxy === REPLACED) return 'another program has replaced kube-proxy'
+  const { node, bgpForwarding, allNodes } = view
   if (allNodes.some((it) => it.ip === formatIp(ip))) return undefined
   if (!bgpForwarding)
     return `${node} has no rules for BGP addresses; see kubectl bellwether explain node/${node}`

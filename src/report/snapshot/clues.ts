@@ -5,6 +5,7 @@ import { labelSelector, listOf } from '../../core/config/crd/schema.ts'
 import type { Labels } from '../../core/config/label-selector.ts'
 import { limitMessage } from '../../core/event-message.ts'
 import type { ReadResult } from './read-result.ts'
+import type { CiliumConfig } from './service-proxy.ts'
 
 export interface Clues {
   /** Pools and advertisements in namespaces from which no controller reads them. */
@@ -13,6 +14,7 @@ export interface Clues {
   readonly speakerRefusal?: string | undefined
   /** Why no controller is ready, in the words of one. */
   readonly controllerProblem?: string | undefined
+  readonly ciliumConfig?: CiliumConfig | undefined
   readonly networkPolicies?: ReadResult<readonly NetworkPolicy[]>
   /** Labels of each pod, by Service. Only of some Services in namespaces with policies. */
   readonly podLabels?: ReadonlyMap<string, readonly Labels[]>

@@ -1,0 +1,30 @@
+/** Finds the program that forwards the connections to Services. Connection forwarding and egress depend on it. */
+import { REPLACED } from '../../core/diagnosis/kube-proxy.ts'
+import type { SpeakerView } from './speaker-views.ts'
+
+/** `other`: an unknown program has replaced kube-proxy on some node. `unknown`: no speaker has reported its proxy. */
+export type ServiceProxy = 'kubeProxy' | 'cilium' | 'other' | 'unknown'
+
+/** Data of the ConfigMap cilium-config. */
+export type CiliumConfig = Readonly<Record<string, string>>
+
+/** Former releases of Cilium write `strict`. */
+const CILIUM_REPLACES = ['true', 'strict']
+
+/** `cilium` is undefined if the ConfigMap does not exist, or the user may not read it. */
+export function findServiceProxy(
+  views: Iterable<Pick<SpeakerView, 'kubeProxy'>>,
+  cilium: CiliumConfig | undefined,
+): ServiceProxy {
+  // Cilium gets the packets first, also where kube-proxy still runs and answers the speakers.
+  if (CILIUM_REPLACES.includes(cilium?.['kube-proxy-replacement'] ?? '')) return 'cilium'
+  const states = [...views].flatMap(({ kubeProxy }) => kubeProxy ?? [])
+  if (states.includes(REPLACED)) return 'other'
+  return states.length > 0 ? 'kubeProxy' : 'unknown'
+}
+
+/** Returns the name of the program that has replaced kube-proxy; undefined if none is known to. */
+export function nameReplacement(proxy: ServiceProxy): string | undefined {
+  if (proxy === 'cilium') return 'Cilium'
+  return proxy === 'other' ? 'another program' : undefined
+}
