@@ -229,6 +229,19 @@ test('controller/dead-nodes: after two stalls, both replicas wait until a node i
   assert.equal(await it.notReady(), 'a-w3')
 })
 
+test('controller/dead-nodes: a stall of one node does not count when another one dies', async (t) => {
+  const it = await new DeadNodeCluster().start({ a: WORKERS })
+  t.after(() => it.stop())
+  it.speakers = ['speaker-w2', 'speaker-w3']
+  await it.keepReporting(2, 'w1')
+  await it.report()
+  await it.live(50, 'w3')
+  assert.equal(it.actions, 'removed,falseAlarm,restored')
+  it.speakers = ['speaker-w1', 'speaker-w2']
+  await it.report('w3')
+  assert.equal(await it.notReady(), 'a-w3')
+})
+
 test('controller/dead-nodes: a fast reboot is no false alarm', async (t) => {
   const it = await new DeadNodeCluster().start({ a: WORKERS })
   t.after(() => it.stop())
