@@ -299,8 +299,8 @@ test('speaker/bgp-announcer: a new peer is published together with its routes', 
   assert.deepEqual([last.peers?.length, last.routes?.get('p')?.length], [1, 2])
 })
 
-test('speaker/bgp-announcer: the first routes wait for connection forwarding, unless no other node announces', async () => {
-  for (const cause of ['prepared', 'timeout', 'alone']) {
+test('speaker/bgp-announcer: the first routes wait for connection forwarding, also if no other node announces', async () => {
+  for (const cause of ['prepared', 'timeout']) {
     const it = await setUp()
     it.announcer.setSpeakers(new Set(['w1', 'w2']))
     await it.addPeer('p')
@@ -308,8 +308,10 @@ test('speaker/bgp-announcer: the first routes wait for connection forwarding, un
     const setPrepared = it.announcer.awaitForwarding()
     await it.addAdvertisement('ad')
     assert.deepEqual(it.routes(), { p: [] })
+    it.announcer.setSpeakers(new Set(['w1']))
+    await it.clock.advance(200)
+    assert.deepEqual(it.routes(), { p: [] }, 'without another node')
     if (cause === 'prepared') setPrepared()
-    if (cause === 'alone') it.announcer.setSpeakers(new Set(['w1']))
     await it.clock.advance(cause === 'timeout' ? 10_000 : 200)
     assert.deepEqual(it.routes(), { p: ['10.0.0.1'] }, cause)
   }
