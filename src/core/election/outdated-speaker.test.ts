@@ -20,10 +20,10 @@ test('election: an outdated speaker probes before it answers, and takes no addre
   assert.equal(a.takeEffects().vips?.othersMayAnswer, true)
   a.receive({ kind: 'taken', from: 'b', seq: 1, ips: [ip], tags: { receiver: 0, sender: 0 } }, 0)
   a.tick(600_000)
-  assert.equal(a.answered.length, 0)
+  assert.equal(a.answeredVip(ip), undefined)
   a.setOutdated(false)
   a.tick(610_000)
-  assert.equal(a.answered.length, 1)
+  assert.ok(a.answeredVip(ip))
 })
 
 test('election: an owner announces again when another speaker becomes outdated, but not when it does itself', () => {

@@ -108,5 +108,5 @@ test('election/presence: the wait ends when the node is alone again, or meets Me
 test('election/presence: one of two speakers does not wait, since the other one gives the address up', () => {
   const a = returnTo(members(['a', 'b']))
   release(a)
-  assert.equal(a.answered.length, 1)
+  assert.ok(a.answeredVip(ip))
 })

@@ -5,7 +5,7 @@
  * | -------- | ----------------------------------------------------------------------------------------------------- |
  * | starting | no election among members has run yet                                                                 |
  * | paused   | the process was paused, and has given up all addresses: other nodes may have taken them               |
- * | alone    | it has lost all other members, and answers only if no other node does                                 |
+ * | alone    | it has lost all other members, and answers only if no other node does; see also STALL_MS              |
  * | meeting  | it has just met the others: it delays the takeover of released addresses, and repetitions             |
  * | present  | the usual state                                                                                       |
  *
@@ -28,9 +28,17 @@ import type { EligibleMembers } from './members/available-nodes.ts'
  * unless all speakers have started together. Shorter than RELEASE_TIMEOUT_MS (address-handover.ts).
  */
 const ROUTE_WAIT_MS = 1000
+/**
+ * Time for which a node without connection forwarding repeats no announcement after it has lost the only other one. It may be stalling
+ * itself: a repetition just after its return would draw the addresses of the other node, and reset their connections. The last
+ * repetition comes later (layer2/announcement-steps.ts).
+ */
+const STALL_MS = 4000
 
 export type Presence =
-  | { readonly name: 'starting' | 'paused' | 'alone' | 'present' }
+  | { readonly name: 'starting' | 'paused' | 'present' }
+  /** `until` is the end of STALL_MS, while that time runs. */
+  | { readonly name: 'alone'; readonly until?: number }
   | { readonly name: 'meeting'; readonly until: number }
 
 interface Election {
@@ -44,7 +52,8 @@ export function afterElection(
   { members: { usable, stable }, isAlone, hasForwarding }: Election,
   now: number,
 ): Presence {
-  if (isAlone) return { name: 'alone' }
+  if (isAlone && state.name === 'alone') return state
+  if (isAlone) return hasForwarding ? { name: 'alone' } : { name: 'alone', until: now + STALL_MS }
   // Speakers of MetalLB stop answering at once. So does the other one of a stable pair, which was alone, too.
   const isPair = state.name === 'alone' && usable.size === 2 && stable?.size === 2
   if (!hasForwarding || !stable || isPair) return { name: 'present' }
@@ -56,9 +65,14 @@ export function afterElection(
 export const afterPause = (state: Presence): Presence =>
   state.name === 'starting' ? state : { name: 'paused' }
 
-export const afterTime = (state: Presence, now: number): Presence =>
-  now >= deadlineOf(state) ? { name: 'present' } : state
+export function afterTime(state: Presence, now: number): Presence {
+  if (now < deadlineOf(state)) return state
+  return { name: state.name === 'alone' ? 'alone' : 'present' }
+}
 
-/** Returns the time at which the state ends by itself; Infinity: never. */
-export const deadlineOf = (state: Presence): number =>
-  state.name === 'meeting' ? state.until : Infinity
+/** Returns the time at which the state changes by itself; Infinity: never. */
+export const deadlineOf = (state: Presence): number => ('until' in state ? state.until : Infinity)
+
+/** Returns true if this node is alone, and may be the one that stalls. */
+export const mayBeStalling = (state: Presence): boolean =>
+  state.name === 'alone' && state.until !== undefined

@@ -16,8 +16,14 @@ const VIP = { ip: '172.18.0.10', interfaces: ['eth0'] }
 
 const stable = (...names: string[]) => ({ usable: new Set(names), stable: new Set(names) })
 
+const IPS = Array.from({ length: 9 }, (_, i) => `10.0.0.${i + 1}`)
+
+const answeredBy = (speaker: VipOwners) =>
+  [VIP.ip, ...IPS].flatMap((ip) => speaker.answeredVip(ip) ?? [])
+
 /** The addresses that the packet thread answers for. */
-function tableOf({ answered }: VipOwners) {
+function tableOf(speaker: VipOwners) {
+  const answered = answeredBy(speaker)
   const ipsIf = (flag: 'releasing' | 'probeFirst') =>
     answered.flatMap((vip) => (vip[flag] ? [vip.ip] : []))
   const vips = answered.map(({ ip, interfaces }) => ({ ip, interfaces }))
@@ -207,7 +213,7 @@ const toRows = (vips: Iterable<AnsweredVip>) =>
 /** One speaker learns which Services exist and which nodes have an interface; then some messages arrive. */
 const step = fc.record({
   speaker: fc.nat(NODES.length - 1),
-  ips: fc.subarray(Array.from({ length: 9 }, (_, i) => `10.0.0.${i + 1}`)),
+  ips: fc.subarray(IPS),
   up: fc.subarray(NODES),
   delivered: fc.nat(8),
   ms: fc.nat(500),
@@ -227,7 +233,7 @@ test('election/vip-owners: in any order of events, each address has one owner in
           inFlight.push(...send)
           for (const ip of vips?.removed ?? []) tables[i]?.delete(ip)
           for (const vip of vips?.changed ?? []) tables[i]?.set(vip.ip, vip)
-          assert.deepEqual(toRows(tables[i]?.values() ?? []), toRows(speaker.answered))
+          assert.deepEqual(toRows(tables[i]?.values() ?? []), toRows(answeredBy(speaker)))
         }
       }
       const deliver = (count: number) => {
@@ -269,7 +275,7 @@ test('election/vip-owners: in any order of events, each address has one owner in
         deliver(1000)
         advance(1000)
       }
-      const answered = speakers.map((speaker) => speaker.answered.map(({ ip }) => ip))
+      const answered = speakers.map((speaker) => answeredBy(speaker).map(({ ip }) => ip))
       for (const ip of last.ips) {
         const answering = NODES.filter((_, i) => answered[i]?.includes(ip))
         const owner = speakers[0]?.reports.currentOwners(now).find((it) => it.ip === ip)?.owner
@@ -299,7 +305,7 @@ test('election/vip-owners: a shared address is checked only while it is new for 
   const checkPort = (...candidates: readonly AddressCandidates[]) => {
     setAllCandidates(a, candidates)
     a.update(stable('a'), 0)
-    return a.answered.map((vip) => vip.checkPort)
+    return answeredBy(a).map((vip) => vip.checkPort)
   }
   assert.deepEqual(checkPort({ ...web, checkPort: 80 }), [80])
   assert.deepEqual(checkPort({ ...web, checkPort: 80 }, { ...dns, checkPort: 53 }), [80])
@@ -418,5 +424,5 @@ test('election/vip-owners: an owner that waits for `taken` announces the address
   b.onAnnounced([VIP.ip], 0)
   deliverAll()
   setCandidates(b, 'a', 'b')
-  assert.partialDeepStrictEqual(b.answered, [{ releasing: true, waitsForTaken: true }])
+  assert.partialDeepStrictEqual(answeredBy(b), [{ releasing: true, waitsForTaken: true }])
 })

@@ -163,7 +163,7 @@ export class Announcer {
     if (!states.othersMayAnswer) return false
     if (unconfirmed.isLeftToOther(now, vip)) return true
     const isRepetition = !first && states.phaseOf(vip.text) === 'answering'
-    return isRepetition && (states.isCutOff || unconfirmed.wasUsedByOther(vip))
+    return isRepetition && (states.mustNotRepeat || unconfirmed.wasUsedByOther(vip))
   }
 
   /** Sends one frame. The second one of gratuitous ARP waits for the first of the other VIPs: most hosts need only that. */

@@ -286,10 +286,10 @@ export class PacketLoop {
   }
 
   #applyElection(message: AnnounceMessage): void {
-    const { changed, removed, doubted = [], othersMayAnswer, isCutOff = false } = message
+    const { changed, removed, doubted = [], othersMayAnswer, mustNotRepeat = false } = message
     const now = performance.now()
     this.#states.othersMayAnswer = othersMayAnswer
-    this.#states.isCutOff = isCutOff
+    this.#states.mustNotRepeat = mustNotRepeat
     if (!othersMayAnswer) this.#unconfirmed.clear()
     for (const ip of removed) this.#states.remove(ip)
     for (const vip of changed) this.#states.set(vip)

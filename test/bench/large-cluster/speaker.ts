@@ -82,7 +82,9 @@ export class MeteredSpeaker {
   describe(): string {
     const layer2 = this.#main?.owners.announcedServices.size
     const bgp = this.#main?.bgp.reporter.addresses.length
-    return `${layer2} Services with an owner, ${this.#vips.answered.length} addresses answered here, ${bgp} by BGP`
+    const owners = this.#vips.reports.currentOwners(this.#loop.now())
+    const answered = new Set(owners.flatMap(({ ip }) => (this.#vips.answeredVip(ip) ? ip : [])))
+    return `${layer2} Services with an owner, ${answered.size} addresses answered here, ${bgp} by BGP`
   }
 
   setMembers(nodes: readonly number[]): void {

@@ -19,11 +19,11 @@ export interface AnsweredVipChanges {
   readonly doubted?: readonly string[]
   /** This node has lost all other members, or it alone has lost the API server: another node may answer, too. */
   readonly othersMayAnswer: boolean
-  /** That loss is probably a fault of this node, so it repeats no announcement. */
-  readonly isCutOff?: true
+  /** This node repeats no announcement: it is probably cut off or stalling, or its objects are outdated. */
+  readonly mustNotRepeat?: true
 }
 
-type Isolation = Pick<AnsweredVipChanges, 'othersMayAnswer' | 'isCutOff'>
+type Isolation = Pick<AnsweredVipChanges, 'othersMayAnswer' | 'mustNotRepeat'>
 
 export class AnsweredVips {
   /** How to announce each address that this node owns, or owned before and still answers for. */
@@ -76,7 +76,7 @@ export class AnsweredVips {
     const isSameTable =
       changed.length + removed.length === 0 &&
       isolation.othersMayAnswer === this.#isolation.othersMayAnswer &&
-      isolation.isCutOff === this.#isolation.isCutOff
+      isolation.mustNotRepeat === this.#isolation.mustNotRepeat
     this.#isolation = isolation
     if (doubted.length > 0) return { changed, removed, doubted, ...isolation }
     return isSameTable ? undefined : { changed, removed, ...isolation }
