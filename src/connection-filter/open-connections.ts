@@ -5,7 +5,9 @@ import { formatIp } from '../core/net/ip.ts'
 import type { Ip } from '../core/net/ip.ts'
 import { startTool } from './run-tool.ts'
 
-const LIST = ['-L', '-p', 'tcp', '--state', 'ESTABLISHED']
+const LIST = ['-L', '-p', 'tcp']
+/** The kernel lists a connection in a flowtable without its TCP state, so `--state ESTABLISHED` would miss it. */
+const OPEN = / ESTABLISHED | \[(?:HW_)?OFFLOAD\]/
 
 /**
  * Lists all connections, which takes 10 µs for each: `conntrack` has no filter for several addresses. Rejects if it
@@ -19,7 +21,7 @@ export async function countOpenConnections(addresses: readonly Ip[]): Promise<nu
   let count = 0
   // The first destination is that of the client's packets.
   const readLine = (line: string) => {
-    if (texts.has(/ dst=(\S+)/.exec(line)?.[1] ?? '')) count++
+    if (OPEN.test(line) && texts.has(/ dst=(\S+)/.exec(line)?.[1] ?? '')) count++
   }
   createInterface(child.stdout).on('line', readLine)
   const [code, signal] = (await ended) as [number | null, string | null]
