@@ -123,7 +123,7 @@ function explain(first: SpeakerProblem, problems: readonly SpeakerProblem[], por
       return {
         text: `the conntrack table of ${peers} is nearly full: ${first.detail} entries. A full table drops new connections`,
         remedy:
-          'find out what fills it (conntrack -L), or raise conntrack.maxPerCore of kube-proxy, which sets net.netfilter.nf_conntrack_max',
+          'find out what fills it (conntrack -L), or raise net.netfilter.nf_conntrack_max; kube-proxy overwrites this value unless its conntrack.maxPerCore is 0',
       }
     case 'NodeAddressChanged':
       return {
