@@ -42,6 +42,7 @@ class Speaker {
   proxyRules: ProxyRuleResult = 'forwarded'
   /** Of eth0, without its last byte. */
   network = '10.0.0'
+  interfaces = ['eth0']
   /** As the connection filter has them. */
   table: ForwardingTable | undefined
   own: OwnAddresses | undefined
@@ -199,7 +200,8 @@ class Speaker {
         setOwnAddresses: (own) => Promise.resolve(void (this.own = own)),
       }),
       fetchProxyMode: () => Promise.resolve(this.proxy),
-      listInterfaceAddresses: () => [{ name: 'eth0', address: ip('10.0.0.1'), subnet }],
+      listInterfaceAddresses: () =>
+        this.interfaces.map((name) => ({ name, address: ip('10.0.0.1'), subnet })),
       probeTcpPort: () => Promise.resolve('open'),
       readFile: () => '',
       openSynSocket: () => undefined,
@@ -298,6 +300,18 @@ test('speaker/main-thread: an address that all nodes serve has no egress, and an
   )
   assert.deepEqual(speaker.own?.egress, [])
   assert.match(String(await speaker.events('EgressInactive')), /^all nodes serve the address/)
+})
+
+test('speaker/main-thread: egress ends when kube-proxy stops beside Cilium, and an event says so', async (t) => {
+  const speaker = new Speaker()
+  speaker.interfaces.push('cilium_host')
+  await speaker.start(t)
+  await speaker.serve('mail', EGRESS)
+  assert.equal(speaker.own?.egress.length, 1)
+  speaker.proxy = 'ended'
+  await speaker.clock.advance(SETTLE_MS)
+  assert.deepEqual(speaker.own.egress, [])
+  assert.match(String(await speaker.events('EgressInactive')), /^Cilium has replaced kube-proxy/)
 })
 
 test('speaker/main-thread: a node without kube-proxy stops serving with the others', async (t) => {

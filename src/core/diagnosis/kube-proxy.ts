@@ -77,3 +77,18 @@ export const hasProxyRules = (chains: string): boolean =>
 /** Returns false if another program forwards to Services, or if that is not known yet. */
 export const usesKubeProxy = (state: ProxyState | undefined): boolean =>
   state !== undefined && state !== REPLACED
+
+/** Cilium creates this interface on each node, with an address. */
+const CILIUM_INTERFACE = 'cilium_host'
+
+/**
+ * Returns true if Cilium runs on this node, and kube-proxy does not answer, or has not answered yet. A speaker may not read the
+ * ConfigMap of Cilium, so it misses a replacement beside which kube-proxy still runs.
+ */
+export function isReplacedByCilium(
+  state: ProxyState | undefined,
+  interfaces: readonly { readonly name: string }[],
+): boolean {
+  if (usesKubeProxy(state) && state !== NOT_RESPONDING) return false
+  return interfaces.some(({ name }) => name === CILIUM_INTERFACE)
+}

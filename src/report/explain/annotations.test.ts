@@ -76,6 +76,15 @@ test('explain/annotations: says whether egress works', () => {
   assert.equal(findCheck('egress', { ...enabled, endpointSlices })?.status, 'ok')
 })
 
+test('explain/annotations: egress does not work where Cilium replaces kube-proxy', () => {
+  const endpointSlices = [slice('web', [{ node: 'w3' }])]
+  const snapshot = healthy({ ...web(EGRESS), pods: FORWARDING, endpointSlices })
+  const clues = { ciliumConfig: { 'kube-proxy-replacement': 'true' } }
+  const check = explain({ ...snapshot, clues }, 'web').checks.find((it) => it.name === 'egress')
+  assert.equal(check?.status, 'warning')
+  assert.match(check.text, /Cilium has replaced kube-proxy/)
+})
+
 test('explain/annotations: names what the pool forbids', () => {
   const metadata = { name: 'first', annotations: { 'bellwether.io/allow-egress': 'false' } }
   const parts = { ...web(EGRESS), pools: [{ metadata, spec: { addresses: ['10.0.0.0/24'] } }] }

@@ -6,12 +6,13 @@ import { formatList } from '../../core/format-list.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { ok, unknown, warning } from '../findings.ts'
 import type { Findings } from '../findings.ts'
+import { findServiceProxy } from '../snapshot/service-proxy.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import { checkReported } from './warning-checks.ts'
 
 /** Returns nothing if it is disabled, or if no node announces the Service. */
 export function checkEgress(index: SnapshotIndex, service: Service): Findings {
-  const { config, endpoints, flags, unavailable } = index.snapshot
+  const { config, endpoints, flags, unavailable, clues } = index.snapshot
   const addresses = addressesOf(service, config)
   const owners = index.statuses(service.key).map(({ node }) => node)
   if (!addresses.some(({ egress }) => egress) || owners.length === 0) return undefined
@@ -19,13 +20,13 @@ export function checkEgress(index: SnapshotIndex, service: Service): Findings {
   const reported = checkReported(index, service, 'EgressInactive')
   if (reported) return reported
   if (unavailable.pods !== undefined) return unknown(unavailable.pods)
-  const reason = explainNoEgress(
-    service,
-    addresses,
-    flags.connectionForwarding ? undefined : FORWARDING_OFF,
-  )
+  const proxy = findServiceProxy(index.speakerViews.available.values(), clues?.ciliumConfig)
+  const reason = explainNoEgress(service, addresses, {
+    noForwarding: flags.connectionForwarding ? undefined : FORWARDING_OFF,
+    isCiliumProxy: proxy === 'cilium',
+  })
   if (reason !== undefined) {
-    return warning(`no pod has the address as source: ${reason.text}`, reason.remedy)
+    return warning(`no pod can use the address as source: ${reason.text}`, reason.remedy)
   }
   const others = (endpoints.get(service.key) ?? []).flatMap(({ nodeName, ready }) =>
     ready && nodeName !== undefined && !owners.includes(nodeName) ? nodeName : [],

@@ -6,6 +6,7 @@ import { ip, service, withAddresses } from '../../../test/fakes/services.ts'
 import { parseEndpointSlice } from '../../core/config/endpoint-slice.ts'
 import type { Service } from '../../core/config/model.ts'
 import { FORWARDING_OFF } from '../../core/data-path/plan/requirements.ts'
+import { NOT_RESPONDING, REPLACED } from '../../core/diagnosis/kube-proxy.ts'
 import { EgressServices } from './egress-services.ts'
 
 const KEY = 'default/mail'
@@ -87,7 +88,7 @@ function start(hasForwarding = true) {
     const values = { key: 'other/web', namespace: 'other', type: 'ClusterIP' }
     apply(service('web', { ...values, selector: { app: 'web' }, ...spec }), { ...DEFAULTS, pods })
   }
-  return { change, setOther, clock, events, changes: () => changes }
+  return { services, change, setOther, clock, events, changes: () => changes }
 }
 
 test('speaker/egress-services: the pods on the owner have the address, and an event names the other nodes', async () => {
@@ -203,4 +204,35 @@ test('speaker/egress-services: with the pool on a second network, only connectio
   const interfaces = [link('eth0', '10.9.0'), link('eth1', '10.0.0')]
   assert.deepEqual(await change({ interfaces }), [{ ...SOURCE, interfaces: ['eth1'] }])
   assert.match(String(events), /leave through eth0, but the network of 10.0.0.1 is on eth1/)
+})
+
+const BESIDE_CILIUM = { interfaces: [...DEFAULTS.interfaces, link('cilium_host', '10.244.1')] }
+
+// A kube-proxy that was stopped without a cleanup counts as not responding.
+for (const state of [REPLACED, NOT_RESPONDING]) {
+  test(`speaker/egress-services: no pod has the address beside Cilium if kube-proxy is ${state}`, async () => {
+    const { services, change, events } = start()
+    services.setKubeProxy(state)
+    assert.deepEqual(await change(BESIDE_CILIUM), [])
+    assert.equal(events.length, 1)
+    assert.match(events[0] ?? '', /Cilium has replaced kube-proxy, .* egress gateway/)
+  })
+}
+
+test('speaker/egress-services: beside Cilium, the rule exists only while kube-proxy answers', async () => {
+  const { services, change, clock, events, changes } = start()
+  assert.deepEqual(await change(BESIDE_CILIUM), [], 'before the first answer')
+  services.setKubeProxy('iptables')
+  assert.deepEqual([changes(), services.updateSources(), services.inactive.size], [2, [SOURCE], 0])
+  events.length = 0
+  services.setKubeProxy(NOT_RESPONDING)
+  assert.deepEqual([changes(), services.updateSources()], [3, []])
+  await clock.advance(30_000)
+  assert.equal(events.length, 1)
+})
+
+test('speaker/egress-services: another replacement of kube-proxy, such as Calico, keeps the rule', async () => {
+  const { services, change, events } = start()
+  services.setKubeProxy(REPLACED)
+  assert.deepEqual([await change({}), events], [[SOURCE], []])
 })

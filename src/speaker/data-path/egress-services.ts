@@ -9,7 +9,12 @@ import { findEgressInterfaces } from '../../core/data-path/plan/egress-interface
 import type { NodeNetworks } from '../../core/data-path/plan/egress-interfaces.ts'
 import { EgressPods } from '../../core/data-path/plan/egress-pods.ts'
 import { UDP_MS } from '../../core/data-path/plan/owner-history.ts'
-import { explainNoEgress } from '../../core/data-path/plan/requirements.ts'
+import {
+  explainEgressOfOtherNodes,
+  explainNoEgress,
+} from '../../core/data-path/plan/requirements.ts'
+import { isReplacedByCilium } from '../../core/diagnosis/kube-proxy.ts'
+import type { ProxyState } from '../../core/diagnosis/kube-proxy.ts'
 import { findCandidates } from '../../core/election/candidates/eligibility.ts'
 import { formatList } from '../../core/format-list.ts'
 import { formatIp } from '../../core/net/ip.ts'
@@ -70,6 +75,7 @@ export class EgressServices {
   readonly #pods = new EgressPods()
   /** By address; Infinity: this node announces it. Undefined before the first call of `updateSources`. */
   #keptUntil: ReadonlyMap<string, number> | undefined
+  #kubeProxy: ProxyState | undefined
 
   constructor(deps: EgressServicesDeps) {
     this.#deps = deps
@@ -108,9 +114,14 @@ export class EgressServices {
     if (isAffected) onChange()
   }
 
+  setKubeProxy(state: ProxyState | undefined): void {
+    this.#kubeProxy = state
+    this.setChanged([...this.#services])
+  }
+
   /** Returns the source of each pod. The first call must come after all objects are known. */
   updateSources(): EgressSource[] {
-    const { table, findAnnounced, noForwarding } = this.#deps
+    const { table, findAnnounced } = this.#deps
     const all = this.#services.size > 0 ? findAnnounced() : []
     const announced = all.filter(({ service }) => this.#services.has(service))
     const kept = this.#updateKept(announced.map(({ ip }) => ip))
@@ -119,7 +130,7 @@ export class EgressServices {
       const found = table.find(key)
       const pods = found ? this.#findPods(found.service, found.endpoints) : []
       if (!found || pods.length === 0) return []
-      if (explainNoEgress(found.service, table.addressesOf(key), noForwarding)) return []
+      if (this.#explainNoEgress(found.service)) return []
       const isAnnounced = (ip: string) => byService.get(key)?.some((it) => it.ip === ip)
       // An address that is here only while another speaker is replaced comes last.
       const usable = this.#findAddresses(key)
@@ -191,17 +202,23 @@ export class EgressServices {
 
   /** Returns undefined if all pods use the address, or another node announces it. */
   #explain(key: string): string | undefined {
-    const { self, table, owners, noForwarding } = this.#deps
+    const { self, table, owners } = this.#deps
     const found = this.#services.has(key) ? table.find(key) : undefined
     // A Service can have several addresses, on different nodes.
     const nodes = new Set(owners.ofService(key).flatMap(({ owner }) => owner ?? []))
     if (!found || !nodes.has(self)) return undefined
     const advice =
-      explainNoEgress(found.service, table.addressesOf(key), noForwarding) ??
+      this.#explainNoEgress(found.service) ??
       this.#explainOtherNetwork(key) ??
-      this.#explainOtherNodes(key, found.endpoints, nodes) ??
+      explainEgressOfOtherNodes(found.endpoints, table.addressesOf(key), nodes) ??
       this.#explainOtherAddresses(found.service, found.endpoints)
     return advice && formatAdvice(advice)
+  }
+
+  #explainNoEgress(service: Service): Advice | undefined {
+    const { table, noForwarding, readNetworks } = this.#deps
+    const isCiliumProxy = isReplacedByCilium(this.#kubeProxy, readNetworks().interfaces)
+    return explainNoEgress(service, table.addressesOf(service.key), { noForwarding, isCiliumProxy })
   }
 
   #explainOtherNetwork(key: string): Advice | undefined {
@@ -215,24 +232,6 @@ export class EgressServices {
       }
     }
     return undefined
-  }
-
-  #explainOtherNodes(
-    key: string,
-    endpoints: readonly Endpoint[],
-    owners: ReadonlySet<string>,
-  ): Advice | undefined {
-    // The pods on a home node keep the address while its speaker is replaced.
-    const homes = this.#deps.table.addressesOf(key).map(({ home }) => home)
-    const others = endpoints.flatMap(({ nodeName: node, ready }) =>
-      ready && node !== undefined && !owners.has(node) && !homes.includes(node) ? node : [],
-    )
-    if (others.length === 0) return undefined
-    const [owning, missing] = [owners, new Set(others)].map((it) => formatList([...it].sort()))
-    return {
-      text: `connections from the pods on ${missing} have the address of their node as source: only those on ${owning} have that of the Service, which is announced there`,
-      remedy: `run one replica with externalTrafficPolicy: Local, or all pods on ${owning}`,
-    }
   }
 
   #explainOtherAddresses(service: Service, endpoints: readonly Endpoint[]): Advice | undefined {

@@ -176,7 +176,10 @@ test('speaker/combined-features: all-nodes and egress follow the pool of each ad
         ips.map(() => egress),
       )
       assert.equal(
-        explainNoEgress({ ...input.service, selector: { app: 'web' } }, addresses) !== undefined,
+        explainNoEgress({ ...input.service, selector: { app: 'web' } }, addresses, {
+          noForwarding: undefined,
+          isCiliumProxy: false,
+        }) !== undefined,
         ips.some(isOn),
       )
     }

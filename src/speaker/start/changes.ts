@@ -86,7 +86,10 @@ interface FromFeatures {
   hasBgpSession: [hasSession: boolean]
   /** The kernel passes connections to BGP addresses on to their nodes. */
   bgpForwardingPrepared: []
+  /** State of kube-proxy on this node. Its failure is left out while no other node has one that works. */
   kubeProxy: [state: ProxyState | undefined]
+  /** Each change of that state, also if kube-proxy has stopped on all nodes. */
+  ownKubeProxy: [state: ProxyState | undefined]
   /** Whether connection forwarding works on this node. */
   canForward: [canForward: boolean]
   /** What the kernel does with the connections that other nodes forward to it, after each write. */

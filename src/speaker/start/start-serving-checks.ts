@@ -103,12 +103,14 @@ function startProxyCheck(
         addresses: listNodeAddresses(),
         healthPort: KUBE_PROXY_HEALTH_PORT,
       }),
-    onChange: (state) =>
+    onChange(state) {
       diagnosis.setProblem(
         'KubeProxyNotResponding',
         state === NOT_RESPONDING ? '' : undefined,
         self,
-      ),
+      )
+      changes.emit('ownKubeProxy', state)
+    },
     onCheck({ state, isHanging }, proxyAnswers) {
       // Lasts until the repair, so that no address returns.
       isProxyHanging =

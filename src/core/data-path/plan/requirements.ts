@@ -1,5 +1,5 @@
 /** What connection forwarding, all-nodes and egress need, and the texts for users if it is missing. */
-import type { Service } from '../../config/model.ts'
+import type { Endpoint, Service } from '../../config/model.ts'
 import { NOT_RESPONDING, REPLACED } from '../../diagnosis/kube-proxy.ts'
 import type { ProxyState } from '../../diagnosis/kube-proxy.ts'
 import type { ServiceAddress } from '../../election/candidates/service-addresses.ts'
@@ -114,12 +114,27 @@ export function explainNoAllNodes(
   return { text: `${formatList(affected)} cannot serve with the others: ${text}`, remedy }
 }
 
+/** Since 1.19, Cilium drops each packet to the address of a Service whose port the Service lacks (cilium/cilium#40684). */
+const CILIUM_DROPS_REPLIES: Advice = {
+  text: 'Cilium has replaced kube-proxy, and drops replies to the address of a Service',
+  remedy:
+    'remove the annotation bellwether.io/egress, and use the egress gateway of Cilium with another address',
+}
+
+interface EgressObstacles {
+  /** Why there is no connection forwarding; undefined: it is on. */
+  readonly noForwarding: Advice | undefined
+  /** True if Cilium has replaced kube-proxy. */
+  readonly isCiliumProxy: boolean
+}
+
 /** Returns why no pod of a Service can use its addresses as source; undefined: they can. */
 export function explainNoEgress(
   service: Service,
   addresses: readonly ServiceAddress[],
-  noForwarding?: Advice,
+  { noForwarding, isCiliumProxy }: EgressObstacles,
 ): Advice | undefined {
+  if (isCiliumProxy) return CILIUM_DROPS_REPLIES
   if (noForwarding) return noForwarding
   if (!selectsPods(service)) {
     const text = 'the Service has no selector, so its endpoints may be pods of others'
@@ -129,5 +144,24 @@ export function explainNoEgress(
   return {
     text: 'all nodes serve the address',
     remedy: 'set the annotation bellwether.io/all-nodes of the Service to false',
+  }
+}
+
+/** Returns undefined if all ready pods are on `owners`, the nodes that announce the Service. */
+export function explainEgressOfOtherNodes(
+  endpoints: readonly Endpoint[],
+  addresses: readonly ServiceAddress[],
+  owners: ReadonlySet<string>,
+): Advice | undefined {
+  // The pods on a home node keep the address while its speaker is replaced.
+  const homes = addresses.map(({ home }) => home)
+  const others = endpoints.flatMap(({ nodeName: node, ready }) =>
+    ready && node !== undefined && !owners.has(node) && !homes.includes(node) ? node : [],
+  )
+  if (others.length === 0) return undefined
+  const [owning, missing] = [owners, new Set(others)].map((it) => formatList([...it].sort()))
+  return {
+    text: `connections from the pods on ${missing} have the address of their node as source: only those on ${owning} have that of the Service, which is announced there`,
+    remedy: `run one replica with externalTrafficPolicy: Local, or all pods on ${owning}`,
   }
 }
