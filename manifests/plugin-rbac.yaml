@@ -81,7 +81,7 @@ rules:
     resources: [pods/portforward]
     verbs: [get, create]
 ---
-# doctor: settings of kube-proxy and Cilium, and static pods.
+# doctor: settings of kube-proxy and Cilium, and static pods. explain, drain and rebalance: those of Cilium.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -29,6 +29,7 @@ import { withFormerKeys } from './former-keys.ts'
 import { fetchOpenConnections } from './open-connections.ts'
 import { preflight } from './preflight/preflight.ts'
 import { readEnvironment } from './read-environment.ts'
+import { readServiceProxy } from './read-service-proxy.ts'
 import { rebalance } from './rebalance.ts'
 import { takeSnapshot } from './take-snapshot.ts'
 import { traceService } from './trace/trace-service.ts'
@@ -165,7 +166,7 @@ export const COMMANDS: readonly Command[] = [
     usage: 'drain NODE',
     summary: 'moves the addresses of a node to others, and waits until it has none',
     operand: 'node',
-    run: runDrain,
+    run: async (input) => runDrain(await connectToInstallation(input.options), input),
   },
   {
     name: 'undrain',
@@ -263,13 +264,11 @@ async function runExplain(input: CommandInput): Promise<CommandResult> {
   return result(withFormerKeys.explain(explanation), text, ok)
 }
 
-async function runDrain({
-  operand,
-  options,
-  reportProgress,
-}: CommandInput): Promise<CommandResult> {
+export async function runDrain(
+  connection: Connection,
+  { operand, options, reportProgress }: Omit<CommandInput, 'prompt'>,
+): Promise<CommandResult> {
   const node = toNodeName(operand)
-  const connection = await connectToInstallation(options)
   const snapshot = await takeSnapshot(connection, false, [
     'services',
     'pools',
@@ -285,8 +284,9 @@ async function runDrain({
     throw new CliError(EXIT_PROBLEM, message)
   }
   const plan = planDrain(snapshot, node)
+  const proxy = await readServiceProxy(connection, snapshot)
   // Before the addresses move: the user can still interrupt it.
-  const moveEffect = describeDrainEffect(snapshot, node)
+  const moveEffect = describeDrainEffect(snapshot, node, proxy)
   if (plan.movable.length > 0) reportProgress(moveEffect)
   const speaker = snapshot.pods.find((it) => it.component === 'speaker' && it.node === node)
   return drain(connection, {
@@ -296,7 +296,7 @@ async function runDrain({
     moveEffect,
     countConnections:
       speaker && snapshot.flags.connectionForwarding
-        ? () => fetchOpenConnections(connection, speaker.name)
+        ? () => fetchOpenConnections(connection, speaker.name, proxy)
         : undefined,
     onProgress: (remaining) => reportProgress(`${node}: ${remaining}`),
   })

@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { REPLACED } from '../core/diagnosis/kube-proxy.ts'
 import type { ReadResult } from '../report/snapshot/read-result.ts'
+import type { ServiceProxy } from '../report/snapshot/service-proxy.ts'
 import type { Connection } from './connection.ts'
 import { fetchFromSpeaker } from './speaker-views.ts'
 
@@ -15,7 +16,10 @@ const response = z.object({ moved: z.number().nullable(), kubeProxy: z.string().
 export async function fetchOpenConnections(
   connection: Connection,
   pod: string,
+  proxy: ServiceProxy,
 ): Promise<ReadResult<number>> {
+  // Cilium keeps its connections outside of conntrack. A speaker that still sees kube-proxy would count none.
+  if (proxy === 'cilium') return { unavailable: 'because Cilium has replaced kube-proxy' }
   const result = await fetchFromSpeaker(connection, pod, PATH)
   if (result.unavailable !== undefined) return result
   return parseOpenConnections(result.value)

@@ -5,13 +5,14 @@ import { toLabelValue } from '../core/config/fit-name.ts'
 import { SERVICES, SERVICE_L2_STATUSES } from '../ports/resources.ts'
 import { formatRebalance, planRebalance } from '../report/rebalance.ts'
 import type { AddressMove } from '../report/rebalance.ts'
-import { describeMoveEffect } from '../core/cluster-objects/pods.ts'
+import { describeMoveEffect } from '../report/snapshot/service-proxy.ts'
 import { paragraph } from '../report/text/text.ts'
 import { Announcements } from './announcements.ts'
 import { describePermission, requireAll, tryRead } from './api-reads.ts'
 import type { CommandInput, CommandResult } from './command-result.ts'
 import type { Connection } from './connection.ts'
 import { EXIT_OK, EXIT_PROBLEM } from './exit-codes.ts'
+import { readServiceProxy } from './read-service-proxy.ts'
 import { takeSnapshot } from './take-snapshot.ts'
 
 const PARALLEL_MOVES = 5
@@ -30,7 +31,8 @@ export async function rebalance(
   const count = `${moves.length} ${moves.length === 1 ? 'address' : 'addresses'}`
   if (moves.length === 0) return { data: { ...plan, moved: 0 }, text, exitCode: EXIT_OK }
   if (!options.yes) {
-    const next = `${count} would move. ${describeMoveEffect(snapshot.flags)} To move them: kubectl bellwether rebalance --yes`
+    const effect = describeMoveEffect(snapshot.flags, await readServiceProxy(connection, snapshot))
+    const next = `${count} would move. ${effect} To move them: kubectl bellwether rebalance --yes`
     return { data: { ...plan, moved: 0 }, text: [...text, paragraph(next)], exitCode: EXIT_OK }
   }
   const moved = await moveAll(connection, moves, (done) =>

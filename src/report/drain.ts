@@ -1,10 +1,11 @@
 /** `drain`: predicts what happens to the addresses of a node that is excluded from announcing. */
-import { describeMoveEffect } from '../core/cluster-objects/pods.ts'
 import type { Service } from '../core/config/model.ts'
 import { EXCLUDE_LABEL, findCandidates } from '../core/election/candidates/eligibility.ts'
 import type { NotAnnouncedCode } from '../core/reasons/not-announced.ts'
 import { explainNoRoute } from './snapshot/bgp-announcements.ts'
 import { toEligibilityInput } from './snapshot/elections.ts'
+import { describeMoveEffect, nameReplacement } from './snapshot/service-proxy.ts'
+import type { ServiceProxy } from './snapshot/service-proxy.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
 
@@ -87,9 +88,14 @@ export function planDrain(snapshot: Snapshot, node: string): DrainPlan {
 }
 
 /** Returns what the drain does to open connections. With BGP, that depends on the network, which only the speakers know. */
-export function describeDrainEffect({ flags, bgpStatuses }: Snapshot, node: string): string {
-  const effect = describeMoveEffect(flags)
-  if (!flags.connectionForwarding || !bgpStatuses.some((it) => it.node === node)) return effect
+export function describeDrainEffect(
+  { flags, bgpStatuses }: Snapshot,
+  node: string,
+  proxy: ServiceProxy,
+): string {
+  const effect = describeMoveEffect(flags, proxy)
+  if (!flags.connectionForwarding || nameReplacement(proxy)) return effect
+  if (!bgpStatuses.some((it) => it.node === node)) return effect
   return flags.bgpForwarding
     ? `${effect} For the exceptions with BGP: kubectl bellwether explain SERVICE`
     : 'Open connections to BGP addresses break: the speakers run with --disable-bgp-forwarding.'

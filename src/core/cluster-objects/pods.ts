@@ -141,12 +141,6 @@ export function readComponentFlags(pods: readonly PodObject[]): ComponentFlags {
   }
 }
 
-/** Returns what happens to open connections when their address moves to another node. */
-export const describeMoveEffect = ({ connectionForwarding }: ComponentFlags): string =>
-  connectionForwarding
-    ? 'Open connections survive the move.'
-    : 'Open connections break: connection forwarding is off.'
-
 /** Reads `--name=value`, `--name value` or `--name` (''), with one dash or two. */
 export function readFlag(args: readonly string[], name: string): string | undefined {
   for (const [i, arg] of args.entries()) {

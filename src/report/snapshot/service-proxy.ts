@@ -1,4 +1,5 @@
 /** Finds the program that forwards the connections to Services. Connection forwarding and egress depend on it. */
+import type { ComponentFlags } from '../../core/cluster-objects/pods.ts'
 import { REPLACED } from '../../core/diagnosis/kube-proxy.ts'
 import type { SpeakerView } from './speaker-views.ts'
 
@@ -28,3 +29,18 @@ export function nameReplacement(proxy: ServiceProxy): string | undefined {
   if (proxy === 'cilium') return 'Cilium'
   return proxy === 'other' ? 'another program' : undefined
 }
+
+const MOVE_EFFECTS: Readonly<Record<ServiceProxy, string>> = {
+  kubeProxy: 'Open connections survive the move.',
+  cilium: 'Expect open connections to break: Cilium has replaced kube-proxy.',
+  other:
+    'Open connections can break: another program has replaced kube-proxy. With Calico, they survive in layer 2.',
+  unknown:
+    'Open connections survive the move if kube-proxy forwards them, which no speaker has confirmed.',
+}
+
+/** Returns what happens to open connections when their address moves to another node. */
+export const describeMoveEffect = (flags: ComponentFlags, proxy: ServiceProxy): string =>
+  flags.connectionForwarding
+    ? MOVE_EFFECTS[proxy]
+    : 'Open connections break: connection forwarding is off.'

@@ -1,0 +1,25 @@
+/** Finds the program that forwards Services, for the commands whose snapshot has no views of the speakers. */
+import { findServiceProxy } from '../report/snapshot/service-proxy.ts'
+import type { ServiceProxy } from '../report/snapshot/service-proxy.ts'
+import type { Snapshot } from '../report/snapshot/snapshot.ts'
+import type { Connection } from './connection.ts'
+import { readCiliumConfig } from './read-environment.ts'
+import { readSpeakerViews } from './speaker-views.ts'
+
+/** The nodes of a cluster have the same proxy, but a speaker that has just started does not know it yet. */
+const MAX_SPEAKERS = 3
+
+/** Sends no request without connection forwarding: open connections then break with each proxy. */
+export async function readServiceProxy(
+  connection: Connection,
+  { flags, speakers }: Snapshot,
+): Promise<ServiceProxy> {
+  if (!flags.connectionForwarding) return 'unknown'
+  const sample = [...speakers.values()].filter(({ ready }) => ready).slice(0, MAX_SPEAKERS)
+  const [results, cilium] = await Promise.all([
+    readSpeakerViews(connection, sample),
+    readCiliumConfig(connection),
+  ])
+  const views = results.flatMap(({ view }) => view.value ?? [])
+  return findServiceProxy(views, cilium.value)
+}
