@@ -111,7 +111,7 @@ chaos: deps ## run the cases of the simulation on a cluster: SEED=first MINUTES=
 	  $(if $(MANIFEST),--manifest '$(MANIFEST)')
 
 .PHONY: bench
-bench: bench-all-nodes bench-arp bench-bgp bench-bgp-failover bench-limits bench-memory bench-node-failure bench-open-connections bench-scale bench-sim ## run the benchmarks; `make bench-help` lists the single ones (root)
+bench: bench-all-nodes bench-arp bench-bgp bench-bgp-failover bench-bgp-search bench-limits bench-memory bench-node-failure bench-open-connections bench-scale bench-sim ## run the benchmarks; `make bench-help` lists the single ones (root)
 	@node test/bench/bench.ts
 
 .PHONY: bench-help
@@ -137,6 +137,10 @@ bench-bgp: deps ## measure 5,000 BGP routes to 4 peers beside FRR, and memory (r
 .PHONY: bench-bgp-failover
 bench-bgp-failover: deps ## measure failures, updates and reboots of nodes behind a BGP router, and false alarms of BFD: RUNS=20 MINUTES=5 (root)
 	@node test/bench/bgp-failover.ts $(if $(RUNS),--runs '$(RUNS)') $(if $(MINUTES),--minutes '$(MINUTES)')
+
+.PHONY: bench-bgp-search
+bench-bgp-search: deps ## measure the search for 50,000 moved BGP connections among 32 nodes, also in a flood (root)
+	@node test/bench/bgp-search.ts
 
 .PHONY: bench-compare
 bench-compare: deps ## measure the README's comparison: ONLY=stalls,reboots,dns,bgp for some rows, MANIFEST=file IMAGES='a.tar b.tar' for another load balancer (root)

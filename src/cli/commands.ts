@@ -29,7 +29,7 @@ import { withFormerKeys } from './former-keys.ts'
 import { fetchOpenConnections } from './open-connections.ts'
 import { preflight } from './preflight/preflight.ts'
 import { readEnvironment } from './read-environment.ts'
-import { readServiceProxy } from './read-service-proxy.ts'
+import { readMoveFacts } from './read-move-facts.ts'
 import { rebalance } from './rebalance.ts'
 import { takeSnapshot } from './take-snapshot.ts'
 import { traceService } from './trace/trace-service.ts'
@@ -284,9 +284,9 @@ export async function runDrain(
     throw new CliError(EXIT_PROBLEM, message)
   }
   const plan = planDrain(snapshot, node)
-  const proxy = await readServiceProxy(connection, snapshot)
+  const facts = await readMoveFacts(connection, snapshot)
   // Before the addresses move: the user can still interrupt it.
-  const moveEffect = describeDrainEffect(snapshot, node, proxy)
+  const moveEffect = describeDrainEffect(snapshot, node, facts)
   if (plan.movable.length > 0) reportProgress(moveEffect)
   const speaker = snapshot.pods.find((it) => it.component === 'speaker' && it.node === node)
   return drain(connection, {
@@ -296,7 +296,7 @@ export async function runDrain(
     moveEffect,
     countConnections:
       speaker && snapshot.flags.connectionForwarding
-        ? () => fetchOpenConnections(connection, speaker.name, proxy)
+        ? () => fetchOpenConnections(connection, speaker.name, facts.proxy)
         : undefined,
     onProgress: (remaining) => reportProgress(`${node}: ${remaining}`),
   })

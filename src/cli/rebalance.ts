@@ -12,7 +12,7 @@ import { describePermission, requireAll, tryRead } from './api-reads.ts'
 import type { CommandInput, CommandResult } from './command-result.ts'
 import type { Connection } from './connection.ts'
 import { EXIT_OK, EXIT_PROBLEM } from './exit-codes.ts'
-import { readServiceProxy } from './read-service-proxy.ts'
+import { readMoveFacts } from './read-move-facts.ts'
 import { takeSnapshot } from './take-snapshot.ts'
 
 const PARALLEL_MOVES = 5
@@ -31,7 +31,7 @@ export async function rebalance(
   const count = `${moves.length} ${moves.length === 1 ? 'address' : 'addresses'}`
   if (moves.length === 0) return { data: { ...plan, moved: 0 }, text, exitCode: EXIT_OK }
   if (!options.yes) {
-    const effect = describeMoveEffect(snapshot.flags, await readServiceProxy(connection, snapshot))
+    const effect = describeMoveEffect(snapshot.flags, await readMoveFacts(connection, snapshot))
     const next = `${count} would move. ${effect} To move them: kubectl bellwether rebalance --yes`
     return { data: { ...plan, moved: 0 }, text: [...text, paragraph(next)], exitCode: EXIT_OK }
   }

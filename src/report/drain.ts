@@ -5,7 +5,7 @@ import type { NotAnnouncedCode } from '../core/reasons/not-announced.ts'
 import { explainNoRoute } from './snapshot/bgp-announcements.ts'
 import { toEligibilityInput } from './snapshot/elections.ts'
 import { describeMoveEffect, nameReplacement } from './snapshot/service-proxy.ts'
-import type { ServiceProxy } from './snapshot/service-proxy.ts'
+import type { MoveFacts } from './snapshot/service-proxy.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
 
@@ -91,10 +91,10 @@ export function planDrain(snapshot: Snapshot, node: string): DrainPlan {
 export function describeDrainEffect(
   { flags, bgpStatuses }: Snapshot,
   node: string,
-  proxy: ServiceProxy,
+  facts: MoveFacts,
 ): string {
-  const effect = describeMoveEffect(flags, proxy)
-  if (!flags.connectionForwarding || nameReplacement(proxy)) return effect
+  const effect = describeMoveEffect(flags, facts)
+  if (!flags.connectionForwarding || nameReplacement(facts.proxy)) return effect
   if (!bgpStatuses.some((it) => it.node === node)) return effect
   return flags.bgpForwarding
     ? `${effect} For the exceptions with BGP: kubectl bellwether explain SERVICE`

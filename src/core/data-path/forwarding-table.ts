@@ -35,7 +35,7 @@ const route = z
     udp: z.int().min(0).max(MAX_PREVIOUS),
     /** BGP announces the address: `searchNodes` take the place of `nodes`, except for UDP from the segment. */
     isSearched: z.boolean().optional(),
-    /** Those of `searchNodes` that probably know its connections. They are asked first, if the table has a deadline. */
+    /** Those of `searchNodes` that probably know its connections. They are asked first. Only in a table with a deadline. */
     likelyNodes: z.array(ipAddress).max(MAX_SEARCH_NODES).readonly().optional(),
   })
   .refine(isOneFamily, ONE_FAMILY)

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import type { InterfaceState } from '../layer2/interface-states.ts'
 import {
+  decodeForwardingTraits,
   decodeInterfaceStates,
   decodeMacs,
   decodeRollout,
@@ -142,3 +143,17 @@ for (const [what, meta, version] of [
     assert.equal(decodeRollout(hex(meta)), undefined)
   })
 }
+
+test('memberlist/node-metadata: the traits of forwarding share their byte with the version', () => {
+  for (const [confirms, filtersQuestions, byte] of [
+    [false, false, 0x03],
+    [true, false, 0x43],
+    [true, true, 0xc3],
+  ] as const) {
+    const forwardingTraits = { confirms, filtersQuestions }
+    const meta = encodeNodeMetadata(true, 1, { canForward: true, forwardingTraits })
+    assert.deepEqual([meta[10], protocolVersionOf(meta)], [byte, 3])
+    assert.deepEqual(decodeForwardingTraits(meta), forwardingTraits)
+  }
+  assert.equal(decodeForwardingTraits(encodeNodeMetadata(true, 1)), undefined)
+})

@@ -6,6 +6,7 @@ import { explain } from './explain.ts'
 
 const NODES = ['w1', 'w2']
 const ON = '--connection-forwarding'
+const PROBLEM = { reason: 'ConnectionForwardingInactive', message: 'connections were reset' }
 
 const asking = (node: string, result: string, unsearched: string[] = []) => ({
   bgpForwarding: { nodes: [{ node, family: 4, result }], unsearched },
@@ -25,7 +26,11 @@ const CASES: readonly (readonly [Cluster, RegExp])[] = [
   [{ args: [ON, '--disable-bgp-forwarding'] }, /run with --disable-bgp-forwarding/],
   [{ peer: { vrf: 'red' } }, /BGPPeer router is in a VRF/],
   [{ w2: {} }, /w2 has no rules for BGP addresses/],
-  [{ w2: asking('w1', 'otherSegment') }, /w1 has no address on the segment of w2/],
+  [{ w2: asking('w1', 'otherSegment') }, /w1 has no address on the segment of w2.*each rack keeps/],
+  [{ w2: asking('w1', 'reversePath') }, /rp_filter=1 on w1/],
+  [{ w2: asking('w1', 'failing') }, /w1 does not answer w2/],
+  [{ w2: { ...asking('w1', 'asked'), problems: [PROBLEM] } }, /connection forwarding fails on w2/],
+  [{ w2: { ...asking('w1', 'otherSegment'), problems: [PROBLEM] } }, /forwarding fails on w2/],
   [{ w2: asking('w1', 'tooMany') }, /more than 32 nodes/],
   [{ w2: asking('w1', 'untested') }, /no test packet of w2 has come back from w1/],
   [{ w2: asking('w3', 'asked') }, /no report that connection forwarding works on w1/],

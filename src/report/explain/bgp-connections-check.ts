@@ -8,7 +8,12 @@ import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { ok, unknown } from '../findings.ts'
 import type { Finding } from '../findings.ts'
-import { findServiceProxy, nameReplacement } from '../snapshot/service-proxy.ts'
+import {
+  describeFailingNode,
+  findFailingNode,
+  findServiceProxy,
+  nameReplacement,
+} from '../snapshot/service-proxy.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { SpeakerView } from '../snapshot/speaker-views.ts'
 
@@ -21,12 +26,19 @@ const NOT_ASKED: Readonly<
   Record<Exclude<SearchResult, 'asked'> | 'unknown', (node: string, other: string) => string>
 > = {
   unknown: (node, other) => `${node} has no report that connection forwarding works on ${other}`,
-  otherSegment: (node, other) => `${other} has no address on the segment of ${node}`,
+  otherSegment: (node, other) =>
+    `${other} has no address on the segment of ${node}. With a router in each rack, they survive while each rack keeps an announcing node`,
   tooMany: (node) => `more than ${MAX_SEARCH_NODES + 1} nodes speak BGP on the segment of ${node}`,
   untested: (node, other) => `no test packet of ${node} has come back from ${other}`,
   failing: (node, other) => `${other} does not answer ${node}`,
   reversePath: (_, other) =>
     `rp_filter=1 on ${other} would drop the packets that other nodes pass to it; set it to 2`,
+}
+
+interface Cause {
+  readonly text: string
+  /** True if the other node is only behind a router. */
+  readonly isRack?: boolean
 }
 
 /** `announcing`: the nodes that announce the Service. */
@@ -56,24 +68,38 @@ export function checkBgpConnections(
     snapshot.speakers.get(name)?.ready && speaksBgp(labels, cluster) ? name : [],
   )
   const others = service.externalTrafficPolicy === 'Local' ? nodes : announcing
-  const [reason] = views.flatMap((view) =>
-    addresses.flatMap(({ ip }) => explainBreak(view, ip, others) ?? []),
+  const causes = views.flatMap((view) =>
+    addresses.flatMap(({ ip }) => findCauses(view, ip, others)),
   )
+  const failingNode = findFailingNode([...speakerViews.available.values()])
+  // Routed racks come last: their text promises something.
+  const reason =
+    causes.find(({ isRack }) => !isRack)?.text ??
+    (failingNode && describeFailingNode(failingNode)) ??
+    causes[0]?.text
   return reason === undefined ? ok(`TCP connections survive ${WHEN}`) : breaks(reason)
 }
 
-/** Returns undefined if the node finds the connections of all others. */
-function explainBreak(view: SpeakerView, ip: Ip, others: readonly string[]) {
+/** Returns why the node does not find the connections of all others. */
+function findCauses(view: SpeakerView, ip: Ip, others: readonly string[]): Cause[] {
   const { node, bgpForwarding, allNodes } = view
-  if (allNodes.some((it) => it.ip === formatIp(ip))) return undefined
-  if (!bgpForwarding)
-    return `${node} has no rules for BGP addresses; see kubectl bellwether explain node/${node}`
-  const known = bgpForwarding.nodes.filter(({ family }) => family === ip.family)
-  for (const other of others.filter((it) => it !== node)) {
-    const result = known.find((it) => it.node === other)?.result ?? 'unknown'
-    if (result !== 'asked') return NOT_ASKED[result](node, other)
+  if (allNodes.some((it) => it.ip === formatIp(ip))) return []
+  if (!bgpForwarding) {
+    return [
+      {
+        text: `${node} has no rules for BGP addresses; see kubectl bellwether explain node/${node}`,
+      },
+    ]
   }
-  return bgpForwarding.unsearched.includes(formatIp(ip))
-    ? `${node} asks only the nodes that it knows from layer 2, at most four`
-    : undefined
+  const known = bgpForwarding.nodes.filter(({ family }) => family === ip.family)
+  const causes = others.flatMap((other): Cause[] => {
+    const result = known.find((it) => it.node === other)?.result ?? 'unknown'
+    if (other === node || result === 'asked') return []
+    return [{ text: NOT_ASKED[result](node, other), isRack: result === 'otherSegment' }]
+  })
+  if (!bgpForwarding.unsearched.includes(formatIp(ip))) return causes
+  return [
+    ...causes,
+    { text: `${node} asks only the nodes that it knows from layer 2, at most four` },
+  ]
 }

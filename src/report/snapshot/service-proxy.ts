@@ -39,8 +39,29 @@ const MOVE_EFFECTS: Readonly<Record<ServiceProxy, string>> = {
     'Open connections survive the move if kube-proxy forwards them, which no speaker has confirmed.',
 }
 
+/** What the speakers show about the moves of open connections. */
+export interface MoveFacts {
+  readonly proxy: ServiceProxy
+  /** A node whose speaker reports that connection forwarding fails. */
+  readonly failingNode?: string | undefined
+}
+
+export const findFailingNode = (
+  views: readonly Pick<SpeakerView, 'node' | 'problems'>[],
+): string | undefined =>
+  views.find(({ problems }) =>
+    problems.some(({ reason }) => reason === 'ConnectionForwardingInactive'),
+  )?.node
+
+export const describeFailingNode = (node: string): string =>
+  `connection forwarding fails on ${node}; see kubectl bellwether explain node/${node}`
+
 /** Returns what happens to open connections when their address moves to another node. */
-export const describeMoveEffect = (flags: ComponentFlags, proxy: ServiceProxy): string =>
-  flags.connectionForwarding
-    ? MOVE_EFFECTS[proxy]
-    : 'Open connections break: connection forwarding is off.'
+export function describeMoveEffect(
+  flags: ComponentFlags,
+  { proxy, failingNode }: MoveFacts,
+): string {
+  if (!flags.connectionForwarding) return 'Open connections break: connection forwarding is off.'
+  if (failingNode === undefined || proxy === 'cilium') return MOVE_EFFECTS[proxy]
+  return `Open connections can break: ${describeFailingNode(failingNode)}.`
+}

@@ -96,16 +96,17 @@ export class ForwardingClient {
     })
     this.#problems = new ForwardingProblems(deps, this.#tests.results, this.#counters)
     this.#neighbors = new NeighborNodes(deps.nodes)
+    // One request at a time, without a pause.
+    this.#updates = new Throttle(deps.clock, 0, () => this.#update(), { budget: TABLE_WRITES })
+    this.#writer = new TableWriter((table) => deps.setTable(table), this.#updates)
     this.#planner = new ForwardingPlanner({
       ...deps,
       records: this.#records,
       neighbors: this.#neighbors,
       peers: this.#peers,
       tests: this.#tests,
+      writer: this.#writer,
     })
-    // One request at a time, without a pause.
-    this.#updates = new Throttle(deps.clock, 0, () => this.#update(), { budget: TABLE_WRITES })
-    this.#writer = new TableWriter((table) => deps.setTable(table), this.#updates)
     this.#timer = new DeadlineTimer(deps.clock, () => this.#updates.trigger())
   }
 

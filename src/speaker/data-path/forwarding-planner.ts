@@ -14,7 +14,7 @@ import type { Clock } from '../../ports/clock.ts'
 import type { BgpForwarding } from './bgp-forwarding.ts'
 import type { ForwardingPeers } from './forwarding-peers.ts'
 import type { NetworkTests } from './network-tests.ts'
-import type { Shares } from './table-writer.ts'
+import type { Shares, TableWriter } from './table-writer.ts'
 
 export interface ForwardingPlannerDeps {
   readonly clock: Clock
@@ -26,6 +26,7 @@ export interface ForwardingPlannerDeps {
   readonly neighbors: NeighborNodes
   readonly peers: ForwardingPeers
   readonly tests: NetworkTests
+  readonly writer: Pick<TableWriter, 'confirms'>
   readonly bgp?: BgpForwarding | undefined
 }
 
@@ -82,7 +83,7 @@ export class ForwardingPlanner {
 
   /** A change during a pause can be in a part of the table. It triggers the next update, too. */
   *plan(requests: Requests, now: number): Steps<ForwardingPlan> {
-    const { self, records, neighbors, peers, tests, bgp } = this.#deps
+    const { self, records, neighbors, peers, tests, writer, bgp } = this.#deps
     neighbors.expire(now, peers.members)
     // Unnamed next hops end after LIFETIME_S: a node whose speaker has not returned by then has lost its rules.
     const names = now - this.#startedAt < LIFETIME_S * 1000 ? neighbors.names : undefined
@@ -100,11 +101,13 @@ export class ForwardingPlanner {
     const nodes = neighbors.findSenders(subnets)
     // The silent nodes can change during the plan.
     const dropsUnknown = silent.length + peers.silent.length > 0
-    const hasDeadline = [...hops.nodes].every(
-      ([address, node]) => inputs.confirming.has(node) || !tests.results.isUsable(address, now),
-    )
+    const table = { routes, allNodes, nodes, interfaces, dropsUnknown, ...search }
+    const isConfirmed = ([address, node]: readonly [string, string]) =>
+      inputs.confirming.has(node) || !tests.results.isUsable(address, now)
+    // The connection filter of a former release would refuse the fields that belong to the deadline.
+    const hasDeadline = writer.confirms && [...hops.nodes].every(isConfirmed)
     return {
-      table: { routes, allNodes, nodes, interfaces, dropsUnknown, hasDeadline, ...search },
+      table: hasDeadline ? { ...table, hasDeadline } : withoutLikelyNodes(table),
       shares: new Map(allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)])),
       hops,
       hasOldBuckets: now < this.#oldBucketsUntil && switchAt < Infinity,
@@ -126,3 +129,8 @@ export class ForwardingPlanner {
     })
   }
 }
+
+const withoutLikelyNodes = (table: ForwardingTable): ForwardingTable => ({
+  ...table,
+  routes: table.routes.map(({ likelyNodes: _, ...route }) => route),
+})

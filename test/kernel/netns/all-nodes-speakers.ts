@@ -79,7 +79,11 @@ export class AllNodesSpeakers {
   /** All speakers do the steps that are due, one after another. */
   async #apply(): Promise<void> {
     for (const [node, records] of this.#records) {
-      await request(node, 'PUT', { ...SEGMENT, ...records.plan(this.#now, this.#findHops(node)) })
+      await request(node, 'PUT', {
+        ...SEGMENT,
+        hasDeadline: true,
+        ...records.plan(this.#now, this.#findHops(node)),
+      })
     }
   }
 }

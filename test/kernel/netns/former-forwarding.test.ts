@@ -45,7 +45,7 @@ async function move(owner: Node): Promise<void> {
   const owners = new Map(Object.values(VIPS).map((vip) => [vip, owner]))
   for (const [node, history] of histories) {
     history.setOwners(Object.values(VIPS), owner, performance.now())
-    if (node !== FORMER) await sendTable(node, history)
+    if (node !== FORMER) await sendTable(node, history, false)
   }
   former.setOwners(owners, performance.now())
   const { routes } = code.planRoutes(former, neighborhood, performance.now())

@@ -87,7 +87,13 @@ test('netns/forwarding-deadline: a packet that was lost in a stall starts no dea
   const scene = await setUp('layer 2')
   const ask = await openAndMove(scene)
   const routes = FIRST_NETWORK.vips.map((ip) => ({ ip, nodes: [], udp: 0 }))
-  await request('a', 'PUT', { ...SEGMENT, routes, allNodes: [], dropsUnknown: true })
+  await request('a', 'PUT', {
+    ...SEGMENT,
+    routes,
+    allNodes: [],
+    dropsUnknown: true,
+    hasDeadline: true,
+  })
   const answers = expectAll(ask)
   await until('the deadlines', async () => (await countElements('a', 'awaited')) === 2, {
     everyMs: 50,

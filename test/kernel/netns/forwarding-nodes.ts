@@ -149,17 +149,21 @@ export const hops = new NextHops(neighborhood)
 export const SEGMENT = {
   interfaces: ['eth0'],
   nodes: NODES.map((node) => ({ mac: macOf(node), addresses: addressesOf(node) })),
-  hasDeadline: true,
 }
 
-export const sendTable = (node: Node, history: TestRecords): Promise<string> =>
-  request(node, 'PUT', { ...SEGMENT, ...history.plan(performance.now(), hops) })
+/** `hasDeadline`: false beside a former release. */
+export const sendTable = (node: Node, history: TestRecords, hasDeadline = true): Promise<string> =>
+  request(node, 'PUT', {
+    ...SEGMENT,
+    ...history.plan(performance.now(), hops),
+    ...(hasDeadline && { hasDeadline }),
+  })
 
 /** All speakers learn of the new owner. */
-export async function setOwner(owner: Node): Promise<void> {
+export async function setOwner(owner: Node, hasDeadline = true): Promise<void> {
   for (const [node, history] of histories) {
     history.setOwners(Object.values(VIPS), owner, performance.now())
-    await sendTable(node, history)
+    await sendTable(node, history, hasDeadline)
   }
 }
 

@@ -141,6 +141,7 @@ for (const release of RELEASES.slice(RELEASES.indexOf('a89731b'))) {
     await reset('a')
     const client = await openConnections(10)
     await move('b')
+    await setOwner('b', false)
     const extension = join(folder, 'libxt_pkttype.so')
     for (const program of [former, undefined]) {
       // The images before 94fffab lack it.
@@ -151,7 +152,7 @@ for (const release of RELEASES.slice(RELEASES.indexOf('a89731b'))) {
       await filters.get('b')?.stop()
       filters.set('b', await startFilter('b', folder, program))
       const hasFormerTable = RELEASES.indexOf(release) <= RELEASES.indexOf('94fffab')
-      await (program && hasFormerTable ? sendFormerTable('b') : setOwner('b'))
+      await (program && hasFormerTable ? sendFormerTable('b') : setOwner('b', false))
       await assertTestPasses('a', 'b')
       await assertTestPasses('b', 'a')
     }

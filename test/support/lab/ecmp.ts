@@ -111,6 +111,11 @@ export class Ecmp {
     }
   }
 
+  /** Adds lines to the configuration of FRR. */
+  async configureRouter(...lines: string[]): Promise<void> {
+    await this.#router?.run('vtysh', ...['configure', ...lines].flatMap((it) => ['-c', it]))
+  }
+
   /** Waits until this number of nodes announce each address, and the kernel of the router uses them. */
   async nextHops(count = this.lab.nodes.length): Promise<void> {
     for (const ip of this.ips) {

@@ -63,6 +63,14 @@ test('search-nodes: no node is asked through a router, or without a passed test'
   assert.deepEqual(Object.fromEntries(results.get(4) ?? []), expected)
 })
 
+test('search-nodes: a node whose rp_filter drops the packets is asked only about IPv6', () => {
+  const bgp = { ips: new Set([VIP, '2001:db8::1']), routers: parseIps(['10.1.0.126']) }
+  const { hops, results } = new SearchNodes().plan(
+    inputsOf({ ready: named(1), filtering: named(1) }, bgp),
+  )
+  assert.deepEqual([hops, results.get(4)?.get('1')], [['fd01::1'], 'reversePath'])
+})
+
 test('search-nodes: above 32 nodes, only those that speak BGP are asked, or none', () => {
   const nodes = new SearchNodes()
   const ready = upTo(32)

@@ -1,6 +1,6 @@
-/** Finds the program that forwards Services, for the commands whose snapshot has no views of the speakers. */
-import { findServiceProxy } from '../report/snapshot/service-proxy.ts'
-import type { ServiceProxy } from '../report/snapshot/service-proxy.ts'
+/** Finds out whether open connections survive a move, for the commands whose snapshot has no views of the speakers. */
+import { findFailingNode, findServiceProxy } from '../report/snapshot/service-proxy.ts'
+import type { MoveFacts } from '../report/snapshot/service-proxy.ts'
 import type { Snapshot } from '../report/snapshot/snapshot.ts'
 import type { Connection } from './connection.ts'
 import { readCiliumConfig } from './read-environment.ts'
@@ -10,16 +10,16 @@ import { readSpeakerViews } from './speaker-views.ts'
 const MAX_SPEAKERS = 3
 
 /** Sends no request without connection forwarding: open connections then break with each proxy. */
-export async function readServiceProxy(
+export async function readMoveFacts(
   connection: Connection,
   { flags, speakers }: Snapshot,
-): Promise<ServiceProxy> {
-  if (!flags.connectionForwarding) return 'unknown'
+): Promise<MoveFacts> {
+  if (!flags.connectionForwarding) return { proxy: 'unknown' }
   const sample = [...speakers.values()].filter(({ ready }) => ready).slice(0, MAX_SPEAKERS)
   const [results, cilium] = await Promise.all([
     readSpeakerViews(connection, sample),
     readCiliumConfig(connection),
   ])
   const views = results.flatMap(({ view }) => view.value ?? [])
-  return findServiceProxy(views, cilium.value)
+  return { proxy: findServiceProxy(views, cilium.value), failingNode: findFailingNode(views) }
 }

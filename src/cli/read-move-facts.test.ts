@@ -20,10 +20,11 @@ interface Proxies {
   readonly kubeProxy?: string
   /** Value of `kube-proxy-replacement`; undefined: there is no Cilium. */
   readonly cilium?: string
+  readonly problems?: readonly Obj[]
 }
 
 /** All addresses are on w3. */
-async function connect({ kubeProxy, cilium }: Proxies): Promise<Connection> {
+async function connect({ kubeProxy, cilium, problems = [] }: Proxies): Promise<Connection> {
   const cluster = new FakeCluster()
   const objects = healthyObjects({
     pods: ['w1', 'w2', 'w3'].map((it) => pod('speaker', it, true, ['--connection-forwarding'])),
@@ -46,7 +47,7 @@ async function connect({ kubeProxy, cilium }: Proxies): Promise<Connection> {
   const fetch = () => {
     if (kubeProxy === undefined) return Promise.reject(new ApiError(403, 'Forbidden', 'forbidden'))
     // One object serves as the view, and as the count of connections.
-    return Promise.resolve(JSON.stringify(view('w1', { kubeProxy, moved: 0 })))
+    return Promise.resolve(JSON.stringify(view('w1', { kubeProxy, problems, moved: 0 })))
   }
   const connection = { cluster, podClient: { fetch }, metallbNamespace: namespace }
   return { ...connection, requestTimeoutMs: 60_000 } as unknown as Connection
@@ -64,11 +65,16 @@ const CASES: readonly (readonly [string, Proxies, RegExp])[] = [
   ['Cilium as proxy', { kubeProxy: 'replaced', cilium: 'true' }, /to break: Cilium has replaced/],
   ['Cilium and kube-proxy', { kubeProxy: 'nftables', cilium: 'true' }, /to break: Cilium has/],
   ['another proxy', { kubeProxy: 'replaced' }, /can break: another program has replaced/],
+  [
+    'a failure',
+    { kubeProxy: 'nftables', problems: [{ reason: 'ConnectionForwardingInactive', message: '' }] },
+    /can break: connection forwarding fails on w1/,
+  ],
   ['an unknown proxy', {}, /survive the move if kube-proxy forwards them/],
 ]
 
 for (const [name, proxies, expected] of CASES) {
-  test(`cli/read-service-proxy: drain and rebalance name the effect of a move with ${name}`, async () => {
+  test(`cli/read-move-facts: drain and rebalance name the effect of a move with ${name}`, async () => {
     const connection = await connect(proxies)
     const drained = await runDrain(connection, inputOf('w3', 'drain', 'w3', '--dry-run'))
     assert.match(JSON.stringify(drained.text), expected)
@@ -77,7 +83,7 @@ for (const [name, proxies, expected] of CASES) {
   })
 }
 
-test('cli/read-service-proxy: beside Cilium, drain does not claim that no connection is left', async () => {
+test('cli/read-move-facts: beside Cilium, drain does not claim that no connection is left', async () => {
   const connection = await connect({ kubeProxy: 'nftables', cilium: 'true' })
   const input = inputOf('w1', 'drain', 'w1', '--wait-for-connections')
   const { text, data, exitCode } = await runDrain(connection, input)

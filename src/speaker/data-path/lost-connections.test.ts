@@ -1,0 +1,103 @@
+/** What a speaker does when forwarding does not deliver connections. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ADDRESSES, setUp, silent } from '../../../test/fakes/forwarding-client.ts'
+import type { MemberSummary } from '../messages/messages.ts'
+
+const member = (name: string, confirms?: boolean): MemberSummary => ({
+  name,
+  address: '',
+  state: 'alive',
+  ...(confirms !== undefined && {
+    canForward: true,
+    forwardingTraits: { confirms, filtersQuestions: false },
+  }),
+})
+
+/** The address has moved from w2 to this node. */
+async function start() {
+  const world = setUp()
+  const { client, clock, setOwner, tables } = world
+  client.setInterfaces(['eth0'])
+  client.setMacs([
+    ['02:00:00:00:00:02', ADDRESSES.w2],
+    ['02:00:00:00:00:03', ADDRESSES.w3],
+  ])
+  client.setMembers([member('w2', true), member('w3', true)])
+  await setOwner('w2')
+  await setOwner('w1')
+  await clock.advance(10_000)
+  return { ...world, asked: () => tables.at(-1)?.routes[0]?.nodes }
+}
+
+test('speaker/lost-connections: the deadline applies only while all asked nodes confirm', async () => {
+  const { client, clock, tables } = await start()
+  const hasDeadlineWith = async (...members: MemberSummary[]) => {
+    client.setMembers([member('w2', true), ...members])
+    await clock.advance(1000)
+    return tables.at(-1)?.hasDeadline === true
+  }
+  assert.equal(await hasDeadlineWith(member('w3', true)), true)
+  assert.equal(await hasDeadlineWith(), true, 'the rules stay without a speaker')
+  assert.equal(
+    await hasDeadlineWith(member('w3')),
+    true,
+    'and until the next one has written its own',
+  )
+  assert.equal(await hasDeadlineWith(member('w3', false)), false, 'a former release')
+  assert.equal(await hasDeadlineWith(member('w3', true)), true)
+})
+
+for (const isMember of [true, false]) {
+  test(`speaker/lost-connections: overdue connections get ${isMember ? 'a member' : 'a lost node'} that fails its tests left out and named`, async () => {
+    const { client, clock, problems, state, asked } = await start()
+    state.silent = [ADDRESSES.w2]
+    if (!isMember) client.setMembers([member('w3', true)])
+    await clock.advance(20_000)
+    assert.equal(asked()?.length, 2)
+    state.counters = { ...state.counters, overdue: 1 }
+    await clock.advance(15_000)
+    assert.deepEqual(asked(), [ADDRESSES.w3])
+    assert.match(problems.at(-1) ?? '', /^packets that this node passes to w2 no longer come back/)
+    state.silent = []
+    await clock.advance(60_000)
+    assert.equal(problems.at(-1), undefined)
+  })
+}
+
+test('speaker/lost-connections: a member that fails the regular test is left out before any harm', async () => {
+  const { clock, state, asked } = await start()
+  state.silent = [ADDRESSES.w2]
+  await clock.advance(180_000)
+  assert.deepEqual(asked(), [ADDRESSES.w3])
+})
+
+test('speaker/lost-connections: a silent node stays, however often it fails its test', async () => {
+  const { client, clock, problems, state, asked } = await start()
+  state.silent = [ADDRESSES.w2]
+  client.setDeadNodes(silent('w2'))
+  await clock.advance(240_000)
+  assert.deepEqual(asked(), [ADDRESSES.w3, ADDRESSES.w2])
+  assert.deepEqual([...new Set(problems)], [undefined])
+})
+
+for (const [counter, expected] of [
+  ['overdue', /^connections were reset .* no answer came from w2, w3/],
+  ['undelivered', /^w1 has dropped packets that other nodes passed to it/],
+] as const) {
+  test(`speaker/lost-connections: ${counter} packets are reported for five minutes, although all tests pass`, async () => {
+    const { client, clock, problems, state, asked } = await start()
+    const count = async (packets: number) => {
+      state.counters = { ...state.counters, [counter]: packets }
+      await clock.advance(10_000)
+    }
+    await count(1)
+    assert.equal(problems.at(-1), undefined)
+    await count(20)
+    assert.match(problems.at(-1) ?? '', expected)
+    assert.equal(client.counters?.[counter], 20)
+    assert.equal(asked()?.length, 2)
+    await clock.advance(6 * 60_000)
+    assert.equal(problems.at(-1), undefined)
+  })
+}

@@ -1,0 +1,86 @@
+/**
+ * How long moved connections wait for their search, if three of 32 nodes announce an address and one of them withdraws it.
+ *
+ *   node test/bench/bgp-search.ts [CONNECTIONS]
+ */
+import { ensureFiles, ensureLabPackages } from '../../tools/host/packages.ts'
+import { needRoot } from '../../tools/host/processes.ts'
+import {
+  ALL,
+  createEcmpNetwork,
+  removeEcmpNetwork,
+  routeTo,
+  sendStrayPackets,
+  setTable,
+  tableOf,
+  tableWithLikely,
+} from '../kernel/netns/ecmp-network.ts'
+import { PORT, VIPS, exec, inHost } from '../kernel/netns/forwarding-network.ts'
+import { Running } from '../support/lab/running.ts'
+import { until } from '../support/lab/until.ts'
+import { printTable } from './print-table.ts'
+import type { Row } from './print-table.ts'
+
+const CLIENT = new URL('bgp-search-client.ts', import.meta.url).pathname
+const SERVER = `require('node:net').createServer((it) => it.on('error', () => {}).on('data', (data) => it.write(data))).listen(${PORT}, '::', 4096)`
+/** They are the first ones in the whole list, which is the best case without likely nodes. */
+const ANNOUNCING = [1, 2, 3]
+const STRAY_SECONDS = 12
+const [connections = '50000'] = process.argv.slice(2)
+
+interface Result {
+  readonly sendingMs: number
+  readonly waits: readonly (number | null)[]
+}
+
+async function measure(hasLikely: boolean, straysPerS: number): Promise<string> {
+  await createEcmpNetwork()
+  const running: Running[] = []
+  try {
+    for (const node of ALL)
+      await setTable(node, hasLikely ? tableWithLikely(node, ANNOUNCING) : tableOf(node))
+    await routeTo(ANNOUNCING)
+    running.push(new Running(inHost('pod', process.execPath, '-e', SERVER)))
+    await until('the server', async () => (await exec('pod', 'ss', '-Hltn')) !== '')
+    const client = new Running(
+      inHost('client', process.execPath, CLIENT, VIPS[4], `${PORT}`, connections),
+    )
+    running.push(client)
+    await until('all connections', () => client.stdout.includes('open'), { timeoutMs: 300_000 })
+    const startedAt = performance.now()
+    const strays =
+      straysPerS > 0 ? sendStrayPackets(straysPerS * STRAY_SECONDS, straysPerS) : undefined
+    const flood = strays?.then(
+      () => (straysPerS * STRAY_SECONDS * 1000) / (performance.now() - startedAt),
+    )
+    // The stray packets use up the bursts of the limits first.
+    if (strays) await until('the flood', () => performance.now() - startedAt > 4000)
+    await routeTo(ANNOUNCING.slice(1))
+    process.kill(client.pid ?? 0, 'SIGUSR2')
+    await until('the waits', () => client.stdout.endsWith('}\n'), { timeoutMs: 120_000 })
+    return describe(JSON.parse(client.stdout.replace('open', '')) as Result, await flood)
+  } finally {
+    for (const it of running) await it.stop('SIGKILL')
+    await removeEcmpNetwork()
+  }
+}
+
+function describe({ sendingMs, waits }: Result, straysPerS = 0): string {
+  const answered = waits.filter((it) => it !== null)
+  const over = (ms: number) => answered.filter((it) => it > ms).length
+  const longestS = answered.reduce((a, b) => Math.max(a, b), 0) / 1000
+  return (
+    `${waits.length} requests in ${(sendingMs / 1000).toFixed(1)} s beside ${Math.round(straysPerS)} stray packets a second: ` +
+    `${waits.length - answered.length} failed, ${over(1000)} waited over 1 s, the longest ${longestS.toFixed(2)} s`
+  )
+}
+
+needRoot()
+await ensureLabPackages()
+await ensureFiles({ python3: 'python3' })
+const rows: Row[] = [
+  ['only the whole list', await measure(false, 0)],
+  ['likely nodes first', await measure(true, 0)],
+  ['… in a flood', await measure(true, 10_000)],
+]
+printTable(rows)
