@@ -1,13 +1,11 @@
 /** Links and addresses of this node, updated by rtnetlink(7) notifications. */
 import { LinkTable } from '../../core/net/links.ts'
-import { decodeLinkMessages, encodeDumpRequest } from '../../core/wire/rtnetlink.ts'
-import type { LinkMessage } from '../../core/net/links.ts'
-import { ERRNO, PollSet, close, errnoName, must, sendto } from './libc.ts'
-import { netlinkAddress, openNetlink, receiveNetlink } from './netlink-socket.ts'
+import { decodeLinkMessages } from '../../core/wire/rtnetlink.ts'
+import { ERRNO, close, must } from './libc.ts'
+import { MAX_DATAGRAM_BYTES, readDump } from './netlink-dump.ts'
+import { openNetlink, receiveNetlink } from './netlink-socket.ts'
 
 const GROUPS = { link: 0x1, ipv4Address: 0x10, ipv6Address: 0x100 } as const
-const MAX_DATAGRAM_BYTES = 1 << 16
-const DUMP_TIMEOUT_MS = 5000
 
 export class LinkMonitor {
   readonly fd: number
@@ -70,37 +68,11 @@ function dump(): { readonly table: LinkTable; readonly isComplete: boolean } {
   const fd = openNetlink(0)
   try {
     const table = new LinkTable()
-    const isComplete = dumpInto(table, fd, 'links') && dumpInto(table, fd, 'addresses')
+    const isComplete = (['links', 'addresses'] as const).every((what) =>
+      readDump(fd, what, decodeLinkMessages, (message) => table.apply(message)),
+    )
     return { table, isComplete }
   } finally {
     close(fd)
   }
-}
-
-/** Returns false if a change interrupted the dump (NLM_F_DUMP_INTR), which makes it inconsistent. */
-function dumpInto(table: LinkTable, fd: number, what: 'links' | 'addresses'): boolean {
-  must(sendto(fd, encodeDumpRequest(what), netlinkAddress(0)), 'netlink dump')
-  const poll = new PollSet([fd])
-  const buffer = new Uint8Array(MAX_DATAGRAM_BYTES)
-  const deadline = performance.now() + DUMP_TIMEOUT_MS
-  for (;;) {
-    const length = receiveNetlink(fd, buffer)
-    if (length === -ERRNO.EAGAIN) {
-      if (performance.now() > deadline) throw new Error('netlink dump: timeout')
-      poll.wait(100)
-      continue
-    }
-    must(length, 'netlink dump')
-    const changes = decodeLinkMessages(buffer.subarray(0, length))
-    if (!changes.ok) throw new Error(`netlink dump: ${changes.reason}`)
-    for (const change of changes.value) table.apply(change)
-    const end = findEnd(changes.value)
-    if (end) return end.kind === 'done'
-  }
-}
-
-function findEnd(changes: readonly LinkMessage[]): LinkMessage | undefined {
-  const failure = changes.find((change) => change.kind === 'error')
-  if (failure) throw new Error(`netlink dump: ${errnoName(failure.errno)}`)
-  return changes.find(({ kind }) => kind === 'interrupted' || kind === 'done')
 }

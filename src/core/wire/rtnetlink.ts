@@ -10,11 +10,14 @@ import { toDataView } from './ethernet.ts'
 
 export type NetlinkDropReason = 'netlinkTruncated'
 
+export type DumpEnd = Extract<LinkMessage, { kind: 'done' | 'interrupted' | 'error' }>
+
 type DecodedMessage = Decoded<LinkMessage | undefined, NetlinkDropReason>
 
 const HEADER_LENGTH = 16
 const LINK_HEADER_LENGTH = 16
 const ADDRESS_HEADER_LENGTH = 8
+export const QDISC_HEADER_LENGTH = 20
 /** linux/netlink.h, linux/rtnetlink.h */
 const TYPE = {
   error: 2,
@@ -25,24 +28,37 @@ const TYPE = {
   newAddr: 20,
   delAddr: 21,
   getAddr: 22,
+  getQdisc: 38,
 } as const
 const FLAG = { request: 0x1, dumpInterrupted: 0x10, dump: 0x300 } as const
 const AF_UNSPEC = 0
 const ATTRIBUTE_TYPE_MASK = 0x3fff
 
-/** Encodes a request for all links or all addresses. */
-export function encodeDumpRequest(what: 'links' | 'addresses'): Uint8Array {
-  const bytes = new Uint8Array(HEADER_LENGTH + LINK_HEADER_LENGTH)
+/** Type of each request, and the length of its `struct ifinfomsg` or `struct tcmsg`. */
+const DUMPS = {
+  links: [TYPE.getLink, LINK_HEADER_LENGTH],
+  addresses: [TYPE.getAddr, LINK_HEADER_LENGTH],
+  qdiscs: [TYPE.getQdisc, QDISC_HEADER_LENGTH],
+} as const
+export type DumpKind = keyof typeof DUMPS
+
+/** Encodes a request for all objects of a kind. */
+export function encodeDumpRequest(what: DumpKind): Uint8Array {
+  const [type, length] = DUMPS[what]
+  const bytes = new Uint8Array(HEADER_LENGTH + length)
   const view = toDataView(bytes)
   view.setUint32(0, bytes.length, true)
-  view.setUint16(4, what === 'links' ? TYPE.getLink : TYPE.getAddr, true)
+  view.setUint16(4, type, true)
   view.setUint16(6, FLAG.request | FLAG.dump, true)
   return bytes
 }
 
-/** Decodes one datagram with any number of messages; skips those of other types. */
-export function decodeLinkMessages(bytes: Uint8Array): Decoded<LinkMessage[], NetlinkDropReason> {
-  const messages: LinkMessage[] = []
+/** Decodes one datagram with any number of messages. `decodeBody` returns undefined for those that it skips. */
+export function decodeMessages<T>(
+  bytes: Uint8Array,
+  decodeBody: (type: number, body: Uint8Array) => Decoded<T | undefined, NetlinkDropReason>,
+): Decoded<(T | DumpEnd)[], NetlinkDropReason> {
+  const messages: (T | DumpEnd)[] = []
   const view = toDataView(bytes)
   let offset = 0
   while (offset < bytes.length) {
@@ -52,10 +68,9 @@ export function decodeLinkMessages(bytes: Uint8Array): Decoded<LinkMessage[], Ne
     if ((view.getUint16(offset + 6, true) & FLAG.dumpInterrupted) !== 0) {
       messages.push({ kind: 'interrupted' })
     }
-    const message = decodeMessage(
-      view.getUint16(offset + 4, true),
-      bytes.subarray(offset + HEADER_LENGTH, offset + length),
-    )
+    const type = view.getUint16(offset + 4, true)
+    const body = bytes.subarray(offset + HEADER_LENGTH, offset + length)
+    const message = decodeEnd(type, body) ?? decodeBody(type, body)
     if (!message.ok) return message
     if (message.value) messages.push(message.value)
     offset += align(length)
@@ -63,13 +78,22 @@ export function decodeLinkMessages(bytes: Uint8Array): Decoded<LinkMessage[], Ne
   return decoded(messages)
 }
 
-function decodeMessage(type: number, body: Uint8Array): DecodedMessage {
+function decodeEnd(
+  type: number,
+  body: Uint8Array,
+): Decoded<DumpEnd, NetlinkDropReason> | undefined {
+  if (type === TYPE.done) return decoded({ kind: 'done' })
+  if (type !== TYPE.error) return undefined
+  if (body.length < 4) return drop('netlinkTruncated')
+  return decoded({ kind: 'error', errno: -toDataView(body).getInt32(0, true) })
+}
+
+/** Decodes one datagram with any number of messages; skips those of other types. */
+export const decodeLinkMessages = (bytes: Uint8Array): Decoded<LinkMessage[], NetlinkDropReason> =>
+  decodeMessages(bytes, decodeLinkMessage)
+
+function decodeLinkMessage(type: number, body: Uint8Array): DecodedMessage {
   switch (type) {
-    case TYPE.done:
-      return decoded({ kind: 'done' })
-    case TYPE.error:
-      if (body.length < 4) return drop('netlinkTruncated')
-      return decoded({ kind: 'error', errno: -toDataView(body).getInt32(0, true) })
     case TYPE.newLink:
     case TYPE.delLink:
       return decodeLink(type, body)
@@ -84,7 +108,7 @@ function decodeMessage(type: number, body: Uint8Array): DecodedMessage {
 const IFLA = { address: 1, name: 3, master: 10, wireless: 11, linkInfo: 18 } as const
 const IFLA_INFO_KIND = 1
 
-const readName = (bytes: Uint8Array = new Uint8Array()): string =>
+export const readName = (bytes: Uint8Array = new Uint8Array()): string =>
   String.fromCharCode(...bytes.subarray(0, 15)).replace(/\0.*$/s, '')
 
 function decodeLink(type: number, body: Uint8Array): DecodedMessage {
