@@ -20,6 +20,7 @@ import type { StoredRoutes } from '../core/data-path/rules/stored-routes.ts'
 import { Marks } from '../core/data-path/rules/tee-rules.ts'
 import { BucketElements, bucketContents } from '../core/data-path/rules/bucket-elements.ts'
 import { coalesce, serialize } from './coalesce.ts'
+import { FqRules } from './fq-rules.ts'
 import { IngressRules, runWithElements } from './ingress-rules.ts'
 import { testNetwork } from './network-test.ts'
 import { OverduePorts } from './overdue-ports.ts'
@@ -31,6 +32,7 @@ export class MovedConnections {
   #marks: Marks | undefined = new Marks()
   readonly #buckets = new BucketElements((addresses) => bucketContents(addresses, this.#marks))
   #ingress = new IngressRules()
+  readonly #fq = new FqRules()
   /** Script that removes the tables of former releases; empty once it has run. */
   #formerTables = DELETE_FORMER_TABLES
   /** The last table that the kernel has accepted from this process. */
@@ -92,6 +94,7 @@ export class MovedConnections {
       this.#table = null
       this.#buckets.setApplied(undefined)
       await this.#ingress.setAddresses([], [])
+      await this.#fq.setTable(null)
       if (marks) await removeTeeRules()
       return
     }
@@ -109,5 +112,6 @@ export class MovedConnections {
     this.#table = table
     this.#formerTables = ''
     await this.#ingress.setAddresses(table.interfaces, table.allNodes)
+    await this.#fq.setTable(table)
   }
 }

@@ -22,6 +22,12 @@ import {
 } from '../netns/forwarding-nodes.ts'
 import { Clients } from './clients.ts'
 import type { Ask, Target } from './clients.ts'
+import {
+  HAS_EGRESS_HOOK,
+  addMultiqueueInterface,
+  listResendingInterfaces,
+  withFq,
+} from './fq-queues.ts'
 import { FIRST_NETWORK, VLAN, addVlan, startProxy } from './networks.ts'
 import type { Network, Policy, ProxyMode } from './networks.ts'
 import { Speakers } from './speakers.ts'
@@ -202,6 +208,29 @@ test('the network test finds a stateful firewall', async () => {
   }
 })
 
+test('fq: flows keep their path when the address moves', () =>
+  withFq(() => checkMoves('nftables', FIRST_NETWORK)))
+
+test('fq: connections to a BGP address are found', () =>
+  withFq(() => checkSearch('nftables', FIRST_NETWORK)))
+
+test('fq: all packets of the network test come back, and the rules follow the queues', async () => {
+  const speakers = new Speakers(FIRST_NETWORK)
+  const b = addressesOf('b')
+  await addMultiqueueInterface('a', 'multi0')
+  await withFq(async () => {
+    await speakers.setOwner('a')
+    assert.deepEqual((await testNetwork('a', b)).reached, b)
+    assert.deepEqual(await testFilteredNetwork(), { reached: [], dropped: b })
+    assert.deepEqual(await listResendingInterfaces('a'), HAS_EGRESS_HOOK ? ['eth0', 'multi0'] : [])
+    await request('a', 'PUT', null)
+    assert.doesNotMatch(await exec('a', 'nft', 'list', 'ruleset'), /fq/)
+  })
+  await exec('a', 'ip', 'link', 'del', 'multi0')
+  await speakers.setOwner('a')
+  assert.doesNotMatch(await exec('b', 'nft', 'list', 'ruleset'), /fq/)
+})
+
 test('the scripts for dead endpoints, session affinity and the removal of all rules load', async () => {
   await send('a', 'PUT', '/', '10.98.9.9\nfd98:9::9')
   await send('a', 'PUT', '/', '')
@@ -214,7 +243,8 @@ test('the scripts for dead endpoints, session affinity and the removal of all ru
 test('ipvs, without dup: iptables sends the copies', async () => {
   await restartFilters('dup to')
   await checkSearch('ipvs', VLAN)
-  await checkMoves('ipvs', VLAN)
+  // The queue belongs to the interface below the VLAN.
+  await withFq(() => checkMoves('ipvs', VLAN))
   assert.match(await exec('b', 'iptables', '-t', 'mangle', '-S'), /-j TEE/)
   assert.deepEqual(await testFilteredNetwork(), { reached: [], dropped: addressesOf('b') })
   await restartFilters()

@@ -15,12 +15,14 @@
  *   input        filter + 50   confirmation.ts        forwarded ones that reach a pod with the host network, or IPVS
  *   output       dstnat - 10   own-addresses.ts       pings of the node itself
  *   output       around IPVS   copies.ts              copies for other nodes, which these parts have made
+ *   output       filter        fq-rules.ts            the same copies, on a node with the queue `fq`
  *   forward      filter - 10   dead-endpoints.ts      new connections to an endpoint on a dead node
  *   forward      filter        (kube-proxy, CNI)      what they refuse
  *   forward      filter + 10   own-addresses.ts       what no Service has taken
  *   postrouting  filter + 50   confirmation.ts        forwarded ones that leave for their pod
  *   postrouting  srcnat - 10   egress.ts              new connections from pods with the address of their Service
  *   postrouting  srcnat        (kube-proxy, CNI)      new connections that get the address of the node
+ *   egress       0             fq-rules.ts            copies that leave through `fq` (in a table `netdev`)
  *
  * Each part is a transaction of its own. If the kernel refuses one, or without its elements, packets pass as if the part did
  * not exist. Elements expire: nothing stays in effect without a speaker.
