@@ -1,7 +1,7 @@
 /** All `nft` programs of a node read the sets of all tables: the image's must work beside older and newer ones. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { release, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, beforeEach, test } from 'node:test'
 import { buildIngress } from '../../../src/core/data-path/rules/all-nodes-rules.ts'
@@ -16,6 +16,7 @@ import {
   RESET_COUNTERS,
   buildDeadEndpoints,
 } from '../../../src/core/data-path/rules/dead-endpoints.ts'
+import { buildFqRules, canResendCopies } from '../../../src/core/data-path/rules/fq-rules.ts'
 import type { AllNodesAddress } from '../../../src/core/data-path/forwarding-table.ts'
 import {
   DUP_CHECK,
@@ -105,6 +106,7 @@ async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks)
     new BucketElements((it) => bucketContents(it, marks)).buildCommands(allNodes),
     buildIngress(interfaces),
     new BucketElements(ingressContents).buildCommands(allNodes),
+    canResendCopies(release()) ? buildFqRules(interfaces, table) : '',
     buildDeadEndpoints([parseIp(DEAD_ENDPOINT) ?? assert.fail()]),
     buildOwnAddresses({
       addresses: ['192.0.2.1', 'fd00::1'],
