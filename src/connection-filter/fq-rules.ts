@@ -10,17 +10,24 @@ export class FqRules {
   #interfaces: readonly string[] = []
   /** The previous process may have left rules. */
   #mayExist = true
+  #isInEffect = false
+
+  /** The interfaces with `fq` for which the kernel has no rule. */
+  get unprotected(): readonly string[] {
+    return this.#isInEffect ? [] : this.#interfaces
+  }
 
   /**
    * Replaces the rules; null: removes them. The speaker repeats its table each minute, so they follow a change of the queues.
    * A refusal is no error: without timestamps the copies pass anyway, and with them the network test fails.
    */
   async setTable(table: ForwardingTable | null): Promise<void> {
-    if (!canResendCopies(release())) return
     if (table) this.#interfaces = listFqInterfaces() ?? this.#interfaces
+    if (!canResendCopies(release())) return
     if (table && this.#interfaces.length > 0) {
       this.#mayExist = true
-      await runTool('nft', ['-f', '-'], buildFqRules(this.#interfaces, table))
+      const { code } = await runTool('nft', ['-f', '-'], buildFqRules(this.#interfaces, table))
+      this.#isInEffect = code === 0
     } else if (this.#mayExist) {
       const { code } = await runTool('nft', ['-f', '-'], DELETE_FQ_RULES)
       // A kernel without the family `netdev` refuses each time, so only a run that did not end is repeated.

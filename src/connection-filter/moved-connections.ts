@@ -2,6 +2,7 @@
  * Forwards packets of unknown connections to previous owners. The rules stay when this program ends: they are needed while
  * speakers restart.
  */
+import type { AcceptedTable } from '../core/data-path/forwarding-state.ts'
 import type { ForwardingTable } from '../core/data-path/forwarding-table.ts'
 import {
   DUP_CHECK,
@@ -23,6 +24,7 @@ import { coalesce, serialize } from './coalesce.ts'
 import { FqRules } from './fq-rules.ts'
 import { IngressRules, runWithElements } from './ingress-rules.ts'
 import { testNetwork } from './network-test.ts'
+import { hasFlowtable } from './nftables-objects.ts'
 import { OverduePorts } from './overdue-ports.ts'
 import { runScript, runTool } from './run-tool.ts'
 import { removeTeeRules, setTeeRules } from './tee-rules.ts'
@@ -75,6 +77,11 @@ export class MovedConnections {
     )
     return parseStoredRoutes(lists.flat())
   })
+
+  /** What the kernel does with the last table. */
+  get accepted(): AcceptedTable {
+    return { confirms: !hasFlowtable(), fqInterfaces: this.#fq.unprotected }
+  }
 
   /** Another program has changed the tables: the next `setTable` writes everything. */
   forgetKernel(): void {

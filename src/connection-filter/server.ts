@@ -18,7 +18,6 @@ import { rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import * as z from 'zod'
-import type { AcceptedTable } from '../core/data-path/forwarding-state.ts'
 import { forwardingTable } from '../core/data-path/forwarding-table.ts'
 import { ipAddress } from '../core/data-path/message-values.ts'
 import { FORMER_TEST_PATH } from '../core/data-path/rules/network-test.ts'
@@ -29,7 +28,7 @@ import { parseIps } from '../core/net/ip.ts'
 import type { Log } from '../ports/log.ts'
 import { coalesce } from './coalesce.ts'
 import type { DataPath } from './data-path.ts'
-import { hasFlowtable, readCounters } from './nftables-objects.ts'
+import { readCounters } from './nftables-objects.ts'
 import { countOpenConnections } from './open-connections.ts'
 import { runTool } from './run-tool.ts'
 
@@ -70,7 +69,7 @@ export async function serveConnectionFilter(
         return deadEndpoints.droppedPackets
       case 'PUT /forwarding':
         await dataPath.forwarding.set(await readJson(request, forwardingTable.nullable()))
-        return { confirms: !hasFlowtable() } satisfies AcceptedTable
+        return movedConnections.accepted
       case 'GET /counters':
         return readCounters()
       case 'GET /forwarding':

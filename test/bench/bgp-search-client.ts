@@ -2,7 +2,9 @@
  * Opens connections to an echo server, and prints `open`. On SIGUSR2, each one sends a byte within SPREAD_MS. Then it prints the waits
  * for the answers as JSON, with null for a reset or no answer.
  *
- *   node test/bench/bgp-search-client.ts ADDRESS PORT COUNT
+ *   node test/bench/bgp-search-client.ts ADDRESS PORT COUNT FIRST_PORT
+ *
+ * Its own ports begin with FIRST_PORT: the kernel needs long to find a free one among so many.
  */
 import { once } from 'node:events'
 import { connect } from 'node:net'
@@ -12,14 +14,12 @@ import { setTimeout as delay } from 'node:timers/promises'
 const SPREAD_MS = 5000
 const MAX_WAIT_MS = 30_000
 const AT_ONCE = 200
-/** The kernel needs long to find a free port among so many. */
-const FIRST_PORT = 2000
 
-const [host = '', port = '', count = ''] = process.argv.slice(2)
+const [host = '', port = '', count = '', firstPort = ''] = process.argv.slice(2)
 const sockets: Socket[] = []
 while (sockets.length < Number(count)) {
-  const next = Array.from({ length: AT_ONCE }, (_, i) =>
-    connect({ host, port: Number(port), localPort: FIRST_PORT + sockets.length + i }),
+  const next = Array.from({ length: Math.min(AT_ONCE, Number(count) - sockets.length) }, (_, i) =>
+    connect({ host, port: Number(port), localPort: Number(firstPort) + sockets.length + i }),
   )
   await Promise.all(next.map((socket) => once(socket, 'connect')))
   sockets.push(...next.map((socket) => socket.on('error', () => undefined)))

@@ -22,9 +22,11 @@ import { printTable } from './print-table.ts'
 import type { Row } from './print-table.ts'
 
 const CLIENT = new URL('bgp-search-client.ts', import.meta.url).pathname
-const SERVER = `require('node:net').createServer((it) => it.on('error', () => {}).on('data', (data) => it.write(data))).listen(${PORT}, '::', 4096)`
+const SERVER = `require('node:net').createServer((it) => it.on('error', () => {}).on('data', (data) => it.write(data))).listen({ port: ${PORT}, backlog: 4096, reusePort: true })`
 /** They are the first ones in the whole list, which is the best case without likely nodes. */
 const ANNOUNCING = [1, 2, 3]
+/** Clients and servers: one process may not open so many sockets. */
+const PROCESSES = 4
 const STRAY_SECONDS = 12
 const [connections = '50000'] = process.argv.slice(2)
 
@@ -40,13 +42,29 @@ async function measure(hasLikely: boolean, straysPerS: number): Promise<string> 
     for (const node of ALL)
       await setTable(node, hasLikely ? tableWithLikely(node, ANNOUNCING) : tableOf(node))
     await routeTo(ANNOUNCING)
-    running.push(new Running(inHost('pod', process.execPath, '-e', SERVER)))
-    await until('the server', async () => (await exec('pod', 'ss', '-Hltn')) !== '')
-    const client = new Running(
-      inHost('client', process.execPath, CLIENT, VIPS[4], `${PORT}`, connections),
+    const startAll = (host: string, argsOf: (i: number) => string[]) => {
+      const all = Array.from(
+        { length: PROCESSES },
+        (_, i) => new Running(inHost(host, process.execPath, ...argsOf(i))),
+      )
+      running.push(...all)
+      return all
+    }
+    startAll('pod', () => ['-e', SERVER])
+    await until(
+      'the servers',
+      async () => (await exec('pod', 'ss', '-Hltn')).trim().split('\n').length === PROCESSES,
     )
-    running.push(client)
-    await until('all connections', () => client.stdout.includes('open'), { timeoutMs: 300_000 })
+    const share = Number(connections) / PROCESSES
+    const clients = startAll('client', (i) => [
+      CLIENT,
+      VIPS[4],
+      `${PORT}`,
+      `${share}`,
+      `${2000 + i * share}`,
+    ])
+    const havePrinted = (end: string) => () => clients.every(({ stdout }) => stdout.endsWith(end))
+    await until('all connections', havePrinted('open\n'), { timeoutMs: 300_000 })
     const startedAt = performance.now()
     const strays =
       straysPerS > 0 ? sendStrayPackets(straysPerS * STRAY_SECONDS, straysPerS) : undefined
@@ -56,16 +74,21 @@ async function measure(hasLikely: boolean, straysPerS: number): Promise<string> 
     // The stray packets use up the bursts of the limits first.
     if (strays) await until('the flood', () => performance.now() - startedAt > 4000)
     await routeTo(ANNOUNCING.slice(1))
-    process.kill(client.pid ?? 0, 'SIGUSR2')
-    await until('the waits', () => client.stdout.endsWith('}\n'), { timeoutMs: 120_000 })
-    return describe(JSON.parse(client.stdout.replace('open', '')) as Result, await flood)
+    for (const { pid = 0 } of clients) process.kill(pid, 'SIGUSR2')
+    await until('the waits', havePrinted('}\n'), { timeoutMs: 120_000 })
+    return describe(
+      clients.map(({ stdout }) => JSON.parse(stdout.replace('open', '')) as Result),
+      await flood,
+    )
   } finally {
     for (const it of running) await it.stop('SIGKILL')
     await removeEcmpNetwork()
   }
 }
 
-function describe({ sendingMs, waits }: Result, straysPerS = 0): string {
+function describe(results: readonly Result[], straysPerS = 0): string {
+  const sendingMs = Math.max(...results.map((it) => it.sendingMs))
+  const waits = results.flatMap((it) => it.waits)
   const answered = waits.filter((it) => it !== null)
   const over = (ms: number) => answered.filter((it) => it > ms).length
   const longestS = answered.reduce((a, b) => Math.max(a, b), 0) / 1000

@@ -42,6 +42,7 @@ export function setUp(stored: readonly string[] = [], bgp?: BgpForwarding) {
     prepared: 0,
     canForward: false,
     hasLink: true,
+    accepted: ACCEPTED,
     counters: NO_FAILURES,
     /** Addresses of nodes without rules. */
     silent: [] as string[],
@@ -60,7 +61,7 @@ export function setUp(stored: readonly string[] = [], bgp?: BgpForwarding) {
         return new Promise<void>((end) => clock.after(state.hangMs, end)).then(fail)
       if (state.error) return fail()
       tables.push(table)
-      return Promise.resolve(ACCEPTED)
+      return Promise.resolve(state.accepted)
     },
     fetchCounters: () => Promise.resolve(state.counters),
     fetchRoutes() {

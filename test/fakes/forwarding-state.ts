@@ -4,5 +4,5 @@ import type {
   ForwardingCounters,
 } from '../../src/core/data-path/forwarding-state.ts'
 
-export const ACCEPTED: AcceptedTable = { confirms: true }
+export const ACCEPTED: AcceptedTable = { confirms: true, fqInterfaces: [] }
 export const NO_FAILURES: ForwardingCounters = { limited: 0, overdue: 0, undelivered: 0 }

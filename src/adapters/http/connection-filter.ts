@@ -1,6 +1,10 @@
 /** Requests to the connection filter on this node (connection-filter/server.ts). */
 import { ALL_NODES_LIFETIME_S } from '../../core/data-path/rules/all-nodes-rules.ts'
-import { acceptedTable, forwardingCounters } from '../../core/data-path/forwarding-state.ts'
+import {
+  NOTHING_KNOWN,
+  acceptedTable,
+  forwardingCounters,
+} from '../../core/data-path/forwarding-state.ts'
 import type { AcceptedTable, ForwardingCounters } from '../../core/data-path/forwarding-state.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import { testResults } from '../../core/data-path/rules/network-test.ts'
@@ -37,7 +41,7 @@ export function connectionFilter(socketPath: string) {
     async setTable(table: ForwardingTable): Promise<AcceptedTable> {
       const answer = await send('PUT', '/forwarding', JSON.stringify(table))
       // The filter of a former release answers with null.
-      return acceptedTable.parse(answer ?? { confirms: false })
+      return acceptedTable.parse(answer ?? NOTHING_KNOWN)
     },
     async fetchCounters(): Promise<ForwardingCounters> {
       return forwardingCounters.parse(await send('GET', '/counters'))

@@ -1,12 +1,17 @@
-/** What the connection filter reports about the forwarding rules in its kernel, and what the speaker passes on to other nodes. */
+/** What the connection filter reports about the forwarding rules in its kernel. */
 import * as z from 'zod'
 
 /** Answer to a ForwardingTable. */
 export const acceptedTable = z.object({
   /** The kernel confirms each forwarded connection that it knows (rules/confirmation.ts). */
   confirms: z.boolean(),
+  /** Interfaces whose queue `fq` can drop our copies, since the kernel has no rule against that (rules/fq-rules.ts). */
+  fqInterfaces: z.array(z.string()).readonly(),
 })
 export type AcceptedTable = Readonly<z.infer<typeof acceptedTable>>
+
+/** It stands for the answer of a former release, and for none. */
+export const NOTHING_KNOWN: AcceptedTable = { confirms: false, fqInterfaces: [] }
 
 /** Packets since the rules were created. */
 export const forwardingCounters = z.object({

@@ -95,3 +95,10 @@ test('diagnosis/tracker: a detail that changes every second causes one event', (
   assert.equal(messages.length, 1)
   assert.match(messages[0] ?? '', /connection refused/)
 })
+
+test('diagnosis/problem-tracker: another cause of failed connection forwarding replaces the first one', () => {
+  const tracker = new ProblemTracker(7946)
+  for (const [i, detail] of ['first cause', 'second cause'].entries())
+    tracker.update([{ reason: 'ConnectionForwardingInactive', subject: '', detail }], 1000 * i)
+  assert.match(tracker.activeProblems[0]?.message ?? '', /second cause/)
+})

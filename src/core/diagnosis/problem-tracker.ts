@@ -14,6 +14,8 @@ const RESOLVED_AFTER_MS = 10_000
 const STABLE_MS = 3000
 /** Minimum time between two events of one reason. */
 const MIN_EVENT_INTERVAL_MS = 60_000
+/** A new detail of these is another cause. Other problems keep their first one, since it can change every second. */
+const DETAIL_IS_CAUSE: readonly ProblemReason[] = ['ConnectionForwardingInactive']
 
 /** All problems of one reason. */
 export interface ActiveProblem {
@@ -28,7 +30,7 @@ export interface ActiveProblem {
 interface Occurrence {
   readonly problem: SpeakerProblem
   readonly firstSeenAt: number
-  lastSeenAt: number
+  readonly lastSeenAt: number
 }
 
 interface ReasonState {
@@ -103,9 +105,12 @@ export class ProblemTracker {
     }
     this.#reasons.set(reason, state)
     const occurrence = state.occurrences.get(subject)
-    // Keeps the first detail: it can change every second.
-    if (occurrence) occurrence.lastSeenAt = now
-    else state.occurrences.set(subject, { problem, firstSeenAt: now, lastSeenAt: now })
+    const kept = DETAIL_IS_CAUSE.includes(reason) ? problem : (occurrence?.problem ?? problem)
+    state.occurrences.set(subject, {
+      problem: kept,
+      firstSeenAt: occurrence?.firstSeenAt ?? now,
+      lastSeenAt: now,
+    })
   }
 
   #report(reason: ProblemReason, state: ReasonState): KubeEvent | undefined {

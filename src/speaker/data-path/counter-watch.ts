@@ -6,6 +6,8 @@ import type { Clock } from '../../ports/clock.ts'
 const INTERVAL_MS = 5000
 /** A rise is remembered for this time. */
 export const RECENT_MS = 5 * 60_000
+/** The network tests that a rise starts need this time to find its cause. */
+const TESTS_MS = 20_000
 
 /** The counters of packets that forwarding has not delivered. */
 export type Loss = 'overdue' | 'undelivered'
@@ -13,7 +15,9 @@ const LOSSES: readonly Loss[] = ['overdue', 'undelivered']
 
 export interface CounterWatchDeps extends Pick<ConnectionFilter, 'fetchCounters'> {
   readonly clock: Clock
-  readonly onRise: (loss: Loss) => void
+  readonly onOverdue: () => void
+  /** Called after each rise, and when it begins to count as unexplained. */
+  readonly onChange: () => void
 }
 
 export class CounterWatch {
@@ -31,11 +35,17 @@ export class CounterWatch {
     return this.#latest
   }
 
-  /** Returns by how much a counter has risen within the last `ms`. */
-  countRecent(loss: Loss, ms = RECENT_MS): number {
+  /** Returns by how much a counter has risen in RECENT_MS, without a cause that the network tests have found. */
+  countUnexplained(loss: Loss): number {
     const now = this.#deps.clock.now()
-    const rises = this.#rises.filter((it) => it.loss === loss && now - it.at < ms)
+    const isCounted = (ageMs: number) => ageMs >= TESTS_MS && ageMs < RECENT_MS
+    const rises = this.#rises.filter((it) => it.loss === loss && isCounted(now - it.at))
     return rises.reduce((sum, { packets }) => sum + packets, 0)
+  }
+
+  /** A cause of the rises so far is known. */
+  setExplained(): void {
+    this.#rises = []
   }
 
   /** Further calls have no effect. */
@@ -46,7 +56,7 @@ export class CounterWatch {
   }
 
   async #read(): Promise<void> {
-    const { clock, fetchCounters, onRise } = this.#deps
+    const { clock, fetchCounters, onOverdue, onChange } = this.#deps
     // The writes of the tables report a connection filter that fails.
     const counters = await fetchCounters().catch(() => undefined)
     clock.after(INTERVAL_MS, () => void this.#read())
@@ -60,6 +70,9 @@ export class CounterWatch {
       at,
     })).filter(({ packets }) => packets > 0)
     this.#rises = [...this.#rises.filter((it) => at - it.at < RECENT_MS), ...rises]
-    for (const { loss } of rises) onRise(loss)
+    if (rises.length === 0) return
+    if (counters.overdue > before.overdue) onOverdue()
+    onChange()
+    clock.after(TESTS_MS, onChange)
   }
 }

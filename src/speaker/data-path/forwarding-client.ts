@@ -89,10 +89,8 @@ export class ForwardingClient {
     })
     this.#counters = new CounterWatch({
       ...deps,
-      onRise: (loss) => {
-        if (loss === 'overdue') this.#tests.retestAll()
-        this.#updates.trigger()
-      },
+      onOverdue: () => this.#tests.retestAll(),
+      onChange: () => this.#updates.trigger(),
     })
     this.#problems = new ForwardingProblems(deps, this.#tests.results, this.#counters)
     this.#neighbors = new NeighborNodes(deps.nodes)
@@ -275,13 +273,12 @@ export class ForwardingClient {
     return this.#writer.write(table, shares, now).then(() => {
       if (this.#tests.isComplete && !hasOldBuckets) onPrepared()
       bgp?.setWritten()
-      onTraits({
-        confirms: this.#writer.confirms,
-        filtersQuestions: bgp?.filtersQuestions ?? false,
-      })
+      const { confirms, fqInterfaces } = this.#writer.accepted
+      onTraits({ confirms, filtersQuestions: bgp?.filtersQuestions ?? false })
       this.#counters.start()
       const speakers = new Set(table.nodes.flatMap(({ addresses }) => addresses))
-      this.#problems.reportNetwork(hops, speakers, this.#records.owners(), bgp?.view)
+      const owners = this.#records.owners()
+      this.#problems.reportNetwork({ hops, speakers, owners, fqInterfaces, bgp: bgp?.view })
       this.#timer.set(Math.min(this.#tests.startDue(), nextStep, this.#writer.refreshAt))
     })
   }

@@ -26,7 +26,7 @@ export interface ForwardingPlannerDeps {
   readonly neighbors: NeighborNodes
   readonly peers: ForwardingPeers
   readonly tests: NetworkTests
-  readonly writer: Pick<TableWriter, 'confirms'>
+  readonly writer: Pick<TableWriter, 'accepted'>
   readonly bgp?: BgpForwarding | undefined
 }
 
@@ -105,7 +105,7 @@ export class ForwardingPlanner {
     const isConfirmed = ([address, node]: readonly [string, string]) =>
       inputs.confirming.has(node) || !tests.results.isUsable(address, now)
     // The connection filter of a former release would refuse the fields that belong to the deadline.
-    const hasDeadline = writer.confirms && [...hops.nodes].every(isConfirmed)
+    const hasDeadline = writer.accepted.confirms && [...hops.nodes].every(isConfirmed)
     return {
       table: hasDeadline ? { ...table, hasDeadline } : withoutLikelyNodes(table),
       shares: new Map(allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)])),

@@ -26,10 +26,21 @@ export interface ForwardingProblemsDeps {
 
 type Owners = Iterable<readonly [ip: string, owner: string | undefined]>
 
+/** What is known when the kernel has accepted a table. */
+interface Network {
+  readonly hops: NextHops
+  /** Addresses of nodes with a speaker. The others return no test packets. */
+  readonly speakers: ReadonlySet<string>
+  readonly owners: Owners
+  /** As in the AcceptedTable. */
+  readonly fqInterfaces: readonly string[]
+  readonly bgp: BgpForwardingView | undefined
+}
+
 export class ForwardingProblems {
   readonly #deps: ForwardingProblemsDeps
   readonly #tested: TestedNodes
-  readonly #counters: Pick<CounterWatch, 'countRecent'>
+  readonly #counters: CounterWatch
   readonly #failures = new FilterFailures()
 
   constructor(deps: ForwardingProblemsDeps, tested: TestedNodes, counters: CounterWatch) {
@@ -46,38 +57,35 @@ export class ForwardingProblems {
     this.#deps.onProblem(problem)
   }
 
-  /** The kernel has accepted a table. `speakers`: addresses of nodes with a speaker. The others return no test packets. */
-  reportNetwork(
-    hops: NextHops,
-    speakers: ReadonlySet<string>,
-    owners: Owners,
-    bgp?: BgpForwardingView,
-  ): void {
+  /** The kernel has accepted a table. */
+  reportNetwork(network: Network): void {
+    const { hops, owners, bgp } = network
     const { clock, onCanForward, onProblem } = this.#deps
     this.#failures.recordSuccess()
     const canForward = this.#tested.reachesAny([...hops.nodes.keys()], clock.now())
     if (canForward !== undefined) onCanForward(canForward)
-    onProblem(
-      this.#explainTests(hops, speakers) ??
-        explainReversePath(bgp) ??
-        this.#explainDistantOwners(hops, owners) ??
-        this.#explainLosses(hops),
-    )
+    const cause = this.#explainTests(network) ?? explainReversePath(bgp)
+    if (cause !== undefined) this.#counters.setExplained()
+    onProblem(cause ?? this.#explainDistantOwners(hops, owners) ?? this.#explainLosses(hops))
   }
 
-  #explainTests(hops: NextHops, speakers: ReadonlySet<string>): string | undefined {
+  #explainTests({ hops, speakers, fqInterfaces }: Network): string | undefined {
     const now = this.#deps.clock.now()
     const find = (matches: (address: string) => boolean) =>
       listNames(
         [...hops.nodes].flatMap(([it, node]) => (speakers.has(it) && matches(it) ? node : [])),
       )
     const dropped = find((it) => this.#tested.isDropped(it, now))
+    const leftOut = find((it) => this.#tested.isLeftOut(it))
+    const lost = dropped || leftOut
+    if (lost !== '' && fqInterfaces.length > 0) {
+      return `packets that this node passes to ${lost} do not come back, and the queue fq of ${fqInterfaces.join(', ')} drops such packets while any program asks for timestamps. Use the queue fq_codel, or Linux 5.19 or newer with the module nft_fwd_netdev`
+    }
     if (dropped !== '') {
       return `test packets come back from ${dropped} only with the addresses of the nodes, not with that of a client. Allow all addresses on the ports of the nodes, in the switch or hypervisor, or switch connection forwarding off`
     }
-    const leftOut = find((it) => this.#tested.isLeftOut(it))
     if (leftOut !== '') {
-      return `packets that this node passes to ${leftOut} no longer come back, so it passes none there. Check firewalls, VLANs and conntrack tables, there and on this node`
+      return `packets that this node passes to ${leftOut} do not come back, so it passes none there. Check the events of that speaker, and the firewalls, VLANs and conntrack tables of both nodes`
     }
     const failing = find((it) => this.#tested.hasFailedForLong(it))
     if (failing === '') return undefined
@@ -87,10 +95,10 @@ export class ForwardingProblems {
   /** Reports connections that were lost although no node is left out. */
   #explainLosses(hops: NextHops): string | undefined {
     const recently = `in the last ${RECENT_MS / 60_000} minutes`
-    if (this.#counters.countRecent('undelivered') >= MIN_LOST_PACKETS) {
+    if (this.#counters.countUnexplained('undelivered') >= MIN_LOST_PACKETS) {
       return `${this.#deps.self} has dropped packets that other nodes passed to it ${recently}, so its moved connections were reset. Check its firewall, and rp_filter of its interfaces`
     }
-    if (this.#counters.countRecent('overdue') < MIN_LOST_PACKETS) return undefined
+    if (this.#counters.countUnexplained('overdue') < MIN_LOST_PACKETS) return undefined
     const asked = [...new Set(hops.nodes.values())].sort()
     return `connections were reset ${recently}, since no answer came from ${formatList(asked) || 'other nodes'} within 10 s. Check the events of their speakers, and the metric bellwether_forwarding_failures_total`
   }

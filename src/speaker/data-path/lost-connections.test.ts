@@ -55,10 +55,11 @@ for (const isMember of [true, false]) {
     if (!isMember) client.setMembers([member('w3', true)])
     await clock.advance(20_000)
     assert.equal(asked()?.length, 2)
-    state.counters = { ...state.counters, overdue: 1 }
+    state.counters = { ...state.counters, overdue: 50 }
     await clock.advance(15_000)
     assert.deepEqual(asked(), [ADDRESSES.w3])
-    assert.match(problems.at(-1) ?? '', /^packets that this node passes to w2 no longer come back/)
+    assert.match(problems.at(-1) ?? '', /^packets that this node passes to w2 do not come back/)
+    assert.equal(new Set(problems).size, 2, 'no vague report comes first')
     state.silent = []
     await clock.advance(60_000)
     assert.equal(problems.at(-1), undefined)
@@ -89,7 +90,7 @@ for (const [counter, expected] of [
     const { client, clock, problems, state, asked } = await start()
     const count = async (packets: number) => {
       state.counters = { ...state.counters, [counter]: packets }
-      await clock.advance(10_000)
+      await clock.advance(30_000)
     }
     await count(1)
     assert.equal(problems.at(-1), undefined)
@@ -101,3 +102,17 @@ for (const [counter, expected] of [
     assert.equal(problems.at(-1), undefined)
   })
 }
+
+test('speaker/lost-connections: names the queue fq within a minute if no test packet has ever come back', async () => {
+  const { client, clock, problems, state, setOwner } = setUp()
+  state.accepted = { ...state.accepted, fqInterfaces: ['eth0'] }
+  state.silent = [ADDRESSES.w2]
+  client.setInterfaces(['eth0'])
+  client.setMacs([['02:00:00:00:00:02', ADDRESSES.w2]])
+  client.setMembers([member('w2', true)])
+  await setOwner('w2')
+  await clock.advance(25_000)
+  assert.equal(problems.at(-1), undefined)
+  await clock.advance(20_000)
+  assert.match(problems.at(-1) ?? '', /passes to w2 do not come back, and the queue fq of eth0/)
+})

@@ -1,6 +1,7 @@
 /** Sends forwarding tables to the connection filter, and remembers what the kernel has. */
 import { isDeepStrictEqual } from 'node:util'
 import { ALL_NODES_LIFETIME_S } from '../../core/data-path/rules/all-nodes-rules.ts'
+import { NOTHING_KNOWN } from '../../core/data-path/forwarding-state.ts'
 import type { AcceptedTable } from '../../core/data-path/forwarding-state.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import type { Throttle } from '../throttle.ts'
@@ -31,16 +32,16 @@ export class TableWriter {
   /** Shares and time of the last table that the kernel has accepted. */
   #shares: Shares = new Map()
   #writtenAt = -Infinity
-  #confirms = false
+  #accepted = NOTHING_KNOWN
 
   constructor(send: (table: ForwardingTable) => Promise<AcceptedTable>, throttle: Throttle) {
     this.#send = send
     this.#throttle = throttle
   }
 
-  /** True if the kernel confirms forwarded connections, by its answer to the last table. */
-  get confirms(): boolean {
-    return this.#confirms
+  /** The answer to the last table. */
+  get accepted(): AcceptedTable {
+    return this.#accepted
   }
 
   get refreshAt(): number {
@@ -60,7 +61,7 @@ export class TableWriter {
     const added = length - (this.#inKernel ?? table).routes.length
     this.#inKernel = undefined
     if (!isRefresh) this.#throttle.charge(costOfTable(length, added))
-    this.#confirms = (await this.#send(table)).confirms
+    this.#accepted = await this.#send(table)
     this.#inKernel = table
     this.#shares = shares
     this.#writtenAt = now

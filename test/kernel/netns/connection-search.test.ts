@@ -22,7 +22,13 @@ import {
   takeCounters,
 } from './ecmp-network.ts'
 import { VIPS, exec, ip } from './forwarding-network.ts'
-import { SERVER, removeNodes, start } from './forwarding-nodes.ts'
+import {
+  SERVER,
+  receivedLargeAnswer,
+  removeNodes,
+  start,
+  startManualClient,
+} from './forwarding-nodes.ts'
 
 /** Longer than any pause of the machine: no test expects silence. */
 const TIMEOUT_MS = 120_000
@@ -101,6 +107,23 @@ test('netns/connection-search: a node forgets a found connection soon after its 
   assert.equal(await countFound(3), 2)
   clients.stop()
   await until('the end of the elements', async () => (await countFound(3)) === 0)
+})
+
+test('netns/connection-search: an ICMP error reaches the node of its connection, so path MTU discovery works', async () => {
+  const routes = (options: string) =>
+    ['10.97.0.0/24 dev eth1', 'fd97::/64 dev eth1 metric 1'].map(
+      (it) => `route replace ${it} ${options}`,
+    )
+  await ip('router', ...routes('mtu lock 1400'))
+  for (const vip of Object.values(VIPS)) {
+    await exec('pod', 'sh', '-c', 'ip route flush cache; ip -6 route flush cache')
+    await routeTo([5])
+    const client = await startManualClient(vip, '/large')
+    await routeTo([6])
+    process.kill(client.pid ?? 0, 'SIGUSR2')
+    await receivedLargeAnswer(client)
+  }
+  await ip('router', ...routes(''))
 })
 
 test('netns/connection-search: without nodes to ask, connections are reset as without the rules', async () => {

@@ -130,8 +130,17 @@ async function loadDataPath(allNodes: readonly AllNodesAddress[], marks?: Marks)
 
 async function expectStoredRoutes(): Promise<void> {
   const list = (all: readonly string[][]) => Promise.all(all.map((args) => nft(IMAGE, ...args)))
-  const outputs = await list((await list(LIST_DECLARATIONS)).flatMap(findListCommands))
-  assert.doesNotMatch(outputs.join(), /203\.0\.113\.1/, 'found connections are not read')
+  const commands = (await list(LIST_DECLARATIONS)).flatMap(findListCommands)
+  const outputs = await list(commands)
+  // `--terse` prints no element, also if nft has read it. The debug output has the client 203.0.113.1 in reverse byte order.
+  const read = await list(
+    [...LIST_DECLARATIONS, ...commands].map((it) => ['--debug=netlink', ...it]),
+  )
+  assert.doesNotMatch(read.join(), /017100cb/, 'connections are not read')
+  assert.match(
+    await nft(IMAGE, '--debug=netlink', '--terse', 'list', 'table', 'ip', TABLE),
+    /017100cb/,
+  )
   const { previous, buckets, senders, searchNodes } = parseStoredRoutes(outputs)
   assert.deepEqual(searchNodes?.toSorted(), ['192.0.2.11', '192.0.2.12'])
   assert.deepEqual(previous['192.0.2.1'], ['192.0.2.11'])

@@ -4,12 +4,14 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
+import { acceptedTable } from '../../../src/core/data-path/forwarding-state.ts'
 import type { OwnAddresses } from '../../../src/core/data-path/rules/own-addresses.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { until } from '../../support/lab/until.ts'
 import { NODES, addBridge, addressesOf, exec, podOf } from '../netns/forwarding-network.ts'
 import type { Node } from '../netns/forwarding-network.ts'
 import {
+  SEGMENT,
   SERVER,
   removeNodes,
   request,
@@ -22,6 +24,8 @@ import {
 } from '../netns/forwarding-nodes.ts'
 import { Clients } from './clients.ts'
 import type { Ask, Target } from './clients.ts'
+import { checkDeadline, expectResets, openAndMove } from './deadlines.ts'
+import type { Mode, Scene } from './deadlines.ts'
 import {
   HAS_EGRESS_HOOK,
   addMultiqueueInterface,
@@ -52,6 +56,9 @@ before(async () => {
     await exec('router', 'tc', 'qdisc', 'add', 'dev', `to-${node}`, 'root', 'netem', 'delay', '1ms')
   start('client', process.execPath, '-e', SERVER)
   for (const host of ['client', 'router', 'pod-a']) clients.set(host, new Clients(host))
+  // These wait until a deadline has passed.
+  for (const host of ['client', 'router'])
+    clients.set(`patient ${host}`, new Clients(host, 120_000))
   await until('the server', async () => (await exec('client', 'ss', '-Hltn')) !== '')
 })
 after(async () => {
@@ -62,6 +69,16 @@ after(async () => {
 async function setUp(mode: ProxyMode, policy: Policy, network: Network): Promise<Speakers> {
   for (const node of NODES) await startProxy(node, mode, policy, network)
   return new Speakers(network)
+}
+
+async function setUpScene(proxy: ProxyMode, network: Network, mode: Mode): Promise<Scene> {
+  const speakers = await setUp(proxy, 'Local', network)
+  return {
+    mode,
+    network,
+    speakers,
+    clients: clients.get(`patient ${network.clientHost}`) ?? assert.fail(),
+  }
 }
 
 interface Flows {
@@ -208,11 +225,30 @@ test('the network test finds a stateful firewall', async () => {
   }
 })
 
+test('nftables: a connection that the previous owner drops on its way to the pod is reset', async () => {
+  await checkDeadline(await setUpScene('nftables', FIRST_NETWORK, 'layer 2'), 'after our rules')
+})
+
+test('ipvs: a connection that its node drops on its way to IPVS is reset', async () => {
+  await checkDeadline(await setUpScene('ipvs', VLAN, 'likely'), 'after our rules')
+})
+
 test('fq: flows keep their path when the address moves', () =>
   withFq(() => checkMoves('nftables', FIRST_NETWORK)))
 
 test('fq: connections to a BGP address are found', () =>
   withFq(() => checkSearch('nftables', FIRST_NETWORK)))
+
+if (!HAS_EGRESS_HOOK) {
+  test('fq: without a rule for timestamps, connections are reset, and the filter names the queue', async () => {
+    const scene = await setUpScene('nftables', FIRST_NETWORK, 'layer 2')
+    await withFq(async () => {
+      await expectResets(await openAndMove(scene))
+      const table = { ...SEGMENT, routes: [], allNodes: [] }
+      assert.match(await request('a', 'PUT', table), /"fqInterfaces":\["eth0"\]/)
+    }, true)
+  })
+}
 
 test('fq: all packets of the network test come back, and the rules follow the queues', async () => {
   const speakers = new Speakers(FIRST_NETWORK)
@@ -231,6 +267,19 @@ test('fq: all packets of the network test come back, and the rules follow the qu
   assert.doesNotMatch(await exec('b', 'nft', 'list', 'ruleset'), /fq/)
 })
 
+test('a kernel with a flowtable promises no confirmations', async () => {
+  const confirms = async () =>
+    acceptedTable.parse(JSON.parse(await request('a', 'PUT', null))).confirms
+  assert.equal(await confirms(), true)
+  await exec(
+    'a',
+    'nft',
+    'table inet fast { flowtable all { hook ingress priority 0; devices = { eth0 }; }; }',
+  )
+  assert.equal(await confirms(), false)
+  await exec('a', 'nft', 'delete table inet fast')
+})
+
 test('the scripts for dead endpoints, session affinity and the removal of all rules load', async () => {
   await send('a', 'PUT', '/', '10.98.9.9\nfd98:9::9')
   await send('a', 'PUT', '/', '')
@@ -243,6 +292,7 @@ test('the scripts for dead endpoints, session affinity and the removal of all ru
 test('ipvs, without dup: iptables sends the copies', async () => {
   await restartFilters('dup to')
   await checkSearch('ipvs', VLAN)
+  await checkDeadline(await setUpScene('ipvs', VLAN, 'likely'), 'before our rules')
   // The queue belongs to the interface below the VLAN.
   await withFq(() => checkMoves('ipvs', VLAN))
   assert.match(await exec('b', 'iptables', '-t', 'mangle', '-S'), /-j TEE/)

@@ -7,12 +7,15 @@ import { start } from '../netns/forwarding-nodes.ts'
 /** Linux 5.10 has no hook `egress`. */
 export const HAS_EGRESS_HOOK = !release().startsWith('5.10.')
 
-/** Runs a check while eth0 of each node has `fq`. Without the hook `egress`, no socket asks for timestamps. */
-export async function withFq(check: () => Promise<void>): Promise<void> {
+/** Runs a check while eth0 of each node has `fq`. By default, a socket asks for timestamps only if a rule can clear them. */
+export async function withFq(
+  check: () => Promise<void>,
+  hasTimestamps = HAS_EGRESS_HOOK,
+): Promise<void> {
   await addTunnel()
   for (const node of NODES) await exec(node, 'tc', 'qdisc', 'add', 'dev', 'eth0', 'root', 'fq')
   // ping sets SO_TIMESTAMP, which affects all network namespaces.
-  const ping = HAS_EGRESS_HOOK ? start('client', 'ping', '-i', '3600', '127.0.0.1') : undefined
+  const ping = hasTimestamps ? start('client', 'ping', '-i', '3600', '127.0.0.1') : undefined
   try {
     if (ping) await until('the socket of ping', () => ping.stdout.includes('time='))
     await check()

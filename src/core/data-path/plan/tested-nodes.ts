@@ -7,7 +7,7 @@
  *   reached  | yes    | a passed test
  *   failing  | yes    | a failed test with an excuse, such as a stall, a restart, or a cut cable of this node
  *   suspect  | yes    | a failed test without one
- *   left out | no     | it has been suspect for SUSPECT_MS, and has failed again
+ *   left out | no     | it has been suspect for SUSPECT_MS, or FIRST_TESTS_MS if it was never reached, and has failed again
  */
 import type { TestResults } from '../rules/network-test.ts'
 import { LIFETIME_S } from '../rules/tables.ts'
@@ -73,14 +73,14 @@ function afterFailure(
   { isDropped, isSuspect }: Readonly<Record<'isDropped' | 'isSuspect', boolean>>,
 ): TestResult {
   const { reachedAt, failures, drops, failingSince = now, suspectSince = now } = before
-  const staysSuspect = isSuspect && now - suspectSince >= SUSPECT_MS
+  const graceMs = reachedAt === -Infinity ? FIRST_TESTS_MS : SUSPECT_MS
   return {
     ...before,
     failingSince,
     failures: failures + 1,
     drops: isDropped ? drops + 1 : 0,
     suspectSince: isSuspect ? suspectSince : undefined,
-    isLeftOut: before.isLeftOut === true || (staysSuspect && reachedAt > -Infinity),
+    isLeftOut: before.isLeftOut === true || (isSuspect && now - suspectSince >= graceMs),
   }
 }
 
@@ -96,7 +96,7 @@ export class TestedNodes {
     return now - this.#get(address).reachedAt < REACHED_MS && !this.isLeftOut(address)
   }
 
-  /** Returns true if the node has passed a test before, and now swallows packets. */
+  /** Returns true if the node swallows packets. */
   isLeftOut(address: string): boolean {
     return this.#get(address).isLeftOut ?? false
   }

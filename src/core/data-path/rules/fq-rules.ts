@@ -10,7 +10,7 @@
  */
 import type { ForwardingTable } from '../forwarding-table.ts'
 import { interfaceName } from '../message-values.ts'
-import { CONTROL_PORTS } from './network-test.ts'
+import { IS_CONTROL, TEST_SOURCES } from './network-test.ts'
 import { FAMILIES, TABLE, addressSet, deletePart, deleteTable, replacePart } from './tables.ts'
 import type { Family, Part } from './tables.ts'
 
@@ -19,10 +19,6 @@ const EGRESS_TABLE = `netdev ${TABLE}-fq`
 const ADDRESSES = 'fq-addresses'
 /** The tag is a priority. As in bucket-key.ts, its lowest four bits are 0: other queues choose their band by them. */
 const TAG = 'be11:f0'
-
-/** These two recognize the packets of network-test.ts. */
-const TEST_SOURCES = { ip: '198.18.0.1', ip6: '2001:2::1' }
-const IS_CONTROL = `udp dport > ${CONTROL_PORTS} @th,64,64 0x62656c6c77657468`
 
 /**
  * Takes the text of `uname -r`. Linux 5.17 and early releases of 5.18 accept `fwd` in the hook `egress`, but damage the packet: they

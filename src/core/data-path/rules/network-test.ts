@@ -28,11 +28,12 @@ export const TEST_PAYLOAD = 'bellwether'
 const IS_NOT_FORMER = 'udp length > 16'
 const IS_TEST = 'meta l4proto udp @th,64,64 0x62656c6c77657468'
 /** Reserved for tests of networks (RFC 2544, RFC 5180), so that no host has it. */
-const SOURCES = { ip: '198.18.0.1', ip6: '2001:2::1' }
+export const TEST_SOURCES = { ip: '198.18.0.1', ip6: '2001:2::1' }
 /** Destination on the way back. As in a packet of a client, it is no node: KubeSpan of Talos sends those into a tunnel. */
 const RETURN_ADDRESSES = { ip: '198.18.0.2', ip6: '2001:2::2' }
 /** Plus the number of the node. Above the ephemeral ports of Linux: without rules, no socket gets the packet. */
 export const CONTROL_PORTS = 61000
+export const IS_CONTROL = `${IS_TEST} udp dport > ${CONTROL_PORTS}`
 /** Source port of a control packet on its way back. */
 const RETURN_PORT = 9
 
@@ -62,12 +63,12 @@ export interface TestedNode {
 
 export function testChains(words: Family, marks?: Marks): Chain[] {
   const { family } = words
-  const source = SOURCES[family]
+  const source = TEST_SOURCES[family]
   const sendBy = (port: string) =>
     marks ? `${markBy('tested', port)} accept` : `dup to ${port} map @tested drop`
   const back = RETURN_ADDRESSES[family]
   const isTest = `${IS_TEST} ${family} saddr ${source} ether saddr @${NODE_MACS}`
-  const isControl = `${IS_TEST} udp dport > ${CONTROL_PORTS} ether saddr @${NODE_MACS}`
+  const isControl = `${IS_CONTROL} ether saddr @${NODE_MACS}`
   const swap = `${family} saddr set ${family} daddr ${family} daddr set ether saddr map @${NODES_MAP}`
   // A busy node reads the set late. Each test empties it first.
   const record = `update @returned { udp dport timeout ${LIFETIME_S}s } drop`

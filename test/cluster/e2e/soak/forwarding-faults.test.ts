@@ -86,7 +86,7 @@ test('e2e/forwarding-faults: with BGP, a node that swallows questions is named a
     const client = await open(ecmp.ips)
     const startedAt = performance.now()
     const first = await moveAway('w2', client)
-    await eventWith(/passes to w1 no longer come back/)
+    await eventWith(/passes to w1 do not come back/)
     t.diagnostic(
       `${first.length} reset; named after ${Math.round(performance.now() - startedAt)} ms`,
     )
@@ -113,7 +113,7 @@ test('e2e/forwarding-faults: in layer 2, a previous owner that swallows packets 
     whileDrained(node, async () => {
       await owner(lab, ip, node)
       assert.equal((await expectResets(client)).length, 30)
-      await eventWith(new RegExp(`passes to ${node} no longer come back`))
+      await eventWith(new RegExp(`passes to ${node} do not come back`))
     }),
   )
   await networkTested(lab)
