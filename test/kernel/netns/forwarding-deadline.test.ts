@@ -17,13 +17,14 @@ import {
 import type { Mode, Scene } from '../versions/deadlines.ts'
 import { FIRST_NETWORK, VLAN, addVlan, startProxy } from '../versions/networks.ts'
 import { Speakers } from '../versions/speakers.ts'
-import { NODES, VIPS, exec } from './forwarding-network.ts'
+import { NODES, PORT, VIPS, exec } from './forwarding-network.ts'
 import {
   SEGMENT,
   filters,
   removeNodes,
   request,
   restartFilters,
+  start,
   startFilter,
   startNodes,
 } from './forwarding-nodes.ts'
@@ -104,6 +105,41 @@ test('netns/forwarding-deadline: a packet that was lost in a stall starts no dea
   await scene.speakers.setOwner('a')
   await passDeadlines('a')
   await expectAll(ask)
+})
+
+test('netns/forwarding-deadline: a new table starts no deadline in the pause after a confirmation', async () => {
+  const { speakers } = await setUp('layer 2')
+  await speakers.setOwner('a')
+  await exec(
+    'a',
+    'nft',
+    'add element ip bellwether in-time { 192.0.2.1 . 1 . 192.0.2.2 . 80 timeout 600s }',
+  )
+  await request('a', 'PUT', { ...SEGMENT, routes: [], allNodes: [] })
+  await speakers.setOwner('a')
+  assert.equal(await countElements('a', 'in-time'), 1)
+})
+
+/** Sends a byte every millisecond for two seconds after SIGUSR2. */
+const UPLOAD = `
+  const socket = require('node:net').connect({ host: '${VIPS[4]}', port: ${PORT}, noDelay: true })
+  socket.write('POST / HTTP/1.1\\r\\nHost: vip\\r\\nContent-Length: 9999999\\r\\n\\r\\n')
+  socket.once('data', () => console.log('open'))
+  process.on('SIGUSR2', () => {
+    setInterval(() => socket.write('x'), 1)
+    setTimeout(() => console.log('sent'), 2000)
+  })`
+
+test('netns/forwarding-deadline: a busy connection does not count as dropped', async () => {
+  const { speakers } = await setUp('layer 2')
+  await speakers.setOwner('b')
+  const client = start('client', process.execPath, '-e', UPLOAD)
+  await until('the connection', () => client.stdout.includes('open'), { everyMs: 50 })
+  await speakers.setOwner('a')
+  process.kill(client.pid ?? 0, 'SIGUSR2')
+  await until('the upload', () => client.stdout.includes('sent'))
+  await client.stop('SIGKILL')
+  assert.equal((await readCounters('b')).undelivered, 0)
 })
 
 test('netns/forwarding-deadline: a connection that no node knows leaves no deadline behind', async () => {

@@ -37,17 +37,21 @@ type Rules = Chain['rules']
 /** A reset needs no answer, and a SYN-ACK has the timeout of the handshake. */
 const NEEDS_DEADLINE = 'tcp flags & (syn | rst) == 0'
 
-/** Returns the rules that come before any question. */
-export function deadlineRules(words: Family): Rules {
+/** Returns the rules that come before any question. Without a deadline, confirmations are stored all the same: it may begin soon. */
+export function deadlineRules(words: Family, hasDeadline: boolean): Rules {
   const { family, ttl } = words
   const key = connectionKey(words)
   const isConfirmation = `${ttl} ${CONFIRM - 1}`
   const isLate = `${ttl} > ${RETURN_TTL} ${NEEDS_DEADLINE} ${key} != @${IN_TIME}`
   const isOverdue = `${isLate} ${key} @${AWAITED}`
   const store = (set: string, seconds: number) => `update @${set} { ${key} timeout ${seconds}s }`
-  return [
+  const confirmation: Rules = [
     [`${isConfirmation} ${expireFrom(AWAITED, key)}`, 'a confirmation ends the deadline'],
     [`${isConfirmation} ${store(IN_TIME, CONFIRMED_S)}`, 'the next packets get none'],
+  ]
+  if (!hasDeadline) return confirmation
+  return [
+    ...confirmation,
     [
       `${isOverdue} update @${OVERDUE_PORTS} { ${family} daddr . tcp dport timeout 60s }`,
       'for the network test',
@@ -86,8 +90,8 @@ export const deadlineElements = (words: Family): Elements[] => [
 /**
  * Commands that forget all deadlines. They must follow a stall: a client may not repeat the packet that was lost in it, or
  * repeat it to another node. Its next packet through this node would then be overdue.
+ * `in-time` stays: a deadline that began in the pause after a confirmation would get no further one.
  */
-export const RESTART_DEADLINES = FAMILIES.flatMap(({ family }) =>
-  // In this order, a deadline that begins between the two commands is not overdue at once.
-  [IN_TIME, AWAITED].map((name) => `flush set ${family} ${TABLE} ${name}\n`),
+export const RESTART_DEADLINES = FAMILIES.map(
+  ({ family }) => `flush set ${family} ${TABLE} ${AWAITED}\n`,
 ).join('')

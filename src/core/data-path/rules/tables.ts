@@ -120,9 +120,12 @@ export const connectionSet = (
   keepsOthers: true,
 })
 
-/** Returns statements that end an element, if there is one. In kernels before 6.5, `delete` may never free its place in the set. */
+/**
+ * Returns statements that end an element, if there is one, with the next tick of the kernel. With a longer time, the packets of a busy
+ * connection would renew it again and again. In kernels before 6.5, `delete` may never free its place in the set.
+ */
 export const expireFrom = (set: string, key: string): string =>
-  `${key} @${set} update @${set} { ${key} timeout 10ms }`
+  `${key} @${set} update @${set} { ${key} timeout 1ms }`
 
 export interface Part {
   readonly chains: readonly Chain[]

@@ -61,7 +61,7 @@ export const toSenderChain = (marks?: Marks): Chain => ({
 export function unknownChain(
   name: string,
   words: Family,
-  { prefix, key, search = [], hasDeadline }: Lookup,
+  { prefix, key, search = [], hasDeadline = false }: Lookup,
   marks?: Marks,
 ): Chain {
   const { ttl } = words
@@ -80,7 +80,7 @@ export function unknownChain(
         `ether saddr != @${NODE_MACS} ${ttl} <= ${RETURN_TTL} return`,
         'a router may have sent it back: kube-proxy decides',
       ],
-      ...(hasDeadline ? deadlineRules(words) : []),
+      ...deadlineRules(words, hasDeadline),
       ...search,
       [
         `${isFromNode} ${ttl} { ${QUESTIONS.map((it) => it - 1).join(', ')} } ${toSender}`,
