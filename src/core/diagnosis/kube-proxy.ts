@@ -78,6 +78,13 @@ export const hasProxyRules = (chains: string): boolean =>
 export const usesKubeProxy = (state: ProxyState | undefined): boolean =>
   state !== undefined && state !== REPLACED
 
+/** Calico creates this interface if it forwards Services by eBPF, also beside kube-proxy. */
+const CALICO_BPF_INTERFACE = 'bpfin.cali'
+
+/** Returns true if conntrack is known to have the connections to Services. `devices`: the text of /proc/net/dev. */
+export const usesConntrack = (state: ProxyState | undefined, devices: string): boolean =>
+  usesKubeProxy(state) && !devices.includes(CALICO_BPF_INTERFACE)
+
 /** Cilium creates this interface on each node, with an address. */
 const CILIUM_INTERFACE = 'cilium_host'
 
