@@ -15,7 +15,7 @@ import {
   tableOf,
   tableWithLikely,
 } from '../kernel/netns/ecmp-network.ts'
-import { PORT, VIPS, exec, inHost } from '../kernel/netns/forwarding-network.ts'
+import { PORT, VIPS, exec, inHost, ip } from '../kernel/netns/forwarding-network.ts'
 import { Running } from '../support/lab/running.ts'
 import { until } from '../support/lab/until.ts'
 import { printTable } from './print-table.ts'
@@ -65,6 +65,8 @@ async function measure(hasLikely: boolean, straysPerS: number): Promise<string> 
     ])
     const havePrinted = (end: string) => () => clients.every(({ stdout }) => stdout.endsWith(end))
     await until('all connections', havePrinted('open\n'), { timeoutMs: 300_000 })
+    // All nodes share the processors here. The searches of stray packets end at this node, or they would leave none for the flood.
+    if (straysPerS > 0) await ip('router', 'link set n4 nomaster')
     const startedAt = performance.now()
     const strays =
       straysPerS > 0 ? sendStrayPackets(straysPerS * STRAY_SECONDS, straysPerS) : undefined

@@ -36,12 +36,11 @@ import { FIRST_NETWORK, VLAN, addVlan, startProxy } from './networks.ts'
 import type { Network, Policy, ProxyMode } from './networks.ts'
 import { Speakers } from './speakers.ts'
 
+const IS_SOAK = process.env['BELLWETHER_SOAK'] === '1'
 const MODES: readonly ProxyMode[] = ['nftables', 'ipvs']
 /** `make test` has each mode and each network once, `make soak` all pairs. */
 const networksOf = (mode: ProxyMode): readonly Network[] =>
-  process.env['BELLWETHER_SOAK'] === '1'
-    ? [FIRST_NETWORK, VLAN]
-    : [mode === 'ipvs' ? VLAN : FIRST_NETWORK]
+  IS_SOAK ? [FIRST_NETWORK, VLAN] : [mode === 'ipvs' ? VLAN : FIRST_NETWORK]
 const CLIENT = ['10.97.0.2', 'fd97::2']
 /** Whole, and in three fragments. */
 const SIZES = [1, 4000]
@@ -225,9 +224,12 @@ test('the network test finds a stateful firewall', async () => {
   }
 })
 
-test('nftables: a connection that the previous owner drops on its way to the pod is reset', async () => {
-  await checkDeadline(await setUpScene('nftables', FIRST_NETWORK, 'layer 2'), 'after our rules')
-})
+// In `make test`, ../netns/forwarding-deadline.test.ts has this case, and the one without `dup`.
+if (IS_SOAK) {
+  test('nftables: a connection that the previous owner drops on its way to the pod is reset', async () => {
+    await checkDeadline(await setUpScene('nftables', FIRST_NETWORK, 'layer 2'), 'after our rules')
+  })
+}
 
 test('ipvs: a connection that its node drops on its way to IPVS is reset', async () => {
   await checkDeadline(await setUpScene('ipvs', VLAN, 'likely'), 'after our rules')
@@ -274,7 +276,7 @@ test('a kernel with a flowtable promises no confirmations', async () => {
   await exec(
     'a',
     'nft',
-    'table inet fast { flowtable all { hook ingress priority 0; devices = { eth0 }; }; }',
+    'table inet fast { flowtable flows { hook ingress priority 0; devices = { eth0 }; }; }',
   )
   assert.equal(await confirms(), false)
   await exec('a', 'nft', 'delete table inet fast')
@@ -292,7 +294,7 @@ test('the scripts for dead endpoints, session affinity and the removal of all ru
 test('ipvs, without dup: iptables sends the copies', async () => {
   await restartFilters('dup to')
   await checkSearch('ipvs', VLAN)
-  await checkDeadline(await setUpScene('ipvs', VLAN, 'likely'), 'before our rules')
+  if (IS_SOAK) await checkDeadline(await setUpScene('ipvs', VLAN, 'likely'), 'before our rules')
   // The queue belongs to the interface below the VLAN.
   await withFq(() => checkMoves('ipvs', VLAN))
   assert.match(await exec('b', 'iptables', '-t', 'mangle', '-S'), /-j TEE/)
