@@ -1,6 +1,4 @@
 /** Holds open connections to the table of costs.ts. */
-import { MAX_PREVIOUS } from '../../../src/core/data-path/forwarding-table.ts'
-import { GONE_MS } from '../../../src/core/node-failure/dead-nodes.ts'
 import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isDown } from './causes.ts'
 import { LOOK_MS } from './clients.ts'
 import {
@@ -12,7 +10,7 @@ import {
   judgeDuration,
   kindsOf,
 } from './cost-invariants.ts'
-import { COSTS, STALL_MS } from './costs.ts'
+import { COSTS, GONE_MS, MAX_ASKED_OWNERS, STALL_MS } from './costs.ts'
 import { isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
 import type { TimedInvariant } from './history.ts'
 import { timelinesOf } from './timeline.ts'
@@ -66,7 +64,7 @@ export const CONNECTION_INVARIANT = {
         if (node === outdated && hasRestarted) continue
         // A node that has booted knows only the last moves of a bucket, and cannot ask all others (rare-cases.md).
         const hasForgotten =
-          valueAt(history.nodes, at).all.length > MAX_PREVIOUS + 1 &&
+          valueAt(history.nodes, at).all.length > MAX_ASKED_OWNERS + 1 &&
           valueAt(timeline.demands, opened.at).isOnAllNodes &&
           history.steps.some(
             ({ step, ...it }) => step.do === 'reboot' && step.node === by && isIn(forwarded, it),

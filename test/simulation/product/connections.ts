@@ -1,4 +1,5 @@
 /** TCP connections of the client. */
+import { MAX_ASKED_OWNERS } from './costs.ts'
 import type { Interruption, Period, Sample } from './history.ts'
 import type { Node } from './node.ts'
 import { CLIENT_BUCKETS, PacketWays, isServedBy } from './packet-ways.ts'
@@ -6,8 +7,6 @@ import type { UserService } from './users.ts'
 import type { World } from './world.ts'
 
 const LIFETIME_MS = 4 * 60_000
-/** The manual promises no more (docs/reference/limits.md). */
-const MAX_LATER_OWNERS = 4
 
 /** Stands for all that one node has got from one bucket. */
 interface Connection {
@@ -80,7 +79,7 @@ export class Connections {
     if (server === knownBy) {
       opened.until = at
       laterServers.clear()
-    } else if (laterServers.add(server).add(owner).size > MAX_LATER_OWNERS) return false
+    } else if (laterServers.add(server).add(owner).size > MAX_ASKED_OWNERS) return false
     const end = this.#ways.follow(owner, { protocol: 'tcp', ip, bucket, knownBy })
     const interrupt = (kind: Interruption['kind'], by: string): Interruption => {
       const it = { kind, by, ip, node: node.name, bucket, opened: { ...opened }, at, until: at }

@@ -1,5 +1,4 @@
 /** Holds the history of each address to the table of costs.ts. The costs of events that touch it together add up. */
-import { ANNOUNCE_INTERVAL_MS } from '../../../src/core/layer2/announcement-steps.ts'
 import { WATCH_MS } from './address-causes.ts'
 import {
   REACTION_MS,
@@ -36,6 +35,8 @@ export const LONGER_AFTERMATH_MS: Partial<Record<CostKind, number>> = {
   several: 7000,
   unchecked: 2500,
 }
+/** A new owner repeats its announcement after this time (rare-cases.md). */
+const ANNOUNCE_INTERVAL_MS = 1100
 const ROUND_TRIP_MS = 2
 const ALWAYS_ALLOWED_MS: Partial<Record<Symptom, number>> = {
   wrongOwner: OVERLAP_MS,

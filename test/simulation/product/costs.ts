@@ -1,4 +1,7 @@
-/** What each kind of event may cost the clients of an address that it touches. costs.md shows this table. */
+/**
+ * What each kind of event may cost the clients of an address that it touches. costs.md shows this table. No limit is imported from
+ * the product, because it would then follow a wrong change there.
+ */
 
 /** In ms. `afterMs`: while the event lasts, and for this time after it. */
 export type Limit = number | { readonly afterMs: number }
@@ -27,6 +30,9 @@ export interface Cost extends Partial<Record<Symptom, Limit>> {
   /** The speakers must detect it, which takes longer with `memberlist`. */
   readonly isDetected?: true
 }
+
+/** The connections of a node that is down wait for this time, and are then reset. */
+export const GONE_MS = 6000
 
 const lasting = (afterMs: number) => ({ afterMs })
 const all = (limit: Limit) => ({
@@ -117,7 +123,7 @@ const ROWS = {
     event: 'a node or its link is down',
     outage: 1000,
     lostFlows: 1000,
-    hang: 6000,
+    hang: GONE_MS,
     silence: 1000,
     wrongOwner: 1000,
     wrongRoute: 11_500,
@@ -209,6 +215,8 @@ export const COSTS: Readonly<Record<CostKind, Cost>> = ROWS
 export const OVERLAP_MS = 250
 /** A client repeats its request after 1 s, so hardly one notices such a time without an ARP reply. */
 export const GAP_MS = 100
+/** A node asks at most this many former owners about a connection (docs/reference/limits.md). */
+export const MAX_ASKED_OWNERS = 4
 /** The longest stall. */
 export const STALL_MS = 4000
 /** With `patient`: more time for the detection of a fault. */

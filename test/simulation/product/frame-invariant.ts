@@ -1,5 +1,4 @@
 /** How many frames a node may send unsolicited (docs/platforms.md#for-the-network-team). */
-import { BUDGET_WINDOW_MS } from '../../../src/core/layer2/frame-budget.ts'
 import { countPerSecond } from '../../fakes/frame-rate.ts'
 import { REACTION_MS, electsAsMetalLb } from './causes.ts'
 import type { Cause } from './causes.ts'
@@ -10,6 +9,8 @@ import type { CountedFrame } from './port-counters.ts'
 const WITHOUT_LAYER2 = 3
 const WITH_FEW_ADDRESSES = 12
 const PER_ADDRESS = 2
+/** A node at its rate limit waits until its oldest frame is this old. */
+const BUDGET_WINDOW_MS = 1100
 /** From a deadline until the frame has reached the client. */
 const WAKE_UP_MS = 3
 /** An address is on a node that has answered, announced or probed for it in this time. A conflict has a probe every 10 s. */

@@ -1,5 +1,4 @@
 /** The rules for pods over time: their sources (docs/egress.md), their shares (docs/all-nodes.md), and dead nodes (docs/node-failure.md). */
-import { MAX_ALL_NODES_ADDRESSES } from '../../../src/core/data-path/plan/address-places.ts'
 import {
   REACTION_MS,
   concerns,
@@ -19,6 +18,8 @@ import type { TimedInvariant } from './history.ts'
 import { familiesOf, familyOf, podAddress } from './objects.ts'
 import { timelinesOf } from './timeline.ts'
 
+/** All nodes serve at most this many addresses (docs/reference/limits.md). */
+const MAX_ALL_NODES_ADDRESSES = 100
 /** From the failure of a node until the kernels filter its endpoints. */
 const FILTER_MS = 2500
 /** From its return until they do not; without a speaker, the elements expire. */

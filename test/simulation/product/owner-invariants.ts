@@ -1,5 +1,4 @@
 /** When and where addresses are announced, beyond the table of costs (docs/layer2.md). */
-import { RELEASE_TIMEOUT_MS } from '../../../src/core/election/handover/address-handover.ts'
 import { WATCH_MS } from './address-causes.ts'
 import {
   REACTION_MS,
@@ -26,6 +25,8 @@ const HOLD_DOWN_MS = 30_000
 /** `--announce-refresh`, and its spread. */
 const REFRESH_MS = 170_000
 const REPEAT_MS = 2500
+/** In a handover, the old owner waits this long for the new one. */
+const RELEASE_TIMEOUT_MS = 3000
 const MIN_SPREAD_SERVICES = 4
 
 const faultsOf = ({ history, round }: TimedEvidence) =>
