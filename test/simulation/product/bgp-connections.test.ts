@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { wait } from './draw-steps.ts'
 import type { TimedEvidence } from './history.ts'
 import { ALL_INVARIANTS, findViolations } from './invariants.ts'
+import { ROUTED_INVARIANT } from './routed-invariant.ts'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
 import { stall } from './steps.ts'
@@ -12,8 +13,10 @@ import type { Protocols, Step } from './steps.ts'
 const PODS = ['w1', 'w2', 'w3']
 const REST = wait(45_000)
 
-/** Returns the nodes whose connections were reset, with both policies and both families. */
-async function findReset(steps: readonly Step[], setup: Partial<Case> & { by?: Protocols } = {}) {
+type Setup = Partial<Case> & { by?: Protocols }
+
+/** Runs the steps with both policies and both families. Returns the evidence of the last check. */
+async function runSteps(steps: readonly Step[], setup: Setup): Promise<TimedEvidence> {
   const { by = 'bgp', nodes = 3, ...installation } = setup
   const pods = PODS.slice(0, nodes)
   const start: Step[] = [
@@ -28,7 +31,12 @@ async function findReset(steps: readonly Step[], setup: Partial<Case> & { by?: P
     (it) => findViolations(ALL_INVARIANTS, (last = it)),
   )
   assert.deepEqual(violations, [])
-  const { history } = last ?? assert.fail()
+  return last ?? assert.fail()
+}
+
+/** Returns the nodes whose connections were reset. */
+async function findReset(steps: readonly Step[], setup: Setup = {}) {
+  const { history } = await runSteps(steps, setup)
   const startedAt = history.steps.find(({ step }) => step === steps[0])?.at ?? assert.fail()
   const resets = history.routedResets.filter(({ at }) => at >= startedAt)
   return [...new Set(resets.map(({ node }) => node))].sort()
@@ -50,6 +58,13 @@ for (const [name, steps] of Object.entries(EVENTS)) {
     assert.deepEqual(await findReset(steps, { protects: true }), [])
   })
 }
+
+test('the invariant objects if an installation with connection forwarding has such resets', async () => {
+  const evidence = await runSteps([{ do: 'drain', node: 'w1' }], { plain: true })
+  const history = { ...evidence.history, installation: { seed: 1, nodes: 3 } }
+  const [violation] = findViolations(ROUTED_INVARIANT, { ...evidence, history })
+  assert.match(violation?.text ?? '', /a connection of w\d is reset by w\d .* after \[change\]$/)
+})
 
 test('with both kinds of advertisement, no connection is reset among eight nodes', async () => {
   const steps = Object.values(EVENTS).flatMap((it) => [...it, REST, REST])

@@ -26,7 +26,7 @@ export const RETURN_MS = 40_000
 /** Until the owner notices that another host has left (core/layer2/address-conflicts.ts). */
 const CONFLICT_MS = 50_000
 /** Until the router ends a silent session. */
-const HOLD_TIME_MS = 10_000
+export const HOLD_TIME_MS = 10_000
 
 /** Until a node that has booted sends its routes. */
 const SESSION_MS = 15_000

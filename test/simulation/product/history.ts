@@ -73,6 +73,9 @@ export interface Interruption extends AddressEvent, Period {
 export interface RoutedReset extends AddressEvent {
   /** The node that sent the reset. */
   readonly by: string
+  readonly openedAt: number
+  /** `node` has not booted since it got the connection. */
+  readonly isKnown: boolean
   /** `node` was on the segment, and still knew the connection. */
   readonly isNodeUp: boolean
 }

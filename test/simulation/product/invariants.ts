@@ -13,6 +13,7 @@ import { RETAIN_MS } from './pools.ts'
 import { REPORT_INVARIANTS } from './report-invariants.ts'
 import { RETENTION_INVARIANTS } from './retention-invariants.ts'
 import { ROUTE_INVARIANTS } from './route-invariants.ts'
+import { ROUTED_INVARIANT } from './routed-invariant.ts'
 import { TENANT_INVARIANT } from './tenant-invariant.ts'
 
 export interface Violation {
@@ -66,6 +67,7 @@ export const ALL_INVARIANTS = {
   ...COST_INVARIANTS,
   ...MOVE_INVARIANTS,
   ...CONNECTION_INVARIANT,
+  ...ROUTED_INVARIANT,
   ...OWNER_INVARIANTS,
   ...KERNEL_INVARIANTS,
   ...FRAME_INVARIANT,

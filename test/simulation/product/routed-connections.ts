@@ -66,6 +66,8 @@ export class RoutedConnections {
       ip,
       node: node.name,
       by: end.node.name,
+      openedAt,
+      isKnown: !!knownBy,
       isNodeUp: !!knownBy?.isConnected,
     })
     return false
