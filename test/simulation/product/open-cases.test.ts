@@ -12,6 +12,22 @@ const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
     drawCase(240_000_203),
   'an address whose pool is deleted in a rollout stays with the terminating pod':
     drawCase(240_000_443),
+  'a rack with all members that one speaker monitors loses new UDP flows for up to 2 s': {
+    seed: 710_000_016,
+    nodes: 12,
+    protects: true,
+    twoInterfaces: true,
+    steps: [
+      {
+        do: 'apply',
+        name: 'blue/b',
+        pods: ['w1', 'w2', 'w3', 'w4', 'w5', 'w6', 'w7', 'w9', 'w11', 'w12'],
+        options: { allNodes: true },
+      },
+      { do: 'wait', ms: 10_000 },
+      { do: 'rack', nodes: ['w4', 'w2', 'w10'], loses: 'frames', ms: 20_000 },
+    ],
+  },
 }
 
 test('open: each known fault has a case', () => {

@@ -13,6 +13,11 @@ export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS,
     'an address leaves terminating pods before they end',
     /without a pool$/,
   ],
+  // That speaker must first rule out that it is isolated. Until it confirms the failure, new flows go to a dead former owner.
+  'a rack with all members that one speaker monitors loses new UDP flows for up to 2 s': [
+    'new UDP flows succeed soon after new connections',
+    / for 1\.\d+ s; \[rack\] may cost 1 s$/,
+  ],
 }
 
 export const findOpenCase = ({ invariant, text }: Violation): string | undefined =>
