@@ -19,6 +19,8 @@ const AFTERMATH_MS = {
 }
 /** Until a node checks an address again for which it had no rules. */
 export const RECHECK_MS = 70_000
+/** A node that was left out is asked again after its next network test, which comes within this time. */
+const RETEST_MS = 60_000
 /** With the 10 s that `several` may cost, the longest suspicion of memberlist among twelve nodes, and its start. */
 const UNCONFIRMED_MS = 18_000
 /** For this time, memberlist expects confirmations also from a node that stays down. */
@@ -88,6 +90,7 @@ function findFaultsOfStep(
       : []
   if (step.do === 'pauseFilter') return [on('filterHangs', step.node)]
   if (step.do === 'loseRules') return [{ ...on('rulesLost', step.node), until: until + RECHECK_MS }]
+  if (step.do === 'swallow') return [{ ...on('swallows', step.node), until: until + RETEST_MS }]
   if (step.do === 'addNode') return [joins(valueAt(history.nodes, at).all.at(-1) ?? '', at)]
   if (step.do === 'powerFailure') return [{ kind: 'several', at, until: until + RESTART_MS }]
   if (step.do !== 'replaceSpeakers') return []
@@ -159,7 +162,7 @@ function findUnconfirmed(faults: readonly Cause[]): Cause[] {
 /** Returns the time in which two faults are `several`. */
 function findOverlap(history: History, a: Cause, b: Cause): Cause[] {
   const nodes = a.nodes && b.nodes && [...new Set([...a.nodes, ...b.nodes])]
-  const isOfSpeaker = ({ kind }: Cause) => kind !== 'filterHangs' && kind !== 'rulesLost'
+  const isOfSpeaker = ({ kind }: Cause) => !['filterHangs', 'rulesLost', 'swallows'].includes(kind)
   const [at, until] = [Math.max(a.at, b.at), Math.min(a.until, b.until)]
   if (nodes?.length === 1 || ![a, b].every(isOfSpeaker) || at > until + aftermathOf(history, at))
     return []

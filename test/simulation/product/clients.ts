@@ -19,6 +19,7 @@ import { RoutedConnections } from './routed-connections.ts'
 import { decodeFrame } from './segment.ts'
 import type { Frame } from './segment.ts'
 import { UdpFlows } from './udp-flows.ts'
+import { Waits } from './waits.ts'
 import type { World } from './world.ts'
 
 /** Between two looks, while anything happens. */
@@ -45,6 +46,7 @@ export class Clients {
   readonly #world: World
   readonly #connections: Connections
   readonly #routed: RoutedConnections
+  readonly #waits: Waits
   readonly #flows: UdpFlows
   readonly #addresses = new Map<string, Address>()
   readonly #states: ApiState[] = []
@@ -56,8 +58,9 @@ export class Clients {
 
   constructor(world: World) {
     this.#world = world
-    this.#connections = new Connections(world)
-    this.#routed = new RoutedConnections(world)
+    this.#waits = new Waits(world)
+    this.#connections = new Connections(world, this.#waits)
+    this.#routed = new RoutedConnections(world, this.#waits)
     this.#flows = new UdpFlows(world)
   }
 
@@ -72,6 +75,8 @@ export class Clients {
       withdrawals: this.#world.router.withdrawn,
       interruptions: this.#connections.interruptions,
       routedResets: this.#routed.resets,
+      waits: this.#waits.all,
+      forwardingEvents: this.#world.forwardingEvents.all,
       reroutedFlows: this.#flows.rerouted,
       lostSources: nodes.flatMap(({ dataPath }) => dataPath.lostSources),
     }

@@ -13,6 +13,7 @@ import {
 import { COSTS, GONE_MS, MAX_ASKED_OWNERS, STALL_MS } from './costs.ts'
 import { isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
 import type { TimedInvariant } from './history.ts'
+import { hasRunOut } from './swallowing.ts'
 import { timelinesOf } from './timeline.ts'
 
 const RESTARTS = ['nodeJoins', 'update']
@@ -82,6 +83,7 @@ export const CONNECTION_INVARIANT = {
             valueAt(history.nodes, until - 1).working.length === 1,
         )
         if (kind === 'reset' && node !== by && returnsAsEqual) continue
+        if (hasRunOut(history, interruption.wait)) continue
         const breaking = timeline.causes.filter((it) => {
           const { breaks } = COSTS[it.kind]
           if (breaks === 'opened meanwhile')

@@ -4,6 +4,7 @@ import type { Interruption, Period, Sample } from './history.ts'
 import type { Node } from './node.ts'
 import { CLIENT_BUCKETS, PacketWays, isServedBy } from './packet-ways.ts'
 import type { UserService } from './users.ts'
+import { Waits } from './waits.ts'
 import type { World } from './world.ts'
 
 const LIFETIME_MS = 4 * 60_000
@@ -26,12 +27,14 @@ const findKnowing = ({ node, opened }: Connection): Node | undefined =>
 export class Connections {
   readonly interruptions: Interruption[] = []
   readonly #world: World
+  readonly #waits: Waits
   readonly #ways: PacketWays
   /** By address. */
   readonly #open = new Map<string, Connection[]>()
 
-  constructor(world: World) {
+  constructor(world: World, waits = new Waits(world)) {
     this.#world = world
+    this.#waits = waits
     this.#ways = new PacketWays(world)
   }
 
@@ -80,9 +83,20 @@ export class Connections {
       opened.until = at
       laterServers.clear()
     } else if (laterServers.add(server).add(owner).size > MAX_ASKED_OWNERS) return false
-    const end = this.#ways.follow(owner, { protocol: 'tcp', ip, bucket, knownBy })
+    const end = this.#ways.follow(owner, { protocol: 'tcp', ip, bucket, knownBy, connection })
+    const wait = this.#waits.record(connection, { ip, node: node.name, isRouted: false }, end)
     const interrupt = (kind: Interruption['kind'], by: string): Interruption => {
-      const it = { kind, by, ip, node: node.name, bucket, opened: { ...opened }, at, until: at }
+      const it = {
+        kind,
+        by,
+        ip,
+        node: node.name,
+        bucket,
+        opened: { ...opened },
+        wait,
+        at,
+        until: at,
+      }
       this.interruptions.push(it)
       return it
     }

@@ -166,6 +166,11 @@ const ROWS = {
     lostFlows: lasting(5000),
     breaks: 'through that node',
   },
+  swallows: {
+    event: 'a node swallows the packets that other nodes forward to it',
+    lostFlows: lasting(1000),
+    breaks: 'of or through these nodes',
+  },
   apiLost: {
     event: 'one node loses the API server',
     silence: 500,

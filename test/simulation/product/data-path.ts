@@ -1,5 +1,4 @@
 /** The connection filter of a node and its elements in the kernel, as data. They outlast the speaker, and expire. */
-import { ACCEPTED, NO_FAILURES } from '../../fakes/forwarding-state.ts'
 import { REQUEST_TIMEOUT_MS } from '../../../src/adapters/http/connection-filter.ts'
 import type { ConnectionFilter } from '../../../src/adapters/http/connection-filter.ts'
 import { ALL_NODES_LIFETIME_S } from '../../../src/core/data-path/rules/all-nodes-rules.ts'
@@ -13,6 +12,8 @@ import { OWN_LIFETIME_S } from '../../../src/core/data-path/rules/own-addresses.
 import type { OwnAddresses } from '../../../src/core/data-path/rules/own-addresses.ts'
 import type { StoredRoutes } from '../../../src/core/data-path/rules/stored-routes.ts'
 import { LIFETIME_S } from '../../../src/core/data-path/rules/tables.ts'
+import { ACCEPTED, NO_FAILURES } from '../../fakes/forwarding-state.ts'
+import { Deadlines } from './deadlines.ts'
 import type { LostSource } from './history.ts'
 import { familyOf } from './objects.ts'
 import type { Process } from './process.ts'
@@ -45,6 +46,9 @@ export class DataPath {
   pausedUntil = 0
   /** Pods whose source the speaker has removed or replaced. */
   readonly lostSources: LostSource[] = []
+  deadlines = new Deadlines()
+  /** The address of the node on which a search has found each connection. */
+  #found = new WeakMap<object, string>()
   #table: Expiring<ForwardingTable> | undefined
   #allNodes: Expiring<ReadonlyMap<string, AllNodesAddress>> | undefined
   #dropsUnknown: Expiring<boolean> | undefined
@@ -66,6 +70,8 @@ export class DataPath {
 
   clear(): void {
     this.#table = this.#allNodes = this.#own = this.#dropped = undefined
+    this.deadlines = new Deadlines()
+    this.#found = new WeakMap()
   }
 
   /** Returns the address of the node to which this one passes the packets of a bucket; undefined: it keeps them. */
@@ -74,8 +80,22 @@ export class DataPath {
     return shared && nodeOf(shared, shared.current, bucket)
   }
 
+  /** Takes a TCP packet of an unknown connection. Returns false if its deadline has passed. */
+  admit(ip: string, connection: object): boolean {
+    const { hasDeadline, routes } = this.table ?? {}
+    if (!hasDeadline) return true
+    const hasRules = this.#findAllNodes(ip) ?? routes?.find((it) => it.ip === ip)
+    return !hasRules || this.deadlines.admit(connection)
+  }
+
+  /** The node with this address has confirmed that it knows the connection. */
+  confirm(connection: object, address: string): void {
+    this.deadlines.confirm(connection)
+    this.#found.set(connection, address)
+  }
+
   /** Returns what this node does with a packet of an unknown connection. */
-  findAsked(protocol: 'tcp' | 'udp', ip: string, bucket: number): Asked {
+  findAsked(protocol: 'tcp' | 'udp', ip: string, bucket: number, connection?: object): Asked {
     const shared = this.#findAllNodes(ip)
     const route = this.table?.routes.find((it) => it.ip === ip)
     const nodes = shared ? previousOf(shared, bucket) : (route?.nodes ?? [])
@@ -83,9 +103,13 @@ export class DataPath {
     const dropsUnknown = (shared ?? route) !== undefined && unexpired(this.#dropsUnknown) === true
     if (protocol === 'udp') return { nodes: nodes.slice(0, udp), dropsUnknown: false }
     if (!route?.isSearched) return { nodes, dropsUnknown }
-    // The memory of found connections is left out: it only shortens the way.
     const searched = this.table?.searchNodes?.filter((it) => familyOf(it) === familyOf(ip)) ?? []
-    return { nodes: searched, dropsUnknown: dropsUnknown && searched.length > 0 }
+    const found = searched.filter((it) => connection && it === this.#found.get(connection))
+    const likely = this.table?.hasDeadline ? (route.likelyNodes ?? []) : []
+    return {
+      nodes: [...found, ...likely, ...searched],
+      dropsUnknown: dropsUnknown && searched.length > 0,
+    }
   }
 
   /** Returns whether a packet that the node with this MAC asks about goes back to it. */
@@ -108,7 +132,7 @@ export class DataPath {
           this.#setTable(table)
           return ACCEPTED
         }),
-      fetchCounters: () => request(() => NO_FAILURES),
+      fetchCounters: () => request(() => ({ ...NO_FAILURES, overdue: this.deadlines.overdue })),
       removeTable: () => request(() => void (this.#table = this.#allNodes = undefined)),
       setOwnAddresses: (own) => request(() => this.#setOwn(own)),
       fetchRoutes: () => request(() => this.#readRoutes()),
@@ -131,6 +155,7 @@ export class DataPath {
   }
 
   #setTable(table: ForwardingTable): void {
+    if (!this.table?.hasDeadline || this.table.dropsUnknown) this.deadlines.restart()
     this.#table = expiring(table, LIFETIME_S)
     this.#dropsUnknown = expiring(table.dropsUnknown === true, DROP_LIFETIME_S)
     const byIp = new Map(table.allNodes.map((it) => [it.ip, it]))

@@ -59,6 +59,22 @@ export interface AddressEvent extends Timed {
 
 export type Withdrawal = AddressEvent
 
+/** The node `from` has got all packets of a connection of `node` in this period, and has forwarded them in vain, or dropped them. */
+export interface Wait extends AddressEvent, Period {
+  readonly from: string
+  /** True if the client is behind the BGP router. */
+  readonly isRouted: boolean
+  /** The time of the last question that was lost there, or of the last packet that was dropped there, by node. */
+  readonly lostAt: Record<string, number>
+  /** The node of its bucket, if packets to an all-nodes address have not reached that node. */
+  lostAtBucket?: string
+}
+
+/** A speaker has written or repeated the event ConnectionForwardingInactive. */
+export interface ForwardingEvent extends Timed {
+  readonly message: string
+}
+
 /** An open connection that `node` has was reset, or got no answer in this period. */
 export interface Interruption extends AddressEvent, Period {
   readonly kind: 'reset' | 'hang'
@@ -67,6 +83,8 @@ export interface Interruption extends AddressEvent, Period {
   readonly bucket: number
   /** `node` got such connections in this period. */
   readonly opened: Period
+  /** The wait that a reset has ended. */
+  readonly wait?: Wait | undefined
 }
 
 /** A connection that `node` had got from the router was reset. */
@@ -78,6 +96,8 @@ export interface RoutedReset extends AddressEvent {
   readonly isKnown: boolean
   /** `node` was on the segment, and still knew the connection. */
   readonly isNodeUp: boolean
+  /** The wait that the reset has ended. */
+  readonly wait: Wait | undefined
 }
 
 /** A pod has ceased to send from this address. */
@@ -100,6 +120,8 @@ export interface History {
   readonly withdrawals: readonly Withdrawal[]
   readonly interruptions: readonly Interruption[]
   readonly routedResets: readonly RoutedReset[]
+  readonly waits: readonly Wait[]
+  readonly forwardingEvents: readonly ForwardingEvent[]
   /** Long UDP flows that have left `node`. */
   readonly reroutedFlows: readonly AddressEvent[]
   readonly lostSources: readonly LostSource[]

@@ -3,6 +3,7 @@ import { ADDRESS_INVARIANTS } from './address-invariants.ts'
 import { ALLOCATION_INVARIANTS } from './allocation-invariants.ts'
 import { CONNECTION_INVARIANT } from './connection-invariant.ts'
 import { COST_INVARIANTS } from './cost-invariants.ts'
+import { DEADLINE_INVARIANTS } from './deadline-invariants.ts'
 import { FRAME_INVARIANT } from './frame-invariant.ts'
 import { KERNEL_INVARIANTS } from './kernel-invariants.ts'
 import { MOVE_INVARIANTS } from './move-invariants.ts'
@@ -68,6 +69,7 @@ export const ALL_INVARIANTS = {
   ...MOVE_INVARIANTS,
   ...CONNECTION_INVARIANT,
   ...ROUTED_INVARIANT,
+  ...DEADLINE_INVARIANTS,
   ...OWNER_INVARIANTS,
   ...KERNEL_INVARIANTS,
   ...FRAME_INVARIANT,

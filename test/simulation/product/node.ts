@@ -54,6 +54,8 @@ export class Node implements Port {
   proxy: 'works' | 'hangs' | 'has no rules' = 'works'
   /** Returns whether the pods of an address answer this node. Only the checks of its speaker notice it. */
   reachesPods: (address: string) => boolean = () => true
+  /** True while the packets that other nodes forward do not arrive here. */
+  swallows = false
   bootedAt = -Infinity
   clockOffsetMs = 0
   failure: Failure['part'] | undefined
@@ -215,8 +217,13 @@ export class Node implements Port {
           segment.connects(this, it) &&
           segment.connects(it, this),
       )
+    // A test packet is forwarded in both directions.
+    const passesTest = (address: string) =>
+      reaches(address) &&
+      !this.swallows &&
+      !nodes.some((it) => it.swallows && it.addresses.includes(address))
     return {
-      connectionFilter: () => this.dataPath.connect(process, reaches),
+      connectionFilter: () => this.dataPath.connect(process, passesTest),
       fetchProxyMode: (_, timeoutMs) =>
         this.proxy === 'hangs'
           ? later(timeoutMs, () => 'silent')

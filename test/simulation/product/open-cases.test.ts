@@ -28,6 +28,26 @@ const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
       { do: 'rack', nodes: ['w4', 'w2', 'w10'], loses: 'frames', ms: 20_000 },
     ],
   },
+  'a node that swallows packets keeps its share of an all-nodes address until its next network test':
+    {
+      steps: [
+        { do: 'apply', name: 'red/a', pods: ['w1', 'w2'], options: { allNodes: true } },
+        { do: 'home', name: 'red/a', node: 'w2' },
+        { do: 'wait', ms: 10_000 },
+        { do: 'swallow', node: 'w1', ms: 20_000 },
+      ],
+    },
+  'a node without overdue connections goes on asking one that swallows questions': {
+    steps: [
+      { do: 'announce', by: 'bgp' },
+      { do: 'apply', name: 'red/a', pods: ['w1', 'w2', 'w3'], options: {} },
+      { do: 'wait', ms: 10_000 },
+      { do: 'swallow', node: 'w1', ms: 80_000 },
+      { do: 'drain', node: 'w2' },
+      { do: 'wait', ms: 65_000 },
+      { do: 'drain' },
+    ],
+  },
 }
 
 test('open: each known fault has a case', () => {

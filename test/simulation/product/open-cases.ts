@@ -4,7 +4,9 @@
  */
 import type { ALL_INVARIANTS, Violation } from './invariants.ts'
 
-export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS, text: RegExp]> = {
+type Name = keyof typeof ALL_INVARIANTS
+
+export const OPEN_CASES: Record<string, [invariants: Name | Name[], text: RegExp]> = {
   'with memberlist, a node that returns with outdated Services sends too many frames': [
     'no port sends more ARP and neighbor discovery than a switch allows',
     /with memberlist and outdated Services$/,
@@ -18,7 +20,23 @@ export const OPEN_CASES: Record<string, [invariant: keyof typeof ALL_INVARIANTS,
     'new UDP flows succeed soon after new connections',
     / for 1\.\d+ s; \[rack\] may cost 1 s$/,
   ],
+  // The packets to the node of a bucket have no deadline, so no connection becomes overdue.
+  'a node that swallows packets keeps its share of an all-nodes address until its next network test':
+    [
+      [
+        'a connection that forwarding cannot deliver is reset after 10 s',
+        'new connections succeed in time',
+      ],
+      /, the node of its bucket$|\bswallows\b.*\] may cost/,
+    ],
+  // Each node learns only from its own connections, and from its test every three minutes.
+  'a node without overdue connections goes on asking one that swallows questions': [
+    'within a minute, the other nodes leave out a node that swallows questions',
+    /, which has not waited for a minute itself$/,
+  ],
 }
 
 export const findOpenCase = ({ invariant, text }: Violation): string | undefined =>
-  Object.entries(OPEN_CASES).find(([, it]) => it[0] === invariant && it[1].test(text))?.[0]
+  Object.entries(OPEN_CASES).find(
+    ([, [names, pattern]]) => [names].flat().some((it) => it === invariant) && pattern.test(text),
+  )?.[0]

@@ -14,13 +14,22 @@ export interface Packet {
   readonly bucket: number
   /** The node whose conntrack has the connection. */
   readonly knownBy?: Node | undefined
+  /** Stands for the addresses and ports of a TCP connection. Without it, the kernels remember nothing of the packet. */
+  readonly connection?: object
 }
 
 export type End =
   /** To conntrack or kube-proxy of this node. */
   | { readonly is: 'delivered'; readonly node: Node }
-  /** `by`: the node that it has not reached, or that has dropped it. */
-  | { readonly is: 'lost'; readonly by: string }
+  | {
+      readonly is: 'lost'
+      /** The node that it has not reached, or that has dropped it. */
+      readonly by: string
+      /** The node whose rules have forwarded or dropped it. */
+      readonly from?: Node
+      /** True if it was on its way to the node that serves its bucket, and so no question. */
+      readonly isToBucket?: true
+    }
 
 export const isServedBy = (service: UserService, { name }: Node): boolean =>
   servingPodsOf(service).some((pod) => !service.options.local || pod === name)
@@ -49,24 +58,40 @@ export class PacketWays {
   }
 
   /** Follows any packet but a SYN, about which no node asks another one. */
-  follow(owner: Node, { protocol, ip, bucket, knownBy }: Packet): End {
+  follow(owner: Node, packet: Packet): End {
+    const { ip, bucket, knownBy, connection } = packet
+    if (!owner.isConnected) return { is: 'lost', by: owner.name }
     const server = this.findServer(owner, ip, bucket)
     if (!this.#carries(owner, server))
-      return { is: 'lost', by: (owner.isConnected ? server : owner).name }
+      return { is: 'lost', by: server.name, from: owner, isToBucket: true }
     if (server === knownBy) return { is: 'delivered', node: server }
-    const { nodes, dropsUnknown } = server.dataPath.findAsked(protocol, ip, bucket)
+    const isOverdue = connection && !server.dataPath.admit(ip, connection)
+    return isOverdue ? { is: 'delivered', node: server } : this.#ask(server, packet)
+  }
+
+  #ask(server: Node, { protocol, ip, bucket, knownBy, connection }: Packet): End {
+    const { dataPath, macText } = server
+    const lost = (by: string): End => ({ is: 'lost', by, from: server })
+    const { nodes, dropsUnknown } = dataPath.findAsked(protocol, ip, bucket, connection)
     for (const address of nodes) {
       const asked = this.#nodeAt(address)
-      if (!asked || !this.#carries(server, asked)) return { is: 'lost', by: asked?.name ?? address }
-      if (asked === knownBy || !asked.dataPath.returnsTo(server.macText))
-        return { is: 'delivered', node: asked }
-      if (!this.#carries(asked, server)) return { is: 'lost', by: asked.name }
+      if (!asked || !this.#carries(server, asked)) return lost(asked?.name ?? address)
+      const isKnown = asked === knownBy
+      // A confirmation is the packet itself, so it needs the way back, too.
+      const sendsBack = asked.dataPath.returnsTo(macText) && (!isKnown || protocol === 'tcp')
+      if (!sendsBack) return { is: 'delivered', node: asked }
+      if (!this.#carries(asked, server)) return lost(server.swallows ? server.name : asked.name)
+      if (!isKnown) continue
+      if (connection) dataPath.confirm(connection, address)
+      return { is: 'delivered', node: asked }
     }
-    if (dropsUnknown) return { is: 'lost', by: server.name }
+    if (dropsUnknown) return lost(server.name)
+    if (connection) dataPath.deadlines.end(connection)
     return { is: 'delivered', node: server }
   }
 
   #carries(from: Node, to: Node): boolean {
+    if (from !== to && to.swallows) return false
     return from.isConnected && to.isConnected && this.#world.segment.connects(from, to)
   }
 

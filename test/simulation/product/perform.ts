@@ -112,6 +112,12 @@ async function performSimulated(world: World, step: SimulatedStep): Promise<void
       await delay(clock, step.ms)
       node.proxy = 'works'
       return
+    case 'swallow':
+      if (!node) return
+      node.swallows = true
+      await delay(clock, step.ms)
+      node.swallows = false
+      return
     case 'rollOut': {
       const endPods = await world.users.rollOut(step.name, step.pods)
       return delay(clock, TERMINATION_MS).then(endPods)

@@ -4,6 +4,7 @@ import type { RoutedReset } from './history.ts'
 import type { Node } from './node.ts'
 import { PacketWays, isServedBy } from './packet-ways.ts'
 import type { UserService } from './users.ts'
+import type { Waits } from './waits.ts'
 import type { World } from './world.ts'
 
 /** The client has one connection with each of these hashes, of 0 to 1. */
@@ -20,12 +21,14 @@ interface Connection {
 export class RoutedConnections {
   readonly resets: RoutedReset[] = []
   readonly #world: World
+  readonly #waits: Waits
   readonly #ways: PacketWays
   /** By address, in the order of HASHES. */
   readonly #open = new Map<string, readonly (Connection | undefined)[]>()
 
-  constructor(world: World) {
+  constructor(world: World, waits: Waits) {
     this.#world = world
+    this.#waits = waits
     this.#ways = new PacketWays(world)
   }
 
@@ -56,9 +59,11 @@ export class RoutedConnections {
   }
 
   /** Returns whether the connection is still open. */
-  #sendPacket(hop: Node, ip: string, bucket: number, { node, openedAt }: Connection): boolean {
+  #sendPacket(hop: Node, ip: string, bucket: number, connection: Connection): boolean {
+    const { node, openedAt } = connection
     const knownBy = node.bootedAt < openedAt ? node : undefined
-    const end = this.#ways.follow(hop, { protocol: 'tcp', ip, bucket, knownBy })
+    const end = this.#ways.follow(hop, { protocol: 'tcp', ip, bucket, knownBy, connection })
+    const wait = this.#waits.record(connection, { ip, node: node.name, isRouted: true }, end)
     if (end.is === 'lost' || end.node === knownBy) return true
     const at = this.#world.clock.now()
     this.resets.push({
@@ -69,6 +74,7 @@ export class RoutedConnections {
       openedAt,
       isKnown: !!knownBy,
       isNodeUp: !!knownBy?.isConnected,
+      wait,
     })
     return false
   }

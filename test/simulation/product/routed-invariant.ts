@@ -6,6 +6,7 @@ import { COSTS } from './costs.ts'
 import { isIn, overlaps, pairsOf, seconds } from './history.ts'
 import type { History, RoutedReset, TimedInvariant } from './history.ts'
 import { listOf } from './observation.ts'
+import { hasRunOut } from './swallowing.ts'
 import { timelinesOf } from './timeline.ts'
 
 const forwards = (history: History, at: number): boolean =>
@@ -59,7 +60,7 @@ export const ROUTED_INVARIANT = {
         if (reset.ip !== ip || !isIn(round, reset) || !forwards(history, at)) continue
         // No kernel knows the connection of a node that has booted.
         if (!reset.isKnown) continue
-        if (followsQuickBoot(history, reset)) continue
+        if (followsQuickBoot(history, reset) || hasRunOut(history, reset.wait)) continue
         if (causes.some((it) => mayBreak(it, reset))) continue
         const near = causes.filter((it) => overlaps(it, { at, until: at }, REACTION_MS))
         yield `${ip}, a connection of ${node} is reset by ${by} at ${seconds(at)}, after ${kindsOf(near)}`

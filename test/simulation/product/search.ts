@@ -3,13 +3,14 @@
  * often each invariant has judged something: a long search fails if one never has. Prints the sums of harm.ts, for which each case
  * runs to its end.
  *
- *   node test/simulation/product/search.ts [--seed FIRST] [--count 200] [--keep-going] [--journal] [--no-lost-arp]
+ *   node test/simulation/product/search.ts [--seed FIRST] [--count 200] [--keep-going] [--journal] [--no-lost-arp] [--no-swallowing]
  *
  * `--keep-going`: lists all seeds that fail, and shrinks none. `--journal`: prints what the programs did in the shrunk case.
- * `--no-lost-arp`: appends no failovers with lost announcements.
+ * `--no-lost-arp`: appends no failovers with lost announcements. `--no-swallowing`: appends no node that swallows forwarded packets.
  */
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
+import { addSwallowing } from './draw-swallowing.ts'
 import { measureHarm } from './harm.ts'
 import type { TimedEvidence } from './history.ts'
 import { ALL_INVARIANTS, findViolations } from './invariants.ts'
@@ -31,6 +32,7 @@ const { values } = parseArgs({
     count: { type: 'string', default: '200' },
     'keep-going': { type: 'boolean' },
     'no-lost-arp': { type: 'boolean' },
+    'no-swallowing': { type: 'boolean' },
     journal: { type: 'boolean' },
   },
 })
@@ -66,7 +68,8 @@ function printTotal(): void {
 console.log(`first seed: ${first}`)
 for (let seed = first; seed < first + Number(values.count); seed++) {
   if (total.seeds > 0 && total.seeds % PROGRESS_SEEDS === 0) printTotal()
-  const testCase = values['no-lost-arp'] ? drawCase(seed) : addLostArp(drawCase(seed))
+  const drawn = values['no-lost-arp'] ? drawCase(seed) : addLostArp(drawCase(seed))
+  const testCase = values['no-swallowing'] ? drawn : addSwallowing(drawn)
   const before = process.cpuUsage()
   const violations: Violation[] = []
   let last: TimedEvidence | undefined

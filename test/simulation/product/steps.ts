@@ -206,6 +206,8 @@ export type SimulatedStep =
   | { readonly do: 'loseArp'; readonly ms: number }
   /** kube-proxy has no rules on this node. */
   | { readonly do: 'loseRules'; readonly node: string; readonly ms: number }
+  /** No packet that another node forwards arrives at this node. Gossip and the packets of clients do. */
+  | { readonly do: 'swallow'; readonly node: string; readonly ms: number }
   /** As `scale`, but the former pods serve for some seconds while they terminate. */
   | { readonly do: 'rollOut'; readonly name: string; readonly pods: readonly string[] }
   /** The hosts of `addHost` and `addConflict` leave. */
@@ -224,6 +226,7 @@ const SIMULATED_STEPS: readonly Step['do'][] = [
   'loseDatagrams',
   'loseArp',
   'loseRules',
+  'swallow',
   'rollOut',
   'removeHosts',
 ] satisfies SimulatedStep['do'][]

@@ -5,7 +5,7 @@ import '../../../src/controller/openelb/other-controller.ts'
 import type { Random } from '../../../src/core/random.ts'
 import { crc32 } from '../../../src/core/wire/crc32.ts'
 import { ifFound } from '../../../src/ports/cluster.ts'
-import type { KubeObject, Resource, Store } from '../../../src/ports/cluster.ts'
+import type { Change, KubeObject, Resource, Store } from '../../../src/ports/cluster.ts'
 import { logTo } from '../../../src/ports/log.ts'
 import * as kinds from '../../../src/ports/resources.ts'
 import type { SpeakerRoutes } from '../../../src/speaker/diagnostics/routes.ts'
@@ -17,6 +17,7 @@ import { HEALTHY_API, connectToApi } from './api-client.ts'
 import { write } from './api-writes.ts'
 import { Clients } from './clients.ts'
 import { Failures } from './failures.ts'
+import { ForwardingEvents } from './forwarding-events.ts'
 import { openGossipSockets } from './gossip-sockets.ts'
 import { KubeProxy } from './kube-proxy.ts'
 import { Node } from './node.ts'
@@ -55,6 +56,7 @@ export class World {
   readonly proxy = new KubeProxy()
   readonly clients: Clients
   readonly failures = new Failures(this)
+  readonly forwardingEvents: ForwardingEvents
   readonly watches = new Set<() => void>()
   /** Of the latest speaker, by node. */
   readonly speakerRoutes = new Map<string, SpeakerRoutes>()
@@ -77,6 +79,7 @@ export class World {
     this.#case = testCase
     this.installation = testCase
     this.#servesOpenElb = testCase.steps.some((it) => it.do === 'eip')
+    this.forwardingEvents = new ForwardingEvents(clock)
     this.router = new Router(clock)
     this.segment = new Segment(clock, this.randomFor('segment'))
     this.segment.dropsTcpProbes = testCase.dropsTcpProbes === true
@@ -194,7 +197,9 @@ export class World {
     }
     const onService = () => this.clients.noteChange()
     this.#stores.set(kinds.SERVICES, this.cluster.watch(kinds.SERVICES, {}, onService, signal))
-    for (const resource of [kinds.IP_ADDRESS_POOLS, kinds.LEASES, kinds.EVENTS]) {
+    const onEvent = (change: Change) => this.forwardingEvents.record(change)
+    this.#stores.set(kinds.EVENTS, this.cluster.watch(kinds.EVENTS, {}, onEvent, signal))
+    for (const resource of [kinds.IP_ADDRESS_POOLS, kinds.LEASES]) {
       this.#stores.set(
         resource,
         this.cluster.watch(resource, {}, () => undefined, signal),

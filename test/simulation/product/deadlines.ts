@@ -1,0 +1,44 @@
+/** The deadlines of the TCP connections that one kernel forwards, with the states of core/data-path/rules/deadline.ts. */
+import { CONFIRMED_S, DEADLINE_S } from '../../../src/core/data-path/rules/deadline.ts'
+
+interface Deadline {
+  /** True until a node confirms the connection. */
+  readonly isAwaited: boolean
+  /** Packets before this time are passed on, and start no new deadline. */
+  readonly until: number
+}
+
+/** Each method takes any object that stands for the addresses and ports of one connection. */
+export class Deadlines {
+  /** The number of packets that came after their deadline. */
+  overdue = 0
+  #byConnection = new WeakMap<object, Deadline>()
+
+  /** Takes a packet of the client. Returns false if it is overdue, and goes to kube-proxy. */
+  admit(connection: object): boolean {
+    const deadline = this.#byConnection.get(connection)
+    if (deadline && performance.now() < deadline.until) return true
+    if (deadline?.isAwaited) {
+      this.overdue++
+      return false
+    }
+    this.#set(connection, true, DEADLINE_S)
+    return true
+  }
+
+  confirm(connection: object): void {
+    this.#set(connection, false, CONFIRMED_S)
+  }
+
+  end(connection: object): void {
+    this.#byConnection.delete(connection)
+  }
+
+  restart(): void {
+    this.#byConnection = new WeakMap()
+  }
+
+  #set(connection: object, isAwaited: boolean, seconds: number): void {
+    this.#byConnection.set(connection, { isAwaited, until: performance.now() + seconds * 1000 })
+  }
+}

@@ -1,0 +1,38 @@
+/** Records how long TCP connections wait because a node forwards their packets in vain, or drops them. */
+import type { Wait } from './history.ts'
+import type { End } from './packet-ways.ts'
+import type { World } from './world.ts'
+
+type Subject = Pick<Wait, 'ip' | 'node' | 'isRouted'>
+
+export class Waits {
+  readonly all: Wait[] = []
+  readonly #world: World
+  /** The wait of each connection whose last packet was lost. */
+  readonly #open = new WeakMap<object, Wait>()
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  /** Takes the end of a packet. Returns the wait that is over because this packet was delivered. */
+  record(connection: object, subject: Subject, end: End): Wait | undefined {
+    const { clock, clients, nodes } = this.#world
+    const open = this.#open.get(connection)
+    if (end.is === 'delivered' || !end.from) {
+      this.#open.delete(connection)
+      return end.is === 'delivered' ? open : undefined
+    }
+    const at = clock.now()
+    const from = end.from.name
+    const wait = open?.from === from ? open : { ...subject, from, lostAt: {}, at, until: at }
+    if (wait !== open) this.all.push(wait)
+    this.#open.set(connection, wait)
+    wait.until = at
+    if (end.isToBucket) wait.lostAtBucket = end.by
+    else wait.lostAt[end.by] = at
+    // No program logs the end of a deadline, and rare packets would hide one that is too long.
+    if (nodes.some((it) => it.swallows)) clients.lookClosely()
+    return undefined
+  }
+}
