@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import type { Flag, FlagValues } from './process/flags.ts'
 import { LOG_LEVELS } from './process/log.ts'
+import { explainInvalidOptions, leaveTerminationMessage } from './process/termination-message.ts'
 import type { MetricsOptions } from './metrics-server.ts'
 import { TLS_FLAGS, tlsSettings } from './http/tls-settings.ts'
 
@@ -130,5 +131,6 @@ export function readFileIfExists(file: string): Buffer | undefined {
 export function optionsOrExit<T>(parsed: ParsedOptions<T>): T {
   if (parsed.ok) return parsed.options
   for (const problem of parsed.problems) console.error(problem)
+  leaveTerminationMessage(explainInvalidOptions(parsed.problems))
   process.exit(2)
 }

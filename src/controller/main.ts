@@ -13,6 +13,7 @@ import { serveMetrics } from '../adapters/metrics-server.ts'
 import { serveHttp } from '../adapters/http/http-server.ts'
 import { optionsOrExit } from '../adapters/program-flags.ts'
 import { stopSignal } from '../adapters/process/stop-signal.ts'
+import { explainCrashes } from '../adapters/process/termination-message.ts'
 import { SharedInformers } from '../adapters/kubernetes/shared-informers.ts'
 import { SHORT_LEASE } from '../core/leader-election/lease-state.ts'
 import { formatAdvice } from '../core/reasons/advice.ts'
@@ -29,6 +30,7 @@ const NO_API_SERVER = formatAdvice({
     'check the way from pods to the Service "kubernetes": firewalls of the nodes, network policies, kube-proxy and the network plugin. The log of the controller has the error',
 })
 
+explainCrashes()
 const options = optionsOrExit(controllerOptions(process.argv.slice(2), process.env))
 const { namespace, deployment, webhookMode, healthPort, dashboardPort } = options
 const clock = systemClock

@@ -1,6 +1,7 @@
 /** Dependencies of the main thread of a speaker. */
 import type { Host } from '../adapters/host.ts'
 import type { EventRecorder } from '../adapters/kubernetes/event-recorder.ts'
+import type { Advice } from '../core/reasons/advice.ts'
 import type { ClusterDeps, ProgramDeps } from '../ports/cluster-deps.ts'
 import type { RequestClient } from '../ports/cluster.ts'
 import type { SpeakerOptions } from './config/options.ts'
@@ -19,7 +20,7 @@ export interface SpeakerDeps extends ProgramDeps {
   /** Joins these solicited-node multicast groups and leaves all others. */
   readonly setMulticastGroups: (groups: readonly GroupMembership[]) => void
   /** Shuts the speaker down, and the kubelet starts it again. */
-  readonly restart: () => void
+  readonly restart: (reason: Advice) => void
 }
 
 /** `signal` and `clock` end with the speaker. */

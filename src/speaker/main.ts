@@ -12,6 +12,11 @@ import { serveMetrics } from '../adapters/metrics-server.ts'
 import { optionsOrExit } from '../adapters/program-flags.ts'
 import { SolicitedNodeGroups } from '../adapters/sockets/solicited-node-groups.ts'
 import { stopSignal } from '../adapters/process/stop-signal.ts'
+import {
+  explainCrash,
+  explainCrashes,
+  leaveTerminationMessage,
+} from '../adapters/process/termination-message.ts'
 import type { Cluster } from '../ports/cluster.ts'
 import type { Log } from '../ports/log.ts'
 import { watchExcludeFile } from './config/exclude-file.ts'
@@ -34,6 +39,7 @@ const newRecorder = (cluster: Cluster, log: Log, node: string) =>
     rate: newReportRate(),
   })
 
+explainCrashes()
 const parsed = parseSpeakerOptions(process.argv.slice(2), process.env)
 if (!parsed.ok && parsed.missingSecret) {
   const log = createLog('info', 'speaker')
@@ -74,7 +80,10 @@ const speaker = runSpeaker(
     options,
     recorder: newRecorder(cluster, log, node),
     setMulticastGroups: (wanted) => groups.set(wanted),
-    restart: () => process.kill(process.pid, 'SIGTERM'),
+    restart(reason) {
+      leaveTerminationMessage(reason)
+      process.kill(process.pid, 'SIGTERM')
+    },
   },
   stop,
 )
@@ -103,6 +112,7 @@ try {
   await speaker.done
 } catch (error) {
   log.error('thread-failed', { error })
+  explainCrash(error)
   process.exitCode = 1
 }
 keyWatch.close()

@@ -4,11 +4,15 @@ import { labels, listOf, optional } from '../config/crd/schema.ts'
 import { parsePod } from '../config/kubernetes-objects.ts'
 import type { Labels } from '../config/label-selector.ts'
 import type { Pod } from '../config/model.ts'
+import { limitMessage } from '../event-message.ts'
+import { parseAdvice } from '../reasons/advice.ts'
 
 export interface PodObject extends Pod {
   readonly component: 'controller' | 'speaker'
   /** `CrashLoopBackOff: …`, `Pending`; undefined if the pod is ready. */
   readonly notReadyReason: string | undefined
+  /** Termination message of a container that crashes, or `OOMKilled`. It may end with a remedy. */
+  readonly crashMessage?: string
   /** Command and arguments of all containers, and the variables that replace flags. */
   readonly args: readonly string[]
   readonly images: readonly string[]
@@ -22,12 +26,9 @@ export interface ContainerLimits {
   readonly memory?: string | undefined
 }
 
-const containerState = z
-  .object({
-    waiting: optional(z.object({ reason: optional(z.string()), message: optional(z.string()) })),
-    terminated: optional(z.object({ reason: optional(z.string()) })),
-  })
-  .prefault({})
+const cause = optional(z.object({ reason: optional(z.string()), message: optional(z.string()) }))
+const containerState = z.object({ waiting: cause, terminated: cause }).prefault({})
+const containerStatus = z.object({ state: containerState, lastState: containerState })
 
 export const container = z.object({
   image: z.string().default(''),
@@ -49,7 +50,7 @@ const podSchema = z.object({
     .object({
       phase: z.string().default('Unknown'),
       reason: optional(z.string()),
-      containerStatuses: listOf(z.object({ state: containerState })),
+      containerStatuses: listOf(containerStatus),
     })
     .prefault({}),
 })
@@ -62,10 +63,12 @@ export function parsePodObject(object: unknown): PodObject | undefined {
   const { metadata, spec } = details
   const component = componentOf(metadata.labels)
   if (component !== 'controller' && component !== 'speaker') return undefined
+  const [crashMessage] = details.status.containerStatuses.flatMap((it) => findCrash(it) ?? [])
   return {
     ...pod,
     component,
     notReadyReason: pod.ready ? undefined : explainNotReady(details),
+    ...(crashMessage !== undefined && { crashMessage }),
     args: spec.containers.flatMap(({ command, args, env }) => [
       ...command,
       ...args,
@@ -93,11 +96,23 @@ const FLAGS_BY_VARIABLE: Readonly<Record<string, string>> = {
 const componentOf = (labels: Labels): string | undefined =>
   labels['component'] ?? labels['app.kubernetes.io/component']
 
+/** The last exit says nothing about a container that runs again, or that waits for another reason. */
+function findCrash({ state, lastState }: z.infer<typeof containerStatus>): string | undefined {
+  const exit =
+    state.waiting?.reason === 'CrashLoopBackOff' ? lastState.terminated : state.terminated
+  if (exit?.reason === 'OOMKilled') return exit.reason
+  return limitMessage(exit?.message ?? '').trim() || undefined
+}
+
 function explainNotReady({ metadata, status }: z.infer<typeof podSchema>): string {
   if (metadata.deletionTimestamp !== undefined) return 'the pod is being deleted'
-  for (const { state } of status.containerStatuses) {
-    const { reason, message } = state.waiting ?? { reason: state.terminated?.reason, message: '' }
-    if (reason !== undefined) return message ? `${reason}: ${message}` : reason
+  for (const containerStatus of status.containerStatuses) {
+    const { waiting, terminated } = containerStatus.state
+    const reason = waiting?.reason ?? terminated?.reason
+    if (reason === undefined) continue
+    const crash = findCrash(containerStatus)
+    const message = crash === undefined ? waiting?.message : parseAdvice(crash, 'see the log').text
+    return message && message !== reason ? `${reason}: ${message}` : reason
   }
   return status.reason ?? (status.phase === 'Running' ? 'not ready' : status.phase)
 }

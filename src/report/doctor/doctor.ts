@@ -165,10 +165,11 @@ function checkPods(index: SnapshotIndex): Findings {
   if (pods.length === 0) return []
   const problems = findFailedPrograms(index, false)
   if (problems.length === 0) return ok('controller and speakers ready')
-  return problems.map(({ severity: status, reason: text, remedy, ...rest }) => ({
+  return problems.map(({ severity: status, reason: text, remedy, remark, ...rest }) => ({
     status,
     text,
     remedy,
+    ...(remark && { remark }),
     ...pickSymptom(rest),
   }))
 }

@@ -2,6 +2,7 @@
 import { EXCLUDE_LABEL } from '../../core/election/candidates/eligibility.ts'
 import type { NodeObject } from '../../core/cluster-objects/objects.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
+import { parseAdvice } from '../../core/reasons/advice.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { DRAIN_VALUE } from '../drain.ts'
 import type { Fix } from '../findings.ts'
@@ -60,8 +61,10 @@ export function createSpeakers({ namespace, clues }: Snapshot, subject = 'there 
 export const speakerLog = ({ snapshot }: SnapshotIndex, node: string): string =>
   `kubectl -n ${snapshot.namespace} logs ${snapshot.speakers.get(node)?.name ?? 'ds/speaker'}`
 
-export function podRemedy({ name, component, node }: PodObject, namespace: string): Remedy {
+export function podRemedy(pod: PodObject, namespace: string): Remedy {
+  const { name, component, node, crashMessage = '' } = pod
   const place = component === 'speaker' ? ` of node ${node}` : ''
   const kubectl = `kubectl -n ${namespace}`
-  return `find out why the ${component}${place} is not ready: ${kubectl} describe pod ${name}, ${kubectl} logs ${name}`
+  const fallback: Remedy = `find out why the ${component}${place} is not ready: ${kubectl} describe pod ${name}, ${kubectl} logs ${name}`
+  return parseAdvice(crashMessage, fallback).remedy
 }

@@ -15,7 +15,7 @@ import { formatIp } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'
 import { parseAdvice } from '../../core/reasons/advice.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
-import { error, ok, unknown, warning } from '../findings.ts'
+import { asRemark, error, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import { canAnnounce, isManaged } from '../snapshot/services.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
@@ -170,8 +170,15 @@ export function checkController({ snapshot }: SnapshotIndex, works: boolean): Fi
   const { controllers, unavailable, namespace, clues } = snapshot
   if (unavailable.pods !== undefined) return unknown(unavailable.pods)
   const ready = controllers.filter((pod) => pod.ready)
-  if (ready.length > 0) return ok(`${ready.length} of ${controllers.length} pods ready`)
-  const [pod] = controllers
+  const crashing = controllers.find(({ crashMessage }) => crashMessage !== undefined)
+  const count = `${ready.length} of ${controllers.length} pods ready`
+  if (ready.length > 0 && !crashing) return ok(count)
+  if (ready.length > 0 && crashing) {
+    const { name, notReadyReason = '' } = crashing
+    const fix = { object: `Pod/${namespace}/${name}`, remedy: podRemedy(crashing, namespace) }
+    return asRemark(warning(`${count}; ${name}: ${notReadyReason}`, fix))
+  }
+  const pod = crashing ?? controllers[0]
   const text = pod ? `no pod is ready: ${pod.notReadyReason ?? ''}` : 'there is no pod'
   const remedy: Remedy = pod
     ? podRemedy(pod, namespace)

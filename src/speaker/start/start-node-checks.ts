@@ -29,7 +29,10 @@ export function startNodeChecks(
     const address = findNewAddress(table.nodes.get(options.node))
     if (address === undefined) return
     log.warn('node-address-changed', { from: options.bindAddress, to: address })
-    restart()
+    restart({
+      text: `the node has the new address ${address}`,
+      remedy: 'wait for the restart of the speaker',
+    })
   }
 
   changes.on('objects', () => nodePrefixes.update()).on('objects', restartIfMoved)
