@@ -34,7 +34,7 @@ test('layer2/address-conflicts: a MAC that no speaker has belongs to a foreign h
   assert.deepEqual(detected, [foreignHost])
   assert.deepEqual(warnings, [foreignHost])
   assert.equal(conflicts.hasForeignHost(IP), true)
-  assert.deepEqual(conflicts.all, [foreignHost])
+  assert.deepEqual(conflicts.confirmed, [foreignHost])
 })
 
 test('layer2/address-conflicts: the warning about a foreign host is repeated every five minutes', () => {
@@ -92,7 +92,7 @@ test('layer2/address-conflicts: confirmed are foreign hosts at once, speakers af
   assert.deepEqual(conflicts.confirmed, [foreignHost])
   conflicts.setSpeakerMac('10.0.0.2', MAC, 200)
   conflicts.update(200)
-  assert.deepEqual([conflicts.confirmed, conflicts.all], [[], [speaker]])
+  assert.deepEqual(conflicts.confirmed, [])
   answerProbes(conflicts, DUPLICATE_AFTER_MS)
   conflicts.observe(IP, MAC, 'eth0', DUPLICATE_AFTER_MS)
   assert.deepEqual(conflicts.confirmed, [speaker])
@@ -129,7 +129,7 @@ test('layer2/address-conflicts: a conflict is resolved after three probes withou
     probedAt,
     [1, 2, 3].map((n) => n * CONFLICT_PROBE_INTERVAL_MS),
   )
-  assert.deepEqual(conflicts.all, [])
+  assert.deepEqual(conflicts.confirmed, [])
 })
 
 test('layer2/address-conflicts: a VIP that this node no longer announces has no conflicts', () => {
@@ -149,7 +149,7 @@ test('layer2/address-conflicts: a flood of forged senders is limited in memory a
         now += pause
         conflicts.observe(`${ip}`, `${mac}`, 'eth0', now)
         warnings += conflicts.update(now).warnings.length
-        assert.ok(conflicts.all.length <= MAX_CONFLICTS)
+        assert.ok(conflicts.confirmed.length <= MAX_CONFLICTS)
         assert.ok(warnings <= 10 + now / 6000 + 1, `${warnings} warnings in ${now} ms`)
       }
     }),
@@ -172,4 +172,23 @@ test('layer2/address-conflicts: another MAC causes one doubt, when it has stoppe
   }
   assert.deepEqual(listDoubts(true), [3000 + STOPPED_AFTER_MS])
   assert.deepEqual(listDoubts(false), [CONFLICT_TIMEOUT_MS])
+})
+
+test('layer2/address-conflicts: a lasting conflict ends when the speaker misses two probes', () => {
+  const conflicts = new AddressConflicts()
+  conflicts.setSpeakerMac('10.0.0.2', MAC, 0)
+  conflicts.observe(IP, MAC, 'eth0', 0)
+  let now = 0
+  const probedAt = DUPLICATE_AFTER_MS + CONFLICT_PROBE_INTERVAL_MS
+  const listAt = (endMs: number) => {
+    for (; now <= endMs; now += 100) {
+      const isProbed = conflicts.update(now).ipsToProbe.length > 0
+      if (isProbed && now <= DUPLICATE_AFTER_MS) conflicts.observe(IP, MAC, 'eth0', now)
+    }
+    return conflicts.confirmed
+  }
+  assert.deepEqual(listAt(probedAt + 1500), [speaker], 'one reply may be lost')
+  assert.deepEqual(listAt(probedAt + 2000), [])
+  conflicts.observe(IP, MAC, 'eth0', probedAt + 2100)
+  assert.deepEqual(conflicts.confirmed, [], 'a later overlap is a new one')
 })

@@ -48,6 +48,8 @@ const DUPLICATE_PROBE_INTERVAL_MS = 1000
 const WITHDRAWN_AFTER_MS = 2.5 * DUPLICATE_PROBE_INTERVAL_MS
 /** A speaker that leaves a probe unanswered for this time has stopped. Two that both answer must not provoke each other. */
 export const STOPPED_AFTER_MS = 300
+/** A reported speaker has withdrawn when this many probes in a row are unanswered, of which the last one is just sent. */
+const WITHDRAWN_PROBES = 3
 /** Between two warnings about the same conflict. */
 export const REMINDER_MS = 300_000
 /** Between warnings about any conflict: a flood of forged frames must not become a flood of events. */
@@ -68,6 +70,8 @@ interface TrackedConflict {
   interface: string
   lastAt: number
   probedAt: number
+  /** Number of probes since the last frame of the other host. */
+  unanswered: number
   /** `asked`: a speaker has not answered the last probe yet; `stopped`: not in time. */
   activity: 'active' | 'asked' | 'stopped'
   /** Undefined until the speakers had time to reply. */
@@ -109,6 +113,7 @@ export class AddressConflicts {
     const known = this.#conflicts.get(key)
     if (known) {
       if (!isConfirmed(known) && now - known.lastAt > WITHDRAWN_AFTER_MS) known.firstAt = now
+      known.unanswered = 0
       known.lastAt = now
       known.activity = 'active'
       known.interface = interfaceName
@@ -125,6 +130,7 @@ export class AddressConflicts {
       interface: interfaceName,
       lastAt: now,
       probedAt: now,
+      unanswered: 0,
       activity: 'active',
       warnedAt: -Infinity,
     })
@@ -139,6 +145,12 @@ export class AddressConflicts {
     return [...this.#conflicts.values()].some(
       (conflict) => conflict.ip === ip && conflict.kind === 'foreignHost',
     )
+  }
+
+  /** Returns the MACs that no speaker is known to have. */
+  listUnknownMacs(): ReadonlySet<string> {
+    const all = [...this.#conflicts.values()]
+    return new Set(all.filter(({ kind }) => kind !== 'speaker').map(({ mac }) => mac))
   }
 
   /** Returns the VIPs that another speaker has used. */
@@ -206,6 +218,7 @@ export class AddressConflicts {
       }
       if (now >= nextProbeAt(conflict)) {
         conflict.probedAt = now
+        conflict.unanswered++
         if (kind === 'speaker' && conflict.activity === 'active') conflict.activity = 'asked'
         ipsToProbe.add(conflict.ip)
       }
@@ -231,12 +244,6 @@ export class AddressConflicts {
       earliest = Math.min(earliest, at)
     }
     return earliest
-  }
-
-  get all(): readonly AddressConflict[] {
-    return [...this.#conflicts.values()]
-      .filter(({ isProxy }) => !isProxy)
-      .flatMap(toAddressConflicts)
   }
 
   /** Conflicts that users must know of: with foreign hosts, and with speakers that do not withdraw. */
@@ -268,8 +275,8 @@ export class AddressConflicts {
 
 const conflictKey = (ip: string, mac: string): string => `${ip} ${mac}`
 
-const isConfirmed = ({ kind, firstAt, lastAt }: TrackedConflict): boolean =>
-  kind !== 'speaker' || lastAt - firstAt >= DUPLICATE_AFTER_MS
+const isConfirmed = ({ kind, firstAt, lastAt, unanswered }: TrackedConflict): boolean =>
+  kind !== 'speaker' || (lastAt - firstAt >= DUPLICATE_AFTER_MS && unanswered < WITHDRAWN_PROBES)
 
 const isReported = (conflict: TrackedConflict): boolean =>
   isConfirmed(conflict) && !conflict.isProxy
@@ -282,7 +289,9 @@ function stopsAt({ activity, probedAt, lastAt }: TrackedConflict): number {
 
 function nextProbeAt(conflict: TrackedConflict): number {
   const soon = conflict.probedAt + DUPLICATE_PROBE_INTERVAL_MS
-  const isUndecided = !isConfirmed(conflict) && soon - conflict.lastAt <= WITHDRAWN_AFTER_MS
+  const isUndecided = isConfirmed(conflict)
+    ? conflict.kind === 'speaker' && conflict.unanswered > 0
+    : soon - conflict.lastAt <= WITHDRAWN_AFTER_MS
   return isUndecided ? soon : conflict.probedAt + CONFLICT_PROBE_INTERVAL_MS
 }
 

@@ -38,3 +38,10 @@ test('explain: a user of one namespace sees no Warning that is over, or of an ea
   assert.match(explain(snapshot, 'web').advice, /^nothing to fix; not checked: .*announcement/)
   assert.equal(locate(snapshot, 'web').addresses[0]?.lastNode, 'w3')
 })
+
+test('explain: a user of one namespace sees no conflict whose event is not repeated any more', () => {
+  for (const reason of ['AddressConflict', 'DuplicateAnnouncement']) {
+    assert.equal(explain(asTenant(event(reason)), 'web').remedies.length, 1)
+    assert.deepEqual(explain(asTenant(event(reason, '2026-01-02T02:50:00Z')), 'web').remedies, [])
+  }
+})

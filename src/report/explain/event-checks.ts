@@ -4,10 +4,12 @@ import { WARNING_CHECKS } from '../../core/diagnosis/path-warnings.ts'
 import { parseAdvice } from '../../core/reasons/advice.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { EVENTS } from '../../core/reasons/event-remedies.ts'
+import { parseTime } from '../../core/rfc3339.ts'
 import { error, unknown, warning } from '../findings.ts'
 import type { Checks, Finding } from '../findings.ts'
 import type { ServiceEvent } from '../snapshot/events.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
+import { MAX_CONFLICT_EVENT_AGE_MS } from './owner-checks.ts'
 
 /** Warnings after which clients cannot connect. */
 const NOT_ANNOUNCED = ['notAnnounced', 'announceFailed']
@@ -21,6 +23,9 @@ const ENDED_BY: Readonly<Record<string, string>> = {
   LoadBalancerClassNotServed: 'IPAllocated',
   AddressConflict: 'AddressConflictResolved',
 }
+
+/** The speakers repeat these while the conflict lasts. */
+const CONFLICTS = ['AddressConflict', 'DuplicateAnnouncement', 'AnnouncedTwice']
 
 /** The Service itself shows whether these still hold, or they describe no lasting problem. */
 const IGNORED = [
@@ -39,7 +44,10 @@ export function checkEvents(index: SnapshotIndex, service: Service): Checks {
   if (pools === undefined) return {}
   if (missing !== undefined) return { announcement: unknown(pools), warnings: unknown(missing) }
   const events = index.lastEvents(service)
+  const isOld = (time: string) =>
+    index.snapshot.takenAt - (parseTime(time) ?? Infinity) > MAX_CONFLICT_EVENT_AGE_MS
   const isOver = ({ reason, lastSeenAt }: ServiceEvent) =>
+    (CONFLICTS.includes(reason) && isOld(lastSeenAt)) ||
     events.some((it) => it.reason === ENDED_BY[reason] && it.lastSeenAt >= lastSeenAt)
   const standing = events
     .filter(({ type, reason }) => type === 'Warning' && Object.hasOwn(EVENTS, reason))

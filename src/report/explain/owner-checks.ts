@@ -220,7 +220,7 @@ function checkMissingOwner(
 }
 
 /** The speakers repeat the event of a conflict every 5 minutes: allow for one that is missing. */
-const MAX_CONFLICT_EVENT_AGE_MS = 660_000
+export const MAX_CONFLICT_EVENT_AGE_MS = 660_000
 
 /** Reasons of the condition AddressConflict, now and in the first release, if the other host is a node. */
 const DUPLICATE_REASONS = ['DuplicateAnnouncement', 'AnnouncedTwice']
@@ -243,7 +243,7 @@ export function checkAddressConflicts(index: SnapshotIndex, service: Service): F
     const text = describeConflict(conflict)
     const owners = new Set(speakerViews.owners(conflict.ip).map((it) => it.owner))
     if (!isForeignHost(conflict) && owners.size === 1) {
-      // After a partition, the speakers forget the conflict within 30 s.
+      // After a partition, the speakers forget the conflict within 12 s.
       const remedy: Remedy = `wait a moment: the speakers agree about the owner; if this persists, ${FIND_INTERFACE}`
       return warning(text, remedy, details)
     }

@@ -92,7 +92,7 @@ for (const [what, answersFor, isPublished, expected] of [
     const { handler, states, vip, messages } = start('yield', true)
     messages.length = 0
     handler.setSpeakers(NODES)
-    if (isPublished) handler.setSpeakerMacs([[formatMac(MAC), '10.0.0.1']])
+    if (isPublished) handler.setSpeakerMacs(IDENTIFY_MS, [[formatMac(MAC), '10.0.0.1']])
     for (const ip of parseIps(answersFor)) handler.setHostMac(IDENTIFY_MS, ip, MAC)
     for (let now = 1000; now < 10_000; now += 1000) {
       handler.observe(now, vip, MAC, IFACE)
@@ -112,8 +112,8 @@ for (const [what, answersFor, isPublished, expected] of [
 test('speaker/conflict-handler: a MAC is no foreign host until the speakers could be asked', () => {
   const { handler, vip, sent, budget } = start('report', true)
   const speakers = [1, 2, 3, 4, 5].map((i) => [`02:00:00:00:01:0${i}`, `10.0.0.${i}`] as const)
+  handler.setSpeakerMacs(IDENTIFY_MS, speakers.slice(1))
   handler.setSpeakers(speakers.map(([, address]) => address))
-  handler.setSpeakerMacs(speakers.slice(1))
   for (let i = 0; i < 12; i++) budget.record(1000, IFACE.index)
   handler.observe(1000, vip, Uint8Array.of(2, 0, 0, 0, 0, 2), IFACE)
   const sentAt = 1000 + BUDGET_WINDOW_MS
@@ -123,4 +123,35 @@ test('speaker/conflict-handler: a MAC is no foreign host until the speakers coul
   assert.deepEqual([sent, handler.isUnidentified(IP)], [['query', 'query', 'query'], true])
   handler.update(sentAt + IDENTIFY_MS)
   assert.equal(handler.isUnidentified(IP), false)
+})
+
+const OTHER_MAC = Uint8Array.of(2, 0, 0, 0, 0, 2)
+const listOthers = ({ all }: ConflictHandler) => all.filter(({ mac }) => mac !== formatMac(MAC))
+
+test('speaker/conflict-handler: a member without a pod is no foreign host, and its short overlap no conflict', () => {
+  const { handler, vip } = start('report', true)
+  handler.setSpeakerMacs(IDENTIFY_MS, [[formatMac(OTHER_MAC), '10.0.0.2']])
+  handler.observe(1000, vip, OTHER_MAC, IFACE)
+  for (const now of [1000, 1000 + IDENTIFY_MS, 9000]) {
+    handler.update(now)
+    assert.deepEqual(listOthers(handler), [])
+  }
+})
+
+test('speaker/conflict-handler: a MAC that a member publishes after its last frame is no foreign host', () => {
+  const { handler, reported } = start('report', true)
+  handler.setSpeakerMacs(IDENTIFY_MS, [[formatMac(MAC), '10.0.0.2']])
+  assert.ok(handler.deadline <= IDENTIFY_MS)
+  handler.update(IDENTIFY_MS)
+  assert.deepEqual(reported(), [])
+})
+
+test('speaker/conflict-handler: a speaker that becomes known after its last frame is asked for its MAC', () => {
+  const { handler, reported, sent } = start('report', true)
+  handler.setSpeakers(['10.0.0.2'])
+  handler.update(200)
+  assert.deepEqual(sent, ['query'])
+  for (const ip of parseIps(['10.0.0.2'])) handler.setHostMac(201, ip, MAC)
+  handler.update(201)
+  assert.deepEqual(reported(), [])
 })

@@ -40,6 +40,11 @@ export interface ConflictHandlerDeps {
   readonly toMain: (message: PacketToMain) => void
 }
 
+interface Query {
+  readonly at: number
+  readonly iface: AnnouncingInterface
+}
+
 export class ConflictHandler {
   readonly #deps: ConflictHandlerDeps
   readonly #queries: SpeakerQueries
@@ -53,7 +58,8 @@ export class ConflictHandler {
   readonly #speakerMacs = new LruMap<string, string>(MAX_SPEAKER_MACS)
   /** Own addresses of the members that publish their MACs. */
   #publishing: ReadonlySet<string> = new Set()
-  readonly #queriedAt = new LruMap<string, number>(MAX_QUERIED_MACS)
+  /** Time and interface of the last query, by MAC. */
+  readonly #queried = new LruMap<string, Query>(MAX_QUERIED_MACS)
   readonly #defendedAt = new Map<string, number>()
   /** The interface may change with each frame. */
   readonly #sendConfirmed = sendChanges(
@@ -67,8 +73,9 @@ export class ConflictHandler {
     this.#queries = new SpeakerQueries(deps.budget, deps.send)
   }
 
+  /** The conflicts that users must know of. Speakers overlap for a moment in each move beside MetalLB. */
   get all(): readonly AddressConflict[] {
-    return this.#conflicts.all
+    return this.#conflicts.confirmed
   }
 
   /** When to call `update` next; Infinity: not before the next conflict. */
@@ -82,11 +89,22 @@ export class ConflictHandler {
 
   setSpeakers(addresses: readonly string[]): void {
     const ips = parseIps(addresses)
+    const isKnown = (address: string) =>
+      this.#speakers.has(address) || this.#publishing.has(address)
+    const added = ips.filter((ip) => !isKnown(formatIp(ip)))
     this.#speakers = new Map(ips.map((ip) => [formatIp(ip), ip]))
+    for (const mac of this.#conflicts.listUnknownMacs()) {
+      const iface = this.#queried.get(mac)?.iface
+      if (iface) for (const ip of added) this.#queries.add(ip, iface)
+    }
   }
 
-  setSpeakerMacs(macs: readonly (readonly [mac: string, address: string])[]): void {
-    for (const [mac, address] of macs) this.#speakerMacs.set(mac, address)
+  setSpeakerMacs(now: number, macs: readonly (readonly [mac: string, address: string])[]): void {
+    const unknown = this.#conflicts.listUnknownMacs()
+    for (const [mac, address] of macs) {
+      this.#speakerMacs.set(mac, address)
+      if (unknown.has(mac)) this.#conflicts.setSpeakerMac(address, mac, now)
+    }
     this.#publishing = new Set(macs.map(([, address]) => address))
   }
 
@@ -99,7 +117,7 @@ export class ConflictHandler {
   observe(now: number, vip: Vip, senderMac: Mac, iface: AnnouncingInterface): void {
     const mac = formatMac(senderMac)
     const speaker = this.#speakerMacs.get(mac)
-    if (speaker !== undefined && this.#speakers.has(speaker)) {
+    if (speaker !== undefined && (this.#speakers.has(speaker) || this.#publishing.has(speaker))) {
       this.#conflicts.setSpeakerMac(speaker, mac, now)
     }
     const result = this.#conflicts.observe(vip.text, mac, iface.name, now)
@@ -174,8 +192,8 @@ export class ConflictHandler {
 
   /** Requests the MACs of the speakers that publish none, to see whether `mac` is one of them. */
   #querySpeakers(now: number, mac: string, iface: AnnouncingInterface): void {
-    if (now - (this.#queriedAt.get(mac) ?? -Infinity) < QUERY_INTERVAL_MS) return
-    this.#queriedAt.set(mac, now)
+    if (now - (this.#queried.get(mac)?.at ?? -Infinity) < QUERY_INTERVAL_MS) return
+    this.#queried.set(mac, { at: now, iface })
     let spare = PROXY_QUERIES
     for (const [address, ip] of this.#speakers) {
       if (!this.#publishing.has(address) || spare-- > 0) this.#queries.add(ip, iface)

@@ -262,7 +262,7 @@ export class PacketLoop {
       case 'localAddress':
         return this.#segment.handleMessage(message, this.#interfaces.links)
       case 'speakerMacs':
-        return this.#conflicts.setSpeakerMacs(message.macs)
+        return this.#conflicts.setSpeakerMacs(performance.now(), message.macs)
       case 'excludeInterfaces':
         this.#interfaces.exclude = message.patterns.map((pattern) => new RegExp(pattern))
         return this.#refreshInterfaces()

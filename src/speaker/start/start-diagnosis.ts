@@ -7,6 +7,7 @@ import type { Changes } from './changes.ts'
 import type { SpeakerDeps } from '../deps.ts'
 import { Diagnosis } from '../diagnostics/diagnosis.ts'
 import { monitorNodeHealth } from '../diagnostics/node-health-monitor.ts'
+import { hostOf } from '../kubernetes/speaker-addresses.ts'
 
 /** Longer than the 3 s after which the kernel reports that no host has the address. */
 const PORT_PROBE_TIMEOUT_MS = 3500
@@ -43,6 +44,3 @@ export function startDiagnosis(
     .on('gossipFaults', (faults) => diagnosis.setGossipFaults(faults))
   return diagnosis
 }
-
-const hostOf = ({ address }: { readonly address: string }): string =>
-  address.slice(0, address.lastIndexOf(':'))

@@ -6,6 +6,7 @@ import type { MainThreadDeps } from '../deps.ts'
 import { CandidateTable } from '../kubernetes/candidate-table.ts'
 import { Reconciler } from '../kubernetes/reconciler.ts'
 import type { RecordEvent } from '../kubernetes/service-reporter.ts'
+import { hostOf, trackSpeakerAddresses } from '../kubernetes/speaker-addresses.ts'
 
 export function startReconciler(deps: MainThreadDeps, changes: Changes) {
   const { clock, log, options, recorder, threads } = deps
@@ -16,6 +17,10 @@ export function startReconciler(deps: MainThreadDeps, changes: Changes) {
     now: () => clock.now(),
     onChange: (services) => changes.emit('services', [...services]),
   })
+  const setSpeakers = trackSpeakerAddresses(clock, (addresses) =>
+    threads.toPacket({ kind: 'speakers', addresses }),
+  )
+  changes.on('members', (members) => setSpeakers({ members: members.map(hostOf) }))
   let isSynced = false
   const reconciler = new Reconciler(
     deps,
@@ -31,7 +36,7 @@ export function startReconciler(deps: MainThreadDeps, changes: Changes) {
       withoutCandidates: (services) => changes.emit('withoutCandidates', services),
       speakers(pods) {
         const addresses = pods.map(({ address }) => address)
-        threads.toPacket({ kind: 'speakers', addresses })
+        setSpeakers({ pods: addresses })
         const pending = pods.flatMap((pod) => (pod.pending ? pod.address : []))
         threads.toGossip({ kind: 'join', addresses, pending })
         const readyNodes = new Set(pods.flatMap(({ ready, node }) => (ready ? node : [])))

@@ -46,6 +46,13 @@ const removeFromPeer = (ip: string) =>
 const waitForWarning = (ip: string) =>
   thread.waitFor('conflictChanges', ({ warnings }) => warnings.some((warning) => warning.ip === ip))
 
+/** Returns the numbers of conflicts by kind, once there is any. */
+const waitForDetection = () =>
+  until('the conflict', async () => {
+    const { conflictsDetected: counts } = await thread.counters()
+    return counts.foreignHost + counts.speaker > 0 && counts
+  })
+
 /** Waits until exactly these conflicts are reported, as `ADDRESS KIND`. */
 const waitForConflicts = async (...expected: readonly string[]) => {
   const last = () => thread.messages.findLast((message) => message.kind === 'conflicts')
@@ -131,8 +138,7 @@ test('netns/address-conflicts: knows a speaker whose kernel does not answer on t
   thread.send({ kind: 'speakerMacs', macs: [[mac, '10.88.0.2']] })
   await addToPeer(V4)
   await thread.announce([V4])
-  const conflict = await until('the conflict', async () => (await thread.counters()).conflicts[0])
-  assert.partialDeepStrictEqual(conflict, { kind: 'speaker', speaker: '10.88.0.2' })
+  assert.deepEqual(await waitForDetection(), { foreignHost: 0, speaker: 1 })
 })
 
 test('netns/address-conflicts: reports a conflict with another speaker only after a while', async () => {
@@ -141,11 +147,7 @@ test('netns/address-conflicts: reports a conflict with another speaker only afte
   await addToPeer(V4)
   const started = performance.now()
   await thread.announce([V4])
-  const conflict = await until('the conflict', async () => {
-    const { conflicts } = await thread.counters()
-    return conflicts[0]
-  })
-  assert.partialDeepStrictEqual(conflict, { ip: V4, kind: 'speaker', speaker: '10.77.0.2' })
+  assert.deepEqual(await waitForDetection(), { foreignHost: 0, speaker: 1 })
   assert.ok(!thread.messages.some(({ kind }) => kind === 'conflictChanges'), 'reported at once')
   // The kernel of the other speaker keeps using the VIP.
   await until('the warning', async () => {
