@@ -10,7 +10,7 @@ import { listProblems } from './explain/check-result.ts'
 import { runChecks } from './explain/explain.ts'
 import type { L2Status } from '../core/cluster-objects/objects.ts'
 import { formatTime, parseTime } from '../core/rfc3339.ts'
-import { addressesOf, describeAddress } from './snapshot/addresses.ts'
+import { addressesOf, describeAddress, findStatusOn } from './snapshot/addresses.ts'
 import type { AssignedAddress } from './snapshot/addresses.ts'
 import { findServices, canAnnounce } from './snapshot/services.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
@@ -101,7 +101,7 @@ function locateAddress(index: SnapshotIndex, ip: Ip): AddressLocation {
   const { snapshot, speakerViews } = index
   const address = describeAddress(index, ip)
   const { ip: text, node } = address
-  const status = index.ownerStatus(text)
+  const status = findStatusOn(index, text, node)
   const since = parseTime(address.since)
   const service = index.holders(text).find((it) => canAnnounce(snapshot, it))
   const reported = speakerViews.reportOf(text, node)

@@ -153,7 +153,7 @@ function checkService(index: SnapshotIndex, service: Service, onlyProblems: bool
   const bgp = checkBgp(index, service)
   const endpoints = checkEndpoints(index, service)
   // Without endpoints, no node announces it, whatever the configuration is.
-  const works = hasAddress && (index.isAnnounced(service.key) || endpoints.status === 'error')
+  const works = hasAddress && (index.isAnnounced(service) || endpoints.status === 'error')
   const checks: Record<string, Findings> = {
     ...basics,
     annotations: checkAnnotations(index, service, works),

@@ -14,6 +14,7 @@ import { parseTime } from '../../core/rfc3339.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { asRemark, error, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
+import { findAnnouncingNodes } from '../snapshot/announcing-nodes.ts'
 import { describeProblem, symptomOf } from '../snapshot/network-problems.ts'
 import type { NetworkProblem } from '../snapshot/network-problems.ts'
 import { perNodes } from '../snapshot/snapshot-index.ts'
@@ -137,6 +138,8 @@ export function checkOwner(
   const byNode = Map.groupBy(index.statuses(service.key), ({ node }) => node)
   const statuses = [...byNode.values()].flatMap((its) => its.slice(0, 1))
   const [newest] = statuses
+  const moving = checkLateStatus(index, service, [...byNode.keys()])
+  if (moving) return moving
   if (!newest) return checkMissingOwner(index, service, election)
   if (statuses.length > (election.addresses[0]?.spread?.homes.length ?? 1)) {
     const nodes = [...byNode.keys()]
@@ -149,6 +152,23 @@ export function checkOwner(
   if (problem) return problem
   const details = new Set(results.flatMap((it) => it.details ?? []))
   return ok(results.map(({ text }) => text).join('; '), [...details])
+}
+
+/** Returns a remark if the speakers agree on other nodes than those with a status, which are `written`. */
+function checkLateStatus(
+  index: SnapshotIndex,
+  service: Service,
+  written: readonly string[],
+): Finding | undefined {
+  const isConfirmed = (ip: string) =>
+    written.includes(index.speakerViews.owners(ip)[0]?.owner ?? '')
+  if (written.length === 1 && service.ingress.every(isConfirmed)) return undefined
+  const nodes = findAnnouncingNodes(index, service)
+  const [late] = new Set(nodes).symmetricDifference(new Set(written))
+  if (nodes.length === 0 || late === undefined) return undefined
+  const text = `${formatList(nodes)}, according to the speakers; the ServiceL2Status of ${late} is not up to date`
+  const remedy: Remedy = `wait a moment, the address is moving; if this persists, see ${speakerLog(index, late)}`
+  return asRemark(warning(text, remedy))
 }
 
 /** Names the node of each address, if they are on several nodes. */
@@ -268,6 +288,6 @@ export function checkAddressConflicts(index: SnapshotIndex, service: Service): F
   // MetalLB's speakers write no time, and do not detect conflicts.
   const cause = nodes
     ? `the speaker of ${nodes} does not report conflicts`
-    : 'no node is known to announce the address'
+    : 'no node has a status for the address'
   return unknown(`${cause}${events}`)
 }

@@ -1,9 +1,11 @@
 /** Addresses of LoadBalancers, with the nodes that announce them: the same facts in all reports. */
+import type { L2Status } from '../../core/cluster-objects/objects.ts'
 import type { Service } from '../../core/config/model.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { formatTime, parseTime } from '../../core/rfc3339.ts'
 import { formatAge } from '../text/age.ts'
+import { findAnnouncingNode } from './announcing-nodes.ts'
 import type { SnapshotIndex } from './snapshot-index.ts'
 
 export interface AssignedAddress {
@@ -31,17 +33,18 @@ export function describeAddress(index: SnapshotIndex, ip: Ip): AssignedAddress {
   const { takenAt, unavailable } = index.snapshot
   const text = formatIp(ip)
   const holders = index.holders(text)
-  const status = index.ownerStatus(text)
+  const node = findOwner(index, text)
+  const status = findStatusOn(index, text, node)
   const [pool] = holders.flatMap((service) => index.poolOf(ip, service) ?? [])
   const bgpNodes = [...new Set(holders.flatMap(({ key }) => index.bgpNodes(key)))]
   // MetalLB's definition of the status has no time.
-  const ownedMs = index.speakerViews.reportOf(text, status?.node)?.ownedMs
+  const ownedMs = index.speakerViews.reportOf(text, node)?.ownedMs
   const since = parseTime(status?.since) ?? (ownedMs === undefined ? undefined : takenAt - ownedMs)
   return {
     ip: text,
     services: holders.map(({ key }) => key),
     ...(pool !== undefined && { pool }),
-    ...(status && { node: status.node }),
+    ...(node !== undefined && { node }),
     ...(unavailable.l2Statuses !== undefined && { ownerUnknown: true }),
     ...(bgpNodes.length > 0 && { bgpNodes }),
     ...(since !== undefined && {
@@ -49,6 +52,24 @@ export function describeAddress(index: SnapshotIndex, ip: Ip): AssignedAddress {
       age: formatAge(takenAt - since),
     }),
   }
+}
+
+/** The speakers know a new owner before it has written its status. */
+function findOwner(index: SnapshotIndex, ip: string): string | undefined {
+  if (index.snapshot.unavailable.l2Statuses !== undefined) return undefined
+  const written = index.ownerStatus(ip)?.node
+  if (written !== undefined && index.speakerViews.owners(ip)[0]?.owner === written) return written
+  return index.holders(ip).flatMap((it) => findAnnouncingNode(index, it, ip) ?? [])[0] ?? written
+}
+
+/** Returns the status of the address, unless another node than this one has written it. */
+export function findStatusOn(
+  index: SnapshotIndex,
+  ip: string,
+  node: string | undefined,
+): L2Status | undefined {
+  const status = index.ownerStatus(ip)
+  return status?.node === node ? status : undefined
 }
 
 /** Returns `w1, BGP from 3 nodes`; '' without an announcing node. */

@@ -6,6 +6,7 @@ import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { parseTime } from '../../core/rfc3339.ts'
 import { rebuildAllocator } from './allocator.ts'
+import { findAnnouncingNodes } from './announcing-nodes.ts'
 import { listSessions } from './bgp-sessions.ts'
 import type { ExpectedSession } from './bgp-sessions.ts'
 import { findDeadNodes } from './dead-nodes.ts'
@@ -146,8 +147,9 @@ export class SnapshotIndex {
     return announcing.map(({ node }) => node).sort()
   }
 
-  isAnnounced(service: string): boolean {
-    return this.statuses(service).length > 0 || this.bgpNodes(service).length > 0
+  isAnnounced(service: Service): boolean {
+    const hasStatus = this.statuses(service.key).length + this.bgpNodes(service.key).length > 0
+    return hasStatus || findAnnouncingNodes(this, service).length > 0
   }
 
   /**

@@ -31,6 +31,10 @@ const owner = z.object({
   owner: optional(z.string()),
   why: optional(z.string()),
   ownedMs: optional(z.number()),
+  /** `releasing`: the node of this view answers until the owner has announced the address. */
+  state: optional(z.string()),
+  /** Present if the node of this view is the owner, and has announced the address. */
+  takeover: optional(z.object({})),
   /** Node that takes over if the owner fails. */
   next: optional(z.string()),
 })

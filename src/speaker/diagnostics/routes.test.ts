@@ -136,7 +136,6 @@ test('speaker/routes: the plugin understands /debug/view', async () => {
     deathCause: 'nodeGone',
   } as const
   const owner = { ...WITHOUT_OWNER, owner: 'w1', ownedMs: 7, next: 'w2' }
-  const { state: _state, ...read } = WITHOUT_OWNER
   const { gossip, currentOwners, get } = setUp({ conflicts: [conflict] })
   const body = get('/debug/view')
   const memberDetails = { incarnation: 1, stateMs: 0, lastReceivedMs: 5, monitors: [] }
@@ -161,7 +160,7 @@ test('speaker/routes: the plugin understands /debug/view', async () => {
       refusedPorts: {},
       serviceWarnings: [WARNING],
       allNodes: [{ ip: '10.0.0.1', shares: { w1: 0.25, w2: 0.75 } }],
-      owners: [{ ...read, owner: 'w1', ownedMs: 7, next: 'w2' }],
+      owners: [owner],
       unannounced: { 'default/idle': { reason: 'noEndpoints', message: 'none' } },
       gossip: { members: [member] },
       packet: { vips: [], conflicts: [conflict] },
