@@ -6,15 +6,17 @@ import { TimeAgo } from './time-ago.tsx'
 const COLUMNS = ['Node', 'Failed', 'Returned', 'Endpoints on the node', 'Left ready']
 
 export function NodeFailures({ failures }: { readonly failures: DashboardReport['nodeFailures'] }) {
-  const rows = failures.map(({ node, at, returnedAt, falseAlarm, endpoints, leftReady }) => [
-    node,
-    <TimeAgo at={at} />,
-    <>
-      <TimeAgo at={returnedAt} />
-      {falseAlarm && ' (false alarm)'}
-    </>,
-    endpoints,
-    leftReady,
-  ])
+  const rows = failures.map(
+    ({ node, at, returnedAt, isBack, falseAlarm, endpoints, leftReady }) => [
+      node,
+      <TimeAgo at={at} />,
+      <>
+        {isBack ? 'yes' : <TimeAgo at={returnedAt} />}
+        {falseAlarm && ' (false alarm)'}
+      </>,
+      endpoints,
+      leftReady,
+    ],
+  )
   return <DataTable id="node-failures" title="Node failures" columns={COLUMNS} rows={rows} />
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { healthy } from '../../test/fakes/snapshot.ts'
-import type { Obj } from '../../test/fakes/snapshot.ts'
+import { healthy, node, view } from '../../test/fakes/snapshot.ts'
+import type { Obj, Parts } from '../../test/fakes/snapshot.ts'
 import { buildNodeFailureEvent } from '../core/node-failure/action.ts'
 import type { NodeFailureAction, GuardRail } from '../core/node-failure/action.ts'
 import { formatStatus, reportStatus } from './status.ts'
@@ -83,4 +83,37 @@ test('report/node-failures: a stall whose events have the same second is one fal
     failures.map(({ action, falseAlarm }) => [action, falseAlarm]),
     [['removed', true]],
   )
+})
+
+/** Returns the column RETURNED of w2, newest failure first. */
+const listReturns = (parts: Parts) =>
+  [
+    ...renderText(formatStatus(reportStatus(healthy(parts)))).matchAll(
+      /^w2 +\S+ +(.+?) +not removed/gm,
+    ),
+  ].map(([, returned]) => returned)
+const unconfirmed = (time: string) => event(time, 'w2', 'suppressed', { reason: 'notConfirmed' })
+
+test('report/node-failures: a node is back without an event, if all speakers reach it', () => {
+  const nodeEvents = [unconfirmed('04:00')]
+  assert.deepEqual(listReturns({ nodeEvents }), ['yes'])
+  const w1 = view('w1', { gossip: { members: [{ name: 'w2', state: 'dead' }] } })
+  assert.deepEqual(listReturns({ nodeEvents, views: { w1, w2: view('w2') } }), ['-'])
+})
+
+test('report/node-failures: without views, a node is back if Kubernetes still calls it ready after minutes', () => {
+  const old = { nodeEvents: [unconfirmed('01:00')], views: {} }
+  assert.deepEqual(listReturns(old), ['yes'])
+  assert.deepEqual(listReturns({ ...old, nodes: [node('w2', {}, false)] }), ['-'])
+  assert.deepEqual(listReturns({ ...old, nodeEvents: [unconfirmed('04:00')] }), ['-'])
+})
+
+test('report/node-failures: a return also ends the earlier rows of its node', () => {
+  const nodeEvents = [
+    event('00:00', 'w2', 'suppressed', { reason: 'tooManyNodes' }),
+    unconfirmed('01:02'),
+    event('02:00', 'w2', 'restored'),
+  ]
+  const nodes = [node('w2', {}, false)]
+  assert.deepEqual(listReturns({ nodeEvents, nodes }), ['after 58s', 'yes'])
 })

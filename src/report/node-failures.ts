@@ -4,6 +4,7 @@ import { countOf } from '../core/format-list.ts'
 import { SUPPRESSION_TEXTS, scopeOf } from '../core/node-failure/action.ts'
 import { parseTime } from '../core/rfc3339.ts'
 import type { NodeEvent } from './snapshot/events.ts'
+import type { SnapshotIndex } from './snapshot/snapshot-index.ts'
 import { formatAge } from './text/age.ts'
 import { table } from './text/text.ts'
 import type { Block, Span } from './text/text.ts'
@@ -12,8 +13,10 @@ import type { Block, Span } from './text/text.ts'
 export interface NodeFailure extends Omit<NodeEvent, 'lastSeenAt' | 'ms'> {
   /** RFC 3339. */
   readonly at: string
-  /** RFC 3339; absent: the node has not returned. */
+  /** RFC 3339; absent: no event has the return of the node. */
   readonly returnedAt?: string
+  /** The node has returned at an unknown time. */
+  readonly isBack?: true
   readonly falseAlarm?: true
 }
 
@@ -29,8 +32,38 @@ const inOrder = (a: NodeEvent, b: NodeEvent): number =>
   compareText(a.lastSeenAt, b.lastSeenAt) ||
   RETURN_ORDER.indexOf(a.action) - RETURN_ORDER.indexOf(b.action)
 
+/** Twice the time after which Kubernetes calls a failed node not ready. */
+const NOT_READY_AFTER_MS = 120_000
+
+/**
+ * Returns the newest failure first. Not each has an event of its return: a controller that restarts forgets the node, a long failure
+ * can have several rows, and an event that is repeated keeps only its last time.
+ */
+export function listNodeFailures(index: SnapshotIndex): NodeFailure[] {
+  const returned = new Set<string>()
+  return combineEvents(index.snapshot.nodeEvents).map((failure) => {
+    const { node, returnedAt } = failure
+    if (returnedAt !== undefined || isAlive(index, failure)) returned.add(node)
+    return returnedAt === undefined && returned.has(node) ? { ...failure, isBack: true } : failure
+  })
+}
+
+function isAlive(
+  { snapshot, speakerViews, deadNodes }: SnapshotIndex,
+  { node, at }: NodeFailure,
+): boolean {
+  if (!snapshot.nodes.some(({ name, ready }) => name === node && ready)) return false
+  const reports = [...speakerViews.available.values()].flatMap(
+    ({ gossip }) => gossip?.members.filter(({ name }) => name === node) ?? [],
+  )
+  if (reports.length > 0) return reports.every(({ state }) => state === 'alive')
+  return (
+    !deadNodes.includes(node) && snapshot.takenAt - (parseTime(at) ?? Infinity) > NOT_READY_AFTER_MS
+  )
+}
+
 /** Returns the newest failure first. */
-export function listNodeFailures(events: readonly NodeEvent[]): NodeFailure[] {
+function combineEvents(events: readonly NodeEvent[]): NodeFailure[] {
   const failures: NodeFailure[] = []
   for (const event of events.toSorted(inOrder)) {
     const i = failures.findLastIndex(({ node }) => node === event.node)
@@ -92,9 +125,9 @@ export function formatNodeFailures(
   return table(['NODE', 'AGE', 'RETURNED', 'ENDPOINTS', 'LEFT READY'], rows)
 }
 
-/** Returns `after 25s`, or `-`. */
-function describeReturn({ at, returnedAt, falseAlarm }: NodeFailure): string {
-  if (returnedAt === undefined) return '-'
+/** Returns `after 25s`, `yes` or `-`. */
+function describeReturn({ at, returnedAt, isBack, falseAlarm }: NodeFailure): string {
+  if (returnedAt === undefined) return isBack ? 'yes' : '-'
   const ms = (parseTime(returnedAt) ?? 0) - (parseTime(at) ?? 0)
   return `after ${formatAge(ms)}${falseAlarm ? ', false alarm' : ''}`
 }

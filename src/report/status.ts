@@ -71,7 +71,7 @@ export function reportStatus(
   const overloadedNode = stable && findOverloadedNode(snapshot)
   return {
     problems: findProblems(snapshot, index),
-    nodeFailures: listNodeFailures(snapshot.nodeEvents).map((failure) => {
+    nodeFailures: listNodeFailures(index).map((failure) => {
       const failedAt = parseTime(failure.at)
       const age = failedAt === undefined ? '-' : formatAge(snapshot.takenAt - failedAt)
       return { ...failure, age }
