@@ -40,14 +40,16 @@ export async function tryRead<T>(
   }
 }
 
-/** The list is empty if the kind does not exist. */
+/** The list is empty if the kind does not exist: then it calls `onMissing`. */
 export async function tryList(
   cluster: Pick<Cluster, 'list'>,
   resource: Resource,
   options: ListOptions = {},
+  onMissing?: () => void,
 ): Promise<ReadResult<readonly KubeObject[]>> {
   const permission = describePermission('list', resource, options.namespace)
   const result = await tryRead(permission, () => cluster.list(resource, options))
+  if (result.unavailable === undefined && !result.value) onMissing?.()
   return mapResult(result, (objects) => objects ?? [])
 }
 

@@ -21,6 +21,13 @@ const FILTERS: { readonly [P in SnapshotPart]?: ListOptions } = {
 }
 /** Parts that the users of one namespace may read there. */
 const OF_USERS: readonly SnapshotPart[] = ['services', 'endpointSlices', 'events']
+/** Parts whose objects a remedy may ask the user to create. */
+const CONFIGURATION: readonly SnapshotPart[] = [
+  'pools',
+  'l2Advertisements',
+  'bgpPeers',
+  'bgpAdvertisements',
+]
 
 interface SnapshotOptions extends Pick<SnapshotContext, 'ignoreOpenElb'> {
   /** Read without the permission to read all namespaces. */
@@ -41,6 +48,7 @@ export async function takeSnapshot(
 ): Promise<Snapshot> {
   const { cluster, metallbNamespace: namespace } = connection
   let isPartial = false
+  const missing = new Set<SnapshotPart>()
   const read = async <P extends SnapshotPart>(
     part: P,
     filter: ListOptions | undefined = FILTERS[part],
@@ -49,7 +57,10 @@ export async function takeSnapshot(
     const selected = { ...scopeOf(resource, namespace), ...filter }
     // Parses each list when it arrives: thousands of raw objects need much memory.
     const list = async (scope: ListOptions) =>
-      parseSnapshotObjects(part, await tryList(cluster, resource, { ...selected, ...scope }))
+      parseSnapshotObjects(
+        part,
+        await tryList(cluster, resource, { ...selected, ...scope }, () => missing.add(part)),
+      )
     const all = await list({})
     const isForbidden = all.unavailable?.startsWith('no permission')
     if (!isForbidden || ownNamespace === undefined || !OF_USERS.includes(part)) return all
@@ -94,5 +105,8 @@ export async function takeSnapshot(
     readControllerProblem(connection, snapshot.controllers),
     readCiliumConfig(connection),
   ])
-  return { ...snapshot, clues: { ...clues, controllerProblem, ciliumConfig } }
+  const missingKinds = CONFIGURATION.filter((it) => missing.has(it)).map(
+    (it) => SNAPSHOT_RESOURCES[it].kind,
+  )
+  return { ...snapshot, clues: { ...clues, missingKinds, controllerProblem, ciliumConfig } }
 }

@@ -8,7 +8,7 @@ import type { Remedy } from '../core/reasons/advice.ts'
 import { fixSession } from './explain/bgp-checks.ts'
 import { listProblems, toResults } from './explain/check-result.ts'
 import type { CheckResult } from './explain/check-result.ts'
-import { checkMisplaced } from './explain/clue-checks.ts'
+import { checkMisplaced, checkMissingKinds } from './explain/clue-checks.ts'
 import { runChecks } from './explain/explain.ts'
 import { findMissingInterfaces } from './explain/interface-checks.ts'
 import {
@@ -59,7 +59,9 @@ export function findProblems(
   const problems = [
     ...serviceProblems,
     ...findAdvertisementProblems(index).filter(({ object }) => !hasProblem(object)),
-    ...toProblems(toResults({ configuration: checkConfiguration(index, true) })),
+    ...toProblems(
+      toResults({ configuration: checkMissingKinds(snapshot) ?? checkConfiguration(index, true) }),
+    ),
     ...checkMisplaced(snapshot).flatMap((it) => toProblems(toResults({ namespace: asRemark(it) }))),
     ...findFailedPrograms(index),
     ...findReportedProblems(index),

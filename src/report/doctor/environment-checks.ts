@@ -8,6 +8,7 @@ import type { Remedy } from '../../core/reasons/advice.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import type { ReadResult } from '../snapshot/read-result.ts'
+import { APPLY_CRDS } from '../explain/clue-checks.ts'
 import { parseCrd } from './environment.ts'
 import type { ClusterEnvironment, Crd, EnvironmentObjects, Webhook } from './environment.ts'
 import {
@@ -59,8 +60,7 @@ export const checkNetworkPlugin = ({ workloads }: ClusterEnvironment): Findings 
 
 export const checkCrds = ({ crds }: ClusterEnvironment): Findings =>
   checkValue(crds, (value) => {
-    const remedy = 'apply the CustomResourceDefinitions of your release (crds/, or the manifest)'
-    const checks = CUSTOM_RESOURCES.flatMap((it) => findCrdProblem(it, value, remedy) ?? [])
+    const checks = CUSTOM_RESOURCES.flatMap((it) => findCrdProblem(it, value, APPLY_CRDS) ?? [])
     if (checks.length > 0) return checks
     return ok(`all ${CUSTOM_RESOURCES.length} are from this release`)
   })

@@ -2,11 +2,22 @@
 import { selectorMatches } from '../../core/config/label-selector.ts'
 import type { Service } from '../../core/config/model.ts'
 import { formatList } from '../../core/format-list.ts'
-import { asRemark, ok, unknown, warning } from '../findings.ts'
+import { asRemark, error, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import type { MisplacedObject, NetworkPolicy } from '../snapshot/clues.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
+
+export const APPLY_CRDS =
+  'apply the CustomResourceDefinitions of your release (crds/, or the manifest)'
+
+/** Without its CRD, no object of a kind can be created. */
+export function checkMissingKinds({ clues }: Snapshot): Finding | undefined {
+  const { missingKinds = [] } = clues ?? {}
+  if (missingKinds.length === 0) return undefined
+  const fix = { object: 'CustomResourceDefinition', remedy: APPLY_CRDS } as const
+  return error(`the cluster has no CRD for ${formatList(missingKinds)}`, fix)
+}
 
 /** The webhook denies such objects, but not before the controller is ready. */
 export const checkMisplaced = (

@@ -17,7 +17,7 @@ import { checkAddress } from './address-checks.ts'
 import { checkBgp } from './bgp-checks.ts'
 import { detailsToShow, listProblems, toResults } from './check-result.ts'
 import type { CheckResult } from './check-result.ts'
-import { checkNamespaces, checkNetworkPolicies } from './clue-checks.ts'
+import { checkMissingKinds, checkNamespaces, checkNetworkPolicies } from './clue-checks.ts'
 import { checkEgress } from './egress-check.ts'
 import {
   checkAdvertisement,
@@ -149,6 +149,9 @@ function checkService(index: SnapshotIndex, service: Service, onlyProblems: bool
   const isServed = Object.values(basics).every(({ status }) => status !== 'error')
   if (!isServed) return basics
   if (!canAnnounce(index.snapshot, service)) return { ...basics, ...checkEvents(index, service) }
+  const missingKinds = checkMissingKinds(index.snapshot)
+  // All later remedies would need objects that cannot be created.
+  if (missingKinds && !index.isAnnounced(service)) return { ...basics, configuration: missingKinds }
   const hasAddress = service.ingress.length > 0
   const bgp = checkBgp(index, service)
   const endpoints = checkEndpoints(index, service)

@@ -10,6 +10,8 @@ import type { CiliumConfig } from './service-proxy.ts'
 export interface Clues {
   /** Pools and advertisements in namespaces from which no controller reads them. */
   readonly misplaced?: readonly MisplacedObject[]
+  /** Kinds of the configuration that the API server does not serve, such as `IPAddressPool`. */
+  readonly missingKinds?: readonly string[]
   /** Why the DaemonSet of the speakers cannot create pods. */
   readonly speakerRefusal?: string | undefined
   /** Why no controller is ready, in the words of one. */
