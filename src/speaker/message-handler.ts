@@ -91,6 +91,8 @@ export class MessageHandler {
       case 'counters':
         changes.emit('requestCounts', message.counters.vips)
         return this.packetCounters.resolve(message.counters)
+      case 'addressAnswered':
+        return void changes.emit('addressAnswered', message.ip)
       case 'proxyRules':
         return void changes.emit('proxyRuleResults', message.results)
       case 'stopped':

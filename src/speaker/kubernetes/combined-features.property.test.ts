@@ -138,6 +138,7 @@ test('speaker/combined-features: each address in a status has candidates or a re
       owners: { ofService: () => [] },
       record: () => undefined,
       explainBgp: () => undefined,
+      isAnswered: () => Promise.resolve(false),
     })
     reports.setWithoutCandidates(withoutCandidates)
     for (const { key, ips, endpoints } of known) {

@@ -32,6 +32,7 @@ function setUp(self = 'w1', ...members: string[]) {
       events.push(`${service} ${type} ${reason}: ${message}`)
     },
     explainBgp: (service) => bgp.get(service),
+    isAnswered: () => Promise.resolve(false),
   })
   if (members.length > 0) services.setMembers(members)
   const hold = (result: ServiceCandidates | undefined, ms = 5000) => {

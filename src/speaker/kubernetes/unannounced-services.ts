@@ -50,6 +50,8 @@ export interface UnannouncedServicesOptions {
   readonly record: RecordEvent
   /** Returns why no node announces the Service by BGP; '' if one does, undefined if no BGPAdvertisement selects it. */
   readonly explainBgp: (service: string) => string | undefined
+  /** Returns whether a speaker answers for the address on the segment. */
+  readonly isAnswered: (ip: string) => Promise<boolean>
   /** Returns a problem if the pods of the Service have none of its ports. */
   readonly explainPorts?: (service: string) => Advice | undefined
 }
@@ -74,7 +76,11 @@ export class UnannouncedServices {
     this.#checks = new Throttle(options.clock, 0, () =>
       runInSlices(options.clock, this.#checkAll()),
     )
-    this.#reports = delayReports(options.clock, REPORT_DELAY_MS, (service) => this.#report(service))
+    this.#reports = delayReports(
+      options.clock,
+      REPORT_DELAY_MS,
+      (service) => void this.#report(service),
+    )
   }
 
   /** Unannounced Services by key. */
@@ -161,13 +167,29 @@ export class UnannouncedServices {
     }
   }
 
-  #report(service: string): void {
+  async #report(service: string): Promise<void> {
     const cause = this.#causeOf(service)
     if (!cause || !this.#isReporter(service)) return
+    if (cause.reason === 'noCandidateAlive') {
+      const isServed = await this.#isServed(service)
+      if (this.#isIsolated || this.#causeOf(service)?.cause !== cause.cause) return
+      if (isServed) {
+        // The delay begins again: that node may still fail.
+        this.#reports(service, undefined)
+        return this.#check([service])
+      }
+    }
     const lacksEndpoints = cause.reason === 'noEndpoints' || cause.reason === 'noBgpRoute'
     const ports = lacksEndpoints ? this.#options.explainPorts?.(service) : undefined
     const message = `not announced (${cause.reason}): ${ports ? formatAdvice(ports) : cause.message}`
     this.#options.record(service, 'Warning', 'notAnnounced', message)
+  }
+
+  /** Returns whether a speaker that is no member answers for each address without an owner. */
+  async #isServed(service: string): Promise<boolean> {
+    const { owners, isAnswered } = this.#options
+    const ownerless = owners.ofService(service).filter(({ owner }) => owner === undefined)
+    return (await Promise.all(ownerless.map(({ ip }) => isAnswered(ip)))).every(Boolean)
   }
 
   /** Spreads the events of many Services over all speakers. */

@@ -140,6 +140,7 @@ export class PacketLoop {
       conflicts,
       stats,
       toGossip,
+      toMain,
     })
     this.#unconfirmed = unconfirmed
     this.#announcer = announcer
@@ -270,6 +271,8 @@ export class PacketLoop {
         return this.#sendCounters()
       case 'speakers':
         return this.#conflicts.setSpeakers(message.addresses)
+      case 'probeAddress':
+        return this.#segment.probeAddress(message.ip, this.#interfaces.links)
       case 'checkProxyRules':
         return this.#proxyRuleProbe.start(performance.now(), [...new VipTable(message.vips)])
       case 'stop': {

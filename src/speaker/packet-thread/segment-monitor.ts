@@ -1,7 +1,7 @@
 /**
  * Tests the segment for the failure detector in the gossip thread: sends host probes
  * (core/layer2/host-probe.ts) and reports their replies, and reports when this node's own interface loses its
- * carrier.
+ * carrier. It also probes addresses of Services for the main thread.
  */
 import type { ReceivedFrame } from '../../adapters/sockets/af-packet.ts'
 import { copySenderMac } from '../../core/layer2/conflict-detection.ts'
@@ -11,10 +11,10 @@ import {
   createHostProbe,
   decodeProbeReply,
 } from '../../core/layer2/host-probe.ts'
-import { ipFromBytes, ipToBytes } from '../../core/net/ip.ts'
+import { formatIp, ipFromBytes, ipToBytes, parseIp } from '../../core/net/ip.ts'
 import { CarrierMonitor } from '../../core/net/links.ts'
 import type { LinkTable } from '../../core/net/links.ts'
-import type { PacketToGossip, SegmentMessage } from '../messages/messages.ts'
+import type { PacketToGossip, PacketToMain, SegmentMessage } from '../messages/messages.ts'
 import type { SendFrame } from './announcer.ts'
 import type { ConflictHandler } from './conflict-handler.ts'
 import type { FrameHandler } from './frame-handler.ts'
@@ -29,12 +29,14 @@ export interface SegmentMonitorDeps {
   readonly conflicts: ConflictHandler
   readonly stats: PacketStats
   readonly toGossip: (message: PacketToGossip) => void
+  readonly toMain: (message: PacketToMain) => void
 }
 
 export class SegmentMonitor {
   readonly #deps: SegmentMonitorDeps
   readonly #sockets: readonly FrameSocket[]
   readonly #pendingProbes = new PendingHostProbes()
+  readonly #pendingAddresses = new PendingHostProbes()
   #carrier: CarrierMonitor | undefined
 
   constructor(deps: SegmentMonitorDeps) {
@@ -61,6 +63,16 @@ export class SegmentMonitor {
     }
   }
 
+  /** Sends nothing if the address is in no subnet of this node, or if the budget has no room. */
+  probeAddress(address: string, links: LinkTable): void {
+    const { budget, send } = this.#deps
+    const ip = parseIp(address)
+    const probe = ip && createHostProbe(ip, links)
+    const now = performance.now()
+    if (!ip || !probe || budget.readyAt(probe.ifindex, 'routine') > now) return
+    if (send(ip.family, probe.ifindex, probe.frame)) this.#pendingAddresses.add(ip, now)
+  }
+
   updateCarrier(links: LinkTable): void {
     const up = this.#carrier?.update(links)
     if (up !== undefined) this.#deps.toGossip({ kind: 'carrier', up })
@@ -79,14 +91,17 @@ export class SegmentMonitor {
   }
 
   #handleReply(frame: ReceivedFrame): void {
-    const { frameHandler, conflicts, stats, toGossip } = this.#deps
+    const { frameHandler, conflicts, stats, toGossip, toMain } = this.#deps
     frameHandler.checkSender(frame)
     const host = decodeProbeReply(frame.bytes.subarray(0, frame.length))
     if (!host.ok) return stats.countDrop(host.reason)
     const now = performance.now()
-    conflicts.setHostMac(now, host.value, copySenderMac(frame))
+    const mac = copySenderMac(frame)
+    conflicts.setHostMac(now, host.value, mac)
     if (this.#pendingProbes.complete(host.value, now)) {
       toGossip({ kind: 'hostAlive', ip: ipToBytes(host.value) })
+    } else if (conflicts.isSpeakerMac(mac) && this.#pendingAddresses.complete(host.value, now)) {
+      toMain({ kind: 'addressAnswered', ip: formatIp(host.value) })
     } else stats.countDrop('noPendingProbe')
   }
 }

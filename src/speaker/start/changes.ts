@@ -70,6 +70,8 @@ interface FromPacketThread {
   conflictChanges: [changed: Pick<ConflictChanges, 'warnings' | 'resolved'>]
   /** After each message `counters` to the thread. */
   requestCounts: [all: PacketCounters['vips']]
+  /** Another speaker has answered the message `probeAddress`. */
+  addressAnswered: [ip: string]
   proxyRuleResults: [results: ProxyRuleResults]
 }
 

@@ -4,6 +4,7 @@ import { explainTargetPorts } from '../../core/diagnosis/target-ports.ts'
 import type { MainContext } from './context.ts'
 import type { MainThreadDeps } from '../deps.ts'
 import { ServiceWarnings } from '../diagnostics/service-warnings.ts'
+import { AddressProbes } from '../kubernetes/address-probes.ts'
 import { ConfigHealth } from '../kubernetes/config-health.ts'
 import { postponeFirstReports } from '../kubernetes/first-reports.ts'
 import { L2StatusWriter } from '../kubernetes/l2-status-writer.ts'
@@ -63,12 +64,16 @@ export function startReports(
       changes.emit('layer2Announced', service)
     },
   })
+  const probes = new AddressProbes(clock, (ip) =>
+    deps.threads.toPacket({ kind: 'probeAddress', ip }),
+  )
   const unannounced = new UnannouncedServices({
     self,
     clock,
     owners,
     record: reports.record,
     explainBgp: (service) => bgp.explainUnannounced(service),
+    isAnswered: (ip) => probes.isAnswered(ip),
     explainPorts(key) {
       const found = table.find(key)
       if (!found?.endpoints.every(({ lacksPorts }) => lacksPorts)) return undefined
@@ -90,6 +95,7 @@ export function startReports(
     .on('configProblems', (part, problems) => configHealth.setProblems(part, problems))
     .on('candidates', (changed) => serviceReporter.setCandidates(changed))
     .on('withoutCandidates', (changed) => unannounced.setWithoutCandidates(changed))
+    .on('addressAnswered', (ip) => probes.onAnswer(ip))
     .on('bgpEvaluated', () => unannounced.update())
     .on('speakers', (_pods, readyNodes) => setPeers({ readyNodes }))
     .on('members', (members) => setPeers({ members: members.map(({ name }) => name) }))
