@@ -75,6 +75,7 @@ export class Connection {
   #unwritten = 0
   /** The peer may not have the latest routes, because bytes were unwritten. */
   #isWaiting = false
+  #hasCause = false
 
   constructor(options: ConnectionOptions, routes: RouteTable | undefined, now: number) {
     const { timers, open } = options
@@ -89,6 +90,11 @@ export class Connection {
   /** Routes that the peer has; undefined until its OPEN. */
   get rib(): AdjRibOut | undefined {
     return this.#rib
+  }
+
+  /** True if a NOTIFICATION of either side has named the cause of the end. A missing OPEN is only a symptom. */
+  get hasCause(): boolean {
+    return this.#hasCause
   }
 
   receive(bytes: Uint8Array, now: number): void {
@@ -159,6 +165,7 @@ export class Connection {
     counters.received[kind]++
     if (kind === 'notification') {
       const notification = decodeNotification(body)
+      this.#hasCause = true
       return this.#end(describeNotification(notification, settings), now, notification)
     }
     if (this.#state === 'openSent' && kind === 'open') return this.#handleOpen(body, now)
@@ -257,6 +264,7 @@ export class Connection {
 
   #fail(name: NotificationName, error: string, now: number, data?: Uint8Array): void {
     this.#send('notification', encodeNotification(name, data))
+    this.#hasCause = name !== 'holdTimerExpired'
     this.#end(error, now)
   }
 

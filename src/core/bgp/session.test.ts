@@ -282,7 +282,7 @@ test('bgp/session: a router that closes new connections after a session may stil
   link.isReading = false
   link.accept({ asn: 64501 })
   link.run((session) => session.connection?.closed(undefined, link.now))
-  assert.match(link.session.status.lastError?.text ?? '', /^closed before OPEN: the router still/)
+  assert.match(link.session.status.lastError?.text ?? '', /then: closed before OPEN: the router/)
 })
 
 test('bgp/session: keepalives are at least a second apart', () => {

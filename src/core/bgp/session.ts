@@ -14,6 +14,8 @@ import type { Notification, NotificationName } from '../wire/bgp/notification.ts
 import { ConnectBackoff, withJitter } from './connect-backoff.ts'
 import type { AttemptResult } from './connect-backoff.ts'
 import { Connection } from './connection.ts'
+import { addError, describeErrors } from './error-history.ts'
+import type { ErrorHistory } from './error-history.ts'
 import { allCapabilities, chooseCapabilities, createOpen } from './negotiation.ts'
 import { hasAddress, needsReconnect } from './peer-settings.ts'
 import type { PeerSettings } from './peer-settings.ts'
@@ -63,6 +65,7 @@ export class BgpSession {
   /** Offered to the peer. */
   #capabilities: Capabilities
   #wasEstablished = false
+  #errors: ErrorHistory = {}
   #connectDeadline = 0
   /** Time of the last `connect` effect. */
   #lastSynAt = 0
@@ -135,6 +138,7 @@ export class BgpSession {
     if (!needsReconnect(before, settings)) return this.#setTimers(before, now)
     this.#capabilities = allCapabilities(settings)
     this.#close('configurationChange', now)
+    this.#errors = {}
     this.#change(nameOf(settings))
     this.#backoff.reset()
     // Not at once: the peer may still be removing the old routes.
@@ -257,12 +261,14 @@ export class BgpSession {
     const wasUp = state === 'established'
     this.#capabilities = chooseCapabilities(this.#capabilities, notification, this.#settings)
     if (wasUp) this.#log('warn', 'bgp-session-down', { address, error })
-    else if (lastError?.text !== error) {
+    else if (!Object.values(this.#errors).includes(error)) {
       this.#log('warn', 'bgp-session-failed', { address, error })
     }
+    const kind = wasUp ? 'session' : this.connection?.hasCause ? 'notification' : 'symptom'
+    this.#errors = addError(this.#errors, kind, error)
     this.#disconnect(now)
-    const errorSince = lastError?.text === error ? lastError.since : now
-    this.#change({ lastError: { text: error, since: errorSince } })
+    const text = describeErrors(this.#errors)
+    this.#change({ lastError: { text, since: lastError?.text === text ? lastError.since : now } })
     if (wasUp) this.#connectLater(now - since, now)
     else this.#connectLater(state === 'connect' ? 'unreachable' : 'refused', now)
   }
@@ -291,6 +297,7 @@ export class BgpSession {
     const { lastError, ...status } = this.#status
     this.#status = { ...status, state: 'established', since: now }
     this.#wasEstablished = true
+    this.#errors = {}
     this.#log('info', 'bgp-session-up', { address: status.address })
   }
 

@@ -220,6 +220,26 @@ test('netns/bgp-sessions: a new filter of the router applies to routes that it a
   assert.ok((await internal.view('frr')).received.routeRefresh > 0)
 })
 
+test('netns/bgp-sessions: an exceeded limit of prefixes is named until the next session', async () => {
+  const limit = (count: number) => {
+    const line = `neighbor ${ipv6Of(HOSTS.internal)} maximum-prefix ${count}`
+    const lines = ['configure', 'router bgp 65000', 'address-family ipv4 unicast', line]
+    return frr.run('vtysh', ...lines.flatMap((it) => ['-c', it]))
+  }
+  await limit(1)
+  internal.announce(['frr'], route(IPV4), route('172.30.0.11/32'), route('172.30.0.12/32'))
+  let error = ''
+  await passes('a refused connection', () => {
+    error = internal.session('frr')?.lastError?.text ?? ''
+    assert.match(error, /closed before OPEN/)
+  })
+  assert.match(error, /^peer says: maximum number of prefixes reached/)
+  await limit(10)
+  await frr.run('vtysh', '-c', `clear bgp ${ipv6Of(HOSTS.internal)}`)
+  await internal.established('frr')
+  assert.equal(internal.session('frr')?.lastError, undefined)
+})
+
 test('netns/bgp-sessions: a router that vanishes is noticed after the hold time', async () => {
   await setPort(ROUTER, 'down')
   await until('the error', () => {
