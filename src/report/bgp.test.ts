@@ -153,6 +153,35 @@ test('report/explain: BGP advertises one of two addresses, also if two pools con
   assert.equal(check?.status, 'ok', JSON.stringify(check))
 })
 
+test('report/explain: an address without a route is an error, although the other one has a route', () => {
+  const four = slice('web', [{ node: 'w1' }])
+  const dualStack = (changes: Parts) =>
+    bgpOnly({
+      services: [
+        service(
+          'web',
+          { clusterIPs: ['10.96.0.1', 'fd00:96::1'] },
+          { ips: ['10.0.0.1', 'fd00::1'] },
+        ),
+      ],
+      endpointSlices: [four, { ...four, addressType: 'IPv6' }],
+      pools: [pool('first', ['10.0.0.0/24', 'fd00::/124'])],
+      ...changes,
+    })
+  const { status, fix, advice } = explain(dualStack({}), 'web')
+  assert.deepEqual([status, fix], ['error', 'BGPPeer/router'])
+  assert.match(advice, /^set dualStackAddressFamily: true in BGPPeer router/)
+  const report = reportBgp(dualStack({}), '')
+  assert.equal(report.ok, false)
+  assert.match(report.message ?? '', /^no node announces fd00::1:/)
+  const spec = { myASN: 1, peerASN: 2, peerAddress: '172.18.0.1', dualStackAddressFamily: true }
+  const bgpPeers = [{ metadata: { name: 'router' }, spec }]
+  for (const changes of [{ bgpPeers }, { endpointSlices: [four] }]) {
+    const { checks } = explain(dualStack(changes), 'web')
+    assert.equal(checks.find(({ name }) => name === 'BGP routes')?.status, 'ok')
+  }
+})
+
 for (const [what, changes, expected] of [
   ['nothing, if some nodes announce the Service', {}, undefined],
   [

@@ -1,9 +1,10 @@
 /** `bgp`: sessions of all nodes, and which node announces which Service to which peer, or why not. */
 import { compareText } from '../core/compare.ts'
 import { formatList } from '../core/format-list.ts'
+import { formatIp } from '../core/net/ip.ts'
 import { parseTime } from '../core/rfc3339.ts'
 import { NOT_ANNOUNCED } from '../core/reasons/not-announced.ts'
-import { findAnnouncements } from './snapshot/bgp-announcements.ts'
+import { findAnnouncements, findUnannounced } from './snapshot/bgp-announcements.ts'
 import type { NodeAnnouncement } from './snapshot/bgp-announcements.ts'
 import type { ExpectedSession } from './snapshot/bgp-sessions.ts'
 import { findServices, canAnnounce } from './snapshot/services.ts'
@@ -16,7 +17,7 @@ import type { Span, StyledText } from './text/text.ts'
 export interface BgpReport {
   readonly sessions: readonly (ExpectedSession & { readonly age?: string })[]
   readonly services: readonly ServiceAnnouncement[]
-  /** Why the report is empty or incomplete. */
+  /** Why the report is empty or incomplete, or which addresses of announced Services have no route. */
   readonly message?: string
   /** Every session is established, and some node announces each selected Service. */
   readonly ok: boolean
@@ -51,7 +52,7 @@ export function reportBgp(snapshot: Snapshot, query: string, namespace?: string)
     // Without a query: only Services that BGP concerns.
     .filter(({ nodes }) => query !== '' || nodes.some(isSelected))
     .sort((a, b) => compareText(a.service, b.service))
-  const message = findMessage(snapshot, query, services)
+  const message = findMessage(snapshot, query, services) ?? describeUnannounced(snapshot, services)
   return {
     sessions,
     services,
@@ -86,6 +87,19 @@ function findMessage(
   if (bgp.peers.length === 0) return 'there is no BGPPeer'
   if (query !== '' && services.length === 0) return `there is no Service ${query} with an address`
   return undefined
+}
+
+/** The table of the Services does not show that only one of two addresses is announced. */
+function describeUnannounced(
+  snapshot: Snapshot,
+  services: readonly ServiceAnnouncement[],
+): string | undefined {
+  const keys = new Set(services.flatMap((it) => (it.nodes.some(isAnnouncing) ? it.service : [])))
+  const addresses = snapshot.services
+    .filter(({ key }) => keys.has(key))
+    .flatMap((service) => findUnannounced(snapshot, service).map(({ ip }) => formatIp(ip)))
+  if (addresses.length === 0) return undefined
+  return `no node announces ${formatList(addresses)}: see kubectl bellwether explain ${addresses[0]}`
 }
 
 export function formatBgp({ sessions, services, message }: BgpReport): StyledText {

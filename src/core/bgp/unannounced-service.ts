@@ -1,9 +1,11 @@
-/** Finds out why a node, or no node at all, announces a Service by BGP. */
+/** Finds out why a node, or no node at all, announces a Service or one of its addresses by BGP. */
 import { anySelectorMatches } from '../config/label-selector.ts'
 import type { Node } from '../config/model.ts'
 import type { BgpPeer } from '../config/parse/bgp-peer.ts'
 import { addressesOf } from '../election/candidates/service-addresses.ts'
 import { formatIp } from '../net/ip.ts'
+import type { Ip } from '../net/ip.ts'
+import type { Remedy } from '../reasons/advice.ts'
 import {
   NO_BGP_PEER,
   describeNodeReasons,
@@ -27,7 +29,15 @@ export interface UnannouncedInput extends Omit<
   readonly downPeers: ReadonlyMap<string, string>
 }
 
-/** Returns undefined if the node announces the Service. */
+/** An address that has endpoints, but no route on any router. */
+export interface UnannouncedAddress {
+  readonly ip: Ip
+  readonly nodesByReason: ReadonlyMap<NodeReason, readonly string[]>
+  /** A BGPPeer that would get the route if its session carried the family of the address. */
+  readonly peerWithoutFamily: string | undefined
+}
+
+/** Returns undefined if the node announces an address of the Service. */
 export function findNodeReason(
   input: UnannouncedInput,
   { name: self, labels }: Pick<Node, 'name' | 'labels'>,
@@ -48,21 +58,67 @@ export function findNodeReason(
  * Returns why no node announces all addresses of the Service that need BGP: the reasons of all nodes in one line. '' if one
  * does, undefined if no BGPAdvertisement selects one of them.
  */
-export function explainUnannounced(all: UnannouncedInput): string | undefined {
-  const { service, config, allAdvertisements } = all
-  const withoutLayer2 = addressesOf(service, config).filter((it) => it.advertisements.length === 0)
-  const unadvertised = withoutLayer2.filter((it) => !isAdvertised(service, it, allAdvertisements))
-  if (unadvertised.length === withoutLayer2.length) return undefined
-  const ips = withoutLayer2.map(({ ip }) => ip)
-  const reason = explainNodes({ ...all, service: { ...service, ips } })
-  if (reason !== undefined) return reason
-  const skipped = unadvertised.map(({ ip }) => formatIp(ip))
-  return skipped.length > 0 ? describeSkipped(skipped, 'noMatchingAdvertisement') : ''
+export function explainUnannounced(input: UnannouncedInput): string | undefined {
+  const { advertised, others } = listWithoutLayer2(input)
+  if (advertised.length === 0) return undefined
+  if (input.allPeers.length === 0) return `${NO_BGP_PEER}; create one`
+  const addresses = findUnannouncedAddresses(input)
+  const ofService = groupByReason(withAddresses(input, [...advertised, ...others]))
+  if (ofService && !addresses.some((it) => it.peerWithoutFamily)) {
+    return describeReasons(input, ofService)
+  }
+  const texts = addresses.map(({ ip, nodesByReason, peerWithoutFamily: peer }) => {
+    const text = peer
+      ? `noMatchingPeer: no session carries IPv${ip.family}; ${adviseFamily(ip, peer)}`
+      : describeReasons(input, nodesByReason)
+    return `${formatIp(ip)}: ${text}`
+  })
+  const skipped = others.map(formatIp)
+  if (skipped.length > 0) texts.push(describeSkipped(skipped, 'noMatchingAdvertisement'))
+  return texts.join('. ')
 }
 
-/** Returns undefined if a node announces the Service. */
-function explainNodes(input: UnannouncedInput): string | undefined {
-  if (input.allPeers.length === 0) return `${NO_BGP_PEER}; create one`
+/** Judges each address that only BGP can announce. Pods often have only one IP family on purpose: the other is left out. */
+export function findUnannouncedAddresses(all: UnannouncedInput): UnannouncedAddress[] {
+  const isServed = ({ family }: Ip) =>
+    all.endpoints.some((it) => it.serving && it.family === family)
+  return listWithoutLayer2(all)
+    .advertised.filter(isServed)
+    .flatMap((ip) => {
+      const input = withAddresses(all, [ip])
+      const nodesByReason = groupByReason(input)
+      if (!nodesByReason?.size) return []
+      const mayHelp = nodesByReason.has('noMatchingPeer') && !nodesByReason.has('noSession')
+      return { ip, nodesByReason, peerWithoutFamily: mayHelp ? findPeerToExtend(input) : undefined }
+    })
+}
+
+export const adviseFamily = ({ family }: Ip, peer: string): Remedy =>
+  `set dualStackAddressFamily: true in BGPPeer ${peer}, or add a BGPPeer with the IPv${family} address of the router`
+
+const withAddresses = (input: UnannouncedInput, ips: readonly Ip[]): UnannouncedInput => ({
+  ...input,
+  service: { ...input.service, ips },
+})
+
+/** Returns the addresses without an L2Advertisement. `advertised`: those with a BGPAdvertisement. */
+function listWithoutLayer2({ service, config, allAdvertisements }: UnannouncedInput) {
+  const all = addressesOf(service, config).filter((it) => it.advertisements.length === 0)
+  const { advertised = [], others = [] } = Object.groupBy(all, (it) =>
+    isAdvertised(service, it, allAdvertisements) ? 'advertised' : 'others',
+  )
+  return { advertised: advertised.map(({ ip }) => ip), others: others.map(({ ip }) => ip) }
+}
+
+/** Returns the first BGPPeer with which a node would announce the Service, if its session carried both families. */
+const findPeerToExtend = (input: UnannouncedInput): string | undefined =>
+  input.allPeers.find((peer) => {
+    const extended = { ...peer, spec: { ...peer.spec, dualStackAddressFamily: true } }
+    return !groupByReason({ ...input, allPeers: [extended], downPeers: new Map() })
+  })?.name
+
+/** Returns the nodes with a speaker by their reason; undefined if one of them announces the Service. */
+function groupByReason(input: UnannouncedInput): Map<NodeReason, string[]> | undefined {
   const hasSpeaker = ({ name }: Node) => input.speakers?.has(name) !== false
   // With policy Local, these are the few among hundreds that can.
   const withEndpoints = input.endpoints.flatMap(
@@ -77,9 +133,16 @@ function explainNodes(input: UnannouncedInput): string | undefined {
     nodesByReason.set(reason, names)
     names.push(node.name)
   }
+  return nodesByReason
+}
+
+function describeReasons(
+  { downPeers }: UnannouncedInput,
+  nodesByReason: UnannouncedAddress['nodesByReason'],
+): string {
   if (nodesByReason.size === 0) return describeNotAnnounced('noSpeaker')
   const errors = nodesByReason.has('noSession')
-    ? [...input.downPeers].map(([peer, error]) => `BGPPeer ${peer}: ${error}`)
+    ? [...downPeers].map(([peer, error]) => `BGPPeer ${peer}: ${error}`)
     : []
   return [describeNodeReasons(nodesByReason), ...errors].join('; ')
 }

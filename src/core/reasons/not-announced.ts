@@ -88,7 +88,7 @@ export const NOT_ANNOUNCED = {
   },
   noMatchingPeer: {
     text: 'the BGPAdvertisements name other peers, or no session carries the address family',
-    remedy: 'correct peers of the BGPAdvertisements',
+    remedy: 'correct peers of the BGPAdvertisements, or set dualStackAddressFamily in the BGPPeer',
   },
   noSession: {
     text: 'the node has no session with the peers',

@@ -1,14 +1,17 @@
 /** Checks which nodes announce a Service by BGP, and whether their sessions are established. */
 import { isFailing } from '../../core/bgp/peer-status.ts'
 import { isAdvertised } from '../../core/bgp/service-routes.ts'
+import { adviseFamily } from '../../core/bgp/unannounced-service.ts'
+import type { UnannouncedAddress } from '../../core/bgp/unannounced-service.ts'
 import type { Service } from '../../core/config/model.ts'
 import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 import { formatList } from '../../core/format-list.ts'
+import { formatIp } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
 import type { Checks, Finding, Fix } from '../findings.ts'
-import { findAnnouncements, findOwnRoutes } from '../snapshot/bgp-announcements.ts'
+import { findAnnouncements, findOwnRoutes, findUnannounced } from '../snapshot/bgp-announcements.ts'
 import type { NodeAnnouncement, NotAnnouncedReason } from '../snapshot/bgp-announcements.ts'
 import { NODE_NOT_READY } from '../snapshot/bgp-sessions.ts'
 import type { ExpectedSession } from '../snapshot/bgp-sessions.ts'
@@ -44,9 +47,11 @@ function checkRoutes(
   announcements: readonly NodeAnnouncement[],
 ): Finding {
   const announcing = announcements.filter(({ peers }) => peers.length > 0)
-  const details = announcements.flatMap(({ node, reason }) =>
-    reason ? `${node}: ${reason}: ${NOT_ANNOUNCED[reason].text}` : [],
+  const address = findUnannounced(index.snapshot, service).find(
+    ({ peerWithoutFamily }) => announcing.length > 0 || peerWithoutFamily !== undefined,
   )
+  if (address) return reportAddress(index, service, address)
+  const details = listReasons(announcements)
   if (announcing.length > 0) {
     const peers = new Set(announcing.flatMap((it) => it.peers))
     const nodes = formatList(announcing.map(({ node }) => node))
@@ -61,6 +66,27 @@ function checkRoutes(
   }
   const fix = findFix(index, service, announcements)
   return error('no node announces the Service', fix, details)
+}
+
+const listReasons = (announcements: readonly NodeAnnouncement[]): string[] =>
+  announcements.flatMap(({ node, reason }) =>
+    reason ? `${node}: ${reason}: ${NOT_ANNOUNCED[reason].text}` : [],
+  )
+
+function reportAddress(
+  index: SnapshotIndex,
+  service: Service,
+  { ip, nodesByReason, peerWithoutFamily: peer }: UnannouncedAddress,
+): Finding {
+  const text = `no node announces ${formatIp(ip)}`
+  if (peer !== undefined) {
+    const fix = { object: `BGPPeer/${peer}`, remedy: adviseFamily(ip, peer) }
+    return error(`${text}: no session carries IPv${ip.family}`, fix)
+  }
+  const announcements = [...nodesByReason].flatMap(([reason, nodes]) =>
+    nodes.map((node) => ({ node, peers: [], reason })),
+  )
+  return error(text, findFix(index, service, announcements), listReasons(announcements))
 }
 
 const SELECT_NODES: Fix = {

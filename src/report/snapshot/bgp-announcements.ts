@@ -1,7 +1,11 @@
 /** Which nodes announce a Service by BGP: computed as the speakers do, and reported by them. */
 import { findServiceRoutes } from '../../core/bgp/service-routes.ts'
-import { findNodeReason } from '../../core/bgp/unannounced-service.ts'
-import type { NodeReason, UnannouncedInput } from '../../core/bgp/unannounced-service.ts'
+import { findNodeReason, findUnannouncedAddresses } from '../../core/bgp/unannounced-service.ts'
+import type {
+  NodeReason,
+  UnannouncedAddress,
+  UnannouncedInput,
+} from '../../core/bgp/unannounced-service.ts'
 import { anySelectorMatches } from '../../core/config/label-selector.ts'
 import type { Service } from '../../core/config/model.ts'
 import { formatIp } from '../../core/net/ip.ts'
@@ -36,6 +40,10 @@ export function findAnnouncements(index: SnapshotIndex, service: Service): NodeA
     return { node: node.name, peers: [], reason }
   })
 }
+
+/** Returns the addresses that no node can announce with this configuration. */
+export const findUnannounced = (snapshot: Snapshot, service: Service): UnannouncedAddress[] =>
+  findUnannouncedAddresses(toInput(snapshot, service))
 
 /** Returns undefined if the node should announce the Service. */
 export const explainNoRoute = (

@@ -100,7 +100,7 @@ test('speaker/unannounced-services: records that no node announces a Service by 
   ])
 })
 
-test('speaker/unannounced-services: records the lack of a BGP session also after that of endpoints', async () => {
+test('speaker/unannounced-services: records the lack of a BGP session or peer also after that of endpoints', async () => {
   const { services, clock, events, hold, bgp } = setUp()
   bgp.set(SERVICE, 'noEndpoints (w1)')
   await hold({ ...NO_ENDPOINTS, reason: 'noMatchingAdvertisement' })
@@ -108,6 +108,12 @@ test('speaker/unannounced-services: records the lack of a BGP session also after
   services.update()
   await clock.advance(5000)
   assert.match(events[1] ?? '', /noSession/)
+  for (const message of ['noEndpoints (w1)', 'fd00::1: noMatchingPeer: no session carries IPv6']) {
+    bgp.set(SERVICE, message)
+    services.update()
+    await clock.advance(5000)
+  }
+  assert.match(events.at(-1) ?? '', /no session carries IPv6/)
 })
 
 test('speaker/unannounced-services: records a reason once, after it has lasted for 5 s', async () => {

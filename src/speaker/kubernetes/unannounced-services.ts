@@ -26,6 +26,7 @@ import type { RecordEvent } from './service-reporter.ts'
 
 /** Longer than a new Service or a rollout is usually without endpoints. */
 const REPORT_DELAY_MS = 5000
+const LASTING_BGP_REASONS = ['noSession', 'noMatchingPeer', 'notOwner', 'noPeer'] as const
 
 export type UnannouncedReason =
   | NoCandidateReason
@@ -142,8 +143,9 @@ export class UnannouncedServices {
     if (message === undefined) return this.#withoutOwner.get(service) ?? cause
     const reason = 'noBgpRoute'
     if (message === '') return this.#withoutOwner.get(service)
-    // The event for pods that were not ready yet must not hide that there is no session.
-    return { reason, cause: message.includes('noSession') ? 'noSession' : reason, message }
+    // The event for pods that were not ready yet must not hide a lasting reason.
+    const lasting = LASTING_BGP_REASONS.filter((code) => message.includes(code))
+    return { reason, cause: [reason, ...lasting].join(), message }
   }
 
   /** Results of `explainBgp` have changed. */

@@ -86,10 +86,17 @@ test('election/two-pools: an address is announced although the pool of the other
   assert.equal(candidatesOf().reason, 'noMatchingAdvertisement')
 })
 
-test('election/two-pools: explains which address neither BGP nor layer 2 advertises', () => {
-  const explain = (l2: readonly string[], bgp: readonly string[]) => {
+test('election/two-pools: explains which address neither BGP nor layer 2 announces', () => {
+  const explain = (
+    l2: readonly string[],
+    bgp: readonly string[],
+    addresses = ['10.9.0.1', 'fd00:9::1'],
+    down: readonly string[] = [],
+  ) => {
     const config = parse(l2.map((pool) => named(pool, { ipAddressPools: [pool] })))
-    const bgpPeers = [named('p', { myASN: 1, peerASN: 2, peerAddress: '10.9.0.1' })]
+    const bgpPeers = addresses.map((peerAddress, i) =>
+      named(`p${i}`, { myASN: 1, peerASN: 2, peerAddress }),
+    )
     const bgpAdvertisements = bgp.map((pool) => named(pool, { ipAddressPools: [pool] }))
     const { peers, advertisements } = parseBgp(
       { bgpPeers, bgpAdvertisements },
@@ -102,7 +109,7 @@ test('election/two-pools: explains which address neither BGP nor layer 2 adverti
       config,
       allAdvertisements: advertisements,
       allPeers: peers,
-      downPeers: new Map(),
+      downPeers: new Map(down.map((peer) => [peer, 'refused'])),
       speakers: undefined,
       nodes: new Map(nodes.map((node) => [node.name, node])),
       ignoreExcludeLabel: false,
@@ -112,6 +119,15 @@ test('election/two-pools: explains which address neither BGP nor layer 2 adverti
   assert.equal(explain(['four'], ['four']), undefined)
   assert.equal(explain(['six'], ['four']), '')
   assert.equal(explain([], ['four', 'six']), '')
+  const noFamily =
+    /^fd00:18::135:0:0:10: .*no session carries IPv6; set dualStackAddressFamily.* p0/
+  assert.match(explain([], ['four', 'six'], ['10.9.0.1']) ?? '', noFamily)
+  assert.match(explain(['four'], ['six'], ['10.9.0.1']) ?? '', noFamily)
+  assert.equal(explain(['six'], ['four', 'six'], ['10.9.0.1']), '')
+  assert.match(
+    explain([], ['four', 'six'], undefined, ['p1']) ?? '',
+    /^fd00:18::135:0:0:10: noSession .*BGPPeer p1: refused$/,
+  )
 })
 
 test('election/two-pools: an incomplete pool does not claim the address of the other pool', () => {
