@@ -35,10 +35,14 @@ rules:
     resources: [validatingwebhookconfigurations, mutatingwebhookconfigurations]
     verbs: [list]
   - apiGroups: [cilium.io]
-    resources: [ciliumloadbalancerippools, ciliuml2announcementpolicies]
+    resources: 
+      - ciliumloadbalancerippools
+      - ciliuml2announcementpolicies
+      - ciliumbgpclusterconfigs
+      - ciliumbgppeeringpolicies
     verbs: [list]
   - apiGroups: [crd.projectcalico.org]
-    resources: [ippools, bgpconfigurations]
+    resources: [ippools, bgpconfigurations, bgppeers]
     verbs: [list]
 ---
 # Read access in the namespace of Bellwether.

@@ -1,5 +1,6 @@
 /** Reads the objects that `doctor` checks in addition to the snapshot. */
 import { parse as parseYaml } from 'yaml'
+import { parsePluginPeers } from '../core/bgp/plugin-peers.ts'
 import { GROUP } from '../core/config/crd/build-crd.ts'
 import { ApiError } from '../ports/cluster.ts'
 import type { ListOptions, Resource } from '../ports/cluster.ts'
@@ -11,6 +12,7 @@ import {
   FRR_CONFIGURATIONS,
   IP_ADDRESS_POOLS,
   MUTATING_WEBHOOK_CONFIGURATIONS,
+  PLUGIN_PEERS,
   PODS,
   VALIDATING_WEBHOOK_CONFIGURATIONS,
 } from '../ports/resources.ts'
@@ -65,6 +67,11 @@ export function readEnvironmentObjects(connection: Connection): Promise<Environm
       parseWebhooks('', it),
     ),
     pluginObjects: readPluginObjects(connection),
+    pluginPeers: Promise.all(
+      PLUGIN_PEERS.map((it) =>
+        listParsed(cluster, it, (object) => parsePluginPeers(it.kind, object)),
+      ),
+    ).then(concatResults),
     ciliumConfig: readCiliumConfig(connection),
     legacyConfig: readConfigMap(connection, 'config', metallbNamespace),
     frrConfigurations: listFrrConfigurations(connection),

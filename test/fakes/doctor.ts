@@ -50,6 +50,7 @@ export const HEALTHY: ClusterEnvironment = {
   mutatingWebhooks: { value: [] },
   webhookProbe: { value: { rejected: true, response: '' } },
   pluginObjects: { value: [] },
+  pluginPeers: { value: [] },
   legacyConfig: { value: undefined },
   ciliumConfig: { value: undefined },
   frrConfigurations: { value: [] },

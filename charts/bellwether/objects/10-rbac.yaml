@@ -36,6 +36,13 @@ rules:
   - apiGroups: [networking.k8s.io]
     resources: [servicecidrs]
     verbs: [list, watch]
+  # The webhooks warn of a BGPPeer whose router already has a session with Calico or Cilium.
+  - apiGroups: [crd.projectcalico.org]
+    resources: [bgppeers]
+    verbs: [list, watch]
+  - apiGroups: [cilium.io]
+    resources: [ciliumbgpclusterconfigs, ciliumbgppeeringpolicies]
+    verbs: [list, watch]
   # The controller writes the CA certificate of the webhooks into these two objects.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations]

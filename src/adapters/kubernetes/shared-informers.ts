@@ -53,8 +53,8 @@ export class SharedInformers {
   }
 }
 
-const keyOf = ({ group, plural }: Resource, options: WatchOptions): string =>
-  JSON.stringify([group, plural, options])
+const keyOf = ({ group, version, plural }: Resource, options: WatchOptions): string =>
+  JSON.stringify([group, version, plural, options])
 
 /** Returns a view of the store that is synced once the subscriber has got all objects. */
 function subscribe(

@@ -10,7 +10,7 @@ export type KnownKind = keyof ClusterObjects | OpenElbKind
 /** An object that reviews are compared with. */
 export interface KnownObject {
   readonly of: KnownKind
-  /** `namespace/name`. */
+  /** Unique among the objects of `of`. */
   readonly key: string
   /** One or several elements of the list in ClusterObjects. Undefined: deleted. */
   readonly object: unknown

@@ -1,5 +1,6 @@
 /** Watches the objects that reviews are compared with, and reports their changes to the webhook thread. */
 import type { SharedInformers } from '../../adapters/kubernetes/shared-informers.ts'
+import { parsePluginPeers } from '../../core/bgp/plugin-peers.ts'
 import { parseNode, parseServiceCidr } from '../../core/config/kubernetes-objects.ts'
 import { readSubnetsAnnotation } from '../../core/config/subnets-annotation.ts'
 import { formatIp } from '../../core/net/ip.ts'
@@ -17,6 +18,7 @@ import {
   NODES,
   OPENELB_BGP_CONFS,
   OPENELB_BGP_PEERS,
+  PLUGIN_PEERS,
   SERVICE_CIDRS,
 } from '../../ports/resources.ts'
 import type { KnownKind, KnownObject } from './messages.ts'
@@ -32,7 +34,7 @@ const configuration = (resource: Resource): Source => ({
   select: ({ metadata, spec }) => ({ metadata, spec }),
 })
 
-const SOURCES: Readonly<Record<KnownKind, Source>> = {
+const SOURCES: Readonly<Record<KnownKind, Source | Source[]>> = {
   IPAddressPool: {
     resource: IP_ADDRESS_POOLS,
     select({ metadata, spec, status }) {
@@ -56,16 +58,29 @@ const SOURCES: Readonly<Record<KnownKind, Source>> = {
     select: ({ metadata }) => readSubnetsAnnotation(metadata.annotations),
   },
   serviceCidrs: { resource: SERVICE_CIDRS, select: parseServiceCidr },
+  pluginPeers: PLUGIN_PEERS.map((resource) => ({
+    resource,
+    select: (object) => parsePluginPeers(resource.kind, object),
+  })),
   Eip: configuration(EIPS),
   BgpConf: configuration(OPENELB_BGP_CONFS),
   BgpPeer: configuration(OPENELB_BGP_PEERS),
 }
 
 const OPENELB_KINDS: readonly KnownKind[] = ['Eip', 'BgpConf', 'BgpPeer']
+/** Kubernetes serves ServiceCIDRs from 1.33 on, and a cluster has the kinds of one network plugin at most. */
+const OPTIONAL_KINDS: readonly KnownKind[] = ['serviceCidrs', 'pluginPeers']
+/** The webhooks do not wait for these kinds. */
+const ONLY_FOR_WARNINGS: readonly KnownKind[] = [...OPTIONAL_KINDS, 'nodeSubnets']
+
+/** Objects of different sources can have the same name. */
+const keyIn = ({ resource }: Source, key: string): string =>
+  `${resource.kind}/${resource.version}/${key}`
 
 export class ReviewedObjects {
   readonly kinds: readonly KnownKind[]
-  readonly #stores = new Map<KnownKind, Store>()
+  readonly #watches: { readonly of: KnownKind; readonly source: Source; readonly store: Store }[] =
+    []
   /** Takes each change. */
   onChange: (object: KnownObject) => void = () => undefined
 
@@ -78,28 +93,34 @@ export class ReviewedObjects {
       (kind) => openelb || !OPENELB_KINDS.includes(kind),
     )
     for (const of of this.kinds) {
-      const { resource, select } = SOURCES[of]
-      const scope = resource.namespaced ? { namespace } : {}
-      // Not served before Kubernetes 1.33.
-      const options = of === 'serviceCidrs' ? { optional: true } : scope
-      const onChange = withParsed(select, (key, object) => this.onChange({ of, key, object }))
-      this.#stores.set(of, informers.watch(resource, options, onChange, signal))
+      for (const source of [SOURCES[of]].flat()) {
+        const { resource, select } = source
+        const scope = resource.namespaced ? { namespace } : {}
+        const options = OPTIONAL_KINDS.includes(of) ? { optional: true } : scope
+        const onChange = withParsed(select, (key, object) =>
+          this.onChange({ of, key: keyIn(source, key), object }),
+        )
+        const store = informers.watch(resource, options, onChange, signal)
+        this.#watches.push({ of, source, store })
+      }
     }
   }
 
   /** A kind without a CRD has no objects: the CRDs can be older than this program. */
   get synced(): boolean {
-    // ServiceCIDRs and subnets are only for warnings: the webhooks do not wait for them.
-    return [...this.#stores].every(
-      ([of, { synced, missing }]) =>
-        synced || missing || of === 'serviceCidrs' || of === 'nodeSubnets',
+    return this.#watches.every(
+      ({ of, store }) => store.synced || store.missing || ONLY_FOR_WARNINGS.includes(of),
     )
   }
 
   /** Returns all objects. */
   list(): readonly KnownObject[] {
-    return [...this.#stores].flatMap(([of, { objects }]) =>
-      [...objects].map(([key, object]) => ({ of, key, object: SOURCES[of].select(object) })),
+    return this.#watches.flatMap(({ of, source, store }) =>
+      [...store.objects].map(([key, object]) => ({
+        of,
+        key: keyIn(source, key),
+        object: source.select(object),
+      })),
     )
   }
 }

@@ -16,7 +16,7 @@ import { FakeCluster } from '../../../test/fakes/cluster.ts'
 import { until } from '../../../test/support/lab/until.ts'
 import { SharedInformers } from '../../adapters/kubernetes/shared-informers.ts'
 import { issueServerCertificate, newCertificateAuthority } from '../../adapters/http/x509.ts'
-import { SERVICE_CIDRS } from '../../ports/resources.ts'
+import { PLUGIN_PEERS, SERVICE_CIDRS } from '../../ports/resources.ts'
 import { ownerFinder } from '../owner-references.ts'
 import { startWebhooks } from './webhooks.ts'
 
@@ -56,7 +56,7 @@ function start() {
   const informers = new SharedInformers(cluster, clock, stop.signal)
   const findOwners = ownerFinder(cluster, log, options.namespace, '')
   const deps = { cluster, informers, clock, log, findOwners, options }
-  return { log, clock, webhooks: startWebhooks(deps, stop.signal) }
+  return { log, clock, cluster, webhooks: startWebhooks(deps, stop.signal) }
 }
 
 /** Sends a request on a new connection. `serial`: of the server certificate. */
@@ -127,6 +127,37 @@ test('webhooks: answer a review, and reject an invalid request with the reason',
 })
 
 const pathOf = (kind: string) => `/validate-metallb-io-v1beta1-${kind}`
+
+test('webhooks: warn of a BGPPeer while Calico peers with its router', async () => {
+  await writeCertificate()
+  const it = start()
+  await until('ready webhooks', () => it.webhooks.notReady().length === 0)
+  const object = {
+    metadata: { name: 'p' },
+    spec: { myASN: 1, peerASN: 2, peerAddress: '10.9.0.1' },
+  }
+  const review = JSON.stringify({
+    apiVersion: 'admission.k8s.io/v1',
+    kind: 'AdmissionReview',
+    request: {
+      uid: 'u',
+      operation: 'CREATE',
+      namespace: 'metallb-system',
+      oldObject: null,
+      object,
+    },
+  })
+  const warns = async () => {
+    const { body } = await send(it.webhooks.port(), '/validate-metallb-io-v1beta2-bgppeer', review)
+    assert.match(JSON.stringify(body), /"allowed":true/)
+    return JSON.stringify(body).includes('Calico also peers with 10.9.0.1')
+  }
+  const [calico] = PLUGIN_PEERS
+  await it.cluster.create(calico, { metadata: { name: 'tor' }, spec: { peerIP: '10.9.0.1' } })
+  await until('the warning', warns)
+  await it.cluster.delete(calico, { name: 'tor' })
+  await until('no warning', async () => !(await warns()))
+})
 
 test('webhooks: use a new certificate file', async () => {
   await writeCertificate()

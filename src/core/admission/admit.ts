@@ -13,6 +13,7 @@ import type { Pool } from '../config/model.ts'
 import { parseConfig } from '../config/parse/config.ts'
 import { nameOf, parseObject } from '../config/parse/object.ts'
 import { parsePool } from '../config/parse/pool.ts'
+import { findCollision } from '../bgp/plugin-peers.ts'
 import { findUnsupportedFields } from '../bgp/session-settings.ts'
 import { limitMessage } from '../event-message.ts'
 import { findLoopWarnings, findMissingPools } from './advertisement-warnings.ts'
@@ -56,6 +57,7 @@ export function admit(
   const warnings = [
     ...(kind === 'IPAddressPool' ? findPoolWarnings(object, existing) : []),
     ...findWarnings(kind, object),
+    ...(kind === 'BGPPeer' ? findCollisionWarnings(object, existing) : []),
     ...findSubnetWarnings(kind, object, existing),
     ...(/^(?:L2|BGP)Advertisement$/.test(kind)
       ? findMissingPools(object, existing.IPAddressPool)
@@ -175,6 +177,12 @@ function findPeerWarnings(object: unknown): string[] {
     warnings.push('spec.disableMP is deprecated and has no effect, see dualStackAddressFamily')
   }
   return warnings
+}
+
+function findCollisionWarnings(object: unknown, existing: ClusterObjects): string[] {
+  const peer = parseObject('BGPPeer', bgpPeerSpec, object, [])
+  const collision = peer && findCollision(peer, existing.pluginPeers ?? [], existing.nodeAddresses)
+  return collision ? [`spec.peerAddress: ${collision.text}; ${collision.remedy}`] : []
 }
 
 const anyObject = z.object({

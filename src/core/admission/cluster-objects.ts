@@ -1,4 +1,5 @@
 /** Objects of the cluster that reviews compare an object with. */
+import type { PluginPeer } from '../bgp/plugin-peers.ts'
 import type { Labels } from '../config/label-selector.ts'
 
 export type ValidatedKind =
@@ -17,4 +18,5 @@ export type ClusterObjects = Readonly<Record<ValidatedKind, readonly unknown[]>>
   /** As the speakers report them. Those of earlier releases do not. */
   readonly nodeSubnets?: readonly string[]
   readonly serviceCidrs: readonly string[]
+  readonly pluginPeers?: readonly PluginPeer[]
 }

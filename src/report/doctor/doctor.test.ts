@@ -304,26 +304,6 @@ test('doctor: a Deployment with 0 replicas does not count', () => {
   assert.equal(parse(0), undefined)
 })
 
-test('doctor: a BGP session that is not established, and another BGP daemon that may cause it', () => {
-  const calico = workload('kube-system', 'calico-node', 'calico/node:v3.30.0', {
-    env: [{ name: 'CLUSTER_TYPE', value: 'k8s,bgp' }],
-  })
-  const spec = { myASN: 1, peerASN: 2, peerAddress: '10.9.0.1', enableGracefulRestart: true }
-  const session = { peer: 'router', established: true, since: '2026-01-02T03:00:00Z' }
-  const states = (changes: object) =>
-    ['w1', 'w2', 'w3'].map((name) => ({
-      metadata: { name: `speaker-${name}`, labels: { 'metallb.io/node-name': name } },
-      status: { bgpSessions: [{ ...session, ...(name === 'w1' && changes) }] },
-    }))
-  const bgpPeers = [{ metadata: { name: 'router' }, spec: { ...spec, bfdProfile: 'fast' } }]
-  assert.deepEqual(problems(calico, { bgpPeers, configurationStates: states({}) }), [])
-  const failing = states({ established: false, error: 'connection refused' })
-  assert.deepEqual(problems(calico, { bgpPeers, configurationStates: failing }), [
-    'BGP sessions error: 2 of 3 established; router: connection refused (w1)',
-    'other BGP daemons warning: Calico on the nodes',
-  ])
-})
-
 test('doctor: FRR announces what a former speaker of the node configured', () => {
   const frrConfiguration = (node: string, namespace: string, labels = {}) => ({
     name: `metallb-${node}`,

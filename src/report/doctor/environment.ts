@@ -3,6 +3,7 @@
  * balancers.
  */
 import * as z from 'zod'
+import type { PluginPeer } from '../../core/bgp/plugin-peers.ts'
 import { container } from '../../core/cluster-objects/pods.ts'
 import { labels } from '../../core/config/crd/schema.ts'
 import type { ReadResult } from '../snapshot/read-result.ts'
@@ -23,6 +24,8 @@ export interface ClusterEnvironment {
   readonly webhookProbe: ReadResult<{ readonly rejected: boolean; readonly response: string }>
   /** Objects of network plugins that can allocate or announce Service addresses. */
   readonly pluginObjects: ReadResult<readonly PluginObject[]>
+  /** Routers with which Calico or Cilium peers. */
+  readonly pluginPeers: ReadResult<readonly PluginPeer[]>
   /** Data of the ConfigMap `config` in the namespace of Bellwether, which configured MetalLB before 0.13. */
   readonly legacyConfig: ReadResult<Readonly<Record<string, string>> | undefined>
   /** Data of the ConfigMap cilium-config; undefined: there is none. */

@@ -13,6 +13,8 @@ import { formatPreflight, runPreflight } from './preflight.ts'
 import { parseProgram } from './program.ts'
 import type { Publication } from './steps.ts'
 
+const CALICO_ROUTER = '10.9.9.1'
+
 interface Case extends WorkloadChanges {
   readonly others?: Partial<InstallationObjects>
   readonly parts?: { readonly services?: readonly Obj[]; readonly bgpPeers?: readonly Obj[] }
@@ -56,6 +58,11 @@ function run({
       webhooks: none,
       mutatingWebhooks: none,
       pluginObjects: none,
+      pluginPeers: {
+        value: [
+          { plugin: 'Calico', object: 'BGPPeer tor', address: CALICO_ROUTER, isOnAllNodes: true },
+        ],
+      },
       frrConfigurations: frr ?? none,
       legacyConfig: absent,
       ciliumConfig: absent,
@@ -345,4 +352,10 @@ test('preflight: peers that differ in source address or port keep their sessions
   const { nodes, text } = run({ parts: { bgpPeers } })
   assert.deepEqual(nodes[0], { node: 'w1', peers: ['a', 'b', 'c'], lostPeers: ['d'] })
   assert.match(text, /ERROR +BGP sessions +no session with d on w1, w2, w3/)
+})
+
+test('preflight: warns of a BGPPeer whose router has a session with Calico', () => {
+  const spec = { myASN: 1, peerASN: 2, peerAddress: CALICO_ROUTER }
+  const { failed } = run({ parts: { bgpPeers: [{ metadata: { name: 'router' }, spec }] } })
+  assert.deepEqual(failed, ['warning other BGP daemons'])
 })

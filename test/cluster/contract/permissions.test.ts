@@ -94,7 +94,17 @@ for (const [account, namespace, allowed, actions] of [
     ],
   ],
   ['speaker', '', true, ['watch nodes', 'watch services']],
-  ['controller', '', true, ['watch nodes', 'watch servicecidrs@networking.k8s.io']],
+  [
+    'controller',
+    '',
+    true,
+    [
+      'watch nodes',
+      'watch servicecidrs@networking.k8s.io',
+      'watch bgppeers@crd.projectcalico.org',
+      'watch ciliumbgpclusterconfigs@cilium.io',
+    ],
+  ],
   [
     'speaker',
     '',
