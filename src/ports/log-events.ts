@@ -189,6 +189,8 @@ export const LOG_EVENTS = {
         'BFD lost the peer, and the BGP session with it ends at once; or the peer has switched BFD off. See `error`',
       'bfd-session-failed':
         'no socket for BFD; retried every 10 s, and the BGP session runs without it. See `error`',
+      'bgp-node-link-lost':
+        'the interface with the address of the node has no carrier, so routers are asked to prefer other nodes. Repair that link',
       'bgp-session-down':
         'the BGP session with `peer` has ended; routes to this node are lost until it is back. See `error`',
       'bgp-session-failed':
@@ -236,6 +238,7 @@ export const LOG_EVENTS = {
     },
     info: {
       'bfd-session-up': 'the BFD session with `peer` is up',
+      'bgp-node-link-recovered': 'the routes of this node have their usual preference again',
       'bgp-session-up': 'the BGP session with `peer` is established',
       'bgp-status-write-recovered': 'ServiceBGPStatuses are written again',
       'config-loaded': 'changed pools or advertisements are in use',

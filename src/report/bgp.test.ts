@@ -1,7 +1,16 @@
 /** `bgp`, and `explain` for Services that BGP announces. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { healthy, l2Status, node, pool, service, slice, state } from '../../test/fakes/snapshot.ts'
+import {
+  healthy,
+  l2Status,
+  node,
+  pool,
+  service,
+  slice,
+  state,
+  view,
+} from '../../test/fakes/snapshot.ts'
 import type { Obj, Parts } from '../../test/fakes/snapshot.ts'
 import { NODE_NAME_LABEL } from '../core/config/crd/configuration-state.ts'
 import { EXCLUDE_LABEL } from '../core/election/candidates/eligibility.ts'
@@ -93,6 +102,20 @@ test('report/bgp: a node without a session announces nothing', () => {
   assert.equal(report.ok, false)
   assert.match(renderText(formatBgp(report)), /router +none +w1, w2 \(noSession\), w3/)
   assert.equal(explain(snapshot, 'web').status, 'error')
+})
+
+test('report/explain: names a node that has lost the other nodes, and not the router', () => {
+  const members = [{ name: 'w2', state: 'dead', deathCause: 'nodeGone' }]
+  const snapshot = bgpOnly({
+    endpointSlices: [slice('web', [{ node: 'w1' }])],
+    views: { w1: view('w1', { gossip: { members }, owners: [] }), w2: 'no route to host' },
+  })
+  const { checks, advice } = explain(snapshot, 'web')
+  assert.equal(advice, 'repair node w2')
+  const check = checks.find(({ name }) => name === 'BGP sessions')
+  assert.equal(check?.text, '1 of 1 established, unknown on w2')
+  const text = renderText(formatBgp(reportBgp(snapshot, '')))
+  assert.match(text, /router +w2 +unknown .*node does not answer/)
 })
 
 test('report/bgp: without BGPPeers there is nothing to report', () => {

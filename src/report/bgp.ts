@@ -6,6 +6,7 @@ import { parseTime } from '../core/rfc3339.ts'
 import { NOT_ANNOUNCED } from '../core/reasons/not-announced.ts'
 import { findAnnouncements, findUnannounced } from './snapshot/bgp-announcements.ts'
 import type { NodeAnnouncement } from './snapshot/bgp-announcements.ts'
+import { isOnFailedNode } from './snapshot/bgp-sessions.ts'
 import type { ExpectedSession } from './snapshot/bgp-sessions.ts'
 import { findServices, canAnnounce } from './snapshot/services.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
@@ -117,10 +118,11 @@ export function formatBgp({ sessions, services, message }: BgpReport): StyledTex
   ]
 }
 
-function formatSession({ peer, node, established, age = '-', error = '', bfdUp }: Session): Span[] {
+function formatSession(session: Session): Span[] {
+  const { peer, node, established, age = '-', error = '', bfdUp } = session
   const state: Span = established
     ? { style: 'ok', text: bfdUp ? 'established, BFD up' : 'established' }
-    : { style: 'error', text: 'down' }
+    : { style: 'error', text: isOnFailedNode(session) ? 'unknown' : 'down' }
   return [peer, node, state, age, error]
 }
 

@@ -22,7 +22,7 @@ import {
 import { checkConfiguration, checkController } from './explain/service-checks.ts'
 import { asRemark } from './findings.ts'
 import type { Finding, Fix } from './findings.ts'
-import { NODE_NOT_READY } from './snapshot/bgp-sessions.ts'
+import { isOnFailedNode } from './snapshot/bgp-sessions.ts'
 import { describeProblem, symptomOf } from './snapshot/network-problems.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
@@ -196,7 +196,7 @@ function findSpeakerProblems(index: SnapshotIndex): ReportedProblem[] {
 function findSessionProblems({ snapshot, sessions }: SnapshotIndex): ReportedProblem[] {
   if (snapshot.unavailable.configurationStates !== undefined) return []
   // A failed node has an entry itself.
-  const failing = sessions.filter((it) => isFailing(it) && it.error !== NODE_NOT_READY)
+  const failing = sessions.filter((it) => isFailing(it) && !isOnFailedNode(it))
   return [...Map.groupBy(failing, ({ peer }) => peer).values()].flatMap((ofPeer) => {
     const [first] = ofPeer
     if (!first) return []

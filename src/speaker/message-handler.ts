@@ -82,6 +82,8 @@ export class MessageHandler {
       case 'interfaces':
         log.info('interfaces-changed', { names: message.names })
         return void changes.emit('interfaces', message.names)
+      case 'nodeLink':
+        return void changes.emit('nodeLink', message.remaining)
       case 'groups':
         return setMulticastGroups(message.groups)
       case 'conflictChanges':

@@ -9,6 +9,6 @@ export interface Route extends IpPrefix, CommunityNumbers {
   readonly asPathPrepend?: number
   /** Endpoints behind it, sent as its link bandwidth (RFC 10005). Absent: routers treat all next hops alike. */
   readonly endpointCount?: number
-  /** It will be withdrawn soon: routers should use others already now (RFC 8326). */
+  /** Routers should use others: the route will be withdrawn soon, or the node does not reach all pods (RFC 8326). */
   readonly isLeaving?: true
 }

@@ -1,8 +1,10 @@
 /** Checks of `doctor` on BGP: sessions of all nodes, and other BGP daemons beside the speakers. */
 import { isFailing } from '../../core/bgp/peer-status.ts'
 import { formatList } from '../../core/format-list.ts'
+import { repairNode } from '../explain/node-fixes.ts'
 import { error, ok, unknown } from '../findings.ts'
 import type { Checks, Finding } from '../findings.ts'
+import { countSessions, isOnFailedNode } from '../snapshot/bgp-sessions.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import { checkDaemons } from './bgp-daemon-checks.ts'
 import { checkBgpSettings } from './bgp-settings-check.ts'
@@ -13,7 +15,8 @@ export function checkSpeakerBgp(index: SnapshotIndex, environment: ClusterEnviro
   const { bgp, flags } = index.snapshot
   if (bgp.peers.length === 0) return {}
   const sessions = checkSessions(index)
-  const others = checkDaemons(index.snapshot, environment, sessions.status !== 'ok')
+  const mayCollide = index.sessions.some((it) => isFailing(it) && !isOnFailedNode(it))
+  const others = checkDaemons(index.snapshot, environment, mayCollide)
   return {
     'BGP sessions': sessions,
     'BGP settings': checkBgpSettings(bgp.peers, flags.usesFrrK8s),
@@ -26,7 +29,7 @@ function checkSessions({ snapshot, sessions }: SnapshotIndex): Finding {
   const missing = snapshot.unavailable.configurationStates ?? snapshot.unavailable.nodes
   if (missing !== undefined) return unknown(missing)
   const failing = sessions.filter(isFailing)
-  const count = `${sessions.filter((it) => it.established).length} of ${sessions.length} established`
+  const count = countSessions(sessions)
   if (failing.length === 0) return ok(count)
   const byError = Map.groupBy(
     failing,
@@ -35,6 +38,10 @@ function checkSessions({ snapshot, sessions }: SnapshotIndex): Finding {
   const errors = [...byError].map(
     ([error, its]) => `${error} (${formatList(its.map((it) => it.node))})`,
   )
-  const remedy = 'see kubectl bellwether bgp, and the table of errors in docs/bgp.md'
+  const [first] = failing
+  const remedy =
+    first && failing.every(isOnFailedNode)
+      ? repairNode(first.node).remedy
+      : 'see kubectl bellwether bgp, and the table of errors in docs/bgp.md'
   return error([count, ...errors].join('; '), remedy)
 }

@@ -13,7 +13,7 @@ import { error, ok, unknown, warning } from '../findings.ts'
 import type { Checks, Finding, Fix } from '../findings.ts'
 import { findAnnouncements, findOwnRoutes, findUnannounced } from '../snapshot/bgp-announcements.ts'
 import type { NodeAnnouncement, NotAnnouncedReason } from '../snapshot/bgp-announcements.ts'
-import { NODE_NOT_READY } from '../snapshot/bgp-sessions.ts'
+import { countSessions, isOnFailedNode } from '../snapshot/bgp-sessions.ts'
 import type { ExpectedSession } from '../snapshot/bgp-sessions.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import { checkBgpConnections } from './bgp-connections-check.ts'
@@ -139,10 +139,10 @@ function checkSessions(
   const peersOf = new Map(announcing.map(({ node, peers }) => [node, peers]))
   const sessions = all.filter(({ node, peer }) => peersOf.get(node)?.includes(peer) === true)
   const failing = sessions.filter(isFailing)
-  const first = failing.find(({ error }) => error !== NODE_NOT_READY) ?? failing[0]
+  const first = failing.find((it) => !isOnFailedNode(it)) ?? failing[0]
   const established = sessions.filter((it) => it.established).length
   const withError = failing.filter((it) => it.established).length
-  const count = `${established} of ${sessions.length} established${withError > 0 ? `, ${withError} with an error` : ''}`
+  const count = `${countSessions(sessions)}${withError > 0 ? `, ${withError} with an error` : ''}`
   if (!first) return ok(count)
   const details = failing.map(
     ({ node, peer, error = 'no error' }) => `${node} to ${peer}: ${error}`,
@@ -152,10 +152,11 @@ function checkSessions(
 }
 
 /** `session`: one that is failing. */
-export const fixSession = ({ peer, node, error = 'not established yet' }: ExpectedSession): Fix =>
-  error === NODE_NOT_READY
-    ? repairNode(node)
-    : {
-        object: `BGPPeer/${peer}`,
-        remedy: `correct BGPPeer ${peer} or the configuration of the router; node ${node} reports: ${error}`,
-      }
+export function fixSession(session: ExpectedSession): Fix {
+  const { peer, node, error = 'not established yet' } = session
+  if (isOnFailedNode(session)) return repairNode(node)
+  return {
+    object: `BGPPeer/${peer}`,
+    remedy: `correct BGPPeer ${peer} or the configuration of the router; node ${node} reports: ${error}`,
+  }
+}

@@ -1,8 +1,22 @@
 /** BGP sessions that there should be, with the state that the speakers report. */
 import { anySelectorMatches } from '../../core/config/label-selector.ts'
+import { formatList } from '../../core/format-list.ts'
 import type { Snapshot } from './snapshot.ts'
 
-export const NODE_NOT_READY = 'node not ready'
+const NODE_NOT_READY = 'node not ready'
+const NODE_SILENT = 'node does not answer'
+
+/** A failed node reports nothing, but can still have a session on a second link. */
+export const isOnFailedNode = ({ error }: ExpectedSession): boolean =>
+  error === NODE_NOT_READY || error === NODE_SILENT
+
+/** Returns for example `2 of 2 established, unknown on w3`. */
+export function countSessions(sessions: readonly ExpectedSession[]): string {
+  const known = sessions.filter((it) => !isOnFailedNode(it))
+  const failed = new Set(sessions.filter(isOnFailedNode).map(({ node }) => node))
+  const count = `${known.filter((it) => it.established).length} of ${known.length} established`
+  return failed.size > 0 ? `${count}, unknown on ${formatList([...failed])}` : count
+}
 
 /** Session of one node with one BGPPeer. */
 export interface ExpectedSession {
@@ -17,7 +31,7 @@ export interface ExpectedSession {
 }
 
 /** Returns the sessions that there should be, by peer and node. */
-export function listSessions(snapshot: Snapshot): ExpectedSession[] {
+export function listSessions(snapshot: Snapshot, deadNodes: readonly string[]): ExpectedSession[] {
   const { bgp, nodes, speakers, configurationStates } = snapshot
   const reported = new Map(
     configurationStates.flatMap(({ node, bgpSessions }) =>
@@ -32,9 +46,9 @@ export function listSessions(snapshot: Snapshot): ExpectedSession[] {
         const session = reported.get(`${peer} ${node}`)
         const error = 'the speaker reports no session: see its ConfigurationState'
         if (!session) return { peer, node, established: false, error }
-        return ready
-          ? { ...session, node }
-          : { ...session, node, established: false, error: NODE_NOT_READY, bfdUp: undefined }
+        if (ready && !deadNodes.includes(node)) return { ...session, node }
+        const failure = ready ? NODE_SILENT : NODE_NOT_READY
+        return { ...session, node, established: false, error: failure, bfdUp: undefined }
       }),
   )
 }

@@ -50,7 +50,7 @@ export class SnapshotIndex {
     this.deadNodes = findDeadNodes(snapshot, this.speakerViews)
     this.networkProblems = findNetworkProblems(snapshot, this.speakerViews, this.deadNodes)
     this.#warnings = findServiceWarnings(snapshot, this.speakerViews, this.deadNodes)
-    this.sessions = listSessions(snapshot)
+    this.sessions = listSessions(snapshot, this.deadNodes)
     const down = this.sessions.filter((it) => !it.established && it.since !== undefined)
     this.#downSessions = new Set(down.map(({ peer, node }) => `${peer} ${node}`))
     this.#statuses = Map.groupBy(snapshot.l2Statuses.toReversed(), ({ service }) => service)

@@ -12,7 +12,7 @@ import {
   decodeProbeReply,
 } from '../../core/layer2/host-probe.ts'
 import { formatIp, ipFromBytes, ipToBytes, parseIp } from '../../core/net/ip.ts'
-import { CarrierMonitor } from '../../core/net/links.ts'
+import { CarrierMonitor, hasCarrier } from '../../core/net/links.ts'
 import type { LinkTable } from '../../core/net/links.ts'
 import type { PacketToGossip, PacketToMain, SegmentMessage } from '../messages/messages.ts'
 import type { SendFrame } from './announcer.ts'
@@ -38,6 +38,7 @@ export class SegmentMonitor {
   readonly #pendingProbes = new PendingHostProbes()
   readonly #pendingAddresses = new PendingHostProbes()
   #carrier: CarrierMonitor | undefined
+  #isUp = true
 
   constructor(deps: SegmentMonitorDeps) {
     this.#deps = deps
@@ -76,6 +77,13 @@ export class SegmentMonitor {
   updateCarrier(links: LinkTable): void {
     const up = this.#carrier?.update(links)
     if (up !== undefined) this.#deps.toGossip({ kind: 'carrier', up })
+    if (up) this.#deps.toMain({ kind: 'nodeLink', remaining: undefined })
+    this.#isUp = up ?? this.#isUp
+    if (this.#isUp) return
+    // A VLAN on the interface loses its carrier a moment later.
+    const working = new Map(links.links.filter(hasCarrier).map(({ index, name }) => [index, name]))
+    const addresses = links.addresses.filter(({ index }) => working.has(index))
+    this.#deps.toMain({ kind: 'nodeLink', remaining: { names: [...working.values()], addresses } })
   }
 
   /** Handles at most `limit` frames of each socket. */

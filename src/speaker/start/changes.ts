@@ -3,6 +3,7 @@
  * updates a table (context.ts) before it emits the change. No listener may depend on the order of the others.
  */
 import type { EventEmitter } from 'node:events'
+import type { RemainingLinks } from '../../core/bgp/lost-link.ts'
 import type { NodeBgpConfig } from '../../core/bgp/node-config.ts'
 import type { ConfigProblem } from '../../core/config/config-problem.ts'
 import type { Pod } from '../../core/config/model.ts'
@@ -66,6 +67,8 @@ interface FromGossipThread {
 interface FromPacketThread {
   /** Interfaces on which this node can announce. */
   interfaces: [names: readonly string[]]
+  /** See the message `nodeLink`. */
+  nodeLink: [remaining: RemainingLinks | undefined]
   conflicts: [all: readonly AddressConflict[]]
   conflictChanges: [changed: Pick<ConflictChanges, 'warnings' | 'resolved'>]
   /** After each message `counters` to the thread. */

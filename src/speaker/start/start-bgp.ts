@@ -12,6 +12,7 @@ import { writeBgpStatuses } from '../bgp/bgp-status-writer.ts'
 import { formerFrrConfiguration } from '../bgp/former-frr-configuration.ts'
 import { mayHaveBgpStatuses } from '../bgp/former-statuses.ts'
 import { FrrK8sSessions } from '../bgp/frr-k8s-sessions.ts'
+import { StepBack } from '../bgp/step-back.ts'
 
 export interface BgpParts {
   readonly announcer: BgpAnnouncer
@@ -28,12 +29,12 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
     publishSessions: (bgpSessions) => configurationState.extend({ bgpSessions }),
     startStatusWriter: () => writeBgpStatuses(deps, statusOptions),
   })
+  const stepBack = new StepBack(deps, (isCutOff) => announcer.setCutOff(isCutOff))
   const onSessions = (list: readonly SessionStatus[]) => {
     reporter.setSessions(list)
-    changes.emit(
-      'hasBgpSession',
-      list.some(({ state }) => state === 'established'),
-    )
+    const established = list.flatMap(({ peer, state }) => (state === 'established' ? peer : []))
+    stepBack.setEstablished(established)
+    changes.emit('hasBgpSession', established.length > 0)
   }
   const frrOptions = { node: self, namespace: options.frrK8sNamespace }
   const hasJustBooted = isAfterBoot(deps.host.uptimeS())
@@ -49,14 +50,17 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
   const deleteFormer = formerFrrConfiguration(deps, frrOptions)
   const startDelayMs = routeDelayMs(hasJustBooted)
   const readsPasswords = !usesFrr
-  const announcer = new BgpAnnouncer(
+  const announcer: BgpAnnouncer = new BgpAnnouncer(
     deps,
     { namespace, self, ignoreExcludeLabel, readsPasswords, startDelayMs, table },
     {
       configProblems: (problems) => changes.emit('configProblems', 'bgp', problems),
       config: (config) => changes.emit('bgpConfig', config),
       updated: () => changes.emit('bgpEvaluated'),
-      peers: (peers) => sessions.setPeers(peers),
+      peers(peers) {
+        sessions.setPeers(peers)
+        stepBack.setPeers(peers)
+      },
       routes(routes) {
         sessions.setRoutes(routes)
         reporter.setRoutes(routes)
@@ -69,6 +73,8 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
     },
   )
   table.addProtocol(announcer)
+  // frr-k8s gets its routes through the API server, which such a node does not reach.
+  if (!usesFrr) changes.on('nodeLink', (remaining) => stepBack.setCarrier(remaining))
   if (options.bgpForwarding) changes.once('bgpForwardingPrepared', announcer.awaitForwarding())
 
   // Before that, it is not known which of them are still true.
