@@ -64,6 +64,12 @@ function checkRoutes(
     const isSent = announcing.some(({ reason }) => reason === undefined)
     return ok(isSent ? routes : `not sent, for lack of a session: ${routes}`, [...own, ...details])
   }
+  const addresses = addressesOf(service, index.snapshot.config)
+  const hasLayer2 = addresses.every(({ advertisements }) => advertisements.length > 0)
+  if (hasLayer2 && announcements.some(({ reason }) => reason === 'noMatchingPeer')) {
+    const { remedy } = NOT_ANNOUNCED.noMatchingPeer
+    return warning('only layer 2 announces the Service', { ...SELECT_NODES, remedy }, details)
+  }
   const fix = findFix(index, service, announcements)
   return error('no node announces the Service', fix, details)
 }
