@@ -108,7 +108,7 @@ export class Administrator {
     await this.#write(
       kinds.BGP_PEERS,
       'router',
-      withSpec({ ...peer, dualStackAddressFamily: true }),
+      withSpec({ ...peer, dualStackAddressFamily: !this.settings.announced.onlyIpv4 }),
     )
     const ipAddressPoolSelectors = [{ matchLabels: { bgp: 'true' } }]
     await this.#write(

@@ -161,7 +161,8 @@ export const poolOf = ({ pools }: UserState, ip: string): string | undefined =>
   Object.keys(pools).find((name) => pools[name]?.includes(ip))
 
 export const isAnnouncedBy = (now: UserState, ip: string, protocol: 'layer2' | 'bgp'): boolean =>
-  [protocol, 'both'].includes(protocolsOf(now, poolOf(now, ip)))
+  [protocol, 'both'].includes(protocolsOf(now, poolOf(now, ip))) &&
+  !(protocol === 'bgp' && now.announced.onlyIpv4 && ip.includes(':'))
 
 export const hasOtherHost = (
   { foreign, conflicts }: Pick<Observation, 'foreign' | 'conflicts'>,

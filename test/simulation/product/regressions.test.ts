@@ -176,6 +176,22 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'announce', by: 'layer2' },
     ],
   },
+  'an IPv6 address that no BGP session carries has a Warning, and is an error in reports': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'announce', by: 'bgp', onlyIpv4: true },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { families: 'both' } },
+    ],
+  },
+  'an IPv6 address that no BGP session carries is no error if layer 2 announces it': {
+    seed: 1,
+    nodes: 3,
+    steps: [
+      { do: 'announce', by: 'both', onlyIpv4: true },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { families: 'IPv6' } },
+    ],
+  },
   '`status` names no owner for the address of a Service that only BGP announces': {
     seed: 66,
     nodes: 3,

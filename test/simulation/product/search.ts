@@ -15,6 +15,7 @@ import { measureHarm } from './harm.ts'
 import type { TimedEvidence } from './history.ts'
 import { ALL_INVARIANTS, findViolations } from './invariants.ts'
 import type { Violation } from './invariants.ts'
+import { withIpv4Session } from './ipv4-session.ts'
 import { findOpenCase } from './open-cases.ts'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
@@ -68,7 +69,8 @@ function printTotal(): void {
 console.log(`first seed: ${first}`)
 for (let seed = first; seed < first + Number(values.count); seed++) {
   if (total.seeds > 0 && total.seeds % PROGRESS_SEEDS === 0) printTotal()
-  const drawn = values['no-lost-arp'] ? drawCase(seed) : addLostArp(drawCase(seed))
+  const basic = withIpv4Session(drawCase(seed))
+  const drawn = values['no-lost-arp'] ? basic : addLostArp(basic)
   const testCase = values['no-swallowing'] ? drawn : addSwallowing(drawn)
   const before = process.cpuUsage()
   const violations: Violation[] = []

@@ -36,6 +36,8 @@ export type Protocols = 'layer2' | 'bgp' | 'both'
 export interface Announced {
   readonly by: Protocols
   readonly six?: Protocols
+  /** The BGP session carries no IPv6 routes. */
+  readonly onlyIpv4?: true
 }
 
 /** One address is reserved; only Services of one namespace share; the pool `extra` is only for the namespace `red`. */
