@@ -329,23 +329,6 @@ test('speaker/main-thread: a node without kube-proxy stops serving with the othe
   assert.match(String(await speaker.events('AllNodesInactive')), /^w1 cannot serve with the others/)
 })
 
-for (const [proxy, confirms] of [
-  [undefined, true],
-  ['refused', false],
-] as const) {
-  test(`speaker/main-thread: a node ${confirms ? 'with' : 'without'} kube-proxy promises ${confirms ? '' : 'no '}confirmations`, async (t) => {
-    const speaker = new Speaker()
-    if (proxy) speaker.proxy = proxy
-    await speaker.start(t)
-    await speaker.serve('web')
-    await speaker.clock.advance(SETTLE_MS)
-    const published = speaker.toGossip.flatMap((it) =>
-      it.kind === 'canForward' ? it.traits.confirms : [],
-    )
-    assert.deepEqual([...new Set(published)], [confirms])
-  })
-}
-
 test('speaker/main-thread: a new listener finds the owners in their table already', async (t) => {
   const speaker = new Speaker()
   const { changes, owners } = await speaker.start(t)
