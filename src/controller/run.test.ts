@@ -27,7 +27,7 @@ class CountingCluster extends FakeCluster {
 
   override watch(...args: Parameters<FakeCluster['watch']>) {
     const [resource, scope] = args
-    this.watched.push(`${resource.plural} ${JSON.stringify(scope)}`)
+    this.watched.push(`${resource.plural}.${resource.version} ${JSON.stringify(scope)}`)
     return super.watch(...args)
   }
 }
