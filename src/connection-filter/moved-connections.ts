@@ -5,6 +5,7 @@
 import type { AcceptedTable } from '../core/data-path/forwarding-state.ts'
 import type { ForwardingTable } from '../core/data-path/forwarding-table.ts'
 import {
+  DROP_FOR_A_MOMENT,
   DUP_CHECK,
   buildMovedConnections,
   deleteMovedConnections,
@@ -107,7 +108,11 @@ export class MovedConnections {
     }
     // Since the last table, connections may have waited for a silent node, or for one that did not confirm them.
     const keepsDeadlines = this.#table?.hasDeadline && !this.#table.dropsUnknown
-    const rules = buildMovedConnections(table, marks) + (keepsDeadlines ? '' : RESTART_DEADLINES)
+    const endsSilence = this.#table?.dropsUnknown && !table.dropsUnknown
+    const rules =
+      buildMovedConnections(table, marks) +
+      (keepsDeadlines ? '' : RESTART_DEADLINES) +
+      (endsSilence ? DROP_FOR_A_MOMENT : '')
     // A mark that is not asked for may go to another node, while unchanged elements still have it.
     for (const node of new Set(table.allNodes.flatMap(({ nodes }) => nodes))) marks?.of(node)
     const writeTee = async () => marks && (await setTeeRules(marks))

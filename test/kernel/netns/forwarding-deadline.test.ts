@@ -1,6 +1,7 @@
 /** A moved connection survives or ends, in both modes (core/data-path/rules/deadline.ts). */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
+import { closeConnections } from '../../bench/open-connections-run.ts'
 import { timeLimit } from '../../support/lab/time-limit.ts'
 import { until } from '../../support/lab/until.ts'
 import { Clients } from '../versions/clients.ts'
@@ -17,12 +18,15 @@ import {
 import type { Mode, Scene } from '../versions/deadlines.ts'
 import { FIRST_NETWORK, VLAN, addVlan, startProxy } from '../versions/networks.ts'
 import { Speakers } from '../versions/speakers.ts'
-import { NODES, PORT, VIPS, exec } from './forwarding-network.ts'
+import { NODES, PORT, VIPS, addressesOf, exec } from './forwarding-network.ts'
 import {
   SEGMENT,
   filters,
+  move,
+  openConnections,
   removeNodes,
   request,
+  reset,
   restartFilters,
   start,
   startFilter,
@@ -153,6 +157,32 @@ test('netns/forwarding-deadline: a connection that no node knows leaves no deadl
     assert.equal((await readCounters('a')).overdue, 0)
   }
 })
+
+// It needs many tables to meet a question on its way, and a busy machine can hold one up for longer than the rules allow.
+if (process.env['BELLWETHER_SOAK'] === '1') {
+  test('netns/forwarding-deadline: no connection breaks when a silent node gets its place in the list back', async () => {
+    await reset('b')
+    const client = await openConnections(300, 100)
+    await move('a')
+    for (let i = 0; i < 200; i++) {
+      const dropsUnknown = i % 2 === 0
+      const order = dropsUnknown ? (['c', 'b'] as const) : (['b', 'c'] as const)
+      const routes = FIRST_NETWORK.vips.map((ip, family) => ({
+        ip,
+        nodes: order.map((node) => addressesOf(node)[family]),
+        udp: 0,
+      }))
+      await request('a', 'PUT', {
+        ...SEGMENT,
+        routes,
+        allNodes: [],
+        dropsUnknown,
+        hasDeadline: true,
+      })
+    }
+    assert.deepEqual((await closeConnections(client)).broken, {})
+  })
+}
 
 // The last one: the filters stay without `dup`.
 test('netns/forwarding-deadline: without dup, no connection hangs', async () => {

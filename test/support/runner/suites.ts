@@ -105,7 +105,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   soak: {
     files: [
       'test/simulation/{gossip-soak,gossip}/*.test.ts',
-      'test/kernel/netns/{connection-search,gossip-mixed,frr-k8s,bgp-vrf}.test.ts',
+      'test/kernel/netns/{connection-search,forwarding-deadline,gossip-mixed,frr-k8s,bgp-vrf}.test.ts',
       'test/kernel/versions/*.test.ts',
       'src/**/*.test.ts',
     ],

@@ -27,6 +27,7 @@ import { declareTests, testChains } from './network-test.ts'
 import {
   FAMILIES,
   LIFETIME_S,
+  TABLE,
   addressSet,
   deletePart,
   interfaceSet,
@@ -47,6 +48,14 @@ import {
 
 /** A node is silent for a few seconds, and an equal table is not written again at once. Without a speaker, resets must resume. */
 export const DROP_LIFETIME_S = 20
+
+/**
+ * Commands for the table after a silence, which go on dropping for a moment. The node that is back comes first in the lists again, so a
+ * question that is on its way would miss it, and its connection would be reset.
+ */
+export const DROP_FOR_A_MOMENT = FAMILIES.map(
+  ({ family }) => `add element ${family} ${TABLE} ${DROP_SET} { 6 timeout 100ms }\n`,
+).join('')
 
 /** Refused by a kernel without `dup`. */
 export const DUP_CHECK = FAMILIES.map(
