@@ -33,8 +33,13 @@ const LONG = {
   ],
   netns: [
     ...['trace', 'without-dup', 'stateful-firewall', 'former-forwarding', 'nft-versions'],
-    ...['address-conflict-yield', 'gossip-mixed', 'bgp-unnumbered', 'bfd-echo', 'diagnosis'],
-    ...['forwarding-deadline', 'bgp-router-return', 'proxy-rule-checks'],
+    ...['address-conflicts', 'address-conflict-yield', 'gossip-mixed', 'diagnosis'],
+    ...['forwarding-deadline', 'proxy-rule-checks'],
+    // `make test` has these features in e2e/events.
+    ...['all-nodes', 'connection-filter'],
+    // With FRR or BIRD. `make test` has bgp-example.
+    ...['bfd', 'bfd-echo', 'bgp-graceful-restart', 'bgp-link-bandwidth', 'bgp-lost-link'],
+    ...['bgp-restart', 'bgp-router-return', 'bgp-routers', 'bgp-sessions', 'bgp-unnumbered'],
   ],
 }
 /** Kernel tests of `make soak`. */
@@ -75,10 +80,7 @@ export const TARGETS = {
 export const SUITES: Readonly<Record<string, Suite>> = {
   e2e: {
     // The first needs an empty lab. The last leaves failures in the reports of the plugin.
-    files: e2e(
-      ...['switch', 'tutorial', 'installation', 'plugin-examples', 'trace', 'dual-stack'],
-      ...['dashboard', 'events'],
-    ),
+    files: e2e('switch', 'tutorial', 'installation', 'plugin-examples', 'dual-stack', 'events'),
     usesLab: true,
   },
   'e2e-long': {
@@ -87,8 +89,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       // With the plain manifest. A change of the manifest restarts all speakers.
       ...e2e('managed-switch', 'handover', 'bgp', 'failover'),
       // With the full one.
-      ...e2e('all-nodes', 'unusable', 'allocation', 'eligibility', 'serving', 'open-connections'),
-      ...e2e('node-failure', 'misconfiguration'),
+      ...e2e('trace', 'dashboard', 'all-nodes', 'unusable', 'allocation', 'eligibility', 'serving'),
+      ...e2e('open-connections', 'node-failure', 'misconfiguration'),
     ],
     usesLab: true,
   },
