@@ -114,6 +114,14 @@ async function gatherAt(node: string): Promise<void> {
   for (const key of keys) await storedHome(lab, key, node)
 }
 
+/** Waits until each address answers. The client then has the neighbor entries that `movedFrom` reads. */
+async function allAnswer(): Promise<void> {
+  for (const ip of allIps()) {
+    const curl = ['curl', '-sm', '2', ip.includes(':') ? `[${ip}]` : ip]
+    await until(`an answer of ${ip}`, async () => (await lab.exec('client', curl)).code === 0)
+  }
+}
+
 /** Waits until the client sends no packet for the addresses of `hit` to this node. */
 export const movedFrom = (node: string): Promise<boolean> =>
   until(`the addresses to leave ${node}`, async () =>
@@ -174,6 +182,7 @@ export function stageAt(
 ): Promise<void> {
   const watched = async () => {
     await ecmp.nextHops()
+    await allAnswer()
     const inspection = await inspectArp(lab)
     try {
       await gatherAt(node)
