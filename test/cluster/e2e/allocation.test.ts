@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { events, l2Status } from '../../support/lab/services.ts'
 import { passes, until } from '../../support/lab/until.ts'
+import { waitForNginx } from '../../support/lab/vip.ts'
 import { fixture, getJson, lab } from './harness.ts'
 
 const NODE = 'w2'
@@ -40,10 +41,7 @@ test('e2e/allocation: a node announces its own address, without an address confl
   await until(`${NODE} to announce it`, async () => {
     return (await l2Status(lab, vips.key('second')))?.node === NODE
   })
-  await until('the page', async () => {
-    const argv = ['curl', '-sS', '-m', '2', `http://${address}:8089/`]
-    return (await lab.exec('client', argv)).stdout.includes('Welcome to nginx!')
-  })
+  await waitForNginx(lab, address, 8089)
   await passes('the warning', async () => {
     const text = (await warningsOf('second')).join('\n')
     assert.match(text, new RegExp(`AddressInUse: .* the address of node ${NODE}`))

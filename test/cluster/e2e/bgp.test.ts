@@ -10,12 +10,11 @@ import type { BgpPeerStatus } from '../../../src/core/config/crd/bgp-peer.ts'
 import { NAMESPACE, pods, speakersReady } from '../../support/lab/bellwether.ts'
 import { startGatewayRouter } from '../../support/lab/gateway-router.ts'
 import { countUnexpected } from '../../support/lab/outage.ts'
-import { proxyVerdict } from '../../support/lab/proxy-rules.ts'
 import type { Router } from '../../support/lab/routers.ts'
 import { events, statusLabels } from '../../support/lab/services.ts'
 import { ipv4, workers } from '../../support/lab/topology.ts'
 import { passes, until } from '../../support/lab/until.ts'
-import { probe } from '../../support/lab/vip.ts'
+import { forwardedToPods, probe } from '../../support/lab/vip.ts'
 import { fixture, getJson, installPlain, lab, plugin, stage } from './harness.ts'
 
 /** Part of the network that examples/bgp/frr.conf accepts. */
@@ -113,21 +112,12 @@ test('e2e/bgp: the plugin shows sessions and announcements', async () => {
   })
 })
 
-/** Waits until kube-proxy on each node forwards the address to a pod: BGP announces it a moment earlier. */
-const forwardedByAll = (ip: string) =>
-  Promise.all(
-    lab.nodes.map((node) =>
-      until(`${node} to forward ${ip}`, async () => {
-        return (await proxyVerdict(lab, node, ip)) === 'forwarded'
-      }),
-    ),
-  )
-
 /** Stages an event when all nodes announce and serve the address. */
 const stageSpread = (t: TestContext, event: () => Promise<void>) =>
   stage(t, async () => {
     await nextHops(ip, lab.nodes)
-    await forwardedByAll(ip)
+    // BGP announces it a moment earlier.
+    await forwardedToPods(lab, ip)
     await event()
   })
 

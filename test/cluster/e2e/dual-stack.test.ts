@@ -5,16 +5,10 @@ import { NAMESPACE, poolYaml } from '../../support/lab/bellwether.ts'
 import { removeAdvertised, withAdvertisedPrefix } from '../../support/lab/router-advertisements.ts'
 import { externalIps } from '../../support/lab/services.ts'
 import { until } from '../../support/lab/until.ts'
+import { waitForNginx } from '../../support/lab/vip.ts'
 import { fixture, lab } from './harness.ts'
 
 const vips = fixture('dual', ['172.18.5.10-172.18.5.20', 'fd00:18::5:10-fd00:18::5:20'])
-
-/** Waits until the client gets the page of nginx. `host`: as in a URL. */
-const reachable = (host: string) =>
-  until(`http://${host} to answer`, async () => {
-    const argv = ['curl', '-gsS', '-m', '2', `http://${host}/`]
-    return (await lab.exec('client', argv)).stdout.includes('Welcome to nginx!')
-  })
 
 test('e2e/dual-stack: a RequireDualStack Service has an address of each family, both on one node', async () => {
   await vips.createService('both', { spec: { ipFamilyPolicy: 'RequireDualStack' } })
@@ -30,8 +24,8 @@ test('e2e/dual-stack: a RequireDualStack Service has an address of each family, 
     const { stdout } = await lab.exec('client', ['ip', '-6', 'neigh', 'show', 'fd00:18::5:10'])
     return stdout.includes(mac)
   })
-  await reachable('172.18.5.10')
-  await reachable('[fd00:18::5:10]')
+  await waitForNginx(lab, '172.18.5.10')
+  await waitForNginx(lab, 'fd00:18::5:10')
 })
 
 test('e2e/dual-stack: a Service with IPv6 only is reachable', async () => {
@@ -40,7 +34,7 @@ test('e2e/dual-stack: a Service with IPv6 only is reachable', async () => {
     const list = await externalIps(lab, vips.key('six'))
     return list.length === 1 && list
   })
-  await reachable(`[${ip}]`)
+  await waitForNginx(lab, ip)
 })
 
 const CHANGING = 'dual-changing'
@@ -62,7 +56,7 @@ test('e2e/dual-stack: when the router advertises another prefix, the Service ans
     await until(`the address ${ip}`, async () =>
       (await externalIps(lab, vips.key('changing'))).includes(ip),
     )
-    await reachable(`[${ip}]`)
+    await waitForNginx(lab, ip)
   }
   await withAdvertisedPrefix(lab, '2001:db8:1:1::/64', answersAt('2001:db8:1:1::10:0'))
   await withAdvertisedPrefix(lab, '2001:db8:2:2::/64', answersAt('2001:db8:2:2::10:0'))

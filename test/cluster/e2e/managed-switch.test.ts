@@ -7,7 +7,7 @@ import { inspectArp } from '../../support/lab/arp-inspection.ts'
 import { allStable, speakerOn } from '../../support/lab/bellwether.ts'
 import { externalIp } from '../../support/lab/services.ts'
 import { until } from '../../support/lab/until.ts'
-import { neighbor } from '../../support/lab/vip.ts'
+import { neighbor, waitForNginx } from '../../support/lab/vip.ts'
 import { installPlain, lab } from './harness.ts'
 
 const FILES = ['ip-pool', 'advertise', 'test-lb', 'test-lb2'].map(
@@ -25,10 +25,7 @@ after(async () => {
 })
 
 async function servicesAnswer(): Promise<void> {
-  for (const name of ['nginx', 'nginx2']) {
-    const curl = ['curl', '-sf', '-m', '2', `http://${await externalIp(lab, name)}/`]
-    await until(`${name} to answer`, async () => (await lab.exec('client', curl)).code === 0)
-  }
+  for (const name of ['nginx', 'nginx2']) await waitForNginx(lab, await externalIp(lab, name))
 }
 
 async function applyTutorial(): Promise<void> {

@@ -7,7 +7,7 @@ import { NAMESPACE, poolYaml } from '../../support/lab/bellwether.ts'
 import { countUnexpected } from '../../support/lab/outage.ts'
 import { l2Status } from '../../support/lab/services.ts'
 import { passes, until } from '../../support/lab/until.ts'
-import { owner, probe } from '../../support/lab/vip.ts'
+import { owner, probe, waitForNginx } from '../../support/lab/vip.ts'
 import { fixture, lab, plugin, stage } from './harness.ts'
 
 const vips = fixture('serving', ['172.18.31.10-172.18.31.30', 'fd00:18::31:10-fd00:18::31:20'])
@@ -130,10 +130,7 @@ test('e2e/serving: an IPv6 address leaves a node on which IPv6 does not work', a
   await change('del')
   try {
     await until('another owner', async () => ![undefined, before].includes(await ownerOf()))
-    await until('an answer', async () => {
-      const { code } = await lab.exec('client', ['curl', '-sf', '-m', '1', `http://[${ip}]/`])
-      return code === 0
-    })
+    await waitForNginx(lab, ip)
   } finally {
     await change('add')
   }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pluginCommand } from '../../support/lab/plugin.ts'
 import { passes, until } from '../../support/lab/until.ts'
-import { owner } from '../../support/lab/vip.ts'
+import { owner, waitForNginx } from '../../support/lab/vip.ts'
 import { fixture, lab } from './harness.ts'
 
 const vips = fixture('trace', ['172.18.32.1/32', 'fd00:18::32:1/128'])
@@ -11,9 +11,7 @@ const vips = fixture('trace', ['172.18.32.1/32', 'fd00:18::32:1/128'])
 test('e2e/trace: the plugin shows where a connection stops, and also answers without the Role', async (t) => {
   const ip = await vips.expose('web', { spec: { ipFamilyPolicy: 'RequireDualStack' } })
   const node = await vips.home('web', ip)
-  const get = async (host: string) =>
-    (await lab.exec('client', ['curl', '-sm', '3', host])).code === 0
-  for (const host of [ip, '[fd00:18::32:1]']) await until(`an answer of ${host}`, () => get(host))
+  for (const address of [ip, 'fd00:18::32:1']) await waitForNginx(lab, address)
   const command = (token?: string) => [...pluginCommand(lab, token), 'explain', vips.key('web')]
   const connect = async (token?: string) => {
     const { code, stdout, stderr } = await lab.exec('client', [...command(token), '--connect'])
@@ -31,7 +29,7 @@ test('e2e/trace: the plugin shows where a connection stops, and also answers wit
 
   const watching = lab.spawn('client', [...command(), '--watch', '--timeout=5s', '-o', 'json'])
   await until('the prompt', () => watching.stderr.includes('Open a new connection'))
-  assert.ok(await get(ip))
+  assert.equal((await lab.exec('client', ['curl', '-sm', '3', ip])).code, 0)
   const watched = await until('the result', () => JSON.parse(watching.stdout) as object)
   assert.partialDeepStrictEqual(watched, {
     traces: [{ ip, client: '172.18.0.100', checks: [{ name: 'ACK', status: 'ok' }] }],

@@ -14,7 +14,7 @@ import {
 } from '../../support/lab/services.ts'
 import { CONTROL_PLANE, ipv4 } from '../../support/lab/topology.ts'
 import { passes, until } from '../../support/lab/until.ts'
-import { arpResponders, owner } from '../../support/lab/vip.ts'
+import { arpResponders, owner, waitForNginx } from '../../support/lab/vip.ts'
 import { blocks } from '../../repository/docs/pages.ts'
 import { installFull, lab } from './harness.ts'
 
@@ -54,13 +54,7 @@ test('e2e/tutorial: a Service gets the address that it requests by loadBalancerI
 })
 
 for (const ip of ['172.18.0.10', '172.18.0.20']) {
-  test(`e2e/tutorial: the client reaches nginx at ${ip}`, async () => {
-    const page = await until(`http://${ip} to answer`, async () => {
-      const { code, stdout } = await lab.exec('client', ['curl', '-sS', '-m', '2', `http://${ip}/`])
-      return code === 0 && stdout
-    })
-    assert.match(page, /Welcome to nginx!/)
-  })
+  test(`e2e/tutorial: the client reaches nginx at ${ip}`, () => waitForNginx(lab, ip))
 
   test(`e2e/tutorial: exactly one node answers ARP for ${ip}`, async () => {
     await passes('one node', async () => {

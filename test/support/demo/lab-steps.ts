@@ -4,7 +4,7 @@ import { EXCLUDE_LABEL } from '../../../src/core/election/candidates/eligibility
 import { closeConnections, countBroken, openConnections } from '../../bench/open-connections-run.ts'
 import { NAMESPACE, ready } from '../lab/bellwether.ts'
 import { Lab } from '../lab/lab.ts'
-import { until } from '../lab/until.ts'
+import { waitForPage } from '../lab/vip.ts'
 
 const readExample = (path: string): string =>
   readFileSync(new URL(`../../../examples/${path}`, import.meta.url), 'utf8')
@@ -48,11 +48,7 @@ export class Demo {
 
   /** Waits until the client reaches the address, and returns the title of the page. */
   async curl(ip: string): Promise<string> {
-    const page = await until(`http://${ip} to answer the client`, async () => {
-      const curl = ['curl', '-sS', '-m', '2', `http://${ip}/`]
-      const { code, stdout } = await this.lab.exec('client', curl)
-      return code === 0 && stdout
-    })
+    const page = await waitForPage(this.lab, ip)
     const title = /<title>(.*)<\/title>/.exec(page)?.[1] ?? page.slice(0, 60)
     console.log(`\nclient$ curl http://${ip}/\n<title>${title}</title>`)
     return title

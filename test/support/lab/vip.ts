@@ -1,4 +1,6 @@
 /** State of a VIP at the host `client`: the node that answers ARP, and TCP connections. */
+import assert from 'node:assert/strict'
+import { must } from '../../../tools/host/processes.ts'
 import type { Lab } from './lab.ts'
 import { longestOutage, parseProbes } from './outage.ts'
 import type { Outage } from './outage.ts'
@@ -60,6 +62,29 @@ export const forwarded = (lab: Lab, ip: string, port = 80): Promise<unknown> =>
       }),
     ),
   )
+
+/** Waits until each node forwards the address to a pod. kube-proxy has one watch for Services, and another for their endpoints. */
+export const forwardedToPods = (lab: Lab, ip: string): Promise<unknown> =>
+  Promise.all(
+    lab.nodes.map((node) =>
+      until(`kube-proxy on ${node} to forward ${ip} to a pod`, async () => {
+        return (await proxyVerdict(lab, node, ip)) === 'forwarded'
+      }),
+    ),
+  )
+
+/** Waits until the client gets a page by HTTP from an address of either family, and returns it. */
+export function waitForPage(lab: Lab, ip: string, port = 80): Promise<string> {
+  const url = `http://${ip.includes(':') ? `[${ip}]` : ip}:${port}/`
+  return until(`${url} to answer`, () =>
+    must(lab.commandIn('client', ['curl', '-fgsS', '-m', '2', url])),
+  )
+}
+
+/** Waits until the client gets the default page of nginx. */
+export async function waitForNginx(lab: Lab, ip: string, port = 80): Promise<void> {
+  assert.match(await waitForPage(lab, ip, port), /Welcome to nginx!/)
+}
 
 export interface Probing {
   /** Waits for a successful connection that was started after this call. */
