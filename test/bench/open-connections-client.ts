@@ -3,8 +3,8 @@
  *
  *   node test/bench/open-connections-client.ts ADDRESS[,ADDRESS…] PORT COUNT INTERVAL [SILENCE]
  *
- * Prints `open` when all connections have an answer. On SIGTERM, it waits up to SILENCE ms for one more answer on each, and
- * prints the result as JSON (OpenConnectionsResult).
+ * Prints `open` when all connections have an answer, and on stderr those that break without one. On SIGTERM, it waits up to
+ * SILENCE ms for one more answer on each, and prints the result as JSON (OpenConnectionsResult).
  */
 import { connect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -31,7 +31,10 @@ const connections = Array.from({ length: Number(count) }, (_, i) => open(hosts[i
 function open(host = '') {
   const state = { host, port: 0, answers: 0, askedAt: 0, longestPauseMs: 0, broken: '' }
   const socket = connect({ host, port: Number(port), noDelay: true })
-  const end = (reason: string) => (state.broken ||= reason)
+  const end = (reason: string) => {
+    if (state.broken === '' && state.answers === 0) console.error(`${host}: ${reason}`)
+    state.broken ||= reason
+  }
   let isWaiting = true
   let isDone = false
   const ask = () => {

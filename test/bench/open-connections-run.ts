@@ -1,9 +1,10 @@
 /** Open connections to VIPs of both families and both traffic policies, from the host `client` of a lab. */
+import assert from 'node:assert/strict'
 import { backendContainer } from '../support/lab/backend.ts'
 import type { Lab } from '../support/lab/lab.ts'
 import type { Running } from '../support/lab/running.ts'
 import { externalIps } from '../support/lab/services.ts'
-import { until } from '../support/lab/until.ts'
+import { passes, until } from '../support/lab/until.ts'
 import { forwarded } from '../support/lab/vip.ts'
 import type { OpenConnectionsResult } from './open-connections-client.ts'
 
@@ -76,7 +77,7 @@ export async function openConnections(
   const options = [ips.join(), '80', String(count), String(intervalMs)]
   if (silenceMs !== undefined) options.push(String(silenceMs))
   const client = lab.spawn('client', [process.execPath, CLIENT, ...options])
-  await until('all connections', () => client.stdout.includes('open'))
+  await passes('all connections', () => assert.ok(client.stdout.includes('open'), client.stderr))
   return client
 }
 

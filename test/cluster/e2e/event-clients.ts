@@ -17,7 +17,7 @@ import { Ecmp } from '../../support/lab/ecmp.ts'
 import { externalIp, l2Status, requestHome, storedHome } from '../../support/lab/services.ts'
 import { CLIENT, ipv4 } from '../../support/lab/topology.ts'
 import { until } from '../../support/lab/until.ts'
-import { forwarded, neighbors } from '../../support/lab/vip.ts'
+import { forwardedToPods, neighbors } from '../../support/lab/vip.ts'
 import { debugView, fixture, lab, stage } from './harness.ts'
 
 export const vips = fixture(
@@ -66,7 +66,6 @@ async function exposeAt(name: string, loadBalancerIP: string, isAllNodes: boolea
       externalTrafficPolicy: isAllNodes ? 'Local' : 'Cluster',
     },
   })
-  await forwarded(lab, loadBalancerIP)
 }
 
 vips.before(async () => {
@@ -88,6 +87,8 @@ vips.before(async () => {
       ports: [{ port: 80, protocol: 'UDP' }],
     },
   })
+  // The clients do not repeat a refused connection.
+  for (const ip of allIps()) await forwardedToPods(lab, ip)
 })
 
 /** Moves the addresses of `hit` to one node, and waits until all nodes serve those with all-nodes. */
@@ -112,14 +113,6 @@ async function gatherAt(node: string): Promise<void> {
     )
   })
   for (const key of keys) await storedHome(lab, key, node)
-}
-
-/** Waits until each address answers. The client then has the neighbor entries that `movedFrom` reads. */
-async function allAnswer(): Promise<void> {
-  for (const ip of allIps()) {
-    const curl = ['curl', '-sm', '2', ip.includes(':') ? `[${ip}]` : ip]
-    await until(`an answer of ${ip}`, async () => (await lab.exec('client', curl)).code === 0)
-  }
 }
 
 /** Waits until the client sends no packet for the addresses of `hit` to this node. */
@@ -182,7 +175,6 @@ export function stageAt(
 ): Promise<void> {
   const watched = async () => {
     await ecmp.nextHops()
-    await allAnswer()
     const inspection = await inspectArp(lab)
     try {
       await gatherAt(node)

@@ -8,7 +8,7 @@ import { isNodeReady, nodesStable, readyEndpoints } from '../../support/lab/endp
 import { assertSurvivesStall } from '../../support/lab/stall.ts'
 import { Takeovers } from '../../support/lab/takeovers.ts'
 import { passes, until } from '../../support/lab/until.ts'
-import { neighbors, owner, waitForResponders } from '../../support/lab/vip.ts'
+import { neighbors, owner, waitForPage, waitForResponders } from '../../support/lab/vip.ts'
 import {
   LAST_NODE,
   ecmp,
@@ -114,6 +114,8 @@ test('e2e/events: a cut cable moves addresses, routes and endpoints; connections
   stageAt(t, LAST_NODE, async () => {
     await Promise.all([forgetFailures(lab), nodesStable(lab)])
     await until('the only endpoint', () => hasEndpoint('single'))
+    // The client then has the neighbor entries that `movedFrom` reads.
+    for (const ip of hit) await waitForPage(lab, ip)
     const [client, assertShort, takeovers] = await Promise.all([
       // Policy Local: with Cluster, kube-proxy can choose the lost pod for each repeated packet, and only a later one gets the reset.
       openConnections(lab, hit.slice(2)),
