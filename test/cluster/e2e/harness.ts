@@ -93,6 +93,8 @@ export function fixture(
     await lab.up()
     // The client must not know the owners that these addresses had in an earlier run.
     await lab.exec('client', 'ip neighbor flush all')
+    // On a kept lab, Kubernetes may still be deleting the one of that run.
+    await lab.kubectl('delete', 'namespace', namespace, '--ignore-not-found')
     await apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
     const backends = replicas > 0 && startBackends(namespace, replicas)
     await setUp()
