@@ -13,7 +13,7 @@ import {
 } from '../../../src/ports/resources.ts'
 import { ingressOf, startReconciler } from '../../fakes/controller.ts'
 import { MemoryLog } from '../../fakes/memory-log.ts'
-import { until } from '../../support/lab/until.ts'
+import { passes, until } from '../../support/lab/until.ts'
 import type { ApiServer } from './api-server.ts'
 import { NAMESPACE, startInstalledApiServer } from './installed-manifest.ts'
 
@@ -40,10 +40,11 @@ before(async () => {
     spec,
   })
   let attempts = 0
-  await until('the policy', async () => {
-    const labels = { a: `${attempts++}` }
-    const error = await updateService(controller, { labels }).catch((error: unknown) => error)
-    return error instanceof Error && DENIED.test(error.message)
+  // The policy has a second binding for Secrets, which the API server may load later.
+  await passes('both bindings of the policy', async () => {
+    const name = `attempt-${attempts++}`
+    await assert.rejects(updateService(controller, { labels: { a: name } }), DENIED)
+    await assert.rejects(controller.create(SECRETS, secret(name)), DENIED)
   })
 })
 after(() => api.stop())

@@ -45,16 +45,17 @@ const shows = (page: string, command: string) =>
     assertShown(page, command, output)
   })
 
-test('manual-output: the tutorial shows its pool and its Services', async () => {
+const waitForAddress = (service: string, ip: string) =>
+  until(`the address of ${service}`, async () =>
+    (await api.kubectl('get', 'service', service)).includes(ip),
+  )
+
+test('manual-output: the tutorial shows its pool and its Service', async () => {
   await apply('tutorial/ip-pool')
   await apply('tutorial/advertise')
   await shows(TUTORIAL, 'kubectl -n metallb-system get ipaddresspool,l2advertisement')
   await apply('tutorial/test-lb')
   await shows(TUTORIAL, 'kubectl get service nginx')
-  await apply('tutorial/test-lb2')
-  await until('the second address', async () =>
-    (await api.kubectl('get', 'service', 'nginx2')).includes('172.18.0.20'),
-  )
 })
 
 test('manual-output: bgp.md shows the sessions of its example', async () => {
@@ -72,6 +73,10 @@ test('manual-output: bgp.md shows the sessions of its example', async () => {
 })
 
 test('manual-output: migration.md shows preflight for the Services of the tutorial', async () => {
+  for (const name of ['ip-pool', 'advertise', 'test-lb', 'test-lb2'])
+    await apply(`tutorial/${name}`)
+  await waitForAddress('nginx', '172.18.0.10')
+  await waitForAddress('nginx2', '172.18.0.20')
   await controller.stop()
   await api.kubectl('-n', NAMESPACE, 'delete', 'deployment,daemonset,configurationstates', '--all')
   for (const component of ['controller', 'speaker'])

@@ -129,6 +129,7 @@ test('netns/bgp-unnumbered: FRR has IPv4 and IPv6 routes to two nodes, over thre
 })
 
 test('netns/bgp-unnumbered: a withdrawn route, and one that is back', async () => {
+  await usesNodes('w1', 'w2')
   announce('w1')
   await usesNodes('w2')
   announce('w1', IPV4, IPV6)
@@ -145,6 +146,7 @@ test('netns/bgp-unnumbered: BFD works beside that of other peers, also on the sa
 })
 
 test('netns/bgp-unnumbered: a speaker and a router that start again', async () => {
+  await usesNodes('w1', 'w2')
   await speakers.get('w1')?.stop()
   await usesNodes('w2')
   await speakers.get('w1')?.terminate()
@@ -166,6 +168,7 @@ test('netns/bgp-unnumbered: BFD works on an interface that is created again', as
 })
 
 test('netns/bgp-unnumbered: a router that is replaced, with another link-local address', async () => {
+  await usesNodes('w1', 'w2')
   const { open } = (await (speakers.get('w2') ?? assert.fail()).view('up0')).sent
   await router.stop('SIGKILL')
   const input = 'link set eth3 down\nlink set eth3 address 02:00:00:00:00:99\nlink set eth3 up'

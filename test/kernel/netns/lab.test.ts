@@ -56,6 +56,7 @@ test('netns/lab: cutCable disconnects one node from one segment, healCable recon
 })
 
 test('netns/lab: setLoss drops the given percentage in both directions', async () => {
+  assert.equal(await ping(ipv4(w2)), 3, 'the neighbors are known before ARP frames are lost')
   await setLoss(PREFIX, 20)
   const received = await ping(ipv4(w2), 200)
   await setLoss(PREFIX, 0)
