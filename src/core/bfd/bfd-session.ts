@@ -306,7 +306,7 @@ export class BfdSession {
     }
     return this.#peer
       ? 'BFD: the peer does not receive the packets of this node'
-      : 'BFD: no packet from the peer: is BFD configured there, with the same number of hops?'
+      : 'BFD: no packet from the peer: is BFD configured there, with the same number of hops, and does the firewall of this node allow UDP port 3784 (multihop: 4784)?'
   }
 
   #change(status: BfdStatus): void {
