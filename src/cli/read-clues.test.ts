@@ -68,7 +68,7 @@ test('clues: NetworkPolicies that admit only pods, until one admits all', async 
   await add('only-pods', 'front', { ingress: [{ from: [{ namespaceSelector: {} }] }] })
   assert.match(
     await report(cluster),
-    /^remark: .*selected by only-pods, and no rule admits clients/,
+    /^remark: .*selected by only-pods, and no rule admits clients.*flannel\.1.*every client/,
   )
   await add('public', 'front', { ingress: [{ ports: [{ port: 80 }] }] })
   assert.equal(await report(cluster), '')

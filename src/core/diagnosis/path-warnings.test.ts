@@ -28,7 +28,7 @@ test('diagnosis/path-warnings: missing answers show the pod network only if clie
   ]
   const advice = explainUnanswered('w1', service('web'), on('w2'))
   assert.match(advice?.text ?? '', /^node w1 .* does not reach the pods on w2/)
-  assert.match(advice?.remedy ?? '', /NetworkPolicy.*remote-node/)
+  assert.match(advice?.remedy ?? '', /NetworkPolicy.*flannel\.1.*remote-node.*every client.*Local/)
   assert.equal(explainUnanswered('w1', service('web'), on('w1')), undefined)
   const local = service('web', { externalTrafficPolicy: 'Local' })
   assert.equal(explainUnanswered('w1', local, on('w2')), undefined)

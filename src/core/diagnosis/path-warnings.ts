@@ -7,6 +7,11 @@ import type { IpRange } from '../net/ip-range.ts'
 import type { Advice } from '../reasons/advice.ts'
 import type { Detour } from './return-path.ts'
 
+/** The sources that a pod sees with policy Cluster: a node masquerades with the address of the interface that leads to the pod. */
+export const NODE_SOURCES = 'the addresses of the nodes and of their tunnels, such as flannel.1'
+export const ADMITS_ALL =
+  'this admits every client: to admit only some, set externalTrafficPolicy: Local'
+
 /** Reasons of the events, with the check of `explain` that shows them. */
 export const WARNING_CHECKS = {
   L2AdvertisementMissing: 'neighbors',
@@ -61,7 +66,6 @@ export function explainUnanswered(
   if (service.externalTrafficPolicy === 'Local' || others.length === 0) return undefined
   return {
     text: `node ${node} announces the address, but does not reach the pods on ${formatList([...new Set(others)].sort())}: its test connections get no answer, as with a filter, heavy packet loss or overloaded pods`,
-    remedy:
-      'allow the traffic of the pod network between the nodes, such as the UDP port of VXLAN, and let their firewalls forward it; if a NetworkPolicy selects the pods, allow the addresses of the nodes in it, or with Cilium the entity remote-node in a CiliumNetworkPolicy; kubectl bellwether explain --connect shows where the packets stop',
+    remedy: `allow the traffic of the pod network between the nodes, such as the UDP port of VXLAN, and let their firewalls forward it; if a NetworkPolicy selects the pods, allow ${NODE_SOURCES}, or with Cilium the entity remote-node in a CiliumNetworkPolicy; ${ADMITS_ALL}; kubectl bellwether explain --connect shows where the packets stop`,
   }
 }

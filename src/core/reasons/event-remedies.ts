@@ -51,7 +51,7 @@ export const EVENTS = {
   AsymmetricRouting:
     'a client gets no reply, and the route to it leaves by another interface than its packets arrive on. Add a route to its network on each node',
   EndpointsUnreachable:
-    'the announcing node gets no answer from the pods on other nodes. Allow the pod network between the nodes, and the nodes in a NetworkPolicy',
+    'the announcing node gets no answer from the pods on other nodes. Allow the pod network between the nodes, and the addresses of the nodes and their tunnels in a NetworkPolicy',
   AddressConflict:
     'another host (`ForeignHost`) uses the address. Change the address of that host, or exclude it from the pool',
   DuplicateAnnouncement:

@@ -1,4 +1,5 @@
 /** Checks of objects outside Bellwether (snapshot/clues.ts). */
+import { ADMITS_ALL, NODE_SOURCES } from '../../core/diagnosis/path-warnings.ts'
 import { selectorMatches } from '../../core/config/label-selector.ts'
 import type { Service } from '../../core/config/model.ts'
 import { formatList } from '../../core/format-list.ts'
@@ -63,10 +64,13 @@ export function checkNetworkPolicies({ snapshot }: SnapshotIndex, service: Servi
     .map((labels) => policies.filter(({ podSelector }) => selectorMatches(podSelector, labels)))
     .filter(({ length }) => length > 0)
   if (byPod.length === 0) return undefined
-  const sources = externalTrafficPolicy === 'Local' ? 'the clients' : 'the nodes'
+  const sources =
+    externalTrafficPolicy === 'Local'
+      ? 'the addresses of the clients'
+      : `${NODE_SOURCES}; ${ADMITS_ALL}`
   const closed = byPod.filter((its) => !its.some(({ admitsHosts }) => admitsHosts)).flat()
   if (!closed[0]) {
-    const details = [`a rule must admit the addresses of ${sources} to the target ports`]
+    const details = [`a rule for the target ports must admit ${sources}`]
     return ok(`the pods are selected by ${namesOf(byPod.flat())}`, details)
   }
   const { name } = closed[0]

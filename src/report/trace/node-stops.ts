@@ -214,13 +214,15 @@ export function explainNotDelivered(path: Path, packet: SeenPacket): Stop {
   if (pod && isAddressOf(seen, node, pod.ip)) return explainHostPod(path, node, pod)
   return (
     findSetting(seen, packet) ??
-    findDeadEnd(seen, node, destination, 'podNetwork') ??
-    inRules(
-      node,
-      `did not leave ${node} for the pod${describeRefusal(path, node)}`,
-      ['network policies'],
-      `possible causes: a firewall on ${node}, or a NetworkPolicy that does not allow ${packet.source}`,
-    )
+    findDeadEnd(seen, node, destination, 'podNetwork') ?? {
+      ...inRules(
+        node,
+        `did not leave ${node} for the pod${describeRefusal(path, node)}`,
+        ['network policies'],
+        `possible causes: a firewall on ${node}, or a NetworkPolicy that does not allow ${packet.source}`,
+      ),
+      remedy: `allow ${packet.source} in the NetworkPolicy of the pod, if it has one, or ${checkRules(node)}`,
+    }
   )
 }
 

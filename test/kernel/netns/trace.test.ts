@@ -87,9 +87,12 @@ test('netns/trace: hints: a warning that explains the loss comes before general 
   const seen = await connectFrom()
   assert.match(
     judge(seen, warnings).text,
-    /Fix: correct the network policies\n+Otherwise: check the rules of b/,
+    /Fix: correct the network policies\n+Otherwise: allow \S+ in the NetworkPolicy/,
   )
-  assert.match(judge(seen, warnings.slice(0, 1)).text, /Fix: check the rules of b/)
+  assert.match(
+    judge(seen, warnings.slice(0, 1)).text,
+    /Fix: allow \S+ in the NetworkPolicy.* check the rules of b/,
+  )
   await change(sysctl('b', 'net.ipv4.conf.eth0.forwarding', 0))
   assert.match(judge(await connectFrom(), warnings).text, /Fix: run `sysctl/)
 })
