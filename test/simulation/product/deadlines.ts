@@ -13,6 +13,8 @@ export class Deadlines {
   /** The number of packets that came after their deadline. */
   overdue = 0
   #byConnection = new WeakMap<object, Deadline>()
+  /** Connections with a packet that is not confirmed. The next one begins the deadline. */
+  #asked = new WeakSet<object>()
 
   /** Takes a packet of the client. Returns false if it is overdue, and goes to kube-proxy. */
   admit(connection: object): boolean {
@@ -22,20 +24,24 @@ export class Deadlines {
       this.overdue++
       return false
     }
-    this.#set(connection, true, DEADLINE_S)
+    if (this.#asked.has(connection)) this.#set(connection, true, DEADLINE_S)
+    this.#asked.add(connection)
     return true
   }
 
   confirm(connection: object): void {
+    this.#asked.delete(connection)
     this.#set(connection, false, CONFIRMED_S)
   }
 
   end(connection: object): void {
+    this.#asked.delete(connection)
     this.#byConnection.delete(connection)
   }
 
   restart(): void {
     this.#byConnection = new WeakMap()
+    this.#asked = new WeakSet()
   }
 
   #set(connection: object, isAwaited: boolean, seconds: number): void {

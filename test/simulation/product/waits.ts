@@ -32,7 +32,8 @@ export class Waits {
     if (end.isToBucket) wait.lostAtBucket = end.by
     else wait.lostAt[end.by] = at
     // No program logs the end of a deadline, and rare packets would hide one that is too long.
-    if (nodes.some((it) => it.swallows)) clients.lookClosely()
+    // TCP repeats a lost packet soon, and only that repetition begins the deadline.
+    if (wait !== open || nodes.some((it) => it.swallows)) clients.lookClosely()
     return undefined
   }
 }
