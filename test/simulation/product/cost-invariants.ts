@@ -17,6 +17,7 @@ import type { AssignedService, History, Period, TimedEvidence, TimedInvariant } 
 import { PROXY_DELAY_MS } from './kube-proxy.ts'
 import { listOf } from './observation.ts'
 import type { Verdict } from './observation.ts'
+import { findSwallowing, swallowsUntested } from './swallowing.ts'
 import { timelinesOf } from './timeline.ts'
 import type { Moment, Timeline } from './timeline.ts'
 import { servingPodsOf } from './users.ts'
@@ -47,6 +48,11 @@ export const kindsOf = (causes: readonly Cause[]): string => listOf(causes.map((
 
 const isUnknownToClients = ({ answering: [owner, other], cached, outdated }: Moment): boolean =>
   !!owner && !other && owner !== cached && owner !== outdated
+
+/** Returns whether new connections fail only because the owner passes them to a node that swallows them. */
+const isShareSwallowed = (history: History, { at, cached, failing }: Moment): boolean =>
+  failing.length > 0 &&
+  failing.every((node) => node !== cached && swallowsUntested(history, node, { at, until: at }))
 
 /** Another host may take the clients. An address without a pool is about to be replaced. */
 export const isJudged = ({ demands }: Timeline, { at, until }: Period): boolean =>
@@ -142,11 +148,13 @@ function followsRace({ announcements }: History, ip: string, { at, until }: Peri
 
 const limit = (
   symptom: Symptom,
-  holds: (moment: Moment, timeline: Timeline) => boolean,
+  holds: (moment: Moment, timeline: Timeline, history: History) => boolean,
 ): TimedInvariant =>
   function* (evidence) {
     for (const timeline of timelinesOf(evidence)) {
-      for (const period of findInRound(evidence, timeline, (it) => holds(it, timeline))) {
+      for (const period of findInRound(evidence, timeline, (it) =>
+        holds(it, timeline, evidence.history),
+      )) {
         if (!isJudged(timeline, period)) continue
         if (holds === isUnknownToClients && followsRace(evidence.history, timeline.ip, period))
           continue
@@ -186,12 +194,28 @@ export const COST_INVARIANTS = {
     }
   },
 
-  'new connections succeed in time': limit('outage', (it, { demands }) => {
+  'new connections succeed in time': limit('outage', (it, { demands }, history) => {
+    if (isShareSwallowed(history, it)) return false
     if (it.cached && (it.failing.length === 0 || isUnknownToClients(it))) return false
     // If all pods are replaced at once, no node has rules for a moment.
     const lately = valuesIn(demands, it.at - PROXY_DELAY_MS - 200, it.at)
     return ableOf(it).some((node) => lately.every(({ layer2 }) => layer2.includes(node)))
   }),
+
+  *'a node that swallows packets has no share of an all-nodes address'(evidence) {
+    const { history } = evidence
+    if (findSwallowing(history).length > 0) yield false
+    for (const timeline of timelinesOf(evidence)) {
+      for (const period of findInRound(evidence, timeline, (it) => isShareSwallowed(history, it))) {
+        const [node = ''] = valueAt(timeline.moments, period.at).failing
+        // The remark is for open-cases.ts.
+        const remark = swallowsUntested(history, node, period)
+          ? ', before its next network test'
+          : ''
+        yield `${timeline.ip} at ${seconds(period.at)} for ${seconds(period.until - period.at)}: ${node}${remark}`
+      }
+    }
+  },
 
   'new UDP flows succeed soon after new connections': limit(
     'lostFlows',

@@ -1,8 +1,8 @@
 /** A moved connection survives or ends, in layer 2 and behind the router: no rule makes it hang (docs/open-connections.md). */
-import { isIn, overlaps, seconds } from './history.ts'
+import { findPeriods, isIn, overlaps, seconds } from './history.ts'
 import type { History, Period, TimedEvidence, TimedInvariant, Wait } from './history.ts'
 import { listOf } from './observation.ts'
-import { findSwallowing, isSwallowed, outlastsStall } from './swallowing.ts'
+import { findSwallowing, isSwallowed, outlastsStall, swallowsUntested } from './swallowing.ts'
 import type { Swallowing } from './swallowing.ts'
 
 /** The first packet that a client sends this long after a lost one gets a reset. */
@@ -20,6 +20,23 @@ function describeLoss({ from, lostAt, lostAtBucket }: Wait): string {
     ? `${lostAtBucket}, the node of its bucket`
     : listOf(Object.keys(lostAt))
   return `its packets from ${from} end at ${where}`
+}
+
+/** Returns the words by which open-cases.ts recognizes a long wait. */
+function remarkOn(history: History, wait: Wait): string {
+  if (wait.lostAtBucket)
+    return swallowsUntested(history, wait.lostAtBucket, wait)
+      ? ', before its next network test'
+      : ''
+  const isRestarted = findPeriods(history.nodes, (it) => !it.working.includes(wait.from)).some(
+    (away) =>
+      isIn({ at: wait.at, until: wait.at + MAX_WAIT_MS }, { at: away.until }) &&
+      wait.until < away.until + MAX_WAIT_MS,
+  )
+  const hasSwallowing = findSwallowing(history).some(
+    (it) => it.node in wait.lostAt && overlaps(it, wait),
+  )
+  return isRestarted && hasSwallowing ? ', for less than 10 s after the start of its speaker' : ''
 }
 
 /** Returns the end of the minute that begins with the first of these waits that shows the fault; Infinity: none does. */
@@ -40,7 +57,10 @@ const isNamed = ({ forwardingEvents }: History, node: string, period: Period): b
 export const DEADLINE_INVARIANTS = {
   *'a connection that forwarding cannot deliver is reset after 10 s'({ history, round }) {
     for (const wait of history.waits.filter((it) => overlaps(it, round)))
-      yield wait.until - wait.at >= MAX_WAIT_MS && `${describe(wait)}: ${describeLoss(wait)}`
+      yield (
+        wait.until - wait.at >= MAX_WAIT_MS &&
+        `${describe(wait)}: ${describeLoss(wait)}${remarkOn(history, wait)}`
+      )
   },
 
   *'within a minute, an event names a node that swallows questions'(evidence) {

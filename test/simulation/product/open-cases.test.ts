@@ -48,6 +48,21 @@ const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
       { do: 'drain' },
     ],
   },
+  'a speaker that starts while a node swallows packets begins the deadlines again': {
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1', 'w2', 'w3'], options: {} },
+      { do: 'home', name: 'red/a', node: 'w3' },
+      { do: 'wait', ms: 10_000 },
+      { do: 'home', name: 'red/a', node: 'w1' },
+      { do: 'wait', ms: 5000 },
+      { do: 'announce', by: 'bgp' },
+      { do: 'wait', ms: 10_000 },
+      { do: 'swallow', node: 'w1', ms: 20_000 },
+      { do: 'replaceSpeakers', atOnce: false },
+    ],
+  },
+  'with `patient`, a node that returns just as its suspicions expire resets connections':
+    drawCase(1287),
 }
 
 test('open: each known fault has a case', () => {

@@ -25,14 +25,23 @@ export const OPEN_CASES: Record<string, [invariants: Name | Name[], text: RegExp
     [
       [
         'a connection that forwarding cannot deliver is reset after 10 s',
-        'new connections succeed in time',
+        'a node that swallows packets has no share of an all-nodes address',
       ],
-      /, the node of its bucket$|\bswallows\b.*\] may cost/,
+      /, before its next network test$/,
     ],
   // Each node learns only from its own connections, and from its test every three minutes.
   'a node without overdue connections goes on asking one that swallows questions': [
     'within a minute, the other nodes leave out a node that swallows questions',
     /, which has not waited for a minute itself$/,
+  ],
+  // This case and the next one are accepted (rare-cases.md).
+  'a speaker that starts while a node swallows packets begins the deadlines again': [
+    'a connection that forwarding cannot deliver is reset after 10 s',
+    /, for less than 10 s after the start of its speaker$/,
+  ],
+  'with `patient`, a node that returns just as its suspicions expire resets connections': [
+    'an open connection breaks or hangs only as its events allow',
+    /, with `patient`, as it returns after 6 s$/,
   ],
 }
 

@@ -1,7 +1,11 @@
 /** Finds the nodes that swallow forwarded packets in a history, and what connections have suffered from them. */
+import { LOOK_MS } from './clients.ts'
 import { STALL_MS } from './costs.ts'
 import { overlaps } from './history.ts'
 import type { History, Period, Wait } from './history.ts'
+
+/** Each node tests the others every three minutes. The rest is for the repetitions of a test that fails. */
+const NEXT_TEST_MS = 195_000
 
 export interface Swallowing extends Period {
   readonly node: string
@@ -25,3 +29,12 @@ export const outlastsStall = ({ at, until }: Wait): boolean => until - at > STAL
  */
 export const hasRunOut = (history: History, wait: Wait | undefined): boolean =>
   !!wait && outlastsStall(wait) && findSwallowing(history).some((it) => isSwallowed(wait, it))
+
+/** Returns whether the node swallows for the whole period, and may not have been tested since it began to. */
+export const swallowsUntested = (history: History, node: string, period: Period): boolean =>
+  findSwallowing(history).some(
+    (it) =>
+      it.node === node &&
+      it.at <= period.at &&
+      period.until <= Math.min(it.until + LOOK_MS, it.at + NEXT_TEST_MS),
+  )
