@@ -8,6 +8,9 @@ type LogEvents = Readonly<
   Record<string, Readonly<Partial<Record<Level, Readonly<Record<string, string>>>>>>
 >
 
+const NODE_FAILURE =
+  'the controller acted on a node failure (docs/node-failure.md), or a guard rail prevented it; `info` if the node is cordoned or back. See `message`'
+
 export const LOG_EVENTS = {
   common: {
     error: {
@@ -85,8 +88,7 @@ export const LOG_EVENTS = {
         'the API server does not respond to requests for the Lease. See `api-unreachable`',
       'memberlist-secret-create-failed':
         'the Secret is missing and cannot be created; speakers do not start. See `error`; for 403 apply the roles of the manifest',
-      'node-failure':
-        'the controller acted on a node failure (docs/node-failure.md), or a guard rail prevented it. See `message`',
+      'node-failure': NODE_FAILURE,
       'peer-status-write-failed':
         'the status of a BGPPeer was not written; retried. See `error`; for 403 apply the roles of the manifest',
       'pool-annotations-invalid':
@@ -123,6 +125,7 @@ export const LOG_EVENTS = {
       'lease-released': 'the controller released the Lease at its regular end',
       'memberlist-secret-create-recovered': 'the Secret exists now',
       'memberlist-secret-created': 'the Secret with the gossip key was created',
+      'node-failure': NODE_FAILURE,
       'memberlist-secret-found': 'the Secret with the gossip key exists',
       'object-denied': 'the webhook denied an object, with this message to the client',
       'peer-status-write-recovered': 'the status of BGPPeers is written again',

@@ -30,6 +30,7 @@ export class DeadNodeCluster {
   readonly log = new MemoryLog()
   /** `removed w3: …`. */
   readonly events: string[] = []
+  readonly eventTypes: string[] = []
   isLeader = true
   /** Those that reach the API server. */
   speakers = ['speaker-w1', 'speaker-w2']
@@ -91,7 +92,8 @@ export class DeadNodeCluster {
       isLeader: () => this.isLeader,
       metrics: { countNodeFailure: () => undefined },
       recorder: {
-        record: ({ name }, _type, _reason, message, annotations = {}) => {
+        record: ({ name }, type, _reason, message, annotations = {}) => {
+          this.eventTypes.push(type)
           const { action, reason } = parseNodeFailureAnnotation(annotations) ?? {}
           this.events.push(`${action} ${name}: ${reason ?? message}`)
         },

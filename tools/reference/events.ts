@@ -69,7 +69,7 @@ export const eventPage = (): string =>
     'On the pod of the speaker, in its log, in `kubectl bellwether status`, and in `bellwether_problems`. An event with the suffix `Resolved` reports the end.',
     table(['event', 'message, for example'], problemRows()),
     '## Node failures',
-    'On the Node. All but `NodeStalled` need `--dead-nodes` (docs/node-failure.md).',
+    'On the Node. All but `NodeStalled` need `--dead-nodes` (docs/node-failure.md). For a cordoned node, the first three have the type Normal.',
     table(['event', 'message, for example'], [...nodeFailureRows(), stallRow()]),
     '## Why a Service is not announced',
     'In `notAnnounced` events, `kubectl bellwether explain` and `bellwether_services_not_announced`. A reason can hold for one node or for all.',

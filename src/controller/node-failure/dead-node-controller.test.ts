@@ -23,6 +23,22 @@ test('controller/dead-nodes: pods of a dead node, except the last endpoint of a 
   assert.equal(it.patchedPods, 2)
 })
 
+for (const [action, pods, mode] of [
+  ['removed', WORKERS, 'protect'],
+  ['reported', WORKERS, 'report'],
+  ['suppressed', ['w3'], 'protect'],
+] as const) {
+  test(`controller/dead-nodes: the event ${action} of a cordoned node is no Warning`, async (t) => {
+    const it = await new DeadNodeCluster().start({ a: pods }, mode)
+    t.after(() => it.stop())
+    await it.cluster.patch(NODES, { name: 'w3' }, { spec: { unschedulable: true } })
+    await it.keepReporting(10, 'w3')
+    assert.match(it.events.join(), new RegExp(`^${action} w3`))
+    assert.doesNotMatch(it.events.join(), /Check the power/)
+    assert.deepEqual(it.eventTypes, ['Normal'])
+  })
+}
+
 test('controller/dead-nodes: EndpointSlices, if the endpointslice controller failed, too', async (t) => {
   const it = await new DeadNodeCluster().start({ a: WORKERS })
   t.after(() => it.stop())

@@ -58,8 +58,10 @@ export type NodeFailureAnnotation = z.infer<typeof nodeFailure>
 
 export type NodeFailureInput = z.input<typeof nodeFailure> & { readonly action: NodeFailureAction }
 
+/** A cordoned node is expected to reboot, so its silence is no Warning. */
 export function buildNodeFailureEvent(
   value: NodeFailureInput,
+  isCordoned = false,
 ): KubeEvent & { readonly annotations: Labels } {
   const parsed = nodeFailure.parse(value)
   const protectedServices = parsed.protectedServices.slice(0, MAX_LISTED_SERVICES)
@@ -67,6 +69,8 @@ export function buildNodeFailureEvent(
   return {
     ...NODE_FAILURE_EVENTS[value.action],
     message: remedy ? formatAdvice({ text, remedy }) : text,
+    ...(isCordoned &&
+      remedy === REPAIR && { type: 'Normal', message: `${text}; the node is cordoned` }),
     annotations: { [NODE_FAILURE]: JSON.stringify({ ...parsed, protectedServices }) },
   }
 }
