@@ -5,6 +5,7 @@ import { parsePod } from '../config/kubernetes-objects.ts'
 import type { Labels } from '../config/label-selector.ts'
 import type { Pod } from '../config/model.ts'
 import { limitMessage } from '../event-message.ts'
+import { parseSwitch } from '../go-boolean.ts'
 import { parseAdvice } from '../reasons/advice.ts'
 
 export interface PodObject extends Pod {
@@ -123,7 +124,7 @@ export interface ComponentFlags {
   readonly loadBalancerClass: string | undefined
   /** `--ignore-exclude-lb` of the speakers. */
   readonly ignoreExcludeLabel: boolean
-  /** `--release-cordoned` of the speakers. */
+  /** `--release-cordoned` of all speakers. */
   readonly releaseCordoned: boolean
   /** `--connection-forwarding` of the speakers. */
   readonly connectionForwarding: boolean
@@ -144,16 +145,22 @@ export function readComponentFlags(pods: readonly PodObject[]): ComponentFlags {
       .flatMap(({ args }) => readFlag(args, name) ?? [])[0]
   const isSet = (name: string, component: PodObject['component'] = 'speaker') =>
     !['false', undefined].includes(read(name, component))
+  const speakers = pods.filter(({ component }) => component === 'speaker')
   return {
     loadBalancerClass: read('lb-class') || undefined,
     ignoreExcludeLabel: isSet('ignore-exclude-lb'),
-    releaseCordoned: isSet('release-cordoned'),
+    releaseCordoned: speakers.length > 0 && speakers.every(releasesCordoned),
     connectionForwarding: isSet('connection-forwarding'),
     failback: isSet('connection-forwarding') && !isSet('disable-failback'),
     bgpForwarding: isSet('connection-forwarding') && !isSet('disable-bgp-forwarding'),
     usesFrrK8s: read('bgp-backend', 'speaker') === 'frr-k8s',
     openelb: isSet('openelb', 'controller'),
   }
+}
+
+export function releasesCordoned({ args }: Pick<PodObject, 'args'>): boolean {
+  const value = readFlag(args, 'release-cordoned')
+  return value !== undefined && parseSwitch(value || 'true') === true
 }
 
 /** Reads `--name=value`, `--name value` or `--name` (''), with one dash or two. */

@@ -154,7 +154,9 @@ export function checkCandidates(
   const details = nodes.map((node) => {
     const reason = ineligible[node.name]
     if (reason) return `${node.name}: ${reason}: ${NOT_ANNOUNCED[reason].text}`
-    if (!isDead(node)) return `${node.name}: eligible`
+    const isLast = node.cordoned && snapshot.flags.releaseCordoned
+    if (!isDead(node))
+      return `${node.name}: ${isLast ? 'cordoned: eligible only if no other node is' : 'eligible'}`
     return `${node.name}: ${node.ready ? 'does not answer' : 'not ready'}`
   })
   if (election.nodes.length > 0) return ok(text, details)

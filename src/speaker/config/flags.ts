@@ -23,7 +23,8 @@ export const FLAGS = {
   'release-cordoned': {
     kind: 'boolean',
     env: 'BELLWETHER_RELEASE_CORDONED',
-    description: 'A cordoned node hands its layer 2 addresses over to other nodes.',
+    description:
+      'A cordoned node hands its layer 2 addresses over to other nodes. Applies once all speakers have it.',
   },
   'failure-detection': {
     kind: 'text',

@@ -25,8 +25,8 @@ export interface ReplicaDeps {
   readonly clock: Clock
   readonly random: Random
   readonly component: 'controller' | 'speaker'
-  /** Those that the plugin reads. */
-  readonly args: readonly string[]
+  /** Returns the flags of a new pod that the plugin and the speakers read. */
+  readonly getArgs: () => readonly string[]
   readonly node: Node
   /** Returns the revision of the template for a new pod. */
   readonly getRevision: () => number
@@ -138,14 +138,14 @@ export class Replica {
   }
 
   async #createPod(): Promise<void> {
-    const { cluster, component, args, node } = this.#deps
+    const { cluster, component, getArgs, node } = this.#deps
     this.#generation++
     this.revision = this.#deps.getRevision()
     this.isReady = false
     this.kill()
     await cluster.create(PODS, {
       metadata: { ...this.#ref, labels: { app: 'metallb', component } },
-      spec: { nodeName: node.name, containers: [{ args }] },
+      spec: { nodeName: node.name, containers: [{ args: getArgs() }] },
       status: { phase: 'Running', podIP: node.address },
     })
   }

@@ -102,6 +102,7 @@ function parseOptions({ node, pod, revision, installation }: SpeakerSetup): Spea
     ...(!installation.plain && {
       BELLWETHER_CONNECTION_FILTER: 'simulated',
       BELLWETHER_CONNECTION_FORWARDING: 'true',
+      BELLWETHER_RELEASE_CORDONED: `${!installation.ignoresCordon}`,
     }),
   })
   if (!parsed.ok) throw new Error(parsed.problems.join())

@@ -257,6 +257,8 @@ export interface Installation {
   readonly dropsTcpProbes?: true
   /** The speakers have `--disable-failback`. */
   readonly disablesFailback?: true
+  /** The speakers lack `--release-cordoned`, as with `plain`. */
+  readonly ignoresCordon?: true
   /** The speakers have `--dead-nodes=protect`. */
   readonly protects?: true
   /** The nodes have a second interface, to a network without other hosts. */

@@ -243,8 +243,11 @@ export class World {
     const args = component === 'controller' && this.#servesOpenElb ? ['--openelb'] : []
     if (component === 'speaker' && !this.#case.plain) args.push('--connection-forwarding')
     if (component === 'speaker' && this.#case.disablesFailback) args.push('--disable-failback')
+    const releases = () =>
+      component === 'speaker' && !this.#case.plain && !this.installation.ignoresCordon
+    const getArgs = () => (releases() ? [...args, '--release-cordoned'] : args)
     const getRevision = () => this.revision
-    return new Replica({ cluster, clock, random, component, args, node, getRevision, start })
+    return new Replica({ cluster, clock, random, component, getArgs, node, getRevision, start })
   }
 
   #connect(pod: string, node: Node, process: Process) {

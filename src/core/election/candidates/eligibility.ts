@@ -106,6 +106,8 @@ export interface EligibilityInput extends SelectionInput {
   readonly self: string
   /** `--release-cordoned`: a cordoned node announces only what no other node can. */
   readonly releaseCordoned?: boolean
+  /** Nodes that can take over from a cordoned one: their speaker is alive, and reports no problem. Default: all. */
+  readonly workingNodes?: ReadonlySet<string> | undefined
   /** Default: on demand, with the hash that any platform has. */
   readonly rank?: Rank
 }
@@ -236,7 +238,9 @@ function findEligible(input: EligibilityInput, selected: CandidatesByName): Cand
   const allowed = findByPolicy(input, selected)
   // A network plugin that restarts everywhere sets the condition on all nodes, but their kernels go on forwarding.
   const connected = withoutNodes(allowed, withoutNetwork)
-  return input.releaseCordoned ? withoutNodes(connected, cordoned) : connected
+  if (!input.releaseCordoned || cordoned.size === 0) return connected
+  const others = withoutNodes(connected, cordoned)
+  return input.workingNodes?.isDisjointFrom(others) ? connected : others
 }
 
 /** With policy Local, a node needs an endpoint. */
