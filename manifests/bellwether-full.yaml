@@ -2630,6 +2630,8 @@ spec:
               value: protect
             - name: BELLWETHER_CONNECTION_FORWARDING
               value: "true"
+            - name: BELLWETHER_RELEASE_CORDONED
+              value: "true"
           ports:
             - name: memberlist-tcp
               containerPort: 7946

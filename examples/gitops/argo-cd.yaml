@@ -13,6 +13,7 @@ spec:
         valuesObject:
           image: { repository: registry.example.com/bellwether, tag: '0.1.0' }
           connectionForwarding: true # open connections survive when an address moves
+          speaker: { releaseCordoned: true } # kubectl drain moves the layer 2 addresses
           deadNodes: protect # sets the pods of a failed node to not ready
     - repoURL: https://git.example.org/cluster.git # your repository
       targetRevision: HEAD

@@ -15,5 +15,6 @@ spec:
         metallbNames: true
         image: { repository: registry.example.com/bellwether, tag: '0.1.0' }
         connectionForwarding: true # open connections survive when an address moves
+        speaker: { releaseCordoned: true } # kubectl drain moves the layer 2 addresses
         deadNodes: protect # sets the pods of a failed node to not ready
   syncPolicy: { automated: { prune: true } }

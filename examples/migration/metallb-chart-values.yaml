@@ -7,5 +7,6 @@ controller:
   image: { repository: '', tag: '' }
 speaker:
   image: { repository: '', tag: '' }
+  releaseCordoned: true
   # Replaces a speaker only when you delete its pod.
   updateStrategy: { type: OnDelete }

@@ -12,4 +12,6 @@ patches:
           spec:
             containers:
               - name: speaker
-                env: [{ name: BELLWETHER_CONNECTION_FORWARDING, value: 'true' }]
+                env:
+                  - { name: BELLWETHER_CONNECTION_FORWARDING, value: 'true' }
+                  - { name: BELLWETHER_RELEASE_CORDONED, value: 'true' }

@@ -57,7 +57,7 @@ or use Helm:
 \`\`\`sh
 kubectl create namespace metallb-system
 kubectl label namespace metallb-system pod-security.kubernetes.io/enforce=privileged
-helm install bellwether oci://${registry}/charts/bellwether --version ${version} -n metallb-system --set connectionForwarding=true,deadNodes=protect
+helm install bellwether oci://${registry}/charts/bellwether --version ${version} -n metallb-system --set connectionForwarding=true,speaker.releaseCordoned=true,deadNodes=protect
 \`\`\`
 
 ${verification(artifacts)}| artifact | digest |

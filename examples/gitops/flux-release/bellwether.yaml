@@ -23,4 +23,5 @@ spec:
   values:
     image: { repository: registry.example.com/bellwether, tag: '0.1.0' }
     connectionForwarding: true # open connections survive when an address moves
+    speaker: { releaseCordoned: true } # kubectl drain moves the layer 2 addresses
     deadNodes: protect # sets the pods of a failed node to not ready

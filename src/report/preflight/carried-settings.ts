@@ -192,9 +192,12 @@ export function buildValues(context: PlanContext): object {
     ...(option === 'connection-forwarding' && { connectionForwarding: true }),
     ...(port && { prometheus: { metricsPort: port } }),
     controller: valuesOf(controller),
-    speaker: valuesOf(speaker, [
-      hasWanConfig && '--ml-wan-config',
-      option === 'patient' && '--failure-detection=patient',
-    ]),
+    speaker: {
+      ...valuesOf(speaker, [
+        hasWanConfig && '--ml-wan-config',
+        option === 'patient' && '--failure-detection=patient',
+      ]),
+      ...(option === 'connection-forwarding' && { releaseCordoned: true }),
+    },
   }
 }

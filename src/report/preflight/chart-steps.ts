@@ -19,7 +19,8 @@ import {
 import type { Plan, PlanContext, Step } from './steps.ts'
 
 const EDITS = {
-  patient: 'remove connectionForwarding, and add --failure-detection=patient to speaker.extraArgs',
+  patient:
+    'remove connectionForwarding and speaker.releaseCordoned, and add --failure-detection=patient to speaker.extraArgs',
   deadNodes: 'add the value deadNodes: protect',
 }
 

@@ -170,7 +170,7 @@ for (const [tool, how, given, expected] of [
     assert.match(text, expected)
     assert.match(
       text,
-      /NET_ADMIN.*patient[^]*(connectionForwarding: true|- manifests\/connection-forwarding)[^]*The way back/,
+      /NET_ADMIN.*patient[^]*(connectionForwarding: true[^]*releaseCordoned: true|- manifests\/connection-forwarding)[^]*The way back/,
     )
     assert.match(text, /failed node.*(deadNodes: protect|manifests\/dead-nodes)/)
   })
@@ -198,7 +198,7 @@ test('preflight: neither another cluster nor a repeated step replaces the object
 
 test('preflight: beside the replacement of kube-proxy, the steps promise no open connections', () => {
   const { text } = run({ ...HELM, cilium: { 'kube-proxy-replacement': 'true' } })
-  assert.doesNotMatch(text, /survive|connectionForwarding/)
+  assert.doesNotMatch(text, /survive|connectionForwarding|cordoned/i)
   assert.match(text, /Cilium has replaced kube-proxy[^]*--failure-detection=patient/)
 })
 

@@ -79,7 +79,7 @@ export function describeOptions(
   const stalls =
     option === 'patient'
       ? ` They set the failure detection to patient: ${patient}.${cause}`
-      : ` They enable connection forwarding, so that open connections survive when an address moves. It adds a container with NET_ADMIN to each node, which writes nftables rules, and nodes pass packets of clients to each other. If you do not want that, ${edits.patient}: ${patient}.`
+      : ` They enable connection forwarding, so that open connections survive when an address moves, and let a cordoned node hand its layer 2 addresses over. Forwarding adds a container with NET_ADMIN to each node, which writes nftables rules, and nodes pass packets of clients to each other. If you do not want that, ${edits.patient}: ${patient}.`
   return `${stalls} New connections still go to the pods of a failed node for about a minute. To stop this within seconds, ${edits.deadNodes}. The controller then marks these pods as not ready, and each node runs the container with NET_ADMIN (docs/node-failure.md).`
 }
 

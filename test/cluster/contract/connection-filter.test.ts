@@ -55,6 +55,7 @@ for (const components of [
     assert.equal(env.get('BELLWETHER_CONNECTION_FILTER'), '/run/bellwether/connection-filter.sock')
     const isForwarding = components.includes('connection-forwarding')
     assert.equal(env.get('BELLWETHER_CONNECTION_FORWARDING'), isForwarding ? 'true' : undefined)
+    assert.equal(env.get('BELLWETHER_RELEASE_CORDONED'), isForwarding ? 'true' : undefined)
     const deadNodes = components.includes('dead-nodes') ? 'protect' : undefined
     assert.equal(env.get('BELLWETHER_DEAD_NODES'), deadNodes)
   })
