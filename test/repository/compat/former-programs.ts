@@ -10,6 +10,7 @@ export const FORMER_RELEASES = [
   '94fffab',
   '9ea93f8',
   'e3afb1a',
+  'f8fd3dc',
 ] as const
 export type FormerRelease = (typeof FORMER_RELEASES)[number]
 

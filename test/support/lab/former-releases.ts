@@ -41,6 +41,7 @@ export const RELEASES: readonly Release[] = [
   { ...FULL, commit: '94fffaba' },
   { ...FULL, commit: '9ea93f80' },
   { ...FULL, commit: 'e3afb1a5' },
+  { ...FULL, commit: 'f8fd3dc5' },
 ]
 
 /** Returns false in a shallow clone, and in sources without a git history. */

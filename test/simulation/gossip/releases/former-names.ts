@@ -111,5 +111,6 @@ export const NAMES: Readonly<Record<Release, Names>> = {
   '94fffab': THIRD_RELEASE,
   '9ea93f8': THIRD_RELEASE,
   e3afb1a: THIRD_RELEASE,
+  f8fd3dc: THIRD_RELEASE,
   present: THIRD_RELEASE,
 }

@@ -14,6 +14,7 @@ export const RELEASES = [
   '94fffab',
   '9ea93f8',
   'e3afb1a',
+  'f8fd3dc',
 ] as const
 export type Release = (typeof RELEASES)[number] | 'present'
 
