@@ -1,10 +1,9 @@
 /** What the clients of each address see in one event of ecmp-events.ts. The comparison prints it, and end-to-end tests check it. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Ecmp, EcmpAddress } from '../support/lab/ecmp.ts'
-import type { Lab } from '../support/lab/lab.ts'
 import { countFailed } from '../support/lab/outage.ts'
 import type { FailedConnections } from '../support/lab/outage.ts'
-import { podCidrs, workers } from '../support/lab/topology.ts'
+import { dependsOn, readPaths } from '../support/lab/connection-paths.ts'
 import { startProber } from './compare-traffic.ts'
 import type { EcmpEvent } from './ecmp-events.ts'
 import { closeConnections, openConnections } from './open-connections-run.ts'
@@ -43,12 +42,14 @@ async function measure(ecmp: Ecmp, { run, deadNode, endsPods }: EcmpEvent): Prom
     openConnections(lab, ips, REQUEST_INTERVAL_MS, CONNECTIONS * ips.length, silenceMs),
     startProber(lab, 'tcp', ips),
   ])
-  const doomed = deadNode ? await findConnectionsOf(lab, deadNode) : new Set()
+  const pathOf = await readPaths(lab)
   const startedAt = Date.now()
   const minPaths = await findMinPaths(ecmp, run(ecmp))
   const [{ each }, probes] = await Promise.all([closeConnections(client), stopProber()])
   return ecmp.addresses.map(({ ip, policy }) => {
-    const open = each.filter(({ host, port }) => host === ip && !doomed.has(`${ip} ${port}`))
+    const open = each.filter(
+      (it) => it.host === ip && !(deadNode && dependsOn(pathOf(it), deadNode)),
+    )
     const broken = open.filter(({ reason }) => reason && !(endsPods && reason === 'closed'))
     const attempts = probes.filter(({ host }) => host === ip)
     return {
@@ -73,24 +74,6 @@ async function findMinPaths(ecmp: Ecmp, work: Promise<unknown>): Promise<Map<str
     }
   }
   return lowest
-}
-
-/** Returns `VIP port` of the connections whose conntrack entry or pod is on a node. */
-async function findConnectionsOf(lab: Lab, node: string): Promise<Set<string>> {
-  const podPrefixes = workers(lab.nodes.length)
-    .filter(({ name }) => name === node)
-    .flatMap(podCidrs)
-    .map((cidr) => cidr.replace(/0?\/\d+$/, ''))
-  const list =
-    'for f in ipv4 ipv6; do conntrack -L -f $f -p tcp --dport 80 --state ESTABLISHED; done'
-  const found = new Set<string>()
-  for (const host of lab.nodes) {
-    const { stdout } = await lab.exec(host, list)
-    for (const [, ip, port, pod] of stdout.matchAll(/dst=(\S+) sport=(\d+) dport=80 src=(\S+)/g)) {
-      if (host === node || podPrefixes.some((it) => pod?.startsWith(it))) found.add(`${ip} ${port}`)
-    }
-  }
-  return found
 }
 
 /** Returns the broken connections of all addresses. */

@@ -6,7 +6,7 @@ import type { Running } from '../support/lab/running.ts'
 import { externalIps } from '../support/lab/services.ts'
 import { passes, until } from '../support/lab/until.ts'
 import { forwarded } from '../support/lab/vip.ts'
-import type { OpenConnectionsResult } from './open-connections-client.ts'
+import type { ClientKind, Connection, OpenConnectionsResult } from './open-connections-client.ts'
 
 const CLIENT = new URL('open-connections-client.ts', import.meta.url).pathname
 const POLICIES = ['Cluster', 'Local'] as const
@@ -67,7 +67,7 @@ async function createService(lab: Lab, namespace: string, policy: string): Promi
 }
 
 /** Opens connections to the addresses in turn, and waits until each has got an answer. */
-export async function openConnections(
+export function openConnections(
   lab: Lab,
   ips: readonly string[],
   intervalMs = 20,
@@ -76,6 +76,31 @@ export async function openConnections(
 ): Promise<Running> {
   const options = [ips.join(), '80', String(count), String(intervalMs)]
   if (silenceMs !== undefined) options.push(String(silenceMs))
+  return startClient(lab, options)
+}
+
+const ALL_KINDS: readonly ClientKind[] = ['sending', 'receiving', 'idle', 'keepalive']
+
+/** Opens `countEach` connections for each address and kind of client. The kind `receiving` needs the server of backend.ts. */
+export function openKinds(
+  lab: Lab,
+  ips: readonly string[],
+  countEach: number,
+  kinds = ALL_KINDS,
+): Promise<Running> {
+  const count = countEach * ips.length * kinds.length
+  return startClient(lab, [ips.join(), '80', String(count), '100', '--kinds', kinds.join()])
+}
+
+/** Returns the connections of `openKinds`, as their client knows them now. */
+export function listConnections(client: Running): Connection[] {
+  const states = [...client.stdout.matchAll(/^state (.*)\n/gm)].map(
+    ([, json = '']) => JSON.parse(json) as Connection,
+  )
+  return [...new Map(states.map((it) => [`${it.host} ${it.port}`, it])).values()]
+}
+
+async function startClient(lab: Lab, options: readonly string[]): Promise<Running> {
   const client = lab.spawn('client', [process.execPath, CLIENT, ...options])
   await passes('all connections', () => assert.ok(client.stdout.includes('open'), client.stderr))
   return client

@@ -132,7 +132,7 @@ export class Faults {
     const { lab } = this.#testbed
     await this.#cut(node, true, async () => {
       await Promise.all([lab.shutDown(node), delay(ms)])
-      await must(lab.commandIn(node, 'conntrack -F && ip neighbor flush all'))
+      await must(lab.commandIn(node, 'ip neighbor flush all'))
       await lab.boot(node)
       this.#off.delete(node)
     })

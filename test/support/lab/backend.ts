@@ -6,6 +6,11 @@ const delayMs = Number(process.argv[1])
 let exitAt = Infinity
 const server = http.createServer({ keepAliveTimeout: 0 }, ({ url }, response) => {
   if (Date.now() > exitAt - delayMs / 3) response.setHeader('Connection', 'close')
+  if (url === '/stream') {
+    response.flushHeaders()
+    const timer = setInterval(() => response.write('.'), 250)
+    return response.on('close', () => clearInterval(timer))
+  }
   const target = url.split('/dial?')[1]
   if (target === undefined) return response.end('ok')
   http.get(target, { agent: false }, (answer) => answer.pipe(response)).on('error', () => response.end())
@@ -23,6 +28,7 @@ process.on('SIGTERM', () => {
 /**
  * Returns a container that answers HTTP and echoes datagrams on port 80, until `shutdownDelayMs` after SIGTERM. In the last third of
  * that time, it closes each connection after an answer. `/dial?URL` returns what the pod gets from that URL on a new connection.
+ * `/stream` sends a byte four times a second, without an end.
  */
 export const backendContainer = (shutdownDelayMs = 0) => ({
   name: 'server',

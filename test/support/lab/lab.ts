@@ -24,7 +24,7 @@ import { Daemons } from './daemons.ts'
 import { cutCable, disablePort, healCable, macOf, setLoss, setPartition } from './faults.ts'
 import { labImages } from './images.ts'
 import { orCleanUp } from '../../../tools/host/interruption.ts'
-import { bootNode, shutDownNode } from './node-power.ts'
+import { bootNode, powerOffNode, shutDownNode, stopKubelet } from './node-power.ts'
 import { containerPid } from './node.ts'
 import { Pki } from './pki.ts'
 import { must, needRoot, run } from '../../../tools/host/processes.ts'
@@ -200,9 +200,19 @@ export class Lab {
     return setPartition(this.prefix, host, others)
   }
 
-  /** Ends all processes of a node as a shutdown does, then cuts it off. */
-  async shutDown(node: string): Promise<void> {
-    await shutDownNode(await this.#context(), node)
+  /** Ends all processes of a node as a shutdown does, then cuts it off. Returns the time of the cut. */
+  async shutDown(node: string): Promise<number> {
+    return shutDownNode(await this.#context(), node)
+  }
+
+  /** As `shutDown`, but the cut comes first. */
+  async powerOff(node: string): Promise<number> {
+    return powerOffNode(await this.#context(), node)
+  }
+
+  /** Kills the kubelet and kube-proxy of a node. `boot` starts them again. */
+  async stopKubelet(node: string): Promise<void> {
+    await stopKubelet(await this.#context(), node)
   }
 
   async boot(node: string): Promise<void> {
