@@ -15,12 +15,19 @@ import { forwarded, owner } from '../support/lab/vip.ts'
 import { step } from '../../tools/host/progress.ts'
 import { PORTS, countLost, startProber } from './compare-traffic.ts'
 import type { TrafficRows } from './compare-traffic.ts'
-import { closeConnections, countBroken, openConnections } from './open-connections-run.ts'
+import { WAITING_KINDS, waitingRows } from './compare-waiting.ts'
+import type { Loss } from './compare-waiting.ts'
+import {
+  closeConnections,
+  countBroken,
+  openConnections,
+  openKinds,
+} from './open-connections-run.ts'
 import type { Row } from './print-table.ts'
 
 const NAMES = Array.from({ length: 12 }, (_, i) => `rebooted-${i}`)
-/** Three to each address. */
-const CONNECTIONS = 3 * NAMES.length
+const PER_ADDRESS = 3
+const CONNECTIONS = PER_ADDRESS * NAMES.length
 const DOWN_MS = 15_000
 /** Longer than a hold-down: the return of the addresses belongs to the reboot. */
 const AFTERMATH_MS = 35_000
@@ -53,6 +60,7 @@ export async function measureReboots(
       row(`… broken of ${opened} connections opened before a reboot`, (it) => it.brokenOld),
       row(`… of ${opened} opened while a node is down`, (it) => it.brokenNew),
       row(`… addresses of each node, at first ${before}`, (it) => it.spread),
+      ...waitingRows(results.map((it) => it.losses)),
     ],
     dns: [
       row('reboot of each node: lost DNS queries', (it) => lost(it.queries)),
@@ -80,22 +88,30 @@ async function rebootEachNode(lab: Lab, ips: readonly string[]) {
   const stopConnections = await startProber(lab, 'tcp', ips)
   const stopQueries = await startProber(lab, 'dns', ips)
   let [brokenOld, brokenNew] = [0, 0]
+  const losses: Loss[] = []
   for (const node of lab.nodes) {
     const broken = await step(`rebooting ${node}`, () => reboot(lab, node, ips))
     brokenOld += broken.old
     brokenNew += broken.new
+    losses.push(...broken.losses)
   }
   const [connections, queries] = await Promise.all([stopConnections(), stopQueries()])
-  return { connections, queries, brokenOld, brokenNew, spread: await spread(lab, ips) }
+  return { connections, queries, brokenOld, brokenNew, losses, spread: await spread(lab, ips) }
 }
 
-/** Returns the numbers of broken connections: of those opened before, and of those opened while the node is down. */
+/**
+ * Returns the numbers of broken connections: of those opened before, and of those opened while the node is down. `losses` has
+ * those of the clients that send nothing.
+ */
 async function reboot(lab: Lab, node: string, ips: readonly string[]) {
   const open = () => openConnections(lab, ips, 250, CONNECTIONS)
-  const before = await open()
+  const [before, waiting] = await Promise.all([
+    open(),
+    openKinds(lab, ips, PER_ADDRESS, WAITING_KINDS),
+  ])
   await lab.kubectl('drain', node, '--ignore-daemonsets', '--delete-emptydir-data')
-  await lab.shutDown(node)
-  await lab.exec(node, ['conntrack', '--flush'])
+  const shutdownAt = Date.now()
+  const offAt = await lab.shutDown(node)
   await delay(DOWN_MS)
   const meanwhile = await open()
   await lab.boot(node)
@@ -108,7 +124,9 @@ async function reboot(lab: Lab, node: string, ips: readonly string[]) {
   await lab.kubectl('uncordon', node)
   await Promise.all([ready(lab), delay(AFTERMATH_MS)])
   const [old, later] = await Promise.all([closeConnections(before), closeConnections(meanwhile)])
-  return { old: countBroken(old), new: countBroken(later) }
+  const { each } = await closeConnections(waiting)
+  const losses = each.filter(({ reason }) => reason).map((it) => ({ ...it, shutdownAt, offAt }))
+  return { old: countBroken(old), new: countBroken(later), losses }
 }
 
 /** Returns the number of addresses of each node. */
