@@ -3,12 +3,6 @@ import type { NodePeer } from '../../core/bgp/node-config.ts'
 import type { SessionReport } from '../../core/bgp/session-view.ts'
 import type { PeerRoutes } from '../messages/bgp-messages.ts'
 
-/**
- * A rolling update waits this long for the sessions and routes of a new speaker, then ends those of the next one. After a
- * boot, the first routes come after 10 s (speaker/start/start-bgp.ts).
- */
-export const START_TIMEOUT_MS = 12_000
-
 export interface SessionReports {
   /** Whether an answer was expected. */
   readonly isRunning: boolean
@@ -21,7 +15,7 @@ export interface BgpBackend {
   setPeers(peers: readonly NodePeer[]): void
   /** Takes all routes to all peers. */
   setRoutes(routes: PeerRoutes): void
-  /** Returns why the speaker should not count as ready. A peer that is down does not matter for long. */
+  /** Returns why the speaker should not count as ready. start-wait.ts has the time limits. */
   notReady(): readonly string[]
   fetchView(): Promise<SessionReports>
   /** As that of ThreadQuery. Absent if the sessions need no thread. */

@@ -185,3 +185,41 @@ test('speaker/bgp-sessions: a new speaker is ready with its sessions, or after a
   await clock.advance(12_000)
   assert.deepEqual(sessions.notReady(), [])
 })
+
+test('speaker/bgp-sessions: a slow speaker is not ready before it has tried its sessions', async () => {
+  const { clock, threads, sessions } = setUp({ hasRoutes: false })
+  const isReadyAfter = async (ms: number) => {
+    await clock.advance(ms)
+    return sessions.notReady().length === 0
+  }
+  assert.equal(await isReadyAfter(30_000), false, 'the BGPPeers are not listed')
+  sessions.setPeers([PEER])
+  assert.equal(await isReadyAfter(100_000), false, 'there are no routes')
+  sessions.setRoutes(new Map())
+  assert.equal(await isReadyAfter(100_000), false, 'the thread has not started')
+  const session = { peer: 'p', address: '', state: 'connect', since: 0, problems: [] } as const
+  for (const isReady of [false, true]) {
+    threads[0]?.answer({ kind: 'sessions', sessions: [session] })
+    assert.equal(await isReadyAfter(6000), isReady, 'the router is down')
+  }
+})
+
+test('speaker/bgp-sessions: neither unreadable BGP objects nor a failing thread block an update', async () => {
+  const unreadable = setUp({ hasRoutes: false })
+  await unreadable.clock.advance(60_000)
+  assert.deepEqual(unreadable.sessions.notReady(), [])
+
+  const { clock, threads, sessions } = setUp({ hasRoutes: false })
+  sessions.setPeers([PEER])
+  sessions.setRoutes(new Map())
+  threads[0]?.fail()
+  await flushPromises()
+  await clock.advance(12_000)
+  assert.deepEqual(sessions.notReady(), [])
+})
+
+test('speaker/bgp-sessions: a ready speaker stays ready when it gets its first peer', () => {
+  const { sessions } = setUp()
+  sessions.setPeers([PEER])
+  assert.deepEqual(sessions.notReady(), [])
+})

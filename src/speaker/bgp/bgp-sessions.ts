@@ -14,8 +14,8 @@ import type {
 } from '../messages/bgp-messages.ts'
 import type { BgpThread } from '../messages/bgp-thread.ts'
 import { ThreadQuery } from '../messages/thread-query.ts'
-import { START_TIMEOUT_MS } from './bgp-backend.ts'
 import type { BgpBackend, SessionReports } from './bgp-backend.ts'
+import { SESSIONS_TIMEOUT_MS, StartWait } from './start-wait.ts'
 
 const MIN_RESTART_MS = 1000
 const MAX_RESTART_MS = 60_000
@@ -34,7 +34,7 @@ export class BgpSessions implements BgpBackend {
   readonly #deps: BgpSessionsDeps
   readonly #view: ThreadQuery<readonly SessionView[]>
   readonly #stopped = Promise.withResolvers<void>()
-  readonly #readyAt: number
+  readonly #startWait: StartWait
   /** Names of the BGPPeers that have had a session. */
   readonly #established = new Set<string>()
   #thread: BgpThread | undefined
@@ -47,12 +47,13 @@ export class BgpSessions implements BgpBackend {
 
   constructor(deps: BgpSessionsDeps) {
     this.#deps = deps
-    this.#readyAt = deps.clock.now() + START_TIMEOUT_MS
+    this.#startWait = new StartWait(deps.clock)
     this.#view = new ThreadQuery(deps.clock, () => this.#thread?.send({ kind: 'view' }))
   }
 
   setPeers(peers: readonly PeerSettings[]): void {
     this.#peers = peers
+    if (!this.#routes) this.#startWait.awaitAttempt()
     if (this.#stopping) return
     if (this.#thread) this.#thread.send({ kind: 'peers', peers })
     else this.#startIfNeeded()
@@ -60,13 +61,14 @@ export class BgpSessions implements BgpBackend {
 
   setRoutes(routes: PeerRoutes): void {
     this.#routes = routes
+    if (this.#peers.length === 0) this.#startWait.endWithin(0)
     if (this.#stopping) return
     if (this.#thread) this.#thread.send({ kind: 'routes', routes })
     else this.#startIfNeeded()
   }
 
   notReady(): string[] {
-    if (this.#deps.clock.now() >= this.#readyAt) return []
+    if (this.#startWait.isOver) return []
     if (!this.#routes) return ['BGP routes not computed yet']
     return this.#peers
       .filter(({ name }) => !this.#established.has(name))
@@ -123,6 +125,7 @@ export class BgpSessions implements BgpBackend {
     const { clock, log, onSessions } = this.#deps
     this.#thread = undefined
     if (this.#stopping) return this.#stopped.resolve()
+    this.#startWait.endWithin(SESSIONS_TIMEOUT_MS)
     const isStable = clock.now() - this.#startedAt > MAX_RESTART_MS
     const restartMs = isStable ? MIN_RESTART_MS : this.#restartMs
     log.error('bgp-thread-failed', { error, restartMs })
@@ -149,6 +152,7 @@ export class BgpSessions implements BgpBackend {
     const { log, onSessions } = this.#deps
     switch (message.kind) {
       case 'sessions':
+        this.#startWait.endWithin(SESSIONS_TIMEOUT_MS)
         for (const { peer, state } of message.sessions) {
           if (state === 'established') this.#established.add(peer)
         }

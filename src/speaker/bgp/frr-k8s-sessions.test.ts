@@ -79,7 +79,7 @@ test('speaker/frr-k8s-sessions: adopts the object of MetalLB with the first rout
   const it = await setUp({ former: FORMER })
   assert.deepEqual(it.sessions.notReady(), ['BGP routes not computed yet'])
   it.sessions.setPeers(peersOf({}))
-  await it.clock.advance(10_000)
+  await it.clock.advance(100_000)
   assert.deepEqual((await it.configuration())?.['spec'], FORMER.spec)
   it.sessions.setRoutes(routes('10.0.0.1'))
   assert.deepEqual(it.sessions.notReady(), ['FRRConfiguration not written yet'])

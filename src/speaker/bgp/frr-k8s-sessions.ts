@@ -13,10 +13,10 @@ import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import type { Store } from '../../ports/cluster.ts'
 import { BGP_SESSION_STATES, FRR_NODE_STATES } from '../../ports/resources.ts'
 import type { PeerRoutes } from '../messages/bgp-messages.ts'
-import { START_TIMEOUT_MS } from './bgp-backend.ts'
 import type { BgpBackend, SessionReports } from './bgp-backend.ts'
 import { FrrConfigurationWriter } from './frr-configuration-writer.ts'
 import type { FrrConfigurationOptions } from './frr-configuration-writer.ts'
+import { SESSIONS_TIMEOUT_MS, StartWait } from './start-wait.ts'
 
 export interface FrrK8sDeps extends ClusterDeps, FrrConfigurationOptions {
   /** Returns the label `kubernetes.io/hostname` of this node. */
@@ -28,7 +28,7 @@ export interface FrrK8sDeps extends ClusterDeps, FrrConfigurationOptions {
 export class FrrK8sSessions implements BgpBackend {
   readonly #deps: FrrK8sDeps
   readonly #writer: FrrConfigurationWriter
-  readonly #readyAt: number
+  readonly #startWait: StartWait
   #peers: readonly NodePeer[] | undefined
   #routes: PeerRoutes | undefined
   #refused: ReadonlyMap<string, string> = new Map()
@@ -38,23 +38,25 @@ export class FrrK8sSessions implements BgpBackend {
 
   constructor(deps: FrrK8sDeps) {
     this.#deps = deps
-    this.#readyAt = deps.clock.now() + START_TIMEOUT_MS
+    this.#startWait = new StartWait(deps.clock)
     this.#writer = new FrrConfigurationWriter(deps, deps, () => this.#report())
   }
 
   setPeers(peers: readonly NodePeer[]): void {
     this.#peers = peers
+    if (!this.#routes) this.#startWait.awaitAttempt()
     if (peers.length > 0) this.#reported ??= this.#watchReports()
     this.#configure()
   }
 
   setRoutes(routes: PeerRoutes): void {
     this.#routes = routes
+    this.#startWait.endWithin(SESSIONS_TIMEOUT_MS)
     this.#configure()
   }
 
   notReady(): string[] {
-    if (this.#deps.clock.now() >= this.#readyAt) return []
+    if (this.#startWait.isOver) return []
     if (!this.#routes) return ['BGP routes not computed yet']
     return this.#writer.isCurrent ? [] : ['FRRConfiguration not written yet']
   }
@@ -87,7 +89,7 @@ export class FrrK8sSessions implements BgpBackend {
     const { cluster, clock, node, namespace, signal } = this.#deps
     const onChange = () => this.#report()
     // A kind that the API server does not serve causes no change.
-    clock.after(START_TIMEOUT_MS, onChange)
+    clock.after(SESSIONS_TIMEOUT_MS, onChange)
     const labelSelector = `${SESSION_NODE_LABEL}=${toLabelValue(node)}`
     const ofNode = { fieldSelector: `metadata.name=${node}` }
     return {
