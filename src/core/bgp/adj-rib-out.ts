@@ -37,6 +37,8 @@ export interface RibUpdate {
 const MAX_COMMUNITY_BYTES = 3900
 /** 65535:0: the path will be shut down soon (RFC 8326). */
 const GRACEFUL_SHUTDOWN = 0xffff_0000
+/** Many routers ignore that community without a policy. This AS path is longer than one with the highest `asPathPrepend`. */
+const LEAVING_PATH_LENGTH = 12
 /** 1 Mbit/s: only the ratios matter, and routers show this unit. */
 const BYTES_PER_SECOND_OF_ENDPOINT = 125_000
 
@@ -160,9 +162,9 @@ export class AdjRibOut {
     if (!nextHop) return []
     const { communities, largeCommunities, localPref, endpointCount, isLeaving } = first
     const bytesPerSecond = (endpointCount ?? 0) * BYTES_PER_SECOND_OF_ENDPOINT
-    const pathLength = isInternal ? 0 : 1 + (first.asPathPrepend ?? 0)
+    const pathLength = isLeaving ? LEAVING_PATH_LENGTH : 1 + (first.asPathPrepend ?? 0)
     const attributes = {
-      asPath: Array.from({ length: pathLength }, () => localAsn),
+      asPath: isInternal ? [] : Array.from({ length: pathLength }, () => localAsn),
       ...nextHop,
       localPref: isInternal ? (isLeaving ? 0 : localPref) : undefined,
       ...sortCommunities(

@@ -82,7 +82,7 @@ test('bgp/session: the longest path fits in a message beside the most communitie
   link.setRoutes(
     route('fd00::1', { asPathPrepend: 10, communities, endpointCount: 1, isLeaving: true }),
   )
-  assert.equal(link.peer?.routes.get('fd00::1/128')?.asPath.length, 11)
+  assert.equal(link.peer?.routes.get('fd00::1/128')?.asPath.length, 12)
 })
 
 test('bgp/session: merges routes with the same prefix', () => {
@@ -136,6 +136,13 @@ test('bgp/session: a leaving route has the community GRACEFUL_SHUTDOWN and the l
     [[1, 0xffff_0000], 0],
     [[2], 100],
   ])
+})
+
+test('bgp/session: with eBGP, a leaving route has a longer path than any backup', () => {
+  const link = new BgpLink()
+  link.setRoutes(route('10.0.0.1', { isLeaving: true }), route('10.0.0.2', { asPathPrepend: 10 }))
+  const lengthOf = (prefix: string) => link.peer?.routes.get(prefix)?.asPath.length
+  assert.deepEqual(['10.0.0.1/32', '10.0.0.2/32'].map(lengthOf), [12, 11])
 })
 
 test('bgp/session: a family without a next hop is a problem until it has one', () => {

@@ -14,19 +14,17 @@ const SECOND_LINK = {
 }
 
 /** The peer `first` is on the link that fails, and `second` on another one. `web` has a pod on each node. */
-async function twoLinks(established: readonly string[], advertisement: object = {}) {
+async function twoLinks({ advertisement = {}, peerAddress = '10.8.0.1', routedBy = 2 } = {}) {
   const it = await setUp()
   await it.addPeer('first', { holdTime: '90s' })
-  await it.addPeer('second', { peerAddress: '10.8.0.1' })
+  await it.addPeer('second', { peerAddress })
   await it.addAdvertisement('ad', advertisement)
   const spread = (name: string) =>
     it.patch(ENDPOINT_SLICES, name, { endpoints: [ready('w1'), ready('w2')] }, 'default')
   await spread('web')
-  const link = new StepBack({ clock: it.clock, log: new MemoryLog() }, (isCutOff) =>
-    it.announcer.setCutOff(isCutOff),
-  )
+  const deps = { clock: it.clock, log: new MemoryLog(), findInterface: () => routedBy }
+  const link = new StepBack(deps, (isCutOff) => it.announcer.setCutOff(isCutOff))
   link.setPeers(it.last.peers ?? [])
-  link.setEstablished(established)
   /** Returns for each route, by name of its Service, whether it is worse after this time. */
   const worseAfter = async (ms: number) => {
     await it.clock.advance(ms)
@@ -36,7 +34,7 @@ async function twoLinks(established: readonly string[], advertisement: object = 
 }
 
 test('speaker/step-back: only routes that need other nodes become worse, until the carrier returns', async () => {
-  const it = await twoLinks(['second'])
+  const it = await twoLinks()
   await it.addService('alone', '10.0.0.2')
   await it.addService('local', '10.0.0.3', { externalTrafficPolicy: 'Local' })
   await it.spread('local')
@@ -51,31 +49,23 @@ test('speaker/step-back: only routes that need other nodes become worse, until t
 })
 
 test('speaker/step-back: a shared prefix becomes worse if one of its Services needs other nodes', async () => {
-  const it = await twoLinks(['second'], { aggregationLength: 24 })
+  const it = await twoLinks({ advertisement: { aggregationLength: 24 } })
   await it.addService('alone', '10.0.0.2')
   await it.clock.advance(NEW_ADDRESS_MS)
   it.link.setCarrier(SECOND_LINK)
   assert.deepEqual(await it.worseAfter(1000), [true, true])
 })
 
-for (const [what, endsAfterMs, waitMs] of [
-  ['BFD', 900, 1350],
-  ['a hold time that the router has shortened', 6000, 9000],
-  ['the hold time', 80_000, 90_000],
-] as const) {
-  test(`speaker/step-back: waits until ${what} has removed the routes of the lost link`, async () => {
-    const it = await twoLinks(['first', 'second'])
+test('speaker/step-back: the loopback address of a router counts if its route uses a remaining link', async () => {
+  for (const routedBy of [2, 3]) {
+    const it = await twoLinks({ peerAddress: '10.7.0.1', routedBy })
     it.link.setCarrier(SECOND_LINK)
-    assert.deepEqual(await it.worseAfter(endsAfterMs), [false])
-    it.link.setEstablished(['second'])
-    it.link.setCarrier(SECOND_LINK)
-    assert.deepEqual(await it.worseAfter(waitMs - endsAfterMs - 1), [false])
-    assert.deepEqual(await it.worseAfter(1), [true])
-  })
-}
+    assert.deepEqual(await it.worseAfter(1000), [routedBy === 3])
+  }
+})
 
 test('speaker/step-back: a session that survives the loss of its only link sees no change', async () => {
-  const it = await twoLinks(['first', 'second'])
+  const it = await twoLinks()
   const before = it.counts.routes
   it.link.setCarrier({ names: [], addresses: [] })
   await it.clock.advance(50_000)

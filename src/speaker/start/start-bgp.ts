@@ -1,6 +1,8 @@
 /** Connects the parts that announce Services by BGP. */
+import { lookUpRoute } from '../../adapters/sockets/route-lookup.ts'
 import { isAfterBoot, routeDelayMs } from '../../core/bgp/boot.ts'
 import { problemsSeenBy } from '../../core/diagnosis/peer-evidence.ts'
+import type { Ip } from '../../core/net/ip.ts'
 import type { MainContext } from './context.ts'
 import type { MainThreadDeps } from '../deps.ts'
 import type { SessionStatus } from '../messages/bgp-messages.ts'
@@ -29,12 +31,15 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
     publishSessions: (bgpSessions) => configurationState.extend({ bgpSessions }),
     startStatusWriter: () => writeBgpStatuses(deps, statusOptions),
   })
-  const stepBack = new StepBack(deps, (isCutOff) => announcer.setCutOff(isCutOff))
+  const stepBack = new StepBack({ ...deps, findInterface }, (isCutOff) =>
+    announcer.setCutOff(isCutOff),
+  )
   const onSessions = (list: readonly SessionStatus[]) => {
     reporter.setSessions(list)
-    const established = list.flatMap(({ peer, state }) => (state === 'established' ? peer : []))
-    stepBack.setEstablished(established)
-    changes.emit('hasBgpSession', established.length > 0)
+    changes.emit(
+      'hasBgpSession',
+      list.some(({ state }) => state === 'established'),
+    )
   }
   const frrOptions = { node: self, namespace: options.frrK8sNamespace }
   const hasJustBooted = isAfterBoot(deps.host.uptimeS())
@@ -87,4 +92,9 @@ export function startBgp(deps: MainThreadDeps, context: MainContext): BgpParts {
     .on('speakers', (_pods, readyNodes) => announcer.setSpeakers(readyNodes))
     .on('members', (members) => announcer.setProblems(problemsSeenBy(self, members)))
   return { announcer, sessions, reporter }
+}
+
+function findInterface(ip: Ip): number | undefined {
+  const route = lookUpRoute(ip)
+  return route === 'none' ? undefined : route?.ifindex
 }

@@ -21,10 +21,8 @@ const PREFIX = '172.30.0.10/32'
 const FRR = exampleConfig('frr.conf')
 const BIRD = exampleConfig('bird.conf')
 const toInternal = (config: string) => config.replaceAll('65001', '65000')
-/** With iBGP, BIRD needs no filter for the community, but must know that the nodes are on its link. */
-const BIRD_INTERNAL = toInternal(BIRD)
-  .replaceAll(/^.*bgp_local_pref.*$/gm, '')
-  .replace('passive on;', 'passive on; direct;')
+/** With iBGP, BIRD must know that the nodes are on its link. */
+const BIRD_INTERNAL = toInternal(BIRD).replace('passive on;', 'passive on; direct;')
 
 const ROUTERS = [
   { name: 'frr-ebgp', kind: 'frr', host: 101, localAsn: 65001, config: FRR },

@@ -1,7 +1,8 @@
 /**
  * Runs a complete speaker with an API server in memory that has two Services, `nginx` and `dual`: for tests
  * in a network namespace (speaker-under-test.ts). Takes the flags of a speaker. Writes one JSON object per
- * line: `ready`, each recorded event, and all ServiceL2Statuses when one changes.
+ * line: `ready`, each recorded event, and all ServiceL2Statuses when one changes. The variable BGP_PEERS can list the
+ * addresses of routers, and POD_NODE can name another node for the pods.
  */
 import { systemClock } from '../../../src/adapters/process/clock.ts'
 import { healthRoutes } from '../../../src/adapters/http/health-routes.ts'
@@ -57,9 +58,15 @@ for (const [name, ips] of Object.entries(SERVICES)) {
     await cluster.create(kinds.ENDPOINT_SLICES, {
       metadata: { namespace: 'default', name: `${name}-${addressType.toLowerCase()}`, labels },
       addressType,
-      endpoints: [{ nodeName: node, conditions: { ready: true } }],
+      endpoints: [{ nodeName: process.env['POD_NODE'] ?? node, conditions: { ready: true } }],
     })
   }
+}
+for (const [i, peerAddress] of process.env['BGP_PEERS']?.split(',').entries() ?? []) {
+  const metadata = { namespace, name: `router-${i}` }
+  const spec = { myASN: 65001, peerASN: 65000, peerAddress }
+  await cluster.create(kinds.BGP_PEERS, { metadata, spec })
+  await cluster.create(kinds.BGP_ADVERTISEMENTS, { metadata, spec: { peers: [metadata.name] } })
 }
 const never = new AbortController().signal
 cluster.watch(

@@ -40,6 +40,7 @@ const LONG = {
     // With FRR or BIRD. `make test` has bgp-example.
     ...['bfd', 'bfd-echo', 'bgp-graceful-restart', 'bgp-link-bandwidth', 'bgp-lost-link'],
     ...['bgp-restart', 'bgp-router-return', 'bgp-routers', 'bgp-sessions', 'bgp-unnumbered'],
+    'bgp-step-back',
   ],
 }
 /** Kernel tests of `make soak`. */
