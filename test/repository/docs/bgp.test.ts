@@ -33,3 +33,9 @@ test('docs/bgp: the errors in the table exist in the sources', () => {
     [],
   )
 })
+
+test('docs/bgp: frr.conf has its filters after the router, because UniFi can discard earlier ones', () => {
+  const [router = '', filters = ''] = readPage('examples/bgp/frr.conf').split('\nexit\n')
+  assert.doesNotMatch(router, /^(ip(v6)? prefix-list|route-map) /m)
+  assert.match(filters, /^ip prefix-list /m)
+})
