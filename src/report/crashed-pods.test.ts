@@ -30,7 +30,8 @@ const printSpeaker = (container: Obj) =>
   print(pod('controller', 'w1'), withContainer('speaker', 'w2', container))
 
 test('crashed pods: explain and doctor print the termination message of a speaker', () => {
-  for (const container of [CRASHING, { state: CRASHING.lastState }]) {
+  const starting = { ...CRASHING, state: { running: {} }, ready: false }
+  for (const container of [CRASHING, starting, { state: CRASHING.lastState }]) {
     for (const text of printSpeaker(container)) {
       assert.match(text, /port 7946 is in use[^]*stop the other program/)
     }
@@ -50,9 +51,9 @@ test('crashed pods: the back-off does not hide a lack of memory', () => {
   for (const text of printSpeaker({ ...CRASHING, lastState })) assert.match(text, /OOMKilled/)
 })
 
-test('crashed pods: an earlier exit does not explain a container that runs, or lacks its image', () => {
+test('crashed pods: an earlier exit does not explain a container that is ready, or lacks its image', () => {
   for (const state of [{ running: {} }, { waiting: { reason: 'ImagePullBackOff' } }]) {
-    for (const text of printSpeaker({ ...CRASHING, state }))
+    for (const text of printSpeaker({ ...CRASHING, state, ready: 'running' in state }))
       assert.doesNotMatch(text, /in use\b(?! by)/)
   }
 })

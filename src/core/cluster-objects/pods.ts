@@ -28,8 +28,12 @@ export interface ContainerLimits {
 }
 
 const cause = optional(z.object({ reason: optional(z.string()), message: optional(z.string()) }))
-const containerState = z.object({ waiting: cause, terminated: cause }).prefault({})
-const containerStatus = z.object({ state: containerState, lastState: containerState })
+const containerState = z.object({ running: cause, waiting: cause, terminated: cause }).prefault({})
+const containerStatus = z.object({
+  ready: optional(z.boolean()),
+  state: containerState,
+  lastState: containerState,
+})
 
 export const container = z.object({
   image: z.string().default(''),
@@ -97,10 +101,14 @@ const FLAGS_BY_VARIABLE: Readonly<Record<string, string>> = {
 const componentOf = (labels: Labels): string | undefined =>
   labels['component'] ?? labels['app.kubernetes.io/component']
 
-/** The last exit says nothing about a container that runs again, or that waits for another reason. */
-function findCrash({ state, lastState }: z.infer<typeof containerStatus>): string | undefined {
-  const exit =
-    state.waiting?.reason === 'CrashLoopBackOff' ? lastState.terminated : state.terminated
+/** The last exit says nothing about a container that is ready again, or that waits for another reason. */
+function findCrash({
+  ready,
+  state,
+  lastState,
+}: z.infer<typeof containerStatus>): string | undefined {
+  const isRestarting = state.running ? !ready : state.waiting?.reason === 'CrashLoopBackOff'
+  const exit = isRestarting ? lastState.terminated : state.terminated
   if (exit?.reason === 'OOMKilled') return exit.reason
   return limitMessage(exit?.message ?? '').trim() || undefined
 }
@@ -109,9 +117,9 @@ function explainNotReady({ metadata, status }: z.infer<typeof podSchema>): strin
   if (metadata.deletionTimestamp !== undefined) return 'the pod is being deleted'
   for (const containerStatus of status.containerStatuses) {
     const { waiting, terminated } = containerStatus.state
-    const reason = waiting?.reason ?? terminated?.reason
-    if (reason === undefined) continue
     const crash = findCrash(containerStatus)
+    const reason = waiting?.reason ?? terminated?.reason ?? (crash && 'restarted after')
+    if (reason === undefined) continue
     const message = crash === undefined ? waiting?.message : parseAdvice(crash, 'see the log').text
     return message && message !== reason ? `${reason}: ${message}` : reason
   }
