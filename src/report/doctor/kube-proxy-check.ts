@@ -2,7 +2,7 @@
 import { NOT_RESPONDING, REPLACED, UNKNOWN_MODE } from '../../core/diagnosis/kube-proxy.ts'
 import { formatList } from '../../core/format-list.ts'
 import { joinRemedies } from '../../core/reasons/advice.ts'
-import { error, ok, warning } from '../findings.ts'
+import { asRemark, error, ok, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import { findServiceProxy, nameReplacement } from '../snapshot/service-proxy.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
@@ -19,7 +19,7 @@ export function checkKubeProxy(environment: EnvironmentObjects, index: SnapshotI
     const nodes = formatList(failed.flatMap(({ reportedBy }) => reportedBy))
     const text = `does not answer on ${nodes}: if it has stopped, connections through these nodes go to old pods`
     const remedy =
-      'restart it; until then: kubectl bellwether drain NODE. If another program has replaced it, run kube-proxy --cleanup there, and restart the speakers'
+      'restart it (with k3s: the service of k3s); until then: kubectl bellwether drain NODE. If another program has replaced it, run kube-proxy --cleanup there, and restart the speakers'
     return error(text, remedy)
   }
   const withoutRules = problems.filter(({ reason }) => reason === 'KubeProxyRulesMissing')
@@ -53,10 +53,11 @@ export function checkKubeProxy(environment: EnvironmentObjects, index: SnapshotI
 function checkConfiguration(proxy: KubeProxy | undefined, reportedMode?: string): Finding {
   if (!proxy) {
     if (reportedMode !== undefined && reportedMode !== 'ipvs') return ok(`mode ${reportedMode}`)
-    return warning(
+    const finding = warning(
       'there is no ConfigMap kube-system/kube-proxy: kube-proxy is configured elsewhere (k3s, RKE2, static pod)',
       'set ipvs.strictARP to true if its mode is ipvs',
     )
+    return reportedMode === 'ipvs' ? finding : asRemark(finding)
   }
   const { mode, strictARP } = proxy
   const text = `mode ${mode === '' ? 'iptables (default)' : mode}, strictARP ${strictARP}`
