@@ -41,7 +41,7 @@ rules:
       - ciliumbgpclusterconfigs
       - ciliumbgppeeringpolicies
     verbs: [list]
-  - apiGroups: [crd.projectcalico.org]
+  - apiGroups: [crd.projectcalico.org, projectcalico.org]
     resources: [ippools, bgpconfigurations, bgppeers]
     verbs: [list]
 ---

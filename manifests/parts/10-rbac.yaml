@@ -36,7 +36,7 @@ rules:
     resources: [servicecidrs]
     verbs: [list, watch]
   # The webhooks warn of a BGPPeer whose router already has a session with Calico or Cilium.
-  - apiGroups: [crd.projectcalico.org]
+  - apiGroups: [crd.projectcalico.org, projectcalico.org]
     resources: [bgppeers]
     verbs: [list, watch]
   - apiGroups: [cilium.io]

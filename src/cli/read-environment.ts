@@ -1,6 +1,8 @@
 /** Reads the objects that `doctor` checks in addition to the snapshot. */
 import { parse as parseYaml } from 'yaml'
 import { parsePluginPeers } from '../core/bgp/plugin-peers.ts'
+import { PEER_KINDS, SERVICE_KINDS, isCilium } from '../core/cluster-objects/other-programs.ts'
+import type { ProgramKind } from '../core/cluster-objects/other-programs.ts'
 import { GROUP } from '../core/config/crd/build-crd.ts'
 import { ApiError } from '../ports/cluster.ts'
 import type { ListOptions, Resource } from '../ports/cluster.ts'
@@ -12,11 +14,11 @@ import {
   FRR_CONFIGURATIONS,
   IP_ADDRESS_POOLS,
   MUTATING_WEBHOOK_CONFIGURATIONS,
-  PLUGIN_PEERS,
   PODS,
   VALIDATING_WEBHOOK_CONFIGURATIONS,
 } from '../ports/resources.ts'
 import {
+  hasCrd,
   parseCrd,
   parseFrrConfiguration,
   parseKubeProxy,
@@ -28,9 +30,7 @@ import type {
   ClusterEnvironment,
   EnvironmentObjects,
   KubeProxy,
-  PluginObject,
 } from '../report/doctor/environment.ts'
-import { PLUGIN_KINDS } from '../report/doctor/other-load-balancers.ts'
 import { concatResults, mapResult } from '../report/snapshot/read-result.ts'
 import type { ReadResult } from '../report/snapshot/read-result.ts'
 import { describePermission, explainError, listParsed, resolveAll, tryRead } from './api-reads.ts'
@@ -51,6 +51,7 @@ export async function readEnvironment(connection: Connection): Promise<ClusterEn
 /** Returns the part that needs only requests to read. */
 export function readEnvironmentObjects(connection: Connection): Promise<EnvironmentObjects> {
   const { cluster, metallbNamespace } = connection
+  const crds = listParsed(cluster, CUSTOM_RESOURCE_DEFINITIONS, parseCrd)
   return resolveAll({
     kubernetes: tryRead('get the version of Kubernetes', () => cluster.version()).then((result) =>
       mapResult(result, (version) => version ?? 'unknown'),
@@ -59,19 +60,15 @@ export function readEnvironmentObjects(connection: Connection): Promise<Environm
       mapResult(result, (data) => data && parseKubeProxyConfigMap(data)),
     ),
     workloads: readWorkloads(connection),
-    crds: listParsed(cluster, CUSTOM_RESOURCE_DEFINITIONS, parseCrd),
+    crds,
     webhooks: listParsed(cluster, VALIDATING_WEBHOOK_CONFIGURATIONS, (it) =>
       parseWebhooks(GROUP, it),
     ),
     mutatingWebhooks: listParsed(cluster, MUTATING_WEBHOOK_CONFIGURATIONS, (it) =>
       parseWebhooks('', it),
     ),
-    pluginObjects: readPluginObjects(connection),
-    pluginPeers: Promise.all(
-      PLUGIN_PEERS.map((it) =>
-        listParsed(cluster, it, (object) => parsePluginPeers(it.kind, object)),
-      ),
-    ).then(concatResults),
+    pluginObjects: listKinds(connection, SERVICE_KINDS, crds, parsePluginObject),
+    pluginPeers: listKinds(connection, PEER_KINDS, crds, parsePluginPeers),
     ciliumConfig: readCiliumConfig(connection),
     legacyConfig: readConfigMap(connection, 'config', metallbNamespace),
     frrConfigurations: listFrrConfigurations(connection),
@@ -100,8 +97,18 @@ export async function readConfigMap(
   return mapResult(result, (object) => object && ((object['data'] ?? {}) as ConfigMapData))
 }
 
-export const readCiliumConfig = (connection: Connection) =>
-  readConfigMap(connection, 'cilium-config')
+/** Looks in kube-system first, which needs fewer permissions, and then beside the DaemonSet of Cilium. */
+export async function readCiliumConfig(connection: Connection): ReturnType<typeof readConfigMap> {
+  const usual = await readConfigMap(connection, 'cilium-config')
+  if (usual.value) return usual
+  const { value: daemonSets } = await listParsed(connection.cluster, DAEMON_SETS, (it) =>
+    parseWorkload(DAEMON_SETS.kind, it),
+  )
+  const { namespace = SYSTEM_NAMESPACE } = daemonSets?.find(isCilium) ?? {}
+  return namespace === SYSTEM_NAMESPACE
+    ? usual
+    : readConfigMap(connection, 'cilium-config', namespace)
+}
 
 /** Parses the format of kubeadm; undefined for any other. */
 function parseKubeProxyConfigMap(data: ConfigMapData): KubeProxy | undefined {
@@ -126,13 +133,19 @@ async function readWorkloads({ cluster }: Connection): Promise<ClusterEnvironmen
   )
 }
 
-async function readPluginObjects({
-  cluster,
-}: Connection): Promise<ReadResult<readonly PluginObject[]>> {
-  const lists = PLUGIN_KINDS.map(async ({ kind, versions, ...names }) => {
-    for (const version of versions) {
-      const resource: Resource = { ...names, kind, version, namespaced: false }
-      const list = await listParsed(cluster, resource, (it) => parsePluginObject(kind, it))
+/** Lists each kind in its first API version with objects. A later one needs a CRD: an aggregated server can be down. */
+async function listKinds<T>(
+  { cluster }: Connection,
+  kinds: readonly ProgramKind[],
+  crds: Promise<ClusterEnvironment['crds']>,
+  parse: (kind: string, object: unknown) => T | readonly T[] | undefined,
+): Promise<ReadResult<readonly T[]>> {
+  const { value: installed } = await crds
+  const lists = kinds.map(async (versions) => {
+    for (const resource of versions.filter(
+      (it, i) => i === 0 || !installed || hasCrd(installed, it),
+    )) {
+      const list = await listParsed<T>(cluster, resource, (it) => parse(resource.kind, it))
       if (list.unavailable !== undefined || list.value.length > 0) return list
     }
     return { value: [] }

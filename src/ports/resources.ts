@@ -31,14 +31,6 @@ export const LEASES = namespaced('coordination.k8s.io', 'Lease')
 /** From Kubernetes 1.33 on. */
 export const SERVICE_CIDRS = clusterScoped('networking.k8s.io', 'ServiceCIDR')
 
-/** Kinds that name the routers of Calico and Cilium, in each version that a release of them serves. */
-export const PLUGIN_PEERS = [
-  clusterScoped('crd.projectcalico.org', 'BGPPeer'),
-  clusterScoped('cilium.io', 'CiliumBGPClusterConfig', 'v2'),
-  clusterScoped('cilium.io', 'CiliumBGPClusterConfig', 'v2alpha1'),
-  clusterScoped('cilium.io', 'CiliumBGPPeeringPolicy', 'v2alpha1'),
-] as const
-
 /** Not stored: the response to `create` contains the result as its status. */
 export const TOKEN_REVIEWS = clusterScoped('authentication.k8s.io', 'TokenReview')
 export const SUBJECT_ACCESS_REVIEWS = clusterScoped('authorization.k8s.io', 'SubjectAccessReview')

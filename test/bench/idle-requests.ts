@@ -100,7 +100,7 @@ function runController(
 ): void {
   const log = new MemoryLog()
   const { informers, signal } = startController({ cluster, clock, log }, { identity })
-  new ReviewedObjects(informers, { namespace: 'metallb-system', openelb: false }, signal)
+  new ReviewedObjects({ informers, clock }, { namespace: 'metallb-system', openelb: false }, signal)
   startCaInjector({ cluster, clock, log, signal })
 }
 

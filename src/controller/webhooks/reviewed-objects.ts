@@ -1,9 +1,12 @@
 /** Watches the objects that reviews are compared with, and reports their changes to the webhook thread. */
 import type { SharedInformers } from '../../adapters/kubernetes/shared-informers.ts'
+import { delay } from '../../adapters/process/delay.ts'
 import { parsePluginPeers } from '../../core/bgp/plugin-peers.ts'
+import { PEER_KINDS } from '../../core/cluster-objects/other-programs.ts'
 import { parseNode, parseServiceCidr } from '../../core/config/kubernetes-objects.ts'
 import { readSubnetsAnnotation } from '../../core/config/subnets-annotation.ts'
 import { formatIp } from '../../core/net/ip.ts'
+import type { Clock } from '../../ports/clock.ts'
 import type { KubeObject, Resource, Store } from '../../ports/cluster.ts'
 import { withParsed } from '../../ports/cluster.ts'
 import {
@@ -18,7 +21,6 @@ import {
   NODES,
   OPENELB_BGP_CONFS,
   OPENELB_BGP_PEERS,
-  PLUGIN_PEERS,
   SERVICE_CIDRS,
 } from '../../ports/resources.ts'
 import type { KnownKind, KnownObject } from './messages.ts'
@@ -27,7 +29,19 @@ interface Source {
   readonly resource: Resource
   /** Returns what reviews need of the object. */
   readonly select: (object: KubeObject) => unknown
+  /** Watched as well, once the API server has said that it does not serve `resource`. */
+  readonly fallback?: Source | undefined
 }
+
+const toPeerSource = ([resource, ...others]: readonly Resource[]): Source | undefined =>
+  resource && {
+    resource,
+    select: (object) => parsePluginPeers(resource.kind, object),
+    fallback: toPeerSource(others),
+  }
+
+/** A kind that is not served causes no change, so its store is polled: before its first list, and after it. */
+const POLL_MS = { unlisted: 1000, listed: 60_000 }
 
 const configuration = (resource: Resource): Source => ({
   resource,
@@ -58,10 +72,7 @@ const SOURCES: Readonly<Record<KnownKind, Source | Source[]>> = {
     select: ({ metadata }) => readSubnetsAnnotation(metadata.annotations),
   },
   serviceCidrs: { resource: SERVICE_CIDRS, select: parseServiceCidr },
-  pluginPeers: PLUGIN_PEERS.map((resource) => ({
-    resource,
-    select: (object) => parsePluginPeers(resource.kind, object),
-  })),
+  pluginPeers: PEER_KINDS.flatMap((versions) => toPeerSource(versions) ?? []),
   Eip: configuration(EIPS),
   BgpConf: configuration(OPENELB_BGP_CONFS),
   BgpPeer: configuration(OPENELB_BGP_PEERS),
@@ -85,25 +96,31 @@ export class ReviewedObjects {
   onChange: (object: KnownObject) => void = () => undefined
 
   constructor(
-    informers: Pick<SharedInformers, 'watch'>,
+    {
+      informers,
+      clock,
+    }: { readonly informers: Pick<SharedInformers, 'watch'>; readonly clock: Clock },
     { namespace, openelb }: { readonly namespace: string; readonly openelb: boolean },
     signal: AbortSignal,
   ) {
     this.kinds = (Object.keys(SOURCES) as KnownKind[]).filter(
       (kind) => openelb || !OPENELB_KINDS.includes(kind),
     )
-    for (const of of this.kinds) {
-      for (const source of [SOURCES[of]].flat()) {
-        const { resource, select } = source
-        const scope = resource.namespaced ? { namespace } : {}
-        const options = OPTIONAL_KINDS.includes(of) ? { optional: true } : scope
-        const onChange = withParsed(select, (key, object) =>
-          this.onChange({ of, key: keyIn(source, key), object }),
-        )
-        const store = informers.watch(resource, options, onChange, signal)
-        this.#watches.push({ of, source, store })
-      }
+    const watch = async (of: KnownKind, source: Source): Promise<void> => {
+      const { resource, select, fallback } = source
+      const scope = resource.namespaced ? { namespace } : {}
+      const options = OPTIONAL_KINDS.includes(of) ? { optional: true } : scope
+      const onChange = withParsed(select, (key, object) =>
+        this.onChange({ of, key: keyIn(source, key), object }),
+      )
+      const store = informers.watch(resource, options, onChange, signal)
+      this.#watches.push({ of, source, store })
+      if (!fallback) return
+      while (!store.missing && !signal.aborted)
+        await delay(clock, store.synced ? POLL_MS.listed : POLL_MS.unlisted, signal)
+      if (!signal.aborted) await watch(of, fallback)
     }
+    for (const of of this.kinds) for (const source of [SOURCES[of]].flat()) void watch(of, source)
   }
 
   /** A kind without a CRD has no objects: the CRDs can be older than this program. */

@@ -16,7 +16,8 @@ import { FakeCluster } from '../../../test/fakes/cluster.ts'
 import { until } from '../../../test/support/lab/until.ts'
 import { SharedInformers } from '../../adapters/kubernetes/shared-informers.ts'
 import { issueServerCertificate, newCertificateAuthority } from '../../adapters/http/x509.ts'
-import { PLUGIN_PEERS, SERVICE_CIDRS } from '../../ports/resources.ts'
+import { PEER_KINDS } from '../../core/cluster-objects/other-programs.ts'
+import { SERVICE_CIDRS } from '../../ports/resources.ts'
 import { ownerFinder } from '../owner-references.ts'
 import { startWebhooks } from './webhooks.ts'
 
@@ -152,7 +153,7 @@ test('webhooks: warn of a BGPPeer while Calico peers with its router', async () 
     assert.match(JSON.stringify(body), /"allowed":true/)
     return JSON.stringify(body).includes('Calico also peers with 10.9.0.1')
   }
-  const [calico] = PLUGIN_PEERS
+  const calico = PEER_KINDS[0]?.[0] ?? assert.fail()
   await it.cluster.create(calico, { metadata: { name: 'tor' }, spec: { peerIP: '10.9.0.1' } })
   await until('the warning', warns)
   await it.cluster.delete(calico, { name: 'tor' })

@@ -50,7 +50,7 @@ export interface Webhooks {
 export function startWebhooks(deps: WebhookDeps, signal: AbortSignal): Webhooks {
   const { informers, clock, log, options, findOwners } = deps
   const { namespace, webhookSecret: secret, certServiceName, openelb } = options
-  const objects = new ReviewedObjects(informers, { namespace, openelb }, signal)
+  const objects = new ReviewedObjects({ informers, clock }, { namespace, openelb }, signal)
   const { webhookPort: port, webhookHttp2: http2, webhookTls: tls } = options
   const threadOptions = { port, http2, tls, namespace, openelb, kinds: objects.kinds }
   const thread = startWebhookThread(threadOptions, { clock, log, objects }, signal)

@@ -64,14 +64,21 @@ export interface SessionCollision {
   readonly isCertain: boolean
 }
 
-/** `nodeAddresses`: those of the Node objects, from which the plugins connect. */
+/** Returns true only if both routers are known, and differ. */
+export function hasOtherRouter({ spec }: Pick<BgpPeer, 'spec'>, { address }: PluginPeer): boolean {
+  const router = toAddress(spec.peerAddress)
+  return router !== undefined && address !== undefined && router !== address
+}
+
+/** `nodeAddresses`: those of the Node objects, from which the plugins usually connect. */
 export function findCollision(
   { spec }: Pick<BgpPeer, 'spec'>,
   pluginPeers: readonly PluginPeer[],
   nodeAddresses: readonly string[],
 ): SessionCollision | undefined {
   const [router, source] = [spec.peerAddress, spec.sourceAddress].map(toAddress)
-  if (router === undefined || (source && !nodeAddresses.includes(source))) return undefined
+  if (router === undefined || spec.vrf || (source && !nodeAddresses.includes(source)))
+    return undefined
   const same = pluginPeers.filter(({ address }) => address === router)
   const [first] = same
   if (!first) return undefined

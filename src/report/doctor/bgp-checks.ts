@@ -10,17 +10,17 @@ import { checkDaemons } from './bgp-daemon-checks.ts'
 import { checkBgpSettings } from './bgp-settings-check.ts'
 import type { ClusterEnvironment } from './environment.ts'
 
+/** An error can name the address of its node, so there can be as many as nodes. */
+const MAX_ERRORS = 5
+
 /** Returns nothing if there is no BGPPeer. */
 export function checkSpeakerBgp(index: SnapshotIndex, environment: ClusterEnvironment): Checks {
   const { bgp, flags } = index.snapshot
   if (bgp.peers.length === 0) return {}
-  const sessions = checkSessions(index)
-  const mayCollide = index.sessions.some((it) => isFailing(it) && !isOnFailedNode(it))
-  const others = checkDaemons(index.snapshot, environment, mayCollide)
   return {
-    'BGP sessions': sessions,
+    'BGP sessions': checkSessions(index),
     'BGP settings': checkBgpSettings(bgp.peers, flags.usesFrrK8s),
-    'other BGP daemons': others,
+    'other BGP daemons': checkDaemons(index.snapshot, environment, flags.usesFrrK8s),
   }
 }
 
@@ -43,5 +43,6 @@ function checkSessions({ snapshot, sessions }: SnapshotIndex): Finding {
     first && failing.every(isOnFailedNode)
       ? repairNode(first.node).remedy
       : 'see kubectl bellwether bgp, and the table of errors in docs/bgp.md'
-  return error([count, ...errors].join('; '), remedy)
+  const more = errors.length > MAX_ERRORS ? [`${errors.length - MAX_ERRORS} more`] : []
+  return error([count, ...errors.slice(0, MAX_ERRORS), ...more].join('; '), remedy)
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { HEALTHY, daemonSet, problems } from '../../../test/fakes/doctor.ts'
 
-test('doctor: another BGP daemon that may cause a failed session, or peers with the same router', () => {
+test('doctor: another BGP daemon with unknown routers, or with the same router', () => {
   const calicoNode = daemonSet('kube-system', 'calico-node', 'calico/node:v3.30.0', {
     env: [{ name: 'CLUSTER_TYPE', value: 'k8s,bgp' }],
   })
@@ -15,11 +15,15 @@ test('doctor: another BGP daemon that may cause a failed session, or peers with 
       status: { bgpSessions: [{ ...session, ...(name === 'w1' && changes) }] },
     }))
   const bgpPeers = [{ metadata: { name: 'router' }, spec: { ...spec, bfdProfile: 'fast' } }]
-  assert.deepEqual(problems(calico, { bgpPeers, configurationStates: states({}) }), [])
+  const notChecked = 'other BGP daemons unknown: not checked: Calico on the nodes'
+  const unknownRouters = `${notChecked}: its routers are not known`
+  assert.deepEqual(problems(calico, { bgpPeers, configurationStates: states({}) }), [
+    unknownRouters,
+  ])
   const failing = states({ established: false, error: 'connection refused' })
   assert.deepEqual(problems(calico, { bgpPeers, configurationStates: failing }), [
     'BGP sessions error: 2 of 3 established; router: connection refused (w1)',
-    'other BGP daemons warning: Calico on the nodes',
+    unknownRouters,
   ])
   const crd = { name: 'bgppeers.crd.projectcalico.org', release: undefined, versions: [] }
   const mesh = { ...calico, crds: { value: [...(HEALTHY.crds.value ?? []), crd] } }
@@ -34,8 +38,6 @@ test('doctor: another BGP daemon that may cause a failed session, or peers with 
     /^other BGP daemons warning: BGPPeer\/router: Calico also peers with 10.9.0.1 \(BGPPeer tor\)/,
   )
   const pluginPeers = { unavailable: 'forbidden' }
-  assert.deepEqual(problems({ ...mesh, pluginPeers }, established), [
-    'other BGP daemons unknown: forbidden',
-  ])
+  assert.deepEqual(problems({ ...mesh, pluginPeers }, established), [`${notChecked}: forbidden`])
   assert.deepEqual(problems({ pluginPeers }, established), [])
 })

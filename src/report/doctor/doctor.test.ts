@@ -134,11 +134,6 @@ const CASES: readonly (readonly [
     /^other load balancers error: kube-vip/,
   ],
   [
-    'kube-vip for the control plane only',
-    workload('kube-system', 'kube-vip', 'ghcr.io/kube-vip/kube-vip:v1.0.0'),
-    /^other load balancers warning: kube-vip/,
-  ],
-  [
     'k3s ServiceLB',
     workload('kube-system', 'svclb-traefik-1', 'rancher/klipper-lb:v0.4.9'),
     /^other load balancers error: k3s ServiceLB/,

@@ -112,6 +112,11 @@ export type Crd = z.infer<typeof crd>
 
 export const parseCrd = (object: unknown): Crd | undefined => crd.safeParse(object).data
 
+export const hasCrd = (
+  crds: readonly Crd[],
+  { plural, group }: Record<'plural' | 'group', string>,
+): boolean => crds.some(({ name }) => name === `${plural}.${group}`)
+
 const webhook = z.object({
   name: z.string(),
   failurePolicy: z.string().default('Fail'),

@@ -1,4 +1,5 @@
 /** Detects other load balancers and network plugins by their workloads and objects. */
+import { OTHER_PROGRAMS } from '../../core/cluster-objects/other-programs.ts'
 import { compareText } from '../../core/compare.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import type { PluginObject, Workload } from './environment.ts'
@@ -12,70 +13,7 @@ export interface OtherLoadBalancer {
   readonly remedy: Remedy
 }
 
-interface Signature {
-  readonly name: string
-  readonly matches: (workload: Workload) => boolean
-  /** `namespace`: that of Bellwether. */
-  readonly conflicts: (workload: Workload, namespace: string) => boolean
-  readonly remedy: Remedy
-}
-
-export const isMetallbImage = (image: string): boolean =>
-  /\bmetallb(\/|-)(controller|speaker)\b/.test(image)
-
-const hasImage = ({ images }: Workload, pattern: RegExp): boolean =>
-  images.some((image) => pattern.test(image))
-
-/** Returns true for `--flag` and `--flag=true`, with one dash or two. */
-const hasFlag = ({ command }: Workload, flag: string): boolean =>
-  command.some((argument) => new RegExp(`^--?${flag}(=true)?$`).test(argument))
-
-const SIGNATURES: readonly Signature[] = [
-  {
-    name: 'MetalLB',
-    matches: ({ images }) => images.some(isMetallbImage),
-    conflicts: (it, namespace) => it.namespace !== namespace,
-    remedy: 'remove MetalLB or Bellwether: both use the objects of metallb.io',
-  },
-  {
-    name: 'OpenELB',
-    matches: (it) => hasImage(it, /\bopenelb\b|kubesphere\/porter\b/),
-    conflicts: () => true,
-    remedy: 'move its Eips to Bellwether (docs/openelb.md), then remove OpenELB',
-  },
-  {
-    name: 'kube-vip',
-    matches: (it) => hasImage(it, /\bkube-vip(:|@|$)/),
-    conflicts: (it) => it.env['svc_enable'] === 'true' || hasFlag(it, 'services'),
-    remedy: 'set svc_enable to false, so that kube-vip serves only the control plane',
-  },
-  {
-    name: 'PureLB',
-    matches: (it) => hasImage(it, /\bpurelb\//),
-    conflicts: () => true,
-    remedy: 'remove PureLB, or use a loadBalancerClass for one of the two',
-  },
-  {
-    name: 'k3s ServiceLB',
-    matches: (it) => it.name.startsWith('svclb-') || hasImage(it, /\bklipper-lb\b/),
-    conflicts: () => true,
-    remedy: 'start k3s with --disable=servicelb',
-  },
-  {
-    name: 'cloud controller manager',
-    matches: (it) =>
-      it.name.includes('cloud-controller-manager') ||
-      hasImage(it, /cloud-controller-manager|cloud-provider/),
-    conflicts: () => false,
-    remedy: 'disable its service controller (--controllers=*,-service)',
-  },
-  {
-    name: 'kube-router',
-    matches: (it) => hasImage(it, /\bkube-router\b/) && hasFlag(it, 'advertise-loadbalancer-ip'),
-    conflicts: () => true,
-    remedy: 'start kube-router with --advertise-loadbalancer-ip=false',
-  },
-]
+export { isMetallbImage } from '../../core/cluster-objects/other-programs.ts'
 
 /** `namespace`: that of Bellwether. */
 export const findByWorkloads = (
@@ -84,12 +22,16 @@ export const findByWorkloads = (
 ): OtherLoadBalancer[] =>
   workloads
     .flatMap((workload) =>
-      SIGNATURES.filter(({ matches }) => matches(workload)).map(({ name, conflicts, remedy }) => ({
-        name,
-        object: `${workload.kind} ${workload.namespace}/${workload.name}`,
-        conflicts: conflicts(workload, namespace),
-        remedy,
-      })),
+      OTHER_PROGRAMS.flatMap(({ name, matches, loadBalancer }) => {
+        if (!loadBalancer || !matches(workload) || loadBalancer.isOn?.(workload) === false)
+          return []
+        return {
+          name,
+          object: `${workload.kind} ${workload.namespace}/${workload.name}`,
+          conflicts: loadBalancer.conflicts?.(workload, namespace) ?? true,
+          remedy: loadBalancer.remedy,
+        }
+      }),
     )
     .sort((a, b) => compareText(a.object, b.object))
 
@@ -129,43 +71,9 @@ export function findByPluginObjects(
   })
 }
 
-/** Cluster-scoped kinds of the objects above; the first version that is served counts. */
-export const PLUGIN_KINDS = [
-  {
-    kind: 'CiliumLoadBalancerIPPool',
-    plural: 'ciliumloadbalancerippools',
-    group: 'cilium.io',
-    versions: ['v2', 'v2alpha1'],
-  },
-  {
-    kind: 'CiliumL2AnnouncementPolicy',
-    plural: 'ciliuml2announcementpolicies',
-    group: 'cilium.io',
-    versions: ['v2', 'v2alpha1'],
-  },
-  { kind: 'IPPool', plural: 'ippools', group: 'crd.projectcalico.org', versions: ['v1'] },
-  {
-    kind: 'BGPConfiguration',
-    plural: 'bgpconfigurations',
-    group: 'crd.projectcalico.org',
-    versions: ['v1'],
-  },
-] as const
-
-const NETWORK_PLUGINS: readonly (readonly [name: string, image: RegExp])[] = [
-  ['Calico', /\bcalico\/node\b|calico\/node:/],
-  ['Cilium', /\bcilium\/cilium\b|\/cilium:/],
-  ['Flannel', /\bflannel\b/],
-  ['kube-router', /\bkube-router\b/],
-  ['Weave Net', /\bweave-kube\b/],
-  ['Antrea', /\bantrea-agent|antrea-ubuntu\b/],
-  ['Kube-OVN', /\bkube-ovn\b/],
-  ['Multus', /\bmultus-cni\b/],
-]
-
 export function detectNetworkPlugins(workloads: readonly Workload[]): string[] {
   const daemonSets = workloads.filter(({ kind }) => kind === 'DaemonSet')
-  return NETWORK_PLUGINS.flatMap(([name, image]) =>
-    daemonSets.some((it) => hasImage(it, image)) ? [name] : [],
+  return OTHER_PROGRAMS.flatMap(({ name, matches, isNetworkPlugin }) =>
+    isNetworkPlugin && daemonSets.some(matches) ? [name] : [],
   )
 }

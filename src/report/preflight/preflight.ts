@@ -1,6 +1,6 @@
 /** `preflight`: checks a cluster with MetalLB, and returns the steps of its switch to Bellwether. */
 import type { ConfigObjects } from '../../core/config/parse/config.ts'
-import { checkPluginPeers } from '../doctor/bgp-daemon-checks.ts'
+import { checkDaemons } from '../doctor/bgp-daemon-checks.ts'
 import { checkBgpSettings } from '../doctor/bgp-settings-check.ts'
 import { formatDoctor } from '../doctor/doctor.ts'
 import { checkKubernetesVersion, checkOtherLoadBalancers } from '../doctor/environment-checks.ts'
@@ -80,7 +80,7 @@ export function runPreflight(input: PreflightInput): PreflightReport {
     addresses: checkServices(services),
     'BGP sessions': checkSessions(snapshot, nodes),
     'BGP settings': checkBgpSettings(snapshot.bgp.peers, false),
-    'other BGP daemons': checkPluginPeers(snapshot, environment),
+    'other BGP daemons': checkDaemons(snapshot, environment, mode !== 'native'),
     ...checkInstallation(installation, snapshot),
     ...checkSettings(installation, environment),
     'frr-k8s': checkBundledFrrK8s(installation, snapshot, environment),

@@ -102,6 +102,7 @@ for (const [account, namespace, allowed, actions] of [
       'watch nodes',
       'watch servicecidrs@networking.k8s.io',
       'watch bgppeers@crd.projectcalico.org',
+      'watch bgppeers@projectcalico.org',
       'watch ciliumbgpclusterconfigs@cilium.io',
     ],
   ],
