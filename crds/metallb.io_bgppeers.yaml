@@ -482,8 +482,8 @@ spec:
                   type: integer
                   minimum: 0
                 failingNodes:
-                  description: "Nodes without an established session, or whose session does not carry all routes: the
-                    first 20 by name. Bellwether extension."
+                  description: "Nodes without an established session, then those whose session has a problem: at most
+                    20. Bellwether extension."
                   maxItems: 20
                   type: array
                   items:

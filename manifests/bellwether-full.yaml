@@ -1484,8 +1484,8 @@ spec:
                   type: integer
                   minimum: 0
                 failingNodes:
-                  description: "Nodes without an established session, or whose session does not carry all routes: the
-                    first 20 by name. Bellwether extension."
+                  description: "Nodes without an established session, then those whose session has a problem: at most
+                    20. Bellwether extension."
                   maxItems: 20
                   type: array
                   items:
@@ -2200,7 +2200,7 @@ rules:
     resources: [servicecidrs]
     verbs: [list, watch]
   # The webhooks warn of a BGPPeer whose router already has a session with Calico or Cilium.
-  - apiGroups: [crd.projectcalico.org]
+  - apiGroups: [crd.projectcalico.org, projectcalico.org]
     resources: [bgppeers]
     verbs: [list, watch]
   - apiGroups: [cilium.io]

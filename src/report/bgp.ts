@@ -53,7 +53,7 @@ export function reportBgp(snapshot: Snapshot, query: string, namespace?: string)
     // Without a query: only Services that BGP concerns.
     .filter(({ nodes }) => query !== '' || nodes.some(isSelected))
     .sort((a, b) => compareText(a.service, b.service))
-  const message = findMessage(snapshot, query, services) ?? describeUnannounced(snapshot, services)
+  const message = findMessage(snapshot, query, services) ?? describeUnannounced(index, services)
   return {
     sessions,
     services,
@@ -92,13 +92,13 @@ function findMessage(
 
 /** The table of the Services does not show that only one of two addresses is announced. */
 function describeUnannounced(
-  snapshot: Snapshot,
+  index: SnapshotIndex,
   services: readonly ServiceAnnouncement[],
 ): string | undefined {
   const keys = new Set(services.flatMap((it) => (it.nodes.some(isAnnouncing) ? it.service : [])))
-  const addresses = snapshot.services
+  const addresses = index.services
     .filter(({ key }) => keys.has(key))
-    .flatMap((service) => findUnannounced(snapshot, service).map(({ ip }) => formatIp(ip)))
+    .flatMap((service) => findUnannounced(index, service).map(({ ip }) => formatIp(ip)))
   if (addresses.length === 0) return undefined
   return `no node announces ${formatList(addresses)}: see kubectl bellwether explain ${addresses[0]}`
 }

@@ -88,14 +88,16 @@ export function planDrain(snapshot: Snapshot, node: string): DrainPlan {
 }
 
 /** Returns what the drain does to open connections. With BGP, that depends on the network, which only the speakers know. */
-export function describeDrainEffect(
-  { flags, bgpStatuses }: Snapshot,
-  node: string,
-  facts: MoveFacts,
-): string {
+export function describeDrainEffect(snapshot: Snapshot, node: string, facts: MoveFacts): string {
+  const { flags, bgpStatuses } = snapshot
   const effect = describeMoveEffect(flags, facts)
   if (!flags.connectionForwarding || nameReplacement(facts.proxy)) return effect
   if (!bgpStatuses.some((it) => it.node === node)) return effect
+  const { sessions } = new SnapshotIndex(snapshot)
+  const others = sessions.filter((it) => it.node !== node && it.since !== undefined)
+  if (others.length > 0 && !others.some(({ established }) => established)) {
+    return 'Connections to BGP addresses fail: no other node has a session; see kubectl bellwether bgp.'
+  }
   return flags.bgpForwarding
     ? `${effect} For the exceptions with BGP: kubectl bellwether explain SERVICE`
     : 'Open connections to BGP addresses break: the speakers run with --disable-bgp-forwarding.'

@@ -7,6 +7,7 @@ import { findPods, selectSlices } from '../../core/trace/pods.ts'
 import type { Cluster } from '../../ports/cluster.ts'
 import { ENDPOINT_SLICES, SERVICES } from '../../ports/resources.ts'
 import { describeAddress } from '../../report/snapshot/addresses.ts'
+import { findUnannounced } from '../../report/snapshot/bgp-announcements.ts'
 import { SnapshotIndex } from '../../report/snapshot/snapshot-index.ts'
 import type { Snapshot } from '../../report/snapshot/snapshot.ts'
 import type { TraceTarget } from '../../report/trace/observations.ts'
@@ -17,6 +18,7 @@ type Port = Service['ports'][number]
 
 const withNodePorts = z.object({
   spec: z.object({
+    healthCheckNodePort: z.number().optional(),
     ports: z.array(z.object({ name: z.string().optional(), nodePort: z.number().optional() })),
   }),
 })
@@ -59,12 +61,14 @@ export async function readTargets(
       fieldSelector: `metadata.name=${service.name}`,
     }),
   ])
-  const { ports = [] } = withNodePorts.safeParse(objects.value?.[0]).data?.spec ?? {}
+  const { ports = [], healthCheckNodePort } =
+    withNodePorts.safeParse(objects.value?.[0]).data?.spec ?? {}
   const given = parseIp(query)
   const ips = given
     ? [given]
     : service.ips.filter((ip) => ip === service.ips.find((it) => it.family === ip.family))
   const index = new SnapshotIndex(snapshot)
+  const unannounced = findUnannounced(index, service)
   const targets = ips.map((address): TraceTarget => {
     const { ip, node: owner, bgpNodes = [] } = describeAddress(index, address)
     return {
@@ -73,6 +77,8 @@ export async function readTargets(
       port,
       protocol,
       nodePort: ports.find((it) => it.name === name)?.nodePort,
+      healthCheckNodePort,
+      lacksSession: unannounced.some((it) => formatIp(it.ip) === ip && it.sessions.length > 0),
       policy: service.externalTrafficPolicy,
       // kube-proxy ignores those of the other family.
       sourceRanges:

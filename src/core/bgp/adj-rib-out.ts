@@ -6,6 +6,7 @@ import type { Family } from '../net/ip.ts'
 import { sortCommunities } from '../wire/bgp/attributes.ts'
 import type { IpPrefix } from '../wire/bgp/prefix.ts'
 import { encodeAdvertisements, encodeEndOfRib, encodeWithdrawals } from '../wire/bgp/update.ts'
+import { lacksFamily } from './carried-routes.ts'
 import { nextHopFor } from './next-hops.ts'
 import type { Route } from './route.ts'
 import type { RouteTable } from './route-table.ts'
@@ -129,12 +130,12 @@ export class AdjRibOut {
     const { families } = this.options
     const name = `IPv${family}`
     if (!families.includes(family)) {
-      return `${name} routes are not advertised: the peer did not offer ${name} unicast; activate this address family for the node on the router`
+      return `${lacksFamily(family)}: the peer did not offer ${name} unicast; activate this address family for the node on the router`
     }
     if (!this.#nextHopFor(family)) {
       return this.nextHops.linkLocal
-        ? 'IPv4 routes are not advertised: the peer accepts no IPv6 next hops (RFC 8950), and the interface has no IPv4 address'
-        : `${name} routes are not advertised: the interface of the session has no global ${name} address for the next hop`
+        ? `${lacksFamily(4)}: the peer accepts no IPv6 next hops (RFC 8950), and the interface has no IPv4 address`
+        : `${lacksFamily(family)}: the interface of the session has no global ${name} address for the next hop`
     }
     if (4 * communities.length + 12 * largeCommunities.length > MAX_COMMUNITY_BYTES) {
       return `routes with more than ${MAX_COMMUNITY_BYTES} bytes of communities are not advertised: they do not fit in a message`

@@ -2,6 +2,7 @@
  * One TCP connection with the peer, from OPEN to its end: the states OpenSent, OpenConfirm and
  * Established (RFC 4271, section 8.2.2).
  */
+import { formatIp } from '../net/ip.ts'
 import type { Family } from '../net/ip.ts'
 import type { Random } from '../random.ts'
 import { Deadline } from '../timers.ts'
@@ -134,7 +135,14 @@ export class Connection {
   closed(code: string | undefined, now: number): void {
     const isNew = this.#state === 'openSent'
     const hadSession = this.#options.counters.received.keepalive > 0
-    this.#end(describeClosed(code, isNew, hadSession), now)
+    this.#end(describeClosed(code, isNew, hadSession, this.#source), now)
+  }
+
+  /** The address of this node in the connection. */
+  get #source(): string {
+    const { nextHops, settings } = this.#options
+    const ip = nextHops.linkLocal ?? nextHops[settings.address.family]
+    return ip ? formatIp(ip) : 'this node'
   }
 
   /**
@@ -166,7 +174,11 @@ export class Connection {
     if (kind === 'notification') {
       const notification = decodeNotification(body)
       this.#hasCause = true
-      return this.#end(describeNotification(notification, settings), now, notification)
+      return this.#end(
+        describeNotification(notification, settings, this.#source),
+        now,
+        notification,
+      )
     }
     if (this.#state === 'openSent' && kind === 'open') return this.#handleOpen(body, now)
     if (this.#state === 'openConfirm' && kind === 'keepalive') return this.#establish(now)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { buildPeerStatus, toSessionState } from './peer-status.ts'
+import { buildPeerStatus, findReportedSession, toSessionState } from './peer-status.ts'
 import type { SessionStatus } from './session-view.ts'
 
 const session = (over: Partial<SessionStatus> = {}): SessionStatus => ({
@@ -51,4 +51,18 @@ test('bgp/peer-status: counts the nodes with BFD, if there are any', () => {
     buildPeerStatus(sessions.map((it) => ({ node: 'w1', ...toSessionState(session(it)) })))
   assert.equal(status({ isBfdUp: true }, { isBfdUp: false }, {}).bfdUpNodes, 1)
   assert.equal('bfdUpNodes' in status({}), false)
+})
+
+test('bgp/peer-status: a node beyond the list is failing only if all nodes seem to be', () => {
+  const lastOf30 = (failing: number, changes: Partial<SessionStatus>) => {
+    const sessions = Array.from({ length: 30 }, (_, i) => ({
+      node: `w${10 + i}`,
+      ...toSessionState(session(i < failing ? changes : {})),
+    }))
+    return findReportedSession(buildPeerStatus(sessions), 'w39')
+  }
+  assert.equal(lastOf30(30, { state: 'idle' })?.established, false)
+  assert.equal(lastOf30(29, { state: 'idle' }), undefined)
+  assert.equal(lastOf30(30, { problems: ['no IPv6'] })?.error, 'no IPv6')
+  assert.equal(lastOf30(19, { problems: ['no IPv6'] }), undefined)
 })

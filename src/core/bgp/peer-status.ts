@@ -4,6 +4,7 @@ import { MAX_FAILING_NODES } from '../config/crd/bgp-peer.ts'
 import type { BgpPeerStatus } from '../config/crd/bgp-peer.ts'
 import type { BgpSessionState } from '../config/crd/configuration-state.ts'
 import { formatTime } from '../rfc3339.ts'
+import type { KnownSession } from './carried-routes.ts'
 import type { SessionStatus } from './session-view.ts'
 
 /** Intermediate states are left out, so that a session that fails again and again stays the same. */
@@ -36,7 +37,8 @@ export function buildPeerStatus(sessions: readonly NodeSession[]) {
     establishedNodes: sessions.filter(({ established }) => established).length,
     ...(withBfd.length > 0 && { bfdUpNodes: withBfd.filter(({ bfdUp }) => bfdUp).length }),
     failingNodes: failing
-      .sort((a, b) => compareText(a.node, b.node))
+      // `findReportedSession` depends on this order.
+      .sort((a, b) => Number(a.established) - Number(b.established) || compareText(a.node, b.node))
       .slice(0, MAX_FAILING_NODES)
       .map(({ node, since, error = 'the session is not established yet' }) => ({
         node,
@@ -44,6 +46,21 @@ export function buildPeerStatus(sessions: readonly NodeSession[]) {
         error,
       })),
   } satisfies BgpPeerStatus
+}
+
+/** Returns the session of one node, if the status of the BGPPeer shows that it is failing. */
+export function findReportedSession(
+  { nodes = 0, establishedNodes = nodes, failingNodes = [] }: BgpPeerStatus,
+  node: string,
+): KnownSession | undefined {
+  const down = nodes - establishedNodes
+  const index = failingNodes.findIndex((it) => it.node === node)
+  if (index >= 0) return { established: index >= down, error: failingNodes[index]?.error }
+  const error = failingNodes[0]?.error
+  if (nodes > 0 && down === nodes) return { established: false, error }
+  // One problem that fills the list is one of the router, so the other nodes have it, too.
+  const same = failingNodes.filter((it) => it.error === error)
+  return down === 0 && same.length >= MAX_FAILING_NODES ? { established: true, error } : undefined
 }
 
 /** What the status of a BGPPeer shows about single nodes. */

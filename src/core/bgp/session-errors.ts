@@ -50,19 +50,29 @@ export function describeConnectError(code: string, settings: PeerSettings): stri
   }
 }
 
-const ADVICE: Partial<Record<NotificationName, (settings: PeerSettings) => string>> = {
+/** `source`: the address from which this node has connected. A router can know the node by another one. */
+const askForNeighbor = (source: string): string =>
+  `is ${source} configured as a neighbor of the router?`
+
+const ADVICE: Partial<
+  Record<NotificationName, (settings: PeerSettings, source: string) => string>
+> = {
   badPeerAs: ({ localAsn }) => `it expects another AS number of this node than ${localAsn}`,
   maxPrefixes: () => 'raise its limit for this node, or aggregate routes',
   roleMismatch: () => 'remove the role of this neighbor on the router (RFC 9234)',
-  connectionRejected: () => 'is this node configured as a neighbor of the router?',
+  connectionRejected: (_, source) => askForNeighbor(source),
   unsupportedCapability: ({ families }) =>
     `activate ${families.map((family) => `IPv${family} unicast`).join(' and ')} for this node on the router`,
   connectionCollision: () =>
     'it has another session with this address: one of Calico, Cilium or FRR on this node, or an old one that times out',
 }
 
-export function describeNotification({ name, text }: Notification, settings: PeerSettings): string {
-  const advice = name && ADVICE[name]?.(settings)
+export function describeNotification(
+  { name, text }: Notification,
+  settings: PeerSettings,
+  source: string,
+): string {
+  const advice = name && ADVICE[name]?.(settings, source)
   return `peer says: ${text}${advice ? `: ${advice}` : ''}`
 }
 
@@ -83,6 +93,7 @@ export function describeClosed(
   code: string | undefined,
   isNew: boolean,
   hadSession: boolean,
+  source: string,
 ): string {
   // TCP_USER_TIMEOUT: adapters/sockets/bgp-socket.ts.
   if (code === 'ETIMEDOUT') {
@@ -91,8 +102,8 @@ export function describeClosed(
   if (code !== undefined && code !== 'ECONNRESET') return `connection lost: ${code}`
   if (!isNew) return 'the peer closed the connection'
   return hadSession
-    ? 'closed before OPEN: the router still has the previous session, waits after an error, or no longer accepts this node'
-    : 'closed before OPEN: is this node configured as a neighbor of the router?'
+    ? `closed before OPEN: the router still has the previous session, waits after an error, or no longer accepts ${source}`
+    : `closed before OPEN: ${askForNeighbor(source)}`
 }
 
 export const describeTimeout = (isNew: boolean, ms: number): string =>

@@ -207,7 +207,7 @@ for (const [what, act, error] of [
   [
     'a connection closed before OPEN',
     (link) => link.run((session) => session.connection?.closed(undefined, 0)),
-    'closed before OPEN: is this node configured as a neighbor of the router?',
+    'closed before OPEN: is 192.0.2.10 configured as a neighbor of the router?',
   ],
   [
     'a peer that reads nothing',

@@ -13,11 +13,13 @@ import {
   describeSkipped,
 } from '../reasons/not-announced.ts'
 import { isRouteFor } from './advertised-routes.ts'
+import { carries } from './carried-routes.ts'
+import type { SessionOf } from './carried-routes.ts'
 import { findServiceRoutes, isAdvertised } from './service-routes.ts'
 import type { NoRouteReason, ServiceRoutesInput } from './service-routes.ts'
 import { toPeerSettings } from './session-settings.ts'
 
-/** `noPeer`: no BGPPeer selects the node. `noMatchingPeer`: no session of the node carries the routes. */
+/** `noPeer`: no BGPPeer selects the node. `noMatchingPeer`: none of its BGPPeers is configured for the routes. */
 export type NodeReason = NoRouteReason | 'noPeer' | 'noMatchingPeer' | 'noSession'
 
 export interface UnannouncedInput extends Omit<
@@ -25,14 +27,23 @@ export interface UnannouncedInput extends Omit<
   'advertisements' | 'newNodes' | 'self'
 > {
   readonly allPeers: readonly BgpPeer[]
-  /** BGPPeers without an established session on any node, with an error. */
-  readonly downPeers: ReadonlyMap<string, string>
+  /** Absent: only the configuration is judged. */
+  readonly sessionOf?: SessionOf | undefined
+}
+
+/** A session that should carry a route, but does not. */
+export interface FailingSession {
+  readonly node: string
+  readonly peer: string
+  readonly error: string
 }
 
 /** An address that has endpoints, but no route on any router. */
 export interface UnannouncedAddress {
   readonly ip: Ip
   readonly nodesByReason: ReadonlyMap<NodeReason, readonly string[]>
+  /** The causes of the reason `noSession`. */
+  readonly sessions: readonly FailingSession[]
   /** A BGPPeer that would get the route if its session carried the family of the address. */
   readonly peerWithoutFamily: string | undefined
 }
@@ -40,8 +51,16 @@ export interface UnannouncedAddress {
 /** Returns undefined if the node announces an address of the Service. */
 export function findNodeReason(
   input: UnannouncedInput,
-  { name: self, labels }: Pick<Node, 'name' | 'labels'>,
+  node: Pick<Node, 'name' | 'labels'>,
 ): NodeReason | undefined {
+  const obstacle = findObstacle(input, node)
+  return Array.isArray(obstacle) ? 'noSession' : obstacle
+}
+
+function findObstacle(
+  input: UnannouncedInput,
+  { name: self, labels }: Pick<Node, 'name' | 'labels'>,
+): NodeReason | FailingSession[] | undefined {
   const isSelected = ({ spec }: Pick<BgpPeer, 'spec'> | ServiceRoutesInput['advertisements'][0]) =>
     anySelectorMatches(spec.nodeSelectors ?? [], labels)
   const peers = input.allPeers.filter(isSelected).flatMap((peer) => toPeerSettings(peer) ?? [])
@@ -49,9 +68,15 @@ export function findNodeReason(
   const advertisements = input.allAdvertisements.filter(isSelected)
   const { routes, reason } = findServiceRoutes({ ...input, advertisements, self })
   if (reason) return reason
-  const receiving = peers.filter((peer) => routes.some((route) => isRouteFor(route, peer)))
-  if (receiving.length === 0) return 'noMatchingPeer'
-  return receiving.every(({ name }) => input.downPeers.has(name)) ? 'noSession' : undefined
+  const failing: FailingSession[] = []
+  for (const peer of peers) {
+    const wanted = routes.filter((route) => isRouteFor(route, peer))
+    if (wanted.length === 0) continue
+    const session = input.sessionOf?.(self, peer.name)
+    if (wanted.some(({ route }) => carries(session, route.prefix.family))) return undefined
+    failing.push({ node: self, peer: peer.name, error: session?.error ?? 'not established yet' })
+  }
+  return failing.length > 0 ? failing : 'noMatchingPeer'
 }
 
 /**
@@ -65,12 +90,12 @@ export function explainUnannounced(input: UnannouncedInput): string | undefined 
   const addresses = findUnannouncedAddresses(input)
   const ofService = groupByReason(withAddresses(input, [...advertised, ...others]))
   if (ofService && !addresses.some((it) => it.peerWithoutFamily)) {
-    return describeReasons(input, ofService)
+    return describeReasons(ofService)
   }
-  const texts = addresses.map(({ ip, nodesByReason, peerWithoutFamily: peer }) => {
+  const texts = addresses.map(({ ip, peerWithoutFamily: peer, ...reasons }) => {
     const text = peer
       ? `noMatchingPeer: no session carries IPv${ip.family}; ${adviseFamily(ip, peer)}`
-      : describeReasons(input, nodesByReason)
+      : describeReasons(reasons)
     return `${formatIp(ip)}: ${text}`
   })
   const skipped = others.map(formatIp)
@@ -86,10 +111,11 @@ export function findUnannouncedAddresses(all: UnannouncedInput): UnannouncedAddr
     .advertised.filter(isServed)
     .flatMap((ip) => {
       const input = withAddresses(all, [ip])
-      const nodesByReason = groupByReason(input)
-      if (!nodesByReason?.size) return []
+      const reasons = groupByReason(input)
+      if (!reasons?.nodesByReason.size) return []
+      const { nodesByReason } = reasons
       const mayHelp = nodesByReason.has('noMatchingPeer') && !nodesByReason.has('noSession')
-      return { ip, nodesByReason, peerWithoutFamily: mayHelp ? findPeerToExtend(input) : undefined }
+      return { ip, ...reasons, peerWithoutFamily: mayHelp ? findPeerToExtend(input) : undefined }
     })
 }
 
@@ -114,11 +140,13 @@ function listWithoutLayer2({ service, config, allAdvertisements }: UnannouncedIn
 const findPeerToExtend = (input: UnannouncedInput): string | undefined =>
   input.allPeers.find((peer) => {
     const extended = { ...peer, spec: { ...peer.spec, dualStackAddressFamily: true } }
-    return !groupByReason({ ...input, allPeers: [extended], downPeers: new Map() })
+    return !groupByReason({ ...input, allPeers: [extended], sessionOf: undefined })
   })?.name
 
+type Reasons = Pick<UnannouncedAddress, 'nodesByReason' | 'sessions'>
+
 /** Returns the nodes with a speaker by their reason; undefined if one of them announces the Service. */
-function groupByReason(input: UnannouncedInput): Map<NodeReason, string[]> | undefined {
+function groupByReason(input: UnannouncedInput): Reasons | undefined {
   const hasSpeaker = ({ name }: Node) => input.speakers?.has(name) !== false
   // With policy Local, these are the few among hundreds that can.
   const withEndpoints = input.endpoints.flatMap(
@@ -126,23 +154,23 @@ function groupByReason(input: UnannouncedInput): Map<NodeReason, string[]> | und
   )
   if (withEndpoints.some((it) => hasSpeaker(it) && !findNodeReason(input, it))) return undefined
   const nodesByReason = new Map<NodeReason, string[]>()
+  const sessions: FailingSession[] = []
   for (const node of [...input.nodes.values()].filter(hasSpeaker)) {
-    const reason = findNodeReason(input, node)
-    if (reason === undefined) return undefined
+    const obstacle = findObstacle(input, node)
+    if (obstacle === undefined) return undefined
+    if (Array.isArray(obstacle)) sessions.push(...obstacle)
+    const reason = Array.isArray(obstacle) ? 'noSession' : obstacle
     const names = nodesByReason.get(reason) ?? []
     nodesByReason.set(reason, names)
     names.push(node.name)
   }
-  return nodesByReason
+  return { nodesByReason, sessions }
 }
 
-function describeReasons(
-  { downPeers }: UnannouncedInput,
-  nodesByReason: UnannouncedAddress['nodesByReason'],
-): string {
+function describeReasons({ nodesByReason, sessions }: Reasons): string {
   if (nodesByReason.size === 0) return describeNotAnnounced('noSpeaker')
-  const errors = nodesByReason.has('noSession')
-    ? [...downPeers].map(([peer, error]) => `BGPPeer ${peer}: ${error}`)
-    : []
+  const errors = [...Map.groupBy(sessions, ({ peer }) => peer)].map(
+    ([peer, [first]]) => `BGPPeer ${peer}: ${first?.error}`,
+  )
   return [describeNodeReasons(nodesByReason), ...errors].join('; ')
 }

@@ -91,7 +91,7 @@ export const NOT_ANNOUNCED = {
     remedy: 'correct peers of the BGPAdvertisements, or set dualStackAddressFamily in the BGPPeer',
   },
   noSession: {
-    text: 'the node has no session with the peers',
+    text: 'the sessions of the node are down, or lack the address family',
     remedy: 'see their errors: kubectl bellwether bgp',
   },
   notReported: {

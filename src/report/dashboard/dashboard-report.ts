@@ -109,7 +109,7 @@ function toRows(
   const records = addressesOf(service, index.snapshot.config)
   const ipv4Count = ips.filter(({ family }) => family === 4).length
   const addressCount = Math.max(ipv4Count, ips.length - ipv4Count)
-  const bgpNodes = index.bgpNodes(key)
+  const bgpNodes = index.bgpNodes(service)
   const byStatus = Map.groupBy(ingress, (ip) => index.statusOf(key, ip))
   const groups = byStatus.size > 0 ? [...byStatus] : [[undefined, ingress] as const]
   return groups.map(([status, addresses], i) => ({

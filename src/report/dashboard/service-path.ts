@@ -77,7 +77,7 @@ function listNodes(
   const { key, ingress } = service
   const owned = Map.groupBy(ingress, (ip) => index.statusOf(key, ip)?.node)
   const owners = [...owned.keys()].filter((it) => it !== undefined)
-  const bgpNodes = new Set(index.bgpNodes(key))
+  const bgpNodes = new Set(index.bgpNodes(service))
   const others = [...shares.keys(), ...bgpNodes].sort(compareText)
   return [...new Set([...owners, ...others])].map((name) => ({
     name,

@@ -33,11 +33,7 @@ export function checkBgp(index: SnapshotIndex, service: Service): Checks | undef
   return {
     'BGP routes': checkRoutes(index, service, announcements),
     'BGP sessions': announcing.length > 0 ? checkSessions(index, announcing) : undefined,
-    connections: checkBgpConnections(
-      index,
-      service,
-      announcing.map(({ node }) => node),
-    ),
+    connections: checkBgpConnections(index, service, index.bgpNodes(service)),
   }
 }
 
@@ -47,23 +43,23 @@ function checkRoutes(
   announcements: readonly NodeAnnouncement[],
 ): Finding {
   const announcing = announcements.filter(({ peers }) => peers.length > 0)
-  const address = findUnannounced(index.snapshot, service).find(
+  const address = findUnannounced(index, service).find(
     ({ peerWithoutFamily }) => announcing.length > 0 || peerWithoutFamily !== undefined,
   )
   if (address) return reportAddress(index, service, address)
   const details = listReasons(announcements)
-  if (announcing.length > 0) {
-    const peers = new Set(announcing.flatMap((it) => it.peers))
-    const nodes = formatList(announcing.map(({ node }) => node))
+  const carrying = announcing.filter(({ reason }) => reason === undefined)
+  if (carrying.length > 0) {
+    const peers = new Set(carrying.flatMap((it) => it.peers))
+    const nodes = formatList(carrying.map(({ node }) => node))
     const own = findOwnRoutes(index.snapshot, service).map(
       (route) =>
         `the router must accept ${route}: nodes without an endpoint announce its prefix, too`,
     )
-    const routes = `from ${nodes} to ${formatList([...peers].sort())}`
-    // The check of the sessions has the cause.
-    const isSent = announcing.some(({ reason }) => reason === undefined)
-    return ok(isSent ? routes : `not sent, for lack of a session: ${routes}`, [...own, ...details])
+    return ok(`from ${nodes} to ${formatList([...peers].sort())}`, [...own, ...details])
   }
+  const failing = findFirst(sessionsOf(index, announcing).filter(isFailing))
+  if (failing) return error('no session carries the routes', fixSession(failing), details)
   const addresses = addressesOf(service, index.snapshot.config)
   const hasLayer2 = addresses.every(({ advertisements }) => advertisements.length > 0)
   if (hasLayer2 && announcements.some(({ reason }) => reason === 'noMatchingPeer')) {
@@ -82,7 +78,7 @@ const listReasons = (announcements: readonly NodeAnnouncement[]): string[] =>
 function reportAddress(
   index: SnapshotIndex,
   service: Service,
-  { ip, nodesByReason, peerWithoutFamily: peer }: UnannouncedAddress,
+  { ip, nodesByReason, sessions, peerWithoutFamily: peer }: UnannouncedAddress,
 ): Finding {
   const text = `no node announces ${formatIp(ip)}`
   if (peer !== undefined) {
@@ -92,7 +88,9 @@ function reportAddress(
   const announcements = [...nodesByReason].flatMap(([reason, nodes]) =>
     nodes.map((node) => ({ node, peers: [], reason })),
   )
-  return error(text, findFix(index, service, announcements), listReasons(announcements))
+  const failing = findFirst(sessions)
+  const fix = failing ? fixSession(failing) : findFix(index, service, announcements)
+  return error(text, fix, listReasons(announcements))
 }
 
 const SELECT_NODES: Fix = {
@@ -135,17 +133,23 @@ function findFix(
   return { object: `DaemonSet/${snapshot.namespace}/speaker`, remedy }
 }
 
-function checkSessions(
-  { snapshot, sessions: all }: SnapshotIndex,
-  announcing: readonly NodeAnnouncement[],
-): Finding {
-  if (snapshot.unavailable.configurationStates !== undefined) {
-    return unknown(snapshot.unavailable.configurationStates)
-  }
+function sessionsOf({ sessions }: SnapshotIndex, announcing: readonly NodeAnnouncement[]) {
   const peersOf = new Map(announcing.map(({ node, peers }) => [node, peers]))
-  const sessions = all.filter(({ node, peer }) => peersOf.get(node)?.includes(peer) === true)
+  return sessions.filter(({ node, peer }) => peersOf.get(node)?.includes(peer) === true)
+}
+
+type Failing = Pick<ExpectedSession, 'node' | 'peer' | 'error'>
+
+/** Returns the session to repair first. A failed node has its own finding. */
+const findFirst = (failing: readonly Failing[]): Failing | undefined =>
+  failing.find((it) => !isOnFailedNode(it)) ?? failing[0]
+
+function checkSessions(index: SnapshotIndex, announcing: readonly NodeAnnouncement[]): Finding {
+  const missing = index.snapshot.unavailable.configurationStates
+  if (missing !== undefined) return unknown(missing)
+  const sessions = sessionsOf(index, announcing)
   const failing = sessions.filter(isFailing)
-  const first = failing.find((it) => !isOnFailedNode(it)) ?? failing[0]
+  const first = findFirst(failing)
   const established = sessions.filter((it) => it.established).length
   const withError = failing.filter((it) => it.established).length
   const count = `${countSessions(sessions)}${withError > 0 ? `, ${withError} with an error` : ''}`
@@ -158,7 +162,7 @@ function checkSessions(
 }
 
 /** `session`: one that is failing. */
-export function fixSession(session: ExpectedSession): Fix {
+export function fixSession(session: Failing): Fix {
   const { peer, node, error = 'not established yet' } = session
   if (isOnFailedNode(session)) return repairNode(node)
   return {

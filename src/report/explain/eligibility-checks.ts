@@ -52,10 +52,17 @@ export function checkEndpoints(index: SnapshotIndex, service: Service): Finding 
     const remedy: Remedy = `restart the pods of Service ${key} if they have no IPv${unserved.family} address, and check that their programs listen on it`
     return warning(text, remedy)
   }
-  const refused = index.refusedPort(service)
-  if (serving.length > 0 && refused !== undefined) {
+  const [refused, ...alsoRefused] = index.refusedPorts(service)
+  if (serving.length > 0 && refused) {
+    const text = `the pods refuse connections to port ${refused.port} of the Service`
+    const family = familyOf(refused.ip)
+    const isSame = (ip: string) => familyOf(ip) === family
+    if (!service.ingress.every(isSame) && alsoRefused.every(({ ip }) => isSame(ip))) {
+      const remedy: Remedy = `let the program in the pods of Service ${key} listen on ${family} at the targetPort`
+      return error(`${text} over ${family}`, remedy)
+    }
     const remedy: Remedy = `correct spec.ports[].targetPort of Service ${key}, or start the program that should listen there`
-    return error(`the pods refuse connections to port ${refused} of the Service`, remedy)
+    return error(text, remedy)
   }
   const ports = explainTargetPorts(service, endpoints)
   if (ports && serving.length > 0) return warning(ports.text, ports.remedy)
@@ -190,3 +197,5 @@ function eligibilityFix(
   const remedy: Remedy = `change spec.nodeSelectors of L2Advertisement ${name} to select an eligible node`
   return { object: `L2Advertisement/${name}`, remedy }
 }
+
+const familyOf = (ip: string): string => (ip.includes(':') ? 'IPv6' : 'IPv4')

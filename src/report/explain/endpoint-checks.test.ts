@@ -1,6 +1,6 @@
 /** Faults of the pods behind a Service. */
 import { testExplain, web } from '../../../test/fakes/explain-cases.ts'
-import { slice, view } from '../../../test/fakes/snapshot.ts'
+import { pool, service, slice, view } from '../../../test/fakes/snapshot.ts'
 
 testExplain([
   {
@@ -36,5 +36,26 @@ testExplain([
     check: 'endpoints',
     fix: 'Service/default/web',
     advice: /^correct spec\.ports\[\]\.targetPort of Service default\/web, /,
+  },
+  {
+    name: 'the pods listen only on IPv4',
+    parts: {
+      services: [
+        service(
+          'web',
+          { clusterIPs: ['10.96.0.1', 'fd00:96::1'] },
+          { ips: ['10.0.0.1', 'fd00::1'] },
+        ),
+      ],
+      endpointSlices: ['IPv4', 'IPv6'].map((addressType) => ({
+        ...slice('web', [{ node: 'w1' }]),
+        addressType,
+      })),
+      pools: [pool('first', ['10.0.0.0/24', 'fd00::/124'])],
+      views: { w3: view('w3', { refusedPorts: { 'fd00::1': 80 } }) },
+    },
+    check: 'endpoints',
+    fix: 'Service/default/web',
+    advice: /^let the program .* listen on IPv6/,
   },
 ])

@@ -22,7 +22,7 @@ export function checkSubnets(
   service: Service,
   election: ServiceElection,
 ): Finding | undefined {
-  if (index.bgpNodes(service.key).length > 0) return undefined
+  if (index.bgpNodes(service).length > 0) return undefined
   const [reported] = SUBNET_REASONS.flatMap((it) => {
     const finding = checkReported(index, service, it)
     return finding ? weigh(it, finding) : []

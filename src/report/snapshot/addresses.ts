@@ -36,7 +36,7 @@ export function describeAddress(index: SnapshotIndex, ip: Ip): AssignedAddress {
   const node = findOwner(index, text)
   const status = findStatusOn(index, text, node)
   const [pool] = holders.flatMap((service) => index.poolOf(ip, service) ?? [])
-  const bgpNodes = [...new Set(holders.flatMap(({ key }) => index.bgpNodes(key)))]
+  const bgpNodes = [...new Set(holders.flatMap((service) => index.bgpNodes(service, [ip])))]
   // MetalLB's definition of the status has no time.
   const ownedMs = index.speakerViews.reportOf(text, node)?.ownedMs
   const since = parseTime(status?.since) ?? (ownedMs === undefined ? undefined : takenAt - ownedMs)

@@ -30,10 +30,11 @@ export function findAnnouncements(index: SnapshotIndex, service: Service): NodeA
       .filter((status) => status.service === service.key)
       .map(({ node, peers }) => [node, peers]),
   )
+  const announcing = new Set(index.bgpNodes(service))
   return snapshot.nodes.map((node) => {
     const reported = statuses.get(node.name)
     if (reported) {
-      const isDown = !index.hasSession(node.name, reported)
+      const isDown = !announcing.has(node.name)
       return { node: node.name, peers: reported, ...(isDown && { reason: 'noSession' }) }
     }
     const reason = explainNoRoute(snapshot, service, node) ?? 'notReported'
@@ -41,9 +42,11 @@ export function findAnnouncements(index: SnapshotIndex, service: Service): NodeA
   })
 }
 
-/** Returns the addresses that no node can announce with this configuration. */
-export const findUnannounced = (snapshot: Snapshot, service: Service): UnannouncedAddress[] =>
-  findUnannouncedAddresses(toInput(snapshot, service))
+/** Returns the addresses that no session carries, as the speakers find them for their Warning. */
+export const findUnannounced = (
+  { snapshot, sessionOf }: SnapshotIndex,
+  service: Service,
+): UnannouncedAddress[] => findUnannouncedAddresses({ ...toInput(snapshot, service), sessionOf })
 
 /** Returns undefined if the node should announce the Service. */
 export const explainNoRoute = (
@@ -77,8 +80,6 @@ const toInput = (
   config,
   allAdvertisements: bgp.advertisements,
   allPeers: bgp.peers,
-  // Only reported announcements can lack a session.
-  downPeers: new Map(),
   speakers: new Set(speakers.keys()),
   nodes: new Map(nodes.map((it) => [it.name, it])),
   ignoreExcludeLabel: flags.ignoreExcludeLabel,

@@ -7,7 +7,7 @@ const NODE_NOT_READY = 'node not ready'
 const NODE_SILENT = 'node does not answer'
 
 /** A failed node reports nothing, but can still have a session on a second link. */
-export const isOnFailedNode = ({ error }: ExpectedSession): boolean =>
+export const isOnFailedNode = ({ error }: Pick<ExpectedSession, 'error'>): boolean =>
   error === NODE_NOT_READY || error === NODE_SILENT
 
 /** Returns for example `2 of 2 established, unknown on w3`. */

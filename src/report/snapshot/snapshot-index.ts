@@ -1,9 +1,12 @@
 /** Lookups over a snapshot, and what follows from it. Computed once for all checks. */
+import { carries } from '../../core/bgp/carried-routes.ts'
+import type { SessionOf } from '../../core/bgp/carried-routes.ts'
+import { toPeerSettings } from '../../core/bgp/session-settings.ts'
 import type { Service } from '../../core/config/model.ts'
 import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import { formatIp } from '../../core/net/ip.ts'
-import type { Ip } from '../../core/net/ip.ts'
+import type { Family, Ip } from '../../core/net/ip.ts'
 import { parseTime } from '../../core/rfc3339.ts'
 import { rebuildAllocator } from './allocator.ts'
 import { findAnnouncingNodes } from './announcing-nodes.ts'
@@ -34,8 +37,9 @@ export class SnapshotIndex {
   readonly networkProblems: readonly NetworkProblem[]
   /** BGP sessions that there should be, by peer and node. */
   readonly sessions: readonly ExpectedSession[]
-  /** Sessions that a node reports as down. */
-  readonly #downSessions: ReadonlySet<string>
+  readonly sessionOf: SessionOf
+  /** The address families that each BGPPeer is configured for. */
+  readonly #families: ReadonlyMap<string, readonly Family[] | undefined>
   readonly #statuses: ReadonlyMap<string, readonly L2Status[]>
   readonly #bgpStatuses: ReadonlyMap<string, readonly BgpStatus[]>
   readonly #holders: ReadonlyMap<string, readonly { readonly service: Service }[]>
@@ -51,8 +55,12 @@ export class SnapshotIndex {
     this.networkProblems = findNetworkProblems(snapshot, this.speakerViews, this.deadNodes)
     this.#warnings = findServiceWarnings(snapshot, this.speakerViews, this.deadNodes)
     this.sessions = listSessions(snapshot, this.deadNodes)
-    const down = this.sessions.filter((it) => !it.established && it.since !== undefined)
-    this.#downSessions = new Set(down.map(({ peer, node }) => `${peer} ${node}`))
+    const reported = this.sessions.filter(({ since }) => since !== undefined)
+    const sessions = new Map(reported.map((it) => [`${it.peer} ${it.node}`, it]))
+    this.sessionOf = (node, peer) => sessions.get(`${peer} ${node}`)
+    this.#families = new Map(
+      snapshot.bgp.peers.map((it) => [it.name, toPeerSettings(it)?.families]),
+    )
     this.#statuses = Map.groupBy(snapshot.l2Statuses.toReversed(), ({ service }) => service)
     this.#bgpStatuses = Map.groupBy(snapshot.bgpStatuses, ({ service }) => service)
     this.#events = Map.groupBy(snapshot.events, ({ service }) => service)
@@ -121,34 +129,30 @@ export class SnapshotIndex {
     )
   }
 
-  /** Returns a TCP port of the Service that its pods refuse, according to the nodes that announce it. */
-  refusedPort({ key, ingress }: Service): number | undefined {
-    const ports = ingress.flatMap((ip) => {
+  /** Returns the addresses of the Service with a TCP port that its pods refuse, according to the nodes that announce it. */
+  refusedPorts({ key, ingress }: Service): { readonly ip: string; readonly port: number }[] {
+    return ingress.flatMap((ip) => {
       const owner = this.statusOf(key, ip)?.node ?? ''
       const state = this.snapshot.configurationStates.find(({ node }) => node === owner)
       const reported = state?.refusedPorts.find((it) => it.ip === ip)?.port
-      return this.speakerViews.available.get(owner)?.refusedPorts[ip] ?? reported ?? []
+      const port = this.speakerViews.available.get(owner)?.refusedPorts[ip] ?? reported
+      return port === undefined ? [] : { ip, port }
     })
-    return ports[0]
   }
 
-  /**
-   * Returns false if the node reports that none of its sessions with these peers is established. MetalLB's speakers
-   * report no sessions.
-   */
-  hasSession(node: string, peers: readonly string[]): boolean {
-    return peers.some((peer) => !this.#downSessions.has(`${peer} ${node}`))
-  }
-
-  /** Returns the nodes that announce the Service by BGP. */
-  bgpNodes(service: string): readonly string[] {
-    const statuses = this.#bgpStatuses.get(service) ?? []
-    const announcing = statuses.filter(({ node, peers }) => this.hasSession(node, peers))
+  /** Returns the nodes with a session that carries the route to one of these addresses of the Service. */
+  bgpNodes({ key, ips: all }: Service, ips = all): readonly string[] {
+    const isCarried = (node: string, peer: string, { family }: Ip) =>
+      this.#families.get(peer)?.includes(family) !== false &&
+      carries(this.sessionOf(node, peer), family)
+    const announcing = (this.#bgpStatuses.get(key) ?? []).filter(({ node, peers }) =>
+      peers.some((peer) => ips.some((ip) => isCarried(node, peer, ip))),
+    )
     return announcing.map(({ node }) => node).sort()
   }
 
   isAnnounced(service: Service): boolean {
-    const hasStatus = this.statuses(service.key).length + this.bgpNodes(service.key).length > 0
+    const hasStatus = this.statuses(service.key).length + this.bgpNodes(service).length > 0
     return hasStatus || findAnnouncingNodes(this, service).length > 0
   }
 

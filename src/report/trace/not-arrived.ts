@@ -10,7 +10,7 @@ import { OUTCOMES, namesOf, passed, stopped, undecided, withPort } from './verdi
 import type { Stop, Verdict } from './verdict.ts'
 
 /** Checks of `explain` whose failure keeps packets from the nodes. */
-const BEFORE_NODES = ['conflicts', 'neighbors', 'subnet']
+const BEFORE_NODES = ['conflicts', 'neighbors', 'subnet', 'BGP sessions']
 
 /** `outcome`: undefined if the plugin has only waited. `flow`: packets for other hosts that a switch has flooded. */
 export function explainNotArrived(seen: Observations, outcome?: Outcome, flow?: Flow): Verdict {

@@ -8,6 +8,9 @@ import type { ReadResult } from '../snapshot/read-result.ts'
 /** One port on one address of a Service, according to the API server. */
 export interface TraceTarget extends Pick<TraceRequest, 'service' | 'ip' | 'port' | 'protocol'> {
   readonly nodePort: number | undefined
+  readonly healthCheckNodePort?: number | undefined
+  /** True if sessions should carry the route, but none does. A speaker names `bgp` also without a session. */
+  readonly lacksSession?: boolean
   readonly policy: 'Cluster' | 'Local'
   /** Empty: all clients. */
   readonly sourceRanges: readonly string[]
@@ -85,7 +88,8 @@ export function findGap(seen: Observations, node: string, channel: Channel): str
 export function findAnnouncers(seen: Observations, by?: 'layer2' | 'bgp'): string[] {
   const all = new Map(seen.target.nodes.map(({ name, announces }) => [name, announces]))
   for (const [node, { value }] of seen.traces) if (value) all.set(node, value.announces)
-  return [...all].flatMap(([node, its]) => (its.some((it) => it === (by ?? it)) ? node : []))
+  const counts = (it: string) => it === (by ?? it) && !(it === 'bgp' && seen.target.lacksSession)
+  return [...all].flatMap(([node, its]) => (its.some(counts) ? node : []))
 }
 
 export const findNodeByMac = ({ traces }: Observations, mac: string): string | undefined =>

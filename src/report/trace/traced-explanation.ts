@@ -51,11 +51,12 @@ export function addTraces(
   const located = traces.filter(({ place }) => place !== 'unknown' && place !== 'announcement')
   const ofObjects =
     explanation.fix === undefined ? [] : [{ object: explanation.fix, remedy: explanation.advice }]
-  const suspects = (located[0] ?? traces.find(({ place }) => place))?.suspects ?? []
-  const isExplained = located.length === 0 && explanation.status === 'error'
-  const [known] = isExplained
-    ? []
-    : fixesOf(explanation.checks.filter(({ name }) => suspects.includes(name)))
+  const suspects = (located[0] ?? traces.find(({ place }) => place))?.suspects
+  // A trace with suspects has only general advice. An error in the objects is certain, so it comes first.
+  const [known] =
+    explanation.status === 'error' && (suspects || located.length === 0)
+      ? ofObjects
+      : fixesOf(explanation.checks.filter(({ name }) => suspects?.includes(name)))
   const [general] = [
     ...fixesOf(located.flatMap(({ checks }) => checks)),
     ...(explanation.status === 'error' ? ofObjects : []),

@@ -25,7 +25,7 @@ export interface Stop {
   /** Its possible causes. */
   readonly details?: readonly string[]
   readonly remedy: Remedy
-  /** The remedy is only general advice. If one of these checks of `explain` has failed, its remedy comes first. */
+  /** The remedy is only general advice. That of any error of `explain` comes first, or else that of a warning of these checks. */
   readonly suspects?: readonly string[]
 }
 

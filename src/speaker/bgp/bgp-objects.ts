@@ -3,8 +3,9 @@
  * BGPAdvertisements: the other kinds do not concern it.
  */
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
+import type { SessionOf } from '../../core/bgp/carried-routes.ts'
 import { selectsNode } from '../../core/bgp/node-config.ts'
-import { toReportedSessions } from '../../core/bgp/peer-status.ts'
+import { findReportedSession, toReportedSessions } from '../../core/bgp/peer-status.ts'
 import type { ReportedSessions } from '../../core/bgp/peer-status.ts'
 import { bgpAdvertisementSpec } from '../../core/config/crd/bgp-advertisement.ts'
 import { bgpPeerSpec, bgpPeerStatus } from '../../core/config/crd/bgp-peer.ts'
@@ -39,26 +40,21 @@ export class WatchedBgpObjects {
 
   /** By name of the BGPPeer. */
   get sessions(): ReadonlyMap<string, ReportedSessions | undefined> {
-    return new Map(
-      list(this.#peers).map(({ metadata, status }) => {
-        const { data } = bgpPeerStatus.safeParse(status)
-        return [metadata.name, data && toReportedSessions(data)]
-      }),
-    )
+    return new Map([...this.#statuses].map(([name, it]) => [name, it && toReportedSessions(it)]))
   }
 
-  /** Returns the BGPPeers without an established session on any node, with the error of one node. */
-  get downPeers(): ReadonlyMap<string, string> {
+  /** Looks sessions up in the statuses that the BGPPeers have now. */
+  get sessionOf(): SessionOf {
+    const statuses = this.#statuses
+    return (node, peer) => findReportedSession(statuses.get(peer) ?? {}, node)
+  }
+
+  get #statuses() {
     return new Map(
-      [...this.#peers.objects.values()].flatMap(({ metadata, status }) => {
-        const {
-          nodes = 0,
-          establishedNodes,
-          failingNodes,
-        } = bgpPeerStatus.safeParse(status).data ?? {}
-        const isDown = nodes > 0 && establishedNodes === 0
-        return isDown ? [[metadata.name, failingNodes?.[0]?.error ?? 'no session'] as const] : []
-      }),
+      list(this.#peers).map(({ metadata, status }) => [
+        metadata.name,
+        bgpPeerStatus.safeParse(status).data,
+      ]),
     )
   }
 

@@ -3,6 +3,7 @@
  * sessions.
  */
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
+import { carries } from '../../core/bgp/carried-routes.ts'
 import { toSessionState } from '../../core/bgp/peer-status.ts'
 import type { BgpSessionState } from '../../core/config/crd/configuration-state.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -79,10 +80,12 @@ export class BgpReporter {
   }
 
   #recordAssigned(): void {
-    const established = (this.#sessions ?? []).filter(({ state }) => state === 'established')
+    const sessions = (this.#sessions ?? []).map(toSessionState)
     for (const service of this.#waiting) {
-      const { peers } = this.#announced.get(service) ?? {}
-      if (peers && !established.some(({ peer }) => peers.includes(peer))) continue
+      const { peers, ips = [] } = this.#announced.get(service) ?? {}
+      const isCarried = (ip: string) =>
+        sessions.some((it) => peers?.includes(it.peer) && carries(it, ip.includes(':') ? 6 : 4))
+      if (peers && !ips.some(isCarried)) continue
       this.#waiting.delete(service)
       if (!peers) continue
       // The message starts with MetalLB's text.

@@ -222,7 +222,7 @@ export const bgpPeerStatus = z.object({
     .max(MAX_FAILING_NODES)
     .optional()
     .describe(
-      `Nodes without an established session, or whose session does not carry all routes: the first ${MAX_FAILING_NODES} by name. Bellwether extension.`,
+      `Nodes without an established session, then those whose session has a problem: at most ${MAX_FAILING_NODES}. Bellwether extension.`,
     ),
 })
 

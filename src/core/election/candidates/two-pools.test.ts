@@ -109,7 +109,7 @@ test('election/two-pools: explains which address neither BGP nor layer 2 announc
       config,
       allAdvertisements: advertisements,
       allPeers: peers,
-      downPeers: new Map(down.map((peer) => [peer, 'refused'])),
+      sessionOf: (_, peer) => ({ established: !down.includes(peer), error: 'refused' }),
       speakers: undefined,
       nodes: new Map(nodes.map((node) => [node.name, node])),
       ignoreExcludeLabel: false,
