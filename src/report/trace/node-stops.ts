@@ -15,7 +15,7 @@ import {
 } from './observations.ts'
 import type { Observations, SeenPacket } from './observations.ts'
 import type { Path } from './path.ts'
-import { namesOf } from './verdict.ts'
+import { namesOf, withPort } from './verdict.ts'
 import type { Place, Stop } from './verdict.ts'
 
 const inNode = (node: string, text: string, remedy: Remedy, ...details: string[]): Stop => ({
@@ -189,13 +189,22 @@ export function explainNotProxied(path: Path): Stop {
   // A bridge refuses nothing.
   const bridge = describeRefusal(path, node) === '' && findBridgeNetfilter(path, pods)
   if (bridge) return inNode(node, text, bridge.remedy, ...bridge.details, `other ${causes}`)
-  return inRules(
+  const stop = inRules(
     node,
     text,
     [...(policyToo ? ['network policies'] : []), 'return path'],
     causes,
     'a pod network with IPsec would hide this step',
   )
+  return policy === 'Local' ? { ...stop, remedy: checkNodeName(seen, node) } : stop
+}
+
+/** With a wrong node name, kube-proxy finds no local pod, and drops the packets of a Service with policy Local. */
+function checkNodeName({ target }: Observations, node: string): Remedy {
+  const ip = target.nodes.find(({ name }) => name === node)?.addresses[0] ?? node
+  const port = target.healthCheckNodePort
+  const command = port ? ` (curl ${withPort(ip, port)})` : ''
+  return `check the healthCheckNodePort of the Service on ${node}${command}. If it says localEndpoints: 0, start kube-proxy there with --hostname-override=${node}. If not, ${checkRules(node)}`
 }
 
 function explainHostPod(path: Path, node: string, pod: NonNullable<Path['pod']>): Stop {

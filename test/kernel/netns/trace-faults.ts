@@ -72,6 +72,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'forwarding is off': [{}, [sysctl('a', 'net.ipv4.conf.eth0.forwarding', 0)], 'node a', /sysctl -w net.ipv4.conf.eth0.forwarding=1` on a/],
   'rp_filter drops it': [ROUTED, [OTHER_WAY_BACK, sysctl('a', 'net.ipv4.conf.eth0.rp_filter', 1)], 'node a', /rp_filter of eth0 is 1, and the route to 10.97.0.2 uses eth1/],
   'the firewall of the owner drops it': [{}, [drops('a')], 'node a', /did not leave a.*a firewall/s],
+  'kube-proxy does not count the pod as local': [{ policy: 'Local', pods: ['a'] }, [drops('a')], 'node a', /Fix: .*healthCheckNodePort.*localEndpoints.*--hostname-override/s],
   'the owner has no rules': [ANSWERED, [withoutProxy('a')], 'node a', /a sent a reset back.*kube-proxy/s],
   'the source ranges exclude the client': [{ sourceRanges: ['10.1.0.0/16'] }, [drops('a')], 'node a', /add 10.98.0.100 to spec/],
   'the owner has no route to the pod': [{}, [added('a', 'route', 'blackhole 10.98.2.2')], 'node a', /no route to 10.98.2.2/],
