@@ -1,14 +1,10 @@
 /** Services of several kinds that must survive an upgrade, and Services that were deleted and keep their addresses. */
 import { GRANTED, findCondition } from '../../../../src/core/config/conditions.ts'
+import { createBackends } from '../../../bench/open-connections-run.ts'
 import { NAMESPACE, poolYaml } from '../../../support/lab/bellwether.ts'
 import { RELEASES } from '../../../support/lab/former-releases.ts'
 import type { Release } from '../../../support/lab/former-releases.ts'
-import {
-  externalIp,
-  externalIps,
-  serviceObject,
-  startBackendOnEachNode,
-} from '../../../support/lab/services.ts'
+import { externalIp, externalIps, serviceObject } from '../../../support/lab/services.ts'
 import type { ServiceOptions } from '../../../support/lab/services.ts'
 import { until } from '../../../support/lab/until.ts'
 import { getJson, lab } from '../harness.ts'
@@ -51,7 +47,8 @@ export const keepsConnections = (release: Release): boolean => release === RELEA
 /** Creates everything with a release that is installed. */
 export async function createServices(release: Release): Promise<void> {
   const { retainAnnotation, hasBgp } = release
-  await startBackendOnEachNode(lab, APPS)
+  await lab.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: APPS } })
+  await createBackends(lab, APPS, 'backend')
   await lab.apply(
     poolYaml('upgrade', ['172.18.18.10-172.18.18.40', 'fd00:18::18:10-fd00:18::18:40']),
   )

@@ -2,17 +2,14 @@
  * Upgrades from earlier versions and back, on a running cluster with clients: by `kubectl apply` of the manifest, by the
  * image alone, and halted after the first speaker. Part of `make soak`. Builds the earlier versions from the git history.
  *
- * One release alone: node test/run.ts test/cluster/e2e/soak/upgrade.test.ts --only 'from 2e7463e0'
+ * One release alone: node test/run.ts test/cluster/e2e/soak/upgrade.test.ts --only 'from f8fd3dc5'
+ * Only its upgrade and the way back: --only 'from f8fd3dc5: manifest'
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { TestContext } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
-import {
-  closeConnections,
-  countBroken,
-  openConnections,
-} from '../../../bench/open-connections-run.ts'
+import { closeConnections, countBroken, openKinds } from '../../../bench/open-connections-run.ts'
 import { AddressWatch } from '../../../support/lab/address-watch.ts'
 import type { AddressResult } from '../../../support/lab/address-watch.ts'
 import { startGatewayRouter } from '../../../support/lab/gateway-router.ts'
@@ -43,9 +40,8 @@ import * as upgrade from './upgrade-steps.ts'
 /** Time in which a handover may overlap on a busy machine. */
 const MAX_DOUBLE_MS = 100
 
-const OPEN_PER_ADDRESS = 15
-/** nginx closes a connection after 1,000 requests. */
-const REQUEST_INTERVAL_MS = 500
+/** For each address and kind of client. */
+const OPEN_CONNECTIONS = 5
 
 const COLUMNS = [
   'step                     ',
@@ -76,9 +72,7 @@ async function measure(
   const ipsBefore = await addresses(release)
   const all = [...new Set([...ipsBefore.values()].flat())]
   const watch = await AddressWatch.start(lab, all)
-  const client =
-    keepsConnections(release) &&
-    (await openConnections(lab, all, REQUEST_INTERVAL_MS, OPEN_PER_ADDRESS * all.length))
+  const client = keepsConnections(release) && (await openKinds(lab, all, OPEN_CONNECTIONS))
   const [since, late] = [new Date().toISOString(), contention(1000)]
   const left = await change()
   await allReleasesStable(lab)
@@ -154,8 +148,8 @@ for (const release of RELEASES) {
       return left
     }
     const steps: [title: string, change: () => Promise<string[]>][] = [
-      ['upgrade', () => withNewPort(8081, () => apply(old, now))],
-      ['back', () => apply(now, old)],
+      ['manifest', () => withNewPort(8081, () => apply(old, now))],
+      ['manifest back', () => apply(now, old)],
       ['only the image', () => withNewPort(8082, () => upgrade.setImage().then(() => []))],
       ['image back', () => apply(old, old)],
       ['one speaker', () => upgrade.replaceOneSpeaker(now).then(() => [])],
