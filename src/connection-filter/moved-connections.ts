@@ -54,14 +54,17 @@ export class MovedConnections {
    * Tests to which of the nodes the network carries packets with the address of a client, and back. Does not delay
    * `setTable`. Needs its rules.
    */
-  async testNodes(addresses: readonly string[]): Promise<TestResults> {
+  async testNodes(
+    addresses: readonly string[],
+    servicePorts: ReadonlySet<string>,
+  ): Promise<TestResults> {
     const marks = this.#marks
     if (marks) {
       for (const address of addresses) marks.of(address)
       await this.#inTurn(() => setTeeRules(marks))
     }
     return this.#afterTests(async () =>
-      testNetwork(addresses, await this.#overduePorts.find(this.#table), marks),
+      testNetwork(addresses, await this.#overduePorts.find(this.#table, servicePorts), marks),
     )
   }
 

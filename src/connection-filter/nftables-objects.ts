@@ -7,7 +7,6 @@ import {
   receiveNetlink,
 } from '../adapters/sockets/netlink-socket.ts'
 import type { ForwardingCounters } from '../core/data-path/forwarding-state.ts'
-import { UNDELIVERED } from '../core/data-path/rules/confirmation.ts'
 import { LIMITED } from '../core/data-path/rules/connection-search.ts'
 import { OVERDUE } from '../core/data-path/rules/deadline.ts'
 import { FAMILIES, TABLE } from '../core/data-path/rules/tables.ts'
@@ -41,7 +40,7 @@ export function readCounters(): ForwardingCounters {
     FAMILIES.map(
       ({ family }) => decodeCounter(ask(encodeCounterRequest(family, TABLE, name))) ?? 0,
     ).reduce((sum, packets) => sum + packets)
-  return { limited: read(LIMITED), overdue: read(OVERDUE), undelivered: read(UNDELIVERED) }
+  return { limited: read(LIMITED), overdue: read(OVERDUE) }
 }
 
 /** Returns true if any program has a flowtable. The packets of its connections can bypass all our rules. */

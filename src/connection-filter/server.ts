@@ -5,7 +5,8 @@
  *   PUT /forwarding     a ForwardingTable, or null to remove its rules; returns an AcceptedTable
  *   GET /forwarding     returns the routes in the kernel
  *   GET /counters       returns the ForwardingCounters
- *   POST /test-packets  tests the network to these nodes, one address per line; returns TestResults
+ *   POST /test-packets  tests the network to these nodes, one address per line; returns TestResults. Lines with an
+ *                       address and a port name the ports of the Services
  *   POST /network-test  the same for speakers of former releases; returns only the reached nodes
  *   PUT /own-addresses  OwnAddresses
  *   GET /kube-proxy     returns whether kube-proxy has rules in the kernel
@@ -57,9 +58,13 @@ export async function serveConnectionFilter(
   }
   const readJson = async <T>(request: IncomingMessage, schema: z.ZodType<T>) =>
     parse(request, schema, JSON.parse(await readBody(request)))
-  const readAddresses = async (request: IncomingMessage) => {
-    const lines = (await readBody(request)).split('\n').filter((line) => line !== '')
-    return parse(request, addressLines, { lines }).lines
+  const readAddresses = async (request: IncomingMessage) =>
+    parse(request, addressLines, { lines: await readLines(request) }).lines
+  const testNodes = async (request: IncomingMessage) => {
+    const { ports, lines = [] } = Object.groupBy(await readLines(request), (line) =>
+      line.includes(' ') ? 'ports' : 'lines',
+    )
+    return movedConnections.testNodes(parse(request, addressLines, { lines }).lines, new Set(ports))
   }
   const listChains = coalesce(() => runTool('nft', ['list', 'chains']))
   const handle = async (request: IncomingMessage): Promise<unknown> => {
@@ -75,9 +80,9 @@ export async function serveConnectionFilter(
       case 'GET /forwarding':
         return movedConnections.readRoutes()
       case `POST ${FORMER_TEST_PATH}`:
-        return (await movedConnections.testNodes(await readAddresses(request))).reached
+        return (await testNodes(request)).reached
       case 'POST /test-packets':
-        return movedConnections.testNodes(await readAddresses(request))
+        return testNodes(request)
       case 'PUT /own-addresses':
         return dataPath.ownAddresses.set(await readJson(request, ownAddresses))
       case 'GET /kube-proxy':
@@ -103,6 +108,9 @@ export async function serveConnectionFilter(
   await once(server, 'listening')
   return server
 }
+
+const readLines = async (request: IncomingMessage): Promise<string[]> =>
+  (await readBody(request)).split('\n').filter((line) => line !== '')
 
 async function readBody(request: IncomingMessage): Promise<string> {
   let body = ''

@@ -46,6 +46,7 @@ export function setUp(stored: readonly string[] = [], bgp?: BgpForwarding) {
     counters: NO_FAILURES,
     /** Addresses of nodes without rules. */
     silent: [] as string[],
+    testedPorts: [] as number[],
     filtered: [] as string[],
     /** Result of the handshakes with all reached nodes. */
     oneSided: 'passed' as 'passed' | 'dropped' | 'none',
@@ -72,8 +73,9 @@ export function setUp(stored: readonly string[] = [], bgp?: BgpForwarding) {
         senders: {},
       })
     },
-    testNodes: (addresses) =>
+    testNodes: (addresses, ports) =>
       new Promise((resolve) => {
+        state.testedPorts = ports.map(({ port }) => port)
         const reached = addresses.filter((it) => ![...state.filtered, ...state.silent].includes(it))
         const having = (result: string) => (state.oneSided === result ? reached : [])
         const oneSided = { passed: having('passed'), dropped: having('dropped') }
@@ -81,6 +83,7 @@ export function setUp(stored: readonly string[] = [], bgp?: BgpForwarding) {
         if (state.testMs > 0) clock.after(state.testMs, () => resolve(results))
         else resolve(results)
       }),
+    listServicePorts: () => [{ ip: VIP, port: 80 }],
     countConnections: (ips) => Promise.resolve(ips.length),
     subnetsOf(name) {
       const subnet = parseRange('172.18.0.0/16')

@@ -5,4 +5,4 @@ import type {
 } from '../../src/core/data-path/forwarding-state.ts'
 
 export const ACCEPTED: AcceptedTable = { confirms: true, fqInterfaces: [] }
-export const NO_FAILURES: ForwardingCounters = { limited: 0, overdue: 0, undelivered: 0 }
+export const NO_FAILURES: ForwardingCounters = { limited: 0, overdue: 0 }

@@ -12,6 +12,8 @@ import type { TestResults } from '../../core/data-path/rules/network-test.ts'
 import type { OwnAddresses } from '../../core/data-path/rules/own-addresses.ts'
 import { storedRoutes } from '../../core/data-path/rules/stored-routes.ts'
 import type { StoredRoutes } from '../../core/data-path/rules/stored-routes.ts'
+import { formatDestination } from '../../core/data-path/rules/test-question.ts'
+import type { Destination } from '../../core/data-path/rules/test-question.ts'
 import { localRequest } from './local-request.ts'
 
 /**
@@ -53,9 +55,13 @@ export function connectionFilter(socketPath: string) {
     async fetchRoutes(): Promise<StoredRoutes> {
       return storedRoutes.parse(await send('GET', '/forwarding'))
     },
-    /** Tests to which of these nodes the network carries packets with the address of a client. */
-    async testNodes(addresses: readonly string[]): Promise<TestResults> {
-      return testResults.parse(await send('POST', '/test-packets', addresses.join('\n')))
+    /** Tests to which of these nodes the network carries packets with the address of a client. `ports`: those of the Services. */
+    async testNodes(
+      addresses: readonly string[],
+      ports: readonly Destination[],
+    ): Promise<TestResults> {
+      const lines = [...addresses, ...ports.map(formatDestination)]
+      return testResults.parse(await send('POST', '/test-packets', lines.join('\n')))
     },
     /** Returns the number of open connections to these addresses that the kernel of this node forwards. */
     async countConnections(ips: readonly string[]): Promise<number> {

@@ -19,7 +19,5 @@ export const forwardingCounters = z.object({
   limited: z.number(),
   /** They came after the deadline of their connection, which was therefore reset. */
   overdue: z.number(),
-  /** Other nodes have passed them to this one, which has dropped the packets before them. */
-  undelivered: z.number(),
 })
 export type ForwardingCounters = Readonly<z.infer<typeof forwardingCounters>>

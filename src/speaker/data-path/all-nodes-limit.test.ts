@@ -56,6 +56,7 @@ async function start(first: Record<string, ServiceInput>, kernel: readonly AllNo
     fetchCounters: () => Promise.resolve(NO_FAILURES),
     fetchRoutes: () => Promise.resolve(stored),
     testNodes: (reached) => Promise.resolve({ reached, dropped: [] }),
+    listServicePorts: () => [],
     countConnections: () => Promise.resolve(0),
     subnetsOf: () => (subnet.ok ? [subnet.value] : []),
     onPrepared: () => undefined,

@@ -14,6 +14,7 @@ import type { WeightedAddress } from '../../core/data-path/plan/bucket-moves.ts'
 import { NeighborNodes } from '../../core/data-path/plan/neighbor-nodes.ts'
 import type { Node } from '../../core/config/model.ts'
 import type { ForwardingCounters } from '../../core/data-path/forwarding-state.ts'
+import type { Destination } from '../../core/data-path/rules/test-question.ts'
 import type { ForwardingTraits } from '../../core/memberlist/node-metadata.ts'
 import { formatIp, parseIps } from '../../core/net/ip.ts'
 import type { IpRange } from '../../core/net/ip-range.ts'
@@ -47,6 +48,8 @@ export interface ForwardingClientDeps
   readonly nodes: ReadonlyMap<string, Pick<Node, 'addresses' | 'cordoned'>>
   /** Returns the subnets of an interface; none without a link. */
   readonly subnetsOf: (name: string) => readonly IpRange[]
+  /** Returns the addresses and TCP ports of all Services. */
+  readonly listServicePorts: () => readonly Destination[]
   /** The kernel has the routes: called after each change. */
   readonly onPrepared: () => void
   /** Takes what the kernel does with the connections of other nodes, after each write, and before `onCanForward`. */
@@ -83,16 +86,14 @@ export class ForwardingClient {
     this.#tests = new NetworkTests({
       ...deps,
       findNodes: () => this.#planner.hops?.nodes ?? new Map(),
+      // Without an overdue connection, the test has no question.
+      listPorts: () => (this.counters?.overdue ? deps.listServicePorts() : []),
       mustAnswer: (node) => this.#peers.mustAnswer(node),
       onChange: () => this.#updates.trigger(),
       onFailure: (error, startedAt) => this.#retryLater(error, startedAt),
     })
-    this.#counters = new CounterWatch({
-      ...deps,
-      onOverdue: () => this.#tests.retestAll(),
-      onChange: () => this.#updates.trigger(),
-    })
-    this.#problems = new ForwardingProblems(deps, this.#tests.results, this.#counters)
+    this.#counters = new CounterWatch({ ...deps, onOverdue: () => this.#tests.retestAll() })
+    this.#problems = new ForwardingProblems(deps, this.#tests.results)
     this.#neighbors = new NeighborNodes(deps.nodes)
     // One request at a time, without a pause.
     this.#updates = new Throttle(deps.clock, 0, () => this.#update(), { budget: TABLE_WRITES })

@@ -3,14 +3,8 @@ import { FilterFailures } from '../../core/data-path/plan/filter-failures.ts'
 import type { NextHops } from '../../core/data-path/plan/next-hops.ts'
 import { LONG_FAILURE_MS } from '../../core/data-path/plan/tested-nodes.ts'
 import type { TestedNodes } from '../../core/data-path/plan/tested-nodes.ts'
-import { formatList } from '../../core/format-list.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { BgpForwardingView } from './bgp-forwarding.ts'
-import { RECENT_MS } from './counter-watch.ts'
-import type { CounterWatch } from './counter-watch.ts'
-
-/** A single packet between two nodes can get lost on any network. */
-const MIN_LOST_PACKETS = 3
 
 export interface ForwardingProblemsDeps {
   readonly clock: Clock
@@ -40,13 +34,11 @@ interface Network {
 export class ForwardingProblems {
   readonly #deps: ForwardingProblemsDeps
   readonly #tested: TestedNodes
-  readonly #counters: CounterWatch
   readonly #failures = new FilterFailures()
 
-  constructor(deps: ForwardingProblemsDeps, tested: TestedNodes, counters: CounterWatch) {
+  constructor(deps: ForwardingProblemsDeps, tested: TestedNodes) {
     this.#deps = deps
     this.#tested = tested
-    this.#counters = counters
   }
 
   /** A request to the connection filter has failed. */
@@ -65,8 +57,7 @@ export class ForwardingProblems {
     const canForward = this.#tested.reachesAny([...hops.nodes.keys()], clock.now())
     if (canForward !== undefined) onCanForward(canForward)
     const cause = this.#explainTests(network) ?? explainReversePath(bgp)
-    if (cause !== undefined) this.#counters.setExplained()
-    onProblem(cause ?? this.#explainDistantOwners(hops, owners) ?? this.#explainLosses(hops))
+    onProblem(cause ?? this.#explainDistantOwners(hops, owners))
   }
 
   #explainTests({ hops, speakers, fqInterfaces }: Network): string | undefined {
@@ -79,7 +70,7 @@ export class ForwardingProblems {
     const leftOut = find((it) => this.#tested.isLeftOut(it))
     const lost = dropped || leftOut
     if (lost !== '' && fqInterfaces.length > 0) {
-      return `packets that this node passes to ${lost} do not come back, and the queue fq of ${fqInterfaces.join(', ')} drops such packets while any program asks for timestamps. Use the queue fq_codel, or Linux 5.19 or newer with the module nft_fwd_netdev`
+      return `packets that this node passes to ${lost} do not come back, and the queue fq of ${fqInterfaces.join(', ')} drops such packets. Use the queue fq_codel, or Linux 5.19 or newer with the module nft_fwd_netdev`
     }
     if (dropped !== '') {
       return `test packets come back from ${dropped} only with the addresses of the nodes, not with that of a client. Allow all addresses on the ports of the nodes, in the switch or hypervisor, or switch connection forwarding off`
@@ -90,17 +81,6 @@ export class ForwardingProblems {
     const failing = find((it) => this.#tested.hasFailedForLong(it))
     if (failing === '') return undefined
     return `no test packet has come back from ${failing} for ${LONG_FAILURE_MS / 60_000} minutes. Check that connection forwarding runs there, and that the network between the nodes carries UDP from any address`
-  }
-
-  /** Reports connections that were lost although no node is left out. */
-  #explainLosses(hops: NextHops): string | undefined {
-    const recently = `in the last ${RECENT_MS / 60_000} minutes`
-    if (this.#counters.countUnexplained('undelivered') >= MIN_LOST_PACKETS) {
-      return `${this.#deps.self} has dropped packets that other nodes passed to it ${recently}, so its moved connections were reset. Check its firewall, and rp_filter of its interfaces`
-    }
-    if (this.#counters.countUnexplained('overdue') < MIN_LOST_PACKETS) return undefined
-    const asked = [...new Set(hops.nodes.values())].sort()
-    return `connections were reset ${recently}, since no answer came from ${formatList(asked) || 'other nodes'} within 10 s. Check the events of their speakers, and the metric bellwether_forwarding_failures_total`
   }
 
   /** Names the nodes whose connections would break if their addresses moved to this one. */

@@ -82,26 +82,16 @@ test('speaker/lost-connections: a silent node stays, however often it fails its 
   assert.deepEqual([...new Set(problems)], [undefined])
 })
 
-for (const [counter, expected] of [
-  ['overdue', /^connections were reset .* no answer came from w2, w3/],
-  ['undelivered', /^w1 has dropped packets that other nodes passed to it/],
-] as const) {
-  test(`speaker/lost-connections: ${counter} packets are reported for five minutes, although all tests pass`, async () => {
-    const { client, clock, problems, state, asked } = await start()
-    const count = async (packets: number) => {
-      state.counters = { ...state.counters, [counter]: packets }
-      await clock.advance(30_000)
-    }
-    await count(1)
-    assert.equal(problems.at(-1), undefined)
-    await count(20)
-    assert.match(problems.at(-1) ?? '', expected)
-    assert.equal(client.counters?.[counter], 20)
-    assert.equal(asked()?.length, 2)
-    await clock.advance(6 * 60_000)
-    assert.equal(problems.at(-1), undefined)
-  })
-}
+test('speaker/lost-connections: overdue packets start a test of the ports of Services, and alone give no Warning', async () => {
+  const { client, clock, problems, state, asked } = await start()
+  assert.deepEqual(state.testedPorts, [])
+  state.counters = { ...state.counters, overdue: 20 }
+  await clock.advance(30_000)
+  assert.deepEqual(state.testedPorts, [80])
+  assert.deepEqual([...new Set(problems)], [undefined])
+  assert.equal(client.counters?.overdue, 20)
+  assert.equal(asked()?.length, 2)
+})
 
 test('speaker/lost-connections: names the queue fq within a minute if no test packet has ever come back', async () => {
   const { client, clock, problems, state, setOwner } = setUp()

@@ -2,6 +2,7 @@
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import type { NextHops } from '../../core/data-path/plan/next-hops.ts'
 import { TestedNodes } from '../../core/data-path/plan/tested-nodes.ts'
+import type { Destination } from '../../core/data-path/rules/test-question.ts'
 import type { Clock } from '../../ports/clock.ts'
 
 /** From the loss of a member to the test of its node: the writes of the failover come first. */
@@ -18,6 +19,8 @@ export interface NetworkTestsDeps extends Pick<ConnectionFilter, 'testNodes'> {
   readonly clock: Clock
   /** Returns the nodes of the last plan. */
   readonly findNodes: () => Nodes
+  /** Returns what a test question may be about. */
+  readonly listPorts: () => readonly Destination[]
   /** Returns true if the node is alive, and has its rules. */
   readonly mustAnswer: (node: string) => boolean
   /** A result has come, or a test has become due. The next plan starts that test. */
@@ -63,10 +66,11 @@ export class NetworkTests {
 
   /** Connections have missed their deadline. Any node on their way may be the cause. */
   retestAll(): void {
-    const { clock, findNodes } = this.#deps
+    const { clock, findNodes, onChange } = this.#deps
     if (clock.now() - this.#overdueAt < OVERDUE_INTERVAL_MS) return
     this.#overdueAt = clock.now()
     for (const address of findNodes().keys()) this.results.retest(address)
+    onChange()
   }
 
   /** Starts the tests that are due. Returns the time of the next ones; Infinity: `onChange` comes first. */
@@ -79,11 +83,11 @@ export class NetworkTests {
   }
 
   async #run(addresses: readonly string[]): Promise<void> {
-    const { clock, testNodes, findNodes, mustAnswer, onChange, onFailure } = this.#deps
+    const { clock, testNodes, findNodes, listPorts, mustAnswer, onChange, onFailure } = this.#deps
     this.#isRunning = true
     const startedAt = clock.now()
     try {
-      const results = await testNodes(addresses)
+      const results = await testNodes(addresses, listPorts())
       const now = clock.now()
       const isSuspect = (address: string) =>
         now - this.#overdueAt < HARM_MS || mustAnswer(findNodes().get(address) ?? '')

@@ -41,6 +41,7 @@ function setUp(stored: readonly string[] = [], members = NAMES) {
     fetchRoutes: () => Promise.resolve({ previous: { [VIP]: stored }, buckets: {}, senders: {} }),
     testNodes: (ips) =>
       Promise.resolve({ reached: ips.filter((it) => !state.filtered.includes(it)), dropped: [] }),
+    listServicePorts: () => [],
     countConnections: () => Promise.resolve(0),
     subnetsOf(name) {
       const subnet = parseRange(SUBNETS[name] ?? '')

@@ -9,16 +9,15 @@ import {
   checkDeadline,
   countElements,
   expectAll,
-  expectResets,
   openAndMove,
   passDeadlines,
   readCounters,
   withFirewall,
 } from '../versions/deadlines.ts'
 import type { Mode, Scene } from '../versions/deadlines.ts'
-import { FIRST_NETWORK, VLAN, addVlan, startProxy } from '../versions/networks.ts'
+import { FIRST_NETWORK, addVlan, startProxy } from '../versions/networks.ts'
 import { Speakers } from '../versions/speakers.ts'
-import { NODES, PORT, VIPS, addressesOf, exec } from './forwarding-network.ts'
+import { NODES, addressesOf, exec } from './forwarding-network.ts'
 import {
   SEGMENT,
   filters,
@@ -28,7 +27,6 @@ import {
   request,
   reset,
   restartFilters,
-  start,
   startFilter,
   startNodes,
 } from './forwarding-nodes.ts'
@@ -54,17 +52,31 @@ async function setUp(mode: Mode): Promise<Scene> {
 }
 
 for (const mode of ['layer 2', 'search'] as const) {
-  for (const place of ['before our rules', 'after our rules'] as const) {
-    test(`netns/forwarding-deadline: ${mode}: a firewall ${place} makes no connection hang`, async () => {
-      await checkDeadline(await setUp(mode), place)
-    })
-  }
+  test(`netns/forwarding-deadline: ${mode}: a firewall before our rules makes no connection hang`, async () => {
+    await checkDeadline(await setUp(mode))
+  })
+
+  test(`netns/forwarding-deadline: ${mode}: a connection survives if its pod was unreachable for a moment`, async () => {
+    const ask = await openAndMove(await setUp(mode))
+    let answers = Promise.resolve()
+    await withFirewall(async () => {
+      answers = expectAll(ask)
+      // The last repetitions come more than a second after the first confirmation.
+      await until('the repetitions', async () => (await countDropped()) >= 8, { everyMs: 50 })
+    }, 'forward priority filter')
+    await answers
+    await passDeadlines('a')
+    await expectAll(ask)
+  })
 }
+
+const countDropped = async (): Promise<number> =>
+  Number(/packets (\d+)/.exec(await exec('b', 'nft', 'list table inet wall'))?.[1])
 
 test('netns/forwarding-deadline: the kernel alone resets a connection, and not before 8 s', async (t) => {
   const ask = await openAndMove(await setUp('layer 2'))
   await filters.get('a')?.stop('SIGKILL')
-  await withFirewall('before our rules', async () => {
+  await withFirewall(async () => {
     const checkTime = timeLimit(t, 'the reset', 15_000)
     const startedAt = performance.now()
     await expectAll(ask, 'ECONNRESET')
@@ -74,18 +86,6 @@ test('netns/forwarding-deadline: the kernel alone resets a connection, and not b
     checkTime(ms)
   })
   filters.set('a', await startFilter('a'))
-})
-
-test('netns/forwarding-deadline: a connection is reset if rp_filter drops what another network has passed on', async () => {
-  const { speakers } = await setUp('search')
-  await speakers.startSearch(VLAN)
-  await speakers.routeTo('b')
-  // Linux has this setting only for IPv4.
-  const ask = clients.open([1, 2].map(() => ({ host: VIPS[4], protocol: 'tcp' })))
-  await expectAll(ask)
-  await speakers.routeTo('a')
-  await expectResets(ask)
-  assert.ok((await readCounters('b')).undelivered > 0)
 })
 
 test('netns/forwarding-deadline: a packet that was lost in a stall starts no deadline for later ones', async () => {
@@ -122,28 +122,6 @@ test('netns/forwarding-deadline: a new table starts no deadline in the pause aft
   await request('a', 'PUT', { ...SEGMENT, routes: [], allNodes: [] })
   await speakers.setOwner('a')
   assert.equal(await countElements('a', 'in-time'), 1)
-})
-
-/** Sends a byte every millisecond for two seconds after SIGUSR2. */
-const UPLOAD = `
-  const socket = require('node:net').connect({ host: '${VIPS[4]}', port: ${PORT}, noDelay: true })
-  socket.write('POST / HTTP/1.1\\r\\nHost: vip\\r\\nContent-Length: 9999999\\r\\n\\r\\n')
-  socket.once('data', () => console.log('open'))
-  process.on('SIGUSR2', () => {
-    setInterval(() => socket.write('x'), 1)
-    setTimeout(() => console.log('sent'), 2000)
-  })`
-
-test('netns/forwarding-deadline: a busy connection does not count as dropped', async () => {
-  const { speakers } = await setUp('layer 2')
-  await speakers.setOwner('b')
-  const client = start('client', process.execPath, '-e', UPLOAD)
-  await until('the connection', () => client.stdout.includes('open'), { everyMs: 50 })
-  await speakers.setOwner('a')
-  process.kill(client.pid ?? 0, 'SIGUSR2')
-  await until('the upload', () => client.stdout.includes('sent'))
-  await client.stop('SIGKILL')
-  assert.equal((await readCounters('b')).undelivered, 0)
 })
 
 test('netns/forwarding-deadline: a connection that no node knows leaves no deadline behind', async () => {
@@ -187,6 +165,6 @@ if (process.env['BELLWETHER_SOAK'] === '1') {
 // The last one: the filters stay without `dup`.
 test('netns/forwarding-deadline: without dup, no connection hangs', async () => {
   await restartFilters('dup to')
-  await checkDeadline(await setUp('layer 2'), 'after our rules')
-  await checkDeadline(await setUp('likely'), 'before our rules')
+  await checkDeadline(await setUp('layer 2'))
+  await checkDeadline(await setUp('likely'))
 })

@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { connectionFilter } from '../../../src/adapters/http/connection-filter.ts'
 import { localRequest } from '../../../src/adapters/http/local-request.ts'
-import { testResults } from '../../../src/core/data-path/rules/network-test.ts'
+import type { Destination } from '../../../src/core/data-path/rules/test-question.ts'
 import type { TestResults } from '../../../src/core/data-path/rules/network-test.ts'
 import { NextHops } from '../../../src/core/data-path/plan/next-hops.ts'
 import { parseIps } from '../../../src/core/net/ip.ts'
@@ -81,8 +82,13 @@ export const request = (node: Node, method: string, body?: unknown): Promise<str
 export const countConnections = async (node: Node): Promise<number> =>
   Number(await send(node, 'POST', '/connections', Object.values(VIPS).join('\n')))
 
-export const testNetwork = async (node: Node, others: readonly string[]): Promise<TestResults> =>
-  testResults.parse(JSON.parse(await send(node, 'POST', '/test-packets', others.join('\n'))))
+export const filterOf = (node: Node) => connectionFilter(join(folder, node))
+
+export const testNetwork = (
+  node: Node,
+  others: readonly string[],
+  ports: readonly Destination[] = [],
+): Promise<TestResults> => filterOf(node).testNodes(others, ports)
 
 /** Returns the results of a network test from node a to node b, while the switch drops packets with the source of the test. */
 export async function testFilteredNetwork(): Promise<unknown> {

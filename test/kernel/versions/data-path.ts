@@ -226,13 +226,13 @@ test('the network test finds a stateful firewall', async () => {
 
 // In `make test-long`, ../netns/forwarding-deadline.test.ts has this case, and the one without `dup`.
 if (IS_SOAK) {
-  test('nftables: a connection that the previous owner drops on its way to the pod is reset', async () => {
-    await checkDeadline(await setUpScene('nftables', FIRST_NETWORK, 'layer 2'), 'after our rules')
+  test('nftables: a connection that the previous owner swallows is reset', async () => {
+    await checkDeadline(await setUpScene('nftables', FIRST_NETWORK, 'layer 2'))
   })
 }
 
-test('ipvs: a connection that its node drops on its way to IPVS is reset', async () => {
-  await checkDeadline(await setUpScene('ipvs', VLAN, 'likely'), 'after our rules')
+test('ipvs: a connection that its node swallows is reset', async () => {
+  await checkDeadline(await setUpScene('ipvs', VLAN, 'likely'))
 })
 
 test('fq: flows keep their path when the address moves', () =>
@@ -294,7 +294,7 @@ test('the scripts for dead endpoints, session affinity and the removal of all ru
 test('ipvs, without dup: iptables sends the copies', async () => {
   await restartFilters('dup to')
   await checkSearch('ipvs', VLAN)
-  if (IS_SOAK) await checkDeadline(await setUpScene('ipvs', VLAN, 'likely'), 'before our rules')
+  if (IS_SOAK) await checkDeadline(await setUpScene('ipvs', VLAN, 'likely'))
   // The queue belongs to the interface below the VLAN.
   await withFq(() => checkMoves('ipvs', VLAN))
   assert.match(await exec('b', 'iptables', '-t', 'mangle', '-S'), /-j TEE/)

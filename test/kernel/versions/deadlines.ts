@@ -65,19 +65,13 @@ export async function expectResets(ask: Ask): Promise<void> {
   assert.ok((await readCounters('a')).overdue > overdue)
 }
 
-/** Where a firewall of node b drops what other nodes pass to the Service. */
-const HOOKS = {
-  'before our rules': ['prerouting priority raw'],
-  'after our rules': ['forward priority filter', 'input priority filter'],
-}
-export type Place = keyof typeof HOOKS
-
-export async function withFirewall(place: Place, work: () => Promise<void>): Promise<void> {
-  const rule = `ether saddr { ${NODES.map(macOf).join(', ')} } tcp dport ${PORT} drop`
-  const chains = HOOKS[place].map(
-    (hook, i) => `chain c${i} { type filter hook ${hook}; ${rule}; };`,
-  )
-  await exec('b', 'nft', `table inet wall { ${chains.join(' ')} }`)
+/** A firewall of node b drops what other nodes pass to the Service; by default, before our rules. */
+export async function withFirewall(
+  work: () => Promise<void>,
+  hook = 'prerouting priority raw',
+): Promise<void> {
+  const rule = `ether saddr { ${NODES.map(macOf).join(', ')} } tcp dport ${PORT} counter drop`
+  await exec('b', 'nft', `table inet wall { chain wall { type filter hook ${hook}; ${rule}; }; }`)
   try {
     await work()
   } finally {
@@ -85,9 +79,9 @@ export async function withFirewall(place: Place, work: () => Promise<void>): Pro
   }
 }
 
-/** Moved connections survive their deadline. Behind a firewall they are reset, and the counters or the network test show the node. */
-export async function checkDeadline(scene: Scene, place: Place): Promise<void> {
-  const { addressesOf } = scene.network
+/** Moved connections survive their deadline. Behind a firewall they are reset, and the network test shows the node. */
+export async function checkDeadline(scene: Scene): Promise<void> {
+  const { addressesOf, vips } = scene.network
   const others = [...addressesOf('b'), ...addressesOf('c')]
   const ask = await openAndMove(scene)
   await expectAll(ask)
@@ -95,11 +89,14 @@ export async function checkDeadline(scene: Scene, place: Place): Promise<void> {
     everyMs: 100,
   })
   await expectAll(ask)
-  const { undelivered } = await readCounters('b')
-  await withFirewall(place, async () => {
+  const findReached = async (port: number) => {
+    const servicePorts = vips.map((ip) => ({ ip, port }))
+    return (await testNetwork('a', others, servicePorts)).reached
+  }
+  await withFirewall(async () => {
     await expectResets(ask)
-    if (place === 'after our rules') assert.ok((await readCounters('b')).undelivered > undelivered)
-    else assert.deepEqual((await testNetwork('a', others)).reached, addressesOf('c'))
+    assert.deepEqual(await findReached(PORT), addressesOf('c'))
+    assert.deepEqual(await findReached(PORT + 1), others, 'no Service has the overdue port')
   })
-  assert.deepEqual((await testNetwork('a', others)).reached, others)
+  assert.deepEqual(await findReached(PORT), others)
 }

@@ -12,12 +12,7 @@ import {
   allNodesRules,
   bucketMaps,
 } from './all-nodes-rules.ts'
-import {
-  UNDELIVERED,
-  confirmationChains,
-  confirmationElements,
-  confirmationRules,
-} from './confirmation.ts'
+import { confirmationChain, confirmationRules, confirmedSet } from './confirmation.ts'
 import { searchPart, searchRule } from './connection-search.ts'
 import { copyChains } from './copies.ts'
 import { OVERDUE, deadlineElements } from './deadline.ts'
@@ -82,10 +77,10 @@ const NO_SEARCH = { counters: [], chains: [], elements: [] }
 function partOf(family: Family, table: ForwardingTable, hasSearch: boolean, marks?: Marks): Part {
   const search = hasSearch ? searchPart(family, table, marks) : NO_SEARCH
   return {
-    counters: ['forwarded', 'passed', OVERDUE, UNDELIVERED, ...search.counters],
+    counters: ['forwarded', 'passed', OVERDUE, ...search.counters],
     chains: [
       ...search.chains,
-      ...confirmationChains(family),
+      confirmationChain(family),
       ...movedChains(family, { hasSearch, hasDeadline: table.hasDeadline === true }, marks),
       ...copyChains(family, ADDRESS_SETS),
       ...testChains(family, marks),
@@ -94,7 +89,7 @@ function partOf(family: Family, table: ForwardingTable, hasSearch: boolean, mark
     elements: [
       ...search.elements,
       ...deadlineElements(family),
-      ...confirmationElements(family),
+      confirmedSet(family),
       ...movedElements(family, table, marks),
       ...allNodesElements(family, table.allNodes),
       ...bucketMaps(family, marks),

@@ -5,7 +5,7 @@ import { parseBucket } from './bucket-key.ts'
 import { FORWARDING_MAPS } from '../forwarding-table.ts'
 import { SEARCH_NODES } from './search-elements.ts'
 import { parseJson } from '../../parse-json.ts'
-import { FAMILIES, TABLE, deletePart, deleteTable } from './tables.ts'
+import { FAMILIES, TABLE, connectionSet, deletePart, deleteTable } from './tables.ts'
 import type { Elements, Family } from './tables.ts'
 import { NODES_MAP } from './unknown-chain.ts'
 
@@ -69,11 +69,15 @@ export function findListCommands(text: string): string[][] {
     .map(({ kind, family, table, name }) => ['-j', 'list', kind, family, table, name])
 }
 
-/** Removes the tables and maps of former releases; succeeds also without them. */
+/** Removes the tables, chains and sets of former releases; succeeds also without them. It must follow the new rules. */
 export const DELETE_FORMER_TABLES = FAMILIES.map(
   (words) =>
     deleteTable(`${words.family} ${FORMER_TABLE}`) +
-    deletePart(words, { chains: [], elements: formerBucketMaps(words) }),
+    deletePart(words, {
+      chains: ['delivered-input', 'delivered-postrouting'].map((name) => ({ name, rules: [] })),
+      elements: [...formerBucketMaps(words), connectionSet(words, 'undelivered')],
+      counters: ['undelivered'],
+    }),
 ).join('')
 
 function formerBucketMaps({ family }: Family): Elements[] {

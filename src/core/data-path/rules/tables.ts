@@ -12,14 +12,12 @@
  *   prerouting   mangle + 1    tee-rules.ts           without `dup`: those that iptables should have copied
  *   prerouting   dstnat - 10   own-addresses.ts       pings to an address of this node
  *   prerouting   dstnat        (kube-proxy)           new connections to Services get an endpoint
- *   input        filter + 50   confirmation.ts        forwarded ones that reach a pod with the host network, or IPVS
  *   output       dstnat - 10   own-addresses.ts       pings of the node itself
  *   output       around IPVS   copies.ts              copies for other nodes, which these parts have made
  *   output       filter        fq-rules.ts            the same copies, on a node with the queue `fq`
  *   forward      filter - 10   dead-endpoints.ts      new connections to an endpoint on a dead node
  *   forward      filter        (kube-proxy, CNI)      what they refuse
  *   forward      filter + 10   own-addresses.ts       what no Service has taken
- *   postrouting  filter + 50   confirmation.ts        forwarded ones that leave for their pod
  *   postrouting  srcnat - 10   egress.ts              new connections from pods with the address of their Service
  *   postrouting  srcnat        (kube-proxy, CNI)      new connections that get the address of the node
  *   egress       0             fq-rules.ts            copies that leave through `fq` (in a table `netdev`)

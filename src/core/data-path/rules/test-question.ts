@@ -5,6 +5,8 @@
  *
  * As in one-sided-test.ts, the container sends a SYN to this node, and a rule changes it.
  */
+import type { Service } from '../../config/model.ts'
+import { formatIp } from '../../net/ip.ts'
 import { LIFETIME_S, isOf } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
 import { QUESTIONS } from './ttls.ts'
@@ -22,6 +24,14 @@ export interface Destination {
   readonly ip: string
   readonly port: number
 }
+
+export const formatDestination = ({ ip, port }: Destination): string => `${ip} ${port}`
+
+/** Returns the destinations that a question may have. A firewall can drop packets to any other port without harm. */
+export const listDestinations = ({ ips, ports }: Pick<Service, 'ips' | 'ports'>): Destination[] =>
+  ports
+    .filter(({ protocol }) => protocol === 'TCP')
+    .flatMap(({ port }) => ips.map((ip) => ({ ip: formatIp(ip), port })))
 
 interface QuestionWay {
   readonly source: string
