@@ -87,9 +87,7 @@ export function testChains(words: Family, marks?: Marks): Chain[] {
   return [
     {
       name: 'send-tests',
-      hook: 'filter hook prerouting priority raw - 1',
       rules: [
-        ['iifname != "lo" accept', 'no test packet of this node'],
         [
           `${IS_TEST} ${family} saddr set ${source} ${sendBy('udp dport')}`,
           'does the network carry packets of clients between nodes?',
@@ -100,9 +98,14 @@ export function testChains(words: Family, marks?: Marks): Chain[] {
     },
     {
       name: 'return-tests',
-      hook: 'filter hook prerouting priority raw',
+      hook: 'filter hook prerouting priority raw - 1',
       rules: [
-        [`meta l4proto != udp ${family} saddr != ${source} accept`, 'no test packet'],
+        [`tcp flags & ack != 0 ${family} saddr != ${source} accept`, 'nearly all packets'],
+        [
+          `th dport <= ${CONTROL_PORTS} ${family} saddr != ${source} iif != "lo" accept`,
+          'no test packet',
+        ],
+        ['iif "lo" goto send-tests', 'may be a test packet of this node'],
         question.returning,
         ...tcp.returning,
         [`${isTest} ${family} daddr ${back} ${record}`, 'the test packet has come back'],

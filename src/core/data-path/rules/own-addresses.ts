@@ -95,6 +95,7 @@ function chainsOf(words: Family, own: OwnAddresses): Chain[] {
       name: 'not-taken',
       hook: 'filter hook forward priority filter + 10',
       rules: [
+        ['ct state established accept', 'a host has answered'],
         [
           `${family} daddr @own-addresses oifname @network-interfaces goto refuse`,
           'kube-proxy has not sent it to an endpoint',
