@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { connectionTo } from '../../../test/fakes/connections.ts'
+import { ConnectionListWriter, decodeConnections } from './connection-list.ts'
+
+test('wire/connection-list: each prefix of a list gives its whole records', () => {
+  const connections = ['192.0.2.1', '2001:db8::1', '192.0.2.2'].map(connectionTo)
+  const list = new ConnectionListWriter()
+  for (const it of connections) list.add(it)
+  for (let length = 0; length <= list.bytes.length; length++) {
+    const whole = [13, 50, 63].filter((end) => end <= length).length
+    assert.deepEqual(
+      [...decodeConnections(list.bytes.subarray(0, length))],
+      connections.slice(0, whole),
+    )
+  }
+  assert.deepEqual([...decodeConnections(new Uint8Array(100))], [])
+})
+
+test('wire/connection-list: a full list keeps its first connections', () => {
+  const list = new ConnectionListWriter()
+  const connection = connectionTo('2001:db8::1')
+  for (let i = 0; i < 60_000; i++) list.add({ ...connection, clientPort: i })
+  const ports = Array.from(decodeConnections(list.bytes), (it) => it.clientPort)
+  assert.deepEqual([ports.length, ports.at(-1)], [56_679, 56_678])
+})
