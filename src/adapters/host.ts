@@ -4,6 +4,7 @@ import { connectionFilter } from './http/connection-filter.ts'
 import { fetchProxyMode } from './http/fetch-proxy-mode.ts'
 import { readFileIfExists } from './program-flags.ts'
 import { listInterfaceAddresses } from './sockets/interface-addresses.ts'
+import { sendAcks } from './sockets/send-acks.ts'
 import { openSynSocket } from './sockets/syn-socket.ts'
 import { probeTcpPort } from './sockets/tcp-port-probe.ts'
 
@@ -13,6 +14,7 @@ export const systemHost = {
   listInterfaceAddresses,
   openSynSocket,
   probeTcpPort,
+  sendAcks,
   uptimeS: uptime,
   /** Returns '' if the file is missing. */
   readFile: (file: string): string => readFileIfExists(file)?.toString() ?? '',

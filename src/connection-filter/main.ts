@@ -15,6 +15,7 @@ import { createLog } from '../adapters/process/log.ts'
 import { stopSignal } from '../adapters/process/stop-signal.ts'
 import { describeSocketError } from '../core/data-path/plan/filter-failures.ts'
 import { startDataPath } from './data-path.ts'
+import { LastRequest } from './last-request.ts'
 import { serveConnectionFilter } from './server.ts'
 
 const RETRY_MS = 2000
@@ -24,12 +25,13 @@ const log = createLog('info', 'connection-filter')
 const stop = stopSignal()
 const dataPath = startDataPath(systemClock, log)
 const failures = new FailureLog(systemClock, log, 'socket-listen-failed')
+const lastRequest = new LastRequest(systemClock)
 let server: Server | undefined
 
 /** Never ends the program: the pod of the speaker would not be ready, which stops a rolling update. */
 async function listen(): Promise<void> {
   try {
-    server = await serveConnectionFilter(path, dataPath, log)
+    server = await serveConnectionFilter(path, dataPath, lastRequest, log)
     failures.recovered()
     log.info('started', { path })
   } catch (error) {
@@ -44,6 +46,7 @@ returnFreedMemory()
 
 if (!stop.aborted) await once(stop, 'abort')
 log.info('stopping')
+if (dataPath.movedConnections.hasTable) await lastRequest.wait()
 server?.close()
 // If that fails, the addresses expire within seconds.
 await dataPath.deadAddresses.set([]).catch(() => undefined)

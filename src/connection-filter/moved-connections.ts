@@ -82,6 +82,10 @@ export class MovedConnections {
     return parseStoredRoutes(lists.flat())
   })
 
+  get hasTable(): boolean {
+    return this.#table !== null
+  }
+
   /** What the kernel does with the last table. */
   get accepted(): AcceptedTable {
     return { confirms: !hasFlowtable(), fqInterfaces: this.#fq.unprotected }

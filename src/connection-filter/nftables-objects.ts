@@ -1,5 +1,7 @@
 /** Asks the kernel about objects of nftables, without starting a program. Each function throws if the kernel refuses the socket. */
+import { setImmediate } from 'node:timers/promises'
 import { close, sendto } from '../adapters/sockets/libc.ts'
+import { MAX_DATAGRAM_BYTES } from '../adapters/sockets/netlink-dump.ts'
 import {
   NETLINK_NETFILTER,
   netlinkAddress,
@@ -12,8 +14,10 @@ import { OVERDUE } from '../core/data-path/rules/deadline.ts'
 import { FAMILIES, TABLE } from '../core/data-path/rules/tables.ts'
 import {
   decodeCounter,
+  decodeElementKeys,
   decodeTableHandle,
   encodeCounterRequest,
+  encodeElementsRequest,
   encodeFlowtablesRequest,
   encodeTableRequest,
   isFlowtable,
@@ -49,6 +53,24 @@ export function hasFlowtable(): boolean {
   const fd = openNetlink(0, NETLINK_NETFILTER)
   try {
     return isFlowtable(ask(encodeFlowtablesRequest(), fd))
+  } finally {
+    close(fd)
+  }
+}
+
+/** Reads a set of both families, if it exists. `nft` would keep all elements in its memory. Each key is valid only during its call. */
+export async function readSet(name: string, onKey: (key: Uint8Array) => void): Promise<void> {
+  const buffer = new Uint8Array(MAX_DATAGRAM_BYTES)
+  const fd = openNetlink(0, NETLINK_NETFILTER)
+  try {
+    for (const { family } of FAMILIES) {
+      sendto(fd, encodeElementsRequest(family, TABLE, name), netlinkAddress(0))
+      // The kernel queues the next datagram while it delivers one, so an empty socket is the end.
+      for (let length; (length = receiveNetlink(fd, buffer)) > 0;) {
+        for (const key of decodeElementKeys(buffer.subarray(0, length))) onKey(key)
+        await setImmediate()
+      }
+    }
   } finally {
     close(fd)
   }

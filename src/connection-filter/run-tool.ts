@@ -35,14 +35,15 @@ export async function runTool(
   file: string,
   args: readonly string[],
   input = '',
+  { onlyErrors = false } = {},
 ): Promise<ToolResult> {
   try {
     const child = await startTool(file, args)
     child.stdin.end(input)
+    if (onlyErrors) child.stdout.resume()
     const [, ...output] = await Promise.all([
       once(child, 'close'),
-      text(child.stdout),
-      text(child.stderr),
+      ...(onlyErrors ? [child.stderr] : [child.stdout, child.stderr]).map(text),
     ])
     const { exitCode: code, signalCode } = child
     return { code, output: code === null ? `ended by ${signalCode}` : output.join('').trim() }
@@ -61,7 +62,8 @@ export async function runScript(script: string): Promise<void> {
 export async function deleteConntrackEntries(
   filter: readonly string[],
 ): Promise<string | undefined> {
-  const { code, output } = await runTool('conntrack', ['-D', ...filter])
+  // It prints each entry, and there can be many thousands.
+  const { code, output } = await runTool('conntrack', ['-D', ...filter], '', { onlyErrors: true })
   // It also fails if no entry matches any more.
   return code === 0 || output.includes(' 0 flow entries') ? undefined : output
 }

@@ -12,6 +12,13 @@
  *   GET /kube-proxy     returns whether kube-proxy has rules in the kernel
  *   POST /connections   returns the number of open connections to these addresses, one per line
  *
+ * These return a list of connections (core/wire/connection-list.ts), and not JSON:
+ *
+ *   POST /connections/open       those to these addresses
+ *   POST /connections/open?last  the same, for a speaker that stops
+ *   POST /connections/of-node    those that end with the node that has these MACs
+ *   POST /connections/end        those to these endpoints, which conntrack then forgets
+ *
  * An invalid entry of a message is left out, and logged.
  */
 import { once } from 'node:events'
@@ -20,7 +27,7 @@ import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import * as z from 'zod'
 import { forwardingTable } from '../core/data-path/forwarding-table.ts'
-import { ipAddress } from '../core/data-path/message-values.ts'
+import { ipAddress, mac } from '../core/data-path/message-values.ts'
 import { FORMER_TEST_PATH } from '../core/data-path/rules/network-test.ts'
 import { ownAddresses } from '../core/data-path/rules/own-addresses.ts'
 import { parseValidEntries } from '../core/data-path/valid-entries.ts'
@@ -29,19 +36,28 @@ import { parseIps } from '../core/net/ip.ts'
 import type { Log } from '../ports/log.ts'
 import { coalesce } from './coalesce.ts'
 import type { DataPath } from './data-path.ts'
+import type { LastRequest } from './last-request.ts'
 import { readCounters } from './nftables-objects.ts'
-import { countOpenConnections } from './open-connections.ts'
+import {
+  countOpenConnections,
+  endConnections,
+  listConnectionsOfNode,
+  listOpenConnections,
+} from './open-connections.ts'
 import { runTool } from './run-tool.ts'
 
 /** More than 10,000 addresses. */
 const MAX_REQUEST_BYTES = 1 << 22
 const MAX_LOGGED_PROBLEMS = 10
+const LAST_PATH = '/connections/open?last'
 
 const addressLines = z.object({ lines: z.array(ipAddress) })
+const macLines = z.object({ lines: z.array(mac) })
 
 export async function serveConnectionFilter(
   path: string,
   dataPath: DataPath,
+  lastRequest: LastRequest,
   log: Log,
 ): Promise<Server> {
   const { deadEndpoints, movedConnections } = dataPath
@@ -89,13 +105,26 @@ export async function serveConnectionFilter(
         return hasProxyRules((await listChains()).output)
       case 'POST /connections':
         return countOpenConnections(parseIps(await readAddresses(request)))
+      case 'POST /connections/open':
+      case `POST ${LAST_PATH}`:
+        return listOpenConnections(parseIps(await readAddresses(request)))
+      case 'POST /connections/of-node':
+        return listConnectionsOfNode(
+          parse(request, macLines, { lines: await readLines(request) }).lines,
+        )
+      case 'POST /connections/end':
+        return endConnections(parseIps(await readAddresses(request)))
       default:
         throw new Error(`no such request: ${request.method} ${request.url}`)
     }
   }
   const respond = async (request: IncomingMessage, response: ServerResponse) => {
+    if (request.url === LAST_PATH) response.once('close', () => lastRequest.setAnswered())
+    // The exit would interrupt a write.
+    else if (lastRequest.isAwaited) return void response.destroy()
     try {
-      response.end(`${JSON.stringify((await handle(request)) ?? null)}\n`)
+      const answer = await handle(request)
+      response.end(answer instanceof Uint8Array ? answer : `${JSON.stringify(answer ?? null)}\n`)
     } catch (error) {
       response.statusCode = 500
       response.end(error instanceof Error ? error.message : String(error))

@@ -234,6 +234,10 @@ export const LOG_EVENTS = {
         'a solicited-node group was not joined; IPv6 neighbors may not resolve the address. See `error`',
       'multicast-group-socket-error': 'error of the socket for solicited-node groups. See `error`',
       'node-address-changed': 'the node has another address; the speaker restarts to use it',
+      'notices-failed':
+        'no other node has learned the idle connections of this one, so their clients may hang if it goes off. See `error`',
+      'tickle-failed':
+        'connections were lost with a `node` or its `endpoints`, and clients that only wait may hang. See `error`',
       'own-addresses-write-failed':
         'the connection filter does not know the addresses of this node: pings and closed ports are not answered. See `error`',
       'process-paused':
@@ -265,6 +269,8 @@ export const LOG_EVENTS = {
       'l2-status-write-recovered': 'ServiceL2Statuses are written again',
       'member-state-changed':
         'the state of a member changed `from`, `to`; `by`: the member that reported it',
+      'connections-lost':
+        'so many `connections` have ended with a `node` or its `endpoints`; their clients get tickle ACKs, and then a reset',
       'own-addresses-write-recovered':
         'the connection filter knows the addresses of this node again',
       'suspicion-refuted':

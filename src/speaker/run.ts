@@ -17,6 +17,8 @@ const WITHDRAWAL_TIMEOUT_MS = 1000
 /** A handover usually takes milliseconds. A busy node needs longer to take thousands of addresses over. */
 const HANDOVER_TIMEOUT_MS = 3500
 const STOP_TIMEOUT_MS = 300
+/** The notices get the rest of this time. */
+const SHUTDOWN_MS = 4500
 
 export interface Speaker {
   /** Reasons why the speaker is not ready. */
@@ -83,7 +85,8 @@ async function shutDown(
   running: AbortController,
 ): Promise<void> {
   log.info('stopping')
-  const { table, bgp } = mainThread
+  const { table, bgp, notices } = mainThread
+  const endsAt = clock.now() + SHUTDOWN_MS
 
   // 1. Withdraw all BGP routes, and leave the gossip cluster: other nodes take the traffic over, while this one
   // still answers and forwards.
@@ -96,6 +99,8 @@ async function shutDown(
   // 2. Stop the packet thread: no more answers to ARP and neighbor discovery.
   threads.toPacket({ kind: 'stop' })
   await withTimeout(clock, STOP_TIMEOUT_MS, messages.stopped.promise)
+  // If the node goes off next, another one must know the clients of its connections.
+  const noticesSent = notices && withTimeout(clock, endsAt - clock.now(), notices.sendLast(clock))
   // Layer 2 does not wait for a busy API server.
   await routesWithdrawn
 
@@ -104,4 +109,5 @@ async function shutDown(
 
   // 4. End the threads.
   await threads.terminate()
+  await noticesSent
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TestContext } from 'node:test'
-import { ACCEPTED, NO_FAILURES } from '../../test/fakes/forwarding-state.ts'
+import { ACCEPTED, NO_FAILURES, WITHOUT_CONNECTIONS } from '../../test/fakes/forwarding-state.ts'
 import { FakeClock } from '../../test/fakes/clock.ts'
 import { FakeCluster } from '../../test/fakes/cluster.ts'
 import { MemoryLog } from '../../test/fakes/memory-log.ts'
@@ -196,7 +196,7 @@ class Speaker {
         removeTable: () => Promise.resolve(),
         fetchRoutes: () => Promise.resolve({ previous: {}, buckets: {}, senders: {} }),
         testNodes: (reached) => Promise.resolve({ reached, dropped: [] }),
-        countConnections: () => Promise.resolve(0),
+        ...WITHOUT_CONNECTIONS,
         setOwnAddresses: (own) => Promise.resolve(void (this.own = own)),
       }),
       fetchProxyMode: () => Promise.resolve(this.proxy),
@@ -205,6 +205,7 @@ class Speaker {
       probeTcpPort: () => Promise.resolve('open'),
       readFile: () => '',
       openSynSocket: () => undefined,
+      sendAcks: () => 0,
       uptimeS: () => 3600,
     }
   }

@@ -6,3 +6,11 @@ import type {
 
 export const ACCEPTED: AcceptedTable = { confirms: true, fqInterfaces: [] }
 export const NO_FAILURES: ForwardingCounters = { limited: 0, overdue: 0 }
+
+const listNone = () => Promise.resolve([])
+export const WITHOUT_CONNECTIONS = {
+  countConnections: () => Promise.resolve(0),
+  listConnections: listNone,
+  listConnectionsOfNode: listNone,
+  endConnections: listNone,
+}

@@ -14,7 +14,8 @@ import { storedRoutes } from '../../core/data-path/rules/stored-routes.ts'
 import type { StoredRoutes } from '../../core/data-path/rules/stored-routes.ts'
 import { formatDestination } from '../../core/data-path/rules/test-question.ts'
 import type { Destination } from '../../core/data-path/rules/test-question.ts'
-import { localRequest } from './local-request.ts'
+import { decodeConnections } from '../../core/wire/connection-list.ts'
+import { localRequest, requestBytes } from './local-request.ts'
 
 /**
  * A large table takes seconds of processor time, and a busy node many times as long. Meanwhile the previous rules work. But other
@@ -35,6 +36,10 @@ export function connectionFilter(socketPath: string) {
     timeoutMs = REQUEST_TIMEOUT_MS,
   ): Promise<unknown> =>
     JSON.parse(await localRequest({ socketPath, method, path }, timeoutMs, body))
+  const list = async (what: string, lines: readonly string[]) => {
+    const options = { socketPath, method: 'POST', path: `/connections/${what}` }
+    return decodeConnections(await requestBytes(options, REQUEST_TIMEOUT_MS, lines.join('\n')))
+  }
   return {
     /** Replaces the addresses of endpoints on dead nodes. Returns the number of dropped packets. */
     async setAddresses(addresses: readonly string[]): Promise<number> {
@@ -67,6 +72,13 @@ export function connectionFilter(socketPath: string) {
     async countConnections(ips: readonly string[]): Promise<number> {
       return Number(await send('POST', '/connections', ips.join('\n'), COUNT_TIMEOUT_MS))
     },
+    /** Returns these connections. `isLast`: the speaker stops, and the container need not wait for it any longer. */
+    listConnections: (ips: readonly string[], isLast: boolean) =>
+      list(isLast ? 'open?last' : 'open', ips),
+    /** Returns the connections that end with the node that has these MACs, as far as this kernel has recorded them. */
+    listConnectionsOfNode: (macs: readonly string[]) => list('of-node', macs),
+    /** Makes the kernel forget its connections to these endpoints, and returns them. */
+    endConnections: (endpoints: readonly string[]) => list('end', endpoints),
     async setOwnAddresses(addresses: OwnAddresses): Promise<void> {
       await send('PUT', '/own-addresses', JSON.stringify(addresses))
     },

@@ -2,7 +2,6 @@
 import { once } from 'node:events'
 import { request as openRequest } from 'node:http'
 import type { IncomingMessage, RequestOptions } from 'node:http'
-import { text } from 'node:stream/consumers'
 
 export class RequestTimeout extends Error {
   /** False: the kernel has not even completed the connection. */
@@ -18,11 +17,11 @@ export class RequestTimeout extends Error {
 export class RequestFailed extends Error {}
 
 /** Returns the body of the response. `timeoutMs`: for the connection, and again for the response. */
-export async function localRequest(
+export async function requestBytes(
   options: RequestOptions,
   timeoutMs: number,
   body = '',
-): Promise<string> {
+): Promise<Buffer> {
   const request = openRequest({ ...options, agent: false })
   let isConnected = false
   const timer = setTimeout(() => {
@@ -41,10 +40,14 @@ export async function localRequest(
     const [response] = (await once(request, 'response')) as [IncomingMessage]
     // The response reports later errors, too.
     request.on('error', () => undefined)
-    const answer = await text(response)
-    if (response.statusCode !== 200) throw new RequestFailed(answer.trim())
+    const answer = Buffer.concat(await response.toArray())
+    if (response.statusCode !== 200) throw new RequestFailed(answer.toString().trim())
     return answer
   } finally {
     clearTimeout(timer)
   }
 }
+
+/** As `requestBytes`, for a response with text. */
+export const localRequest = async (...args: Parameters<typeof requestBytes>): Promise<string> =>
+  (await requestBytes(...args)).toString()

@@ -82,3 +82,22 @@ export function findFilteredAddresses(
   }
   return [...addresses.difference(excluded)].sort()
 }
+
+/**
+ * Returns those of the `filtered` addresses whose open connections are lost. No slice may list them as ready: then the controller has
+ * found no guard rail, or Kubernetes has given the pods up itself. `gone`: the nodes that have been silent for longer than a stall.
+ */
+export function findLostAddresses(
+  slices: Iterable<SliceAddresses>,
+  filtered: readonly string[],
+  gone: ReadonlySet<string>,
+): ReadonlySet<string> {
+  const lost = new Set(gone.size > 0 ? filtered : [])
+  if (lost.size === 0) return lost
+  for (const { endpoints } of slices) {
+    for (const { address, node, ready } of endpoints) {
+      if (ready || node === undefined || !gone.has(node)) lost.delete(address)
+    }
+  }
+  return lost
+}

@@ -10,6 +10,8 @@ const ATTRIBUTE_HEADER_LENGTH = 4
 const ATTRIBUTE_TYPE_MASK = 0x3fff
 /** linux/netfilter/nf_tables.h, in the subsystem 10. */
 const TYPE = {
+  newElements: 0x0a0c,
+  getElements: 0x0a0d,
   newTable: 0x0a00,
   getTable: 0x0a01,
   newObject: 0x0a12,
@@ -17,7 +19,15 @@ const TYPE = {
   newFlowtable: 0x0a16,
   getFlowtable: 0x0a17,
 } as const
-const ATTRIBUTE = { tableHandle: 4, objectData: 4, counterPackets: 2 } as const
+const ATTRIBUTE = {
+  tableHandle: 4,
+  objectData: 4,
+  counterPackets: 2,
+  elements: 3,
+  element: 1,
+  key: 1,
+  value: 1,
+} as const
 const OBJECT_COUNTER = Uint8Array.of(0, 0, 0, 1)
 const NLM_F_REQUEST = 1
 const NLM_F_DUMP = 0x300
@@ -61,25 +71,33 @@ export const encodeCounterRequest = (family: Family, table: string, name: string
 export const encodeFlowtablesRequest = (): Uint8Array =>
   encodeRequest(TYPE.getFlowtable, NLM_F_DUMP, 'any', [])
 
+export const encodeElementsRequest = (family: Family, table: string, set: string): Uint8Array =>
+  encodeRequest(TYPE.getElements, NLM_F_DUMP, family, [encodeName(table), encodeName(set)])
+
 /** Returns the attributes of a reply; undefined for one of another type, such as an error. */
 const attributesOf = (reply: Uint8Array, type: number): Uint8Array | undefined =>
   reply.length >= HEADER_LENGTH && toDataView(reply).getUint16(4, true) === type
     ? reply.subarray(HEADER_LENGTH)
     : undefined
 
-/** Returns the value of the first attribute of this type. */
-function findValue(attributes: Uint8Array | undefined, type: number): Uint8Array | undefined {
-  if (!attributes) return undefined
+/** Returns the values of all attributes of this type. */
+function* findValues(
+  attributes: Uint8Array | undefined,
+  type: number,
+): Generator<Uint8Array, undefined> {
+  if (!attributes) return
   const view = toDataView(attributes)
   let at = 0
   while (at + ATTRIBUTE_HEADER_LENGTH <= attributes.length) {
     const length = Math.max(view.getUint16(at, true), ATTRIBUTE_HEADER_LENGTH)
     if ((view.getUint16(at + 2, true) & ATTRIBUTE_TYPE_MASK) === type)
-      return attributes.subarray(at + ATTRIBUTE_HEADER_LENGTH, at + length)
+      yield attributes.subarray(at + ATTRIBUTE_HEADER_LENGTH, at + length)
     at += align(length)
   }
-  return undefined
 }
+
+const findValue = (attributes: Uint8Array | undefined, type: number): Uint8Array | undefined =>
+  findValues(attributes, type).next().value
 
 const toUint64 = (value: Uint8Array | undefined): bigint | undefined =>
   value?.length === 8 ? toDataView(value).getBigUint64(0) : undefined
@@ -97,3 +115,14 @@ export function decodeCounter(reply: Uint8Array): number | undefined {
 
 export const isFlowtable = (reply: Uint8Array): boolean =>
   attributesOf(reply, TYPE.newFlowtable) !== undefined
+
+/** Returns the keys in one datagram of the list of a set; none for all other bytes, such as its end. */
+export function decodeElementKeys(datagram: Uint8Array): Uint8Array[] {
+  if (datagram.length < HEADER_LENGTH) return []
+  // The kernel fills a datagram with one message.
+  const message = datagram.subarray(0, toDataView(datagram).getUint32(0, true))
+  const list = findValue(attributesOf(message, TYPE.newElements), ATTRIBUTE.elements)
+  return [...findValues(list, ATTRIBUTE.element)].flatMap(
+    (element) => findValue(findValue(element, ATTRIBUTE.key), ATTRIBUTE.value) ?? [],
+  )
+}

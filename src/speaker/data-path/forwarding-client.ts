@@ -28,6 +28,7 @@ import { ForwardingPlanner } from './forwarding-planner.ts'
 import type { Requests } from './forwarding-planner.ts'
 import { ForwardingProblems } from './forwarding-problems.ts'
 import type { ForwardingProblemsDeps } from './forwarding-problems.ts'
+import { ForwardingView } from './forwarding-view.ts'
 import { NetworkTests } from './network-tests.ts'
 import { REFRESH_MS, TABLE_WRITES, TableWriter } from './table-writer.ts'
 import type { Shares } from './table-writer.ts'
@@ -59,6 +60,7 @@ export interface ForwardingClientDeps
 }
 
 export class ForwardingClient {
+  readonly view: ForwardingView
   readonly #deps: ForwardingClientDeps
   readonly #updates: Throttle
   readonly #timer: DeadlineTimer
@@ -98,14 +100,16 @@ export class ForwardingClient {
     // One request at a time, without a pause.
     this.#updates = new Throttle(deps.clock, 0, () => this.#update(), { budget: TABLE_WRITES })
     this.#writer = new TableWriter((table) => deps.setTable(table), this.#updates)
-    this.#planner = new ForwardingPlanner({
+    const parts = {
       ...deps,
       records: this.#records,
       neighbors: this.#neighbors,
       peers: this.#peers,
       tests: this.#tests,
       writer: this.#writer,
-    })
+    }
+    this.#planner = new ForwardingPlanner(parts)
+    this.view = new ForwardingView({ ...parts, planner: this.#planner })
     this.#timer = new DeadlineTimer(deps.clock, () => this.#updates.trigger())
   }
 
@@ -238,10 +242,8 @@ export class ForwardingClient {
    * that it announces by BGP.
    */
   countMovedConnections(routed: readonly string[] = []): Promise<number> {
-    const { bgp, countConnections } = this.#deps
-    const all = new Set([...new Map(this.#records.owners()).keys(), ...(bgp?.forwardedIps ?? [])])
-    const others = [...all.difference(new Set(routed))]
-    return countConnections(others.filter((ip) => !this.#records.isOwn(ip)))
+    const others = [...this.view.addresses.difference(new Set(routed))]
+    return this.#deps.countConnections(others.filter((ip) => !this.#records.isOwn(ip)))
   }
 
   async #update(): Promise<void> {

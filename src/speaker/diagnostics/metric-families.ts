@@ -31,6 +31,11 @@ const SPEAKER_FAMILIES: readonly MetricFamily[] = [
       'Packets of moved connections that were not delivered: limited (too many searches), overdue (no other node answered in 10 s, so the client got a reset), undelivered (always 0)',
       ({ forwarding }) => forwarding && { ...forwarding, undelivered: 0 },
     ],
+    bellwether_tickle_acks_total: [
+      'to',
+      'Empty ACKs sent to a client (its connection is lost; up to six for each) or to a node (the notice of a connection whose address has moved)',
+      ({ acks }) => acks,
+    ],
   }),
   ...familiesOf<MetricsInput>('gauge', {
     bellwether_services_not_announced: [

@@ -23,6 +23,8 @@ export interface MetricsInput {
   readonly problemReasons: readonly string[]
   readonly config: ConfigHealthView
   /** Undefined: it does not run. */
+  /** Tickle ACKs and notices that were sent. */
+  readonly acks?: Readonly<Record<'client' | 'node', number>>
   readonly connectionFilter?: FilterView | undefined
   /** Undefined: connection forwarding is off, or has no rules yet. */
   readonly forwarding?: ForwardingCounters | undefined

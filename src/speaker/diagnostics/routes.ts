@@ -49,6 +49,8 @@ export interface RouteSources {
         countMovedConnections(routed: readonly string[]): Promise<number>
       }
     | undefined
+  readonly tickler?: { readonly sent: number }
+  readonly notices?: { readonly sent: number } | undefined
   readonly addressMonitor: Pick<AddressMonitor, 'refusedPorts'>
   readonly warnings: Pick<ServiceWarnings, 'current'>
   notReady(): readonly string[]
@@ -73,6 +75,7 @@ export function speakerRoutes(sources: RouteSources): SpeakerRoutes {
         problemReasons: sources.diagnosis.activeProblems.map(({ reason }) => reason),
         config: sources.configHealth.view,
         forwarding: sources.forwardingClient?.counters,
+        acks: { client: sources.tickler?.sent ?? 0, node: sources.notices?.sent ?? 0 },
         connectionFilter: sources.filterClient?.view,
       })
       return { status: 200, contentType: metrics.contentType, body }

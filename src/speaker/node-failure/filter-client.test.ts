@@ -34,6 +34,7 @@ function setUp() {
   const clock = new FakeClock()
   const sent: string[] = []
   const problems: (string | undefined)[] = []
+  const lost: string[] = []
   const state = { answering: false, error: '' }
   const client = new FilterClient({
     clock,
@@ -44,10 +45,11 @@ function setUp() {
     },
     probeNode: () => Promise.resolve(state.answering),
     addressesOf: () => [],
+    onLost: (addresses) => lost.push(addresses.join()),
     onProblem: (detail) => problems.push(detail),
   })
   client.setEndpointSlice({ kind: 'upsert', key: 'default/web-x1', object: WEB })
-  return { client, clock, sent, problems, state }
+  return { client, clock, sent, lost, problems, state }
 }
 
 test('speaker/filter-client: sends the endpoints at once, repeats them, and removes them when the node is back', async () => {
@@ -91,3 +93,31 @@ test('speaker/filter-client: reports why the filter has no effect, before a node
   state.error = 'connect ENOENT'
   assert.match((await problemAfterCheck()) ?? '', /does not work: connect ENOENT/)
 })
+
+for (const [situation, isReady, answering, expected] of [
+  ['that is not ready are lost', false, false, ['10.0.0.3']],
+  ['that a guard rail keeps ready stay', true, false, []],
+  ['whose kernel answers stay', false, true, []],
+] as const) {
+  test(`speaker/filter-client: after 6 s, the connections to a pod ${situation}`, async () => {
+    const { client, clock, lost, state } = setUp()
+    const endpoints = [
+      { nodeName: 'w1', addresses: ['10.0.0.1'] },
+      { nodeName: 'w3', addresses: ['10.0.0.3'], conditions: { ready: isReady } },
+    ]
+    const object = { ...WEB, endpoints }
+    client.setEndpointSlice({ kind: 'upsert', key: 'default/web-x1', object })
+    state.answering = answering
+    const silent = dead('w3')
+    const nodes = silent.nodes.map((it) => ({
+      ...it,
+      state: 'gone' as const,
+      silentSince: clock.unixMs(),
+    }))
+    client.setDeadNodes({ ...silent, nodes })
+    await clock.advance(5900)
+    assert.deepEqual(lost, [])
+    await clock.advance(600_000)
+    assert.deepEqual(lost, expected)
+  })
+}

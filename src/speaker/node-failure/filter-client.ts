@@ -6,12 +6,15 @@ import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { ADDRESS_TIMEOUT_S } from '../../core/data-path/rules/dead-endpoints.ts'
 import { FilterFailures } from '../../core/data-path/plan/filter-failures.ts'
+import { GONE_MS } from '../../core/node-failure/dead-nodes.ts'
 import {
   filteredNodes,
   findFilteredAddresses,
+  findLostAddresses,
   parseSliceAddresses,
 } from '../../core/node-failure/filtered-endpoints.ts'
 import type { SliceAddresses } from '../../core/node-failure/filtered-endpoints.ts'
+import { readUnixMs } from '../../ports/clock.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { DeadNodes } from '../messages/messages.ts'
@@ -34,6 +37,8 @@ export interface FilterClientDeps extends Pick<ConnectionFilter, 'setAddresses'>
   readonly probeNode: (node: string) => Promise<boolean>
   /** Returns the addresses of a Node object. */
   readonly addressesOf: (node: string) => readonly string[]
+  /** Takes endpoints whose open connections are lost, each once. */
+  readonly onLost: (addresses: readonly string[]) => void
   /** Takes the reason why the filter does not work; undefined: it does. */
   readonly onProblem: (detail: string | undefined) => void
 }
@@ -54,6 +59,10 @@ export class FilterClient {
   #deadSince: ReadonlyMap<string, number> = new Map()
   /** Dead nodes whose kernel answers, such as a rebooted node without a speaker. */
   #answering: ReadonlySet<string> = new Set()
+  /** Dead nodes that had been silent for GONE_MS at the end of the last probe. */
+  #gone: ReadonlySet<string> = new Set()
+  /** The addresses that `onLost` has got, as long as they are lost. */
+  #lost: ReadonlySet<string> = new Set()
   #view: FilterView = { addresses: 0, droppedPackets: 0 }
 
   constructor(deps: FilterClientDeps) {
@@ -78,15 +87,21 @@ export class FilterClient {
     this.#deadSince = new Map(dead.nodes.map(({ node }) => [node, since(node)]))
     const names = new Set(dead.nodes.map(({ node }) => node))
     this.#answering = this.#answering.intersection(names)
+    this.#gone = this.#gone.intersection(names)
     this.#updates.trigger()
     this.#timer.setDelay(0)
   }
 
   async #check(): Promise<void> {
-    const { probeNode } = this.#deps
+    const { clock, probeNode } = this.#deps
     const answers = this.#dead.nodes.map(async ({ node }) => ((await probeNode(node)) ? node : []))
     const answering = await Promise.all(answers)
     this.#answering = new Set(answering.flat())
+    // After a shutdown, and with the fast failure detection, the state `gone` comes earlier.
+    const gone = this.#dead.nodes.filter(
+      (it) => it.state === 'gone' && readUnixMs(clock) - it.silentSince >= GONE_MS,
+    )
+    this.#gone = new Set(gone.map(({ node }) => node))
     this.#updates.trigger()
     const isNeeded = this.#view.addresses > 0 || this.#longDead.size < this.#dead.nodes.length
     this.#timer.setDelay(isNeeded ? REFRESH_MS : CHECK_INTERVAL_MS)
@@ -98,11 +113,18 @@ export class FilterClient {
     return new Set(nodes.map(([node]) => node))
   }
 
+  #reportLost(lost: ReadonlySet<string>): void {
+    const added = lost.difference(this.#lost)
+    this.#lost = lost
+    if (added.size > 0) this.#deps.onLost([...added])
+  }
+
   async #update(): Promise<void> {
     const { setAddresses, addressesOf, onProblem } = this.#deps
     const nodes = filteredNodes(this.#dead, this.#answering)
     const dead = new Map(this.#dead.nodes.map(({ node }) => [node, addressesOf(node)]))
     const addresses = findFilteredAddresses(this.#slices.values(), nodes, dead, this.#longDead)
+    this.#reportLost(findLostAddresses(this.#slices.values(), addresses, this.#gone))
     const startedAt = this.#deps.clock.now()
     try {
       const droppedPackets = await setAddresses(addresses)

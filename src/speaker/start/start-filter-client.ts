@@ -3,6 +3,7 @@ import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { MainContext } from './context.ts'
 import type { SpeakerDeps } from '../deps.ts'
+import type { Tickler } from '../data-path/tickler.ts'
 import { FilterClient } from '../node-failure/filter-client.ts'
 import { isKernelAlive } from '../node-failure/kernel-probe.ts'
 
@@ -11,6 +12,7 @@ export function startFilterClient(
   { clock, host, options }: SpeakerDeps,
   { changes, table, diagnosis }: MainContext,
   filter: ConnectionFilter,
+  tickler: Tickler,
 ): FilterClient | undefined {
   if (options.deadNodes !== 'protect') return undefined
   const addressesOf = (node: string) => (table.nodes.get(node)?.addresses ?? []).map(formatIp)
@@ -19,6 +21,8 @@ export function startFilterClient(
     setAddresses: (addresses) => filter.setAddresses(addresses),
     addressesOf,
     probeNode: (node) => isKernelAlive(host, addressesOf(node), options.bindPort),
+    onLost: (endpoints) =>
+      void tickler.tickle({ cause: { endpoints }, connections: filter.endConnections(endpoints) }),
     onProblem: (detail) => diagnosis.setProblem('ConnectionFilterInactive', detail),
   })
 

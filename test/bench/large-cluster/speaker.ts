@@ -2,7 +2,7 @@
  * The main thread of a speaker, and the election of its gossip thread. The other members exist only as a list. Packet thread,
  * BGP thread and connection filter only acknowledge.
  */
-import { ACCEPTED, NO_FAILURES } from '../../fakes/forwarding-state.ts'
+import { ACCEPTED, NO_FAILURES, WITHOUT_CONNECTIONS } from '../../fakes/forwarding-state.ts'
 import { EventRecorder } from '../../../src/adapters/kubernetes/event-recorder.ts'
 import type { Host } from '../../../src/adapters/host.ts'
 import { clockUntil } from '../../../src/adapters/process/clock.ts'
@@ -215,12 +215,13 @@ export class MeteredSpeaker {
         fetchRoutes: () => answer({ previous: {}, buckets: {}, senders: {} }),
         testNodes: (reached) => answer({ reached, dropped: [] }),
         setAddresses: () => answer(0),
-        countConnections: () => answer(0),
+        ...WITHOUT_CONNECTIONS,
       }),
       fetchProxyMode: () => answer({ mode: 'nftables' }),
       probeTcpPort: () => answer('open'),
       listInterfaceAddresses: () => [{ name: 'eth0', address: ip(nodeAddress(0)), subnet }],
       openSynSocket: () => undefined,
+      sendAcks: () => 0,
       uptimeS: () => Infinity,
       readFile: (file) =>
         file === '/proc/net/if_inet6'

@@ -35,6 +35,7 @@ import {
 import { FIRST_NETWORK, VLAN, addVlan, startProxy } from './networks.ts'
 import type { Network, Policy, ProxyMode } from './networks.ts'
 import { Speakers } from './speakers.ts'
+import { checkTickles } from './tickles.ts'
 
 const IS_SOAK = process.env['BELLWETHER_SOAK'] === '1'
 const MODES: readonly ProxyMode[] = ['nftables', 'ipvs']
@@ -235,6 +236,11 @@ test('ipvs: a connection that its node swallows is reset', async () => {
   await checkDeadline(await setUpScene('ipvs', VLAN, 'likely'))
 })
 
+test('tickle ACKs end only lost connections', async () => {
+  await checkTickles(await setUpScene('nftables', FIRST_NETWORK, 'search'), 'sends')
+  await checkTickles(await setUpScene('ipvs', VLAN, 'layer 2'), 'is idle')
+})
+
 test('fq: flows keep their path when the address moves', () =>
   withFq(() => checkMoves('nftables', FIRST_NETWORK)))
 
@@ -294,6 +300,7 @@ test('the scripts for dead endpoints, session affinity and the removal of all ru
 test('ipvs, without dup: iptables sends the copies', async () => {
   await restartFilters('dup to')
   await checkSearch('ipvs', VLAN)
+  await checkTickles(await setUpScene('ipvs', VLAN, 'search'), 'is idle')
   if (IS_SOAK) await checkDeadline(await setUpScene('ipvs', VLAN, 'likely'))
   // The queue belongs to the interface below the VLAN.
   await withFq(() => checkMoves('ipvs', VLAN))

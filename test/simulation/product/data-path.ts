@@ -12,7 +12,7 @@ import { OWN_LIFETIME_S } from '../../../src/core/data-path/rules/own-addresses.
 import type { OwnAddresses } from '../../../src/core/data-path/rules/own-addresses.ts'
 import type { StoredRoutes } from '../../../src/core/data-path/rules/stored-routes.ts'
 import { LIFETIME_S } from '../../../src/core/data-path/rules/tables.ts'
-import { ACCEPTED, NO_FAILURES } from '../../fakes/forwarding-state.ts'
+import { ACCEPTED, NO_FAILURES, WITHOUT_CONNECTIONS } from '../../fakes/forwarding-state.ts'
 import { Deadlines } from './deadlines.ts'
 import type { LostSource } from './history.ts'
 import { familyOf } from './objects.ts'
@@ -146,7 +146,7 @@ export class DataPath {
           this.#dropped = expiring(addresses, ADDRESS_TIMEOUT_S)
           return 0
         }),
-      countConnections: () => request(() => 0),
+      ...WITHOUT_CONNECTIONS,
     }
   }
 

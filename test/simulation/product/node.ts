@@ -235,6 +235,7 @@ export class Node implements Port {
           ? `${this.#global?.ip.value.toString(16)} 02 40 00 00 ${INTERFACE.name}`
           : '',
       openSynSocket: () => undefined,
+      sendAcks: () => 0,
       uptimeS: () => (process.now() - this.bootedAt) / 1000,
       listInterfaceAddresses: () =>
         [...this.addresses, ...this.#added].map(ip).map((address) => {

@@ -36,7 +36,7 @@ const LONG = {
     ...['address-conflicts', 'address-conflict-yield', 'gossip-mixed', 'diagnosis'],
     ...['forwarding-deadline', 'proxy-rule-checks'],
     // `make test` has these features in e2e/events.
-    ...['all-nodes', 'connection-filter'],
+    ...['all-nodes', 'connection-filter', 'tickle-acks'],
     // With FRR or BIRD. `make test` has bgp-example.
     ...['bfd', 'bfd-echo', 'bgp-graceful-restart', 'bgp-link-bandwidth', 'bgp-lost-link'],
     ...['bgp-restart', 'bgp-router-return', 'bgp-routers', 'bgp-sessions', 'bgp-unnumbered'],

@@ -80,6 +80,11 @@ export class NeighborNodes {
     return ofObject ? [...ofObject, ...(this.#published.get(node) ?? []).map(({ ip }) => ip)] : []
   }
 
+  macsOf(node: string): string[] {
+    const { names } = this
+    return [...this.#macs].flatMap(([mac, { address }]) => (names.get(address) === node ? mac : []))
+  }
+
   /** Names of the nodes by address. */
   get names(): ReadonlyMap<string, string> {
     const names = new Map<string, string>()

@@ -39,7 +39,7 @@ export class NextHops {
 
   /** Returns the address at which this node can forward packets for the VIP to the other one. */
   find(vip: string, node: string): string | undefined {
-    const hop = this.#findOnSegment(vip, node)
+    const hop = this.findOnSegment(vip, node)
     if (hop === undefined) return undefined
     this.nodes.set(hop, node)
     return this.#neighborhood.isUsable(hop, node) ? hop : undefined
@@ -53,20 +53,20 @@ export class NextHops {
 
   /** Returns whether the node has an address on the segment of the VIP. */
   isNeighbor(vip: string, node: string): boolean {
-    return this.#findOnSegment(vip, node) !== undefined
+    return this.findOnSegment(vip, node) !== undefined
   }
 
   /** Returns whether a stateful firewall would drop new connections to the VIP that this node passes to the other one. */
   hasFirewall(vip: string, node: string): boolean {
-    const hop = this.#findOnSegment(vip, node)
+    const hop = this.findOnSegment(vip, node)
     if (hop === undefined || !this.#neighborhood.dropsOneSided?.(hop)) return false
     // Its tests must go on, although it gets no bucket.
     this.nodes.set(hop, node)
     return true
   }
 
-  /** A router between the nodes would send the packet to the owner of the VIP. */
-  #findOnSegment(vip: string, node: string): string | undefined {
+  /** Returns the address of the node on that segment, tested or not. A router between the nodes would send a packet to the owner of the VIP. */
+  findOnSegment(vip: string, node: string): string | undefined {
     const segment = this.#byVip.get(vip) ?? this.#findSegment(vip)
     if (!segment) return undefined
     if (!segment.hops.has(node)) {

@@ -10,7 +10,7 @@
  */
 import { bucketKey, bucketKeyType, storeBucket } from './bucket-key.ts'
 import { FORWARDING_MAPS, UDP_SETS } from '../forwarding-table.ts'
-import type { AllNodesAddress } from '../forwarding-table.ts'
+import type { AllNodesAddress, ForwardingTable } from '../forwarding-table.ts'
 import { FAMILIES, TABLE, addressSet, deleteTable, replaceElements } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
 import type { Marks } from './tee-rules.ts'
@@ -59,7 +59,11 @@ const HASHES = [
 /** Names of the sets with the addresses. */
 export const ALL_NODES_SETS = HASHES.map(({ vips }) => vips)
 
-export function allNodesChains(words: Family, hasDeadline: boolean, marks?: Marks): Chain[] {
+export function allNodesChains(
+  words: Family,
+  { allNodes, hasDeadline = false }: ForwardingTable,
+  marks?: Marks,
+): Chain[] {
   const { family, ttl } = words
   const key = bucketKey(words)
   const unknownBy = (name: string, fields: string, hasDeadline: boolean): Chain => {
@@ -69,10 +73,12 @@ export function allNodesChains(words: Family, hasDeadline: boolean, marks?: Mark
   return [
     {
       name: 'pass-on',
-      // With marks, conntrack comes first.
-      hook: `filter hook prerouting priority ${marks ? 'mangle - 2' : 'raw'}`,
+      // Each hook costs all packets of the node some time. With marks, conntrack comes first.
+      ...(allNodes.length > 0 && {
+        hook: `filter hook prerouting priority ${marks ? 'mangle - 2' : 'raw'}`,
+      }),
       rules: HASHES.map(({ vips, [family]: { packet } }) => [
-        `iifname @interfaces ${family} daddr @${vips} ${ttl} > ${PASSED_TTL} meta l4proto { tcp, udp } ` +
+        `${family} daddr @${vips} iifname @interfaces ${ttl} > ${PASSED_TTL} meta l4proto { tcp, udp } ` +
           `${ttl} set ${PASSED_TTL + 1} ${storeBucket(packet)} ${forwardBy(BUCKETS_MAP, key, marks, 'passed')}`,
         'to the node that serves this client',
       ]),

@@ -21,6 +21,7 @@ export const buildDeadEndpoints = (addresses: readonly Ip[]): string =>
 
 function partOf(words: Family, addresses: readonly Ip[]): Part {
   const { family } = words
+  const isFiltered = `ct state new ct status dnat ${family} daddr @${SET}`
   return {
     counters: [COUNTER],
     elements: [addressSet(words, SET, addresses.map(formatIp), ADDRESS_TIMEOUT_S)],
@@ -29,7 +30,11 @@ function partOf(words: Family, addresses: readonly Ip[]): Part {
       hook: `filter hook ${hook} priority filter - 10`,
       rules: [
         [
-          `ct state new ct status dnat ${family} daddr @${SET} counter name ${COUNTER} drop`,
+          `${isFiltered} tcp flags & (syn | ack) == ack reject with tcp reset`,
+          'of a lost connection: no endpoint knows it, and the client does not repeat an ACK',
+        ],
+        [
+          `${isFiltered} counter name ${COUNTER} drop`,
           'on a dead node: the client repeats its packet, and gets another endpoint',
         ],
       ],

@@ -32,6 +32,8 @@ import {
 import type { Chain, Elements, Family, Part } from './tables.ts'
 import { IS_MARKED, NOT_COPIED } from './tee-rules.ts'
 import type { Marks } from './tee-rules.ts'
+import { UNTRACK_CHAIN, onOtherNodesSet, recordingRules } from './tickle-acks.ts'
+import { QUESTIONS } from './ttls.ts'
 import {
   DROP_SET,
   NETWORKS_MAP,
@@ -81,8 +83,10 @@ function partOf(family: Family, table: ForwardingTable, hasSearch: boolean, mark
     chains: [
       ...search.chains,
       confirmationChain(family),
+      ...allNodesChains(family, table, marks),
       ...movedChains(family, { hasSearch, hasDeadline: table.hasDeadline === true }, marks),
       ...copyChains(family, ADDRESS_SETS),
+      UNTRACK_CHAIN,
       ...testChains(family, marks),
       ...(marks ? [NOT_COPIED] : []),
     ],
@@ -90,6 +94,7 @@ function partOf(family: Family, table: ForwardingTable, hasSearch: boolean, mark
       ...search.elements,
       ...deadlineElements(family),
       confirmedSet(family),
+      onOtherNodesSet(family),
       ...movedElements(family, table, marks),
       ...allNodesElements(family, table.allNodes),
       ...bucketMaps(family, marks),
@@ -106,16 +111,20 @@ function movedChains(
   const search = hasSearch ? [searchRule(family)] : []
   const { icmpErrors } = family
   const toVip = `${family.family} daddr`
+  const isForeign = ADDRESS_SETS.map((set) => `${toVip} != @${set}`).join(' ')
   return [
     toSenderChain(marks),
     unknownChain('unknown', family, { prefix: '', key: toVip, search, hasDeadline }, marks),
-    ...allNodesChains(family, hasDeadline, marks),
     {
       name: 'moved-connections',
       hook: `filter hook prerouting priority mangle${marks ? ' - 1' : ''}`,
       rules: [
         ...(marks ? [[`${IS_MARKED} accept`, 'has got its node already'] as const] : []),
+        [`ct state established ${family.ttl} >= ${QUESTIONS[0]} accept`, 'nearly all packets'],
+        ['tcp flags & (syn | ack) == syn accept', 'a new connection'],
+        [`${family.ttl} >= ${QUESTIONS[0]} ${isForeign} accept`, 'such as those of a tunnel'],
         ...confirmationRules(family, ADDRESS_SETS),
+        ...recordingRules(family, ADDRESS_SETS),
         ['ct state { established, related, untracked } accept', 'this node knows the connection'],
         ['iifname != @interfaces accept', 'not from the network'],
         ...allNodesRules(family),

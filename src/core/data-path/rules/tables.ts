@@ -4,14 +4,14 @@
  *
  *   hook         priority      part                   packets
  *   ingress      0             all-nodes-rules.ts     to an address that all nodes serve (in a table `netdev`)
- *   prerouting   raw - 1       network-test.ts        test packets to other nodes
- *   prerouting   raw           network-test.ts        test packets from other nodes, and those that come back
+ *   prerouting   raw - 1       network-test.ts        test packets to and from other nodes
  *   prerouting   raw           own-addresses.ts       too many pings
  *   prerouting   raw           all-nodes-rules.ts     what `ingress` has left: fragments, or all without `fwd`
  *   prerouting   mangle        moved-connections.ts   of connections that only another node knows
  *   prerouting   mangle + 1    tee-rules.ts           without `dup`: those that iptables should have copied
  *   prerouting   dstnat - 10   own-addresses.ts       pings to an address of this node
  *   prerouting   dstnat        (kube-proxy)           new connections to Services get an endpoint
+ *   output       raw           tickle-acks.ts         empty ACKs of the speaker
  *   output       dstnat - 10   own-addresses.ts       pings of the node itself
  *   output       around IPVS   copies.ts              copies for other nodes, which these parts have made
  *   output       filter        fq-rules.ts            the same copies, on a node with the queue `fq`

@@ -1,0 +1,86 @@
+/**
+ * Rules for tickle ACKs. A client that only waits sends nothing, so it gets no reset when its connection is lost. An empty ACK outside
+ * of its window makes it answer (RFC 9293, 3.10.7.4), and that answer gets the reset. A connection that still exists ignores both.
+ *
+ * The node of a connection may go off at any moment, so another one sends the ACK. It learns of the connection in two ways:
+ *
+ *   the client sends:    client ──▶ this node ⇄ node of the connection     its confirmation (confirmation.ts)
+ *   the client is idle:             this node ◀── node of the connection   a notice, when the address has left that node
+ *
+ * A notice is the same ACK, sent to a neighbor instead of the client. The answer of the client would show the connection, too. But
+ * wherever forwarding fails, it would end an idle connection that otherwise outlasts an update of the speakers.
+ */
+import { readBigEndian } from '../../wire/bytes.ts'
+import type { Connection } from '../../wire/connection-list.ts'
+import { NOTICE_TTL } from '../../wire/tcp-ack.ts'
+import { FAMILIES, LIFETIME_S, connectionKey, connectionSet, replacePart } from './tables.ts'
+import type { Chain, Elements, Family } from './tables.ts'
+import { CONFIRM } from './ttls.ts'
+import { NODE_MACS } from './unknown-chain.ts'
+
+/** Connections that end with another node, each with its MAC. No rule reads this set. */
+export const ON_OTHER_NODES = 'on-other-nodes'
+
+const HALF = 2 ** 31
+
+/**
+ * Returns the numbers for the ACKs of a round. The real ones are unknown. Within four rounds, both lie behind the real ones once,
+ * which a stateful firewall may take for an old duplicate, and let pass.
+ */
+export const numbersOfRound = (round: number) => ({
+  sequence: round & 1 ? HALF : 0,
+  acknowledgment: round & 2 ? HALF : 0,
+})
+
+const IS_OUR_ACK = `tcp sequence & ${HALF - 1} == 0 tcp ackseq & ${HALF - 1} == 0 tcp flags == ack`
+
+/** With an entry in conntrack, the answer of the client would count as a reply, and bypass kube-proxy. */
+export const UNTRACK_CHAIN: Chain = {
+  name: 'untrack-acks',
+  hook: 'filter hook output priority raw',
+  rules: [[`${IS_OUR_ACK} notrack`, 'a tickle ACK or a notice of the speaker']],
+}
+
+/** Script with that chain alone, for a node without connection forwarding. */
+export const UNTRACK_ACKS = FAMILIES.map((family) =>
+  replacePart(family, { chains: [UNTRACK_CHAIN], elements: [] }),
+).join('')
+
+/** Returns the rules that fill ON_OTHER_NODES. `sets`: those with the addresses of Services. */
+export function recordingRules(words: Family, sets: readonly string[]): Chain['rules'] {
+  const { family, ttl } = words
+  const isFromNode = `ether saddr @${NODE_MACS}`
+  const isNotice = `${ttl} ${NOTICE_TTL} ${IS_OUR_ACK} ${isFromNode}`
+  const reverseKey = `${family} daddr . tcp dport . ${family} saddr . tcp sport`
+  const record = (key: string) =>
+    `update @${ON_OTHER_NODES} { ${key} . ether saddr timeout ${LIFETIME_S}s }`
+  return [
+    ...sets.flatMap((set): Chain['rules'] => [
+      [
+        `${ttl} ${CONFIRM - 1} ${isFromNode} ${family} daddr @${set} ${record(connectionKey(words))}`,
+        'a confirmation: the connection ends with its sender',
+      ],
+      [`${isNotice} ${family} saddr @${set} ${record(reverseKey)}`, 'a notice says the same'],
+    ]),
+    [`${isNotice} drop`, 'it is not for the client'],
+  ]
+}
+
+export const onOtherNodesSet = (words: Family): Elements =>
+  connectionSet(words, ON_OTHER_NODES, ['ether_addr'])
+
+/** Decodes a key of ON_OTHER_NODES. The kernel pads each of its fields to four bytes. Returns undefined for all other bytes. */
+export function decodeRecord(
+  key: Uint8Array,
+): (Connection & { readonly mac: Uint8Array }) | undefined {
+  const length = (key.length - 16) / 2
+  if (length !== 4 && length !== 16) return undefined
+  const [addressAt, macAt] = [length + 4, 2 * length + 8]
+  return {
+    client: key.subarray(0, length),
+    clientPort: readBigEndian(key, length, 2),
+    address: key.subarray(addressAt, addressAt + length),
+    port: readBigEndian(key, addressAt + length, 2),
+    mac: key.subarray(macAt, macAt + 6),
+  }
+}

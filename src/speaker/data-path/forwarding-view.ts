@@ -1,0 +1,53 @@
+/** What other features of the speaker read from connection forwarding about its addresses and nodes. */
+import type { Node } from '../../core/config/model.ts'
+import type { ForwardingPlanner, ForwardingPlannerDeps } from './forwarding-planner.ts'
+import type { TableWriter } from './table-writer.ts'
+
+export interface ForwardingViewDeps extends ForwardingPlannerDeps {
+  readonly nodes: ReadonlyMap<string, Pick<Node, 'addresses' | 'cordoned'>>
+  readonly planner: ForwardingPlanner
+  readonly writer: TableWriter
+}
+
+export class ForwardingView {
+  readonly #deps: ForwardingViewDeps
+
+  constructor(deps: ForwardingViewDeps) {
+    this.#deps = deps
+  }
+
+  /** The addresses whose connections other nodes would pass to this one. */
+  get addresses(): ReadonlySet<string> {
+    const { records, bgp } = this.#deps
+    return new Set([...records.owners().map(([ip]) => ip), ...(bgp?.forwardedIps ?? [])])
+  }
+
+  /** The layer 2 addresses whose new connections this node gets: as their owner, or for its share. */
+  get served(): readonly string[] {
+    const { self, clock, records, writer } = this.#deps
+    const shares = writer.sharesAt(clock.now())
+    return [...records.owners()].flatMap(([ip, owner]) => {
+      const buckets = shares.get(ip)
+      return (buckets ? buckets.get(self) : owner === self) ? ip : []
+    })
+  }
+
+  /** Returns the address of a node with rules on the segment of this address. Prefers one that will probably stay, and then the owner. */
+  findNeighbor(ip: string): string | undefined {
+    const { clock, nodes, records, peers, planner } = this.#deps
+    const [owner] = records.findPreviousOwners(ip)
+    const rankOf = (node: string) => {
+      if (!peers.members.has(node)) return 3
+      if (nodes.get(node)?.cordoned) return 2
+      return node === owner ? 0 : 1
+    }
+    return [...peers.find(clock.now()).ready]
+      .sort((a, b) => rankOf(a) - rankOf(b))
+      .map((node) => planner.hops?.findOnSegment(ip, node))
+      .find((hop) => hop !== undefined)
+  }
+
+  macsOf(node: string): string[] {
+    return this.#deps.neighbors.macsOf(node)
+  }
+}

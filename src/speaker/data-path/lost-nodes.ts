@@ -1,0 +1,43 @@
+/** Decides when the connections that began on a dead node are lost, once for each death. */
+import { GONE_MS } from '../../core/node-failure/dead-nodes.ts'
+import type { DeadNode } from '../../core/node-failure/dead-nodes.ts'
+import { readUnixMs } from '../../ports/clock.ts'
+import type { Clock } from '../../ports/clock.ts'
+
+/** In this time, the nodes write tables that no longer pass packets to the dead one. */
+const RULES_MS = 500
+
+/** `isRevoked` returns true once it is known that this node was cut off itself. */
+export type OnLost = (node: string, isRevoked: () => boolean) => void
+
+export class LostNodes {
+  readonly #clock: Clock
+  readonly #onLost: OnLost
+  /** The nodes that are gone, each with the timer for `onLost`. */
+  readonly #gone = new Map<string, { cancel(): void }>()
+
+  constructor(clock: Clock, onLost: OnLost) {
+    this.#clock = clock
+    this.#onLost = onLost
+  }
+
+  setDeadNodes(dead: readonly DeadNode[]): void {
+    const gone = dead.filter(({ state }) => state === 'gone')
+    for (const [name, timer] of this.#gone) {
+      if (gone.some(({ node }) => node === name)) continue
+      timer.cancel()
+      this.#gone.delete(name)
+    }
+    for (const it of gone.filter(({ node }) => !this.#gone.has(node))) {
+      const isRevoked = () => it.mayBeCutOff === true && !this.#gone.has(it.node)
+      const onLost = () => this.#onLost(it.node, isRevoked)
+      this.#gone.set(it.node, this.#clock.after(this.#findWaitMs(it) + RULES_MS, onLost))
+    }
+  }
+
+  /** With the fast failure detection, a node that only stalls counts as gone. Its idle connections outlast that. */
+  #findWaitMs({ cause, silentSince }: DeadNode): number {
+    const silentMs = Math.max(0, readUnixMs(this.#clock) - silentSince)
+    return cause === 'shutdown' ? 0 : Math.max(0, GONE_MS - silentMs)
+  }
+}

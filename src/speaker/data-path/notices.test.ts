@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { FakeClock } from '../../../test/fakes/clock.ts'
+import { connectionTo } from '../../../test/fakes/connections.ts'
+import { formatIpBytes } from '../../core/net/ip.ts'
+import { Notices } from './notices.ts'
+
+const [A, B] = ['192.0.2.1', '192.0.2.2']
+
+/** The node serves both addresses, and each has one connection. */
+function setUp() {
+  const clock = new FakeClock()
+  const sent: string[] = []
+  const state = { served: [A, B], isOpen: true, hasNeighbor: true, lists: 0 }
+  const notices = new Notices({
+    clock,
+    log: { warn: (event) => assert.fail(event) },
+    findAddresses: () => ({ all: new Set([A, B]), served: new Set(state.served) }),
+    findNeighbor: () => (state.hasNeighbor ? '192.0.2.200' : undefined),
+    listConnections(ips) {
+      state.lists++
+      return Promise.resolve(state.isOpen ? ips.map(connectionTo) : [])
+    },
+    sendAcks: (acks) => sent.push(...acks.map((it) => formatIpBytes(it.connection.address))),
+  })
+  /** Returns the addresses of the notices in this time. */
+  const sentIn = async (ms: number) => {
+    notices.setChanged()
+    await clock.advance(0)
+    await clock.advance(ms)
+    return sent.splice(0)
+  }
+  return { clock, notices, state, sentIn }
+}
+
+test('speaker/notices: only a moved address gets notices, which are repeated while it has connections', async () => {
+  const { state, sentIn } = setUp()
+  assert.deepEqual(await sentIn(600_000), [])
+  state.served = [B]
+  assert.deepEqual(await sentIn(1000), [A])
+  assert.deepEqual(await sentIn(120_000), [A])
+  state.isOpen = false
+  assert.deepEqual(await sentIn(600_000), [])
+  assert.equal(state.lists, 3)
+})
+
+test('speaker/notices: after a start, they wait for a neighbor, and never go to the client', async () => {
+  const { state, sentIn } = setUp()
+  Object.assign(state, { served: [B], hasNeighbor: false })
+  assert.deepEqual(await sentIn(1000), [])
+  state.hasNeighbor = true
+  assert.deepEqual(await sentIn(120_000), [A])
+})
+
+test('speaker/notices: a speaker that stops sends those of all addresses', async () => {
+  const { clock, notices, sentIn } = setUp()
+  void notices.sendLast(clock)
+  assert.deepEqual(await sentIn(600_000), [A, B])
+})

@@ -1,0 +1,113 @@
+/**
+ * Sends a neighbor a notice of each open connection whose address has left this node (core/data-path/rules/tickle-acks.ts).
+ * Connections to the addresses that it still serves get one only when the speaker stops.
+ */
+import type { Host } from '../../adapters/host.ts'
+import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
+import { LIFETIME_S } from '../../core/data-path/rules/tables.ts'
+import { numbersOfRound } from '../../core/data-path/rules/tickle-acks.ts'
+import { formatIpBytes, ipToBytes, parseIp } from '../../core/net/ip.ts'
+import type { Connection } from '../../core/wire/connection-list.ts'
+import type { EmptyAck } from '../../core/wire/tcp-ack.ts'
+import type { Clock } from '../../ports/clock.ts'
+import { DeadlineTimer } from '../../ports/deadline-timer.ts'
+import type { Log } from '../../ports/log.ts'
+import { Throttle } from '../throttle.ts'
+import { AckSender } from './ack-sender.ts'
+
+/** A speaker that stops has only seconds. */
+const NOTICES_PER_S = 40_000
+/** New connections arrive for a moment after a move. */
+const MOVE_MS = 500
+/** A notice can get lost, and a neighbor that reboots forgets it. */
+const REFRESH_MS = (LIFETIME_S * 1000) / 5
+/** Each list reads all of conntrack. Addresses that move all the time must not keep the connection filter busy. */
+const REST_FACTOR = 4
+
+export interface NoticesDeps
+  extends Pick<Host, 'sendAcks'>, Pick<ConnectionFilter, 'listConnections'> {
+  readonly clock: Clock
+  readonly log: Pick<Log, 'warn'>
+  /** Returns the addresses with connection forwarding, and those of them whose new connections come to this node. */
+  readonly findAddresses: () => Readonly<Record<'all' | 'served', ReadonlySet<string>>>
+  /** Returns the address of the node that gets the notices for this one. */
+  readonly findNeighbor: (ip: string) => string | undefined
+}
+
+export class Notices {
+  readonly #deps: NoticesDeps
+  readonly #sender: AckSender
+  readonly #updates: Throttle
+  readonly #timer: DeadlineTimer
+  /** As of the last change. Undefined: the previous process may have served any address. */
+  #served: ReadonlySet<string> | undefined
+  #isMovePending = false
+  #isStopping = false
+
+  constructor(deps: NoticesDeps) {
+    this.#deps = deps
+    this.#sender = new AckSender(deps.sendAcks, NOTICES_PER_S)
+    this.#updates = new Throttle(deps.clock, REST_FACTOR, () => this.#sendForMoved(), {
+      maxPauseMs: 10_000,
+    })
+    this.#timer = new DeadlineTimer(deps.clock, () => this.#updates.trigger())
+  }
+
+  get sent(): number {
+    return this.#sender.sent
+  }
+
+  /** The result of `findAddresses` may have changed. */
+  setChanged(): void {
+    const { all, served } = this.#deps.findAddresses()
+    if (all.size === 0) return
+    const hasMoved = !(this.#served ?? all).isSubsetOf(served)
+    this.#served = served
+    if (!hasMoved || this.#isMovePending) return
+    this.#isMovePending = true
+    this.#deps.clock.after(MOVE_MS, () => {
+      this.#isMovePending = false
+      this.#updates.trigger()
+    })
+  }
+
+  /** Sends the notices of a speaker that stops, since its node may follow. `clock` must outlast that of the speaker. Never rejects. */
+  async sendLast(clock: Clock): Promise<void> {
+    this.#isStopping = true
+    this.#updates.close()
+    await this.#send(clock, this.#deps.findAddresses().all)
+  }
+
+  async #sendForMoved(): Promise<void> {
+    const { all, served } = this.#deps.findAddresses()
+    const moved = all.difference(served)
+    if (moved.size > 0 && (await this.#send(this.#deps.clock, moved)))
+      this.#timer.setDelay(REFRESH_MS)
+  }
+
+  /** Returns false if these addresses have no connection. */
+  async #send(clock: Clock, ips: ReadonlySet<string>): Promise<boolean> {
+    try {
+      const connections = await this.#deps.listConnections([...ips], this.#isStopping)
+      await this.#sender.send(clock, this.#toNotices(connections))
+      return Iterator.from(connections).some(() => true)
+    } catch (error) {
+      this.#deps.log.warn('notices-failed', { error })
+      return true
+    }
+  }
+
+  *#toNotices(connections: Iterable<Connection>): Generator<EmptyAck> {
+    const neighbors = new Map<string, Uint8Array | undefined>()
+    const numbers = numbersOfRound(0)
+    for (const connection of connections) {
+      const ip = formatIpBytes(connection.address)
+      if (!neighbors.has(ip)) {
+        const found = parseIp(this.#deps.findNeighbor(ip) ?? '')
+        neighbors.set(ip, found && ipToBytes(found))
+      }
+      const neighbor = neighbors.get(ip)
+      if (neighbor) yield { connection, neighbor, ...numbers }
+    }
+  }
+}

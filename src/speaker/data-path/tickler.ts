@@ -1,0 +1,65 @@
+/** Sends tickle ACKs to the clients of lost connections (core/data-path/rules/tickle-acks.ts). */
+import type { Host } from '../../adapters/host.ts'
+import { delay } from '../../adapters/process/delay.ts'
+import { numbersOfRound } from '../../core/data-path/rules/tickle-acks.ts'
+import type { Connection } from '../../core/wire/connection-list.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Log } from '../../ports/log.ts'
+import { AckSender } from './ack-sender.ts'
+
+export const TICKLES_PER_S = 5000
+
+/**
+ * The pause before each round. No side repeats an ACK, and Linux answers at most two a second. The search of BGP can drop answers until
+ * there was none for a second (connection-search.ts). The late rounds are for a node that writes its rules slowly.
+ */
+const PAUSES_MS = [0, 1200, 700, 700, 10_000, 30_000]
+
+export interface TicklerDeps extends Pick<Host, 'sendAcks'> {
+  readonly clock: Clock
+  readonly log: Pick<Log, 'info' | 'warn'>
+}
+
+export interface Loss {
+  /** Fields for the log: what the connections have ended with. */
+  readonly cause: { readonly node: string } | { readonly endpoints: readonly string[] }
+  readonly connections: Promise<Iterable<Connection>>
+  /** Returns true if the connections may exist after all. */
+  readonly isRevoked?: () => boolean
+}
+
+export class Tickler {
+  readonly #deps: TicklerDeps
+  readonly #sender: AckSender
+
+  constructor(deps: TicklerDeps) {
+    this.#deps = deps
+    this.#sender = new AckSender(deps.sendAcks, TICKLES_PER_S)
+  }
+
+  get sent(): number {
+    return this.#sender.sent
+  }
+
+  /** Resolves after the last round, and never rejects. */
+  async tickle({ cause, connections, isRevoked }: Loss): Promise<void> {
+    const { clock, log } = this.#deps
+    try {
+      const all = await connections
+      const count = Iterator.from(all).reduce((sum) => sum + 1, 0)
+      if (count === 0) return
+      log.info('connections-lost', { ...cause, connections: count })
+      for (const [round, pauseMs] of PAUSES_MS.entries()) {
+        await delay(clock, pauseMs)
+        if (isRevoked?.()) return
+        const numbers = numbersOfRound(round)
+        await this.#sender.send(
+          clock,
+          Iterator.from(all).map((connection) => ({ connection, ...numbers })),
+        )
+      }
+    } catch (error) {
+      log.warn('tickle-failed', { ...cause, error })
+    }
+  }
+}

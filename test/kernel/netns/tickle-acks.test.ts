@@ -1,0 +1,89 @@
+/** A client that only waits gets a reset when its connection is lost (core/data-path/rules/tickle-acks.ts). */
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { until } from '../../support/lab/until.ts'
+import { Clients } from '../versions/clients.ts'
+import {
+  countElements,
+  expectAll,
+  openAndMove,
+  passDeadlines,
+  withFirewall,
+} from '../versions/deadlines.ts'
+import type { Mode, Scene } from '../versions/deadlines.ts'
+import { FIRST_NETWORK, startProxy } from '../versions/networks.ts'
+import { Speakers } from '../versions/speakers.ts'
+import { checkTickles, sendNotices, sendRound, tickleUntilClosed } from '../versions/tickles.ts'
+import { NODES, PORT, VIPS, exec, podOf } from './forwarding-network.ts'
+import { filterOf, removeNodes, request, startNodes } from './forwarding-nodes.ts'
+
+const { vips } = FIRST_NETWORK
+let clients: Clients | undefined
+
+before(startNodes)
+after(async () => {
+  clients?.stop()
+  await removeNodes()
+})
+
+async function setUp(mode: Mode = 'layer 2'): Promise<Scene> {
+  for (const node of NODES) {
+    await request(node, 'PUT', null)
+    await startProxy(node, 'nftables', 'Local', FIRST_NETWORK)
+    await exec(node, 'conntrack', '-F')
+  }
+  clients ??= new Clients('client', 120_000)
+  return { mode, network: FIRST_NETWORK, speakers: new Speakers(FIRST_NETWORK), clients }
+}
+
+for (const mode of ['layer 2', 'search'] as const) {
+  for (const client of ['sends', 'is idle'] as const) {
+    test(`netns/tickle-acks: ${mode}: ACKs end only a lost connection, if the client ${client}`, async () => {
+      await checkTickles(await setUp(mode), client)
+    })
+  }
+}
+
+test('netns/tickle-acks: a notice ends no idle connection if the new owner has no rules', async () => {
+  const scene = await setUp()
+  const ask = await openAndMove(scene)
+  await request('a', 'PUT', null)
+  await sendNotices(FIRST_NETWORK)
+  assert.equal(await exec('a', 'conntrack', '-L', '-p', 'tcp'), '')
+  await scene.speakers.setOwner('b')
+  await expectAll(ask)
+})
+
+test('netns/tickle-acks: one lost ACK of an idle client starts no deadline', async () => {
+  const ask = await openAndMove(await setUp())
+  await withFirewall(async () => {
+    // The client answers with one packet, as to a keepalive probe. It ignores an ACK whose number is in its window by chance.
+    const connections = [...(await filterOf('b').listConnections(vips, false))]
+    sendRound(connections, 0)
+    await until('an answer', async () => (await countElements('a', 'asked')) > 0, { everyMs: 50 })
+  })
+  await passDeadlines('a')
+  await expectAll(ask)
+})
+
+test('netns/tickle-acks: connections to a dead pod end without forwarding, also if kube-proxy chooses it again', async () => {
+  const scene = await setUp()
+  await scene.speakers.routeTo('a')
+  const ask = scene.clients.open(vips.map((host) => ({ host, protocol: 'tcp' })))
+  await expectAll(ask)
+  assert.deepEqual([...(await filterOf('a').endConnections([podOf('b', 4)]))], [])
+  const pod = [podOf('a', 4), podOf('a', 6)]
+  await filterOf('a').setAddresses(pod)
+  const connections = [...(await filterOf('a').endConnections(pod))]
+  assert.equal(connections.length, 2)
+  await tickleUntilClosed(FIRST_NETWORK, connections)
+  await expectAll(ask, 'ECONNRESET')
+  await filterOf('a').setAddresses([])
+})
+
+test('netns/tickle-acks: a stray ACK is no established connection', async () => {
+  await setUp()
+  const entry = `-p tcp -s 10.97.0.9 -d ${VIPS[4]} --sport 9 --dport ${PORT} --state ESTABLISHED -t 300`
+  await exec('b', 'conntrack', '-I', ...entry.split(' '))
+  assert.deepEqual([...(await filterOf('b').listConnections(vips, false))], [])
+})
