@@ -20,6 +20,9 @@ export interface DebianPackages {
 
 const NATIVE = process.arch === 'x64' ? 'amd64' : process.arch
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg'
+const FORMER_KEYS = '/usr/share/keyrings/debian-archive-removed-keys.gpg'
+/** A release moves here some time after the end of its support. */
+const ARCHIVE = 'http://archive.debian.org/debian'
 
 /** Returns a folder with the files of the packages. Downloads them only the first time. Callers must not change it. */
 export async function unpackedPackages(wanted: DebianPackages): Promise<string> {
@@ -32,14 +35,11 @@ export async function unpackedPackages(wanted: DebianPackages): Promise<string> 
     // Left by a killed download.
     rmSync(work, { recursive: true, force: true })
     mkdirSync(join(work, 'partial'), { recursive: true })
-    const apt = [
-      ...(await privateApt(home, release, architecture)),
-      `-oDir::Cache::Archives=${work}`,
-    ]
+    const apt = [...(await privateApt(home, architecture)), `-oDir::Cache::Archives=${work}`]
     const download = withDependencies
       ? ['install', '--download-only', '--no-install-recommends']
       : ['download']
-    await must([...apt, 'update', '--error-on=any'])
+    await updateLists(apt, home, release)
     await must([...apt, ...download, ...packages], { cwd: work })
     for (const file of globSync(join(work, '*.deb'))) {
       await must(['dpkg-deb', '--extract', file, join(work, 'files')])
@@ -53,14 +53,28 @@ export async function unpackedPackages(wanted: DebianPackages): Promise<string> 
   return folder
 }
 
-/** Returns an `apt-get` with its sources and lists in `home`. It uses the proxies of this machine. */
-async function privateApt(home: string, release: string, architecture: string): Promise<string[]> {
-  await ensureFiles({ [KEYRING]: 'debian-archive-keyring' })
-  mkdirSync(join(home, 'lists/partial'), { recursive: true })
+/** Takes the release from the mirror of this machine, or else from the archive. */
+async function updateLists(apt: readonly string[], home: string, release: string): Promise<void> {
   const mirror = await debianMirror()
   if (mirror === undefined) throw new Error('expected a mirror of Debian in the sources of apt')
-  const source = `deb [signed-by=${KEYRING} target=Packages] ${mirror} ${release} main\n`
-  writeFileSync(join(home, 'sources.list'), source)
+  const update = (uri: string, keys: string) => {
+    const source = `deb [signed-by=${keys} target=Packages] ${uri} ${release} main\n`
+    writeFileSync(join(home, 'sources.list'), source)
+    return must([...apt, 'update', '--error-on=any'])
+  }
+  await update(mirror, KEYRING).catch((first: unknown) =>
+    update(ARCHIVE, `${KEYRING},${FORMER_KEYS}`).catch((cause: unknown) => {
+      throw new Error(`neither ${mirror} nor the archive has ${release}: ${String(first)}`, {
+        cause,
+      })
+    }),
+  )
+}
+
+/** Returns an `apt-get` with its sources and lists in `home`. It uses the proxies of this machine. */
+async function privateApt(home: string, architecture: string): Promise<string[]> {
+  await ensureFiles({ [KEYRING]: 'debian-archive-keyring' })
+  mkdirSync(join(home, 'lists/partial'), { recursive: true })
   const options = [
     `APT::Architecture=${architecture}`,
     `APT::Architectures=${architecture}`,
