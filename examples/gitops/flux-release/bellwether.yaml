@@ -15,6 +15,8 @@ kind: HelmRelease
 metadata: { name: bellwether, namespace: metallb-system }
 spec:
   interval: 1h
+  # Otherwise, the pools would wait for good after one timeout. It needs Flux 2.7 or newer.
+  install: { strategy: { name: RetryOnFailure } }
   chart:
     spec:
       chart: bellwether
