@@ -55,3 +55,47 @@ overloaded node.
 {{- define "bellwether.metricsScheme" -}}
 {{- ternary "http" "https" (has "--metrics-secure=false" .extraArgs) -}}
 {{- end }}
+
+{{/*
+Refuses an upgrade that would delete the frr-k8s of MetalLB's chart, which has the BGP sessions of MetalLB's speakers. After the
+switch, these objects are no longer part of the release.
+*/}}
+{{- define "bellwether.keepFrrK8s" -}}
+{{- $namespace := .Release.Namespace -}}
+{{- $name := "" -}}
+{{- if and (include "bellwether.metallbImages" .) (.Capabilities.APIVersions.Has "metallb.io/v1beta2/BGPPeer") -}}
+{{- range (lookup "apps/v1" "DaemonSet" $namespace "").items -}}
+{{- $labels := .metadata.labels | default dict -}}
+{{- if and (eq (get $labels "app.kubernetes.io/component") "frr-k8s") (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) -}}
+{{- $name = get $labels "app.kubernetes.io/name" -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- if $name -}}{{- if (lookup "metallb.io/v1beta2" "BGPPeer" $namespace "").items -}}
+{{- $objects := list -}}
+{{- range $version, $kinds := dict "apps/v1" "DaemonSet Deployment" "v1" "ConfigMap ServiceAccount" "rbac.authorization.k8s.io/v1" "Role RoleBinding ClusterRole ClusterRoleBinding" -}}
+{{- range splitList " " $kinds -}}
+{{- range (lookup $version . $namespace "").items -}}
+{{- if eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) $name -}}{{- $objects = append $objects . -}}{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- /* Its webhook and its CRDs have no such label. */ -}}
+{{- $objects = append $objects (lookup "v1" "Secret" $namespace "frr-k8s-webhook-server-cert") -}}
+{{- $objects = append $objects (lookup "v1" "Service" $namespace "frr-k8s-webhook-service") -}}
+{{- $objects = append $objects (lookup "admissionregistration.k8s.io/v1" "ValidatingWebhookConfiguration" "" "frr-k8s-validating-webhook-configuration") -}}
+{{- range list "bgpsessionstates" "frrconfigurations" "frrk8sconfigurations" "frrnodestates" -}}
+{{- $objects = append $objects (lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" (printf "%s.frrk8s.metallb.io" .)) -}}
+{{- end -}}
+{{- $deleted := list -}}
+{{- range $objects -}}
+{{- $annotations := dig "metadata" "annotations" dict . -}}
+{{- if and (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name) (ne (get $annotations "helm.sh/resource-policy") "keep") -}}
+{{- $deleted = append $deleted (printf "%s/%s" (lower .kind) .metadata.name) -}}
+{{- end -}}
+{{- end -}}
+{{- if $deleted -}}
+{{- fail (printf "this upgrade would delete frr-k8s, and with it the BGP sessions of all nodes. It must run until the last speaker is replaced: follow the steps of `kubectl bellwether preflight` (docs/migration.md#metallb-with-frr). To keep it, run: kubectl -n %s annotate --overwrite %s helm.sh/resource-policy=keep" $namespace (join " " $deleted)) -}}
+{{- end -}}
+{{- end -}}{{- end -}}
+{{- end }}
