@@ -1,6 +1,7 @@
 /** Steps for a MetalLB from its chart: by Helm, by Flux, or by a tool whose files only the user can edit. */
 import { quote } from '../text/shell.ts'
 import { buildValues } from './carried-settings.ts'
+import { HOLD_SPEAKERS, restoreEachNode } from './frr-k8s-steps.ts'
 import { FLUX_KUSTOMIZATION } from './installation.ts'
 import type { HelmRelease } from './installation.ts'
 import { chartArguments, nameCharts, nameSources, provideRenamedChart } from './sources.ts'
@@ -35,6 +36,12 @@ export function planHelm(context: PlanContext): Plan {
   const { namespace, release = '', chart = 'metallb-' } = installation
   const helm = (verb: string) => `helm -n ${namespace} ${verb} ${quote(release)}`
   const upgrade = `${helm('upgrade')} ${chartArguments(context)} --reset-then-reuse-values`
+  // `helm rollback` takes no values, and Helm 3 refuses it if objects exist that are not in the present revision.
+  const hold = step(
+    HOLD_SPEAKERS,
+    `${helm('get values')} --revision "\${REVISION:?}" -o yaml > switch/metallb-values.yaml &&`,
+    `  ${helm('upgrade')} metallb --repo https://metallb.github.io/metallb --version ${quote(chart.replace(/^metallb-/, ''))} --reset-values -f switch/metallb-values.yaml --set speaker.updateStrategy.type=OnDelete --history-max=0`,
+  )
   return {
     steps: [
       nameSources(context, 'chart'),
@@ -60,6 +67,7 @@ export function planHelm(context: PlanContext): Plan {
         `: "\${REVISION:?}" && ${upgrade} --set controller.replicas=0 --history-max=0`,
         ...waitForStop(installation),
       ),
+      ...(context.keepsFrrK8s ? [hold, restoreEachNode(installation)] : []),
       step('Roll back.', `${helm('rollback')} "\${REVISION:?}"`),
       waitForPods(installation),
     ],
@@ -67,16 +75,29 @@ export function planHelm(context: PlanContext): Plan {
 }
 
 /** Two changes, since no tool stops one Deployment before it starts the next version. */
-const revertInRepository = ({ installation }: PlanContext): Step[] => [
-  step(
-    `${STOP_CONTROLLERS} Set the value controller.replicas to 0, and let ${installation.tool} apply it.`,
-    ...waitForStop(installation),
-  ),
-  step(
-    `Revert this change and the switch together, and let ${installation.tool} apply it, with pruning if that is optional.`,
-  ),
-  waitForPods(installation),
-]
+function revertInRepository({ installation, keepsFrrK8s }: PlanContext): Step[] {
+  const { tool } = installation
+  const apply = `let ${tool} apply it`
+  const revert = 'Revert this change and the switch together'
+  const noWait = tool === 'Flux' ? ', set upgrade.disableWait in the HelmRelease' : ''
+  const nodeByNode = [
+    step(
+      `${HOLD_SPEAKERS} ${revert}. In the same change, set the value speaker.updateStrategy.type to OnDelete${noWait}, and ${apply}, with pruning if that is optional.`,
+    ),
+    restoreEachNode(installation),
+    step(`Remove what you have set in that change, and ${apply}.`),
+  ]
+  return [
+    step(
+      `${STOP_CONTROLLERS} Set the value controller.replicas to 0, and ${apply}.`,
+      ...waitForStop(installation),
+    ),
+    ...(keepsFrrK8s
+      ? nodeByNode
+      : [step(`${revert}, and ${apply}, with pruning if that is optional.`)]),
+    waitForPods(installation),
+  ]
+}
 
 export function planFlux(context: PlanContext, { metadata, spec }: HelmRelease): Plan {
   const { installation, version } = context
@@ -119,7 +140,22 @@ export function planFlux(context: PlanContext, { metadata, spec }: HelmRelease):
       wayBack: revertInRepository(context),
     }
   }
-  const restore = `'[{"op":"replace","path":"/spec","value":'"$(cat ${savedFile(installation)})"'}]'`
+  const restore = (more = '') =>
+    onRelease(
+      'patch',
+      `--type=json -p '[{"op":"replace","path":"/spec","value":'"$(cat ${savedFile(installation)})"'}${more}]'`,
+    )
+  const held = {
+    suspend: false,
+    upgrade: { disableWait: true },
+    values: { speaker: { updateStrategy: { type: 'OnDelete' } } },
+  }
+  const hold = step(
+    HOLD_SPEAKERS,
+    restore(',{"op":"add","path":"/spec/suspend","value":true}'),
+    onRelease('patch', `--type=merge -p ${quote(JSON.stringify({ spec: held }))}`),
+    ...wait,
+  )
   return {
     steps: [
       ...prepare,
@@ -138,12 +174,8 @@ export function planFlux(context: PlanContext, { metadata, spec }: HelmRelease):
         onRelease('patch', `--type=merge -p '{"spec":{"values":{"controller":{"replicas":0}}}}'`),
         ...waitForStop(installation),
       ),
-      step(
-        'Restore the HelmRelease.',
-        onRelease('patch', `--type=json -p ${restore}`),
-        ...wait,
-        'kubectl delete -f switch/source.yaml',
-      ),
+      ...(context.keepsFrrK8s ? [hold, restoreEachNode(installation)] : []),
+      step('Restore the HelmRelease.', restore(), ...wait, 'kubectl delete -f switch/source.yaml'),
       waitForPods(installation),
     ],
   }

@@ -90,7 +90,7 @@ function checkFrr({ mode, version }: Installation, { bgp, config }: Snapshot): F
   ]
   return warning(
     `the speakers replace FRR: ${differences.join('; ')}`,
-    'see docs/migration.md#metallb-with-frr, and migrate node by node',
+    'see docs/migration.md#metallb-with-frr',
   )
 }
 
@@ -99,11 +99,15 @@ export function checkBundledFrrK8s(
   installation: Installation,
   { nodes }: Snapshot,
   { frrConfigurations }: EnvironmentObjects,
+  isKept: boolean,
 ): Findings {
-  if (!removesFrrK8s(installation)) return undefined
-  const loss = `${installation.tool} would remove frr-k8s, and with it the BGP sessions of your own FRRConfigurations`
-  const remedy =
-    'install frr-k8s by itself in another namespace, in a maintenance window, and save these objects first; or delete them if they are unused'
+  if (!isKept && !removesFrrK8s(installation)) return undefined
+  const loss = isKept
+    ? 'frr-k8s would stay, and block BFD and the sessions with its routers, because of your own FRRConfigurations'
+    : `${installation.tool} would remove frr-k8s, and with it the BGP sessions of your own FRRConfigurations`
+  const remedy = isKept
+    ? 'delete them if they are unused, or let Bellwether use frr-k8s: see docs/migration.md#metallb-with-frr'
+    : 'install frr-k8s by itself in another namespace, in a maintenance window, and save these objects first; or delete them if they are unused'
   if (frrConfigurations.unavailable !== undefined)
     return warning(`${loss}, if you have any: ${frrConfigurations.unavailable}`, remedy)
   const ofSpeakers = new Set(nodes.map(({ name }) => frrConfigurationName(name)))

@@ -74,12 +74,13 @@ export function describeInstallation(objects: InstallationObjects) {
     hasPools,
     /** False is not certain: a parent chart need not leave a trace. */
     hasParentChart: hasPools || isParentChart(objects.helmRelease?.value, chart),
-    /** True if frr-k8s came with MetalLB's chart or manifest. */
-    includesFrrK8s: workloads.some((it) =>
+    /** Name of the DaemonSet of frr-k8s, if it came with MetalLB's chart or manifest. */
+    frrK8s: workloads.find(({ name, labels }) =>
       instance === undefined
-        ? it.name === 'frr-k8s-daemon'
-        : it.name.endsWith('frr-k8s') && it.labels['app.kubernetes.io/instance'] === instance,
-    ),
+        ? name === 'frr-k8s-daemon'
+        : labels['app.kubernetes.io/instance'] === instance &&
+          (name.endsWith('frr-k8s') || labels['app.kubernetes.io/component'] === 'frr-k8s'),
+    )?.name,
     operator: workloads.find(({ name }) => name === 'metallb-operator-controller-manager'),
     hasGossip:
       variableOf(speaker, 'METALLB_ML_LABELS') !== undefined ||

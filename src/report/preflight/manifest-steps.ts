@@ -1,5 +1,6 @@
 /** Steps for a MetalLB with the names of its manifest: by kubectl, by a tool that applies a repository, or from its operator. */
 import { buildKustomization } from './carried-settings.ts'
+import { restoreEachNode, setUpdateStrategy } from './frr-k8s-steps.ts'
 import type { Installation } from './installation.ts'
 import { hasLimits } from './program.ts'
 import type { Program } from './program.ts'
@@ -82,6 +83,20 @@ const removeOwnObjects = (installation: Installation): Step[] => [
   ),
 ]
 
+/** `restore`: the step that applies MetalLB's manifest. */
+function restoreSpeakers({ installation, keepsFrrK8s }: PlanContext, restore: Step): Step[] {
+  if (!keepsFrrK8s) return [restore]
+  return [
+    step(
+      'Let Kubernetes replace a speaker only when you delete its pod.',
+      setUpdateStrategy(installation, 'OnDelete'),
+    ),
+    restore,
+    restoreEachNode(installation),
+    step('Allow rolling updates again.', setUpdateStrategy(installation, 'RollingUpdate')),
+  ]
+}
+
 export const manifestUrl = (version: string, mode: string): string =>
   `https://raw.githubusercontent.com/metallb/metallb/v${version}/config/manifests/metallb-${mode.replace(/[^\w-]/g, '')}.yaml`
 
@@ -98,10 +113,13 @@ export function planKubectl(context: PlanContext): Plan {
         `METALLB=${manifest}`,
       ),
       ...removeOwnObjects(installation),
-      step(
-        'Apply MetalLB.',
-        'kubectl apply -f "$METALLB"',
-        kubectl(installation, 'scale deployment controller --replicas=1'),
+      ...restoreSpeakers(
+        context,
+        step(
+          'Apply MetalLB.',
+          'kubectl apply -f "$METALLB"',
+          kubectl(installation, 'scale deployment controller --replicas=1'),
+        ),
       ),
       waitForPods(installation),
     ],
@@ -123,9 +141,12 @@ export function planRepository(context: PlanContext): Plan {
     wayBack: [
       step(`Suspend ${tool} for these objects.`),
       ...removeOwnObjects(installation),
-      step(
-        `Revert the commit, and let ${tool} apply it. Then start the controller.`,
-        kubectl(installation, 'scale deployment controller --replicas=1'),
+      ...restoreSpeakers(
+        context,
+        step(
+          `Revert the commit, and let ${tool} apply it. Then start the controller.`,
+          kubectl(installation, 'scale deployment controller --replicas=1'),
+        ),
       ),
       waitForPods(installation),
     ],

@@ -7,7 +7,7 @@ import { nameOf } from '../../core/config/parse/object.ts'
 import { countOf, formatList } from '../../core/format-list.ts'
 import { checkAddresses } from '../../core/ipam/address-checks.ts'
 import { formatIp } from '../../core/net/ip.ts'
-import { error, ok, warning } from '../findings.ts'
+import { error, ok, unknown, warning } from '../findings.ts'
 import type { Findings } from '../findings.ts'
 import { rebuildAllocator, simulateAllAllocations } from '../snapshot/allocator.ts'
 import { isManaged } from '../snapshot/services.ts'
@@ -68,6 +68,27 @@ export function checkServices(forecasts: readonly ServiceForecast[]): Findings {
       )
     }),
   ]
+}
+
+/** Names the Services that only one node can announce. */
+export function checkLocalServices(snapshot: Snapshot): Findings {
+  const { services, endpoints, unavailable } = snapshot
+  const local = services.filter(
+    (it) => isManaged(snapshot, it) && it.ips.length > 0 && it.externalTrafficPolicy === 'Local',
+  )
+  if (local.length === 0) return undefined
+  if (unavailable.endpointSlices !== undefined) return unknown(unavailable.endpointSlices)
+  const single = local.flatMap(({ key }) => {
+    const [node, other] = new Set(
+      endpoints.get(key)?.flatMap((it) => (it.ready && it.nodeName) || []),
+    )
+    return node && !other ? `${key} on ${node}` : []
+  })
+  if (single.length === 0) return undefined
+  return warning(
+    `a Service with pods on only one node is not announced while the speaker of that node is replaced: ${single.join(', ')}`,
+    'run a pod on a second node, or switch at a quiet time',
+  )
 }
 
 export interface NodeForecast {

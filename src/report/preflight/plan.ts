@@ -4,6 +4,7 @@ import { error } from '../findings.ts'
 import type { Finding } from '../findings.ts'
 import { quote } from '../text/shell.ts'
 import { planChartSource, planFlux, planHelm } from './chart-steps.ts'
+import { canKeepFrrK8s, withFrrK8s } from './frr-k8s-steps.ts'
 import { isOlder } from './installation.ts'
 import type { Installation } from './installation.ts'
 import { manifestUrl, planKubectl, planOperator, planRepository } from './manifest-steps.ts'
@@ -19,8 +20,8 @@ const NO_WAY = 'no safe way is known'
 const hasManifestNames = ({ name, component, selector }: Program): boolean =>
   name === component && canonicalJson(selector) === canonicalJson({ app: 'metallb', component })
 
-export const removesFrrK8s = ({ includesFrrK8s, isFromChart, tool }: Installation): boolean =>
-  includesFrrK8s && (isFromChart || (tool !== 'kubectl' && tool !== 'metallb-operator'))
+export const removesFrrK8s = ({ frrK8s, isFromChart, tool }: Installation): boolean =>
+  frrK8s !== undefined && (isFromChart || (tool !== 'kubectl' && tool !== 'metallb-operator'))
 
 export function findObstacle(
   installation: Installation,
@@ -56,7 +57,7 @@ export function findObstacle(
     const reason = helmRelease.unavailable ?? 'it does not exist in this cluster'
     return error(`the steps depend on the HelmRelease: ${reason}`, 'see docs/migration.md#flux')
   }
-  if (hasPeers && removesFrrK8s(installation)) {
+  if (hasPeers && removesFrrK8s(installation) && !canKeepFrrK8s(installation)) {
     return error(
       `${NO_WAY}: ${tool} would remove frr-k8s, and with it the BGP sessions of all nodes at once`,
       'see docs/migration.md#metallb-with-frr, and switch in a maintenance window',
@@ -72,8 +73,14 @@ export function findObstacle(
 }
 
 export function choosePlan(context: PlanContext): Plan {
-  const { version, tool, isFromChart, hasParentChart, helmRelease } = context.installation
-  if (isOlder(version, MIN_VERSION)) return planUpgrade(context.installation)
+  const { installation, keepsFrrK8s } = context
+  if (isOlder(installation.version, MIN_VERSION)) return planUpgrade(installation)
+  const plan = planForTool(context)
+  return keepsFrrK8s ? withFrrK8s(context, plan) : plan
+}
+
+function planForTool(context: PlanContext): Plan {
+  const { tool, isFromChart, hasParentChart, helmRelease } = context.installation
   if (tool === 'metallb-operator') return planOperator(context)
   if (!isFromChart) return tool === 'kubectl' ? planKubectl(context) : planRepository(context)
   if (hasParentChart) return planChartSource(context)

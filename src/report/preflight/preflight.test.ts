@@ -1,90 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { stringify } from 'yaml'
-import { metallbWorkload } from '../../../test/fakes/metallb-workloads.ts'
-import type { WorkloadChanges } from '../../../test/fakes/metallb-workloads.ts'
-import { healthy, healthyObjects, service } from '../../../test/fakes/snapshot.ts'
-import type { Obj } from '../../../test/fakes/snapshot.ts'
-import type { EnvironmentObjects } from '../doctor/environment.ts'
-import { renderText } from '../text/text.ts'
-import { describeInstallation, parseHelmRelease } from './installation.ts'
-import type { InstallationObjects } from './installation.ts'
-import { formatPreflight, runPreflight } from './preflight.ts'
-import { parseProgram } from './program.ts'
-import type { Publication } from './steps.ts'
-
-const CALICO_ROUTER = '10.9.9.1'
-
-interface Case extends WorkloadChanges {
-  readonly others?: Partial<InstallationObjects>
-  readonly parts?: { readonly services?: readonly Obj[]; readonly bgpPeers?: readonly Obj[] }
-  readonly published?: Publication
-  readonly crds?: EnvironmentObjects['crds']
-  readonly kernelVersion?: string
-  readonly proxyMode?: string
-  readonly cilium?: Readonly<Record<string, string>>
-  readonly frr?: EnvironmentObjects['frrConfigurations']
-}
-
-function run({
-  others,
-  parts,
-  frr,
-  crds,
-  cilium,
-  published,
-  kernelVersion = '6.1.0',
-  proxyMode = '',
-  ...changes
-}: Case = {}) {
-  const [controller, speaker] = (['controller', 'speaker'] as const).map((it) =>
-    parseProgram(it, metallbWorkload(it, changes)),
-  )
-  assert.ok(controller && speaker)
-  const [none, absent] = [{ value: [] }, { value: undefined }]
-  const report = runPreflight({
-    installation: describeInstallation({
-      controller,
-      speaker,
-      workloads: [],
-      pools: [],
-      excluded: absent,
-      ...others,
-    }),
-    snapshot: healthy({ ...parts, pods: [], views: {} }),
-    environment: {
-      kubernetes: { value: 'v1.34.0' },
-      kubeProxy: { value: { mode: proxyMode, strictARP: false } },
-      workloads: none,
-      crds: crds ?? none,
-      webhooks: none,
-      mutatingWebhooks: none,
-      pluginObjects: none,
-      pluginPeers: {
-        value: [
-          { plugin: 'Calico', object: 'BGPPeer tor', address: CALICO_ROUTER, isOnAllNodes: true },
-        ],
-      },
-      frrConfigurations: frr ?? none,
-      legacyConfig: absent,
-      ciliumConfig: { value: cilium },
-    },
-    objects: {
-      pools: healthyObjects().pools as Obj[],
-      l2Advertisements: [],
-      bgpPeers: parts?.bgpPeers,
-    },
-    nodes: [{ metadata: { name: 'w1' }, status: { nodeInfo: { kernelVersion } } }],
-    hasAddressPools: false,
-    version: '1.2.3',
-    published,
-    toYaml: (value) => stringify(value),
-  })
-  const failed = report.checks
-    .filter(({ status, remark }) => status !== 'ok' && !remark)
-    .map((it) => `${it.status} ${it.name}`)
-  return { ...report, failed, text: renderText(formatPreflight(report)) }
-}
+import { CALICO_ROUTER, run } from '../../../test/fakes/preflight-cluster.ts'
+import type { Case } from '../../../test/fakes/preflight-cluster.ts'
+import { service, slice } from '../../../test/fakes/snapshot.ts'
+import { parseHelmRelease } from './installation.ts'
 
 const annotations = { 'meta.helm.sh/release-name': 'metallb' }
 const labels = { 'helm.sh/chart': 'metallb-0.15.3' }
@@ -202,8 +121,58 @@ test('preflight: beside the replacement of kube-proxy, the steps promise no open
   assert.match(text, /Cilium has replaced kube-proxy[^]*--failure-detection=patient/)
 })
 
+test('preflight: names the Local Services whose ready pods are on one node', () => {
+  const check = (externalTrafficPolicy: string, second: { node: string; ready?: boolean }) => {
+    const services = [service('web', { externalTrafficPolicy }, { ips: ['10.0.0.1'] })]
+    const endpointSlices = [slice('web', [{ node: 'w1' }, second])]
+    return /policy Local[^]*default\/web on w1/.test(
+      run({ parts: { services, endpointSlices } }).text,
+    )
+  }
+  assert.ok(check('Local', { node: 'w1' }))
+  assert.ok(check('Local', { node: 'w2', ready: false }))
+  assert.ok(!check('Local', { node: 'w2' }))
+  assert.ok(!check('Cluster', { node: 'w1' }))
+})
+
 const frrK8s = {
   metadata: { name: 'metallb-frr-k8s', labels: { 'app.kubernetes.io/instance': 'metallb' } },
+}
+
+for (const [how, given, keep] of [
+  ['Helm', HELM, 'resource-policy=keep'],
+  ['a HelmRelease', flux(), 'resource-policy=keep'],
+  [
+    'a HelmRelease in Git',
+    flux({ 'kustomize.toolkit.fluxcd.io/name': 'a' }),
+    'resource-policy=keep',
+  ],
+  [
+    'a Kustomization',
+    { metadata: { labels: { 'kustomize.toolkit.fluxcd.io/name': 'a' } } },
+    'prune=disabled --field-manager=flux',
+  ],
+  ['Argo CD', { ...ARGO, instance: 'metallb' }, 'sync-options=Prune=false'],
+  ['kubectl', {}, 'nothing with --prune'],
+] as readonly (readonly [string, Case, string])[]) {
+  test(`preflight: with ${how}, frr-k8s outlasts MetalLB's speakers, and returns before them`, () => {
+    const others = {
+      ...given.others,
+      workloads: [frrK8s, { metadata: { name: 'frr-k8s-daemon' } }],
+    }
+    const { text } = run({ ...given, others, parts: { bgpPeers: [peer('a')] } })
+    const order = [
+      'not tried with a router',
+      keep,
+      'rollout status daemonset',
+      'Remove frr-k8s',
+      'The way back',
+      'OnDelete',
+      'one node after another',
+    ]
+    assert.match(text, new RegExp(order.join('[^]*')))
+    assert.doesNotMatch(run({ ...given, others }).text, /frr-k8s|OnDelete/)
+  })
 }
 
 test("preflight: reports the user's own FRRConfigurations if the steps remove frr-k8s", () => {
@@ -249,7 +218,12 @@ for (const [given, reason] of [
     /HelmRelease: no permission/,
   ],
   [
-    { ...HELM, others: { workloads: [frrK8s] }, parts: { bgpPeers: [peer('a')] } },
+    {
+      instance: 'metallb',
+      metadata: { managedFields: [{ manager: 'Terraform' }] },
+      others: { workloads: [frrK8s] },
+      parts: { bgpPeers: [peer('a')] },
+    },
     /would remove frr-k8s/,
   ],
 ] as const) {

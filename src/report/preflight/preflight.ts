@@ -15,6 +15,7 @@ import type { Snapshot } from '../snapshot/snapshot.ts'
 import { isMetallbImage } from '../doctor/other-load-balancers.ts'
 import { code, heading, paragraph } from '../text/text.ts'
 import type { StyledText } from '../text/text.ts'
+import { canKeepFrrK8s } from './frr-k8s-steps.ts'
 import {
   checkBundledFrrK8s,
   checkInstallation,
@@ -23,6 +24,7 @@ import {
 } from './installation-checks.ts'
 import type { Installation } from './installation.ts'
 import {
+  checkLocalServices,
   checkObjects,
   checkServices,
   checkSessions,
@@ -35,7 +37,10 @@ import { checkSettings } from './settings-checks.ts'
 import { locateManual } from './sources.ts'
 import type { Plan, PlanContext, Step } from './steps.ts'
 
-export interface PreflightInput extends Omit<PlanContext, 'option' | 'isCiliumProxy'> {
+export interface PreflightInput extends Omit<
+  PlanContext,
+  'option' | 'isCiliumProxy' | 'keepsFrrK8s'
+> {
   readonly snapshot: Snapshot
   readonly environment: EnvironmentObjects
   readonly objects: ConfigObjects
@@ -68,7 +73,10 @@ export function runPreflight(input: PreflightInput): PreflightReport {
   const services = forecastServices(snapshot)
   const nodes = forecastSessions(snapshot, objects)
   const oldKernels = findOldKernels(input.nodes)
-  const obstacle = findObstacle(installation, { hasPeers: nodes.length > 0, hasAddressPools })
+  // As for the chart, a BGPPeer counts even if it selects no node.
+  const hasPeers = Boolean(objects.bgpPeers?.length)
+  const keepsFrrK8s = hasPeers && canKeepFrrK8s(installation)
+  const obstacle = findObstacle(installation, { hasPeers, hasAddressPools })
   const workloads = mapResult(environment.workloads, (all) =>
     all.filter((it) => it.namespace !== namespace || !it.images.some(isMetallbImage)),
   )
@@ -78,12 +86,13 @@ export function runPreflight(input: PreflightInput): PreflightReport {
     ),
     configuration: checkObjects(snapshot, objects),
     addresses: checkServices(services),
+    'policy Local': checkLocalServices(snapshot),
     'BGP sessions': checkSessions(snapshot, nodes),
     'BGP settings': checkBgpSettings(snapshot.bgp.peers, false),
     'other BGP daemons': checkDaemons(snapshot, environment, mode !== 'native'),
     ...checkInstallation(installation, snapshot),
     ...checkSettings(installation, environment),
-    'frr-k8s': checkBundledFrrK8s(installation, snapshot, environment),
+    'frr-k8s': checkBundledFrrK8s(installation, snapshot, environment, keepsFrrK8s),
     Kubernetes: checkKubernetesVersion(environment),
     kernels: checkKernels(oldKernels),
     'kube-proxy': checkKubeProxy(environment, new SnapshotIndex(snapshot)),
@@ -99,7 +108,7 @@ export function runPreflight(input: PreflightInput): PreflightReport {
     services,
     nodes,
     manual: locateManual(input),
-    ...(!obstacle && choosePlan({ ...input, option, isCiliumProxy })),
+    ...(!obstacle && choosePlan({ ...input, option, isCiliumProxy, keepsFrrK8s })),
   }
 }
 

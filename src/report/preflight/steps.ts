@@ -30,6 +30,8 @@ export interface PlanContext {
   readonly option: StallOption
   /** Cilium has replaced kube-proxy, so connection forwarding would have no effect. */
   readonly isCiliumProxy: boolean
+  /** The BGP sessions are in an frr-k8s that came with MetalLB (frr-k8s-steps.ts). */
+  readonly keepsFrrK8s: boolean
   /** Of Bellwether. */
   readonly version: string
   /** Undefined: this plugin is from no release. */

@@ -24,6 +24,7 @@ const LONG = {
       'faults',
       'goaway',
       'frr-k8s',
+      'frr-k8s-switch',
       'pod-security',
       'preflight',
       'gitops-examples',

@@ -1,0 +1,102 @@
+/** The switch of a release of MetalLB's chart with frr-k8s, by the printed steps. The API server has no nodes, so no pod runs. */
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, dirname, join } from 'node:path'
+import { test } from 'node:test'
+import type { TestContext } from 'node:test'
+import type { PreflightReport } from '../../../src/report/preflight/preflight.ts'
+import type { Step } from '../../../src/report/preflight/steps.ts'
+import { CHART, helmBinary } from '../../../tools/host/helm.ts'
+import { must } from '../../../tools/host/processes.ts'
+import { binaries } from '../../support/lab/binaries.ts'
+import { writeMetallbChart } from '../../support/lab/metallb/chart.ts'
+import { addFrrK8s } from '../../support/lab/metallb/frr-k8s-chart.ts'
+import { ApiServer } from './api-server.ts'
+import { runPluginAs } from './plugin-users.ts'
+
+const namespace = 'metallb-system'
+const UPGRADE = `helm -n ${namespace} upgrade metallb charts/bellwether --set metallbNames=true,image.repository=a/b`
+const PEER = {
+  apiVersion: 'metallb.io/v1beta2',
+  kind: 'BGPPeer',
+  metadata: { name: 'router', namespace },
+  spec: { myASN: 64512, peerASN: 64513, peerAddress: '192.0.2.1' },
+}
+const CONFIGURATION = {
+  apiVersion: 'frrk8s.metallb.io/v1beta1',
+  kind: 'FRRConfiguration',
+  metadata: { name: 'metallb-w1', namespace },
+}
+
+async function installMetallb(t: TestContext, major: 3 | 4) {
+  const cwd = mkdtempSync(join(tmpdir(), 'bellwether-frr-k8s-switch-'))
+  t.after(() => rmSync(cwd, { recursive: true }))
+  const api = await ApiServer.start()
+  t.after(() => api.stop())
+  const programs = [await helmBinary(major), (await binaries()).kubectl]
+  const PATH = [...programs.map((it) => dirname(it)), process.env['PATH']].join(delimiter)
+  const env = { PATH, KUBECONFIG: api.kubeconfig, NODE: 'w1' }
+  const shell = (script: string) => must(['sh', '-euc', script], { cwd, env })
+  symlinkSync(dirname(CHART), join(cwd, 'charts'))
+  writeMetallbChart(join(cwd, 'metallb'), {
+    path: '/bin/true',
+    vips: [],
+    nodes: [],
+    legacyKey: false,
+  })
+  const objects = addFrrK8s(join(cwd, 'metallb'))
+  await shell(`helm -n ${namespace} install metallb ./metallb --create-namespace`)
+  await api.kubectl('wait', '--for=condition=Established', 'crd', '--all')
+  // No pod answers the webhooks.
+  await api.kubectl('delete', 'validatingwebhookconfiguration', 'metallb-webhook-configuration')
+  return { api, shell, objects }
+}
+
+/** Leaves out the commands that need pods, and takes MetalLB's chart from the folder. */
+const toScript = (steps: readonly Step[]): string =>
+  steps
+    .flatMap(({ commands }) => commands)
+    .filter((it) => !/rollout status|bellwether doctor/.test(it))
+    .join('\n')
+    .replace(/metallb --repo \S+ --version \S+/, './metallb')
+
+for (const major of [3, 4] as const) {
+  test(`frr-k8s-switch: with Helm ${major}, frr-k8s stays as long as a node uses it`, async (t) => {
+    const { api, shell, objects } = await installMetallb(t, major)
+    const kubectl = (...args: string[]) => api.kubectl('-n', namespace, ...args)
+    const get = (path: string) =>
+      kubectl('get', ...objects, '--ignore-not-found', `-o=jsonpath={.items[*].metadata.${path}}`)
+    const [uids, names] = [await get('uid'), await get('name')]
+    await shell(`${UPGRADE} --dry-run=server`)
+    for (const object of [PEER, CONFIGURATION]) await api.apply(object)
+    await api.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'w1' } })
+
+    const refusal = await shell(UPGRADE).then(() => 'not refused', String)
+    const listed = /would delete frr-k8s.* --overwrite (.*) helm.sh/.exec(refusal)?.[1]
+    assert.deepEqual(listed?.split(' ').sort(), objects.toSorted(), refusal)
+    await kubectl('annotate', 'ds/metallb-frr-k8s', 'helm.sh/resource-policy=keep')
+    await assert.rejects(shell(UPGRADE), /would delete frr-k8s/)
+
+    const { out } = await runPluginAs(api.kubeconfig, 'preflight', '-o', 'json')
+    const { steps, wayBack } = JSON.parse(out) as PreflightReport
+    assert.match(await shell(toScript(steps)), /Still in use: \S+metallb-w1/)
+    assert.match(await kubectl('get', 'ds/metallb-speaker', '-o=wide'), /example.com\/bellwether/)
+    assert.equal(await get('uid'), uids)
+    const as = `--as=system:serviceaccount:${namespace}:metallb-speaker`
+    await kubectl('auth', 'can-i', 'update', 'frrconfigurations', as)
+
+    // The way back from the middle of the switch.
+    await shell(toScript(wayBack))
+    assert.equal(await get('uid'), uids)
+    assert.doesNotMatch(await get('annotations'), /resource-policy/)
+
+    await kubectl('delete', 'frrconfiguration/metallb-w1')
+    await shell(toScript(steps))
+    assert.equal(await get('name'), '')
+    await shell(toScript(wayBack))
+    assert.equal(await get('name'), names)
+    assert.doesNotMatch(await kubectl('get', 'ds/metallb-speaker', '-o=wide'), /example.com/)
+    await kubectl('get', 'bgppeers.metallb.io/router')
+  })
+}
