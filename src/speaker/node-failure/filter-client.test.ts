@@ -94,30 +94,42 @@ test('speaker/filter-client: reports why the filter has no effect, before a node
   assert.match((await problemAfterCheck()) ?? '', /does not work: connect ENOENT/)
 })
 
-for (const [situation, isReady, answering, expected] of [
-  ['that is not ready are lost', false, false, ['10.0.0.3']],
-  ['that a guard rail keeps ready stay', true, false, []],
-  ['whose kernel answers stay', false, true, []],
-] as const) {
-  test(`speaker/filter-client: after 6 s, the connections to a pod ${situation}`, async () => {
-    const { client, clock, lost, state } = setUp()
-    const endpoints = [
-      { nodeName: 'w1', addresses: ['10.0.0.1'] },
-      { nodeName: 'w3', addresses: ['10.0.0.3'], conditions: { ready: isReady } },
-    ]
-    const object = { ...WEB, endpoints }
+/** Node w3 has just been shut down. */
+function shutDown() {
+  const world = setUp()
+  const { client, clock } = world
+  const silent = dead('w3')
+  const silentSince = clock.unixMs()
+  client.setDeadNodes({
+    ...silent,
+    nodes: silent.nodes.map((it) => ({ ...it, state: 'gone', silentSince })),
+  })
+  const endpoints = [
+    { nodeName: 'w1', addresses: ['10.0.0.1'] },
+    { nodeName: 'w3', addresses: ['10.0.0.3'], conditions: { ready: false } },
+  ]
+  const object = { ...WEB, endpoints }
+  const setNotReady = () =>
     client.setEndpointSlice({ kind: 'upsert', key: 'default/web-x1', object })
+  return { ...world, setNotReady }
+}
+
+test('speaker/filter-client: connections to a pod are lost after 6 s, unless its kernel answers', async () => {
+  for (const answering of [false, true]) {
+    const { clock, lost, state, setNotReady } = shutDown()
     state.answering = answering
-    const silent = dead('w3')
-    const nodes = silent.nodes.map((it) => ({
-      ...it,
-      state: 'gone' as const,
-      silentSince: clock.unixMs(),
-    }))
-    client.setDeadNodes({ ...silent, nodes })
+    setNotReady()
     await clock.advance(5900)
     assert.deepEqual(lost, [])
     await clock.advance(600_000)
-    assert.deepEqual(lost, expected)
-  })
-}
+    assert.deepEqual(lost, answering ? [] : ['10.0.0.3'])
+  }
+})
+
+test('speaker/filter-client: they stay while a guard rail keeps the pod ready, and no longer', async () => {
+  const { clock, lost, setNotReady } = shutDown()
+  await clock.advance(40_000)
+  assert.deepEqual(lost, [])
+  setNotReady()
+  assert.deepEqual(lost, ['10.0.0.3'])
+})

@@ -16,12 +16,15 @@ import {
 import type { SliceAddresses } from '../../core/node-failure/filtered-endpoints.ts'
 import { readUnixMs } from '../../ports/clock.ts'
 import type { Clock } from '../../ports/clock.ts'
+import type { Change } from '../../ports/cluster.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { DeadNodes } from '../messages/messages.ts'
 import { Throttle } from '../throttle.ts'
 
 /** Several times before the addresses expire. */
 const REFRESH_MS = 3000
+/** The gossip thread reports a node as gone after GONE_MS by its own clock, which can differ a little. */
+const LOST_MS = GONE_MS - 50
 /** Kubernetes removes the endpoints of a dead node after a minute, if its API server works. */
 const LONG_DEAD_MS = 120_000
 /** Interval of checks while there are no addresses, to find out whether the filter works before it is needed. */
@@ -59,7 +62,7 @@ export class FilterClient {
   #deadSince: ReadonlyMap<string, number> = new Map()
   /** Dead nodes whose kernel answers, such as a rebooted node without a speaker. */
   #answering: ReadonlySet<string> = new Set()
-  /** Dead nodes that had been silent for GONE_MS at the end of the last probe. */
+  /** Dead nodes that had been silent for LOST_MS at the end of the last probe. */
   #gone: ReadonlySet<string> = new Set()
   /** The addresses that `onLost` has got, as long as they are lost. */
   #lost: ReadonlySet<string> = new Set()
@@ -78,8 +81,14 @@ export class FilterClient {
     return this.#view
   }
 
-  /** Takes effect at the next refresh. */
-  readonly setEndpointSlice = parseInto(this.#slices, parseSliceAddresses)
+  /** Takes effect at the next refresh, or at once if open connections may wait for it. */
+  setEndpointSlice(change: Change): void {
+    parseInto(this.#slices, parseSliceAddresses)(change)
+    if (change.kind !== 'upsert' || this.#view.addresses <= this.#lost.size) return
+    const { endpoints = [] } = this.#slices.get(change.key) ?? {}
+    if (endpoints.some(({ node = '', ready }) => !ready && this.#gone.has(node)))
+      this.#updates.trigger()
+  }
 
   setDeadNodes(dead: DeadNodes): void {
     this.#dead = dead
@@ -99,7 +108,7 @@ export class FilterClient {
     this.#answering = new Set(answering.flat())
     // After a shutdown, and with the fast failure detection, the state `gone` comes earlier.
     const gone = this.#dead.nodes.filter(
-      (it) => it.state === 'gone' && readUnixMs(clock) - it.silentSince >= GONE_MS,
+      (it) => it.state === 'gone' && readUnixMs(clock) - it.silentSince >= LOST_MS,
     )
     this.#gone = new Set(gone.map(({ node }) => node))
     this.#updates.trigger()
