@@ -115,7 +115,7 @@ chaos: deps ## run the cases of the simulation on a cluster: SEED=first MINUTES=
 	  $(if $(MANIFEST),--manifest '$(MANIFEST)')
 
 .PHONY: bench
-bench: bench-all-nodes bench-arp bench-bgp bench-bgp-failover bench-bgp-search bench-limits bench-memory bench-node-failure bench-open-connections bench-scale bench-sim ## run the benchmarks; `make bench-help` lists the single ones (root)
+bench: bench-all-nodes bench-arp bench-bgp bench-bgp-failover bench-bgp-search bench-limits bench-memory bench-node-failure bench-open-connections bench-scale bench-sim bench-tickle-acks ## run the benchmarks; `make bench-help` lists the single ones (root)
 	@node test/bench/bench.ts
 
 .PHONY: bench-help
@@ -181,6 +181,11 @@ bench-scale: $(if $(MANIFEST),deps,bench-large-cluster) ## measure new Services 
 .PHONY: bench-sim
 bench-sim: deps ## measure detection times and processor time in the simulation
 	@node test/bench/sim-speed.ts && node test/bench/detection-time.ts
+
+.PHONY: bench-tickle-acks
+bench-tickle-acks: deps ## measure the time and the memory to end 50,000 lost connections at their clients (root)
+	@flags=$$(sed -n 's/^ *- --/--/p' manifests/connection-filter/connection-filter.yaml); \
+	for lost in node pod; do env $$(grep -o 'MALLOC_[A-Z_]*=[0-9]*' Dockerfile) node $$flags test/bench/tickle-acks.ts $$lost || exit; done
 
 ##@ Lab: Kubernetes on this machine
 
