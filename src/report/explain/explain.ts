@@ -18,6 +18,7 @@ import { checkBgp } from './bgp-checks.ts'
 import { detailsToShow, listProblems, toResults } from './check-result.ts'
 import type { CheckResult } from './check-result.ts'
 import { checkMissingKinds, checkNamespaces, checkNetworkPolicies } from './clue-checks.ts'
+import { describeDeadline } from './deadline-check.ts'
 import { checkEgress } from './egress-check.ts'
 import {
   checkAdvertisement,
@@ -176,6 +177,7 @@ function checkService(index: SnapshotIndex, service: Service, onlyProblems: bool
     'return path':
       checkReported(index, service, 'AsymmetricRouting') ??
       (onlyProblems ? undefined : describeReturnPath(index, service)),
+    'moved connections': onlyProblems ? undefined : describeDeadline(index, service),
     ...checkEvents(index, service),
   }
   const election = index.elections.of(service)

@@ -110,6 +110,8 @@ const speakerView = z.object({
       unsearched: listOf(z.string()),
     }),
   ),
+  /** A moved connection that gets no confirmation is reset. Absent without forwarding, and from earlier releases. */
+  hasDeadline: optional(z.boolean()),
   /** TCP ports that the pods refuse, by address that the node announces. */
   refusedPorts: z.record(z.string(), z.number()).catch({}),
   /** Absent from speakers of earlier releases. */

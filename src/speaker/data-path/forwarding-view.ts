@@ -16,6 +16,10 @@ export class ForwardingView {
     this.#deps = deps
   }
 
+  get hasDeadline(): boolean | undefined {
+    return this.#deps.writer.hasDeadline
+  }
+
   /** The addresses whose connections other nodes would pass to this one. */
   get addresses(): ReadonlySet<string> {
     const { records, bgp } = this.#deps

@@ -35,7 +35,8 @@ test('speaker/lost-connections: the deadline applies only while all asked nodes 
   const hasDeadlineWith = async (...members: MemberSummary[]) => {
     client.setMembers([member('w2', true), ...members])
     await clock.advance(1000)
-    return tables.at(-1)?.hasDeadline === true
+    assert.equal(client.view.hasDeadline, tables.at(-1)?.hasDeadline === true)
+    return client.view.hasDeadline
   }
   assert.equal(await hasDeadlineWith(member('w3', true)), true)
   assert.equal(await hasDeadlineWith(), true, 'the rules stay without a speaker')

@@ -33,6 +33,7 @@ export class TableWriter {
   #shares: Shares = new Map()
   #writtenAt = -Infinity
   #accepted = NOTHING_KNOWN
+  #hasDeadline: boolean | undefined
 
   constructor(send: (table: ForwardingTable) => Promise<AcceptedTable>, throttle: Throttle) {
     this.#send = send
@@ -42,6 +43,11 @@ export class TableWriter {
   /** The answer to the last table. */
   get accepted(): AcceptedTable {
     return this.#accepted
+  }
+
+  /** As in the last table that the kernel has accepted, if there was one. */
+  get hasDeadline(): boolean | undefined {
+    return this.#hasDeadline
   }
 
   get refreshAt(): number {
@@ -63,6 +69,7 @@ export class TableWriter {
     if (!isRefresh) this.#throttle.charge(costOfTable(length, added))
     this.#accepted = await this.#send(table)
     this.#inKernel = table
+    this.#hasDeadline = table.hasDeadline === true
     this.#shares = shares
     this.#writtenAt = now
   }

@@ -157,6 +157,7 @@ test('speaker/routes: the plugin understands /debug/view', async () => {
       problems: [],
       kubeProxy: 'nftables',
       bgpForwarding: undefined,
+      hasDeadline: undefined,
       refusedPorts: {},
       serviceWarnings: [WARNING],
       allNodes: [{ ip: '10.0.0.1', shares: { w1: 0.25, w2: 0.75 } }],

@@ -45,6 +45,7 @@ export interface RouteSources {
         /** Number of buckets of each node, by address that all nodes serve. */
         readonly shares: ReadonlyMap<string, ReadonlyMap<string, number>>
         readonly bgpView?: BgpForwardingView | undefined
+        readonly view?: { readonly hasDeadline: boolean | undefined }
         readonly counters?: ForwardingCounters | undefined
         countMovedConnections(routed: readonly string[]): Promise<number>
       }
@@ -147,6 +148,7 @@ async function buildView(sources: RouteSources) {
     ),
     allNodes: toShares(sources.forwardingClient?.shares),
     bgpForwarding: sources.forwardingClient?.bgpView,
+    hasDeadline: sources.forwardingClient?.view?.hasDeadline,
     refusedPorts: sources.addressMonitor.refusedPorts,
     serviceWarnings: sources.warnings.current,
     gossip,

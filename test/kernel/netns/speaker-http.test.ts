@@ -62,6 +62,7 @@ test('netns/speaker-http: /debug/view has members, owners and problems', async (
     'unannounced',
     'allNodes',
     'bgpForwarding',
+    'hasDeadline',
     'refusedPorts',
     'serviceWarnings',
     'gossip',
