@@ -6,11 +6,8 @@ import assert from 'node:assert/strict'
 import { after } from 'node:test'
 import type { TestContext } from 'node:test'
 import { startProber } from '../../bench/compare-traffic.ts'
-import {
-  closeConnections,
-  createServices,
-  openConnections,
-} from '../../bench/open-connections-run.ts'
+import type { ClientKind } from '../../bench/open-connections-client.ts'
+import { closeConnections, createServices, openKinds } from '../../bench/open-connections-run.ts'
 import { inspectArp } from '../../support/lab/arp-inspection.ts'
 import { backendContainer } from '../../support/lab/backend.ts'
 import { Ecmp } from '../../support/lab/ecmp.ts'
@@ -121,9 +118,9 @@ export const movedFrom = (node: string): Promise<boolean> =>
     (await neighbors(lab, hit)).every((it) => it !== undefined && it !== node),
   )
 
-/** Opens connections to all addresses. Returns a check that none of them has broken. */
-export async function holdConnections(): Promise<() => Promise<void>> {
-  const client = await openConnections(lab, allIps(), 100, 10 * allIps().length)
+/** Opens connections to all addresses, by default of all kinds. Returns a check that each of them still gets an answer. */
+export async function holdConnections(kinds?: readonly ClientKind[]): Promise<() => Promise<void>> {
+  const client = await openKinds(lab, allIps(), 10, kinds)
   return async () => {
     const { each } = await closeConnections(client)
     assert.deepEqual(

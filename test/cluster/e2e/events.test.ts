@@ -1,6 +1,7 @@
 /** What can happen to a cluster with the full manifest. Each event is staged once, with all clients of event-clients.ts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { TestContext } from 'node:test'
 import { closeConnections, openConnections } from '../../bench/open-connections-run.ts'
 import { NAMESPACE, countLogged, leader, ready, speakerOn } from '../../support/lab/bellwether.ts'
 import { RemovedPods, forgetFailures } from '../../support/lab/dead-nodes.ts'
@@ -20,6 +21,7 @@ import {
   vips,
 } from './event-clients.ts'
 import { lab, plugin, settled } from './harness.ts'
+import { assertLostConnectionsEnd } from './lost-connections.ts'
 import { watchOutage } from './outage-watch.ts'
 
 const LOCAL = vips.key('open-local')
@@ -87,13 +89,20 @@ test('e2e/events: a killed speaker breaks no open connection, and removes no end
   await owner(lab, localIp())
 })
 
-test('e2e/events: no connection breaks when the switch drops the frames of the owner for a moment', (t) =>
-  stageAt(t, 'w2', () => assertSurvivesStall(t, lab, 'w2', hit, { routed: ecmp.ips })))
+function stageStall(t: TestContext, node: string, isFrozen: boolean): Promise<void> {
+  const stall = async () => {
+    const assertOpen = await holdConnections(['receiving', 'idle', 'keepalive'])
+    await assertSurvivesStall(t, lab, node, hit, { isFrozen, routed: ecmp.ips })
+    await assertOpen()
+  }
+  return stageAt(t, node, stall, { isFrozen })
+}
 
-test('e2e/events: no connection breaks when the owner is frozen for a moment', (t) => {
-  const options = { isFrozen: true, routed: ecmp.ips }
-  return stageAt(t, 'w3', () => assertSurvivesStall(t, lab, 'w3', hit, options), options)
-})
+test('e2e/events: no connection breaks when the switch drops the frames of the owner for a moment', (t) =>
+  stageStall(t, 'w2', false))
+
+test('e2e/events: no connection breaks when the owner is frozen for a moment', (t) =>
+  stageStall(t, 'w3', true))
 
 const hasEndpoint = async (service: string): Promise<boolean> =>
   (await readyEndpoints(lab, vips.key(service))).includes(LAST_NODE)
@@ -143,6 +152,9 @@ test('e2e/events: a cut cable moves addresses, routes and endpoints; connections
     await ecmp.nextHops()
     await backAt(LAST_NODE)
   }))
+
+test('e2e/events: a reboot leaves no client waiting, and breaks no connection of another node', (t) =>
+  stageAt(t, 'w2', () => assertLostConnectionsEnd(t, 'w2', () => lab.shutDown('w2'))))
 
 const endpointSlice = (service: string, nodeName: string): object => ({
   apiVersion: 'discovery.k8s.io/v1',
