@@ -88,6 +88,7 @@ function findFaultsOfStep(
     return step.others.some((it) => it !== step.node)
       ? [on('partition', step.node, ...step.others)]
       : []
+  if (step.do === 'stopSpeaker') return [on('update', step.node), joins(step.node, until)]
   if (step.do === 'pauseFilter') return [on('filterHangs', step.node)]
   if (step.do === 'loseRules') return [{ ...on('rulesLost', step.node), until: until + RECHECK_MS }]
   if (step.do === 'swallow') return [{ ...on('swallows', step.node), until: until + RETEST_MS }]

@@ -19,6 +19,7 @@ import { RoutedConnections } from './routed-connections.ts'
 import { decodeFrame } from './segment.ts'
 import type { Frame } from './segment.ts'
 import { UdpFlows } from './udp-flows.ts'
+import { WaitingClients } from './waiting-clients.ts'
 import { Waits } from './waits.ts'
 import type { World } from './world.ts'
 
@@ -47,6 +48,7 @@ export class Clients {
   readonly #connections: Connections
   readonly #routed: RoutedConnections
   readonly #waits: Waits
+  readonly #waiting: WaitingClients
   readonly #flows: UdpFlows
   readonly #addresses = new Map<string, Address>()
   readonly #states: ApiState[] = []
@@ -59,8 +61,9 @@ export class Clients {
   constructor(world: World) {
     this.#world = world
     this.#waits = new Waits(world)
-    this.#connections = new Connections(world, this.#waits)
-    this.#routed = new RoutedConnections(world, this.#waits)
+    this.#waiting = new WaitingClients(world)
+    this.#connections = new Connections(world, this.#waits, this.#waiting)
+    this.#routed = new RoutedConnections(world, this.#waits, this.#waiting)
     this.#flows = new UdpFlows(world)
   }
 
@@ -76,6 +79,7 @@ export class Clients {
       interruptions: this.#connections.interruptions,
       routedResets: this.#routed.resets,
       waits: this.#waits.all,
+      losses: this.#waiting.losses,
       forwardingEvents: this.#world.forwardingEvents.all,
       reroutedFlows: this.#flows.rerouted,
       lostSources: nodes.flatMap(({ dataPath }) => dataPath.lostSources),
@@ -132,6 +136,7 @@ export class Clients {
       this.#routed.send(ip, holders, routes.get(ip) ?? [])
       this.#flows.send(ip, holders)
     }
+    this.#waiting.send()
     // A new table in a kernel can end a loss without a log line.
     if ([...this.#addresses.values()].some((it) => it.samples.at(-1)?.losingUdp.length))
       this.lookClosely()
@@ -196,6 +201,7 @@ export class Clients {
     }
     this.#append(this.#states, state)
     proxy.follow(state)
+    this.#waiting.setChanged(services)
     for (const ip of services.flatMap(({ ips }) => ips)) {
       if (!this.#addresses.has(ip)) this.#addresses.set(ip, newAddress(ip))
     }

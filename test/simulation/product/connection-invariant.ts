@@ -47,7 +47,7 @@ export const CONNECTION_INVARIANT = {
     const { history, round } = evidence
     for (const timeline of timelinesOf(evidence)) {
       for (const interruption of history.interruptions) {
-        const { ip, node, by, kind, at, opened } = interruption
+        const { ip, node, by, kind, at, opened, client } = interruption
         if (ip !== timeline.ip || !isIn(round, interruption) || !isJudged(timeline, interruption))
           continue
         // Without connection forwarding, each move resets them.
@@ -138,7 +138,7 @@ export const CONNECTION_INVARIANT = {
         // The connection of a node that is down must be reset in time.
         if (breaking.some((it) => kind === 'reset' || !isDown(it))) continue
         const causes = findTouching(history, timeline, interruption, [by, node])
-        const what = `${ip}, a connection of ${node}`
+        const what = `${ip}, a connection of ${node}${client ? ` (${client})` : ''}`
         if (kind === 'reset') {
           yield `${what} is reset by ${by} at ${seconds(at)}, after ${kindsOf(causes)}${remarkOn(history, interruption)}`
           continue

@@ -4,7 +4,9 @@ import type { Interruption, Period, Sample } from './history.ts'
 import type { Node } from './node.ts'
 import { CLIENT_BUCKETS, PacketWays, isServedBy } from './packet-ways.ts'
 import type { UserService } from './users.ts'
-import { Waits } from './waits.ts'
+import type { WaitingClients } from './waiting-clients.ts'
+import type { Sender } from './waiting-connection.ts'
+import type { Waits } from './waits.ts'
 import type { World } from './world.ts'
 
 const LIFETIME_MS = 4 * 60_000
@@ -28,11 +30,13 @@ export class Connections {
   readonly interruptions: Interruption[] = []
   readonly #world: World
   readonly #waits: Waits
+  readonly #waiting: WaitingClients
   readonly #ways: PacketWays
   /** By address. */
   readonly #open = new Map<string, Connection[]>()
 
-  constructor(world: World, waits = new Waits(world)) {
+  constructor(world: World, waits: Waits, waiting: WaitingClients) {
+    this.#waiting = waiting
     this.#world = world
     this.#waits = waits
     this.#ways = new PacketWays(world)
@@ -67,10 +71,44 @@ export class Connections {
       const node = ways.findServer(owner, ip, bucket)
       if (open.some((it) => it.bucket === bucket && findKnowing(it) === node)) continue
       const service = holders.find((it) => isServedBy(it, node))?.id
-      if (service !== undefined && ways.accepts(owner, node, ip))
-        open.push({ service, bucket, node, opened: { at, until: at }, laterServers: new Set() })
+      if (service === undefined || !ways.accepts(owner, node, ip)) continue
+      const connection = {
+        service,
+        bucket,
+        node,
+        opened: { at, until: at },
+        laterServers: new Set<Node>(),
+      }
+      open.push(connection)
+      this.#waiting.open(this.#toSender(ip, connection), holders)
     }
     this.#open.set(ip, open)
+  }
+
+  #toSender(ip: string, connection: Connection): Sender {
+    const { service, bucket, node } = connection
+    return {
+      ip,
+      service,
+      bucket,
+      node,
+      isRouted: false,
+      isOpen: () => this.#open.get(ip)?.includes(connection) ?? false,
+      findFirstHop: () => this.#ways.findOwner(ip),
+      recordReset: ({ name }, client) =>
+        this.#interrupt(ip, connection, { kind: 'reset', by: name, client }),
+    }
+  }
+
+  #interrupt(
+    ip: string,
+    { node, bucket, opened }: Connection,
+    how: Pick<Interruption, 'kind' | 'by' | 'wait' | 'client'>,
+  ): Interruption {
+    const at = this.#world.clock.now()
+    const it = { ...how, ip, node: node.name, bucket, opened: { ...opened }, at, until: at }
+    this.interruptions.push(it)
+    return it
   }
 
   /** Returns whether the connection is still open. */
@@ -85,21 +123,8 @@ export class Connections {
     } else if (laterServers.add(server).add(owner).size > MAX_ASKED_OWNERS) return false
     const end = this.#ways.follow(owner, { protocol: 'tcp', ip, bucket, knownBy, connection })
     const wait = this.#waits.record(connection, { ip, node: node.name, isRouted: false }, end)
-    const interrupt = (kind: Interruption['kind'], by: string): Interruption => {
-      const it = {
-        kind,
-        by,
-        ip,
-        node: node.name,
-        bucket,
-        opened: { ...opened },
-        wait,
-        at,
-        until: at,
-      }
-      this.interruptions.push(it)
-      return it
-    }
+    const interrupt = (kind: Interruption['kind'], by: string) =>
+      this.#interrupt(ip, connection, { kind, by, wait })
     if (end.is === 'lost') {
       connection.hang = hang?.by === end.by ? hang : interrupt('hang', end.by)
       connection.hang.until = at

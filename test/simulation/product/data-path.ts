@@ -12,14 +12,17 @@ import { OWN_LIFETIME_S } from '../../../src/core/data-path/rules/own-addresses.
 import type { OwnAddresses } from '../../../src/core/data-path/rules/own-addresses.ts'
 import type { StoredRoutes } from '../../../src/core/data-path/rules/stored-routes.ts'
 import { LIFETIME_S } from '../../../src/core/data-path/rules/tables.ts'
-import { ACCEPTED, NO_FAILURES, WITHOUT_CONNECTIONS } from '../../fakes/forwarding-state.ts'
+import { ACCEPTED, NO_FAILURES } from '../../fakes/forwarding-state.ts'
 import { Deadlines } from './deadlines.ts'
 import type { LostSource } from './history.ts'
 import { familyOf } from './objects.ts'
 import type { Process } from './process.ts'
+import { TrackedConnections } from './tracked-connections.ts'
 
 /** Time that `nft` takes. */
 const WRITE_MS = 20
+/** As in core/data-path/rules/connection-search.ts. */
+const DOUBT_S = 1
 
 interface Asked {
   /** Addresses of the nodes that are asked, one after another. */
@@ -47,8 +50,9 @@ export class DataPath {
   /** Pods whose source the speaker has removed or replaced. */
   readonly lostSources: LostSource[] = []
   deadlines = new Deadlines()
+  tracked = new TrackedConnections()
   /** The address of the node on which a search has found each connection. */
-  #found = new WeakMap<object, string>()
+  #found = new WeakMap<object, Expiring<string>>()
   #table: Expiring<ForwardingTable> | undefined
   #allNodes: Expiring<ReadonlyMap<string, AllNodesAddress>> | undefined
   #dropsUnknown: Expiring<boolean> | undefined
@@ -71,6 +75,7 @@ export class DataPath {
   clear(): void {
     this.#table = this.#allNodes = this.#own = this.#dropped = undefined
     this.deadlines = new Deadlines()
+    this.tracked = new TrackedConnections()
     this.#found = new WeakMap()
   }
 
@@ -82,16 +87,27 @@ export class DataPath {
 
   /** Takes a TCP packet of an unknown connection. Returns false if its deadline has passed. */
   admit(ip: string, connection: object): boolean {
-    const { hasDeadline, routes } = this.table ?? {}
-    if (!hasDeadline) return true
-    const hasRules = this.#findAllNodes(ip) ?? routes?.find((it) => it.ip === ip)
-    return !hasRules || this.deadlines.admit(connection)
+    return !this.table?.hasDeadline || !this.#hasRules(ip) || this.deadlines.admit(connection)
+  }
+
+  /** Takes a confirmation or a notice from the node with this MAC. */
+  record(ip: string, connection: object, mac: string): void {
+    if (this.#hasRules(ip) && this.returnsTo(mac)) this.tracked.record(connection, mac)
   }
 
   /** The node with this address has confirmed that it knows the connection. */
   confirm(connection: object, address: string): void {
     this.deadlines.confirm(connection)
-    this.#found.set(connection, address)
+    this.#found.set(connection, expiring(address, LIFETIME_S))
+  }
+
+  /** The node with this address has returned a packet. Returns true if it is dropped, since a search had found its connection there. */
+  doubt(ip: string, connection: object, address: string): boolean {
+    const isSearched = this.table?.routes.some((it) => it.ip === ip && it.isSearched)
+    if (!isSearched || unexpired(this.#found.get(connection)) !== address) return false
+    this.#found.set(connection, expiring(address, DOUBT_S))
+    this.deadlines.end(connection)
+    return true
   }
 
   /** Returns what this node does with a packet of an unknown connection. */
@@ -104,7 +120,8 @@ export class DataPath {
     if (protocol === 'udp') return { nodes: nodes.slice(0, udp), dropsUnknown: false }
     if (!route?.isSearched) return { nodes, dropsUnknown }
     const searched = this.table?.searchNodes?.filter((it) => familyOf(it) === familyOf(ip)) ?? []
-    const found = searched.filter((it) => connection && it === this.#found.get(connection))
+    const foundAt = connection && unexpired(this.#found.get(connection))
+    const found = searched.filter((it) => it === foundAt)
     const likely = this.table?.hasDeadline ? (route.likelyNodes ?? []) : []
     return {
       nodes: [...found, ...likely, ...searched],
@@ -146,8 +163,15 @@ export class DataPath {
           this.#dropped = expiring(addresses, ADDRESS_TIMEOUT_S)
           return 0
         }),
-      ...WITHOUT_CONNECTIONS,
+      countConnections: () => request(() => 0),
+      listConnections: (ips) => request(() => this.tracked.list(ips)),
+      listConnectionsOfNode: (macs) => request(() => this.tracked.listOfNode(macs)),
+      endConnections: (endpoints) => request(() => this.tracked.end(endpoints)),
     }
+  }
+
+  #hasRules(ip: string): boolean {
+    return !!(this.#findAllNodes(ip) ?? this.table?.routes.find((it) => it.ip === ip))
   }
 
   #findAllNodes(ip: string): AllNodesAddress | undefined {

@@ -50,6 +50,8 @@ const MEASURES = {
   // Otherwise, a node that drops all packets would seem to do no harm.
   'seconds in which a connection hangs, for each connection': (timeline, evidence) =>
     sumSeconds(findInterruptions(timeline, evidence, 'hang'), evidence),
+  'waiting clients that never learn that their connection is lost': ({ ip }, { history }) =>
+    history.losses.filter((it) => it.ip === ip && it.until === Infinity).length,
   'lost datagrams of new UDP flows, of ten a second': (timeline, evidence) =>
     NEW_FLOWS_PER_S * secondsWithoutUdp(timeline, evidence),
   'long UDP flows that change their node': (timeline, { history }) =>

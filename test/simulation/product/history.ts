@@ -75,6 +75,22 @@ export interface ForwardingEvent extends Timed {
   readonly message: string
 }
 
+/** Clients that wait. The others send all the time. */
+export const CLIENT_KINDS = ['receiver', 'idle', 'keepalive'] as const
+export type ClientKind = (typeof CLIENT_KINDS)[number]
+
+/** A connection of `node` was lost, and its waiting client got no reset in this period. */
+export interface Loss extends AddressEvent, Period {
+  /** The node that has gone off: `node`, or that of the pod. */
+  readonly off: string
+  /** The `id` of its Service. */
+  readonly service: number
+  readonly client: ClientKind
+  readonly isRouted: boolean
+  /** Another node had asked `node` about the last packet that arrived. */
+  readonly wasForwarded: boolean
+}
+
 /** An open connection that `node` has was reset, or got no answer in this period. */
 export interface Interruption extends AddressEvent, Period {
   readonly kind: 'reset' | 'hang'
@@ -85,6 +101,7 @@ export interface Interruption extends AddressEvent, Period {
   readonly opened: Period
   /** The wait that a reset has ended. */
   readonly wait?: Wait | undefined
+  readonly client?: ClientKind
 }
 
 /** A connection that `node` had got from the router was reset. */
@@ -97,7 +114,8 @@ export interface RoutedReset extends AddressEvent {
   /** `node` was on the segment, and still knew the connection. */
   readonly isNodeUp: boolean
   /** The wait that the reset has ended. */
-  readonly wait: Wait | undefined
+  readonly wait?: Wait | undefined
+  readonly client?: ClientKind
 }
 
 /** A pod has ceased to send from this address. */
@@ -121,6 +139,7 @@ export interface History {
   readonly interruptions: readonly Interruption[]
   readonly routedResets: readonly RoutedReset[]
   readonly waits: readonly Wait[]
+  readonly losses: readonly Loss[]
   readonly forwardingEvents: readonly ForwardingEvent[]
   /** Long UDP flows that have left `node`. */
   readonly reroutedFlows: readonly AddressEvent[]

@@ -6,6 +6,7 @@ import { COST_INVARIANTS } from './cost-invariants.ts'
 import { DEADLINE_INVARIANTS } from './deadline-invariants.ts'
 import { FRAME_INVARIANT } from './frame-invariant.ts'
 import { KERNEL_INVARIANTS } from './kernel-invariants.ts'
+import { LOSS_INVARIANTS } from './loss-invariants.ts'
 import { MOVE_INVARIANTS } from './move-invariants.ts'
 import { NODE_INVARIANTS } from './node-invariants.ts'
 import type { Invariant, Verdict } from './observation.ts'
@@ -70,6 +71,7 @@ export const ALL_INVARIANTS = {
   ...CONNECTION_INVARIANT,
   ...ROUTED_INVARIANT,
   ...DEADLINE_INVARIANTS,
+  ...LOSS_INVARIANTS,
   ...OWNER_INVARIANTS,
   ...KERNEL_INVARIANTS,
   ...FRAME_INVARIANT,

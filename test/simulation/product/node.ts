@@ -1,12 +1,13 @@
 /** The kernel of a node: one interface, the sockets of the speaker, and its part of the data path. */
 import type { Host } from '../../../src/adapters/host.ts'
 import type { ReceivedFrame } from '../../../src/adapters/sockets/af-packet.ts'
-import { networkOf, formatIp } from '../../../src/core/net/ip.ts'
+import { networkOf, formatIp, formatIpBytes } from '../../../src/core/net/ip.ts'
 import { IFA_F, IFF, LinkTable } from '../../../src/core/net/links.ts'
 import type { LinkAddress } from '../../../src/core/net/links.ts'
 import { formatMac } from '../../../src/core/net/mac.ts'
 import type { Mac } from '../../../src/core/net/mac.ts'
 import { toDataView } from '../../../src/core/wire/ethernet.ts'
+import type { EmptyAck } from '../../../src/core/wire/tcp-ack.ts'
 import type {
   FrameSocket,
   FrameSockets,
@@ -20,6 +21,7 @@ import { networkIn } from './pools.ts'
 import type { Process } from './process.ts'
 import type { Frame, Port, Segment } from './segment.ts'
 import type { Failure, Prefix } from './steps.ts'
+import { WaitingConnection } from './waiting-connection.ts'
 
 const INTERFACE = { index: 2, name: 'eth0' }
 const SECOND_INTERFACE = { index: 3, name: 'eth1' }
@@ -71,6 +73,7 @@ export class Node implements Port {
   readonly #links = new LinkTable()
   /** Number of faults that keep the node from the segment. */
   #cuts = 0
+  #cutAt = 0
   #onFrame: ((frame: Frame) => void) | undefined
   #onLinks: (() => void) | undefined
 
@@ -100,6 +103,15 @@ export class Node implements Port {
     return this.isConnected && this.apiCuts === 0
   }
 
+  get silentMs(): number {
+    return this.isConnected ? 0 : performance.now() - this.#cutAt
+  }
+
+  canForwardTo(to: Node): boolean {
+    if (this !== to && to.swallows) return false
+    return this.isConnected && to.isConnected && this.#deps.segment.connects(this, to)
+  }
+
   addInterface(): void {
     const flags = IFF.up | IFF.broadcast | IFF.running | IFF.lowerUp
     const link = {
@@ -120,7 +132,7 @@ export class Node implements Port {
 
   /** Returns a function that ends the fault. `keepsCarrier`: the fault is behind the switch port. */
   cut(keepsCarrier: boolean): () => void {
-    this.#cuts++
+    if (this.#cuts++ === 0) this.#cutAt = performance.now()
     if (!keepsCarrier) this.#setCarrier(false)
     return () => {
       if (--this.#cuts === 0) this.#setCarrier(true)
@@ -235,7 +247,10 @@ export class Node implements Port {
           ? `${this.#global?.ip.value.toString(16)} 02 40 00 00 ${INTERFACE.name}`
           : '',
       openSynSocket: () => undefined,
-      sendAcks: () => 0,
+      sendAcks: (acks) => {
+        for (const ack of acks) this.#sendAck(ack)
+        return acks.length
+      },
       uptimeS: () => (process.now() - this.bootedAt) / 1000,
       listInterfaceAddresses: () =>
         [...this.addresses, ...this.#added].map(ip).map((address) => {
@@ -258,6 +273,15 @@ export class Node implements Port {
       this.#links.apply({ kind: 'addressDeleted', address })
       this.#onLinks?.()
     }
+  }
+
+  #sendAck({ connection, neighbor }: EmptyAck): void {
+    if (!this.isConnected || !(connection instanceof WaitingConnection)) return
+    if (!neighbor) return connection.onTickle()
+    const address = formatIpBytes(neighbor)
+    const to = this.#deps.nodes.find((it) => it.addresses.includes(address))
+    if (to && this.canForwardTo(to))
+      to.dataPath.record(connection.sender.ip, connection, this.macText)
   }
 
   #setCarrier(isUp: boolean): void {

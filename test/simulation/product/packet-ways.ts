@@ -16,6 +16,8 @@ export interface Packet {
   readonly knownBy?: Node | undefined
   /** Stands for the addresses and ports of a TCP connection. Without it, the kernels remember nothing of the packet. */
   readonly connection?: object
+  /** True if TCP does not repeat it, so it matters that a search drops it. */
+  readonly isSingle?: true
 }
 
 export type End =
@@ -53,7 +55,7 @@ export class PacketWays {
 
   /** Returns whether a new connection comes from `owner` to a pod of `server`. */
   accepts(owner: Node, server: Node, ip: string): boolean {
-    if (!this.#carries(owner, server) || server.proxy === 'has no rules') return false
+    if (!owner.canForwardTo(server) || server.proxy === 'has no rules') return false
     return this.#world.proxy.servicesAt(ip).some((it) => isServedBy(it, server))
   }
 
@@ -62,37 +64,37 @@ export class PacketWays {
     const { ip, bucket, knownBy, connection } = packet
     if (!owner.isConnected) return { is: 'lost', by: owner.name }
     const server = this.findServer(owner, ip, bucket)
-    if (!this.#carries(owner, server))
+    if (!owner.canForwardTo(server))
       return { is: 'lost', by: server.name, from: owner, isToBucket: true }
     if (server === knownBy) return { is: 'delivered', node: server }
     const isOverdue = connection && !server.dataPath.admit(ip, connection)
     return isOverdue ? { is: 'delivered', node: server } : this.#ask(server, packet)
   }
 
-  #ask(server: Node, { protocol, ip, bucket, knownBy, connection }: Packet): End {
+  #ask(server: Node, { protocol, ip, bucket, knownBy, connection, isSingle }: Packet): End {
     const { dataPath, macText } = server
     const lost = (by: string): End => ({ is: 'lost', by, from: server })
     const { nodes, dropsUnknown } = dataPath.findAsked(protocol, ip, bucket, connection)
     for (const address of nodes) {
       const asked = this.#nodeAt(address)
-      if (!asked || !this.#carries(server, asked)) return lost(asked?.name ?? address)
+      if (!asked || !server.canForwardTo(asked)) return lost(asked?.name ?? address)
       const isKnown = asked === knownBy
       // A confirmation is the packet itself, so it needs the way back, too.
       const sendsBack = asked.dataPath.returnsTo(macText) && (!isKnown || protocol === 'tcp')
       if (!sendsBack) return { is: 'delivered', node: asked }
-      if (!this.#carries(asked, server)) return lost(server.swallows ? server.name : asked.name)
+      if (!asked.canForwardTo(server)) return lost(server.swallows ? server.name : asked.name)
+      if (!isKnown && isSingle && connection && dataPath.doubt(ip, connection, address))
+        return lost(server.name)
       if (!isKnown) continue
-      if (connection) dataPath.confirm(connection, address)
+      if (connection) {
+        dataPath.confirm(connection, address)
+        dataPath.record(ip, connection, asked.macText)
+      }
       return { is: 'delivered', node: asked }
     }
     if (dropsUnknown) return lost(server.name)
     if (connection) dataPath.deadlines.end(connection)
     return { is: 'delivered', node: server }
-  }
-
-  #carries(from: Node, to: Node): boolean {
-    if (from !== to && to.swallows) return false
-    return from.isConnected && to.isConnected && this.#world.segment.connects(from, to)
   }
 
   #nodeAt(address: string | undefined): Node | undefined {

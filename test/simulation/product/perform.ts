@@ -1,6 +1,7 @@
 /** Performs one step of a user, or starts one fault. */
 import { delay } from '../../../src/adapters/process/delay.ts'
-import { SERVICES } from '../../../src/ports/resources.ts'
+import { ifFound } from '../../../src/ports/cluster.ts'
+import { NODES, SERVICES } from '../../../src/ports/resources.ts'
 import { HEALTHY_API } from './api-client.ts'
 import { addressesOf } from './observation.ts'
 import type { Replica } from './pod.ts'
@@ -91,6 +92,13 @@ async function performSimulated(world: World, step: SimulatedStep): Promise<void
     }
     case 'stopApi':
       return stopApi(world, step.ms, step.node)
+    case 'stopSpeaker':
+      void world.speakers.find((it) => it.node === node)?.stop(step.ms)
+      return delay(clock, step.ms)
+    case 'cordon':
+      return void (await ifFound(
+        world.cluster.patch(NODES, { name: step.node }, { spec: { unschedulable: true } }),
+      ))
     case 'expireWatches':
       return world.watches.forEach((listAgain) => listAgain())
     case 'setClock':

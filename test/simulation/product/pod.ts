@@ -107,19 +107,26 @@ export class Replica {
     this.#startsAt = this.#startsAt === Infinity ? startsAt : Math.max(this.#startsAt, startsAt)
   }
 
+  /** SIGTERM, and SIGKILL after the grace period. `downMs`: time from now until the kubelet runs again. */
+  async stop(downMs = 0): Promise<void> {
+    const { clock } = this.#deps
+    const until = clock.now() + downMs
+    const container = this.#container
+    container?.process.run(() => container.stop.abort())
+    if (container) await withTimeout(clock, GRACE_PERIOD_MS, container.program.done)
+    this.kill(Math.max(0, until - clock.now()))
+  }
+
   /** Deletes the pod. Resolves when its replacement is ready. */
   async replace(): Promise<void> {
-    const { cluster, clock } = this.#deps
+    const { cluster } = this.#deps
     if (this.node.failure) return
     if (!this.#isReplacing) {
       this.#isReplacing = true
       const metadata = { deletionTimestamp: new Date().toISOString() }
       await cluster.patch(PODS, this.#ref, { metadata })
       await this.#waitUntil(() => this.node.isConnected)
-      const container = this.#container
-      container?.process.run(() => container.stop.abort())
-      if (container) await withTimeout(clock, GRACE_PERIOD_MS, container.program.done)
-      this.kill()
+      await this.stop()
       if (this.#state !== 'deleted') {
         await cluster.delete(PODS, this.#ref)
         await this.#createPod()

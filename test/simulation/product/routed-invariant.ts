@@ -56,14 +56,14 @@ export const ROUTED_INVARIANT = {
         if (hasMoved && isIn(round, { at }) && forwards(history, at)) yield false
       }
       for (const reset of history.routedResets) {
-        const { at, node, by } = reset
+        const { at, node, by, client } = reset
         if (reset.ip !== ip || !isIn(round, reset) || !forwards(history, at)) continue
         // No kernel knows the connection of a node that has booted.
         if (!reset.isKnown) continue
         if (followsQuickBoot(history, reset) || hasRunOut(history, reset.wait)) continue
         if (causes.some((it) => mayBreak(it, reset))) continue
         const near = causes.filter((it) => overlaps(it, { at, until: at }, REACTION_MS))
-        yield `${ip}, a connection of ${node} is reset by ${by} at ${seconds(at)}, after ${kindsOf(near)}`
+        yield `${ip}, a connection of ${node}${client ? ` (${client})` : ''} is reset by ${by} at ${seconds(at)}, after ${kindsOf(near)}`
       }
     }
   },

@@ -10,6 +10,7 @@
  */
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
+import { addReboot } from './draw-reboots.ts'
 import { addSwallowing } from './draw-swallowing.ts'
 import { measureHarm } from './harm.ts'
 import type { TimedEvidence } from './history.ts'
@@ -71,7 +72,7 @@ for (let seed = first; seed < first + Number(values.count); seed++) {
   if (total.seeds > 0 && total.seeds % PROGRESS_SEEDS === 0) printTotal()
   const basic = withIpv4Session(drawCase(seed))
   const drawn = values['no-lost-arp'] ? basic : addLostArp(basic)
-  const testCase = values['no-swallowing'] ? drawn : addSwallowing(drawn)
+  const testCase = addReboot(values['no-swallowing'] ? drawn : addSwallowing(drawn))
   const before = process.cpuUsage()
   const violations: Violation[] = []
   let last: TimedEvidence | undefined

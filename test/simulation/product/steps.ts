@@ -199,6 +199,10 @@ export type SimulatedStep =
     }
   /** `node`: only for its pods. */
   | { readonly do: 'stopApi'; readonly ms: number; readonly node?: string }
+  /** The speaker gets SIGTERM, and its pod starts no container for this time. */
+  | { readonly do: 'stopSpeaker'; readonly node: string; readonly ms: number }
+  /** The node stays unschedulable. Drain it first: the invariants do not know that a cordon moves addresses. */
+  | { readonly do: 'cordon'; readonly node: string }
   /** All programs must list again. */
   | { readonly do: 'expireWatches' }
   | { readonly do: 'setClock'; readonly node: string; readonly offsetMs: number }
@@ -223,6 +227,8 @@ const SIMULATED_STEPS: readonly Step['do'][] = [
   'addNode',
   'powerFailure',
   'stopApi',
+  'cordon',
+  'stopSpeaker',
   'expireWatches',
   'setClock',
   'loseDatagrams',

@@ -17,7 +17,14 @@ const except = (folder: string, names: readonly string[]) =>
 /** Files of `make test-long`: they are slow, and few changes affect them. A new file of these folders is in `make test`. */
 const LONG = {
   gossip: ['releases', 'cut-off', 'gossip-keys', 'packet-loss', 'replay', 'random-faults'],
-  product: ['report-backlog', 'bgp-connections', 'home-failback', 'cordon', 'open-cases'],
+  product: [
+    'report-backlog',
+    'bgp-connections',
+    'home-failback',
+    'cordon',
+    'open-cases',
+    'waiting-clients',
+  ],
   contract: [
     ...['helm', 'helm-adoption', 'chart-values', 'metallb-chart', 'openelb', 'openelb-plugin'],
     ...[
