@@ -8,7 +8,7 @@ const SIGTERM_AT = 60_000
 for (const [when, answeredAt, waitMs] of [
   ['after the signal', SIGTERM_AT + 200, 200],
   ['just before the signal', SIGTERM_AT - 200, 0],
-  ['only at an earlier restart', 0, 3000],
+  ['only at an earlier restart', 0, 4300],
 ] as const) {
   test(`connection-filter/last-request: waits ${waitMs} ms if the speaker asks ${when}`, async () => {
     const clock = new FakeClock()

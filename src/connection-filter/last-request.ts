@@ -5,8 +5,8 @@
 import { withTimeout } from '../adapters/process/delay.ts'
 import type { Clock } from '../ports/clock.ts'
 
-/** The grace period of the pod is 5 s. */
-const MAX_WAIT_MS = 3000
+/** A slow handover takes almost 4 s, and the grace period of the pod is 5 s. */
+const MAX_WAIT_MS = 4300
 
 export class LastRequest {
   readonly #clock: Clock

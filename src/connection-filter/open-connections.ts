@@ -1,4 +1,4 @@
-/** Counts, lists and ends open TCP connections. Lists have the form of core/wire/connection-list.ts. Each function rejects if a tool fails. */
+/** Counts, lists and ends open TCP connections. Lists have the form of core/wire/connection-list.ts. Each function rejects if it cannot read them. */
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { ON_OTHER_NODES, UNTRACK_ACKS, decodeRecord } from '../core/data-path/rules/tickle-acks.ts'
@@ -6,6 +6,7 @@ import { formatIp, ipToBytes, parseIp } from '../core/net/ip.ts'
 import type { Ip } from '../core/net/ip.ts'
 import { sameBytes } from '../core/wire/bytes.ts'
 import { ConnectionListWriter } from '../core/wire/connection-list.ts'
+import type { Log } from '../ports/log.ts'
 import { readSet } from './nftables-objects.ts'
 import { deleteConntrackEntries, runScript, startTool } from './run-tool.ts'
 
@@ -75,7 +76,7 @@ export async function listOpenConnections(addresses: readonly Ip[]): Promise<Uin
 }
 
 /** Deletes the connections that kube-proxy has sent to these endpoints from conntrack, and returns their list. */
-export async function endConnections(endpoints: readonly Ip[]): Promise<Uint8Array> {
+export async function endConnections(endpoints: readonly Ip[], log: Log): Promise<Uint8Array> {
   const texts = new Set(endpoints.map(formatIp))
   const list = new ConnectionListWriter()
   const used = new Set<string>()
@@ -87,7 +88,7 @@ export async function endConnections(endpoints: readonly Ip[]): Promise<Uint8Arr
   if (used.size > 0) await runScript(UNTRACK_ACKS)
   for (const endpoint of used) {
     const error = await deleteConntrackEntries(['--dst-nat', '-p', 'tcp', '--reply-src', endpoint])
-    if (error !== undefined) throw new Error(error)
+    if (error !== undefined) log.warn('conntrack-delete-failed', { address: endpoint, error })
   }
   return list.bytes
 }

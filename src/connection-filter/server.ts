@@ -113,7 +113,7 @@ export async function serveConnectionFilter(
           parse(request, macLines, { lines: await readLines(request) }).lines,
         )
       case 'POST /connections/end':
-        return endConnections(parseIps(await readAddresses(request)))
+        return endConnections(parseIps(await readAddresses(request)), log)
       default:
         throw new Error(`no such request: ${request.method} ${request.url}`)
     }

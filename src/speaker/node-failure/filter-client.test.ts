@@ -95,13 +95,14 @@ test('speaker/filter-client: reports why the filter has no effect, before a node
 })
 
 /** Node w3 has just been shut down. */
-function shutDown() {
+function shutDown(aliveSpeakers = 2) {
   const world = setUp()
   const { client, clock } = world
   const silent = dead('w3')
   const silentSince = clock.unixMs()
   client.setDeadNodes({
     ...silent,
+    aliveSpeakers,
     nodes: silent.nodes.map((it) => ({ ...it, state: 'gone', silentSince })),
   })
   const endpoints = [
@@ -132,4 +133,11 @@ test('speaker/filter-client: they stay while a guard rail keeps the pod ready, a
   assert.deepEqual(lost, [])
   setNotReady()
   assert.deepEqual(lost, ['10.0.0.3'])
+})
+
+test('speaker/filter-client: a speaker without a majority ends no connection', async () => {
+  const { clock, lost, setNotReady } = shutDown(1)
+  setNotReady()
+  await clock.advance(60_000)
+  assert.deepEqual(lost, [])
 })

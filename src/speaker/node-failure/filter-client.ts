@@ -110,7 +110,9 @@ export class FilterClient {
     const gone = this.#dead.nodes.filter(
       (it) => it.state === 'gone' && readUnixMs(clock) - it.silentSince >= LOST_MS,
     )
-    this.#gone = new Set(gone.map(({ node }) => node))
+    // A speaker that reaches no majority may be cut off itself.
+    const seesMajority = 2 * this.#dead.aliveSpeakers > this.#dead.allSpeakers
+    this.#gone = new Set(seesMajority ? gone.map(({ node }) => node) : [])
     this.#updates.trigger()
     const isNeeded = this.#view.addresses > 0 || this.#longDead.size < this.#dead.nodes.length
     this.#timer.setDelay(isNeeded ? REFRESH_MS : CHECK_INTERVAL_MS)
