@@ -1,7 +1,7 @@
 /** `rebalance`: finds the fewest addresses to move so that all nodes have a similar number of them. */
 import { compareText } from '../core/compare.ts'
 import type { Service } from '../core/config/model.ts'
-import { findCandidates } from '../core/election/candidates/eligibility.ts'
+import { findCandidates, withoutCordoned } from '../core/election/candidates/eligibility.ts'
 import { storedHomeOf } from '../core/election/candidates/service-addresses.ts'
 import { groupAddresses, maxLoad } from '../core/home-nodes/bounded-loads.ts'
 import { formatIp } from '../core/net/ip.ts'
@@ -140,7 +140,9 @@ function findTargets(snapshot: Snapshot, { services }: AddressGroup) {
     found.every(
       ({ homeCandidates, candidates }) =>
         homeCandidates.includes(node) &&
-        candidates.every((it) => it.nodes.includes(node) && it.endpointGaps?.[node] === undefined),
+        candidates.every(
+          (it) => withoutCordoned(it).includes(node) && it.endpointGaps?.[node] === undefined,
+        ),
     )
   return { candidates: found[0]?.homeCandidates ?? [], isTarget }
 }

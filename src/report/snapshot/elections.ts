@@ -61,10 +61,7 @@ export class Elections {
     if (!pool) return undefined
     const pools = [pool, ...others] as const
     const advertisements = advertisementsOf(addresses)
-    const found = findCandidates({
-      ...toEligibilityInput(this.#snapshot, service),
-      workingNodes: this.#members.usable,
-    })
+    const found = findCandidates(toEligibilityInput(this.#snapshot, service))
     const ranked = found.candidates[0]?.nodes ?? []
     const nodes =
       ranked instanceof RankedGroup

@@ -47,10 +47,6 @@ export function startReconciler(deps: MainThreadDeps, changes: Changes) {
       updated: () => changes.emit('objects'),
     },
   )
-  changes.on('members', (members) => {
-    const workingNodes = new Set(members.flatMap(({ name, problem }) => (problem ? [] : name)))
-    reconciler.setSpeakers({ workingNodes })
-  })
   changes.on('outdated', (isOutdated) => reconciler.setOutdated(isOutdated))
   const recordEvent: RecordEvent = (key, type, reason, message, ...details) => {
     log.info(reason, { service: key, message })

@@ -1,7 +1,7 @@
 /** Which addresses all nodes serve, and how many ready pods each node has for them. */
 import { compareText } from '../../compare.ts'
 import type { Service } from '../../config/model.ts'
-import { findCandidates } from '../../election/candidates/eligibility.ts'
+import { findCandidates, withoutCordoned } from '../../election/candidates/eligibility.ts'
 import type { EligibilityInput } from '../../election/candidates/eligibility.ts'
 import { addressesOf } from '../../election/candidates/service-addresses.ts'
 import { formatIp } from '../../net/ip.ts'
@@ -19,7 +19,8 @@ export function findAllNodesCandidates(input: EligibilityInput): AllNodesCandida
   const addresses = addressesOf(service, config).filter(({ allNodes }) => allNodes)
   if (addresses.length === 0) return []
   const families = new Map(addresses.map(({ ip }) => [formatIp(ip), ip.family]))
-  return findCandidates(input).candidates.flatMap(({ ip, nodes }) => {
+  return findCandidates(input).candidates.flatMap(({ ip, ...candidates }) => {
+    const nodes = withoutCordoned(candidates)
     const family = families.get(ip)
     if (family === undefined) return []
     const pods = new Map<string, number>()

@@ -8,6 +8,10 @@ import { parseRange } from '../../net/ip-range.ts'
 import type { WrittenRange } from '../../net/ip-range.ts'
 import { EXCLUDE_LABEL, findCandidates } from './eligibility.ts'
 import type { EligibilityInput } from './eligibility.ts'
+import { ALL_INTERFACES } from '../../layer2/interface-states.ts'
+import { bestNodes } from '../members/available-nodes.ts'
+import type { EligibleMembers } from '../members/available-nodes.ts'
+import { mergeServices } from './shared-address.ts'
 
 const range = (text: string): WrittenRange => {
   const parsed = parseRange(text)
@@ -403,10 +407,20 @@ test('election/eligibility: while pools overlap, the pool that assigned the addr
 
 test('election/eligibility: with --release-cordoned, a cordoned node announces only what no other node can', () => {
   const nodes = [node('w1', { cordoned: true }), node('w2'), node('w3')]
-  const nodesOf = (over: Partial<EligibilityInput>) =>
-    [...(findCandidates(input({ nodes, ...over })).candidates[0]?.nodes ?? [])].sort()
-  assert.deepEqual(nodesOf({}), ['w1', 'w2', 'w3'])
-  assert.deepEqual(nodesOf({ releaseCordoned: true }), ['w2', 'w3'])
-  const local = service({ externalTrafficPolicy: 'Local' })
-  assert.deepEqual(nodesOf({ releaseCordoned: true, service: local }), ['w1'])
+  const all = new Set(['w1', 'w2', 'w3'])
+  const bestOf = (over: Partial<EligibilityInput>, members: Partial<EligibleMembers> = {}) => {
+    const { candidates } = findCandidates(input({ nodes, releaseCordoned: true, ...over }))
+    return [
+      ...bestNodes(mergeServices('', candidates), { usable: all, stable: all, ...members }),
+    ].sort()
+  }
+  assert.deepEqual(bestOf({ releaseCordoned: false }), ['w1', 'w2', 'w3'])
+  assert.deepEqual(bestOf({}), ['w2', 'w3'])
+  assert.deepEqual(bestOf({}, { stable: new Set(['w1']) }), ['w2', 'w3'])
+  assert.deepEqual(bestOf({}, { usable: new Set(['w1']) }), ['w1'])
+  const down = new Map([[ALL_INTERFACES, 'down' as const]])
+  assert.deepEqual(bestOf({}, { interfaceStates: new Map(['w2', 'w3'].map((it) => [it, down])) }), [
+    'w1',
+  ])
+  assert.deepEqual(bestOf({ service: service({ externalTrafficPolicy: 'Local' }) }), ['w1'])
 })

@@ -37,6 +37,8 @@ export interface AddressCandidates {
   readonly nodes: RankedNodes
   /** Nodes that are not the best choice, if `externalTrafficPolicy` is Local. MetalLB treats all alike. */
   readonly endpointGaps?: Readonly<Record<string, EndpointGap>>
+  /** With `--release-cordoned`: those of the nodes that are cordoned, unless all are. They come last in their tier. */
+  readonly cordoned?: readonly string[]
   /** Interfaces on which this node announces the address; 'all': every suitable interface. */
   readonly interfaces: readonly string[] | 'all'
   /** The same for each node whose advertisements list interfaces; absent nodes use all. */
@@ -106,8 +108,6 @@ export interface EligibilityInput extends SelectionInput {
   readonly self: string
   /** `--release-cordoned`: a cordoned node announces only what no other node can. */
   readonly releaseCordoned?: boolean
-  /** Nodes that can take over from a cordoned one: their speaker is alive, and reports no problem. Default: all. */
-  readonly workingNodes?: ReadonlySet<string> | undefined
   /** Default: on demand, with the hash that any platform has. */
   readonly rank?: Rank
 }
@@ -195,6 +195,7 @@ function findPoolCandidates(
     ...(interfacesByNode && { interfacesByNode }),
     ...(preferred && { weights: preferred }),
   }
+  const cordoned = findCordoned(input, eligible)
   const candidates = served.map((address) => {
     const { ip } = address
     const endpointGaps = isLocal
@@ -202,10 +203,12 @@ function findPoolCandidates(
       : undefined
     const text = formatIp(ip)
     const checkPort = input.newIps?.get(text)
+    const its = nodesForAddress(input, nodes, ip)
     return {
       ...common,
       ip: text,
-      nodes: nodesForAddress(input, nodes, ip),
+      nodes: its,
+      ...(cordoned && its === nodes && { cordoned }),
       ...findPreferences(address, input),
       ...(endpointGaps && { endpointGaps }),
       ...(checkPort !== undefined && { checkPort }),
@@ -234,14 +237,27 @@ function findPreferences(
 
 /** `selected`: by labels. */
 function findEligible(input: EligibilityInput, selected: CandidatesByName): CandidatesByName {
-  const { withoutNetwork, cordoned } = indexNodes(input.nodes)
+  const { withoutNetwork } = indexNodes(input.nodes)
   const allowed = findByPolicy(input, selected)
   // A network plugin that restarts everywhere sets the condition on all nodes, but their kernels go on forwarding.
-  const connected = withoutNodes(allowed, withoutNetwork)
-  if (!input.releaseCordoned || cordoned.size === 0) return connected
-  const others = withoutNodes(connected, cordoned)
-  return input.workingNodes?.isDisjointFrom(others) ? connected : others
+  return withoutNodes(allowed, withoutNetwork)
 }
+
+function findCordoned(input: EligibilityInput, eligible: CandidatesByName): string[] | undefined {
+  if (!input.releaseCordoned) return undefined
+  const cordoned = indexNodes(input.nodes).cordoned.intersection(eligible)
+  return cordoned.size > 0 && cordoned.size < eligible.size ? [...cordoned].sort() : undefined
+}
+
+/** Returns the candidates that no cordon releases from the address. */
+export const withoutCordoned = ({
+  nodes,
+  cordoned = [],
+}: Pick<AddressCandidates, 'nodes' | 'cordoned'>) => ({
+  includes: (node: string) => nodes.includes(node) && !cordoned.includes(node),
+  find: (condition: (node: string) => boolean) =>
+    nodes.find((node) => !cordoned.includes(node) && condition(node)),
+})
 
 /** With policy Local, a node needs an endpoint. */
 function findByPolicy(

@@ -16,6 +16,7 @@ export interface VipCandidates extends Pick<
   | 'lastOwner'
   | 'reportedHome'
   | 'nodesWithPods'
+  | 'cordoned'
   | 'weights'
   | 'interfacesByNode'
 > {
@@ -59,7 +60,17 @@ export function mergeServices(ip: string, services: readonly AddressCandidates[]
     (all, it) => ({ ...all, ...it }),
     {},
   )
-  const merged = { ...oldest, ip, services, tiers, nodes, weights, interfacesByNode }
+  const cordoned = [...new Set(services.flatMap((it) => it.cordoned ?? []))]
+  const merged = {
+    ...oldest,
+    ip,
+    services,
+    tiers,
+    nodes,
+    weights,
+    interfacesByNode,
+    ...(cordoned.length > 0 && { cordoned }),
+  }
   return services.length === 1 && spread ? { ...merged, spread } : merged
 }
 

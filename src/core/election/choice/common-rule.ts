@@ -7,6 +7,7 @@ import type { EligibleMembers } from '../members/available-nodes.ts'
 import { chooseOwner } from './preferences.ts'
 import type { Choice, OwnerReason } from './preferences.ts'
 import { asKnownTo, findFormerRule } from './former-rules.ts'
+import { withoutCordoned } from '../candidates/eligibility.ts'
 import { canServe } from '../candidates/shared-address.ts'
 import type { VipCandidates, VipCandidatesByIp } from '../candidates/shared-address.ts'
 
@@ -59,7 +60,7 @@ export const reasonOfOwner = (
 const choose = (address: VipCandidates, members: EligibleMembers | undefined): Choice =>
   members
     ? chooseOwner(asKnownTo(members, address), members)
-    : { owner: address.nodes.find(() => true), reason: 'first' }
+    : { owner: withoutCordoned(address).find(() => true), reason: 'first' }
 
 /**
  * Returns the owner of an address from those of its Services. By MetalLB's rule, they can be different. Then each of

@@ -12,6 +12,7 @@ import type { ServingState } from '../../memberlist/serving-state.ts'
 import { bestNodes, isBest, isStable } from '../members/available-nodes.ts'
 import type { EligibleMembers } from '../members/available-nodes.ts'
 import type { OwnerReason } from './preferences.ts'
+import { withoutCordoned } from '../candidates/eligibility.ts'
 import type { RankedNodes } from '../candidates/ranked-nodes.ts'
 import type { VipCandidates } from '../candidates/shared-address.ts'
 
@@ -35,7 +36,9 @@ export function findFormerRule(members: EligibleMembers | undefined): FormerRule
   if (!members) return undefined
   if (!members.stable || members.protocolVersion === 1) {
     const electFirst = ({ services }: VipCandidates) => ({
-      byService: services.map(({ nodes }) => findFirst(nodes, members)),
+      byService: services.map(
+        (it) => findFirst(withoutCordoned(it), members) ?? findFirst(it.nodes, members),
+      ),
     })
     const elect: FormerRule['elect'] = (addresses) => addresses.map(electFirst)
     return { elect, reason: 'first', isByService: true, dependsOnAll: false }
@@ -72,7 +75,10 @@ export const allReadStoredHomes = (members: EligibleMembers | undefined): boolea
   (members?.protocolVersion ?? 0) >= 3
 
 /** MetalLB's rule. Speakers of version 1 prefer stable members, too. */
-const findFirst = (nodes: RankedNodes, { usable, stable }: EligibleMembers): string | undefined =>
+const findFirst = (
+  nodes: Pick<RankedNodes, 'find'>,
+  { usable, stable }: EligibleMembers,
+): string | undefined =>
   nodes.find((node) => stable?.has(node) === true) ?? nodes.find((node) => usable.has(node))
 
 /** Rule of version 2: the addresses of home nodes that are away are spread evenly over the other nodes. */

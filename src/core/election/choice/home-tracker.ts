@@ -4,6 +4,7 @@ import { nextHomeRecord, reportedHomeOf } from '../../home-nodes/home-state.ts'
 import type { HomeRecord } from '../../home-nodes/home-state.ts'
 import { MAX_AWAY_MS } from '../../home-nodes/home-wait.ts'
 import type { MemberFacts } from '../../home-nodes/home-wait.ts'
+import { withoutCordoned } from '../candidates/eligibility.ts'
 import { asKnownTo, findFormerRule } from './former-rules.ts'
 import type { OwnerTable } from './owner-table.ts'
 
@@ -40,7 +41,7 @@ export class HomeTracker {
         owner: this.#election.owners.get(ip),
         isNew: this.#options.unannounced.has(ip),
         hasFirstCandidate: this.#known?.has(ip) === false,
-        candidates: services?.[0]?.nodes ?? [],
+        candidates: withoutCordoned(services?.[0] ?? { nodes: [] }),
       }
       this.#known?.add(ip)
       const record = members && nextHomeRecord(this.#records.get(ip), facts, members, now)

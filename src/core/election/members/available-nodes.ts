@@ -45,14 +45,14 @@ export function withoutMember(members: EligibleMembers, name: string): EligibleM
 }
 
 /** Whether a node can own an address now. */
-type Readiness = 'ready' | 'holdDown' | 'unable' | 'absent'
+type Readiness = 'ready' | 'holdDown' | 'cordoned' | 'unable' | 'absent'
 
 /** An address is never left without an owner if one node is not `absent`. */
-const USABLE: readonly Readiness[] = ['ready', 'holdDown', 'unable']
+const USABLE: readonly Readiness[] = ['ready', 'holdDown', 'cordoned', 'unable']
 
 /**
  * Yields the nodes that can own the address now and are equally good, in election order. First come those that can
- * serve it at all, then the tier, then stable nodes, then the weight. Lazy: usually the first node is chosen.
+ * serve it at all, then the tier, then nodes without a cordon, then stable nodes, then the weight. Lazy: usually the first node is chosen.
  */
 export function* bestNodes(
   address: VipCandidates,
@@ -61,7 +61,7 @@ export function* bestNodes(
   const stateOf = (node: string) => readiness(node, address, members)
   const findTier = (states: readonly Readiness[]) =>
     address.tiers.find((tier) => tier.some((node) => states.includes(stateOf(node))))
-  const tier = findTier(['ready', 'holdDown']) ?? findTier(['unable']) ?? []
+  const tier = findTier(['ready', 'holdDown', 'cordoned']) ?? findTier(['unable']) ?? []
   const state = USABLE.find((it) => tier.some((node) => stateOf(node) === it))
   const best = tier.find((node) => stateOf(node) === state)
   if (best === undefined) return
@@ -91,6 +91,7 @@ export function isBest(node: string, address: VipCandidates, members: EligibleMe
 function readiness(node: string, address: VipCandidates, members: EligibleMembers): Readiness {
   if (!members.usable.has(node)) return 'absent'
   if (isUnable(node, address, members)) return 'unable'
+  if (address.cordoned?.includes(node)) return 'cordoned'
   const isReady = !interfaceStateOf(node, address, members) && isStable(node, members)
   return isReady ? 'ready' : 'holdDown'
 }

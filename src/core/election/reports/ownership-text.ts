@@ -94,6 +94,7 @@ function explainSkipped(
   if (problem) return SERVING_PROBLEMS[problem]
   const state = members.stable ? interfaceStateOf(node, address, members) : undefined
   if (state === 'down') return TAKEOVER_CAUSES.interfaceDown
+  if (address.cordoned?.includes(node)) return 'cordoned'
   if (!isStable(node, members)) return 'in hold-down'
   return state === 'holdDown' ? 'interface in hold-down' : undefined
 }
