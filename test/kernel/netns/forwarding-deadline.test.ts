@@ -7,6 +7,7 @@ import { until } from '../../support/lab/until.ts'
 import { Clients } from '../versions/clients.ts'
 import {
   checkDeadline,
+  countDropped,
   countElements,
   expectAll,
   openAndMove,
@@ -69,9 +70,6 @@ for (const mode of ['layer 2', 'search'] as const) {
     await expectAll(ask)
   })
 }
-
-const countDropped = async (): Promise<number> =>
-  Number(/packets (\d+)/.exec(await exec('b', 'nft', 'list table inet wall'))?.[1])
 
 test('netns/forwarding-deadline: the kernel alone resets a connection, and not before 8 s', async (t) => {
   const ask = await openAndMove(await setUp('layer 2'))

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test'
 import { until } from '../../support/lab/until.ts'
 import { Clients } from '../versions/clients.ts'
 import {
-  countElements,
+  countDropped,
   expectAll,
   openAndMove,
   passDeadlines,
@@ -54,13 +54,18 @@ test('netns/tickle-acks: a notice ends no idle connection if the new owner has n
   await expectAll(ask)
 })
 
-test('netns/tickle-acks: one lost ACK of an idle client starts no deadline', async () => {
+test('netns/tickle-acks: two lost ACKs of an idle client start no deadline', async () => {
   const ask = await openAndMove(await setUp())
   await withFirewall(async () => {
-    // The client answers with one packet, as to a keepalive probe. It ignores an ACK whose number is in its window by chance.
-    const connections = [...(await filterOf('b').listConnections(vips, false))]
-    sendRound(connections, 0)
-    await until('an answer', async () => (await countElements('a', 'asked')) > 0, { everyMs: 50 })
+    const connections = [...(await filterOf('b').listConnections([VIPS[4]], false))]
+    // The client answers each round with at most one packet, as it does a keepalive probe.
+    let round = 0
+    const areLost = async () => {
+      if ((await countDropped()) === 2) return true
+      sendRound(connections, round++)
+      return false
+    }
+    await until('two answers', areLost, { everyMs: 600 })
   })
   await passDeadlines('a')
   await expectAll(ask)

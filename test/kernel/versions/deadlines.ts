@@ -79,6 +79,10 @@ export async function withFirewall(
   }
 }
 
+/** Returns the packets that this firewall has dropped. */
+export const countDropped = async (): Promise<number> =>
+  Number(/packets (\d+)/.exec(await exec('b', 'nft', 'list table inet wall'))?.[1])
+
 /** Moved connections survive their deadline. Behind a firewall they are reset, and the network test shows the node. */
 export async function checkDeadline(scene: Scene): Promise<void> {
   const { addressesOf, vips } = scene.network

@@ -13,8 +13,8 @@ export class Deadlines {
   /** The number of packets that came after their deadline. */
   overdue = 0
   #byConnection = new WeakMap<object, Deadline>()
-  /** Connections with a packet that is not confirmed. The next one begins the deadline. */
-  #asked = new WeakSet<object>()
+  /** The number of packets since the last confirmation. The third one begins the deadline. */
+  #asked = new WeakMap<object, number>()
 
   /** Takes a packet of the client. Returns false if it is overdue, and goes to kube-proxy. */
   admit(connection: object): boolean {
@@ -24,8 +24,9 @@ export class Deadlines {
       this.overdue++
       return false
     }
-    if (this.#asked.has(connection)) this.#set(connection, true, DEADLINE_S)
-    this.#asked.add(connection)
+    const packets = (this.#asked.get(connection) ?? 0) + 1
+    this.#asked.set(connection, packets)
+    if (packets >= 3) this.#set(connection, true, DEADLINE_S)
     return true
   }
 
@@ -41,7 +42,7 @@ export class Deadlines {
 
   restart(): void {
     this.#byConnection = new WeakMap()
-    this.#asked = new WeakSet()
+    this.#asked = new WeakMap()
   }
 
   #set(connection: object, isAwaited: boolean, seconds: number): void {

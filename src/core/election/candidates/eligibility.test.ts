@@ -410,9 +410,8 @@ test('election/eligibility: with --release-cordoned, a cordoned node announces o
   const all = new Set(['w1', 'w2', 'w3'])
   const bestOf = (over: Partial<EligibilityInput>, members: Partial<EligibleMembers> = {}) => {
     const { candidates } = findCandidates(input({ nodes, releaseCordoned: true, ...over }))
-    return [
-      ...bestNodes(mergeServices('', candidates), { usable: all, stable: all, ...members }),
-    ].sort()
+    const address = mergeServices('', candidates)
+    return [...bestNodes(address, { usable: all, stable: all, ...members })].sort()
   }
   assert.deepEqual(bestOf({ releaseCordoned: false }), ['w1', 'w2', 'w3'])
   assert.deepEqual(bestOf({}), ['w2', 'w3'])
