@@ -166,9 +166,10 @@ test('netns/connection-search: with both kinds of advertisement, only UDP from t
   assert.deepEqual(await neighbor(), paths)
 })
 
-for (const release of ['9ea93f8', 'e3afb1a'] as const) {
+for (const release of ['9ea93f8', 'e3afb1a', 'f8fd3dc'] as const) {
   test(`netns/connection-search: a node goes back to ${release}, answers and asks there, and comes up again`, async () => {
-    const file = new URL('src/core/data-path/moved-connections.ts', treeOf(release))
+    const folder = release === 'f8fd3dc' ? 'data-path/rules' : 'data-path'
+    const file = new URL(`src/core/${folder}/moved-connections.ts`, treeOf(release))
     const former = (await import(file.href)) as typeof Rules
     await setTable(1, { ...tableOf(1), hasDeadline: false })
     const all = [await open([2]), await open([3])]
