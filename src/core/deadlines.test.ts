@@ -8,7 +8,7 @@ test('deadlines: the due keys and the next deadline are those of a plain map', (
   const time = fc.integer({ min: 0, max: 20 })
   const steps = fc.array(
     fc.oneof(
-      fc.record({ key, at: fc.option(time, { nil: undefined }) }),
+      fc.record({ key, at: fc.option(time, { nil: Infinity }) }),
       time.map((now) => ({ now })),
     ),
   )
@@ -23,10 +23,10 @@ test('deadlines: the due keys and the next deadline are those of a plain map', (
           assert.deepEqual([...deadlines.takeDue(step.now)].sort(), due.sort())
         } else {
           deadlines.set(step.key, step.at)
-          if (step.at === undefined) expected.delete(step.key)
+          if (step.at === Infinity) expected.delete(step.key)
           else expected.set(step.key, step.at)
         }
-        assert.equal(deadlines.next ?? Infinity, Math.min(...expected.values()))
+        assert.equal(deadlines.nextDeadline, Math.min(...expected.values()))
         for (const it of ['a', 'b']) assert.equal(deadlines.has(it), expected.has(it))
       }
     }),

@@ -6,26 +6,30 @@ export class Deadlines {
   readonly #byKey = new Map<string, { readonly at: number; cancel(): void }>()
   #due: string[] = []
 
-  /** Undefined: none. */
-  get next(): number | undefined {
-    return this.#timers.next()
+  /** The earliest deadline; Infinity: none. */
+  get nextDeadline(): number {
+    return this.#timers.nextDeadline
   }
 
   has(key: string): boolean {
     return this.#byKey.has(key)
   }
 
-  /** Replaces the deadline of the key; undefined: it has none. */
-  set(key: string, at: number | undefined): void {
+  /** Replaces the deadline of the key; Infinity: it has none. */
+  set(key: string, at: number): void {
     const previous = this.#byKey.get(key)
     if (previous?.at === at) return
     previous?.cancel()
-    if (at === undefined) return void this.#byKey.delete(key)
+    if (at === Infinity) return void this.#byKey.delete(key)
     const cancel = this.#timers.set(at, () => {
       this.#byKey.delete(key)
       this.#due.push(key)
     })
     this.#byKey.set(key, { at, cancel })
+  }
+
+  cancel(key: string): void {
+    this.set(key, Infinity)
   }
 
   /** Removes the deadlines that have passed, and returns their keys. */

@@ -20,12 +20,12 @@ for (const [what, runs, expected, next, pauses] of [
     const guard = new PauseGuard(timers, (ms) => pausedMs.push(ms))
     let firedAt: number | undefined
     timers.set(1000, (now) => (firedAt = now))
-    assert.equal(guard.nextDeadline(), 1000)
+    assert.equal(guard.nextDeadline, 1000)
     for (const [i, now] of runs.entries()) {
       guard.run(now)
-      if (i < runs.length - 1) assert.deepEqual([firedAt, guard.nextDeadline()], [undefined, next])
+      if (i < runs.length - 1) assert.deepEqual([firedAt, guard.nextDeadline], [undefined, next])
     }
-    assert.deepEqual([firedAt, guard.nextDeadline()], [expected, undefined])
+    assert.deepEqual([firedAt, guard.nextDeadline], [expected, Infinity])
     assert.deepEqual(pausedMs, pauses)
   })
 }

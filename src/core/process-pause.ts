@@ -32,8 +32,7 @@ export class PauseGuard {
   }
 
   /** Time of the next call of `run`. */
-  nextDeadline(): number | undefined {
-    const next = this.#timers.next()
-    return next === undefined ? undefined : Math.max(next, this.#drainingUntil)
+  get nextDeadline(): number {
+    return Math.max(this.#timers.nextDeadline, this.#drainingUntil)
   }
 }

@@ -14,10 +14,10 @@ test('timers: fire by deadline, then in the order they were set, including those
     timers.set(1, record('late'))
   })
   timers.set(9, record('d'))
-  assert.equal(timers.next(), 3)
+  assert.equal(timers.nextDeadline, 3)
   timers.run(7)
   assert.deepEqual(fired, ['a@7', 'late@7', 'b@7', 'c@7'])
-  assert.deepEqual([timers.next(), timers.size], [9, 1])
+  assert.deepEqual([timers.nextDeadline, timers.size], [9, 1])
 })
 
 test('timers: clear removes all; cancelling a removed timer does nothing', () => {
@@ -27,7 +27,7 @@ test('timers: clear removes all; cancelling a removed timer does nothing', () =>
   timers.set(2, () => undefined)
   cancel()
   cancel()
-  assert.deepEqual([timers.next(), timers.size], [2, 1])
+  assert.deepEqual([timers.nextDeadline, timers.size], [2, 1])
 })
 
 test('timers: a deadline fires once, at the time set last', () => {
@@ -60,7 +60,7 @@ class Model {
     this.#pending = this.#pending.filter(({ at }) => at > now)
     return due.map(({ id }) => id)
   }
-  next = (): number | undefined => this.#pending[0]?.at
+  next = (): number => this.#pending[0]?.at ?? Infinity
   size = (): number => this.#pending.length
 }
 
@@ -89,7 +89,7 @@ test('timers: behave like a sorted list for any sequence of set, cancel and run'
           timers.run(step.run)
           assert.deepEqual(fired, model.run(step.run))
         }
-        assert.deepEqual([timers.next(), timers.size], [model.next(), model.size()])
+        assert.deepEqual([timers.nextDeadline, timers.size], [model.next(), model.size()])
       }
     }),
   )

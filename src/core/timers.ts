@@ -35,14 +35,14 @@ export class Timers {
     return () => this.#cancel(timer)
   }
 
-  /** The earliest deadline. */
-  next(): number | undefined {
-    return this.#first()?.at
+  /** The earliest deadline; Infinity: none. */
+  get nextDeadline(): number {
+    return this.#first()?.at ?? Infinity
   }
 
   /** Age of the earliest deadline in ms; 0 if none has passed. */
   overdueMs(now: number): number {
-    return Math.max(0, now - (this.next() ?? Infinity))
+    return Math.max(0, now - this.nextDeadline)
   }
 
   /** Fires all due timers, earliest first, including those that callbacks set in the past. */

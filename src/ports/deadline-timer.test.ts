@@ -15,8 +15,8 @@ test('ports/deadline-timer: only the last deadline fires', async () => {
   await clock.advance(0)
   assert.deepEqual(firedAt, [20, 30], 'a deadline in the past fires at once')
   timer.setDelay(10)
-  timer.set(undefined)
-  await clock.advance(100)
+  timer.set(Infinity)
+  await clock.advance(2 ** 32)
   assert.equal(firedAt.length, 2)
 })
 

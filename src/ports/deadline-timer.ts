@@ -14,15 +14,15 @@ export class DeadlineTimer {
     this.#onDue = onDue
   }
 
-  /** Fires at `deadline`, in the time of `Clock.now`; undefined: not at all. */
-  set(deadline: number | undefined): void {
-    if (deadline === undefined) this.cancel()
-    else this.setDelay(deadline - this.#clock.now())
+  /** Fires at `deadline`, in the time of `Clock.now`; Infinity: not at all. */
+  set(deadline: number): void {
+    this.setDelay(deadline - this.#clock.now())
   }
 
-  /** Fires in `ms`; at once if that is negative, and after MAX_DELAY_MS at the latest. */
+  /** Fires in `ms`; at once if that is negative, never for Infinity, and otherwise after MAX_DELAY_MS at the latest. */
   setDelay(ms: number): void {
     this.cancel()
+    if (ms === Infinity) return
     this.#timer = this.#clock.after(Math.min(MAX_DELAY_MS, Math.max(0, ms)), this.#onDue)
   }
 

@@ -62,8 +62,8 @@ export class OneMember {
     this.#busyMs = 0
     const end = this.#now + seconds * 1000
     for (;;) {
-      const own = this.#node.nextDeadline() ?? Infinity
-      const next = Math.min(own, this.#otherTimers.next() ?? Infinity)
+      const own = this.#node.nextDeadline
+      const next = Math.min(own, this.#otherTimers.nextDeadline)
       if (next > end) break
       this.#now = next
       if (own === next) this.#measure((node, now) => node.tick(now))

@@ -39,8 +39,8 @@ export class SimulatedClock implements Clock {
     const end = this.#now + ms
     for (let isBusy = true; ;) {
       if (isBusy) await this.#loop.flush()
-      const next = this.#timers.next()
-      if (next === undefined || next > end) break
+      const next = this.#timers.nextDeadline
+      if (next > end) break
       this.#now = Math.max(this.#now, next)
       isBusy = this.#loop.run(() => this.#timers.run(next))
     }

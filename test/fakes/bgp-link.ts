@@ -85,10 +85,10 @@ export class BgpLink {
 
   pass(ms: number): void {
     const end = this.now + ms
-    for (let next = this.session.nextDeadline(); next !== undefined && next <= end;) {
+    for (let next = this.session.nextDeadline; next <= end;) {
       this.now = Math.max(this.now, next)
       this.run((session) => session.tick(this.now))
-      next = this.session.nextDeadline()
+      next = this.session.nextDeadline
     }
     this.now = end
   }

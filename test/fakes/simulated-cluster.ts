@@ -283,18 +283,17 @@ export class SimulatedCluster {
     const { ips, pool, previous } = result
     // The controller sees its own write, and judges the Service again.
     const isRenamed = pool !== (service.annotations[ALLOCATED_FROM_POOL] ?? pool)
-    const deadline =
-      result.deadline ??
-      (isRenamed && ips.length > 1 && ips.join() === service.ingress.join() ? this.#now : undefined)
+    const isJudgedAgain = isRenamed && ips.length > 1 && ips.join() === service.ingress.join()
+    const deadline = result.deadline === Infinity && isJudgedAgain ? this.#now : result.deadline
     if (result.waiting) this.waiting.add(key)
     else this.waiting.delete(key)
     const hadDeadlines = this.#deadlines.size > 0
-    if (deadline === undefined) this.#deadlines.delete(key)
+    if (deadline === Infinity) this.#deadlines.delete(key)
     else this.#deadlines.set(key, deadline)
     // While a Service has a deadline, it and others can have addresses that are invalid or were lost.
     if (!this.#allocator.hasHadPools)
       assert.deepEqual(ips, service.ingress, `${key} waits for a pool`)
-    else if (!hadDeadlines && deadline === undefined) {
+    else if (!hadDeadlines && deadline === Infinity) {
       // An exchange orders the addresses by family, not as requested.
       const ordered = (texts: readonly string[]) => (hasPartner ? texts.toSorted() : texts)
       assert.deepEqual(ordered(ips), ordered(expected), `${key}: ${JSON.stringify(result.events)}`)

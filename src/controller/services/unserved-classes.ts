@@ -15,8 +15,9 @@ export class UnservedClasses {
   readonly #ownClass: string | undefined
   /** Classes that another load balancer has served before: it may only be slow. Undefined: no class. */
   readonly #served = new Set<string | undefined>()
-  /** When to report a Service without an address (ms since 1970), by key. Infinity: it was reported. */
+  /** When to report a Service without an address (ms since 1970), by key. */
   readonly #deadlines = new Deadlines()
+  readonly #reported = new Set<string>()
 
   constructor(ownClass: string | undefined) {
     this.#ownClass = ownClass
@@ -29,24 +30,26 @@ export class UnservedClasses {
     const isPending = type === 'LoadBalancer' && isOther && ingress.length === 0
     if (isOther && ingress.length > 0) this.#served.add(loadBalancerClass)
     if (!isPending) return this.deleteService(key)
-    if (this.#deadlines.has(key)) return
+    if (this.#deadlines.has(key) || this.#reported.has(key)) return
     const since = isFirst ? Math.min(Date.parse(creationTimestamp) || now, now) : now
     const deadline = since + CLASS_TIMEOUT_MS
-    this.#deadlines.set(key, deadline > now ? deadline : Infinity)
+    if (deadline > now) this.#deadlines.set(key, deadline)
+    else this.#reported.add(key)
   }
 
   deleteService(key: string): void {
-    this.#deadlines.set(key, undefined)
+    this.#deadlines.cancel(key)
+    this.#reported.delete(key)
   }
 
   get nextDeadline(): number {
-    return this.#deadlines.next ?? Infinity
+    return this.#deadlines.nextDeadline
   }
 
   /** Returns the keys of the Services to report now, each one once. */
   takeDue(now: number): readonly string[] {
     const due = this.#deadlines.takeDue(now)
-    for (const key of due) this.#deadlines.set(key, Infinity)
+    for (const key of due) this.#reported.add(key)
     return due
   }
 

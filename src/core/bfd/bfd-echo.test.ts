@@ -16,7 +16,7 @@ function run(echo: BfdEcho, peerMs: number, endMs: number, seen: (now: number) =
     const action = echo.tick({ ...NOTHING, ...seen(now) }, peerMs, now)
     if (action) actions.push([action, now])
     if (action === 'lost') break
-    now += echo.nextDelay(peerMs) ?? Infinity
+    now += echo.nextDelay(peerMs)
   }
   return actions
 }
@@ -32,7 +32,7 @@ for (const [what, seen, offerMs, problem] of [
     assert.equal(echo.offerMs, 1000, 'slow until it is certain')
     assert.deepEqual(run(echo, 50, 10_000, seen), [])
     assert.equal(echo.offerMs, offerMs)
-    assert.equal(echo.nextDelay(50), undefined, 'nothing more to look at')
+    assert.equal(echo.nextDelay(50), Infinity, 'nothing more to look at')
     if (problem) assert.match(echo.problem ?? '', problem)
     else assert.equal(echo.problem, undefined)
   })

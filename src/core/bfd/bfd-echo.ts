@@ -80,12 +80,12 @@ export class BfdEcho {
     return this.#hasGivenUp ? undefined : 'send'
   }
 
-  /** Time until the next `tick`; undefined: none is needed. */
-  nextDelay(peerMs: number): number | undefined {
+  /** Time until the next `tick`; Infinity: none is needed. */
+  nextDelay(peerMs: number): number {
     if (this.#settings.sendsEcho && !this.#hasGivenUp) {
       return peerMs > 0 ? this.#intervalMs(peerMs) : LOOK_MS
     }
-    return this.isTesting ? LOOK_MS : undefined
+    return this.isTesting ? LOOK_MS : Infinity
   }
 
   #intervalMs(peerMs: number): number {

@@ -189,8 +189,8 @@ export class BfdSession {
   }
 
   /** Time of the next call of `tick`. It can change with each input. */
-  nextDeadline(): number | undefined {
-    return this.#timers.next()
+  get nextDeadline(): number {
+    return this.#timers.nextDeadline
   }
 
   /** Takes over the session that the peer still has with the previous speaker, if it is up. */

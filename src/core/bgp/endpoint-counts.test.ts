@@ -27,13 +27,13 @@ test('bgp/endpoint-counts: counts the endpoints of this node that get new connec
 test('bgp/endpoint-counts: the first number counts at once, a change when it is stable', () => {
   const counts = new EndpointCounts()
   assert.equal(counts.update('web', 2, 0), 2)
-  assert.equal(counts.nextDeadline, undefined)
+  assert.equal(counts.nextDeadline, Infinity)
   assert.equal(counts.update('web', 3, 100), 2)
   assert.equal(counts.nextDeadline, 100 + STABLE_MS)
   assert.deepEqual(counts.due(99 + STABLE_MS), [])
   assert.deepEqual(counts.due(100 + STABLE_MS), ['web'])
   assert.equal(counts.update('web', 3, 100 + STABLE_MS), 3)
-  assert.equal(counts.nextDeadline, undefined)
+  assert.equal(counts.nextDeadline, Infinity)
 })
 
 test('bgp/endpoint-counts: an endpoint that comes and goes changes nothing', () => {
@@ -43,7 +43,7 @@ test('bgp/endpoint-counts: an endpoint that comes and goes changes nothing', () 
     assert.equal(counts.update('web', 4, now), 5)
     assert.equal(counts.update('web', 5, now + STABLE_MS / 4), 5)
   }
-  assert.equal(counts.nextDeadline, undefined)
+  assert.equal(counts.nextDeadline, Infinity)
 })
 
 test('bgp/endpoint-counts: without endpoints the next number is the first one again', () => {

@@ -44,9 +44,8 @@ export class EndpointCounts {
     return [...this.#changes].flatMap(([service, { dueAt }]) => (dueAt <= now ? [service] : []))
   }
 
-  /** Time at which a Service is due next; undefined: none. */
-  get nextDeadline(): number | undefined {
-    const times = [...this.#changes.values()].map(({ dueAt }) => dueAt)
-    return times.length === 0 ? undefined : Math.min(...times)
+  /** Time at which a Service is due next; Infinity: none. */
+  get nextDeadline(): number {
+    return Math.min(...[...this.#changes.values()].map(({ dueAt }) => dueAt))
   }
 }

@@ -119,7 +119,7 @@ for (const seed of SEEDS.slice(-2)) {
         else pick(random, STEPS)(link, random)
         const { state, lastError } = link.session.status
         if (lastError) errors.add(lastError.text)
-        assert.ok(state === 'established' || link.session.nextDeadline() !== undefined, 'stuck')
+        assert.ok(state === 'established' || link.session.nextDeadline < Infinity, 'stuck')
       }
       link.network = GOOD_PEER
       link.read()

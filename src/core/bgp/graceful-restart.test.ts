@@ -11,7 +11,7 @@ test('bgp/graceful-restart: a peer with graceful restart keeps the routes of a s
   link.takeKinds()
   link.run((session) => session.stopForRestart(0))
   assert.deepEqual(link.takeKinds(), ['close', 'changed'])
-  assert.equal(link.session.nextDeadline(), undefined)
+  assert.equal(link.session.nextDeadline, Infinity)
 })
 
 test('bgp/graceful-restart: a speaker that is replaced again before its session is up sends no NOTIFICATION', () => {
@@ -45,7 +45,7 @@ for (const [what, hasJustBooted, expected] of [
     const settings = { gracefulRestart: true, families: [4, 6] } as const
     const link = new BgpLink(settings, { asn: 64501 }, undefined, hasJustBooted)
     link.run((session) => session.connection?.closed(undefined, 1000))
-    link.run((session) => session.tick(link.session.nextDeadline() ?? NaN))
+    link.run((session) => session.tick(link.session.nextDeadline))
     const sent = link.effects.flatMap((it) => (it.kind === 'send' ? Buffer.from(it.bytes) : []))
     const flags = sent.flatMap((bytes) => {
       // RFC 4724: code 64, no flag N, 120 s; then each family with its flag F.
@@ -63,7 +63,7 @@ for (const [what, gracefulRestart, expected] of [
   test(`bgp/graceful-restart: ${what}, so that a router that restarts waits for the routes`, () => {
     const link = new BgpLink({ gracefulRestart, families: [4] }, { asn: 64501 })
     link.run((session) => session.connection?.closed(undefined, 1000))
-    link.run((session) => session.tick(link.session.nextDeadline() ?? NaN))
+    link.run((session) => session.tick(link.session.nextDeadline))
     const sent = link.effects.flatMap((it) => (it.kind === 'send' ? Buffer.from(it.bytes) : []))
     // Code 64, length, flags and restart time.
     const offers = sent.flatMap((it) => /400[26][08]0(?:00|78)/.exec(it.toString('hex')) ?? [])

@@ -90,7 +90,7 @@ for (const [keepaliveMs, holdTimeSeconds, interval] of [
 
 test('bgp/session: hold time 0 means no timers', () => {
   const link = new BgpLink({}, { asn: 64501, holdTimeSeconds: 0 })
-  assert.equal(link.session.nextDeadline(), undefined)
+  assert.equal(link.session.nextDeadline, Infinity)
   link.pass(1e9)
   assert.equal(link.session.status.state, 'established')
 })
@@ -110,7 +110,7 @@ function delays(link: BgpLink, count: number): number[] {
     const before = link.now
     link.takeKinds()
     while (!link.takeKinds().includes('connect')) {
-      link.pass((link.session.nextDeadline() ?? Infinity) - link.now)
+      link.pass(link.session.nextDeadline - link.now)
     }
     return (link.now - before) / 1000
   })
@@ -417,7 +417,7 @@ test('bgp/session: withdraws all routes before it stops for good', () => {
   assert.deepEqual(link.takeKinds(), ['send', 'send', 'send', 'close', 'changed'])
   const last = link.peer?.received.slice(-3)
   assert.deepEqual(last, ['update', 'update', 'administrative shutdown'])
-  assert.equal(link.session.nextDeadline(), undefined)
+  assert.equal(link.session.nextDeadline, Infinity)
   assert.equal(link.session.status.lastError, undefined)
 })
 

@@ -190,8 +190,8 @@ export class BgpSession {
   }
 
   /** Time of the next call of `tick`. It can change with each input. */
-  nextDeadline(): number | undefined {
-    return this.#pauseGuard.nextDeadline()
+  get nextDeadline(): number {
+    return this.#pauseGuard.nextDeadline
   }
 
   get status(): SessionStatus {

@@ -80,7 +80,7 @@ test('election/presence: after a return, an address that another node has owned 
   assert.deepEqual(a.takeEffects().vips?.removed, [ip])
   release(a)
   assert.deepEqual(takeChanged(a), [])
-  assert.equal(a.nextDeadline(), 1000)
+  assert.equal(a.nextDeadline, 1000)
   a.tick(1000)
   assert.deepEqual(takeChanged(a), [ip])
 })

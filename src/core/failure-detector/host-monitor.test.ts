@@ -55,10 +55,10 @@ class Monitor {
   /** Lets `ms` pass. `lateMs`: all timers fire that much later, as after a process pause. */
   run(ms: number, lateMs = 0): this {
     const end = this.now + ms
-    for (let next = this.#timers.next(); next !== undefined && next <= end;) {
+    for (let next = this.#timers.nextDeadline; next <= end;) {
       this.now = Math.max(this.now, next + lateMs)
       this.#timers.run(this.now)
-      next = this.#timers.next()
+      next = this.#timers.nextDeadline
     }
     this.now = Math.max(this.now, end)
     return this

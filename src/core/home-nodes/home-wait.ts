@@ -67,13 +67,13 @@ export function nextWait(
   }
 }
 
-/** Returns undefined while the home node is in hold-down, whose length only that node knows. */
+/** Returns Infinity while the home node is in hold-down, whose length only that node knows. */
 export function findEndOfWait(
   { since, isRestart, isNew, isMember, startedAt = Infinity }: HomeWait,
   home: string,
   owner: string | undefined,
   { failback, withoutForwarding, member }: MemberFacts,
-): number | undefined {
+): number {
   const awayUntil = since + MAX_AWAY_MS
   const startsUntil = isMember ? startedAt + START_MS : awayUntil
   const failsBackUntil = () => {
@@ -81,6 +81,5 @@ export function findEndOfWait(
     if (withoutForwarding?.has(home)) return (member(home)?.changedAt ?? 0) + FORWARDING_START_MS
     return Math.max(awayUntil, startsUntil)
   }
-  const end = Math.max(isRestart ? startsUntil : since, failsBackUntil())
-  return end === Infinity ? undefined : end
+  return Math.max(isRestart ? startsUntil : since, failsBackUntil())
 }

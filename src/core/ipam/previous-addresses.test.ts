@@ -113,7 +113,7 @@ test('ipam/previous: after that time it keeps its new address', () => {
   const result = run(it, {}, end)
   assert.deepEqual(
     [result.ips, result.previous, result.deadline],
-    [['10.7.0.0'], undefined, undefined],
+    [['10.7.0.0'], undefined, Infinity],
   )
 })
 

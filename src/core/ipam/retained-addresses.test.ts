@@ -22,7 +22,7 @@ test('ipam/retained: no other Service gets a retained address before it expires'
   retain(allocator, { p: 1000 })
   run(service('deleted'))
   allocator.retained.retainOrRelease('default/deleted', 5000)
-  assert.equal(allocator.retained.nextExpiry, 6000)
+  assert.equal(allocator.retained.nextDeadline, 6000)
   assert.deepEqual(run(service('a')).ips, ['10.0.0.1'])
   const other = service('b', { key: 'other/b', namespace: 'other', loadBalancerIP: '10.0.0.0' })
   const refused = run(other)
@@ -55,7 +55,7 @@ test('ipam/retained: a second deletion does not extend the retention', () => {
   run(service('deleted'))
   allocator.retained.retainOrRelease('default/deleted', 0)
   allocator.retained.retainOrRelease('default/deleted', 500)
-  assert.equal(allocator.retained.nextExpiry, 1000)
+  assert.equal(allocator.retained.nextDeadline, 1000)
   assert.deepEqual([allocator.allocation('default/deleted'), ...allocator.allocations], [undefined])
 })
 
@@ -71,7 +71,7 @@ test('ipam/retained: addresses follow a renamed pool; a pool without retention r
     ['default/s'],
   )
   retain(allocator, { renamed: 1000 }, pools({}))
-  assert.equal(retained.nextExpiry, undefined, 'its pool is gone')
+  assert.equal(retained.nextDeadline, Infinity, 'its pool is gone')
   allocator.setPools(pools(onePool))
   run(service('t'))
   retained.retainOrRelease('default/t', 0)
@@ -108,7 +108,7 @@ test('ipam/retained: restores the addresses of each pool, for at most its retent
       ['default/unknown-end', 1000],
     ],
   )
-  assert.equal(retained.nextExpiry, 500)
+  assert.equal(retained.nextDeadline, 500)
   assert.deepEqual([retained.list('q').length, retained.list('without').length], [256, 0])
   assert.ok(allocator.allocation('default/existing'))
 })
@@ -163,7 +163,7 @@ test('ipam/retained: a Service that is created again gets its address back, with
   const result = run(service('s'))
   assert.deepEqual(result.ips, ['10.0.0.5'])
   assert.match(result.events[0]?.message ?? '', /\["10\.0\.0\.5"\] from pool "p", retained since/)
-  assert.equal(allocator.retained.nextExpiry, undefined)
+  assert.equal(allocator.retained.nextDeadline, Infinity)
 })
 
 test('ipam/retained: releases the addresses that expire first when there are too many', () => {

@@ -124,8 +124,8 @@ export class RetainedAddresses {
   }
 
   /** Time of the next expiry, in ms since 1970. */
-  get nextExpiry(): number | undefined {
-    return this.#sorted[0]?.retainedUntil
+  get nextDeadline(): number {
+    return this.#sorted[0]?.retainedUntil ?? Infinity
   }
 
   get #sorted(): readonly Allocation[] {

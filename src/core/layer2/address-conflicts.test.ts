@@ -19,7 +19,7 @@ const speaker = { ...foreignHost, kind: 'speaker', speaker: '10.0.0.2' }
 
 /** Runs until `endMs`, while the other host answers each probe. */
 function answerProbes(conflicts: AddressConflicts, endMs: number): void {
-  for (let now = conflicts.deadline; now < endMs; now = conflicts.deadline) {
+  for (let now = conflicts.nextDeadline; now < endMs; now = conflicts.nextDeadline) {
     if (conflicts.update(now).ipsToProbe.length > 0) conflicts.observe(IP, MAC, 'eth0', now)
   }
 }
@@ -27,7 +27,7 @@ function answerProbes(conflicts: AddressConflicts, endMs: number): void {
 test('layer2/address-conflicts: a MAC that no speaker has belongs to a foreign host, which is reported', () => {
   const conflicts = new AddressConflicts()
   assert.equal(conflicts.observe(IP, MAC, 'eth0', 0), 'unidentified')
-  assert.equal(conflicts.deadline, IDENTIFY_MS)
+  assert.equal(conflicts.nextDeadline, IDENTIFY_MS)
   assert.deepEqual(conflicts.update(IDENTIFY_MS - 1).detected, [])
   assert.equal(conflicts.hasForeignHost(IP), false)
   const { detected, warnings } = conflicts.update(IDENTIFY_MS)
@@ -79,7 +79,7 @@ test('layer2/address-conflicts: a speaker whose kernel replies late is no foreig
   conflicts.observe(IP, MAC, 'eth0', 0)
   assert.deepEqual(conflicts.update(IDENTIFY_MS).detected, [foreignHost])
   conflicts.setSpeakerMac('10.0.0.2', MAC, IDENTIFY_MS + 50)
-  assert.ok(conflicts.deadline <= IDENTIFY_MS + 50)
+  assert.ok(conflicts.nextDeadline <= IDENTIFY_MS + 50)
   assert.deepEqual(conflicts.update(IDENTIFY_MS + 50).detected, [speaker])
 })
 
@@ -120,7 +120,7 @@ test('layer2/address-conflicts: a conflict is resolved after three probes withou
   const conflicts = new AddressConflicts()
   conflicts.observe(IP, MAC, 'eth0', 0)
   const probedAt: number[] = []
-  for (let now = conflicts.deadline; now < Infinity; now = conflicts.deadline) {
+  for (let now = conflicts.nextDeadline; now < Infinity; now = conflicts.nextDeadline) {
     const { ipsToProbe, resolved } = conflicts.update(now)
     if (ipsToProbe.length > 0) probedAt.push(now)
     if (resolved.length > 0) assert.deepEqual([now, resolved], [CONFLICT_TIMEOUT_MS, [foreignHost]])
@@ -136,7 +136,7 @@ test('layer2/address-conflicts: a VIP that this node no longer announces has no 
   const conflicts = new AddressConflicts()
   conflicts.observe(IP, MAC, 'eth0', 0)
   conflicts.retain((ip) => ip !== IP)
-  assert.equal(conflicts.deadline, Infinity)
+  assert.equal(conflicts.nextDeadline, Infinity)
 })
 
 test('layer2/address-conflicts: a flood of forged senders is limited in memory and in warnings', () => {
@@ -163,7 +163,7 @@ test('layer2/address-conflicts: another MAC causes one doubt, when it has stoppe
     if (isSpeaker) conflicts.setSpeakerMac(speaker.speaker, MAC, 0)
     conflicts.observe(IP, MAC, 'eth0', 0)
     const times: number[] = []
-    for (let now = conflicts.deadline; now < Infinity; now = conflicts.deadline) {
+    for (let now = conflicts.nextDeadline; now < Infinity; now = conflicts.nextDeadline) {
       const { ipsToProbe, doubted } = conflicts.update(now)
       if (ipsToProbe.length > 0 && now < 3000) conflicts.observe(IP, MAC, 'eth0', now)
       if (doubted.includes(IP)) times.push(now)

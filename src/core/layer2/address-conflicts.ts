@@ -227,7 +227,7 @@ export class AddressConflicts {
   }
 
   /** When to call `update` next; Infinity: not before the next `observe`. */
-  get deadline(): number {
+  get nextDeadline(): number {
     // Read in each turn of the packet thread: usually there are no conflicts, and nothing is allocated.
     if (this.#conflicts.size === 0) return Infinity
     let earliest = Infinity

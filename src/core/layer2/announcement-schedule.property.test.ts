@@ -21,7 +21,7 @@ const change = fc.record({
 /** Lists what is due up to `now`, in an order that does not depend on that of the updates. */
 function takeAll(schedule: AnnouncementSchedule, now: number): string[] {
   const taken: string[] = []
-  for (let at = schedule.deadline; at <= now; at = schedule.deadline) {
+  for (let at = schedule.nextDeadline; at <= now; at = schedule.nextDeadline) {
     const due = [...schedule.takeDue(at, Infinity)]
     taken.push(...due.map(({ vip, iface, kind }) => `${at} ${vip.text} ${iface.name} ${kind}`))
   }

@@ -45,7 +45,7 @@ const ips = (taken: readonly { vip: { text: string } }[]) => taken.map(({ vip })
 /** Lists all transmissions until `untilMs`, as text. */
 function takeAll(schedule: AnnouncementSchedule, untilMs: number): string[] {
   const all: string[] = []
-  for (let at = schedule.deadline; at <= untilMs; at = schedule.deadline) {
+  for (let at = schedule.nextDeadline; at <= untilMs; at = schedule.nextDeadline) {
     assert.equal(take(schedule, at - 1, 10).length, 0)
     const taken = take(schedule, at, 10)
     assert.equal(taken.length, 1)
@@ -101,7 +101,7 @@ test('layer2/announcement-schedule: a held VIP is announced when it is released,
     update(schedule, 0, one, [eth0], { needsProbe, isHeld: () => !isReleased })
     const [requested] = one
     assert.ok(requested)
-    for (let at = schedule.deadline; at < releasedMs; at = schedule.deadline) {
+    for (let at = schedule.nextDeadline; at < releasedMs; at = schedule.nextDeadline) {
       assert.ok(take(schedule, at, 10).every(({ kind }) => kind === 'probe'))
       assert.deepEqual([...schedule.expedite(at, requested)], [])
     }
@@ -118,7 +118,7 @@ test('layer2/announcement-schedule: a VIP that moves from another node is announ
   assert.deepEqual(takeAll(schedule, 0), ['0 announcement first'])
   const held = new AnnouncementSchedule(unlimited)
   update(held, 0, one, [eth0], { isHeld: () => true })
-  assert.equal(held.deadline, Infinity)
+  assert.equal(held.nextDeadline, Infinity)
 })
 
 test('layer2/announcement-schedule: a node without other members probes for a second longer', () => {
@@ -162,7 +162,7 @@ test('layer2/announcement-schedule: a doubt does not skip the probes', () => {
   update(schedule, 0, one, [eth0], { needsProbe })
   take(schedule, 0, 10)
   doubt(schedule, 10)
-  assert.equal(schedule.deadline, PROBE_INTERVAL_MS)
+  assert.equal(schedule.nextDeadline, PROBE_INTERVAL_MS)
 })
 
 test('layer2/announcement-schedule: a requested VIP is announced ahead of its turn, once', () => {
@@ -189,7 +189,7 @@ test('layer2/announcement-schedule: a removed VIP is not announced any more', ()
   update(schedule, 0, one, [eth0])
   take(schedule, 0, 10)
   update(schedule, 1, none, [eth0])
-  assert.equal(schedule.deadline, Infinity)
+  assert.equal(schedule.nextDeadline, Infinity)
 })
 
 test('layer2/announcement-schedule: an update starts only new VIPs', () => {
@@ -294,7 +294,7 @@ test('layer2/announcement-schedule: a new VIP is announced on no interface befor
   const schedule = new AnnouncementSchedule(budget)
   update(schedule, 0, one, [eth0, eth1], { needsProbe })
   const sent: string[] = []
-  for (let at = 0; at < 1500; at = schedule.deadline)
+  for (let at = 0; at < 1500; at = schedule.nextDeadline)
     sent.push(...take(schedule, at, 10).map(({ kind }) => kind))
   assert.deepEqual(sent, ['probe', 'probe', 'probe', 'probe', 'announcement', 'announcement'])
 })

@@ -9,7 +9,7 @@ test('layer2/interface-states: an interface that is up has no state', () => {
   const tracker = new InterfaceStateTracker(30_000)
   tracker.update(['eth1'], new Set(['eth0', 'eth1']), 0)
   assert.deepEqual(states(tracker), {})
-  assert.equal(tracker.nextDeadline, undefined)
+  assert.equal(tracker.nextDeadline, Infinity)
 })
 
 test('layer2/interface-states: an interface that returns is held down for the preempt delay', () => {

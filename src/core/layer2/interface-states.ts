@@ -46,10 +46,10 @@ export class InterfaceStateTracker {
   }
 
   /** When to call `update` again if nothing changes. */
-  get nextDeadline(): number | undefined {
+  get nextDeadline(): number {
     const deadlines = [...this.#states.values()].flatMap((state) =>
       state === 'down' ? [] : state.stableAt,
     )
-    return deadlines.length === 0 ? undefined : Math.min(...deadlines)
+    return Math.min(...deadlines)
   }
 }

@@ -30,7 +30,7 @@ function run(
   const found: number[] = []
   let count = 0
   let round: readonly Vip[] = []
-  for (let now = checks.deadline; now <= untilMs; now = checks.deadline) {
+  for (let now = checks.nextDeadline; now <= untilMs; now = checks.nextDeadline) {
     const answered = round.filter((vip) => hasRules(now, vip))
     found.push(...answered.map(() => now))
     round = checks.nextRound(
@@ -39,7 +39,7 @@ function run(
     )
     count += round.length
     assert.ok(
-      round.length === 0 || checks.deadline - now < 150,
+      round.length === 0 || checks.nextDeadline - now < 150,
       'applications would notice the check',
     )
   }
@@ -50,14 +50,14 @@ test('layer2/proxy-rule-checks: a new VIP is pending until it answers', () => {
   const checks = new ProxyRuleChecks()
   const [vip] = vips(1)
   assert.ok(vip)
-  assert.equal(checks.deadline, Infinity)
+  assert.equal(checks.nextDeadline, Infinity)
   checks.update(0, [vip])
   assert.ok(checks.isPending(vip))
   const { found } = run(checks, 5000, (now) => now >= 1000)
   assert.equal(found.length, 1)
   assert.ok(found[0] !== undefined && found[0] < 1000 + 2 * CHECK_INTERVAL_MS, `${found[0]}`)
   assert.equal(checks.isPending(vip), false)
-  assert.equal(checks.deadline, Infinity)
+  assert.equal(checks.nextDeadline, Infinity)
   // Still in the table until it is announced.
   checks.update(2000, [vip])
   assert.equal(checks.isPending(vip), false)
@@ -145,7 +145,7 @@ test('layer2/proxy-rule-checks: a VIP that is not new any more waits for nothing
   checks.update(0, vips(1))
   const known = Array.from(new VipTable([{ ip: '10.0.0.0', interfaces: 'all' }]))
   checks.update(0, known)
-  assert.equal(checks.deadline, Infinity)
+  assert.equal(checks.nextDeadline, Infinity)
   assert.ok(known.every((vip) => !checks.isPending(vip)))
 })
 
@@ -155,7 +155,7 @@ test('layer2/proxy-rule-checks: a steady stream of new VIPs gets ten rounds a se
   let lateRounds = 0
   for (let now = 0; now < 20_000; now += 10) {
     checks.update(now, all.slice(0, 1 + now / 100))
-    if (now < checks.deadline) continue
+    if (now < checks.nextDeadline) continue
     checks.nextRound(now, [])
     if (now >= 10_000) lateRounds++
   }

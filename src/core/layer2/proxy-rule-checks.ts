@@ -74,7 +74,7 @@ export class ProxyRuleChecks {
   }
 
   /** When to call `nextRound`; Infinity: not before the next `update`. */
-  get deadline(): number {
+  get nextDeadline(): number {
     return this.#isChecking || this.#pending.size > 0
       ? Math.max(this.#nextAt, this.#silentRounds.readyAt)
       : Infinity

@@ -67,7 +67,7 @@ function probeSuspect(
   const suspect = members.get('suspect')
   assert.ok(suspect)
   prober.probeSuspect(suspect, 0, { ack: (at) => ackedAt.push(at) })
-  for (let next = timers.next(); next !== undefined; next = timers.next()) {
+  for (let next = timers.nextDeadline; next < Infinity; next = timers.nextDeadline) {
     now = next
     timers.run(now)
   }

@@ -38,7 +38,7 @@ function check(reachable: number, lostPings = 0) {
     },
   })
   quorum.check(now)
-  for (let next = timers.next(); next !== undefined && next < VERDICT_MS; next = timers.next())
+  for (let next = timers.nextDeadline; next < VERDICT_MS; next = timers.nextDeadline)
     timers.run((now = next))
   return { state: quorum.state, pings }
 }

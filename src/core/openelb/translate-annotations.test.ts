@@ -213,5 +213,5 @@ test('openelb/annotations: a misspelled "openelb" requests nothing, and takes no
   run(openElb('a', request))
   assert.deepEqual(run(openElb('b', request, own)).ips, ingress)
   const { ips, deadline } = run(openElb('b', { ...request, ...wrong }, { ...own, ingress }))
-  assert.deepEqual([ips, deadline], [ingress, undefined])
+  assert.deepEqual([ips, deadline], [ingress, Infinity])
 })

@@ -59,7 +59,7 @@ export function startBfdEcho(
     const { problem } = echo
     if (problem !== undefined && problem !== before) events.failed(problem)
     const delayMs = echo.nextDelay(peerEchoMs)
-    if (delayMs !== undefined) timer.setDelay(delayMs)
+    if (delayMs < Infinity) timer.setDelay(delayMs)
     // The kernel would go on checking each packet for it.
     else close()
   }

@@ -208,7 +208,7 @@ export class BfdShell {
     const now = this.#deps.clock.now()
     input(this.#session, now)
     for (const effect of this.#session.takeEffects(now)) this.#perform(effect)
-    if (this.#sender) this.#timer.set(this.#session.nextDeadline())
+    if (this.#sender) this.#timer.set(this.#session.nextDeadline)
     if (!this.#session.isPolling) this.#onPollEnd?.()
     if (this.#session.hasEnded) this.#close()
   }

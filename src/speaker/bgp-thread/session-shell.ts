@@ -113,7 +113,7 @@ export class SessionShell {
   #run(input: (session: BgpSession, now: number) => void): void {
     input(this.#session, this.#deps.clock.now())
     for (const effect of this.#session.takeEffects()) this.#perform(effect)
-    this.#timer.set(this.#session.nextDeadline())
+    this.#timer.set(this.#session.nextDeadline)
   }
 
   #tick(): void {

@@ -47,7 +47,7 @@ export function watchPasswordSecrets(
     const secrets = [...watched.values()]
     const now = clock.now()
     const pending = secrets.find(({ store, deadline }) => !store.synced && deadline > now)
-    timer.set(pending?.deadline)
+    timer.set(pending?.deadline ?? Infinity)
     return pending ? undefined : secrets.flatMap(({ store }) => [...store.objects.values()])
   }
 }

@@ -111,7 +111,7 @@ export class ForwardingPlanner {
       shares: new Map(allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)])),
       hops,
       hasOldBuckets: now < this.#oldBucketsUntil && switchAt < Infinity,
-      nextStep: Math.min(switchAt, neighbors.deadline),
+      nextStep: Math.min(switchAt, neighbors.nextDeadline),
     }
   }
 

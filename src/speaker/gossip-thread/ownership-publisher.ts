@@ -73,7 +73,7 @@ export class OwnershipPublisher {
     if (takeovers.length > 0) toMain({ kind: 'takeovers', takeovers })
     // In a later turn of the event loop: gossip must not wait for both at once.
     clock.after(0, () => this.#ownerReports.trigger())
-    this.#timer.set(this.#vips.nextDeadline())
+    this.#timer.set(this.#vips.nextDeadline)
     if (this.#vips.isIdle) onIdle()
   }
 

@@ -112,7 +112,7 @@ test('speaker/candidate-table: returns an empty first list, so that a later addr
   assert.deepEqual(services(compute(it)), ['default/a'])
   now = CHECKED_ADDRESS_MS
   assert.deepEqual(compute(it), {})
-  assert.equal(it.nextDeadline, undefined)
+  assert.equal(it.nextDeadline, Infinity)
 })
 
 test('speaker/candidate-table: the owner can check a new address with a TCP port, so it has candidates at once', () => {
@@ -262,7 +262,7 @@ test('speaker/candidate-table: in a rolling update, a new endpoint comes last un
   assert.equal(it.nextDeadline, 2000)
   now = 2000
   assert.deepEqual(gaps(), [{ w1: 'terminating' }])
-  assert.equal(it.nextDeadline, undefined)
+  assert.equal(it.nextDeadline, Infinity)
 })
 
 test('speaker/candidate-table: ignores Services of another class', () => {

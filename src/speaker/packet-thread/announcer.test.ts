@@ -42,7 +42,7 @@ function start(now: number, vips: readonly AnnouncedVip[], rate = Infinity, refr
   /** Lists the time of each first announcement. The thread wakes up at whole milliseconds. */
   const run = (untilMs: number): number[] => {
     const announcedAt: number[] = []
-    for (; now < untilMs; now = Math.max(now, Math.ceil(announcer.deadline)))
+    for (; now < untilMs; now = Math.max(now, Math.ceil(announcer.nextDeadline)))
       announcedAt.push(...announcer.sendDue(now).map(() => now))
     now = untilMs
     return announcedAt

@@ -77,7 +77,7 @@ export class Announcer {
     const needsProbe = ({ text }: Vip) => states.phaseOf(text) === 'probing'
     const isHeld = (vip: Vip) => checks.isPending(vip) || (needsProbe(vip) && isUnidentified(vip))
     this.#schedule.update(now, vips, this.#interfaces, { othersMayAnswer, needsProbe, isHeld })
-    this.#nextDueAt = this.#schedule.deadline
+    this.#nextDueAt = this.#schedule.nextDeadline
   }
 
   /** Announces the addresses again, because neighbors may have another MAC for them. `contested`: another speaker has used these. */
@@ -89,19 +89,19 @@ export class Announcer {
       if (!othersMayAnswer && contested?.has(ip)) this.#schedule.advanceSecond(now, vip)
       this.#schedule.doubt(now, vip, othersMayAnswer)
     }
-    this.#nextDueAt = this.#schedule.deadline
+    this.#nextDueAt = this.#schedule.nextDeadline
   }
 
   /** When to call `sendDue` next; Infinity: never. */
-  get deadline(): number {
-    return Math.min(this.#proxyRules.deadline, this.#nextDueAt)
+  get nextDeadline(): number {
+    return Math.min(this.#proxyRules.nextDeadline, this.#nextDueAt)
   }
 
   /** Sends what is due, at most one turn's worth. Returns the VIPs that were announced for the first time, or after a doubt. */
   sendDue(now: number): readonly string[] {
     if (this.#proxyRules.run(now)) {
       this.#schedule.releaseHeld(now)
-      this.#nextDueAt = this.#schedule.deadline
+      this.#nextDueAt = this.#schedule.nextDeadline
     }
     if (this.#nextDueAt > now) return NONE
     return this.#sendAll(now, this.#schedule.takeDue(now, MAX_PACKETS_PER_TURN))
@@ -132,7 +132,7 @@ export class Announcer {
 
   #add(now: number, step: SingleStep, vip: Vip): void {
     for (const it of listAnnouncements(vip, this.#interfaces)) this.#schedule.add(now, step, it)
-    this.#nextDueAt = this.#schedule.deadline
+    this.#nextDueAt = this.#schedule.nextDeadline
   }
 
   #sendAll(now: number, transmissions: Iterable<Transmission>): string[] {
@@ -150,7 +150,7 @@ export class Announcer {
         this.#announce(now, transmission)
       }
     }
-    this.#nextDueAt = this.#schedule.deadline
+    this.#nextDueAt = this.#schedule.nextDeadline
     return [...firsts]
   }
 

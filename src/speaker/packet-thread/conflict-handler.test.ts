@@ -97,7 +97,7 @@ for (const [what, answersFor, isPublished, expected] of [
     for (let now = 1000; now < 10_000; now += 1000) {
       handler.observe(now, vip, MAC, IFACE)
       handler.update(now)
-      assert.ok(handler.deadline > now)
+      assert.ok(handler.nextDeadline > now)
     }
     const warnings = messages.flatMap((it) => (it.kind === 'conflictChanges' ? it.warnings : []))
     for (const list of [warnings, handler.all])
@@ -117,7 +117,7 @@ test('speaker/conflict-handler: a MAC is no foreign host until the speakers coul
   for (let i = 0; i < 12; i++) budget.record(1000, IFACE.index)
   handler.observe(1000, vip, Uint8Array.of(2, 0, 0, 0, 0, 2), IFACE)
   const sentAt = 1000 + BUDGET_WINDOW_MS
-  assert.equal(handler.deadline, sentAt)
+  assert.equal(handler.nextDeadline, sentAt)
   handler.update(sentAt)
   // One speaker publishes no MAC. The other two requests find proxy ARP.
   assert.deepEqual([sent, handler.isUnidentified(IP)], [['query', 'query', 'query'], true])
@@ -141,7 +141,7 @@ test('speaker/conflict-handler: a member without a pod is no foreign host, and i
 test('speaker/conflict-handler: a MAC that a member publishes after its last frame is no foreign host', () => {
   const { handler, reported } = start('report', true)
   handler.setSpeakerMacs(IDENTIFY_MS, [[formatMac(MAC), '10.0.0.2']])
-  assert.ok(handler.deadline <= IDENTIFY_MS)
+  assert.ok(handler.nextDeadline <= IDENTIFY_MS)
   handler.update(IDENTIFY_MS)
   assert.deepEqual(reported(), [])
 })

@@ -79,8 +79,8 @@ export class ConflictHandler {
   }
 
   /** When to call `update` next; Infinity: not before the next conflict. */
-  get deadline(): number {
-    return Math.min(this.#conflicts.deadline, this.#queries.deadline)
+  get nextDeadline(): number {
+    return Math.min(this.#conflicts.nextDeadline, this.#queries.nextDeadline)
   }
 
   isUnidentified(ip: string): boolean {

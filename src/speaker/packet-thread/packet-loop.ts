@@ -171,26 +171,26 @@ export class PacketLoop {
     const isDue = isLeaseHeld && this.#dueAt <= performance.now()
     if (isDue || readable.replies) this.#segment.receive(MAX_FRAMES_PER_TURN)
     if (isLeaseHeld) this.#sendDue()
-    if (this.#proxyRuleProbe.deadline <= performance.now()) this.#reportProxyRules()
+    if (this.#proxyRuleProbe.nextDeadline <= performance.now()) this.#reportProxyRules()
   }
 
   /** Returns the time until the next turn if nothing arrives. */
   timeoutMs(): number {
     const minimum = this.#frameHandler.isTableCurrent ? 0 : LEASE_POLL_MS
-    const untilDue = Math.min(this.#dueAt, this.#proxyRuleProbe.deadline) - performance.now()
+    const untilDue = Math.min(this.#dueAt, this.#proxyRuleProbe.nextDeadline) - performance.now()
     return Math.ceil(Math.max(minimum, Math.min(MAX_WAIT_MS, untilDue)))
   }
 
   /** When something must be sent. */
   get #dueAt(): number {
-    const { deadline } = this.#unconfirmed
-    return Math.min(this.#announcer.deadline, this.#conflicts.deadline, deadline)
+    const { nextDeadline } = this.#unconfirmed
+    return Math.min(this.#announcer.nextDeadline, this.#conflicts.nextDeadline, nextDeadline)
   }
 
   #sendDue(): void {
     const now = performance.now()
     // Conflicts first: they may yield a VIP whose announcement is due.
-    if (now >= this.#conflicts.deadline) this.#conflicts.update(now)
+    if (now >= this.#conflicts.nextDeadline) this.#conflicts.update(now)
     this.#unconfirmed.sendDue(now)
     this.#reportAnnounced(this.#announcer.sendDue(now))
   }

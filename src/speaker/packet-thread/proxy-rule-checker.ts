@@ -13,13 +13,13 @@ export class ProxyRuleChecker {
   }
 
   /** When to call `run` next; Infinity: not before the next `checks.update`. */
-  get deadline(): number {
-    return this.checks.deadline
+  get nextDeadline(): number {
+    return this.checks.nextDeadline
   }
 
   /** Returns true if more VIPs can be announced than before. */
   run(now: number): boolean {
-    if (now < this.deadline) return false
+    if (now < this.nextDeadline) return false
     const before = this.checks.size
     for (const { ip, text, checkPort = 0 } of this.checks.nextRound(now, this.#closeRound())) {
       // A new port each time: the kernel remembers a connection without rules, and would not apply them later.

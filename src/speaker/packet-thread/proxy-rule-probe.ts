@@ -20,7 +20,7 @@ export class ProxyRuleProbe {
   }
 
   /** When to call `finish`; Infinity: nothing is open. */
-  get deadline(): number {
+  get nextDeadline(): number {
     return this.#closeAt
   }
 

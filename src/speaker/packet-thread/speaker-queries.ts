@@ -30,7 +30,7 @@ export class SpeakerQueries {
   }
 
   /** When to call `sendDue` next; Infinity: not before the next `add`. */
-  get deadline(): number {
+  get nextDeadline(): number {
     // Read in each turn of the packet thread, which must allocate nothing.
     if (this.#waiting.size === 0) return Infinity
     const [next] = this.#waiting.values()
@@ -46,7 +46,7 @@ export class SpeakerQueries {
 
   sendDue(now: number): void {
     for (const [key, { family, ifindex, frame }] of this.#waiting) {
-      if (this.deadline > now) return
+      if (this.nextDeadline > now) return
       this.#waiting.delete(key)
       this.#send(family, ifindex, frame)
       this.#sentAt = now

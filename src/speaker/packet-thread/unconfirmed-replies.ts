@@ -29,7 +29,7 @@ export class UnconfirmedReplies {
   }
 
   /** When to call `sendDue` next; Infinity: not before the next `add`. */
-  get deadline(): number {
+  get nextDeadline(): number {
     return this.#pending[0]?.at ?? Infinity
   }
 
@@ -59,7 +59,7 @@ export class UnconfirmedReplies {
   }
 
   sendDue(now: number): void {
-    while (this.deadline <= now) this.#pending.shift()?.send()
+    while (this.nextDeadline <= now) this.#pending.shift()?.send()
   }
 
   /** Other members are back: the election decides again. */

@@ -83,7 +83,7 @@ export class MeteredLoop {
   async advance(ms: number, isDone = () => false): Promise<void> {
     const end = this.now() + ms
     await flushMicrotasks()
-    for (let at = this.#timers.next(); at !== undefined && at <= end; at = this.#timers.next()) {
+    for (let at = this.#timers.nextDeadline; at <= end; at = this.#timers.nextDeadline) {
       this.#turnStartedAt = Math.max(this.#turnStartedAt, at)
       this.#timers.run(at)
       for (const [thread, work] of this.#due.splice(0)) await this.#turn(thread, work)

@@ -102,8 +102,7 @@ export class BfdLink {
 
   #runHost(host: Host): void {
     if (host.pausedUntil > this.now) return
-    const deadline = host.session.nextDeadline()
-    if (deadline !== undefined && deadline <= this.now) {
+    if (host.session.nextDeadline <= this.now) {
       this.act(host, (session) => session.tick(this.now))
     }
     const arrived = host.inbox.filter(({ at }) => at <= this.now)
@@ -140,4 +139,4 @@ export class BfdLink {
 
 /** Returns when a host has something to do. */
 const nextEvent = ({ session, inbox, pausedUntil }: Host): number =>
-  Math.max(pausedUntil, Math.min(session.nextDeadline() ?? Infinity, ...inbox.map(({ at }) => at)))
+  Math.max(pausedUntil, Math.min(session.nextDeadline, ...inbox.map(({ at }) => at)))

@@ -186,7 +186,7 @@ test('sim/bfd: a planned stop is no failure; a passive session waits for the pee
   link.act(first, (session) => session.stop(link.now))
   link.run(100)
   assert.equal(second.downs[0]?.isFailure, false)
-  assert.equal(first.session.nextDeadline(), undefined)
+  assert.equal(first.session.nextDeadline, Infinity)
   const passive = new BfdLink(5, [{ passiveMode: true }, { passiveMode: true }])
   passive.run(20_000)
   assert.deepEqual(
@@ -212,7 +212,7 @@ test('sim/bfd: a planned stop is no failure either if the first packets are lost
     link.run(500)
     assert.equal(second.downs[0]?.isFailure, isFailure)
     assert.equal(first.session.hasEnded, true)
-    assert.equal(first.session.nextDeadline(), undefined)
+    assert.equal(first.session.nextDeadline, Infinity)
   }
 })
 

@@ -195,7 +195,7 @@ simulate('steady detector: at rest, pings, probes and gossip share their timers'
   const tick = node.tick.bind(node)
   const wakeUps = new Set<number>()
   node.tick = (now) => {
-    if (now >= (node.nextDeadline() ?? Infinity)) wakeUps.add(now)
+    if (now >= node.nextDeadline) wakeUps.add(now)
     tick(now)
   }
   network.run(10_000)

@@ -140,8 +140,8 @@ export class Network {
     for (;;) {
       if (this.#hasChanged && until()) return this.#now - from
       this.#hasChanged = false
-      const next = this.#timers.next()
-      if (next === undefined || next > end) break
+      const next = this.#timers.nextDeadline
+      if (next > end) break
       this.#now = Math.max(this.#now, next)
       this.#timers.run(next)
     }
@@ -329,12 +329,12 @@ export class Network {
       for (const effect of effects) this.#perform(host, effect)
       this.#invariants.check(host, effects, this.#now, this.hosts.length)
     }
-    const at = host.process === 'running' ? host.node.nextDeadline() : undefined
+    const at = host.process === 'running' ? host.node.nextDeadline : Infinity
     const scheduled = this.#deadlines.get(host)
     if (at === scheduled?.at) return
     scheduled?.cancel()
     this.#deadlines.delete(host)
-    if (at === undefined) return
+    if (at === Infinity) return
     const cancel = this.#timers.set(Math.max(this.#now, at - host.clockOffsetMs), () => {
       this.#deadlines.delete(host)
       // `at` because a rounding error would repeat the deadline forever.

@@ -22,7 +22,7 @@ for (const nodes of [3, 500]) {
         link.run((session) => session.connection?.closed(undefined, 0))
         link.takeKinds()
         while (link.now < AWAY_MS) {
-          link.pass((link.session.nextDeadline() ?? Infinity) - link.now)
+          link.pass(link.session.nextDeadline - link.now)
           const second = Math.trunc(link.now / 1000)
           if (link.takeKinds().includes('connect')) {
             perSecond.set(second, (perSecond.get(second) ?? 0) + 1)

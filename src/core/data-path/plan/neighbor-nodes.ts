@@ -55,7 +55,7 @@ export class NeighborNodes {
   }
 
   /** When `expire` removes the next address; Infinity: never. */
-  get deadline(): number {
+  get nextDeadline(): number {
     return Math.min(...[...this.#published.values()].flat().map(({ until }) => until))
   }
 

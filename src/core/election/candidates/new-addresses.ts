@@ -31,7 +31,7 @@ export class NewAddresses {
     for (const ip of old.difference(current)) {
       this.#released.set(ip, now + NEW_ADDRESS_MS)
       // It may get the same address again.
-      for (const keys of [this.#new, this.#checked]) keys.set(`${service} ${ip}`, undefined)
+      for (const keys of [this.#new, this.#checked]) keys.cancel(`${service} ${ip}`)
     }
     for (const ip of current.difference(old)) {
       this.#new.set(`${service} ${ip}`, now + NEW_ADDRESS_MS)
@@ -41,7 +41,7 @@ export class NewAddresses {
 
   /** `has` is false for all addresses. */
   get isEmpty(): boolean {
-    return this.#new.next === undefined
+    return this.#new.nextDeadline === Infinity
   }
 
   has(service: string, ip: string): boolean {
@@ -71,9 +71,8 @@ export class NewAddresses {
     return [...waited, ...this.#checked.takeDue(now)].map((key) => key.slice(0, key.indexOf(' ')))
   }
 
-  /** Time at which `expire` returns something next; undefined: never. */
-  get nextDeadline(): number | undefined {
-    const next = Math.min(this.#new.next ?? Infinity, this.#checked.next ?? Infinity)
-    return next === Infinity ? undefined : next
+  /** Time at which `expire` returns something next; Infinity: never. */
+  get nextDeadline(): number {
+    return Math.min(this.#new.nextDeadline, this.#checked.nextDeadline)
   }
 }

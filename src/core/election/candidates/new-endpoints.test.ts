@@ -27,7 +27,7 @@ test('election/new-endpoints: a Service is due when its next endpoint is not new
   const endpoints = new NewEndpoints()
   const on = (...nodes: readonly string[]) => nodes.map((nodeName) => ({ ...READY, nodeName }))
   endpoints.update('default/web', on('w1'), 0)
-  assert.equal(endpoints.nextDeadline, undefined)
+  assert.equal(endpoints.nextDeadline, Infinity)
   endpoints.update('default/web', on('w1', 'w2'), 10)
   endpoints.update('default/web', on('w1', 'w2', 'w3'), 500)
   assert.equal(endpoints.nextDeadline, NEW_ENDPOINT_MS + 10)
@@ -36,7 +36,7 @@ test('election/new-endpoints: a Service is due when its next endpoint is not new
   endpoints.update('default/web', on('w1', 'w2', 'w3'), NEW_ENDPOINT_MS + 10)
   assert.equal(endpoints.nextDeadline, NEW_ENDPOINT_MS + 500)
   endpoints.update('default/web', [], NEW_ENDPOINT_MS + 20)
-  assert.equal(endpoints.nextDeadline, undefined)
+  assert.equal(endpoints.nextDeadline, Infinity)
 })
 
 test('election/new-endpoints: without an alternative, none is new', () => {

@@ -34,8 +34,7 @@ export class NewEndpoints {
     const pending = [...newUntil].filter(([, until]) => until > now)
     if (nodes.size > 0) this.#newUntil.set(service, newUntil)
     else this.#newUntil.delete(service)
-    const next = Math.min(...pending.map(([, until]) => until))
-    this.#deadlines.set(service, pending.length > 0 ? next : undefined)
+    this.#deadlines.set(service, Math.min(...pending.map(([, until]) => until)))
     return new Set(pending.map(([node]) => node))
   }
 
@@ -44,8 +43,8 @@ export class NewEndpoints {
     return this.#deadlines.takeDue(now)
   }
 
-  /** Time at which a Service is due next; undefined: none. */
-  get nextDeadline(): number | undefined {
-    return this.#deadlines.next
+  /** Time at which a Service is due next; Infinity: none. */
+  get nextDeadline(): number {
+    return this.#deadlines.nextDeadline
   }
 }

@@ -82,7 +82,7 @@ class Speakers {
   advance(ms: number): void {
     const end = this.now + ms
     for (;;) {
-      const deadlines = [...this.all.values()].flatMap((speaker) => speaker.nextDeadline() ?? [])
+      const deadlines = [...this.all.values()].map((speaker) => speaker.nextDeadline)
       const next = Math.min(...deadlines)
       if (next > end) break
       this.tick(Math.max(0, next - this.now))
@@ -263,11 +263,7 @@ test('election/handover: the old owner answers on while no other takes the addre
   const a = speakers.get('a')
   let sent = 1
   const tickUntil = (end: number) => {
-    for (
-      let next = a.nextDeadline() ?? Infinity;
-      next <= end;
-      next = a.nextDeadline() ?? Infinity
-    ) {
+    for (let next = a.nextDeadline; next <= end; next = a.nextDeadline) {
       assert.ok(next > speakers.now)
       speakers.now = next
       a.tick(next)

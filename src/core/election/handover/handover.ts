@@ -136,8 +136,8 @@ export class Handover {
   }
 
   /** Time of the next `tick`. */
-  nextDeadline(): number | undefined {
-    return this.#deadlines.next
+  get nextDeadline(): number {
+    return this.#deadlines.nextDeadline
   }
 
   tick(now: number): void {
@@ -152,6 +152,6 @@ export class Handover {
     const address = this.#addresses.get(ip)
     if (!address) return
     change(address)
-    this.#deadlines.set(ip, address.deadline)
+    this.#deadlines.set(ip, address.nextDeadline)
   }
 }

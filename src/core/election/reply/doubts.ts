@@ -55,13 +55,13 @@ export class Doubts {
   }
 
   /** Time of the next `tick`; Infinity: none. */
-  get deadline(): number {
+  get nextDeadline(): number {
     return this.#isAboutAll ? Math.max(0, this.#bucket.readyAt) : Infinity
   }
 
   /** `answered`: the addresses of the packet thread. */
   tick(now: number, answered: ReadonlyMap<string, unknown>): void {
-    if (now < this.deadline) return
+    if (now < this.nextDeadline) return
     this.#isAboutAll = false
     this.#bucket.take(now, answered.size)
     this.add(answered.keys())
