@@ -2,6 +2,7 @@
  * Event recorder (client-go): writes the events that `kubectl describe` shows. A repeated event increases the
  * count of the existing one, also while it waits to be written; event-correlator.ts limits the rate.
  */
+import { doubleDelay } from '../../core/backoff.ts'
 import { toObjectName } from '../../core/config/fit-name.ts'
 import type { Labels } from '../../core/config/label-selector.ts'
 import { Counts } from '../../core/counts.ts'
@@ -177,7 +178,7 @@ export class EventRecorder {
           this.dropped.writeFailed++
           return attempt
         }
-        const ms = retryDelayMs(error, RETRY_MS * 2 ** (attempt - 1))
+        const ms = retryDelayMs(error, doubleDelay(RETRY_MS, { times: attempt - 1 }))
         await delay(this.#deps.clock, ms)
         if (!event.isCurrent()) return attempt + 1
       }

@@ -2,6 +2,7 @@
  * Reflector (client-go): lists and watches one kind into a ReflectorStore, and retries until its signal
  * aborts.
  */
+import { doubleDelay } from '../../core/backoff.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { ApiError, retryDelayMs } from '../../ports/cluster.ts'
 import type { KubeObject, ListOptions, WatchOptions } from '../../ports/cluster.ts'
@@ -208,8 +209,8 @@ export class Reflector {
  */
 export function backoffMs(attempt: number, random: number, status = 0): number {
   const isOverloaded = status === 410 || status === 429 || status >= 500
-  const max = isOverloaded ? MAX_OVERLOAD_BACKOFF_MS : MAX_BACKOFF_MS
-  return Math.min(max, MIN_BACKOFF_MS * 2 ** (attempt - 1)) * (0.5 + random / 2)
+  const maxMs = isOverloaded ? MAX_OVERLOAD_BACKOFF_MS : MAX_BACKOFF_MS
+  return doubleDelay(MIN_BACKOFF_MS, { times: attempt - 1, maxMs }) * (0.5 + random / 2)
 }
 
 /** Returns whether the request did not reach the server at all. */

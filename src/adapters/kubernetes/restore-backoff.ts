@@ -2,6 +2,7 @@
  * Back-off for objects that another program keeps changing: we restore what we own at once, then less and less
  * often, so that two programs do not fight.
  */
+import { doubleDelay } from '../../core/backoff.ts'
 import type { Clock } from '../../ports/clock.ts'
 
 const MIN_MS = 1000
@@ -13,8 +14,6 @@ interface LastWrite {
   readonly content: string
   /** Time of the clock. */
   readonly at: number
-  /** Minimum time until the same content is written again. */
-  readonly backoffMs: number
   /** How often this content was written again. */
   readonly repetitions: number
 }
@@ -33,8 +32,9 @@ export class RestoreBackoff {
   /** Returns the time to wait before `content` is written; 0 if it differs from the last one. */
   waitMs(key: string, content: string): number {
     const last = this.#lastWrites.get(key)
-    if (last?.content !== content) return 0
-    return Math.max(0, last.at + last.backoffMs - this.#clock.now())
+    if (last?.content !== content || last.repetitions === 0) return 0
+    const backoffMs = doubleDelay(MIN_MS, { times: last.repetitions - 1, maxMs: MAX_MS })
+    return Math.max(0, last.at + backoffMs - this.#clock.now())
   }
 
   /** Records a successful write. */
@@ -42,9 +42,8 @@ export class RestoreBackoff {
     const at = this.#clock.now()
     const last = this.#lastWrites.get(key)
     const isRepeated = last?.content === content && at - last.at < 2 * MAX_MS
-    const backoffMs = isRepeated ? Math.min(MAX_MS, Math.max(MIN_MS, 2 * last.backoffMs)) : 0
     const repetitions = isRepeated ? last.repetitions + 1 : 0
-    this.#lastWrites.set(key, { content, at, backoffMs, repetitions })
+    this.#lastWrites.set(key, { content, at, repetitions })
     if (repetitions === REPORT_AFTER) this.#report(key)
   }
 

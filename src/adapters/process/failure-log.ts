@@ -2,6 +2,7 @@
  * Rate-limited logging of a persistent failure: the first occurrence, reminders with increasing intervals,
  * and the recovery.
  */
+import { doubleDelay } from '../../core/backoff.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
 
@@ -49,7 +50,7 @@ export class FailureLog {
     }
     if (now - this.#loggedAt < this.#reminderMs) return
     this.#loggedAt = now
-    this.#reminderMs = Math.min(MAX_REMINDER_MS, 2 * this.#reminderMs)
+    this.#reminderMs = doubleDelay(this.#reminderMs, { maxMs: MAX_REMINDER_MS })
     this.#log.warn(this.#failureEvent, { ...fields, ...this.#summary() })
   }
 

@@ -1,4 +1,5 @@
 /** Retry loop for an optional part of a program, such as a server whose port is in use. */
+import { doubleDelay } from '../../core/backoff.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { delay } from './delay.ts'
 
@@ -13,7 +14,7 @@ export async function retry(
   attempt: () => Promise<void>,
   onFailure: (error: unknown, retryMs: number) => void,
 ): Promise<void> {
-  for (let ms = MIN_RETRY_MS; !signal.aborted; ms = Math.min(MAX_RETRY_MS, 2 * ms)) {
+  for (let ms = MIN_RETRY_MS; !signal.aborted; ms = doubleDelay(ms, { maxMs: MAX_RETRY_MS })) {
     try {
       return await attempt()
     } catch (error) {

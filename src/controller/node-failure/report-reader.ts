@@ -3,6 +3,7 @@
  * API server has failed with the node. The renewals of the Lease show that the watches work; without them, a list follows each second.
  */
 import { delay } from '../../adapters/process/delay.ts'
+import { doubleDelay } from '../../core/backoff.ts'
 import { nodeOfState } from '../../core/config/crd/configuration-state.ts'
 import { RENEWAL_OVERDUE_MS } from '../../core/leader-election/lease-state.ts'
 import type { ReceivedReports } from '../../core/node-failure/received-reports.ts'
@@ -57,7 +58,7 @@ export function readReports(deps: ReportReaderDeps, signal: AbortSignal): void {
         retryMs = 0
       } catch {
         // At once on a new connection, then less and less often.
-        retryMs = Math.min(Math.max(MIN_RETRY_MS, 2 * retryMs), MAX_RETRY_MS)
+        retryMs = Math.max(MIN_RETRY_MS, doubleDelay(retryMs, { maxMs: MAX_RETRY_MS }))
       }
       onUpdate()
       await (retryMs > 0 ? delay(clock, retryMs, signal) : untilListIsDue())

@@ -3,6 +3,7 @@
  * If it accepts connections and then ends them, the delay doubles from 250 ms to 30 s: routers do that for a moment when
  * they start. After sessions that soon fell it doubles from 1 s to 2 min: each of them moves traffic.
  */
+import { doubleDelay } from '../backoff.ts'
 import type { Random } from '../random.ts'
 
 const AWAY_DELAY_MS = 1000
@@ -48,13 +49,13 @@ export class ConnectBackoff {
     }
     if (result === 'refused') {
       const delayMs = this.#refusedDelayMs
-      this.#refusedDelayMs = Math.min(MAX_REFUSED_DELAY_MS, 2 * delayMs)
+      this.#refusedDelayMs = doubleDelay(delayMs, { maxMs: MAX_REFUSED_DELAY_MS })
       return withJitter(fixedMs ?? delayMs, this.#random)
     }
     if (result >= STABLE_MS) this.#flapDelayMs = MIN_FLAP_DELAY_MS
     const delayMs = this.#flapDelayMs
     this.#refusedDelayMs = MIN_REFUSED_DELAY_MS
-    this.#flapDelayMs = Math.min(MAX_FLAP_DELAY_MS, 2 * delayMs)
+    this.#flapDelayMs = doubleDelay(delayMs, { maxMs: MAX_FLAP_DELAY_MS })
     return withJitter(delayMs, this.#random)
   }
 }

@@ -3,6 +3,7 @@
  * does not depend on it.
  */
 import { withTimeout } from '../../adapters/process/delay.ts'
+import { doubleDelay } from '../../core/backoff.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
 import type {
@@ -129,7 +130,7 @@ export class BgpSessions implements BgpBackend {
     const isStable = clock.now() - this.#startedAt > MAX_RESTART_MS
     const restartMs = isStable ? MIN_RESTART_MS : this.#restartMs
     log.error('bgp-thread-failed', { error, restartMs })
-    this.#restartMs = Math.min(MAX_RESTART_MS, restartMs * 2)
+    this.#restartMs = doubleDelay(restartMs, { maxMs: MAX_RESTART_MS })
     this.#restartTimer = clock.after(restartMs, () => {
       this.#restartTimer = undefined
       this.#startIfNeeded()
