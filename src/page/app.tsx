@@ -55,6 +55,7 @@ function App() {
     table?.querySelector<HTMLElement>('h2')?.focus({ preventScroll: true })
   }
   const connection = live?.connection ?? 'connecting'
+  const isStale = connection === 'lost'
   return (
     <>
       <a class="skip" href="#services">
@@ -92,10 +93,10 @@ function App() {
       <p class="visually-hidden" id="announcement" aria-live="polite">
         {announcement}
       </p>
-      <main aria-busy={!report}>
+      <main aria-busy={!report} class={isStale ? 'stale' : ''}>
         {report && (
           <>
-            <Problems problems={report.problems} speakers={report.speakers} />
+            <Problems problems={report.problems} speakers={report.speakers} isStale={isStale} />
             <div class="columns">
               <Services rows={found} total={countServices(rows)} query={query} />
               <Segment

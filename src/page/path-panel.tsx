@@ -42,7 +42,7 @@ export function PathPanel({ service, rows, live, onClose }: Props) {
       // The content covers the dialog, so this is a click on the backdrop.
       onClick={(event) => event.target === dialog.current && onClose()}
     >
-      <div class="content" aria-busy={row && !path && !isStale}>
+      <div class={isStale ? 'content stale' : 'content'} aria-busy={row && !path && !isStale}>
         <div class="title">
           <div>
             <h2 id="path-title">{service}</h2> {row && <Features row={row} />}
@@ -64,7 +64,7 @@ export function PathPanel({ service, rows, live, onClose }: Props) {
         )}
         {row && path && (
           <>
-            <Verdict checks={path.checks} />
+            <Verdict checks={path.checks} isStale={isStale} />
             <ConnectCommand service={row.key} />
             <PathSteps path={path} rows={rows} />
           </>
@@ -102,12 +102,12 @@ function ConnectCommand({ service }: Pick<Props, 'service'>) {
 }
 
 /** The problems and fixes that `explain` prints. */
-function Verdict({ checks }: Pick<ServicePath, 'checks'>) {
+function Verdict({ checks, isStale }: Pick<ServicePath, 'checks'> & { readonly isStale: boolean }) {
   const problems = checks.filter(({ remedy }) => remedy !== undefined)
   const status = worstOf(checks)
   return (
     <div role="status">
-      {problems.length === 0 && (
+      {problems.length === 0 && !isStale && (
         <p class={`verdict ${status}`}>
           <StatusMark status={status} /> No check has failed.
         </p>

@@ -10,21 +10,26 @@ import { StatusMark } from './status-mark.tsx'
 const INITIAL_COUNT = 5
 const MORE_COUNT = 100
 
-type Props = Pick<DashboardReport, 'problems'>
+interface Props extends Pick<DashboardReport, 'problems' | 'speakers'> {
+  /** The page has lost its connection, and shows the last report. */
+  readonly isStale: boolean
+}
 
-export function Problems({ problems, speakers }: Props & Pick<DashboardReport, 'speakers'>) {
+export function Problems({ problems, speakers, isStale }: Props) {
   const failedNodes = new Set(speakers.filter(hasFailed).map(({ node }) => `Node/${node}`))
   const groups = Object.groupBy(problems, (it) =>
     failedNodes.has(it.object) ? 'failed' : it.severity,
   )
   const { failed = [], error = [], warning = [] } = groups
   const failedCount = new Set(failed.map(({ object }) => object)).size
-  const status = failedCount + error.length > 0 ? 'error' : warning.length > 0 ? 'warning' : 'ok'
+  const worst = failedCount + error.length > 0 ? 'error' : warning.length > 0 ? 'warning' : 'ok'
+  const status = isStale ? 'unknown' : worst
+  const verdict = problems.length > 0 ? countOf(problems.length, 'problem') : 'No problems'
   return (
     <section id="problems" aria-labelledby="problems-title" class={status}>
       <h2 id="problems-title" aria-live="polite">
         <StatusMark status={status} />
-        {problems.length > 0 ? countOf(problems.length, 'problem') : 'No problems'}
+        {isStale ? 'No connection to the controller: this page may be out of date' : verdict}
       </h2>
       {failedCount > 0 && (
         <details key="failed" id="failed-nodes" class="error" open>
@@ -57,7 +62,7 @@ export function Problems({ problems, speakers }: Props & Pick<DashboardReport, '
   )
 }
 
-function ProblemList({ problems }: Props) {
+function ProblemList({ problems }: Pick<Props, 'problems'>) {
   const [count, setCount] = useState(INITIAL_COUNT)
   return (
     <>

@@ -13,7 +13,6 @@ const ANIMATION_MS = 900
 const MAX_ANIMATIONS = 40
 
 interface Card {
-  /** '' for Services without a node. */
   readonly name: string
   readonly speaker: Speaker | undefined
   readonly rows: readonly Row[]
@@ -42,19 +41,19 @@ export function Segment({ speakers, rows, found, showInTable }: Props) {
       <ul class="wire" ref={list}>
         {cards.slice(0, MAX_CARDS).map((card) => (
           <li key={card.name} class={`card ${toneOf(card)}`} data-node={card.name}>
-            <h3>{card.name || 'not announced'}</h3>
+            <h3>{card.name}</h3>
             <p class="state">
               <span class="dot" aria-hidden="true" /> {describeState(card)}
             </p>
             <button
               class="count"
               type="button"
-              onClick={() => showInTable(`node:${card.name || 'none'}`)}
-              aria-label={`${countOf(card.rows.length, 'Service')} on ${card.name || 'no node'}: show in the table`}
+              onClick={() => showInTable(`node:${card.name}`)}
+              aria-label={`${countOf(card.rows.length, 'Service')} on ${card.name}: show in the table`}
             >
               {countOf(card.rows.length, 'Service')}
             </button>
-            <ul class="chips" aria-label={`Services on ${card.name || 'no node'}`}>
+            <ul class="chips" aria-label={`Services on ${card.name}`}>
               {selectRows(card.rows, highlighted).map((row) => (
                 <li
                   key={row.id}
@@ -79,8 +78,8 @@ export function Segment({ speakers, rows, found, showInTable }: Props) {
 
 function toCards(speakers: readonly Speaker[], rows: readonly Row[]): Card[] {
   const byName = new Map(speakers.map((it) => [it.node, it]))
-  // Several nodes announce a Service by BGP: only the table shows them.
-  const onCards = rows.filter(({ owner, bgp }) => owner || !bgp)
+  // Only the table shows a Service that is announced by BGP alone, or not at all.
+  const onCards = rows.filter(({ owner }) => owner)
   const rowsByNode = Map.groupBy(onCards, ({ owner }) => owner?.node ?? '')
   const names = new Set([...byName.keys(), ...rowsByNode.keys()])
   return [...names].sort(compare).map((name) => ({
@@ -107,13 +106,12 @@ function toneOf({ speaker }: Card): string {
   return speaker.speaker === 'ready' && !speaker.excluded ? 'good' : 'off'
 }
 
-function describeState({ name, speaker }: Card): string {
-  if (name === '') return 'no node'
+function describeState({ speaker }: Card): string {
   if (!speaker) return 'not a node of this cluster'
-  const { nodeReady, speaker: state, excluded } = speaker
+  const { nodeReady, speaker: state, excluded, drained } = speaker
   if (!nodeReady) return 'node not ready'
   if (hasFailed(speaker)) return state
-  if (excluded) return 'excluded by label'
+  if (excluded) return drained ? 'drained' : 'excluded by label'
   if (state === 'none') return 'no speaker'
   return state === 'ready' ? state : 'speaker not ready'
 }

@@ -46,7 +46,13 @@ export function subscribe(onChange: (live: LiveState) => void): void {
     reconnectAfter(STREAM_TIMEOUT_MS)
     scheduleNotify()
   }
+  const onLoss = () => {
+    connection = 'lost'
+    scheduleNotify()
+  }
   const connect = () => {
+    // A stream that has only become silent reports no error.
+    if (source) onLoss()
     source?.close()
     source = new EventSource('/reports')
     source.addEventListener('heartbeat', onEvent)
@@ -58,8 +64,7 @@ export function subscribe(onChange: (live: LiveState) => void): void {
       onEvent()
     })
     source.addEventListener('error', () => {
-      connection = 'lost'
-      scheduleNotify()
+      onLoss()
       const isClosed = source?.readyState === EventSource.CLOSED
       reconnectAfter(isClosed ? RECONNECT_DELAY_MS : STREAM_TIMEOUT_MS)
     })

@@ -156,8 +156,11 @@ export function checkCandidates(
   // A node that is not ready can still announce addresses, if only its kubelet has failed.
   const isDead = ({ name, ready }: NodeObject) =>
     ready ? deadNodes.includes(name) : speakerViews.member(name)?.state !== 'alive'
-  const count = nodes.filter((node) => ineligible[node.name] === undefined && !isDead(node)).length
-  const text = `${count} of ${nodes.length} nodes eligible`
+  // Speakers count a dead node among their candidates, as in `first of 3 candidates`.
+  const eligible = nodes.filter(({ name }) => ineligible[name] === undefined)
+  const deadCount = eligible.filter(isDead).length
+  const down = deadCount > 0 ? `, ${deadCount} of them down` : ''
+  const text = `${eligible.length} of ${nodes.length} nodes eligible${down}`
   const details = nodes.map((node) => {
     const reason = ineligible[node.name]
     if (reason) return `${node.name}: ${reason}: ${NOT_ANNOUNCED[reason].text}`

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Page } from 'playwright-core'
+import { EXCLUDE_LABEL } from '../../../src/core/election/candidates/selected-nodes.ts'
+import { DRAIN_VALUE } from '../../../src/report/drain.ts'
 import { largeSegment, smallSegment } from './segment-objects.ts'
 import type { SegmentObjects } from './segment-objects.ts'
 import { addPool, addService, shopSegment } from './shop-segment.ts'
@@ -97,6 +99,37 @@ test('page: current problems are at the top, with their fixes', async () => {
   })
 })
 
+test('page: a drained node differs from one that another program has excluded', async () => {
+  const fill = async (objects: SegmentObjects) => {
+    await objects.node('a', 'True', { [EXCLUDE_LABEL]: DRAIN_VALUE })
+    await objects.node('b', 'True', { [EXCLUDE_LABEL]: '' })
+  }
+  await withPage(fill, {}, async (page) => {
+    assert.deepEqual(await page.locator('.card .state').allInnerTexts(), [
+      'drained',
+      'excluded by label',
+    ])
+  })
+})
+
+test('page: while the stream is silent, neither the page nor a path says that all is well', async () => {
+  await withPage(shopSegment, {}, async (page) => {
+    await page.clock.install()
+    await page.reload()
+    await page.locator('#services').getByRole('link', { name: 'api' }).click()
+    const verdicts = page.getByText(/No problems|No check has failed/)
+    await verdicts.nth(1).waitFor()
+    const repaired = Promise.withResolvers<void>()
+    await page.route('**/reports', (route) => repaired.promise.then(() => route.continue()))
+    await page.clock.fastForward(30_000)
+    await page.locator('.stale #problems.unknown').getByText('No connection').waitFor()
+    assert.equal(await verdicts.count(), 0)
+    repaired.resolve()
+    await verdicts.nth(1).waitFor()
+    assert.equal(await page.locator('.stale').count(), 0)
+  })
+})
+
 test('page: node failures and BGP sessions have tables if there are any', async () => {
   await withPage(smallSegment, {}, async (page, objects) => {
     assert.equal(await page.locator('#node-failures, #bgp-sessions').count(), 0)
@@ -180,9 +213,7 @@ test('page: failed nodes and errors are open, warnings are folded, and failing S
     const first = page.locator('#services tbody').first()
     assert.match(await first.innerText(), /z\/empty-1/)
     assert.equal(await first.getByRole('img').getAttribute('aria-label'), 'error')
-    const background = (selector: string) =>
-      page.evaluate(`getComputedStyle(document.querySelector('${selector}')).backgroundColor`)
-    assert.notEqual(await background('.card.bad .chips li'), await background('.good .chips li'))
+    assert.deepEqual(await page.locator('.card.bad h3').allInnerTexts(), ['node-4'])
   })
 })
 

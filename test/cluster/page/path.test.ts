@@ -58,7 +58,7 @@ test('path: a click shows addresses, nodes with their shares, pods, and the chec
 test('path: an error is at its step, with its fix on top, also on a dark phone', async () => {
   await withPage(shopSegment, { width: 390, height: 844, dark: true }, async (page, objects) => {
     await addService(objects, 'shop/cart', { ips: ['192.0.2.20'], owners: [] })
-    await page.locator('.card.bad').getByRole('link', { name: 'cart' }).click()
+    await link(page, 'cart').click()
     await step(page, 'pods').locator('.error[data-check=endpoints]').waitFor()
     assert.match(await page.locator('.verdict').innerText(), /^endpoints: .*\nFix: start pods/)
     assert.equal(await page.locator('.step.error').count(), 1)

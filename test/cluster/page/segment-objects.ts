@@ -31,8 +31,8 @@ export class SegmentObjects {
     this.cluster = cluster
   }
 
-  async node(name: string, ready: 'True' | 'False' = 'True'): Promise<void> {
-    await this.cluster.create(NODES, { metadata: { name }, status: condition(ready) })
+  async node(name: string, ready: 'True' | 'False' = 'True', labels = {}): Promise<void> {
+    await this.cluster.create(NODES, { metadata: { name, labels }, status: condition(ready) })
     await this.#pod('speaker', name, ready)
   }
 

@@ -51,7 +51,9 @@ test('demo: without root, says why, opens without a problem, shows a drain, a st
   )
   const [dead] = await read(/(w\d) loses its cable/)
   await read(/0 work, 0 wait, 8 reset.*\n.*connects again.*8 work/)
-  assert.deepEqual(await read(/2 of 3 nodes eligible[^]*?(w\d): does not answer/), [dead])
+  assert.deepEqual(await read(/3 of 3 nodes eligible, 1 of them down[^]*?(w\d): does not answer/), [
+    dead,
+  ])
   await read(/on purpose[^]*?explain default\/shop[^]*?Fix: .*172\.18\.1\.25[^]*?kubectl delete/)
   assert.deepEqual(await ended, [0, null])
 })

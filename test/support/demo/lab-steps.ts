@@ -1,6 +1,7 @@
 /** Steps that both demos show: commands with their output, and a summary of the results. */
 import { readFileSync } from 'node:fs'
 import { EXCLUDE_LABEL } from '../../../src/core/election/candidates/eligibility.ts'
+import { DRAIN_VALUE } from '../../../src/report/drain.ts'
 import { closeConnections, countBroken, openConnections } from '../../bench/open-connections-run.ts'
 import { NAMESPACE, ready } from '../lab/bellwether.ts'
 import { Lab } from '../lab/lab.ts'
@@ -63,7 +64,7 @@ export class Demo {
     await this.kubectl('-n', NAMESPACE, 'rollout', 'restart', 'daemonset/speaker')
     await ready(this.lab)
     const node = await choose()
-    await this.kubectl('label', 'node', node, `${EXCLUDE_LABEL}=demo`)
+    await this.kubectl('label', 'node', node, `${EXCLUDE_LABEL}=${DRAIN_VALUE}`)
     await drained(node)
     const result = await closeConnections(client)
     await this.kubectl('label', 'node', node, `${EXCLUDE_LABEL}-`)

@@ -1,5 +1,8 @@
 /** Starts the drain and the faults of the simulated demo, and prints what the client and the speakers then observe. */
 import { styleText } from 'node:util'
+import { EXCLUDE_LABEL } from '../../../src/core/election/candidates/selected-nodes.ts'
+import { NODES } from '../../../src/ports/resources.ts'
+import { DRAIN_VALUE } from '../../../src/report/drain.ts'
 import { parseL2Status } from '../../../src/core/cluster-objects/objects.ts'
 import { formatDuration } from '../../../src/page/model.ts'
 import { SERVICE_L2_STATUSES } from '../../../src/ports/resources.ts'
@@ -46,6 +49,10 @@ export class SimulatedFaults {
     }
     const node = this.drainedNode
     await perform(this.#cluster.world, { do: 'drain', ...(node !== undefined && { node }) })
+    if (node === undefined) return
+    // The dashboard knows a drain by the value that the plugin gives the label.
+    const metadata = { labels: { [EXCLUDE_LABEL]: DRAIN_VALUE } }
+    await this.#cluster.world.cluster.patch(NODES, { name: node }, { metadata })
   }
 
   stallOwner(): void {
