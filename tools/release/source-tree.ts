@@ -2,6 +2,7 @@
 import { globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { must } from '../host/processes.ts'
+import { releaseChangelog } from './notes.ts'
 import { releaseExample, releasePage } from './pages.ts'
 import type { ReleaseRequest } from './request.ts'
 
@@ -29,7 +30,7 @@ export async function exportSources(
   return { folder, commit, epoch }
 }
 
-/** Writes the version to package.json, to the lock file and to the chart. */
+/** Writes the version to package.json, the lock file, the chart and the changelog. */
 export function setVersion(folder: string, version: string): void {
   const edit = (path: string, pattern: RegExp, replacement: string) => {
     const file = join(folder, path)
@@ -44,6 +45,8 @@ export function setVersion(folder: string, version: string): void {
   edit('package-lock.json', project, `$1"${version}"$2"${version}"`)
   edit('charts/bellwether/Chart.yaml', /^version: .*$/m, `version: ${version}`)
   edit('charts/bellwether/Chart.yaml', /^appVersion: .*$/m, `appVersion: ${version}`)
+  const changelog = join(folder, 'CHANGELOG.md')
+  writeFileSync(changelog, releaseChangelog(readFileSync(changelog, 'utf8'), version))
 }
 
 /** Writes the places of the release to the plugin, the examples and the manual. */

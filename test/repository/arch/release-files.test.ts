@@ -1,6 +1,6 @@
 /** Checks the parts of a release that need no registry: version, release notes, provenance, workflow files. */
 import assert from 'node:assert/strict'
-import { cpSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -18,13 +18,20 @@ import { setVersion } from '../../../tools/release/source-tree.ts'
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8')
 
-test('release: the version is written to the programs, the lock file and the chart', () => {
+test('release: the version is written to the programs, the lock file, the chart and the changelog', () => {
   const folder = mkdtempSync(join(tmpdir(), 'bellwether-version-'))
-  const files = ['package.json', 'package-lock.json', 'charts/bellwether/Chart.yaml']
+  const files = [
+    'package.json',
+    'package-lock.json',
+    'charts/bellwether/Chart.yaml',
+    'CHANGELOG.md',
+  ]
   try {
     for (const file of files) cpSync(join(ROOT, file), join(folder, file))
+    // The tests also run in a tag, whose changelog has no unreleased changes.
+    writeFileSync(join(folder, 'CHANGELOG.md'), '# Changelog\n\n## [Unreleased]\n\n- new\n')
     setVersion(folder, '7.8.9-rc.1')
-    const [manifest = '', lock = '', chart = ''] = files.map((file) =>
+    const [manifest = '', lock = '', chart = '', changelog = ''] = files.map((file) =>
       readFileSync(join(folder, file), 'utf8'),
     )
     const { version } = JSON.parse(manifest) as { version: string }
@@ -34,6 +41,7 @@ test('release: the version is written to the programs, the lock file and the cha
       Array<string>(3).fill('7.8.9-rc.1'),
     )
     assert.match(chart, /^version: 7\.8\.9-rc\.1\nappVersion: 7\.8\.9-rc\.1$/m)
+    assert.equal(/^## .*/m.exec(changelog)?.[0], '## [7.8.9-rc.1]')
     // Only the versions of the project have changed.
     assert.equal(lock.split('7.8.9-rc.1').length, 3)
   } finally {
@@ -46,7 +54,8 @@ test('release: the notes are the section of the version, or the unreleased chang
   assert.equal(changelogSection(changelog, '1.2.0'), '- old')
   assert.equal(changelogSection(changelog, '1.3.0'), '- new')
   assert.throws(() => changelogSection('# Changelog\n', '1.3.0'), /expected a section for 1\.3\.0/)
-  assert.ok(changelogSection(read('CHANGELOG.md'), '0.1.0').length > 100)
+  const { version } = JSON.parse(read('package.json')) as { version: string }
+  assert.ok(changelogSection(read('CHANGELOG.md'), version).length > 100)
 })
 
 test('release: the notes begin with the installation, and name the version of cosign', () => {
