@@ -37,33 +37,79 @@ interface Crd {
 
 const HEAD = ['field', 'type', 'default', 'allowed', 'description']
 
+/** Types of Kubernetes that many fields have, each by a property that no other type has. The page describes them once. */
+const COMMON_TYPES = { LabelSelector: 'matchLabels', Condition: 'lastTransitionTime' }
+
+/** The selectors of BGPPeer v1beta1 have other rules, and no descriptions. */
+const commonTypeOf = ({ properties = {} }: Schema): string | undefined =>
+  Object.entries(COMMON_TYPES).find(([, key]) => properties[key]?.description)?.[0]
+
 /** Returns the page, without the fields of all objects: apiVersion, kind, metadata. */
 export function crdPage(): string {
-  const kinds = CUSTOM_RESOURCES.flatMap((kind) => {
-    const { spec } = buildCrd(kind) as unknown as Crd
-    return spec.versions.flatMap((version) => {
-      const { properties = {}, description = '' } = version.schema.openAPIV3Schema
-      const old = version.deprecated === true ? ', deprecated' : ''
-      const rows = ['spec', 'status'].flatMap((part) => rowsOf(properties[part], part))
-      const fields = rows.length === 0 ? 'This kind has no fields.' : table(HEAD, rows)
-      return [`## ${spec.names.kind} (${version.name}${old})`, description, fields]
-    })
-  })
+  const crds = CUSTOM_RESOURCES.map((kind) => buildCrd(kind) as unknown as Crd)
+  const schemas = crds.flatMap(({ spec }) =>
+    spec.versions.flatMap((it) => flatten(it.schema.openAPIV3Schema)),
+  )
   return page(
     'Custom resources',
     'src/core/config/crd/',
     'API group `metallb.io`. The objects must be in the namespace of Bellwether. Pools and peers also have annotations: docs/reference/annotations.md.',
     '`[]` in a path stands for each entry of a list, `{}` for each value of a map. Bold fields are required.',
-    ...kinds,
+    ...crds.flatMap(describeKind),
+    ...Object.keys(COMMON_TYPES).flatMap((name) => [
+      `## ${name}`,
+      table(HEAD, fieldRows(schemas.find((it) => commonTypeOf(it) === name) ?? {}, '')),
+    ]),
   )
 }
 
+/** Of a deprecated version, describes only the fields that differ from the current one. */
+function describeKind({ spec: { names, versions } }: Crd): string[] {
+  const rowsOfVersion = ({ schema }: (typeof versions)[number]) =>
+    ['spec', 'status'].flatMap((part) => rowsOf(schema.openAPIV3Schema.properties?.[part], part))
+  const current = new Set(
+    versions
+      .filter((it) => !it.deprecated)
+      .flatMap(rowsOfVersion)
+      .map(String),
+  )
+  return versions.toReversed().flatMap((version) => {
+    const { name, deprecated, schema } = version
+    const rows = rowsOfVersion(version)
+    if (!deprecated)
+      return [
+        `## ${names.kind} (${name})`,
+        schema.openAPIV3Schema.description ?? '',
+        table(HEAD, rows),
+      ]
+    const same = rows.filter((row) => current.has(String(row)))
+    return [
+      `## ${names.kind} (${name}, deprecated)`,
+      `These fields are as above: ${same.map(([field]) => field).join(', ')}. The others differ:`,
+      table(
+        HEAD,
+        rows.filter((row) => !same.includes(row)),
+      ),
+    ]
+  })
+}
+
+const flatten = (schema: Schema): Schema[] =>
+  schema.items
+    ? flatten(schema.items)
+    : [schema, ...Object.values(schema.properties ?? {}).flatMap(flatten)]
+
 function rowsOf(schema: Schema | undefined, path: string): string[][] {
-  const { properties = {}, required = [], items, additionalProperties } = schema ?? {}
+  if (!schema || commonTypeOf(schema)) return []
+  const { items, additionalProperties } = schema
   if (items) return rowsOf(items, `${path}[]`)
   if (additionalProperties) return rowsOf(additionalProperties, `${path}{}`)
+  return fieldRows(schema, `${path}.`)
+}
+
+function fieldRows({ properties = {}, required = [] }: Schema, prefix: string): string[][] {
   return Object.entries(properties).flatMap(([name, field]) => {
-    const at = `${path}.${name}`
+    const at = prefix + name
     const bold = required.includes(name) && field.default === undefined ? '**' : ''
     const fallback = field.default === undefined ? '' : code(field.default)
     const cells = [
@@ -73,13 +119,16 @@ function rowsOf(schema: Schema | undefined, path: string): string[][] {
       allowed(field),
       meaning(field),
     ]
-    return [cells, ...rowsOf(field, at)]
+    return field.description?.startsWith('Copy of ') ? [cells] : [cells, ...rowsOf(field, at)]
   })
 }
 
 const code = (value: unknown) => `\`${typeof value === 'string' ? value : JSON.stringify(value)}\``
 
-function typeOf({ type = 'any', format, items, additionalProperties }: Schema): string {
+function typeOf(schema: Schema): string {
+  const { type = 'any', format, items, additionalProperties } = schema
+  const common = commonTypeOf(schema)
+  if (common) return `[${common}](#${common.toLowerCase()})`
   if (items) return `list of ${typeOf(items)}`
   if (additionalProperties) return `map of ${typeOf(additionalProperties)}`
   return format === 'date-time' ? 'time (RFC 3339)' : type

@@ -30,22 +30,27 @@ export function listLogEvents(
   return [...events.values()].sort((a, b) => compareText(a.event, b.event))
 }
 
-const eventTable = (program: Program): string =>
-  table(
+/** The end of a failure shares the row of that failure. */
+function eventTable(program: Program): string {
+  const groups = Map.groupBy(listLogEvents([program]), ({ event }) =>
+    event.replace(/-recovered$/, '-failed'),
+  )
+  return table(
     ['event', 'level', 'meaning and remedy'],
-    listLogEvents([program]).map(({ event, levels, meaning }) => [
-      `\`${event}\``,
-      levels.join(', '),
-      meaning,
+    [...groups.values()].map((events) => [
+      events.map(({ event }) => `\`${event}\``).join(', '),
+      events[0]?.levels.join(', ') ?? '',
+      events[0]?.meaning ?? '',
     ]),
   )
+}
 
 export const logPage = (): string =>
   page(
     'Log events',
     'src/ports/log-events.ts',
     'Each line of the log is a JSON object. `event` is one of these names, `level` is `debug`, `info`, `warn` or `error`; `--log-level` sets the minimum.',
-    'A failure that persists is logged again after 1, 2, 4, … minutes, at least every hour, and at its end.',
+    'A failure that persists is logged again after 1, 2, 4, … minutes, at least every hour. The event with `-recovered` reports its end, at the level `info`.',
     '## All programs',
     eventTable('common'),
     '## Controller',

@@ -19,4 +19,16 @@ export const table = (head: readonly string[], rows: readonly (readonly string[]
     .map((cells) => `| ${cells.join(' | ')} |`)
     .join('\n')
 
+/** Joins the names, in the first cell, of rows whose other cells are equal. `kindOf`: keeps names of different kinds apart. */
+export function mergeRows(
+  rows: readonly (readonly string[])[],
+  kindOf?: (name: string) => string | undefined,
+): string[][] {
+  const groups = Map.groupBy(rows, ([name = '', ...cells]) => [kindOf?.(name), ...cells].join())
+  return [...groups.values()].map((group) => [
+    group.map(([name]) => name).join(', '),
+    ...(group[0] ?? []).slice(1),
+  ])
+}
+
 const escape = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')

@@ -92,7 +92,7 @@ function listSurfaces(tree: string): Surfaces {
     'json-keys': jsonPaths,
     'log-events': find(
       'docs/{,reference/}logs.md',
-      /^\| `([a-z][a-z0-9]*(?:-[a-z0-9]+)*)` *\| [a-z, ]+ *\|/gm,
+      /(?<=^\| (?:`\S+`, )?)`([a-z][a-z0-9]*(?:-[a-z0-9]+)*)`(?=(?:, `\S+`)? *\| [a-z, ]+ *\|)/gm,
     ),
     // Documented ones, and other names of them.
     'make-targets': find('Makefile', /^([a-z-]+):(?:.*##| [a-z-]+$)/gm),
