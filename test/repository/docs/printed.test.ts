@@ -14,7 +14,7 @@ test('docs/printed: an output is a part of the examples of the plugin, or the co
   const shown = guides.flatMap((page) =>
     [...findOutputs(page).keys()].map((command) => ({ page, command })),
   )
-  assert.ok(shown.length >= 5)
+  assert.ok(shown.length >= 4)
   for (const { page, command } of shown) {
     const example = examples.get(command)
     if (example !== undefined) assertShown(page, command, example)
