@@ -1,12 +1,14 @@
 /** Asks the kernel about objects of nftables, without starting a program. Each function throws if the kernel refuses the socket. */
 import { setImmediate } from 'node:timers/promises'
-import { close, sendto } from '../adapters/sockets/libc.ts'
+import { close } from '../adapters/sockets/libc.ts'
 import { MAX_DATAGRAM_BYTES } from '../adapters/sockets/netlink-dump.ts'
 import {
   NETLINK_NETFILTER,
-  netlinkAddress,
+  askKernel,
   openNetlink,
   receiveNetlink,
+  sendNetlink,
+  withNetlink,
 } from '../adapters/sockets/netlink-socket.ts'
 import type { ForwardingCounters } from '../core/data-path/forwarding-state.ts'
 import { LIMITED } from '../core/data-path/rules/connection-search.ts'
@@ -23,16 +25,10 @@ import {
   isFlowtable,
 } from '../core/wire/nftables.ts'
 
-/** The kernel cuts a longer reply off. */
-const reply = new Uint8Array(1024)
 let shared: number | undefined
 
-/** Returns the first reply, which is valid until the next call. */
-function ask(request: Uint8Array, fd = (shared ??= openNetlink(0, NETLINK_NETFILTER))): Uint8Array {
-  // The kernel replies before this call returns.
-  sendto(fd, request, netlinkAddress(0))
-  return reply.subarray(0, Math.max(0, receiveNetlink(fd, reply)))
-}
+const ask = (request: Uint8Array): Uint8Array =>
+  askKernel((shared ??= openNetlink(0, NETLINK_NETFILTER)), request)
 
 /** Returns the handles of all our tables, as one text. A table that is created again has another one. */
 export const readTableHandles = (): string =>
@@ -50,12 +46,10 @@ export function readCounters(): ForwardingCounters {
 /** Returns true if any program has a flowtable. The packets of its connections can bypass all our rules. */
 export function hasFlowtable(): boolean {
   // A list has further replies, which end with the socket.
-  const fd = openNetlink(0, NETLINK_NETFILTER)
-  try {
-    return isFlowtable(ask(encodeFlowtablesRequest(), fd))
-  } finally {
-    close(fd)
-  }
+  return withNetlink(
+    (fd) => isFlowtable(askKernel(fd, encodeFlowtablesRequest())),
+    NETLINK_NETFILTER,
+  )
 }
 
 /** Reads a set of both families, if it exists. `nft` would keep all elements in its memory. Each key is valid only during its call. */
@@ -64,7 +58,7 @@ export async function readSet(name: string, onKey: (key: Uint8Array) => void): P
   const fd = openNetlink(0, NETLINK_NETFILTER)
   try {
     for (const { family } of FAMILIES) {
-      sendto(fd, encodeElementsRequest(family, TABLE, name), netlinkAddress(0))
+      sendNetlink(fd, encodeElementsRequest(family, TABLE, name))
       // The kernel queues the next datagram while it delivers one, so an empty socket is the end.
       for (let length; (length = receiveNetlink(fd, buffer)) > 0;) {
         for (const key of decodeElementKeys(buffer.subarray(0, length))) onKey(key)

@@ -1,25 +1,20 @@
 /** Asks the kernel which interfaces have the queue `fq`. Sends no packet, and needs no privilege. */
 import { decodeQdiscMessages } from '../../core/wire/qdiscs.ts'
 import { decodeLinkMessages } from '../../core/wire/rtnetlink.ts'
-import { close } from './libc.ts'
 import { readDump } from './netlink-dump.ts'
-import { openNetlink } from './netlink-socket.ts'
+import { withNetlink } from './netlink-socket.ts'
 
 /**
  * Returns the sorted names of the interfaces with `fq`, also below another queue such as `mq`. Returns undefined if the kernel
  * refuses, or if a change interrupts the dump.
  */
 export function listFqInterfaces(): string[] | undefined {
-  let fd: number | undefined
   try {
-    fd = openNetlink(0)
-    const indexes = readIndexes(fd)
+    const indexes = withNetlink(readIndexes)
     if (!indexes) return undefined
-    return indexes.size === 0 ? [] : readNames(fd, indexes)
+    return indexes.size === 0 ? [] : withNetlink((fd) => readNames(fd, indexes))
   } catch {
     return undefined
-  } finally {
-    if (fd !== undefined) close(fd)
   }
 }
 

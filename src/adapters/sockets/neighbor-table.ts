@@ -4,10 +4,7 @@ import { isDirectlyConnected } from '../../core/net/links.ts'
 import type { LinkAddress } from '../../core/net/links.ts'
 import { decodeNeighborState, encodeNeighborRequest } from '../../core/wire/neighbor.ts'
 import type { NeighborState } from '../../core/wire/neighbor.ts'
-import { close, sendto } from './libc.ts'
-import { netlinkAddress, openNetlink, receiveNetlink } from './netlink-socket.ts'
-
-const MAX_REPLY_BYTES = 4096
+import { askKernel, withNetlink } from './netlink-socket.ts'
 
 /**
  * Returns the state of the address in the kernel's neighbor table. `addresses`: of this node. Always undefined before Linux
@@ -16,18 +13,11 @@ const MAX_REPLY_BYTES = 4096
 export function findNeighbor(ip: Ip, addresses: readonly LinkAddress[]): NeighborState | undefined {
   const connected = addresses.filter((address) => isDirectlyConnected(ip, [address]))
   if (connected.length === 0) return undefined
-  const fd = openNetlink(0)
-  try {
-    const reply = new Uint8Array(MAX_REPLY_BYTES)
+  return withNetlink((fd) => {
     for (const { index } of connected) {
-      // The kernel replies before this call returns.
-      sendto(fd, encodeNeighborRequest(ip, index), netlinkAddress(0))
-      const length = receiveNetlink(fd, reply)
-      const state = decodeNeighborState(reply.subarray(0, Math.max(0, length)))
+      const state = decodeNeighborState(askKernel(fd, encodeNeighborRequest(ip, index)))
       if (state !== undefined) return state
     }
     return undefined
-  } finally {
-    close(fd)
-  }
+  })
 }

@@ -2,8 +2,8 @@
 import type { Decoded } from '../../core/decoded.ts'
 import { encodeDumpRequest } from '../../core/wire/rtnetlink.ts'
 import type { DumpEnd, DumpKind, NetlinkDropReason } from '../../core/wire/rtnetlink.ts'
-import { ERRNO, PollSet, errnoName, must, sendto } from './libc.ts'
-import { netlinkAddress, receiveNetlink } from './netlink-socket.ts'
+import { ERRNO, PollSet, errnoName, must } from './libc.ts'
+import { receiveNetlink, sendNetlink } from './netlink-socket.ts'
 
 export const MAX_DATAGRAM_BYTES = 1 << 16
 const DUMP_TIMEOUT_MS = 5000
@@ -22,7 +22,7 @@ export function readDump<T extends Message>(
   decode: (bytes: Uint8Array) => Decoded<readonly T[], NetlinkDropReason>,
   onMessage: (message: T) => void,
 ): boolean {
-  must(sendto(fd, encodeDumpRequest(what), netlinkAddress(0)), 'netlink dump')
+  must(sendNetlink(fd, encodeDumpRequest(what)), 'netlink dump')
   const poll = new PollSet([fd])
   const buffer = new Uint8Array(MAX_DATAGRAM_BYTES)
   const deadline = performance.now() + DUMP_TIMEOUT_MS

@@ -1,5 +1,15 @@
 /** Sockets for netlink(7). */
-import { ERRNO, SOCK_CLOEXEC, bind, must, recvfrom, setReceiveBuffer, socket } from './libc.ts'
+import {
+  ERRNO,
+  SOCK_CLOEXEC,
+  bind,
+  close,
+  must,
+  recvfrom,
+  sendto,
+  setReceiveBuffer,
+  socket,
+} from './libc.ts'
 
 const AF_NETLINK = 16
 const SOCK_RAW = 3
@@ -15,13 +25,36 @@ export function openNetlink(groups: number, protocol = NETLINK_ROUTE): number {
   return fd
 }
 
+/** Opens a socket for the time of `use`. Throws if the kernel refuses. */
+export function withNetlink<T>(use: (fd: number) => T, protocol = NETLINK_ROUTE): T {
+  const fd = openNetlink(0, protocol)
+  try {
+    return use(fd)
+  } finally {
+    close(fd)
+  }
+}
+
 /** Encodes a struct sockaddr_nl. */
-export function netlinkAddress(groups: number): Uint8Array {
+function netlinkAddress(groups: number): Uint8Array {
   const bytes = new Uint8Array(12)
   const view = new DataView(bytes.buffer)
   view.setUint16(0, AF_NETLINK, true)
   view.setUint32(8, groups, true)
   return bytes
+}
+
+/** Returns the length of the request, or the negative errno. */
+export const sendNetlink = (fd: number, request: Uint8Array): number =>
+  sendto(fd, request, netlinkAddress(0))
+
+/** The kernel cuts a longer reply off. */
+const reply = new Uint8Array(4096)
+
+/** Returns the first reply, which is valid until the next call. The kernel has queued it when the request is sent. */
+export function askKernel(fd: number, request: Uint8Array): Uint8Array {
+  sendNetlink(fd, request)
+  return reply.subarray(0, Math.max(0, receiveNetlink(fd, reply)))
 }
 
 const from = new Uint8Array(12)

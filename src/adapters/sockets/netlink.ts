@@ -3,7 +3,7 @@ import { LinkTable } from '../../core/net/links.ts'
 import { decodeLinkMessages } from '../../core/wire/rtnetlink.ts'
 import { ERRNO, close, must } from './libc.ts'
 import { MAX_DATAGRAM_BYTES, readDump } from './netlink-dump.ts'
-import { openNetlink, receiveNetlink } from './netlink-socket.ts'
+import { openNetlink, receiveNetlink, withNetlink } from './netlink-socket.ts'
 
 const GROUPS = { link: 0x1, ipv4Address: 0x10, ipv6Address: 0x100 } as const
 
@@ -65,14 +65,11 @@ export class LinkMonitor {
  * the dump: kube-proxy with IPVS may add an address for each Service.
  */
 function dump(): { readonly table: LinkTable; readonly isComplete: boolean } {
-  const fd = openNetlink(0)
-  try {
+  return withNetlink((fd) => {
     const table = new LinkTable()
     const isComplete = (['links', 'addresses'] as const).every((what) =>
       readDump(fd, what, decodeLinkMessages, (message) => table.apply(message)),
     )
     return { table, isComplete }
-  } finally {
-    close(fd)
-  }
+  })
 }

@@ -2,17 +2,13 @@
 import { ipToBytes } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { toDataView } from './ethernet.ts'
+import { AF, HEADER_LENGTH, encodeRequest } from './netlink.ts'
 
-const HEADER_LENGTH = 16
 /** `struct ndmsg`. */
 const NEIGHBOR_LENGTH = 12
 const STATE_AT = HEADER_LENGTH + 8
-const ATTRIBUTE_HEADER_LENGTH = 4
 /** linux/rtnetlink.h */
 const TYPE = { newNeighbor: 28, getNeighbor: 30 } as const
-const NLM_F_REQUEST = 1
-const NDA_DST = 1
-const AF = { 4: 2, 6: 10 } as const
 const NUD_INCOMPLETE = 1
 const NUD_STALE = 4
 const NUD_FAILED = 0x20
@@ -21,19 +17,10 @@ const NUD_PERMANENT = 0x80
 const NUD_VALID = 0xda
 
 export function encodeNeighborRequest(ip: Ip, ifindex: number): Uint8Array {
-  const address = ipToBytes(ip)
-  const at = HEADER_LENGTH + NEIGHBOR_LENGTH
-  const bytes = new Uint8Array(at + ATTRIBUTE_HEADER_LENGTH + address.length)
-  const view = toDataView(bytes)
-  view.setUint32(0, bytes.length, true)
-  view.setUint16(4, TYPE.getNeighbor, true)
-  view.setUint16(6, NLM_F_REQUEST, true)
-  view.setUint8(HEADER_LENGTH, AF[ip.family])
-  view.setInt32(HEADER_LENGTH + 4, ifindex, true)
-  view.setUint16(at, ATTRIBUTE_HEADER_LENGTH + address.length, true)
-  view.setUint16(at + 2, NDA_DST, true)
-  bytes.set(address, at + ATTRIBUTE_HEADER_LENGTH)
-  return bytes
+  const struct = new Uint8Array(NEIGHBOR_LENGTH)
+  struct[0] = AF[ip.family]
+  toDataView(struct).setInt32(4, ifindex, true)
+  return encodeRequest(TYPE.getNeighbor, 0, struct, [ipToBytes(ip)])
 }
 
 /** `incomplete`: the kernel waits for a reply of the neighbor; `valid`: it knows the MAC; `stale`: and has not used it lately. */

@@ -1,13 +1,16 @@
 /** Asks nfnetlink for objects of nftables. Headers are in host byte order, which is little-endian, and values in network byte order. */
 import { toDataView } from './ethernet.ts'
+import {
+  ATTRIBUTE_HEADER_LENGTH,
+  ATTRIBUTE_TYPE_MASK,
+  FLAG,
+  align,
+  encodeRequest,
+} from './netlink.ts'
 import { encodeUtf8 } from './utf8.ts'
 
 /** `struct nlmsghdr` and `struct nfgenmsg`. */
 const HEADER_LENGTH = 20
-const FAMILY_AT = 16
-const ATTRIBUTE_HEADER_LENGTH = 4
-/** The higher bits of the type of an attribute are flags. */
-const ATTRIBUTE_TYPE_MASK = 0x3fff
 /** linux/netfilter/nf_tables.h, in the subsystem 10. */
 const TYPE = {
   newElements: 0x0a0c,
@@ -29,50 +32,32 @@ const ATTRIBUTE = {
   value: 1,
 } as const
 const OBJECT_COUNTER = Uint8Array.of(0, 0, 0, 1)
-const NLM_F_REQUEST = 1
-const NLM_F_DUMP = 0x300
 const NFPROTO = { any: 0, ip: 2, ip6: 10 } as const
 
 type Family = keyof typeof NFPROTO
 
-const align = (length: number): number => (length + 3) & ~3
 const encodeName = (name: string): Uint8Array => encodeUtf8(`${name}\0`)
-
-/** `values`: those of the attributes 1, 2 and so on. */
-function encodeRequest(
-  type: number,
-  flags: number,
-  family: Family,
-  values: readonly Uint8Array[],
-): Uint8Array {
-  const sizeOf = ({ length }: Uint8Array) => align(ATTRIBUTE_HEADER_LENGTH + length)
-  const bytes = new Uint8Array(values.reduce((sum, it) => sum + sizeOf(it), HEADER_LENGTH))
-  const view = toDataView(bytes)
-  view.setUint32(0, bytes.length, true)
-  view.setUint16(4, type, true)
-  view.setUint16(6, NLM_F_REQUEST | flags, true)
-  view.setUint8(FAMILY_AT, NFPROTO[family])
-  let at = HEADER_LENGTH
-  for (const [i, value] of values.entries()) {
-    view.setUint16(at, ATTRIBUTE_HEADER_LENGTH + value.length, true)
-    view.setUint16(at + 2, i + 1, true)
-    bytes.set(value, at + ATTRIBUTE_HEADER_LENGTH)
-    at += sizeOf(value)
-  }
-  return bytes
-}
+/** Encodes a `struct nfgenmsg`. */
+const encodeFamily = (family: Family): Uint8Array => Uint8Array.of(NFPROTO[family], 0, 0, 0)
 
 export const encodeTableRequest = (family: Family, table: string): Uint8Array =>
-  encodeRequest(TYPE.getTable, 0, family, [encodeName(table)])
+  encodeRequest(TYPE.getTable, 0, encodeFamily(family), [encodeName(table)])
 
 export const encodeCounterRequest = (family: Family, table: string, name: string): Uint8Array =>
-  encodeRequest(TYPE.getObject, 0, family, [encodeName(table), encodeName(name), OBJECT_COUNTER])
+  encodeRequest(TYPE.getObject, 0, encodeFamily(family), [
+    encodeName(table),
+    encodeName(name),
+    OBJECT_COUNTER,
+  ])
 
 export const encodeFlowtablesRequest = (): Uint8Array =>
-  encodeRequest(TYPE.getFlowtable, NLM_F_DUMP, 'any', [])
+  encodeRequest(TYPE.getFlowtable, FLAG.dump, encodeFamily('any'), [])
 
 export const encodeElementsRequest = (family: Family, table: string, set: string): Uint8Array =>
-  encodeRequest(TYPE.getElements, NLM_F_DUMP, family, [encodeName(table), encodeName(set)])
+  encodeRequest(TYPE.getElements, FLAG.dump, encodeFamily(family), [
+    encodeName(table),
+    encodeName(set),
+  ])
 
 /** Returns the attributes of a reply; undefined for one of another type, such as an error. */
 const attributesOf = (reply: Uint8Array, type: number): Uint8Array | undefined =>

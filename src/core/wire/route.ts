@@ -2,29 +2,21 @@
 import { ipFromBytes, ipToBytes } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { toDataView } from './ethernet.ts'
+import { AF, HEADER_LENGTH, encodeRequest } from './netlink.ts'
 import { decodeAttributes, readUint32 } from './rtnetlink.ts'
 
-const HEADER_LENGTH = 16
-/** Behind `struct rtmsg`. */
-const ATTRIBUTES_AT = HEADER_LENGTH + 12
+/** Length of `struct rtmsg`. */
+const ROUTE_LENGTH = 12
+const ATTRIBUTES_AT = HEADER_LENGTH + ROUTE_LENGTH
 /** linux/rtnetlink.h */
 const TYPE = { error: 2, newRoute: 24, getRoute: 26 } as const
-const RTA = { destination: 1, interface: 4, gateway: 5, via: 18 } as const
-const NLM_F_REQUEST = 1
-const AF = { 4: 2, 6: 10 } as const
+const RTA = { interface: 4, gateway: 5, via: 18 } as const
 
 export function encodeRouteRequest(ip: Ip): Uint8Array {
   const address = ipToBytes(ip)
-  const bytes = new Uint8Array(ATTRIBUTES_AT + 4 + address.length)
-  const view = toDataView(bytes)
-  view.setUint32(0, bytes.length, true)
-  view.setUint16(4, TYPE.getRoute, true)
-  view.setUint16(6, NLM_F_REQUEST, true)
-  bytes.set([AF[ip.family], address.length * 8], HEADER_LENGTH)
-  view.setUint16(ATTRIBUTES_AT, 4 + address.length, true)
-  view.setUint16(ATTRIBUTES_AT + 2, RTA.destination, true)
-  bytes.set(address, ATTRIBUTES_AT + 4)
-  return bytes
+  const struct = new Uint8Array(ROUTE_LENGTH)
+  struct.set([AF[ip.family], address.length * 8])
+  return encodeRequest(TYPE.getRoute, 0, struct, [address])
 }
 
 export interface NextHop {

@@ -1,12 +1,10 @@
-/**
- * Decodes the rtnetlink(7) messages about links and their addresses. Numbers are in host byte order:
- * little-endian on x86 and ARM.
- */
+/** Decodes the rtnetlink(7) messages about links and their addresses. */
 import type { Decoded } from '../decoded.ts'
 import { decoded, drop } from '../decoded.ts'
 import { ipFromBytes } from '../net/ip.ts'
 import type { LinkMessage } from '../net/links.ts'
 import { toDataView } from './ethernet.ts'
+import { ATTRIBUTE_TYPE_MASK, FLAG, HEADER_LENGTH, align, encodeRequest } from './netlink.ts'
 
 export type NetlinkDropReason = 'netlinkTruncated'
 
@@ -14,7 +12,6 @@ export type DumpEnd = Extract<LinkMessage, { kind: 'done' | 'interrupted' | 'err
 
 type DecodedMessage = Decoded<LinkMessage | undefined, NetlinkDropReason>
 
-const HEADER_LENGTH = 16
 const LINK_HEADER_LENGTH = 16
 const ADDRESS_HEADER_LENGTH = 8
 export const QDISC_HEADER_LENGTH = 20
@@ -30,9 +27,7 @@ const TYPE = {
   getAddr: 22,
   getQdisc: 38,
 } as const
-const FLAG = { request: 0x1, dumpInterrupted: 0x10, dump: 0x300 } as const
 const AF_UNSPEC = 0
-const ATTRIBUTE_TYPE_MASK = 0x3fff
 
 /** Type of each request, and the length of its `struct ifinfomsg` or `struct tcmsg`. */
 const DUMPS = {
@@ -45,12 +40,7 @@ export type DumpKind = keyof typeof DUMPS
 /** Encodes a request for all objects of a kind. */
 export function encodeDumpRequest(what: DumpKind): Uint8Array {
   const [type, length] = DUMPS[what]
-  const bytes = new Uint8Array(HEADER_LENGTH + length)
-  const view = toDataView(bytes)
-  view.setUint32(0, bytes.length, true)
-  view.setUint16(4, type, true)
-  view.setUint16(6, FLAG.request | FLAG.dump, true)
-  return bytes
+  return encodeRequest(type, FLAG.dump, new Uint8Array(length), [])
 }
 
 /** Decodes one datagram with any number of messages. `decodeBody` returns undefined for those that it skips. */
@@ -172,9 +162,6 @@ export function decodeAttributes(
   }
   return decoded(attributes)
 }
-
-/** Messages and attributes begin at multiples of four bytes. */
-const align = (length: number): number => (length + 3) & ~3
 
 export const readUint32 = (bytes: Uint8Array | undefined): number | undefined =>
   bytes && bytes.length >= 4 ? toDataView(bytes).getUint32(0, true) : undefined
