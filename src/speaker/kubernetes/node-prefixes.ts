@@ -3,7 +3,6 @@
  * ConfigurationState.
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
-import { readFileIfExists } from '../../adapters/program-flags.ts'
 import type { InterfacePrefix } from '../../core/config/crd/configuration-state.ts'
 import type { Config } from '../../core/config/model.ts'
 import { PrefixHistory, parseGlobalPrefixes } from '../../core/config/interface-prefixes.ts'
@@ -18,7 +17,7 @@ export interface NodePrefixesDeps {
   readonly getConfig: () => Config | undefined
   readonly publish: (prefixes: readonly InterfacePrefix[]) => void
   /** Returns the addresses of this host, as `/proc/net/if_inet6` has them. */
-  readonly read?: () => string
+  readonly read: () => string
 }
 
 export class NodePrefixes {
@@ -41,7 +40,7 @@ export class NodePrefixes {
 
   /** Call it after each change of pools. */
   update(): void {
-    const { getConfig, read = readAddresses } = this.#deps
+    const { getConfig, read } = this.#deps
     const pools = [...(getConfig()?.pools.values() ?? [])].flatMap(({ prefix }) => prefix ?? [])
     const names = [...new Set(pools.map((it) => it.interface))].sort()
     if (names.length > 0) {
@@ -54,5 +53,3 @@ export class NodePrefixes {
     this.#publish(prefixes.map((it) => ({ ...it, ...outdated })))
   }
 }
-
-const readAddresses = (): string => readFileIfExists('/proc/net/if_inet6')?.toString() ?? ''

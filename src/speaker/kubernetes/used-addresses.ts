@@ -3,7 +3,6 @@
  * the probe of a new address. The controller learns them from the ConfigurationState, and assigns none of them.
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
-import { readFileIfExists } from '../../adapters/program-flags.ts'
 import type { UsedAddress } from '../../core/config/crd/configuration-state.ts'
 import type { Config } from '../../core/config/model.ts'
 import { isInPool } from '../../core/election/candidates/service-addresses.ts'
@@ -28,8 +27,8 @@ export interface UsedAddressesDeps {
   readonly isInService: (ip: string) => boolean
   readonly putInService: (ip: string) => void
   readonly publish: (addresses: readonly UsedAddress[]) => void
-  /** Returns the contents of the file; default: of this host. */
-  readonly read?: (file: string) => string
+  /** Returns the contents of a file of this host. */
+  readonly read: (file: string) => string
 }
 
 export class UsedAddresses {
@@ -77,7 +76,7 @@ export class UsedAddresses {
 
   /** Returns the default gateways of this host that are in a pool. */
   #findGateways(): readonly string[] {
-    const { clock, getConfig, read = readHostFile } = this.#deps
+    const { clock, getConfig, read } = this.#deps
     if (clock.now() - this.#readAt >= ROUTES_INTERVAL_MS) {
       this.#readAt = clock.now()
       this.#gateways = parseDefaultGateways(read('/proc/net/route'), read('/proc/net/ipv6_route'))
@@ -87,5 +86,3 @@ export class UsedAddresses {
     return [...new Set(inPools.map(formatIp))].sort()
   }
 }
-
-const readHostFile = (file: string): string => readFileIfExists(file)?.toString() ?? ''

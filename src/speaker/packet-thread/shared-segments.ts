@@ -4,8 +4,8 @@
  */
 import type { ReceivedFrame } from '../../adapters/sockets/af-packet.ts'
 import type { AnnouncingInterface } from '../../core/layer2/announcing-interfaces.ts'
-import { judgeReversePath } from '../../core/layer2/reverse-path.ts'
-import type { FindBetter } from '../../core/layer2/reverse-path.ts'
+import { judgeReversePath, readRpFilter } from '../../core/net/reverse-path.ts'
+import type { FindBetter } from '../../core/net/reverse-path.ts'
 import { allowsInterface } from '../../core/layer2/vip-table.ts'
 import type { Vip } from '../../core/layer2/vip-table.ts'
 import type { Ip } from '../../core/net/ip.ts'
@@ -84,8 +84,7 @@ export class SharedSegments {
   }
 
   #judge(ifindex: number, name: string): FindBetter | undefined {
-    const read = (it: string) => Number(this.#readFile(`/proc/sys/net/ipv4/conf/${it}/rp_filter`))
-    const rpFilter = Math.max(read('all'), read(name))
+    const rpFilter = readRpFilter(name, this.#readFile)
     if (rpFilter === 0) return undefined
     const addresses = this.#interfaces.links.addresses.flatMap(({ index, ip }) =>
       index === ifindex && ip.family === 4 ? ip : [],

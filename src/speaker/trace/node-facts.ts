@@ -1,11 +1,12 @@
 /** Adds to the packets of a trace what can explain a loss on this node: settings of their interfaces, and routes. */
-import { readFileIfExists } from '../../adapters/program-flags.ts'
+import { systemHost } from '../../adapters/host.ts'
 import { LinkMonitor } from '../../adapters/sockets/netlink.ts'
 import { lookUpRoute } from '../../adapters/sockets/route-lookup.ts'
 import { formatIp, parseIps } from '../../core/net/ip.ts'
 import type { Family, Ip } from '../../core/net/ip.ts'
 import type { Link } from '../../core/net/links.ts'
 import { formatMac } from '../../core/net/mac.ts'
+import { readRpFilter } from '../../core/net/reverse-path.ts'
 import type { NodeTrace, TracedPacket, TracedRoute } from '../../core/trace/messages.ts'
 import type { LoggedPacket, TraceScope } from '../../core/trace/packet-log.ts'
 
@@ -61,20 +62,20 @@ const nameOf = (ifindex: number, links: Links): string =>
 
 function readSettings(family: Family, name: string) {
   const read = (scope: string, setting: string) =>
-    readFileIfExists(`/proc/sys/net/ipv${family}/conf/${scope}/${setting}`)?.toString().trim()
+    systemHost.readFile(`/proc/sys/net/ipv${family}/conf/${scope}/${setting}`).trim()
   const scope = family === 4 ? name : 'all'
   const isOff = read(scope, 'forwarding') === '0' && read(name, 'force_forwarding') !== '1'
   return {
     ...(isOff && {
       forwardingOff: `net.ipv${family}.conf.${scope.replaceAll('.', '/')}.forwarding`,
     }),
-    rpFilter: Math.max(...['all', name].map((it) => Number(read(it, 'rp_filter') ?? 0))),
+    rpFilter: family === 4 ? readRpFilter(name, systemHost.readFile) : 0,
   }
 }
 
 function readBridgeNetfilter(family: Family) {
   const setting = `bridge-nf-call-${family === 4 ? 'ip' : 'ip6'}tables`
-  const isOn = readFileIfExists(`/proc/sys/net/bridge/${setting}`)?.toString().trim() === '1'
+  const isOn = systemHost.readFile(`/proc/sys/net/bridge/${setting}`).trim() === '1'
   return isOn && { bridgeNetfilter: `net.bridge.${setting}` }
 }
 

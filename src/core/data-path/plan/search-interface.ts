@@ -6,6 +6,7 @@
 import type { PeerSettings } from '../../bgp/peer-settings.ts'
 import { rangeContains } from '../../net/ip-range.ts'
 import type { Ip } from '../../net/ip.ts'
+import { STRICT, readRpFilter } from '../../net/reverse-path.ts'
 import {
   ROUTE_FILES,
   findInterfaceTo,
@@ -25,18 +26,13 @@ export interface SearchNetworks {
   readonly readFile: (path: string) => string
 }
 
-const STRICT = 1
-
 export function filtersQuestions({
   peers,
   subnets,
   ownAddresses,
   readFile,
 }: SearchNetworks): boolean {
-  const isStrict = (name: string) => {
-    const read = (it: string) => Number(readFile(`/proc/sys/net/ipv4/conf/${it}/rp_filter`))
-    return Math.max(read('all'), read(name)) === STRICT
-  }
+  const isStrict = (name: string) => readRpFilter(name, readFile) === STRICT
   const routers = peers.map(({ address }) => address)
   if (findClientSubnets(4, routers, subnets).length > 0) return false
   const [between] = ownAddresses.flatMap((ip) =>

@@ -1,12 +1,11 @@
 /** Whether the kernel drops the IPv4 packets of clients on an interface (net/ipv4/fib_frontend.c, __fib_validate_source). */
-import { rangeContains } from '../net/ip-range.ts'
-import type { Ip } from '../net/ip.ts'
-import { findInterfaceTo } from '../net/route-table.ts'
-import type { Route } from '../net/route-table.ts'
+import { rangeContains } from './ip-range.ts'
+import type { Ip } from './ip.ts'
+import { findInterfaceTo } from './route-table.ts'
+import type { Route } from './route-table.ts'
 
 export interface FilteringInterface {
   readonly name: string
-  /** The higher one of `rp_filter` of the interface and of `all`. */
   readonly rpFilter: number
   /** Of IPv4. */
   readonly addresses: readonly Ip[]
@@ -15,7 +14,13 @@ export interface FilteringInterface {
 /** Returns the interface on which the kernel expects the clients of a VIP. Undefined: this one may be right. */
 export type FindBetter = (vip: Ip, requester?: Ip) => string | undefined
 
-const STRICT = 1
+export const STRICT = 1
+
+/** Returns the `rp_filter` that applies to an interface: the higher one of its own and that of `all`. */
+export function readRpFilter(name: string, readFile: (path: string) => string): number {
+  const read = (scope: string) => Number(readFile(`/proc/sys/net/ipv4/conf/${scope}/rp_filter`))
+  return Math.max(read('all'), read(name))
+}
 
 /** `routes`: of the main table. Returns undefined if the interface may accept clients from anywhere. */
 export function judgeReversePath(
