@@ -1,4 +1,5 @@
 /** Global IPv6 prefixes of the interfaces of a host, from `/proc/net/if_inet6`. Ignores lines of any other form. */
+import { compareText } from '../compare.ts'
 import type { InterfacePrefix } from './crd/configuration-state.ts'
 import { formatPrefix } from '../wire/bgp/prefix.ts'
 import { networkOf } from '../net/ip.ts'
@@ -34,7 +35,8 @@ export class PrefixHistory {
       .filter((it) => !isIn(this.#known, it))
       .sort(
         (a, b) =>
-          Number(used.has(a.prefix)) - Number(used.has(b.prefix)) || (a.prefix < b.prefix ? -1 : 1),
+          Number(used.has(a.prefix)) - Number(used.has(b.prefix)) ||
+          compareText(a.prefix, b.prefix),
       )
     this.#known = [...this.#known.filter((it) => isIn(found, it)), ...added]
   }

@@ -8,6 +8,7 @@
  *   unconfirmed | no pod has answered; this node asks the owner (peer-evidence.ts)    | after EVIDENCE_MS
  *   confirmed   | the pods answer the owner, but not this node                        | no, until a pod answers
  */
+import { familyOf } from '../net/ip.ts'
 import type { LostAddress } from './lost-rules.ts'
 import { isAnswer } from './proxy-rule-monitor.ts'
 import type { ProxyRuleResults } from './proxy-rule-monitor.ts'
@@ -21,8 +22,6 @@ interface Failure {
   readonly since: number
   readonly isConfirmed: boolean
 }
-
-const familyOf = (ip: string) => (ip.includes(':') ? 6 : 4)
 
 export class AwaitedAddresses {
   /** The one that was checked last comes last. */

@@ -3,7 +3,7 @@
  * `nft flush ruleset`. A check is a half-open TCP connection (speaker/packet-thread/proxy-rule-probe.ts). Only a check that
  * shows that there are no rules counts: pods that do not answer would not answer on another node either.
  */
-import type { Family } from '../net/ip.ts'
+import { familyOf } from '../net/ip.ts'
 
 /**
  * `refused`: there are rules, but the pod refuses the port. `unanswered`: there are rules, but no pod answers this node, for example
@@ -44,8 +44,6 @@ interface Missing {
   /** Of such checks. */
   count: number
 }
-
-const familyOf = (ip: string): Family => (ip.includes(':') ? 6 : 4)
 
 export class ProxyRuleMonitor {
   /** Addresses that have answered. */

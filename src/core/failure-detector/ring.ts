@@ -3,6 +3,7 @@
  * few monitor each. All members compute the same ring from the same names. Hashing spreads nodes
  * with consecutive names, such as those of one rack.
  */
+import { compareText } from '../compare.ts'
 import { electionHash } from '../election/candidates/order.ts'
 import type { Member } from '../memberlist/members.ts'
 import { isBellwether } from '../memberlist/node-metadata.ts'
@@ -36,7 +37,7 @@ export function assignMonitors(
 ): Map<string, readonly string[]> {
   const ring = members
     .map((member) => ({ ...member, position: positionOf(member.name) }))
-    .sort((a, b) => (a.position < b.position ? -1 : 1))
+    .sort((a, b) => compareText(a.position, b.position))
   /** Ring indexes of the members that can monitor. */
   const monitorIndexes = ring.flatMap(({ canMonitor }, index) => (canMonitor ? [index] : []))
   const assigned = new Map<string, readonly string[]>()

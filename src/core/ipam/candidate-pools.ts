@@ -1,5 +1,6 @@
 /** Selects the pools that may serve a Service, in order of preference. */
 import { findClose } from '../closest.ts'
+import { byName } from '../compare.ts'
 import { anySelectorMatches, selectorMatches } from '../config/label-selector.ts'
 import type { Labels } from '../config/label-selector.ts'
 import type { Pool, Service } from '../config/model.ts'
@@ -109,5 +110,5 @@ function byPriority(a: Pool, b: Pool): number {
     pool.serviceAllocation ? pool.serviceAllocation.priority || Number.MAX_SAFE_INTEGER : Infinity
   const [first, second] = [rank(a), rank(b)]
   if (first !== second) return first < second ? -1 : 1
-  return a.name < b.name ? -1 : 1
+  return byName(a, b)
 }

@@ -5,6 +5,7 @@
  * Limits keep a namespace from taking the addresses of others: it retains addresses for at most as many Services
  * as it has had at the same time. So a quota for Services also limits what it retains.
  */
+import { compareText } from '../compare.ts'
 import { MAX_RETENTION_MS } from '../config/annotation-values.ts'
 import type { Ip } from '../net/ip.ts'
 import { ipsOf, newHolds } from './holds.ts'
@@ -193,5 +194,5 @@ export class RetainedAddresses {
 }
 
 function byExpiry(a: Allocation, b: Allocation): number {
-  return (a.retainedUntil ?? 0) - (b.retainedUntil ?? 0) || (a.service < b.service ? -1 : 1)
+  return (a.retainedUntil ?? 0) - (b.retainedUntil ?? 0) || compareText(a.service, b.service)
 }

@@ -4,6 +4,7 @@
  * that returns is held down for a while, like a node that returns (core/memberlist/hold-down.ts), because each
  * move breaks connections.
  */
+import { compareText } from '../compare.ts'
 
 /** `holdDown`: up again, but not yet for long enough. Interfaces that are up have no state. */
 export type InterfaceState = 'down' | 'holdDown'
@@ -41,7 +42,7 @@ export class InterfaceStateTracker {
 
   /** Sorted by name. */
   get current(): InterfaceStates {
-    const states = [...this.#states].sort(([a], [b]) => (a < b ? -1 : 1))
+    const states = [...this.#states].sort(([a], [b]) => compareText(a, b))
     return new Map(states.map(([name, state]) => [name, state === 'down' ? 'down' : 'holdDown']))
   }
 

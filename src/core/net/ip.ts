@@ -92,6 +92,9 @@ export function formatIp(ip: Ip): string {
   return `${value >>> 24}.${(value >>> 16) & 255}.${(value >>> 8) & 255}.${value & 255}`
 }
 
+/** Returns the family of an address without parsing it. */
+export const familyOf = (ip: string): Family => (ip.includes(':') ? 6 : 4)
+
 export const formatIps = (ips: readonly Ip[]): string => ips.map(formatIp).join(', ')
 
 /** Sorts IPv4 before IPv6, then by number. */

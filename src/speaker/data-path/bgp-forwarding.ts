@@ -7,14 +7,14 @@ import type { ForwardingRoute, ForwardingTable } from '../../core/data-path/forw
 import { LikelyNodes } from '../../core/data-path/plan/likely-nodes.ts'
 import type { Announcement } from '../../core/data-path/plan/likely-nodes.ts'
 import { filtersQuestions } from '../../core/data-path/plan/search-interface.ts'
-import { SearchNodes, addBgpRoutes, familyOf } from '../../core/data-path/plan/search-nodes.ts'
+import { SearchNodes, addBgpRoutes } from '../../core/data-path/plan/search-nodes.ts'
 import type {
   SearchInputs,
   SearchPlan,
   SearchResult,
 } from '../../core/data-path/plan/search-nodes.ts'
 import type { StoredRoutes } from '../../core/data-path/rules/stored-routes.ts'
-import { formatIp } from '../../core/net/ip.ts'
+import { familyOf, formatIp } from '../../core/net/ip.ts'
 import { GONE_MS } from '../../core/node-failure/dead-nodes.ts'
 import type { DeadNode } from '../../core/node-failure/dead-nodes.ts'
 import type { Clock } from '../../ports/clock.ts'

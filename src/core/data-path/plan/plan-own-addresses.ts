@@ -1,4 +1,5 @@
 /** Composes the message about the addresses of this node (own-addresses.ts). */
+import { compareText } from '../../compare.ts'
 import { ADDRESS_BITS, formatIp, parseIp, includesIp, haveSameNetwork } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { rangeContains } from '../../net/ip-range.ts'
@@ -38,7 +39,7 @@ export function planOwnAddresses(input: OwnAddressesInput): OwnAddresses {
     (it) => isNodeAddress(it) || vips.some((vip) => rangeContains(it.subnet, vip)),
   )
   // The kernel refuses two sources for a pod. A pod in the network of the node has all connections of the node.
-  const egress = input.egress.toSorted((a, b) => (a.address < b.address ? -1 : 1))
+  const egress = input.egress.toSorted((a, b) => compareText(a.address, b.address))
   const sources = new Map(egress.map((it) => [it.pod, it]))
   for (const { address } of interfaces) sources.delete(formatIp(address))
   for (const address of input.cluster) sources.delete(address)

@@ -10,7 +10,7 @@
  *
  * A node whose `rp_filter` would drop the packets is not asked in any state. The nodes in the kernel of the previous process begin as doubtful.
  */
-import { formatIp, isLinkLocal } from '../../net/ip.ts'
+import { familyOf, formatIp, isLinkLocal } from '../../net/ip.ts'
 import type { Family, Ip } from '../../net/ip.ts'
 import { rangeContains } from '../../net/ip-range.ts'
 import type { IpRange } from '../../net/ip-range.ts'
@@ -68,8 +68,6 @@ export interface SearchPlan {
   /** By family of the BGP addresses, and by node. */
   readonly results: ReadonlyMap<Family, ReadonlyMap<string, SearchResult>>
 }
-
-export const familyOf = (address: string): Family => (address.includes(':') ? 6 : 4)
 
 export class SearchNodes {
   /** The ready and the doubtful nodes. */

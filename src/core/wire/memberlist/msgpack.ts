@@ -3,6 +3,7 @@
  * and bytes are one family. A struct is a map of its field names in ascending order. Decoding
  * accepts every form of a value, encoding uses the legacy forms.
  */
+import { compareText } from '../../compare.ts'
 import type { Decoded } from '../../decoded.ts'
 import { decoded, drop } from '../../decoded.ts'
 import { EMPTY, readBigEndian } from '../bytes.ts'
@@ -53,7 +54,7 @@ export function codec<const S extends Schema>(schema: S): Codec<S> {
       const name = writer.toBytes()
       return { key, wire, name, kind: kindOf(field), optional: field.endsWith('?') }
     })
-    .sort((a, b) => (a.wire < b.wire ? -1 : 1))
+    .sort((a, b) => compareText(a.wire, b.wire))
   const byWire = new Map(fields.map((field) => [field.wire, field]))
   const zeros = Object.fromEntries(fields.map(({ key, kind }) => [key, zeroOf(kind)]))
   return {
