@@ -13,12 +13,12 @@ import {
   replaceTestedNodes,
 } from '../core/data-path/rules/network-test.ts'
 import type { TestResults } from '../core/data-path/rules/network-test.ts'
+import { parseStoredNumbers, parseStoredPairs } from '../core/data-path/rules/nft-output.ts'
 import {
   HANDSHAKES,
   SEGMENT_TTLS,
   judgeHandshakes,
 } from '../core/data-path/rules/one-sided-test.ts'
-import { parseStoredNumbers, parseStoredPairs } from '../core/data-path/rules/stored-routes.ts'
 import type { Marks } from '../core/data-path/rules/tee-rules.ts'
 import { TEST_QUESTION_TTL } from '../core/data-path/rules/test-question.ts'
 import type { Destination } from '../core/data-path/rules/test-question.ts'

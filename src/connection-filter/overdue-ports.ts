@@ -1,7 +1,7 @@
 /** Remembers what the test questions are about (core/data-path/rules/test-question.ts). */
 import type { ForwardingTable } from '../core/data-path/forwarding-table.ts'
 import { LIST_OVERDUE_PORTS } from '../core/data-path/rules/network-test.ts'
-import { parseStoredPorts } from '../core/data-path/rules/stored-routes.ts'
+import { parseStoredPorts } from '../core/data-path/rules/nft-output.ts'
 import { formatDestination } from '../core/data-path/rules/test-question.ts'
 import type { Destination } from '../core/data-path/rules/test-question.ts'
 import { readCounters } from './nftables-objects.ts'

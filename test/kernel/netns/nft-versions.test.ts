@@ -16,6 +16,7 @@ import {
   RESET_COUNTERS,
   buildDeadEndpoints,
 } from '../../../src/core/data-path/rules/dead-endpoints.ts'
+import { DELETE_FORMER_TABLES } from '../../../src/core/data-path/rules/former-tables.ts'
 import { buildFqRules, canResendCopies } from '../../../src/core/data-path/rules/fq-rules.ts'
 import type { AllNodesAddress } from '../../../src/core/data-path/forwarding-table.ts'
 import {
@@ -29,7 +30,6 @@ import {
 import { buildOwnAddresses } from '../../../src/core/data-path/rules/own-addresses.ts'
 import { LIST_SETS, buildAffinityReset } from '../../../src/core/data-path/plan/session-affinity.ts'
 import {
-  DELETE_FORMER_TABLES,
   LIST_DECLARATIONS,
   findListCommands,
   parseStoredRoutes,
