@@ -4,11 +4,12 @@
  *
  * A MAC belongs to a speaker if the kernel at the speaker's own address has it, too. To find out, the caller
  * sends a request to the speakers when `observe` returns 'unidentified', and passes the replies to
- * `setReply`. A MAC that replies for several speakers is a device with proxy ARP. As a speaker, it takes no VIP away, but it is
+ * `setSpeakerMac`. A MAC that replies for several speakers is a device with proxy ARP. As a speaker, it takes no VIP away, but it is
  * not reported: no second node announces the VIP.
  */
-import { LruMap } from '../lru-map.ts'
 import { TokenBucket } from '../token-bucket.ts'
+import { SpeakerMacs } from './speaker-macs.ts'
+import type { MacSource } from './speaker-macs.ts'
 
 export type ConflictKind = 'foreignHost' | 'speaker'
 
@@ -60,8 +61,6 @@ export const CONFLICT_PROBE_INTERVAL_MS = 10_000
 export const CONFLICT_TIMEOUT_MS = 3 * CONFLICT_PROBE_INTERVAL_MS + 5000
 export const MAX_CONFLICTS = 256
 const MAX_PER_ADDRESS = 4
-const SPEAKER_MAC_TTL_MS = 600_000
-const MAX_SPEAKER_MACS = 1024
 
 interface TrackedConflict {
   readonly ip: string
@@ -81,16 +80,9 @@ interface TrackedConflict {
   warnedAt: number
 }
 
-interface SpeakerMac {
-  readonly address: string
-  readonly at: number
-  /** It has replied for another speaker, too. */
-  readonly isProxy: boolean
-}
-
 export class AddressConflicts {
   readonly #conflicts = new Map<string, TrackedConflict>()
-  readonly #speakerMacs = new LruMap<string, SpeakerMac>(MAX_SPEAKER_MACS)
+  readonly #speakerMacs = new SpeakerMacs()
   readonly #warningBucket = new TokenBucket(1000 / WARNING_INTERVAL_MS, WARNING_BURST)
   readonly #getQueriedAt: () => number
 
@@ -134,7 +126,7 @@ export class AddressConflicts {
       activity: 'active',
       warnedAt: -Infinity,
     })
-    return this.#findSpeaker(mac, now) ? 'known' : 'unidentified'
+    return this.#speakerMacs.find(mac, now) ? 'known' : 'unidentified'
   }
 
   isUnidentified(ip: string): boolean {
@@ -159,20 +151,9 @@ export class AddressConflicts {
     return new Set(all.filter((it) => this.#identify(it, now) === 'speaker').map(({ ip }) => ip))
   }
 
-  /** Records the MAC with which the kernel at a speaker's own address replies. */
-  setReply(address: string, mac: string, now: number): void {
-    const known = this.#findSpeaker(mac, now)
-    const isProxy = known !== undefined && (known.isProxy || known.address !== address)
-    this.#setMac(mac, { address, at: now, isProxy })
-  }
-
-  /** Records a MAC that a speaker has published. */
-  setSpeakerMac(address: string, mac: string, now: number): void {
-    this.#setMac(mac, { address, at: now, isProxy: false })
-  }
-
-  #setMac(mac: string, speaker: SpeakerMac): void {
-    this.#speakerMacs.set(mac, speaker)
+  /** Records a MAC that a speaker has published, or with which the kernel at its own address replies. */
+  setSpeakerMac(address: string, mac: string, now: number, source: MacSource = 'published'): void {
+    this.#speakerMacs.set(address, mac, now, source)
     // A speaker that replied late was taken for a foreign host. `update` classifies its MAC address again.
     for (const conflict of this.#conflicts.values()) {
       if (conflict.mac === mac && conflict.kind === 'foreignHost') conflict.kind = undefined
@@ -203,7 +184,7 @@ export class AddressConflicts {
       }
       const kind = this.#identify(conflict, now)
       if (!kind) continue
-      const speaker = this.#findSpeaker(conflict.mac, now)
+      const speaker = this.#speakerMacs.find(conflict.mac, now)
       if (speaker) conflict.isProxy = speaker.isProxy
       if (conflict.kind !== kind) {
         conflict.kind = kind
@@ -253,7 +234,7 @@ export class AddressConflicts {
 
   #identify({ kind, mac, firstAt }: TrackedConflict, now: number): ConflictKind | undefined {
     // A foreign host may turn out to be a speaker, but not the other way round.
-    if (kind === 'speaker' || this.#findSpeaker(mac, now)) return 'speaker'
+    if (kind === 'speaker' || this.#speakerMacs.find(mac, now)) return 'speaker'
     return now >= this.#identifiedAt(firstAt) ? 'foreignHost' : kind
   }
 
@@ -265,11 +246,6 @@ export class AddressConflicts {
   #nextWarningAt(conflict: TrackedConflict): number {
     if (!isReported(conflict)) return Infinity
     return Math.max(conflict.warnedAt + REMINDER_MS, this.#warningBucket.readyAt)
-  }
-
-  #findSpeaker(mac: string, now: number): SpeakerMac | undefined {
-    const known = this.#speakerMacs.get(mac)
-    return known && now - known.at < SPEAKER_MAC_TTL_MS ? known : undefined
   }
 }
 

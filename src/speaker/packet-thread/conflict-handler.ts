@@ -132,8 +132,8 @@ export class ConflictHandler {
   setHostMac(now: number, ip: Ip, mac: Mac): void {
     const address = formatIp(ip)
     if (!this.#speakers.has(address)) return
-    if (this.isSpeakerMac(mac)) this.#conflicts.setSpeakerMac(address, formatMac(mac), now)
-    else this.#conflicts.setReply(address, formatMac(mac), now)
+    const source = this.isSpeakerMac(mac) ? 'published' : 'reply'
+    this.#conflicts.setSpeakerMac(address, formatMac(mac), now, source)
   }
 
   /** Call it after the election has changed the states of VIPs. */
