@@ -1,22 +1,24 @@
+/** Reports a condition once, after it has lasted for `delayMs`: most pass without a report. */
 import type { Clock } from '../../ports/clock.ts'
 
-/**
- * Reports a condition once, after it has lasted for `delayMs`: most pass without a report. The returned function takes the cause
- * of a condition; undefined: it has ended. A condition with a new cause is a new one.
- */
-export function delayReports(
-  clock: Clock,
-  delayMs: number,
-  report: (key: string) => void,
-): (key: string, cause: string | undefined) => void {
+export class DelayedReports {
+  readonly #startTimer: (report: () => void) => { cancel(): void }
   /** Current conditions, whether already reported or not. */
-  const conditions = new Map<string, { cause: string; timer: { cancel(): void } }>()
-  return (key, cause) => {
-    const current = conditions.get(key)
-    if (current?.cause === cause) return
-    current?.timer.cancel()
-    conditions.delete(key)
-    if (cause === undefined) return
-    conditions.set(key, { cause, timer: clock.after(delayMs, () => report(key)) })
+  readonly #conditions = new Map<string, { cause: string; timer: { cancel(): void } }>()
+
+  constructor(clock: Clock, delayMs: number) {
+    this.#startTimer = (report) => clock.after(delayMs, report)
+  }
+
+  /** Starts the delay, unless the condition is known. A condition with a new cause is a new one. */
+  startOnce(key: string, report: () => void, cause = ''): void {
+    if (this.#conditions.get(key)?.cause === cause) return
+    this.cancel(key)
+    this.#conditions.set(key, { cause, timer: this.#startTimer(report) })
+  }
+
+  cancel(key: string): void {
+    this.#conditions.get(key)?.timer.cancel()
+    this.#conditions.delete(key)
   }
 }

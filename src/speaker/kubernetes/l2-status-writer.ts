@@ -11,6 +11,8 @@ import { newReportRate } from '../report-rate.ts'
 import type { ConflictCondition } from './conflict-text.ts'
 import { ServiceStatusWriter } from './service-status-writer.ts'
 import type { StatusWriterOptions } from './service-status-writer.ts'
+import { reportOwners } from './status-owners.ts'
+import type { OwnerCallbacks } from './status-owners.ts'
 
 /** Service that this node announces. */
 export interface AnnouncedService {
@@ -25,7 +27,7 @@ export interface AnnouncedService {
   readonly conflict?: ConflictCondition
 }
 
-interface L2StatusOptions extends StatusWriterOptions {
+interface L2StatusOptions extends StatusWriterOptions, OwnerCallbacks {
   /** Read for each write. A change causes none: the list grows only when the address moves. */
   readonly findPreviousOwners?: (ip: string) => readonly string[]
 }
@@ -42,6 +44,7 @@ export class L2StatusWriter extends ServiceStatusWriter<AnnouncedService> {
       rate: newReportRate(),
       failureLog: new FailureLog(clock, log, 'l2-status-write-failed'),
       onOverwritten: (service) => log.warn('l2-status-overwritten', { service }),
+      onStatuses: reportOwners(clock, options),
       contentOf: ({ addresses, interfaces, takeover, conflict }) =>
         JSON.stringify([addresses, interfaces, takeover?.since, conflict?.message]),
       build: (announced, stored) =>

@@ -17,40 +17,29 @@ import type { TokenBucket } from '../../core/token-bucket.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { hasStatus, ifFound, isOlder } from '../../ports/cluster.ts'
 import type { Change, KubeObject, Resource, Store } from '../../ports/cluster.ts'
-import { delayReports } from './delayed-reports.ts'
-import {
-  nodeOf,
-  relevantFields,
-  reportedNodeOf,
-  serviceKeyOf,
-  statusLabels,
-} from './status-object.ts'
+import { nodeOf, relevantFields, serviceKeyOf, statusLabels } from './status-object.ts'
 
 /** Few: after the failure of a node, many speakers write about many Services, and other clients need the API server, too. */
 const WORKERS = 4
 const MAX_RETRY_MS = 1000
-/**
- * Time in which an owner writes a deleted status again, or the next owner its own. An address without a home node follows
- * its status, and would move in each such gap.
- */
-const STATUS_GAP_MS = 3000
 
 export interface StatusWriterOptions {
   readonly self: string
   readonly namespace: string
   /** Returns a reference to this speaker's pod, with which the objects are deleted. */
   ownerReference(): Promise<object>
-  /** Called with the node of each status; undefined: the Service has had none for STATUS_GAP_MS. */
-  onReported?(service: string, node: string | undefined, object?: KubeObject): void
-  /** Called with the node of a deleted status. */
-  onDeleted?(service: string, node: string): void
-  /** Called with the node whose status is left after a deletion. The deleted one may have been written later. */
-  onOnlyStatus?(service: string, node: string, object: KubeObject): void
   /** Returns the nodes that own an address of the Service: several, if it has several addresses. */
   ownersOf?(service: string): readonly string[]
   /** Without the lease, other nodes may have taken the addresses over, and their statuses must stay. */
   readonly ownershipLease?: { readonly holds: boolean }
 }
+
+/** Called when the objects of a Service have changed. `change` is absent if the watch has not reported that. */
+export type StatusListener = (
+  service: string,
+  listStatuses: () => KubeObject[],
+  change?: Exclude<Change, { kind: 'synced' }>,
+) => void
 
 /** `T`: what this node announces for a Service. */
 export interface ServiceStatusDeps<T> extends ClusterDeps, StatusWriterOptions {
@@ -62,6 +51,7 @@ export interface ServiceStatusDeps<T> extends ClusterDeps, StatusWriterOptions {
   readonly failureLog: FailureLog
   /** Called once if another program keeps changing the object of a Service. */
   readonly onOverwritten: (service: string) => void
+  readonly onStatuses?: StatusListener
   /** Returns the part of which a change must be written. */
   contentOf(announced: T): string
   /** Returns a merge patch for the status, without node and Service. */
@@ -75,7 +65,7 @@ export class ServiceStatusWriter<T> {
   readonly #queue: WorkQueue
   /** For objects that are changed or deleted repeatedly, for example by another owner in a partition. */
   readonly #restores: RestoreBackoff
-  /** By Service. */
+  /** The announcements of this node, by Service. */
   readonly #announced = new Map<string, T>()
   /** Newest known versions by Service and name: the watch reports our own writes later. */
   readonly #objects = new Map<string, Map<string, KubeObject>>()
@@ -84,8 +74,7 @@ export class ServiceStatusWriter<T> {
    * CustomResourceDefinition lacks, and other programs may change the rest.
    */
   readonly #written = new Map<string, { readonly content: string; readonly status: unknown }>()
-  readonly #gaps: ReturnType<typeof delayReports>
-  /** Values of the label. Undefined: not known. */
+  /** The nodes with a ready speaker, as values of the label. Undefined while they are not known. */
   #readyNodes: ReadonlySet<string> | undefined
   #ownedServices: ReadonlySet<string> = new Set()
 
@@ -93,10 +82,6 @@ export class ServiceStatusWriter<T> {
     const { cluster, clock, failureLog, resource, namespace, labelSelector, self, signal } = deps
     this.#deps = deps
     this.#restores = new RestoreBackoff(clock, deps.onOverwritten)
-    this.#gaps = delayReports(clock, STATUS_GAP_MS, (service) => {
-      this.#gaps(service, undefined)
-      if (!this.#objects.has(service)) deps.onReported?.(service, undefined)
-    })
     const limits = { workers: WORKERS, maxRetryMs: MAX_RETRY_MS, keyField: 'service' }
     this.#queue = new WorkQueue({ clock, failureLog, signal, ...limits }, (key) => this.#sync(key))
     const selector = labelSelector === undefined ? {} : { labelSelector }
@@ -112,7 +97,7 @@ export class ServiceStatusWriter<T> {
     return this.#store.synced
   }
 
-  /** True while `onReported` may miss statuses. */
+  /** True while `onStatuses` may miss statuses. */
   get isFailing(): boolean {
     return this.#store.isFailing === true
   }
@@ -158,21 +143,9 @@ export class ServiceStatusWriter<T> {
       return
     }
     const service = serviceKeyOf(change.object)
-    if (change.kind === 'upsert') {
-      this.#remember(service, objects.get(change.key) ?? change.object)
-      const node = reportedNodeOf(change.object)
-      if (node) this.#deps.onReported?.(service, node, change.object)
-    } else {
-      this.#forget(service, change.object)
-      const deletedNode = reportedNodeOf(change.object)
-      if (deletedNode) this.#deps.onDeleted?.(service, deletedNode)
-      const [only, second] = [...(this.#objects.get(service)?.values() ?? [])].filter(
-        reportedNodeOf,
-      )
-      const node = only && reportedNodeOf(only)
-      if (node && !second) this.#deps.onOnlyStatus?.(service, node, only)
-    }
-    this.#updateGap(service)
+    if (change.kind === 'upsert') this.#remember(service, objects.get(change.key) ?? change.object)
+    else this.#forget(service, change.object)
+    this.#deps.onStatuses?.(service, () => this.#list(service), change)
     if (synced) this.#queue.add(service)
   }
 
@@ -195,11 +168,11 @@ export class ServiceStatusWriter<T> {
   #forgetUnwatched(service: string, object: KubeObject): void {
     if (this.#store.objects.has(`${this.#deps.namespace}/${object.metadata.name}`)) return
     this.#forget(service, object)
-    this.#updateGap(service)
+    this.#deps.onStatuses?.(service, () => this.#list(service))
   }
 
-  #updateGap(service: string): void {
-    if (this.#deps.onReported) this.#gaps(service, this.#objects.has(service) ? undefined : '')
+  #list(service: string): KubeObject[] {
+    return [...(this.#objects.get(service)?.values() ?? [])]
   }
 
   #nameOf(service: string): string {
@@ -251,7 +224,7 @@ export class ServiceStatusWriter<T> {
   }
 
   #findObsolete(service: string): KubeObject[] {
-    const objects = [...(this.#objects.get(service)?.values() ?? [])]
+    const objects = this.#list(service)
     if (this.#announced.has(service)) {
       const name = this.#nameOf(service)
       const owners = this.#deps.ownersOf?.(service).map(toLabelValue) ?? []
