@@ -36,12 +36,12 @@ export function judgeReversePath(
       (route) => routes.find((it) => it.first === route.first && it.last === route.last) === route,
     )
   // The request of a router does not show where its clients are.
-  if (used.some((route) => route.hasGateway)) return undefined
+  if (used.some((route) => route.gateway)) return undefined
   return (vip, requester) => {
     if (requester && findInterfaceTo(requester, routes) === name) return undefined
     const route = routes.find((it) => rangeContains(it, vip))
     // The clients of an address outside all subnets can be in the subnet of this interface.
-    if (!route || (route.hasGateway && used.length > 0)) return undefined
+    if (!route || (route.gateway && used.length > 0)) return undefined
     return route.interface === name ? undefined : route.interface
   }
 }

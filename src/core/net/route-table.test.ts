@@ -2,9 +2,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { ip } from '../../../test/fakes/services.ts'
-import { parseDefaultGateways } from './default-gateways.ts'
 import { formatIp } from './ip.ts'
-import { findInterfaceTo, parseDefaultInterfaces, parseRoutes } from './route-table.ts'
+import {
+  findInterfaceTo,
+  parseDefaultGateways,
+  parseDefaultInterfaces,
+  parseRoutes,
+} from './route-table.ts'
 
 const ROUTES = `Iface	Destination	Gateway 	Flags	RefCnt	Use	Metric	Mask		MTU	Window	IRTT
 eth0	00000000	010012AC	0003	0	0	0	00000000	0	0	0
@@ -21,12 +25,12 @@ const IPV6_ROUTES = [
   `${ZERO} 00 ${ZERO} 00 ${ZERO} ffffffff 00000001 00000000 00200200       lo`,
 ].join('\n')
 
-test('net/default-gateways: finds the routers of all default routes', () => {
+test('net/route-table: finds the routers of all default routes', () => {
   const found = parseDefaultGateways(ROUTES, IPV6_ROUTES).map(formatIp)
   assert.deepEqual(found, ['172.18.0.1', '172.18.48.129', 'fd00:18::1'])
 })
 
-test('net/default-gateways: finds the interfaces of the best default routes', () => {
+test('net/route-table: finds the interfaces of the best default routes', () => {
   assert.deepEqual(parseDefaultInterfaces(4, ROUTES), ['eth0'])
   assert.deepEqual(parseDefaultInterfaces(6, IPV6_ROUTES), ['eth0'])
   assert.deepEqual(parseDefaultInterfaces(6, ''), [])
@@ -44,7 +48,7 @@ test('net/route-table: the longest prefix wins, then the lowest metric', () => {
   assert.equal(findInterfaceTo(ip('fd00:18:0:1::9'), onLink), undefined)
 })
 
-test('net/default-gateways: accepts any text', () => {
+test('net/route-table: accepts any text', () => {
   const line = fc.array(fc.constantFrom('00000000', '0', 'x', ZERO, '00', '0102030'), {
     maxLength: 12,
   })
