@@ -67,7 +67,7 @@ export class ResolutionSocket {
   receiveReply(timeoutMs: number, busyPoll = false): ResolutionReply | undefined {
     const deadline = performance.now() + timeoutMs
     for (;;) {
-      const length = recvfrom(this.#fd, this.#buffer, this.#from, Uint32Array.of(20))
+      const length = recvfrom(this.#fd, this.#buffer, this.#from)
       if (length === -ERRNO.EAGAIN) {
         const left = deadline - performance.now()
         if (left <= 0) return undefined

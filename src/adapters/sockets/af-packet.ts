@@ -25,13 +25,15 @@ import { PACKET_FILTERS, encodeFilter } from './packet-filters.ts'
 const SOCKADDR_LL_BYTES = 20
 const PACKET_OTHERHOST = 3
 export const PACKET_OUTGOING = 4
+/** Selects all protocols, and also the packets that this node sends. */
+export const ETH_P_ALL = 3
 /** socket(7). */
 const SIOCGSTAMPNS = 0x8907
 const SO_ERROR = 4
 /** packet(7), linux/if_packet.h. */
-const SOL_PACKET = 263
+export const SOL_PACKET = 263
 const PACKET_RX_RING = 5
-const PACKET_STATISTICS = 6
+export const PACKET_STATISTICS = 6
 const PACKET_VERSION = 10
 const TPACKET_V2 = 1
 

@@ -7,18 +7,15 @@ import type { SeenEchoes } from '../../core/bfd/bfd-echo.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { sameIp } from '../../core/net/ip.ts'
 import { ECHO_PORT, UDP, decodeUdp, encodeEcho } from '../../core/wire/bfd-echo.ts'
-import { PACKET_OUTGOING, linkAddress } from './af-packet.ts'
+import { IP_ETHERTYPES, MAC_LENGTH } from '../../core/wire/ethernet.ts'
+import { ETH_P_ALL, PACKET_OUTGOING, linkAddress } from './af-packet.ts'
 import { PORT } from './bfd-socket.ts'
 import { attachFilter, bind, close, recvfrom, sendto } from './libc.ts'
 import { AF, SOCK, openSocket } from './open-socket.ts'
 import { PACKET_HOST, encodeFilter, hasEtherType } from './packet-filters.ts'
 
-const ETH_P_IP = 0x0800
-/** Also packets that this node sends. */
-const ETH_P_ALL = 3
 /** struct sockaddr_ll. */
 const ADDRESS = { bytes: 20, type: 10, macLength: 11, mac: 12 } as const
-const MAC_LENGTH = 6
 /** Headers without options, and the discriminator. */
 const PACKET_BYTES = 64
 /** One more: that of this node. */
@@ -29,7 +26,7 @@ const OFFSET = { protocol: 9, port: 22 } as const
 /** UDP over IPv4 to the ports of echo and control packets. */
 const FILTER = encodeFilter(
   [ECHO_PORT, PORT].map((port) => [
-    hasEtherType(ETH_P_IP),
+    hasEtherType(IP_ETHERTYPES[4]),
     ['byte', OFFSET.protocol, '==', UDP],
     ['half', OFFSET.port, '==', port],
   ]),
@@ -71,7 +68,7 @@ export class BfdEchoSocket {
 
   /** From now on, `look` sees no returned packets of the peer. The kernel then copies no sent packets any more. */
   ignoreSent(): void {
-    bind(this.#fd, linkAddress(ETH_P_IP, this.#link.index))
+    bind(this.#fd, linkAddress(IP_ETHERTYPES[4], this.#link.index))
   }
 
   /** Returns what has been on the link since the last call. */
@@ -79,7 +76,7 @@ export class BfdEchoSocket {
     const seen = { arrived: 0, returned: 0, own: 0 }
     const { local, peer } = this.#link
     for (;;) {
-      const length = recvfrom(this.#fd, this.#buffer, this.#from, Uint32Array.of(ADDRESS.bytes))
+      const length = recvfrom(this.#fd, this.#buffer, this.#from)
       if (length < 0) return seen
       const packet = decodeUdp(this.#buffer.subarray(0, length))
       const type = this.#from[ADDRESS.type]
@@ -99,7 +96,7 @@ export class BfdEchoSocket {
   /** Returns false before the first control packet of the peer. */
   send(): boolean {
     if (!this.#to) return false
-    const to = linkAddress(ETH_P_IP, this.#link.index)
+    const to = linkAddress(IP_ETHERTYPES[4], this.#link.index)
     to[ADDRESS.macLength] = MAC_LENGTH
     to.set(this.#to.subarray(ADDRESS.mac), ADDRESS.mac)
     return sendto(this.#fd, encodeEcho(this.#link.local, this.#discriminator), to) >= 0

@@ -100,13 +100,12 @@ export const read = (fd: number, buffer: Uint8Array): number => readCall(fd, buf
 const recvfromCall = defineRaw(
   'long recvfrom(int fd, void *buffer, size_t length, int flags, void *address, void *addressLength)',
 )
-/** Does not block: returns -EAGAIN if there is nothing. `addressLength` is input and output. */
-export const recvfrom = (
-  fd: number,
-  buffer: Uint8Array,
-  address: Uint8Array,
-  addressLength: Uint32Array,
-): number => orErrno(recvfromCall(fd, buffer, buffer.length, MSG_DONTWAIT, address, addressLength))
+const fromLength = new Uint32Array(1)
+/** Does not block: returns -EAGAIN if there is nothing. Writes the address of the sender to `from`. */
+export function recvfrom(fd: number, buffer: Uint8Array, from: Uint8Array): number {
+  fromLength[0] = from.length
+  return orErrno(recvfromCall(fd, buffer, buffer.length, MSG_DONTWAIT, from, fromLength))
+}
 
 const sendtoCall = defineRaw(
   'long sendto(int fd, void *buffer, size_t length, int flags, void *address, uint addressLength)',

@@ -1,27 +1,17 @@
 /** Sockets for netlink(7). */
-import {
-  ERRNO,
-  SOCK_CLOEXEC,
-  bind,
-  close,
-  must,
-  recvfrom,
-  sendto,
-  setReceiveBuffer,
-  socket,
-} from './libc.ts'
+import { ERRNO, bind, close, must, recvfrom, sendto, setReceiveBuffer } from './libc.ts'
+import { SOCK, openSocket } from './open-socket.ts'
 
 const AF_NETLINK = 16
-const SOCK_RAW = 3
 const NETLINK_ROUTE = 0
 export const NETLINK_NETFILTER = 12
 const RECEIVE_BUFFER_BYTES = 1 << 20
 
 /** `groups`: of notifications. */
 export function openNetlink(groups: number, protocol = NETLINK_ROUTE): number {
-  const fd = must(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol), 'socket(AF_NETLINK)')
+  const steps = [(fd: number) => bind(fd, netlinkAddress(groups))]
+  const fd = must(openSocket(AF_NETLINK, SOCK.raw, steps, protocol), 'socket(AF_NETLINK)')
   setReceiveBuffer(fd, RECEIVE_BUFFER_BYTES)
-  must(bind(fd, netlinkAddress(groups)), 'bind(AF_NETLINK)')
   return fd
 }
 
@@ -58,13 +48,11 @@ export function askKernel(fd: number, request: Uint8Array): Uint8Array {
 }
 
 const from = new Uint8Array(12)
-const fromLength = new Uint32Array(1)
 
 /** Returns the length of the next datagram, or the negative errno. */
 export function receiveNetlink(fd: number, buffer: Uint8Array): number {
   for (;;) {
-    fromLength[0] = from.length
-    const length = recvfrom(fd, buffer, from, fromLength)
+    const length = recvfrom(fd, buffer, from)
     if (length !== -ERRNO.EINTR) return length
   }
 }

@@ -1,4 +1,7 @@
 /** Classic BPF programs (linux/filter.h) that select the packets of a socket. */
+import { ARP_REPLY, ARP_REQUEST } from '../../core/wire/arp.ts'
+import { ETHERTYPE } from '../../core/wire/ethernet.ts'
+import { ICMPV6, ND_TYPE } from '../../core/wire/ndp.ts'
 
 /** Accepts a packet if it meets all conditions of one of the lists. */
 export type Program = readonly (readonly Condition[])[]
@@ -28,19 +31,10 @@ export const PACKET_HOST = 0
 const PACKET_BROADCAST = 1
 const PACKET_MULTICAST = 2
 
-const ETH_P_ARP = 0x0806
-const ETH_P_IPV6 = 0x86dd
-
 /** Offsets in the frame: ARP operation; next header of IPv6; ICMPv6 type without extension headers. */
 const ARP_OPERATION = 20
 const NEXT_HEADER = 20
 const ICMPV6_TYPE = 54
-
-const ARP_REQUEST = 1
-const ARP_REPLY = 2
-const ICMPV6 = 58
-const SOLICITATION = 135
-const ADVERTISEMENT = 136
 
 /** Slots of the receive ring. 4096 are enough for 0.2 s of 20,000 requests per second. */
 const REQUEST_SLOTS = 4096
@@ -64,27 +58,30 @@ export interface PacketFilter {
 export const PACKET_FILTERS = {
   /** ARP requests, and broadcast replies (gratuitous ARP). */
   arpRequests: {
-    etherType: ETH_P_ARP,
+    etherType: ETHERTYPE.arp,
     slots: REQUEST_SLOTS,
     program: [[isArp(ARP_REQUEST)], [isArp(ARP_REPLY), isSentTo(PACKET_BROADCAST)]],
   },
   /** Neighbor solicitations, and multicast (unsolicited) advertisements. */
   solicitations: {
-    etherType: ETH_P_IPV6,
+    etherType: ETHERTYPE.ipv6,
     slots: REQUEST_SLOTS,
-    program: [isIcmpv6(SOLICITATION), [...isIcmpv6(ADVERTISEMENT), isSentTo(PACKET_MULTICAST)]],
+    program: [
+      isIcmpv6(ND_TYPE.solicitation),
+      [...isIcmpv6(ND_TYPE.advertisement), isSentTo(PACKET_MULTICAST)],
+    ],
   },
   /** ARP replies to this host; not broadcast, not sent by this host. */
   arpReplies: {
-    etherType: ETH_P_ARP,
+    etherType: ETHERTYPE.arp,
     slots: REPLY_SLOTS,
     program: [[isSentTo(PACKET_HOST), isArp(ARP_REPLY)]],
   },
   /** Neighbor advertisements to this host. */
   advertisements: {
-    etherType: ETH_P_IPV6,
+    etherType: ETHERTYPE.ipv6,
     slots: REPLY_SLOTS,
-    program: [[isSentTo(PACKET_HOST), ...isIcmpv6(ADVERTISEMENT)]],
+    program: [[isSentTo(PACKET_HOST), ...isIcmpv6(ND_TYPE.advertisement)]],
   },
 } as const satisfies Record<string, PacketFilter>
 

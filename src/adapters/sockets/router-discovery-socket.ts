@@ -4,6 +4,7 @@
  */
 import { ipFromBytes } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
+import { ICMPV6 } from '../../core/wire/ndp.ts'
 import {
   ROUTER_MESSAGES,
   decodeRouterMessage,
@@ -23,7 +24,6 @@ import {
 } from './open-socket.ts'
 import { IP_HEADER, encodeFilter } from './packet-filters.ts'
 
-const ICMPV6 = 58
 const ICMP6_FILTER = 1
 const IPV6_MULTICAST_HOPS = 18
 const IPV6_MULTICAST_LOOP = 19
@@ -76,8 +76,7 @@ export class RouterDiscoverySocket {
   /** Returns the next message, or undefined if there is none. Skips malformed ones. */
   receive(): ReceivedRouterMessage | undefined {
     for (;;) {
-      const addressLength = Uint32Array.of(ADDRESS_BYTES)
-      const length = recvfrom(this.#fd, this.#buffer, this.#address, addressLength)
+      const length = recvfrom(this.#fd, this.#buffer, this.#address)
       if (length < 0) return undefined
       const message = decodeRouterMessage(this.#buffer.subarray(0, length))
       const source = ipFromBytes(this.#address.subarray(ADDRESS_OFFSET, ADDRESS_OFFSET + 16))

@@ -1,18 +1,15 @@
 /** Packet socket (packet(7)) for the first packets of TCP connections that arrive on one interface. Its user polls it. */
 import type { IpRange } from '../../core/net/ip-range.ts'
 import type { Family } from '../../core/net/ip.ts'
+import { IP_ETHERTYPES } from '../../core/wire/ethernet.ts'
 import { IP_LAYOUT, SYN_FLAGS, TCP, TCP_FLAGS_AT, decodeSyn } from '../../core/wire/tcp-syn.ts'
 import type { Syn } from '../../core/wire/tcp-syn.ts'
-import { linkAddress } from './af-packet.ts'
+import { ETH_P_ALL, SOL_PACKET, linkAddress } from './af-packet.ts'
 import { attachFilter, bind, close, ioctl, read } from './libc.ts'
 import { AF, SOCK, openSocket, setOption } from './open-socket.ts'
 import { PACKET_HOST, encodeFilter, hasEtherType, isSentTo } from './packet-filters.ts'
 import type { Condition, Program } from './packet-filters.ts'
 
-/** With one protocol, the socket would come after IP, and the kernel copy each packet for it. */
-const ETH_P_ALL = 3
-const ETHERTYPES = { 4: 0x0800, 6: 0x86dd } as const
-const SOL_PACKET = 263
 /** Linux 4.20. Without it, the kernel clones each packet that it sends. */
 const PACKET_IGNORE_OUTGOING = 23
 const SIOCGIFINDEX = 0x8933
@@ -60,6 +57,7 @@ function bindToInterface(fd: number, name: string): number {
   const request = Buffer.alloc(REQUEST.bytes)
   request.write(name, 0, REQUEST.index - 1)
   const result = ioctl(fd, SIOCGIFINDEX, request)
+  // With one protocol, the socket would come after IP, and the kernel copy each packet for it.
   return result < 0 ? result : bind(fd, linkAddress(ETH_P_ALL, request.readInt32LE(REQUEST.index)))
 }
 
@@ -69,7 +67,7 @@ function toProgram(family: Family, local: IpRange | undefined): Program {
     (local ? outsideOf(local) : [[]]).map((source): Condition[] => [
       ['byte', tcp + TCP_FLAGS_AT, '==', flags],
       ['byte', protocol, '==', TCP],
-      hasEtherType(ETHERTYPES[family]),
+      hasEtherType(IP_ETHERTYPES[family]),
       isSentTo(PACKET_HOST),
       ...source,
     ]),

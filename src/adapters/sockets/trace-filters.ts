@@ -2,7 +2,7 @@
 import { parseIp } from '../../core/net/ip.ts'
 import type { Channel } from '../../core/trace/messages.ts'
 import type { TraceScope } from '../../core/trace/packet-log.ts'
-import { ETHERNET_OFFSET, ETHERTYPE } from '../../core/wire/ethernet.ts'
+import { ETHERNET_OFFSET, ETHERTYPE, IP_ETHERTYPES } from '../../core/wire/ethernet.ts'
 import { ND_TYPE } from '../../core/wire/ndp.ts'
 import { IP_LAYOUT, TCP_FLAGS_AT } from '../../core/wire/tcp-syn.ts'
 import {
@@ -18,7 +18,6 @@ import type { Condition, Program } from './packet-filters.ts'
 
 /** A filter must fit into `net.core.optmem_max`. With more pods, it compares only their ports. */
 const MAX_PODS = 12
-const ETHERTYPES = { 4: 0x0800, 6: ETHERTYPE.ipv6 } as const
 
 /** Returns undefined for a channel that the trace does not need. */
 export function encodeTraceFilter(scope: TraceScope, channel: Channel): Uint8Array | undefined {
@@ -53,7 +52,7 @@ function toProgram(scope: TraceScope, channel: Channel): Program {
   const { protocol: protocolAt, destination, tcp: body } = IP_LAYOUT[family]
   const podPorts = [...new Set(pods.map(({ port }) => port))].map((port) => ({ port }))
   const servers: readonly Server[] = [scope, ...(pods.length > MAX_PODS ? podPorts : pods)]
-  const isFamily = hasEtherType(ETHERTYPES[family])
+  const isFamily = hasEtherType(IP_ETHERTYPES[family])
   /** `start`: offset of the IP header. */
   const to = ({ ip, port }: Server, start = 0) => [
     ...endsWith(start + body, ip),

@@ -3,13 +3,10 @@ import { formatMac } from '../../core/net/mac.ts'
 import type { CapturedPacket } from '../../core/trace/packet-log.ts'
 import { ETHERNET_OFFSET } from '../../core/wire/ethernet.ts'
 import { decodeHeaders } from '../../core/wire/traced-headers.ts'
-import { linkAddress } from './af-packet.ts'
+import { ETH_P_ALL, PACKET_STATISTICS, SOL_PACKET, linkAddress } from './af-packet.ts'
 import { attachFilter, bind, close, getsockopt, must, recvfrom, setReceiveBuffer } from './libc.ts'
 import { AF, SOCK, openSocket } from './open-socket.ts'
 
-const ETH_P_ALL = 3
-const SOL_PACKET = 263
-const PACKET_STATISTICS = 6
 /** Offsets in struct sockaddr_ll. */
 const FROM = { etherType: 2, ifindex: 4, linkType: 8, packetType: 10, bytes: 20 } as const
 /** ARPHRD_ETHER and ARPHRD_LOOPBACK. Tunnels such as WireGuard and IPIP have no header. */
@@ -42,7 +39,7 @@ export class TraceSocket {
   /** Returns the packets since the last call. */
   *receive(): Generator<CapturedPacket> {
     while (this.#fd !== undefined) {
-      const length = recvfrom(this.#fd, this.#frame, this.#from, Uint32Array.of(FROM.bytes))
+      const length = recvfrom(this.#fd, this.#frame, this.#from)
       if (length < 0) return
       const packet = this.#decode(this.#frame.subarray(0, length))
       if (packet) yield packet

@@ -3,7 +3,8 @@ import type { Mac } from '../net/mac.ts'
 
 export const ETHERNET_OFFSET = { destination: 0, source: 6, type: 12, payload: 14 } as const
 export const ETHERTYPE = { arp: 0x0806, ipv6: 0x86dd } as const
-const MAC_LENGTH = 6
+export const IP_ETHERTYPES = { 4: 0x0800, 6: ETHERTYPE.ipv6 } as const
+export const MAC_LENGTH = 6
 
 export interface EthernetFrame {
   readonly destination: Mac
