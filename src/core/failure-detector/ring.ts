@@ -7,19 +7,10 @@ import { compareText } from '../compare.ts'
 import { electionHash } from '../election/candidates/order.ts'
 import type { Member } from '../memberlist/members.ts'
 import { isBellwether } from '../memberlist/node-metadata.ts'
+import { memoizeLatest } from '../memoize.ts'
 
-/** Cache of positions. */
-const positions = new Map<string, string>()
-const MAX_POSITIONS = 20_000
-
-function positionOf(name: string): string {
-  const cached = positions.get(name)
-  if (cached !== undefined) return cached
-  if (positions.size >= MAX_POSITIONS) positions.clear()
-  const position = electionHash(name, 'ring')
-  positions.set(name, position)
-  return position
-}
+const MAX_CACHED_POSITIONS = 20_000
+const positionOf = memoizeLatest(MAX_CACHED_POSITIONS, (name: string) => electionHash(name, 'ring'))
 
 export interface RingMember {
   readonly name: string

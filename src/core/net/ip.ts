@@ -3,7 +3,7 @@
  * controller, speakers and reports handle the IPv4 addresses of all Services.
  */
 import { Address6 } from 'ip-address'
-import { LruMap } from '../lru-map.ts'
+import { memoizeLatest } from '../memoize.ts'
 
 export type Family = 4 | 6
 
@@ -41,19 +41,9 @@ function parseIpv4(text: string): Ip | undefined {
   return { family: 4, value: BigInt(value) }
 }
 
-/** Returns a function that keeps the latest results of `compute`. */
-function cached<K, V>(compute: (key: K) => V): (key: K) => V {
-  const results = new LruMap<K, V>(MAX_CACHED)
-  return (key) => {
-    let result = results.get(key)
-    if (result === undefined) results.set(key, (result = compute(key)))
-    return result
-  }
-}
-
-const parseAddress6 = cached((text: string) => new Address6(text).bigInt())
+const parseAddress6 = memoizeLatest(MAX_CACHED, (text: string) => new Address6(text).bigInt())
 /** By hexadecimal text: a Map hashes only the lowest 64 bits of a bigint. */
-const formatAddress6 = cached((hex: string) =>
+const formatAddress6 = memoizeLatest(MAX_CACHED, (hex: string) =>
   Address6.fromBigInt(BigInt(`0x${hex}`)).correctForm(),
 )
 
