@@ -22,13 +22,11 @@ import {
 import type { Marks } from '../core/data-path/rules/tee-rules.ts'
 import { TEST_QUESTION_TTL } from '../core/data-path/rules/test-question.ts'
 import type { Destination } from '../core/data-path/rules/test-question.ts'
-import { formatIp } from '../core/net/ip.ts'
+import { familyOf, formatIp } from '../core/net/ip.ts'
 import { runScript, runTool } from './run-tool.ts'
 
 /** A packet can get lost, and a busy node is slow. */
 const WAITS_MS = [20, 100, 400]
-
-const isIpv6 = (address: string): boolean => address.includes(':')
 
 /** `destinations`: each node must also return a question about the one of its family. */
 export async function testNetwork(
@@ -38,12 +36,12 @@ export async function testNetwork(
 ): Promise<TestResults> {
   const nodes = addresses.flatMap((to) => {
     const own = findOwnAddress(to)
-    const question = destinations.find(({ ip }) => isIpv6(ip) === isIpv6(to))
+    const question = destinations.find(({ ip }) => familyOf(ip) === familyOf(to))
     return own ? { own: own.address, from: formatIp(own.address), to, question } : []
   })
   if (nodes.length === 0) return { reached: [], dropped: [] }
   await runScript(replaceTestedNodes(nodes, marks))
-  const families = nodes.map(({ to }) => (isIpv6(to) ? 'ip6' : 'ip'))
+  const families = nodes.map(({ to }) => (familyOf(to) === 6 ? 'ip6' : 'ip'))
   const list = async (commands: readonly string[][]) => {
     const needed = commands.filter((args) => families.some((it) => args.includes(it)))
     return Promise.all(needed.map(async (args) => (await runTool('nft', args)).output))
@@ -87,7 +85,7 @@ export async function testNetwork(
 }
 
 async function send(address: string, port: number): Promise<void> {
-  const socket = createSocket(isIpv6(address) ? 'udp6' : 'udp4')
+  const socket = createSocket(`udp${familyOf(address)}`)
   // A packet that cannot be sent counts as lost.
   socket.on('error', () => undefined)
   socket.send(TEST_PAYLOAD, port, address, () => socket.close())

@@ -1,8 +1,8 @@
 /** Addresses of the interfaces of this node. */
 import { networkInterfaces } from 'node:os'
-import type { NodeInterface } from '../../core/data-path/plan/plan-own-addresses.ts'
 import { parseIp } from '../../core/net/ip.ts'
 import { parseRange, rangeContains } from '../../core/net/ip-range.ts'
+import type { NodeInterface } from '../../core/net/links.ts'
 
 /** Returns one entry for each address. */
 export const listInterfaceAddresses = (): NodeInterface[] =>

@@ -2,9 +2,8 @@
  * Message of the speaker to the connection filter: the contents of the nftables sets and maps of moved-connections.ts.
  */
 import * as z from 'zod'
+import { familyOf } from '../net/ip.ts'
 import { interfaceName, ipAddress, mac } from './message-values.ts'
-
-const isIpv6 = (text: string): boolean => text.includes(':')
 
 /** Maps with the nodes that had an address before, the latest first. */
 export const FORWARDING_MAPS = ['previous-1', 'previous-2', 'previous-3', 'previous-4'] as const
@@ -22,7 +21,7 @@ export const BUCKETS = 256
 export const MAX_SEARCH_NODES = 31
 
 const isOneFamily = ({ ip, nodes }: { readonly ip: string; readonly nodes: readonly string[] }) =>
-  nodes.every((node) => isIpv6(node) === isIpv6(ip))
+  nodes.every((node) => familyOf(node) === familyOf(ip))
 const ONE_FAMILY = { message: 'expected node addresses of the same family as the VIP' }
 
 /** Other nodes that may know connections to the address. */

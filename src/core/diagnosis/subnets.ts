@@ -8,16 +8,10 @@ import { formatRange, rangeContains } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
 import { includesIp, isLinkLocal } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
+import type { NodeInterface } from '../net/links.ts'
 import type { Advice } from '../reasons/advice.ts'
 
 export const SUBNET_REASONS = ['SubnetOnOtherInterface', 'AddressOutsideSubnets'] as const
-
-/** One address of an interface. */
-export interface InterfaceSubnet {
-  readonly name: string
-  readonly address: Ip
-  readonly subnet: IpRange
-}
 
 export interface SubnetProblem extends Advice {
   readonly reason: (typeof SUBNET_REASONS)[number]
@@ -27,10 +21,10 @@ export interface SubnetProblem extends Advice {
 
 /** Leaves out a family in which the node has a single address instead of a subnet: routes lead to its neighbors then. */
 export function findKnownSubnets(
-  interfaces: readonly InterfaceSubnet[],
+  interfaces: readonly NodeInterface[],
   nodeAddresses: readonly Ip[],
-): InterfaceSubnet[] {
-  const hasSubnet = ({ subnet }: InterfaceSubnet) => subnet.first !== subnet.last
+): NodeInterface[] {
+  const hasSubnet = ({ subnet }: NodeInterface) => subnet.first !== subnet.last
   const single = interfaces.filter(
     (it) => !hasSubnet(it) && (it.address.family === 6 || includesIp(nodeAddresses, it.address)),
   )
@@ -45,9 +39,9 @@ export function findSubnetProblem(
   ip: Ip,
   findPool: () => Pool | undefined,
   listed: readonly string[] | 'all',
-  subnets: readonly InterfaceSubnet[],
+  subnets: readonly NodeInterface[],
 ): SubnetProblem | undefined {
-  const isListed = ({ name }: InterfaceSubnet) => listed === 'all' || listed.includes(name)
+  const isListed = ({ name }: NodeInterface) => listed === 'all' || listed.includes(name)
   if (subnets.some((it) => isListed(it) && rangeContains(it.subnet, ip))) return undefined
   const ofFamily = subnets.filter(({ address }) => address.family === ip.family)
   const pool = findPool()

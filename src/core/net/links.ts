@@ -1,4 +1,5 @@
 /** Network interfaces of this node (links) and their addresses, as rtnetlink(7) reports them. */
+import type { IpRange } from './ip-range.ts'
 import { formatIp, sameIp, haveSameNetwork } from './ip.ts'
 import type { Ip } from './ip.ts'
 import type { Mac } from './mac.ts'
@@ -135,4 +136,11 @@ export class CarrierMonitor {
     this.#isUp = isUp
     return isUp
   }
+}
+
+/** One address of an interface. */
+export interface NodeInterface {
+  readonly name: string
+  readonly address: Ip
+  readonly subnet: IpRange
 }

@@ -74,7 +74,6 @@ const tracedInterface = z.object({
   /** The value in effect. */
   rpFilter: z.number(),
 })
-export type TracedInterface = Readonly<z.infer<typeof tracedInterface>>
 
 const tracedRoute = z.object({
   to: z.string(),

@@ -2,12 +2,12 @@
 import type { Host } from '../../adapters/host.ts'
 import type { SynSocket } from '../../adapters/sockets/syn-socket.ts'
 import { findEgressInterfaces, hasSubnet } from '../../core/data-path/plan/egress-interfaces.ts'
-import type { NodeInterface } from '../../core/data-path/plan/plan-own-addresses.ts'
 import { ReturnPaths } from '../../core/diagnosis/return-path.ts'
 import type { ArrivedSyn, Detour } from '../../core/diagnosis/return-path.ts'
 import { parseRange, rangeContains } from '../../core/net/ip-range.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Family, Ip } from '../../core/net/ip.ts'
+import type { NodeInterface } from '../../core/net/links.ts'
 import {
   ROUTE_FILES,
   findInterfaceTo,

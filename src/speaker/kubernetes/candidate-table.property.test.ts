@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { computeChanges } from '../../../test/fakes/candidate-table.ts'
 import { service } from '../../../test/fakes/services.ts'
 import type { Endpoint, Service } from '../../core/config/model.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
@@ -70,7 +71,7 @@ function elect(self: string, inputs: readonly Input[], usable: readonly string[]
   }
   const members = { usable: new Set(usable), stable: new Set(usable) }
   const index = new CandidateIndex()
-  index.apply(table.compute().candidates ?? { changed: [], removed: [] })
+  index.apply(computeChanges(table).candidates ?? { changed: [], removed: [] })
   return electOwners(index.computeAll(), members)
 }
 

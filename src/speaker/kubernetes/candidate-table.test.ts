@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   compute,
+  computeChanges,
   config,
   node,
   reasonOf,
@@ -304,18 +305,18 @@ test('speaker/candidate-table: returns only the Services that have changed', () 
   let now = 0
   const it = table(undefined, () => now)
   serve(it, 'a', '10.0.0.1')
-  it.compute()
+  computeChanges(it)
   serve(it, 'b', '10.0.0.2')
   // Set again without a change.
   serve(it, 'a', '10.0.0.1')
   now = NEW_ADDRESS_MS
-  const changed = it.compute().candidates?.changed
+  const changed = computeChanges(it).candidates?.changed
   assert.deepEqual(
     changed?.map(({ service }) => service),
     ['default/b'],
   )
   it.setService('default/a', undefined)
-  assert.deepEqual(it.compute().candidates, { changed: [], removed: ['default/a'] })
+  assert.deepEqual(computeChanges(it).candidates, { changed: [], removed: ['default/a'] })
 })
 
 /** Returns a table with one Service, and a function that counts the evaluations for a changed node. */

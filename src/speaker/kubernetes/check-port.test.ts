@@ -1,6 +1,7 @@
 /** From API objects to the port at which the owner checks a new address: kube-proxy must translate it for the node itself. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { computeChanges } from '../../../test/fakes/candidate-table.ts'
 import { parseEndpointSlice } from '../../core/config/endpoint-slice.ts'
 import { parseService } from '../../core/config/kubernetes-objects.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
@@ -36,7 +37,7 @@ function checkPorts({ slices = [slice([ADMIN, HTTP])], spec, ingress = [IPV4] }:
   assert.ok(parsed.ok)
   table.setNode('w1', { name: 'w1', labels: {}, addresses: [], networkUnavailable: false })
   table.setConfig(parsed.config)
-  table.compute()
+  computeChanges(table)
   for (const [i, it] of slices.entries()) table.setEndpointSlice(`${i}`, parseEndpointSlice(it))
   const clusterIPs = ['10.96.0.1', 'fd96::1']
   const service = parseService({
@@ -46,7 +47,7 @@ function checkPorts({ slices = [slice([ADMIN, HTTP])], spec, ingress = [IPV4] }:
   })
   table.setService('default/web', service)
   now = NEW_ADDRESS_MS
-  return table.compute().candidates?.changed[0]?.candidates.map(({ checkPort }) => checkPort)
+  return computeChanges(table).candidates?.changed[0]?.candidates.map(({ checkPort }) => checkPort)
 }
 
 const besideHttp = (...other: Parameters<typeof slice>) => ({

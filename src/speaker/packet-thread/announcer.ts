@@ -94,7 +94,7 @@ export class Announcer {
 
   /** When to call `sendDue` next; Infinity: never. */
   get nextDeadline(): number {
-    return Math.min(this.#proxyRules.nextDeadline, this.#nextDueAt)
+    return Math.min(this.#proxyRules.checks.nextDeadline, this.#nextDueAt)
   }
 
   /** Sends what is due, at most one turn's worth. Returns the VIPs that were announced for the first time, or after a doubt. */

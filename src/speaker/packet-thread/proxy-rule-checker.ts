@@ -12,14 +12,9 @@ export class ProxyRuleChecker {
     this.#tests = tests
   }
 
-  /** When to call `run` next; Infinity: not before the next `checks.update`. */
-  get nextDeadline(): number {
-    return this.checks.nextDeadline
-  }
-
   /** Returns true if more VIPs can be announced than before. */
   run(now: number): boolean {
-    if (now < this.nextDeadline) return false
+    if (now < this.checks.nextDeadline) return false
     const before = this.checks.size
     for (const { ip, text, checkPort = 0 } of this.checks.nextRound(now, this.#closeRound())) {
       // A new port each time: the kernel remembers a connection without rules, and would not apply them later.

@@ -2,7 +2,7 @@
 import { includesIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { rangeContains } from '../../net/ip-range.ts'
-import type { NodeInterface } from './plan-own-addresses.ts'
+import type { NodeInterface } from '../../net/links.ts'
 
 export interface NodeNetworks {
   /** Addresses of the Node object. */

@@ -3,17 +3,11 @@ import { compareText } from '../../compare.ts'
 import { ADDRESS_BITS, formatIp, parseIp, includesIp, haveSameNetwork } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { rangeContains } from '../../net/ip-range.ts'
-import type { IpRange } from '../../net/ip-range.ts'
+import type { NodeInterface } from '../../net/links.ts'
 import { formatPrefix } from '../../wire/bgp/prefix.ts'
 import type { IpPrefix } from '../../wire/bgp/prefix.ts'
 import type { EgressSource } from '../rules/egress.ts'
 import type { OwnAddresses } from '../rules/own-addresses.ts'
-
-export interface NodeInterface {
-  readonly name: string
-  readonly address: Ip
-  readonly subnet: IpRange
-}
 
 export interface OwnAddressesInput {
   /** Addresses of Services that this node announces. */
