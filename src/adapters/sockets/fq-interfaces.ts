@@ -10,26 +10,22 @@ import { withNetlink } from './netlink-socket.ts'
  */
 export function listFqInterfaces(): string[] | undefined {
   try {
-    const indexes = withNetlink(readIndexes)
-    if (!indexes) return undefined
-    return indexes.size === 0 ? [] : withNetlink((fd) => readNames(fd, indexes))
+    return withNetlink(readNames)
   } catch {
     return undefined
   }
 }
 
-function readIndexes(fd: number): ReadonlySet<number> | undefined {
+function readNames(fd: number): string[] | undefined {
   const indexes = new Set<number>()
-  const isComplete = readDump(fd, 'qdiscs', decodeQdiscMessages, (it) => {
+  const hasQueues = readDump(fd, 'qdiscs', decodeQdiscMessages, (it) => {
     if (it.kind === 'qdisc' && it.name === 'fq') indexes.add(it.index)
   })
-  return isComplete ? indexes : undefined
-}
-
-function readNames(fd: number, indexes: ReadonlySet<number>): string[] | undefined {
+  if (!hasQueues) return undefined
+  if (indexes.size === 0) return []
   const names: string[] = []
-  const isComplete = readDump(fd, 'links', decodeLinkMessages, (it) => {
+  const hasLinks = readDump(fd, 'links', decodeLinkMessages, (it) => {
     if (it.kind === 'link' && indexes.has(it.link.index)) names.push(it.link.name)
   })
-  return isComplete ? names.sort() : undefined
+  return hasLinks ? names.sort() : undefined
 }
