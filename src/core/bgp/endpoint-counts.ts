@@ -16,9 +16,9 @@ export function countLocalEndpoints(endpoints: readonly Endpoint[], self: string
 }
 
 export class EndpointCounts {
-  /** By Service. */
+  /** The number in the routes of each Service. */
   readonly #announced = new Map<string, number>()
-  /** By Service with another number than the announced one. */
+  /** New numbers that are not stable yet, by Service. */
   readonly #changes = new Map<string, { readonly count: number; readonly dueAt: number }>()
 
   /** Takes the current number of a Service, and returns the one to announce. */

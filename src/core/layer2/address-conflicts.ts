@@ -51,9 +51,9 @@ const WITHDRAWN_AFTER_MS = 2.5 * DUPLICATE_PROBE_INTERVAL_MS
 export const STOPPED_AFTER_MS = 300
 /** A reported speaker has withdrawn when this many probes in a row are unanswered, of which the last one is just sent. */
 const WITHDRAWN_PROBES = 3
-/** Between two warnings about the same conflict. */
+/** Time between two warnings about the same conflict. */
 export const REMINDER_MS = 300_000
-/** Between warnings about any conflict: a flood of forged frames must not become a flood of events. */
+/** Time between warnings about any conflict: a flood of forged frames must not become a flood of events. */
 export const WARNING_INTERVAL_MS = 6000
 const WARNING_BURST = 10
 export const CONFLICT_PROBE_INTERVAL_MS = 10_000
@@ -73,7 +73,7 @@ interface TrackedConflict {
   unanswered: number
   /** `asked`: a speaker has not answered the last probe yet; `stopped`: not in time. */
   activity: 'active' | 'asked' | 'stopped'
-  /** Undefined until the speakers had time to reply. */
+  /** The kind is unknown until the speakers had time to reply. */
   kind?: ConflictKind | undefined
   speaker?: string | undefined
   isProxy?: boolean

@@ -7,7 +7,7 @@ import type { Route } from './route-table.ts'
 export interface FilteringInterface {
   readonly name: string
   readonly rpFilter: number
-  /** Of IPv4. */
+  /** The IPv4 addresses of the interface. */
   readonly addresses: readonly Ip[]
 }
 

@@ -17,7 +17,7 @@ import type { AddressConflict } from '../messages/messages.ts'
 const CONFIRM_MS = 1000
 /** A host that replies for more addresses is a router with proxy ARP: it would reply for all others, too. */
 const MAX_PER_HOST = 3
-/** Between two looks at the routes. */
+/** Time between two looks at the routes. */
 const ROUTES_INTERVAL_MS = 10_000
 
 export interface UsedAddressesDeps {
