@@ -37,6 +37,7 @@ test('cli/arguments: without flags, each option has its default', () => {
     excluded: [],
     output: 'table',
     dryRun: false,
+    strict: false,
     force: false,
     yes: false,
     help: false,

@@ -33,6 +33,7 @@ export interface Options {
   readonly excluded: readonly string[]
   readonly output: Output
   readonly dryRun: boolean
+  readonly strict: boolean
   readonly force: boolean
   readonly yes: boolean
   readonly help: boolean
@@ -138,6 +139,7 @@ function toOptions(
     ...files,
     output: output ?? 'table',
     dryRun: values['dry-run'] === true,
+    strict: values.strict === true,
     force: values.force === true,
     yes: values.yes === true,
     help: values.help === true,

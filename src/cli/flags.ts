@@ -45,7 +45,7 @@ export const FLAGS = {
   },
   'request-timeout': {
     value: 'DURATION',
-    summary: 'timeout of one request, such as 30s (default 10s; 0: none)',
+    summary: 'timeout of one request or kustomization, such as 30s (default 10s; 0: none)',
   },
   filename: {
     short: 'f',
@@ -60,6 +60,7 @@ export const FLAGS = {
     summary: "file or folder that -f does not read, such as old or '*.tpl.yaml'; repeatable",
     commands: ['preflight'],
   },
+  strict: { summary: 'also exit with 1 for a warning', commands: ['preflight'] },
   connect: {
     summary: 'connect from this machine, and show where the packets stop',
     commands: ['explain'],

@@ -1,13 +1,17 @@
 /** Runs `preflight -f` on a temporary folder. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { devNull, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { runPlugin } from '../../src/cli/run.ts'
 
 export type Files = Readonly<Record<string, string | Buffer | { readonly linkTo: string }>>
 
+/** Runs without kubectl, so that the result is the same on each machine. */
+export const check = (files: Files, ...flags: readonly string[]) =>
+  checkWithPath(devNull, files, ...flags)
+
 /** `places`: status, file and line of each warning and error. `skipped`: the lines of the remark "not checked". */
-export async function check(files: Files, ...flags: readonly string[]) {
+export async function checkWithPath(path: string, files: Files, ...flags: readonly string[]) {
   const folder = mkdtempSync(join(tmpdir(), 'bellwether-preflight-'))
   for (const [name, content] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, name)), { recursive: true })
@@ -15,6 +19,8 @@ export async function check(files: Files, ...flags: readonly string[]) {
       symlinkSync(content.linkTo, join(folder, name))
     else writeFileSync(join(folder, name), content)
   }
+  const formerPath = process.env['PATH']
+  process.env['PATH'] = path
   let text = ''
   const write = (part: string) => (text += part.replaceAll(`${folder}/`, ''))
   const exit = await runPlugin(['preflight', '-f', folder, ...flags], {
@@ -22,7 +28,10 @@ export async function check(files: Files, ...flags: readonly string[]) {
     writeError: write,
     applyStyle: (_, part) => part,
     isTerminal: false,
-  }).finally(() => rmSync(folder, { recursive: true }))
+  }).finally(() => {
+    process.env['PATH'] = formerPath
+    rmSync(folder, { recursive: true })
+  })
   const places = [...text.matchAll(/^(warn|ERROR) +(\S+:\d+)/gm)].map((it) => `${it[1]} ${it[2]}`)
   const skipped = [...text.matchAll(/^ +(\S+:\d+: .*)/gm)].map(([, line = '']) => line)
   return { exit, text, places, skipped }

@@ -23,7 +23,7 @@ const VALID: Record<string, Files> = {
     'a.yaml': LAN + SHARERS,
   },
   'a sharing key from Flux': {
-    'sync.yaml': `kind: Kustomization\nspec: { commonMetadata: { annotations: ${KEY} } }`,
+    'sync.yaml': `kind: Kustomization\nspec: { path: ., commonMetadata: { annotations: ${KEY} } }`,
     'a.yaml': LAN + SHARERS,
   },
   'a patch of Fleet': {
@@ -34,7 +34,7 @@ const VALID: Record<string, Files> = {
   'a patch in an ApplicationSet': {
     'lan.yaml': object('IPAddressPool', 'lan', '{}') + ADVERTISEMENT,
     'a.yaml': `kind: ApplicationSet
-spec: { template: { spec: { sources: [{ kustomize: { patches: [{ patch: "[{ op: add, path: /spec/addresses }]" }] } }] } } }`,
+spec: { template: { spec: { sources: [{ path: ., kustomize: { patches: [{ target: { name: lan }, patch: "[{ op: add, path: /spec/addresses }]" }] } }] } } }`,
   },
   'an unused patch in a subfolder': {
     'kustomization.yaml': 'resources: [lan.yaml]',
@@ -76,13 +76,38 @@ for (const [name, files] of Object.entries(VALID)) {
   })
 }
 
-test('preflight -f: compares the files that one Application selects', async () => {
+test('preflight -f: a patch of Flux hides no error in the folder of another cluster', async () => {
+  const wrong = pool('lan', '10.0.0.0/33') + ADVERTISEMENT
   const places = await placesOf({
-    'pools/a.yaml': LAN,
-    'pools/b.yaml': pool('office'),
-    'sites.yaml': application('{ path: ./pools/, directory: { exclude: old.yaml } }'),
+    'site-a/a.yaml': wrong,
+    'site-b/a.yaml': wrong,
+    'sync.yaml': `kind: Kustomization\nspec: { path: ./site-a, patches: [{ patch: ${JSON.stringify(pool('lan'))} }] }`,
   })
-  assert.deepEqual(places, ['ERROR pools/b.yaml:6'])
+  assert.deepEqual(places, ['ERROR site-b/a.yaml:7'])
+})
+
+test('preflight -f: warns of a pool outside the namespace of MetalLB', async () => {
+  const lan = { 'lan.yaml': pool('lan, namespace: metallb-system') + ADVERTISEMENT }
+  const release = 'kind: HelmRelease\nmetadata: { name: metallb, namespace: network }\n'
+  for (const installation of [
+    release,
+    application('{ chart: metallb }, destination: { namespace: network }'),
+  ]) {
+    const files = { ...lan, 'a.yaml': installation }
+    assert.match(
+      (await check(files)).text,
+      /warn +lan.yaml:4 .*expected network, got metallb-system/,
+    )
+    assert.deepEqual((await check(files, '--metallb-namespace=metallb-system')).places, [])
+  }
+  assert.deepEqual(
+    await placesOf({ ...lan, 'a.yaml': `${release}spec: { targetNamespace: metallb-system }` }),
+    [],
+  )
+  assert.deepEqual(await placesOf(lan), [])
+  assert.deepEqual(await placesOf({ 'a.yaml': pool('lan, namespace: default') + ADVERTISEMENT }), [
+    'warn a.yaml:4',
+  ])
 })
 
 test('preflight -f: a misspelled field makes no patch of an object', async () => {
@@ -97,7 +122,7 @@ test('preflight -f: a patch of a field that pools do not have changes no pool', 
   const patch = "{ target: { namespace: a }, patch: 'spec: { template: {} }' }"
   const { places, skipped } = await check({
     'a.yaml': LAN + service('web', '10.9.0.1'),
-    'sync.yaml': `kind: Kustomization\nspec: { patches: [${patch}] }`,
+    'sync.yaml': `kind: Kustomization\nspec: { path: ., patches: [${patch}] }`,
   })
   assert.deepEqual([places, skipped], [['warn a.yaml:19'], []])
 })

@@ -6,7 +6,7 @@ import { hasDirective, hasMarker } from '../../report/preflight/placeholders.ts'
 import { dropNulls } from '../../report/preflight/written-object.ts'
 import { parseFile } from '../object-files.ts'
 import { findEmbeddedRequests } from './embedded-requests.ts'
-import { hasKeyword, isCrd, isKustomization, mayHaveKeyword } from './keywords.ts'
+import { hasKeyword, isCrd, mayHaveKeyword } from './keywords.ts'
 
 export interface FileDocument {
   readonly file: string
@@ -30,11 +30,7 @@ const MAX_DEPTH = 100
 const TOO_DEEP = `a document with more than ${MAX_DEPTH} levels`
 
 /** `isWanted`: the documents count even without a keyword. */
-export function parseDocuments(
-  file: string,
-  bytes: Buffer,
-  isWanted = isKustomization(file),
-): FileDocument[] {
+export function parseDocuments(file: string, bytes: Buffer, isWanted = false): FileDocument[] {
   if (!isWanted && !mayHaveKeyword(bytes)) return []
   const text = decodeText(bytes)
   if (text === undefined)

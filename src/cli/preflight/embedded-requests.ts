@@ -1,4 +1,7 @@
 /** Finds requests outside of Services: in the values of charts, in the objects of operators, and in patches. */
+import { dirname } from 'node:path'
+import { nameOf } from '../../core/config/parse/object.ts'
+import { selectValues } from '../../report/preflight/field-values.ts'
 import { isServiceKey } from '../../report/preflight/request-keys.ts'
 import type { EmbeddedRequest } from '../../report/preflight/file-findings.ts'
 import { parseFile } from '../object-files.ts'
@@ -19,9 +22,12 @@ const OTHER_TYPE = /^(?:ClusterIP|NodePort|ExternalName)$/
 
 export function findEmbeddedRequests(object: unknown, source: Source): EmbeddedRequest[] {
   const { file, lineOf } = source
+  const owner = nameOf(object) ?? dirname(file)
   const visit = (value: unknown, path: string, isActive: boolean): EmbeddedRequest[] => {
     if (typeof value === 'string')
-      return source.isNested ? [] : findInText(value, file, () => lineOf(path))
+      return source.isNested
+        ? []
+        : findInText(value, file, () => lineOf(path)).map((it) => ({ ...it, owner }))
     if (typeof value !== 'object' || value === null) return []
     const fields = value as Fields
     const isOn = isActive && fields['enabled'] !== false && !OTHER_TYPE.test(toText(fields['type']))
@@ -35,9 +41,10 @@ export function findEmbeddedRequests(object: unknown, source: Source): EmbeddedR
       ) {
         const isAnnotation = isAnnotations || key.includes('/')
         const request = { file, key, isAnnotation, value: toText(part), isActive: isOn }
+        const [pool, sharingKey] = [read(fields, 'address-pool'), read(fields, 'allow-shared-ip')]
         return request.value === ''
           ? []
-          : { ...request, line: lineOf(inner), pool: findPool(fields) }
+          : { ...request, line: lineOf(inner), pool, sharingKey, owner }
       }
       return visit(part, inner, isOn)
     })
@@ -52,8 +59,9 @@ function toText(value: unknown): string {
   return typeof value === 'string' ? value : (JSON.stringify(value ?? undefined) ?? '')
 }
 
-const findPool = (fields: Fields): string =>
-  toText(fields['metallb.io/address-pool'] ?? fields['metallb.universe.tf/address-pool'])
+/** Returns an annotation beside a request. */
+const read = (fields: Fields, name: string): string =>
+  selectValues(fields, `.*metallb[\\w.]*/${name}`)[0] ?? ''
 
 /** Argo CD, k3s and ConfigMaps have values as a block of text, which begins below its key. */
 function findInText(text: string, file: string, lineOfKey: () => number): EmbeddedRequest[] {

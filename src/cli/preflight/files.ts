@@ -1,76 +1,68 @@
 /** Reads the files of `preflight -f`, and separates what can be checked from what a tool must render first. */
+import { dirname, sep } from 'node:path'
+import { findClose } from '../../core/closest.ts'
 import { CUSTOM_RESOURCES } from '../../core/config/crd/custom-resources.ts'
 import { countOf, formatList } from '../../core/format-list.ts'
 import { ok, unknown } from '../../report/findings.ts'
 import type { NamedFinding } from '../../report/findings.ts'
 import { checkWrittenObjects, isChecked } from '../../report/preflight/file-checks.ts'
-import { byPlace, describeSkipped } from '../../report/preflight/file-findings.ts'
-import type {
-  EmbeddedRequest,
-  FileFinding,
-  Skipped,
-  WrittenObject,
-} from '../../report/preflight/file-findings.ts'
+import { byPlace, describeSkipped, namespaceOf } from '../../report/preflight/file-findings.ts'
+import type { FileFinding, Skipped, WrittenObject } from '../../report/preflight/file-findings.ts'
 import { findPlaceholders } from '../../report/preflight/placeholders.ts'
+import { idOf } from '../../report/preflight/config-problems.ts'
+import { checkNamespaces } from '../../report/preflight/file-namespace.ts'
+import type { Options } from '../arguments.ts'
 import { CliError, EXIT_USAGE } from '../exit-codes.ts'
 import { DOUBTFUL, findConfigs } from '../legacy-configs.ts'
 import type { FileDocument } from './documents.ts'
-import {
-  guessEncryptedKinds,
-  isKustomization,
-  listKinds,
-  mayBeOurs,
-  countRequests,
-} from './keywords.ts'
-import { Kustomizations } from './kustomizations.ts'
-import { Patches, isFragment } from './patches.ts'
-import { STANDARD_INPUT, readFiles } from './read-files.ts'
+import { countRequests, guessEncryptedKinds, listKinds, mayBeOurs } from './keywords.ts'
+import { Kubectl } from './kubectl.ts'
+import { indexAppliers, markPatched, selectIn } from './patches.ts'
+import { STANDARD_INPUT, readFiles, toRealPath } from './read-files.ts'
+import { renderKustomizations } from './render.ts'
+import type { Rendered } from './render.ts'
+import { listWrittenObjects } from './written-objects.ts'
 
 /** The note for `False` or `no`. In a field for texts, they are an error anyway. */
 const OF_BOOLEAN = / counts as (true|false),/
 
-interface Contents {
-  readonly objects: WrittenObject[]
-  readonly requests: EmbeddedRequest[]
-  readonly findings: FileFinding[]
-  readonly skipped: Skipped[]
-}
-
-export async function checkFiles(
-  paths: readonly string[],
-  excluded: readonly string[],
-): Promise<NamedFinding[]> {
-  const contents: Contents = { objects: [], requests: [], findings: [], skipped: [] }
-  const { objects, requests, findings, skipped } = contents
-  const files = await readFiles(paths, excluded)
-  const kustomizations = new Kustomizations(files.documents)
-  const patches = new Patches(files, kustomizations)
-  for (const document of files.documents) {
+export async function checkFiles(options: Options): Promise<NamedFinding[]> {
+  const paths = options.filenames
+  const files = await readFiles(paths, options.excluded)
+  const kubectl = new Kubectl(options.requestTimeoutMs)
+  const rendered = await renderKustomizations(files, kubectl)
+  const isIncluded = ({ file }: { file: string }) => !files.isExcluded(file)
+  const documents = [...files.documents.values()].flat().filter(isIncluded)
+  const findings = documents.flatMap(findFormerConfigs)
+  const skipped = rendered.skipped.filter(isIncluded)
+  const plain: WrittenObject[] = []
+  for (const document of documents) {
     const { file, line, text, error } = document
-    if (
-      error !== undefined &&
-      (mayBeOurs(text) || file === STANDARD_INPUT || paths.includes(file))
-    ) {
+    const reason = findReasonToSkip(document, rendered)
+    const path = toRealPath(file)
+    const kinds = reason === 'a patch' ? [] : listPossibleKinds(document)
+    if (error !== undefined && (mayBeOurs(text) || file === STANDARD_INPUT || paths.includes(file)))
       findings.push(toFinding('error', file, error))
-      continue
+    else if (reason) skipped.push({ file, line, reason, kinds })
+    else if (!rendered.patches.has(path)) {
+      findings.push(...listNotes(document))
+      if (!rendered.resources.has(path)) plain.push(...listWrittenObjects(document))
     }
-    const reason = findReasonToSkip(document, kustomizations, patches)
-    if (reason)
-      skipped.push({
-        file,
-        line,
-        reason,
-        kinds: patches.isPatch(file) || isKustomization(file) ? [] : listPossibleKinds(document),
-      })
-    else addObjects(document, kustomizations, patches, contents)
-    requests.push(...(document.requests ?? []))
-    findings.push(...findFormerConfigs(document))
   }
+  // A patch can replace a request.
+  const requests = documents
+    .flatMap((it) => it.requests ?? [])
+    .filter((it) => rendered.requests.get(toRealPath(it.file))?.includes(it.key + it.value) ?? true)
+  const all = findGroups(documents, plain, rendered).map((it) => it.filter(isIncluded))
+  const groups = all.map((it) => it.filter(({ object }) => isChecked(object)))
+  const objects = [...new Set(groups.flat())]
+  const namespace = options.hasMetallbNamespace ? options.metallbNamespace : undefined
+  findings.push(...checkNamespaces([...new Set(all.flat())], namespace))
+  skipped.push(...objects.flatMap(listUnresolved))
   if (objects.length + requests.length + findings.length + skipped.length === 0) {
     const message = `no object of metallb.io and no Service of type LoadBalancer in ${paths.join(', ')}: check the path, and render charts first`
     throw new CliError(EXIT_USAGE, message)
   }
-  const groups = kustomizations.group(objects)
   const skippedKinds = new Set(skipped.flatMap(({ kinds = [] }) => kinds))
   const results = checkWrittenObjects(groups, requests, skippedKinds)
   const unchecked = [...skipped, ...listSeparatePools(groups), ...results.skipped]
@@ -79,6 +71,9 @@ export async function checkFiles(
       name: 'files',
       ...(objects.length > 0 ? ok : unknown)(`${countOf(objects.length, 'object')} checked`),
     },
+    ...(kubectl.failure
+      ? [{ name: 'kubectl', status: 'warning' as const, text: kubectl.failure }]
+      : []),
     ...(unchecked.length > 0 ? [describeSkipped(unchecked)] : []),
     ...[...findings, ...results.findings].sort(byPlace),
   ]
@@ -90,22 +85,22 @@ const listPossibleKinds = ({ text }: FileDocument): string[] =>
 
 function findReasonToSkip(
   { file, text, objects, requests = [], isTemplate, error, obstacle }: FileDocument,
-  kustomizations: Kustomizations,
-  patches: Patches,
+  rendered: Rendered,
 ): string | undefined {
   if (obstacle !== undefined) return obstacle
   const hasOurs = objects.some(({ object }) => isChecked(object))
   // Each request that was found has its own result.
   const found = requests.map(({ key, value }) => `${key}: ${value}`).join('\n')
   const hasHiddenRequest = countRequests(text) > countRequests(found)
-  // The patches in a kustomization name our kinds.
-  const isMentioned = hasHiddenRequest || (mayBeOurs(text) && !isKustomization(file))
+  const isMentioned = hasHiddenRequest || mayBeOurs(text)
   if (!hasOurs && !isMentioned && guessEncryptedKinds(text).length === 0) return undefined
   if (error !== undefined) return 'invalid YAML'
   if (objects.some(({ object }) => 'sops' in object)) return 'encrypted'
-  if (patches.isPatch(file) || isKustomization(file)) return 'a patch'
+  const path = toRealPath(file)
+  if (rendered.patches.has(path)) return rendered.requests.has(path) ? undefined : 'a patch'
+  if (isFleetPatch(file, rendered)) return 'a patch'
   if (isTemplate && (hasOurs || objects.length === 0)) return 'a template'
-  if (kustomizations.mayBePatch(file) && objects.some(({ object }) => isFragment(object)))
+  if (objects.some(({ object }) => isFragment(object)) && mayBePatch(path, rendered))
     return 'an incomplete object that no kustomization uses'
   const isPlain = objects.some(({ object }) => /^(?:Service|MetalLB)$/.test(object.kind ?? ''))
   return hasOurs || isPlain ? undefined : 'values of a chart, or input of another tool'
@@ -122,41 +117,69 @@ function findFormerConfigs({ file, line, text, objects }: FileDocument): FileFin
   return [toFinding('warning', file, `line ${line}: ${message}`)]
 }
 
-function addObjects(
-  { file, objects }: FileDocument,
-  kustomizations: Kustomizations,
-  patches: Patches,
-  contents: Contents,
-): void {
-  const ours = objects.filter(({ object }) => isChecked(object))
-  for (const { object: written, lineOf } of ours) {
-    const object = kustomizations.addMetadata(file, written)
-    const [placeholders, changed] = [
-      findPlaceholders(object),
-      patches.findChangedFields(file, object),
-    ]
-    const disputed = kustomizations.findDisputedFields(file, written)
-    if (kustomizations.completesName(file, object)) changed.push('metadata.name')
-    const [unresolved, isUnlisted] = [
-      [...placeholders, ...changed, ...disputed],
-      kustomizations.isUnlisted(file),
-    ]
-    contents.objects.push({ file, object, lineOf, unresolved, isUnlisted })
-    for (const [cause, paths] of [
-      ['a placeholder in', placeholders],
-      ['a patch may change', changed],
-      ['kustomizations disagree about', disputed],
-    ] as const) {
-      const reason = `${cause} ${formatList([...new Set(paths)], 3)}`
-      if (paths[0] !== undefined) contents.skipped.push({ file, line: lineOf(paths[0]), reason })
-    }
-    if (kustomizations.isRepeated(file)) {
-      const reason = 'a kustomization includes it more than once, and the copies are not compared'
-      contents.skipped.push({ file, line: lineOf(''), reason })
-    }
+function listNotes({ file, objects }: FileDocument): FileFinding[] {
+  const notes = new Set(objects.flatMap((it) => (isChecked(it.object) ? it.notes : [])))
+  return [...notes].filter((it) => !OF_BOOLEAN.test(it)).map((it) => toFinding('warning', file, it))
+}
+
+function listUnresolved({ object, unresolved, placeOf }: WrittenObject): Skipped[] {
+  const placeholders = findPlaceholders(object)
+  const causeOf = (it: string) =>
+    placeholders.includes(it) ? 'a placeholder in' : 'a patch may change'
+  return [...Map.groupBy(new Set(unresolved), causeOf)].map(([cause, paths]) => ({
+    ...placeOf(paths[0] ?? ''),
+    reason: `${cause} ${formatList(paths, 3)}`,
+  }))
+}
+
+/** Returns the objects that are applied together: those of a kustomization, or of a folder without one. */
+function findGroups(documents: FileDocument[], plain: WrittenObject[], rendered: Rendered) {
+  const findAppliers = indexAppliers(documents)
+  const ofFleet = documents.filter(({ file }) => isFleetPatch(file, rendered))
+  const groups = [...rendered.builds].filter(([, objects]) => objects.length > 0)
+  for (const [folder, all] of Map.groupBy(plain, ({ file }) => toRealPath(dirname(file)))) {
+    const isUnlisted = rendered.resources.has(folder)
+    const hasFilter = selectIn(findAppliers(folder), '.*directory.(in|ex)clude').some(Boolean)
+    const areSeparate = isUnlisted || hasFilter || hasVariants(all)
+    for (const objects of Map.groupBy(all, ({ file }) => areSeparate && file).values())
+      groups.push([folder, objects.map((it) => ({ ...it, isUnlisted }))])
   }
-  const notes = new Set(ours.flatMap((it) => it.notes).filter((it) => !OF_BOOLEAN.test(it)))
-  contents.findings.push(...[...notes].map((it) => toFinding('warning', file, it)))
+  // An object counts once if several overlays leave it alike.
+  const known = new Map<string, WrittenObject>()
+  return groups.map(([folder, objects]) => {
+    const patches = [...findAppliers(folder), ...ofFleet]
+    if (selectIn(patches, '.*components').length > 0) patches.push(...rendered.components)
+    return objects
+      .map((it) => markPatched(it, patches))
+      .map((it) => {
+        const key = JSON.stringify(it)
+        if (!known.has(key)) known.set(key, it)
+        return known.get(key) ?? it
+      })
+  })
+}
+
+/** Two files that define the same object, such as `prod.yaml` and `test.yaml`, are not applied together. */
+const hasVariants = (objects: readonly WrittenObject[]): boolean =>
+  [...Map.groupBy(objects, (it) => `${namespaceOf(it)} ${idOf(it.object)}`).values()].some((same) =>
+    same.some(({ file }) => file !== same[0]?.file),
+  )
+
+/** Fleet applies `overlays/NAME/a_patch.yaml` to `a.yaml`. */
+const isFleetPatch = (file: string, { resources, patches }: Rendered): boolean =>
+  /_patch\.\w+$/.test(file) && ![resources, patches].some((it) => it.has(toRealPath(file)))
+
+const mayBePatch = (path: string, { resources }: Rendered): boolean =>
+  !resources.has(path) &&
+  (/patch[^\\/]*$/i.test(path) || [...resources].some((it) => path.startsWith(it + sep)))
+
+/** Returns true for an object that lacks its main field, as patches do, and has no misspelling of it. */
+function isFragment({ kind = '', spec }: { kind?: string; spec?: unknown }): boolean {
+  const field = { IPAddressPool: 'addresses', BGPPeer: 'myASN', Service: 'ports' }[kind]
+  const keys = Object.entries(spec ?? {}).flatMap(([key, it]) =>
+    [it].flat().length > 0 ? key : [],
+  )
+  return typeof field === 'string' && findClose(field, keys) === undefined
 }
 
 /** Names the files whose pools share no group with the first pool, so that they were not compared with it. */

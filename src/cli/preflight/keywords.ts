@@ -1,11 +1,11 @@
 /** Judges a document by its text: before it is parsed, which is slow, and if it cannot be parsed. */
 import { basename } from 'node:path'
 
-export const isKustomization = (file: string): boolean =>
-  /^kustomization\.ya?ml$/.test(basename(file))
+export const KUSTOMIZATION_FILES = ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
+export const isKustomization = (file: string) => KUSTOMIZATION_FILES.includes(basename(file))
 
 const KEYWORDS = [
-  /(?:metal+b|bel+wea?ther)[\w.]*\//,
+  /(?:metal+b|bel+wea?ther)[\w.]*\/|(?:chart|name)\W+(?:metallb|bellwether)\b/,
   /loadBalancerIP|address-pool|allow-shared-ip|type\W+LoadBalancer/,
   /kind\W+(?:service\b|IPAddressPool|L2Advertisement|ENC\[)/,
   // Flux and Argo CD can change objects.

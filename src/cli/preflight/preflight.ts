@@ -43,9 +43,12 @@ import { checkFiles } from './files.ts'
 export async function preflight(options: Options): Promise<CommandResult> {
   const hasFiles = options.filenames.length > 0
   const report = hasFiles
-    ? onlyChecks(await checkFiles(options.filenames, options.excluded))
+    ? onlyChecks(await checkFiles(options))
     : await checkCluster(await connectToInstallation(options))
-  const hasError = report.checks.some(({ status }) => status === 'error')
+  const hasError = report.checks.some(
+    ({ status, remark }) =>
+      status === 'error' || (options.strict && status === 'warning' && !remark),
+  )
   return {
     data: report,
     text: hasFiles ? formatFileFindings(report.checks) : formatPreflight(report),

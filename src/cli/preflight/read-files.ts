@@ -1,5 +1,5 @@
 /** Lists and reads the files of `preflight -f`. A file that cannot be read stops no other one. */
-import { createReadStream, readFileSync, statSync } from 'node:fs'
+import { createReadStream, existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { matchesGlob, normalize, relative, resolve } from 'node:path'
 import { listFiles } from '../object-files.ts'
 import { parseDocuments } from './documents.ts'
@@ -7,46 +7,44 @@ import type { FileDocument } from './documents.ts'
 
 export const STANDARD_INPUT = 'standard input'
 const MAX_FILE_MIB = 32
-const MAX_FILE_BYTES = MAX_FILE_MIB * 2 ** 20
+export const MAX_FILE_BYTES = MAX_FILE_MIB * 2 ** 20
 
-export interface Files {
-  readonly documents: readonly FileDocument[]
-  /** Returns all documents of one of these files, also those without a keyword. `path` is absolute. Undefined: the file was not read. */
-  readonly readPatch: (path: string) => readonly FileDocument[] | undefined
+export const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile()
+export const toRealPath = (path: string) => (existsSync(path) ? realpathSync(path) : resolve(path))
+
+export type Files = Awaited<ReturnType<typeof readFiles>>
+
+/** `paths`: files, folders, or `-` for standard input. `read` takes a real path, also outside of them. */
+export async function readFiles(paths: readonly string[], excluded: readonly string[]) {
+  const isExcluded = (file: string) =>
+    paths.some((root) => excluded.some((it) => matches(it, file, root)))
+  const found = paths.flatMap((it) => (it === '-' ? it : listFiles(it, true)))
+  const byPath = new Map(found.map((it) => [toRealPath(it), it]))
+  const names = [...new Set(found)].filter((it) => !isExcluded(it))
+  const nameOf = (path: string) => byPath.get(path) ?? relative('.', path)
+  const documents = new Map<string, FileDocument[]>()
+  const wholeFiles = new Map<string, FileDocument[]>()
+  for (const name of names) {
+    const input =
+      name !== '-' && isFile(name) ? undefined : await readStream(name).catch(() => undefined)
+    documents.set(name, parse(name === '-' ? STANDARD_INPUT : name, false, input))
+  }
+  const read = (path: string, isWanted = false): FileDocument[] => {
+    const [name, cache] = [nameOf(path), isWanted ? wholeFiles : documents]
+    if (!cache.has(name)) cache.set(name, isFile(path) ? parse(name, isWanted) : [])
+    return cache.get(name) ?? []
+  }
+  return { names, documents, read, nameOf, isExcluded }
 }
 
-/** `paths`: files, folders, or `-` for standard input. */
-export async function readFiles(
-  paths: readonly string[],
-  excluded: readonly string[],
-): Promise<Files> {
-  const list = (path: string) =>
-    listFiles(path, true).filter((file) => !excluded.some((it) => matches(it, file, path)))
-  const files = new Set(paths.flatMap((it) => (it === '-' ? it : list(it))))
-  const documents: FileDocument[][] = []
-  const regularFiles = new Set<string>()
-  for (const path of files) {
-    const file = path === '-' ? STANDARD_INPUT : path
-    try {
-      const isRegular = path !== '-' && statSync(path).isFile()
-      const bytes = isRegular ? readRegular(path) : await readStream(path)
-      if (bytes && isRegular) regularFiles.add(resolve(path))
-      documents.push(
-        bytes
-          ? parseDocuments(file, bytes)
-          : unread(file, `a file of more than ${MAX_FILE_MIB} MiB`),
-      )
-    } catch (error) {
-      const { code, message } = error as NodeJS.ErrnoException
-      documents.push(
-        unread(file, code === 'ENOENT' || code === 'ELOOP' ? 'a broken link' : message),
-      )
-    }
-  }
-  return {
-    documents: documents.flat(),
-    readPatch: (path) =>
-      regularFiles.has(path) ? parseDocuments(path, readFileSync(path), true) : undefined,
+function parse(file: string, isWanted: boolean, input?: Buffer): FileDocument[] {
+  try {
+    if ((input?.length ?? statSync(file).size) > MAX_FILE_BYTES)
+      return unread(file, `a file of more than ${MAX_FILE_MIB} MiB`)
+    return parseDocuments(file, input ?? readFileSync(file), isWanted)
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException
+    return unread(file, code === 'ENOENT' || code === 'ELOOP' ? 'a broken link' : message)
   }
 }
 
@@ -62,19 +60,15 @@ const unread = (file: string, obstacle: string): FileDocument[] => [
   { file, line: 1, text: '', objects: [], obstacle },
 ]
 
-/** Returns undefined for a file above the limit. */
-const readRegular = (path: string): Buffer | undefined =>
-  statSync(path).size > MAX_FILE_BYTES ? undefined : readFileSync(path)
-
-/** The size of a pipe is known only at its end. Returns undefined above the limit. */
-async function readStream(path: string): Promise<Buffer | undefined> {
+/** The size of a pipe is known only at its end. Stops above the limit. */
+async function readStream(path: string): Promise<Buffer> {
   const stream: AsyncIterable<Buffer> = path === '-' ? process.stdin : createReadStream(path)
   const chunks: Buffer[] = []
   let size = 0
   for await (const chunk of stream) {
     size += chunk.length
-    if (size > MAX_FILE_BYTES) return undefined
     chunks.push(chunk)
+    if (size > MAX_FILE_BYTES) break
   }
   return Buffer.concat(chunks)
 }

@@ -43,12 +43,12 @@ const NOT_CHECKED: Record<string, Record<string, string>> = {
   },
   'a base that Flux fills': {
     ...BASE,
-    'a.yaml': `kind: Kustomization\nspec: { patches: ${ADD_RANGE} }`,
+    'a.yaml': `kind: Kustomization\nspec: { path: base, patches: ${ADD_RANGE} }`,
   },
   'a base that a replacement fills': {
     ...BASE,
     'site/kustomization.yaml':
-      'replacements: [{ targets: [{ select: { name: lan }, fieldPaths: [spec.addresses] }] }]',
+      'resources: [../base]\nreplacements: [{ targets: [{ select: { name: lan }, fieldPaths: [spec.addresses] }] }]',
   },
   'the overlap of two clusters': {
     'one/a.yaml': LAN + service('a', '10.0.0.1'),
@@ -115,7 +115,10 @@ test('preflight -f: warns of a pool without an advertisement in its namespace', 
     'a.yaml': pool('lan, namespace: a') + object('L2Advertisement', 'all, namespace: b', '{}'),
   }
   assert.match((await check(files)).text, /warn .* is in namespace b, and the pool in a/)
-  const moved = await check({ ...files, 'kustomization.yaml': 'namespace: a\nresources: [a.yaml]' })
+  const moved = await check(
+    { ...files, 'kustomization.yaml': 'namespace: a\nresources: [a.yaml]' },
+    '--metallb-namespace=a',
+  )
   assert.deepEqual(moved.places, [])
 })
 

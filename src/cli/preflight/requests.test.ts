@@ -86,11 +86,6 @@ for (const [mistake, content, expected] of [
 
 /** The content of a.yaml beside a pool, and its line in the list. */
 for (const [what, content, expected] of [
-  [
-    'a valid request in values',
-    values('loadBalancerIP: 10.0.0.1'),
-    /:5: .*not compared with other Services/,
-  ],
   ['a variable in values', annotated('metallb.io/loadBalancerIPs: ${IP}'), /:6: a placeholder/],
   [
     'values of a disabled Service',
@@ -135,6 +130,32 @@ test('preflight -f: compares both requests of one Service in two folders with th
 test('preflight -f: warns if Services of two classes request one address', async () => {
   const services = WEB + withClass(service('b', '10.0.0.1'), 'metallb')
   assert.deepEqual((await check({ 'a.yaml': LAN + services })).places, ['warn a.yaml:27'])
+})
+
+test('preflight -f: warns if values take the address of another Service, unless they share it', async () => {
+  const request = annotated('metallb.io/loadBalancerIPs: 10.0.0.1')
+  const share = (text: string) => text.replace(/ +metallb.io\//, '$&allow-shared-ip: web\n$&')
+  for (const other of [WEB, request]) {
+    const { text } = await check({ 'lan.yaml': LAN, 'a/a.yaml': other, 'b/b.yaml': request })
+    assert.match(text, /warn +b\/b.yaml:6 .*a\/a.yaml:\d requests 10.0.0.1, too/)
+    const shared = await check({
+      'lan.yaml': LAN,
+      'a/a.yaml': share(other),
+      'b/b.yaml': share(request),
+    })
+    assert.deepEqual([shared.places, shared.skipped], [[], []])
+    for (const lan of [LAN, pool('lan', '${RANGE}') + ADVERTISEMENT]) {
+      const clusters = await check({ 'a/a.yaml': other + lan, 'b/b.yaml': request + lan })
+      assert.deepEqual(clusters.places, [])
+    }
+    assert.deepEqual((await check({ 'a/a.yaml': other, 'a/values.yaml': request })).places, [])
+  }
+})
+
+test('preflight -f: --strict fails for a warning, but not for what is not checked', async () => {
+  const exitOf = async (ip: string) =>
+    (await check({ 'a.yaml': LAN + service('web', ip) }, '--strict')).exit
+  assert.deepEqual([await exitOf('10.9.0.1'), await exitOf('${IP}')], [1, 0])
 })
 
 test('preflight -f: does not mention the files of other programs', async () => {

@@ -1,7 +1,10 @@
-/** `preflight -f`: what it has not read, or what only kustomize can decide, is unknown. */
+/** `preflight -f`: without kubectl, what only kustomize can decide is unknown. */
 import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
-import { LAN, check, service } from '../../../test/fakes/preflight-files.ts'
+import { LAN, check, checkWithPath, service } from '../../../test/fakes/preflight-files.ts'
 import type { Files } from '../../../test/fakes/preflight-files.ts'
 
 const A = service('a', '10.0.0.1')
@@ -19,22 +22,10 @@ const site = (settings: string, files: Files = {}): Files => ({
   ...files,
 })
 
-const overlays = (one: string, two: string): Files => ({
-  'lan.yaml': LAN,
-  'base/kustomization.yaml': 'resources: [a.yaml]',
-  'base/a.yaml': A,
-  'one/kustomization.yaml': `resources: [../base, b.yaml]\n${one}`,
-  'two/kustomization.yaml': `resources: [../base, b.yaml]\n${two}`,
-})
-
 const UNKNOWN: Record<string, Files> = {
-  'a patch outside the folder': site('patches: [{ path: ../../outside.yaml }]'),
+  'a remote patch': site('patches: [{ path: "https://example.invalid/a.yaml" }]'),
   'an excluded patch': site('patches: [{ path: old.yaml }]', { 'site/old.yaml': B }),
-  'an unread patch with a target': site('patches: [{ path: old.yaml, target: { name: b } }]'),
-  'an unread patch of a component': site('components: [../c]', {
-    'c/kustomization.yaml': component('patches: [{ path: old.yaml }]'),
-  }),
-  'an unread component': site('components: [../../outside]'),
+  'a remote component': site('components: ["https://example.invalid/a"]'),
   'a sharing key from a component': site('components: [../c]', {
     'c/kustomization.yaml': component(`commonAnnotations: ${KEY}`),
   }),
@@ -51,7 +42,7 @@ for (const [name, files] of Object.entries(UNKNOWN)) {
   test(`preflight -f: lists what ${name} may change`, async () => {
     const { text, places } = await check(files, '--exclude=old.yaml')
     assert.deepEqual(places, [], text)
-    assert.match(text, /site\/a.yaml:\d+: .* may change .*metadata.annotations/)
+    assert.match(text, /site\/a.yaml:\d+: .* may change /)
   })
 }
 
@@ -60,33 +51,26 @@ test('preflight -f: a conflict remains beside changes that cannot solve it', asy
     site('', { 'other/kustomization.yaml': 'patches: [{ path: old.yaml }]' }),
     site('', { 'c/kustomization.yaml': component(`commonAnnotations: ${KEY}`) }),
     site('patches: [{ path: old.yaml, target: { kind: Deployment } }]'),
-    site('transformers: [t.yaml]', { 'site/t.yaml': transformer('{ team: a }') }),
   ]) {
     assert.deepEqual((await check(files)).places, ['ERROR site/a.yaml:15'])
   }
 })
 
-test('preflight -f: the annotations of a base are unknown if its overlays disagree', async () => {
-  const checkWith = (one: string, two: string) =>
-    check({
-      ...overlays(`commonAnnotations: ${one}`, `commonAnnotations: ${two}`),
-      'one/b.yaml': B,
-      'two/b.yaml': B,
-    })
-  const { text, places } = await checkWith(KEY, KEY.replace('dns', 'web'))
-  assert.deepEqual(places, [], text)
-  assert.match(text, /base\/a.yaml:\d+: kustomizations disagree about metadata.annotations/)
-  assert.equal((await checkWith('{ team: a }', '{ team: b }')).exit, 1)
+test('preflight -f: warns if kubectl is missing, and checks the files as they are written', async () => {
+  const files = { 'kustomization.yaml': 'resources: [a.yaml]', 'a.yaml': LAN }
+  const { exit, text } = await check(files)
+  assert.match(text, /warn +kubectl +cannot start it/)
+  assert.match(text, /2 objects checked/)
+  assert.deepEqual([exit, (await check(files, '--strict')).exit], [0, 1])
 })
 
-test('preflight -f: lists a base that one kustomization includes twice', async () => {
-  const files = overlays('namespace: one', 'namespace: two')
-  const separate = await check(files)
-  assert.match(separate.text, /base\/a.yaml:\d+: kustomizations disagree about metadata.namespace/)
-  assert.doesNotMatch(separate.text, /more than once/)
-  const { text, places } = await check({ ...files, 'kustomization.yaml': 'resources: [one, two]' })
-  assert.deepEqual(places, [], text)
-  assert.match(text, /base\/a.yaml:\d+: a kustomization includes it more than once/)
+test('preflight -f: stops a kubectl that hangs', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'bellwether-kubectl-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'kubectl'), '#!/bin/sh\nexec /bin/sleep 600', { mode: 0o755 })
+  const { text, places } = await checkWithPath(folder, site(''), '--request-timeout=50ms')
+  assert.match(text, /warn +kubectl +timeout .*--request-timeout/)
+  assert.deepEqual(places, ['ERROR site/a.yaml:15'])
 })
 
 test('preflight -f: a file that cannot be read may have the pool of a request', async () => {

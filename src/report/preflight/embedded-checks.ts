@@ -4,7 +4,7 @@ import {
   findUnknownKeys,
   findWrongValues,
 } from '../../core/config/annotation-problems.ts'
-import { parseIp } from '../../core/net/ip.ts'
+import { formatIp, parseIp } from '../../core/net/ip.ts'
 import type { EmbeddedRequest, FileFinding, FileResults } from './file-findings.ts'
 import { hasAddress, poolOf } from './file-pools.ts'
 import type { FilePools } from './file-pools.ts'
@@ -16,11 +16,15 @@ const OF_POOL = /\/address-pool$/
 /** A chart may give its own meaning to a word, such as `auto`. */
 const LIKE_ADDRESS = /^\d+\.|:.*:/
 
+export type Claim = Pick<EmbeddedRequest, 'file' | 'line' | 'owner' | 'value' | 'sharingKey'>
+
 export function checkEmbeddedRequests(
   all: readonly EmbeddedRequest[],
   pools: FilePools,
+  ofServices: readonly Claim[],
 ): FileResults {
-  const results = all.map((request) => ({ ...request, ...check(request, pools) }))
+  const claims = [...ofServices]
+  const results = all.map((request) => ({ ...request, ...check(request, pools, claims) }))
   return {
     findings: results.flatMap(({ file, line, key, problems }) =>
       problems.map((it): FileFinding => ({
@@ -35,10 +39,11 @@ export function checkEmbeddedRequests(
   }
 }
 
-/** `reason`: what is not checked. */
+/** `reason`: what is not checked. Adds the request to `claims`. */
 function check(
   request: EmbeddedRequest,
   pools: FilePools,
+  claims: Claim[],
 ): { problems: string[]; reason?: string } {
   const { key, value, isAnnotation, isActive } = request
   if (!isActive)
@@ -51,12 +56,34 @@ function check(
   if (wrongValues.length > 0) return { problems: wrongValues }
   if (!OF_ADDRESSES.test(key) && !OF_POOL.test(key)) return { problems: [] }
   const problems = OF_POOL.test(key) ? checkPoolName(value, pools) : checkAddresses(request, pools)
-  const rest = OF_POOL.test(key)
-    ? undefined
-    : 'not compared with other Services, since a chart or an operator creates its Service'
+  const hasClusters = (pools.hasVariants ?? pools.clusters.length > 1) && OF_ADDRESSES.test(key)
+  if (OF_ADDRESSES.test(key) && !hasClusters) problems.push(...findConflicts(request, claims))
+  claims.push(request)
+  const rest = hasClusters && 'not compared with other Services, which may be in another cluster'
   const reason = pools.obstacle ?? rest
   return { problems, ...(reason && { reason: `${key} is ${reason}` }) }
 }
+
+const listAddresses = ({ value }: Claim): string[] =>
+  value
+    .split(',')
+    .flatMap((it) => parseIp(it.trim()) ?? [])
+    .map(formatIp)
+
+/** One chart may repeat an address, and a Service beside a file with values may be its output. */
+const isPartOf = (claim: Claim, { owner }: Claim): boolean =>
+  claim.owner === owner || claim.file.replace(/[\\/][^\\/]*$/, '') === owner
+
+const findConflicts = (request: Claim, claims: readonly Claim[]): string[] =>
+  listAddresses(request).flatMap((ip) => {
+    const other = claims
+      .filter(
+        (it) => !isPartOf(it, request) && !isPartOf(request, it) && listAddresses(it).includes(ip),
+      )
+      .find((it) => it.sharingKey === '' || it.sharingKey !== request.sharingKey)
+    if (!other) return []
+    return `${other.file}:${other.line} requests ${ip}, too: choose another address, or give both the same metallb.io/allow-shared-ip`
+  })
 
 const hasPlaceholder = (key: string, value: string): boolean =>
   findPlaceholders(value, [key]).length > 0

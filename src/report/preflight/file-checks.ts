@@ -47,7 +47,8 @@ export function checkWrittenObjects(
   const isConfig = ({ object }: WrittenObject) => !isService(object)
   const config = [...new Set(groups.flat())].filter(isConfig)
   const pools = findPools(groups, skippedKinds)
-  const ofRequests = [checkServices(groups, pools), checkEmbeddedRequests(requests, pools)]
+  const services = checkServices(groups, pools)
+  const ofRequests = [services, checkEmbeddedRequests(requests, pools, services.claims)]
   const findings = [
     ...config.flatMap(checkAlone),
     ...groups.flatMap((group) => checkTogether(group.filter(isConfig))),
@@ -94,7 +95,7 @@ function checkTogether(group: readonly WrittenObject[]): FileFinding[] {
         last.file === it.file &&
         namespaceOf(last) === namespaceOf(it) &&
         canonicalJson(last.object) !== canonicalJson(it.object)
-      const message = `the object in line ${last.lineOf('')} has the same name, and replaces it`
+      const message = `the object in line ${last.placeOf('').line} has the same name, and replaces it`
       const warnings = isReplaced ? [{ path: '', message }] : []
       return [...findErrors([it]), ...toFindings('warning', it, warnings)]
     }),

@@ -11,18 +11,18 @@ import type { FieldProblem } from './written-object.ts'
 export interface WrittenObject {
   readonly file: string
   readonly object: { readonly apiVersion?: string; readonly kind?: string }
-  /** Returns the line of a field such as `spec.addresses[0]`, or of its nearest parent. */
-  readonly lineOf: (path: string) => number
+  /** Returns the place of a field such as `spec.addresses[0]`, or of its nearest parent. */
+  readonly placeOf: (path: string) => Place
   /** Paths of the fields whose value in the cluster is unknown, because of a placeholder or a patch. */
   readonly unresolved: readonly string[]
   /** The folder has a kustomization, and none lists the file. */
-  readonly isUnlisted: boolean
+  readonly isUnlisted?: boolean
 }
 
 /** Objects that are applied together. An object can be in several groups. */
 export type Groups = readonly (readonly WrittenObject[])[]
 
-interface Place {
+export interface Place {
   readonly file: string
   readonly line: number
 }
@@ -49,9 +49,14 @@ export interface EmbeddedRequest extends Place {
   readonly value: string
   /** The pool that an annotation beside it names, or ''. */
   readonly pool: string
+  readonly sharingKey: string
+  /** The name of its object, or the folder of a file with values. */
+  readonly owner: string
   /** False below `enabled: false`, or below a type such as `ClusterIP`. */
   readonly isActive: boolean
 }
+
+export const formatPlace = ({ file, line }: Place): string => `${file}:${line}`
 
 export const byPlace = (a: Place, b: Place): number =>
   compareText(a.file, b.file) || a.line - b.line
@@ -62,7 +67,7 @@ export const namespaceOf = ({ object }: WrittenObject): string | undefined =>
   withNamespace.safeParse(object).data?.metadata.namespace
 
 const toPrefix = (path: string): string => path && `${path.replace(/\["?(.*?)"?\]/g, '.$1')}.`
-const isWithin = (path: string, parent: string): boolean =>
+export const isWithin = (path: string, parent: string): boolean =>
   toPrefix(path).startsWith(toPrefix(parent))
 
 /** Returns true if these fields are known completely. */
@@ -82,7 +87,7 @@ export const toFindings = (
         : isResolved(written, path),
     )
     .map(({ path, message }) => {
-      const [file, line, object] = [written.file, written.lineOf(path), idOf(written.object)]
+      const [{ file, line }, object] = [written.placeOf(path), idOf(written.object)]
       const text = `${object}${path && ` ${path}`}: ${message}`
       return { name: `${file}:${line}`, status, text, object, file, line }
     })
@@ -98,7 +103,7 @@ export const describeSkipped = (skipped: readonly Skipped[]): NamedFinding => ({
   status: 'warning',
   remark: true,
   text: `parts of ${countOf(new Set(skipped.map(({ file }) => file)).size, 'file')}. To check them, pipe the rendered objects of one cluster to preflight -f -`,
-  details: skipped.toSorted(byPlace).map(({ file, line, reason }) => `${file}:${line}: ${reason}`),
+  details: [...new Set(skipped.toSorted(byPlace).map((it) => `${formatPlace(it)}: ${it.reason}`))],
 })
 
 const MAX_DETAILS = 20

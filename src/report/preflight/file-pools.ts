@@ -22,6 +22,8 @@ export interface FilePools {
   readonly clusters: Groups
   /** Why no request can be compared with the pools. */
   readonly obstacle?: string
+  /** With an obstacle: two pools have the same name, so the files describe several clusters. */
+  readonly hasVariants?: boolean
   readonly skipped?: readonly Skipped[]
 }
 
@@ -36,6 +38,7 @@ export function findPools(groups: Groups, skippedKinds: ReadonlySet<string>): Fi
   const all = [...new Set(poolGroups.flat())]
   const without = (cause: string) => ({
     clusters: [],
+    hasVariants: new Set(all.map(({ object }) => idOf(object))).size < all.length,
     obstacle: `not compared with the pools, since ${cause}`,
   })
   // The prefix of the nodes is known only in the cluster.
@@ -74,7 +77,7 @@ function dropUnknownNamespaces(clusters: Groups, groups: Groups): FilePools {
     clusters: clusters.map((pools) => pools.map((it) => (isUnknown(it) ? drop(it) : it))),
     skipped: [...new Set(clusters.flat())]
       .filter(isUnknown)
-      .map(({ file, lineOf }) => ({ file, line: lineOf('spec.serviceAllocation'), reason })),
+      .map(({ placeOf }) => ({ ...placeOf('spec.serviceAllocation'), reason })),
   }
 }
 

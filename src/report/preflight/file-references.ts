@@ -6,6 +6,7 @@ import { nameOf, trimSpec } from '../../core/config/parse/object.ts'
 import { parsePool, selectAdvertisedPools } from '../../core/config/parse/pool.ts'
 import { memoize } from '../../core/memoize.ts'
 import { idOf } from './config-problems.ts'
+import { selectValues } from './field-values.ts'
 import { isResolved, namespaceOf, toFindings } from './file-findings.ts'
 import type { FileFinding, WrittenObject } from './file-findings.ts'
 import { suggest } from './written-object.ts'
@@ -21,10 +22,6 @@ const references = z.object({
 })
 const referrer = z.object({ spec: references.catch(() => references.parse({})) })
 const referencesOf = memoize(({ object }: WrittenObject) => referrer.parse(trimSpec(object)).spec)
-
-const community = z.object({
-  spec: z.object({ communities: z.array(z.object({ name: z.string() }).catch({ name: '' })) }),
-})
 
 const ADVERTISEMENTS = ['L2Advertisement', 'BGPAdvertisement']
 
@@ -80,13 +77,13 @@ export function checkReferences(
 
 /** Two files that no kustomization lists may both be applied by hand. */
 const mayBeApplied = (needed: WrittenObject, user: WrittenObject): boolean =>
-  !needed.isUnlisted || user.isUnlisted
+  !needed.isUnlisted || user.isUnlisted === true
 
 const describeUnlisted = ({ file }: WrittenObject, what: string): string =>
   `no kustomization lists ${file}, which has ${what}: add this file to resources`
 
 const listAliases = ({ object }: WrittenObject): string[] =>
-  community.safeParse(trimSpec(object)).data?.spec.communities.map(({ name }) => name) ?? []
+  selectValues(trimSpec(object), 'spec.communities.name')
 
 const needsAlias = (text: string): boolean =>
   classifyCommunity(resolveCommunity(text, new Map())) === 'alias'

@@ -7,7 +7,8 @@ import { parseAddressRequest } from '../../core/ipam/address-request.ts'
 import { sharingConflict, sharingOf } from '../../core/ipam/sharing.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { idOf } from './config-problems.ts'
-import { isResolved, toFindings, toProblem } from './file-findings.ts'
+import type { Claim } from './embedded-checks.ts'
+import { formatPlace, isResolved, toFindings, toProblem } from './file-findings.ts'
 import type { FileFinding, FileResults, Groups, Skipped, WrittenObject } from './file-findings.ts'
 import { simulateAllocations } from './file-pools.ts'
 import type { FilePools } from './file-pools.ts'
@@ -45,7 +46,7 @@ const SHARING_FIELDS = [
   'externalTrafficPolicy',
 ].map((it) => `spec.${it}`)
 
-export function checkServices(groups: Groups, pools: FilePools): FileResults {
+export function checkServices(groups: Groups, pools: FilePools): FileResults & { claims: Claim[] } {
   const services = [...new Set(groups.flat())].filter(({ object }) => isService(object))
   const checked = new Map(services.map((it) => [it, checkAlone(it)]))
   const requestsOf = (all: readonly WrittenObject[]) =>
@@ -63,6 +64,12 @@ export function checkServices(groups: Groups, pools: FilePools): FileResults {
     )
   const uncompared = pools.obstacle ? rest.filter((it) => hasRequest(it.written.object)) : []
   return {
+    claims: rest.map(({ written, path, service, ips }) => ({
+      ...written.placeOf(path),
+      owner: idOf(written.object),
+      value: ips.join(),
+      sharingKey: sharingOf(service).key,
+    })),
     findings: [
       ...[...checked.values()].flatMap(({ findings }) => findings),
       ...report('error', conflicts),
@@ -80,9 +87,8 @@ const byClass = (all: readonly Request[]): Request[][] => [
   ...Map.groupBy(all, ({ className }) => className).values(),
 ]
 
-const skip = ({ file, lineOf }: WrittenObject, path: string, reason: string): Skipped => ({
-  file,
-  line: lineOf(path),
+const skip = ({ placeOf }: WrittenObject, path: string, reason: string): Skipped => ({
+  ...placeOf(path),
   reason,
 })
 
@@ -151,7 +157,7 @@ function findConflicts(group: readonly Request[]): (readonly [Request, string])[
       for (const { service, written, path } of others) {
         const conflict = sharingConflict(sharingOf(service), sharingOf(request.service))
         if (conflict === undefined) continue
-        const other = `${idOf(written.object)} in ${written.file}:${written.lineOf(path)}`
+        const other = `${idOf(written.object)} in ${formatPlace(written.placeOf(path))}`
         return [[request, `${other} requests ${ip}, too: ${conflict}`] as const]
       }
       holders.set(ip, [...others, request])

@@ -1,0 +1,56 @@
+/** Runs `kubectl kustomize`, without plugins, Helm or network. */
+import { execFile } from 'node:child_process'
+import type { ExecFileException } from 'node:child_process'
+import { devNull } from 'node:os'
+import { dirname } from 'node:path'
+import { promisify } from 'node:util'
+import { MAX_FILE_BYTES } from './read-files.ts'
+
+/** The port is invalid, so each request fails before it opens a socket. */
+const NO_NETWORK = 'http://127.0.0.1:65536'
+/** kustomize has no offline mode. These variables stop a download that kustomizations.ts has not foreseen. */
+const ENVIRONMENT = {
+  GIT_ALLOW_PROTOCOL: 'none',
+  HTTP_PROXY: NO_NETWORK,
+  HTTPS_PROXY: NO_NETWORK,
+  NO_PROXY: ',',
+  // Some wrappers of kubectl query the cluster for its version, and a kuberc can enable plugins.
+  KUBECONFIG: devNull,
+  KUBERC: 'off',
+}
+const MAX_REASON_LENGTH = 200
+
+export class Kubectl {
+  /** Why kubectl is unusable. It is then not started again. */
+  failure: string | undefined
+  readonly #timeoutMs: number
+
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs
+  }
+
+  /** Returns the rendered objects, or the reason why there are none. */
+  async kustomize(folder: string): Promise<Buffer | string> {
+    if (this.failure) return 'kubectl has failed'
+    try {
+      const { stdout } = await promisify(execFile)('kubectl', ['kustomize', folder], {
+        // Windows looks for a program in the working directory first, which can be the checked repository.
+        cwd: process.platform === 'win32' ? dirname(process.execPath) : undefined,
+        env: { ...process.env, ...ENVIRONMENT },
+        maxBuffer: MAX_FILE_BYTES,
+        timeout: this.#timeoutMs < 2 ** 31 ? Math.ceil(this.#timeoutMs) : 0,
+        killSignal: 'SIGKILL',
+      })
+      return Buffer.from(stdout)
+    } catch (error) {
+      const { syscall, code, killed, stderr, message } = error as ExecFileException
+      if (syscall) this.failure = `cannot start it (${code}): install it, or add it to PATH`
+      if (killed) this.failure = `timeout while it rendered ${folder}: raise --request-timeout`
+      // The cause is at the end of a long message.
+      const cause = (stderr || message).replace(/^#.*/gm, '').replace(/\s+/g, ' ').trim()
+      return this.failure
+        ? 'kubectl has failed'
+        : `kubectl reports: ${cause.slice(-MAX_REASON_LENGTH)}`
+    }
+  }
+}

@@ -1,0 +1,80 @@
+/** Renders kustomizations. If one cannot be rendered, its folders are rendered one by one, and its files count as written. */
+import { availableParallelism } from 'node:os'
+import { dirname } from 'node:path'
+import type { Skipped, WrittenObject } from '../../report/preflight/file-findings.ts'
+import { parseDocuments } from './documents.ts'
+import { isKustomization, mayBeOurs } from './keywords.ts'
+import type { Kubectl } from './kubectl.ts'
+import { readKustomization } from './kustomizations.ts'
+import { markPatched } from './patches.ts'
+import { toRealPath } from './read-files.ts'
+import type { Files } from './read-files.ts'
+import { listRenderedObjects, listWrittenObjects } from './written-objects.ts'
+
+const OUR_WORD = /LoadBalancer|metallb|bellwether/i
+
+export type Rendered = Awaited<ReturnType<typeof renderKustomizations>>
+
+/** All paths are real paths. `builds` has the objects of each kustomization that no other one includes. */
+export async function renderKustomizations({ names, read, nameOf }: Files, kubectl: Kubectl) {
+  const folders = names.filter(isKustomization).map((it) => toRealPath(dirname(it)))
+  const all = new Map(folders.map((it) => [it, readKustomization(it)]))
+  for (const it of all.values())
+    for (const part of it?.parts ?? []) if (!all.has(part)) all.set(part, readKustomization(part))
+  const partsOf = (path: string) => all.get(path)?.parts ?? []
+  const settingsOf = (path: string) => all.get(path)?.settings ?? []
+  const readSettings = (paths: string[]) =>
+    paths.flatMap(settingsOf).flatMap((it) => read(it, true))
+  const isComponent = (path: string) => all.get(path)?.isComponent === true
+  const skipped: Skipped[] = []
+  /** The keys and values of the embedded requests in the builds that have rendered a file. */
+  const requests = new Map<string, readonly string[]>()
+
+  async function load(path: string, parents: readonly string[]): Promise<WrittenObject[]> {
+    const [own] = settingsOf(path)
+    if (own === undefined) return read(path).flatMap(listWrittenObjects)
+    const parts = listReachable(path, partsOf)
+    const [resources, patches] = [parts.flatMap((it) => read(it)), readSettings(parts)]
+    const hasObjects = resources.flatMap(listWrittenObjects).length > 0
+    const isRelevant = hasObjects || patches.some((it) => it.error || OUR_WORD.test(it.text))
+    if (parents.includes(path) || !isRelevant) return []
+    const obstacle = [
+      ...parts.map((it) => all.get(it)?.obstacle),
+      isComponent(path) ? 'it is a component' : undefined,
+      resources.some((it) => it.isTemplate && mayBeOurs(it.text)) ? 'it has a template' : undefined,
+    ].find(Boolean)
+    const output = obstacle ?? (await kubectl.kustomize(path))
+    if (typeof output !== 'string') {
+      const documents = parseDocuments(nameOf(own), output)
+      const found = documents.flatMap((it) => it.requests ?? []).map((it) => it.key + it.value)
+      for (const it of [...parts, ...parts.flatMap(settingsOf)])
+        requests.set(it, [...(requests.get(it) ?? []), ...found])
+      return listRenderedObjects(documents, resources, patches)
+    }
+    skipped.push({ file: nameOf(own), line: 1, reason: `not rendered, since ${output}` })
+    const objects: WrittenObject[] = []
+    for (const part of partsOf(path)) objects.push(...(await load(part, [...parents, path])))
+    const patching = listReachable(path, (it) => partsOf(it).filter(isComponent))
+    return patching.some((it) => all.get(it)?.hasUnknownPatch)
+      ? objects.map((it) => ({ ...it, unresolved: ['spec', 'metadata'] }))
+      : objects.map((it) => markPatched(it, readSettings(patching)))
+  }
+
+  const roots = [...new Set(folders).difference(new Set([...all.keys()].flatMap(partsOf)))]
+  const builds = new Map<string, WrittenObject[]>(roots.map((it) => [it, []]))
+  const queue = roots.values()
+  const work = async () => {
+    for (const root of queue) builds.set(root, await load(root, []))
+  }
+  await Promise.all(Array.from({ length: availableParallelism() }, work))
+  const resources = new Set(roots.flatMap((it) => listReachable(it, partsOf)))
+  const patches = new Set([...all.keys()].flatMap(settingsOf)).difference(resources)
+  const components = readSettings(roots.filter(isComponent))
+  return { builds, resources, patches, components, requests, skipped }
+}
+
+function listReachable(start: string, next: (path: string) => readonly string[]): string[] {
+  const paths = new Set([start])
+  for (const path of paths) for (const it of next(path)) paths.add(it)
+  return [...paths]
+}
