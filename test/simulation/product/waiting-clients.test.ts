@@ -66,6 +66,9 @@ const LOSSES: Record<string, [readonly Step[], Setup?]> = {
   'a reboot with an all-nodes address': [plannedReboot('w2'), { options: { allNodes: true } }],
   'a drain and a reboot among twelve nodes': [[...DRAIN, ...plannedReboot('w2')], { nodes: 12 }],
   'the power loss of a drained node among two': [[...DRAIN, powerOff('w2')], { nodes: 2 }],
+  'the power loss of a drained node whose Node is then deleted': [
+    [...DRAIN, powerOff('w2'), wait(1000), { do: 'deleteNode' }],
+  ],
   'the power loss of a drained node with an all-nodes address': [
     [...DRAIN, powerOff('w2')],
     { options: { allNodes: true, local: true } },

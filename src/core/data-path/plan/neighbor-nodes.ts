@@ -20,6 +20,8 @@ export class NeighborNodes {
   readonly #published = new Map<string, readonly { readonly ip: Ip; readonly until: number }[]>()
   /** Address of each speaker by MAC. `leftAt`: it is no member any more. */
   readonly #macs = new Map<string, { readonly address: string; readonly leftAt?: number }>()
+  /** The last known node of each MAC. The Node of a dead machine can be deleted before its connections count as lost. */
+  #namesByMac: ReadonlyMap<string, string | undefined> = new Map()
 
   /** `nodes`: Node objects by name. */
   constructor(nodes: ReadonlyMap<string, Pick<Node, 'addresses'>>) {
@@ -64,6 +66,10 @@ export class NeighborNodes {
     for (const [mac, { leftAt = now }] of this.#macs) {
       if (now - leftAt > LIFETIME_S * 1000) this.#macs.delete(mac)
     }
+    const { names } = this
+    this.#namesByMac = new Map(
+      [...this.#macs].map(([mac, it]) => [mac, names.get(it.address) ?? this.#namesByMac.get(mac)]),
+    )
     for (const [node, addresses] of this.#published) {
       if (!this.#nodes.has(node) && !members.has(node)) this.#published.delete(node)
       else
@@ -80,9 +86,9 @@ export class NeighborNodes {
     return ofObject ? [...ofObject, ...(this.#published.get(node) ?? []).map(({ ip }) => ip)] : []
   }
 
+  /** Returns the MACs as of the last `expire`, which precedes each table. */
   macsOf(node: string): string[] {
-    const { names } = this
-    return [...this.#macs].flatMap(([mac, { address }]) => (names.get(address) === node ? mac : []))
+    return [...this.#namesByMac].flatMap(([mac, name]) => (name === node ? mac : []))
   }
 
   /** Names of the nodes by address. */
