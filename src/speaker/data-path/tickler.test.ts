@@ -47,6 +47,14 @@ test('speaker/tickler: each shutdown gives six rounds, also if the node is back 
   assert.deepEqual(events, ['connections-lost', 'connections-lost'])
 })
 
+test('speaker/tickler: two early pauses last over a second, since a keepalive probe can interrupt one', async () => {
+  const { sentAfter } = setUp()
+  const counts: number[] = []
+  for (let ms = 0; ms < 5000; ms += 100) counts.push(await sentAfter(100, {}))
+  const pausesMs = [1, 2, 3].map((round) => 100 * counts.filter((it) => it === round).length)
+  assert.equal(pausesMs.filter((ms) => ms > 1000).length, 2)
+})
+
 test('speaker/tickler: a stall gives no ACK, also if the node counts as gone in it', async () => {
   const { sentAfter } = setUp()
   await sentAfter(5000, { cause: 'nodeGone' }, { node: 'w3', state: 'silent' })

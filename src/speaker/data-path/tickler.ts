@@ -11,9 +11,10 @@ export const TICKLES_PER_S = 5000
 
 /**
  * The pause before each round. No side repeats an ACK, and Linux answers at most two a second. The search of BGP can drop answers until
- * there was none for a second (connection-search.ts). The late rounds are for a node that writes its rules slowly.
+ * there was none for a second (connection-search.ts), and a keepalive probe can fall into one such pause.
+ * The late rounds are for a node that writes its rules slowly.
  */
-const PAUSES_MS = [0, 1200, 700, 700, 10_000, 30_000]
+const PAUSES_MS = [0, 1200, 700, 1200, 10_000, 30_000]
 
 export interface TicklerDeps extends Pick<Host, 'sendAcks'> {
   readonly clock: Clock
