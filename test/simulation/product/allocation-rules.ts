@@ -18,8 +18,8 @@ import type { UserService, UserState } from './users.ts'
 const LATE_DELETION_MS = 90_000
 /** Until the status of a pool lists a new holder. */
 const LISTED_MS = 1000
-/** From a change of a Service to its new status. */
-const WRITE_MS = 15
+/** From a change of a Service to its new status: the watch and the request take up to 11 ms each (api-client.ts). */
+const WRITE_MS = 22
 /** The address of a host that has left is avoided for this time. */
 const FORMER_HOST_MS = 3_600_000
 

@@ -1,5 +1,5 @@
 /** The deadlines of the TCP connections that one kernel forwards, with the states of core/data-path/rules/deadline.ts. */
-import { CONFIRMED_S, DEADLINE_S } from '../../../src/core/data-path/rules/deadline.ts'
+import { AWAITED_S, CONFIRMED_S, DEADLINE_S } from '../../../src/core/data-path/rules/deadline.ts'
 
 interface Deadline {
   /** True until a node confirms the connection. */
@@ -14,18 +14,19 @@ export class Deadlines {
   overdue = 0
   #byConnection = new WeakMap<object, Deadline>()
   /** The number of packets since the last confirmation. The third one begins the deadline. */
-  #asked = new WeakMap<object, number>()
+  #asked = new WeakMap<object, { readonly packets: number; readonly until: number }>()
 
   /** Takes a packet of the client. Returns false if it is overdue, and goes to kube-proxy. */
   admit(connection: object): boolean {
+    if (performance.now() >= (this.#asked.get(connection)?.until ?? Infinity)) this.end(connection)
     const deadline = this.#byConnection.get(connection)
     if (deadline && performance.now() < deadline.until) return true
     if (deadline?.isAwaited) {
       this.overdue++
       return false
     }
-    const packets = (this.#asked.get(connection) ?? 0) + 1
-    this.#asked.set(connection, packets)
+    const packets = (this.#asked.get(connection)?.packets ?? 0) + 1
+    this.#asked.set(connection, { packets, until: performance.now() + AWAITED_S * 1000 })
     if (packets >= 3) this.#set(connection, true, DEADLINE_S)
     return true
   }

@@ -70,9 +70,11 @@ function printTotal(): void {
 console.log(`first seed: ${first}`)
 for (let seed = first; seed < first + Number(values.count); seed++) {
   if (total.seeds > 0 && total.seeds % PROGRESS_SEEDS === 0) printTotal()
-  const basic = withIpv4Session(drawCase(seed))
+  const basic = drawCase(seed)
   const drawn = values['no-lost-arp'] ? basic : addLostArp(basic)
-  const testCase = addReboot(values['no-swallowing'] ? drawn : addSwallowing(drawn))
+  const testCase = withIpv4Session(
+    addReboot(values['no-swallowing'] ? drawn : addSwallowing(drawn)),
+  )
   const before = process.cpuUsage()
   const violations: Violation[] = []
   let last: TimedEvidence | undefined
