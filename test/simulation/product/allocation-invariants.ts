@@ -70,6 +70,25 @@ function isIntruder(
   return new Set(versions).size > 1
 }
 
+/** Returns a remark if another Service is about to get the address, and fits only an earlier version of its holder (open-cases.ts). */
+function describeLateChange(
+  { history, round }: TimedEvidence,
+  holder: AssignedService,
+  ip: string,
+  at: number,
+): string {
+  const versions = valuesIn(history.states, round.at, at).flatMap((it) => findIn(it, holder) ?? [])
+  const isJoined = valuesIn(history.states, at, at + GRACE_MS).some((state) =>
+    holdersOf(state, ip).some(
+      (other) =>
+        other.id !== holder.id &&
+        !mayShare(state, other, holder) &&
+        versions.some((it) => it.ips.includes(ip) && mayShare(state, other, it)),
+    ),
+  )
+  return isJoined ? ', to a Service that has joined by its former key or port' : ''
+}
+
 export const ALLOCATION_INVARIANTS = {
   *'a Service loses an address only for a change of its own, or of the pools'(evidence) {
     const { history } = evidence
@@ -111,7 +130,7 @@ export const ALLOCATION_INVARIANTS = {
         taken.length > 0 &&
         !returns &&
         !moves &&
-        `${is.name} loses ${listOf(taken)} at ${seconds(at)}`
+        `${is.name} loses ${listOf(taken)} at ${seconds(at)}${describeLateChange(evidence, was, taken[0] ?? '', at)}`
       )
     }
   },

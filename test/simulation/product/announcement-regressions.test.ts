@@ -209,6 +209,37 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'delete', name: 'red/c' },
     ],
   },
+  'an address waits for a node that has missed its first pods, until that speaker steps back': {
+    seed: 115000016,
+    nodes: 3,
+    plain: true,
+    onConflict: 'defend',
+    twoInterfaces: true,
+    steps: [
+      {
+        do: 'apply',
+        name: 'red/a',
+        pods: ['w1'],
+        options: { local: true, sharingKey: 'x', commonPods: true },
+      },
+      {
+        do: 'apply',
+        name: 'red/b',
+        pods: ['w2'],
+        options: { local: true, sharingKey: 'x', commonPods: true },
+      },
+      {
+        do: 'apply',
+        name: 'red/c',
+        pods: ['w1', 'w2', 'w3'],
+        options: { local: true, commonPods: true },
+      },
+      { do: 'fail', node: 'w3', part: 'api' },
+      { do: 'scale', name: 'red/c', pods: [] },
+      { do: 'apply', name: 'red/a', pods: ['w2'], options: {} },
+      { do: 'scale', name: 'red/c', pods: ['w1', 'w2', 'w3'] },
+    ],
+  },
 }
 
 for (const [name, failing] of Object.entries(CASES)) {

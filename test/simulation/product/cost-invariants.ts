@@ -12,6 +12,7 @@ import {
 import type { Cause } from './causes.ts'
 import { COSTS, GAP_MS, MEMBERLIST_MS, OVERLAP_MS, PATIENT_MS } from './costs.ts'
 import type { CostKind, Symptom } from './costs.ts'
+import { hasWaited } from './frame-invariant.ts'
 import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { AssignedService, History, Period, TimedEvidence, TimedInvariant } from './history.ts'
 import { PROXY_DELAY_MS } from './kube-proxy.ts'
@@ -38,6 +39,8 @@ export const LONGER_AFTERMATH_MS: Partial<Record<CostKind, number>> = {
 }
 /** A new owner repeats its announcement after this time (rare-cases.md). */
 const ANNOUNCE_INTERVAL_MS = 1100
+/** The probe of a speaker that is alone, and then the window of its rate limit. */
+const REUNION_MS = 200 + 1100
 const ROUND_TRIP_MS = 2
 const ALWAYS_ALLOWED_MS: Partial<Record<Symptom, number>> = {
   wrongOwner: OVERLAP_MS,
@@ -61,13 +64,23 @@ export const isJudged = ({ demands }: Timeline, { at, until }: Period): boolean 
     (it) => it.hasOtherHost || it.isContested || (!it.pool && it.holders.length > 0),
   )
 
+/** Returns whether the node that has missed a change is eligible, and no eligible node has answered from that change until this time. */
+export const isStillAwaited = ({ moments }: Timeline, cause: Cause, at: number): boolean =>
+  cause.kind === 'lateChange' &&
+  cause.at < at - GAP_MS &&
+  valuesIn(moments, cause.at, at - GAP_MS).every(
+    ({ answering, demand: { layer2 } }) =>
+      concerns(cause, ...layer2) && !answering.some((it) => layer2.includes(it)),
+  )
+
 /** Returns the events that touch the address in this period. */
 export function findTouching(
   history: History,
-  { moments, causes }: Timeline,
+  timeline: Timeline,
   period: Period,
   also: readonly string[] = [],
 ): Cause[] {
+  const { moments, causes } = timeline
   const near = causes.filter((it) =>
     overlaps(it, period, aftermathOf(history, period.at) + (LONGER_AFTERMATH_MS[it.kind] ?? 0)),
   )
@@ -83,7 +96,8 @@ export function findTouching(
   const nodes = [...also, ...findNodes(period.until)]
   // The address may wait for the speaker that is late.
   const isAwaited = (it: Cause) =>
-    it.kind === 'lateChange' && concerns(it, ...findNodes(it.until + REACTION_MS))
+    (it.kind === 'lateChange' && concerns(it, ...findNodes(it.until + REACTION_MS))) ||
+    isStillAwaited(timeline, it, period.at)
   return near.filter((it) => concerns(it, ...nodes) || isAwaited(it))
 }
 
@@ -146,6 +160,18 @@ function followsRace({ announcements }: History, ip: string, { at, until }: Peri
   )
 }
 
+/** Returns a remark if the only other speaker is back, and the owner waits for its rate limit to take the address again (open-cases.ts). */
+function describeReunion(history: History, { moments }: Timeline, { at, until }: Period): string {
+  const { cached, working, answering } = valueAt(moments, until)
+  const wasAlone = valuesIn(moments, at - REACTION_MS, at).some(
+    (it) => it.working.join() === cached,
+  )
+  const isWaiting = answering.some((it) => it === cached && hasWaited(history, it, until))
+  return wasAlone && working.length === 2 && isWaiting && until - at <= REUNION_MS
+    ? ', at its rate limit as the other speaker returns'
+    : ''
+}
+
 const limit = (
   symptom: Symptom,
   holds: (moment: Moment, timeline: Timeline, history: History) => boolean,
@@ -158,13 +184,16 @@ const limit = (
         if (!isJudged(timeline, period)) continue
         if (holds === isUnknownToClients && followsRace(evidence.history, timeline.ip, period))
           continue
-        yield judgeDuration(
+        const verdict = judgeDuration(
           evidence.history,
           timeline.ip,
           symptom,
           period,
           findTouching(evidence.history, timeline, period),
         )
+        yield verdict && symptom === 'silence'
+          ? verdict + describeReunion(evidence.history, timeline, period)
+          : verdict
       }
     }
   }

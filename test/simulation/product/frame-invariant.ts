@@ -2,8 +2,8 @@
 import { countPerSecond } from '../../fakes/frame-rate.ts'
 import { REACTION_MS, electsAsMetalLb } from './causes.ts'
 import type { Cause } from './causes.ts'
-import { isIn, seconds, valuesIn } from './history.ts'
-import type { History, TimedInvariant } from './history.ts'
+import { isIn, seconds, valueAt, valuesIn } from './history.ts'
+import type { History, Period, TimedInvariant } from './history.ts'
 import type { CountedFrame } from './port-counters.ts'
 
 const WITHOUT_LAYER2 = 3
@@ -17,6 +17,8 @@ const WAKE_UP_MS = 3
 const BEFORE_MS = 11_000
 /** Or whose first frame for it still waits. */
 const AFTER_MS = 2500
+/** Speakers that start together agree on the owners within this time. */
+const START_MS = 6000
 
 function countAddresses(history: History, node: string, at: number): number {
   const period = { at: at - BEFORE_MS, until: at + AFTER_MS }
@@ -28,16 +30,25 @@ function countAddresses(history: History, node: string, at: number): number {
   ).length
 }
 
-/** Returns the announcements of the address that have left a full port at the first moment that the limit allows. */
-export const findFullPorts = ({ announcements, frames }: History, ip: string): Cause[] =>
-  announcements.flatMap(({ at, node, ip: announced }, i) => {
+const windowBefore = (at: number): Period => ({
+  at: at - BUDGET_WINDOW_MS - WAKE_UP_MS,
+  until: at - WAKE_UP_MS,
+})
+
+/** Returns whether a frame at this time has left a full port at the first moment that the limit allows. */
+export function hasWaited({ frames }: History, node: string, at: number): boolean {
+  const sent = frames.get(node)?.filter((it) => isIn(windowBefore(at), it)) ?? []
+  return sent.length >= WITH_FEW_ADDRESSES && sent.some((it) => it.at <= at - BUDGET_WINDOW_MS)
+}
+
+/** Returns the announcements of new owners that have waited for the rate limit. */
+export const findFullPorts = (history: History, ip: string): Cause[] =>
+  history.announcements.flatMap(({ at, node, ip: announced }, i, announcements) => {
     const previous = () => announcements.findLast((it, j) => j < i && it.ip === ip)
     if (announced !== ip || previous()?.node === node) return []
-    const window = { at: at - BUDGET_WINDOW_MS - WAKE_UP_MS, until: at - WAKE_UP_MS }
-    const sent = frames.get(node)?.filter((it) => isIn(window, it)) ?? []
-    const hasWaited =
-      sent.length >= WITH_FEW_ADDRESSES && sent.some((it) => it.at <= at - BUDGET_WINDOW_MS)
-    return hasWaited ? { kind: 'portFull', at: window.at, until: at, nodes: [node] } : []
+    return hasWaited(history, node, at)
+      ? { kind: 'portFull', at: windowBefore(at).at, until: at, nodes: [node] }
+      : []
   })
 
 /** Returns a remark if the node, with `memberlist`, has just returned, and has missed the deletion of a Service (open-cases.ts). */
@@ -50,6 +61,18 @@ function describeReturn(history: History, node: string, at: number): string {
       history.steps.some((it) => it.step.do === 'delete' && isIn(cut, it)),
   )
   return isOutdated && electsAsMetalLb(history, at) ? ', with memberlist and outdated Services' : ''
+}
+
+/** Returns a remark if the speaker has just started, and the addresses that still lack an owner explain its frames (open-cases.ts). */
+function describeStart(history: History, node: string, at: number, frames: number): string {
+  const hasStarted = !valueAt(history.nodes, at - START_MS).working.includes(node)
+  const waiting = [...history.samples.values()].filter(
+    (it) =>
+      valueAt(it, at).answering.length === 0 && valueAt(it, at + AFTER_MS).answering.length > 0,
+  )
+  const limit = PER_ADDRESS * (countAddresses(history, node, at) + waiting.length)
+  const isExplained = frames <= Math.min(limit, history.installation.announceRate ?? Infinity)
+  return hasStarted && isExplained ? ', as it starts beside addresses without an owner' : ''
 }
 
 export const FRAME_INVARIANT = {
@@ -71,7 +94,7 @@ export const FRAME_INVARIANT = {
       const at = frames[index]?.at ?? 0
       yield (
         index >= 0 &&
-        `${node}: ${counts[index]} frames at ${seconds(at)}${describeReturn(history, node, at)}`
+        `${node}: ${counts[index]} frames at ${seconds(at)}${describeReturn(history, node, at) || describeStart(history, node, at, counts[index] ?? 0)}`
       )
     }
   },

@@ -1,13 +1,16 @@
 /** Each known fault still shows, and its case violates nothing else. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { plannedReboot } from './draw-reboots.ts'
 import { ALL_INVARIANTS, findViolations } from './invariants.ts'
 import { OPEN_CASES, findOpenCase } from './open-cases.ts'
 import { run } from './run.ts'
 import type { Case } from './run.ts'
+import type { Step } from './steps.ts'
 import { drawCase } from './workload.ts'
 
-const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
+/** `follows`: another known fault, which must occur first. */
+const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'> & { follows?: string }> = {
   'with memberlist, a node that returns with outdated Services sends too many frames':
     drawCase(240_000_203),
   'an address whose pool is deleted in a rollout stays with the terminating pod':
@@ -48,6 +51,74 @@ const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
       { do: 'drain' },
     ],
   },
+  'among more than five nodes, routed connections that avoid a swallowing node break when their bucket moves':
+    {
+      nodes: 6,
+      follows:
+        'a node that swallows packets keeps its share of an all-nodes address until its next network test',
+      steps: [
+        { do: 'announce', by: 'both' },
+        { do: 'apply', name: 'red/a', pods: ['w4'], options: { allNodes: true } },
+        { do: 'home', name: 'red/a', node: 'w4' },
+        { do: 'wait', ms: 170_000 },
+        { do: 'swallow', node: 'w4', ms: 50_000 },
+        { do: 'wait', ms: 40_000 },
+        { do: 'drain', node: 'w4' },
+      ],
+    },
+  'an all-nodes address that changes from layer 2 to BGP keeps its buckets for ten minutes': {
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1', 'w2', 'w3'], options: { allNodes: true } },
+      { do: 'wait', ms: 10_000 },
+      { do: 'announce', by: 'bgp' },
+      { do: 'wait', ms: 10_000 },
+      ...plannedReboot('w3'),
+    ],
+  },
+  'a holder moves, because the controller has seen its change late': {
+    seed: 8,
+    stepMs: 1,
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { sharingKey: 'x', port: 80 } },
+      { do: 'check' },
+      { do: 'apply', name: 'blue/a', pods: ['w1'], options: { sharingKey: 'x', port: 443 } },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: { sharingKey: 'x', port: 443 } },
+    ],
+  },
+  'of two speakers that meet again, one at its rate limit answers no request for about 1 s': {
+    seed: 115_000_008,
+    onConflict: 'defend',
+    steps: [
+      {
+        do: 'apply',
+        name: 'blue/a',
+        pods: ['w1', 'w2', 'w3'],
+        options: { families: 'both', count: 3 },
+      },
+      { do: 'fail', node: 'w2', part: 'power' },
+      { do: 'wait', ms: 12_000 },
+      { do: 'cut', node: 'w1', ms: 3000, keepsCarrier: true },
+    ],
+  },
+  'the rate limit of a speaker that starts counts addresses that it hands over unannounced': {
+    seed: 3,
+    nodes: 5,
+    steps: [
+      ...['red/a', 'red/b', 'red/c'].map((name): Step => ({
+        do: 'apply',
+        name,
+        pods: ['w1', 'w2'],
+        options: { families: 'both', prefers: true, count: 3 },
+      })),
+      { do: 'wait', ms: 10_000 },
+      {
+        do: 'powerFailure',
+        order: ['w3', 'w1', 'w2', 'w4', 'w5'],
+        gapMs: 10_000,
+        apiLateMs: 30_000,
+      },
+    ],
+  },
   'a speaker that starts while a node swallows packets begins the deadlines again': {
     steps: [
       { do: 'apply', name: 'red/a', pods: ['w1', 'w2', 'w3'], options: {} },
@@ -69,11 +140,16 @@ test('open: each known fault has a case', () => {
   assert.deepEqual(Object.keys(CASES), Object.keys(OPEN_CASES))
 })
 
-for (const [name, open] of Object.entries(CASES)) {
+for (const [name, { follows = [], ...open }] of Object.entries(CASES)) {
   test(`open: ${name}`, async () => {
     const { violations } = await run({ seed: 1, nodes: 3, ...open }, (it) =>
       findViolations(ALL_INVARIANTS, it),
     )
-    assert.deepEqual([...new Set(violations.map((it) => findOpenCase(it) ?? it))], [name])
+    assert.deepEqual(
+      [
+        ...new Set(violations.map((it) => findOpenCase(it) ?? `${it.invariant}: ${it.text}`)),
+      ].sort(),
+      [name, follows].flat().sort(),
+    )
   })
 }

@@ -34,7 +34,30 @@ export const OPEN_CASES: Record<string, [invariants: Name | Name[], text: RegExp
     'within a minute, the other nodes leave out a node that swallows questions',
     /, which has not waited for a minute itself$/,
   ],
-  // This case and the next one are accepted (rare-cases.md).
+  // Each node keeps the packets for the one that it leaves out, and no other node knows that it has these connections.
+  'among more than five nodes, routed connections that avoid a swallowing node break when their bucket moves':
+    [
+      'a connection through the router is reset only as its events allow',
+      /, opened on an all-nodes address while a node swallows packets$/,
+    ],
+  // Without an owner, the buckets follow no drain and no pod. So a node that boots gets packets before it has its rules.
+  'an all-nodes address that changes from layer 2 to BGP keeps its buckets for ten minutes': [
+    'a connection through the router is reset only as its events allow',
+    /, as that node returns to its buckets of layer 2$/,
+  ],
+  // The remaining cases are accepted (rare-cases.md).
+  'a holder moves, because the controller has seen its change late': [
+    'a Service loses an address only for a change of its own, or of the pools',
+    /, to a Service that has joined by its former key or port$/,
+  ],
+  'of two speakers that meet again, one at its rate limit answers no request for about 1 s': [
+    'a node answers in time',
+    /, at its rate limit as the other speaker returns$/,
+  ],
+  'the rate limit of a speaker that starts counts addresses that it hands over unannounced': [
+    'no port sends more ARP and neighbor discovery than a switch allows',
+    /, as it starts beside addresses without an owner$/,
+  ],
   'a speaker that starts while a node swallows packets begins the deadlines again': [
     'a connection that forwarding cannot deliver is reset after 10 s',
     /, for less than 10 s after the start of its speaker$/,

@@ -2,12 +2,13 @@
 import { REACTION_MS, concerns, electsAsMetalLb, findFailures } from './causes.ts'
 import type { Cause } from './causes.ts'
 import { HOLD_TIME_MS, LONGER_AFTERMATH_MS, kindsOf } from './cost-invariants.ts'
-import { COSTS } from './costs.ts'
-import { isIn, overlaps, pairsOf, seconds } from './history.ts'
+import { COSTS, MAX_ASKED_OWNERS } from './costs.ts'
+import { isIn, overlaps, pairsOf, seconds, valueAt } from './history.ts'
 import type { History, RoutedReset, TimedInvariant } from './history.ts'
 import { listOf } from './observation.ts'
 import { hasRunOut } from './swallowing.ts'
 import { timelinesOf } from './timeline.ts'
+import type { Timeline } from './timeline.ts'
 
 const forwards = (history: History, at: number): boolean =>
   !history.installation.plain && !electsAsMetalLb(history, at)
@@ -45,6 +46,31 @@ function followsQuickBoot(history: History, { at, node, by }: RoutedReset): bool
   )
 }
 
+/** Returns a remark if the buckets of an all-nodes address explain the reset (open-cases.ts). */
+function describeBuckets(
+  { nodes }: History,
+  { demands, causes }: Timeline,
+  { at, by, openedAt }: RoutedReset,
+): string {
+  // An address keeps its buckets for a while after the option is gone.
+  if (!demands.some((it) => it.at <= openedAt && it.isOnAllNodes)) return ''
+  const hasLeftLayer2 =
+    valueAt(demands, at).layer2.length === 0 &&
+    demands.some((it) => it.at < at && it.layer2.includes(by))
+  if (
+    hasLeftLayer2 &&
+    causes.some((it) => it.kind === 'nodeJoins' && concerns(it, by) && isIn(it, { at }))
+  )
+    return ', as that node returns to its buckets of layer 2'
+  const asksAll = valueAt(nodes, at).all.length <= MAX_ASKED_OWNERS + 1
+  const isInFault = causes.some(
+    (it) => it.kind === 'swallows' && it.at < openedAt && at <= it.until,
+  )
+  return isInFault && !asksAll
+    ? ', opened on an all-nodes address while a node swallows packets'
+    : ''
+}
+
 export const ROUTED_INVARIANT = {
   *'a connection through the router is reset only as its events allow'(evidence) {
     const { history, round } = evidence
@@ -63,7 +89,7 @@ export const ROUTED_INVARIANT = {
         if (followsQuickBoot(history, reset) || hasRunOut(history, reset.wait)) continue
         if (causes.some((it) => mayBreak(it, reset))) continue
         const near = causes.filter((it) => overlaps(it, { at, until: at }, REACTION_MS))
-        yield `${ip}, a connection of ${node}${client ? ` (${client})` : ''} is reset by ${by} at ${seconds(at)}, after ${kindsOf(near)}`
+        yield `${ip}, a connection of ${node}${client ? ` (${client})` : ''} is reset by ${by} at ${seconds(at)}, after ${kindsOf(near)}${describeBuckets(history, timeline, reset)}`
       }
     }
   },
