@@ -14,7 +14,7 @@ function parse(version = '', suites = '', curves = '') {
 }
 
 test('adapters/tls-settings: the default is TLS 1.3', () => {
-  assert.deepEqual(parse(), { problems: [], settings: { minVersion: 'TLSv1.3' } })
+  assert.deepEqual(parse(), { problems: [], settings: { ca: [], minVersion: 'TLSv1.3' } })
 })
 
 test("adapters/tls-settings: converts Go's names to names that OpenSSL accepts", () => {
@@ -24,6 +24,7 @@ test("adapters/tls-settings: converts Go's names to names that OpenSSL accepts",
   assert.deepEqual(parsed, {
     problems: [],
     settings: {
+      ca: [],
       minVersion: 'TLSv1.2',
       ciphers: 'ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-CHACHA20-POLY1305',
       ecdhCurve: 'X25519:P-256',
