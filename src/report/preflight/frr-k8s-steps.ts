@@ -61,7 +61,7 @@ export function withFrrK8s(context: PlanContext, { steps, wayBack }: Plan): Plan
     change ? [edit(installation, `annotate --overwrite ${OBJECTS} ${change}`)] : []
   const keep = [
     step(
-      'This switch was not tried with a router: choose a quiet time, and watch the routes. The new sessions have no BFD until frr-k8s is removed, so the router must accept them without it. Remove connectTime from your BGPPeers: it would delay them.',
+      'The new sessions have no BFD until frr-k8s is removed, so the router must accept them without it. Remove connectTime from your BGPPeers: it would delay them.',
     ),
     step(
       `Keep frr-k8s until the last speaker is replaced${annotation ? '' : ': apply nothing with --prune'}. Check that the list has only its objects, since a later step deletes them.`,
@@ -113,7 +113,7 @@ export function restoreEachNode(installation: Installation): Step {
       `delete pod -l ${quote(selector)} --field-selector "spec.nodeName=\${NODE:?}"`,
     )
   return step(
-    "For one node after another, set NODE to its name, and replace its speaker. Its FRR restarts, too, since Bellwether may have had the port of BFD. Go on only when the router has the routes of this node again: MetalLB's speaker is ready before that.",
+    "For one node after another, set NODE to its name, and replace its speaker. Its FRR restarts, too, since Bellwether may have had the port of BFD. Go on only when the router has a new session with this node, and its routes. MetalLB's speaker is ready before that, and with graceful restart the router still shows the old routes.",
     deletePod(formatSelector(installation.speaker)),
     deletePod('app.kubernetes.io/component=frr-k8s'),
   )

@@ -125,7 +125,7 @@ export function checkSessions({ bgp }: Snapshot, forecasts: readonly NodeForecas
   const hasSecrets = bgp.peers.some(({ spec }) => spec.passwordSecret?.name)
   return [
     ok(
-      `the same peers on ${kept.length} of ${countOf(forecasts.length, 'node')}; each session restarts with its speaker${hasSecrets ? '. Not checked: the Secrets with passwords' : ''}`,
+      `the same peers on ${kept.length} of ${countOf(forecasts.length, 'node')}; each session restarts with its speaker, which breaks open connections that the router then sends to another node${hasSecrets ? '. Not checked: the Secrets with passwords' : ''}`,
     ),
     ...[...new Set(forecasts.flatMap(({ lostPeers }) => lostPeers))].map((peer) =>
       error(

@@ -162,7 +162,7 @@ for (const [how, given, keep] of [
     }
     const { text } = run({ ...given, others, parts: { bgpPeers: [peer('a')] } })
     const order = [
-      'not tried with a router',
+      'no BFD until',
       keep,
       'rollout status daemonset',
       'Remove frr-k8s',
