@@ -118,14 +118,24 @@ export const movedFrom = (node: string): Promise<boolean> =>
     (await neighbors(lab, hit)).every((it) => it !== undefined && it !== node),
   )
 
+const MAX_LISTED = 20
+
+function assertNone(what: string, failures: readonly object[]): void {
+  const lines = failures.slice(0, MAX_LISTED).map((it) => JSON.stringify(it))
+  assert.ok(
+    failures.length === 0,
+    `expected no ${what}, got ${failures.length}:\n${lines.join('\n')}`,
+  )
+}
+
 /** Opens connections to all addresses, by default of all kinds. Returns a check that each of them still gets an answer. */
 export async function holdConnections(kinds?: readonly ClientKind[]): Promise<() => Promise<void>> {
   const client = await openKinds(lab, allIps(), 10, kinds)
   return async () => {
     const { each } = await closeConnections(client)
-    assert.deepEqual(
+    assertNone(
+      'broken connection',
       each.filter(({ reason }) => reason),
-      [],
     )
   }
 }
@@ -139,9 +149,9 @@ export async function keepConnecting(): Promise<() => Promise<void>> {
   return async () => {
     const probes = await stop()
     assert.equal(new Set(probes.map(({ host }) => host)).size, allIps().length)
-    assert.deepEqual(
+    assertNone(
+      'failed connection',
       probes.filter(({ ok }) => !ok),
-      [],
     )
   }
 }
@@ -179,8 +189,8 @@ export function stageAt(
       await event()
       await assertEgress()
     } finally {
-      const frames = await inspection.stop()
-      assert.deepEqual(inspection.listDisabled(), [], frames)
+      await inspection.stop()
+      inspection.assertNoneDisabled()
     }
     const hasSeenFrames = lab.nodes.some((it) => inspection.timesOf(it).length > 0)
     assert.ok(hasSeenFrames, 'the switch has seen no frame')

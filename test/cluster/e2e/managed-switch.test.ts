@@ -42,8 +42,8 @@ async function assertDisablesNoPort(t: TestContext, event: () => Promise<void>):
     await allStable(lab)
     await servicesAnswer()
   } finally {
-    const frames = await inspection.stop()
-    assert.deepEqual(inspection.listDisabled(), [], frames)
+    await inspection.stop()
+    inspection.assertNoneDisabled()
   }
   const peaks = lab.nodes.map((node) => findPeak(inspection.timesOf(node)))
   t.diagnostic(`most frames in a second: ${peaks.join(', ')}`)
@@ -76,6 +76,10 @@ test('e2e/managed-switch: the switch disables the port of a node that sends too 
       (await lab.exec('w3', ['ip', 'link', 'show', 'eth0'])).stdout.includes('NO-CARRIER'),
     )
     assert.deepEqual(inspection.listDisabled(), ['w3'])
+    assert.throws(
+      () => inspection.assertNoneDisabled(),
+      /expected at most 15 .* w3, .*:(\n.+){16}$/,
+    )
   } finally {
     await flood.stop()
     await inspection.stop()

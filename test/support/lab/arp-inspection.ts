@@ -1,5 +1,9 @@
 /** The first segment as a managed switch: it counts the ARP frames that each node sends, also replies and those of the kernel. */
-import { findPeak } from '../../fakes/frame-rate.ts'
+import assert from 'node:assert/strict'
+import { mkdtempSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { countPerSecond, findPeak } from '../../fakes/frame-rate.ts'
 import type { Lab } from './lab.ts'
 import { Running } from './running.ts'
 import { inHost } from './topology.ts'
@@ -14,8 +18,10 @@ export interface ArpInspection {
   listDisabled(): string[]
   /** Returns the Unix times in ms of the frames of a node. */
   timesOf(node: string): number[]
-  /** Enables all ports again, and returns the capture. */
-  stop(): Promise<string>
+  /** Enables all ports again. */
+  stop(): Promise<void>
+  /** A failure lists the frames that have disabled the port, and names a file with all others. */
+  assertNoneDisabled(): void
 }
 
 /** Disables a port that receives more than `limit` frames in any second. */
@@ -24,10 +30,12 @@ export async function inspectArp(lab: Lab, limit = INSPECTION_LIMIT): Promise<Ar
   const tcpdump = 'tcpdump -i any -y LINUX_SLL2 -Q in -s 128 -lntt --immediate-mode arp'.split(' ')
   const capture = new Running(inHost(lab.prefix, 'fabric', tcpdump))
   await until('the capture', () => capture.stderr.includes('listening on'))
-  const timesOf = (node: string) =>
-    [...capture.stdout.matchAll(new RegExp(String.raw`^([\d.]+) v-${node} `, 'gm'))]
-      .map(([, seconds]) => Number(seconds) * 1000)
-      .sort((a, b) => a - b)
+  const framesOf = (node: string) =>
+    capture.stdout
+      .split('\n')
+      .filter((line) => line.includes(` v-${node} `))
+      .sort()
+  const timesOf = (node: string) => framesOf(node).map((line) => Number.parseFloat(line) * 1000)
   const listDisabled = () => lab.nodes.filter((node) => findPeak(timesOf(node)) > limit)
   const cuts = new Map<string, Promise<void>>()
   const timer = setInterval(() => {
@@ -38,10 +46,22 @@ export async function inspectArp(lab: Lab, limit = INSPECTION_LIMIT): Promise<Ar
     timesOf,
     async stop() {
       clearInterval(timer)
-      const frames = await capture.stop()
+      await capture.stop()
       await Promise.all(cuts.values())
       for (const node of cuts.keys()) await lab.heal(node)
-      return frames
+    },
+    assertNoneDisabled() {
+      const [node] = listDisabled()
+      if (node === undefined) return
+      const file = join(mkdtempSync(join(tmpdir(), 'bellwether-arp-')), 'frames.txt')
+      writeFileSync(file, capture.stdout)
+      const last = countPerSecond(timesOf(node)).findIndex((count) => count > limit)
+      const frames = framesOf(node)
+        .slice(last - limit, last + 1)
+        .join('\n')
+      assert.fail(
+        `expected at most ${limit} ARP frames a second from ${node}, got these (all frames: ${file}):\n${frames}`,
+      )
     },
   }
 }
