@@ -19,6 +19,7 @@ export type IpFamily = keyof typeof FAMILIES
 /** Fields of a BGPPeer. */
 const PEERS = {
   plain: {},
+  bfd: { bfdProfile: NAME },
   /** As in examples/bgp/bgp.yaml. */
   recommended: { bfdProfile: NAME, enableGracefulRestart: true, holdTime: '20s' },
   /** The fastest detection without BFD. */

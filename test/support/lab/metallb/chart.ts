@@ -23,15 +23,22 @@ const NAMES = new Map([
 const SECRET = 'memberlist'
 const renameSecret = (name: string): string => (name === SECRET ? `${RELEASE}-${SECRET}` : name)
 
+function withUpdateStrategy(daemonSet: Json): Json {
+  const updateStrategy = { type: '{{ .Values.speaker.updateStrategy.type }}' }
+  return { ...daemonSet, spec: { ...(daemonSet['spec'] as Json), updateStrategy } }
+}
+
 /** Writes the chart into a folder. */
 export function writeMetallbChart(folder: string, fakeSpeaker: FakeSpeaker): void {
   const objects = [...metallbDefinitions(), ...metallbObjects(fakeSpeaker), metallbWebhooks()]
     .filter(({ kind }) => kind !== 'Namespace')
     .map(toChartObject)
+    .map((it) => (it['kind'] === 'DaemonSet' ? withUpdateStrategy(it) : it))
   mkdirSync(join(folder, 'templates'), { recursive: true })
   const chart = { apiVersion: 'v2', name: RELEASE, version: '0.16.0' }
   writeFileSync(join(folder, 'Chart.yaml'), JSON.stringify(chart))
   const text = objects.map((object) => `---\n${JSON.stringify(object)}\n`).join('')
+  writeFileSync(join(folder, 'values.yaml'), 'speaker: { updateStrategy: { type: RollingUpdate } }')
   // The steps of `preflight` recognize MetalLB's chart by this name.
   writeFileSync(join(folder, 'templates/speaker.yaml'), text)
 }

@@ -1,7 +1,10 @@
-/** Empty objects with the kinds, names and labels of the frr-k8s in MetalLB's chart 0.16. */
+/** Objects with the kinds, names and labels of the frr-k8s in MetalLB's chart 0.16. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { NAMESPACE } from '../bellwether.ts'
+import { PAUSE_IMAGE } from '../image-names.ts'
 import { RELEASE } from './chart.ts'
+import { frrContainer } from './frr-k8s-pods.ts'
 
 const NAME = `${RELEASE}-frr-k8s`
 const GROUP = 'frrk8s.metallb.io'
@@ -15,9 +18,9 @@ const object = (apiVersion: string, kind: string, name: string, rest: object = {
   ...rest,
 })
 
-function workload(kind: string, name: string, component: string) {
+function workload(kind: string, name: string, component: string, pod: object) {
   const labels = { ...LABELS, 'app.kubernetes.io/component': component }
-  const template = { metadata: { labels }, spec: { containers: [{ name: 'frr', image: 'frr' }] } }
+  const template = { metadata: { labels }, spec: { ...pod, terminationGracePeriodSeconds: 0 } }
   const spec = { selector: { matchLabels: labels }, template }
   return object('apps/v1', kind, name, { metadata: { name, labels }, spec })
 }
@@ -32,18 +35,27 @@ function definition(kind: string) {
   })
 }
 
-/** Adds them to the chart in this folder. Returns `kind/name` of each. */
-export function addFrrK8s(folder: string): string[] {
+/** Adds them to the chart in this folder. `ips`: what each node announces. Returns `kind/name` of each. */
+export function addFrrK8s(folder: string, ips: readonly string[] = []): string[] {
   const name = `${NAME}-controller`
   const objects = [
-    workload('DaemonSet', NAME, 'frr-k8s'),
-    workload('Deployment', `${NAME}-statuscleaner`, 'statuscleaner'),
+    workload('DaemonSet', NAME, 'frr-k8s', {
+      hostNetwork: true,
+      serviceAccountName: name,
+      containers: [frrContainer(ips)],
+    }),
+    workload('Deployment', `${NAME}-statuscleaner`, 'statuscleaner', {
+      containers: [{ name: 'pause', image: PAUSE_IMAGE }],
+    }),
     object('v1', 'ConfigMap', `${NAME}-frr-startup`),
     object('v1', 'ServiceAccount', name),
     ...['Role', 'ClusterRole'].flatMap((kind) => [
-      object(RBAC, kind, name),
+      object(RBAC, kind, name, {
+        rules: [{ apiGroups: [GROUP], resources: ['*'], verbs: ['get'] }],
+      }),
       object(RBAC, `${kind}Binding`, name, {
         roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name },
+        subjects: [{ kind: 'ServiceAccount', name, namespace: NAMESPACE }],
       }),
     ]),
     object('v1', 'Secret', 'frr-k8s-webhook-server-cert'),

@@ -55,6 +55,7 @@ export function permissions(): Json[] {
       [
         rule('metallb.io', ['servicel2statuses', 'servicel2statuses/status'], ['*']),
         rule('metallb.io', ['configurationstates', 'configurationstates/status'], ['*']),
+        rule('frrk8s.metallb.io', ['frrconfigurations'], WRITE),
         rule('', ['services', 'endpoints', 'nodes', 'namespaces'], READ),
         rule('discovery.k8s.io', ['endpointslices'], READ),
         rule('', ['events'], ['create', 'patch']),

@@ -15,6 +15,7 @@ export interface FakeSpeaker {
   readonly nodes: readonly string[]
   /** Derives the gossip key as MetalLB before 0.16.2. */
   readonly legacyKey: boolean
+  readonly initContainers?: readonly object[]
 }
 
 const fieldOf = (name: string, fieldPath: string) => ({
@@ -80,7 +81,7 @@ export function controller(): Json {
 
 const SCRAPE_ANNOTATIONS = { 'prometheus.io/port': '7472', 'prometheus.io/scrape': 'true' }
 
-export function speaker({ path, vips, nodes, legacyKey }: FakeSpeaker): Json {
+export function speaker({ path, vips, nodes, legacyKey, initContainers }: FakeSpeaker): Json {
   const component = { component: 'speaker' }
   const container = {
     name: 'speaker',
@@ -118,6 +119,7 @@ export function speaker({ path, vips, nodes, legacyKey }: FakeSpeaker): Json {
       template: {
         metadata: { labels: { ...LABELS, ...component }, annotations: SCRAPE_ANNOTATIONS },
         spec: {
+          initContainers,
           containers: [container],
           hostNetwork: true,
           nodeSelector: { 'kubernetes.io/os': 'linux' },

@@ -1,0 +1,118 @@
+/**
+ * Switches MetalLB's default BGP installation there and back by the steps of `preflight`, behind a router with ECMP and BFD. MetalLB
+ * is a fake, and its frr-k8s is real FRR in the pods of a stand-in.
+ */
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import type { Step } from '../../../src/report/preflight/steps.ts'
+import { runEvent } from '../../bench/ecmp-run.ts'
+import { NAMESPACE } from '../../support/lab/bellwether.ts'
+import { Ecmp } from '../../support/lab/ecmp.ts'
+import { metallbSpeaker } from '../../support/lab/go-memberlist.ts'
+import { RELEASE, toChartObject, writeMetallbChart } from '../../support/lab/metallb/chart.ts'
+import { addFrrK8s } from '../../support/lab/metallb/frr-k8s-chart.ts'
+import { CREATE_CONFIGURATION, buildFrrImage } from '../../support/lab/metallb/frr-k8s-pods.ts'
+import { memberlistSecret } from '../../support/lab/metallb/objects.ts'
+import { WEBHOOK_CONFIGURATION } from '../../support/lab/metallb/webhooks.ts'
+import { serviceObject } from '../../support/lab/services.ts'
+import { ipv4, workers } from '../../support/lab/topology.ts'
+import { lab, startBackends, uninstall } from './harness.ts'
+import { removeMetallb } from './metallb-installation.ts'
+import { followSteps, openShell, runPreflight } from './printed-steps.ts'
+
+const APPS = 'e2e-bgp-switch'
+/** The Services of ecmp.ts. */
+const ADDRESSES = { 'ecmp-cluster': '172.30.0.200', 'ecmp-local': '172.30.0.201' }
+
+const folder = mkdtempSync(join(tmpdir(), 'bgp-switch-'))
+const shell = await openShell(folder)
+const ecmp = new Ecmp(lab, APPS, ['IPv4'])
+const kubectl = (...args: string[]) => lab.kubectl('-n', NAMESPACE, ...args)
+/** `kind/name` of each object. */
+let frrK8s: string[] = []
+
+/** No server answers the webhooks of the fake, so they would reject each change of the configuration. */
+const removeWebhooks = () =>
+  kubectl('delete', 'validatingwebhookconfiguration', WEBHOOK_CONFIGURATION, '--ignore-not-found')
+
+/** Installs the chart, and does the work of MetalLB's controller. */
+async function installMetallb(): Promise<void> {
+  const chart = join(folder, 'metallb')
+  writeMetallbChart(chart, {
+    path: await metallbSpeaker(),
+    // The fake needs one. No client uses it.
+    vips: ['172.18.16.10'],
+    nodes: workers(3).map(ipv4),
+    legacyKey: true,
+    initContainers: [CREATE_CONFIGURATION],
+  })
+  frrK8s = addFrrK8s(chart, Object.values(ADDRESSES))
+  await shell(`helm -n ${NAMESPACE} install ${RELEASE} ./metallb --create-namespace`)
+  await kubectl('wait', '--for=condition=Established', 'crd', '--all')
+  await removeWebhooks()
+  const uid = await kubectl('get', 'deployment/metallb-controller', '-o=jsonpath={.metadata.uid}')
+  await lab.apply(toChartObject(memberlistSecret('bm90IHNvIHNlY3JldCBrZX', uid)))
+  for (const [name, ip] of Object.entries(ADDRESSES)) {
+    await lab.apply(serviceObject(APPS, name, {}))
+    const status = JSON.stringify({ status: { loadBalancer: { ingress: [{ ip }] } } })
+    await lab.kubectl('-n', APPS, 'patch', 'service', name, '--subresource=status', '-p', status)
+  }
+}
+
+before(async () => {
+  await lab.up()
+  await lab.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: APPS } })
+  const image = join(folder, 'frr.tar')
+  await Promise.all([uninstall(), startBackends(APPS, 3), buildFrrImage(image)])
+  await lab.loadImage(image)
+  await installMetallb()
+  await ecmp.start({ Cluster: 'backend', Local: 'backend' }, 'bfd')
+})
+
+after(async () => {
+  await lab.stopSpawned()
+  await removeWebhooks()
+  await ecmp.remove()
+  await lab.kubectl('delete', 'namespace', APPS, '--wait=false')
+  await shell(`helm -n ${NAMESPACE} uninstall ${RELEASE} --wait`)
+  await kubectl('delete', '--ignore-not-found', ...frrK8s)
+  await removeMetallb()
+  rmSync(folder, { recursive: true })
+})
+
+async function assertKeepsRoutes(title: string, steps: readonly Step[]): Promise<void> {
+  const run = async () => {
+    await followSteps(shell, steps, () => ecmp.nextHops())
+    // Waits for the routes and the BFD sessions of all nodes.
+    await ecmp.usePeers('bfd')
+  }
+  for (const { ip, minPaths, newConnections } of await runEvent(ecmp, {
+    title,
+    peer: 'bfd',
+    run,
+  })) {
+    // So an address that only two nodes announce keeps a route, too.
+    assert.ok(minPaths >= 2, `${title}: expected routes to ${ip} from two nodes, got ${minPaths}`)
+    const { failed, total } = newConnections
+    assert.ok(
+      total > 0 && failed === 0,
+      `${title}: expected no failed connection to ${ip}, got ${failed} of ${total}`,
+    )
+  }
+}
+
+test('e2e/bgp-switch: only one node at a time has no routes, and no new connection fails', async () => {
+  const { steps, wayBack } = await runPreflight()
+  await assertKeepsRoutes('the switch', steps)
+  assert.equal(await kubectl('get', ...frrK8s, '--ignore-not-found', '-o=name'), '')
+  // One step waits for MetalLB's controller, and the fake is never ready.
+  await assertKeepsRoutes(
+    'the way back',
+    wayBack.filter(
+      ({ commands }) => !commands.join().includes('rollout status deployment/metallb-controller'),
+    ),
+  )
+})
