@@ -5,14 +5,19 @@ import { ADDRESS_COUNT, ALL_NODES } from '../../src/core/config/annotations.ts'
 import type { Lab } from '../support/lab/lab.ts'
 import { serviceObject } from '../support/lab/services.ts'
 import { manyServices } from './many-services.ts'
-import { containerPids, containerTimeMs, residentBytes, workingSetBytes } from './pod-usage.ts'
+import {
+  COMPONENTS,
+  containerPids,
+  containerTimeMs,
+  residentBytes,
+  workingSetBytes,
+} from './pod-usage.ts'
 import type { Row } from './print-table.ts'
 
 /** V8 and glibc return unused memory late. */
 const SETTLE_MS = 70_000
 /** The connection filter renews its rules once a minute. */
 const MEASURE_MS = 60_000
-const COMPONENTS = ['controller', 'speaker'] as const
 
 const list = (values: readonly number[], unit: string, digits = 1) =>
   `${values.map((it) => it.toFixed(digits)).join(', ')} ${unit}`
@@ -38,16 +43,23 @@ const watchComponents = (lab: Lab) =>
       const pods = await containerPids(lab, name)
       return { name, pods, timePer: startCounting(pods) }
     }),
-  )
+  ).then((all) => all.filter(({ pods }) => pods.length > 0))
 
-export async function measureAtRest(lab: Lab, services: number): Promise<Row[]> {
-  await delay(SETTLE_MS)
+export async function measureAtRest(
+  lab: Lab,
+  services: number,
+  waitMs = SETTLE_MS,
+): Promise<Row[]> {
+  await delay(waitMs)
   const components = await watchComponents(lab)
   await delay(MEASURE_MS)
   return components.flatMap(({ name, pods, timePer }) => [
-    [`${name}s at rest, ${services} Services: processor`, list(timePer(MEASURE_MS / 1000), 'm')],
+    [
+      `${name} pods at rest, ${services} Services: processor`,
+      list(timePer(MEASURE_MS / 1000), 'm'),
+    ],
     ['… working set, as in `kubectl top`', inMiB(pods.map(workingSetBytes))],
-    ['… resident', inMiB(pods.map(residentBytes))],
+    ['… resident, without child processes', inMiB(pods.map(residentBytes))],
   ])
 }
 
@@ -73,7 +85,7 @@ export async function measureCreation(
     ['… to the last event and status', list([reportedS], 's')],
     ['… writes per Service', writesText.join(', ')],
     ...components.map(({ name, timePer }): Row => [
-      `… processor time per Service, ${name}s`,
+      `… processor time per Service, ${name} pods`,
       list(timePer(count), 'ms'),
     ]),
     ['… whole machine, with Kubernetes', list([(machineTimeMs() - machineBefore) / count], 'ms')],

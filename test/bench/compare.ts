@@ -2,10 +2,11 @@
  * Measures any load balancer with MetalLB's names and objects by one method, in a new lab: only by the API, the wire and the
  * cgroups. Without `--manifest`, it measures bellwether-full.yaml.
  *
- *   node test/bench/compare.ts [--only PART,…] [--services 1000] [--runs 3] [--manifest FILE IMAGE…]
+ *   node test/bench/compare.ts [--only PART,…] [--services 1000] [--runs 3] [--minutes 20] [--manifest FILE IMAGE…]
  *
  * PART: `frames`, `faults`, `stalls`, `reboots`, `dns` (through stalls and reboots), `bgp`, `memory`, `services`; only on request `all-nodes`,
  * which needs Bellwether. `--services`: growing numbers. IMAGE: a docker-archive.
+ * `--minutes`: the age of the pods for `memory`. Those of Node.js grow for a quarter of an hour.
  */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -37,6 +38,7 @@ const { values, positionals: images } = parseArgs({
     only: { type: 'string', default: DEFAULT_PARTS.join() },
     services: { type: 'string', default: '1000' },
     runs: { type: 'string', default: '3' },
+    minutes: { type: 'string', default: '20' },
     manifest: { type: 'string' },
     'proxy-mode': { type: 'string', default: 'iptables' },
   },
@@ -50,6 +52,8 @@ if (!parts.every((part) => PARTS.includes(part)))
   throw new Error(`--only: expected some of ${PARTS.join()}, got ${values.only}`)
 if (!(Number.isInteger(runs) && runs > 0))
   throw new Error(`--runs: expected a positive integer, got ${values.runs}`)
+const minutes = Number(values.minutes)
+if (!(minutes > 0)) throw new Error(`--minutes: expected a positive number, got ${values.minutes}`)
 const manifest = values.manifest === undefined ? undefined : readFileSync(values.manifest, 'utf8')
 
 const proxyMode = parseProxyMode(values['proxy-mode'])
@@ -60,12 +64,6 @@ async function install(): Promise<void> {
   if (manifest === undefined) return installFull(lab)
   for (const image of images) await lab.loadImage(image)
   await lab.apply(manifest)
-  await ready(lab)
-}
-
-/** Replaces all pods, so that each run measures new processes. */
-async function restart(): Promise<void> {
-  await lab.kubectl('-n', 'metallb-system', 'rollout', 'restart', 'daemonset,deployment')
   await ready(lab)
 }
 
@@ -88,11 +86,7 @@ try {
     lab.apply(poolYaml(NAMESPACE, [POOL, 'fd00:18::4:10-fd00:18::4:30'])),
   )
   await manyServices(lab, NAMESPACE, 0, FEW_SERVICES)
-  for (let run = 0; run < runs; run++)
-    await measure('memory', async () => {
-      if (run > 0) await restart()
-      return measureAtRest(lab, FEW_SERVICES)
-    })
+  await measure('memory', () => measureAtRest(lab, FEW_SERVICES, minutes * 60_000))
   await measure('frames', async () =>
     measureFrames(lab, await externalIp(lab, `${NAMESPACE}/many-0`), runs),
   )

@@ -90,6 +90,9 @@ export const NEW_NODE: EcmpEvent = {
     await lab.kubectl('taint', 'node', 'w3', TAINT)
     const pod = (await pods(lab, 'speaker')).get('w3') ?? ''
     await lab.kubectl('-n', NAMESPACE, 'delete', 'pod', pod)
+    // FRR would go on announcing without MetalLB's speaker.
+    const frr = ['-l=app.kubernetes.io/component=frr-k8s', '--field-selector=spec.nodeName=w3']
+    await lab.kubectl('-n', NAMESPACE, 'delete', 'pod', ...frr)
     for (const family of ['ip', 'ip6'])
       await lab.exec('w3', `nft delete table ${family} bellwether`)
     await oneNodeOut(ecmp)
@@ -113,6 +116,7 @@ export const POD_ROLLOUT: EcmpEvent = {
 
 const WITH: Readonly<Record<PeerKind, string>> = {
   plain: '',
+  bfd: ', with BFD alone',
   recommended: ', with BFD',
   shortHoldTime: ', with a hold time of 3 s',
   mediumHoldTime: ', with a hold time of 9 s',

@@ -1,9 +1,16 @@
 /** Memory and processor time of the pods of a component, from /proc and their cgroups. */
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs'
-import { NAMESPACE, pods } from '../support/lab/bellwether.ts'
+import { NAMESPACE } from '../support/lab/bellwether.ts'
 import type { Lab } from '../support/lab/lab.ts'
 
-type Component = 'controller' | 'speaker'
+/** The last two come with MetalLB in its mode frr-k8s. */
+export const COMPONENTS = ['controller', 'speaker', 'frr-k8s', 'statuscleaner'] as const
+type Component = (typeof COMPONENTS)[number]
+
+interface Pod {
+  readonly metadata: { readonly name: string; readonly labels: Readonly<Record<string, string>> }
+  readonly spec: { readonly nodeName: string; readonly containers: readonly { name: string }[] }
+}
 
 const PAGE_BYTES = 4096
 /** Bytes of an entry in /proc/PID/pagemap (Documentation/admin-guide/mm/pagemap.rst in the kernel). */
@@ -18,13 +25,13 @@ export async function containerPids(
   only?: string,
 ): Promise<number[][]> {
   const results: number[][] = []
-  for (const [node, pod] of await pods(lab, component)) {
-    const { spec } = await lab.get<{ spec: { containers: readonly { name: string }[] } }>(
-      `/api/v1/namespaces/${NAMESPACE}/pods/${pod}`,
-    )
+  const { items } = await lab.get<{ items: Pod[] }>(`/api/v1/namespaces/${NAMESPACE}/pods`)
+  for (const { metadata, spec } of items) {
+    const { labels } = metadata
+    if ((labels['component'] ?? labels['app.kubernetes.io/component']) !== component) continue
     const pids = spec.containers
       .filter(({ name }) => name === (only ?? name))
-      .map(({ name }) => lab.podProcess(node, NAMESPACE, pod, name))
+      .map(({ name }) => lab.podProcess(spec.nodeName, NAMESPACE, metadata.name, name))
     results.push(await Promise.all(pids))
   }
   return results
