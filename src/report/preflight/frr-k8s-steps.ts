@@ -81,10 +81,14 @@ export function withFrrK8s(context: PlanContext, { steps, wayBack }: Plan): Plan
     `  ${DELETE_ROLE}`,
     'else echo "Nothing was removed. Still in use: $LEFT"; fi',
   )
+  const waitForBfd = step(
+    'If you use BFD, wait until the speakers have opened its port. They try that every 10 s.',
+    'sleep 20',
+  )
   // The first step creates the folder.
   const kept = steps.toSpliced(1, 0, ...keep)
   return {
-    steps: kept.flatMap((it) => (it === CHECK_RESULT ? [remove, it] : it)),
+    steps: kept.flatMap((it) => (it === CHECK_RESULT ? [remove, waitForBfd, it] : it)),
     wayBack: [
       ...wayBack,
       step(

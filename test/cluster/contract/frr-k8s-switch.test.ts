@@ -57,7 +57,7 @@ async function installMetallb(t: TestContext, major: 3 | 4) {
 const toScript = (steps: readonly Step[]): string =>
   steps
     .flatMap(({ commands }) => commands)
-    .filter((it) => !/rollout status|bellwether doctor/.test(it))
+    .filter((it) => !/rollout status|^sleep|bellwether doctor/.test(it))
     .join('\n')
     .replace(/metallb --repo \S+ --version \S+/, './metallb')
 

@@ -67,5 +67,7 @@ while awaitStatus 200; do
   vtysh -c configure -c 'no router bgp 65001'
 done`
   const capabilities = { add: ['NET_ADMIN', 'NET_RAW', 'SYS_ADMIN'] }
-  return { ...container('frr', script), securityContext: { capabilities } }
+  // Without a share of a busy processor, BFD fails while other pods start.
+  const resources = { requests: { cpu: '100m' } }
+  return { ...container('frr', script), resources, securityContext: { capabilities } }
 }
