@@ -249,17 +249,18 @@ export class Lab {
     this.#signal(target, 'SIGCONT')
   }
 
-  /** Kills the API server. Its clients get refused connections. */
-  stopApiServer(): Promise<void> {
-    return this.#daemons.stop('apiserver')
+  /**
+   * Stops the API server and its controllers, which would end with their Lease in a real cluster. A controller manager that runs on
+   * would mark all nodes and pods as not ready after a long outage.
+   */
+  async stopApiServer(): Promise<void> {
+    await Promise.all(['apiserver', ...CONTROLLERS].map((name) => this.#daemons.stop(name)))
   }
 
-  /** Starts the API server again, and restarts its controllers, which would wait for their back-off. */
   async startApiServer(): Promise<void> {
     const lab = await this.#context()
     startApiServer(lab)
     await apiServerReady(lab, this.kubeconfig)
-    await Promise.all(CONTROLLERS.map((name) => this.#daemons.stop(name)))
     startControllers(lab)
   }
 
