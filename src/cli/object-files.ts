@@ -44,7 +44,7 @@ export function describeObject({ file, object: { kind, metadata } }: FileObject)
   return [file, kind && `${kind}/${name}`].filter(Boolean).join(': ')
 }
 
-/** Returns the files of a folder that kubectl would read, too. `isRecursive`: also those of subfolders that are not hidden. */
+/** Returns the files of a folder that kubectl would read, too. `isRecursive`: also kustomizations, and subfolders that are not hidden. */
 export function listFiles(path: string, isRecursive = false): string[] {
   const list = (folder: string): string[] =>
     readdirSync(folder)
@@ -55,7 +55,8 @@ export function listFiles(path: string, isRecursive = false): string[] {
           return isRecursive && !name.startsWith('.') ? list(file) : []
         // `existsSync` is false for a broken link and for a loop of links.
         const isFolder = () => existsSync(file) && statSync(file).isDirectory()
-        return /\.(ya?ml|json)$/.test(name) && !isFolder() ? file : []
+        const isWanted = /\.(ya?ml|json)$/.test(name) || (isRecursive && name === 'Kustomization')
+        return isWanted && !isFolder() ? file : []
       })
   try {
     return statSync(path).isDirectory() ? list(path) : [path]

@@ -62,6 +62,11 @@ spec: { template: { spec: { sources: [{ path: ., kustomize: { patches: [{ target
     'a.yaml': `${pool('lan')}  serviceAllocation: { namespaceSelectors: [{ matchLabels: { a: b } }] }\n${ADVERTISEMENT}`,
     'b.yaml': service('web\n  namespace: a', '10.0.0.1'),
   },
+  'a file that a template of Argo CD may exclude': {
+    'pools/a.yaml': LAN,
+    'pools/b.yaml': pool('b'),
+    'sites.yaml': application('{ path: pools, directory: { exclude: "{{ other }}.yaml" } }'),
+  },
   'two sites that Argo CD selects from one folder': {
     'pools/a.yaml': pool('a') + object('L2Advertisement', 'a', '{}'),
     'pools/b.yaml': pool('b') + object('L2Advertisement', 'b', '{}'),
@@ -73,6 +78,30 @@ for (const [name, files] of Object.entries(VALID)) {
   test(`preflight -f: accepts ${name}`, async () => {
     const { exit, text, places } = await check(files)
     assert.deepEqual([exit, places], [0, []], text)
+  })
+}
+
+const OVERLAPPING: Record<string, Files> = {
+  'that Argo CD does not exclude': {
+    'pools/old.yaml': pool('old'),
+    'sites.yaml': application('{ path: ./pools/, directory: { exclude: old.yaml } }'),
+  },
+  'that Argo CD includes': {
+    'pools/old.yaml': pool('old'),
+    'sites.yaml': application('{ path: pools, directory: { include: "{a.yaml,b.yaml}" } }'),
+  },
+  'of a listed folder that has no kustomization': { 'kustomization.yaml': 'resources: [pools]' },
+  'of a folder with a link to a resource': {
+    'pools/a.yaml': { linkTo: '../site/a.yaml' },
+    'site/a.yaml': LAN,
+    'site/kustomization.yaml': 'resources: [a.yaml]',
+  },
+}
+
+for (const [name, files] of Object.entries(OVERLAPPING)) {
+  test(`preflight -f: compares the files ${name}`, async () => {
+    const places = await placesOf({ 'pools/a.yaml': LAN, 'pools/b.yaml': pool('office'), ...files })
+    assert.deepEqual(places, ['ERROR pools/b.yaml:6'])
   })
 }
 

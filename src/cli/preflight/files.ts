@@ -1,5 +1,5 @@
 /** Reads the files of `preflight -f`, and separates what can be checked from what a tool must render first. */
-import { dirname, sep } from 'node:path'
+import { basename, dirname, join, sep } from 'node:path'
 import { findClose } from '../../core/closest.ts'
 import { CUSTOM_RESOURCES } from '../../core/config/crd/custom-resources.ts'
 import { countOf, formatList } from '../../core/format-list.ts'
@@ -46,7 +46,7 @@ export async function checkFiles(options: Options): Promise<NamedFinding[]> {
     else if (reason) skipped.push({ file, line, reason, kinds })
     else if (!rendered.patches.has(path)) {
       findings.push(...listNotes(document))
-      if (!rendered.resources.has(path)) plain.push(...listWrittenObjects(document))
+      if (!isResource(file, rendered)) plain.push(...listWrittenObjects(document))
     }
   }
   // A patch can replace a request.
@@ -139,15 +139,20 @@ function findGroups(documents: FileDocument[], plain: WrittenObject[], rendered:
   const groups = [...rendered.builds].filter(([, objects]) => objects.length > 0)
   for (const [folder, all] of Map.groupBy(plain, ({ file }) => toRealPath(dirname(file)))) {
     const isUnlisted = rendered.resources.has(folder)
-    const hasFilter = selectIn(findAppliers(folder), '.*directory.(in|ex)clude').some(Boolean)
-    const areSeparate = isUnlisted || hasFilter || hasVariants(all)
-    for (const objects of Map.groupBy(all, ({ file }) => areSeparate && file).values())
+    const filtered = findAppliers(folder).flatMap(({ selects }) =>
+      selects ? [all.filter(selects)] : [],
+    )
+    const together = (filtered.length > 0 ? filtered : [all]).filter(
+      (it) => !isUnlisted && !hasVariants(it),
+    )
+    const rest = new Set(all).difference(new Set(together.flat()))
+    for (const objects of [...together, ...Map.groupBy(rest, ({ file }) => file).values()])
       groups.push([folder, objects.map((it) => ({ ...it, isUnlisted }))])
   }
   // An object counts once if several overlays leave it alike.
   const known = new Map<string, WrittenObject>()
   return groups.map(([folder, objects]) => {
-    const patches = [...findAppliers(folder), ...ofFleet]
+    const patches = [...findAppliers(folder).map(({ document }) => document), ...ofFleet]
     if (selectIn(patches, '.*components').length > 0) patches.push(...rendered.components)
     return objects
       .map((it) => markPatched(it, patches))
@@ -169,9 +174,18 @@ const hasVariants = (objects: readonly WrittenObject[]): boolean =>
 const isFleetPatch = (file: string, { resources, patches }: Rendered): boolean =>
   /_patch\.\w+$/.test(file) && ![resources, patches].some((it) => it.has(toRealPath(file)))
 
-const mayBePatch = (path: string, { resources }: Rendered): boolean =>
-  !resources.has(path) &&
-  (/patch[^\\/]*$/i.test(path) || [...resources].some((it) => path.startsWith(it + sep)))
+const isBelowKustomization = (path: string, { resources }: Rendered): boolean =>
+  [...resources].some((it) => path.startsWith(it + sep))
+
+/** A link to a resource also belongs to its own folder, if that has no kustomization. */
+function isResource(file: string, rendered: Rendered): boolean {
+  const [path, link] = [toRealPath(file), join(toRealPath(dirname(file)), basename(file))]
+  return rendered.resources.has(path) && (link === path || isBelowKustomization(link, rendered))
+}
+
+const mayBePatch = (path: string, rendered: Rendered): boolean =>
+  !rendered.resources.has(path) &&
+  (/patch[^\\/]*$/i.test(path) || isBelowKustomization(path, rendered))
 
 /** Returns true for an object that lacks its main field, as patches do, and has no misspelling of it. */
 function isFragment({ kind = '', spec }: { kind?: string; spec?: unknown }): boolean {
@@ -188,6 +202,7 @@ function listSeparatePools(groups: readonly (readonly WrittenObject[])[]): Skipp
   if (!first) return []
   const compared = new Set(groups.filter((it) => it.includes(first)).flat())
   const files = new Set(others.filter((it) => !compared.has(it)).map(({ file }) => file))
+  files.delete(first.file)
   const reason = `not compared with the pools of ${first.file}, which may be for another cluster`
   return [...files].map((file) => ({ file, line: 1, reason }))
 }

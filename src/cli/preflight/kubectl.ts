@@ -18,7 +18,9 @@ const ENVIRONMENT = {
   KUBECONFIG: devNull,
   KUBERC: 'off',
 }
-const MAX_REASON_LENGTH = 200
+/** kustomize wraps a cause in the chain of all bases, and then adds that a file is no folder. */
+const AROUND_CAUSE = /^.*(?:err="|accumulating resources from )|': must build at directory.*|"$/g
+const MAX_REASON_LENGTH = 500
 
 export class Kubectl {
   /** Why kubectl is unusable. It is then not started again. */
@@ -46,11 +48,10 @@ export class Kubectl {
       const { syscall, code, killed, stderr, message } = error as ExecFileException
       if (syscall) this.failure = `cannot start it (${code}): install it, or add it to PATH`
       if (killed) this.failure = `timeout while it rendered ${folder}: raise --request-timeout`
-      // The cause is at the end of a long message.
-      const cause = (stderr || message).replace(/^#.*/gm, '').replace(/\s+/g, ' ').trim()
+      const text = (stderr || message).replace(/^#.*/gm, '').replace(/\s+/g, ' ').trim()
       return this.failure
         ? 'kubectl has failed'
-        : `kubectl reports: ${cause.slice(-MAX_REASON_LENGTH)}`
+        : `kubectl reports: ${text.replace(AROUND_CAUSE, '').slice(-MAX_REASON_LENGTH)}`
     }
   }
 }

@@ -1,7 +1,7 @@
 /** Marks the fields that a patch may change after this check. It applies no patch, and only looks for words in its text. */
-import { posix, sep } from 'node:path'
+import { basename, matchesGlob, posix, sep } from 'node:path'
 import { nameOf } from '../../core/config/parse/object.ts'
-import { selectValues } from '../../report/preflight/field-values.ts'
+import { listValues, selectValues } from '../../report/preflight/field-values.ts'
 import { namespaceOf } from '../../report/preflight/file-findings.ts'
 import type { WrittenObject } from '../../report/preflight/file-findings.ts'
 import { hasMarker } from '../../report/preflight/placeholders.ts'
@@ -38,15 +38,25 @@ export const selectIn = (documents: readonly FileDocument[], path: string): stri
 export function indexAppliers(documents: readonly FileDocument[]) {
   const appliers = documents
     .filter(({ objects }) => /^(?:Kustomization|Application)/.test(objects[0]?.object.kind ?? ''))
-    .flatMap((document) =>
-      selectIn([document], 'spec(.*sources?)?.path').map((path) => ({ document, path })),
+    .flatMap(listSources)
+  return (folder: string) =>
+    appliers.filter(
+      ({ path }) =>
+        hasMarker(path) || `${folder.replaceAll(sep, '/')}/`.includes(posix.normalize(`/${path}/`)),
     )
-  return (folder: string): FileDocument[] =>
-    appliers
-      .filter(
-        ({ path }) =>
-          hasMarker(path) ||
-          `${folder.replaceAll(sep, '/')}/`.includes(posix.normalize(`/${path}/`)),
-      )
-      .map(({ document }) => document)
+}
+
+/** `selects` exists if Argo CD applies only some files. It is false for a file that may be excluded. */
+function listSources(document: FileDocument) {
+  const values = listValues(document.objects[0]?.object)
+  const sources = values.filter(({ path }) => /^spec(.*sources?(\[\d+\])?)?\.path$/.test(path))
+  return sources.map(({ path: field, text: path }) => {
+    const read = (key: string) =>
+      values.find((it) => it.path === field.replace(/path$/, `directory.${key}`))?.text ?? ''
+    const [include, exclude] = [read('include'), read('exclude')]
+    const selects = ({ file }: WrittenObject) =>
+      matchesGlob(basename(file), include || '*') &&
+      !(matchesGlob(basename(file), exclude) || exclude.includes('/') || hasMarker(exclude))
+    return { document, path, selects: include || exclude ? selects : undefined }
+  })
 }

@@ -7,7 +7,7 @@ import { isKustomization, mayBeOurs } from './keywords.ts'
 import type { Kubectl } from './kubectl.ts'
 import { readKustomization } from './kustomizations.ts'
 import { markPatched } from './patches.ts'
-import { toRealPath } from './read-files.ts'
+import { isFile, toRealPath } from './read-files.ts'
 import type { Files } from './read-files.ts'
 import { listRenderedObjects, listWrittenObjects } from './written-objects.ts'
 
@@ -60,14 +60,17 @@ export async function renderKustomizations({ names, read, nameOf }: Files, kubec
       : objects.map((it) => markPatched(it, readSettings(patching)))
   }
 
-  const roots = [...new Set(folders).difference(new Set([...all.keys()].flatMap(partsOf)))]
+  const included = new Set([...all.keys()].flatMap(partsOf))
+  const isInCycle = (path: string) =>
+    partsOf(path).some((it) => listReachable(it, partsOf).includes(path))
+  const roots = [...new Set(folders)].filter((it) => !included.has(it) || isInCycle(it))
   const builds = new Map<string, WrittenObject[]>(roots.map((it) => [it, []]))
   const queue = roots.values()
   const work = async () => {
     for (const root of queue) builds.set(root, await load(root, []))
   }
   await Promise.all(Array.from({ length: availableParallelism() }, work))
-  const resources = new Set(roots.flatMap((it) => listReachable(it, partsOf)))
+  const resources = new Set([...all.keys()].filter((it) => all.get(it) ?? isFile(it)))
   const patches = new Set([...all.keys()].flatMap(settingsOf)).difference(resources)
   const components = readSettings(roots.filter(isComponent))
   return { builds, resources, patches, components, requests, skipped }

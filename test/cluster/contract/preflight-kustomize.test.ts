@@ -67,12 +67,39 @@ for (const [name, files, expected] of [
     overlay('commonAnnotations: { a: "a\\n{{ b }}" }', WRONG_POOL + ADVERTISEMENT),
     ['ERROR base/a.yaml:7'],
   ],
+  [
+    'renders a file with the name Kustomization',
+    {
+      Kustomization: `resources: [a.yaml]\n${replace('lan', '/spec/addresses/0', '10.0.0.0/33')}`,
+      'a.yaml': LAN,
+    },
+    ['ERROR Kustomization:4'],
+  ],
 ] as const) {
   test(`preflight -f: ${name}`, async () => {
     const { text, places } = await check(files)
     assert.deepEqual(places, expected, text)
   })
 }
+
+test('preflight -f: names the cause for which kustomize fails', async () => {
+  const checkBase = async (resource: string) =>
+    (await check({ ...overlay(''), 'base/kustomization.yaml': `resources: [a.yaml, ${resource}]` }))
+      .text
+  assert.match(await checkBase('../site'), /not rendered, .*cycle detected/)
+  assert.match(
+    await checkBase('absent.yaml'),
+    /reports: 'absent.yaml': .*no such file or directory$/m,
+  )
+})
+
+test('preflight -f: does not compare a base of two overlays with itself', async () => {
+  const { skipped } = await check({
+    ...overlay('namePrefix: a-'),
+    'other/kustomization.yaml': 'resources: [../base]',
+  })
+  assert.deepEqual(skipped, [])
+})
 
 test('preflight -f: lets kustomize fetch nothing', async (t) => {
   let connections = 0
