@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util'
 import { parseGoDuration } from '../core/go-duration.ts'
 import { FLAG_NAMES, OUTPUTS, flagSpec } from './flags.ts'
-import type { FlagName, Output } from './flags.ts'
+import type { FlagName } from './flags.ts'
 
 export interface Invocation {
   /** '' if there is none. */
@@ -13,31 +13,7 @@ export interface Invocation {
   readonly problems: readonly string[]
 }
 
-export interface Options {
-  readonly kubeconfig: string | undefined
-  readonly context: string | undefined
-  readonly namespace: string | undefined
-  readonly metallbNamespace: string
-  /** False: `metallbNamespace` is the default, and the cluster may have another one. */
-  readonly hasMetallbNamespace: boolean
-  /** Infinity: no timeout. */
-  readonly requestTimeoutMs: number
-  readonly timeoutMs: number
-  /** Undefined: `explain` sends and watches no packets. */
-  readonly trace: 'connect' | 'watch' | undefined
-  readonly port: string | undefined
-  readonly waitForConnections: boolean
-  /** '-': standard input. Empty: read the cluster. */
-  readonly filenames: readonly string[]
-  /** Patterns of the files that `preflight` does not read. */
-  readonly excluded: readonly string[]
-  readonly output: Output
-  readonly dryRun: boolean
-  readonly strict: boolean
-  readonly force: boolean
-  readonly yes: boolean
-  readonly help: boolean
-}
+export type Options = Readonly<ReturnType<typeof toOptions>>
 
 const MAX_WATCH_MS = 120_000
 
@@ -92,7 +68,7 @@ export function parseArguments(argv: readonly string[]): Invocation {
       values[name] = value
     }
   }
-  const options = toOptions(values, { filenames, excluded }, problems)
+  const options = toOptions(values, filenames, excluded, problems)
   if (excluded.length > 0 && filenames.length === 0) problems.push('--exclude needs --filename')
   if (command === 'explain') problems.push(...checkTraceFlags(values, options))
   return { command, operands, options, problems }
@@ -108,9 +84,10 @@ function checkTraceFlags(values: GivenFlags, { trace, timeoutMs }: Options): str
 
 function toOptions(
   values: GivenFlags,
-  files: Pick<Options, 'filenames' | 'excluded'>,
+  filenames: readonly string[],
+  excluded: readonly string[],
   problems: string[],
-): Options {
+) {
   const text = (name: FlagName) => values[name] as string | undefined
   const timeout = (name: FlagName, defaultMs: number) => {
     const value = text(name)
@@ -130,13 +107,19 @@ function toOptions(
     context: text('context'),
     namespace: text('namespace'),
     metallbNamespace: text('metallb-namespace') ?? 'metallb-system',
+    /** False: `metallbNamespace` is the default, and the cluster may have another one. */
     hasMetallbNamespace: text('metallb-namespace') !== undefined,
+    /** Infinity: no timeout. */
     requestTimeoutMs: timeout('request-timeout', 10_000),
     timeoutMs: timeout('timeout', values.watch ? 30_000 : 120_000),
+    /** Undefined: `explain` sends and watches no packets. */
     trace: (['watch', 'connect'] as const).find((name) => values[name]),
     port: text('port'),
     waitForConnections: values['wait-for-connections'] === true,
-    ...files,
+    /** '-': standard input. Empty: read the cluster. */
+    filenames,
+    /** Patterns of the files that `preflight` does not read. */
+    excluded,
     output: output ?? 'table',
     dryRun: values['dry-run'] === true,
     strict: values.strict === true,

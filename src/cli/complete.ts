@@ -20,14 +20,13 @@ export async function complete(
 ): Promise<string> {
   const typed = words.at(-1) ?? ''
   const next = findNextWord(words, commands)
-  if (next.kind === 'values') return formatCompletions(typed, next.values)
-  if (next.kind === 'file') return formatCompletions(typed, 'file')
+  if (typeof next !== 'string' || next === 'file') return formatCompletions(typed, next)
   // Flags such as --context select the cluster, except for one whose value is being typed.
   const finished = words.slice(0, findValueFlag(words.at(-2)) ? -2 : -1)
   const { options, problems } = parseArguments([...finished, ...SHORT_TIMEOUT])
   if (problems.length > 0) return formatCompletions(typed, [])
   try {
-    const names = await readNames(next.kind, options, typed)
+    const names = await readNames(next, options, typed)
     return formatCompletions(typed, names)
   } catch {
     // An error message would disturb the command line.

@@ -17,7 +17,7 @@ const COMMANDS: readonly CompletableCommand[] = [
 /** Returns the completions of a command line, or `<kind>`. */
 const completionsOf = (...words: string[]): string[] => {
   const next = findNextWord(words, COMMANDS)
-  return next.kind === 'values' ? next.values.map(({ value }) => value) : [`<${next.kind}>`]
+  return typeof next !== 'string' ? next.map(({ value }) => value) : [`<${next}>`]
 }
 
 for (const [words, expected] of [

@@ -6,11 +6,8 @@ import { splitArguments } from './arguments.ts'
 import { FLAG_NAMES, flagSpec, flagsOf } from './flags.ts'
 import type { Choices, FlagName, NameKind } from './flags.ts'
 
-/** Possible values of the next word. */
-export type NextWord =
-  | { readonly kind: 'values'; readonly values: readonly Completion[] }
-  | { readonly kind: NameKind }
-  | { readonly kind: 'file' }
+/** Possible values of the next word, or their kind. */
+export type NextWord = readonly Completion[] | NameKind | 'file'
 
 export interface Completion {
   readonly value: string
@@ -36,23 +33,19 @@ export function findNextWord(
   const { positionals } = splitArguments(previous)
   const command = commands.find(({ name }) => name === positionals[0])
   if (typed.startsWith('-')) {
-    return values(
-      flagsOf(command?.name).map((name) => ({
-        value: `--${name}`,
-        description: flagSpec(name).summary,
-      })),
-    )
+    return flagsOf(command?.name).map((name) => ({
+      value: `--${name}`,
+      description: flagSpec(name).summary,
+    }))
   }
   if (positionals.length === 0) {
-    return values(commands.map(({ name, summary }) => ({ value: name, description: summary })))
+    return commands.map(({ name, summary }) => ({ value: name, description: summary }))
   }
   return toNextWord(positionals.length === 1 ? command?.operand : [])
 }
 
-const values = (list: readonly Completion[]): NextWord => ({ kind: 'values', values: list })
-
 const toNextWord = (choices: Choices = []): NextWord =>
-  typeof choices === 'string' ? { kind: choices } : values(choices.map((value) => ({ value })))
+  typeof choices === 'string' ? choices : choices.map((value) => ({ value }))
 
 /** Returns the flag if its value is the next word. */
 export const findValueFlag = (word = ''): FlagName | undefined =>

@@ -27,12 +27,13 @@ export async function readObjectFiles(
 ): Promise<FileObject[]> {
   const objects: FileObject[][] = []
   for (const path of paths) {
-    if (path === '-') {
-      const input = await buffer(process.stdin)
-      objects.push(parseObjects('standard input', () => input, isStrict))
-    } else {
-      const read = (file: string) => parseObjects(file, () => readFileSync(file), isStrict)
-      objects.push(listFiles(path).flatMap(read))
+    const input = path === '-' ? await buffer(process.stdin) : undefined
+    for (const file of input ? ['standard input'] : listFiles(path)) {
+      try {
+        objects.push(parseFile(file, input ?? readFileSync(file), isStrict))
+      } catch (error) {
+        throw new CliError(EXIT_USAGE, `${file}: ${(error as Error).message}`)
+      }
     }
   }
   return objects.flat()
@@ -62,14 +63,6 @@ export function listFiles(path: string, isRecursive = false): string[] {
     return statSync(path).isDirectory() ? list(path) : [path]
   } catch (error) {
     throw new CliError(EXIT_USAGE, `cannot read ${path}: ${(error as Error).message}`)
-  }
-}
-
-function parseObjects(file: string, read: () => Uint8Array, isStrict: IsStrict): FileObject[] {
-  try {
-    return parseFile(file, read(), isStrict)
-  } catch (error) {
-    throw new CliError(EXIT_USAGE, `${file}: ${(error as Error).message}`)
   }
 }
 

@@ -9,6 +9,7 @@ import {
   NETWORK_POLICIES,
   PODS,
 } from '../ports/resources.ts'
+import { formatSelector } from '../report/preflight/program.ts'
 import { findSpeakerRefusal, parseNetworkPolicy } from '../report/snapshot/clues.ts'
 import type { Clues, MisplacedObject } from '../report/snapshot/clues.ts'
 import type { Snapshot } from '../report/snapshot/snapshot.ts'
@@ -68,9 +69,7 @@ async function readPolicies(cluster: Lister, services: readonly Service[]): Prom
     .filter((it) => limited.has(it.namespace) && Object.keys(it.selector).length > 0)
     .slice(0, MAX_SERVICES_WITH_PODS)
     .map(async ({ key, namespace, selector }) => {
-      const labelSelector = Object.entries(selector)
-        .map((it) => it.join('='))
-        .join()
+      const labelSelector = formatSelector({ selector })
       const { value } = await tryList(cluster, PODS, { namespace, labelSelector })
       // Policies do not apply to pods on the network of their node.
       const pods = value?.filter(

@@ -1,6 +1,7 @@
 /** Findings of the checks of `explain` and `doctor`. The table that lists the checks gives them their names. */
 import type { Remedy } from '../core/reasons/advice.ts'
 import type { Symptom } from './text/symptom.ts'
+import { STATUSES } from './text/text.ts'
 import type { CheckStatus } from './text/text.ts'
 
 export interface Fix {
@@ -57,3 +58,7 @@ export const listFindings = (checks: Checks): NamedFinding[] =>
   Object.entries(checks).flatMap(([name, findings = []]) =>
     'status' in findings ? { name, ...findings } : findings.map((it) => ({ name, ...it })),
   )
+
+/** The worst one is last. */
+export const sortByStatus = <T extends Pick<Finding, 'status'>>(all: readonly T[]): T[] =>
+  STATUSES.flatMap((status) => all.filter((it) => it.status === status))

@@ -1,4 +1,5 @@
 /** `members`: compares the gossip views of all speakers, to find partitions and disagreement about owners. */
+import { listReachable } from '../core/reachable.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
 import type { SpeakerView } from './snapshot/speaker-views.ts'
 import { paragraph, table } from './text/text.ts'
@@ -105,20 +106,11 @@ function findPartitions(observers: readonly Observer[]): string[][] {
       new Set(members.filter(({ state }) => isAlive(state)).map(({ name }) => name)),
     ]),
   )
-  const remaining = new Set([...reachable.keys()].sort())
+  const peersOf = (node: string) =>
+    [...(reachable.get(node) ?? [])].filter((other) => reachable.get(other)?.has(node))
   const partitions: string[][] = []
-  for (const first of remaining) {
-    const partition = [first]
-    remaining.delete(first)
-    // The list grows while it is iterated.
-    for (const node of partition) {
-      for (const other of remaining) {
-        if (!reachable.get(node)?.has(other) || !reachable.get(other)?.has(node)) continue
-        partition.push(other)
-        remaining.delete(other)
-      }
-    }
-    partitions.push(partition.sort())
+  for (const node of [...reachable.keys()].sort()) {
+    if (!partitions.flat().includes(node)) partitions.push(listReachable(node, peersOf).sort())
   }
   return partitions
 }

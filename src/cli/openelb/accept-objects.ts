@@ -10,6 +10,7 @@ import {
 import { OPENELB_GROUP } from '../../core/openelb/crd/group.ts'
 import { OPENELB_RESOURCES } from '../../core/openelb/crd/resources.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
+import { METADATA_FIELDS } from '../../report/preflight/written-object.ts'
 import { describeObject } from '../object-files.ts'
 import type { FileObject } from '../object-files.ts'
 
@@ -61,27 +62,13 @@ function mergeCopies<T>(first: T, last: T): T {
 
 const texts = z.record(z.string(), z.string()).optional()
 const anything = z.unknown().optional()
-const UNUSED_METADATA = [
-  'namespace',
-  'generateName',
-  'uid',
-  'selfLink',
-  'resourceVersion',
-  'generation',
-  'creationTimestamp',
-  'deletionTimestamp',
-  'deletionGracePeriodSeconds',
-  'ownerReferences',
-  'finalizers',
-  'managedFields',
-  'clusterName',
-]
 const DNS_SUBDOMAIN = /^[a-z\d](?:[-a-z\d]*[a-z\d])?(?:\.[a-z\d](?:[-a-z\d]*[a-z\d])?)*$/
 const objectMeta = z.object({
+  ...Object.fromEntries(METADATA_FIELDS.map((field) => [field, anything])),
   name: z.string().max(253).regex(DNS_SUBDOMAIN, 'expected lower-case letters, digits, - and .'),
   labels: texts,
   annotations: texts,
-  ...Object.fromEntries(UNUSED_METADATA.map((field) => [field, anything])),
+  clusterName: anything,
 })
 
 /** By `GROUP/VERSION KIND`: returns the problems of an object. */

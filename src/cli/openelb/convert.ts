@@ -10,15 +10,10 @@ import { formatConversion } from './yaml.ts'
 
 export async function convert(options: Options): Promise<CommandResult> {
   const { filenames, metallbNamespace: namespace } = options
-  const {
-    openElb,
-    snapshot,
-    existing,
-    leftOut,
-    notes = [],
-  } = filenames.length === 0
-    ? await readFromCluster(await connectToInstallation(options))
-    : await readFromFiles(filenames, namespace)
+  const { openElb, snapshot, existing, leftOut, notes } =
+    filenames.length === 0
+      ? await readFromCluster(await connectToInstallation(options))
+      : await readFromFiles(filenames, namespace)
   if (Object.values(openElb).every((objects: readonly unknown[]) => objects.length === 0)) {
     if (leftOut.length > 0) throw new CliError(EXIT_PROBLEM, leftOut.join('\n'))
     const place = filenames.join(', ') || 'the cluster'

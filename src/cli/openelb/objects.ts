@@ -31,7 +31,7 @@ export interface ConversionInput {
   /** Why objects of the files are not converted. */
   readonly leftOut: readonly string[]
   /** Where the files are not read as they are written. */
-  readonly notes?: readonly string[]
+  readonly notes: readonly string[]
 }
 
 /** Secrets are not read: a reader of Eips need not see them. */
@@ -46,15 +46,11 @@ const KINDS = [
 ]
 
 /** `lists`: in the order of KINDS. */
-function toInput(
-  lists: readonly (readonly KubeObject[])[],
-  snapshot: Snapshot,
-  leftOut: readonly string[] = [],
-): ConversionInput {
+function toInput(lists: readonly (readonly KubeObject[])[], snapshot: Snapshot): ConversionInput {
   const [eips = [], bgpConfs = [], bgpPeers = [], ...others] = lists
   const [IPAddressPool = [], L2Advertisement = [], BGPAdvertisement = [], BGPPeer = []] = others
   const existing = { IPAddressPool, L2Advertisement, BGPAdvertisement, BGPPeer, Secret: [] }
-  return { openElb: { eips, bgpConfs, bgpPeers }, snapshot, existing, leftOut }
+  return { openElb: { eips, bgpConfs, bgpPeers }, snapshot, existing, leftOut: [], notes: [] }
 }
 
 export async function readFromCluster(connection: Connection): Promise<ConversionInput> {
@@ -84,5 +80,5 @@ export async function readFromFiles(
     },
     { namespace, takenAt: Date.now(), views: [] },
   )
-  return { ...toInput(KINDS.map(select), snapshot, leftOut), notes }
+  return { ...toInput(KINDS.map(select), snapshot), leftOut, notes }
 }

@@ -73,19 +73,13 @@ function formatObjects({ kind, name, objects, notes }: Translation, namespace: s
   const documents = objects.map(
     (object) => new Document(addNamespace(object, namespace), KUBECTL_YAML),
   )
-  const unplaced = notes.filter(({ at }) => {
-    const key = documents.map((document) => findKey(document, at)).find((it) => it !== undefined)
-    return key === undefined
-  })
+  const unplaced: Note[] = []
   for (const note of notes) {
-    for (const document of documents) {
-      const key = findKey(document, note.at)
-      if (!key) continue
-      const lines = wrap(replaceControlCharacters(describeNote(note)), MAX_WIDTH)
-      const comment = lines.map((line) => ` ${line}`).join('\n')
-      key.commentBefore = [key.commentBefore, comment].filter(Boolean).join('\n')
-      break
-    }
+    const [key] = documents.flatMap((document) => findKey(document, note.at) ?? [])
+    const lines = wrap(replaceControlCharacters(describeNote(note)), MAX_WIDTH)
+    const comment = lines.map((line) => ` ${line}`).join('\n')
+    if (key) key.commentBefore = [key.commentBefore, comment].filter(Boolean).join('\n')
+    else unplaced.push(note)
   }
   return documents.map((document, index) => {
     const comments = index === 0 ? unplaced.map(describeNote) : []

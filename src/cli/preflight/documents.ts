@@ -1,9 +1,9 @@
 /** Parses each YAML document of a file by itself, so that a template or a syntax error hides no other document. */
+import { removeEmptyKeys } from '../../core/config/legacy/remove-empty-keys.ts'
 import { NOT_UNICODE, decodeText } from '../../core/text.ts'
 import { isChecked } from '../../report/preflight/file-checks.ts'
 import type { EmbeddedRequest } from '../../report/preflight/file-findings.ts'
 import { hasDirective, hasMarker } from '../../report/preflight/placeholders.ts'
-import { dropNulls } from '../../report/preflight/written-object.ts'
 import { parseFile } from '../object-files.ts'
 import { findEmbeddedRequests } from './embedded-requests.ts'
 import { hasKeyword, isCrd, mayHaveKeyword } from './keywords.ts'
@@ -92,7 +92,7 @@ function parseObjects(empty: FileDocument, yaml: string): FileDocument {
       return { ...empty, obstacle: TOO_DEEP }
     const objects = parsed.map(({ object, notes, lineOf }) => ({
       file,
-      object: dropNulls(object),
+      object: removeEmptyKeys(object) as typeof object,
       notes: notes.map((note) => shift(note.slice(file.length + 2))),
       // `lineOf` holds the whole syntax tree in memory.
       lineOf: isChecked(object) ? (path: string) => lineOf(path) + line - 1 : firstLine,

@@ -6,7 +6,12 @@ import { countOf, formatList } from '../../core/format-list.ts'
 import { ok, unknown } from '../../report/findings.ts'
 import type { NamedFinding } from '../../report/findings.ts'
 import { checkWrittenObjects, isChecked } from '../../report/preflight/file-checks.ts'
-import { byPlace, describeSkipped, namespaceOf } from '../../report/preflight/file-findings.ts'
+import {
+  byPlace,
+  describeSkipped,
+  formatPlace,
+  namespaceOf,
+} from '../../report/preflight/file-findings.ts'
 import type { FileFinding, Skipped, WrittenObject } from '../../report/preflight/file-findings.ts'
 import { findPlaceholders } from '../../report/preflight/placeholders.ts'
 import { idOf } from '../../report/preflight/config-problems.ts'
@@ -75,7 +80,9 @@ export async function checkFiles(options: Options): Promise<NamedFinding[]> {
       ? [{ name: 'kubectl', status: 'warning' as const, text: kubectl.failure }]
       : []),
     ...(unchecked.length > 0 ? [describeSkipped(unchecked)] : []),
-    ...[...findings, ...results.findings].sort(byPlace),
+    ...[...findings, ...results.findings]
+      .sort(byPlace)
+      .map((it) => ({ name: formatPlace(it), ...it })),
   ]
 }
 
@@ -210,5 +217,5 @@ function listSeparatePools(groups: readonly (readonly WrittenObject[])[]): Skipp
 /** `text`: of the parser, which names the line. */
 function toFinding(status: FileFinding['status'], file: string, text: string): FileFinding {
   const line = Number(/\bline (\d+)/.exec(text)?.[1] ?? 1)
-  return { name: `${file}:${line}`, status, text: text.replace(/^line \d+: /, ''), file, line }
+  return { status, text: text.replace(/^line \d+: /, ''), file, line }
 }

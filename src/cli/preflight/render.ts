@@ -1,6 +1,7 @@
 /** Renders kustomizations. If one cannot be rendered, its folders are rendered one by one, and its files count as written. */
 import { availableParallelism } from 'node:os'
 import { dirname } from 'node:path'
+import { listReachable } from '../../core/reachable.ts'
 import type { Skipped, WrittenObject } from '../../report/preflight/file-findings.ts'
 import { parseDocuments } from './documents.ts'
 import { isKustomization, mayBeOurs } from './keywords.ts'
@@ -74,10 +75,4 @@ export async function renderKustomizations({ names, read, nameOf }: Files, kubec
   const patches = new Set([...all.keys()].flatMap(settingsOf)).difference(resources)
   const components = readSettings(roots.filter(isComponent))
   return { builds, resources, patches, components, requests, skipped }
-}
-
-function listReachable(start: string, next: (path: string) => readonly string[]): string[] {
-  const paths = new Set([start])
-  for (const path of paths) for (const it of next(path)) paths.add(it)
-  return [...paths]
 }

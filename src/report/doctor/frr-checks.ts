@@ -1,4 +1,5 @@
 /** Check of `doctor` for FRRConfigurations that nothing uses any more, but FRR does. */
+import { isMetallbImage } from '../../core/cluster-objects/other-programs.ts'
 import { joinRemedies } from '../../core/reasons/advice.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { MANAGED_BY, frrConfigurationName } from '../../core/frr-k8s/objects.ts'
@@ -6,7 +7,6 @@ import { unknown, warning } from '../findings.ts'
 import type { Findings } from '../findings.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
 import type { ClusterEnvironment, FrrConfigurationObject } from './environment.ts'
-import { isMetallbImage } from './other-load-balancers.ts'
 
 const CRD = 'frrconfigurations.frrk8s.metallb.io'
 

@@ -13,8 +13,6 @@ export interface OtherLoadBalancer {
   readonly remedy: Remedy
 }
 
-export { isMetallbImage } from '../../core/cluster-objects/other-programs.ts'
-
 /** `namespace`: that of Bellwether. */
 export const findByWorkloads = (
   workloads: readonly Workload[],

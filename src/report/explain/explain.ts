@@ -5,13 +5,12 @@ import type { Service } from '../../core/config/model.ts'
 import { formatList } from '../../core/format-list.ts'
 import { parseIp } from '../../core/net/ip.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
-import { error, unknown } from '../findings.ts'
+import { error, sortByStatus, unknown } from '../findings.ts'
 import type { Checks, Finding, Findings } from '../findings.ts'
 import { canAnnounce, findServices, isManaged } from '../snapshot/services.ts'
 import { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
-import { withSymptom } from '../text/symptom.ts'
-import { STATUSES, checkList, heading, paragraph } from '../text/text.ts'
+import { checkList, heading, paragraph } from '../text/text.ts'
 import type { CheckStatus, StyledText } from '../text/text.ts'
 import { checkAddress } from './address-checks.ts'
 import { checkBgp } from './bgp-checks.ts'
@@ -129,7 +128,7 @@ function toExplanation(
   return {
     service,
     addresses,
-    status: STATUSES.findLast((status) => checks.some((it) => it.status === status)) ?? 'ok',
+    status: sortByStatus(checks).at(-1)?.status ?? 'ok',
     checks,
     advice: fix?.remedy ?? allOk,
     ...(fix && { fix: fix.object }),
@@ -215,14 +214,7 @@ export function formatExplanation(explanation: Explanation): StyledText {
   const title = [object, ...(addresses.length > 0 ? [addresses.join(', ')] : [])]
   return [
     heading(title.join(': ')),
-    checkList(
-      checks.map(({ name, ...check }) => ({
-        subject: name,
-        ...check,
-        text: withSymptom(check.text, check.symptom),
-        details: detailsToShow({ name, ...check }),
-      })),
-    ),
+    checkList(checks.map((it) => ({ ...it, details: detailsToShow(it) }))),
     untested !== undefined && paragraph({ style: 'warning', text: untested }),
     ...(remedies.length === 0
       ? [paragraph({ style: 'ok', text: advice })]

@@ -13,6 +13,7 @@ import {
 } from '../../../test/fakes/snapshot.ts'
 import type { Obj, Parts } from '../../../test/fakes/snapshot.ts'
 import { findProblems, formatProblems } from '../problems.ts'
+import { renderText } from '../text/text.ts'
 import { explain, formatExplanation } from './explain.ts'
 
 const MESSAGE = 'it fails. Add what is missing'
@@ -208,6 +209,6 @@ test('explain: scripts get the code and the symptom of a problem separately, peo
     [[`gossip: ${text}`, HANGING.reason, 'it hangs']],
   )
   for (const output of [formatProblems(problems), formatExplanation(explanation)]) {
-    assert.ok(JSON.stringify(output).includes(`${text}: it hangs`))
+    assert.ok(renderText(output).includes(`${text}: it hangs`))
   }
 })

@@ -27,13 +27,7 @@ export function checkEmbeddedRequests(
   const results = all.map((request) => ({ ...request, ...check(request, pools, claims) }))
   return {
     findings: results.flatMap(({ file, line, key, problems }) =>
-      problems.map((it): FileFinding => ({
-        name: `${file}:${line}`,
-        status: 'warning',
-        text: `${key}: ${it}`,
-        file,
-        line,
-      })),
+      problems.map((it): FileFinding => ({ status: 'warning', text: `${key}: ${it}`, file, line })),
     ),
     skipped: results.flatMap(({ file, line, reason }) => (reason ? { file, line, reason } : [])),
   }

@@ -10,7 +10,7 @@ import { canonicalJson } from '../../core/config/config-problem.ts'
 import { GROUP } from '../../core/config/crd/build-crd.ts'
 import { findConfigProblems, idOf } from './config-problems.ts'
 import { checkEmbeddedRequests } from './embedded-checks.ts'
-import { isResolved, namespaceOf, toFindings, toProblem } from './file-findings.ts'
+import { formatPlace, isResolved, namespaceOf, toFindings, toProblem } from './file-findings.ts'
 import type {
   EmbeddedRequest,
   FileFinding,
@@ -57,7 +57,7 @@ export function checkWrittenObjects(
     ...ofRequests.flatMap((it) => it.findings),
   ]
   return {
-    findings: [...new Map(findings.map((it) => [`${it.name} ${it.text}`, it])).values()],
+    findings: [...new Map(findings.map((it) => [`${formatPlace(it)} ${it.text}`, it])).values()],
     skipped: [pools, ...ofRequests].flatMap((it) => it.skipped ?? []),
   }
 }

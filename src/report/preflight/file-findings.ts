@@ -2,8 +2,9 @@
 import * as z from 'zod'
 import { compareText } from '../../core/compare.ts'
 import { countOf } from '../../core/format-list.ts'
-import type { NamedFinding } from '../findings.ts'
-import { STATUSES, checkList } from '../text/text.ts'
+import { sortByStatus } from '../findings.ts'
+import type { Finding, NamedFinding } from '../findings.ts'
+import { checkList } from '../text/text.ts'
 import type { StyledText } from '../text/text.ts'
 import { idOf } from './config-problems.ts'
 import type { FieldProblem } from './written-object.ts'
@@ -27,7 +28,8 @@ export interface Place {
   readonly line: number
 }
 
-export interface FileFinding extends NamedFinding, Place {}
+/** Its place becomes its name. */
+export interface FileFinding extends Finding, Place {}
 
 /** A document, or some fields of it, that cannot be judged. */
 export interface Skipped extends Place {
@@ -89,7 +91,7 @@ export const toFindings = (
     .map(({ path, message }) => {
       const [{ file, line }, object] = [written.placeOf(path), idOf(written.object)]
       const text = `${object}${path && ` ${path}`}: ${message}`
-      return { name: `${file}:${line}`, status, text, object, file, line }
+      return { status, text, object, file, line }
     })
 
 /** Splits a message of the webhooks. */
@@ -111,11 +113,10 @@ const MAX_DETAILS = 20
 export function formatFileFindings(findings: readonly NamedFinding[]): StyledText {
   // The label `warn` would look like a mistake in the files.
   const shown = findings.map((it): NamedFinding => (it.remark ? { ...it, status: 'unknown' } : it))
-  const sorted = STATUSES.flatMap((status) => shown.filter((it) => it.status === status))
-  const lines = sorted.map(({ name, status, text, details = [] }) => {
+  const lines = sortByStatus(shown).map(({ name, status, text, details = [] }) => {
     const rest = details.length - MAX_DETAILS
     const more = rest > 0 ? [`and ${rest} more, which -o json lists`] : []
-    return { status, subject: name, text, details: [...details.slice(0, MAX_DETAILS), ...more] }
+    return { status, name, text, details: [...details.slice(0, MAX_DETAILS), ...more] }
   })
   return [checkList(lines)]
 }

@@ -1,4 +1,5 @@
 /** `preflight`: checks a cluster with MetalLB, and returns the steps of its switch to Bellwether. */
+import { isMetallbImage } from '../../core/cluster-objects/other-programs.ts'
 import type { ConfigObjects } from '../../core/config/parse/config.ts'
 import { checkDaemons } from '../doctor/bgp-daemon-checks.ts'
 import { checkBgpSettings } from '../doctor/bgp-settings-check.ts'
@@ -12,7 +13,6 @@ import { mapResult } from '../snapshot/read-result.ts'
 import { findServiceProxy } from '../snapshot/service-proxy.ts'
 import { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
-import { isMetallbImage } from '../doctor/other-load-balancers.ts'
 import { code, heading, paragraph } from '../text/text.ts'
 import type { StyledText } from '../text/text.ts'
 import { canKeepFrrK8s } from './frr-k8s-steps.ts'

@@ -93,7 +93,7 @@ export const hasLimits = ({ main }: Program): boolean =>
   Object.keys(main.resources.limits).length > 0
 
 /** Returns the selector for `kubectl -l`. */
-export const formatSelector = ({ selector }: Program): string =>
+export const formatSelector = ({ selector }: Pick<Program, 'selector'>): string =>
   Object.entries(selector)
     .map((pair) => pair.join('='))
     .join()

@@ -95,27 +95,24 @@ export function findFieldProblems(
 }
 
 /** All fields of ObjectMeta. */
-const METADATA: Schema = {
-  properties: Object.fromEntries(
-    [
-      'annotations',
-      'creationTimestamp',
-      'deletionGracePeriodSeconds',
-      'deletionTimestamp',
-      'finalizers',
-      'generateName',
-      'generation',
-      'labels',
-      'managedFields',
-      'name',
-      'namespace',
-      'ownerReferences',
-      'resourceVersion',
-      'selfLink',
-      'uid',
-    ].map((key) => [key, {}]),
-  ),
-}
+export const METADATA_FIELDS = [
+  'annotations',
+  'creationTimestamp',
+  'deletionGracePeriodSeconds',
+  'deletionTimestamp',
+  'finalizers',
+  'generateName',
+  'generation',
+  'labels',
+  'managedFields',
+  'name',
+  'namespace',
+  'ownerReferences',
+  'resourceVersion',
+  'selfLink',
+  'uid',
+]
+const METADATA: Schema = { properties: Object.fromEntries(METADATA_FIELDS.map((key) => [key, {}])) }
 
 const withMetadata = z.object({ metadata: z.record(z.string(), z.unknown()) })
 /** RFC 1123. */
@@ -133,12 +130,4 @@ export function findMetadataProblems(object: { readonly kind?: string }): FieldP
     return { path: `metadata.${key}`, message }
   })
   return [...wrongNames, ...findFieldProblems(metadata, METADATA, ['metadata'])]
-}
-
-/** The API server drops a key without a value. */
-export function dropNulls<T>(value: T): T {
-  if (Array.isArray(value)) return value.map(dropNulls) as T
-  if (typeof value !== 'object' || value === null) return value
-  const entries = Object.entries(value).filter(([, part]) => part !== null)
-  return Object.fromEntries(entries.map(([key, part]) => [key, dropNulls(part)])) as T
 }

@@ -21,7 +21,7 @@ test('report/text: wrapped lines keep their column and style', () => {
     checkList([
       {
         status: 'error',
-        subject: 'address',
+        name: 'address',
         text: 'it has none at all yet',
         details: ['fix: give it one of yours'],
       },
@@ -47,7 +47,7 @@ test('report/text: wrapped lines keep their column and style', () => {
 test('report/text: a long subject leaves a readable text column', () => {
   const line = {
     status: 'ok',
-    subject: 'a'.repeat(40),
+    name: 'a'.repeat(40),
     text: 'one two three four five six',
   } as const
   const lines = renderText([checkList([line])], undefined, 40)

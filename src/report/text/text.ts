@@ -1,6 +1,8 @@
 /**
  * Text of a report for terminals: blocks of styled spans, rendered with the colors that the caller chooses.
  */
+import { withSymptom } from './symptom.ts'
+import type { Symptom } from './symptom.ts'
 
 /** The worst one is last. */
 export const STATUSES = ['ok', 'unknown', 'warning', 'error'] as const
@@ -10,10 +12,10 @@ export type TextStyle = 'ok' | 'warning' | 'error' | 'dim'
 
 export type Span = string | { readonly style: TextStyle; readonly text: string }
 
-/** One line of a check list: status, subject, finding. */
-export interface CheckLine {
+/** One line of a check list: status, name, finding. */
+export interface CheckLine extends Symptom {
   readonly status: CheckStatus
-  readonly subject: string
+  readonly name: string
   readonly text: string
   /** Printed below, one per line. */
   readonly details?: readonly string[] | undefined
@@ -136,16 +138,16 @@ function renderCheckList(
   width: number,
 ): string[] {
   const labelWidth = Math.max(...Object.values(STATUS_LABELS).map(({ text }) => text.length)) + 2
-  const subjectWidth = Math.max(...lines.map(({ subject }) => textOf(subject).length)) + 2
-  const indent = ' '.repeat(labelWidth + subjectWidth)
+  const nameWidth = Math.max(...lines.map(({ name }) => textOf(name).length)) + 2
+  const indent = ' '.repeat(labelWidth + nameWidth)
   const textWidth = Math.max(width - indent.length, MIN_TEXT_WIDTH)
-  return lines.flatMap(({ status, subject, text, details = [] }) => {
+  return lines.flatMap(({ status, name, text, symptom, details = [] }) => {
     const label = STATUS_LABELS[status]
     const labelCell = `${renderSpan(label, applyStyle)}${' '.repeat(labelWidth - label.text.length)}`
-    const [first = '', ...more] = wrap(textOf(text), textWidth)
+    const [first = '', ...more] = wrap(textOf(withSymptom(text, symptom)), textWidth)
     const detailLines = details.flatMap((detail) => wrap(textOf(detail), textWidth))
     return [
-      `${labelCell}${textOf(subject).padEnd(subjectWidth)}${first}`.trimEnd(),
+      `${labelCell}${textOf(name).padEnd(nameWidth)}${first}`.trimEnd(),
       ...more.map((line) => `${indent}${line}`),
       ...detailLines.map((line) => `${indent}${applyStyle('dim', line)}`),
     ]

@@ -2,8 +2,8 @@
 import { toResults } from '../explain/check-result.ts'
 import type { CheckResult } from '../explain/check-result.ts'
 import type { Explanation } from '../explain/explain.ts'
-import { withSymptom } from '../text/symptom.ts'
-import { STATUSES, checkList, heading, paragraph } from '../text/text.ts'
+import { sortByStatus } from '../findings.ts'
+import { checkList, heading, paragraph } from '../text/text.ts'
 import type { StyledText } from '../text/text.ts'
 import { judgeTrace } from './judge.ts'
 import type { ClientVerdict } from './judge.ts'
@@ -82,9 +82,7 @@ export function addTraces(
     service,
     addresses,
     checks,
-    status:
-      STATUSES.findLast((status) => [...checks, ...steps].some((it) => it.status === status)) ??
-      'ok',
+    status: sortByStatus([...checks, ...steps]).at(-1)?.status ?? 'ok',
     advice: fix?.remedy ?? `${result}; not checked: ${notChecked.join(', ')}`,
     ...(fix && { fix: fix.object }),
     remedies: [...new Set([...(fix ? [fix.remedy] : []), ...explanation.remedies])],
@@ -93,11 +91,7 @@ export function addTraces(
   }
 }
 
-const toList = (checks: readonly CheckResult[]) =>
-  checks.length > 0 &&
-  checkList(
-    checks.map((it) => ({ ...it, subject: it.name, text: withSymptom(it.text, it.symptom) })),
-  )
+const toList = (checks: readonly CheckResult[]) => checks.length > 0 && checkList(checks)
 
 /** Of the checks of the objects, it prints only those that have failed, or can explain a loss. */
 export function formatTraced({
