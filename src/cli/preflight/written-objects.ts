@@ -40,7 +40,9 @@ export function listRenderedObjects(
       const change = source?.changes.find((it) => path !== '' && isWithin(it.path, path))
       if (source && !change) return { file: source.file, line: source.lineOf(path) }
       const named = patches.filter((it) => findWord(nameOf(source?.object) ?? name, [it]))
-      return findWord(change?.text ?? name, [...named, ...patches]) ?? { file, line: 1 }
+      // kustomize reads some values differently: `yes` is a text.
+      const own = resources.filter((it) => it.objects.some((one) => one.object === source?.object))
+      return findWord(change?.text ?? name, [...named, ...patches, ...own]) ?? { file, line: 1 }
     }
     return { file: source?.file ?? file, object, placeOf, unresolved: findPlaceholders(object) }
   })

@@ -75,6 +75,11 @@ for (const [name, files, expected] of [
     },
     ['ERROR Kustomization:4'],
   ],
+  [
+    'names the line of a boolean that kustomize turns into a text',
+    overlay('', `${pool('lan')}  autoAssign: no\n${ADVERTISEMENT}`),
+    ['ERROR base/a.yaml:8'],
+  ],
 ] as const) {
   test(`preflight -f: ${name}`, async () => {
     const { text, places } = await check(files)
