@@ -68,6 +68,20 @@ test('e2e/managed-switch: a speaker that hangs disables no port', async (t) => {
   })
 })
 
+test('e2e/managed-switch: a cut cable and its repair disable no port', async (t) => {
+  await applyTutorial()
+  const ip = await externalIp(lab, 'nginx')
+  await assertDisablesNoPort(t, async () => {
+    const node = await until('the owner', () => neighbor(lab, ip))
+    await lab.cut(node)
+    try {
+      await until('another owner', async () => ((await neighbor(lab, ip)) ?? node) !== node)
+    } finally {
+      await lab.heal(node)
+    }
+  })
+})
+
 test('e2e/managed-switch: the switch disables the port of a node that sends too much', async () => {
   const inspection = await inspectArp(lab)
   const flood = lab.spawn('w3', ['arping', '-W', '0.005', '-I', 'eth0', '172.18.0.29'])
