@@ -44,11 +44,14 @@ spec:
           imagePullPolicy: IfNotPresent
           # The heap grows by 20 % between two garbage collections, by default several times. V8 optimizes functions later,
           # and never with its slower compiler, which needs 10 MiB and rarely wins back its own time.
+          # Functions that run rarely stay interpreted, and V8 returns free pages sooner.
           # The startup snapshot of Node.js contains modules that are never used.
           command:
             - node
             - --max-semi-space-size=1
             - --heap-growing-percent=20
+            - --optimize-for-size
+            - --no-sparkplug
             - --no-opt
             - --invocation-count-for-maglev=4000
             - --no-node-snapshot
