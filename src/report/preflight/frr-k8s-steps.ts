@@ -61,7 +61,7 @@ export function withFrrK8s(context: PlanContext, { steps, wayBack }: Plan): Plan
     change ? [edit(installation, `annotate --overwrite ${OBJECTS} ${change}`)] : []
   const keep = [
     step(
-      'The new sessions have no BFD until frr-k8s is removed, so the router must accept them without it. Remove connectTime from your BGPPeers: it would delay them.',
+      'The new sessions have no BFD until frr-k8s is removed, so the router must accept them without it. Remove connectTime from your BGPPeers: it would delay them. The switch stops at the first node that gets no session: kubectl bellwether bgp then says why.',
     ),
     step(
       `Keep frr-k8s until the last speaker is replaced${annotation ? '' : ': apply nothing with --prune'}. Check that the list has only its objects, since a later step deletes them.`,

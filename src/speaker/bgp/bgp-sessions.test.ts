@@ -220,6 +220,24 @@ test('speaker/bgp-sessions: neither unreadable BGP objects nor a failing thread 
 
 test('speaker/bgp-sessions: a ready speaker stays ready when it gets its first peer', () => {
   const { sessions } = setUp()
+  // MetalLB writes an FRRConfiguration also without a BGPPeer.
+  sessions.requireSession()
   sessions.setPeers([PEER])
   assert.deepEqual(sessions.notReady(), [])
+})
+
+test('speaker/bgp-sessions: a speaker that replaces FRR stops the update until it has one session', async () => {
+  const { clock, threads, sessions } = setUp({ hasRoutes: false })
+  sessions.setPeers([PEER, { ...PEER, name: 'q' }])
+  sessions.setRoutes(new Map())
+  sessions.requireSession()
+  const isReadyAfter = async (state: 'established' | 'idle') => {
+    const session = { peer: 'p', address: '', state, since: 0, problems: [] }
+    threads[0]?.answer({ kind: 'sessions', sessions: [session] })
+    await clock.advance(600_000)
+    return sessions.notReady().length === 0
+  }
+  assert.equal(await isReadyAfter('idle'), false)
+  assert.equal(await isReadyAfter('established'), true)
+  assert.equal(await isReadyAfter('idle'), true)
 })

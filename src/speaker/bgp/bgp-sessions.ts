@@ -45,6 +45,7 @@ export class BgpSessions implements BgpBackend {
   #restartMs = MIN_RESTART_MS
   #restartTimer: { cancel(): void } | undefined
   #stopping = false
+  #requiresSession = false
 
   constructor(deps: BgpSessionsDeps) {
     this.#deps = deps
@@ -68,8 +69,17 @@ export class BgpSessions implements BgpBackend {
     else this.#startIfNeeded()
   }
 
+  /**
+   * This speaker has ended the sessions of FRR, and is not ready before it has one itself. A router may accept only FRR, for example
+   * because it requires BFD: the update must then stop here, or it would take the routes of all nodes.
+   */
+  requireSession(): void {
+    this.#requiresSession = this.#peers.length > 0
+  }
+
   notReady(): string[] {
-    if (this.#startWait.isOver) return []
+    const lacksSession = this.#requiresSession && this.#established.size === 0
+    if (this.#startWait.isOver && !lacksSession) return []
     if (!this.#routes) return ['BGP routes not computed yet']
     return this.#peers
       .filter(({ name }) => !this.#established.has(name))

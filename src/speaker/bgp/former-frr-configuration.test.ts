@@ -1,6 +1,6 @@
 /** The speaker's own engine replaces FRR. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { mock, test } from 'node:test'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeCluster } from '../../../test/fakes/cluster.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
@@ -14,12 +14,13 @@ function setUp() {
   const [cluster, clock, log] = [new FakeCluster(), new FakeClock(), new MemoryLog()]
   const signal = new AbortController().signal
   const options = { node: 'w1', namespace }
-  const remove = formerFrrConfiguration({ cluster, clock, log, signal }, options)
-  return { cluster, clock, log, remove }
+  const onDeleted = mock.fn()
+  const remove = formerFrrConfiguration({ cluster, clock, log, signal }, options, onDeleted)
+  return { cluster, clock, log, remove, deletions: onDeleted.mock }
 }
 
 test('speaker/former-frr-configuration: deletes only the object of this node, once', async () => {
-  const { cluster, log, remove } = setUp()
+  const { cluster, log, remove, deletions } = setUp()
   for (const name of ['metallb-w1', 'metallb-w2']) {
     await cluster.create(FRR_CONFIGURATIONS, { metadata: { name, namespace } })
   }
@@ -33,6 +34,7 @@ test('speaker/former-frr-configuration: deletes only the object of this node, on
     ['metallb-w2'],
   )
   assert.deepEqual(log.events(), ['frr-configuration-deleted'])
+  assert.equal(deletions.callCount(), 1)
 })
 
 for (const [status, reason] of [
@@ -40,12 +42,12 @@ for (const [status, reason] of [
   [403, 'Forbidden'],
 ] as const) {
   test(`speaker/former-frr-configuration: ${reason} is no error`, async () => {
-    const { cluster, clock, log, remove } = setUp()
+    const { cluster, clock, log, remove, deletions } = setUp()
     cluster.failures.push(new ApiError(status, reason, ''))
     remove()
     await flushPromises()
     await clock.advance(60_000)
-    assert.deepEqual([cluster.calls.length, log.events()], [1, []])
+    assert.deepEqual([cluster.calls.length, log.events(), deletions.callCount()], [1, [], 0])
   })
 }
 

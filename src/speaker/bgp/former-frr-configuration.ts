@@ -16,6 +16,7 @@ const MAX_RETRY_MS = 30_000
 export function formerFrrConfiguration(
   { cluster, clock, log, signal }: ClusterDeps,
   { node, namespace }: FrrConfigurationOptions,
+  onDeleted: () => void,
 ): () => void {
   const failureLog = new FailureLog(clock, log, 'frr-configuration-delete-failed')
   const options = { clock, failureLog, signal, maxRetryMs: MAX_RETRY_MS }
@@ -23,6 +24,7 @@ export function formerFrrConfiguration(
     try {
       await cluster.delete(FRR_CONFIGURATIONS, { namespace, name })
       log.info('frr-configuration-deleted', { namespace, configuration: name })
+      onDeleted()
     } catch (error) {
       // 404: there is none. 403: the manifest of an older release; `doctor` names the object.
       if (!hasStatus(error, 403, 404)) throw error

@@ -164,6 +164,7 @@ test('frr-k8s: without it, the speaker may delete what MetalLB left', async () =
   formerFrrConfiguration(
     { cluster: speaker, clock: systemClock, log, signal: stop.signal },
     options,
+    () => undefined,
   )()
   await until('the deletion', () => log.events().includes('frr-configuration-deleted'))
 })

@@ -218,6 +218,7 @@ test('frr-k8s: the own engine takes the session over', async () => {
   formerFrrConfiguration(
     { cluster: speaker, clock: systemClock, log, signal: running.signal },
     options,
+    () => undefined,
   )()
   await ownEngine.established('ipv4')
   await until('the route', async () => (await router.paths(IPV4)).length === 1)
