@@ -112,6 +112,8 @@ export function planFlux(context: PlanContext, { metadata, spec }: HelmRelease):
   const patch = {
     ...(!spec.chart && { chartRef: null }),
     chart: { spec: { chart: 'metallb', version, sourceRef } },
+    // After its timeout, Flux could roll back, and end the sessions of all nodes.
+    ...(context.keepsFrrK8s && { upgrade: { disableWait: true } }),
     values: buildValues(context),
   }
   const prepare = [
