@@ -57,7 +57,7 @@ overloaded node.
 {{- end }}
 
 {{/*
-Refuses an upgrade that would delete the frr-k8s of MetalLB's chart, which has the BGP sessions of MetalLB's speakers. After the
+Refuses an upgrade that would delete the frr-k8s of MetalLB's chart, while a BGPPeer or an FRRConfiguration of the user needs it. After the
 switch, these objects are no longer part of the release.
 */}}
 {{- define "bellwether.keepFrrK8s" -}}
@@ -71,7 +71,14 @@ switch, these objects are no longer part of the release.
 {{- end -}}
 {{- end -}}
 {{- end -}}
-{{- if $name -}}{{- if (lookup "metallb.io/v1beta2" "BGPPeer" $namespace "").items -}}
+{{- if $name -}}
+{{- $users := (lookup "metallb.io/v1beta2" "BGPPeer" $namespace "").items | default list -}}
+{{- if .Capabilities.APIVersions.Has "frrk8s.metallb.io/v1beta1/FRRConfiguration" -}}
+{{- range (lookup "frrk8s.metallb.io/v1beta1" "FRRConfiguration" "" "").items -}}
+{{- if not (hasPrefix "metallb-" .metadata.name) -}}{{- $users = append $users . -}}{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- if $users -}}
 {{- $objects := list -}}
 {{- range $version, $kinds := dict "apps/v1" "DaemonSet Deployment" "v1" "ConfigMap ServiceAccount" "rbac.authorization.k8s.io/v1" "Role RoleBinding ClusterRole ClusterRoleBinding" -}}
 {{- range splitList " " $kinds -}}

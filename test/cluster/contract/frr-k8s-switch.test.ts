@@ -68,8 +68,12 @@ for (const major of [3, 4] as const) {
     const get = (path: string) =>
       kubectl('get', ...objects, '--ignore-not-found', `-o=jsonpath={.items[*].metadata.${path}}`)
     const [uids, names] = [await get('uid'), await get('name')]
+    await api.apply(CONFIGURATION)
     await shell(`${UPGRADE} --dry-run=server`)
-    for (const object of [PEER, CONFIGURATION]) await api.apply(object)
+    await api.apply({ ...CONFIGURATION, metadata: { name: 'own', namespace } })
+    await assert.rejects(shell(UPGRADE), /would delete frr-k8s/)
+    await kubectl('delete', 'frrconfiguration/own')
+    await api.apply(PEER)
     await api.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'w1' } })
 
     const refusal = await shell(UPGRADE).then(() => 'not refused', String)
