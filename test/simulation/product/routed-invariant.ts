@@ -3,7 +3,7 @@ import { REACTION_MS, concerns, electsAsMetalLb, findFailures } from './causes.t
 import type { Cause } from './causes.ts'
 import { HOLD_TIME_MS, LONGER_AFTERMATH_MS, kindsOf } from './cost-invariants.ts'
 import { COSTS, MAX_ASKED_OWNERS } from './costs.ts'
-import { isIn, overlaps, pairsOf, seconds, valueAt } from './history.ts'
+import { isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { History, RoutedReset, TimedInvariant } from './history.ts'
 import { listOf } from './observation.ts'
 import { hasRunOut } from './swallowing.ts'
@@ -46,17 +46,19 @@ function followsQuickBoot(history: History, { at, node, by }: RoutedReset): bool
   )
 }
 
+/** An address keeps its buckets this long after the option is gone. */
+const BUCKETS_MS = 600_000
+
 /** Returns a remark if the buckets of an all-nodes address explain the reset (open-cases.ts). */
 function describeBuckets(
   { nodes }: History,
   { demands, causes }: Timeline,
   { at, by, openedAt }: RoutedReset,
 ): string {
-  // An address keeps its buckets for a while after the option is gone.
-  if (!demands.some((it) => it.at <= openedAt && it.isOnAllNodes)) return ''
+  const recent = valuesIn(demands, openedAt - BUCKETS_MS, at).filter((it) => it.isOnAllNodes)
+  if (!recent.some((it) => it.at <= openedAt)) return ''
   const hasLeftLayer2 =
-    valueAt(demands, at).layer2.length === 0 &&
-    demands.some((it) => it.at < at && it.layer2.includes(by))
+    valueAt(demands, at).layer2.length === 0 && recent.some((it) => it.layer2.includes(by))
   if (
     hasLeftLayer2 &&
     causes.some((it) => it.kind === 'nodeJoins' && concerns(it, by) && isIn(it, { at }))
