@@ -128,7 +128,8 @@ export class Ecmp {
       const isReached = async () =>
         (await this.#router?.kernelNextHops(ip))?.length === count &&
         (await this.countPaths(ip)) === count
-      await until(`${count} next hops for ${ip}`, isReached, { timeoutMs: 120_000 })
+      // When frr-k8s loses a BGPPeer with graceful restart, the router keeps its routes for 120 s.
+      await until(`${count} next hops for ${ip}`, isReached, { timeoutMs: 150_000 })
     }
   }
 
