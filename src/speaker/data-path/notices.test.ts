@@ -11,11 +11,11 @@ const [A, B] = ['192.0.2.1', '192.0.2.2']
 function setUp() {
   const clock = new FakeClock()
   const sent: string[] = []
-  const state = { served: [A, B], isOpen: true, hasNeighbor: true, lists: 0 }
+  const state = { all: [A, B], served: [A, B], isOpen: true, hasNeighbor: true, lists: 0 }
   const notices = new Notices({
     clock,
     log: { warn: (event) => assert.fail(event) },
-    findAddresses: () => ({ all: new Set([A, B]), served: new Set(state.served) }),
+    findAddresses: () => ({ all: new Set(state.all), served: new Set(state.served) }),
     findNeighbor: () => (state.hasNeighbor ? '192.0.2.200' : undefined),
     listConnections(ips) {
       state.lists++
@@ -42,6 +42,15 @@ test('speaker/notices: only a moved address gets notices, which are repeated whi
   state.isOpen = false
   assert.deepEqual(await sentIn(600_000), [])
   assert.equal(state.lists, 3)
+})
+
+test('speaker/notices: an address that is unused for a moment gets them when another node has it', async () => {
+  const { state, sentIn } = setUp()
+  await sentIn(1000)
+  Object.assign(state, { all: [B], served: [B] })
+  await sentIn(2000)
+  state.all = [A, B]
+  assert.deepEqual(await sentIn(1000), [A])
 })
 
 test('speaker/notices: after a start, they wait for a neighbor, and never go to the client', async () => {

@@ -61,8 +61,10 @@ export class Notices {
   setChanged(): void {
     const { all, served } = this.#deps.findAddresses()
     if (all.size === 0) return
-    const hasMoved = !(this.#served ?? all).isSubsetOf(served)
-    this.#served = served
+    const before = this.#served ?? all
+    const hasMoved = !before.intersection(all).isSubsetOf(served)
+    // An address can be without a Service or a ready pod for a moment, and then go to another node.
+    this.#served = served.union(before.difference(all))
     if (!hasMoved || this.#isMovePending) return
     this.#isMovePending = true
     this.#deps.clock.after(MOVE_MS, () => {
