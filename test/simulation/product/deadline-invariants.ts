@@ -5,7 +5,7 @@ import { listOf } from './observation.ts'
 import { findSwallowing, isSwallowed, outlastsStall, swallowsUntested } from './swallowing.ts'
 import type { Swallowing } from './swallowing.ts'
 
-/** The first packet that a client sends this long after a lost one gets a reset. */
+/** The longest time from the first lost packet to the last one: the second after a confirmation, three packets, and 9 s more. */
 const MAX_WAIT_MS = 10_000
 /** A node that swallows questions is reported and left out within this time after the first long wait for it. */
 const NOTICE_MS = 60_000
@@ -58,7 +58,7 @@ export const DEADLINE_INVARIANTS = {
   *'a connection that forwarding cannot deliver is reset after 10 s'({ history, round }) {
     for (const wait of history.waits.filter((it) => overlaps(it, round)))
       yield (
-        wait.until - wait.at >= MAX_WAIT_MS &&
+        wait.until - wait.at > MAX_WAIT_MS &&
         `${describe(wait)}: ${describeLoss(wait)}${remarkOn(history, wait)}`
       )
   },
