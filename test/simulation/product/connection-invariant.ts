@@ -1,13 +1,5 @@
 /** Holds open connections to the table of costs.ts. */
-import {
-  REACTION_MS,
-  ableOf,
-  aftermathOf,
-  concerns,
-  detectionOf,
-  electsAsMetalLb,
-  isDown,
-} from './causes.ts'
+import { REACTION_MS, ableOf, aftermathOf, concerns, electsAsMetalLb, isDown } from './causes.ts'
 import { LOOK_MS } from './clients.ts'
 import {
   LONGER_AFTERMATH_MS,
@@ -20,27 +12,12 @@ import {
 } from './cost-invariants.ts'
 import { COSTS, GONE_MS, MAX_ASKED_OWNERS, STALL_MS } from './costs.ts'
 import { isIn, overlaps, seconds, valueAt, valuesIn } from './history.ts'
-import type { History, Interruption, TimedInvariant } from './history.ts'
+import type { TimedInvariant } from './history.ts'
+import { remarkOnReset } from './reset-remarks.ts'
 import { hasRunOut } from './swallowing.ts'
 import { timelinesOf } from './timeline.ts'
 
 const RESTARTS = ['nodeJoins', 'update']
-/** A node that has returned needs this time to hear from all others. */
-const REFUTE_MS = 500
-
-/** Returns the words by which open-cases.ts recognizes a reset. */
-function remarkOn(history: History, { at, by }: Interruption): string {
-  const hasJustReturned = history.steps.some(
-    ({ step, until }) =>
-      step.do === 'cut' &&
-      step.node === by &&
-      step.keepsCarrier &&
-      Math.abs(step.ms - GONE_MS) <= REFUTE_MS &&
-      isIn({ at: until, until: until + REFUTE_MS }, { at }),
-  )
-  const isPatient = detectionOf(history, at) === 'patient'
-  return hasJustReturned && isPatient ? ', with `patient`, as it returns after 6 s' : ''
-}
 
 export const CONNECTION_INVARIANT = {
   *'an open connection breaks or hangs only as its events allow'(evidence) {
@@ -140,7 +117,7 @@ export const CONNECTION_INVARIANT = {
         const causes = findTouching(history, timeline, interruption, [by, node])
         const what = `${ip}, a connection of ${node}${client ? ` (${client})` : ''}`
         if (kind === 'reset') {
-          yield `${what} is reset by ${by} at ${seconds(at)}, after ${kindsOf(causes)}${remarkOn(history, interruption)}`
+          yield `${what} is reset by ${by} at ${seconds(at)}, after ${kindsOf(causes)}${remarkOnReset(history, timeline, interruption)}`
           continue
         }
         // The connection of a dead node waits until that is gone, also if a move interrupts the wait.

@@ -75,6 +75,21 @@ const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'> & { follows?: st
       ...plannedReboot('w3'),
     ],
   },
+  'a rack that returns only partly in hold-down resets connections of all-nodes addresses': {
+    seed: 2,
+    nodes: 12,
+    steps: [
+      {
+        do: 'apply',
+        name: 'red/a',
+        pods: ['w1', 'w2', 'w4', 'w6', 'w8', 'w9', 'w11'],
+        options: { allNodes: true },
+      },
+      { do: 'home', name: 'red/a', node: 'w2' },
+      { do: 'wait', ms: 10_000 },
+      { do: 'rack', nodes: ['w2', 'w11', 'w6', 'w9'], loses: 'frames', ms: 20_000 },
+    ],
+  },
   'a holder moves, because the controller has seen its change late': {
     seed: 8,
     stepMs: 1,
@@ -134,6 +149,27 @@ const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'> & { follows?: st
   },
   'with `patient`, a node that returns just as its suspicions expire resets connections':
     drawCase(1287),
+  'a deadline from a partition resets its connection when the address returns': {
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w2'], options: {} },
+      { do: 'drain', node: 'w2' },
+      { do: 'home', name: 'red/a', node: 'w1' },
+      { do: 'wait', ms: 10_000 },
+      { do: 'home', name: 'red/a', node: 'w3' },
+      { do: 'wait', ms: 5000 },
+      { do: 'partition', node: 'w3', others: ['w1', 'w2'], ms: 20_000 },
+    ],
+  },
+  'a node that stalls while its speaker restarts counts as shut down': {
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w2'], options: {} },
+      { do: 'home', name: 'red/a', node: 'w3' },
+      { do: 'wait', ms: 10_000 },
+      { do: 'kill', target: 'w3' },
+      { do: 'wait', ms: 1000 },
+      { do: 'cut', node: 'w3', ms: 3000, keepsCarrier: true },
+    ],
+  },
 }
 
 test('open: each known fault has a case', () => {

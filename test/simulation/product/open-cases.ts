@@ -45,6 +45,11 @@ export const OPEN_CASES: Record<string, [invariants: Name | Name[], text: RegExp
     'a connection through the router is reset only as its events allow',
     /, as that node returns to its buckets of layer 2$/,
   ],
+  // A node that has missed the moves of the buckets derives them from the members in hold-down, and so finds wrong ones.
+  'a rack that returns only partly in hold-down resets connections of all-nodes addresses': [
+    'an open connection breaks or hangs only as its events allow',
+    /, whose rack has returned without a hold-down$/,
+  ],
   // The remaining cases are accepted (rare-cases.md).
   'a holder moves, because the controller has seen its change late': [
     'a Service loses an address only for a change of its own, or of the pools',
@@ -65,6 +70,14 @@ export const OPEN_CASES: Record<string, [invariants: Name | Name[], text: RegExp
   'with `patient`, a node that returns just as its suspicions expire resets connections': [
     'an open connection breaks or hangs only as its events allow',
     /, with `patient`, as it returns after 6 s$/,
+  ],
+  'a deadline from a partition resets its connection when the address returns': [
+    'an open connection breaks or hangs only as its events allow',
+    /, by a deadline from a partition$/,
+  ],
+  'a node that stalls while its speaker restarts counts as shut down': [
+    'an open connection breaks or hangs only as its events allow',
+    /, as its node stalls without a speaker$/,
   ],
 }
 
