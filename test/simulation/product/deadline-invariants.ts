@@ -1,4 +1,5 @@
 /** A moved connection survives or ends, in layer 2 and behind the router: no rule makes it hang (docs/open-connections.md). */
+import { REACTION_MS } from './causes.ts'
 import { findPeriods, isIn, overlaps, seconds } from './history.ts'
 import type { History, Period, TimedEvidence, TimedInvariant, Wait } from './history.ts'
 import { listOf } from './observation.ts'
@@ -39,6 +40,17 @@ function remarkOn(history: History, wait: Wait): string {
   return isRestarted && hasSwallowing ? ', for less than 10 s after the start of its speaker' : ''
 }
 
+/** Packets to the node of a bucket have no deadline (docs/reference/limits.md), and a connection filter that hangs moves no bucket. */
+const waitsForFilter = ({ steps }: History, wait: Wait): boolean =>
+  !!wait.lostAtBucket &&
+  steps.some(
+    ({ step, at, until }) =>
+      step.do === 'pauseFilter' &&
+      step.node === wait.from &&
+      at <= wait.at + REACTION_MS &&
+      wait.until <= until + REACTION_MS,
+  )
+
 /** Returns the end of the minute that begins with the first of these waits that shows the fault; Infinity: none does. */
 function findDueAt(waits: readonly Wait[], fault: Swallowing): number {
   const first = waits.find((it) => isSwallowed(it, fault) && outlastsStall(it))
@@ -56,7 +68,9 @@ const isNamed = ({ forwardingEvents }: History, node: string, period: Period): b
 
 export const DEADLINE_INVARIANTS = {
   *'a connection that forwarding cannot deliver is reset after 10 s'({ history, round }) {
-    for (const wait of history.waits.filter((it) => overlaps(it, round)))
+    for (const wait of history.waits.filter(
+      (it) => overlaps(it, round) && !waitsForFilter(history, it),
+    ))
       yield (
         wait.until - wait.at > MAX_WAIT_MS &&
         `${describe(wait)}: ${describeLoss(wait)}${remarkOn(history, wait)}`
