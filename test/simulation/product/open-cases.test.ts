@@ -170,6 +170,15 @@ const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'> & { follows?: st
       { do: 'cut', node: 'w3', ms: 3000, keepsCarrier: true },
     ],
   },
+  'a speaker that restarts announces a new address by BGP just before it has its rules': {
+    steps: [
+      { do: 'announce', by: 'bgp' },
+      { do: 'apply', name: 'red/a', pods: ['w1'], options: {} },
+      { do: 'wait', ms: 5000 },
+      { do: 'kill', target: 'w2' },
+      { do: 'apply', name: 'red/b', pods: ['w1'], options: {} },
+    ],
+  },
 }
 
 test('open: each known fault has a case', () => {

@@ -79,6 +79,10 @@ export const OPEN_CASES: Record<string, [invariants: Name | Name[], text: RegExp
     'an open connection breaks or hangs only as its events allow',
     /, as its node stalls without a speaker$/,
   ],
+  'a speaker that restarts announces a new address by BGP just before it has its rules': [
+    'a connection through the router is reset only as its events allow',
+    /, as its speaker starts with rules that lack the address$/,
+  ],
 }
 
 export const findOpenCase = ({ invariant, text }: Violation): string | undefined =>

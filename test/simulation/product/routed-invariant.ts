@@ -1,9 +1,10 @@
 /** Holds the open connections of clients behind the BGP router to the table of costs.ts (docs/open-connections.md#bgp). */
-import { REACTION_MS, concerns, electsAsMetalLb, findFailures } from './causes.ts'
+import { REACTION_MS, concerns, electsAsMetalLb, findFailures, isDown } from './causes.ts'
 import type { Cause } from './causes.ts'
+import { LOOK_MS } from './clients.ts'
 import { HOLD_TIME_MS, LONGER_AFTERMATH_MS, kindsOf } from './cost-invariants.ts'
 import { COSTS, MAX_ASKED_OWNERS } from './costs.ts'
-import { isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
+import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { History, RoutedReset, TimedInvariant } from './history.ts'
 import { listOf } from './observation.ts'
 import { hasRunOut } from './swallowing.ts'
@@ -73,6 +74,17 @@ function describeBuckets(
     : ''
 }
 
+/** Returns a remark if the address has come to BGP while the node of the reset had no speaker, which has just started (open-cases.ts). */
+function describeRestart({ moments, causes }: Timeline, { at, by }: RoutedReset): string {
+  const isNewer = findPeriods(moments, (it) => !it.working.includes(by)).some(
+    (away) =>
+      Math.abs(at - away.until) <= LOOK_MS &&
+      valueAt(moments, away.at).demand.bgp.length === 0 &&
+      !causes.some((it) => isDown(it) && concerns(it, by) && overlaps(it, away)),
+  )
+  return isNewer ? ', as its speaker starts with rules that lack the address' : ''
+}
+
 export const ROUTED_INVARIANT = {
   *'a connection through the router is reset only as its events allow'(evidence) {
     const { history, round } = evidence
@@ -91,7 +103,7 @@ export const ROUTED_INVARIANT = {
         if (followsQuickBoot(history, reset) || hasRunOut(history, reset.wait)) continue
         if (causes.some((it) => mayBreak(it, reset))) continue
         const near = causes.filter((it) => overlaps(it, { at, until: at }, REACTION_MS))
-        yield `${ip}, a connection of ${node}${client ? ` (${client})` : ''} is reset by ${by} at ${seconds(at)}, after ${kindsOf(near)}${describeBuckets(history, timeline, reset)}`
+        yield `${ip}, a connection of ${node}${client ? ` (${client})` : ''} is reset by ${by} at ${seconds(at)}, after ${kindsOf(near)}${describeBuckets(history, timeline, reset) || describeRestart(timeline, reset)}`
       }
     }
   },
