@@ -1,6 +1,6 @@
 /** A moved connection survives or ends, in layer 2 and behind the router: no rule makes it hang (docs/open-connections.md). */
 import { REACTION_MS } from './causes.ts'
-import { findPeriods, isIn, overlaps, seconds } from './history.ts'
+import { findPeriods, isIn, overlaps, seconds, valueAt } from './history.ts'
 import type { History, Period, TimedEvidence, TimedInvariant, Wait } from './history.ts'
 import { listOf } from './observation.ts'
 import { findSwallowing, isSwallowed, outlastsStall, swallowsUntested } from './swallowing.ts'
@@ -23,8 +23,22 @@ function describeLoss({ from, lostAt, lostAtBucket }: Wait): string {
   return `its packets from ${from} end at ${where}`
 }
 
+/** Returns whether a partition is between the owner and the node of the bucket, while a third node reaches both. */
+const isBucketCutOff = ({ steps, nodes }: History, wait: Wait): boolean =>
+  steps.some(({ step, at, until }) => {
+    if (step.do !== 'partition' || wait.at < at || wait.until > until) return false
+    const ends = [wait.from, wait.lostAtBucket ?? '']
+    const isAffected = (node: string) => node === step.node || step.others.includes(node)
+    return (
+      ends.includes(step.node) &&
+      ends.every(isAffected) &&
+      !valueAt(nodes, at).working.every(isAffected)
+    )
+  })
+
 /** Returns the words by which open-cases.ts recognizes a long wait. */
 function remarkOn(history: History, wait: Wait): string {
+  if (isBucketCutOff(history, wait)) return ', which only other nodes reach'
   if (wait.lostAtBucket)
     return swallowsUntested(history, wait.lostAtBucket, wait)
       ? ', before its next network test'

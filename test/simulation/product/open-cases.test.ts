@@ -90,6 +90,15 @@ const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'> & { follows?: st
       { do: 'rack', nodes: ['w2', 'w11', 'w6', 'w9'], loses: 'frames', ms: 20_000 },
     ],
   },
+  'a node that the owner cannot reach keeps its share of an all-nodes address while others reach it':
+    {
+      steps: [
+        { do: 'apply', name: 'red/a', pods: ['w1', 'w2'], options: { allNodes: true } },
+        { do: 'home', name: 'red/a', node: 'w2' },
+        { do: 'wait', ms: 10_000 },
+        { do: 'partition', node: 'w1', others: ['w2'], ms: 20_000 },
+      ],
+    },
   'a holder moves, because the controller has seen its change late': {
     seed: 8,
     stepMs: 1,

@@ -50,6 +50,12 @@ export const OPEN_CASES: Record<string, [invariants: Name | Name[], text: RegExp
     'an open connection breaks or hangs only as its events allow',
     /, whose rack has returned without a hold-down$/,
   ],
+  // The node stays a member. As with one that swallows packets, only the next network test finds the fault.
+  'a node that the owner cannot reach keeps its share of an all-nodes address while others reach it':
+    [
+      'a connection that forwarding cannot deliver is reset after 10 s',
+      /, which only other nodes reach$/,
+    ],
   // The remaining cases are accepted (rare-cases.md).
   'a holder moves, because the controller has seen its change late': [
     'a Service loses an address only for a change of its own, or of the pools',
