@@ -44,6 +44,11 @@ function isKnownElsewhere(loss: Loss, { moments, causes }: Timeline, { steps }: 
   const stop = steps.find(
     (it) => it.step.do === 'stopSpeaker' && it.step.node === node && isIn(it, loss),
   )
+  // A node with a pod still has a share of an all-nodes address, also if none of the few buckets of the client is in it.
+  const { isOnAllNodes, layer2, holders } = valueAt(moments, at - 1).demand
+  const hasShare =
+    isOnAllNodes && layer2.includes(node) && holders.every(({ pods }) => pods.includes(node))
+  if (hasShare && !stop) return false
   const lastServing = moments.findLastIndex(
     (it) => it.at < at && [...it.answering, ...it.servers, ...it.routes].includes(node),
   )
