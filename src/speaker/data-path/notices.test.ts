@@ -53,6 +53,17 @@ test('speaker/notices: an address that is unused for a moment gets them when ano
   assert.deepEqual(await sentIn(1000), [A])
 })
 
+test('speaker/notices: the oldest of many unused addresses is forgotten', async () => {
+  const { state, sentIn } = setUp()
+  const many = Array.from({ length: 1000 }, (_, i) => `2001:db8::${i + 1}`)
+  for (const all of [[A], many, [B]]) {
+    Object.assign(state, { all, served: all })
+    await sentIn(1000)
+  }
+  state.all = [A, B]
+  assert.deepEqual(await sentIn(1000), [])
+})
+
 test('speaker/notices: after a start, they wait for a neighbor, and never go to the client', async () => {
   const { state, sentIn } = setUp()
   Object.assign(state, { served: [B], hasNeighbor: false })

@@ -23,6 +23,8 @@ const MOVE_MS = 500
 const REFRESH_MS = (LIFETIME_S * 1000) / 5
 /** Each list reads all of conntrack. Addresses that move all the time must not keep the connection filter busy. */
 const REST_FACTOR = 4
+/** Bounds the memory for addresses that this node served until they became unused. The oldest is forgotten. */
+const MAX_UNUSED = 1000
 
 export interface NoticesDeps
   extends Pick<Host, 'sendAcks'>, Pick<ConnectionFilter, 'listConnections'> {
@@ -64,7 +66,7 @@ export class Notices {
     const before = this.#served ?? all
     const hasMoved = !before.intersection(all).isSubsetOf(served)
     // An address can be without a Service or a ready pod for a moment, and then go to another node.
-    this.#served = served.union(before.difference(all))
+    this.#served = new Set([...served, ...before.difference(all).values().take(MAX_UNUSED)])
     if (!hasMoved || this.#isMovePending) return
     this.#isMovePending = true
     this.#deps.clock.after(MOVE_MS, () => {
