@@ -45,6 +45,7 @@ export const OPEN_CASES: Record<string, [invariants: Name | Name[], text: RegExp
     'a connection through the router is reset only as its events allow',
     /, as that node returns to its buckets of layer 2$/,
   ],
+  // Its nodes begin their hold-down one by one, and some never. Until then, one can take an address with its old buckets.
   // A node that has missed the moves of the buckets derives them from the members in hold-down, and so finds wrong ones.
   'a rack that returns only partly in hold-down resets connections of all-nodes addresses': [
     'an open connection breaks or hangs only as its events allow',

@@ -48,7 +48,7 @@ const returnsWithOldBuckets = (
       concerns(it, by) &&
       isIn(it, opened) &&
       isIn({ at: it.until, until: it.until + RETURN_MS }, { at }) &&
-      concerns(it, ...valueAt(moments, it.until + REACTION_MS).servers),
+      concerns(it, ...valueAt(moments, Math.min(at, it.until + REACTION_MS)).servers),
   )
 
 /** Returns whether the node of the connection stalls, and its speaker had ended before. */
