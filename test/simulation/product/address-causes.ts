@@ -89,8 +89,9 @@ function findChanges(history: History, demands: readonly Demand[]): Cause[] {
         kind: 'podsEnd',
         ...period,
         // A speaker may see changes of the pods and this one of the policy in any order.
+        // With Local, a node that has only new pods yields to the others (rare-cases.md).
         nodes: before.layer2.filter((node) =>
-          valuesIn(demands, after.at - WATCH_MS, after.at + WATCH_MS)
+          valuesIn(demands, after.at - (policyOf(after) ? NEW_MS : WATCH_MS), after.at + WATCH_MS)
             .flatMap((it) => it.holders)
             .some((it) => !it.pods.includes(node)),
         ),
