@@ -189,7 +189,7 @@ export const ALLOCATION_INVARIANTS = {
 
   *'a Service gets only addresses that the pools offer it, and that it may share'(evidence) {
     const { states } = evidence.history
-    for (const { at, after, was, is, gained, versions } of findChanges(evidence)) {
+    for (const { at, after, was, is, lost, gained, versions } of findChanges(evidence)) {
       for (const ip of gained) {
         const hadIt = states.some(
           (state) =>
@@ -218,7 +218,13 @@ export const ALLOCATION_INVARIANTS = {
         const stay = holdersOf(after, ip).filter(
           (it) => it !== is && holdersOf(evidence.now, ip).some(({ id }) => id === it.id),
         )
-        for (const other of stay) {
+        // That holder can get the address back before the check.
+        const exchanges = (other: AssignedService) =>
+          valuesIn(states, at, at + ASSIGN_MS.usual).some((state) => {
+            const ips = findIn(state, other)?.ips ?? []
+            return !ips.includes(ip) && ips.some((it) => lost.includes(it))
+          })
+        for (const other of stay.filter((it) => !exchanges(it))) {
           const fits = versions.some(({ state, service }) =>
             mayShare(
               poolOf(state, ip) === 'eip' ? { ...state, rule: 'reserved' } : state,
