@@ -102,7 +102,8 @@ export class Ecmp {
     const hasBfd = 'bfdProfile' in PEERS[kind]
     if (kind !== this.#peer) {
       await this.#delete('bgppeers')
-      await this.nextHops(0)
+      // Before the first BGPPeer there is nothing to withdraw, and the stand-in of frr-k8s announces without one.
+      if (this.#peer !== undefined) await this.nextHops(0)
       if (hasBfd) await this.lab.apply(BFD_PROFILE)
       for (const family of this.#families) {
         await this.lab.apply(peerObject(family, PEERS[kind]))
