@@ -36,6 +36,7 @@ const FULL = { ...PLAIN, manifest: 'manifests/bellwether-full.yaml' }
 export const RELEASES: readonly Release[] = [
   { ...PLAIN, commit: '3b3c75d', retainAnnotation: 'bellwether.io/keep-addresses', hasBgp: false },
   { ...PLAIN, commit: 'bc74c93' },
+  { ...FULL, commit: '8fc99668' },
   { ...FULL, commit: 'a89731bc' },
   { ...FULL, commit: '2e7463e0' },
   { ...FULL, commit: '94fffaba' },
