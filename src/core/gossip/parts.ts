@@ -82,6 +82,7 @@ export function createParts(options: GossipNodeOptions): GossipParts {
       // The others may have declared this node dead, or another one.
       pushPull.syncWithRandomMember(now)
     },
+    onReconnect: (now) => failureDetector?.reconnected(now),
   })
   const nodeStates = new NodeStates(detectorProfile ?? STEADY, {
     ...shared,

@@ -23,7 +23,7 @@ function start(startDelayMs: number, timings: Partial<HoldDownTimings> = {}) {
   const ignore = () => undefined
   const deps = { members, timers, onChange: ignore }
   const outbox = { emit: ignore, sendTo: ignore }
-  const quorum = new Quorum(60, { ...deps, outbox, random: () => 0 })
+  const quorum = new Quorum(60, { ...deps, outbox, random: () => 0, onReconnect: ignore })
   const holdDown = new HoldDown({ ...defaults, ...timings }, { ...deps, quorum })
   holdDown.initialJoinDone(0)
   return { holdDown, timers }

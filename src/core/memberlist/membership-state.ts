@@ -170,7 +170,7 @@ export class MembershipState {
     peerKeys.memberChanged(member)
     this.#suspicions.cancel(node)
     // When a node without a quorum is back, the others would believe it, and take over the addresses of a healthy member.
-    const isTrusted = quorum.state === 'held' || member.state === 'left'
+    const isTrusted = quorum.hasHeldForOneRound(now) || member.state === 'left'
     if (isTrusted) outbox.queueBroadcast(node, encodeMessage(message))
     if (member.state === 'dead') {
       member.deathCause = cause ?? observer?.likelyCause(node, now) ?? `reported by ${from}`

@@ -25,6 +25,7 @@ function check(reachable: number, lostPings = 0) {
     timers,
     random: () => (++drawn * 0.618) % 1,
     onChange: () => undefined,
+    onReconnect: () => undefined,
     outbox: {
       emit: () => undefined,
       sendTo(_, [bytes = new Uint8Array()]) {

@@ -11,6 +11,9 @@
  *
  * The voters are the members at that first sign. Without a quorum they stay the same, also when the member list forgets the dead
  * ones: nodes that return together must not count each other as a majority.
+ *
+ * Such nodes enter `held` one after the other, and the last one can still declare a healthy member dead. So a node restarts its
+ * timeouts at the first answer from the other side, and passes on no death in its first round of `held`.
  */
 import type { Random } from '../random.ts'
 import { Deadline } from '../timers.ts'
@@ -45,6 +48,8 @@ export interface QuorumDeps {
   readonly random: Random
   readonly outbox: Pick<Outbox, 'emit' | 'sendTo'>
   readonly onChange: (state: QuorumState, now: number) => void
+  /** A member on the other side has answered. The quorum may be back only with later answers. */
+  readonly onReconnect: (now: number) => void
 }
 
 export class Quorum {
@@ -53,6 +58,7 @@ export class Quorum {
   readonly #nextAttempt: Deadline
   readonly #pings: PendingPings<string>
   #state: QuorumState = 'held'
+  #stateSince = -Infinity
   /** Without this node. Empty while nothing is in doubt. */
   #voters = new Set<string>()
   /** Members that have answered in this round. */
@@ -80,6 +86,11 @@ export class Quorum {
 
   get state(): QuorumState {
     return this.#state
+  }
+
+  /** Returns whether the quorum has been held for a whole round. By then, the nodes that were cut off with this one have it, too. */
+  hasHeldForOneRound(now: number): boolean {
+    return this.#state === 'held' && now - this.#stateSince >= ATTEMPTS * this.#intervalMs
   }
 
   /** Returns whether this node lacks a quorum, and that member is on the other side. */
@@ -205,7 +216,7 @@ export class Quorum {
   #recordAnswer(name: string, now: number): void {
     if (!this.#nextAttempt.isSet || !this.#isUsable(name)) return
     this.#answered.add(name)
-    this.#silent.delete(name)
+    if (this.#silent.delete(name)) this.#deps.onReconnect(now)
     const isSampleEnough = this.#sample !== undefined && this.#answered.size >= MIN_SAMPLE_ANSWERS
     if ((isSampleEnough || this.#margin() > 0) && this.#hasCarrier) this.reset(now)
   }
@@ -218,6 +229,7 @@ export class Quorum {
   #enter(state: QuorumState, now: number): void {
     if (state === this.#state) return
     this.#state = state
+    this.#stateSince = now
     this.#deps.onChange(state, now)
   }
 

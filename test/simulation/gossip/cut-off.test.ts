@@ -104,21 +104,34 @@ const RACKS = [
 /** The member list forgets a dead member after 30 s. */
 const CUT_MS = IS_SOAK ? [700, 900, 1500, 3000, 6000, 15_000, 40_000, 120_000] : [900, 6000]
 
+type Cut = (typeof CUTS)[keyof typeof CUTS]
+
+function assertHarmlessReturn(seed: number, cut: Cut, rack: readonly string[], ms: number): void {
+  const network = stableCluster(seed, 12)
+  cut(network, rack)
+  network.run(ms)
+  network.heal()
+  for (const name of rack) if (!network.host(name).isPluggedIn) network.plugIn(name)
+  network.run(5000)
+  assert.deepEqual(harmTo(network, namesOf(network, rack)), [], `${rack.join()}, ${ms} ms`)
+  assert.ok(allUsable(network))
+}
+
 for (const [how, cut] of Object.entries(CUTS)) {
   simulate(`4 of 12 nodes that were cut off ${how} harm no other one when they return`, (seed) => {
     const cases = RACKS.flatMap((rack) => CUT_MS.map((ms) => ({ rack, ms })))
     for (const [i, { rack, ms }] of [...cases, { rack: RACKS[2] ?? [], ms: 120_000 }].entries()) {
-      const network = stableCluster(seed + i, 12)
-      cut(network, rack)
-      network.run(ms)
-      network.heal()
-      for (const name of rack) if (!network.host(name).isPluggedIn) network.plugIn(name)
-      network.run(5000)
-      assert.deepEqual(harmTo(network, namesOf(network, rack)), [], `${rack.join()}, ${ms} ms`)
-      assert.ok(allUsable(network))
+      assertHarmlessReturn(seed + i, cut, rack, ms)
     }
   })
 }
+
+// With these seeds, a monitor reaches its timeout when only some members have answered it (23), or only its neighbors have a quorum (1028).
+simulate(
+  'a rack that returns just before the timeout of its monitors harms no other node',
+  (seed) => assertHarmlessReturn(seed, CUTS.together, ['w4', 'w5', 'w6', 'w7'], 700),
+  [23, 1028],
+)
 
 for (const count of [2, 3, 12]) {
   simulate(`a stall of one of ${count} nodes harms no other one, and is over in 0.5 s`, (seed) => {
