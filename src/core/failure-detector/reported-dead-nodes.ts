@@ -62,6 +62,8 @@ export class ReportedDeadNodes {
         return { node, cause, silentSince: receivedAt - silentMs, monitored: false }
       }),
     )
+    // The longest silence counts: a monitor that has adopted the host does not know since when it is silent.
+    all.sort((a, b) => a.silentSince - b.silentSince)
     return [...Map.groupBy(all, ({ node }) => node)].flatMap(([node, reports]) =>
       reports.length >= MIN_REPORTS && !this.#isAlive(node) ? reports.slice(0, 1) : [],
     )

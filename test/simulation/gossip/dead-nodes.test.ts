@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { FAST, PATIENT, STEADY } from '../../../src/core/failure-detector/detector-profiles.ts'
 import { assignMonitors } from '../../../src/core/failure-detector/ring.ts'
 import { decodePacket } from '../../../src/core/wire/memberlist/packet.ts'
-import { allAlive, cluster, othersSee, simulate } from './cluster.ts'
+import { SEEDS, allAlive, cluster, othersSee, simulate } from './cluster.ts'
 import type { Network } from './network.ts'
 
 /** The death of the member by its monitors, and one interval of host probes. */
@@ -176,22 +176,27 @@ simulate('dead nodes: with fast, and after a shutdown, a node is gone at once', 
   }
 })
 
-simulate('dead nodes: all know of a node that fails together with its monitors', (seed) => {
-  const network = cluster(seed, 12, STEADY)
-  network.run(5000)
-  const ring = network.hosts.map(({ name }) => ({ name, canMonitor: true }))
-  const rack = ['w2', ...(assignMonitors(ring, STEADY.monitors).get('w2') ?? [])]
-  for (const name of rack) network.powerOff(name)
-  assert.notEqual(
-    network.run(30_000, () => othersSee(network, 'dead', ...rack)),
-    undefined,
-  )
-  network.run(800)
-  assert.doesNotMatch(statesOf(network, ...rack), /alive/)
-  // The time of the suspicion counts.
-  network.run(2500)
-  assert.equal(statesOf(network, ...rack), 'gone')
-})
+simulate(
+  'dead nodes: all know of a node that fails together with its monitors',
+  (seed) => {
+    const network = cluster(seed, 12, STEADY)
+    network.run(5000)
+    const ring = network.hosts.map(({ name }) => ({ name, canMonitor: true }))
+    const rack = ['w2', ...(assignMonitors(ring, STEADY.monitors).get('w2') ?? [])]
+    for (const name of rack) network.powerOff(name)
+    assert.notEqual(
+      network.run(30_000, () => othersSee(network, 'dead', ...rack)),
+      undefined,
+    )
+    network.run(800)
+    assert.doesNotMatch(statesOf(network, ...rack), /alive/)
+    // The time of the suspicion counts.
+    network.run(2500)
+    assert.equal(statesOf(network, ...rack), 'gone')
+  },
+  // With seed 12, the first report of a node comes from a monitor that has adopted it late.
+  [...SEEDS, 12],
+)
 
 simulate(
   'dead nodes: the last of three finds that the others are gone, and reports nothing',
