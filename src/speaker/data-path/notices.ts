@@ -41,8 +41,8 @@ export class Notices {
   readonly #sender: AckSender
   readonly #updates: Throttle
   readonly #timer: DeadlineTimer
-  /** As of the last change. Undefined: the previous process may have served any address. */
-  #served: ReadonlySet<string> | undefined
+  /** As of the last change, with addresses that have become unused here. Undefined: the previous process may have served any address. */
+  #lastServedHere: ReadonlySet<string> | undefined
   #isMovePending = false
   #isStopping = false
 
@@ -63,10 +63,10 @@ export class Notices {
   setChanged(): void {
     const { all, served } = this.#deps.findAddresses()
     if (all.size === 0) return
-    const before = this.#served ?? all
+    const before = this.#lastServedHere ?? all
     const hasMoved = !before.intersection(all).isSubsetOf(served)
     // An address can be without a Service or a ready pod for a moment, and then go to another node.
-    this.#served = new Set([...served, ...before.difference(all).values().take(MAX_UNUSED)])
+    this.#lastServedHere = new Set([...served, ...before.difference(all).values().take(MAX_UNUSED)])
     if (!hasMoved || this.#isMovePending) return
     this.#isMovePending = true
     this.#deps.clock.after(MOVE_MS, () => {
