@@ -91,7 +91,8 @@ async function runFiles(files: readonly string[], suite: Suite): Promise<void> {
   stream.on('test:pass', ({ name, details, skip, todo }) => {
     const reason = skip ?? todo
     if (reason) results.skipTest(name, file, reason === true ? 'no reason is given' : reason)
-    else if (details.type !== 'suite') results.pass()
+    // A file in which `--only` matches no test passes under its own name.
+    else if (details.type !== 'suite' && !name.endsWith(file)) results.pass()
   })
   stream.on('test:diagnostic', ({ message }) => results.note(message))
   stream.on('test:fail', (event) => {

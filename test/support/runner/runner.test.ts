@@ -64,6 +64,15 @@ Skipped on this machine:
   assert.deepEqual([lenient.code, strict.code], [0, 1])
 })
 
+test('runner: fails if --only matches no test', async () => {
+  const { code, stdout } = await run(
+    [process.execPath, 'test/run.ts', 'src/core/lru-map.test.ts', '--only', 'a mistyped name'],
+    { env: { NODE_TEST_CONTEXT: undefined } },
+  )
+  assert.match(stdout, /no test ran\s+0 passed, 1 failed\n$/)
+  assert.equal(code, 1)
+})
+
 test(
   'runner: a suite has the processor time of its processes and their children',
   { skip: process.platform !== 'linux' && 'it needs Linux' },
