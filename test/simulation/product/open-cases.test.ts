@@ -99,6 +99,17 @@ const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'> & { follows?: st
         { do: 'partition', node: 'w1', others: ['w2'], ms: 20_000 },
       ],
     },
+  'a deadline from a partition resets its connection when the address returns': {
+    steps: [
+      { do: 'apply', name: 'red/a', pods: ['w2'], options: {} },
+      { do: 'drain', node: 'w2' },
+      { do: 'home', name: 'red/a', node: 'w1' },
+      { do: 'wait', ms: 10_000 },
+      { do: 'home', name: 'red/a', node: 'w3' },
+      { do: 'wait', ms: 5000 },
+      { do: 'partition', node: 'w3', others: ['w1', 'w2'], ms: 20_000 },
+    ],
+  },
   'a holder moves, because the controller has seen its change late': {
     seed: 8,
     stepMs: 1,
@@ -158,17 +169,6 @@ const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'> & { follows?: st
   },
   'with `patient`, a node that returns just as its suspicions expire resets connections':
     drawCase(1287),
-  'a deadline from a partition resets its connection when the address returns': {
-    steps: [
-      { do: 'apply', name: 'red/a', pods: ['w2'], options: {} },
-      { do: 'drain', node: 'w2' },
-      { do: 'home', name: 'red/a', node: 'w1' },
-      { do: 'wait', ms: 10_000 },
-      { do: 'home', name: 'red/a', node: 'w3' },
-      { do: 'wait', ms: 5000 },
-      { do: 'partition', node: 'w3', others: ['w1', 'w2'], ms: 20_000 },
-    ],
-  },
   'a node that stalls while its speaker restarts counts as shut down': {
     steps: [
       { do: 'apply', name: 'red/a', pods: ['w2'], options: {} },

@@ -57,6 +57,11 @@ export const OPEN_CASES: Record<string, [invariants: Name | Name[], text: RegExp
       'a connection that forwarding cannot deliver is reset after 10 s',
       /, which only other nodes reach$/,
     ],
+  // The kernel keeps the deadline, and no confirmation ends it while another node has the address.
+  'a deadline from a partition resets its connection when the address returns': [
+    'an open connection breaks or hangs only as its events allow',
+    /, by a deadline from a partition$/,
+  ],
   // The remaining cases are accepted (rare-cases.md).
   'a holder moves, because the controller has seen its change late': [
     'a Service loses an address only for a change of its own, or of the pools',
@@ -77,10 +82,6 @@ export const OPEN_CASES: Record<string, [invariants: Name | Name[], text: RegExp
   'with `patient`, a node that returns just as its suspicions expire resets connections': [
     'an open connection breaks or hangs only as its events allow',
     /, with `patient`, as it returns after 6 s$/,
-  ],
-  'a deadline from a partition resets its connection when the address returns': [
-    'an open connection breaks or hangs only as its events allow',
-    /, by a deadline from a partition$/,
   ],
   'a node that stalls while its speaker restarts counts as shut down': [
     'an open connection breaks or hangs only as its events allow',

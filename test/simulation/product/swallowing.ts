@@ -6,6 +6,7 @@ import type { History, Period, Wait } from './history.ts'
 
 /** Each node tests the others every three minutes. The rest is for the repetitions of a test that fails. */
 const NEXT_TEST_MS = 195_000
+/** From the beginning of a deadline to its reset (core/data-path/rules/deadline.ts). */
 const DEADLINE_MS = 9000
 /** A deadline can begin this long after the first lost packet. */
 const CONFIRMED_MS = 1000
