@@ -13,7 +13,7 @@
  * ones: nodes that return together must not count each other as a majority.
  *
  * Such nodes enter `held` one after the other, and the last one can still declare a healthy member dead. So a node restarts its
- * timeouts at the first answer from the other side, and passes on no death in its first round of `held`.
+ * timeouts when a silent member answers again, and broadcasts no death in its first round of `held`.
  */
 import type { Random } from '../random.ts'
 import { Deadline } from '../timers.ts'
@@ -48,7 +48,7 @@ export interface QuorumDeps {
   readonly random: Random
   readonly outbox: Pick<Outbox, 'emit' | 'sendTo'>
   readonly onChange: (state: QuorumState, now: number) => void
-  /** A member on the other side has answered. The quorum may be back only with later answers. */
+  /** A member that was silent for a whole round has answered. The quorum may be back only with later answers. */
   readonly onReconnect: (now: number) => void
 }
 
@@ -88,7 +88,7 @@ export class Quorum {
     return this.#state
   }
 
-  /** Returns whether the quorum has been held for a whole round. By then, the nodes that were cut off with this one have it, too. */
+  /** Returns whether the quorum has been held for a whole round. Nodes that return together with this one mostly have it by then. */
   hasHeldForOneRound(now: number): boolean {
     return this.#state === 'held' && now - this.#stateSince >= ATTEMPTS * this.#intervalMs
   }
