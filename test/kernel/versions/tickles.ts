@@ -6,6 +6,7 @@ import koffi from 'koffi'
 import { systemClock } from '../../../src/adapters/process/clock.ts'
 import { sendAcks } from '../../../src/adapters/sockets/send-acks.ts'
 import { numbersOfRound } from '../../../src/core/data-path/rules/tickle-acks.ts'
+import { formatIpBytes } from '../../../src/core/net/ip.ts'
 import type { Connection } from '../../../src/core/wire/connection-list.ts'
 import { Notices } from '../../../src/speaker/data-path/notices.ts'
 import { until } from '../../support/lab/timing/until.ts'
@@ -70,17 +71,26 @@ export function sendRound(connections: readonly Connection[], round: number): vo
   assert.equal(sendAcksOn('a')(acks), acks.length)
 }
 
+/**
+ * Returns a filter of `ss` for the socket of the client. The port alone is not enough: earlier tests leave connections open, and
+ * the kernel may give one of their ports to a connection with another destination.
+ */
+function socketFilterOf({ address, clientPort }: Connection): string {
+  const host = address.length === 4 ? formatIpBytes(address) : `[${formatIpBytes(address)}]`
+  return `( dst ${host} and sport = ${clientPort} )`
+}
+
 /** Node a sends rounds until the kernel of the client has closed these connections. `onlyRound`: it repeats that one. */
 export async function tickleUntilClosed(
   { clientHost }: Network,
   connections: readonly Connection[],
   onlyRound?: number,
 ): Promise<void> {
-  const ports = connections.map(({ clientPort }) => `sport = ${clientPort}`).join(' or ')
+  const filter = `dport = ${PORT} and ( ${connections.map(socketFilterOf).join(' or ')} )`
   let round = 0
   const areClosed = async () => {
     sendRound(connections, onlyRound ?? round++)
-    return (await exec(clientHost, 'ss', '-Htn', `dport = ${PORT} and ( ${ports} )`)) === ''
+    return (await exec(clientHost, 'ss', '-Htn', filter)) === ''
   }
   await until('the resets', areClosed, { everyMs: 1200 })
 }
