@@ -22,9 +22,10 @@ list_installed() {
     grep -vE '^(not-installed|config-files) ' | cut -d' ' -f2 | sort
 }
 
-# Disables the services of a package. It removes the links itself, because systemctl may be missing.
+# Disables the services of the packages that its input names. It removes the links itself, because systemctl may be missing.
 disable_services() {
-  dpkg-query --listfiles "$1" | while read -r file; do
+  # The shell reads slowly, and Debian's npm alone brings tens of thousands of files. So grep selects the lines first.
+  xargs --no-run-if-empty dpkg-query --listfiles | grep -E '/lib/systemd/|^/etc/init\.d/' | while read -r file; do
     name=${file##*/}
     case $file in
       */lib/systemd/system/*.* | */lib/systemd/user/*.*) find /etc/systemd -type l -lname "*/$name" -delete || true ;;
@@ -42,7 +43,7 @@ install_without_services() {
   fi
   status=0
   apt_install "$@" || status=$?
-  for package in $(list_installed | comm -13 "$before" -); do disable_services "$package"; done
+  list_installed | comm -13 "$before" - | disable_services
   # The signature also identifies a file that a power failure has left.
   if grep -qF "$signature" $policy; then rm $policy; fi
   rm "$before"
