@@ -5,12 +5,11 @@ import { after, before, test } from 'node:test'
 import { ApiServer } from '../contract/api-server.ts'
 import { binaries } from '../../support/lab/software/binaries.ts'
 import { NAMESPACE, poolYaml } from '../../support/lab/product/bellwether.ts'
-import { withFilesOf } from '../../../tools/host/buildah.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import { enterPrivateNetwork } from '../monitoring/private-network.ts'
 import { Arm64Machine, HOST_IP, MACHINE_IP, MACHINE_MAC } from './arm64-machine.ts'
-import { Published, VERSION } from './published.ts'
+import { Published } from './published.ts'
 
 /** The machine needs minutes for what takes seconds elsewhere. */
 const slow = { timeoutMs: 15 * 60_000, everyMs: 1000 }
@@ -22,8 +21,7 @@ before(async () => {
   await binaries()
   const published = await Published.open()
   try {
-    const image = `${published.path}/bellwether:${VERSION}`
-    await withFilesOf(image, 'arm64', (folder) => machine.prepare(folder))
+    await published.withArm64Files((folder) => machine.prepare(folder))
   } finally {
     await published.stop()
   }

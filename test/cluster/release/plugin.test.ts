@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { PLATFORMS, archiveName } from '../../../tools/release/executables.ts'
-import { NATIVE, withFilesOf } from '../../../tools/host/buildah.ts'
+import { NATIVE } from '../../../tools/host/buildah.ts'
 import { ensureFiles } from '../../../tools/host/packages.ts'
 import { must } from '../../../tools/host/processes.ts'
 import type { PreflightReport } from '../../../src/report/preflight/preflight.ts'
@@ -63,8 +63,7 @@ test('release/plugin: the executable for this machine runs without Node.js', asy
 test('release/plugin: the executable for Linux on arm64 runs under emulation', async () => {
   const file = await unpack('linux_arm64')
   // The image has the shared libraries for that architecture.
-  const image = `${published.path}/bellwether:${VERSION}`
-  await withFilesOf(image, 'arm64', async (libraries) => {
+  await published.withArm64Files(async (libraries) => {
     const command = ['qemu-aarch64', '-L', libraries, file, 'version']
     assert.match(
       await must(command, { env: { ...env, PATH: process.env['PATH'] } }),

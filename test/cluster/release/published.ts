@@ -9,6 +9,8 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { withFilesOf } from '../../../tools/host/buildah.ts'
+import { locked } from '../../../tools/host/cache.ts'
 import { cosignBinary } from '../../../tools/host/cosign.ts'
 import { freePorts } from '../../support/lab/network/free-ports.ts'
 import { must } from '../../../tools/host/processes.ts'
@@ -132,6 +134,11 @@ export class Published {
     const argv = [...MAKE, 'release', ...target, 'KEY=cosign.key', ...variables]
     const options = { cwd: this.repository, env: KEY_PASSWORD }
     await step('make release', () => must(argv, options))
+  }
+
+  /** Runs `work` with the files of the image for arm64. Builds wait meanwhile, because each of them would remove that folder. */
+  withArm64Files<T>(work: (folder: string) => Promise<T>): Promise<T> {
+    return locked('images', () => withFilesOf(`${this.path}/bellwether:${VERSION}`, 'arm64', work))
   }
 
   /** Stops both servers. */

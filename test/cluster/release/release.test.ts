@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { withFilesOf } from '../../../tools/host/buildah.ts'
 import { ensureFiles } from '../../../tools/host/packages.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { Published, VERSION } from './published.ts'
@@ -71,7 +70,7 @@ test('release: the checksums are correct, and the provenance has the same', asyn
 
 test('release: the tools in the image for arm64 find their libraries', async () => {
   await ensureFiles({ 'qemu-aarch64': 'qemu-user' })
-  await withFilesOf(`${published.path}/bellwether:${VERSION}`, 'arm64', async (root) => {
+  await published.withArm64Files(async (root) => {
     const linker = ['qemu-aarch64', '-L', root, join(root, 'lib/ld-linux-aarch64.so.1')]
     for (const tool of ['nft', 'conntrack', 'xtables-nft-multi']) {
       const libraries = await must([...linker, '--list', join(root, 'usr/sbin', tool)])
