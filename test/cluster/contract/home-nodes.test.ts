@@ -59,8 +59,12 @@ test('home-nodes: with the policy of an older release, a Service gets its addres
   const it = await startWithToken()
   try {
     await createService('first')
-    const { metadata } = await withAddress('first')
-    assert.equal(metadata.annotations?.[HOME_NODE], 'w1')
+    // An address does not wait until the controller has listed the advertisements. The home node then follows in a second write.
+    const homeNode = await until(
+      'the first home node',
+      async () => (await withAddress('first')).metadata.annotations?.[HOME_NODE],
+    )
+    assert.equal(homeNode, 'w1')
     await api.apply(older)
     let count = 0
     await until('the older policy', async () => {
