@@ -1,5 +1,6 @@
 /** Log for tests that stores its lines. */
 import type { Log } from '../../src/ports/log.ts'
+import { reading } from '../support/lab/timing/readings.ts'
 
 export class MemoryLog implements Log {
   readonly lines: { level: string; event: string; fields: object }[]
@@ -25,6 +26,6 @@ export class MemoryLog implements Log {
     return this
   }
   events(): string[] {
-    return this.lines.map(({ event }) => event)
+    return reading('the log', this.lines).map(({ event }) => event)
   }
 }

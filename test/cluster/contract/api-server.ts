@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { KubeConfig } from '@kubernetes/client-node'
 import { KubeCluster } from '../../../src/adapters/kubernetes/cluster.ts'
 import { DEFAULT_TIMEOUTS } from '../../../src/adapters/kubernetes/http.ts'
+import type { KubeObject, ListOptions, ObjectRef, Resource } from '../../../src/ports/cluster.ts'
 import type { Log } from '../../../src/ports/log.ts'
 import { ApiReader } from '../../support/lab/product/api-reader.ts'
 import { binaries } from '../../support/lab/software/binaries.ts'
@@ -13,10 +14,23 @@ import { Daemons } from '../../support/lab/cluster/daemons.ts'
 import { freePorts } from '../../support/lab/network/free-ports.ts'
 import { Pki } from '../../support/lab/cluster/pki.ts'
 import { must } from '../../../tools/host/processes.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 
 /** Longer than the API server's own limit of a minute: a busy machine misses the timeout of the product. */
 const TIMEOUTS = { ...DEFAULT_TIMEOUTS, responseMs: 120_000 }
+
+/** A client whose answers are readings, so that a wait that fails prints the objects. */
+class RecordedCluster extends KubeCluster {
+  override async get(resource: Resource, ref: ObjectRef): Promise<KubeObject> {
+    return reading(`${resource.kind} ${ref.name}`, await super.get(resource, ref))
+  }
+
+  override async list(resource: Resource, options: ListOptions): Promise<KubeObject[]> {
+    const source = `${resource.plural} ${JSON.stringify(options)}`
+    return reading(source, await super.list(resource, options))
+  }
+}
 
 export class ApiServer {
   readonly kubeconfig: string
@@ -156,12 +170,12 @@ export class ApiServer {
   connect(log: Log): KubeCluster {
     const config = new KubeConfig()
     config.loadFromFile(this.kubeconfig)
-    return new KubeCluster(config, log, TIMEOUTS)
+    return new RecordedCluster(config, log, TIMEOUTS)
   }
 
   /** Connects with a bearer token. */
   connectAs(token: string, log: Log): KubeCluster {
-    return new KubeCluster(this.configOf(token), log, TIMEOUTS)
+    return new RecordedCluster(this.configOf(token), log, TIMEOUTS)
   }
 
   /** Writes a kubeconfig for a service account. Returns its path. */

@@ -4,6 +4,7 @@ import { Agent, get } from 'node:https'
 import type { IncomingMessage } from 'node:http'
 import { json, text } from 'node:stream/consumers'
 import type { Kubeconfig } from '../cluster/pki.ts'
+import { reading } from '../timing/readings.ts'
 
 export class ApiReader {
   readonly #server: string
@@ -26,12 +27,12 @@ export class ApiReader {
   async get<T>(path: string): Promise<T> {
     const response = await this.#request(path)
     const body = await json(response)
-    if (response.statusCode === 200) return body as T
+    if (response.statusCode === 200) return reading(`GET ${path}`, body as T)
     throw new Error(`GET ${path}: ${(body as { message?: string }).message}`)
   }
 
   async isReady(): Promise<boolean> {
-    return (await text(await this.#request('/readyz'))) === 'ok'
+    return reading('GET /readyz', await text(await this.#request('/readyz'))) === 'ok'
   }
 
   #request(path: string): Promise<IncomingMessage> {

@@ -1,11 +1,14 @@
 /** Waits for conditions outside of this process by polling. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { lateness } from './lateness.ts'
+import { formatReadings, recordReadings } from './readings.ts'
+import type { Readings } from './readings.ts'
 
 /**
  * Calls `poll` until it returns a value other than undefined or false, and returns that value. Exceptions
- * count as "not yet". Rejects after `timeoutMs` with `what` and the last result. Time in which this process
- * did not run is not counted, and the last attempt starts after the timeout.
+ * count as "not yet". Rejects after `timeoutMs` with `what`, the last result, and what the last attempt
+ * has read (readings.ts). Time in which this process did not run is not counted, and the last attempt starts
+ * after the timeout.
  */
 export async function until<T>(
   what: string,
@@ -13,11 +16,12 @@ export async function until<T>(
   { timeoutMs = 60_000, everyMs = 200 } = {},
 ): Promise<T> {
   const [started, late] = [performance.now(), lateness()]
+  const readings: Readings = new Map()
   let last: unknown
   for (;;) {
     const isLast = performance.now() - started - late() > timeoutMs
     try {
-      const result = await poll()
+      const result = await (isLast ? recordReadings(readings, poll) : poll())
       if (result !== undefined && result !== false) {
         late.end()
         return result
@@ -28,7 +32,8 @@ export async function until<T>(
     }
     if (isLast) {
       late.end()
-      throw new Error(`waited ${timeoutMs / 1000} s for ${what}; last: ${String(last)}`)
+      const found = `${String(last)}${formatReadings(readings)}`
+      throw new Error(`waited ${timeoutMs / 1000} s for ${what}; last: ${found}`)
     }
     await delay(everyMs)
   }
