@@ -11,9 +11,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { systemClock } from '../../../src/adapters/process/clock.ts'
 import { startServer } from '../../../src/controller/dashboard/server.ts'
-import { EventStream } from '../../../src/controller/dashboard/stream.ts'
+import { EventStream, LIMITS } from '../../../src/controller/dashboard/stream.ts'
 import {
   ENDPOINT_SLICES,
   IP_ADDRESS_POOLS,
@@ -22,11 +21,13 @@ import {
   SECRETS,
   SERVICES,
 } from '../../../src/ports/resources.ts'
+import { FakeClock } from '../../fakes/clock.ts'
 import { startInstalledApiServer } from '../contract/installed-manifest.ts'
 import { freePorts } from '../../support/lab/network/free-ports.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { ensureRawSocket } from '../../support/lab/software/raw-socket.ts'
-import { until } from '../../support/lab/timing/until.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
+import { passes, until } from '../../support/lab/timing/until.ts'
 import { startDashboard } from './start-dashboard.ts'
 import { NAMESPACE, smallSegment } from './segment-objects.ts'
 import { addService } from './shop-segment.ts'
@@ -193,7 +194,7 @@ test('page: a client that reconnects gets a report with what it missed', async (
     await readEvents(url, /event: report\n.*\n\n/)
     await objects.failOver('web-0', 'node-1', 'node-2', 'nodeGone', 812)
     const report = () => readEvents(url, /event: report\n.*\n\n/)
-    await until('the failover', async () => (await report()).includes('"outageMs":812'))
+    await passes('the failover', async () => assert.match(await report(), /"outageMs":812/))
   } finally {
     stop()
   }
@@ -201,8 +202,9 @@ test('page: a client that reconnects gets a report with what it missed', async (
 
 test('page: the number of clients is limited, and one that does not read is disconnected', async () => {
   let text = ''
-  const limits = { clients: 2, unreadMs: 100 }
-  const stream = new EventStream(() => ({ text }), systemClock, limits)
+  // With a real clock, a slow machine would disconnect the client that reads, too.
+  const clock = new FakeClock()
+  const stream = new EventStream(() => ({ text }), clock, { ...LIMITS, clients: 2 })
   const server = await startServer({
     port: 0,
     assets: new Map(),
@@ -217,18 +219,20 @@ test('page: the number of clients is limited, and one that does not read is disc
     let received = ''
     const reader = await request(`${url}reports`)
     reader.on('data', (chunk) => (received = `${received}${String(chunk)}`.slice(-10_000)))
-    await until('both clients', () => stream.clients === 2)
+    assert.equal(stream.clients, 2)
     assert.equal((await request(`${url}reports`)).statusCode, 503)
     // More than the buffers of the sockets take.
-    text = 'x'.repeat(20 << 20)
-    stream.update()
-    await until('the idle client to be disconnected', () => stream.droppedClients === 1)
-    assert.equal(stream.clients, 1)
+    text = `${'x'.repeat(20 << 20)} the end`
+    await clock.advance(0)
+    await passes('the long report at one client', () => assert.match(received, /the end/))
     text = 'the last'
-    stream.update()
-    await until('the last report at the other client', () => received.includes('the last'))
+    await clock.advance(LIMITS.unreadMs - 1)
+    assert.deepEqual([stream.clients, stream.droppedClients], [2, 0])
+    await passes('the last report at that client', () => assert.match(received, /the last/))
+    await clock.advance(1)
+    assert.deepEqual([stream.clients, stream.droppedClients], [1, 1])
     reader.destroy()
-    await until('no client', () => stream.clients === 0)
+    await passes('no client', () => assert.equal(stream.clients, 0))
   } finally {
     stream.close()
     server.close()
@@ -269,7 +273,10 @@ test('page: the bundled controller serves the dashboard with the permissions of 
     let log = ''
     controller.stdout?.on('data', (chunk) => (log += String(chunk)))
     const url = `http://127.0.0.1:${dashboard}/`
-    await until('the page', async () => (await fetch(`${url}app.js`)).status === 200)
+    await passes('the page', async () => {
+      reading('the log', log)
+      assert.equal((await fetch(`${url}app.js`)).status, 200)
+    })
     // Needs the permission to read EndpointSlices.
     const text = await readEvents(
       url,
@@ -277,7 +284,7 @@ test('page: the bundled controller serves the dashboard with the permissions of 
     )
     assert.match(text, /event: report/)
     assert.doesNotMatch(text, /secretkey|tls\.key/)
-    assert.match(log, /"dashboard-server-started"/)
+    await passes('the log', () => assert.match(log, /"dashboard-server-started"/))
     assert.doesNotMatch(log, /"watch-rejected"/)
   } finally {
     controller?.kill()
