@@ -8,7 +8,7 @@ import type { TestContext } from 'node:test'
 import type { ConnectionDropReason } from '../../core/memberlist/counters.ts'
 import type { StreamHandler } from '../../ports/gossip-transport.ts'
 import { freePorts } from '../../../test/support/lab/network/free-ports.ts'
-import { until } from '../../../test/support/lab/timing/until.ts'
+import { passes, until } from '../../../test/support/lab/timing/until.ts'
 import { openStreams } from './tcp.ts'
 
 /**
@@ -62,8 +62,13 @@ test('adapters/tcp: a request that arrives byte by byte is closed at the timeout
 test('adapters/tcp: a connection left open after the reply is closed without counting a drop', async (t) => {
   const drops: ConnectionDropReason[] = []
   const dial = await listen(t, 300, () => () => Uint8Array.of(42), drops)
+  // A pause of this process before the reply must not make the request too slow.
+  t.mock.timers.enable({ apis: ['setTimeout'] })
   const socket = await dial('127.0.0.1', true)
-  socket.resume()
+  socket.write(Uint8Array.of(1))
+  await once(socket, 'data')
+  t.mock.timers.tick(300)
+  t.mock.timers.reset()
   // Writing to a closed connection causes a reset.
   const isClosed = () => (socket.destroyed ? true : void socket.write(Uint8Array.of(1)))
   await until('the connection to be closed', isClosed, { everyMs: 20 })
@@ -77,9 +82,8 @@ test('adapters/tcp: many connections from one address do not block another addre
   const dial = await listen(t, 10_000, () => serve, drops)
   const connections = await Promise.all(Array.from({ length: 40 }, () => dial('127.0.0.2')))
   // All but 16 are closed at once.
-  await until(
-    '24 connections to be closed',
-    () => connections.filter(({ destroyed }) => destroyed).length === 24,
+  await passes('24 connections to be closed', () =>
+    assert.equal(connections.filter(({ destroyed }) => destroyed).length, 24),
   )
   assert.deepEqual([...new Set(drops)], ['tooManyConnections'])
   assert.equal(drops.length, 24)

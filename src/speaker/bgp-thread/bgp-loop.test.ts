@@ -5,10 +5,13 @@ import type { AddressInfo, Server, Socket } from 'node:net'
 import { after, before, test } from 'node:test'
 import { BgpPeer } from '../../../test/fakes/bgp-peer.ts'
 import { route } from '../../../test/fakes/bgp-routes.ts'
+import { FakeClock } from '../../../test/fakes/clock.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { ip } from '../../../test/fakes/segment.ts'
+import { reading } from '../../../test/support/lab/timing/readings.ts'
 import { until } from '../../../test/support/lab/timing/until.ts'
 import { systemClock } from '../../adapters/process/clock.ts'
+import type { Clock } from '../../ports/clock.ts'
 import type { BgpToMain, PeerSettings } from '../messages/bgp-messages.ts'
 import { BgpLoop } from './bgp-loop.ts'
 
@@ -39,17 +42,19 @@ const settings = (name: string, changes: Partial<PeerSettings> = {}): PeerSettin
   ...changes,
 })
 
-function startLoop() {
+function startLoop(clock: Clock = systemClock) {
   const messages: BgpToMain[] = []
   const loop = new BgpLoop('w1', {
-    clock: systemClock,
+    clock,
     log: new MemoryLog(),
     random: Math.random,
     unixMs: Date.now,
     toMain: (message) => messages.push(message),
   })
   const receive = (kind: BgpToMain['kind']) =>
-    until(kind, () => messages.some((message) => message.kind === kind), { everyMs: 5 })
+    until(kind, () => reading('messages', messages).some((message) => message.kind === kind), {
+      everyMs: 5,
+    })
   return { loop, messages, receive }
 }
 
@@ -57,7 +62,7 @@ function startLoop() {
 const prefixes = (...expected: readonly string[]) =>
   until(
     `the prefixes ${expected.join()}`,
-    () => connections.at(-1)?.peer.prefixes.join() === expected.join(),
+    () => reading('the peer', connections.at(-1)?.peer)?.prefixes.join() === expected.join(),
     { everyMs: 5 },
   )
 
@@ -83,14 +88,17 @@ test('speaker/bgp-loop: routes that were set before the peer; then a change of b
 })
 
 test('speaker/bgp-loop: announces the end of its routes before it withdraws them', async () => {
-  const { loop, receive } = startLoop()
+  // With a real clock, the routes can be gone before the test has looked at them.
+  const clock = new FakeClock()
+  const { loop, receive } = startLoop(clock)
   loop.onMain({ kind: 'peers', peers: [settings('router')] })
   loop.onMain({ kind: 'routes', routes: new Map([['router', [route('10.0.0.1')]]]) })
   await prefixes('10.0.0.1/32')
   const { peer } = connections.at(-1) ?? assert.fail()
   loop.onMain({ kind: 'stop', timeoutMs: 60_000, isReplaced: false })
-  const communities = () => peer.routes.get('10.0.0.1/32')?.communities
+  const communities = () => reading('routes', peer.routes).get('10.0.0.1/32')?.communities
   await until('the community', () => communities()?.includes(0xffff_0000), { everyMs: 5 })
+  await clock.advance(1000)
   await receive('stopped')
   assert.deepEqual(peer.received.slice(-3), ['update', 'update', 'administrative shutdown'])
 })

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { test } from 'node:test'
 import type { TestContext } from 'node:test'
+import { reading } from '../lab/timing/readings.ts'
 import { until } from '../lab/timing/until.ts'
 
 /** A user without root, whose C library lacks the functions that macOS lacks. */
@@ -31,7 +32,8 @@ function startDemo(t: TestContext, preload: string, DURATION = '') {
   const ended = once(child, 'close').finally(() => (hasEnded = true))
   /** Waits for the next output that matches, and returns its groups. */
   const read = async (pattern: RegExp) => {
-    await until(String(pattern), () => hasEnded || pattern.test(output), { timeoutMs: 180_000 })
+    const isThere = () => hasEnded || pattern.test(reading('the output', output))
+    await until(String(pattern), isThere, { timeoutMs: 180_000 })
     const match = pattern.exec(output) ?? assert.fail(`no ${pattern} in: ${output}`)
     output = output.slice(match.index + match[0].length)
     return match.slice(1)
