@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import type { TestContext } from 'node:test'
 import { reading } from '../lab/timing/readings.ts'
-import { until } from '../lab/timing/until.ts'
+import { passes, until } from '../lab/timing/until.ts'
 
 /** A user without root, whose C library lacks the functions that macOS lacks. */
 const LAPTOP = `
@@ -74,7 +74,9 @@ test('demo: keys drain a node and cut a cable, and the dashboard has the same de
   await read(/drain of w\d ends[^]*?Handover.*\n.*8 work, 0 wait, 0 reset/)
   press(' ')
   const [dead, outage] = await read(/(w\d) loses its cable[^]*?(outage at most \d+ ms)/)
-  assert.match(await get('services/default/nginx'), RegExp(`${dead}: does not answer.*${outage}`))
+  await passes('the same in the dashboard', async () => {
+    assert.match(await get('services/default/nginx'), RegExp(`${dead}: does not answer.*${outage}`))
+  })
   press(' ')
   assert.deepEqual(await read(/(w\d) has its cable back/), [dead])
   press('q')
