@@ -16,7 +16,7 @@ import { memberlistSecret } from '../../support/lab/metallb/objects.ts'
 import { externalIp } from '../../support/lab/product/services.ts'
 import { takeTestLab } from '../../support/lab/test-labs.ts'
 import { ipv4, workers } from '../../support/lab/network/topology.ts'
-import { until } from '../../support/lab/timing/until.ts'
+import { passes, until } from '../../support/lab/timing/until.ts'
 import { Published, VERSION } from './published.ts'
 import { createUser } from './user.ts'
 import type { User } from './user.ts'
@@ -48,7 +48,7 @@ async function assertServed(): Promise<void> {
   await until('an answer', async () => {
     // With an old ARP entry, the client would need no speaker.
     await lab.exec('client', ['ip', 'neigh', 'flush', 'all'])
-    const { code } = await lab.exec('client', ['curl', '-sf', '--max-time', '2', `http://${IP}`])
+    const { code } = await lab.exec('client', ['curl', '-sSf', '--max-time', '2', `http://${IP}`])
     return code === 0
   })
 }
@@ -85,7 +85,10 @@ test('release/install: the README installs Bellwether and its plugin, and a clie
   )
   await assertServed()
   await assertReleasedImages()
-  assert.match(await user.run('kubectl bellwether where nginx'), new RegExp(IP))
+  // The plugin fails while the speakers disagree, as when a new address moves to its home node.
+  await passes('the plugin to find the address', async () =>
+    assert.match(await user.run('kubectl bellwether where nginx'), new RegExp(IP)),
+  )
 })
 
 test('release/install: npm installs the plugin from its file', async () => {
