@@ -6,6 +6,7 @@ import * as kinds from '../../../src/ports/resources.ts'
 import { membersStable, ready } from '../../support/lab/product/bellwether.ts'
 import type { Lab } from '../../support/lab/lab.ts'
 import { ensureRawSocket } from '../../support/lab/software/raw-socket.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import { NAMESPACE, USER_NAMESPACES } from '../../simulation/product/world/objects.ts'
 import type { Case } from '../../simulation/product/run.ts'
@@ -119,7 +120,8 @@ export async function removeObjects({ api, backends, client, gateway }: Testbed)
   for (const namespace of USER_NAMESPACES) await deleteAll(api, kinds.SERVICES, namespace)
   await backends.follow([])
   const isSilent = async () =>
-    (await client('askNeighbors')).length === 0 && (await gateway.readRoutes()).size === 0
+    reading('answers', await client('askNeighbors')).length === 0 &&
+    reading('routes', await gateway.readRoutes()).size === 0
   await until('no node to announce an address', isSilent, LIMIT)
   for (const resource of CONFIGURATION) await deleteAll(api, resource)
   await client('forgetAnnouncements')
@@ -139,6 +141,9 @@ async function deleteAll(api: RequestClient, resource: Resource, namespace?: str
     uids.add(metadata.uid)
     await ifFound(api.delete(resource, metadata))
   }
-  const areGone = async () => !(await list()).some(({ metadata }) => uids.has(metadata.uid))
+  const areGone = async () => {
+    const left = (await list()).filter(({ metadata }) => uids.has(metadata.uid))
+    return reading('objects that are left', left).length === 0
+  }
   await until(`the deletion of ${resource.plural}`, areGone, LIMIT)
 }

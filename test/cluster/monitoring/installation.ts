@@ -11,6 +11,7 @@ import { binaries } from '../../support/lab/software/binaries.ts'
 import { Daemons } from '../../support/lab/cluster/daemons.ts'
 import { ensureLabPackages } from '../../../tools/host/packages.ts'
 import { must, run } from '../../../tools/host/processes.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import { enterPrivateNetwork } from './private-network.ts'
 import { addNetworkNamespace } from '../../support/lab/network/network-namespace.ts'
@@ -103,7 +104,8 @@ export class Installation {
       KUBECONFIG: await this.api.kubeconfigOf(component, NAMESPACE),
     })
     await until(`${name} to be ready`, async () => {
-      if (this.daemons.pid(name) === undefined) throw new Error(this.daemons.tail(name))
+      reading('its log', this.daemons.tail(name))
+      if (this.daemons.pid(name) === undefined) throw new Error('it has ended')
       return (await fetch(`http://127.0.0.1:${health}/readyz`)).ok
     })
   }

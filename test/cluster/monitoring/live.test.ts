@@ -152,7 +152,10 @@ test('monitoring/live: evaluates the rules without error; no alert fires', async
     const all = groups.flatMap(({ rules }) => rules)
     return all.every(({ health }) => health !== 'unknown') && all
   })
-  assert.equal(rules.length, METALLB.length + BELLWETHER.length)
+  assert.deepEqual(
+    rules.map(({ name }) => name).sort(),
+    [...METALLB, ...BELLWETHER].map(({ alert }) => alert).sort(),
+  )
   assert.deepEqual(
     rules.filter(({ health }) => health !== 'ok').map(({ name, lastError }) => [name, lastError]),
     [],

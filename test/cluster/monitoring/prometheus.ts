@@ -1,6 +1,7 @@
 /** Prometheus of Debian: installs it with promtool, starts it, queries its API. */
 import { ensureFiles } from '../../../tools/host/packages.ts'
 import type { Daemons } from '../../support/lab/cluster/daemons.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 
 /** Installs only the files, so that no service is started. */
@@ -25,7 +26,8 @@ export class Prometheus {
       '--log.level=warn',
     ])
     await until('Prometheus to be ready', async () => {
-      if (daemons.pid('prometheus') === undefined) throw new Error(daemons.tail('prometheus'))
+      reading('its log', daemons.tail('prometheus'))
+      if (daemons.pid('prometheus') === undefined) throw new Error('it has ended')
       return (await fetch(`http://${address}/-/ready`)).ok
     })
     return new Prometheus(`http://${address}/api/v1/`)
@@ -38,7 +40,7 @@ export class Prometheus {
     )
     const body = (await response.json()) as { status: string; error?: string; data: T }
     if (body.status !== 'success') throw new Error(`${path}: ${body.error}`)
-    return body.data
+    return reading(`Prometheus: ${[path, ...Object.values(parameters)].join(' ')}`, body.data)
   }
 
   /** Returns the labels of the current series of an expression. */

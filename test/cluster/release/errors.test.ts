@@ -22,8 +22,8 @@ test('release/errors: one sentence says what is missing', async () => {
     COSIGN_PASSWORD?: string,
   ) => {
     const argv = [...MAKE, 'release', ...variables]
-    const { code, stderr } = await run(argv, { cwd: repository, env: { COSIGN_PASSWORD } })
-    assert.notEqual(code, 0)
+    const { code, stdout, stderr } = await run(argv, { cwd: repository, env: { COSIGN_PASSWORD } })
+    assert.notEqual(code, 0, `${argv.join(' ')}\n${stdout}${stderr}`)
     assert.match(stderr, expected)
     // Make adds its own line.
     assert.ok(stderr.trim().split('\n').length <= 2, stderr)

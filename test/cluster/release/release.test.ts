@@ -57,15 +57,16 @@ test('release: the registry has the chart under both names', async () => {
 
 test('release: the checksums are correct, and the provenance has the same', async () => {
   const checked = await must(['sha256sum', '--check', 'SHA256SUMS'], { cwd: folder })
-  assert.equal(checked.trim().split('\n').length, readdirSync(folder).length - 2)
+  const files = readdirSync(folder)
+  assert.equal(checked.trim().split('\n').length, files.length - 2, checked + files.join(' '))
   const { subject } = json('provenance.json') as {
     subject: { name: string; digest: { sha256: string } }[]
   }
   const lines = sums.trim().split('\n')
   for (const { name, digest } of subject.slice(0, -3)) {
-    assert.ok(lines.includes(`${digest.sha256}  ${name}`), name)
+    assert.ok(lines.includes(`${digest.sha256}  ${name}`), `${digest.sha256}  ${name} in\n${sums}`)
   }
-  assert.equal(subject.length, lines.length + 2)
+  assert.equal(subject.length, lines.length + 2, sums + JSON.stringify(subject))
 })
 
 test('release: the tools in the image for arm64 find their libraries', async () => {

@@ -112,7 +112,8 @@ test('e2e/forwarding-faults: in layer 2, a previous owner that swallows packets 
   await withFirewall(node, () =>
     whileDrained(node, async () => {
       await owner(lab, ip, node)
-      assert.equal((await expectResets(client)).length, 30)
+      const reset = await expectResets(client)
+      assert.equal(reset.length, 30, `${reset.length} were reset: ${JSON.stringify(reset)}`)
       await eventWith(new RegExp(`passes to ${node} do not come back`))
     }),
   )

@@ -39,8 +39,8 @@ export function testTutorial(imagesFor = labImages): void {
 
   test('e2e/ipvs: kube-proxy reports the mode ipvs on each node', async () => {
     for (const node of lab.nodes) {
-      const { stdout } = await lab.exec(node, ['curl', '-sS', 'http://127.0.0.1:10249/proxyMode'])
-      assert.equal(stdout, 'ipvs')
+      const { stdout, stderr } = await lab.exec(node, 'curl -sS http://127.0.0.1:10249/proxyMode')
+      assert.equal(stdout, 'ipvs', `${node}: ${stdout}${stderr}`)
     }
   })
 
@@ -64,7 +64,8 @@ export function testTutorial(imagesFor = labImages): void {
         const { stdout } = await lab.exec(node, ['ip', 'address', 'show', 'kube-ipvs0'])
         assert.ok(stdout.includes(`inet ${ip}/32`), stdout)
       }
-      assert.equal((await waitForResponders(lab, ip, 5)).length, 1)
+      const responders = await waitForResponders(lab, ip, 5)
+      assert.equal(responders.length, 1, `${ip}: ${responders.join()}`)
     }
   })
 
@@ -75,7 +76,7 @@ export function testTutorial(imagesFor = labImages): void {
     await mustRunPlugin('drain', node)
     try {
       await waitForNeighbor(ip, await owner(lab, ip, node))
-      assert.equal(await countAnsweredFlows(ip), FLOWS)
+      await assertFlowsAnswered(ip)
       assert.deepEqual((await closeConnections(client)).broken, {})
     } finally {
       await mustRunPlugin('undrain', node)
@@ -187,16 +188,24 @@ async function exposeEchoServers(): Promise<string> {
 const FLOWS = 12
 
 /** Sends one datagram from each of FLOWS new sockets. They are connected: an answer from the address of a pod does not count. */
-async function countAnsweredFlows(ip: string): Promise<number> {
+async function assertFlowsAnswered(ip: string): Promise<void> {
   const program = `
     for (let i = 0; i < ${FLOWS}; i++) {
       const socket = dgram.createSocket('udp4')
       socket.connect(80, '${ip}', () => socket.send('hello'))
-      socket.once('message', () => socket.close(() => console.log('answer')))
+      socket.once('message', () => {
+        console.log('answer to port ' + socket.address().port)
+        socket.close()
+      })
     }`
   const argv = [process.execPath, '--eval', program]
-  const { stdout } = await lab.exec('client', argv, { timeoutMs: 30_000 })
-  return stdout.match(/answer/g)?.length ?? 0
+  const { stdout, stderr } = await lab.exec('client', argv, { timeoutMs: 30_000 })
+  let state = stdout + stderr
+  for (const node of lab.nodes) {
+    const flows = await lab.exec(node, 'ipvsadm --list --connection --numeric | grep UDP')
+    state += `${node}:\n${flows.stdout}`
+  }
+  assert.equal(stdout.match(/answer/g)?.length, FLOWS, state)
 }
 
 // In the virtual machine (test/support/lab/software/lab-machine.ts).

@@ -8,7 +8,7 @@ const vips = fixture('new-service', ['172.18.17.30-172.18.17.40'], 3, installPla
 test('soak/new-service: a client may connect as soon as a Service has its address', async () => {
   for (let i = 0; i < 5; i++) {
     const ip = await vips.expose(`early-${i}`)
-    const { stdout } = await lab.exec('client', ['curl', '-sS', '-m', '10', `http://${ip}/`])
-    assert.match(stdout, /Welcome to nginx!/)
+    const { stdout, stderr } = await lab.exec('client', `curl -sS -m 10 http://${ip}/`)
+    assert.match(stdout, /Welcome to nginx!/, `early-${i} at ${ip}: ${stdout}${stderr}`)
   }
 })

@@ -94,7 +94,7 @@ test('soak/node-failure: a node that fails while the API server is away loses it
       await owner(lab, ip, node)
       await lab.startApiServer()
       await endpointsOn(lab.nodes.filter((name) => name !== node))
-      assert.ok(await isNodeReady(lab, node), 'Kubernetes has not noticed the failure yet')
+      assert.ok(await isNodeReady(lab, node), 'Kubernetes noticed the failure first')
     })
   } finally {
     if (!lab.processes().includes('apiserver')) await lab.startApiServer()
@@ -127,7 +127,7 @@ test('soak/node-failure: the other controller acts if the leader failed with the
   const { node } = await leader(lab)
   await whileCut([node], async () => {
     await endpointsOn(lab.nodes.filter((name) => name !== node))
-    assert.ok(await isNodeReady(lab, node), 'Kubernetes has not noticed the failure yet')
+    assert.ok(await isNodeReady(lab, node), 'Kubernetes noticed the failure first')
   })
 })
 
@@ -145,7 +145,7 @@ test('soak/node-failure: a reboot without a drain is a failure, although the spe
   await delay(1000)
   await whileCut([VICTIM], async () => {
     await endpointsOn(OTHERS)
-    assert.ok(await isNodeReady(lab, VICTIM), 'Kubernetes has not noticed the failure yet')
+    assert.ok(await isNodeReady(lab, VICTIM), 'Kubernetes noticed the failure first')
   })
 })
 

@@ -10,6 +10,7 @@ import { commandsBelow } from '../../../support/lab/product/documented.ts'
 import { Lab } from '../../../support/lab/lab.ts'
 import { runPluginOn } from '../../../support/lab/product/plugin.ts'
 import { externalIp } from '../../../support/lab/product/services.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { passes, until } from '../../../support/lab/timing/until.ts'
 import { waitForNginx } from '../../../support/lab/clients/vip.ts'
 
@@ -66,11 +67,12 @@ function listControllers(): string[] {
 
 /** Fails if a controller without a Lease ever runs beside another one, or if the address changes. */
 async function change(work: () => Promise<unknown>): Promise<void> {
-  let [hasSeenOne, hasSeenTwoWriters] = [false, false]
+  let hasSeenOne = false
+  let twoWriters: readonly string[] = []
   const timer = setInterval(() => {
     const all = listControllers()
     hasSeenOne ||= all.length > 0
-    hasSeenTwoWriters ||= all.length > 1 && all.some((it) => it.includes('--leader-elect=false'))
+    if (all.length > 1 && all.some((it) => it.includes('--leader-elect=false'))) twoWriters = all
   }, 100)
   try {
     await work()
@@ -78,10 +80,7 @@ async function change(work: () => Promise<unknown>): Promise<void> {
   } finally {
     clearInterval(timer)
   }
-  assert.deepEqual(
-    { hasSeenOne, hasSeenTwoWriters },
-    { hasSeenOne: true, hasSeenTwoWriters: false },
-  )
+  assert.deepEqual({ hasSeenOne, twoWriters }, { hasSeenOne: true, twoWriters: [] })
 }
 
 async function drainAndUpdate(): Promise<void> {
@@ -114,13 +113,18 @@ test('e2e/single-node: its manifest serves the tutorial, also after a drain and 
 })
 
 test('e2e/single-node: at rest, a minute passes without a write', async () => {
-  const countWrites = () =>
-    readFileSync(lab.auditLog, 'utf8').match(/"verb":"(create|update|patch|delete)"/g)?.length
-  let last = { count: countWrites() ?? assert.fail('no request is logged'), at: Date.now() }
+  const countWrites = () => {
+    const writes = readFileSync(lab.auditLog, 'utf8')
+      .split('\n')
+      .filter((line) => /"verb":"(create|update|patch|delete)"/.test(line))
+    reading('the last writes', writes.slice(-5).join('\n'))
+    return writes.length
+  }
+  let last = { count: countWrites() || assert.fail('no request is logged'), at: Date.now() }
   await until(
     'a minute without a write',
     () => {
-      const count = countWrites() ?? 0
+      const count = countWrites()
       if (count !== last.count) last = { count, at: Date.now() }
       return Date.now() - last.at > 60_000
     },
@@ -168,9 +172,11 @@ test('e2e/single-node: the chart takes the example values, and drops them again'
   await ready(lab)
   await createService()
   await change(() => upgrade('--reset-then-reuse-values', single))
+  const controllers = listControllers()
   assert.deepEqual(
-    listControllers().map((it) => it.includes('--leader-elect=false')),
+    controllers.map((it) => it.includes('--leader-elect=false')),
     [true],
+    `controllers: ${JSON.stringify(controllers)}`,
   )
   await drainAndUpdate()
   await change(async () => {

@@ -65,7 +65,7 @@ test('soak/slow-writes: if each write takes 10 s, the plugin says that no contro
       const { exit, out } = await plugin(...argv)
       assert.match(out, /no controller leads[^]*response timeout/)
       assert.doesNotMatch(out, /wait a moment/)
-      assert.equal(exit, 1)
+      assert.equal(exit, 1, out)
       t.diagnostic(out)
     })
   await reportsCause('doctor')

@@ -84,11 +84,10 @@ for (const hasApiServer of [false, true]) {
       await settleOn(HEALTHY, CUT_OFF)
 
       const results = await Promise.all([earlier, later].map(closeConnections))
-      const own = results
-        .flatMap(({ each }) => each)
-        .filter((it) => pathOf(it)?.entryNode === HEALTHY && pathOf(it)?.podNode === HEALTHY)
+      const all = results.flatMap(({ each }) => each).map((it) => ({ ...it, path: pathOf(it) }))
+      const own = all.filter(({ path }) => path?.entryNode === HEALTHY && path.podNode === HEALTHY)
       t.diagnostic(`${own.length} connections use only ${HEALTHY}`)
-      assert.notEqual(own.length, 0)
+      assert.notEqual(own.length, 0, JSON.stringify(all))
       assert.deepEqual(
         own.filter(({ reason }) => reason),
         [],
@@ -111,9 +110,13 @@ test('e2e/two-nodes: a reboot beside a cordoned node breaks no connection of tha
   await ecmp.nextHops()
 
   const { each } = await closeConnections(client)
-  const own = each.filter((it) => !dependsOn(pathOf(it) ?? assert.fail(), REBOOTED))
+  const all = each.map((it) => ({
+    ...it,
+    path: pathOf(it) ?? assert.fail(`no conntrack entry for ${JSON.stringify(it)}`),
+  }))
+  const own = all.filter(({ path }) => !dependsOn(path, REBOOTED))
   t.diagnostic(`${own.length} of ${each.length} connections use only ${CORDONED}`)
-  assert.notEqual(own.length, 0)
+  assert.notEqual(own.length, 0, JSON.stringify(all))
   assert.deepEqual(
     own.filter(({ reason }) => reason),
     [],

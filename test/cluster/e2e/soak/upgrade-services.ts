@@ -111,12 +111,12 @@ export async function removeServices(): Promise<void> {
   await lab.kubectl('delete', 'namespace', APPS, '--ignore-not-found')
 }
 
-/** Creates a deleted Service again, the first is number 1; returns whether it got its address back. */
-export async function getsAddressBack(number: number): Promise<boolean> {
+/** Creates a deleted Service again, the first is number 1. Returns its former and new address. */
+export async function createAgain(number: number): Promise<{ had: string; has: string }> {
   const name = `deleted${number}`
   const options = { ...fromPool('upgrade-retained'), spec: withoutEndpoints }
   await lab.apply(serviceObject(APPS, name, options))
-  return (await externalIp(lab, `${APPS}/${name}`)) === retainedIp(name)
+  return { had: retainedIp(name), has: await externalIp(lab, `${APPS}/${name}`) }
 }
 
 /** Returns the addresses of the Services that clients use, by name. */

@@ -32,8 +32,8 @@ import { GATEWAY, watchOwners } from './upgrade-gateway.ts'
 import {
   addresses,
   changeSharedPort,
+  createAgain,
   createServices,
-  getsAddressBack,
   keepsConnections,
   removeServices,
   waitForGrant,
@@ -90,10 +90,11 @@ async function measure(
   // 21ca5f91 does not announce this address, so it needs an owner only after a complete upgrade.
   const gateway = await stopGateway?.(UPGRADES.includes(title))
   const open = client ? await closeConnections(client) : undefined
-  const changed = [...(await addresses(release))].filter(
-    ([name, ips]) => !isDeepStrictEqual(ips, ipsBefore.get(name)),
-  )
-  const isRetained = await getsAddressBack(number)
+  const changed = [...(await addresses(release))]
+    .map(([name, has]) => ({ name, had: ipsBefore.get(name), has }))
+    .filter(({ had, has }) => !isDeepStrictEqual(had, has))
+  const deleted = await createAgain(number)
+  const isRetained = deleted.has === deleted.had
   const total = (value: (result: AddressResult) => number) =>
     results.reduce((sum, result) => sum + value(result), 0)
   print([
@@ -117,8 +118,8 @@ async function measure(
       Math.max(arp.withoutOwnerMs, arp.severalOwnersMs) > maxMs,
   )
   assert.deepEqual(open?.each.filter(({ reason }) => reason) ?? [], [])
-  assert.ok((gateway?.severalOwnersMs ?? 0) <= maxMs, JSON.stringify(gateway))
-  const message = JSON.stringify({ since, noticed, changed, isRetained }, null, 1)
+  assert.ok((gateway?.severalOwnersMs ?? 0) <= maxMs, JSON.stringify({ maxMs, gateway }))
+  const message = JSON.stringify({ since, maxMs, noticed, changed, deleted }, null, 1)
   assert.ok(noticed.length + changed.length === 0 && isRetained, message)
 }
 
