@@ -35,8 +35,7 @@ before(async () => {
   await createNamespaces()
   thread = new PacketProcess()
   await thread.waitFor('interfaces', ({ names }) => names.includes('eth0'))
-  await thread.announce([V4, V6])
-  for (const text of [V4, V6]) await thread.waitFor('announced', ({ ips }) => ips.includes(text))
+  await thread.takeOver([V4, V6])
 })
 after(async () => {
   await thread.stop()

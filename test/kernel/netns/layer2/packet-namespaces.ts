@@ -189,6 +189,18 @@ export class PacketProcess {
     await this.counters()
   }
 
+  /** As `announce`, but waits for the first announcement of each VIP. No earlier request gets a reply. */
+  async takeOver(vips: readonly (string | AnnouncedVip)[]): Promise<void> {
+    const before = this.messages.length
+    await this.announce(vips)
+    for (const ip of this.#announced) {
+      await this.waitFor(
+        'announced',
+        (it) => it.ips.includes(ip) && this.messages.includes(it, before),
+      )
+    }
+  }
+
   /** Waits until exactly these interfaces announce. */
   async announcesOn(...names: string[]): Promise<void> {
     const isWanted = async () => {

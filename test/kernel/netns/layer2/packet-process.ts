@@ -7,7 +7,7 @@
  */
 import { writeSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { MessageChannel, Worker } from 'node:worker_threads'
+import { MessageChannel, Worker, receiveMessageOnPort } from 'node:worker_threads'
 import {
   OwnershipLease,
   newOwnershipLease,
@@ -66,13 +66,19 @@ worker.on('message', (message: PacketToMain) => {
     // As the main thread of a speaker does.
     lowerPriority()
   }
+  // What the thread has posted to the other port goes first: a late main thread reads them in any order.
+  for (let it = receiveMessageOnPort(gossip); it; it = receiveMessageOnPort(gossip)) {
+    writeForGossip(it.message as PacketToGossip)
+  }
   write(message)
 })
-gossip.on('message', (message: PacketToGossip) => {
+gossip.on('message', writeForGossip)
+
+function writeForGossip(message: PacketToGossip): void {
   if (!('ip' in message)) return write(message)
   const ip = ipFromBytes(message.ip)
   write({ ...message, ip: ip ? formatIp(ip) : '?' })
-})
+}
 const input = createInterface(process.stdin)
 input.on('line', (line) => {
   const message = JSON.parse(line) as ProcessInput

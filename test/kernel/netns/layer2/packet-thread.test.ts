@@ -67,7 +67,7 @@ const answered = { count: 3, macs: [NODE_MAC] }
 const unanswered = { count: 0, macs: [] }
 
 test('netns/packet-thread: answers for its VIPs and for no other address', async () => {
-  await thread.announce([V4, V6])
+  await thread.takeOver([V4, V6])
   assert.deepEqual(await arping(V4), answered)
   assert.deepEqual(await arpingUnanswered('10.77.0.8'), unanswered)
   await until('the kernel to learn the MAC', async () => (await resolve(V6)) === NODE_MAC)
@@ -83,12 +83,12 @@ test('netns/packet-thread: answers for its VIPs and for no other address', async
 })
 
 test('netns/packet-thread: answers a unicast request', async () => {
-  await thread.announce([V4])
+  await thread.takeOver([V4])
   assert.deepEqual(await arping(V4, 'eth0', '-t', NODE_MAC), answered)
 })
 
 test('netns/packet-thread: stops answering when the table becomes empty', async () => {
-  await thread.announce([V4, V6])
+  await thread.takeOver([V4, V6])
   assert.deepEqual(await arping(V4), answered)
   await thread.announce([])
   assert.deepEqual(await arpingUnanswered(V4), unanswered)
@@ -96,7 +96,7 @@ test('netns/packet-thread: stops answering when the table becomes empty', async 
 })
 
 test('netns/packet-thread: answers on an interface that was added later, and requests its multicast group', async () => {
-  await thread.announce([V4, V6])
+  await thread.takeOver([V4, V6])
   await addCable('eth1', OTHER_MAC)
   await thread.waitFor('interfaces', ({ names }) => names.includes('eth1'))
   assert.deepEqual(await arping(V4, 'eth1', '-S', '10.77.0.2'), { count: 3, macs: [OTHER_MAC] })
@@ -117,7 +117,7 @@ for (const [what, names] of [
   test(`netns/packet-thread: does not answer on an interface ${what}`, async () => {
     const [name] = names
     await addCable(name, OTHER_MAC)
-    await thread.announce([{ ip: V4, interfaces: ['eth0', 'excluded0'] }])
+    await thread.takeOver([{ ip: V4, interfaces: ['eth0', 'excluded0'] }])
     assert.deepEqual(await arping(V4), answered)
     assert.deepEqual(await arpingUnanswered(V4, name, '-S', '10.77.0.2'), unanswered)
   })
@@ -155,7 +155,7 @@ test('netns/packet-thread: recovers interface changes that overflowed the netlin
 })
 
 test('netns/packet-thread: answers the unicast reachability probe of a kernel', async () => {
-  await thread.announce([V6])
+  await thread.takeOver([V6])
   const entry = [V6, 'lladdr', NODE_MAC, 'dev', 'eth0']
   const state = () => must(['ip', '-n', PEER, '-6', 'neigh', 'show', V6])
   await must(['ip', '-n', PEER, '-6', 'neigh', 'replace', ...entry, 'nud', 'probe'])
@@ -188,8 +188,7 @@ test('netns/packet-thread: answers for a released VIP until the new owner announ
         : encodeSolicitation(vip.ip, ip('fd77::2'), client)
     return [request, ...encodeGratuitousFrames({ vip, iface: newOwner }), request, request]
   })
-  await thread.announce([V4, V6])
-  for (const text of [V4, V6]) await thread.waitFor('announced', ({ ips }) => ips.includes(text))
+  await thread.takeOver([V4, V6])
   await thread.announce([V4, V6], { releasing: [V4, V6] })
   await sendFromPeer(...frames)
   for (const text of [V4, V6]) {
@@ -200,7 +199,7 @@ test('netns/packet-thread: answers for a released VIP until the new owner announ
   // A table that was sent before still contains the VIPs.
   await thread.announce([V4, V6], { releasing: [V4, V6] })
   assert.deepEqual(await arpingUnanswered(V4), unanswered)
-  await thread.announce([V4, V6])
+  await thread.takeOver([V4, V6])
   assert.deepEqual(await arping(V4), answered)
 })
 
@@ -242,7 +241,7 @@ test('netns/packet-thread: announces known VIPs again only after a doubt', async
 })
 
 test('netns/packet-thread: still answers after a flood of invalid frames', async () => {
-  await thread.announce([V4, V6])
+  await thread.takeOver([V4, V6])
   await must(
     inNamespace(
       PEER,

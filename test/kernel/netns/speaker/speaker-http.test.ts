@@ -15,7 +15,11 @@ before(async () => {
   speaker = await SpeakerUnderTest.create('bwhttp')
   writeFileSync(join(folder, 'secretkey'), '')
   await speaker.start(`--ml-secret-key-path=${folder}`)
-  await until('the announcement', async () => (await speaker.fetch('/metrics')).includes(ANNOUNCED))
+  // ANNOUNCED is only the desired state: the speaker answers no request while it probes the address.
+  await passes('the announcement', async () => {
+    const sent = new RegExp(`^metallb_layer2_gratuitous_sent{ip="${VIP}"} [1-9]`, 'm')
+    assert.match(await speaker.fetch('/metrics'), sent)
+  })
 })
 after(async () => {
   await speaker.remove()
@@ -26,14 +30,18 @@ test("netns/speaker-http: /metrics has the metrics of all threads, including Met
   await speaker.runAtPeer('arping', '-c', '1', '-C', '1', '-W', '5', '-I', 'eth0', VIP)
   const text = await until('the counters', async () => {
     const text = await speaker.fetch('/metrics')
-    return text.includes(`metallb_layer2_responses_sent{ip="${VIP}"} 1`) && text
+    // A scrape leaves out a thread that responds late.
+    const awaited = [
+      ANNOUNCED,
+      `metallb_layer2_responses_sent{ip="${VIP}"} 1`,
+      'bellwether_thread_responding{thread="gossip"} 1',
+    ]
+    return awaited.every((line) => text.split('\n').includes(line)) && text
   })
   for (const line of [
-    ANNOUNCED,
     `metallb_layer2_requests_received{ip="${VIP}"} 1`,
     'bellwether_gossip_members{state="alive"} 1',
     'bellwether_gossip_health_score 0',
-    'bellwether_thread_responding{thread="gossip"} 1',
     'bellwether_thread_responding{thread="packet"} 1',
   ]) {
     assert.ok(text.split('\n').includes(line), `${line}\nnot in\n${text}`)
@@ -42,7 +50,12 @@ test("netns/speaker-http: /metrics has the metrics of all threads, including Met
 })
 
 test('netns/speaker-http: /debug/view has members, owners and problems', async () => {
-  const text = await speaker.fetch('/debug/view')
+  // The view leaves out a thread that responds late.
+  const text = await until('a view with all threads', async () => {
+    const text = await speaker.fetch('/debug/view')
+    const { responding } = JSON.parse(text) as { readonly responding: Record<string, unknown> }
+    return Boolean(responding['gossip'] && responding['packet']) && text
+  })
   const view = JSON.parse(text) as {
     readonly owners: readonly object[]
     readonly interfaces: readonly { readonly name: string; readonly mac: string }[]
