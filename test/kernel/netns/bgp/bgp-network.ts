@@ -50,6 +50,12 @@ export async function createHosts(hosts: Readonly<Record<string, number>>): Prom
       'link set eth0 up',
     )
   }
+  // The kernel adds the route to an own IPv6 address a moment later. Until then, packets to it are lost.
+  for (const [host, number] of Object.entries(hosts)) {
+    await until(`the IPv6 address of ${host}`, async () => {
+      return (await ip(netnsOf(host), `route get ${ipv6Of(number)}`)).startsWith('local ')
+    })
+  }
 }
 
 /** Disconnects the host with this number from the switch, or connects it again; its own interface stays up. */

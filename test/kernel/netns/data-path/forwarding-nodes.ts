@@ -179,8 +179,9 @@ const pods = new Map<Node, Running>()
 /** Otherwise, a pod would not refuse packets of a later client with the same port. */
 export async function closePodConnections(): Promise<void> {
   for (const [node, { pid = 0 }] of pods) {
-    process.kill(pid, 'SIGUSR2')
     await until('the pod to close its connections', async () => {
+      // A slow pod accepts some of them only after the first signal.
+      process.kill(pid, 'SIGUSR2')
       return (await exec(`pod-${node}`, 'ss', '-Htn', 'state', 'established')) === ''
     })
   }

@@ -10,7 +10,7 @@ import { LAN } from '../../../../src/core/memberlist/memberlist-profiles.ts'
 import { GossipShell } from '../../../../src/speaker/gossip-thread/gossip-shell.ts'
 import { MemoryLog } from '../../../fakes/memory-log.ts'
 import { run } from '../../../../tools/host/processes.ts'
-import { until } from '../../../support/lab/timing/until.ts'
+import { passes, until } from '../../../support/lab/timing/until.ts'
 import { SUBNET } from './gossip-cluster.ts'
 import { ensureUnpacked } from '../../../../tools/host/packages.ts'
 
@@ -92,7 +92,8 @@ for (const [how, key] of [
       })
       await first.stop('SIGKILL')
       await until('the killed member to be dead', () => member.state('serf2') === 'dead')
-      assert.equal(member.state('serf3'), 'alive')
+      // On a busy machine, it is suspect for a moment.
+      await passes('the other to be alive', () => assert.equal(member.state('serf3'), 'alive'))
       assert.equal(await second.readMemberState(), 'alive')
       member.shell.leave()
       // serf may call it 'failed', since its own protocol did not announce the leave.

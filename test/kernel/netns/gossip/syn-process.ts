@@ -5,6 +5,7 @@ import { openSynSocket } from '../../../../src/adapters/sockets/syn-socket.ts'
 import { parseRange } from '../../../../src/core/net/ip-range.ts'
 import { formatIp } from '../../../../src/core/net/ip.ts'
 import { must } from '../../../../tools/host/processes.ts'
+import { until } from '../../../support/lab/timing/until.ts'
 
 const [subnet = '', host = '', ...sources] = process.argv.slice(2)
 const local = parseRange(subnet)
@@ -12,6 +13,12 @@ if (!local.ok) throw new Error(`invalid subnet ${subnet}`)
 await must(['ip', 'link', 'set', 'lo', 'up'])
 for (const address of [host, ...sources]) {
   await must(['ip', 'addr', 'add', address, 'dev', 'lo', ...(host.includes(':') ? ['nodad'] : [])])
+}
+// The kernel adds the route to an own IPv6 address a moment later. Without it, a SYN is repeated.
+for (const address of [host, ...sources]) {
+  await until(`the route to ${address}`, async () => {
+    return (await must(['ip', 'route', 'get', address])).startsWith('local ')
+  })
 }
 const socket = openSynSocket('lo', local.value.family, local.value)
 for (const localAddress of sources) await once(connect({ host, port: 80, localAddress }), 'error')
