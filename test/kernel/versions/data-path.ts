@@ -19,6 +19,7 @@ import type { Node } from '../netns/data-path/forwarding-network.ts'
 import {
   SEGMENT,
   SERVER,
+  printStateOnFailure,
   removeNodes,
   request,
   restartFilters,
@@ -68,6 +69,7 @@ before(async () => {
     clients.set(`patient ${host}`, new Clients(host, 120_000))
   await until('the server', async () => (await exec('client', 'ss', '-Hltn')) !== '')
 })
+printStateOnFailure()
 after(async () => {
   for (const it of clients.values()) it.stop()
   await removeNodes()
@@ -143,7 +145,8 @@ async function checkSearch(mode: ProxyMode, network: Network): Promise<void> {
   const ask = (clients.get(network.clientHost) ?? assert.fail()).open(targets)
   for (const node of ['c', 'a', 'b', 'a'] as const) {
     await speakers.routeTo(node)
-    assert.deepEqual([...new Set(await ask())], ['answered'], node)
+    const replies = await ask()
+    assert.deepEqual([...new Set(replies)], ['answered'], `${node}: ${replies.join()}`)
   }
   const counters = await exec('a', 'nft', 'reset', 'counters')
   assert.equal(counters.match(/search-forwarded \{\s+packets [1-9]/g)?.length, 2, counters)

@@ -66,7 +66,8 @@ export async function expectResets(ask: Ask): Promise<void> {
   })
   await passDeadlines('a')
   await resets
-  assert.ok((await readCounters('a')).overdue > overdue)
+  const counters = await readCounters('a')
+  assert.ok(counters.overdue > overdue, `${overdue} before, now ${JSON.stringify(counters)}`)
 }
 
 /** A firewall of node b drops what other nodes pass to the Service; by default, before our rules. */

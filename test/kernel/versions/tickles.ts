@@ -9,6 +9,7 @@ import { numbersOfRound } from '../../../src/core/data-path/rules/tickle-acks.ts
 import { formatIpBytes } from '../../../src/core/net/ip.ts'
 import type { Connection } from '../../../src/core/wire/connection-list.ts'
 import { Notices } from '../../../src/speaker/data-path/notices.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import { PORT, exec, hostName, macOf } from '../netns/data-path/forwarding-network.ts'
 import type { Node } from '../netns/data-path/forwarding-network.ts'
@@ -50,9 +51,10 @@ export function sendNotices({ vips, addressesOf }: Network): Promise<void> {
 }
 
 /** Returns the connections of that node, as node a has recorded them. */
-export const listRecorded = async (node: Node): Promise<Connection[]> => [
-  ...(await filterOf('a').listConnectionsOfNode([macOf(node)])),
-]
+export const listRecorded = async (node: Node): Promise<Connection[]> =>
+  reading(`recorded connections of ${node}`, [
+    ...(await filterOf('a').listConnectionsOfNode([macOf(node)])),
+  ])
 
 /** Node a forgets the connections of earlier tests, whose ports a client may use again. */
 export async function forgetRecorded(): Promise<void> {

@@ -63,6 +63,8 @@ async function readSession(node: keyof typeof NODES): Promise<Record<string, unk
 
 const problemsOf = (speaker: BgpSpeaker) => speaker.session(PEER)?.problems.join() ?? ''
 const downEvents = async (speaker: BgpSpeaker) => (await speaker.view(PEER)).bfd?.downEvents
+const assertNeverDown = async (speaker: BgpSpeaker) =>
+  assert.equal(await downEvents(speaker), 0, JSON.stringify(speaker.messages))
 
 test('netns/bfd-echo: a node returns the echo packets of the router', async () => {
   const speaker = await startSpeaker('w1')
@@ -73,7 +75,7 @@ test('netns/bfd-echo: a node returns the echo packets of the router', async () =
       Number(session['echo-packet-input']) > 10
     )
   })
-  assert.equal(await downEvents(speaker), 0)
+  await assertNeverDown(speaker)
   assert.equal(problemsOf(speaker), '')
 
   // The kernel also returns them while the speaker is replaced.
@@ -85,7 +87,8 @@ test('netns/bfd-echo: a node returns the echo packets of the router', async () =
     return Number((await readSession('w1'))['echo-packet-input']) > returned + 10
   })
   await startSpeaker('w1')
-  assert.equal((await readSession('w1'))['session-down'], 0)
+  const session = await readSession('w1')
+  assert.equal(session['session-down'], 0, JSON.stringify(session))
 })
 
 test('netns/bfd-echo: a node that does not forward lets the router send none, and keeps the session', async () => {
@@ -94,7 +97,7 @@ test('netns/bfd-echo: a node that does not forward lets the router send none, an
   await until('the end of the offer', async () => {
     return (await readSession('w2'))['remote-echo-receive-interval'] === 0
   })
-  assert.equal(await downEvents(speaker), 0)
+  await assertNeverDown(speaker)
 })
 
 test('netns/bfd-echo: with echoMode, a node notices that the router does not forward', async () => {
@@ -102,7 +105,7 @@ test('netns/bfd-echo: with echoMode, a node notices that the router does not for
   await until('own echo packets', async () => {
     return ((await speaker.view(PEER)).bfd?.echoReceived ?? 0) > 3
   })
-  assert.equal(await downEvents(speaker), 0)
+  await assertNeverDown(speaker)
   await setForwarding('frr', 0)
   // Perhaps twice: FRR also starts its BFD session again.
   await until('the failure', async () => ((await downEvents(speaker)) ?? 0) > 0)

@@ -1,6 +1,7 @@
 /** Socket filter of the BFD ports, which only a network namespace has free for sure. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
+import { inspect } from 'node:util'
 import { BfdReceiver, BfdSender, bfdPort } from '../../../../src/adapters/sockets/bfd-socket.ts'
 import {
   AF,
@@ -20,6 +21,7 @@ import { formatIp } from '../../../../src/core/net/ip.ts'
 import { BfdReceivers } from '../../../../src/speaker/bgp-thread/bfd-receivers.ts'
 import type { BfdEndpoint } from '../../../../src/speaker/bgp-thread/bfd-receivers.ts'
 import { ip } from '../../../fakes/segment.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { until } from '../../../support/lab/timing/until.ts'
 import { createHosts, inNetns, ipv4Of, ipv6Of, netnsOf, removeHosts } from './bgp-network.ts'
 
@@ -38,12 +40,12 @@ for (const [family, own, loopback] of [
         received.push(`${String(Buffer.from(bytes))} from ${formatIp(from)}`),
       ),
     )
-    assert.ok(typeof receiver !== 'number')
+    assert.ok(typeof receiver !== 'number', inspect(receiver))
     /** Sends from one address of the host to itself. */
     const send = (text: string, address: string, ttl: number) => {
       const options = { address: ip(address), isMultihop, random: Math.random }
       const sender = inNetns(netnsOf('w1'), () => BfdSender.open(options))
-      assert.ok(typeof sender !== 'number')
+      assert.ok(typeof sender !== 'number', inspect(sender))
       const { level, ttl: name } = IP_OPTIONS[family]
       must(setOption(level, name, ttl)(sender.fd), 'setsockopt')
       sender.send(Buffer.from(text))
@@ -61,7 +63,9 @@ for (const [family, own, loopback] of [
     receiver.setPeers([{ address: ip(loopback), minimumTtl: 255 }])
     send('no peer any more', own, 255)
     send('end', loopback, 255)
-    await until('the last packet', () => received.some((text) => text.startsWith('end')))
+    await until('the last packet', () =>
+      reading('received', received).some((text) => text.startsWith('end')),
+    )
     assert.deepEqual(received, [
       `lowest TTL from ${own}`,
       `full TTL from ${loopback}`,
@@ -75,9 +79,9 @@ test('netns/bfd-filter: a VRF and the default one share the port; other programs
   const open = (device?: string, others: readonly BfdReceiver[] = []) =>
     inNetns(netnsOf('w1'), () => BfdReceiver.open(4, device, false, () => undefined, others))
   const own = open()
-  assert.ok(typeof own !== 'number')
+  assert.ok(typeof own !== 'number', inspect(own))
   const inVrf = open('eth0', [own])
-  assert.ok(typeof inVrf !== 'number')
+  assert.ok(typeof inVrf !== 'number', inspect(inVrf))
   assert.equal(open('lo'), -ERRNO.EADDRINUSE)
   assert.equal(open('no-such-device', [own, inVrf]), -ERRNO.ENODEV)
   for (const receiver of [own, inVrf]) receiver.close()
@@ -100,7 +104,7 @@ test('netns/bfd-filter: FRR gets the port unless a peer has a BFDProfile', (t) =
   const receiver = inNetns(netnsOf('w1'), () =>
     BfdReceiver.open(4, undefined, false, () => undefined),
   )
-  assert.ok(typeof receiver !== 'number')
+  assert.ok(typeof receiver !== 'number', inspect(receiver))
   t.after(() => receiver.close())
   const peer = { address: ip('127.0.0.1'), minimumTtl: 255 }
   const former = { ...peer, isFormer: true } as const
@@ -109,7 +113,7 @@ test('netns/bfd-filter: FRR gets the port unless a peer has a BFDProfile', (t) =
   const other = inNetns(netnsOf('w1'), () =>
     BfdReceiver.open(4, 'eth0', false, () => undefined, [receiver]),
   )
-  assert.ok(typeof other !== 'number')
+  assert.ok(typeof other !== 'number', inspect(other))
   other.close()
   assert.equal(openLikeFrr(), 0)
   receiver.setPeers([former, peer])

@@ -24,5 +24,5 @@ addr add 10.0.0.1/24 dev up0`
   assert.deepEqual(read({ vrf: 'red' }), [ipv4Of(3)])
   assert.deepEqual(read({ interface: 'up0' }), [ipv4Of(3), '10.0.0.1'])
   assert.deepEqual(read({ vrf: 'none' }), [])
-  assert.equal(read({}).length, 4)
+  assert.equal(read({}).length, 4, read({}).join())
 })

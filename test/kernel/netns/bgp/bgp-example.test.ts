@@ -8,7 +8,7 @@ import { parseBgp } from '../../../../src/core/config/parse/bgp.ts'
 import { route } from '../../../fakes/bgp-routes.ts'
 import { Router, ensureRouters } from '../../../support/lab/network/routers.ts'
 import { until } from '../../../support/lab/timing/until.ts'
-import { BgpSpeaker, createHosts, netnsOf, removeHosts, setPort } from './bgp-network.ts'
+import { BgpSpeaker, createHosts, ipv4Of, netnsOf, removeHosts, setPort } from './bgp-network.ts'
 import { exampleConfig } from './router-configs.ts'
 
 const VIP = '172.30.0.10'
@@ -55,7 +55,7 @@ for (const kind of ['frr', 'bird'] as const) {
     const first = await start()
     await first.stop({ isReplaced: true })
     await first.terminate()
-    assert.ok(await hasRoute())
+    assert.deepEqual(await router.kernelNextHops(VIP), [ipv4Of(NODE)], router.log)
     await start()
 
     await setPort(NODE, 'down')

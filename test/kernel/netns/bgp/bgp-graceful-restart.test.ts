@@ -93,7 +93,7 @@ for (const kind of KINDS) {
       speaker = startSpeaker(kind)
       await speaker.established(kind)
       // The first pass ends after the session is established.
-      assert.ok(await has(REMOVED)())
+      assert.ok(await has(REMOVED)(), `${changes()}\n${router.log}`)
       speaker.announce([kind], route(`${STABLE}/32`), route(`${REMOVED}/32`))
       await until('the routes', async () => (await speaker.view(kind)).advertisedPrefixes === 2)
     }

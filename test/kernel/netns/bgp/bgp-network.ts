@@ -16,6 +16,7 @@ import { startBgpThread } from '../../../../src/speaker/messages/bgp-thread.ts'
 import type { BgpThread } from '../../../../src/speaker/messages/bgp-thread.ts'
 import { ip } from '../../../fakes/segment.ts'
 import { must, run } from '../../../../tools/host/processes.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { until } from '../../../support/lab/timing/until.ts'
 import { addNetworkNamespace } from '../../../support/lab/network/network-namespace.ts'
 
@@ -111,10 +112,12 @@ export const peerSettings = (
 /** The BGP thread of a node. */
 export class BgpSpeaker {
   readonly messages: BgpToMain[] = []
+  readonly #host: string
   readonly #thread: BgpThread
   #isTerminated = false
 
   constructor(host: string) {
+    this.#host = host
     this.#thread = inNetns(netnsOf(host), () =>
       startBgpThread({ node: host }, (message) => this.messages.push(message)),
     )
@@ -134,8 +137,9 @@ export class BgpSpeaker {
   }
 
   session(peer: string): SessionStatus | undefined {
-    const last = this.messages.findLast((message) => message.kind === 'sessions')
-    return last?.kind === 'sessions' ? last.sessions.find((it) => it.peer === peer) : undefined
+    const last = this.#read().findLast((message) => message.kind === 'sessions')
+    const sessions = last?.kind === 'sessions' ? last.sessions : []
+    return reading(`sessions of ${this.#host}`, sessions).find((it) => it.peer === peer)
   }
 
   async established(...peers: readonly string[]): Promise<void> {
@@ -150,7 +154,10 @@ export class BgpSpeaker {
     const before = this.messages.length
     this.#thread.send({ kind: 'view' })
     const answer = await this.#next('view', before)
-    return answer.sessions.find((it) => it.peer === peer) ?? assert.fail(`no session with ${peer}`)
+    const view = answer.sessions.find((it) => it.peer === peer)
+    return (
+      reading(`view of ${this.#host} on ${peer}`, view) ?? assert.fail(`no session with ${peer}`)
+    )
   }
 
   /** `isReplaced`: routers with graceful restart keep the routes. */
@@ -165,12 +172,21 @@ export class BgpSpeaker {
     return this.#thread.terminate()
   }
 
+  /** Returns the messages, and records the log among them. */
+  #read(): readonly BgpToMain[] {
+    reading(
+      `log of ${this.#host}`,
+      this.messages.filter(({ kind }) => kind === 'log'),
+    )
+    return this.messages
+  }
+
   #next<K extends BgpToMain['kind']>(
     kind: K,
     from: number,
   ): Promise<Extract<BgpToMain, { kind: K }>> {
     const isWanted = (message: BgpToMain): message is Extract<BgpToMain, { kind: K }> =>
       message.kind === kind
-    return until(`message ${kind}`, () => this.messages.slice(from).find(isWanted), { everyMs: 5 })
+    return until(`message ${kind}`, () => this.#read().slice(from).find(isWanted), { everyMs: 5 })
   }
 }

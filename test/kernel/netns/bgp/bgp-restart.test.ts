@@ -9,6 +9,7 @@ import { route } from '../../../fakes/bgp-routes.ts'
 import { must } from '../../../../tools/host/processes.ts'
 import { HASH_BY_PORTS } from '../../../support/lab/network/gateway-router.ts'
 import { Router, ensureRouters } from '../../../support/lab/network/routers.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { passes, until } from '../../../support/lab/timing/until.ts'
 import {
   BgpSpeaker,
@@ -93,7 +94,7 @@ async function withoutLoss(work: () => Promise<void>) {
   const child = start('client', process.execPath, prober, VIP, `${ECHO_PORT}`, '5')
   let output = ''
   child.stdout?.on('data', (chunk: Buffer) => (output += chunk.toString()))
-  await until('the first packet', () => output.includes('\n'))
+  await until('the first packet', () => reading('prober', output).includes('\n'))
   await work()
   const ended = once(child, 'close')
   child.kill()

@@ -229,7 +229,8 @@ test('netns/bgp-routers: new addresses of a node do not change its next hops', a
   await until('some keepalives', async () => {
     return (await countMessages()).keepalive > before.keepalive + 6
   })
-  assert.equal((await countMessages()).update, before.update)
+  const now = await countMessages()
+  assert.equal(now.update, before.update, JSON.stringify({ before, now }))
   await usesNextHops('frr', IPV6, nodeAddresses.map(ipv6Of))
 })
 

@@ -193,7 +193,10 @@ test('netns/bgp-sessions: a hold time of 3 s holds while the main thread is busy
     const after = await neighbor(address)
     if (after.bgpState === 'Established' && after.connectionsDropped === connectionsDropped) break
     const stolenMs = steal.maxMs(fromMs, performance.now())
-    assert.ok(attempt === 1 && stolenMs > 500, `FRR lost the session; steal time ${stolenMs} ms`)
+    assert.ok(
+      attempt === 1 && stolenMs > 500,
+      `FRR lost the session; steal time ${stolenMs} ms: ${JSON.stringify(after)}`,
+    )
     t.diagnostic(`${REPEATED}${t.name}: the machine was paused for ${stolenMs} ms`)
     await internal.established('frr')
   }
@@ -220,7 +223,8 @@ test('netns/bgp-sessions: a new address of the node becomes the next hop', async
       assert.equal((await frr.paths(IPV4))[0]?.nextHop, to)
     })
   }
-  assert.equal((await internal.view('frr')).sent.notification, notification)
+  const view = await internal.view('frr')
+  assert.equal(view.sent.notification, notification, JSON.stringify(view))
 })
 
 test('netns/bgp-sessions: a new filter of the router applies to routes that it already has', async () => {
@@ -236,7 +240,8 @@ test('netns/bgp-sessions: a new filter of the router applies to routes that it a
   await configure(...inFamily, `no ${filter}`)
   await frr.run('vtysh', '-c', `clear bgp ipv4 unicast ${address} soft in`)
   await passes('the route', async () => assert.equal((await frr.paths(IPV4)).length, 1))
-  assert.ok((await internal.view('frr')).received.routeRefresh > 0)
+  const { received } = await internal.view('frr')
+  assert.ok(received.routeRefresh > 0, JSON.stringify(received))
 })
 
 test('netns/bgp-sessions: an exceeded limit of prefixes is named until the next session', async () => {

@@ -117,7 +117,8 @@ test('netns/bgp-step-back: clients avoid a node while it has lost the link to th
   await until('the step-back', async () => (await countNextHops()) === 1, BEFORE_HOLD_TIME)
   t.diagnostic(`the router has left w1 out after ${Math.round(performance.now() - cutAt)} ms`)
   assert.deepEqual(await connect(), ['w2'])
-  assert.equal((await router.paths(`${VIP}/32`)).length, 2, 'w1 has not withdrawn its route')
+  const paths = await router.paths(`${VIP}/32`)
+  assert.equal(paths.length, 2, `w1 must keep its route: ${JSON.stringify(paths)}`)
 
   await runOn('router', 'ip link set nodes up')
   await until('connections through w1', async () => (await connect()).includes('w1'))

@@ -179,7 +179,7 @@ test('netns/bgp-unnumbered: a router that is replaced, with another link-local a
   await router.start()
   await usesNodes('w1', 'w2')
   const { sent } = await (speakers.get('w2') ?? assert.fail()).view('up0')
-  assert.ok(sent.open > open)
+  assert.ok(sent.open > open, `${open} before, now ${JSON.stringify(sent)}`)
 })
 
 test('netns/bgp-unnumbered: an interface without a router, and one that does not exist, are named', async () => {

@@ -179,7 +179,11 @@ test('frr-k8s: adopts that session, and the router gets all routes', async () =>
     throw new Error(frr.log, { cause: error })
   }
   const after = await sessionOf(ipv6Of(NODE_NUMBER))
-  assert.equal(after.connectionsEstablished, before.connectionsEstablished)
+  assert.equal(
+    after.connectionsEstablished,
+    before.connectionsEstablished,
+    JSON.stringify({ before, after }),
+  )
 })
 
 test('frr-k8s: reports the sessions and BFD', () =>
@@ -200,7 +204,11 @@ test('frr-k8s: a restarted speaker ends no session, and changes routes', async (
     assert.deepEqual([await router.paths(IPV4), await router.paths(IPV6)], [[], []])
   })
   const after = await sessionOf(SOURCE)
-  assert.equal(after.connectionsEstablished, before.connectionsEstablished)
+  assert.equal(
+    after.connectionsEstablished,
+    before.connectionsEstablished,
+    JSON.stringify({ before, after }),
+  )
 })
 
 test('frr-k8s: the own engine takes the session over', async () => {

@@ -23,13 +23,12 @@ import { startFlows, stopFlows } from './udp-flows.ts'
 
 createNodes()
 
-/** Returns whether the owner passes packets as soon as they arrive. */
-const hasIngressRules = async (): Promise<boolean> =>
-  (await exec('a', 'nft', 'list', 'tables', 'netdev')).includes('bellwether')
+/** With our table among them, the owner passes packets as soon as they arrive. */
+const listIngressTables = () => exec('a', 'nft', 'list', 'tables', 'netdev')
 
 test('netns/all-nodes: the pods of all nodes get their share, and see the client', async () => {
   await AllNodesSpeakers.start('a')
-  assert.equal(await hasIngressRules(), true)
+  assert.match(await listIngressTables(), /bellwether/)
   const client = await openConnections(300)
   const clients = await Promise.all(NODES.map(clientsOf))
   for (const list of clients) {
@@ -95,7 +94,7 @@ test('netns/all-nodes: the pods of all nodes learn of a smaller path MTU', async
 
 test('netns/all-nodes: with session affinity, one node serves all connections of a client', async () => {
   const speakers = await AllNodesSpeakers.start('a', NODES, true)
-  assert.equal(await hasIngressRules(), true)
+  assert.match(await listIngressTables(), /bellwether/)
   const client = await openConnections(40)
   const counts = await Promise.all(NODES.map(countConnections))
   // One node for each family.
@@ -109,7 +108,7 @@ test('netns/all-nodes: with session affinity, one node serves all connections of
 test('netns/all-nodes: a kernel without the statement fwd also passes connections', async () => {
   await restartFilters('fwd ip')
   const speakers = await AllNodesSpeakers.start('a')
-  assert.equal(await hasIngressRules(), false)
+  assert.doesNotMatch(await listIngressTables(), /bellwether/)
   const client = await openConnections(60)
   const counts = await Promise.all(NODES.map(countConnections))
   assert.ok(Math.min(...counts) > 0, counts.join())
@@ -144,11 +143,11 @@ test('netns/all-nodes: when a node dies, only its connections end', async () => 
 
 test('netns/all-nodes: a restarted container removes the rules of its predecessor', async () => {
   await AllNodesSpeakers.start('a')
-  assert.equal(await hasIngressRules(), true)
+  assert.match(await listIngressTables(), /bellwether/)
   await filters.get('a')?.stop()
   filters.set('a', await startFilter('a'))
   await request('a', 'PUT', { ...SEGMENT, routes: [], allNodes: [] })
-  assert.equal(await hasIngressRules(), false)
+  assert.doesNotMatch(await listIngressTables(), /bellwether/)
 })
 
 test('netns/all-nodes: packets from an interface that does not lead to the other nodes reach them', async () => {
@@ -169,7 +168,7 @@ test('netns/all-nodes: packets from an interface that does not lead to the other
     })
     const interfaces = ['eth0', 'eth1']
     await request('a', 'PUT', { ...SEGMENT, interfaces, routes: [], allNodes })
-    assert.equal(await hasIngressRules(), true)
+    assert.match(await listIngressTables(), /bellwether/)
     assert.deepEqual((await closeConnections(await openConnections())).broken, {})
   } finally {
     await exec('router', 'ip', 'link', 'del', 'second')

@@ -99,6 +99,9 @@ async function startFilter(): Promise<ChildProcess> {
   return child
 }
 
+/** For the message of an assertion. */
+const listConntrack = () => must(inNamespace(NODE, 'conntrack', '-L'))
+
 /** Returns whether a connection is established within `seconds`. */
 async function connect(url: string, seconds: number): Promise<boolean> {
   const argv = ['curl', '-gso', '/dev/null', '--max-time', `${seconds}`, url]
@@ -165,14 +168,22 @@ after(async () => {
 })
 
 async function checkConnections({ url, dead }: { url: string; dead: string }): Promise<void> {
-  assert.deepEqual([await connect(url, 1.5), await connect(url, 10)], [false, true])
+  assert.deepEqual(
+    [await connect(url, 1.5), await connect(url, 10)],
+    [false, true],
+    await listConntrack(),
+  )
   filter = await startFilter()
   await setAddresses(dead)
-  assert.deepEqual([await connect(url, 10), await connect(url, 10)], [true, true])
-  assert.ok((await setAddresses(dead)) >= 1, 'counts the dropped packet')
+  assert.deepEqual(
+    [await connect(url, 10), await connect(url, 10)],
+    [true, true],
+    await listConntrack(),
+  )
+  assert.ok((await setAddresses(dead)) >= 1, `no packet is counted\n${await table()}`)
   // Without the filter, every second connection fails again.
   await setAddresses()
-  assert.equal((await connect(url, 1.5)) && (await connect(url, 1.5)), false)
+  assert.equal((await connect(url, 1.5)) && (await connect(url, 1.5)), false, await listConntrack())
 }
 
 for (const family of FAMILIES) {
@@ -188,7 +199,7 @@ for (const family of FAMILIES) {
       return (await must(inNamespace(NODE, ...argv))).includes('UNREPLIED')
     })
     await setAddresses(dead)
-    assert.equal(await tcp, true)
+    assert.equal(await tcp, true, await listConntrack())
   })
 
   test(`netns/connection-filter: datagrams by ${ip} from the same port reach the live endpoint`, async () => {
@@ -236,10 +247,14 @@ test('netns/connection-filter: a client with session affinity to the dead endpoi
   const [{ url, dead }] = FAMILIES
   await must(inNamespace(NODE, 'nft', 'delete', 'table', 'ip', 'proxy'))
   await must(inNamespace(NODE, 'nft', '-f', '-'), { input: AFFINITY_PROXY })
-  assert.deepEqual([await connect(url, 1.5), await connect(url, 1.5)], [false, false])
+  assert.deepEqual(
+    [await connect(url, 1.5), await connect(url, 1.5)],
+    [false, false],
+    await listConntrack(),
+  )
   filter = await startFilter()
   await setAddresses(dead)
-  assert.equal(await connect(url, 10), true)
+  assert.equal(await connect(url, 10), true, await listConntrack())
 })
 
 const table = async (): Promise<string> => {

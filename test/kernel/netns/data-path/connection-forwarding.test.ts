@@ -167,7 +167,7 @@ test('netns/connection-forwarding: closed connections end at the pods, and at th
   assert.deepEqual([await countConnections('a'), await countConnections('b')], [50, 0])
   const opened = (await connectionsOfPods()).difference(before)
   // Not all: some may have the ports of connections that another test has left at the pods.
-  assert.ok(opened.size > 0)
+  assert.ok(opened.size > 0, [...before].join('\n'))
   await closeConnections(client)
   await until('the pods to have none of them', async () => {
     return (await connectionsOfPods()).isDisjointFrom(opened)

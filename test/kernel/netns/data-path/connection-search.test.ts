@@ -25,6 +25,7 @@ import {
 import { VIPS, exec, ip } from './forwarding-network.ts'
 import {
   SERVER,
+  printStateOnFailure,
   receivedLargeAnswer,
   removeNodes,
   start,
@@ -45,6 +46,7 @@ before(async () => {
   for (const host of ['client', 'router']) clients.set(host, new Clients(host, TIMEOUT_MS))
   await until('the server', async () => (await exec('pod', 'ss', '-Hltn')) !== '')
 })
+printStateOnFailure(['client', 'n1', 'n2', 'n3'])
 after(async () => {
   for (const it of clients.values()) it.stop()
   await removeNodes()
@@ -165,7 +167,8 @@ test('netns/connection-search: with both kinds of advertisement, only UDP from t
   await setTable(1, tableOf(1, ALL, [2]))
   await takeCounters([1])
   await open([1], 5, 'udp')
-  assert.equal((await takeCounters([1]))['forwarded'], undefined)
+  const counters = await takeCounters([1])
+  assert.equal(counters['forwarded'], undefined, JSON.stringify(counters))
   assert.deepEqual(await neighbor(), paths)
 })
 
@@ -211,7 +214,10 @@ test('netns/connection-search: stray packets take few copies, and break no found
   const seconds = (performance.now() - startedAt) / 1000
   t.diagnostic(`${count} in ${seconds.toFixed(1)} s: ${searches} searches, ${dropped} dropped`)
   const questions = searches * (ALL.length - 1)
-  assert.ok(questions > 0 && questions <= QUESTIONS_PER_S * (seconds + BURST_S), `${questions}`)
+  assert.ok(
+    questions > 0 && questions <= QUESTIONS_PER_S * (seconds + BURST_S),
+    `${questions} in ${seconds} s`,
+  )
   const later = await listFound(1)
   assert.ok(later.length <= found.length, `${found.length} before, now:\n${later.join('\n')}`)
 })

@@ -276,11 +276,11 @@ for (const { family, ip, vip, unused } of FAMILIES) {
   test(`netns/data-path: the node answers pings for its addresses, IPv${family}`, async () => {
     await reset('a')
     await exec('a', 'nft', 'delete', 'table', ip, 'proxy')
-    const ping = async () => (await run(inHost('client', 'ping', '-c1', '-W2', vip))).code === 0
+    const ping = async () => (await run(inHost('client', 'ping', '-c1', '-W2', vip))).stdout
     await own('a')
-    assert.equal(await ping(), false)
+    assert.match(await ping(), / 0 received/)
     await own('a', { addresses: [vip] })
-    assert.equal(await ping(), true)
+    assert.match(await ping(), / 1 received/)
     await exec('a', 'ping', '-c1', '-W10', vip)
   })
 

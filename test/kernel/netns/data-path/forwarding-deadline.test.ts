@@ -121,7 +121,7 @@ test('netns/forwarding-deadline: a new table starts no deadline in the pause aft
   )
   await request('a', 'PUT', { ...SEGMENT, routes: [], allNodes: [] })
   await speakers.setOwner('a')
-  assert.equal(await countElements('a', 'in-time'), 1)
+  assert.equal(await countElements('a', 'in-time'), 1, await exec('a', 'nft', 'list sets'))
 })
 
 test('netns/forwarding-deadline: a connection that no node knows leaves no deadline behind', async () => {

@@ -15,6 +15,7 @@ import { ensureLabPackages } from '../../../../tools/host/packages.ts'
 import { run } from '../../../../tools/host/processes.ts'
 import { TestRecords } from '../../../fakes/address-records.ts'
 import { Running } from '../../../support/lab/clients/running.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { until } from '../../../support/lab/timing/until.ts'
 import {
   NODES,
@@ -73,8 +74,15 @@ export const start = (host: string, ...argv: string[]): Running => {
 }
 
 /** Sends a request to the filter of the node. */
-export const send = (node: Node, method: string, path: string, body?: string): Promise<string> =>
-  localRequest({ socketPath: join(folder, node), method, path }, 60_000, body)
+export async function send(
+  node: Node,
+  method: string,
+  path: string,
+  body?: string,
+): Promise<string> {
+  const answer = await localRequest({ socketPath: join(folder, node), method, path }, 60_000, body)
+  return reading(`${method} ${path} at the filter of ${node}`, answer)
+}
 
 export const request = (node: Node, method: string, body?: unknown): Promise<string> =>
   send(node, method, '/forwarding', JSON.stringify(body))
@@ -240,7 +248,7 @@ export async function removeNodes(): Promise<void> {
 /** Of each list in the state of a host. */
 const MAX_LINES = 40
 
-/** Declares a hook that prints the connections and counters of these hosts after a failed test. */
+/** Declares a hook that prints the connections and counters of these hosts, and the logs of the filters, after a failed test. */
 export function printStateOnFailure(hosts: readonly string[] = ['client', ...NODES]): void {
   afterEach(async (t) => {
     if (!('passed' in t) || t.passed) return
@@ -253,6 +261,10 @@ export function printStateOnFailure(hosts: readonly string[] = ['client', ...NOD
         const title = `${host}: ${command} (${lines.length} lines)`
         if (lines.length > 0) console.error([title, ...lines.slice(0, MAX_LINES)].join('\n  '))
       }
+    }
+    for (const [node, { stdout, stderr }] of filters) {
+      const lines = (stdout + stderr).match(/.+/g) ?? []
+      console.error([`${node}: log of the filter`, ...lines.slice(-MAX_LINES)].join('\n  '))
     }
   })
 }

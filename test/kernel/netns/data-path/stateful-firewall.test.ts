@@ -37,7 +37,8 @@ async function assertRequestsWork(): Promise<void> {
   for (const host of [VIPS[4], `[${VIPS[6]}]`]) {
     const urls = Array<string>(15).fill(`http://${host}/`)
     const curl = ['curl', '-sgm20', '--fail-early', '-H', 'Connection: close', ...urls]
-    assert.equal((await run(inHost('client', ...curl))).stdout, 'x'.repeat(15))
+    const { stdout, code } = await run(inHost('client', ...curl))
+    assert.equal(stdout, 'x'.repeat(15), `${host}: curl ended with ${code} after "${stdout}"`)
   }
 }
 
@@ -55,7 +56,7 @@ test('netns/stateful-firewall: the owner serves alone until the firewall allows 
   await setFirewalls(TOLERANT)
   await speakers.testNetwork()
   await speakers.serve('b', NODES)
-  assert.equal(speakers.shares.size, 3)
+  assert.equal(speakers.shares.size, 3, [...speakers.shares].join(' '))
   await assertRequestsWork()
   for (const client of clients) assert.deepEqual((await closeConnections(client)).broken, {})
 })
@@ -68,7 +69,7 @@ test('netns/stateful-firewall: a false alarm on one node breaks no connection', 
     clients.push(await openConnections(20))
     await speakers.testNetwork(['a'])
     await speakers.serve('a', NODES)
-    assert.equal(speakers.shares.size, serving)
+    assert.equal(speakers.shares.size, serving, [...speakers.shares].join(' '))
     await setFirewalls(TOLERANT)
   }
   await someRequests()

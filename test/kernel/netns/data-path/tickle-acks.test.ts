@@ -108,7 +108,7 @@ test('netns/tickle-acks: connections to a dead pod end without forwarding, also 
   const pod = [podOf('a', 4), podOf('a', 6)]
   await filterOf('a').setAddresses(pod)
   const connections = [...(await filterOf('a').endConnections(pod))]
-  assert.equal(connections.length, 2)
+  assert.equal(connections.length, 2, JSON.stringify(connections))
   await tickleUntilClosed(FIRST_NETWORK, connections)
   await expectAll(ask, 'ECONNRESET')
   await filterOf('a').setAddresses([])

@@ -64,6 +64,9 @@ function markAllPackets(): Promise<string> {
   )
 }
 
+const assertOneJump = (rules: string) =>
+  assert.equal(rules.match(/-j BELLWETHER/g)?.length, 1, rules)
+
 async function assertPodReachesNode(): Promise<void> {
   for (const address of addressesOf('b')) await exec('pod-b', 'ping', '-c1', '-W10', address)
 }
@@ -100,7 +103,7 @@ test('netns/without-dup: one jump, also behind a rule that our iptables cannot r
   await reset('a')
   await mangle('-I', 'PREROUTING', '-m', 'comment', '--comment', 'of the network plugin')
   await setOwner('a')
-  assert.equal((await mangle('-S', 'PREROUTING')).match(/-j BELLWETHER/g)?.length, 1)
+  assertOneJump(await mangle('-S', 'PREROUTING'))
   await request('b', 'PUT', null)
   const rules = await mangle('-S')
   assert.doesNotMatch(rules, /BELLWETHER/)
@@ -166,7 +169,7 @@ for (const release of releasesSince('a89731bc')) {
       assert.deepEqual((await closeConnections(client)).broken, {})
       await markAllPackets()
       await assertPodReachesNode()
-      assert.equal((await mangle('-S')).match(/-j BELLWETHER/g)?.length, 1)
+      assertOneJump(await mangle('-S'))
     },
   )
 }

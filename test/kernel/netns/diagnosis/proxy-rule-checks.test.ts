@@ -103,7 +103,7 @@ test('netns/proxy-rule-checks: stays silent while the node itself rejects connec
   }
   // The checks start before the address probes are over.
   await until('many rejected checks', async () => (await countRejected()) > 50)
-  assert.ok(!isAnnounced(vip))
+  assert.ok(!isAnnounced(vip), JSON.stringify(thread.messages))
 })
 
 test('netns/proxy-rule-checks: where no VIP ever answers its own node, each waits for a few seconds only', async () => {
@@ -113,7 +113,7 @@ test('netns/proxy-rule-checks: where no VIP ever answers its own node, each wait
       .slice(0, i + 1)
       .map((ip) => ({ ip, interfaces: 'all' as const, checkPort: 80 }))
     await thread.announce(vips, { probeFirst: [ip] })
-    assert.ok(!isAnnounced(ip))
+    assert.ok(!isAnnounced(ip), JSON.stringify(thread.messages))
     await thread.waitFor('announced', ({ ips }) => ips.includes(ip))
   }
 })
@@ -129,7 +129,7 @@ test('netns/proxy-rule-checks: a VIP that another node had is checked only while
   const [{ vip }] = FAMILIES
   const moved = { ip: vip, interfaces: 'all', checkPort: 80 } as const
   await thread.announce([{ ...moved, ageMs: 100 }])
-  assert.ok(!isAnnounced(vip))
+  assert.ok(!isAnnounced(vip), JSON.stringify(thread.messages))
   await thread.announce([])
   await thread.announce([{ ...moved, ageMs: SILENT_MS }])
   await thread.waitFor('announced', ({ ips }) => ips.includes(vip))

@@ -76,7 +76,8 @@ test('netns/trace: the connection of another client is no all-clear', async () =
         attempts: [{ port: 1, outcome }],
       },
     })
-  assert.equal(judgeWith('timeout').place, 'network')
+  const { place, text } = judgeWith('timeout')
+  assert.equal(place, 'network', text)
   assert.match(judgeWith('answered').text, /\? +NAT.*result open/s)
 })
 
@@ -165,15 +166,18 @@ test('netns/trace: a flood ends the recording, and the verdict names no place', 
     await until('the flood', () => flood.stdout !== '').finally(() => flood.stop())
   })
   assertVerdict(seen, 'none', /more packets than a trace records.*result open/s)
-  assert.ok(listPackets(seen).every(({ count }) => count <= MAX_PACKETS))
+  assert.deepEqual(
+    listPackets(seen).filter(({ count }) => count > MAX_PACKETS),
+    [],
+  )
 })
 
 test('netns/trace: only root starts a trace, only of a Service, and it ends by itself', async () => {
   await stage({})
   const post = (path: string, ...prefix: string[]) =>
     exec('a', ...prefix, 'curl', '-sSXPOST', `http://127.0.0.1:${SPEAKER_PORT}${path}`)
-  const countSockets = async () =>
-    (await exec('a', 'cat', '/proc/net/packet')).trim().split('\n').length - 1
+  const listSockets = async () =>
+    (await exec('a', 'cat', '/proc/net/packet')).trim().split('\n').slice(1)
   const valid = `${TRACE_PATHS.start}?service=default/web&ip=${VIPS[4]}&protocol=TCP&port=80&seconds=150`
   // The kubelet is root, and sends a GET wherever the probe of a pod says.
   assert.match(
@@ -184,14 +188,14 @@ test('netns/trace: only root starts a trace, only of a Service, and it ends by i
   assert.match(await post(`${valid}&ip=10.98.0.1`), /knows no Service/)
   assert.match(await post(`${valid}&port=22`), /knows no Service/)
   assert.match(await post(`${valid}&seconds=151`), /at seconds/)
-  assert.equal(await countSockets(), 0)
+  assert.deepEqual(await listSockets(), [])
   const ids: string[] = []
   for (let i = 0; i < 5; i++) ids.push(traceHandle.parse(JSON.parse(await post(valid))).id)
   for (const [i, id] of ids.entries()) {
     assert.match(await post(`${TRACE_PATHS.stop}?id=${id}`), i === 0 ? /replaced it/ : /"packets"/)
   }
   assert.match(await post(`${valid}&seconds=0.1`), /"id"/)
-  await until('the sockets to close', async () => (await countSockets()) === 0)
+  await until('the sockets to close', async () => (await listSockets()).length === 0)
 })
 
 test('netns/trace: all nodes serve the address', async (t) => {

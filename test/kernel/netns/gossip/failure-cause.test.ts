@@ -63,7 +63,7 @@ for (const family of [4, 6] as const) {
       )
       t.diagnostic(`${cause} after ${ms.toFixed()} ms`)
       assert.equal(cause, 'nodeGone', formatMessages([first, second]))
-      assert.ok(ms >= STEADY.nodeTimeoutMs, `${ms} ms`)
+      assert.ok(ms >= STEADY.nodeTimeoutMs, `${ms} ms\n${formatMessages([first, second])}`)
     })
   })
 
@@ -73,7 +73,10 @@ for (const family of [4, 6] as const) {
       const stopped = await fail(victim, [first, second], () => victim.signal('SIGSTOP'))
       t.diagnostic(`${stopped.cause} after ${stopped.ms.toFixed()} ms`)
       assert.equal(stopped.cause, 'speakerSilent', formatMessages([first, second]))
-      assert.ok(stopped.ms >= STEADY.speakerTimeoutMs - STEADY.pingIntervalMs, `${stopped.ms} ms`)
+      assert.ok(
+        stopped.ms >= STEADY.speakerTimeoutMs - STEADY.pingIntervalMs,
+        `${stopped.ms} ms\n${formatMessages([first, second])}`,
+      )
       const killed = await fail(second, [first], async () => {
         // The kernel may close the port seconds after the signal. Until then, the speaker is silent.
         await first.pause()

@@ -10,7 +10,7 @@ import { ensureLabPackages } from '../../../../tools/host/packages.ts'
 import { must } from '../../../../tools/host/processes.ts'
 import { until } from '../../../support/lab/timing/until.ts'
 import { sendCandidates } from '../layer2/second-segment.ts'
-import { withSpeakers, withForeignHost } from '../speaker/speakers.ts'
+import { formatMessages, withSpeakers, withForeignHost } from '../speaker/speakers.ts'
 import type { Speaker } from '../speaker/speakers.ts'
 
 const VIP = '10.78.0.9'
@@ -59,11 +59,12 @@ test('netns/forged-handover: a message from another address, or with an old tag,
       await until('a drop', async () => (await dropped()).notFromMember === 1)
       await forge(other.netns, owner, other)
       await until('another drop', async () => (await dropped()).wrongTag === 1)
-      assert.equal(stateOf(owner), 'owned')
+      assert.equal(stateOf(owner), 'owned', formatMessages([owner, other]))
       // The messages of a real handover are accepted.
       sendCandidates([other, owner], VIP, ['eth0'])
       await until('the handover', () => stateOf(other) === 'owned' && stateOf(owner) === 'none')
-      assert.equal((await owner.view()).handovers.released, 1)
+      const { handovers } = await owner.view()
+      assert.equal(handovers.released, 1, JSON.stringify(handovers))
       assert.deepEqual(await dropped(), { notFromMember: 1, wrongTag: 1 })
       assert.deepEqual(await dropped(other), { notFromMember: 0, wrongTag: 0 })
     }),

@@ -65,7 +65,7 @@ describe('netns/go-memberlist: wire formats', { concurrency: 6 }, () => {
       await withPeers(['bellwether', 'memberlist', 'memberlist'], flags, async (peers) => {
         const [bellwether, first, second] = peers as [Peer, Peer, Peer]
         assert.equal(await bellwether.join(first), 1, bellwether.log)
-        assert.equal(await second.join(bellwether), 1, bellwether.log)
+        assert.equal(await second.join(bellwether), 1, second.log + bellwether.log)
         await awaitAgreement('joined', peers)
         second.leave()
         await awaitAgreement('second left', [bellwether, first])
@@ -94,8 +94,8 @@ describe('netns/go-memberlist: incompatible members', { concurrency: 3 }, () => 
       const flags = (kind: string) => (kind === 'memberlist' ? memberlist : bellwether)
       await withPeers(['bellwether', 'memberlist'], flags, async (peers) => {
         const [own, other] = peers as [Peer, Peer]
-        assert.equal(await own.join(other), 0)
-        assert.equal(await other.join(own), 0)
+        assert.equal(await own.join(other), 0, own.log)
+        assert.equal(await other.join(own), 0, other.log)
         assert.deepEqual(await own.members(), [own.name])
         assert.deepEqual(await other.members(), [other.name])
       })

@@ -45,7 +45,8 @@ async function joinAndLeave(
     flags,
   })
   try {
-    for (const peer of peers) assert.equal(await guest.join(peer), 1, `${name}: ${peer.name}`)
+    for (const peer of peers)
+      assert.equal(await guest.join(peer), 1, `${name}: ${peer.name}\n${guest.log}`)
     await awaitAgreement(`${name} joined`, [...peers, guest])
     guest.leave()
     await awaitAgreement(`${name} left`, peers)
@@ -100,8 +101,8 @@ test('netns/gossip-keys: a key rotation in three steps loses no member and no da
           const lost = peer.left.filter(
             (name) => !name.startsWith('early') && !name.startsWith('late'),
           )
-          assert.deepEqual(lost, [], `${peer.name} lost a member`)
-          assert.doesNotMatch(peer.log, UNREADABLE, peer.name)
+          assert.deepEqual(lost, [], `${peer.name} lost ${lost.join()}\n${peer.log}`)
+          assert.doesNotMatch(peer.log, UNREADABLE, `${peer.name}\n${peer.log}`)
         }
         // A member that has only the old key cannot join any more.
         await assert.rejects(joinAndLeave('too late', start, peers), /too late: bellwether1/)

@@ -84,7 +84,8 @@ describe('netns/gossip-mixed: mixed clusters', { concurrency: true }, () => {
             const others = peers.filter((peer) => peer !== victim)
             await pauseUntilSuspected(victim, others)
           }
-          for (const peer of peers) assert.deepEqual(peer.left, [], `${peer.name} lost a member`)
+          for (const peer of peers)
+            assert.deepEqual(peer.left, [], `${peer.name} lost ${peer.left.join()}\n${peer.log}`)
           await awaitAgreement('refuted', peers)
 
           const crashed =
@@ -172,7 +173,8 @@ test(`netns/gossip-mixed: loss of a tenth of all datagrams for ${LOSSY_MS / 1000
       await delay(LOSSY_MS)
       const count = await countLost()
       assert.ok(count > LOSSY_MS / 1000, `only ${count} datagrams were dropped`)
-      for (const peer of peers) assert.deepEqual(peer.left, [], `${peer.name} lost a member`)
+      for (const peer of peers)
+        assert.deepEqual(peer.left, [], `${peer.name} lost ${peer.left.join()}\n${peer.log}`)
       await awaitAgreement('still together', peers, 5000)
     }
     await withPeers(kinds, () => ({ keys: KEY }), work, netns)

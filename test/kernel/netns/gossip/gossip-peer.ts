@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { goMemberlist } from '../../../support/lab/software/go-memberlist.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { until } from '../../../support/lab/timing/until.ts'
 
 /** Flags beside name, bind and port; see go-memberlist/main.go. */
@@ -66,7 +67,7 @@ export class Peer {
     const peer = new Peer(options, netns === undefined ? argv : [...enter(netns), ...argv])
     await until(`${name} to listen`, () => {
       if (peer.ended) throw new Error(`${name} ended: ${peer.log}`)
-      return peer.#lines.some(({ event }) => event === 'ready')
+      return peer.#output.some(({ event }) => event === 'ready')
     })
     return peer
   }
@@ -76,7 +77,17 @@ export class Peer {
   }
 
   get log(): string {
-    return this.#log
+    return reading(`log of ${this.name}`, this.#log)
+  }
+
+  /** Events and replies, oldest first. */
+  get #output(): readonly OutputLine[] {
+    reading(`log of ${this.name}`, this.#log)
+    reading(
+      `events of ${this.name}`,
+      this.#lines.filter(({ event }) => event),
+    )
+    return this.#lines
   }
 
   get ended(): boolean {
@@ -96,15 +107,15 @@ export class Peer {
 
   /** Members that left or were considered dead, in order. */
   get left(): string[] {
-    return this.#lines.flatMap(({ event, name }) => (event === 'leave' && name ? [name] : []))
+    return this.#output.flatMap(({ event, name }) => (event === 'leave' && name ? [name] : []))
   }
 
   get hasRefuted(): boolean {
-    return REFUTES[this.options.kind].test(this.#log)
+    return REFUTES[this.options.kind].test(this.log)
   }
 
   suspected(name: string): boolean {
-    return SUSPECTS[this.options.kind](name).test(this.#log)
+    return SUSPECTS[this.options.kind](name).test(this.log)
   }
 
   leave(): void {
@@ -117,7 +128,7 @@ export class Peer {
   }
 
   hasReported(event: string, name: string): boolean {
-    return this.#lines.some((line) => line.event === event && line.name === name)
+    return this.#output.some((line) => line.event === event && line.name === name)
   }
 
   signal(signal: NodeJS.Signals): void {
@@ -137,7 +148,7 @@ export class Peer {
   ): Promise<OutputLine[K]> {
     const before = this.#lines.length
     this.#child.stdin.write(`${command}\n`)
-    const reply = () => this.#lines.slice(before).find((line) => line[answer] !== undefined)
+    const reply = () => this.#output.slice(before).find((line) => line[answer] !== undefined)
     return (await until(`${this.name} to answer ${command}`, reply, { everyMs: 20 }))[answer]
   }
 }

@@ -72,7 +72,7 @@ for (const [family, peer, unused, otherSubnet] of [
     await thread.counters()
     await must(inNamespace(PEER, 'nft', 'flush', 'ruleset'))
     await probe(peer)
-    assert.equal(hostsAlive().length, 1)
+    assert.deepEqual(hostsAlive(), [peer])
   })
 
   test(`netns/host-probe: reports the ${family} neighbor when the carrier returns`, async () => {

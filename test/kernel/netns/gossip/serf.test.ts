@@ -10,6 +10,7 @@ import { LAN } from '../../../../src/core/memberlist/memberlist-profiles.ts'
 import { GossipShell } from '../../../../src/speaker/gossip-thread/gossip-shell.ts'
 import { MemoryLog } from '../../../fakes/memory-log.ts'
 import { run } from '../../../../tools/host/processes.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { passes, until } from '../../../support/lab/timing/until.ts'
 import { SUBNET } from './gossip-cluster.ts'
 import { ensureUnpacked } from '../../../../tools/host/packages.ts'
@@ -65,13 +66,15 @@ async function startMember(key: Uint8Array | undefined) {
   }
   const where = { name: 'bellwether', bindAddress: ADDRESS, bindPort: PORT }
   const options = { ...where, profile: LAN, security, vsn: SERF_VSN }
+  const log = new MemoryLog()
   const shell = await GossipShell.open(options, {
     clock: systemClock,
-    log: new MemoryLog(),
+    log,
     random: Math.random,
     membersChanged: () => undefined,
   })
-  return { shell, state: (name: string) => shell.node.members.get(name)?.state }
+  const state = (name: string) => reading(`state of ${name}`, shell.node.members.get(name)?.state)
+  return { shell, log, state }
 }
 
 for (const [how, key] of [
@@ -82,7 +85,11 @@ for (const [how, key] of [
     const member = await startMember(key)
     const [first, second] = await Promise.all([startSerf(2, key), startSerf(3, key)])
     try {
-      assert.equal(await member.shell.join(`${SUBNET}.2`, PORT), true)
+      assert.equal(
+        await member.shell.join(`${SUBNET}.2`, PORT),
+        true,
+        JSON.stringify(member.log.lines),
+      )
       await until('both members to see each other', async () => {
         return member.state('serf2') === 'alive' && (await first.readMemberState()) === 'alive'
       })
@@ -112,7 +119,11 @@ test('netns/serf: a member with another key cannot join', async () => {
   const member = await startMember(KEY)
   const serf = await startSerf(4, Buffer.from('another key of thirty-two bytes!'))
   try {
-    assert.equal(await member.shell.join(`${SUBNET}.4`, PORT), false)
+    assert.equal(
+      await member.shell.join(`${SUBNET}.4`, PORT),
+      false,
+      JSON.stringify(member.log.lines),
+    )
     assert.equal(member.state('serf4'), undefined)
   } finally {
     member.shell.close()

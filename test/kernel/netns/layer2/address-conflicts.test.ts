@@ -43,6 +43,7 @@ const addToPeer = async (ip: string) => {
 const removeFromPeer = (ip: string) =>
   must(['ip', '-n', PEER, 'addr', 'del', `${ip}/${ip.includes(':') ? 64 : 24}`, 'dev', 'eth0'])
 
+const listChanges = () => thread.messages.filter(({ kind }) => kind === 'conflictChanges')
 const waitForWarning = (ip: string) =>
   thread.waitFor('conflictChanges', ({ warnings }) => warnings.some((warning) => warning.ip === ip))
 
@@ -80,7 +81,7 @@ for (const ip of [V4, V6]) {
     await thread.announce([ip], { probeFirst: [ip] })
     await waitForForeignHost(ip)
     const { vips, conflicts, conflictsDetected } = await thread.counters()
-    assert.equal(vips.find((it) => it.ip === ip)?.gratuitousSent ?? 0, 0)
+    assert.equal(vips.find((it) => it.ip === ip)?.gratuitousSent ?? 0, 0, JSON.stringify(vips))
     await thread.announce([ip])
     await thread.waitFor('announced', ({ ips }) => ips.includes(ip))
     assert.equal(conflicts.length, 1, JSON.stringify(conflicts))
@@ -106,7 +107,7 @@ test('netns/address-conflicts: probes a new VIP twice before the announcement; r
   const lines = captured.split('\n').filter((line) => /who-has|is-at/.test(line))
   const kinds = lines.map((line) => (/tell 0\.0\.0\.0/.test(line) ? 'probe' : 'announcement'))
   assert.deepEqual(kinds, ['probe', 'probe', 'announcement', 'announcement'], captured)
-  assert.ok(!thread.messages.some(({ kind }) => kind === 'conflictChanges'))
+  assert.deepEqual(listChanges(), [])
 })
 
 test('netns/address-conflicts: answers no request before the announcement', async () => {
@@ -148,15 +149,16 @@ test('netns/address-conflicts: reports a conflict with another speaker only afte
   const started = performance.now()
   await thread.announce([V4])
   assert.deepEqual(await waitForDetection(), { foreignHost: 0, speaker: 1 })
-  assert.ok(!thread.messages.some(({ kind }) => kind === 'conflictChanges'), 'reported at once')
+  assert.deepEqual(listChanges(), [])
   // The kernel of the other speaker keeps using the VIP.
   await until('the warning', async () => {
     await run(
       inNamespace(PEER, 'arping', '-c', '1', '-w', '0.2', '-i', 'eth0', '-S', V4, '10.77.0.1'),
     )
-    return thread.messages.some(({ kind }) => kind === 'conflictChanges')
+    return listChanges().length > 0
   })
-  assert.ok(performance.now() - started >= DUPLICATE_AFTER_MS)
+  const tookMs = performance.now() - started
+  assert.ok(tookMs >= DUPLICATE_AFTER_MS, `${tookMs} ms`)
   const { warnings } = await waitForWarning(V4)
   assert.partialDeepStrictEqual(warnings, [{ kind: 'speaker', speaker: '10.77.0.2' }])
   await waitForConflicts(`${V4} speaker`)
@@ -179,7 +181,7 @@ test('netns/address-conflicts: --address-conflict=yield never announces an IPv6 
   await waitForForeignHost(V6)
   await thread.waitFor('announced', ({ ips }) => ips.includes(V4))
   const { vips } = await thread.counters()
-  assert.equal(vips.find(({ ip }) => ip === V6)?.gratuitousSent ?? 0, 0)
+  assert.equal(vips.find(({ ip }) => ip === V6)?.gratuitousSent ?? 0, 0, JSON.stringify(vips))
 })
 
 test('netns/address-conflicts: --address-conflict=yield leaves the VIP to the foreign host until that is gone', async () => {

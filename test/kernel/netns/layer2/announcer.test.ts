@@ -120,7 +120,7 @@ test('netns/announcer: repeats the announcement of a VIP for as long as this nod
   const sent = await countPackets(LAST)
   // Two announcements are further apart than two refreshes.
   await until('two announcements', async () => (await countPackets(other)) >= 4)
-  assert.equal(await countPackets(LAST), sent)
+  assert.equal(await countPackets(LAST), sent, JSON.stringify(await thread.counters()))
 })
 
 test('netns/announcer: counts frames that were dropped because the queue was full', async () => {

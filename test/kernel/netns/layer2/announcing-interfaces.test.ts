@@ -9,6 +9,7 @@ import { parseArpEvents } from '../../../support/lab/clients/arp-timeline.ts'
 import { timeLimit } from '../../../support/lab/timing/time-limit.ts'
 import { ensureLabPackages } from '../../../../tools/host/packages.ts'
 import { must, run } from '../../../../tools/host/processes.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { until } from '../../../support/lab/timing/until.ts'
 import {
   NODE,
@@ -66,11 +67,11 @@ test('netns/announcing-interfaces: a new interface answers', async (t) => {
   const client = spawn(file, args, { stdio: ['ignore', 'pipe', 'inherit'] })
   let lines = ''
   client.stdout.setEncoding('utf8').on('data', (text: string) => (lines += text))
-  await until('requests', () => lines.includes('"seq":50'), { everyMs: 20 })
+  await until('requests', () => reading('client', lines).includes('"seq":50'), { everyMs: 20 })
   const checkTime = timeLimit(t, 'answer after the interface came up', 100)
   await node('link', 'set', 'plug0', 'up')
   const upMs = performance.timeOrigin + performance.now()
-  const answer = () => parseArpEvents(lines).find(({ mac }) => mac !== undefined)
+  const answer = () => parseArpEvents(reading('client', lines)).find(({ mac }) => mac !== undefined)
   const first = await until('an answer', answer, { everyMs: 20 })
   client.kill()
   await once(client, 'exit')

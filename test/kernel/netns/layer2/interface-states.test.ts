@@ -5,7 +5,7 @@ import { timeLimit } from '../../../support/lab/timing/time-limit.ts'
 import { ensureLabPackages } from '../../../../tools/host/packages.ts'
 import { passes } from '../../../support/lab/timing/until.ts'
 import { SecondSegment, nowMs, sendCandidates, setPort } from './second-segment.ts'
-import { withSpeakers } from '../speaker/speakers.ts'
+import { formatMessages, withSpeakers } from '../speaker/speakers.ts'
 
 const VIP = '10.78.0.9'
 
@@ -28,7 +28,8 @@ for (const [what, interfaces] of [
         await setPort(1, 'down')
         const { atMs } = await segment.answer(2, downMs)
         checkTime(atMs - downMs)
-        for (const { members } of speakers) assert.deepEqual([...members].sort(), names)
+        for (const { members } of speakers)
+          assert.deepEqual([...members].sort(), names, formatMessages(speakers))
 
         const upMs = nowMs()
         await setPort(1, 'up')

@@ -4,8 +4,10 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
+import type { PacketCounters } from '../../../../src/speaker/messages/messages.ts'
 import type { AnnouncedVip } from '../../../../src/core/layer2/vip-table.ts'
 import { must, run } from '../../../../tools/host/processes.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { passes, until } from '../../../support/lab/timing/until.ts'
 import type { ProcessInput, ProcessOptions, ProcessOutput } from './packet-process.ts'
 import { SPEAKER_NODE } from '../speaker/speaker-node.ts'
@@ -127,7 +129,8 @@ interface AnnounceFlags {
 
 /** Runs the packet thread in the node's namespace. */
 export class PacketProcess {
-  readonly messages: ProcessOutput[] = []
+  readonly #messages: ProcessOutput[] = []
+  readonly #counters: PacketCounters[] = []
   #announced: readonly string[] = []
   readonly #child
 
@@ -139,8 +142,16 @@ export class PacketProcess {
     this.#child.stdout.setEncoding('utf8').on('data', (text: string) => {
       const lines = (rest + text).split('\n')
       rest = lines.pop() ?? ''
-      this.messages.push(...lines.map((line) => JSON.parse(line) as ProcessOutput))
+      for (const message of lines.map((line) => JSON.parse(line) as ProcessOutput)) {
+        if (message.kind === 'counters') this.#counters.push(message.counters)
+        else this.#messages.push(message)
+      }
     })
+  }
+
+  /** All but the counters, oldest first. */
+  get messages(): readonly ProcessOutput[] {
+    return reading('messages of the packet thread', this.#messages)
   }
 
   /** Returns the last message of this kind that `matches`. */
@@ -210,13 +221,11 @@ export class PacketProcess {
     await until(`the interfaces [${names.join()}]`, isWanted, { everyMs: 20 })
   }
 
-  async counters() {
-    const before = this.messages.length
+  async counters(): Promise<PacketCounters> {
+    const before = this.#counters.length
     this.send({ kind: 'counters' })
-    const { counters } = await this.waitFor('counters', (message) =>
-      this.messages.includes(message, before),
-    )
-    return counters
+    const counters = await until('the counters', () => this.#counters[before], { everyMs: 5 })
+    return reading('counters of the packet thread', counters)
   }
 
   /** Stops the thread and returns the exit code, after its last message. */
@@ -227,7 +236,7 @@ export class PacketProcess {
     const timeout = setTimeout(() => this.#child.kill('SIGKILL'), 60_000)
     const [code] = await exit
     clearTimeout(timeout)
-    assert.notEqual(code, null, 'the packet thread did not stop')
+    assert.notEqual(code, null, `the packet thread did not stop: ${JSON.stringify(this.messages)}`)
     return code
   }
 }

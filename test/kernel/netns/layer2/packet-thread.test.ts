@@ -193,8 +193,13 @@ test('netns/packet-thread: answers for a released VIP until the new owner announ
   await sendFromPeer(...frames)
   for (const text of [V4, V6]) {
     await thread.waitFor('claimed', ({ ips }) => ips.includes(text))
-    const counts = (await thread.counters()).vips.find(({ ip }) => ip === text)
-    assert.deepEqual([counts?.requestsReceived, counts?.responsesSent], [1, 1])
+    const counters = await thread.counters()
+    const counts = counters.vips.find(({ ip }) => ip === text)
+    assert.deepEqual(
+      [counts?.requestsReceived, counts?.responsesSent],
+      [1, 1],
+      JSON.stringify(counters),
+    )
   }
   // A table that was sent before still contains the VIPs.
   await thread.announce([V4, V6], { releasing: [V4, V6] })
@@ -235,7 +240,7 @@ test('netns/packet-thread: announces known VIPs again only after a doubt', async
     (await thread.counters()).vips.find(({ ip }) => ip === V4)?.gratuitousSent ?? 0
   await until('all announcements', async () => (await gratuitous()) === 10, { everyMs: 50 })
   await thread.announce([V4, V6])
-  assert.equal(await gratuitous(), 10)
+  assert.equal(await gratuitous(), 10, JSON.stringify(await thread.counters()))
   await thread.announce([V4, V6], { doubted: [V4] })
   await until('an announcement', async () => (await gratuitous()) > 10, { everyMs: 10 })
 })

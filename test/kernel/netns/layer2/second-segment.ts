@@ -9,6 +9,7 @@ import { candidateChanges } from '../../../fakes/address-candidates.ts'
 import { parseArpEvents } from '../../../support/lab/clients/arp-timeline.ts'
 import type { ArpEvent } from '../../../support/lab/clients/arp-timeline.ts'
 import { must, run } from '../../../../tools/host/processes.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { until } from '../../../support/lab/timing/until.ts'
 import type { Speaker } from '../speaker/speakers.ts'
 import { addNetworkNamespace } from '../../../support/lab/network/network-namespace.ts'
@@ -48,9 +49,11 @@ export const setPort = (number: number, state: 'up' | 'down') =>
 
 export class SecondSegment {
   readonly #watch: ChildProcessByStdio<null, Readable, null>
+  readonly #speakers: readonly Speaker[]
   #lines = ''
 
-  private constructor(ip: string) {
+  private constructor(speakers: readonly Speaker[], ip: string) {
+    this.#speakers = speakers
     const argv = ['netns', 'exec', CLIENT, process.execPath, WATCH, 'eth1', ip]
     this.#watch = spawn('ip', argv, { stdio: ['ignore', 'pipe', 'inherit'] })
     this.#watch.stdout.setEncoding('utf8').on('data', (text: string) => (this.#lines += text))
@@ -65,7 +68,7 @@ export class SecondSegment {
     let segment: SecondSegment | undefined
     try {
       await createSegment(speakers)
-      segment = new SecondSegment(ip)
+      segment = new SecondSegment(speakers, ip)
       await work(segment)
     } finally {
       await segment?.stop()
@@ -79,7 +82,8 @@ export class SecondSegment {
 
   /** Returns the answers received after `sinceMs`. */
   answers(sinceMs: number): ArpEvent[] {
-    return parseArpEvents(this.#lines).filter(
+    for (const { name, members } of this.#speakers) reading(`members of ${name}`, members)
+    return parseArpEvents(reading('ARP requests and answers', this.#lines)).filter(
       ({ mac, atMs }) => mac !== undefined && atMs > sinceMs,
     )
   }

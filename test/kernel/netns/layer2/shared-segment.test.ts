@@ -78,10 +78,8 @@ async function findAnswering(sender = '10.77.0.2'): Promise<string[]> {
   return [...new Set(stdout.match(/(?<=from )[0-9a-f:]{17}/g))]
 }
 
-const ping = async (seconds: number) =>
-  (await run(inNamespace(PEER, 'ping', '-c', '1', '-W', `${seconds}`, VIP))).stdout.includes(
-    ' 1 received',
-  )
+/** Returns the output, and then the neighbors of the peer. */
+const ping = (seconds: number) => shell(PEER, `ping -c 1 -W ${seconds} ${VIP} || true`, 'ip neigh')
 
 const setNeighbor = (mac: string, state: string) =>
   `ip neigh replace ${VIP} lladdr ${mac} dev br0 nud ${state}`
@@ -93,16 +91,17 @@ for (const [name, node] of [
 ] as const) {
   test(`netns/shared-segment: clients get through beside an interface ${name}`, async () => {
     await start({ node, peer: [setNeighbor('02:00:00:00:77:99', 'stale')] })
-    assert.match(await shell(PEER, `ip neigh show ${VIP}`), new RegExp(NODE_MAC), 'announcement')
+    assert.match(await shell(PEER, `ip neigh show ${VIP}`), new RegExp(NODE_MAC))
     const macs = await until('a reply', async () => {
       const macs = await findAnswering()
       return macs.length > 0 && macs
     })
     assert.deepEqual(macs, [NODE_MAC])
     await shell(PEER, 'ip neigh flush dev br0')
-    assert.ok(await ping(30))
+    assert.match(await ping(30), / 1 received/)
     await shell(PEER, setNeighbor(SECOND_MAC, 'permanent'))
-    assert.ok(!(await ping(0.1)), 'the kernel drops packets on the silent interface')
+    // The kernel drops packets on the silent interface.
+    assert.match(await ping(0.1), / 0 received/)
   })
 }
 

@@ -22,10 +22,11 @@ after(removeNamespaces)
 const readIfindex = async (name: string) =>
   Number(/^(\d+):/.exec(await must(['ip', '-n', NODE, '-o', 'link', 'show', name]))?.[1])
 
-/** Counts the groups of this test: those ending in ff77:XXXX. */
-async function countJoined(name: string): Promise<number> {
+/** Checks the number of groups of this test: those ending in ff77:XXXX. */
+async function assertJoined(name: string, count: number): Promise<void> {
   const all = await must(['ip', '-n', NODE, '-6', 'maddr', 'show', 'dev', name])
-  return [...all.matchAll(/ff02::1:ff77:/g)].length
+  const groups = all.match(/ff02::1:ff77:\w+/g) ?? []
+  assert.equal(groups.length, count, `${groups.length} groups, not ${count}: ${groups.join(' ')}`)
 }
 
 test('netns/solicited-node-groups: joins exactly the given groups, more than one socket can hold', async () => {
@@ -52,12 +53,12 @@ test('netns/solicited-node-groups: joins exactly the given groups, more than one
   const eth0 = await readIfindex('eth0')
   const many = groups('eth0', eth0, 3000)
   assert.deepEqual(await set(many), [])
-  assert.equal(await countJoined('eth0'), 3000)
+  await assertJoined('eth0', 3000)
   assert.deepEqual(await set(many.slice(2990)), [])
-  assert.equal(await countJoined('eth0'), 10)
+  await assertJoined('eth0', 10)
 
   assert.deepEqual(await set(groups('gone', 9999, 1)), ['multicast-group-join-failed'])
-  assert.equal(await countJoined('eth0'), 0)
+  await assertJoined('eth0', 0)
 
   await addCable('eth1', '02:00:00:00:77:02')
   const first = await readIfindex('eth1')
@@ -67,9 +68,9 @@ test('netns/solicited-node-groups: joins exactly the given groups, more than one
   const second = await readIfindex('eth1')
   assert.notEqual(second, first)
   await set(groups('eth1', second, 2))
-  assert.equal(await countJoined('eth1'), 2)
+  await assertJoined('eth1', 2)
 
   child.stdin.end()
   assert.deepEqual(await once(child, 'exit'), [0, null])
-  assert.equal(await countJoined('eth1'), 0)
+  await assertJoined('eth1', 0)
 })

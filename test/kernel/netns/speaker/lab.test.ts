@@ -1,6 +1,6 @@
 /** Network and faults of the lab, without Kubernetes. */
 import assert from 'node:assert/strict'
-import { after, before, test } from 'node:test'
+import { after, before, beforeEach, test } from 'node:test'
 import { cutCable, healCable, macOf, setLoss } from '../../../support/lab/faults/faults.ts'
 import { ensureLabPackages } from '../../../../tools/host/packages.ts'
 import { must, run } from '../../../../tools/host/processes.ts'
@@ -30,10 +30,15 @@ before(async () => {
 
 after(() => tearDown(PREFIX, STATE))
 
+/** Output of the pings in this test. */
+let pings = ''
+beforeEach(() => void (pings = ''))
+
 /** Pings from the client and returns the number of replies. */
 async function ping(address: string, count = 3): Promise<number> {
   const argv = ['ping', '-c', `${count}`, '-i', '0.02', '-W', '2', address]
-  const { stdout } = await run(inHost(PREFIX, CLIENT.name, argv))
+  const { stdout, stderr } = await run(inHost(PREFIX, CLIENT.name, argv))
+  pings += stdout + stderr
   return Number(/(\d+) received/.exec(stdout)?.[1])
 }
 
@@ -43,26 +48,30 @@ for (const [what, address] of [
   ['IPv4 on the second segment', ipv4Second(w1)],
 ] as const) {
   test(`netns/lab: the client reaches a node by ${what}`, async () => {
-    assert.equal(await ping(address), 3)
+    assert.equal(await ping(address), 3, pings)
   })
 }
 
 test('netns/lab: cutCable disconnects one node from one segment, healCable reconnects it', async () => {
   await cutCable(PREFIX, w1.name)
-  assert.deepEqual([await ping(ipv4(w1)), await ping(ipv4(w2))], [0, 3])
-  assert.equal(await ping(ipv4Second(w1)), 3, 'the second segment still works')
+  assert.deepEqual([await ping(ipv4(w1)), await ping(ipv4(w2))], [0, 3], pings)
+  assert.equal(await ping(ipv4Second(w1)), 3, `the second segment still works\n${pings}`)
   await healCable(PREFIX, w1.name)
   await until('the node to reply', async () => (await ping(ipv4(w1))) === 3)
 })
 
 test('netns/lab: setLoss drops the given percentage in both directions', async () => {
-  assert.equal(await ping(ipv4(w2)), 3, 'the neighbors are known before ARP frames are lost')
+  assert.equal(
+    await ping(ipv4(w2)),
+    3,
+    `the neighbors are known before ARP frames are lost\n${pings}`,
+  )
   await setLoss(PREFIX, 20)
   const received = await ping(ipv4(w2), 200)
   await setLoss(PREFIX, 0)
   // Expected are 128 ± 6.8: five standard deviations fail once in a million runs.
   assert.ok(received > 93 && received < 163, `${received} of 200 answered`)
-  assert.equal(await ping(ipv4(w2), 20), 20)
+  assert.equal(await ping(ipv4(w2), 20), 20, pings)
 })
 
 test('netns/lab: macOf returns the MAC that answers ARP', async () => {

@@ -53,8 +53,8 @@ test('netns/speaker-http: /debug/view has members, owners and problems', async (
   // The view leaves out a thread that responds late.
   const text = await until('a view with all threads', async () => {
     const text = await speaker.fetch('/debug/view')
-    const { responding } = JSON.parse(text) as { readonly responding: Record<string, unknown> }
-    return Boolean(responding['gossip'] && responding['packet']) && text
+    const { responding } = JSON.parse(text) as { readonly responding: Record<string, boolean> }
+    return responding['gossip'] && responding['packet'] && /"ownedMs": \d+/.test(text) && text
   })
   const view = JSON.parse(text) as {
     readonly owners: readonly object[]
@@ -89,7 +89,6 @@ test('netns/speaker-http: /debug/view has members, owners and problems', async (
   ])
   const own = { service: 'default/nginx', ip: VIP, owner: 'w1', next: null }
   assert.partialDeepStrictEqual(view.owners, [{ ...own, takeover: { cause: 'first' } }])
-  assert.match(text, /"ownedMs": \d+/)
   for (const { mac } of view.interfaces) assert.match(mac, /^([0-9a-f]{2}:){5}[0-9a-f]{2}$/)
   assert.ok(view.interfaces.length > 0, text)
   assert.partialDeepStrictEqual(view.gossip.members, [

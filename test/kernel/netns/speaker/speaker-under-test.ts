@@ -9,6 +9,7 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { must, run } from '../../../../tools/host/processes.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { until } from '../../../support/lab/timing/until.ts'
 import { inNamespace, script } from '../layer2/packet-namespaces.ts'
 import { addNetworkNamespace } from '../../../support/lab/network/network-namespace.ts'
@@ -86,14 +87,21 @@ export class SpeakerUnderTest {
     createInterface(child.stdout).on('line', (line) =>
       this.#lines.push(JSON.parse(line) as OutputLine),
     )
-    await until('the speaker to serve HTTP', () => this.#lines.some(({ ready }) => ready), {
-      everyMs: 50,
-    })
+    await until(
+      'the speaker to serve HTTP',
+      () => reading('output', this.#lines).some(({ ready }) => ready),
+      {
+        everyMs: 50,
+      },
+    )
   }
 
   /** Recorded events, oldest first. */
   get events(): RecordedEvent[] {
-    return this.#lines.flatMap(({ event }) => event ?? [])
+    return reading(
+      'events',
+      this.#lines.flatMap(({ event }) => event ?? []),
+    )
   }
 
   /** Waits for an event with this reason on the object with this name. */
@@ -111,7 +119,9 @@ export class SpeakerUnderTest {
   /** Returns the current ServiceL2Status of a Service. */
   status(service: string): ServiceStatus | undefined {
     const last = this.#lines.findLast(({ statuses }) => statuses)
-    return last?.statuses?.find(({ serviceName }) => serviceName === service)
+    return reading('ServiceL2Statuses', last?.statuses)?.find(
+      ({ serviceName }) => serviceName === service,
+    )
   }
 
   fetch(path: string): Promise<string> {

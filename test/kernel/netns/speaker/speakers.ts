@@ -16,6 +16,7 @@ import type {
 } from '../../../../src/speaker/messages/messages.ts'
 import { must, run } from '../../../../tools/host/processes.ts'
 import { stopped } from '../../../support/lab/faults/stopped.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { until } from '../../../support/lab/timing/until.ts'
 import { addNetworkNamespace } from '../../../support/lab/network/network-namespace.ts'
 
@@ -47,7 +48,7 @@ export class Speaker {
   readonly name: string
   readonly netns: string
   readonly address: string
-  readonly messages: TimedMessage[] = []
+  readonly #messages: TimedMessage[] = []
   readonly #child: ChildProcessByStdio<Writable, Readable, null>
 
   private constructor(
@@ -74,7 +75,7 @@ export class Speaker {
     this.#child = spawn('ip', argv, { stdio: ['pipe', 'pipe', 'inherit'] })
     this.#child.stdin.on('error', () => undefined)
     createInterface(this.#child.stdout).on('line', (line) => {
-      this.messages.push({ ...(JSON.parse(line) as GossipToMain), at: performance.now() })
+      this.#messages.push({ ...(JSON.parse(line) as GossipToMain), at: performance.now() })
     })
   }
 
@@ -91,6 +92,13 @@ export class Speaker {
       () => speaker.findLogged('gossip-listening').length > 0,
     )
     return speaker
+  }
+
+  /** Oldest first. */
+  get messages(): readonly TimedMessage[] {
+    const withoutViews = this.#messages.filter(({ kind }) => kind !== 'view')
+    reading(`messages of ${this.name}`, withoutViews)
+    return this.#messages
   }
 
   send(message: MainToGossip): void {
@@ -139,7 +147,7 @@ export class Speaker {
       `the view of ${this.name}`,
       () => {
         const answer = this.messages.slice(before).find((message) => message.kind === 'view')
-        return answer?.kind === 'view' && answer.view
+        return answer?.kind === 'view' && reading(`view of ${this.name}`, answer.view)
       },
       { everyMs: 5 },
     )

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { ensureLabPackages } from '../../../../tools/host/packages.ts'
+import { reading } from '../../../support/lab/timing/readings.ts'
 import { until } from '../../../support/lab/timing/until.ts'
 import { PacketProcess, createNamespaces, removeNamespaces } from '../layer2/packet-namespaces.ts'
 
@@ -32,11 +33,11 @@ const readNiceness = (pid: number) =>
 
 test('netns/thread-priorities: only the main thread has a lower priority', async () => {
   const threads = await until('the main thread to lower its priority', () => {
-    const threads = readNiceness(thread.pid)
+    const threads = reading('nice values', readNiceness(thread.pid))
     return threads.get(thread.pid) === 10 && threads
   })
   threads.delete(thread.pid)
-  assert.deepEqual([...new Set(threads.values())], [0])
+  assert.deepEqual([...new Set(threads.values())], [0], [...threads].join(' '))
 })
 
 /** Returns the time slice of each thread in ns; undefined if the kernel does not show it. */
