@@ -122,8 +122,9 @@ export class ApiServer {
     await until(
       'a ready API server',
       async () => {
-        if (this.#daemons.pid('apiserver') === undefined)
-          throw new Error(this.#daemons.tail('apiserver'))
+        for (const name of ['etcd', 'apiserver'])
+          reading(`the log of ${name}`, this.#daemons.tail(name))
+        if (this.#daemons.pid('apiserver') === undefined) throw new Error('it has ended')
         await reader.get('/api/v1/namespaces/default')
         return reader.isReady()
       },

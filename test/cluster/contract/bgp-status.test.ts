@@ -12,6 +12,7 @@ import { BGP_PEERS, SECRETS, SERVICE_BGP_STATUSES } from '../../../src/ports/res
 import { writeBgpStatuses } from '../../../src/speaker/bgp/bgp-status-writer.ts'
 import { watchPasswordSecrets } from '../../../src/speaker/bgp/password-secrets.ts'
 import { MemoryLog } from '../../fakes/memory-log.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import type { ApiServer } from './api-server.ts'
 import { NAMESPACE } from './installed-manifest.ts'
@@ -80,7 +81,8 @@ test('bgp-status: the controller writes the sessions of all speakers to the BGPP
 test('bgp-status: a speaker watches the Secrets that BGPPeers name', async () => {
   const speaker = await connectAs(api, 'speaker')
   const readSecrets = watchPasswordSecrets(depsOf(speaker), NAMESPACE, () => undefined)
-  const read = () => readSecrets(new Set(['router-password']))?.map(({ data }) => data)
+  const read = () =>
+    reading('the Secrets', readSecrets(new Set(['router-password'])))?.map(({ data }) => data)
   await until('the empty list', () => read()?.length === 0)
   await admin.create(SECRETS, {
     apiVersion: 'v1',

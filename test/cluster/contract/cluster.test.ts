@@ -5,6 +5,7 @@ import { ApiError } from '../../../src/ports/cluster.ts'
 import type { Change, Cluster, WatchOptions, Resource } from '../../../src/ports/cluster.ts'
 import { LEASES, NAMESPACES, SECRETS, SERVICES } from '../../../src/ports/resources.ts'
 import { FakeCluster } from '../../fakes/cluster.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import { ApiServer } from './api-server.ts'
 import { MemoryLog } from '../../fakes/memory-log.ts'
@@ -38,14 +39,21 @@ const service = (name: string) => ({
   spec: { type: 'LoadBalancer', ports: [{ port: 80 }] },
 })
 
-/** Watches Secrets. `changes`: received changes, such as `upsert default/a` and `synced`. */
+/**
+ * Watches Secrets. `changes`: received changes, such as `upsert default/a` and `synced`.
+ * `read` returns them as a reading.
+ */
 function watchSecrets(cluster: Cluster, scope: WatchOptions = { namespace: 'default' }) {
   const stop = new AbortController()
   const changes: string[] = []
   const onChange = (change: Change) =>
     changes.push(change.kind === 'synced' ? 'synced' : `${change.kind} ${change.key}`)
   const store = cluster.watch(SECRETS, scope, onChange, stop.signal)
-  return { changes, store, stop: () => stop.abort() }
+  const read = () => {
+    reading('the log', log.lines)
+    return reading('the changes', changes)
+  }
+  return { changes, read, store, stop: () => stop.abort() }
 }
 
 /** Returns the error of a request that must fail. */
@@ -53,7 +61,7 @@ async function errorOf(call: Promise<unknown>): Promise<ApiError> {
   try {
     await call
   } catch (error) {
-    assert.ok(error instanceof ApiError)
+    assert.ok(error instanceof ApiError, String(error))
     return error
   }
   throw new Error('the request did not fail')
@@ -78,14 +86,14 @@ for (const which of ['real', 'fake'] as const) {
 
   it('a watch delivers existing objects, then `synced`, then changes', async (cluster) => {
     await cluster.create(SECRETS, secret('there'))
-    const { changes, store, stop } = watchSecrets(cluster)
-    await until('the list', () => store.synced)
+    const { changes, read, store, stop } = watchSecrets(cluster)
+    await until('the list', () => read().includes('synced'))
     assert.deepEqual(changes, ['upsert default/there', 'synced'])
     await cluster.create(SECRETS, secret('new'))
-    await until('the new object', () => changes.includes('upsert default/new'))
+    await until('the new object', () => read().includes('upsert default/new'))
     assert.equal(store.objects.get('default/new')?.metadata.name, 'new')
     await cluster.delete(SECRETS, { namespace: 'default', name: 'there' })
-    await until('the deletion', () => changes.includes('delete default/there'))
+    await until('the deletion', () => read().includes('delete default/there'))
     assert.equal(store.objects.has('default/there'), false)
     stop()
     await cluster.delete(SECRETS, { namespace: 'default', name: 'new' })
@@ -99,14 +107,14 @@ for (const which of ['real', 'fake'] as const) {
       namespace: 'default',
       fieldSelector: 'metadata.name=chosen',
     })
-    for (const { changes, store } of [byLabel, byName]) {
-      await until('the list', () => store.synced)
+    for (const { changes, read } of [byLabel, byName]) {
+      await until('the list', () => read().includes('synced'))
       assert.deepEqual(changes, ['upsert default/chosen', 'synced'])
     }
     // An object that does not match any more is deleted for the watch.
     const ref = { namespace: 'default', name: 'chosen' }
     await cluster.patch(SECRETS, ref, { metadata: { labels: { a: null } } })
-    await until('the deletion', () => byLabel.changes.includes('delete default/chosen'))
+    await until('the deletion', () => byLabel.read().includes('delete default/chosen'))
     byLabel.stop()
     byName.stop()
     for (const name of ['chosen', 'other'])
@@ -114,12 +122,12 @@ for (const which of ['real', 'fake'] as const) {
   })
 
   it('a relist resolves when all previous writes are known', async (cluster) => {
-    const { store, stop } = watchSecrets(cluster)
-    await until('the list', () => store.synced)
+    const { read, store, stop } = watchSecrets(cluster)
+    await until('the list', () => read().includes('synced'))
     for (let i = 0; i < 5; i++) {
       await cluster.create(SECRETS, secret(`fresh-${i}`))
       await store.relist()
-      assert.ok(store.objects.has(`default/fresh-${i}`))
+      assert.ok(store.objects.has(`default/fresh-${i}`), `fresh-${i} after ${read().join()}`)
     }
     const both = await Promise.all([store.relist(), store.relist()])
     assert.equal(both.length, 2)
@@ -160,11 +168,11 @@ for (const which of ['real', 'fake'] as const) {
 
   it('an object that was created again is reported as deleted first', async (cluster) => {
     const ref = { namespace: 'default', name: 'again' }
-    const { changes, store, stop } = watchSecrets(cluster, {
+    const { changes, read, stop } = watchSecrets(cluster, {
       namespace: 'default',
       fieldSelector: 'metadata.name=again',
     })
-    await until('the list', () => store.synced)
+    await until('the list', () => read().includes('synced'))
     const first = await cluster.create(SECRETS, secret('again'))
     await cluster.delete(SECRETS, ref)
     const second = await cluster.create(SECRETS, secret('again'))
@@ -175,7 +183,7 @@ for (const which of ['real', 'fake'] as const) {
       'delete default/again',
       'upsert default/again',
     ]
-    await until('all changes', () => changes.length === 4)
+    await until('all changes', () => read().length === 4)
     assert.deepEqual(changes, expected)
     stop()
     await cluster.delete(SECRETS, ref)
@@ -248,7 +256,7 @@ for (const which of ['real', 'fake'] as const) {
 test('cluster: after an outage of the API server, a watch delivers only the differences; the outage is logged once', async () => {
   const cluster = clusters.real
   await cluster.create(SECRETS, secret('existing'))
-  const { changes, store, stop } = watchSecrets(cluster)
+  const { changes, read, store, stop } = watchSecrets(cluster)
   const other = watchSecrets(cluster, {})
   await until('the lists', () => store.synced && other.store.synced)
   log.lines.length = 0
@@ -260,10 +268,14 @@ test('cluster: after an outage of the API server, a watch delivers only the diff
   await until('the detected outage', () => log.events().includes('api-unreachable'))
   await api.resume()
   await cluster.create(SECRETS, secret('later'))
-  await until('the new object', () => changes.includes('upsert default/later'))
-  assert.equal(changes.filter((line) => line === 'upsert default/existing').length, 1)
+  await until('the new object', () => read().includes('upsert default/later'))
+  assert.equal(
+    changes.filter((line) => line === 'upsert default/existing').length,
+    1,
+    changes.join(),
+  )
   await until('the logged recovery', () => log.events().includes('api-reachable'))
-  assert.deepEqual(log.events(), ['api-unreachable', 'api-reachable'])
+  assert.deepEqual(log.events(), ['api-unreachable', 'api-reachable'], JSON.stringify(log.lines))
   stop()
   other.stop()
   for (const name of ['existing', 'later'])

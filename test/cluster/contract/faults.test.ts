@@ -6,6 +6,7 @@ import { KubeCluster } from '../../../src/adapters/kubernetes/cluster.ts'
 import { ApiError } from '../../../src/ports/cluster.ts'
 import type { Change } from '../../../src/ports/cluster.ts'
 import { SECRETS } from '../../../src/ports/resources.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import { ApiServer } from './api-server.ts'
 import { FaultyProxy, isWatch } from './faulty-proxy.ts'
@@ -49,19 +50,22 @@ async function watchSecrets() {
   const onChange = (change: Change) =>
     changes.push(change.kind === 'synced' ? 'synced' : `${change.kind} ${change.key}`)
   const store = cluster.watch(SECRETS, { namespace: 'default' }, onChange, stop.signal)
-  await until('the list', () => store.synced)
+  const readChanges = () => {
+    reading('the log', log.lines)
+    return reading('the changes', changes)
+  }
+  await until('the list', () => readChanges().includes('synced'))
   await until('the watch', () => proxy.requests.some((line) => line.includes('watch=true')))
   /** Creates an object and waits until the watch delivers it, once. */
   const expectDelivery = async () => {
     const name = `created-${created++}`
     await direct.create(SECRETS, { metadata: { namespace: 'default', name }, data: {} })
     const key = `upsert default/${name}`
-    await until(`the delivery of ${name}`, () => changes.includes(key))
-    assert.equal(changes.filter((line) => line === key).length, 1)
+    await until(`the delivery of ${name}`, () => readChanges().includes(key))
+    assert.equal(changes.filter((line) => line === key).length, 1, changes.join())
   }
   await expectDelivery()
-  const isDelivered = (name: string) => changes.includes(`upsert default/${name}`)
-  return { cluster, log, store, expectDelivery, isDelivered }
+  return { cluster, log, store, expectDelivery, changes }
 }
 
 const simulate = (fault: Fault) => {
@@ -70,14 +74,14 @@ const simulate = (fault: Fault) => {
 }
 
 test('faults: a broken watch is detected, and no change is missed', async () => {
-  const { expectDelivery, isDelivered, log } = await watchSecrets()
+  const { expectDelivery, changes, log } = await watchSecrets()
   simulate({ kind: 'blackhole' })
   const name = `created-${created++}`
   await direct.create(SECRETS, { metadata: { namespace: 'default', name }, data: {} })
   await until('another watch request', () => proxy.requests.length > 0)
   proxy.fault = { kind: 'none' }
   await expectDelivery()
-  assert.ok(isDelivered(name))
+  assert.ok(changes.includes(`upsert default/${name}`), changes.join())
   assert.ok(
     log.events().filter((event) => event === 'api-unreachable').length <= 1,
     JSON.stringify(log.lines),
@@ -93,7 +97,7 @@ test('faults: a relist does not depend on a broken watch', async () => {
   await until('a list request', () => proxy.requests.length > 0)
   proxy.fault = { kind: 'none' }
   await refreshed
-  assert.ok(store.objects.has(`default/${name}`))
+  assert.ok(store.objects.has(`default/${name}`), [...store.objects.keys()].join())
 })
 
 for (const [what, fault] of [
@@ -173,7 +177,10 @@ test('faults: after etcd was restored from a backup, a watch delivers its state'
     rmSync(data, { recursive: true })
     renameSync(`${data}-backup`, data)
   })
-  await until('the restored objects', () => store.objects.size === backedUp.length)
+  await until(
+    'the restored objects',
+    () => reading('the objects', [...store.objects.keys()]).length === backedUp.length,
+  )
   assert.deepEqual([...store.objects.keys()].sort(), backedUp.sort())
   await expectDelivery()
 })

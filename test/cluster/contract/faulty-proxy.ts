@@ -7,6 +7,7 @@ import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { KubeConfig } from '@kubernetes/client-node'
 import type { ApiServer } from './api-server.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 
 export type Fault =
   /** Forwards everything. */
@@ -27,11 +28,10 @@ export const isWatch = ({ url = '' }: IncomingMessage): boolean => url.includes(
 
 export class FaultyProxy {
   fault: Fault = { kind: 'none' }
-  /** Received requests: `GET /path`. */
-  readonly requests: string[] = []
   readonly kubeconfig: KubeConfig
   readonly #server: ReturnType<typeof createServer>
   readonly #sockets = new Set<Duplex>()
+  readonly #requests: string[] = []
 
   private constructor(server: ReturnType<typeof createServer>, kubeconfig: KubeConfig) {
     this.#server = server
@@ -76,6 +76,11 @@ export class FaultyProxy {
     return proxy
   }
 
+  /** Received requests: `GET /path`. */
+  get requests(): string[] {
+    return reading('the requests', this.#requests)
+  }
+
   close(): void {
     for (const socket of this.#sockets) socket.destroy()
     this.#server.close()
@@ -87,7 +92,7 @@ export class FaultyProxy {
     outgoing: ServerResponse,
   ): Promise<void> {
     const { fault } = this
-    this.requests.push(`${incoming.method ?? ''} ${incoming.url ?? ''}`)
+    this.#requests.push(`${incoming.method ?? ''} ${incoming.url ?? ''}`)
     if (fault.kind === 'blackhole') return
     if (fault.kind === 'respond' && (fault.to?.(incoming) ?? true)) {
       const { status: code } = fault

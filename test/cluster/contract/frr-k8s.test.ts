@@ -13,6 +13,7 @@ import { route } from '../../fakes/bgp-routes.ts'
 import { FakeClock } from '../../fakes/clock.ts'
 import { MemoryLog } from '../../fakes/memory-log.ts'
 import { installFrrK8s } from '../../support/lab/network/frr-k8s.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { passes, until } from '../../support/lab/timing/until.ts'
 import type { ApiServer } from './api-server.ts'
 import { NAMESPACE, startInstalledApiServer } from './installed-manifest.ts'
@@ -93,14 +94,20 @@ test('frr-k8s: writes one object, reads the sessions, and deletes it', async () 
   const attributes = { localPref: 200, communities: [1], largeCommunities: [[1, 2, 3]] } as const
   const routes = [route('172.30.0.10', attributes), route('fd00:30::10')]
   sessions.setRoutes(new Map([['p0', routes]]))
-  await until('the written object', () => sessions.notReady().length === 0)
+  await until('the written object', () => {
+    reading('the log', log.lines)
+    return reading('not ready', sessions.notReady()).length === 0
+  })
   const written = await admin.get(FRR_CONFIGURATIONS, REF)
   assert.partialDeepStrictEqual(written['spec'], {
     bgp: { routers: [{ asn: 65001, prefixes: ['172.30.0.10/32', 'fd00:30::10/128'] }] },
   })
 
   await reportSession()
-  await until('the session', () => reported[0]?.state === 'established' && reported[0].isBfdUp)
+  await until('the session', () => {
+    const [session] = reading('the sessions', reported)
+    return session?.state === 'established' && session.isBfdUp
+  })
   // The API server adds default values: they are no change.
   const { resourceVersion } = (await admin.get(FRR_CONFIGURATIONS, REF)).metadata
   assert.equal(resourceVersion, written.metadata.resourceVersion)

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logTo } from '../../../src/ports/log.ts'
 import { CONFIG_MAPS } from '../../../src/ports/resources.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import { ApiServer } from './api-server.ts'
 
@@ -24,7 +25,12 @@ test('contract/goaway: no write fails or runs twice, and no watch fails or misse
     const options = { namespace, labelSelector: `watch=${i}` }
     return cluster.watch(CONFIG_MAPS, options, () => undefined, running.signal)
   })
-  await until('the lists', () => stores.every(({ synced }) => synced))
+  const readStores = () => {
+    reading('the log', logged)
+    const states = stores.map(({ synced, objects }) => ({ synced, count: objects.size }))
+    return reading('the watches', states)
+  }
+  await until('the lists', () => readStores().every(({ synced }) => synced))
   const write = async (writer: number) => {
     for (let i = 0; i < WRITES; i++) {
       const labels = { watch: `${i % WATCHES}` }
@@ -35,7 +41,7 @@ test('contract/goaway: no write fails or runs twice, and no watch fails or misse
     }
   }
   await Promise.all(Array.from({ length: WRITERS }, (_, i) => write(i)))
-  const countSeen = () => stores.reduce((sum, { objects }) => sum + objects.size, 0)
+  const countSeen = () => readStores().reduce((sum, { count }) => sum + count, 0)
   await until('all objects', () => countSeen() === WRITERS * WRITES)
   assert.deepEqual(logged, [])
 })

@@ -9,6 +9,7 @@ import { LEASES, SERVICES } from '../../../src/ports/resources.ts'
 import { ingressOf } from '../../fakes/controller.ts'
 import { freePorts } from '../../support/lab/network/free-ports.ts'
 import { timeLimit } from '../../support/lab/timing/time-limit.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import type { ApiServer } from './api-server.ts'
 import { NAMESPACE, startInstalledApiServer } from './installed-manifest.ts'
@@ -61,15 +62,24 @@ async function start(pod: string, ...flags: string[]) {
     rest = parts.pop() ?? ''
     for (const part of parts) lines.push(JSON.parse(part) as Line)
   })
-  const ready = async () => (await fetch(`http://127.0.0.1:${healthPort}/readyz`)).ok
+  const readLines = () => reading(`the log of ${pod}`, lines)
+  const ready = async () => {
+    readLines()
+    const response = await fetch(`http://127.0.0.1:${healthPort}/readyz`)
+    reading('GET /readyz', await response.text())
+    return response.ok
+  }
   await until(`a ready ${pod}`, ready)
   const exited = once(child, 'exit')
   return {
     pod,
     lines,
+    readLines,
     isLeader: () => lines.some(({ event }) => event === 'leadership-acquired'),
     waitForEvent: (event: string) =>
-      until(`${pod}: ${event}`, () => lines.find((it) => it.event === event), { everyMs: 20 }),
+      until(`${pod}: ${event}`, () => readLines().find((it) => it.event === event), {
+        everyMs: 20,
+      }),
     signal: (name: NodeJS.Signals) => child.kill(name),
     async end(name: NodeJS.Signals) {
       if (child.exitCode === null && child.signalCode === null) child.kill(name)
@@ -173,6 +183,6 @@ test('leadership: a single controller can run without leader election', async ()
   const alone = await start('alone', '--leader-elect=false')
   await create('alone')
   await waitForAddress('alone')
-  assert.equal(alone.isLeader(), false)
+  assert.equal(alone.isLeader(), false, JSON.stringify(alone.lines))
   await alone.end('SIGTERM')
 })

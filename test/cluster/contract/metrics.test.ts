@@ -13,6 +13,7 @@ import { newSelfSignedCertificate } from '../../../src/adapters/http/x509.ts'
 import { textResponse } from '../../../src/adapters/http/http-server.ts'
 import type { Cluster, NewObject, Resource } from '../../../src/ports/cluster.ts'
 import { freePorts } from '../../support/lab/network/free-ports.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import type { ApiServer } from './api-server.ts'
 import { takeSharedApiServer } from './shared-api-server.ts'
@@ -90,7 +91,7 @@ test('metrics: returns 401 without a valid token, 403 without permission, else 2
     assert.deepEqual(reviews, [], 'no review without a token')
     assert.equal((await get(port, 'invalid.token')).status, 401)
     const unauthorized = await get(port, await token('unauthorized'))
-    assert.equal(unauthorized.status, 403)
+    assert.equal(unauthorized.status, 403, unauthorized.body)
     assert.match(
       unauthorized.body,
       /default:unauthorized has no right to get \/metrics: bind the ClusterRole/,
@@ -145,7 +146,10 @@ test('metrics: uses the certificate in a directory, and each new version', async
   try {
     const first = (await get(port)).certificate
     await write()
-    await until('the new certificate', async () => (await get(port)).certificate !== first)
+    await until('the new certificate', async () => {
+      reading('the log', log.lines)
+      return (await get(port)).certificate !== first
+    })
     writeFileSync(join(directory, 'tls.crt'), 'invalid')
     await until('the log line', () => log.events().includes('metrics-certificate-read-failed'))
     assert.equal((await get(port)).status, 401)
@@ -171,7 +175,7 @@ test('metrics: plain HTTP needs no authorization', async () => {
 test('metrics: a port in use is logged, and the program continues', async () => {
   const first = await serve()
   const second = await serve({ port: first.port })
-  assert.ok(log.events().includes('metrics-server-failed'))
+  assert.match(log.events().join(), /metrics-server-failed/)
   second.close()
   assert.equal((await get(first.port)).status, 401)
   first.close()

@@ -3,6 +3,7 @@ import { runPlugin } from '../../../src/cli/run.ts'
 import type { Terminal } from '../../../src/cli/run.ts'
 import type { ApiServer } from './api-server.ts'
 import { NAMESPACE } from './installed-manifest.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 
 /** Roles of a viewer, as in docs/plugin.md. A role of a namespace has its name before the slash. */
 export const VIEWER = [
@@ -54,5 +55,6 @@ export async function runPluginAs(
     writeOutput: (text) => (out += text),
     writeError: (text) => (err += text),
   })
+  reading(`$ kubectl bellwether ${argv.join(' ')}`, `${out}${err}(ended with ${exit})`)
   return { exit, out, err }
 }

@@ -99,7 +99,7 @@ test('plugin: pools prints a table, JSON or YAML', async () => {
   const table = await plugin('viewer', 'pools', 'ipaddresspool.metallb.io/ip-pool')
   assert.match(table.out, /ip-pool .*172\.18\.0\.10-172\.18\.0\.30/)
   assert.match(table.out, /172\.18\.0\.10 +ip-pool +default\/web +w1/)
-  assert.equal(table.exit, 0)
+  assert.equal(table.exit, 0, table.err)
   const { out } = await plugin('viewer', 'pools', '-o', 'json')
   const data = JSON.parse(out) as object
   const ipv4 = { used: 1, retained: 0, free: 20, total: 21 }
@@ -151,7 +151,7 @@ test('plugin: an unreachable API server ends with exit code 3', async () => {
   const text = readFileSync(api.kubeconfig, 'utf8')
   writeFileSync(path, text.replace(/https:\/\/127\.0\.0\.1:\d+/, `https://127.0.0.1:${port}`))
   const { exit, err } = await plugin(path, 'pools')
-  assert.equal(exit, 3)
+  assert.equal(exit, 3, err)
   assert.match(err, /cannot reach the API server: .*ECONNREFUSED/)
 })
 
@@ -159,7 +159,7 @@ test('plugin: invalid credentials end with exit code 3', async () => {
   const path = `${api.kubeconfig}-invalid`
   writeFileSync(path, api.configOf('nonsense').exportConfig())
   const { exit, err } = await plugin(path, 'pools')
-  assert.equal(exit, 3)
+  assert.equal(exit, 3, err)
   assert.match(err, /^Unauthorized \(401\): refresh the credentials/)
 })
 
@@ -243,16 +243,17 @@ test('plugin: drain labels the node and waits until it announces nothing; undrai
     await api.kubectl('-n', NAMESPACE, 'delete', 'servicel2status', 'l2-web')
     const { exit, out, err } = await drained
     assert.equal(exit, 0, err)
-    assert.equal((JSON.parse(out) as { drained: boolean }).drained, true)
-    assert.equal((await plugin('drainer', 'undrain', 'w1')).exit, 0)
+    assert.equal((JSON.parse(out) as { drained: boolean }).drained, true, out)
+    const undrained = await plugin('drainer', 'undrain', 'w1')
+    assert.equal(undrained.exit, 0, undrained.out + undrained.err)
     assert.equal(await labelOf('w1'), '')
     await writeL2Status('w1', 'web')
   }))
 
 test('plugin: a drain that times out lists the remaining Services, and the node stays excluded', () =>
   withSpeakerOn('w2', async () => {
-    const { exit, out } = await plugin('drainer', 'drain', 'w1', '--timeout', '1s')
-    assert.equal(exit, 1)
+    const { exit, out, err } = await plugin('drainer', 'drain', 'w1', '--timeout', '1s')
+    assert.equal(exit, 1, out + err)
     assert.match(out, /default\/web/)
     assert.equal(await labelOf('w1'), 'bellwether-drain')
     await plugin('drainer', 'undrain', 'w1')
@@ -261,8 +262,8 @@ test('plugin: a drain that times out lists the remaining Services, and the node 
 test('plugin: drain changes nothing if no other node is eligible', async () => {
   const patch = JSON.stringify({ spec: { externalTrafficPolicy: 'Local' } })
   await api.kubectl('patch', 'service', 'web', '-p', patch)
-  const { exit, out } = await plugin('drainer', 'drain', 'node/w1')
-  assert.equal(exit, 1)
+  const { exit, out, err } = await plugin('drainer', 'drain', 'node/w1')
+  assert.equal(exit, 1, out + err)
   assert.match(out, /default\/web .*no eligible node has a live speaker/)
   assert.equal(await labelOf('w1'), '')
   await api.kubectl('patch', 'service', 'web', '-p', '{"spec":{"externalTrafficPolicy":"Cluster"}}')
@@ -270,8 +271,8 @@ test('plugin: drain changes nothing if no other node is eligible', async () => {
 
 test('plugin: undrain keeps the label of another tool', async () => {
   await api.kubectl('label', 'node', 'w2', `${LABEL}=mine`)
-  const { exit, out } = await plugin('drainer', 'undrain', 'w2')
-  assert.equal(exit, 1)
+  const { exit, out, err } = await plugin('drainer', 'undrain', 'w2')
+  assert.equal(exit, 1, out + err)
   assert.match(out, /kubectl label node w2/)
   assert.equal(await labelOf('w2'), 'mine')
   await api.kubectl('label', 'node', 'w2', `${LABEL}-`)
@@ -279,7 +280,7 @@ test('plugin: undrain keeps the label of another tool', async () => {
 
 test('plugin: drain reports the missing permission of a viewer', async () => {
   const { exit, err } = await plugin('viewer', 'drain', 'w2')
-  assert.equal(exit, 3)
+  assert.equal(exit, 3, err)
   assert.match(err, /no permission to patch nodes/)
 })
 

@@ -100,7 +100,7 @@ test('pool-status: has columns, holders and a warning, and retains an address ov
     await until('an address of c', async () => (await addressOf('c')) === '10.110.0.1')
     await create('b')
     await until('the retained address of b', async () => (await addressOf('b')) === '10.110.0.3')
-    assert.ok(!second.reasons.includes('UsageHigh'), 'no second event after a restart')
+    assert.doesNotMatch(second.reasons.join(), /UsageHigh/)
     await until('no retained address', async () => {
       const retained = (await status())?.['retained'] as unknown[]
       return retained?.length === 0

@@ -78,7 +78,7 @@ const get = (...what: string[]) => api.kubectl('-n', 'lb', 'get', ...what)
 test('preflight: other commands find the namespace, too, and the flag wins', async () => {
   assert.match((await runPluginAs(api.kubeconfig, 'convert', 'metallb')).err, /namespace lb/)
   const { exit, err } = await runPluginAs(viewer, 'preflight', '--metallb-namespace=default')
-  assert.equal(exit, 2)
+  assert.equal(exit, 2, err)
   assert.match(err, /in namespace default, got neither/)
 })
 
@@ -97,7 +97,7 @@ test('preflight: beside MetalLB alone, doctor fails, and points to it', async ()
   })
   const { exit, out } = await runPluginAs(viewer, 'doctor')
   assert.match(out, /MetalLB runs in namespace lb.*\n +run kubectl bellwether preflight/)
-  assert.equal(exit, 1)
+  assert.equal(exit, 1, out)
 })
 
 test('preflight: the steps keep the settings, and the way back leaves nothing that only Bellwether has', async () => {

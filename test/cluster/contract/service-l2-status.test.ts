@@ -8,6 +8,7 @@ import { SERVICE_L2_STATUSES } from '../../../src/ports/resources.ts'
 import type { AnnouncedService } from '../../../src/speaker/kubernetes/l2-status-writer.ts'
 import { L2StatusWriter } from '../../../src/speaker/kubernetes/l2-status-writer.ts'
 import { statusLabels } from '../../../src/speaker/kubernetes/status-object.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import type { ApiServer } from './api-server.ts'
 import { NAMESPACE } from './installed-manifest.ts'
@@ -35,17 +36,20 @@ function startWriter(self: string, to = cluster): L2StatusWriter {
 
 async function createWriter(self: string, to = cluster): Promise<L2StatusWriter> {
   const writer = startWriter(self, to)
-  await until('the list', () => writer.synced)
+  await until('the list', () => {
+    reading('the log', log.lines)
+    return writer.synced
+  })
   return writer
 }
 
-/** Creates a writer that counts its patches. */
+/** Creates a writer that records its patches. */
 async function createCountingWriter(self: string) {
   const counting = api.connect(log)
   const patch = counting.patch.bind(counting)
-  const it = { patches: 0 }
+  const it = { patches: [] as string[] }
   counting.patch = (...call) => {
-    it.patches++
+    it.patches.push(JSON.stringify(call[2]))
     return patch(...call)
   }
   return Object.assign(it, { writer: await createWriter(self, counting) })
@@ -106,7 +110,7 @@ test('service-l2-status: has the current owner and interfaces, and is restored a
   await api.kubectl('-n', NAMESPACE, 'delete', 'servicel2status', '--all')
   await waitForStatus('w2')
   assert.notEqual(await uidOf(), uid)
-  assert.deepEqual(log.events(), [])
+  assert.deepEqual(log.lines, [])
 
   // The node failed, and no other node can announce the Service.
   w1.setSpeakers(new Set(['w1']), new Set())
@@ -154,11 +158,11 @@ test('service-l2-status: describes the last takeover only', async () => {
   assert.equal(await nameOf(), name)
 
   // Another program removes fields: they are written again, once.
-  const patches = counted.patches
+  const patches = counted.patches.length
   await patchStatus({ since: null, why: null, takeover: null })
   await waitForTakeover({ since: '1970-01-01T00:00:02.000Z', cause: 'first' })
   await touch('once')
-  assert.equal(counted.patches, patches + 1)
+  assert.equal(counted.patches.length, patches + 1, counted.patches.join('\n'))
   w3.set(SERVICE, undefined)
   await noneLeft()
 })
@@ -193,12 +197,12 @@ test('service-l2-status: has a condition during an address conflict; a CRD witho
     return (await condition()) === undefined
   }
   await until('the changed CRD', isDropped)
-  counted.patches = 0
+  counted.patches.length = 0
   w4.set(...announced({ conflict }))
-  await until('an attempt', () => counted.patches > 0, pollFast)
+  await until('an attempt', () => counted.patches.length > 0, pollFast)
   await touch('again')
   await touch('last')
-  assert.ok(counted.patches <= 3, `${counted.patches} patches`)
+  assert.ok(counted.patches.length <= 3, counted.patches.join('\n'))
   w4.set(SERVICE, undefined)
   await noneLeft()
 })

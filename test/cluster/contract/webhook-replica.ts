@@ -8,6 +8,7 @@ import { SharedInformers } from '../../../src/adapters/kubernetes/shared-informe
 import { ownerFinder } from '../../../src/controller/owner-references.ts'
 import { startWebhooks } from '../../../src/controller/webhooks/webhooks.ts'
 import type { Webhooks } from '../../../src/controller/webhooks/webhooks.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import type { ApiServer } from './api-server.ts'
 import { NAMESPACE, readManifest } from './installed-manifest.ts'
@@ -49,7 +50,10 @@ export async function startReplica(
   const findOwners = ownerFinder(cluster, log, NAMESPACE, 'controller')
   const deps = { cluster, informers, clock: systemClock, log, findOwners, options }
   const webhooks = startWebhooks(deps, stop.signal)
-  await until('ready webhooks', () => webhooks.notReady().length === 0)
+  await until('ready webhooks', () => {
+    reading('the log', log.lines)
+    return reading('not ready', webhooks.notReady()).length === 0
+  })
   return { webhooks, log, stop: () => stop.abort() }
 }
 

@@ -11,6 +11,7 @@ import { binaries } from '../../support/lab/software/binaries.ts'
 import { commandsBelow } from '../../support/lab/product/documented.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { Running } from '../../support/lab/clients/running.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
 import { passes, until } from '../../support/lab/timing/until.ts'
 import { owner } from '../../support/lab/clients/vip.ts'
 import { fixture, lab } from './harness.ts'
@@ -59,7 +60,7 @@ async function subscribe(signal: AbortSignal): Promise<() => DashboardReport | u
   read().catch((error: unknown) => {
     if (!signal.aborted) throw error
   })
-  return () => report
+  return () => reading('the last report', report)
 }
 
 test('e2e/dashboard: opened as documented, it shows nodes, an address, and a handover as it happens', async () => {

@@ -81,7 +81,7 @@ test('e2e/events: a killed speaker breaks no open connection, and removes no end
     await lab.killContainer('w2', (await speakerOn(lab, 'w2')).pod, 'speaker')
     const status = await takeovers.from('w2')
     // On a busy machine, the kernel closes the port late. netns/failure-cause tests the exact cause.
-    assert.match(status.takeover.cause, /^speaker(Gone|Silent)$/)
+    assert.match(status.takeover.cause, /^speaker(Gone|Silent)$/, JSON.stringify(takeovers.all))
     await assertShort(status)
     // Includes the hold-down of the node: a wrong removal would be over before.
     await settled()
@@ -122,7 +122,8 @@ async function assertEndpointsRemoved(): Promise<void> {
     const { out } = await plugin('status')
     assert.match(out, new RegExp(`^${LAST_NODE} .*removed: .*${vips.key('single')}`, 'm'))
   })
-  assert.ok(await hasEndpoint('single'), 'the last endpoint stays')
+  const nodes = await readyEndpoints(lab, vips.key('single'))
+  assert.ok(nodes.includes(LAST_NODE), `expected the last endpoint to stay, got [${nodes.join()}]`)
 }
 
 test('e2e/events: a cut cable moves addresses, routes and endpoints; connections are reset, and do not hang', (t) =>
@@ -146,10 +147,12 @@ test('e2e/events: a cut cable moves addresses, routes and endpoints; connections
       await assertShort(status)
       await assertEndpointsRemoved()
       await ecmp.nextHops(lab.nodes.length - 1)
-      const { ECONNRESET: reset = 0, ...others } = (await closeConnections(client)).broken
-      assert.deepEqual(others, {})
+      const { broken, each } = await closeConnections(client)
+      const { ECONNRESET: reset = 0, ...others } = broken
+      const rest = JSON.stringify(each.filter(({ reason }) => reason !== 'ECONNRESET'))
+      assert.deepEqual(others, {}, `expected only resets, got ${rest}`)
       // Sixteen go to the all-nodes address, and the other nodes serve some of them.
-      assert.ok(reset >= 34, `${reset} of 50 were reset`)
+      assert.ok(reset >= 34, `${reset} of 50 were reset, but not ${rest}`)
     } finally {
       await lab.heal(LAST_NODE)
     }
@@ -203,8 +206,9 @@ test('e2e/events: no connection fails while no API server answers, and then a ne
       await noticed()
       for (const host of lab.nodes) {
         // The liveness probe. The kubelet would restart a speaker that fails it for 90 s.
-        const health = ['curl', '-sf', 'http://127.0.0.1:17472/healthz']
-        assert.equal((await lab.exec(host, health)).code, 0, host)
+        const health = ['curl', '-sS', '-w', ' %{http_code}', 'http://127.0.0.1:17472/healthz']
+        const { stdout, stderr } = await lab.exec(host, health)
+        assert.match(`${host}: ${stderr}${stdout}`, / 200$/)
       }
       assert.deepEqual(await waitForResponders(lab, localIp(), 5), ['w2'])
     } finally {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
-import { allStable, countLogged, debugView } from '../../support/lab/product/bellwether.ts'
+import { allStable, debugView, findLogged } from '../../support/lab/product/bellwether.ts'
 import { countUnexpected } from '../../support/lab/clients/outage.ts'
 import { storedHome } from '../../support/lab/product/services.ts'
 import { Takeovers } from '../../support/lab/product/takeovers.ts'
@@ -41,8 +41,8 @@ test('e2e/failover: a node that was cut off does not report its missing interfac
     const key = vips.key('elsewhere')
     const current = await vips.home('elsewhere', ip)
     const node = lab.nodes.find((name) => name !== current) ?? ''
-    const countReports = () => countLogged(lab, node, 'speaker', 'announceFailed')
-    const before = countReports()
+    const readReports = () => findLogged(lab, node, 'speaker', 'announceFailed')
+    const before = readReports().length
     await lab.cut(node)
     try {
       await until(`${node} to elect itself`, async () => {
@@ -55,7 +55,7 @@ test('e2e/failover: a node that was cut off does not report its missing interfac
       await lab.heal(node)
     }
     await allStable(lab)
-    assert.equal(countReports(), before)
+    assert.equal(readReports().length, before, JSON.stringify(readReports()))
   }))
 
 test('e2e/failover: another node answers while the kube-proxy of the owner hangs', (t) =>

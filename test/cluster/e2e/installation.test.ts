@@ -16,7 +16,7 @@ test('e2e/installation: members shows that all speakers see each other', () =>
       unavailable: object[]
       members: { state: string }[]
     }
-    assert.deepEqual(report.unavailable, [], err)
+    assert.deepEqual(report.unavailable, [], out + err)
     assert.deepEqual(report.observers, [...lab.nodes].sort())
     for (const { state } of report.members) assert.equal(state, 'alive', out)
     assert.equal(exit, 0, out)
@@ -85,7 +85,7 @@ test('e2e/installation: both programs serve metrics on port 9120, only to an aut
         const { code: failure, stdout } = await lab.exec(node, status)
         return failure === 0 && stdout
       })
-      assert.equal(code, '401', pod)
+      assert.equal(code, '401', `expected 401 from ${pod}, got ${code}`)
       const header = `Authorization: Bearer ${token.trim()}`
       await passes(`the metrics of ${pod}`, async () => {
         const { stdout } = await lab.exec(node, ['curl', '-sk', '-H', header, url])

@@ -58,7 +58,8 @@ export async function assertLostConnectionsEnd(
       .map(place)
       .filter((it) => dependsOn(it, node) && !mayHang(it))
   const checkTime = timeLimit(t, `the last end of ${listLost().length} lost connections`, LIMIT_MS)
-  assert.notEqual(listLost().length, 0)
+  const paths = summarize(listConnections(client).map(place)).join('\n')
+  assert.notEqual(listLost().length, 0, `expected a connection that needs ${node}, got:\n${paths}`)
   const offAt = await switchOff(listLost())
   const haveEnded = () => listLost().every(({ reason }) => reason)
   // The assertion below names the connections that hang.

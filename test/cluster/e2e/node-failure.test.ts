@@ -35,7 +35,10 @@ test('e2e/node-failure: a partition between the speakers removes endpoints once,
     await settled()
     // The standby acts a moment after the leader. The kubelet may have restored a pod in between.
     for (const [pod, { length }] of Map.groupBy(removed.all, ({ pod }) => pod)) {
-      assert.ok(length <= 2, `each controller removes ${pod} only once, not ${length} times in all`)
+      assert.ok(
+        length <= 2,
+        `each controller removes ${pod} only once, not ${length} times in all: ${JSON.stringify(removed.all)}`,
+      )
     }
     await removed.stop()
   }))

@@ -29,7 +29,8 @@ test('e2e/trace: the plugin shows where a connection stops, and also answers wit
 
   const watching = lab.spawn('client', [...command(), '--watch', '--timeout=5s', '-o', 'json'])
   await until('the prompt', () => watching.stderr.includes('Open a new connection'))
-  assert.equal((await lab.exec('client', ['curl', '-sm', '3', ip])).code, 0)
+  const { code, stderr } = await lab.exec('client', ['curl', '-sSm', '3', ip])
+  assert.equal(code, 0, stderr)
   const watched = await until('the result', () => JSON.parse(watching.stdout) as object)
   assert.partialDeepStrictEqual(watched, {
     traces: [{ ip, client: '172.18.0.100', checks: [{ name: 'ACK', status: 'ok' }] }],

@@ -3,15 +3,18 @@ import { spawn } from 'node:child_process'
 import type { ChildProcessByStdio } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
 import { environmentFor } from '../../../../tools/host/environment.ts'
+import { reading } from '../timing/readings.ts'
 
 export class Running {
   readonly #child: ChildProcessByStdio<Writable, Readable, Readable>
   readonly #ended: Promise<void>
+  readonly #command: string
   #stdout = ''
   #stderr = ''
 
   constructor(argv: readonly string[]) {
     const [file = '', ...args] = argv
+    this.#command = argv.join(' ')
     this.#child = spawn(file, args, { stdio: 'pipe', env: environmentFor([file, ...args]) })
     this.#child.stdin.on('error', () => undefined)
     this.#child.stdout.setEncoding('utf8').on('data', (text: string) => (this.#stdout += text))
@@ -27,11 +30,20 @@ export class Running {
 
   /** Output so far. */
   get stdout(): string {
+    this.#record()
     return this.#stdout
   }
 
   get stderr(): string {
+    this.#record()
     return this.#stderr
+  }
+
+  /** Records both outputs and the end, because a crash also fails a wait for one output. */
+  #record(): void {
+    const end = this.#child.signalCode ?? this.#child.exitCode
+    const state = end === null ? 'running' : `ended with ${end}`
+    reading(`$ ${this.#command} (${state})`, this.#stdout + this.#stderr)
   }
 
   /** Sends `signal`, and SIGKILL after the time limit; returns the standard output. */

@@ -9,6 +9,7 @@ import type { LabContext } from './context.ts'
 import { must } from '../../../../tools/host/processes.ts'
 import { CONTROL_PLANE, SERVICE_CIDRS, inHost, ipv4 } from '../network/topology.ts'
 import type { Host } from '../network/topology.ts'
+import { reading } from '../timing/readings.ts'
 import { until } from '../timing/until.ts'
 
 export const API_PORT = 6443
@@ -97,6 +98,7 @@ export async function apiServerReady(lab: LabContext, kubeconfig: string): Promi
       for (const name of ['etcd', 'apiserver']) {
         if (lab.daemons.pid(name) === undefined)
           throw new Error(`${name}:\n${lab.daemons.tail(name)}`)
+        reading(`the log of ${name}`, lab.daemons.tail(name))
       }
       return reader.isReady()
     },

@@ -11,13 +11,14 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { checkInterrupted, killGroup } from '../../../../tools/host/processes.ts'
+import { reading } from '../timing/readings.ts'
 import { until } from '../timing/until.ts'
 import { withoutProxies } from '../../../../tools/host/environment.ts'
 
 /** Returns the start time of a process in ticks since boot. Pid and start time identify a process. */
 export function startTime(pid: number): string | undefined {
   try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
+    const stat = reading(`process ${pid}`, readFileSync(`/proc/${pid}/stat`, 'utf8'))
     // After the name in parentheses: field 3 is the state, 20 the number of threads, 22 the start time (proc_pid_stat(5)).
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
     // The main thread may be a zombie while other threads still hold the sockets.

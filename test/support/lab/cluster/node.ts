@@ -25,7 +25,10 @@ export async function startContainerd(lab: LabContext, node: Host): Promise<void
   const argv = inHost(lab.prefix, node.name, ['containerd', '--config', config])
   lab.daemons.start(`containerd-${node.name}`, argv)
   const command = ctr(lab.state, node.name, 'version')
-  await until(`containerd of ${node.name}`, async () => (await run(command)).code === 0)
+  await until(`containerd of ${node.name}`, async () => {
+    if ((await run(command)).code === 0) return true
+    throw new Error(lab.daemons.tail(`containerd-${node.name}`))
+  })
 }
 
 /** Starts kubelet and kube-proxy, without waiting until the node is ready. */

@@ -6,6 +6,7 @@ import { Daemons } from './daemons.ts'
 import { removeTree } from '../../../../tools/host/mounts.ts'
 import { killIfExists, run } from '../../../../tools/host/processes.ts'
 import { deleteTopology, namespacesOf } from '../network/topology.ts'
+import { reading } from '../timing/readings.ts'
 import { until } from '../timing/until.ts'
 import { restoreInotifyLimit } from './inotify-limit.ts'
 
@@ -16,7 +17,7 @@ export async function tearDown(prefix: string, state: string): Promise<void> {
   await until(
     'the processes of the lab to end',
     async () => {
-      const pids = await findProcesses(prefix, state, cgroups)
+      const pids = reading('the processes', await findProcesses(prefix, state, cgroups))
       for (const pid of pids) killIfExists(pid, 'SIGKILL')
       return pids.length === 0
     },

@@ -7,6 +7,7 @@ import type { GossipThreadView, OwnerView } from '../../../../src/speaker/messag
 import { apiConnectionsRecovered } from '../faults/api-connections.ts'
 import type { Lab } from '../lab.ts'
 import { FIRST_SEGMENT } from '../network/topology.ts'
+import { reading } from '../timing/readings.ts'
 import { until } from '../timing/until.ts'
 
 const MANIFESTS = new URL('../../../../manifests/', import.meta.url)
@@ -195,7 +196,9 @@ export function findLogged(
   component: string,
   event: string,
 ): readonly Readonly<Record<string, unknown>>[] {
-  return logLines(lab, node, component)
+  const lines = logLines(lab, node, component)
+  reading(`the end of the log of the ${component} on ${node}`, lines.slice(-20).join('\n'))
+  return lines
     .filter((line) => line.includes(`"${event}"`))
     .map((line) => JSON.parse(line.slice(line.indexOf('{'))) as Record<string, unknown>)
 }

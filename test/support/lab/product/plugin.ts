@@ -6,6 +6,7 @@ import { API_PORT } from '../cluster/control-plane.ts'
 import type { Lab } from '../lab.ts'
 import type { Kubeconfig } from '../cluster/pki.ts'
 import { CONTROL_PLANE, ipv4 } from '../network/topology.ts'
+import { reading } from '../timing/readings.ts'
 
 /** Runs `kubectl bellwether …` as the administrator. */
 export async function runPluginOn(lab: Lab, ...argv: string[]) {
@@ -16,6 +17,7 @@ export async function runPluginOn(lab: Lab, ...argv: string[]) {
     applyStyle: (_, text) => text,
     isTerminal: false,
   })
+  reading(`$ kubectl bellwether ${argv.join(' ')}`, `${out}${err}(ended with ${exit})`)
   return { exit, out, err }
 }
 
