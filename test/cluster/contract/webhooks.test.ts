@@ -20,7 +20,8 @@ import {
   VALIDATING_WEBHOOK_CONFIGURATIONS,
 } from '../../../src/ports/resources.ts'
 import { startController } from '../../fakes/running-controller.ts'
-import { until } from '../../support/lab/timing/until.ts'
+import { reading } from '../../support/lab/timing/readings.ts'
+import { passes, until } from '../../support/lab/timing/until.ts'
 import type { ApiServer } from './api-server.ts'
 import { NAMESPACE } from './installed-manifest.ts'
 import { takeSharedApiServer } from './shared-api-server.ts'
@@ -99,7 +100,11 @@ test('webhooks: reject an object with all its problems in one response', async (
   assert.match(message, /CIDR "10.0.0.8\/29" in pool "b" overlaps with already defined CIDR/)
   assert.match(message, /spec.addresses\[1\]: .*is after the end IP/)
   assert.match(message, /serviceSelectors\[1\]: duplicate definition of serviceSelectors/)
-  assert.ok(replica.log.events().includes('object-denied'))
+  // The thread sends the line apart from its answer. The probe of the webhooks was denied, too.
+  await passes('the log line', () => {
+    const denials = replica.log.lines.filter(({ event }) => event === 'object-denied')
+    assert.match(JSON.stringify(denials), /3 problems: /)
+  })
 })
 
 test('webhooks: admit a pool that is split in one apply, also as a dry run, with a warning', async () => {
@@ -250,12 +255,12 @@ test('webhooks: replicas that start at the same time use the same certificate', 
   const [first, second] = both
   await until('one certificate for both', async () => {
     const certificates = await Promise.all(both.map(({ webhooks }) => fingerprint(webhooks.port())))
-    return certificates[0] === certificates[1]
+    return new Set(reading('the certificates', certificates)).size === 1
   })
   const created = both
     .flatMap(({ log }) => log.events())
     .filter((it) => it === 'webhook-certificate-created')
-  assert.equal(created.length, 1)
+  assert.equal(created.length, 1, JSON.stringify(both.map(({ log }) => log.lines)))
   // From now on, the second replica with HTTP/2 gets the requests.
   await routeWebhooksTo(api, second.webhooks.port() ?? 0)
   await waitForWebhooks()
@@ -309,6 +314,8 @@ test('webhooks: an invalid object that they missed is in the ConfigurationState,
     await create(IP_ADDRESS_POOLS, 'good', { addresses: ['10.0.0.0/24'] })
     await until('a valid state', async () => (await state()).result === 'Valid')
     replica.stop()
+    // Its thread would still deny the object.
+    await until('the webhooks to end', () => replica.webhooks.port() === undefined)
     await cluster.create(IP_ADDRESS_POOLS, invalid)
     await until('an invalid state', async () => (await state()).result === 'Invalid')
     const { errorSummary, conditions } = await state()
