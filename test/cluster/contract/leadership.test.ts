@@ -70,7 +70,7 @@ async function start(pod: string, ...flags: string[]) {
     return response.ok
   }
   await until(`a ready ${pod}`, ready)
-  const exited = once(child, 'exit')
+  const exited = once(child, 'close')
   return {
     pod,
     lines,
@@ -155,7 +155,11 @@ test('leadership: the standby takes over from a leader that is killed, stopped o
   await create('fourth')
   await waitForAddress('fourth')
   three.signal('SIGCONT')
-  await three.waitForEvent('leadership-lost')
+  // The last term: after a late renewal, it may have lost and regained the Lease before.
+  const lastChange = () =>
+    three.readLines().findLastIndex(({ event }) => /^leadership-(acquired|lost)$/.test(event))
+  await until('the end of its term', () => three.lines[lastChange()]?.event === 'leadership-lost')
+  const lostAt = lastChange()
   await create('fifth')
   const addresses = [first]
   for (const name of ['second', 'third', 'fourth', 'fifth'])
@@ -165,12 +169,12 @@ test('leadership: the standby takes over from a leader that is killed, stopped o
     [0, 1, 2, 3, 4].map((i) => `10.200.0.${i}`),
   )
   assert.match(await holder(), /^four_/)
-  const late = three.lines.slice(three.lines.findIndex(({ event }) => event === 'leadership-lost'))
+  await three.end('SIGTERM')
+  const late = three.lines.slice(lostAt)
   assert.deepEqual(
     late.filter(({ event }) => event === 'service-status-written'),
     [],
   )
-  await three.end('SIGTERM')
   await four.end('SIGTERM')
   // The permissions of the manifest are sufficient.
   const forbidden = [one, two, three, four].flatMap(({ lines }) =>
