@@ -138,6 +138,9 @@ test('plugin: explain and where work for a user who may only read one namespace'
   const resources = '--resource=services,events,endpointslices.discovery.k8s.io'
   await api.kubectl('create', 'role', 'reader', '--verb=get,list', resources)
   const developer = await createUser(api, 'developer', ['default/reader'])
+  // The authorizer of the API server learns of a new role a moment later.
+  const as = '--as=system:serviceaccount:default:developer'
+  await until('the role', () => api.kubectl('auth', 'can-i', 'list', 'services', as))
   const explanation = await plugin(developer, 'explain', 'svc/web')
   assert.equal(explanation.exit, 0, explanation.err)
   assert.match(explanation.out, /^ok +endpoints +1 of 1 ready/m)

@@ -68,7 +68,7 @@ const noneLeft = () =>
 /** Changes the status like another client. */
 async function patchStatus(status: object, name?: string) {
   const ref = { namespace: NAMESPACE, name: name ?? (await nameOf()) }
-  await cluster.patch(SERVICE_L2_STATUSES, ref, { status }, { subresource: 'status' })
+  return cluster.patch(SERVICE_L2_STATUSES, ref, { status }, { subresource: 'status' })
 }
 const touch = (value: string) => {
   const all = ['-n', NAMESPACE, 'servicel2status', '--all', '--overwrite']
@@ -193,8 +193,9 @@ test('service-l2-status: has a condition during an address conflict; a CRD witho
   const lastTransitionTime = new Date().toISOString()
   const probe = { type: 'Probe', status: 'True', reason: 'Probe', message: '', lastTransitionTime }
   const isDropped = async () => {
-    await patchStatus({ conditions: [probe] })
-    return (await condition()) === undefined
+    // By the answer: in a later reading, the writer may have removed the condition.
+    const { status } = await patchStatus({ conditions: [probe] })
+    return (status as { conditions?: object }).conditions === undefined
   }
   await until('the changed CRD', isDropped)
   counted.patches.length = 0
