@@ -5,7 +5,7 @@ import type { TestContext } from 'node:test'
 import { closeConnections, openConnections } from '../../bench/open-connections-run.ts'
 import {
   NAMESPACE,
-  countLogged,
+  findLogged,
   leader,
   ready,
   speakerOn,
@@ -178,20 +178,18 @@ const endpointSlice = (service: string, nodeName: string): object => ({
   endpoints: [{ addresses: ['192.0.2.1'], nodeName, conditions: { ready: true } }],
 })
 
-const countOnAll = (component: string, event: string): number[] =>
-  lab.nodes.map((node) => countLogged(lab, node, component, event))
-
 /** Returns a function that waits until every speaker and the leading controller have noticed an outage of the API server. */
 function outageNoticed(): () => Promise<void> {
-  const count = () => countOnAll('speaker', 'api-unreachable')
-  const countLost = () => countOnAll('controller', 'leadership-lost')
-  const [before, lostBefore] = [count(), countLost()]
+  // By time, because a count falls when the kubelet removes the log of an earlier container.
+  const fromMs = Date.now()
+  const hasLogged = (component: string, event: string) => (node: string) =>
+    findLogged(lab, node, component, event).some(({ time }) => Date.parse(String(time)) >= fromMs)
   return async () => {
     await until('all speakers to log api-unreachable', () =>
-      count().every((now, i) => now > (before[i] ?? 0)),
+      lab.nodes.every(hasLogged('speaker', 'api-unreachable')),
     )
     await until('the controller to lose its Lease', () =>
-      countLost().some((now, i) => now > (lostBefore[i] ?? 0)),
+      lab.nodes.some(hasLogged('controller', 'leadership-lost')),
     )
   }
 }
