@@ -11,21 +11,38 @@ export interface ConnectionPath {
 
 const LIST = 'for f in ipv4 ipv6; do conntrack -L -f $f -p tcp --dport 80 --state ESTABLISHED; done'
 
-/** Reads the tables. Returns a function that finds a connection by the address of its Service and the port of the client. */
+type Nodes = Pick<Lab, 'nodes' | 'exec'>
+
+/** Returns a line for each entry: node, address of the Service, port of the client, and pod. */
+export async function readEntries(lab: Nodes): Promise<ReadonlySet<string>> {
+  const entries = new Set<string>()
+  for (const node of lab.nodes) {
+    const { stdout } = await lab.exec(node, LIST)
+    for (const [, ip, port, pod] of stdout.matchAll(/dst=(\S+) sport=(\d+) dport=80 src=(\S+)/g)) {
+      entries.add(`${node} ${ip} ${port} ${pod}`)
+    }
+  }
+  return entries
+}
+
+/**
+ * Reads the tables. Returns a function that finds a connection by the address of its Service and the port of the client.
+ * `earlier`: the entries before the connections were opened. They count only if there is no other,
+ * because a node that has missed the end of a connection keeps it, and the client reuses the port.
+ */
 export async function readPaths(
-  lab: Lab,
+  lab: Nodes,
+  earlier: ReadonlySet<string> = new Set(),
 ): Promise<(connection: { host: string; port: number }) => ConnectionPath | undefined> {
   const nodeOf = (pod: string) =>
     workers(lab.nodes.length).find((node) =>
       podCidrs(node).some((cidr) => pod.startsWith(cidr.replace(/0?\/\d+$/, ''))),
     )?.name
   const paths = new Map<string, ConnectionPath>()
-  for (const entryNode of lab.nodes) {
-    const { stdout } = await lab.exec(entryNode, LIST)
-    const entries = stdout.matchAll(/dst=(\S+) sport=(\d+) dport=80 src=(\S+)/g)
-    for (const [, ip, port, pod = ''] of entries) {
-      paths.set(`${ip} ${port}`, { entryNode, podNode: nodeOf(pod) })
-    }
+  const entries = await readEntries(lab)
+  for (const entry of [...entries, ...entries.difference(earlier)]) {
+    const [entryNode = '', ip, port, pod = ''] = entry.split(' ')
+    paths.set(`${ip} ${port}`, { entryNode, podNode: nodeOf(pod) })
   }
   return ({ host, port }) => paths.get(`${host} ${port}`)
 }
