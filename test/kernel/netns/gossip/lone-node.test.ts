@@ -44,12 +44,15 @@ test('netns/lone-node: is silent when another owner is reachable again', async (
   await thread.announce([V4], { othersMayAnswer: true })
   await thread.waitFor('announced', ({ ips }) => ips.includes(V4))
   await addToPeer()
-  const { stdout } = await run(inNamespace(PEER, 'arping', '-c', '3', '-w', '1', '-i', 'eth0', V4))
-  assert.match(stdout, / 0 packets received/)
-  await passes('the requests to be counted', async () => {
+  const request = () => run(inNamespace(PEER, 'arping', '-c', '3', '-w', '1', '-i', 'eth0', V4))
+  const outputs: string[] = []
+  // A thread that runs late reads all of these requests before the reply of the other owner.
+  await passes('a request after the node has yielded', async () => {
+    outputs.push((await request()).stdout)
     const { drops } = await thread.counters()
     assert.ok((drops['yielded'] ?? 0) > 0, JSON.stringify(drops))
   })
+  for (const output of outputs) assert.match(output, / 0 packets received/)
   const { vips } = await thread.counters()
   assert.equal(vips.find(({ ip }) => ip === V4)?.responsesSent, 0, JSON.stringify(vips))
 })

@@ -1,7 +1,7 @@
 /** Rate, order and repetition of announcements, for one VIP and for a thousand. */
 import assert from 'node:assert/strict'
 import { after, afterEach, before, beforeEach, test } from 'node:test'
-import { IDENTIFY_MS } from '../../../../src/core/layer2/address-conflicts.ts'
+import { PROBE_DURATION_MS } from '../../../../src/core/layer2/announcement-steps.ts'
 import { stopped } from '../../../support/lab/faults/stopped.ts'
 import { timeLimit } from '../../../support/lab/timing/time-limit.ts'
 import { ensureLabPackages } from '../../../../tools/host/packages.ts'
@@ -52,16 +52,22 @@ for (const [what, ips, frames] of [
   test(`netns/announcer: announces ${what} after its probes`, async (t) => {
     await start({ packetsPerSecond: 5000 })
     const checkTime = timeLimit(t, 'announcement after the first probe', 200)
-    const captured = await captureAtPeer(frames, 'arp', () =>
-      thread.announce(ips, { probeFirst: ips }),
-    )
+    let requestedAt = NaN
+    const captured = await captureAtPeer(frames, 'arp', () => {
+      requestedAt = Date.now()
+      return thread.announce(ips, { probeFirst: ips })
+    })
     const timeOf = (pattern: RegExp) => {
       const line = captured.split('\n').find((line) => pattern.test(line))
       return Number(line?.split(' ')[0]) * 1000
     }
-    const tookMs = timeOf(/who-has (\S+) .*tell \1,/) - timeOf(/tell 0\.0\.0\.0,/)
-    assert.ok(tookMs >= IDENTIFY_MS, captured)
-    checkTime(tookMs)
+    const probedAt = timeOf(/tell 0\.0\.0\.0,/)
+    const announcedAt = timeOf(/who-has (\S+) .*tell \1,/)
+    const state = `requested at ${requestedAt / 1000}\n${captured}`
+    assert.ok(probedAt < announcedAt, state)
+    // Not from the probe: the thread can lose its processor between reading the clock and sending.
+    assert.ok(announcedAt - requestedAt >= PROBE_DURATION_MS, state)
+    checkTime(announcedAt - probedAt)
   })
 }
 
