@@ -24,7 +24,8 @@ after(() => lab.down())
 
 async function runSection(page: string, heading: string): Promise<void> {
   for (const line of commandsBelow(page, heading).split('\n')) {
-    const [program, ...words] = line.replace(/ +#.*/, '').split(' ')
+    // No shell removes the comment and the quotes.
+    const [program, ...words] = line.replace(/ +#.*/, '').replaceAll("'", '').split(' ')
     if (program === 'kubectl') await lab.kubectl(...words)
   }
 }
