@@ -2,7 +2,11 @@
 import type { Log } from '../../src/ports/log.ts'
 import { reading } from '../support/lab/timing/readings.ts'
 
+let logs = 0
+
 export class MemoryLog implements Log {
+  /** Tells the logs apart that one condition reads. */
+  readonly #number = ++logs
   readonly lines: { level: string; event: string; fields: object }[]
   constructor(lines: MemoryLog['lines'] = []) {
     this.lines = lines
@@ -26,6 +30,6 @@ export class MemoryLog implements Log {
     return this
   }
   events(): string[] {
-    return reading('the log', this.lines).map(({ event }) => event)
+    return reading(`log ${this.#number}`, this.lines).map(({ event }) => event)
   }
 }

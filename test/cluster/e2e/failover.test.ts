@@ -41,8 +41,7 @@ test('e2e/failover: a node that was cut off does not report its missing interfac
     const key = vips.key('elsewhere')
     const current = await vips.home('elsewhere', ip)
     const node = lab.nodes.find((name) => name !== current) ?? ''
-    const readReports = () => findLogged(lab, node, 'speaker', 'announceFailed')
-    const before = readReports().length
+    const fromMs = Date.now()
     await lab.cut(node)
     try {
       await until(`${node} to elect itself`, async () => {
@@ -55,7 +54,11 @@ test('e2e/failover: a node that was cut off does not report its missing interfac
       await lab.heal(node)
     }
     await allStable(lab)
-    assert.equal(readReports().length, before, JSON.stringify(readReports()))
+    const reports = findLogged(lab, node, 'speaker', 'announceFailed')
+    assert.deepEqual(
+      reports.filter(({ time }) => !(Date.parse(String(time)) < fromMs)),
+      [],
+    )
   }))
 
 test('e2e/failover: another node answers while the kube-proxy of the owner hangs', (t) =>

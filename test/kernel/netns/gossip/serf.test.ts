@@ -99,7 +99,8 @@ for (const [how, key] of [
       })
       await first.stop('SIGKILL')
       await until('the killed member to be dead', () => member.state('serf2') === 'dead')
-      // On a busy machine, it is suspect for a moment.
+      // On a busy machine, the other one is suspect for a moment, but never dead.
+      assert.match(member.state('serf3') ?? '', /^(alive|suspect)$/)
       await passes('the other to be alive', () => assert.equal(member.state('serf3'), 'alive'))
       assert.equal(await second.readMemberState(), 'alive')
       member.shell.leave()

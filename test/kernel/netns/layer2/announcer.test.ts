@@ -1,6 +1,7 @@
 /** Rate, order and repetition of announcements, for one VIP and for a thousand. */
 import assert from 'node:assert/strict'
 import { after, afterEach, before, beforeEach, test } from 'node:test'
+import { IDENTIFY_MS } from '../../../../src/core/layer2/address-conflicts.ts'
 import { PROBE_DURATION_MS } from '../../../../src/core/layer2/announcement-steps.ts'
 import { stopped } from '../../../support/lab/faults/stopped.ts'
 import { timeLimit } from '../../../support/lab/timing/time-limit.ts'
@@ -52,6 +53,7 @@ for (const [what, ips, frames] of [
   test(`netns/announcer: announces ${what} after its probes`, async (t) => {
     await start({ packetsPerSecond: 5000 })
     const checkTime = timeLimit(t, 'announcement after the first probe', 200)
+    const checkProbe = timeLimit(t, 'first probe', PROBE_DURATION_MS - IDENTIFY_MS)
     let requestedAt = NaN
     const captured = await captureAtPeer(frames, 'arp', () => {
       requestedAt = Date.now()
@@ -67,6 +69,7 @@ for (const [what, ips, frames] of [
     assert.ok(probedAt < announcedAt, state)
     // Not from the probe: the thread can lose its processor between reading the clock and sending.
     assert.ok(announcedAt - requestedAt >= PROBE_DURATION_MS, state)
+    checkProbe(probedAt - requestedAt)
     checkTime(announcedAt - probedAt)
   })
 }

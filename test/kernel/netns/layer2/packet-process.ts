@@ -66,7 +66,8 @@ worker.on('message', (message: PacketToMain) => {
     // As the main thread of a speaker does.
     lowerPriority()
   }
-  // What the thread has posted to the other port goes first: a late main thread reads them in any order.
+  // A late main thread reads the two ports in any order. Here, messages for gossip can overtake
+  // others, but never fall behind them.
   for (let it = receiveMessageOnPort(gossip); it; it = receiveMessageOnPort(gossip)) {
     writeForGossip(it.message as PacketToGossip)
   }

@@ -197,7 +197,9 @@ export function findLogged(
   event: string,
 ): readonly Readonly<Record<string, unknown>>[] {
   const lines = logLines(lab, node, component)
-  reading(`the end of the log of the ${component} on ${node}`, lines.slice(-20).join('\n'))
+  // A restarted container has several files. Each line begins with its time.
+  const end = lines.toSorted().slice(-20)
+  reading(`the end of the log of the ${component} on ${node}`, end.join('\n'))
   return lines
     .filter((line) => line.includes(`"${event}"`))
     .map((line) => JSON.parse(line.slice(line.indexOf('{'))) as Record<string, unknown>)
