@@ -5,7 +5,7 @@ import { reading } from '../support/lab/timing/readings.ts'
 let logs = 0
 
 export class MemoryLog implements Log {
-  /** Tells the logs apart that one condition reads. */
+  /** Number in the name of its reading, because one condition can read several logs. */
   readonly #number = ++logs
   readonly lines: { level: string; event: string; fields: object }[]
   constructor(lines: MemoryLog['lines'] = []) {
