@@ -71,9 +71,7 @@ export async function routeWebhooksTo(
   const hasWebhook = (text: string) =>
     text.includes('kind: ValidatingWebhookConfiguration') || text.includes('path: /convert')
   for (const text of documents.filter(hasWebhook)) {
-    const routed = text.replaceAll('port: 443', `port: ${port}`)
-    // The longest timeout. After the manifest's 1 or 5 s, a slow machine would admit everything.
-    await api.apply(routed.replaceAll(/timeoutSeconds: \d+/g, 'timeoutSeconds: 30'))
+    await api.apply(text.replaceAll('port: 443', `port: ${port}`))
   }
   await until('the changed CRD', () => api.kubectl('get', 'bgppeers', '-A'))
   const patch = {

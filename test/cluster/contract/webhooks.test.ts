@@ -21,7 +21,6 @@ import {
 } from '../../../src/ports/resources.ts'
 import { startController } from '../../fakes/running-controller.ts'
 import { reading } from '../../support/lab/timing/readings.ts'
-import { timeLimit } from '../../support/lab/timing/time-limit.ts'
 import { passes, until } from '../../support/lab/timing/until.ts'
 import type { ApiServer } from './api-server.ts'
 import { NAMESPACE } from './installed-manifest.ts'
@@ -133,7 +132,7 @@ test('webhooks: admit a pool that is split in one apply, also as a dry run, with
   await apply()
 })
 
-test('webhooks: a Service gets warnings of wrong annotations, and of all-nodes with policy Cluster', async (t) => {
+test('webhooks: a Service gets warnings of wrong annotations, and of all-nodes with policy Cluster', async () => {
   const apply = (annotations: object, externalTrafficPolicy: string) => {
     const spec = { type: 'LoadBalancer', externalTrafficPolicy, ports: [{ port: 80 }] }
     const metadata = { name: 'all', namespace: 'default', annotations }
@@ -142,10 +141,7 @@ test('webhooks: a Service gets warnings of wrong annotations, and of all-nodes w
     return api.kubectlWith(manifest, 'apply', '-f', '-', ...flags).then(String, String)
   }
   const annotations = { 'bellwether.io/all-nodes': 'true' }
-  // After the manifest's timeout, the API server would go on without the warning.
-  const [checkTime, startedAt] = [timeLimit(t, 'a warning', 1000), performance.now()]
   assert.match(await apply(annotations, 'Cluster'), /Use Local with bellwether.io\/all-nodes/)
-  checkTime(performance.now() - startedAt)
   assert.doesNotMatch(await apply(annotations, 'Local'), /[Ww]arning/)
   assert.doesNotMatch(await apply({}, 'Cluster'), /[Ww]arning/)
   for (const [key, expected] of [

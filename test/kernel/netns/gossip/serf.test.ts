@@ -11,7 +11,7 @@ import { GossipShell } from '../../../../src/speaker/gossip-thread/gossip-shell.
 import { MemoryLog } from '../../../fakes/memory-log.ts'
 import { run } from '../../../../tools/host/processes.ts'
 import { reading } from '../../../support/lab/timing/readings.ts'
-import { passes, until } from '../../../support/lab/timing/until.ts'
+import { until } from '../../../support/lab/timing/until.ts'
 import { SUBNET } from './gossip-cluster.ts'
 import { ensureUnpacked } from '../../../../tools/host/packages.ts'
 
@@ -99,9 +99,8 @@ for (const [how, key] of [
       })
       await first.stop('SIGKILL')
       await until('the killed member to be dead', () => member.state('serf2') === 'dead')
-      // On a busy machine, the other one is suspect for a moment, but never dead.
-      assert.match(member.state('serf3') ?? '', /^(alive|suspect)$/)
-      await passes('the other to be alive', () => assert.equal(member.state('serf3'), 'alive'))
+      const other = member.state('serf3')
+      assert.equal(other, 'alive', `${other}: ${JSON.stringify(member.log.lines)}`)
       assert.equal(await second.readMemberState(), 'alive')
       member.shell.leave()
       // serf may call it 'failed', since its own protocol did not announce the leave.

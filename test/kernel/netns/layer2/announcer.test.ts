@@ -53,7 +53,6 @@ for (const [what, ips, frames] of [
   test(`netns/announcer: announces ${what} after its probes`, async (t) => {
     await start({ packetsPerSecond: 5000 })
     const checkTime = timeLimit(t, 'announcement after the first probe', 200)
-    const checkProbe = timeLimit(t, 'first probe', PROBE_DURATION_MS - IDENTIFY_MS)
     let requestedAt = NaN
     const captured = await captureAtPeer(frames, 'arp', () => {
       requestedAt = Date.now()
@@ -66,10 +65,8 @@ for (const [what, ips, frames] of [
     const probedAt = timeOf(/tell 0\.0\.0\.0,/)
     const announcedAt = timeOf(/who-has (\S+) .*tell \1,/)
     const state = `requested at ${requestedAt / 1000}\n${captured}`
-    assert.ok(probedAt < announcedAt, state)
-    // Not from the probe: the thread can lose its processor between reading the clock and sending.
+    assert.ok(announcedAt - probedAt >= IDENTIFY_MS, state)
     assert.ok(announcedAt - requestedAt >= PROBE_DURATION_MS, state)
-    checkProbe(probedAt - requestedAt)
     checkTime(announcedAt - probedAt)
   })
 }
