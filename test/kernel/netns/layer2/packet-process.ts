@@ -7,7 +7,7 @@
  */
 import { writeSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { MessageChannel, Worker, receiveMessageOnPort } from 'node:worker_threads'
+import { MessageChannel, Worker } from 'node:worker_threads'
 import {
   OwnershipLease,
   newOwnershipLease,
@@ -45,41 +45,28 @@ const shared = newOwnershipLease()
 const lease = new OwnershipLease(shared)
 lease.renew(Infinity)
 const { port1: gossip, port2: gossipPort } = new MessageChannel()
-const worker = new Worker(
-  new URL('../../../../src/speaker/packet-thread/main.ts', import.meta.url),
-  {
-    workerData: {
-      excludeInterfaces: exclude,
-      announce: { ...defaults, ...announce },
-      gossipPort,
-      lease: shared,
-    },
-    transferList: [gossipPort],
+const worker = new Worker(new URL('ordered-packet-thread.ts', import.meta.url), {
+  workerData: {
+    excludeInterfaces: exclude,
+    announce: { ...defaults, ...announce },
+    gossipPort,
+    lease: shared,
   },
-)
+  transferList: [gossipPort],
+})
 let wakeFd: number | undefined
 const write = (message: ProcessOutput) =>
   console.log(JSON.stringify(message, (_, it: unknown) => (typeof it === 'bigint' ? `${it}` : it)))
-worker.on('message', (message: PacketToMain) => {
+worker.on('message', (message: PacketToMain | PacketToGossip) => {
   if (message.kind === 'ready') {
     wakeFd = message.wakeFd
     // As the main thread of a speaker does.
     lowerPriority()
   }
-  // A late main thread reads the two ports in any order. Here, messages for gossip can overtake
-  // others, but never fall behind them.
-  for (let it = receiveMessageOnPort(gossip); it; it = receiveMessageOnPort(gossip)) {
-    writeForGossip(it.message as PacketToGossip)
-  }
-  write(message)
-})
-gossip.on('message', writeForGossip)
-
-function writeForGossip(message: PacketToGossip): void {
-  if (!('ip' in message)) return write(message)
+  if (message.kind !== 'hostAlive' && message.kind !== 'hostProbeSkipped') return write(message)
   const ip = ipFromBytes(message.ip)
   write({ ...message, ip: ip ? formatIp(ip) : '?' })
-}
+})
 const input = createInterface(process.stdin)
 input.on('line', (line) => {
   const message = JSON.parse(line) as ProcessInput
