@@ -3,20 +3,22 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { HOME_NODE } from '../../../src/core/config/annotations.ts'
+import type { KubeObject } from '../../../src/ports/cluster.ts'
 import type { PreflightReport } from '../../../src/report/preflight/preflight.ts'
 import { NATIVE } from '../../../tools/host/buildah.ts'
 import { cosignBinary } from '../../../tools/host/cosign.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { findBlocks } from '../../repository/docs/pages.ts'
-import { NAMESPACE, poolYaml, ready } from '../../support/lab/product/bellwether.ts'
+import { NAMESPACE, debugView, poolYaml, ready } from '../../support/lab/product/bellwether.ts'
 import { metallbSpeaker } from '../../support/lab/software/go-memberlist.ts'
 import { publicImages } from '../../support/lab/software/images.ts'
 import { toChartObject, writeMetallbChart } from '../../support/lab/metallb/chart.ts'
 import { memberlistSecret } from '../../support/lab/metallb/objects.ts'
-import { externalIp } from '../../support/lab/product/services.ts'
+import { externalIp, l2Status } from '../../support/lab/product/services.ts'
 import { takeTestLab } from '../../support/lab/test-labs.ts'
 import { ipv4, workers } from '../../support/lab/network/topology.ts'
-import { passes, until } from '../../support/lab/timing/until.ts'
+import { until } from '../../support/lab/timing/until.ts'
 import { Published, VERSION } from './published.ts'
 import { createUser } from './user.ts'
 import type { User } from './user.ts'
@@ -53,6 +55,17 @@ async function assertServed(): Promise<void> {
   })
 }
 
+/** Waits until a new address has moved to its home node. Meanwhile, the plugin reports that the speakers disagree. */
+const onHomeNode = () =>
+  until('the address to be on its home node', async () => {
+    const { metadata } = await lab.get<KubeObject>('/api/v1/namespaces/default/services/nginx')
+    const home = metadata.annotations?.[HOME_NODE]
+    const views = await Promise.all(lab.nodes.map((node) => debugView(lab, node)))
+    const status = await l2Status(lab, 'default/nginx')
+    const named = [status?.node, ...views.map(({ owners }) => owners[0]?.owner)]
+    return home !== undefined && named.every((node) => node === home)
+  })
+
 async function assertReleasedImages(): Promise<void> {
   for (const image of (await get('deployment,daemonset', '{..containers[*].image}')).split(' ')) {
     assert.match(image, new RegExp(`^${published.path}/bellwether:${VERSION}@sha256:`))
@@ -85,10 +98,8 @@ test('release/install: the README installs Bellwether and its plugin, and a clie
   )
   await assertServed()
   await assertReleasedImages()
-  // The plugin fails while the speakers disagree, as when a new address moves to its home node.
-  await passes('the plugin to find the address', async () =>
-    assert.match(await user.run('kubectl bellwether where nginx'), new RegExp(IP)),
-  )
+  await onHomeNode()
+  assert.match(await user.run('kubectl bellwether where nginx'), new RegExp(IP))
 })
 
 test('release/install: npm installs the plugin from its file', async () => {
