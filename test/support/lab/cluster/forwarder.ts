@@ -35,7 +35,9 @@ export async function startForwarder(prefix: string, daemons: Daemons): Promise<
 
 function serve(server: Server): void {
   server.on('connection', (outside) => {
-    const inside = connect(API_PORT, '127.0.0.1')
+    // With Nagle's algorithm, many requests wait 40 ms for a delayed ACK.
+    outside.setNoDelay()
+    const inside = connect({ port: API_PORT, host: '127.0.0.1', noDelay: true })
     outside.on('error', () => inside.destroy()).on('close', () => inside.destroy())
     inside.on('error', () => outside.destroy()).on('close', () => outside.destroy())
     outside.pipe(inside).pipe(outside)
