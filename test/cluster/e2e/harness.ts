@@ -43,8 +43,13 @@ export const installFull = (): Promise<void> => installFullOn(lab, PREEMPT_DELAY
 export const installPlain = (): Promise<void> => install(lab, PREEMPT_DELAY_S)
 
 /** Removes the installation of earlier files, with its CRDs. */
-export const uninstall = (): Promise<string> =>
-  lab.kubectl('delete', '-f', 'manifests/bellwether-full.yaml', '--ignore-not-found')
+export async function uninstall(): Promise<void> {
+  const objects = ['-f', 'manifests/bellwether-full.yaml', '--ignore-not-found']
+  // The wait of kubectl checks only five objects a second, even those that are gone.
+  await lab.kubectl('delete', ...objects, '--wait=false')
+  const isGone = async () => (await lab.kubectl('get', ...objects, '-o', 'name')) === ''
+  await until('the installation to be gone', isGone, { timeoutMs: 300_000, everyMs: 500 })
+}
 
 /** Waits until the cluster has recovered from all faults. */
 export async function settled(): Promise<void> {

@@ -18,6 +18,7 @@ import {
 } from './forwarding-network.ts'
 import type { Node } from './forwarding-network.ts'
 import {
+  filterOf,
   filters,
   folder,
   move,
@@ -109,6 +110,8 @@ const untilSource = (client: Running, source: string | undefined) =>
 
 /** `path`: folder with other tools. */
 async function restartFilter(path?: string): Promise<Running> {
+  // The last request of a speaker that stops. Without it, the filter waits four seconds.
+  await filterOf('a').listConnections([], true)
   await filters.get('a')?.stop()
   const filter = await startFilter('a', path)
   filters.set('a', filter)
