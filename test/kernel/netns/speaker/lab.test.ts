@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, test } from 'node:test'
 import { cutCable, healCable, macOf, setLoss } from '../../../support/lab/faults/faults.ts'
+import { lockOneOf } from '../../../../tools/host/cache.ts'
 import { ensureLabPackages } from '../../../../tools/host/packages.ts'
 import { must, run } from '../../../../tools/host/processes.ts'
 import { tearDown } from '../../../support/lab/cluster/teardown.ts'
@@ -24,6 +25,8 @@ assert.ok(w1 && w2)
 
 before(async () => {
   await ensureLabPackages()
+  // Another run of the tests may have these namespaces.
+  await lockOneOf([PREFIX])
   await tearDown(PREFIX, STATE)
   await createTopology(PREFIX, [CLIENT, w1, w2])
 })
