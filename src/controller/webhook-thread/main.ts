@@ -7,6 +7,9 @@ import type { MainToWebhooks, WebhookThreadOptions, WebhooksToMain } from '../we
 import { createReviewServer } from './review-server.ts'
 import { createReviewer } from './reviewer.ts'
 
+/** Time for the reviews that have begun when the thread stops. */
+const LAST_REVIEW_MS = 1000
+
 const { port, toMain, log } = connectToMain<WebhooksToMain>()
 const options = workerData as WebhookThreadOptions
 const deps = { clock: systemClock, log }
@@ -28,7 +31,8 @@ port.on('message', (message: MainToWebhooks) => {
       return server.setCertificate(message.certificate)
     case 'stop':
       server.close()
-      // The thread ends with its last connection.
+      // The thread ends with its last connection. An API server keeps one that it has never used for 90 s.
+      setTimeout(() => process.exit(), LAST_REVIEW_MS).unref()
       return port.close()
   }
 })

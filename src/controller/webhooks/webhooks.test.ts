@@ -8,6 +8,7 @@ import { request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, test } from 'node:test'
+import { connect } from 'node:tls'
 import type { TLSSocket } from 'node:tls'
 import type { Worker } from 'node:worker_threads'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
@@ -233,4 +234,16 @@ test('webhooks: the thread starts again after a failure, with its certificate an
   const body = attack(1, '"10.96.0.0/28"')
   const answer = await send(it.webhooks.port(), pathOf('ipaddresspool'), body)
   assert.match(JSON.stringify(answer.body), /Service CIDR 10.96.0.0\/16/)
+})
+
+test('webhooks: the thread ends although a client holds a connection without a request', async (t) => {
+  await writeCertificate()
+  const it = start()
+  const port = await until('the port', () => it.webhooks.port())
+  const spare = connect({ host: 'localhost', port, ca: authority.cert }).on('error', () => {})
+  t.after(() => spare.destroy())
+  // The server sends its session ticket when it has finished the handshake.
+  await once(spare.resume(), 'session')
+  stop.abort()
+  await until('the thread to end', () => it.webhooks.port() === undefined)
 })
