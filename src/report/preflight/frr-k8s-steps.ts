@@ -122,10 +122,13 @@ function freeBfdPorts(installation: Installation): Step {
 function startBfd(installation: Installation): Step[] {
   const format = '{range ..failingNodes[*]}{.node} {.error}{"\\n"}{end}'
   const failing = kubectl(installation, `get bgppeers.metallb.io -o jsonpath='${format}'`)
-  const wait = `for i in $(seq 15); do ${failing} | grep -q BFD || break; sleep 2; done`
+  const wait = `for i in $(seq 15); do ${failing} | grep -q . || break; sleep 2; done`
   const pod = `pod -l ${quote(formatSelector(installation.speaker))} --field-selector "spec.nodeName=$node"`
   return [
-    step('Wait up to 30 s for BFD, if you use it. The speakers try its port every 10 s.', wait),
+    step(
+      'Wait up to 30 s until no session has an error. The speakers try the port of BFD every 10 s.',
+      wait,
+    ),
     step(
       'Restart each speaker that gets no BFD packets: a router can miss BFD for a session that follows another one at once.',
       `for node in $(${failing} | awk '/BFD: no packet from the peer/ { print $1 }' | sort -u); do`,
