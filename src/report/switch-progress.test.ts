@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { HEALTHY, daemonSet } from '../../test/fakes/doctor.ts'
-import { INGRESS_POD, healthy, pod, state } from '../../test/fakes/snapshot.ts'
+import { INGRESS_POD, healthy, pod, state, view } from '../../test/fakes/snapshot.ts'
 import type { Obj, Parts } from '../../test/fakes/snapshot.ts'
 import { NODE_NAME_LABEL } from '../core/config/crd/configuration-state.ts'
 import { formatBgp, reportBgp } from './bgp.ts'
@@ -81,7 +81,10 @@ for (const [what, pods, expected] of [
 
 test("report/switch: on the way back, with MetalLB's CRDs and roles, only the next step is advised", () => {
   const pods = [metallb('w1', 'controller'), metallb('w1'), ours('w2'), ours('w3')]
-  const snapshot = { ...cluster(pods), clues: { missingKinds: ['BGPPeer'] } }
+  const views = {
+    w2: view('w2', { bgp: [{ peer: 'router', state: 'idle', since: 0, problems: [] }] }),
+  }
+  const snapshot = { ...cluster(pods, [], { views }), clues: { missingKinds: ['BGPPeer'] } }
   const outputs = print(snapshot, {
     ...HEALTHY,
     crds: { value: [] },

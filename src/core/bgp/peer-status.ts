@@ -7,8 +7,15 @@ import { formatTime } from '../rfc3339.ts'
 import type { KnownSession } from './carried-routes.ts'
 import type { SessionStatus } from './session-view.ts'
 
+/** A SessionStatus, also as the plugin parses it from the view of a speaker. */
+interface StatusFields extends Pick<SessionStatus, 'peer' | 'since' | 'problems'> {
+  readonly state: string
+  readonly lastError?: { readonly text: string } | undefined
+  readonly isBfdUp?: boolean | undefined
+}
+
 /** Intermediate states are left out, so that a session that fails again and again stays the same. */
-export const toSessionState = (session: SessionStatus): BgpSessionState => {
+export const toSessionState = (session: StatusFields): BgpSessionState => {
   const { peer, state, since, lastError, problems, isBfdUp } = session
   const errors = [...(lastError ? [lastError.text] : []), ...problems]
   return {

@@ -1,9 +1,10 @@
 /** BGP sessions that there should be, with the state that the speakers report. */
-import { isFailing } from '../../core/bgp/peer-status.ts'
+import { isFailing, toSessionState } from '../../core/bgp/peer-status.ts'
 import { anySelectorMatches } from '../../core/config/label-selector.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { NodeStates } from './node-states.ts'
 import type { Snapshot } from './snapshot.ts'
+import type { SpeakerViews } from './speaker-views.ts'
 import { findSwitch, hasOnlyMetallb } from './switch-progress.ts'
 
 const NODE_NOT_READY = 'node not ready'
@@ -49,22 +50,27 @@ export interface ExpectedSession {
 }
 
 /** Returns the sessions that there should be, by peer and node. */
-export function listSessions(snapshot: Snapshot, nodeStates: NodeStates): ExpectedSession[] {
+export function listSessions(
+  snapshot: Snapshot,
+  speakerViews: SpeakerViews,
+  nodeStates: NodeStates,
+): ExpectedSession[] {
   const { bgp, nodes, speakers, configurationStates } = snapshot
   const progress = findSwitch(snapshot)
   const isMetallb = !progress && hasOnlyMetallb(snapshot)
-  const reported = new Map(
-    configurationStates.flatMap(({ node, bgpSessions }) =>
-      bgpSessions.map((session) => [`${session.peer} ${node}`, session] as const),
-    ),
-  )
+  const reported = new Map(configurationStates.map(({ node, bgpSessions }) => [node, bgpSessions]))
+  // The view is newer: a speaker is ready as soon as it has its sessions, and writes them up to a second later.
+  // During a switch, MetalLB's CRD may drop them, and `bgp`, to which the remedies refer, could not show what a view has.
+  for (const [node, view] of speakerViews.available) {
+    if (view.bgp && !progress) reported.set(node, view.bgp.map(toSessionState))
+  }
   return bgp.peers.flatMap(({ name: peer, spec }) =>
     nodes
       .filter(({ name }) => speakers.has(name))
       .filter(({ labels }) => anySelectorMatches(spec.nodeSelectors ?? [], labels))
       .map(({ name: node }): ExpectedSession => {
         if (isMetallb) return { peer, node, established: false, error: ONLY_METALLB }
-        const session = reported.get(`${peer} ${node}`)
+        const session = reported.get(node)?.find((it) => it.peer === peer)
         if (progress && (!session || progress.metallbNodes.has(node))) {
           return { peer, node, established: false, error: UNREPORTED }
         }

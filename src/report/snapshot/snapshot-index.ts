@@ -59,7 +59,7 @@ export class SnapshotIndex {
     )
     this.networkProblems = findNetworkProblems(snapshot, this.speakerViews, this.nodeStates)
     this.#warnings = findServiceWarnings(snapshot, this.speakerViews, this.nodeStates)
-    this.sessions = listSessions(snapshot, this.nodeStates)
+    this.sessions = listSessions(snapshot, this.speakerViews, this.nodeStates)
     const reported = this.sessions.filter(({ since }) => since !== undefined)
     const sessions = new Map(reported.map((it) => [`${it.peer} ${it.node}`, it]))
     this.sessionOf = (node, peer) => sessions.get(`${peer} ${node}`)

@@ -82,6 +82,16 @@ const conflict = z.object({
 /** An address that all nodes serve. `shares`: part of the clients that each node serves, 0 to 1. */
 const allNodesAddress = z.object({ ip: z.string(), shares: z.record(z.string(), z.number()) })
 
+const bgpSession = z.object({
+  peer: z.string(),
+  state: z.string(),
+  /** ms since 1970, within the range of a Date. */
+  since: z.number().min(0).max(8.64e15),
+  lastError: optional(z.object({ text: z.string() })),
+  problems: z.array(z.string()),
+  isBfdUp: optional(z.boolean()),
+})
+
 const reasonAndMessage = z.object({ reason: z.string(), message: z.string() })
 const problem = reasonAndMessage.extend({ subjects: listOf(z.string()) })
 
@@ -104,6 +114,8 @@ const speakerView = z.object({
   ),
   /** Absent from speakers without the connection filter, and of releases up to 8fc99668. */
   allNodes: listOf(allNodesAddress),
+  /** Absent: the BGP thread does not run, or does not respond. */
+  bgp: optional(z.array(bgpSession)),
   /** The nodes that it asks about connections to BGP addresses. Absent: its kernel has no rules for them. */
   bgpForwarding: optional(
     z.object({

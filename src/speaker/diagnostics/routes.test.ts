@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import { packetCounters } from '../../../test/fakes/packet-counters.ts'
+import type { SessionReport } from '../../core/bgp/session-view.ts'
 import { newCounters } from '../../core/memberlist/counters.ts'
 import { parseSpeakerView } from '../../report/snapshot/speaker-views.ts'
 import type { CurrentOwner, GossipThreadView, PacketCounters } from '../messages/messages.ts'
@@ -18,12 +19,29 @@ const WITHOUT_OWNER = {
   state: 'none',
 } as const
 
+const SESSION = {
+  peer: 'router',
+  state: 'idle',
+  since: 7,
+  lastError: { text: 'connection refused' },
+  problems: ['no IPv6 next hop'],
+  isBfdUp: false,
+} as const
+const SESSION_REPORT = {
+  ...SESSION,
+  lastError: { ...SESSION.lastError, since: 7 },
+  address: '10.9.0.1:179',
+  vrf: 'default',
+  wantedPrefixes: 1,
+}
+
 const WARNING = { reason: 'EgressInactive', message: 'm', services: ['default/web'] }
 
 /** Routes of a speaker whose packet thread responds. The tests answer for its gossip thread. */
 function setUp(
   packetChanges: Partial<PacketCounters> = {},
   kubeProxy: { readonly state: string | undefined } = { state: 'nftables' },
+  sessions?: readonly SessionReport[],
 ) {
   const clock = new FakeClock()
   let queries = 0
@@ -42,7 +60,7 @@ function setUp(
     owners: { all: [WITHOUT_OWNER] },
     currentOwners,
     bgp: {
-      sessions: { fetchView: () => Promise.resolve({ isRunning: false, sessions: undefined }) },
+      sessions: { fetchView: () => Promise.resolve({ isRunning: false, sessions }) },
       reporter: { addresses: [] },
     },
     serviceReporter: { announcedAddresses: [] },
@@ -137,7 +155,9 @@ test('speaker/routes: the plugin understands /debug/view', async () => {
     deathCause: 'nodeGone',
   } as const
   const owner = { ...WITHOUT_OWNER, owner: 'w1', ownedMs: 7, next: 'w2' }
-  const { gossip, currentOwners, get } = setUp({ conflicts: [conflict] })
+  const { gossip, currentOwners, get } = setUp({ conflicts: [conflict] }, undefined, [
+    SESSION_REPORT,
+  ])
   const body = get('/debug/view')
   const memberDetails = { incarnation: 1, stateMs: 0, lastReceivedMs: 5, monitors: [] }
   gossip.resolve({
@@ -157,6 +177,7 @@ test('speaker/routes: the plugin understands /debug/view', async () => {
       notReady: [],
       problems: [],
       kubeProxy: 'nftables',
+      bgp: [SESSION],
       bgpForwarding: undefined,
       hasDeadline: undefined,
       refusedPorts: {},
