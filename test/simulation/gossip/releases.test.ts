@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RELEASES } from '../../support/releases.ts'
+import { RELEASES, releasesSince } from '../../support/releases.ts'
 import { IS_SOAK } from './cluster.ts'
 import { MixedCluster } from './releases/mixed-cluster.ts'
 import type { Release } from './releases/released-code.ts'
@@ -83,4 +83,18 @@ for (const release of RELEASES) {
       })
     }
   }
+}
+
+// The handover keeps one owner even if speakers elect different ones, so only the moves show that.
+// These releases have the present protocol version, and must elect by the same rule.
+for (const release of releasesSince('58ec275f')) {
+  test(`sim/releases: an update from ${release} or back moves as many addresses as one within that release`, async () => {
+    const countMoves = async (from: Release, to: Release) =>
+      (await update(from, to, { nodes: 6, addresses: 60, intervalMs: 8000, halted: 4 })).moves
+    const within = await countMoves(release, release)
+    const up = await countMoves(release, 'present')
+    const back = await countMoves('present', release)
+    assert.ok(within > 0)
+    assert.deepEqual({ up, back }, { up: within, back: within })
+  })
 }
