@@ -18,6 +18,7 @@ interface Case {
   readonly halted?: number
 }
 
+const HALTED_UPDATE: Case = { nodes: 6, addresses: 60, intervalMs: 8000, halted: 4 }
 const CASES: readonly Case[] = IS_SOAK
   ? [
       { nodes: 6, addresses: 30, intervalMs: 10_000 },
@@ -26,7 +27,7 @@ const CASES: readonly Case[] = IS_SOAK
       { nodes: 20, addresses: 100, intervalMs: 12_000 },
       { nodes: 10, addresses: 100, intervalMs: 12_000, halted: 5 },
     ]
-  : [{ nodes: 6, addresses: 60, intervalMs: 8000, halted: 4 }]
+  : [HALTED_UPDATE]
 
 async function update(from: Release, to: Release, { nodes, addresses, intervalMs, halted }: Case) {
   const storesHomes = to !== '3b3c75d' && to !== 'bc74c93'
@@ -90,7 +91,7 @@ for (const release of RELEASES) {
 for (const release of releasesSince('58ec275f')) {
   test(`sim/releases: an update from ${release} or back moves as many addresses as one within that release`, async () => {
     const countMoves = async (from: Release, to: Release) =>
-      (await update(from, to, { nodes: 6, addresses: 60, intervalMs: 8000, halted: 4 })).moves
+      (await update(from, to, HALTED_UPDATE)).moves
     const within = await countMoves(release, release)
     const up = await countMoves(release, 'present')
     const back = await countMoves('present', release)
