@@ -9,8 +9,8 @@ import {
   L2_ADVERTISEMENTS,
   SECRETS,
 } from '../ports/resources.ts'
-import { planAdoption, removeOurLabels } from '../report/openelb/adopt.ts'
-import type { AffectedService } from '../report/openelb/affected-services.ts'
+import { planAdoption, removeOurLabels } from './openelb/checks/adopt.ts'
+import type { AffectedService } from './openelb/checks/affected-services.ts'
 import { paragraph, table } from '../report/text/text.ts'
 import { describePermission, requireAll, tryList, tryRead } from './api-reads.ts'
 import type { Options } from './arguments.ts'

@@ -1,6 +1,6 @@
 /** Finds the namespace of Bellwether or MetalLB. */
 import { DAEMON_SETS } from '../ports/resources.ts'
-import { parseProgram } from '../report/preflight/program.ts'
+import { parseProgram } from './preflight/checks/program.ts'
 import { listParsed } from './api-reads.ts'
 import type { Options } from './arguments.ts'
 import { connect } from './connection.ts'

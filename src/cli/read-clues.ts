@@ -9,7 +9,7 @@ import {
   NETWORK_POLICIES,
   PODS,
 } from '../ports/resources.ts'
-import { formatSelector } from '../report/preflight/program.ts'
+import { formatSelector } from './preflight/checks/program.ts'
 import { findSpeakerRefusal, parseNetworkPolicy } from '../report/snapshot/clues.ts'
 import type { Clues, MisplacedObject } from '../report/snapshot/clues.ts'
 import type { Snapshot } from '../report/snapshot/snapshot.ts'

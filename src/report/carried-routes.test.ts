@@ -11,8 +11,8 @@ import { reportBgp } from './bgp.ts'
 import { describeDrainEffect } from './drain.ts'
 import { explain } from './explain/explain.ts'
 import { reportStatus } from './status.ts'
-import type { Observations } from './trace/observations.ts'
-import { addTraces } from './trace/traced-explanation.ts'
+import type { Observations } from '../cli/trace/checks/observations.ts'
+import { addTraces } from '../cli/trace/checks/traced-explanation.ts'
 
 const IPS = ['10.0.0.1', 'fd00::1'] as const
 const RANGES = ['10.0.0.0/24', 'fd00::/124']

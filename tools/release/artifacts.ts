@@ -1,7 +1,7 @@
 /** Files of a release whose image is in the registry already. Also pushes the charts, and signs everything. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { FILES_ARCHIVE } from '../../src/report/preflight/sources.ts'
+import { FILES_ARCHIVE } from '../../src/cli/preflight/checks/sources.ts'
 import { must } from '../host/processes.ts'
 import { step } from '../host/progress.ts'
 import { pinnedBaseImage } from '../base-image.ts'

@@ -1,7 +1,7 @@
 /** Parses the arguments of `make release`, and checks what a release requires before anything is built. */
 import { existsSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import type { Publication } from '../../src/report/preflight/steps.ts'
+import type { Publication } from '../../src/cli/preflight/checks/steps.ts'
 import { must } from '../host/processes.ts'
 
 export interface ReleaseRequest {

@@ -10,7 +10,7 @@ import {
 import { OPENELB_GROUP } from '../../core/openelb/crd/group.ts'
 import { OPENELB_RESOURCES } from '../../core/openelb/crd/resources.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
-import { METADATA_FIELDS } from '../../report/preflight/written-object.ts'
+import { METADATA_FIELDS } from '../preflight/checks/written-object.ts'
 import { describeObject } from '../object-files.ts'
 import type { FileObject } from '../object-files.ts'
 

@@ -1,6 +1,6 @@
 /** `convert openelb`: prints the objects of OpenELB as objects of `metallb.io`. */
 import { sourceOf } from '../../core/openelb/managed-objects.ts'
-import { convertOpenElb } from '../../report/openelb/convert.ts'
+import { convertOpenElb } from './checks/convert.ts'
 import type { Options } from '../arguments.ts'
 import type { CommandResult } from '../command-result.ts'
 import { connectToInstallation } from '../find-installation.ts'

@@ -17,9 +17,9 @@ import {
   SECRETS,
   SERVICES,
 } from '../../ports/resources.ts'
-import { convertOpenElb } from '../../report/openelb/convert.ts'
-import type { Conversion } from '../../report/openelb/convert.ts'
-import type { AffectedService } from '../../report/openelb/affected-services.ts'
+import { convertOpenElb } from './checks/convert.ts'
+import type { Conversion } from './checks/convert.ts'
+import type { AffectedService } from './checks/affected-services.ts'
 import { adopt } from '../adopt.ts'
 import { parseArguments } from '../arguments.ts'
 import type { Connection } from '../connection.ts'

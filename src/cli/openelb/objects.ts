@@ -13,7 +13,7 @@ import {
   SERVICES,
   scopeOf,
 } from '../../ports/resources.ts'
-import type { ObjectsToConvert } from '../../report/openelb/convert.ts'
+import type { ObjectsToConvert } from './checks/convert.ts'
 import { buildSnapshot, parseSnapshotObjects } from '../../report/snapshot/snapshot.ts'
 import type { Snapshot } from '../../report/snapshot/snapshot.ts'
 import { requireAll, tryList } from '../api-reads.ts'

@@ -2,8 +2,8 @@
 import { Document, isMap, isScalar } from 'yaml'
 import { KUBECTL_YAML } from '../../adapters/yaml.ts'
 import type { Note, TranslatedObject, Translation } from '../../core/openelb/translation.ts'
-import type { AffectedService } from '../../report/openelb/affected-services.ts'
-import type { Conversion } from '../../report/openelb/convert.ts'
+import type { AffectedService } from './checks/affected-services.ts'
+import type { Conversion } from './checks/convert.ts'
 import { replaceControlCharacters, wrap } from '../../report/text/text.ts'
 
 const MAX_WIDTH = 100

@@ -1,9 +1,9 @@
 /** Parses each YAML document of a file by itself, so that a template or a syntax error hides no other document. */
 import { removeEmptyKeys } from '../../core/config/legacy/remove-empty-keys.ts'
 import { NOT_UNICODE, decodeText } from '../../core/text.ts'
-import { isChecked } from '../../report/preflight/file-checks.ts'
-import type { EmbeddedRequest, FileFinding } from '../../report/preflight/file-findings.ts'
-import { hasDirective, hasMarker } from '../../report/preflight/placeholders.ts'
+import { isChecked } from './checks/file-checks.ts'
+import type { EmbeddedRequest, FileFinding } from './checks/file-findings.ts'
+import { hasDirective, hasMarker } from './checks/placeholders.ts'
 import { parseFile } from '../object-files.ts'
 import { findEmbeddedRequests } from './embedded-requests.ts'
 import { hasKeyword, isCrd, mayBeOurs, mayHaveKeyword } from './keywords.ts'

@@ -2,9 +2,9 @@
 import { dirname, posix } from 'node:path'
 import * as z from 'zod'
 import { nameOf } from '../../core/config/parse/object.ts'
-import { selectValues } from '../../report/preflight/field-values.ts'
-import { isServiceKey } from '../../report/preflight/request-keys.ts'
-import type { EmbeddedRequest } from '../../report/preflight/file-findings.ts'
+import { selectValues } from './checks/field-values.ts'
+import { isServiceKey } from './checks/request-keys.ts'
+import type { EmbeddedRequest } from './checks/file-findings.ts'
 import { parseFile } from '../object-files.ts'
 import { countRequests } from './keywords.ts'
 

@@ -5,17 +5,12 @@ import { CUSTOM_RESOURCES } from '../../core/config/crd/custom-resources.ts'
 import { countOf, formatList } from '../../core/format-list.ts'
 import { ok, unknown } from '../../report/findings.ts'
 import type { NamedFinding } from '../../report/findings.ts'
-import { checkWrittenObjects, isChecked } from '../../report/preflight/file-checks.ts'
-import {
-  byPlace,
-  describeSkipped,
-  formatPlace,
-  namespaceOf,
-} from '../../report/preflight/file-findings.ts'
-import type { FileFinding, Skipped, WrittenObject } from '../../report/preflight/file-findings.ts'
-import { findPlaceholders } from '../../report/preflight/placeholders.ts'
-import { idOf } from '../../report/preflight/config-problems.ts'
-import { checkNamespaces, listReleaseNamespaces } from '../../report/preflight/file-namespace.ts'
+import { checkWrittenObjects, isChecked } from './checks/file-checks.ts'
+import { byPlace, describeSkipped, formatPlace, namespaceOf } from './checks/file-findings.ts'
+import type { FileFinding, Skipped, WrittenObject } from './checks/file-findings.ts'
+import { findPlaceholders } from './checks/placeholders.ts'
+import { idOf } from './checks/config-problems.ts'
+import { checkNamespaces, listReleaseNamespaces } from './checks/file-namespace.ts'
 import type { Options } from '../arguments.ts'
 import { CliError, EXIT_USAGE } from '../exit-codes.ts'
 import { DOUBTFUL, findConfigs } from '../legacy-configs.ts'

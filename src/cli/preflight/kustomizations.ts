@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseYamlDocuments } from '../../adapters/yaml.ts'
-import { listValues, selectValues } from '../../report/preflight/field-values.ts'
-import { hasMarker } from '../../report/preflight/placeholders.ts'
+import { listValues, selectValues } from './checks/field-values.ts'
+import { hasMarker } from './checks/placeholders.ts'
 import { KUSTOMIZATION_FILES } from './keywords.ts'
 import { isFile, toRealPath } from './read-files.ts'
 

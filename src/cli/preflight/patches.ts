@@ -1,12 +1,12 @@
 /** Marks the fields that a patch may change after this check. It applies no patch, and only looks for words in its text. */
 import { basename, matchesGlob, posix, sep } from 'node:path'
 import { nameOf } from '../../core/config/parse/object.ts'
-import { listValues, selectValues } from '../../report/preflight/field-values.ts'
-import { namespaceOf } from '../../report/preflight/file-findings.ts'
-import type { WrittenObject } from '../../report/preflight/file-findings.ts'
-import { hasMarker } from '../../report/preflight/placeholders.ts'
-import { listSpecFields } from '../../report/preflight/written-object.ts'
-import { SERVICE_FIELDS } from '../../report/preflight/written-service.ts'
+import { listValues, selectValues } from './checks/field-values.ts'
+import { namespaceOf } from './checks/file-findings.ts'
+import type { WrittenObject } from './checks/file-findings.ts'
+import { hasMarker } from './checks/placeholders.ts'
+import { listSpecFields } from './checks/written-object.ts'
+import { SERVICE_FIELDS } from './checks/written-service.ts'
 import type { FileDocument } from './documents.ts'
 
 const OUR_ANNOTATION = /(?:metallb\\?\.|bellwether\\?\.)[\w.\\]*(?:\/|~1)(?!v1)/

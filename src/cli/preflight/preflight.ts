@@ -19,17 +19,13 @@ import {
   L2_ADVERTISEMENTS,
   NODES,
 } from '../../ports/resources.ts'
-import { formatFileFindings } from '../../report/preflight/file-findings.ts'
-import {
-  FLUX_HELM,
-  describeInstallation,
-  parseHelmRelease,
-} from '../../report/preflight/installation.ts'
-import type { InstallationObjects } from '../../report/preflight/installation.ts'
-import { formatPreflight, onlyChecks, runPreflight } from '../../report/preflight/preflight.ts'
-import type { PreflightReport } from '../../report/preflight/preflight.ts'
-import { parseProgram } from '../../report/preflight/program.ts'
-import type { Program } from '../../report/preflight/program.ts'
+import { formatFileFindings } from './checks/file-findings.ts'
+import { FLUX_HELM, describeInstallation, parseHelmRelease } from './checks/installation.ts'
+import type { InstallationObjects } from './checks/installation.ts'
+import { formatPreflight, onlyChecks, runPreflight } from './checks/preflight.ts'
+import type { PreflightReport } from './checks/preflight.ts'
+import { parseProgram } from './checks/program.ts'
+import type { Program } from './checks/program.ts'
 import { mapResult } from '../../report/snapshot/read-result.ts'
 import { describePermission, requireAll, resolveAll, tryList, tryRead } from '../api-reads.ts'
 import type { Options } from '../arguments.ts'

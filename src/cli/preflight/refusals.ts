@@ -1,6 +1,6 @@
 /** Reports the kustomizations that no tool can render. A mistake is one error, however many overlays include it. */
 import { listReachable } from '../../core/reachable.ts'
-import type { FileFinding } from '../../report/preflight/file-findings.ts'
+import type { FileFinding } from './checks/file-findings.ts'
 import { toFinding } from './documents.ts'
 import { mayBeOurs } from './keywords.ts'
 import type { Kustomization } from './kustomizations.ts'

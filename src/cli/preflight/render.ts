@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os'
 import { dirname, sep } from 'node:path'
 import { listReachable } from '../../core/reachable.ts'
-import type { Skipped, WrittenObject } from '../../report/preflight/file-findings.ts'
+import type { Skipped, WrittenObject } from './checks/file-findings.ts'
 import { parseDocuments } from './documents.ts'
 import { isKustomization, mayBeOurs } from './keywords.ts'
 import type { Kubectl } from './kubectl.ts'

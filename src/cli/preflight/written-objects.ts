@@ -1,11 +1,11 @@
 /** Selects the objects to check, and finds the file and line of their fields. */
-import { isChecked } from '../../report/preflight/file-checks.ts'
-import { isWithin } from '../../report/preflight/file-findings.ts'
-import type { Place, WrittenObject } from '../../report/preflight/file-findings.ts'
-import { isInstallation } from '../../report/preflight/file-namespace.ts'
-import { findPlaceholders } from '../../report/preflight/placeholders.ts'
+import { isChecked } from './checks/file-checks.ts'
+import { isWithin } from './checks/file-findings.ts'
+import type { Place, WrittenObject } from './checks/file-findings.ts'
+import { isInstallation } from './checks/file-namespace.ts'
+import { findPlaceholders } from './checks/placeholders.ts'
 import { nameOf } from '../../core/config/parse/object.ts'
-import { listValues } from '../../report/preflight/field-values.ts'
+import { listValues } from './checks/field-values.ts'
 import type { FileDocument } from './documents.ts'
 
 export const listWrittenObjects = ({ objects, isTemplate }: FileDocument): WrittenObject[] =>

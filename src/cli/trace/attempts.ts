@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect, createServer, isIPv6 } from 'node:net'
 import type { AddressInfo } from 'node:net'
-import type { Outcome, TraceTarget } from '../../report/trace/observations.ts'
+import type { Outcome, TraceTarget } from './checks/observations.ts'
 
 type Destination = Pick<TraceTarget, 'ip' | 'port' | 'protocol'>
 

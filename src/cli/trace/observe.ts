@@ -4,13 +4,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type * as z from 'zod'
 import { MAX_CLIENT_PORTS, TRACE_PATHS, nodeTrace, traceHandle } from '../../core/trace/messages.ts'
 import type { ReadResult } from '../../report/snapshot/read-result.ts'
-import {
-  findNodeByIp,
-  isConnected,
-  isInRanges,
-  listPackets,
-} from '../../report/trace/observations.ts'
-import type { Client, Observations, TraceTarget } from '../../report/trace/observations.ts'
+import { findNodeByIp, isConnected, isInRanges, listPackets } from './checks/observations.ts'
+import type { Client, Observations, TraceTarget } from './checks/observations.ts'
 import { attempt, findFreePorts, findSourceAddress } from './attempts.ts'
 import type { AttemptTimes } from './attempts.ts'
 

@@ -10,7 +10,7 @@ import { describeAddress } from '../../report/snapshot/addresses.ts'
 import { findUnannounced } from '../../report/snapshot/bgp-announcements.ts'
 import { SnapshotIndex } from '../../report/snapshot/snapshot-index.ts'
 import type { Snapshot } from '../../report/snapshot/snapshot.ts'
-import type { TraceTarget } from '../../report/trace/observations.ts'
+import type { TraceTarget } from './checks/observations.ts'
 import { tryList } from '../api-reads.ts'
 import { CliError, EXIT_USAGE } from '../exit-codes.ts'
 

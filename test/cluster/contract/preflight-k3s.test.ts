@@ -6,7 +6,7 @@ import { delimiter, dirname, join } from 'node:path'
 import { test } from 'node:test'
 import type { TestContext } from 'node:test'
 import manifest from '../../../package.json' with { type: 'json' }
-import type { PreflightReport } from '../../../src/report/preflight/preflight.ts'
+import type { PreflightReport } from '../../../src/cli/preflight/checks/preflight.ts'
 import { CHART, helmBinary } from '../../../tools/host/helm.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { metallbWorkload } from '../../fakes/metallb-workloads.ts'

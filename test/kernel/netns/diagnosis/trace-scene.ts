@@ -1,7 +1,7 @@
 /** What a test of the trace varies, on the nodes of forwarding-network.ts. Node a announces the address. */
 import type { AttemptTimes } from '../../../../src/cli/trace/attempts.ts'
 import type { Speakers } from '../../../../src/cli/trace/observe.ts'
-import type { TraceTarget } from '../../../../src/report/trace/observations.ts'
+import type { TraceTarget } from '../../../../src/cli/trace/checks/observations.ts'
 import { must } from '../../../../tools/host/processes.ts'
 import { NODES, PORT, VIPS, addressesOf, hostName, podOf } from '../data-path/forwarding-network.ts'
 import type { Node } from '../data-path/forwarding-network.ts'

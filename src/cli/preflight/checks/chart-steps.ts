@@ -1,0 +1,227 @@
+/** Steps for a MetalLB from its chart: by Helm, by Flux, or by a tool whose files only the user can edit. */
+import { quote } from '../../../report/text/shell.ts'
+import { buildValues } from './carried-settings.ts'
+import { HOLD_SPEAKERS, SET_NATIVE, restoreEachNode, takeOverSessions } from './frr-k8s-steps.ts'
+import { FLUX_KUSTOMIZATION } from './installation.ts'
+import type { HelmRelease } from './installation.ts'
+import { chartArguments, nameCharts, nameSources, provideRenamedChart } from './sources.ts'
+import {
+  STOP_CONTROLLERS,
+  describeOptions,
+  kubectl,
+  saveOnce,
+  savedFile,
+  step,
+  waitForPods,
+  waitForStop,
+  writeFile,
+} from './steps.ts'
+import type { Plan, PlanContext, Step } from './steps.ts'
+
+const SET_PATIENT =
+  'remove connectionForwarding and speaker.releaseCordoned, and add --failure-detection=patient to speaker.extraArgs'
+
+const describeValues = (context: PlanContext): string =>
+  `Write the values to add to yours.${describeOptions(context, SET_PATIENT)}`
+
+export const writeValues = (context: PlanContext): Step =>
+  step(describeValues(context), ...writeFile(context, 'values.yaml', buildValues(context)))
+
+export function planHelm(context: PlanContext): Plan {
+  const { installation } = context
+  const { namespace, release = '', chart = 'metallb-' } = installation
+  const helm = (verb: string) => `helm -n ${namespace} ${verb} ${quote(release)}`
+  const upgrade = `${helm('upgrade')} ${chartArguments(context)} --reset-then-reuse-values`
+  // `helm rollback` takes no values, and Helm 3 refuses it if objects exist that are not in the present revision.
+  const hold = step(
+    HOLD_SPEAKERS,
+    `${helm('get values')} --revision "\${REVISION:?}" -o yaml > switch/metallb-values.yaml &&`,
+    `  ${helm('upgrade')} metallb --repo https://metallb.github.io/metallb --version ${quote(chart.replace(/^metallb-/, ''))} --reset-values -f switch/metallb-values.yaml --set speaker.updateStrategy.type=OnDelete --history-max=0`,
+  )
+  return {
+    steps: [
+      nameSources(context, 'chart'),
+      writeValues(context),
+      step(
+        'Switch. The condition protects a parent chart, whose other objects this upgrade would delete.',
+        `if ${helm('get manifest')} | grep -Eq '^# Source: (metallb|bellwether)/templates/speaker(/daemonset)?.yaml'`,
+        `then ${upgrade} -f switch/values.yaml`,
+        "else echo 'Nothing has changed: see docs/migration.md#parent-chart'; fi",
+      ),
+      waitForPods(installation),
+      ...takeOverSessions(context, SET_NATIVE, `${upgrade} --set speaker.bgpBackend=native`),
+    ],
+    wayBack: [
+      step(
+        'Find the last revision with MetalLB. Helm keeps ten.',
+        `REVISION=$(${helm('history')} | grep -v failed | grep -F ${quote(chart)} | awk 'END { print $1 }')`,
+      ),
+      // After `kubectl scale`, Helm 4 would leave the replicas to kubectl.
+      step(
+        STOP_CONTROLLERS,
+        ...nameCharts(context),
+        `: "\${REVISION:?}" && ${upgrade} --set controller.replicas=0 --history-max=0`,
+        ...waitForStop(installation),
+      ),
+      ...(context.keepsFrrK8s ? [hold, restoreEachNode(context)] : []),
+      step('Roll back.', `${helm('rollback')} "\${REVISION:?}"`),
+      waitForPods(installation),
+    ],
+  }
+}
+
+/** Two changes, since no tool stops one Deployment before it starts the next version. */
+export function revertInRepository(context: PlanContext): Step[] {
+  const { installation, keepsFrrK8s } = context
+  const { tool } = installation
+  const apply = `let ${tool} apply it`
+  const revert = `Revert this change and ${keepsFrrK8s ? 'both changes of ' : ''}the switch together`
+  const noWait = tool === 'Flux' ? ', set upgrade.disableWait in the HelmRelease' : ''
+  const nodeByNode = [
+    step(
+      `${HOLD_SPEAKERS} ${revert}. In the same change, set the value speaker.updateStrategy.type to OnDelete${noWait}, and ${apply}, with pruning if that is optional.`,
+    ),
+    restoreEachNode(context),
+    step(`Remove what you have set in that change, and ${apply}.`),
+  ]
+  return [
+    step(
+      `${STOP_CONTROLLERS} Set the value controller.replicas to 0, and ${apply}.`,
+      ...waitForStop(installation),
+    ),
+    ...(keepsFrrK8s
+      ? nodeByNode
+      : [step(`${revert}, and ${apply}, with pruning if that is optional.`)]),
+    waitForPods(installation),
+  ]
+}
+
+export function planFlux(context: PlanContext, { metadata, spec }: HelmRelease): Plan {
+  const { installation, version } = context
+  const { namespace, name } = metadata
+  const sourceRef = { kind: 'HelmRepository', name: 'bellwether', namespace }
+  const source = {
+    apiVersion: 'source.toolkit.fluxcd.io/v1',
+    kind: sourceRef.kind,
+    metadata: { name: sourceRef.name, namespace },
+    spec: { type: 'oci', url: '${CHARTS}' },
+  }
+  const patch = {
+    ...(!spec.chart && { chartRef: null }),
+    chart: { spec: { chart: 'metallb', version, sourceRef } },
+    // After its timeout, Flux could roll back, and end the sessions of all nodes.
+    ...(context.keepsFrrK8s && { upgrade: { disableWait: true } }),
+    values: buildValues(context),
+  }
+  const prepare = [
+    ...provideRenamedChart(
+      context,
+      'with another name, Flux would uninstall the release, with all pools',
+    ),
+    step(
+      describeValues(context),
+      ...writeFile(context, 'source.yaml', source),
+      ...writeFile(context, 'release.yaml', { spec: patch }),
+    ),
+  ]
+  const onRelease = (verb: string, flags: string) =>
+    kubectl(metadata, `${verb} helmrelease/${name} ${flags}`)
+  const wait = [
+    `GENERATION=$(${onRelease('get', "-o jsonpath='{.metadata.generation}'")})`,
+    onRelease('wait', `--for=jsonpath='{.status.observedGeneration}'="$GENERATION" --timeout=15m`),
+    onRelease('wait', '--for=condition=Ready'),
+  ]
+  if (FLUX_KUSTOMIZATION in metadata.labels) {
+    const text = `In one commit, add switch/source.yaml to your repository, and merge switch/release.yaml into the HelmRelease ${namespace}/${name}; null removes a key. Keep its name, releaseName and namespaces. When Flux has fetched the commit:`
+    return {
+      steps: [
+        ...prepare,
+        step(text, ...wait),
+        waitForPods(installation),
+        ...takeOverSessions(context, `${SET_NATIVE} in a further commit`),
+      ],
+      wayBack: revertInRepository(context),
+    }
+  }
+  const restore = (more = '') =>
+    onRelease(
+      'patch',
+      `--type=json -p '[{"op":"replace","path":"/spec","value":'"$(cat ${savedFile(installation)})"'}${more}]'`,
+    )
+  const held = {
+    suspend: false,
+    upgrade: { disableWait: true },
+    values: { speaker: { updateStrategy: { type: 'OnDelete' } } },
+  }
+  const hold = step(
+    HOLD_SPEAKERS,
+    restore(',{"op":"add","path":"/spec/suspend","value":true}'),
+    onRelease('patch', `--type=merge -p ${quote(JSON.stringify({ spec: held }))}`),
+    ...wait,
+  )
+  return {
+    steps: [
+      ...prepare,
+      step(
+        'Save the HelmRelease for the way back, and switch.',
+        saveOnce(installation, onRelease('get', "-o jsonpath='{.spec}'")),
+        'kubectl apply -f switch/source.yaml',
+        onRelease('patch', '--type=merge --patch-file switch/release.yaml'),
+        ...wait,
+      ),
+      waitForPods(installation),
+      ...takeOverSessions(
+        context,
+        SET_NATIVE,
+        onRelease(
+          'patch',
+          `--type=merge -p '{"spec":{"values":{"speaker":{"bgpBackend":"native"}}}}'`,
+        ),
+        ...wait,
+      ),
+    ],
+    wayBack: [
+      step(
+        STOP_CONTROLLERS,
+        onRelease('patch', `--type=merge -p '{"spec":{"values":{"controller":{"replicas":0}}}}'`),
+        ...waitForStop(installation),
+      ),
+      ...(context.keepsFrrK8s ? [hold, restoreEachNode(context)] : []),
+      step('Restore the HelmRelease.', restore(), ...wait, 'kubectl delete -f switch/source.yaml'),
+      waitForPods(installation),
+    ],
+  }
+}
+
+/** For Argo CD, Terraform, a parent chart, and a chart that something only renders. */
+export function planChartSource(context: PlanContext): Plan {
+  const { installation, version } = context
+  const { tool, hasParentChart } = installation
+  const source = `set the repository to $CHARTS and the version to ${version}`
+  const inParent = `in the dependency metallb of its Chart.yaml, ${source}; run helm dependency update; merge switch/values.yaml into the values below the name of the dependency`
+  const isApplication = tool === 'Argo CD' && !hasParentChart
+  const fields = { repoURL: '${CHARTS#oci://}', chart: 'metallb', targetRevision: version }
+  const writeSource = step(
+    'Write the source of the Application. Beside the field chart, Argo CD needs the URL without oci://.',
+    ...writeFile(context, 'source.yaml', fields),
+  )
+  const change = hasParentChart
+    ? `Change your parent chart: ${inParent}.`
+    : `Where you name MetalLB's chart, ${isApplication ? 'set the three fields of switch/source.yaml' : source}, and merge switch/values.yaml into its values. With a parent chart: ${inParent}.`
+  return {
+    steps: [
+      ...provideRenamedChart(
+        context,
+        "it keeps the names of MetalLB's objects, so that none is deleted",
+      ),
+      writeValues(context),
+      ...(isApplication ? [writeSource] : []),
+      step(
+        `${change} Keep the names of the release and its namespace. Let ${tool} apply all this at once.`,
+      ),
+      waitForPods(installation),
+      ...takeOverSessions(context, `in the same place, ${SET_NATIVE}, and let ${tool} apply it`),
+    ],
+    wayBack: revertInRepository(context),
+  }
+}
