@@ -1,4 +1,5 @@
 /** Finds the word that a user probably meant. */
+import { distance } from 'fastest-levenshtein'
 
 /** Returns the candidate with the fewest different letters. */
 export function findClosest(text: string, candidates: readonly string[]): string {
@@ -27,15 +28,5 @@ export const toWord = (text: string): string =>
   text.slice(0, MAX_LENGTH).replace(/\W|_/g, '').toLowerCase()
 
 /** Returns the Levenshtein distance in relation to the longer word: 0 for equal words, 1 for different ones. */
-function difference(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, index) => index)
-  Array.from(a).forEach((char, i) => {
-    const next = [i + 1]
-    for (let j = 0; j < b.length; j++) {
-      const replaced = (row[j] ?? 0) + (char === b[j] ? 0 : 1)
-      next.push(Math.min(replaced, (row[j + 1] ?? 0) + 1, (next[j] ?? 0) + 1))
-    }
-    row = next
-  })
-  return (row[b.length] ?? 0) / Math.max(a.length, b.length, 1)
-}
+const difference = (a: string, b: string): number =>
+  distance(a, b) / Math.max(a.length, b.length, 1)

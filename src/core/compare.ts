@@ -5,3 +5,12 @@ export const compareText = (a: string, b: string): number => (a < b ? -1 : a > b
 
 export const byName = (a: { readonly name: string }, b: { readonly name: string }): number =>
   compareText(a.name, b.name)
+
+interface Scheduled {
+  readonly at: number
+  readonly sequence: number
+}
+
+/** Entries of the same time keep their order. */
+export const byDeadline = (a: Scheduled, b: Scheduled): number =>
+  a.at - b.at || a.sequence - b.sequence

@@ -4,7 +4,8 @@
  * A cancelled timer stays in the heap until it comes up or until half of the heap is cancelled: cancelling is cheap, and
  * memory is at most twice what is pending.
  */
-import { BinaryHeap } from './binary-heap.ts'
+import TinyQueue from 'tinyqueue'
+import { byDeadline } from './compare.ts'
 
 type Callback = (now: number) => void
 
@@ -15,23 +16,20 @@ interface Timer {
   fire: Callback | undefined
 }
 
-const isBefore = (a: Timer, b: Timer): boolean =>
-  a.at < b.at || (a.at === b.at && a.sequence < b.sequence)
-
 export class Timers {
-  readonly #heap = new BinaryHeap<Timer>(isBefore)
+  #heap = new TinyQueue<Timer>([], byDeadline)
   #cancelled = 0
   #sequence = 0
 
   /** Number of pending timers. */
   get size(): number {
-    return this.#heap.size - this.#cancelled
+    return this.#heap.length - this.#cancelled
   }
 
   /** Returns a function that cancels the timer; it does nothing once the timer has fired. */
   set(at: number, fire: Callback): () => void {
     const timer: Timer = { at, sequence: this.#sequence++, fire }
-    this.#heap.add(timer)
+    this.#heap.push(timer)
     return () => this.#cancel(timer)
   }
 
@@ -48,7 +46,7 @@ export class Timers {
   /** Fires all due timers, earliest first, including those that callbacks set in the past. */
   run(now: number): void {
     for (let timer = this.#first(); timer && timer.at <= now; timer = this.#first()) {
-      this.#heap.removeFirst()
+      this.#heap.pop()
       const { fire } = timer
       timer.fire = undefined
       fire?.(now)
@@ -56,28 +54,29 @@ export class Timers {
   }
 
   clear(): void {
-    this.#heap.retain((timer) => {
-      timer.fire = undefined
-      return false
-    })
-    this.#cancelled = 0
+    for (const timer of this.#heap.data) timer.fire = undefined
+    this.#dropCancelled()
   }
 
   #cancel(timer: Timer): void {
     if (!timer.fire) return
     timer.fire = undefined
     this.#cancelled++
-    if (this.#cancelled * 2 <= this.#heap.size) return
-    this.#heap.retain(({ fire }) => fire !== undefined)
+    if (this.#cancelled * 2 > this.#heap.length) this.#dropCancelled()
+  }
+
+  #dropCancelled(): void {
+    const pending = this.#heap.data.filter(({ fire }) => fire !== undefined)
+    this.#heap = new TinyQueue(pending, byDeadline)
     this.#cancelled = 0
   }
 
   #first(): Timer | undefined {
-    while (this.#heap.first && !this.#heap.first.fire) {
-      this.#heap.removeFirst()
+    for (let timer; (timer = this.#heap.peek()); this.#heap.pop()) {
+      if (timer.fire) return timer
       this.#cancelled--
     }
-    return this.#heap.first
+    return undefined
   }
 }
 

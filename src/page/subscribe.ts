@@ -35,7 +35,7 @@ export function subscribe(onChange: (live: LiveState) => void): void {
     newFailovers = []
   }
   // Not requestAnimationFrame, which pauses while the page is in the background.
-  const scheduleNotify = () => (frame ||= setTimeout(notify, FRAME_MS))
+  const scheduleNotify = () => (frame ||= window.setTimeout(notify, FRAME_MS))
   const reconnectAfter = (ms: number) => {
     clearTimeout(reconnectTimer)
     reconnectTimer = setTimeout(connect, ms)

@@ -1,5 +1,6 @@
 /** Priority queue by time, with one entry for each key. Entries of the same time keep their order. */
-import { BinaryHeap } from '../binary-heap.ts'
+import TinyQueue from 'tinyqueue'
+import { byDeadline } from '../compare.ts'
 
 export interface DueEntry<T> {
   readonly key: string
@@ -11,14 +12,14 @@ export interface DueEntry<T> {
 export class DueQueue<T> {
   readonly #entries = new Map<string, DueEntry<T>>()
   /** Also has deleted entries, until they come up or are the majority. */
-  readonly #heap = new BinaryHeap<DueEntry<T>>(
-    (a, b) => a.at < b.at || (a.at === b.at && a.sequence < b.sequence),
-  )
+  #heap = new TinyQueue<DueEntry<T>>([], byDeadline)
   #sequence = 0
 
   get first(): DueEntry<T> | undefined {
-    while (this.#heap.first && !this.#isCurrent(this.#heap.first)) this.#heap.removeFirst()
-    return this.#heap.first
+    for (let entry; (entry = this.#heap.peek()); this.#heap.pop()) {
+      if (this.#entries.get(entry.key) === entry) return entry
+    }
+    return undefined
   }
 
   get entries(): Iterable<DueEntry<T>> {
@@ -33,15 +34,11 @@ export class DueQueue<T> {
     this.delete(key)
     const entry = { key, value, at, sequence: this.#sequence++ }
     this.#entries.set(key, entry)
-    this.#heap.add(entry)
+    this.#heap.push(entry)
   }
 
   delete(key: string): void {
-    if (this.#entries.delete(key) && this.#heap.size > 2 * this.#entries.size)
-      this.#heap.retain((it) => this.#isCurrent(it))
-  }
-
-  #isCurrent(entry: DueEntry<T>): boolean {
-    return this.#entries.get(entry.key) === entry
+    if (this.#entries.delete(key) && this.#heap.length > 2 * this.#entries.size)
+      this.#heap = new TinyQueue([...this.#entries.values()], byDeadline)
   }
 }

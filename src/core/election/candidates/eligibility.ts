@@ -168,7 +168,7 @@ function findPoolCandidates(
   first: Ip,
   { pool, advertisements, addresses }: PoolAddresses,
 ): ServiceCandidates {
-  const { service, endpoints, newNodes, rank = rankOnDemand() } = input
+  const { service, endpoints, newNodes, rank = rankOnDemand } = input
   if (!pool) return noCandidates('noPool')
   if (advertisements.length === 0) return noCandidates('noMatchingAdvertisement')
   const isSelective = advertisements.some((ad) => ad.serviceSelectors.length > 0)

@@ -7,7 +7,7 @@ import { electionHash, electionOrder } from './order.ts'
 test('election/order: the hash is sha256 of node#ip', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), fc.ipV4(), (name, ip) => {
-      const expected = createHash('sha256').update(`${name}#${ip}`).digest('hex')
+      const expected = createHash('sha256').update(`${name}#${ip}`).digest('binary')
       assert.equal(electionHash(name, ip), expected)
     }),
   )
@@ -49,7 +49,7 @@ test('election/order: returns only so many nodes if necessary', () => {
   fc.assert(
     fc.property(candidates, fc.ipV4(), fc.integer({ min: 1, max: 5 }), (list, ip, count) => {
       const expected = electionOrder(list, ip).slice(0, count)
-      assert.deepEqual(electionOrder(list, ip, { count }), expected)
+      assert.deepEqual(electionOrder(list, ip, count), expected)
     }),
   )
 })

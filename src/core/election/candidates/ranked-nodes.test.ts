@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { electionHash, electionOrder } from './order.ts'
+import { countHashes } from '../../../../test/fakes/count-hashes.ts'
+import { electionOrder } from './order.ts'
 import { MAX_RANKED, RankedGroup } from './ranked-nodes.ts'
 
 const NAMES = Array.from({ length: 2 * MAX_RANKED }, (_, i) => `w${i}`)
 const IP = '10.0.0.1'
-const sha256 = (text: string) => electionHash(...(text.split('#') as [string, string]))
 
 const change = fc.record({
   name: fc.constantFrom(...NAMES),
@@ -19,7 +19,7 @@ test('election/ranked-nodes: after any changes of a group, its order is that of 
   fc.assert(
     fc.property(fc.array(change), fc.subarray(NAMES), (changes, available) => {
       const group = { nodes: new Map(NAMES.map((name) => [name, { name, weight: 0 }])) }
-      const ranked = new RankedGroup(group, IP, sha256)
+      const ranked = new RankedGroup(group, IP)
       ranked.rank()
       for (const { name, weight, isBatched } of changes) {
         group.nodes = new Map(group.nodes)
@@ -37,12 +37,13 @@ test('election/ranked-nodes: after any changes of a group, its order is that of 
   )
 })
 
-test('election/ranked-nodes: nodes that leave cost no hash while one of the first ones is left', (t) => {
+test('election/ranked-nodes: nodes that leave cost no hash while one of the first ones is left', () => {
   const group = { nodes: new Map(NAMES.map((name) => [name, { name, weight: 0 }])) }
-  const counted = t.mock.fn(sha256)
-  const ranked = new RankedGroup(group, IP, counted)
+  const ranked = new RankedGroup(group, IP)
   const [first, second] = ranked.rank()
-  counted.mock.resetCalls()
   group.nodes = new Map([...group.nodes].filter(([name]) => name !== first))
-  assert.deepEqual([ranked.find(() => true), counted.mock.callCount()], [second, 0])
+  assert.deepEqual(
+    countHashes(() => ranked.find(() => true)),
+    [second, 0],
+  )
 })

@@ -4,8 +4,8 @@
  * fail together.
  */
 import { memoize } from '../../memoize.ts'
-import { electionOrder, pureSha256 } from './order.ts'
-import type { Candidate, Sha256 } from './order.ts'
+import { electionOrder } from './order.ts'
+import type { Candidate } from './order.ts'
 
 /** Best first. A complete list is valid, too. */
 export interface RankedNodes extends Iterable<string> {
@@ -35,16 +35,14 @@ export const MAX_RANKED = 8
 export class RankedGroup implements RankedNodes {
   readonly group: NodeGroup
   readonly ip: string
-  readonly #sha256: Sha256
   #first: readonly string[]
   /** Nodes of the group when `#first` was computed. */
   #ranked: CandidatesByName | undefined
 
   /** `first`: a result of `rank` for the same nodes. */
-  constructor(group: NodeGroup, ip: string, sha256 = pureSha256, first?: readonly string[]) {
+  constructor(group: NodeGroup, ip: string, first?: readonly string[]) {
     this.group = group
     this.ip = ip
-    this.#sha256 = sha256
     this.#first = first ?? []
     this.#ranked = first && group.nodes
   }
@@ -89,7 +87,7 @@ export class RankedGroup implements RankedNodes {
     const nodes = new Map<string, Candidate>()
     for (const node of this.group.nodes.values())
       if (condition(node.name)) nodes.set(node.name, node)
-    return new RankedGroup({ nodes }, this.ip, this.#sha256)
+    return new RankedGroup({ nodes }, this.ip)
   }
 
   forEach(visit: (node: string) => void): void {
@@ -103,7 +101,7 @@ export class RankedGroup implements RankedNodes {
   }
 
   #order(candidates: Iterable<Candidate>, count = Infinity): string[] {
-    return electionOrder(candidates, this.ip, { count, sha256: this.#sha256 })
+    return electionOrder(candidates, this.ip, count)
   }
 }
 

@@ -9,8 +9,8 @@ import { Allocator } from '../../ipam/allocator.ts'
 import { restoreAllocation } from '../../ipam/restore.ts'
 import { HomeNodeLedger } from '../../home-nodes/home-node-ledger.ts'
 import { findCandidates } from './eligibility.ts'
-import { electionOrder, pureSha256 } from './order.ts'
-import { rankOnDemand } from './ranking.ts'
+import { countHashes } from '../../../../test/fakes/count-hashes.ts'
+import { electionOrder } from './order.ts'
 import { addressesOf } from './service-addresses.ts'
 
 const IPS = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
@@ -59,22 +59,23 @@ test('election/several-pools: the ledger counts a Service in the pool of each ad
   assert.equal(allocator.servicesByPool.get('p2'), 0)
 })
 
-test('election/several-pools: nodes are hashed only for their order, and once for the first ones', (t) => {
-  const sha256 = t.mock.fn(pureSha256)
+test('election/several-pools: nodes are hashed only for their order, and once for the first ones', () => {
   const nodes = Array.from({ length: 50 }, (_, i) => node(`w${i}`))
-  const { homeCandidates } = findCandidates({
-    service: service('web', { ingress: IPS }),
-    endpoints: [],
-    config,
-    nodes,
-    self: '',
-    ignoreExcludeLabel: false,
-    rank: rankOnDemand(sha256),
+  const [others, unordered] = countHashes(() => {
+    const { homeCandidates } = findCandidates({
+      service: service('web', { ingress: IPS }),
+      endpoints: [],
+      config,
+      nodes,
+      self: '',
+      ignoreExcludeLabel: false,
+    })
+    const others = homeCandidates.filter((name) => name !== 'w0')
+    assert.deepEqual([others.length, others.includes('w1')], [49, true])
+    return others
   })
-  const others = homeCandidates.filter((name) => name !== 'w0')
-  assert.deepEqual([others.length, others.includes('w1'), sha256.mock.callCount()], [49, true, 0])
-  const home = new HomeNodeLedger().choose(others)
-  assert.equal(sha256.mock.callCount(), 49)
+  const [home, ordered] = countHashes(() => new HomeNodeLedger().choose(others))
+  assert.deepEqual([unordered, ordered], [0, 49])
   const weighted = nodes.slice(1).map(({ name }) => ({ name, weight: 0 }))
   assert.equal(home, electionOrder(weighted, '10.0.0.1')[0])
 })

@@ -4,6 +4,7 @@ import type { EligibleMembers } from '../members/available-nodes.ts'
 import { CandidateIndex } from '../choice/candidate-index.ts'
 import type { AddressCandidates } from './eligibility.ts'
 import { electOwners } from '../choice/common-rule.ts'
+import { electionOrder } from './order.ts'
 import { RankedGroup } from './ranked-nodes.ts'
 import type { NodeGroup, RankedNodes } from './ranked-nodes.ts'
 import { groupByAddress } from './shared-address.ts'
@@ -124,12 +125,13 @@ for (const [what, services, members, expected] of [
 }
 
 test('election/shared-address: in a large cluster, the nodes are those that the Services have now', () => {
-  const names = Array.from({ length: 10 }, (_, i) => `w${i}`)
+  const nodes = Array.from({ length: 10 }, (_, i) => ({ name: `w${i}`, weight: 0 }))
+  const names = electionOrder(nodes, IP)
   const groupOf = (names: readonly string[]) => ({
     nodes: new Map(names.map((name) => [name, { name, weight: 0 }])),
   })
   const group = groupOf(names)
-  const rank = (group: NodeGroup) => new RankedGroup(group, IP, (text) => text)
+  const rank = (group: NodeGroup) => new RankedGroup(group, IP)
   const [all, some] = [rank(group), rank(groupOf(names.slice(1)))]
   const index = new CandidateIndex()
   const setNodes = (service: string, nodes: RankedNodes) => {
@@ -140,7 +142,7 @@ test('election/shared-address: in a large cluster, the nodes are those that the 
   }
   assert.deepEqual(setNodes('a', all), [names])
   assert.deepEqual(setNodes('b', all), [names])
-  assert.deepEqual(setNodes('b', some), [names.slice(1), ['w0']])
+  assert.deepEqual(setNodes('b', some), [names.slice(1), names.slice(0, 1)])
   group.nodes = groupOf(names.slice(1)).nodes
   index.apply({ changed: [], removed: [], groups: [group] })
   assert.deepEqual([...(index.addresses.get(IP)?.nodes ?? [])], names.slice(1))

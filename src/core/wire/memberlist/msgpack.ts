@@ -153,7 +153,7 @@ class Reader {
   text(): string {
     const length = this.#read('raw')
     if (!this.#advance(length)) return ''
-    const text = decodeUtf8(this.#bytes, this.at - length, this.at)
+    const text = decodeUtf8(this.#bytes.subarray(this.at - length, this.at))
     if (text === undefined) this.#fail('notUtf8')
     return text ?? ''
   }
