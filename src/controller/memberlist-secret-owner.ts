@@ -34,7 +34,7 @@ export async function addDaemonSetOwner(cluster: Cluster, secret: KubeObject): P
     await cluster.update(SECRETS, { ...secret, metadata })
     return true
   } catch (error) {
-    // The roles of a release up to bc74c93 permit neither.
+    // Roles that a user maintains may permit neither.
     if (hasStatus(error, 403)) return true
     // Both controllers of a new installation try this at the same time.
     if (hasStatus(error, 409)) return false

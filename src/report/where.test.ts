@@ -12,7 +12,7 @@ test('where: finds an address by IP, name and namespace/name', () => {
       services: ['default/web'],
       pool: 'first',
       node: 'w3',
-      interfaces: [{ name: 'eth0', mac: '02:00:00:00:00:03' }],
+      interfaces: [{ name: 'eth0', mac: '02:00:00:00:00:03', addresses: [] }],
       since: '2026-01-02T03:00:00Z',
       age: '4m5s',
       why: 'first of 3 candidates',
@@ -42,8 +42,8 @@ test('where: uses the view of the owner for data that the status lacks', () => {
         w3: view('w3', {
           owners: [owner],
           interfaces: [
-            { name: 'eth0', mac: '02:00:00:00:00:03' },
-            { name: 'eth1', mac: '02:00:00:00:01:03' },
+            { name: 'eth0', mac: '02:00:00:00:00:03', addresses: [] },
+            { name: 'eth1', mac: '02:00:00:00:01:03', addresses: [] },
           ],
         }),
       },
@@ -52,7 +52,9 @@ test('where: uses the view of the owner for data that the status lacks', () => {
   ).addresses
   assert.equal(location?.next, 'w1')
   assert.equal(location?.since, '2026-01-02T03:03:00Z')
-  assert.deepEqual(location?.interfaces, [{ name: 'eth1', mac: '02:00:00:00:01:03' }])
+  assert.deepEqual(location?.interfaces, [
+    { name: 'eth1', mac: '02:00:00:00:01:03', addresses: [] },
+  ])
 })
 
 const SHARED = [{ ip: '10.0.0.1', shares: { w3: 0.33, w1: 0.33, w2: 0.34 } }]

@@ -109,8 +109,4 @@ export class MessageHandler {
   }
 }
 
-/** The field has the name that released speakers log. */
-const toLogged = ({ canForward, verificationTag: _, ...member }: MemberSummary) => ({
-  ...member,
-  canServe: canForward,
-})
+const toLogged = ({ verificationTag: _, ...member }: MemberSummary) => member

@@ -31,7 +31,7 @@ export class ControllerWithNodes extends FakeController {
     await this.cluster.create(L2_ADVERTISEMENTS, { metadata, spec })
   }
 
-  /** The node announces the Service from now on. `homeNode` null: it reports none, as a former release. */
+  /** The node announces the Service from now on. `homeNode` null: it reports none, as MetalLB. */
   async announce(service: string, node: string, homeNode: string | null = node): Promise<void> {
     const name = `l2-${service}`
     await this.cluster

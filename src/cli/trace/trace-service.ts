@@ -87,6 +87,6 @@ function chooseSpeakers(
 
 function explainStatus(status: number, message: string): string | undefined {
   if (status === 403) return 'no permission for a port-forward, which the Role speaker-viewer gives'
-  if (status === 404) return 'the speaker is of an earlier release, or its pod is gone'
+  if (status === 404) return "the speaker is MetalLB's, or its pod is gone"
   return status === 401 ? undefined : message
 }

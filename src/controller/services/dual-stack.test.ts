@@ -10,7 +10,7 @@ const dual = {
   ipFamilies: ['IPv4', 'IPv6'],
 }
 
-test('reconciler: dual-stack Services get addresses from two pools when no earlier speaker runs any more', async () => {
+test('reconciler: dual-stack Services get addresses from two pools when no speaker of MetalLB runs any more', async () => {
   const it = await startController({
     four: [{ addresses: ['172.18.42.0/28'], serviceAllocation }],
     six: [{ addresses: ['fd00:18:0:0:135::10/124'], serviceAllocation }],

@@ -3,7 +3,7 @@
 /** Fields with lists of names, and those of label selectors. */
 const FIELDS = ['ipAddressPools', 'interfaces', 'peers', 'namespaces', 'values', 'matchLabels']
 
-/** Ignores those of `oldObject`: releases up to bc74c93 accepted them, and other fields must remain changeable. */
+/** Ignores those of `oldObject`: stored objects can have them, and their other fields must remain changeable. */
 export function findJoinedNames(object: unknown, oldObject: unknown): string[] {
   const old = new Set(listJoinedNames(oldObject).map(({ text }) => text))
   return listJoinedNames(object)

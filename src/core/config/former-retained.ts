@@ -1,4 +1,4 @@
-/** Retained addresses in the status of a pool have two names: release 3b3c75d reads and writes only `kept`. */
+/** Migration of stored format 1, which has the retained addresses of a pool in `status.kept`. */
 
 export const FORMER_RETAINED = 'kept'
 
@@ -9,10 +9,7 @@ interface RetainedEntry {
   readonly until: string
 }
 
-/**
- * Returns the latest entry of each Service. While another release leads, it updates only the list that it knows,
- * and the other one becomes outdated.
- */
+/** Returns the latest entry of each Service: a stored pool can have both lists, and either can be outdated. */
 export function mergeRetained<T extends RetainedEntry>(status: {
   readonly retained?: readonly T[] | undefined
   readonly kept?: readonly T[] | undefined

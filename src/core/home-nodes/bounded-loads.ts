@@ -13,12 +13,6 @@ import { Counts } from '../counts.ts'
 /** Load limit: `times / by` of the mean load, rounded up. */
 const LOAD_FACTOR = { times: 5, by: 4 } as const
 
-export interface HomeNode {
-  /** Addresses with the same group have the same owner: Services may share an address and have several. */
-  readonly group: string
-  readonly node: string
-}
-
 /** Best first, except in `forEach`. */
 export interface OrderedNodes {
   forEach(visit: (node: string) => void): void
@@ -33,7 +27,7 @@ export interface HomeRequest {
 }
 
 /** Returns home nodes by address. `requests`: oldest Service first. */
-export function assignHomeNodes(requests: readonly HomeRequest[]): Map<string, HomeNode> {
+export function assignHomeNodes(requests: readonly HomeRequest[]): Map<string, string> {
   const groupOf = groupAddresses(requests)
   const nodesByGroup = new Map<string, HomeRequest['nodes']>()
   const allNodes = new Set<string>()
@@ -51,14 +45,14 @@ export function assignHomeNodes(requests: readonly HomeRequest[]): Map<string, H
 
   const limit = maxLoad(nodesByGroup.size, allNodes.size)
   const loads = new NodeLoads()
-  const homes = new Map<string, HomeNode>()
+  const homes = new Map<string, string>()
   for (const [group, nodes] of nodesByGroup) {
     const node = loads.choose(nodes, limit)
     if (node === undefined) continue
     loads.add(node, 1)
-    homes.set(group, { group, node })
+    homes.set(group, node)
   }
-  const byAddress = new Map<string, HomeNode>()
+  const byAddress = new Map<string, string>()
   for (const ip of requests.flatMap(({ ips }) => ips)) {
     const home = homes.get(groupOf(ip))
     if (home) byAddress.set(ip, home)

@@ -161,7 +161,7 @@ test('ipam/dual-stack: the event names both pools, and each one counts the Servi
   ])
 })
 
-test('ipam/dual-stack: while earlier speakers run, nothing is assigned from two pools, and nothing taken away', () => {
+test('ipam/dual-stack: while MetalLB runs, nothing is assigned from two pools, and nothing taken away', () => {
   const { run, allocator } = createAllocator(apart)
   allocator.combinesPools = false
   const both = requestIps('10.0.1.2,fd00::2')

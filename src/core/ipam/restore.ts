@@ -14,7 +14,7 @@ import { hasCurrentGrants, readGrant, wasTolerated } from './stored-grants.ts'
 /**
  * Current grants come first, the newest first: if two conflict, the older one was given up, and its status was not written since.
  *
- * The fallback is for Services of MetalLB, OpenELB and releases up to 2e7463e0, which have no grant, and for one whose key has changed
+ * The fallback is for Services of MetalLB, OpenELB and stored formats 1 to 3, which have no grant, and for one whose key has changed
  * without a leader. These are granted what is left, by age. A Service without a key comes later: on a shared address, it must have
  * changed. Last is one that also requests other addresses. `services`: by age.
  */

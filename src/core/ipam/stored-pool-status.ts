@@ -69,7 +69,7 @@ function restoreLimits(
   const stored = Map.groupBy(limits, ({ namespace }) => namespace)
   for (const restored of pools.flatMap(({ name }) => addresses.listLimits(name))) {
     const { namespace } = restored
-    // Releases up to a89731bc store no limit: all that is restored stays.
+    // Stored formats 1 to 3 have no limit: all that is restored stays.
     const known = (stored.get(namespace) ?? [restored]).map(({ services }) => services)
     const counts = lists.map((list) => list.get(namespace)?.length ?? 0)
     addresses.setLimit(namespace, Math.max(...known, ...counts))

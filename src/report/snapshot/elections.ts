@@ -85,7 +85,7 @@ export class Elections {
   /** Returns the node that owns the Service while all nodes are available. */
   homeNode(service: Service): string | undefined {
     const address = this.addresses.get(this.of(service)?.candidates[0]?.ip ?? '')
-    return address?.storedHome ?? address?.home?.node
+    return address?.storedHome ?? address?.home
   }
 
   /** Returns the owners of the Service's addresses according to the snapshot. */

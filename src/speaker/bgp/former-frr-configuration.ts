@@ -26,7 +26,7 @@ export function formerFrrConfiguration(
       log.info('frr-configuration-deleted', { namespace, configuration: name })
       onDeleted()
     } catch (error) {
-      // 404: there is none. 403: the manifest of a release up to bc74c93; `doctor` names the object.
+      // 404: there is none. 403: the role is missing; `doctor` names the object.
       if (!hasStatus(error, 403, 404)) throw error
     }
   })

@@ -13,7 +13,7 @@ export async function mayHaveBgpStatuses(
     const scope = { namespace, labelSelector: ofNode(self) }
     return (await cluster.list(SERVICE_BGP_STATUSES, scope)).length > 0
   } catch (error) {
-    // The definitions or permissions of release 3b3c75d.
+    // Without the definition or the permission, no speaker has written one.
     return !hasStatus(error, 403, 404)
   }
 }

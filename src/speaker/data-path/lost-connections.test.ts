@@ -47,7 +47,7 @@ test('speaker/lost-connections: the deadline applies only while all asked nodes 
     true,
     'and until the next one has written its own',
   )
-  assert.equal(await hasDeadlineWith(member('w3', false)), false, 'a former release')
+  assert.equal(await hasDeadlineWith(member('w3', false)), false, 'a node with a flowtable')
   assert.equal(await hasDeadlineWith(member('w3', true)), true)
 })
 

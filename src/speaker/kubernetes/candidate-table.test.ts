@@ -42,7 +42,7 @@ test('speaker/candidate-table: sorts Services by age, and assigns a home node to
   }
   const changes = compute(it)
   assert.deepEqual(services(changes), ['default/b', 'default/a', 'default/c'])
-  assert.deepEqual(changes.candidates?.[0]?.home, { group: '10.0.0.2', node: 'w1' })
+  assert.deepEqual(changes.candidates?.[0]?.home, 'w1')
 })
 
 test('speaker/candidate-table: without a home node, a Service has its last owner', () => {
@@ -184,7 +184,7 @@ test('speaker/candidate-table: a Service that gets another address moves the oth
     for (let i = 1; i <= count; i++) serve(it, `s${i}`, `10.0.0.${i}`)
     let { candidates } = compute(it)
     const homes = () =>
-      candidates?.filter(({ service }) => service !== 'default/s1').map(({ home }) => home?.node)
+      candidates?.filter(({ service }) => service !== 'default/s1').map(({ home }) => home)
     it.setService('default/s1', service('s1', '10.0.0.200'))
     candidates = compute(it).candidates
     const before = homes()

@@ -1,4 +1,4 @@
-/** A new controller with the manifest of an older release: the admission policy refuses the home node. */
+/** A user's own admission policy refuses the home node. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { systemClock } from '../../../src/adapters/process/clock.ts'
@@ -52,7 +52,7 @@ async function startWithToken() {
   )
 }
 
-test('home-nodes: with the policy of an older release, a Service gets its address without the annotation', async () => {
+test('home-nodes: with a policy that refuses it, a Service gets its address without the annotation', async () => {
   const manifest = readManifest()
   const older = manifest.replace(`, '${HOME_NODE}'`, '')
   assert.notEqual(older, manifest)

@@ -17,7 +17,7 @@ const VIPS = Array.from({ length: 20 }, (_, i) => {
     ip,
   )
   const [node = ''] = nodes
-  return { ip, nodes, home: { node, group: ip }, storedHome: node }
+  return { ip, nodes, home: node, storedHome: node }
 })
 const electedFor = (node: string) => VIPS.flatMap(({ ip, nodes }) => (nodes[0] === node ? ip : []))
 

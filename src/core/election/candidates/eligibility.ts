@@ -8,7 +8,6 @@ import { hasOnlyPlaceholders, isServed } from '../../config/serving-endpoints.ts
 import { sharingOf } from '../../ipam/sharing.ts'
 import { formatIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
-import type { HomeNode } from '../../home-nodes/bounded-loads.ts'
 import { findEndpointGaps } from './endpoint-gaps.ts'
 import type { EndpointGap } from './endpoint-gaps.ts'
 import { addressKey, indexNodes } from './node-index.ts'
@@ -49,7 +48,7 @@ export interface AddressCandidates {
   /** Sums of the preferredNodeSelectors weights, for nodes above 0. */
   readonly weights?: Readonly<Record<string, number>>
   /** Computed from all Services (bounded-loads.ts). Counts while no home node is known, and in protocol version 2. */
-  readonly home?: HomeNode
+  readonly home?: string
   /** The home node that the controller stored with the Service. With `spread`, all of them: this names no node. */
   readonly storedHome?: string
   /** With the policy Local, no pod serves on that node, although it is not cordoned. */

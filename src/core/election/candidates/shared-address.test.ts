@@ -20,7 +20,7 @@ const on = (
   ip: IP,
   nodes,
   interfaces: 'all',
-  home: { group: IP, node: 'w1' },
+  home: 'w1',
   ...(gaps && { endpointGaps: gaps }),
 })
 

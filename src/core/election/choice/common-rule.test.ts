@@ -39,7 +39,7 @@ test('election/common-rule: no owner without a live candidate; without membershi
   assert.deepEqual(nextOwners(groupByAddress([ADDRESS]), owned, undefined, 'w1'), ['w2'])
 })
 
-const homed = { ...ADDRESS, home: { group: '10.0.0.1', node: 'w1' } }
+const homed = { ...ADDRESS, home: 'w1' }
 const listing = { ...homed, interfacesByNode: { w1: ['eth1', 'eth2'], w2: ['eth1'] } }
 const down = (...names: string[]): InterfaceStates => new Map(names.map((name) => [name, 'down']))
 const holdDown: InterfaceStates = new Map([['*', 'holdDown']])
@@ -85,7 +85,7 @@ for (const [what, address, states, stable, expected] of [
       ...homed,
       weights: { w3: 10 },
       nodes: ['w3', 'w1', 'w2'],
-      home: { group: 'x', node: 'w3' },
+      home: 'w3',
     },
     {},
     NODES,
@@ -109,7 +109,7 @@ test('election/common-rule: preference has priority over the load limit', () => 
     ip: `10.0.0.${i}`,
     nodes: ['w2', 'w1', 'w3'],
     weights: { w2: 1 },
-    home: { group: `10.0.0.${i}`, node: 'w1' },
+    home: 'w1',
   }))
   const alive = new Set(['w2', 'w3'])
   const owned = electOwners(groupByAddress(candidates), {

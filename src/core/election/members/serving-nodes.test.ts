@@ -85,7 +85,7 @@ for (const [what, ip, nodes, expected] of [
     NODES,
   ],
   [
-    'a speaker of an earlier release elects by the earlier rule',
+    'beside a speaker that starts, no node is preferred',
     '172.18.0.10',
     { w1: undefined, w3: { unforwarded: ['172.18.0.10'] } },
     NODES,

@@ -96,12 +96,7 @@ for (const [what, fields, newest, why] of [
     [],
     '3rd of 3 candidates, after a (left for other addresses of the Service), b (left for other addresses of the Service)',
   ],
-  [
-    'a computed home node',
-    { home: { group: '', node: 'b' } },
-    [],
-    '2nd of 3 candidates, after a (at its load limit)',
-  ],
+  ['a computed home node', { home: 'b' }, [], '2nd of 3 candidates, after a (at its load limit)'],
   ['the last owner', { lastOwner: 'b' }, [], 'home node, 2nd of 3 candidates'],
 ] as const) {
   test(`election/ownership-text: names the rule that chose the owner: ${what}`, () => {

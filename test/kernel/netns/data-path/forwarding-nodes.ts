@@ -166,7 +166,7 @@ export const SEGMENT = {
   nodes: NODES.map((node) => ({ mac: macOf(node), addresses: addressesOf(node) })),
 }
 
-/** `hasDeadline`: false beside a former release. */
+/** `hasDeadline`: false beside a node that confirms nothing. */
 export const sendTable = (node: Node, history: TestRecords, hasDeadline = true): Promise<string> =>
   request(node, 'PUT', {
     ...SEGMENT,

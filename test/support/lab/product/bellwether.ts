@@ -125,7 +125,7 @@ const isSettled = ({ state, stable, interfaceStates, serving }: MemberView): boo
   state === 'alive' &&
   stable &&
   interfaceStates?.['*'] === undefined &&
-  // Speakers of earlier releases publish no networks.
+  // Speakers of MetalLB publish no networks.
   FIRST_SEGMENT.every((network) => serving?.networks.includes(network) ?? true)
 
 /** Waits until no speaker sees another one as dead, or in hold-down. */
