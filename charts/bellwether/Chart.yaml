@@ -4,6 +4,6 @@ description: Load balancer for bare-metal Kubernetes clusters, compatible with M
 type: application
 version: 0.1.0
 appVersion: 0.1.0
-# For unhealthyPodEvictionPolicy of the PodDisruptionBudget.
+# The oldest version that the tests run with.
 kubeVersion: '>= 1.31.0-0'
 keywords: [metallb, load-balancer, bare-metal, layer2]

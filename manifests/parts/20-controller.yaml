@@ -86,17 +86,3 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: controller
-  namespace: metallb-system
-  labels: { app: metallb, component: controller }
-spec:
-  # Blocks no drain, not even that of the last node. It replaces a stricter budget of former releases, which `kubectl apply` would not delete.
-  maxUnavailable: 100%
-  # A pod that is not ready does not block a drain.
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels: { app: metallb, component: controller }

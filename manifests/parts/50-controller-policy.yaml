@@ -70,12 +70,11 @@ spec:
         variables.oldAnnotations[?key] == optional.of(variables.annotations[key])) &&
         variables.oldAnnotations.all(key, key in variables.ownAnnotations || key in variables.annotations))
     # Not a token of another service account.
-    # Some roles permit it only to update its own Secret: the policy stays when an earlier version is applied.
-    - message: the controller may only write Secrets that it may read or update, and no tokens
+    - message: the controller may only write Secrets that it may read, and no tokens
       expression: >-
         variables.resource != 'secrets' || (variables.new.type in ['Opaque', 'kubernetes.io/tls', 'kubernetes.io/basic-auth'] &&
-        ['get', 'update'].exists(verb, authorizer.group('').resource('secrets').namespace(request.namespace)
-        .name(variables.new.metadata.name).check(verb).allowed()))
+        authorizer.group('').resource('secrets').namespace(request.namespace)
+        .name(variables.new.metadata.name).check('get').allowed())
     - message: the controller may only change the CA certificate of webhooks
       expression: >-
         variables.resource != 'validatingwebhookconfigurations' || (

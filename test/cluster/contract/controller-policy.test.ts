@@ -178,33 +178,6 @@ test('controller-policy: the controller creates its own Secrets, but none with a
   await admin.create(SECRETS, secret('token', TOKEN_TYPE, OF_SPEAKER))
 })
 
-test('controller-policy: with the role of an earlier version, the controller renews its certificate', async () => {
-  const role = ['role', 'controller', '-n', NAMESPACE]
-  const { rules } = JSON.parse(await api.kubectl('get', ...role, '-o', 'json')) as {
-    rules: { readonly resourceNames?: readonly string[] }[]
-  }
-  const former = rules.map((rule) =>
-    rule.resourceNames?.includes('metallb-webhook-cert')
-      ? { ...rule, verbs: ['list', 'watch', 'update'] }
-      : rule,
-  )
-  await api.kubectl('patch', ...role, '--type=merge', '-p', JSON.stringify({ rules: former }))
-  const cert = { namespace: NAMESPACE, name: 'metallb-webhook-cert' }
-  await api.apply({
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata: cert,
-    data: { 'ca.crt': caBundle },
-  })
-  await until('the role', () =>
-    controller.get(SECRETS, cert).then(
-      () => false,
-      () => true,
-    ),
-  )
-  await controller.update(SECRETS, { ...(await admin.get(SECRETS, cert)), data: {} })
-})
-
 interface Webhook {
   readonly clientConfig: object
 }

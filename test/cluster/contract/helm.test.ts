@@ -375,6 +375,6 @@ test('helm: an uninstall keeps only the CRDs and their objects', async () => {
   await installed('uninstall', 'bellwether', '-n', 'metallb-system')
   await api.kubectl('-n', 'metallb-system', 'get', 'ipaddresspool', 'ip-pool')
   const kinds =
-    'deploy,ds,pdb,svc,sa,cm,role,rolebinding,clusterrole,clusterrolebinding,validatingwebhookconfiguration'
+    'deploy,ds,svc,sa,cm,role,rolebinding,clusterrole,clusterrolebinding,validatingwebhookconfiguration'
   assert.equal(await api.kubectl('get', kinds, '-A', '-l', 'app=metallb', '-o', 'name'), '')
 })

@@ -19,23 +19,8 @@ before(async () => {
 })
 
 test('manifests: applying them again changes nothing', async () => {
-  const version = () =>
-    api.kubectl(
-      '-n',
-      'metallb-system',
-      'get',
-      'pdb',
-      'controller',
-      '-o',
-      'jsonpath={.metadata.generation}',
-    )
-  const before = await version()
   const output = await api.apply(readManifest())
-  for (const line of output.trim().split('\n')) {
-    // kubectl always replaces the selector of a PodDisruptionBudget, by the same one.
-    if (!line.startsWith('poddisruptionbudget')) assert.match(line, / unchanged$/)
-  }
-  assert.equal(await version(), before)
+  for (const line of output.trim().split('\n')) assert.match(line, / unchanged$/)
 })
 
 test("manifests: the API server accepts the objects of the tutorial; kubectl shows MetalLB's columns", async () => {

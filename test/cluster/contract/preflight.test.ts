@@ -157,7 +157,7 @@ test('preflight: the steps keep the settings, and the way back leaves nothing th
   assert.equal(await uids(), before)
   assert.equal(await get('deployment/controller', '-o', 'jsonpath={.spec.replicas}'), '1')
   const kinds =
-    'validatingadmissionpolicy,validatingadmissionpolicybinding,clusterrolebinding,rolebinding,pdb,service'
+    'validatingadmissionpolicy,validatingadmissionpolicybinding,clusterrolebinding,rolebinding,service'
   assert.equal(
     await get(kinds, '-A', '-l', 'app=metallb', '-o', 'jsonpath={.items[*].metadata.name}'),
     'metallb-system:controller metallb-system:speaker controller pod-lister metallb-webhook-service',

@@ -1,6 +1,6 @@
 /** Checks the privileges of the pods in the manifests and the chart; docs/security.md lists them. */
 import assert from 'node:assert/strict'
-import { globSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { parseAllDocuments } from 'yaml'
 
@@ -92,17 +92,3 @@ test('manifests/connection-filter: only the connection filter has NET_ADMIN, and
     { name: 'connection-filter', emptyDir: {} },
   ])
 })
-
-for (const file of [
-  ...globSync('manifests/bellwether*.yaml', { cwd: new URL('../../../', import.meta.url) }),
-  'charts/bellwether/objects/20-controller.yaml',
-]) {
-  test(`${file}: replaces the disruption budget of former releases by one that blocks no drain`, () => {
-    const budgets = read(file).filter(({ kind }) => kind === 'PodDisruptionBudget')
-    assert.equal(budgets.length, 1)
-    assert.partialDeepStrictEqual(budgets[0], {
-      metadata: { name: 'controller' },
-      spec: { maxUnavailable: '100%', unhealthyPodEvictionPolicy: 'AlwaysAllow' },
-    })
-  })
-}

@@ -77,10 +77,7 @@ export const removeOwnObjects = (installation: Installation): Step[] => [
     'Delete the policies, permissions and other objects that only Bellwether has.',
     'kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy -l app=metallb',
     `kubectl delete --ignore-not-found clusterrolebinding,clusterrole metallb-system:metrics-reader ${DEAD_NODES}`,
-    kubectl(
-      installation,
-      'delete --ignore-not-found rolebinding/bgp-passwords role/bgp-passwords poddisruptionbudget/controller',
-    ),
+    kubectl(installation, 'delete --ignore-not-found rolebinding/bgp-passwords role/bgp-passwords'),
     kubectl(
       installation,
       'delete --ignore-not-found service controller-monitor-service speaker-monitor-service',

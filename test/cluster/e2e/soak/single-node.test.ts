@@ -138,10 +138,9 @@ test('e2e/single-node: the full manifest replaces it, and blocks no drain', asyn
   await drainAndUpdate()
 })
 
-test('e2e/single-node: the plain manifest replaces the budget of a former release, and blocks no drain', async () => {
-  await lab.apply(manifest().replace('maxUnavailable: 100%', 'maxUnavailable: 1'))
-  await ready(lab)
+test('e2e/single-node: the plain manifest blocks no drain', async () => {
   await lab.apply(manifest())
+  await ready(lab)
   await drainAndUpdate()
 })
 
