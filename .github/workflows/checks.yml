@@ -7,7 +7,7 @@ on:
   workflow_dispatch:
   workflow_call:
 permissions: { contents: read }
-# The tests of former releases must not be skipped here.
+# The tests of the last release must not be skipped here.
 env: { NEED_HISTORY: 1 }
 jobs:
   test:
