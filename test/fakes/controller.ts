@@ -112,9 +112,9 @@ export class FakeController {
   }
 
   /** Creates or replaces what the speaker of a node reports. */
-  async speaker(node: string, isEarlierRelease = false): Promise<void> {
+  async speaker(node: string, isMetallb = false): Promise<void> {
     const { name, labels, fieldManager: applyAs } = speakerState(NAMESPACE, node, '')
-    const changed = { ...labels, ...(isEarlierRelease && { [COMBINES_POOLS_LABEL]: null }) }
+    const changed = { ...labels, ...(isMetallb && { [COMBINES_POOLS_LABEL]: null }) }
     const ref = { namespace: NAMESPACE, name }
     const patch = { metadata: { labels: changed } }
     await this.cluster.patch(CONFIGURATION_STATES, ref, patch, { applyAs })

@@ -1,18 +1,39 @@
-/** 2e7463e0 keeps the stored grants, but does not update them when Services change. The next upgrade must cost no address. */
+/** Another controller, such as MetalLB's, keeps the stored grants, but does not update them. Its replacement must cost no address. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { GRANTED, findCondition } from '../../../src/core/config/conditions.ts'
-import { parseService } from '../../../src/core/config/kubernetes-objects.ts'
-import { SERVICES } from '../../../src/ports/resources.ts'
-import { mayShare } from '../../fakes/allocation-oracle.ts'
-import { startController } from '../../fakes/controller.ts'
-import type { FakeController } from '../../fakes/controller.ts'
-import { applyStep, sharingStep, startWithPools } from '../../fakes/sharing-steps.ts'
-import type { SharingStep } from '../../fakes/sharing-steps.ts'
-import { goBack, upgrade } from './former-programs.ts'
+import { GRANTED, findCondition } from '../../core/config/conditions.ts'
+import { parseService } from '../../core/config/kubernetes-objects.ts'
+import { SERVICES } from '../../ports/resources.ts'
+import { mayShare } from '../../../test/fakes/allocation-oracle.ts'
+import { startController } from '../../../test/fakes/controller.ts'
+import type { FakeController } from '../../../test/fakes/controller.ts'
+import { applyStep, sharingStep, startWithPools } from '../../../test/fakes/sharing-steps.ts'
+import type { SharingStep } from '../../../test/fakes/sharing-steps.ts'
 
 const RUNS = process.env['BELLWETHER_SOAK'] === '1' ? 1000 : 40
+
+/** Makes changes while the Services keep their grants, and stops the controller. */
+async function withoutNewGrants(it: FakeController, steps: readonly SharingStep[]): Promise<void> {
+  const before = await it.cluster.list(SERVICES, {})
+  await applyAll(it, steps)
+  it.kill()
+  for (const { metadata } of await it.cluster.list(SERVICES, {})) {
+    const stored = before.find((service) => service.metadata.uid === metadata.uid)
+    const { conditions = [] } = (stored?.['status'] ?? {}) as { conditions?: object[] }
+    await it.cluster.patch(
+      SERVICES,
+      metadata,
+      { status: { conditions } },
+      { subresource: 'status' },
+    )
+  }
+}
+
+async function restart(it: FakeController): Promise<void> {
+  it.start()
+  await it.waitUntilIdle()
+}
 
 async function applyAll(it: FakeController, steps: readonly SharingStep[]): Promise<void> {
   for (const step of steps) {
@@ -28,20 +49,19 @@ async function hasConflict({ cluster }: FakeController): Promise<boolean> {
   )
 }
 
-test('compat: after random changes under 2e7463e0, an upgrade changes no address', async () => {
+test('outdated-grants: after random changes, a restart changes no address', async () => {
   const steps = fc.array(sharingStep, { maxLength: 8, size: 'max' })
   await fc.assert(
     fc.asyncProperty(steps, steps, async (first, second) => {
       const it = await startWithPools()
       await applyAll(it, first)
-      const former = await goBack(it, '2e7463e0')
-      await applyAll(former, second)
-      const before = await former.addresses()
-      const present = await upgrade(former)
-      present.kill()
-      const after = await present.addresses()
-      if (!(await hasConflict(former))) return assert.deepEqual(after, before)
-      // That release has not stored which of two sharers waits for another address: the other one may move instead.
+      await withoutNewGrants(it, second)
+      const [before, isContested] = [await it.addresses(), await hasConflict(it)]
+      await restart(it)
+      it.kill()
+      const after = await it.addresses()
+      if (!isContested) return assert.deepEqual(after, before)
+      // That controller has not stored which of two sharers waits for another address: the other one may move instead.
       for (const [name, ips] of Object.entries(before))
         assert.ok(ips.length === 0 || after[name]?.length, name)
     }),
@@ -49,7 +69,7 @@ test('compat: after random changes under 2e7463e0, an upgrade changes no address
   )
 })
 
-test('compat: a Service keeps the port that it had before a gateway under 2e7463e0', async () => {
+test('outdated-grants: a Service keeps the port that it had before a gateway', async () => {
   const loadBalancerClass = 'example.com/gateway'
   const it = await startController({
     p: [{ addresses: ['10.0.0.0/29'] }, { 'bellwether.io/announce-classes': loadBalancerClass }],
@@ -62,23 +82,21 @@ test('compat: a Service keeps the port that it had before a gateway under 2e7463
     status: { loadBalancer: { ingress: [{ ip: '10.0.0.0' }] } },
   })
   await it.waitUntilIdle()
-  const former = await goBack(it, '2e7463e0')
-  await former.service('web', { ports: [{ port: 80 }] })
-  await former.waitUntilIdle()
-  await former.service('gateway', { loadBalancerClass, ports: [{ port: 80 }] })
-  await former.waitUntilIdle()
-  assert.match(findCondition(await former.serviceObject('web'), GRANTED)?.message ?? '', /TCP\/81/)
-  assert.deepEqual((await (await upgrade(former)).addresses())['web'], ['10.0.0.0'])
+  it.kill()
+  await it.service('web', { ports: [{ port: 80 }] })
+  await it.service('gateway', { loadBalancerClass, ports: [{ port: 80 }] })
+  assert.match(findCondition(await it.serviceObject('web'), GRANTED)?.message ?? '', /TCP\/81/)
+  await restart(it)
+  assert.deepEqual((await it.addresses())['web'], ['10.0.0.0'])
 })
 
-test('compat: an upgrade removes the grants of a Service that got another type under 2e7463e0', async () => {
+test('outdated-grants: a Service that got another type loses its grants', async () => {
   const it = await startWithPools()
   await it.service('web', {}, { annotations: { 'metallb.io/allow-shared-ip': 'k' } })
   await it.waitUntilIdle()
-  const former = await goBack(it, '2e7463e0')
-  await former.service('web', { type: 'ClusterIP' })
-  await former.waitUntilIdle()
-  assert.ok(findCondition(await former.serviceObject('web'), GRANTED))
-  const present = await upgrade(former)
-  assert.equal(findCondition(await present.serviceObject('web'), GRANTED), undefined)
+  it.kill()
+  await it.service('web', { type: 'ClusterIP' })
+  assert.ok(findCondition(await it.serviceObject('web'), GRANTED))
+  await restart(it)
+  assert.equal(findCondition(await it.serviceObject('web'), GRANTED), undefined)
 })

@@ -1,15 +1,8 @@
-/**
- * Records the new names of a release, which later versions must keep:
- * `node test/repository/compat/record.ts COMMIT`.
- */
-import { RELEASES } from '../../support/releases.ts'
+/** Records the names of a new release (test/support/releases.ts), which later versions must keep. */
+import { RELEASE } from '../../support/releases.ts'
+import { withoutUnreadKeys } from './json-paths.ts'
 import { record } from './records.ts'
 import { readSurfaces } from './surfaces.ts'
 
-const release = RELEASES.find((commit) => commit === process.argv[2])
-if (release === undefined) {
-  throw new Error(
-    'usage: node test/repository/compat/record.ts COMMIT. First add COMMIT to test/support/releases.ts.',
-  )
-}
-record(release, readSurfaces(release))
+const surfaces = readSurfaces(RELEASE)
+record({ ...surfaces, 'json-keys': withoutUnreadKeys(surfaces['json-keys'] ?? []) })

@@ -66,7 +66,7 @@ function listSurfaces(tree: string): Surfaces {
     ...probed,
     alerts: find('manifests/prometheus/*.yaml', /alert: (\w+)/g),
     annotations: find(
-      'docs/{,reference/}annotations.md',
+      'docs/reference/annotations.md',
       /^\| (\w+) +\| (annotation|label) `(\S+)`/gm,
     ),
     'chart-values': parse('charts/*/values.yaml').flatMap((it) => flatten(it)),
@@ -81,11 +81,10 @@ function listSurfaces(tree: string): Surfaces {
     'http-routes': literals.filter((it) => /^\/(?!api|etc|proc|run|tmp|var)[a-z]/.test(it)),
     'json-keys': jsonPaths,
     'log-events': find(
-      'docs/{,reference/}logs.md',
+      'docs/reference/logs.md',
       /(?<=^\| (?:`\S+`, )?)`([a-z][a-z0-9]*(?:-[a-z0-9]+)*)`(?=(?:, `\S+`)? *\| [a-z, ]+ *\|)/gm,
     ),
-    // Documented ones, and other names of them.
-    'make-targets': find('Makefile', /^([a-z-]+):(?:.*##| [a-z-]+$)/gm),
+    'make-targets': find('Makefile', /^([a-z-]+):.*##/gm),
     objects: parse('manifests/**/*.yaml').flatMap((it) =>
       it?.metadata
         ? [[it.kind, it.metadata.namespace, it.metadata.name].filter(Boolean).join(' ')]

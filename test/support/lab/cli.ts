@@ -12,7 +12,8 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { parseProxyMode } from './cluster/context.ts'
-import { imageOf, isInHistory, releaseImage } from './software/former-releases.ts'
+import { run } from '../../../tools/host/processes.ts'
+import { imageOf, releaseImage } from './software/former-releases.ts'
 import { orCleanUp } from '../../../tools/host/interruption.ts'
 import { Lab } from './lab.ts'
 import { needRoot } from '../../../tools/host/processes.ts'
@@ -58,14 +59,17 @@ function parseOptions(args: string[]): ConstructorParameters<typeof Lab>[0] {
 }
 
 async function load([commit = '']: string[]): Promise<void> {
-  if (!/^[\da-f]{7,40}$/.test(commit) || !isInHistory({ commit })) {
+  if (
+    !/^[\da-f]{7,40}$/.test(commit) ||
+    (await run(['git', 'cat-file', '-e', commit])).code !== 0
+  ) {
     throw new Error(`load: expected the hash of a commit of this repository, got "${commit}"`)
   }
   needRoot()
   const lab = new Lab()
   if (!existsSync(lab.kubeconfig)) throw new Error(`no lab ${lab.prefix}: run make lab first`)
-  await orCleanUp(async () => lab.loadImage(await releaseImage({ commit })))
-  console.log(`the nodes have ${imageOf({ commit })}`)
+  await orCleanUp(async () => lab.loadImage(await releaseImage(commit)))
+  console.log(`the nodes have ${imageOf(commit)}`)
 }
 
 /** Runs a command in a host with the terminal of the caller, so that interactive shells work. */

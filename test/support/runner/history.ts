@@ -1,6 +1,6 @@
-/** Tests of former releases take their code from the git history, which many downloads lack. */
+/** Tests of the last release take its code from the git history, which many downloads lack. */
 import { spawnSync } from 'node:child_process'
-import { RELEASES } from '../releases.ts'
+import { RELEASE } from '../releases.ts'
 
 /** The beginning of what `lackOfHistory` returns. */
 export const HISTORY = 'the git history'
@@ -9,8 +9,7 @@ const git = (...args: string[]) => spawnSync('git', args, { encoding: 'utf8' })
 
 /** Returns the object of "needs", with the command that fetches the history, or undefined if it is there. */
 export function lackOfHistory(): string | undefined {
-  const trees = RELEASES.map((commit) => `${commit}^{tree}`)
-  if (git('rev-parse', ...trees, '--').status === 0) return undefined
+  if (git('rev-parse', `${RELEASE}^{tree}`, '--').status === 0) return undefined
   const isShallow = git('rev-parse', '--is-shallow-repository').stdout === 'true\n'
   return `${HISTORY} (${isShallow ? 'git fetch --unshallow' : 'git init && git fetch URL_OF_THE_REPOSITORY'})`
 }

@@ -1,6 +1,5 @@
 /** The parts of `make soak`. Each is meant to take at most an hour on two cores, with a full cache. */
 import { spawnSync } from 'node:child_process'
-import { RELEASES } from '../releases.ts'
 
 export interface SoakPart {
   readonly name: string
@@ -24,19 +23,13 @@ const longSuite = (name: string, summary: string): SoakPart => ({
   env: { BELLWETHER_SOAK: '1', FUZZ_RUNS: FUZZ_RUNS || '100000' },
 })
 
-const upgrades = RELEASES.toReversed().map((commit, age): SoakPart => ({
-  name: age === 0 ? 'upgrade' : `upgrade-${commit}`,
-  summary: `a cluster upgrades from ${age === 0 ? 'the last release, ' : ''}${commit}, and back`,
-  argv: ['test/run.ts', 'upgrades', '--only', `from ${commit}`],
-}))
-
 const falseFailovers = (members: number): SoakPart => ({
   ...longSuite(`false-failovers-${members}`, `simulated loss and pauses with ${members} members`),
   argv: ['test/run.ts', 'false-failovers', '--only', `: ${members} members`],
 })
 
 export const SOAK_PARTS: readonly SoakPart[] = [
-  ...upgrades,
+  suite('upgrade', 'a cluster upgrades from the last release, and back'),
   suite('faults', 'faults of forwarding and of the API server, BGP and frr-k8s on a cluster'),
   suite('node-faults', 'long failures and maintenance of nodes'),
   suite('ipvs', 'the tutorial with kube-proxy in mode ipvs'),

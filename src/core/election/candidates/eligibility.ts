@@ -47,7 +47,7 @@ export interface AddressCandidates {
   readonly interfacesByNode?: Readonly<Record<string, readonly string[]>>
   /** Sums of the preferredNodeSelectors weights, for nodes above 0. */
   readonly weights?: Readonly<Record<string, number>>
-  /** Computed from all Services (bounded-loads.ts). Counts while no home node is known, and in protocol version 2. */
+  /** Computed from all Services (bounded-loads.ts). Counts while no home node is known. */
   readonly home?: string
   /** The home node that the controller stored with the Service. With `spread`, all of them: this names no node. */
   readonly storedHome?: string

@@ -33,16 +33,12 @@ export async function createGateway(lab: Lab, namespace: string): Promise<void> 
   await externalIp(lab, `${namespace}/${GATEWAY}`)
 }
 
-/**
- * Sends neighbor solicitations for the address. Returns the function that ends them; with
- * `isAnnounced`, it first waits for a new reply.
- */
-export function watchOwners(lab: Lab, ip: string): (isAnnounced: boolean) => Promise<Ownership> {
+/** Sends neighbor solicitations for the address. Returns the function that ends them after one more reply. */
+export function watchOwners(lab: Lab, ip: string): () => Promise<Ownership> {
   const watch = lab.spawn('client', [process.execPath, WATCH, 'eth0', ip, `${INTERVAL_MS}`])
-  return async (isAnnounced) => {
+  return async () => {
     const { length } = watch.stdout
-    if (isAnnounced)
-      await until(`an answer for ${ip}`, () => watch.stdout.includes('"mac"', length))
+    await until(`an answer for ${ip}`, () => watch.stdout.includes('"mac"', length))
     return evaluateOwnership(parseArpEvents(await watch.stop()), INTERVAL_MS)
   }
 }

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { NAMESPACE, pods, ready, speakersReady } from '../../../support/lab/product/bellwether.ts'
 import { lab } from '../harness.ts'
-import { projectImage } from '../../../../tools/image/project-image.ts'
 
 const HALT_MS = 60_000
 
@@ -20,14 +19,6 @@ export async function apply(text: string): Promise<void> {
 /** Removes the objects of a manifest, and with the CustomResourceDefinitions all pools. */
 export const remove = (text: string): Promise<string> =>
   withFile(text, (file) => lab.kubectl('delete', '-f', file, '--ignore-not-found'))
-
-/** Installs only the present image: CustomResourceDefinitions, roles and flags stay. */
-export async function setImage(): Promise<void> {
-  const set = (object: string) =>
-    lab.kubectl('-n', NAMESPACE, 'set', 'image', object, `*=${projectImage()}`)
-  await Promise.all([set('deployment/controller'), set('daemonset/speaker')])
-  await ready(lab)
-}
 
 /** Applies a manifest, but replaces only the speaker of the first node, and leaves it so for a minute. */
 export async function replaceOneSpeaker(text: string): Promise<void> {

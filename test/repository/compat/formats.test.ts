@@ -1,0 +1,63 @@
+/** Each stored format opens, whole. formats/ has the objects that a controller of each one wrote. */
+import assert from 'node:assert/strict'
+import { readFileSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { parse } from 'yaml'
+import { GRANTED, findCondition } from '../../../src/core/config/conditions.ts'
+import type { KubeObject } from '../../../src/ports/cluster.ts'
+import { IP_ADDRESS_POOLS, SERVICES } from '../../../src/ports/resources.ts'
+import { FakeController } from '../../fakes/controller.ts'
+
+const FOLDER = join(import.meta.dirname, 'formats')
+
+/** In each one, the pool `p` retains 10.0.0.1 for the Service `deleted`. */
+interface Recording {
+  readonly recordedAt: string
+  readonly ipaddresspools: readonly (KubeObject & { status: Readonly<Record<string, unknown>> })[]
+  readonly services: readonly KubeObject[]
+}
+
+/** Returns a controller that has not started yet, at the date of the recording. */
+async function load({ recordedAt, ipaddresspools, services }: Recording): Promise<FakeController> {
+  const it = new FakeController()
+  it.clock.dateErrorMs = Date.parse(recordedAt) - it.clock.unixMs()
+  await it.namespace('d')
+  for (const pool of ipaddresspools) await it.cluster.create(IP_ADDRESS_POOLS, pool)
+  for (const service of services) await it.cluster.create(SERVICES, service)
+  return it
+}
+
+for (const file of readdirSync(FOLDER)) {
+  const recording = parse(readFileSync(join(FOLDER, file), 'utf8')) as Recording
+
+  test(`compat/formats: ${file} keeps its addresses, prefixes and grants, without an event`, async () => {
+    const it = await load(recording)
+    const before = await it.addresses()
+    it.start()
+    await it.waitUntilIdle()
+    assert.deepEqual([await it.addresses(), it.events], [before, []])
+    for (const { metadata, status } of recording.ipaddresspools) {
+      const { prefix, retained, kept } = await it.poolStatus(metadata.name)
+      const expected = [status['prefix'], status['retained'] ?? status['kept'], undefined]
+      assert.deepEqual([prefix, retained, kept], expected)
+    }
+    for (const stored of recording.services.filter((it) => findCondition(it, GRANTED))) {
+      const present = await it.serviceObject(stored.metadata.name)
+      assert.deepEqual(findCondition(present, GRANTED), findCondition(stored, GRANTED))
+    }
+  })
+
+  test(`compat/formats: ${file} keeps a retained address for its Service`, async () => {
+    const it = await load(recording)
+    it.start()
+    await it.service('requester', { loadBalancerIP: '10.0.0.1' }, { namespace: 'other' })
+    await it.namespace('other')
+    await it.service('new')
+    await it.waitUntilIdle()
+    await it.service('deleted')
+    await it.waitUntilIdle()
+    const { requester, deleted } = await it.addresses()
+    assert.deepEqual({ requester, deleted }, { requester: [], deleted: ['10.0.0.1'] })
+  })
+}
