@@ -285,6 +285,12 @@ test('fq: all packets of the network test come back, and the rules follow the qu
     assert.deepEqual((await testNetwork('a', b)).reached, b)
     assert.deepEqual(await testFilteredNetwork(), { reached: [], dropped: b })
     assert.deepEqual(await listResendingInterfaces('a'), HAS_EGRESS_HOOK ? ['eth0', 'multi0'] : [])
+    const listChains = async () =>
+      (await exec('a', 'nft', '-a', 'list', 'ruleset')).match(/(table|chain) .* # handle \d+/g)
+    const chains = await listChains()
+    await speakers.setOwner('a')
+    assert.deepEqual(await listChains(), chains, 'a copy would skip a chain that is replaced')
+    assert.deepEqual(await listResendingInterfaces('a'), HAS_EGRESS_HOOK ? ['eth0', 'multi0'] : [])
     await request('a', 'PUT', null)
     assert.doesNotMatch(await exec('a', 'nft', 'list', 'ruleset'), /fq/)
   })
