@@ -1,5 +1,5 @@
 /** Asks a controller why it is not ready, or does not lead. Without the API server, it can write neither an event nor a status. */
-import { readFlag } from '../core/cluster-objects/pods.ts'
+import { readFlag } from '../core/cluster-objects/pod-flags.ts'
 import type { PodObject } from '../core/cluster-objects/pods.ts'
 import { parseLeaderView } from '../core/leader-election/leader-view.ts'
 import { LEASE_NAME, SHORT_LEASE, parseLeaseSpec } from '../core/leader-election/lease-state.ts'

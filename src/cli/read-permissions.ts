@@ -1,5 +1,6 @@
 /** Asks the API server whether controller and speakers have their permissions: a deleted binding takes them all away. */
-import { parsePodObject, readFlag } from '../core/cluster-objects/pods.ts'
+import { readFlag } from '../core/cluster-objects/pod-flags.ts'
+import { parsePodObject } from '../core/cluster-objects/pods.ts'
 import type { KubeObject } from '../ports/cluster.ts'
 import { PODS, SUBJECT_ACCESS_REVIEWS } from '../ports/resources.ts'
 import { concatResults, mapResult } from '../report/snapshot/read-result.ts'

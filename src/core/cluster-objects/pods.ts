@@ -1,15 +1,15 @@
-/** Pods of the controller and the speakers, and the flags that they run with. */
+/** Pods of the controller and the speakers. */
 import * as z from 'zod'
 import { labels, listOf, optional } from '../config/crd/schema.ts'
 import { parsePod } from '../config/kubernetes-objects.ts'
 import type { Pod } from '../config/model.ts'
 import { limitMessage } from '../event-message.ts'
-import { parseSwitch } from '../go-boolean.ts'
 import { parseAdvice } from '../reasons/advice.ts'
 import { findComponent } from './components.ts'
 import type { Component } from './components.ts'
 import { parsePlacement } from './placement.ts'
 import type { Placement } from './placement.ts'
+import { listArguments } from './pod-flags.ts'
 
 export interface PodObject extends Pod {
   readonly component: Component
@@ -84,29 +84,11 @@ export function parsePodObject(object: unknown): PodObject | undefined {
     component,
     notReadyReason: pod.ready ? undefined : explainNotReady(details),
     ...(crashMessage !== undefined && { crashMessage }),
-    args: spec.containers.flatMap(({ command, args, env }) => [
-      ...command,
-      ...args,
-      ...env
-        .filter(({ name }) => Object.hasOwn(FLAGS_BY_VARIABLE, name))
-        .map(({ name, value = '' }) => `--${FLAGS_BY_VARIABLE[name]}=${value}`),
-    ]),
+    args: spec.containers.flatMap(listArguments),
     images: spec.containers.map(({ image }) => image),
     limits: spec.containers.map((it) => ({ container: it.name, ...it.resources?.limits })),
     ...(component === 'controller' && { placement: parsePlacement(object) }),
   }
-}
-
-/** `kubectl set env` can change them (controller/flags.ts, speaker/config/flags.ts). */
-const FLAGS_BY_VARIABLE: Readonly<Record<string, string>> = {
-  BELLWETHER_OPENELB: 'openelb',
-  BELLWETHER_RELEASE_CORDONED: 'release-cordoned',
-  BELLWETHER_CONNECTION_FORWARDING: 'connection-forwarding',
-  BELLWETHER_FAILURE_DETECTION: 'failure-detection',
-  BELLWETHER_DISABLE_FAILBACK: 'disable-failback',
-  BELLWETHER_DISABLE_BGP_FORWARDING: 'disable-bgp-forwarding',
-  BELLWETHER_BGP_BACKEND: 'bgp-backend',
-  BELLWETHER_DEAD_NODES: 'dead-nodes',
 }
 
 /** The last exit says nothing about a container that is ready again, or that waits for another reason. */
@@ -144,61 +126,4 @@ function explainNotReady({ metadata, status }: z.infer<typeof podSchema>): strin
     return message && message !== reason ? `${reason}: ${message}` : reason
   }
   return status.reason ?? (status.phase === 'Running' ? NOT_READY : status.phase)
-}
-
-/** Flags that affect which Services and nodes are used. */
-export interface ComponentFlags {
-  /** `--lb-class`; undefined: Services without a class. */
-  readonly loadBalancerClass: string | undefined
-  /** `--ignore-exclude-lb` of the speakers. */
-  readonly ignoreExcludeLabel: boolean
-  /** `--release-cordoned` of all speakers. */
-  readonly releaseCordoned: boolean
-  /** `--connection-forwarding` of the speakers. */
-  readonly connectionForwarding: boolean
-  /** The same without `--disable-failback`: addresses also return after a failover or a drain. */
-  readonly failback: boolean
-  /** `--connection-forwarding` without `--disable-bgp-forwarding`. */
-  readonly bgpForwarding: boolean
-  /** `--bgp-backend=frr-k8s` of the speakers. */
-  readonly usesFrrK8s: boolean
-  /** `--openelb` of the controller: it serves the kinds and annotations of OpenELB. */
-  readonly openelb: boolean
-}
-
-export function readComponentFlags(pods: readonly PodObject[]): ComponentFlags {
-  const read = (name: string, only?: Component) =>
-    pods
-      .filter(({ component }) => component === (only ?? component))
-      .flatMap(({ args }) => readFlag(args, name) ?? [])[0]
-  const isSet = (name: string, component: Component = 'speaker') =>
-    !['false', undefined].includes(read(name, component))
-  const speakers = pods.filter(({ component }) => component === 'speaker')
-  return {
-    loadBalancerClass: read('lb-class') || undefined,
-    ignoreExcludeLabel: isSet('ignore-exclude-lb'),
-    releaseCordoned: speakers.length > 0 && speakers.every(releasesCordoned),
-    connectionForwarding: isSet('connection-forwarding'),
-    failback: isSet('connection-forwarding') && !isSet('disable-failback'),
-    bgpForwarding: isSet('connection-forwarding') && !isSet('disable-bgp-forwarding'),
-    usesFrrK8s: read('bgp-backend', 'speaker') === 'frr-k8s',
-    openelb: isSet('openelb', 'controller'),
-  }
-}
-
-export function releasesCordoned({ args }: Pick<PodObject, 'args'>): boolean {
-  const value = readFlag(args, 'release-cordoned')
-  return value !== undefined && parseSwitch(value || 'true') === true
-}
-
-/** Reads `--name=value`, `--name value` or `--name` (''), with one dash or two. */
-export function readFlag(args: readonly string[], name: string): string | undefined {
-  for (const [i, arg] of args.entries()) {
-    const [flag, value] = new RegExp(`^--?${name}(?:=(.*))?$`).exec(arg) ?? []
-    if (flag === undefined) continue
-    if (value !== undefined) return value
-    const next = args[i + 1] ?? ''
-    return next.startsWith('-') ? '' : next
-  }
-  return undefined
 }

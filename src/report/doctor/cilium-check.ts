@@ -2,7 +2,7 @@
  * Settings for a cluster in which Cilium replaces kube-proxy (docs/platforms.md#cilium). Each move
  * of an address breaks its connections there, so addresses should move as rarely as with MetalLB.
  */
-import { readFlag } from '../../core/cluster-objects/pods.ts'
+import { readFlag, readSwitch } from '../../core/cluster-objects/pod-flags.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
 import { ok, warning } from '../findings.ts'
 import type { Findings } from '../findings.ts'
@@ -45,7 +45,7 @@ export function checkCilium(snapshot: Snapshot, { ciliumConfig }: EnvironmentObj
 }
 
 function movesAfterStall({ args }: PodObject): boolean {
-  const isWan = !['false', undefined].includes(readFlag(args, 'ml-wan-config'))
+  const isWan = readSwitch(args, 'ml-wan-config')
   const detection = readFlag(args, 'failure-detection') || (isWan ? 'memberlist' : 'steady')
   return detection === 'steady' || detection === 'fast'
 }

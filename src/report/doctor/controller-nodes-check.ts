@@ -1,6 +1,6 @@
 /** `--dead-nodes=protect` needs a controller that survives the failure. Kubernetes never separates two that share a node. */
 import { allowsNode } from '../../core/cluster-objects/placement.ts'
-import { readFlag } from '../../core/cluster-objects/pods.ts'
+import { readFlag } from '../../core/cluster-objects/pod-flags.ts'
 import { formatList } from '../../core/format-list.ts'
 import { warning } from '../findings.ts'
 import type { Finding } from '../findings.ts'

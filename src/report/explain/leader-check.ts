@@ -1,8 +1,7 @@
 /** Whether one of the ready controllers leads. Without a leader, no Service gets an address. */
-import { readFlag } from '../../core/cluster-objects/pods.ts'
+import { readFlag, readSwitch } from '../../core/cluster-objects/pod-flags.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
 import { limitMessage } from '../../core/event-message.ts'
-import { parseSwitch } from '../../core/go-boolean.ts'
 import { LEASE_NAME, LONG_LEASE } from '../../core/leader-election/lease-state.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { asRemark, error, warning } from '../findings.ts'
@@ -16,7 +15,7 @@ export function listContenders(controllers: readonly PodObject[]): readonly PodO
     ({ ready, args }) => ready && readFlag(args, 'webhook-mode') !== 'onlywebhook',
   )
   const usesLease = (pod: PodObject) =>
-    hasOurCommand(pod) && parseSwitch(readFlag(pod.args, 'leader-elect') || 'true') !== false
+    hasOurCommand(pod) && readSwitch(pod.args, 'leader-elect') !== false
   return working.every(usesLease) ? working : []
 }
 

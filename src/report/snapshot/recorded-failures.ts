@@ -2,7 +2,7 @@
  * Failures of nodes that the speakers have written to API objects. They are all that the dashboard knows, or a user who may
  * not query the speakers. They also outlast gossip, which forgets a dead member before Kubernetes notices the failure.
  */
-import { readFlag } from '../../core/cluster-objects/pods.ts'
+import { readFlag } from '../../core/cluster-objects/pod-flags.ts'
 import { parseTime } from '../../core/rfc3339.ts'
 import type { Snapshot } from './snapshot.ts'
 

@@ -1,5 +1,5 @@
 /** Finds the program that forwards the connections to Services. Connection forwarding and egress depend on it. */
-import type { ComponentFlags } from '../../core/cluster-objects/pods.ts'
+import type { ComponentFlags } from '../../core/cluster-objects/pod-flags.ts'
 import { REPLACED } from '../../core/diagnosis/kube-proxy.ts'
 import type { SpeakerView } from './speaker-views.ts'
 

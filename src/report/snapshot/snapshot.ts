@@ -33,8 +33,10 @@ import type {
   NodeObject,
   PoolObject,
 } from '../../core/cluster-objects/objects.ts'
-import { hasEnded, parsePodObject, readComponentFlags } from '../../core/cluster-objects/pods.ts'
-import type { ComponentFlags, PodObject } from '../../core/cluster-objects/pods.ts'
+import { readComponentFlags } from '../../core/cluster-objects/pod-flags.ts'
+import { hasEnded, parsePodObject } from '../../core/cluster-objects/pods.ts'
+import type { ComponentFlags } from '../../core/cluster-objects/pod-flags.ts'
+import type { PodObject } from '../../core/cluster-objects/pods.ts'
 import { mapResult } from './read-result.ts'
 import type { ReadResult } from './read-result.ts'
 import { parseServiceObject } from './service-object.ts'

@@ -1,6 +1,6 @@
 /** A switch from MetalLB or back that is under way. Until it ends, much that looks like a fault only needs the next step. */
 import { isMetallbImage } from '../../core/cluster-objects/other-programs.ts'
-import { readFlag } from '../../core/cluster-objects/pods.ts'
+import { readFlag } from '../../core/cluster-objects/pod-flags.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { Advice } from '../../core/reasons/advice.ts'
