@@ -25,7 +25,7 @@ ENV npm_config_update_notifier=false NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certi
 COPY package.json package-lock.json .npmrc ./
 # Node's headers in the base image save node-gyp the download.
 RUN if [ -d /usr/local/include/node ]; then export npm_config_nodedir=/usr/local; fi \
- && npm ci --ignore-scripts=false --no-audit --no-fund --loglevel=error \
+ && npm ci --ignore-scripts --loglevel=error && npm rebuild raw-socket --loglevel=error \
  && rm -rf /root/.npm
 # From here on, each platform has its own layers.
 ARG TARGETARCH

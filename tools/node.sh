@@ -6,7 +6,6 @@ set -eu
 # import.meta.main came with 24.2. Some distributions build Node.js without type stripping.
 is_recent='var v = process.versions.node.split("."); process.exit(v[0] * 1000 + +v[1] >= 24002 && process.features.typescript ? 0 : 1)'
 platform=$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
-# The plugin looks here, too (tools/plugin.ts).
 home=${XDG_CACHE_HOME:-$HOME/.cache}/bellwether/node-24/node_modules/node-$platform
 installer=$(cd "$(dirname "$0")" && pwd)/host/install-packages.sh
 
@@ -44,19 +43,13 @@ fetch_from_nodejs_org() {
 
 # The last resort of root. Debian's npm comes with hundreds of packages, so it is only for machines that reach nothing but mirrors.
 fetch_after_installing() {
-  has apt-get && [ "$(id -u)" = 0 ] || return
-  if [ ! -e /etc/ssl/certs/ca-certificates.crt ]; then
-    sh "$installer" both ca-certificates && fetch_from_nodejs_org && return
-  fi
-  ! has npm && sh "$installer" both npm && fetch_from_npm
+  has apt-get && [ "$(id -u)" = 0 ] && ! has npm && sh "$installer" both npm && fetch_from_npm
 }
 
-# Saves the URL $1 as the file $2. A minimal Debian has neither curl nor wget, but apt can download, too.
+# Saves the URL $1 as the file $2. A minimal Debian has no curl, but apt can download, too.
 download() {
   if has curl; then
     curl -fsSL --connect-timeout 60 "$1" >"$2"
-  elif has wget; then
-    wget -q -T 60 -t 1 -O "$2" "$1"
   else
     has apt-get && /usr/lib/apt/apt-helper -qq -o APT::Sandbox::User=root -o Acquire::Retries=0 download-file "$1" "$PWD/$2"
   fi
@@ -71,7 +64,7 @@ install_node() (
   trap 'exit 130' INT TERM HUP
   cd "$work"
   fetch_from_npm || fetch_from_nodejs_org || fetch_after_installing ||
-    fail "Cannot download Node.js for $platform with npm, curl or wget"
+    fail "Cannot download Node.js for $platform with npm or curl"
   chmod +x files/bin/*
   files/bin/node -e "$is_recent" || fail 'The official build of Node.js does not run on this system'
   rm -rf "$home"

@@ -18,20 +18,11 @@ export const REQUIRE_BANNER =
   "import { createRequire as bundledRequire } from 'node:module'; const require = bundledRequire(import.meta.url);"
 
 /**
- * On an old Node.js, runs the plugin with the one that `make` has installed for itself (tools/node.sh), or ends it with a message. It
- * runs there because the bundle is a script whose syntax Node.js 16 can parse: a module would fail before its first statement,
- * at a missing export or at its syntax.
+ * Ends the plugin with a message on an old Node.js. It runs there because the bundle is a script whose syntax Node.js 16 can parse:
+ * a module would fail before its first statement, at a missing export or at its syntax.
  */
 const checkNodeVersion = (minMajor: number) =>
   `if (parseInt(process.versions.node, 10) < ${minMajor}) {
-  if (typeof require === 'function') {
-    const cache = process.env.XDG_CACHE_HOME || require('os').homedir() + '/.cache';
-    const node = cache + '/bellwether/node-${minMajor}/node_modules/node-' + process.platform + '-' + process.arch + '/bin/node';
-    if (require('fs').existsSync(node)) {
-      const { status } = require('child_process').spawnSync(node, process.argv.slice(1), { stdio: 'inherit' });
-      process.exit(status === null ? 1 : status);
-    }
-  }
   console.error('kubectl bellwether needs Node.js ${minMajor} or newer; this is ' + process.version);
   process.exit(${EXIT_USAGE});
 }`

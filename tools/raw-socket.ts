@@ -1,5 +1,5 @@
 /**
- * Compiles raw-socket. `npm ci` leaves that out (.npmrc), so that most tests need no compiler: only the image and
+ * Compiles raw-socket. `make` leaves that out when it installs the packages, so that most tests need no compiler: only the image and
  * the speaker's multicast groups use it.
  */
 import { execFileSync } from 'node:child_process'

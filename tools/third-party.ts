@@ -75,16 +75,7 @@ interface Component {
   readonly name: string
   readonly version: string
   readonly 'bom-ref': string
-  readonly scope: string
-  readonly properties: readonly { readonly name: string }[]
 }
-
-/** Removes npm's mark of `devDependencies`: all packages are listed there, also the bundled ones. */
-const asShipped = (component: Component): Component => ({
-  ...component,
-  scope: 'required',
-  properties: component.properties.filter(({ name }) => name !== 'cdx:npm:package:development'),
-})
 
 interface Bom {
   serialNumber?: string
@@ -98,7 +89,7 @@ interface Bom {
  * Reproducible: without timestamp and serial number.
  */
 export function sbom(root: string, packages: readonly Package[]): string {
-  const argv = ['sbom', '--package-lock-only', '--include=dev', '--sbom-format', 'cyclonedx']
+  const argv = ['sbom', '--package-lock-only', '--omit=dev', '--sbom-format', 'cyclonedx']
   const output = execFileSync('npm', argv, { cwd: root, encoding: 'utf8', maxBuffer: 64 << 20 })
   const bom = JSON.parse(output) as Bom
   delete bom.serialNumber
@@ -111,7 +102,10 @@ export function sbom(root: string, packages: readonly Package[]): string {
   )
   const node = process.versions.node
   bom.components = [
-    ...bom.components.filter((it) => !removed.has(it['bom-ref'])).map(asShipped),
+    // The image needs the optional packages, too.
+    ...bom.components
+      .filter((it) => !removed.has(it['bom-ref']))
+      .map((it) => ({ ...it, scope: 'required' })),
     { type: 'platform', name: 'node', version: node, 'bom-ref': `node@${node}` } as never,
   ]
   bom.dependencies = bom.dependencies

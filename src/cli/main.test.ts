@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -24,29 +24,17 @@ test('cli/main: a reader that closes the pipe early is not an error', async () =
   assert.deepEqual([stderr, child.exitCode], ['', 0])
 })
 
-test('cli/main: an old Node.js is replaced by the one of `make`, or reported in one sentence', () => {
+test('cli/main: an old Node.js is reported in one sentence', () => {
   const preload = join(folder, 'old-node.cjs')
   writeFileSync(
     preload,
     `Object.defineProperty(process, 'version', { value: 'v20.20.2' })
     Object.defineProperty(process, 'versions', { value: { node: '20.20.2' } })`,
   )
-  const run = () => {
-    const argv = ['--require', preload, bundle, 'completion', 'bash']
-    const env = { ...process.env, XDG_CACHE_HOME: folder }
-    const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8', env })
-    return [status, stdout.split('\n')[0], stderr]
-  }
+  const argv = ['--require', preload, bundle, 'completion', 'bash']
+  const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8' })
   const message = 'kubectl bellwether needs Node.js 24 or newer; this is v20.20.2\n'
-  assert.deepEqual(run(), [2, '', message])
-  const prefix = join(
-    folder,
-    `bellwether/node-24/node_modules/node-${process.platform}-${process.arch}/bin`,
-  )
-  mkdirSync(prefix, { recursive: true })
-  symlinkSync(process.execPath, join(prefix, 'node'))
-  const [status, , stderr] = run()
-  assert.deepEqual([status, stderr], [0, ''])
+  assert.deepEqual([status, stdout, stderr], [2, '', message])
 })
 
 test('cli/main: ends with the timeout of one request if the API server hangs', async () => {

@@ -16,6 +16,7 @@ import { MAKE, Published, VERSION, cloneRepository } from './published.ts'
 
 const REGISTRY = 'ghcr.io/example'
 const TAG = [...MAKE, 'tag', `VERSION=${VERSION}`]
+const NO_COMPILER = { CC: 'false', CXX: 'false' }
 const scratch = mkdtempSync(join(tmpdir(), 'bellwether-url-'))
 const repository = join(scratch, 'bellwether.git')
 let url: string
@@ -99,9 +100,21 @@ test('release/url: npm installs the plugin of a tag, without building it', async
 
 test('release/url: npm builds the plugin of a branch, and installs it globally', async () => {
   const prefix = join(scratch, 'of-branch')
-  const flags = ['--global', '--allow-git=all', '--prefix', prefix]
+  const flags = ['--global', '--install-links', '--allow-git=all', '--prefix', prefix]
   // The .npmrc of this checkout must not apply.
-  await must(['npm', 'install', ...flags, `${url}#release`], { cwd: scratch })
+  await must(['npm', 'install', ...flags, `${url}#release`], { cwd: scratch, env: NO_COMPILER })
+  const output = await must([join(prefix, 'bin/kubectl-bellwether'), 'version'], {
+    env: { KUBECONFIG: '/nonexistent' },
+  })
+  assert.match(output, /^plugin +1\.2\.3$/m)
+})
+
+test('release/url: a plain `npm pack` in a new clone gives a package that installs and runs', async () => {
+  const [clone, prefix] = [join(scratch, 'clone'), join(scratch, 'of-package')]
+  await must(['git', 'clone', '--branch=release', url, clone])
+  await must(['npm', 'pack'], { cwd: clone, env: NO_COMPILER })
+  const file = join(clone, `bellwether-${VERSION}.tgz`)
+  await must(['npm', 'install', '--global', '--prefix', prefix, file], { env: NO_COMPILER })
   const output = await must([join(prefix, 'bin/kubectl-bellwether'), 'version'], {
     env: { KUBECONFIG: '/nonexistent' },
   })
