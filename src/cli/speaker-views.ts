@@ -108,6 +108,9 @@ export async function fetchFromSpeaker(
     // Other speakers can still be reachable.
     if (error instanceof ApiError && error.status === 0) return { unavailable: error.message }
     if (error instanceof SyntaxError) return { unavailable: `invalid JSON: ${error.message}` }
+    // The speaker itself has refused, so a permission for the port-forward would not help.
+    if (error instanceof ApiError && error.status === 403 && typeof error.cause === 'string')
+      return { unavailable: error.message }
     const explained = error instanceof ApiError && explainStatus?.(error.status, error.message)
     if (explained) return { unavailable: explained }
     const portForward = { ...PODS, plural: 'pods/portforward' }

@@ -10,7 +10,7 @@ import { EventRecorder } from '../adapters/kubernetes/event-recorder.ts'
 import { collectGarbageAtRest } from '../adapters/process/garbage.ts'
 import { createLog } from '../adapters/process/log.ts'
 import { serveMetrics } from '../adapters/metrics-server.ts'
-import { serveHttp } from '../adapters/http/http-server.ts'
+import { servePodHealth } from '../adapters/http/health-server.ts'
 import { optionsOrExit } from '../adapters/program-flags.ts'
 import { stopSignal } from '../adapters/process/stop-signal.ts'
 import { explainCrashes } from '../adapters/process/termination-message.ts'
@@ -71,7 +71,7 @@ const probes = healthRoutes(() => {
   return missing.length > 0 && cluster.isUnreachable ? [NO_API_SERVER, ...missing] : missing
 })
 const routes = { ...probes, ...(controller && leaderRoutes(() => controller.leaderView())) }
-const health = await serveHttp({ address: '', port: healthPort, routes })
+const health = await servePodHealth({ port: healthPort, routes })
 // Not awaited: creating the certificate takes time.
 void serveMetrics(
   { cluster, clock, log, options: options.metrics },

@@ -2,7 +2,7 @@
 import { systemClock } from '../adapters/process/clock.ts'
 import { systemHost } from '../adapters/host.ts'
 import { healthRoutes } from '../adapters/http/health-routes.ts'
-import { serveHttp } from '../adapters/http/http-server.ts'
+import { serveNodeHealth } from '../adapters/http/health-server.ts'
 import { connectCluster } from '../adapters/kubernetes/cluster.ts'
 import { EventRecorder } from '../adapters/kubernetes/event-recorder.ts'
 import { returnFreedMemory } from '../adapters/process/freed-memory.ts'
@@ -88,8 +88,7 @@ const speaker = runSpeaker(
   stop,
 )
 
-const health = await serveHttp({
-  address: '127.0.0.1',
+const health = await serveNodeHealth({
   port: options.healthPort,
   routes: {
     ...healthRoutes(

@@ -2,6 +2,8 @@
 import { textResponse } from './http-server.ts'
 import type { Routes } from './http-server.ts'
 
+export const PROBE_PATHS = ['/healthz', '/readyz']
+
 /** Returns one line for each problem. */
 type Check = () => readonly string[]
 

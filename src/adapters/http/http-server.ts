@@ -4,7 +4,6 @@ import { createServer } from 'node:http'
 import type { IncomingMessage, Server } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
 import type { Server as SecureServer, ServerOptions } from 'node:https'
-import type { Socket } from 'node:net'
 import { limitConnections, limitPipelining } from './connection-limit.ts'
 
 const MAX_CONNECTIONS = 64
@@ -24,7 +23,6 @@ export interface HttpResponse {
 
 export interface RouteRequest {
   readonly query: URLSearchParams
-  readonly socket: Socket
 }
 
 /** Handlers by path, without the query. */
@@ -50,7 +48,10 @@ export interface HttpServerOptions {
   /** HTTPS with this certificate, which may be replaced later by `setSecureContext`. */
   readonly tls?: ServerOptions
   /** Returns the response to an unauthorized request, otherwise undefined. */
-  readonly authorize?: (request: HttpRequest) => Promise<HttpResponse | undefined>
+  readonly authorize?: (
+    request: HttpRequest,
+    message: IncomingMessage,
+  ) => Promise<HttpResponse | undefined>
 }
 
 /** Resolves when the server listens; rejects if the address cannot be bound. */
@@ -96,7 +97,10 @@ async function respond(
   try {
     // Before routing: unauthorized clients must not learn which paths exist.
     const { remoteAddress: address = '' } = socket
-    const refusal = await authorize?.({ path, authorization: headers.authorization, address })
+    const refusal = await authorize?.(
+      { path, authorization: headers.authorization, address },
+      request,
+    )
     if (refusal) return refusal
     const [handlers, methods] = Object.hasOwn(postRoutes, path)
       ? [postRoutes, ['POST']]
@@ -106,7 +110,7 @@ async function respond(
     if (!methods.includes(method)) {
       return textResponse(405, `${method} is not supported for ${path}`)
     }
-    return await handler({ query: new URLSearchParams(url.slice(path.length)), socket })
+    return await handler({ query: new URLSearchParams(url.slice(path.length)) })
   } catch (error) {
     return textResponse(500, error instanceof Error ? error.message : String(error))
   }

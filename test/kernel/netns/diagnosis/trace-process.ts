@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
-import { serveHttp } from '../../../../src/adapters/http/http-server.ts'
+import { serveNodeHealth } from '../../../../src/adapters/http/health-server.ts'
 import { systemClock } from '../../../../src/adapters/process/clock.ts'
 import { observeOwn } from '../../../../src/cli/trace/observe.ts'
 import { parseIps } from '../../../../src/core/net/ip.ts'
@@ -45,7 +45,7 @@ if (NODES.some((it) => it === host)) {
       usesKubeProxy: () => !readScene().withoutKubeProxy,
     },
   )
-  await serveHttp({ address: '127.0.0.1', port: SPEAKER_PORT, routes: {}, postRoutes })
+  await serveNodeHealth({ port: SPEAKER_PORT, routes: {}, postRoutes })
 }
 createServer((_, response) => {
   const scene = readScene()

@@ -8,7 +8,7 @@ import { systemClock } from '../../../../src/adapters/process/clock.ts'
 import { healthRoutes } from '../../../../src/adapters/http/health-routes.ts'
 import { systemHost } from '../../../../src/adapters/host.ts'
 import { EventRecorder } from '../../../../src/adapters/kubernetes/event-recorder.ts'
-import { serveHttp } from '../../../../src/adapters/http/http-server.ts'
+import { serveNodeHealth } from '../../../../src/adapters/http/health-server.ts'
 import { optionsOrExit } from '../../../../src/adapters/program-flags.ts'
 import * as kinds from '../../../../src/ports/resources.ts'
 import { readKeys } from '../../../../src/speaker/config/gossip-keys.ts'
@@ -106,7 +106,7 @@ const speaker = runSpeaker(
   stop.signal,
 )
 const routes = { ...healthRoutes(() => speaker.notReady()), ...speaker.routes }
-await serveHttp({ address: '127.0.0.1', port: options.healthPort, routes })
+await serveNodeHealth({ port: options.healthPort, routes })
 if (assignsLate) {
   await until('the speaker to be ready', () => !speaker.notReady()?.length)
   for (const [name, ips] of Object.entries(SERVICES)) {

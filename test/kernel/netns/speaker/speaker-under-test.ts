@@ -124,8 +124,9 @@ export class SpeakerUnderTest {
     )
   }
 
-  fetch(path: string): Promise<string> {
-    return must(inNamespace(this.#netns, 'curl', '-sS', `http://127.0.0.1:17472${path}`))
+  /** `prefix`: a program that runs curl. */
+  fetch(path: string, ...prefix: string[]): Promise<string> {
+    return must(inNamespace(this.#netns, ...prefix, 'curl', '-sS', `http://127.0.0.1:17472${path}`))
   }
 
   runAtPeer(...argv: string[]): Promise<string> {
