@@ -1,39 +1,39 @@
 {{/*
 Returns the text of a file in objects/ with the namespace and labels of this release: (list $ FILE).
 objects/ contains the plain manifests (`make generate` copies them); the templates only apply the values.
+The names are markers such as <namespace> until the end, so that no replacement changes a part of a name. A marker that is
+a whole value has quotes, since YAML would read `2024` as a number and `on` as a boolean.
 */}}
 {{- define "bellwether.text" -}}
 {{- $root := index . 0 -}}
 {{- $text := required (printf "the chart has no objects/%s" (index . 1)) ($root.Files.Get (printf "objects/%s" (index . 1))) -}}
+{{- $name := $root.Values.nameOverride | default "metallb" -}}
 {{- if $root.Values.metallbNames -}}
-{{- $text = include "bellwether.renamed" (list $root $text) -}}
+{{- $name = $name | trunc 63 | trimSuffix "-" -}}
+{{- $text = include "bellwether.renamed" $text -}}
 {{- else -}}
-{{- with $root.Values.nameOverride -}}
-{{- $text = regexReplaceAll "\\bapp(: |=)metallb\\b" $text (printf "app${1}%s" .) -}}
+{{- $text = regexReplaceAll "\\bapp: metallb\\b" $text "app: '<name>'" | replace "app=metallb," "app=<name>," -}}
 {{- end -}}
-{{- end -}}
-{{- $text | replace "metallb-system" $root.Release.Namespace -}}
+{{- $text = regexReplaceAll "(?m)(: |\\[)metallb-system($|[ ,\\]])" $text "${1}'<namespace>'${2}" | replace "metallb-system" "<namespace>" -}}
+{{- $text | replace "<namespace>" $root.Release.Namespace | replace "<release>" $root.Release.Name | replace "<name>" $name | replace "<fullname>" (include "bellwether.fullname" $root) -}}
 {{- end }}
 
 {{/*
-Returns a text with the names, labels and selectors of MetalLB's chart: (list $ TEXT). Depends on the formatting of
+Returns a text with the names, labels and selectors of MetalLB's chart, as markers. Depends on the formatting of
 the manifests: labels in braces, names indented by two spaces. Tested by test/cluster/contract/metallb-chart.test.ts.
 */}}
 {{- define "bellwether.renamed" -}}
-{{- $root := index . 0 -}}
-{{- $text := index . 1 -}}
-{{- $full := include "bellwether.fullname" $root -}}
-{{- $name := $root.Values.nameOverride | default "metallb" | trunc 63 | trimSuffix "-" -}}
-{{- $labels := list (printf "app.kubernetes.io/name: %q" $name) (printf "app.kubernetes.io/instance: %q" $root.Release.Name) -}}
-{{- $text = regexReplaceAll "\\bapp=metallb,component=" $text (printf "app.kubernetes.io/name=%s,app.kubernetes.io/component=" $name) -}}
+{{- $text := . -}}
+{{- $labels := list "app.kubernetes.io/name: '<name>'" "app.kubernetes.io/instance: '<release>'" -}}
+{{- $text = regexReplaceAll "\\bapp=metallb,component=" $text "app.kubernetes.io/name=<name>,app.kubernetes.io/component=" -}}
 {{- $text = regexReplaceAll "(?m)^( +)app: metallb$" $text (printf "${1}%s" (join "\n${1}" $labels)) -}}
 {{- $text = regexReplaceAll "\\bapp: metallb\\b" $text (join ", " $labels) -}}
 {{- $text = regexReplaceAll "\\bcomponent: (controller|speaker)\\b" $text "app.kubernetes.io/component: ${1}" -}}
-{{- $text = regexReplaceAll "(?m)^(  name: )((?:controller|speaker)(?:-monitor|-dashboard|-openelb)?|pod-lister|bgp-passwords|prometheus-k8s)$" $text (printf "${1}%s-${2}" $full) -}}
-{{- $text = regexReplaceAll "\\bname: ((?:controller|speaker)-monitor-service)\\b" $text (printf "name: %s-${1}" $full) -}}
-{{- $text = regexReplaceAll "(kind: Role, name: )" $text (printf "${1}%s-" $full) -}}
-{{- $text = regexReplaceAll "(METALLB_DEPLOYMENT, value: |resourceNames: \\[)controller\\b" $text (printf "${1}%s-controller" $full) -}}
-{{- $text | replace "metallb-system:" (printf "%s:" $full) -}}
+{{- $text = regexReplaceAll "(?m)^(  name: )((?:controller|speaker)(?:-monitor|-dashboard|-openelb)?|pod-lister|bgp-passwords|prometheus-k8s)$" $text "${1}<fullname>-${2}" -}}
+{{- $text = regexReplaceAll "\\bname: ((?:controller|speaker)-monitor-service)\\b" $text "name: <fullname>-${1}" -}}
+{{- $text = regexReplaceAll "(kind: Role, name: )" $text "${1}<fullname>-" -}}
+{{- $text = regexReplaceAll "(METALLB_DEPLOYMENT, value: |resourceNames: \\[)controller\\b" $text "${1}<fullname>-controller" -}}
+{{- $text | replace "metallb-system:" "<fullname>:" -}}
 {{- end }}
 
 {{/*

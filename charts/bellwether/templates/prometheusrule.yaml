@@ -16,18 +16,23 @@
 {{- $own := get $values $key }}
 {{- if $own.enabled }}
 {{- with $own.labels }}{{- $_ := mergeOverwrite $rule.labels . }}{{- end }}
-{{- with $own.excludePools }}
-{{- $_ := set $rule "expr" ($rule.expr | replace "_total)" (printf "_total{pool!~%q})" .)) }}
-{{- end }}
+{{- $variants := list }}
 {{- if not (and $usage $own.thresholds) }}
-{{- $rules = append $rules $rule }}
+{{- $variants = list $rule }}
 {{- else if eq $rule.alert "MetalLBAddressPoolUsage75Percent" }}
 {{- range $own.thresholds }}
 {{- $percent := printf "%v" .percent }}
 {{- $one := fromJson (toJson $rule | replace "75" $percent) }}
 {{- $_ := set $one "labels" (.labels | default $rule.labels) }}
-{{- $rules = append $rules $one }}
+{{- $variants = append $variants $one }}
 {{- end }}
+{{- end }}
+{{- /* After the threshold, which would replace a 75 in the name of a pool, too. */}}
+{{- range $one := $variants }}
+{{- with $own.excludePools }}
+{{- $_ := set $one "expr" ($one.expr | replace "_total)" (printf "_total{pool!~%q})" .)) }}
+{{- end }}
+{{- $rules = append $rules $one }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -23,6 +23,6 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: metallb-webhook-cert
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
 {{- end }}
 {{- end }}
