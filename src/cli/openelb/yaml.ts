@@ -44,7 +44,7 @@ const SECTIONS: readonly (readonly [AffectedService['change'], string])[] = [
   ['shares', 'These Services share an address. Run the commands before you apply the objects:'],
   [
     'gains',
-    'These Services have no address and will get one. To prevent it, run the commands before you apply the objects:',
+    'These Services have no address and will get one. To prevent it, change their type to NodePort before you apply the objects:',
   ],
   [
     'requests',

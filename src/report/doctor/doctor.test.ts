@@ -33,10 +33,14 @@ test('doctor: the ConfigMap of MetalLB before 0.13 has no effect', () => {
     problems({ legacyConfig: { value } }).join(),
     /^old configuration warning: .* no effect/,
   )
-  const check = runDoctor(healthy(), { ...HEALTHY, legacyConfig: { value } }).find(
-    ({ status }) => status === 'warning',
-  )
-  assert.match(check?.remedy ?? '', /^kubectl bellwether convert metallb \| kubectl apply -f -/)
+})
+
+test('doctor: the remedy for that ConfigMap overwrites nothing, and adds nothing beside a pool', () => {
+  const environment = { ...HEALTHY, legacyConfig: { value: { config: 'address-pools: []' } } }
+  const remedyOf = (snapshot = healthy()) =>
+    runDoctor(snapshot, environment).find(({ name }) => name === 'old configuration')?.remedy ?? ''
+  assert.match(remedyOf(), /^delete the ConfigMap: kubectl -n \S+ delete configmap config$/)
+  assert.match(remedyOf(healthy({ pools: [] })), /convert metallb \| kubectl create -f -; if that/)
 })
 
 const withImage = (name: string, ...images: string[]): Obj => ({

@@ -8,6 +8,7 @@ import type { Remedy } from '../../core/reasons/advice.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import type { ReadResult } from '../snapshot/read-result.ts'
+import type { Snapshot } from '../snapshot/snapshot.ts'
 import { APPLY_CRDS } from '../explain/clue-checks.ts'
 import { parseCrd } from './environment.ts'
 import type { ClusterEnvironment, Crd, EnvironmentObjects, Webhook } from './environment.ts'
@@ -142,14 +143,20 @@ export const checkPermissions = ({ missingPermissions }: ClusterEnvironment): Fi
     return error(`missing: ${missing.join(', ')}`, remedy)
   })
 
-/** Tutorials from before MetalLB 0.13 still use this ConfigMap. */
+/**
+ * Tutorials from before MetalLB 0.13 still use this ConfigMap, and older clusters have kept it. Beside a pool, its ranges and peers are
+ * outdated, so a conversion would move addresses.
+ */
 export const checkLegacyConfig = (
   { legacyConfig }: ClusterEnvironment,
-  namespace: string,
+  { namespace, pools }: Pick<Snapshot, 'namespace' | 'pools'>,
 ): Findings =>
   checkValue(legacyConfig, (data) => {
     if (data?.['config'] === undefined) return []
     const text = 'the ConfigMap config has no effect: only MetalLB before 0.13 reads it'
-    const remedy: Remedy = `kubectl bellwether convert metallb | kubectl apply -f -; then kubectl -n ${namespace} delete configmap config`
-    return warning(text, remedy)
+    const remove: Remedy = `delete the ConfigMap: kubectl -n ${namespace} delete configmap config`
+    if (pools.length > 0) return warning(`${text}, and the cluster has IPAddressPools`, remove)
+    // Unlike `apply`, `create` overwrites no object.
+    const convert = 'kubectl bellwether convert metallb | kubectl create -f -'
+    return warning(text, `create its objects: ${convert}; if that succeeds, ${remove}`)
   })

@@ -44,6 +44,7 @@ const checkMutatingWebhook = ({ mutatingWebhooks, workloads }: ClusterEnvironmen
 
 function checkDefinitions({ crds }: ClusterEnvironment): Findings {
   if (!crds.value) return []
-  const remedy = 'kubectl apply -f manifests/openelb/openelb.yaml'
+  const remedy =
+    "apply Bellwether's definitions, which overwrite those of OpenELB: kubectl apply -f manifests/openelb/openelb.yaml"
   return OPENELB_RESOURCES.flatMap((it) => findCrdProblem(it, crds.value, remedy) ?? [])
 }
