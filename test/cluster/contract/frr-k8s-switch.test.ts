@@ -30,6 +30,15 @@ const CONFIGURATION = {
   metadata: { name: 'metallb-w1', namespace },
 }
 
+/** Objects of the user with names like those of frr-k8s. */
+const OWN = [
+  ['secret', 'generic', 'frr-k8s-password'],
+  ['configmap', 'frr-k8s-dashboard'],
+  ['configmap', 'metallb-frr-k8s-dashboard'],
+  ['serviceaccount', 'frr-k8s-webhook-service'],
+] as const
+const OWN_NAMES = OWN.map((it) => `${it[0]}/${it.at(-1)}`)
+
 async function openShell(t: TestContext, major: 3 | 4) {
   const cwd = mkdtempSync(join(tmpdir(), 'bellwether-frr-k8s-switch-'))
   t.after(() => rmSync(cwd, { recursive: true }))
@@ -80,6 +89,7 @@ for (const major of [3, 4] as const) {
     await assert.rejects(shell(UPGRADE), /would delete frr-k8s/)
     await kubectl('delete', 'frrconfiguration/own')
     await api.apply(PEER)
+    for (const it of OWN) await kubectl('create', ...it)
     await api.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'w1' } })
 
     const refusal = await shell(UPGRADE).then(() => 'not refused', String)
@@ -110,6 +120,7 @@ for (const major of [3, 4] as const) {
     await kubectl('delete', 'frrconfiguration/metallb-w1')
     await shell(toScript(steps))
     assert.equal(await get('name'), '')
+    await kubectl('get', ...OWN_NAMES)
     await shell(toScript(wayBack))
     assert.equal(await get('name'), names)
     assert.doesNotMatch(await kubectl('get', 'ds/metallb-speaker', '-o=wide'), /example.com/)
@@ -128,10 +139,11 @@ test('frr-k8s-switch: with kubectl, the second upgrade leaves nothing of the bac
   const frrK8s = metallbWorkload('frr-k8s', { metadata: { name: 'frr-k8s-daemon' } })
   for (const it of ['controller', 'speaker']) await api.apply(metallbWorkload(it))
   await api.apply({ ...frrK8s, kind: 'DaemonSet' })
+  for (const it of OWN) await kubectl('create', ...it)
   await api.apply({ ...PEER, metadata: { name: 'router', namespace: 'lb' } })
 
   const { out } = await runPluginAs(api.kubeconfig, 'preflight', '-o', 'json')
-  const { steps } = JSON.parse(out) as PreflightReport
+  const { steps, wayBack } = JSON.parse(out) as PreflightReport
   const second = steps.findIndex(({ text }) => text.includes('take the sessions over'))
   const getSpeaker = () => kubectl('get', 'ds/speaker', '-o=jsonpath={.spec}')
   await shell(toScript(steps.slice(0, second)))
@@ -140,4 +152,18 @@ test('frr-k8s-switch: with kubectl, the second upgrade leaves nothing of the bac
   assert.doesNotMatch(await getSpeaker(), /BGP_BACKEND/)
   const kinds = 'daemonset,role,rolebinding,clusterrole,clusterrolebinding,crd'
   assert.doesNotMatch(await kubectl('get', kinds, '-o=name'), /frr-?k8s/)
+  await kubectl('get', ...OWN_NAMES)
+
+  // The user may have applied the full manifest since, and can have a policy with its label.
+  await kubectl('create', 'namespace', namespace)
+  await shell('kubectl apply -f manifests/bellwether-full.yaml')
+  await api.apply({
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingAdmissionPolicyBinding',
+    metadata: { name: 'own', labels: { app: 'metallb' } },
+    spec: { policyName: 'own', validationActions: ['Warn'] },
+  })
+  await shell(toScript(wayBack.filter(({ text }) => text.includes('policies'))))
+  const policies = 'validatingadmissionpolicy,validatingadmissionpolicybinding'
+  assert.equal(await kubectl('get', policies, '-o=jsonpath={.items[*].metadata.name}'), 'own')
 })

@@ -163,7 +163,7 @@ export function planFlux(context: PlanContext, { metadata, spec }: HelmRelease):
     steps: [
       ...prepare,
       step(
-        'Save the HelmRelease for the way back, and switch.',
+        'Save the HelmRelease for the way back, and switch. This overwrites a HelmRepository with the name bellwether, if you have one.',
         saveOnce(installation, onRelease('get', "-o jsonpath='{.spec}'")),
         'kubectl apply -f switch/source.yaml',
         onRelease('patch', '--type=merge --patch-file switch/release.yaml'),
@@ -187,7 +187,12 @@ export function planFlux(context: PlanContext, { metadata, spec }: HelmRelease):
         ...waitForStop(installation),
       ),
       ...(context.keepsFrrK8s ? [hold, restoreEachNode(context)] : []),
-      step('Restore the HelmRelease.', restore(), ...wait, 'kubectl delete -f switch/source.yaml'),
+      step(
+        'Overwrite the HelmRelease with the saved one, and delete the HelmRepository bellwether.',
+        restore(),
+        ...wait,
+        'kubectl delete -f switch/source.yaml',
+      ),
       waitForPods(installation),
     ],
   }

@@ -3,14 +3,13 @@
  * its forwarding rules. In the second, each speaker takes its sessions over, and these rules keep the connections that the router moves.
  */
 import { quote } from '../../../report/text/shell.ts'
+import { FRR_K8S_LIST, listFrrK8s, sharesNames } from './frr-k8s-objects.ts'
 import type { Installation } from './installation.ts'
 import { formatSelector } from './program.ts'
 import { kubectl, step, waitForPods, writeFile } from './steps.ts'
 import type { Plan, PlanContext, Step } from './steps.ts'
 
-const KINDS =
-  'daemonset,deployment,service,configmap,secret,serviceaccount,rolebinding,role,clusterrolebinding,clusterrole,validatingwebhookconfiguration,crd'
-const OBJECTS = '$(cat switch/frr-k8s.txt)'
+const OBJECTS = `$(cat ${FRR_K8S_LIST})`
 const FRR_PODS = 'app.kubernetes.io/component=frr-k8s'
 const DELETE_ROLE = 'kubectl delete --ignore-not-found -f switch/frr-k8s-role.yaml'
 const BACKEND_ROLES =
@@ -23,15 +22,11 @@ function findKeepAnnotation({ tool, release }: Installation): string | undefined
   return tool === 'Flux' ? 'kustomize.toolkit.fluxcd.io/prune=disabled' : undefined
 }
 
-/** Matches the output of `kubectl get -o name`. Several objects of frr-k8s have no labels. */
-const namePattern = ({ frrK8s }: Installation): string =>
-  `/(${frrK8s}|frr-k8s)(-|$)|[.]frrk8s[.]metallb[.]io$`
-
-/** Returns false if the tool would delete frr-k8s in any case, or if its names are like those of MetalLB's own objects. */
+/** Returns false if the tool would delete frr-k8s in any case, or if it has names of MetalLB's own objects. */
 export const canKeepFrrK8s = (installation: Installation): boolean =>
   installation.frrK8s !== undefined &&
   (installation.tool === 'kubectl' || findKeepAnnotation(installation) !== undefined) &&
-  !new RegExp(namePattern(installation)).test(`/${installation.speaker.name}`)
+  !sharesNames(installation)
 
 /** Flux undoes changes that have the field manager of kubectl. */
 const edit = (installation: Installation, words: string): string =>
@@ -101,7 +96,7 @@ function freeBfdPorts(installation: Installation): Step {
   const { frrK8s } = installation
   const run = (words: string) => kubectl(installation, words)
   return step(
-    'If the router needs BFD, run this at once. It stops FRR on each node whose speaker is replaced, so that the speaker can start BFD. Each node then has no routes for about half a minute. The loop ends when no pod of FRR is left: if it ends with an error, run it again.',
+    'If the router needs BFD, run this at once. It deletes the DaemonSet of frr-k8s, and stops FRR on each node whose speaker is replaced, so that the speaker can start BFD. Each node then has no routes for about half a minute. The loop ends when no pod of FRR is left: if it ends with an error, run it again.',
     'if [ "${ROUTER_NEEDS_BFD:-}" = yes ]; then',
     `  ${run(`delete --ignore-not-found --cascade=orphan daemonset/${frrK8s}`)}`,
     `  while LEFT=$(${run('get frrconfigurations.frrk8s.metallb.io -o name')}) &&`,
@@ -155,8 +150,8 @@ export function withFrrK8s(context: PlanContext, { steps, wayBack }: Plan): Plan
   ]
   const keep = [
     step(
-      `Keep frr-k8s during both upgrades${annotation ? '' : ': apply nothing with --prune'}. Check that the list has only its objects, since a later step deletes them.`,
-      `${kubectl(installation, `get ${KINDS} -o name`)} | grep -E ${quote(namePattern(installation))} | tee switch/frr-k8s.txt`,
+      `Keep frr-k8s during both upgrades${annotation ? '' : ': apply nothing with --prune'}. A later step deletes the objects of this list.`,
+      ...listFrrK8s(installation),
       ...annotate(annotation),
     ),
     step(
@@ -166,7 +161,7 @@ export function withFrrK8s(context: PlanContext, { steps, wayBack }: Plan): Plan
     ),
   ]
   const remove = step(
-    'Remove frr-k8s. The condition keeps it while an FRRConfiguration is left: each new speaker deletes that of its node. Delete those of former nodes yourself.',
+    'Remove frr-k8s, with its CRDs and all objects of these kinds. The condition keeps it while an FRRConfiguration is left: each new speaker deletes that of its node. Delete those of former nodes yourself.',
     'if LEFT=$(kubectl get frrconfigurations.frrk8s.metallb.io -A -o name) && [ -z "$LEFT" ]',
     `then ${kubectl(installation, `delete --ignore-not-found ${OBJECTS}`)}`,
     ...deleteRoles.map((it) => `  ${it}`),
@@ -183,7 +178,7 @@ export function withFrrK8s(context: PlanContext, { steps, wayBack }: Plan): Plan
     wayBack: [
       ...wayBack,
       step(
-        'Undo the preparation of frr-k8s.',
+        'Undo the preparation of frr-k8s, and delete the roles for it.',
         ...annotate(annotation?.replace(/=.*/, '-')),
         ...deleteRoles,
       ),

@@ -72,6 +72,12 @@ export function describeInstallation(objects: InstallationObjects) {
   const helmChart = findHelmChart(objects.helmCharts, release, releaseNamespace)
   const addon = addonOf(helmChart?.metadata ?? speaker)
   const distribution = findDistribution(objects.kubernetes)
+  const frrK8s = workloads.find(({ name, labels }) =>
+    instance === undefined
+      ? name === 'frr-k8s-daemon'
+      : labels['app.kubernetes.io/instance'] === instance &&
+        (name.endsWith('frr-k8s') || labels['app.kubernetes.io/component'] === 'frr-k8s'),
+  )
   return {
     ...objects,
     namespace: speaker.namespace,
@@ -100,12 +106,9 @@ export function describeInstallation(objects: InstallationObjects) {
     hasParentChart:
       hasPools || isParentChart(objects.helmRelease?.value, chart) || namesOtherChart(helmChart),
     /** Name of the DaemonSet of frr-k8s, if it came with MetalLB's chart or manifest. */
-    frrK8s: workloads.find(({ name, labels }) =>
-      instance === undefined
-        ? name === 'frr-k8s-daemon'
-        : labels['app.kubernetes.io/instance'] === instance &&
-          (name.endsWith('frr-k8s') || labels['app.kubernetes.io/component'] === 'frr-k8s'),
-    )?.name,
+    frrK8s: frrK8s?.name,
+    /** Its label `app.kubernetes.io/name`. */
+    frrK8sApp: frrK8s?.labels['app.kubernetes.io/name'] ?? 'frr-k8s',
     operator: workloads.find(({ name }) => name === 'metallb-operator-controller-manager'),
     hasGossip:
       variableOf(speaker, 'METALLB_ML_LABELS') !== undefined ||

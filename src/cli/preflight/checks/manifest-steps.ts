@@ -56,7 +56,8 @@ function apply({ controller, speaker }: Installation): Step {
     'mkdir -p switch/objects && kubectl kustomize switch -o switch/objects',
     'for file in switch/objects/*apps_v1_*; do kubectl replace --save-config -f "$file"; done',
   ]
-  const text = 'Switch. Kubernetes replaces one speaker after another.'
+  const text =
+    "Switch. This overwrites MetalLB's objects, and can drop each change of yours that the folder lacks. Kubernetes replaces one speaker after another."
   return step(
     text,
     ...([controller, speaker].some(keepsFields) ? replace : []),
@@ -65,6 +66,13 @@ function apply({ controller, speaker }: Installation): Step {
 }
 
 const DEAD_NODES = 'metallb-system:controller-dead-nodes'
+/** The policies and their bindings. A policy of the user can have the label of ours. */
+const POLICIES = [
+  'bellwether-controller bellwether-controller-secrets',
+  ...['pod-readiness', 'endpoint-readiness', 'dead-node-reports'].map(
+    (it) => `metallb-system.${it}.bellwether.io`,
+  ),
+].join(' ')
 
 /** Includes the objects of the full manifest, which the user may have applied since. */
 export const removeOwnObjects = (installation: Installation): Step[] => [
@@ -74,8 +82,8 @@ export const removeOwnObjects = (installation: Installation): Step[] => [
     ...waitForStop(installation),
   ),
   step(
-    'Delete the policies, permissions and other objects that only Bellwether has.',
-    'kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy -l app=metallb',
+    "Delete Bellwether's policies and permissions, and its two Services for metrics. If you had Services with these names before the switch, apply them again afterwards.",
+    `kubectl delete --ignore-not-found validatingadmissionpolicybinding,validatingadmissionpolicy ${POLICIES}`,
     `kubectl delete --ignore-not-found clusterrolebinding,clusterrole metallb-system:metrics-reader ${DEAD_NODES}`,
     kubectl(installation, 'delete --ignore-not-found rolebinding/bgp-passwords role/bgp-passwords'),
     kubectl(
@@ -129,7 +137,7 @@ export function planKubectl(context: PlanContext): Plan {
       ...restoreSpeakers(
         context,
         step(
-          'Apply MetalLB.',
+          'Apply MetalLB, which overwrites each object that its manifest has.',
           'kubectl apply -f "$METALLB"',
           kubectl(installation, 'scale deployment controller --replicas=1'),
         ),
@@ -178,12 +186,12 @@ export function planOperator(context: PlanContext): Plan {
     steps: [
       ...prepare(context),
       step(
-        'Stop the operator, and release its workloads. Without --cascade=orphan, they would be deleted. Never delete the manifest of the operator: it contains the CRDs and the namespace.',
+        'Stop the operator, delete its webhooks, and save and delete your object of the kind MetalLB. Without --cascade=orphan, its workloads would be deleted, too. Never delete the manifest of the operator: it contains the CRDs and the namespace.',
         saveOnce(installation, kubectl(installation, 'get metallbs.metallb.io -o json')),
         scale('controller-manager', 0),
         kubectl(installation, waitForDeletion('control-plane=controller-manager')),
         'kubectl delete --ignore-not-found validatingwebhookconfiguration metallb-operator-webhook-configuration',
-        kubectl(installation, 'delete metallbs.metallb.io --all --cascade=orphan'),
+        `test -s ${savedFile(installation)} && ${kubectl(installation, 'delete metallbs.metallb.io --all --cascade=orphan')}`,
         scale('webhook-server', 0),
       ),
       step(
@@ -191,7 +199,7 @@ export function planOperator(context: PlanContext): Plan {
         saveOnce(installation, `${getWorkloads} | grep -v '"resourceVersion":'`, 'workloads'),
       ),
       step(
-        "Delete the operator's network policies, which block the webhooks of the controller.",
+        'Delete the network policies default-deny and controller, with which the operator blocks the webhooks of the controller. If one with such a name is your own, leave it out, and let it admit port 9443 of the controller.',
         kubectl(installation, 'delete --ignore-not-found networkpolicy default-deny controller'),
       ),
       apply(installation),
@@ -201,7 +209,7 @@ export function planOperator(context: PlanContext): Plan {
       step('Name the manifest that installed the operator.', 'METALLB=metallb-operator.yaml'),
       ...removeOwnObjects(installation),
       step(
-        "Restore MetalLB's permissions and workloads. The operator would keep the fields that Bellwether has set.",
+        "Overwrite the permissions and workloads with MetalLB's. The operator would keep the fields that Bellwether has set.",
         'kubectl apply -f "$METALLB"',
         `kubectl replace -f ${savedFile(installation, 'workloads')}`,
       ),

@@ -111,6 +111,10 @@ function planUpgrade(installation: Installation): Plan {
     isFromChart,
     hasParentChart,
   } = installation
+  const isPlain = tool === 'kubectl' && !isFromChart && namespace === 'metallb-system'
+  const overwrites = isPlain
+    ? ' The command overwrites your changes to its manifest: if you have any, apply your own file instead.'
+    : ''
   const install = (target: string): string[] => {
     if (tool === 'Helm' && !hasParentChart && !installation.isFromBitnami) {
       const chart = `metallb --repo https://metallb.github.io/metallb --version ${target}`
@@ -119,7 +123,6 @@ function planUpgrade(installation: Installation): Plan {
         `  helm -n ${namespace} upgrade ${quote(release)} ${chart} --reset-then-reuse-values`,
       ]
     }
-    const isPlain = tool === 'kubectl' && !isFromChart && namespace === 'metallb-system'
     return isPlain ? [`kubectl apply -f ${manifestUrl(target, mode)}`] : []
   }
   const addOns = step(
@@ -129,12 +132,14 @@ function planUpgrade(installation: Installation): Plan {
     steps: [
       ...(tool === 'kubectl' ? [addOns] : []),
       step(
-        `Upgrade MetalLB to ${UPGRADE_VERSION} by ${tool}, with your own changes. Choose a quiet time: until the last speaker is replaced, two nodes can answer for one address.`,
+        `Upgrade MetalLB to ${UPGRADE_VERSION} by ${tool}, with your own changes. Choose a quiet time: until the last speaker is replaced, two nodes can answer for one address.${overwrites}`,
         ...install(UPGRADE_VERSION),
       ),
       waitForPods(installation),
       step('Get the steps of the switch.', 'kubectl bellwether preflight'),
     ],
-    wayBack: [step(`Install MetalLB ${version} in the same way.`, ...install(version))],
+    wayBack: [
+      step(`Install MetalLB ${version} in the same way.${overwrites}`, ...install(version)),
+    ],
   }
 }

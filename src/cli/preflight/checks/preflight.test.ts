@@ -5,6 +5,7 @@ import type { Case } from '../../../../test/fakes/preflight-cluster.ts'
 import { service, slice } from '../../../../test/fakes/snapshot.ts'
 import { offerSingleNode } from './installation-checks.ts'
 import { parseHelmRelease } from './installation.ts'
+import type { Step } from './steps.ts'
 
 const annotations = { 'meta.helm.sh/release-name': 'metallb' }
 const labels = { 'helm.sh/chart': 'metallb-0.15.3' }
@@ -31,6 +32,18 @@ const peer = (name: string, spec = {}) => ({
   metadata: { name },
   spec: { myASN: 64512, peerASN: 64513, peerAddress: '10.1.0.1', ...spec },
 })
+
+/** Pods and the Lease hold nothing of the user. A label can be on any object. */
+function assertHonest(steps: readonly Step[]): void {
+  for (const { text, commands } of steps) {
+    for (const it of commands.filter((it) => !/ pod -l | lease\//.test(it))) {
+      assert.doesNotMatch(it, / delete .* -l /)
+      if (/ delete /.test(it)) assert.match(text, /[Dd]elete |Remove /, it)
+      if (/kubectl replace |kubectl apply -f (?!switch\/frr)|"op":"replace"/.test(it))
+        assert.match(text, /[Oo]verwrite|Restore MetalLB with/, it)
+    }
+  }
+}
 
 for (const [tool, how, given, expected] of [
   [
@@ -96,6 +109,11 @@ for (const [tool, how, given, expected] of [
       steps.at(-1)?.text ?? '',
       /still off.*failed node.*(deadNodes: protect|manifests\/dead-nodes)/,
     )
+  })
+
+  test(`preflight: each step for ${tool} with ${how} says what it deletes or overwrites`, () => {
+    const { steps, wayBack } = run(given)
+    assertHonest([...steps, ...wayBack])
   })
 
   test(`preflight: the steps of a release for ${tool} with ${how} need no checkout and no registry`, () => {
@@ -165,7 +183,8 @@ for (const [how, given, keep] of [
       ...given.others,
       workloads: [frrK8s, { metadata: { name: 'frr-k8s-daemon' } }],
     }
-    const { text } = run({ ...given, others, parts: { bgpPeers: [peer('a')] } })
+    const { text, steps, wayBack } = run({ ...given, others, parts: { bgpPeers: [peer('a')] } })
+    assertHonest([...steps, ...wayBack])
     const order = [
       keep,
       '(bgpBackend: |- manifests/)frr-k8s',
