@@ -3,6 +3,7 @@ import { LineCounter, isCollection, isScalar, parseAllDocuments, visit } from 'y
 import type { Document, Node, ScalarTag, Tags } from 'yaml'
 import { NOT_UNICODE, decodeText } from '../core/text.ts'
 import { parseYamlNumber } from '../core/yaml-number.ts'
+import { isInPassword, isPasswordWithKey, mayBeInPassword } from './yaml-passwords.ts'
 import { findOffset } from './yaml-path.ts'
 
 const NUMBER: ScalarTag = {
@@ -66,11 +67,17 @@ export function parseNotedDocuments(
   if (text === undefined) throw new Error(NOT_UNICODE)
   const objects = parseJsonObjects(text)
   if (objects) return objects
-  const { documents, lineAt } = parseTemplate(text)
+  const { documents, lineAt, text: parsedText } = parseTemplate(text)
   return documents.map((document) => {
     const [error] = document.errors
-    if (error) throw new Error([error.message.split('\n')[0], ...findCauses(text)].join(' '))
-    rejectWrongAliases(document, lineAt)
+    if (error) {
+      const [offset] = error.pos
+      const message = mayBeInPassword(parsedText, offset)
+        ? `line ${lineAt(offset)}: invalid YAML in or after a password: put it in single quotes`
+        : error.message.split('\n')[0]
+      throw new Error([message, ...findCauses(text)].join(' '))
+    }
+    rejectMisreadTexts(document, lineAt)
     const read = () => document.toJS({ maxAliasCount: MAX_ALIASES }) as unknown
     const content = read()
     const lineOf = (path: string) => lineAt(findOffset(document.contents, path))
@@ -95,7 +102,7 @@ export const parseYaml = (bytes: Uint8Array): unknown => parseYamlDocuments(byte
 /** Returns the number of the line with this offset. */
 type LineAt = (offset: number) => number
 
-function parse(text: string): { documents: readonly Document[]; lineAt: LineAt } {
+function parse(text: string): { text: string; documents: readonly Document[]; lineAt: LineAt } {
   const lineCounter = new LineCounter()
   const documents = parseAllDocuments(text, {
     lineCounter,
@@ -104,7 +111,7 @@ function parse(text: string): { documents: readonly Document[]; lineAt: LineAt }
     uniqueKeys: false,
     logLevel: 'error',
   })
-  return { documents, lineAt: (offset) => lineCounter.linePos(offset).line }
+  return { text, documents, lineAt: (offset) => lineCounter.linePos(offset).line }
 }
 
 const TEMPLATE = /\{\{.*?\}\}|\{%.*?%\}/
@@ -122,7 +129,8 @@ const findCauses = (text: string): string[] =>
     if (!match) return []
     const line = text.slice(0, match.index).split('\n').length
     const code = match[0].charCodeAt(0)
-    const found = code < 128 ? match[0].trim() : `U+${code.toString(16).padStart(4, '0')}`
+    const written = mayBeInPassword(text, match.index) ? 'a part of the password' : match[0].trim()
+    const found = code < 128 ? written : `U+${code.toString(16).padStart(4, '0')}`
     return `line ${line}: ${found} ${problem}`
   })
 
@@ -168,7 +176,8 @@ function isValid(document: Document): boolean {
 function findRepeatedKeys(document: Document, lineAt: LineAt): string[] {
   const found: string[] = []
   visit(document, {
-    Map: (_, { items }) => {
+    Map: (_, { items }, parents) => {
+      if (isInPassword(parents)) return
       const offsets = new Map<unknown, number>()
       for (const { key } of items) {
         if (!isScalar(key) || key.value === '<<') continue
@@ -190,11 +199,14 @@ function findRepeatedKeys(document: Document, lineAt: LineAt): string[] {
 function findChangedTexts(document: Document, lineAt: LineAt): string[] {
   const found: string[] = []
   visit(document, {
-    Scalar: (_, { value, source, range }) => {
+    Scalar: (_, { value, source, range }, parents) => {
       if (typeof value !== 'number' && typeof value !== 'boolean') return
       if (source === String(value)) return
+      const change = isInPassword(parents)
+        ? `the password counts as a ${typeof value}`
+        : `${source} counts as ${value}`
       found.push(
-        `line ${lineAt(range?.[0] ?? 0)}: ${source} counts as ${value}, ${AS_OTHERS}: quote it if it is a text`,
+        `line ${lineAt(range?.[0] ?? 0)}: ${change}, ${AS_OTHERS}: quote it if it is a text`,
       )
     },
   })
@@ -211,9 +223,13 @@ function restoreTexts(document: Document): void {
 }
 
 /** An unquoted text such as `*.example.com` is an alias for YAML. An alias within its own anchor would give an endless object. */
-function rejectWrongAliases(document: Document, lineAt: LineAt): void {
+function rejectMisreadTexts(document: Document, lineAt: LineAt): void {
   const anchors = new Map<string, Node>()
   visit(document, {
+    Pair: (_, { key }) => {
+      if (isScalar(key) && isPasswordWithKey(String(key.value)))
+        throw new Error(`line ${lineAt(key.range?.[0] ?? 0)}: insert a space before the password`)
+    },
     Node: (_, node) => {
       if ('anchor' in node && node.anchor !== undefined) anchors.set(node.anchor, node)
     },
@@ -223,7 +239,8 @@ function rejectWrongAliases(document: Document, lineAt: LineAt): void {
       const problem = anchor
         ? 'the anchor contains itself: replace'
         : 'quote the text that starts with'
-      throw new Error(`line ${lineAt(range?.[0] ?? 0)}: ${problem} *${source}`)
+      const name = isInPassword(parents) ? '' : source
+      throw new Error(`line ${lineAt(range?.[0] ?? 0)}: ${problem} *${name}`)
     },
   })
 }

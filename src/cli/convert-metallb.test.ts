@@ -284,7 +284,7 @@ for (const [written, expected] of [
 test('cli/convert-metallb: values reach MetalLB as Helm reads them', async () => {
   const { out } = await convertObjects(`configInline: { peers: [{ ${ROUTER}, password: 0123 }] }`)
   assert.match(out, /password: "83"/)
-  assert.match(out, /^# \S+ line 1: 0123 counts as 83, as in kubectl and Helm/)
+  assert.match(out, /^# \S+ line 1: the password counts as a number, as in kubectl and Helm/)
 })
 
 test('cli/convert-metallb: has a comment for each value that is not read as written, also in embedded values', async () => {
@@ -293,7 +293,7 @@ test('cli/convert-metallb: has a comment for each value that is not read as writ
   const { out } = await convertObjects(application, 'kind: Pod\nmode: 0644\n')
   assert.match(
     out,
-    /^# .* spec\.values: line 3: "peers" is already in line 2.*\n# .* yes counts as true.*\napiVersion/,
+    /^# .* spec\.values: line 3: "peers" is already in line 2.*\n# .* the password counts as a boolean.*\napiVersion/,
   )
   const literal = await convertObjects(configMap(`peers: [{ ${ROUTER}, password: 0123 }]`))
   assert.doesNotMatch(literal.out, /counts as/)
@@ -323,7 +323,7 @@ for (const [what, object, message] of [
   [
     'a placeholder without quotes as a password',
     configMap(`peers:\n- { ${ROUTER}, password: {{ secret }} }`),
-    /peers\[0\]\.password: {{ secret }} is a placeholder/,
+    /peers\[0\]\.password: a part of it is a placeholder/,
   ],
   [
     'a misspelled key of the whole configuration',

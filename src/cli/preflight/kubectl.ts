@@ -64,12 +64,23 @@ export class Kubectl {
       if (syscall)
         this.failure = `cannot start it (${code}): install it, and add it to PATH or name it in KUBECTL_PATH`
       if (killed) this.failure = `timeout while it rendered ${folder}: raise --request-timeout`
-      const text = (stderr || message).replace(/^#.*/gm, '').replace(/\s+/g, ' ').trim()
+      const text = (stderr || message).replace(/^#.*/gm, '')
       if (this.failure) return { reason: 'kubectl has failed' }
-      const cause = text.replace(AROUND_CAUSE, '').slice(-MAX_REASON_LENGTH)
+      const cause = hidePasswords(text)
+        .replace(/\s+/g, ' ')
+        .trim()
+        .replace(AROUND_CAUSE, '')
+        .slice(-MAX_REASON_LENGTH)
       return code === 1 && /^error: /m.test(stderr ?? '') && !ONLY_HERE.test(text)
         ? { reason: 'kustomize refuses it', refusal: cause }
         : { reason: `kubectl reports: ${cause}` }
     }
   }
 }
+
+/** kustomize prints whole patches and literals. To YAML, a password that starts with `*` is the name of an anchor. */
+const hidePasswords = (message: string): string =>
+  message
+    .replace(/`[^`]*`|\[patch: .*\]/g, (patch) => (/password|secret/i.test(patch) ? '…' : patch))
+    .replace(/(?<=literal sources ).*/g, '…: expected key=value')
+    .replace(/(?<=unknown anchor )'.*'/g, '…')

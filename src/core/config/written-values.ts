@@ -61,10 +61,12 @@ const PLACEHOLDER = /\{\{.*?\}\}|\{%.*?%\}|\$\{[^}]+\}/
 /** By SOPS or Ansible. */
 const ENCRYPTED = /^(?:ENC\[|\$ANSIBLE_VAULT)/
 
-function describeUnfinished(text: string): string | undefined {
+function describeUnfinished(text: string, path: Path): string | undefined {
   if (ENCRYPTED.test(text)) return 'the text is encrypted: decrypt the file first'
   const [placeholder] = PLACEHOLDER.exec(text) ?? []
-  return placeholder && `${placeholder} is a placeholder: render the file first`
+  // It can be a part of the real password.
+  const shown = /password$/i.test(String(path.at(-1))) ? 'a part of it' : placeholder
+  return placeholder && `${shown} is a placeholder: render the file first`
 }
 
 /**
@@ -73,7 +75,7 @@ function describeUnfinished(text: string): string | undefined {
  */
 export function findUnfinishedTexts(root: unknown, freeTexts?: RegExp): string[] {
   const check = (text: string, path: Path): string[] => {
-    const problem = describeUnfinished(text)
+    const problem = describeUnfinished(text, path)
     return problem === undefined ? [] : [describeAt(root, path, problem)]
   }
   const find = (value: unknown, path: Path): string[] => {

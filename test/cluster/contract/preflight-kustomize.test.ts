@@ -219,3 +219,18 @@ test('preflight -f: lets kustomize fetch nothing', async (t) => {
     )
   }
 })
+
+test('preflight -f: a refusal of kustomize has no password', async () => {
+  const secret =
+    'apiVersion: v1\nkind: Secret\nmetadata: { name: s }\nstringData: { password: *S3cret }'
+  for (const files of [
+    { ...overlay('patches: [{ path: s.yaml }]'), 'site/s.yaml': secret },
+    overlay('secretGenerator: [{ name: s, literals: [password=S3cret,S3cret] }]'),
+    overlay("patches: [{ patch: 'spec: { password: S3cret }' }]"),
+    overlay("patches: [{ patch: '- { op: add, path: /spec/password, value: S3cret }' }]"),
+  ]) {
+    const { text } = await check(files)
+    assert.match(text, /kustomize refuses it|quote the text/)
+    assert.doesNotMatch(text, /S3cret/)
+  }
+})
