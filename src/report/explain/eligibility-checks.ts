@@ -71,15 +71,20 @@ export function checkEndpoints(index: SnapshotIndex, service: Service): Finding 
   }
   const [refused, ...alsoRefused] = index.refusedPorts(service)
   if (serving.length > 0 && refused) {
-    const text = `the pods refuse connections to port ${refused.port} of the Service`
-    const family = familyOf(refused.ip)
-    const isSame = (ip: string) => familyOf(ip) === family
-    if (!service.ingress.every(isSame) && alsoRefused.every(({ ip }) => isSame(ip))) {
-      const remedy: Remedy = `let the program in the pods of Service ${key} listen on ${family} at the targetPort`
-      return error(`${text} over ${family}`, remedy)
-    }
-    const remedy: Remedy = `correct spec.ports[].targetPort of Service ${key}, or start the program that should listen there`
-    return error(text, remedy)
+    const { ip, port, owner } = refused
+    const family = familyOf(ip)
+    const isSame = (other: string) => familyOf(other) === family
+    const isOfFamily = !service.ingress.every(isSame) && alsoRefused.every((it) => isSame(it.ip))
+    const text = `the pods refuse connections to port ${port} of the Service${isOfFamily ? ` over ${family}` : ''}`
+    const remedy: Remedy = isOfFamily
+      ? `let the program in the pods of Service ${key} listen on ${family} at the targetPort`
+      : `correct spec.ports[].targetPort of Service ${key}, or start the program that should listen there`
+    // With IPVS, the node has the address, so it refuses a port without a rule just as a pod does.
+    if (index.speakerViews.available.get(owner)?.kubeProxy !== 'ipvs') return error(text, remedy)
+    return error(
+      `${text}, or IPVS on ${owner} has no rule for it`,
+      `run ipvsadm -Ln on ${owner}. If port ${port} of ${ip} is missing, restart kube-proxy there; otherwise ${remedy}`,
+    )
   }
   const ports = explainTargetPorts(service, endpoints)
   if (ports && serving.length > 0) return warning(ports.text, ports.remedy)

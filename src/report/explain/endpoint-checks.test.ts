@@ -41,6 +41,13 @@ testExplain([
     advice: /^correct spec\.ports\[\]\.targetPort of Service default\/web, /,
   },
   {
+    name: 'with IPVS, a refused port can also lack its rule',
+    parts: { views: { w3: view('w3', { kubeProxy: 'ipvs', refusedPorts: { '10.0.0.1': 80 } }) } },
+    check: 'endpoints',
+    fix: 'Service/default/web',
+    advice: /^run ipvsadm -Ln on w3\. .* restart kube-proxy there; otherwise correct .*targetPort/,
+  },
+  {
     name: 'the pods listen only on IPv4',
     parts: {
       services: [

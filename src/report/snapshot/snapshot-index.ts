@@ -134,13 +134,13 @@ export class SnapshotIndex {
   }
 
   /** Returns the addresses of the Service with a TCP port that its pods refuse, according to the nodes that announce it. */
-  refusedPorts({ key, ingress }: Service): { readonly ip: string; readonly port: number }[] {
+  refusedPorts({ key, ingress }: Service): { ip: string; port: number; owner: string }[] {
     return ingress.flatMap((ip) => {
       const owner = this.statusOf(key, ip)?.node ?? ''
       const state = this.snapshot.configurationStates.find(({ node }) => node === owner)
       const reported = state?.refusedPorts.find((it) => it.ip === ip)?.port
       const port = this.speakerViews.available.get(owner)?.refusedPorts[ip] ?? reported
-      return port === undefined ? [] : { ip, port }
+      return port === undefined ? [] : { ip, port, owner }
     })
   }
 
