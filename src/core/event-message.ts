@@ -11,8 +11,9 @@ export const MAX_QUOTED_LENGTH = 253
 export const limitMessage = (message: string): string =>
   cut(message, MAX_MESSAGE_LENGTH).replace(/[\p{Cc}\p{Bidi_Control}]+/gu, ' ')
 
-/** Quotes what a user wrote. */
-export const quote = (text: string): string => `"${cut(text, MAX_QUOTED_LENGTH)}"`
+/** Quotes what a user wrote. A quote within it is escaped, so that the rest cannot pass for our words. */
+export const quote = (text: string): string =>
+  `"${cut(text, MAX_QUOTED_LENGTH).replace(/["\\]/g, '\\$&')}"`
 
 export const quoteIps = (ips: readonly Ip[]): string => JSON.stringify(ips.map(formatIp))
 

@@ -58,9 +58,12 @@ const SITUATIONS: readonly (readonly [string, Situation, remedy: string])[] = [
   ['a sharer with the same port', { holder: { annotations: KEY }, request: { ...requesting(IP), ...KEY } }, `${SHARE} different ports to share ${IP};`],
   ['a holder without key and policy', { holder: {}, request: requesting(IP), spec: { ...HTTPS, ...LOCAL } }, `${SHARE} the same value of metallb.io/allow-shared-ip and externalTrafficPolicy Cluster (or Local with the same selector) to share`],
   ['two addresses with two obstacles', { holder: { isDeleting: true }, request: requesting(`${IP},fd00:7::1`), spec: DUAL }, `${REMOVE}; otherwise request another address; request an address of an IPAddressPool for Service d/web, or add fd00:7::1 to a pool`],
-  ['an unknown pool', { request: fromPool('q') }, 'change metallb.io/address-pool of Service d/web to an existing pool, or create IPAddressPool q '],
+  ['an unknown pool', { request: fromPool('q') }, 'change metallb.io/address-pool of Service d/web to an existing pool, or create IPAddressPool "q" '],
   ['a pool that is closed twice', { pool: { serviceAllocation: SELECTIVE }, request: fromPool('p') }, 'add d to spec.serviceAllocation.namespaces of IPAddressPool p; also change spec.serviceAllocation.serviceSelectors'],
   ['a full pool', { holder: {}, request: fromPool('p') }, `${ADD}, or delete unused Services`],
+  ['a full pool whose holder has other ports', { holder: {}, request: fromPool('p'), spec: HTTPS }, `${SHARE} the same value of metallb.io/allow-shared-ip to share ${IP}; otherwise ${ADD}`],
+  ['a full pool whose holder is in another namespace', { holder: { namespace: 'dns' }, request: fromPool('p'), spec: HTTPS }, 'give Services d/web and dns/holder the same value of'],
+  ['a full pool that separates namespaces', { options: { 'bellwether.io/share-within-namespace': 'true' }, holder: { namespace: 'dns' }, request: fromPool('p'), spec: HTTPS }, `${ADD}, or delete unused Services`],
   ['a full pool that retains addresses', { options: { 'bellwether.io/retain-addresses': '1h' }, holder: {}, request: fromPool('p') }, `${ADD}, or delete unused Services and shorten its `],
   ['a pool with only reserved addresses', { options: { 'bellwether.io/reserved-addresses': IP }, request: fromPool('p') }, `${ADD}, or request an address of its bellwether.io/reserved-addresses`],
   ['a full pool whose holder is being deleted', { holder: { isDeleting: true }, request: fromPool('p') }, `${REMOVE}; otherwise ${ADD}`],
@@ -108,6 +111,16 @@ for (const [what, situation, expected] of SITUATIONS) {
     })
   }
 }
+
+test('waiting: the remedy for a full pool of one address gives the Service that address', async () => {
+  const it = await setUp({ holder: {} })
+  await it.service('web', HTTPS)
+  assert.match((await readRemedies(it))[0], /allow-shared-ip/)
+  await it.service('holder', {}, { annotations: KEY })
+  await it.service('web', HTTPS, { annotations: KEY })
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), { holder: [IP], web: [IP] })
+})
 
 test('waiting: of the pools that are closed to a Service, the remedy opens the nearest one', async () => {
   const it = await setUp({ pool: { autoAssign: false } })

@@ -200,9 +200,9 @@ for (const [what, specs, it, message] of [
     'an unknown pool',
     twoPools,
     service('s', requestPool('x')),
-    /"default\/s": pool "x": does not exist\. Change .* or create IPAddressPool x .*ConfigMap .* is not read/,
+    /"default\/s": pool "x": does not exist\. Change .* or create IPAddressPool "x" .*ConfigMap .* is not read/,
   ],
-  ['an unknown pool without pools', {}, service('s', requestPool('x')), /create IPAddressPool x/],
+  ['an unknown pool without pools', {}, service('s', requestPool('x')), /create IPAddressPool "x"/],
   [
     'an address if there are no pools',
     {},

@@ -9,11 +9,11 @@ import {
 } from '../config/annotations.ts'
 import { anySelectorMatches } from '../config/label-selector.ts'
 import type { Pool, Service } from '../config/model.ts'
-import { MAX_QUOTED_LENGTH, cut } from '../event-message.ts'
+import { quote } from '../event-message.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import type { Fix, Remedy } from '../reasons/advice.ts'
 import { checkAccess, checkAutoAssign, checkServiceAllocation } from './candidate-pools.ts'
-import { fixHolder } from './holder-remedies.ts'
+import { fixHolder, offerSharing } from './holder-remedies.ts'
 import type { LedgerView } from './ledger.ts'
 import { claimantOf, findKnownHolder } from './sharing-conflicts.ts'
 import { namespaceOf, searchSharingOf } from './sharing.ts'
@@ -53,7 +53,7 @@ export function fixNoPool(
 ): Fix | Remedy {
   const { service, requestedPool, ips } = waiting
   if (requestedPool !== undefined && !ledger.pools.has(requestedPool)) {
-    const name = cut(requestedPool, MAX_QUOTED_LENGTH)
+    const name = quote(requestedPool)
     if (service.openelb) return `create an Eip or an IPAddressPool ${name}, or request another one`
     return `change ${ADDRESS_POOL} of Service ${service.key} to an existing pool, or create IPAddressPool ${name} ${WHERE_POOLS_ARE}`
   }
@@ -142,6 +142,8 @@ export function fixShortage(
   }
   const counts = families.map((family) => ledger.addresses.count(pool.name, family))
   if (counts.some(({ total }) => total === 0n)) return ofPool(pool, add)
+  const sharing = offerSharing(ledger, service, pool, families)
+  if (sharing) return { ...sharing, remedy: `${sharing.remedy}; otherwise ${add}` }
   const hasReserved =
     ledger.reserved(pool.name).length > 0 && counts.every(({ total, inUse }) => total > inUse)
   const other = hasReserved

@@ -53,7 +53,7 @@ testExplain([
     parts: { services: [pending({}, { annotations: { 'metallb.io/address-pool': 'frist' } })] },
     check: 'pools',
     fix: 'Service/default/web',
-    advice: /^change .* to an existing pool, or create IPAddressPool frist in the namespace /,
+    advice: /^change .* to an existing pool, or create IPAddressPool "frist" in the namespace /,
   },
   {
     name: 'a misspelled annotation, although the Service has an address',

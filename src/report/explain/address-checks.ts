@@ -1,6 +1,7 @@
 /** Checks the address of a Service: allowed pools, sharing, and the allocation. The remedy for a Service that waits is that of its Warning. */
 import type { Pool, Service } from '../../core/config/model.ts'
 import { addressesOf, poolsOf } from '../../core/election/candidates/service-addresses.ts'
+import { quote } from '../../core/event-message.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { AddressRequest } from '../../core/ipam/address-request.ts'
 import { candidatePools } from '../../core/ipam/candidate-pools.ts'
@@ -96,7 +97,9 @@ function checkPools(
   if (config.pools.size === 0) return error('there is no IPAddressPool', fix(obstacle))
   const labels = namespaces.get(service.namespace) ?? {}
   const { pools, skipped } = candidatePools(config.pools, service, request.pool, labels)
-  const reasons = skipped.map(({ pool, reason }) => `${pool}: ${reason}`)
+  const reasons = skipped.map(
+    ({ pool, reason }) => `${config.pools.has(pool) ? pool : quote(pool)}: ${reason}`,
+  )
   if (pools.length > 0) {
     const origin = request.pool === undefined ? 'allowed' : 'requested by the Service'
     return ok(`${formatList(pools.map((pool) => pool.name))} (${origin})`, reasons)
@@ -104,7 +107,7 @@ function checkPools(
   if (request.pool === undefined) {
     return error('no pool is allowed for this Service', fix(obstacle), reasons)
   }
-  const text = `the requested pool ${request.pool}`
+  const text = `the requested pool ${quote(request.pool)}`
   if (config.pools.has(request.pool)) {
     return error(`${text} is not allowed for this Service`, fix(obstacle), reasons)
   }
@@ -124,8 +127,8 @@ function checkRequestedIps(
     const [pool] = poolsOf(addressesOf(service, config, [ip])) ?? []
     const text = `the requested ${formatIp(ip)}`
     if (!pool) return error(`${text} is not in a pool`, fix({ cause: 'inNoPool', ip }))
-    if (pool.name !== (requestedPool ?? pool.name)) {
-      const where = `is in pool ${pool.name}, not in the requested pool ${requestedPool}`
+    if (requestedPool !== undefined && pool.name !== requestedPool) {
+      const where = `is in pool ${pool.name}, not in the requested pool ${quote(requestedPool)}`
       return error(`${text} ${where}`, fix({ cause: 'otherPool', ip, pool }))
     }
     if (!pools.includes(pool)) pools.push(pool)

@@ -16,6 +16,7 @@ import {
 import type { AnnotationKey } from '../../../core/config/annotations.ts'
 import type { Labels } from '../../../core/config/label-selector.ts'
 import type { Service } from '../../../core/config/model.ts'
+import { quote as quoteText } from '../../../core/event-message.ts'
 import { checkAddresses } from '../../../core/ipam/address-checks.ts'
 import type { Allocator } from '../../../core/ipam/allocator.ts'
 import type { ConvergeResult } from '../../../core/ipam/converge.ts'
@@ -114,7 +115,7 @@ function describeOtherRequest(service: Service): Effect {
   const patch = JSON.stringify({ spec: { loadBalancerIP: ingress[0] } })
   return {
     change: 'loses',
-    reason: `spec.loadBalancerIP is ${loadBalancerIP}`,
+    reason: `spec.loadBalancerIP is ${quoteText(loadBalancerIP)}`,
     command: `kubectl patch service ${placeOf(service)} --patch '${patch}'`,
   }
 }
