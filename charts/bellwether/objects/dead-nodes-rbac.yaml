@@ -13,6 +13,10 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [get, list, watch, update]
+  # OpenShift requires this for each change of a slice with the addresses of pods. It permits no creation.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices/restricted]
+    verbs: [create]
   # The Leases of the kubelets show which nodes reach the API server. A Role would not do: the `namespace` of a
   # kustomization moves it out of kube-node-lease.
   - apiGroups: [coordination.k8s.io]

@@ -109,6 +109,8 @@ export class ApiServer {
       '--service-cluster-ip-range=10.96.0.0/16,fd00:96::/112',
       '--authorization-mode=RBAC',
       '--allow-privileged=true',
+      // As on OpenShift: a change of an object's owners needs the verb `delete`.
+      '--enable-admission-plugins=OwnerReferencesPermissionEnforcement',
       ...flags,
     ])
     await server.resume()

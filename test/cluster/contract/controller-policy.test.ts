@@ -32,6 +32,12 @@ before(async () => {
   api = await startInstalledApiServer()
   admin = api.connect(new MemoryLog())
   caBundle = readFileSync(api.certificate, 'base64')
+  // Without `delete`, this API server refuses a change of owners before it asks the policy. Most clusters have only the policy.
+  const kinds =
+    '--resource=services,services/status,validatingwebhookconfigurations,customresourcedefinitions'
+  const account = `--serviceaccount=${NAMESPACE}:controller`
+  await api.kubectl('create', 'clusterrole', 'owners', '--verb=delete', kinds)
+  await api.kubectl('create', 'clusterrolebinding', 'owners', '--clusterrole=owners', account)
   const token = await api.kubectl('create', 'token', 'controller', '-n', NAMESPACE)
   controller = api.connectAs(token.trim(), new MemoryLog())
   const spec = { type: 'LoadBalancer', ports: [{ port: 80 }] }
@@ -45,6 +51,7 @@ before(async () => {
     const name = `attempt-${attempts++}`
     await assert.rejects(updateService(controller, { labels: { a: name } }), DENIED)
     await assert.rejects(controller.create(SECRETS, secret(name)), DENIED)
+    await assert.rejects(updateService(controller, DANGLING_OWNER), DENIED)
   })
 })
 after(() => api.stop())

@@ -203,6 +203,12 @@ test('dead nodes: the controller cannot read pods, and reads the Leases of the k
   })
 })
 
+test('dead nodes: the controller has the permission that OpenShift requires for the addresses of pods', async () => {
+  const user = '--as=system:serviceaccount:metallb-system:controller'
+  const action = ['create', 'endpointslices.discovery.k8s.io', '--subresource=restricted']
+  assert.equal(await api.kubectl('auth', 'can-i', ...action, '-n', NAMESPACE, user), 'yes\n')
+})
+
 test('dead nodes: a speaker changes only its own ConfigurationState', async () => {
   const namespace = 'metallb-system'
   await admin.create(NODES, { metadata: { name: 'w1' } })

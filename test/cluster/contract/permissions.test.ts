@@ -140,7 +140,8 @@ for (const [account, namespace, allowed, actions] of [
     [
       'get secrets/other',
       'list secrets',
-      'delete secrets/memberlist',
+      'delete secrets/other',
+      'delete secrets/metallb-webhook-cert',
       'create pods',
       'patch daemonsets/speaker@apps',
       'create rolebindings@rbac.authorization.k8s.io',
