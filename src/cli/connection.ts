@@ -24,13 +24,13 @@ export interface Connection {
 
 /** Longest delay of setTimeout. */
 export const MAX_TIMEOUT_MS = 2 ** 31 - 1
-/** Server that client-node assumes without a kubeconfig. */
-const FALLBACK_SERVER = 'http://localhost:8080'
+/** Exists in a pod. */
+const SERVICE_ACCOUNT_TOKEN = '/var/run/secrets/kubernetes.io/serviceaccount/token'
 
 export function connect(options: Options): Connection {
   const config = loadKubeConfig(options)
   const server = config.getCurrentCluster()?.server
-  if (!server || server === FALLBACK_SERVER) {
+  if (!server) {
     const current = config.getCurrentContext()
     const message =
       current && config.getContextObject(current) === null
@@ -76,9 +76,11 @@ function readConfig(flag: string | undefined): KubeConfig {
   const files = listed.length > 0 ? listed : [join(homedir(), '.kube', 'config')]
   const existing = flag === undefined ? files.filter((file) => existsSync(file)) : [flag]
   try {
-    if (existing.length > 0 || listed.length > 0) return new UserConfig(readKubeconfig(existing))
+    if (existing.length > 0 || listed.length > 0 || !existsSync(SERVICE_ACCOUNT_TOKEN))
+      return new UserConfig(readKubeconfig(existing))
+    // Not `loadFromDefault`: it finds further kubeconfigs, and would run their commands unchecked.
     const config = new KubeConfig()
-    config.loadFromDefault()
+    config.loadFromCluster()
     return config
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error)

@@ -9,6 +9,7 @@ import { isatty } from 'node:tty'
 import * as z from 'zod'
 import { ApiError } from '../../ports/cluster.ts'
 import type { ExecConfig } from './kubeconfig.ts'
+import { permitCommand } from './login-policy.ts'
 
 const credentialSchema = z.object({
   status: z.object({
@@ -24,7 +25,8 @@ export type ExecCredential = z.infer<typeof credentialSchema>['status']
 
 /** `cluster`: passed to the plugin if it needs it. Rejects with ApiError, reason `LoginFailed`. */
 export async function execLogin(config: ExecConfig, cluster: object): Promise<ExecCredential> {
-  const { apiVersion, command, args, env, interactiveMode, provideClusterInfo } = config
+  const { apiVersion, args, env, interactiveMode, provideClusterInfo } = config
+  const command = checkPolicy(config)
   const interactive = interactiveMode !== 'Never' && isatty(0)
   if (interactiveMode === 'Always' && !interactive) {
     throw loginFailed(config, 'it needs a terminal as standard input')
@@ -45,6 +47,15 @@ export async function execLogin(config: ExecConfig, cluster: object): Promise<Ex
     return credentialSchema.parse(JSON.parse(output)).status
   } catch (error) {
     throw loginFailed(config, error instanceof Error ? error.message : String(error))
+  }
+}
+
+function checkPolicy({ command }: ExecConfig): string {
+  try {
+    return permitCommand(command)
+  } catch (error) {
+    const message = `the login command of the kubeconfig may not run: ${command}: ${(error as Error).message}`
+    throw new ApiError(401, 'LoginFailed', message)
   }
 }
 

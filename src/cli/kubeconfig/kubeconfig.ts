@@ -49,7 +49,9 @@ const userSchema = z.object({
   'as-uid': text,
   'as-groups': listOf(z.string()),
   'as-user-extra': orEmpty(z.record(z.string(), z.array(z.string()))),
-  'auth-provider': z.looseObject({ name: z.string() }).nullish(),
+  'auth-provider': z
+    .object({ name: z.string(), config: z.record(z.string(), z.unknown()).nullish() })
+    .nullish(),
   exec: execSchema.nullish(),
 })
 

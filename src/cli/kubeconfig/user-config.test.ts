@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, before, beforeEach, test } from 'node:test'
+import { after, afterEach, before, beforeEach, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { NODES } from '../../ports/resources.ts'
 import { parseArguments } from '../arguments.ts'
@@ -21,6 +21,7 @@ const server = createServer((request, response) => {
   response.end('{"metadata":{},"items":[]}')
 })
 let folder: string
+const environment = { ...process.env }
 before(async () => {
   folder = mkdtempSync(join(tmpdir(), 'bellwether-kubeconfig-'))
   server.listen(0, '127.0.0.1')
@@ -31,7 +32,16 @@ after(() => {
   server.closeAllConnections()
   rmSync(folder, { recursive: true })
 })
-beforeEach(() => received.splice(0))
+beforeEach(() => {
+  received.splice(0)
+  process.env['KUBERC'] = 'off'
+})
+afterEach(() => {
+  for (const name of ['KUBERC', 'HOME', 'PATH']) {
+    if (name in environment) process.env[name] = environment[name]
+    else delete process.env[name]
+  }
+})
 
 /** Connects as `kubectl bellwether` does. */
 function connectAs(user: object, others: object = {}) {
@@ -164,6 +174,74 @@ for (const [what, script, exec, message] of [
     assert.equal(received.length, 0)
   })
 }
+
+const PREFERENCE = 'apiVersion: kubectl.config.k8s.io/v1beta1\nkind: Preference\n'
+const DENY = 'credentialPluginPolicy: DenyAll'
+const allow = (entry: string) =>
+  `credentialPluginPolicy: Allowlist\ncredentialPluginAllowlist: [{ ${entry} }]`
+
+/** Writes the kuberc to its usual place, and puts the login command on the PATH. */
+function useKuberc(policy: string): void {
+  mkdirSync(join(folder, '.kube'), { recursive: true })
+  writeFileSync(join(folder, '.kube/kuberc'), PREFERENCE + policy.replace('FOLDER', folder))
+  Object.assign(process.env, { KUBERC: '', HOME: folder, PATH: join(folder, 'bin') })
+}
+
+for (const [what, policy, refusal] of [
+  ['no policy', ''],
+  ['AllowAll', 'credentialPluginPolicy: AllowAll'],
+  ['its name in the allowlist', allow('command: login')],
+  ['its path in the allowlist of kubectl 1.35', allow('name: FOLDER/bin/login')],
+  ['DenyAll', DENY, /may not run: .*login: credentialPluginPolicy is DenyAll in .*kuberc$/],
+  ['DenyAll in a second document', `---\n${PREFERENCE}${DENY}`, /is DenyAll/],
+  ['another path in the allowlist', allow('command: FOLDER/login'), /Allowlist lacks/],
+  ['a misspelled policy', 'credentialPluginPolicy: denyall', /cannot read the policy/],
+  ['no allowlist', 'credentialPluginPolicy: Allowlist', /expected credentialPluginAllowlist/],
+] as const) {
+  test(`cli/kubeconfig: ${refusal ? 'refuses' : 'runs'} a login command if the kuberc has ${what}`, async () => {
+    const { user, runs } = withCommand(credential({ token: 'exec' }))
+    useKuberc(policy)
+    const request = connectAs(user).cluster.list(NODES, {})
+    await (refusal ? assert.rejects(request, refusal) : request)
+    assert.equal(runs().length, refusal ? 0 : 1)
+  })
+}
+
+test('cli/kubeconfig: KUBERC names another kuberc, or none', async () => {
+  const { user, runs } = withCommand(credential({ token: 'exec' }))
+  useKuberc(DENY)
+  process.env['KUBERC'] = join(folder, 'missing')
+  await assert.rejects(connectAs(user).cluster.list(NODES, {}), /missing: ENOENT/)
+  process.env['KUBERC'] = 'off'
+  await connectAs(user).cluster.list(NODES, {})
+  assert.equal(runs().length, 1)
+})
+
+test('cli/kubeconfig: runs the allowed file, whatever PATH the kubeconfig sets', async () => {
+  const env = [{ name: 'PATH', value: folder }]
+  const { user, runs } = withCommand(credential({ token: 'exec' }), { command: 'login', env })
+  useKuberc(allow('command: login'))
+  await connectAs(user).cluster.list(NODES, {})
+  assert.equal(runs().length, 1)
+})
+
+for (const name of ['gcp', 'azure', 'exec', 'oidc']) {
+  test(`cli/kubeconfig: runs no command of the auth-provider ${name}`, async () => {
+    const { runs } = withCommand(credential({ token: 'exec' }))
+    const command = join(folder, 'bin/login')
+    const ofName = ['gcp', 'azure'].includes(name) ? { 'cmd-path': command } : { exec: { command } }
+    const { cluster } = connectAs({ 'auth-provider': { name, config: ofName } })
+    await assert.rejects(cluster.list(NODES, {}), /auth-provider \w+ .* is not supported/)
+    assert.deepEqual(runs(), [])
+  })
+}
+
+test('cli/kubeconfig: sends the token of the auth-provider oidc', async () => {
+  const token = `e30.${Buffer.from('{"exp":99999999999}').toString('base64url')}.signature`
+  const user = { 'auth-provider': { name: 'oidc', config: { 'id-token': token } } }
+  await connectAs(user).cluster.list(NODES, {})
+  assert.equal(received[0]?.headers.authorization, `Bearer ${token}`)
+})
 
 test('cli/kubeconfig: names a client certificate in DER', () => {
   writeFileSync(join(folder, 'user.der'), Uint8Array.of(0x30, 0x82, 0x01, 0x0a))

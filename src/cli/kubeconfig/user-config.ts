@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import type { RequestOptions } from 'node:https'
 import { KubeConfig } from '@kubernetes/client-node'
+import { ApiError } from '../../ports/cluster.ts'
 import { findProxy } from './environment-proxy.ts'
 import { execLogin } from './exec-login.ts'
 import type { ExecCredential } from './exec-login.ts'
@@ -31,6 +32,7 @@ export class UserConfig extends KubeConfig {
   override async applyToHTTPSOptions(options: RequestOptions): Promise<void> {
     const user = this.getCurrentUser()
     const entry = this.#kubeconfig.users.get(user?.name ?? '')
+    checkProvider(entry?.['auth-provider'])
     if (user && entry?.exec) Object.assign(user, toCredentials(await this.#loginOnce(entry.exec)))
     await super.applyToHTTPSOptions(options)
     options.headers = { ...(options.headers as object), ...(entry && impersonation(entry)) }
@@ -55,6 +57,13 @@ export class UserConfig extends KubeConfig {
     const config = extensions.find(({ name }) => name === 'client.authentication.k8s.io/exec')
     return { ...cluster, 'certificate-authority-data': data, config: config?.extension }
   }
+}
+
+/** kubectl has only `oidc`. client-node would run the commands of `gcp` and `azure`, and `config.exec` of any provider. */
+function checkProvider(provider: UserEntry['auth-provider']): void {
+  if (!provider || (provider.name === 'oidc' && !provider.config?.['exec'])) return
+  const message = `the auth-provider ${provider.name} of the kubeconfig is not supported in this form: replace it with a login command (exec)`
+  throw new ApiError(401, 'LoginFailed', message)
 }
 
 /** Data takes precedence over files. */
