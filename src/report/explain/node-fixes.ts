@@ -52,6 +52,20 @@ export const findCauseOfCut = (
     (it) => canSplitGossip(it) && (it.node === node || it.reportedBy.includes(node)),
   )
 
+/** Returns the fix for the Node that a renamed or replaced machine has left, if a working speaker has its address. */
+function deleteFormerNode({ snapshot, nodeStates }: SnapshotIndex, node: string): Fix | undefined {
+  const address = snapshot.speakers.get(node)?.address
+  if (!address || !nodeStates.is(node, 'notReady')) return undefined
+  const successor = [...snapshot.speakers.values()].find(
+    (it) => it.address === address && nodeStates.hasReadySpeaker(it.node),
+  )?.node
+  if (successor === undefined) return undefined
+  return {
+    object: `Node/${node}`,
+    remedy: `delete the old Node and its pods if ${successor} has replaced ${node}, whose address ${address} it has: kubectl delete node ${node}`,
+  }
+}
+
 /** Returns the fix for a node that is not healthy. The log of a pod on a failed node cannot be read. */
 export function fixNode(index: SnapshotIndex, node: string): Fix {
   const { snapshot, nodeStates } = index
@@ -65,7 +79,7 @@ export function fixNode(index: SnapshotIndex, node: string): Fix {
       remedy: `check the network between node ${node} and the other nodes, including TCP and UDP port 7946`,
     }
   }
-  if (nodeStates.hasFailed(node)) return repairNode(node)
+  if (nodeStates.hasFailed(node)) return deleteFormerNode(index, node) ?? repairNode(node)
   const pod = speakers.get(node)
   if (pod) return { object: `Pod/${namespace}/${pod.name}`, remedy: podRemedy(pod, namespace) }
   return createSpeakers(snapshot, speakers.size === 0 ? 'there is' : `node ${node} has`)

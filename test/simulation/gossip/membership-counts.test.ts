@@ -1,21 +1,27 @@
-/** The counter behind `bellwether_gossip_joins_total`, with two members on sockets in memory. */
+/** What a member counts, on sockets in memory: joins for `bellwether_gossip_joins_total`, and speakers for the majority. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { beforeEach, test } from 'node:test'
 import { DETECTOR_PROFILES } from '../../../src/core/failure-detector/detector-profiles.ts'
 import type { SocketAddress } from '../../../src/core/memberlist/effects.ts'
 import { LAN } from '../../../src/core/memberlist/memberlist-profiles.ts'
 import type { StreamHandler } from '../../../src/ports/gossip-transport.ts'
 import type { GossipSockets } from '../../../src/speaker/gossip-thread/gossip-shell.ts'
 import { Membership } from '../../../src/speaker/gossip-thread/membership.ts'
+import type { MembershipDeps } from '../../../src/speaker/gossip-thread/membership.ts'
 import { FakeClock } from '../../fakes/clock.ts'
 import { MemoryLog } from '../../fakes/memory-log.ts'
 import { NO_ENCRYPTION } from './network.ts'
 import { seeded } from './seeded.ts'
 
-const clock = new FakeClock()
+let clock: FakeClock
 const receivers = new Map<string, (bytes: Uint8Array, from: SocketAddress) => void>()
 const servers = new Map<string, StreamHandler>()
 const ignore = () => undefined
+beforeEach(() => {
+  clock = new FakeClock()
+  receivers.clear()
+  servers.clear()
+})
 
 function openSockets(self: SocketAddress): GossipSockets {
   const send = ({ ip }: SocketAddress, bytes: Uint8Array) =>
@@ -33,14 +39,14 @@ function openSockets(self: SocketAddress): GossipSockets {
           const result = reply instanceof Uint8Array ? read(reply) : undefined
           return Promise.resolve(result === 'more' ? undefined : result)
         },
-        probeHost: () => Promise.resolve(true),
+        probeHost: ({ ip }) => Promise.resolve(servers.has(ip.join('.'))),
         close: ignore,
       })
     },
   }
 }
 
-async function start(host: number): Promise<Membership> {
+async function start(host: number, toMain: MembershipDeps['toMain'] = ignore): Promise<Membership> {
   const self = { ip: Uint8Array.of(192, 0, 2, host), port: 7946 }
   const detectorProfile = DETECTOR_PROFILES.steady
   assert.ok(detectorProfile)
@@ -60,7 +66,7 @@ async function start(host: number): Promise<Membership> {
       log: new MemoryLog(),
       random: seeded(host),
       unixMs: () => 0,
-      toMain: ignore,
+      toMain,
       toPacket: ignore,
       onChange: ignore,
     },
@@ -86,4 +92,25 @@ test('gossip: a join and the resync after a pause count as joins, the resync aft
 
   await member.resync()
   assert.deepEqual(joins, { ok: 2, failed: 0 })
+})
+
+test('gossip: the two pods of a renamed machine count once, and a deleted pod no longer counts', async () => {
+  let counts = ''
+  const member = await start(1, (it) => {
+    if (it.kind === 'deadNodes') counts = `${it.dead.aliveSpeakers} of ${it.dead.allSpeakers}`
+  })
+  const setSpeakers = (...hosts: number[]) => member.setSpeakers(hosts.map((it) => `192.0.2.${it}`))
+  await start(2)
+  const failing = await start(3)
+  setSpeakers(1, 2, 3, 3)
+  await clock.advance(10_000)
+  failing.joiner.close()
+  failing.shell.close()
+  for (const sockets of [receivers, servers]) sockets.delete('192.0.2.3')
+  await clock.advance(3000)
+  assert.equal(counts, '2 of 3')
+  setSpeakers(1, 2, 3, 4)
+  assert.equal(counts, '2 of 4')
+  setSpeakers(1, 2, 3)
+  assert.equal(counts, '2 of 3')
 })
