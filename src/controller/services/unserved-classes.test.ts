@@ -74,3 +74,19 @@ test('unserved class: no event for a class that another load balancer serves', a
   await waitForTimeout(it)
   assert.deepEqual(it.events, [])
 })
+
+test('unserved class: one event, at once, for a Service that a new --lb-class leaves behind', async () => {
+  const it = await start()
+  await it.service('web')
+  await it.waitUntilIdle()
+  it.kill()
+  const before = it.events.length
+  it.loadBalancerClass = 'blue'
+  it.start()
+  await it.waitUntilIdle()
+  const expected = /^web LoadBalancerClassNotServed [^\n]*no longer served.*emove --lb-class[^\n]*$/
+  assert.match(it.events.slice(before).join('\n'), expected)
+  await it.pool('q', { addresses: ['10.0.1.0/30'] })
+  await waitForTimeout(it)
+  assert.match(it.events.slice(before).join('\n'), expected)
+})

@@ -1,11 +1,13 @@
 /**
- * Finds Services that stay without an address because of their spec.loadBalancerClass. Kubernetes reports nothing if no
+ * Finds Services that have no working address because of their spec.loadBalancerClass. Kubernetes reports nothing if no
  * load balancer serves a class.
  */
-import { describeOtherClass } from '../../core/config/load-balancer-class.ts'
-import type { Service } from '../../core/config/model.ts'
+import { describeOtherClass, fixLeftBehind } from '../../core/config/load-balancer-class.ts'
+import type { Pool, Service } from '../../core/config/model.ts'
 import { limitMessage } from '../../core/event-message.ts'
 import { Deadlines } from '../../core/deadlines.ts'
+import { isLeftBehind } from '../../core/ipam/left-services.ts'
+import { formatAdvice } from '../../core/reasons/advice.ts'
 import type { KubeEvent } from '../../core/reasons/event-remedies.ts'
 
 /** Most load balancers need less time for an address. */
@@ -13,19 +15,26 @@ export const CLASS_TIMEOUT_MS = 60_000
 
 export class UnservedClasses {
   readonly #ownClass: string | undefined
+  readonly #pools: () => ReadonlyMap<string, Pool>
   /** Classes that another load balancer has served before: it may only be slow. Undefined: no class. */
   readonly #served = new Set<string | undefined>()
   /** When to report a Service without an address (ms since 1970), by key. */
   readonly #deadlines = new Deadlines()
   readonly #reported = new Set<string>()
 
-  constructor(ownClass: string | undefined) {
+  constructor(ownClass: string | undefined, pools: () => ReadonlyMap<string, Pool>) {
     this.#ownClass = ownClass
+    this.#pools = pools
   }
 
   /** `isFirst`: the controller has just started, and the previous one has reported older Services. */
   setService(service: Service, now: number, isFirst: boolean): void {
     const { key, type, loadBalancerClass, ingress, creationTimestamp = '' } = service
+    // Each leader reports it: the change of the flag has replaced the previous one.
+    if (isLeftBehind(service, this.#ownClass, this.#pools())) {
+      if (!this.#reported.has(key)) this.#deadlines.set(key, now)
+      return
+    }
     const isOther = loadBalancerClass !== this.#ownClass
     const isPending = type === 'LoadBalancer' && isOther && ingress.length === 0
     if (isOther && ingress.length > 0) this.#served.add(loadBalancerClass)
@@ -54,10 +63,17 @@ export class UnservedClasses {
   }
 
   /** Returns the event for a Service that is due; undefined if another load balancer serves its class. */
-  describe({ loadBalancerClass }: Service): KubeEvent | undefined {
-    if (this.#served.has(loadBalancerClass)) return undefined
-    const reason = describeOtherClass(loadBalancerClass, this.#ownClass)
-    const message = `No load balancer has assigned an address yet. spec.loadBalancerClass is ${reason}. If no other load balancer serves such Services, create this one again with another class: the field is immutable`
+  describe(service: Service): KubeEvent | undefined {
+    const { loadBalancerClass } = service
+    const isLeft = isLeftBehind(service, this.#ownClass, this.#pools())
+    if (!isLeft && this.#served.has(loadBalancerClass)) return undefined
+    const reason = `spec.loadBalancerClass is ${describeOtherClass(loadBalancerClass, this.#ownClass)}`
+    const message = isLeft
+      ? formatAdvice({
+          text: `The Service is no longer served, and no node announces its address. ${reason}`,
+          remedy: fixLeftBehind('the Service', loadBalancerClass, this.#ownClass),
+        })
+      : `No load balancer has assigned an address yet. ${reason}. If no other load balancer serves such Services, create this one again with another class: the field is immutable`
     return { type: 'Warning', reason: 'LoadBalancerClassNotServed', message: limitMessage(message) }
   }
 }

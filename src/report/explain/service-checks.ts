@@ -1,7 +1,7 @@
 /** Checks whether a Service gets an address at all: its type and class, the configuration, the controller. */
 import { describeAnnotationProblem } from '../../core/config/annotation-problems.ts'
 import { formatProblem } from '../../core/config/config-problem.ts'
-import { describeOtherClass } from '../../core/config/load-balancer-class.ts'
+import { describeOtherClass, fixLeftBehind } from '../../core/config/load-balancer-class.ts'
 import type { Service } from '../../core/config/model.ts'
 import { limitMessage } from '../../core/event-message.ts'
 import { formatList } from '../../core/format-list.ts'
@@ -10,6 +10,7 @@ import {
   findServiceAnnotationProblems,
 } from '../../core/ipam/service-warnings.ts'
 import { removeFinalizers } from '../../core/ipam/holder-remedies.ts'
+import { isLeftBehind } from '../../core/ipam/left-services.ts'
 import { findForbiddenRequests } from '../../core/ipam/pool-limits.ts'
 import { commonPorts, portsOf } from '../../core/ipam/sharing.ts'
 import { formatIp } from '../../core/net/ip.ts'
@@ -66,6 +67,8 @@ export function checkClass(index: SnapshotIndex, service: Service): Finding {
     )
   }
   const text = describeOtherClass(requested, served)
+  if (isLeftBehind(service, served, index.snapshot.config.pools))
+    return error(text, fixLeftBehind(`Service ${key}`, requested, served))
   const change = served === undefined ? 'without it' : `with spec.loadBalancerClass: ${served}`
   const remedy: Remedy =
     service.ingress.length > 0
