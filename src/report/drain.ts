@@ -145,7 +145,7 @@ export function adviseWithoutLabel(
     connectionForwarding && proxy !== 'cilium' && (proxy === 'other' || failingNode !== undefined)
   const steps = [
     ...(connectionForwarding && proxy === 'cilium'
-      ? ['turn connection forwarding off (docs/platforms.md#cilium)']
+      ? ['turn connection forwarding off (docs/platforms.md#without-kube-proxy)']
       : []),
     ...(releaseCordoned ? [] : ['give the speakers --release-cordoned']),
     `run kubectl cordon ${node}`,

@@ -28,6 +28,7 @@ export interface Case extends WorkloadChanges {
   readonly kernelVersion?: string
   readonly proxyMode?: string
   readonly cilium?: Readonly<Record<string, string>>
+  readonly workloads?: EnvironmentObjects['workloads']
   readonly frr?: EnvironmentObjects['frrConfigurations']
 }
 
@@ -39,6 +40,7 @@ export function run({
   frr,
   crds,
   cilium,
+  workloads,
   published,
   kernelVersion = '6.1.0',
   proxyMode = '',
@@ -62,7 +64,7 @@ export function run({
     environment: {
       kubernetes: { value: 'v1.34.0' },
       kubeProxy: { value: { mode: proxyMode, strictARP: false } },
-      workloads: none,
+      workloads: workloads ?? none,
       crds: crds ?? none,
       webhooks: none,
       mutatingWebhooks: none,

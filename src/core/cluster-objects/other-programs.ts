@@ -58,12 +58,19 @@ const hasCalicoBgp = ({ env }: Workload): boolean =>
 const CALICO_API = ['crd.projectcalico.org/v1', 'projectcalico.org/v3']
 const CILIUM_API = ['cilium.io/v2', 'cilium.io/v2alpha1']
 
+/** RKE2 and k0s call the image `calico-node`. */
+export const isCalico = (it: Workload): boolean =>
+  hasImage(it, /calico[/-]node(:|@|$)/) || hasCalicoBgp(it)
+
+/** By the name of its DaemonSet: the images of OpenShift have only digests. */
+export const isOvnKubernetes = ({ name }: Workload): boolean => name === 'ovnkube-node'
+
 export const isCilium = byImage(/\bcilium[/-]cilium(:|@|$)|\/cilium:/)
 
 export const OTHER_PROGRAMS: readonly OtherProgram[] = [
   {
     name: 'Calico',
-    matches: (it) => hasImage(it, /calico\/node(:|@|$)/) || hasCalicoBgp(it),
+    matches: isCalico,
     isNetworkPlugin: true,
     speaksBgp: hasCalicoBgp,
     peerKinds: [kindIn(CALICO_API, 'BGPPeer', 'bgppeers')],
@@ -100,6 +107,7 @@ export const OTHER_PROGRAMS: readonly OtherProgram[] = [
   { name: 'Weave Net', matches: byImage(/\bweave-kube\b/), isNetworkPlugin: true },
   { name: 'Antrea', matches: byImage(/\bantrea-agent|antrea-ubuntu\b/), isNetworkPlugin: true },
   { name: 'Kube-OVN', matches: byImage(/\bkube-ovn\b/), isNetworkPlugin: true },
+  { name: 'OVN-Kubernetes', matches: isOvnKubernetes, isNetworkPlugin: true },
   { name: 'Multus', matches: byImage(/\bmultus-cni\b/), isNetworkPlugin: true },
   { name: 'FRR', matches: byImage(/\bfrr-k8s\b|\bfrrouting\/frr\b/), speaksBgp: () => true },
   {

@@ -106,3 +106,15 @@ export function isReplacedByCilium(
   if (usesKubeProxy(state) && state !== NOT_RESPONDING) return false
   return interfaces.some(({ name }) => name === CILIUM_INTERFACE)
 }
+
+/**
+ * Returns true if a replacement of kube-proxy takes the packets of Services before the rules of connection forwarding see them.
+ * Only Calico is known to pass them on. `devices`: the text of /proc/net/dev.
+ */
+export const bypassesForwarding = (
+  state: ProxyState | undefined,
+  interfaces: readonly { readonly name: string }[],
+  devices: string,
+): boolean =>
+  isReplacedByCilium(state, interfaces) ||
+  (state === REPLACED && !devices.includes(CALICO_BPF_INTERFACE))

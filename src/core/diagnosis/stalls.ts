@@ -79,19 +79,19 @@ export class Stalls {
   }
 }
 
-/** `isCiliumProxy`: Cilium has replaced kube-proxy, so connection forwarding is no remedy. */
+/** `isBypassed`: a replacement of kube-proxy gets the packets first, so connection forwarding is no remedy. */
 export function buildStallEvent(
   { node, silentMs }: Stall,
   detection: DetectionMode,
-  isCiliumProxy = false,
+  isBypassed = false,
 ): KubeEvent<'NodeStalled'> {
-  const cause = isCiliumProxy
-    ? 'With Cilium instead of kube-proxy'
+  const cause = isBypassed
+    ? 'With a network plugin instead of kube-proxy'
     : 'Without connection forwarding'
   const text = `${node} was declared dead, but was only silent for ${(silentMs / 1000).toFixed(1)} s. ${cause}, this resets the open connections of its addresses`
   // With `fast`, a silent node is gone at once, so connection forwarding alone does not help.
-  const other: Remedy = isCiliumProxy
-    ? `find out why ${node} stalls (docs/platforms.md#cilium)`
+  const other: Remedy = isBypassed
+    ? `find out why ${node} stalls (docs/platforms.md#without-kube-proxy)`
     : `use the connection forwarding of the full manifest${detection === 'fast' ? ' with --failure-detection=steady' : ''} (docs/open-connections.md)`
   const remedy: Remedy =
     detection !== 'patient' && silentMs <= MAX_PATIENT_MS

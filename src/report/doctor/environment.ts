@@ -73,7 +73,7 @@ export function parseWorkload(kind: string, object: unknown) {
   }
 }
 
-/** `mode`: '' is the default, iptables. */
+/** `mode`: '' is the default. */
 const kubeProxy = z
   .object({
     mode: z.string().nullish(),

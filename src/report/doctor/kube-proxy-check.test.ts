@@ -14,3 +14,19 @@ test('doctor: without a ConfigMap, as on k3s, kube-proxy gets only a remark, unl
     assert.deepEqual([check?.status, check?.remark], ['warning', remark])
   }
 })
+
+test('doctor: names the mode of kube-proxy that the speakers report, and guesses no default', () => {
+  for (const [mode, kubeProxy, expected] of [
+    ['', 'nftables', 'ok mode nftables'],
+    ['', undefined, 'ok default mode'],
+    ['iptables', 'ipvs', 'error mode ipvs'],
+    ['ipvs', 'iptables', 'error mode ipvs'],
+  ] as const) {
+    const checks = runDoctor(healthy({ views: { w1: view('w1', { kubeProxy }) } }), {
+      ...HEALTHY,
+      kubeProxy: { value: { mode, strictARP: false } },
+    })
+    const check = checks.find(({ name }) => name === 'kube-proxy')
+    assert.equal(`${check?.status} ${check?.text.split(',')[0]}`, expected)
+  }
+})

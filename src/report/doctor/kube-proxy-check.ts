@@ -6,6 +6,7 @@ import { asRemark, error, ok, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import { findServiceProxy, nameReplacement } from '../snapshot/service-proxy.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
+import { findBypassingProxy } from './bypassing-proxy.ts'
 import type { EnvironmentObjects, KubeProxy } from './environment.ts'
 import { checkValue } from './environment-checks.ts'
 
@@ -41,7 +42,8 @@ export function checkKubeProxy(environment: EnvironmentObjects, index: SnapshotI
     const remedy = 'start it there, unless another program has replaced it on these nodes'
     return warning(text, remedy)
   }
-  const replacement = nameReplacement(findServiceProxy(known, environment.ciliumConfig.value))
+  const replacement =
+    findBypassingProxy(environment) ?? nameReplacement(findServiceProxy(known, undefined))
   if (replacement) return ok(`replaced by ${replacement}: ${NO_FILTER}`)
   const mode = known.find(
     ({ kubeProxy }) => kubeProxy !== NOT_RESPONDING && kubeProxy !== UNKNOWN_MODE,
@@ -59,8 +61,10 @@ function checkConfiguration(proxy: KubeProxy | undefined, reportedMode?: string)
     )
     return reportedMode === 'ipvs' ? finding : asRemark(finding)
   }
-  const { mode, strictARP } = proxy
-  const text = `mode ${mode === '' ? 'iptables (default)' : mode}, strictARP ${strictARP}`
+  const { strictARP } = proxy
+  // The default depends on the version of kube-proxy. A configured `ipvs` counts, since the next restart applies it.
+  const mode = proxy.mode === 'ipvs' ? proxy.mode : (reportedMode ?? proxy.mode)
+  const text = `${mode === '' ? 'default mode' : `mode ${mode}`}, strictARP ${strictARP}`
   if (mode !== 'ipvs') return ok(text)
   if (strictARP) return ok(`${text}: ${NO_FILTER}`)
   return error(

@@ -1,6 +1,6 @@
 /** Connects the event on a Node whose stall has reset connections (core/diagnosis/stalls.ts). */
 import { involvedObjectOf } from '../../adapters/kubernetes/involved-object.ts'
-import { isReplacedByCilium } from '../../core/diagnosis/kube-proxy.ts'
+import { bypassesForwarding } from '../../core/diagnosis/kube-proxy.ts'
 import type { ProxyState } from '../../core/diagnosis/kube-proxy.ts'
 import { Stalls, buildStallEvent } from '../../core/diagnosis/stalls.ts'
 import type { Stall } from '../../core/diagnosis/stalls.ts'
@@ -18,11 +18,12 @@ export function startStallEvents(
   let canForward = hasForwarding
   let kubeProxy: ProxyState | undefined
   const record = (stall: Stall) => {
-    // The network test needs no kube-proxy, so it also passes where Cilium gets all connections.
-    const isCiliumProxy = isReplacedByCilium(kubeProxy, host.listInterfaceAddresses())
+    // The network test needs no kube-proxy, so it also passes where a replacement gets all connections.
+    const devices = host.readFile('/proc/net/dev')
+    const isBypassed = bypassesForwarding(kubeProxy, host.listInterfaceAddresses(), devices)
     // With BGP alone, the failure detector moves no address.
-    if ((canForward && !isCiliumProxy) || owners.all.length === 0) return
-    const { type, reason, message } = buildStallEvent(stall, options.detection, isCiliumProxy)
+    if ((canForward && !isBypassed) || owners.all.length === 0) return
+    const { type, reason, message } = buildStallEvent(stall, options.detection, isBypassed)
     cluster.get(NODES, { name: stall.node }).then(
       (node) => recorder.record(involvedObjectOf(node, NODES), type, reason, message),
       (error: unknown) =>

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { daemonSet } from '../../../../test/fakes/doctor.ts'
 import { CALICO_ROUTER, run } from '../../../../test/fakes/preflight-cluster.ts'
 import type { Case } from '../../../../test/fakes/preflight-cluster.ts'
 import { service, slice } from '../../../../test/fakes/snapshot.ts'
@@ -142,6 +143,13 @@ test('preflight: beside the replacement of kube-proxy, the steps promise no open
   assert.doesNotMatch(text, /survive|connectionForwarding|cordoned/i)
   assert.match(text, /Cilium has replaced kube-proxy[^]*--failure-detection=patient/)
   assert.doesNotMatch(text, /open-connections\.md/)
+})
+
+test('preflight: OVN-Kubernetes gets the same settings as Cilium', () => {
+  const value = [daemonSet('openshift-ovn-kubernetes', 'ovnkube-node', 'release@sha256:0')]
+  const { text } = run({ ...HELM, workloads: { value } })
+  assert.doesNotMatch(text, /survive|connectionForwarding|cordoned/i)
+  assert.match(text, /OVN-Kubernetes has replaced kube-proxy[^]*--failure-detection=patient/)
 })
 
 test('preflight: names the Local Services whose ready pods are on one node', () => {

@@ -29,8 +29,8 @@ export interface Publication {
 export interface PlanContext {
   readonly installation: Installation
   readonly option: StallOption
-  /** Cilium has replaced kube-proxy, so connection forwarding would have no effect. */
-  readonly isCiliumProxy: boolean
+  /** The replacement of kube-proxy with which connection forwarding would have no effect. */
+  readonly bypassingProxy: string | undefined
   /** The BGP sessions are in an frr-k8s that came with MetalLB, so the switch has two upgrades (frr-k8s-steps.ts). */
   readonly keepsFrrK8s: boolean
   /** A BGPPeer has a `bfdProfile`. */
@@ -66,13 +66,13 @@ export const saveOnce = (installation: Installation, command: string, name?: str
 
 /** Returns the sentences about stalls. `setPatient`: how to set `patient` instead of connection forwarding. */
 export function describeOptions(
-  { option, isCiliumProxy }: PlanContext,
+  { option, bypassingProxy }: PlanContext,
   setPatient: string,
 ): string {
   if (option === undefined) return ''
   const patient = 'a node that stalls for up to 4 s keeps its addresses, and a failover takes 5 s'
-  const cause = isCiliumProxy
-    ? ' Expect open connections to break when an address moves: Cilium has replaced kube-proxy.'
+  const cause = bypassingProxy
+    ? ` Expect open connections to break when an address moves: ${bypassingProxy} has replaced kube-proxy.`
     : ''
   return option === 'patient'
     ? ` They set the failure detection to patient: ${patient}.${cause}`
@@ -87,15 +87,15 @@ export const waitForPods = (installation: Installation): Step =>
   )
 
 /** Returns the last step, which names the features that are still off. */
-export function checkResult({ option, installation, isCiliumProxy }: PlanContext): Step {
+export function checkResult({ option, installation, bypassingProxy }: PlanContext): Step {
   const edit = installation.isFromChart
     ? 'add the value deadNodes: protect'
     : 'add manifests/dead-nodes to the components'
   const forwarding =
     option === 'connection-forwarding'
       ? ''
-      : isCiliumProxy
-        ? ' Leave connection forwarding off: it does not work with Cilium (docs/platforms.md#cilium).'
+      : bypassingProxy
+        ? ` Leave connection forwarding off: it does not work with ${bypassingProxy} (docs/platforms.md#without-kube-proxy).`
         : ' Connection forwarding is off, so open connections break when their address moves (docs/open-connections.md).'
   const remedy = option
     ? ` To stop this within seconds, ${edit}. The controller then marks these pods as not ready, and each node runs the container with NET_ADMIN`

@@ -65,6 +65,8 @@ export class Node implements Port {
   proxy: 'works' | 'hangs' | 'has no rules' | 'has ended' | 'does not answer' = 'works'
   /** Cilium has created its interface. */
   hasCilium = false
+  /** Calico forwards Services by eBPF, and has created its interface for that. */
+  hasCalicoBpf = false
   /** Returns whether the pods of an address answer this node. Only the checks of its speaker notice it. */
   reachesPods: (address: string) => boolean = () => true
   /** True while the packets that other nodes forward do not arrive here. */
@@ -277,7 +279,9 @@ export class Node implements Port {
       readFile: (file) =>
         file === '/proc/net/if_inet6'
           ? `${this.#global?.ip.value.toString(16)} 02 40 00 00 ${INTERFACE.name}`
-          : '',
+          : file === '/proc/net/dev' && this.hasCalicoBpf
+            ? 'bpfin.cali:'
+            : '',
       openSynSocket: () => undefined,
       sendAcks: (acks) => {
         for (const ack of acks) this.#sendAck(ack)

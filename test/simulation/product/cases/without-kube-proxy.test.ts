@@ -1,4 +1,4 @@
-/** Clusters in which Cilium replaces kube-proxy, so that each move breaks connections (docs/platforms.md#cilium). */
+/** Clusters in which a network plugin replaces kube-proxy (docs/platforms.md#without-kube-proxy). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EVENTS } from '../../../../src/ports/resources.ts'
@@ -7,12 +7,13 @@ import { stall } from '../world/steps.ts'
 import type { World } from '../world/world.ts'
 import { ALL, countMoves, inCluster } from './home-cluster.ts'
 
-const ADVICE = /^w1 .* With Cilium .*=patient, .* \(docs\/platforms\.md#cilium\)[^\n]*$/
+const ADVICE = /^w1 .* instead of kube-proxy.*=patient, .*\.md#without-kube-proxy\)[^\n]*$/
 
-async function replaceKubeProxy(world: World): Promise<void> {
+async function replaceKubeProxy(world: World, plugin = 'Cilium'): Promise<void> {
   for (const node of world.nodes) {
     node.proxy = 'does not answer'
-    node.hasCilium = true
+    node.hasCilium = plugin === 'Cilium'
+    node.hasCalicoBpf = plugin === 'Calico'
   }
   await countMoves(world, perform(world, { do: 'replaceSpeakers', atOnce: false }))
 }
@@ -22,14 +23,16 @@ const listMessages = (world: World, reason: string): string[] =>
     it['reason'] === reason ? String(it['message']) : [],
   )
 
-for (const [what, installation, moves, events] of [
-  ['the recommended settings move nothing', { plain: true, detection: 'patient' }, 0, /^$/],
-  ['the plain manifest names the remedy', { plain: true }, 1, ADVICE],
-  ['the full manifest names the remedy', { protects: true }, 1, ADVICE],
+for (const [plugin, what, installation, moves, events] of [
+  ['Cilium', 'patient moves nothing', { plain: true, detection: 'patient' }, 0, /^$/],
+  ['Cilium', 'the plain manifest names the remedy', { plain: true }, 1, ADVICE],
+  ['Cilium', 'the full manifest names the remedy', { protects: true }, 1, ADVICE],
+  ['another plugin', 'the full manifest names the remedy', { protects: true }, 1, ADVICE],
+  ['Calico', 'the full manifest has no event', { protects: true }, 1, /^$/],
 ] as const) {
-  test(`sim/cilium: after a stall of 1.5 s, ${what}`, () =>
+  test(`sim/without-kube-proxy: after a stall of 1.5 s with ${plugin}, ${what}`, () =>
     inCluster(async (world) => {
-      await replaceKubeProxy(world)
+      await replaceKubeProxy(world, plugin)
       const stalled = perform(world, stall('w1', 1500, { frozen: true }))
       assert.equal(await countMoves(world, stalled), moves)
       const messages = listMessages(world, 'NodeStalled')
@@ -38,7 +41,7 @@ for (const [what, installation, moves, events] of [
     }, installation))
 }
 
-test('sim/cilium: the event for all-nodes does not advise the full manifest', () =>
+test('sim/without-kube-proxy: the event for all-nodes does not advise the full manifest', () =>
   inCluster(
     async (world) => {
       await replaceKubeProxy(world)

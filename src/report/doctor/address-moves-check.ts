@@ -1,18 +1,19 @@
 /**
- * Settings for a cluster in which Cilium replaces kube-proxy (docs/platforms.md#cilium). Each move
- * of an address breaks its connections there, so addresses should move as rarely as with MetalLB.
+ * Settings for a cluster without kube-proxy (docs/platforms.md#without-kube-proxy). Each move of an
+ * address breaks its connections there, so addresses should move as rarely as with MetalLB.
  */
 import { readFlag, readSwitch } from '../../core/cluster-objects/pod-flags.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
 import { ok, warning } from '../findings.ts'
 import type { Findings } from '../findings.ts'
-import { findServiceProxy } from '../snapshot/service-proxy.ts'
-import type { Snapshot } from '../snapshot/snapshot.ts'
+import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
+import { findBypassingProxy } from './bypassing-proxy.ts'
 import type { EnvironmentObjects } from './environment.ts'
 
-export function checkCilium(snapshot: Snapshot, { ciliumConfig }: EnvironmentObjects): Findings {
-  const { namespace, speakers, flags, config, bgp } = snapshot
-  if (findServiceProxy([], ciliumConfig.value) !== 'cilium' || speakers.size < 2) return undefined
+export function checkAddressMoves(index: SnapshotIndex, environment: EnvironmentObjects): Findings {
+  const { namespace, speakers, flags, config, bgp } = index.snapshot
+  const proxy = findBypassingProxy(environment, index.speakerViews.available.values())
+  if (proxy === undefined || speakers.size < 2) return undefined
   // With BGP alone, neither a stall nor a cordon moves an address.
   if (config.l2Advertisements.length === 0 && bgp.advertisements.length > 0) return undefined
   const isFast = [...speakers.values()].some(movesAfterStall)
@@ -39,8 +40,8 @@ export function checkCilium(snapshot: Snapshot, { ciliumConfig }: EnvironmentObj
   const isChosen = [...speakers.values()].some(({ args }) => readFlag(args, 'failure-detection'))
   const removal = isFast && isChosen ? ', and remove any --failure-detection from its args' : ''
   return warning(
-    `each move of an address breaks its connections: ${join(causes, ', and ')}`,
-    `use the settings of docs/platforms.md#cilium. With a manifest: kubectl -n ${namespace} set env daemonset/speaker -c speaker ${join(variables, ' ')}${removal}. With the chart: ${join(values, ', ')}`,
+    `with ${proxy} instead of kube-proxy, each move of an address breaks its connections: ${join(causes, ', and ')}`,
+    `use the settings of docs/platforms.md#without-kube-proxy. With a manifest: kubectl -n ${namespace} set env daemonset/speaker -c speaker ${join(variables, ' ')}${removal}. With the chart: ${join(values, ', ')}`,
   )
 }
 
