@@ -84,6 +84,7 @@ export const HELM_RELEASES = ['v2', 'v2beta2', 'v2beta1'].map((version) =>
 
 /** Of k3s and RKE2. */
 export const HELM_CHARTS = namespaced('helm.cattle.io', 'HelmChart', 'v1')
+export const K0S_CHARTS = namespaced('helm.k0sproject.io', 'Chart', 'v1beta1')
 
 /** Kinds on which users get reports, by part of the snapshot (report/snapshot/snapshot.ts). */
 export const SNAPSHOT_RESOURCES = {

@@ -16,6 +16,7 @@ import {
   HELM_CHARTS,
   HELM_RELEASES,
   IP_ADDRESS_POOLS,
+  K0S_CHARTS,
   L2_ADVERTISEMENTS,
   NODES,
 } from '../../ports/resources.ts'
@@ -70,25 +71,34 @@ async function checkCluster(connection: Connection): Promise<PreflightReport> {
     const message = `expected the controller and one DaemonSet of MetalLB in namespace ${namespace}, got ${found || 'neither'}: check --context and --metallb-namespace, or see docs/install.md`
     throw new CliError(EXIT_USAGE, message)
   }
-  const { helmRelease, helmCharts, excluded, addressPools, ...input } = await resolveAll({
-    snapshot: takeSnapshot(connection, false, ['services', 'pools', 'nodes', 'namespaces', 'pods']),
-    environment: readEnvironmentObjects(connection),
-    objects: resolveAll({
-      pools: list(IP_ADDRESS_POOLS),
-      l2Advertisements: list(L2_ADVERTISEMENTS),
-      bgpPeers: list(BGP_PEERS),
-      bgpAdvertisements: list(BGP_ADVERTISEMENTS),
-      bfdProfiles: list(BFD_PROFILES),
-      communities: list(COMMUNITIES),
-    }),
-    nodes: list(NODES),
-    endpointSlices: tryList(cluster, ENDPOINT_SLICES),
-    addressPools: tryList(cluster, ADDRESS_POOLS, { namespace }),
-    sessionStates: tryList(cluster, BGP_SESSION_STATES, { namespace }),
-    helmRelease: readHelmRelease(connection, speaker),
-    helmCharts: tryList(cluster, HELM_CHARTS),
-    excluded: readConfigMap(connection, 'metallb-excludel2', namespace),
-  })
+  const { helmRelease, helmCharts, k0sCharts, excluded, addressPools, ...input } = await resolveAll(
+    {
+      snapshot: takeSnapshot(connection, false, [
+        'services',
+        'pools',
+        'nodes',
+        'namespaces',
+        'pods',
+      ]),
+      environment: readEnvironmentObjects(connection),
+      objects: resolveAll({
+        pools: list(IP_ADDRESS_POOLS),
+        l2Advertisements: list(L2_ADVERTISEMENTS),
+        bgpPeers: list(BGP_PEERS),
+        bgpAdvertisements: list(BGP_ADVERTISEMENTS),
+        bfdProfiles: list(BFD_PROFILES),
+        communities: list(COMMUNITIES),
+      }),
+      nodes: list(NODES),
+      endpointSlices: tryList(cluster, ENDPOINT_SLICES),
+      addressPools: tryList(cluster, ADDRESS_POOLS, { namespace }),
+      sessionStates: tryList(cluster, BGP_SESSION_STATES, { namespace }),
+      helmRelease: readHelmRelease(connection, speaker),
+      helmCharts: tryList(cluster, HELM_CHARTS),
+      k0sCharts: tryList(cluster, K0S_CHARTS),
+      excluded: readConfigMap(connection, 'metallb-excludel2', namespace),
+    },
+  )
   const workloads = [...daemonSets, ...deployments]
   const { pools } = input.objects
   return runPreflight({
@@ -100,6 +110,7 @@ async function checkCluster(connection: Connection): Promise<PreflightReport> {
       pools,
       helmRelease,
       helmCharts,
+      k0sCharts,
       kubernetes: input.environment.kubernetes.value,
       excluded,
     }),

@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { labels, listOf, optional } from '../../../core/config/crd/schema.ts'
 import type { ReadResult } from '../../../report/snapshot/read-result.ts'
+import { findK0sChart } from './k0s-chart.ts'
 import { addonOf, findDistribution, findHelmChart, namesOtherChart } from './k3s-installers.ts'
 import { flagsOf, variableOf } from './program.ts'
 import type { Program } from './program.ts'
@@ -13,6 +14,7 @@ export type Tool =
   | 'Argo CD'
   | 'Terraform'
   | 'metallb-operator'
+  | 'k0s'
   | 'k3s'
   | 'RKE2'
 
@@ -44,6 +46,7 @@ export interface InstallationObjects {
   /** Only if Flux has installed the chart. */
   readonly helmRelease?: ReadResult<HelmRelease | undefined> | undefined
   readonly helmCharts?: ReadResult<readonly unknown[]>
+  readonly k0sCharts?: ReadResult<readonly unknown[]> | undefined
   /** The version of the API server. */
   readonly kubernetes?: string | undefined
   /** Data of the ConfigMap metallb-excludel2. */
@@ -78,15 +81,17 @@ export function describeInstallation(objects: InstallationObjects) {
       : labels['app.kubernetes.io/instance'] === instance &&
         (name.endsWith('frr-k8s') || labels['app.kubernetes.io/component'] === 'frr-k8s'),
   )
+  const k0sChart = findK0sChart(objects.k0sCharts, release, releaseNamespace)
   return {
     ...objects,
     namespace: speaker.namespace,
     /** `0.15.3`; undefined: the tag of the image is no version. */
     version: /:v?(0\.\d+\.\d+)[^/]*$/.exec(speaker.main.image)?.[1],
     mode: variableOf(speaker, 'METALLB_BGP_TYPE')?.value ?? 'native',
-    tool: findTool(speaker, helmChart || addon ? (distribution ?? 'k3s') : undefined),
+    tool: findTool(speaker, helmChart || addon ? (distribution ?? 'k3s') : k0sChart && 'k0s'),
     distribution,
     helmChart,
+    k0sChart,
     /** Stands for the file in `server/manifests` that has the speakers or their HelmChart. */
     addon,
     poolsOfAddon: metadataOf(objects.pools).flatMap((it) =>

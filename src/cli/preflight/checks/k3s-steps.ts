@@ -42,7 +42,10 @@ const findFile = (addon: string): Step =>
   )
 
 /** `rollout status` would succeed before the installer has begun. */
-function waitForInstaller(installation: Installation, result: 'MetalLB' | 'Bellwether'): Step {
+export function waitForInstaller(
+  installation: Installation,
+  result: 'MetalLB' | 'Bellwether',
+): Step {
   const { tool, speaker } = installation
   const container = (name: string) => `.spec.template.spec.containers[?(@.name=="${name}")]`
   const condition =

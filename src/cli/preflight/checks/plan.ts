@@ -7,6 +7,8 @@ import { planChartSource, planFlux, planHelm } from './chart-steps.ts'
 import { canKeepFrrK8s, withFrrK8s } from './frr-k8s-steps.ts'
 import { isOlder } from './installation.ts'
 import type { Installation } from './installation.ts'
+import { isK0s } from './k0s-chart.ts'
+import { planK0s } from './k0s-steps.ts'
 import { isByInstaller, planAddon, planHelmChart } from './k3s-steps.ts'
 import { manifestUrl, planKubectl, planOperator, planRepository } from './manifest-steps.ts'
 import type { Program } from './program.ts'
@@ -65,6 +67,13 @@ export function findObstacle(
       'see docs/migration.md#k3s-and-rke2',
     )
   }
+  const unlistedCharts = isK0s(installation.kubernetes) && installation.k0sCharts?.unavailable
+  if (tool === 'Helm' && unlistedCharts) {
+    return error(
+      `the steps depend on whether k0s has installed the release: ${unlistedCharts}`,
+      'see docs/platforms.md#k0s',
+    )
+  }
   if (hasPeers && removesFrrK8s(installation) && !canKeepFrrK8s(installation)) {
     return error(
       `${NO_WAY}: ${tool} would remove frr-k8s, and with it the BGP sessions of all nodes at once`,
@@ -91,6 +100,8 @@ export function choosePlan(context: PlanContext): Plan {
 function planForTool(context: PlanContext): Plan {
   const { tool, isFromChart, hasParentChart, helmRelease, helmChart, addon } = context.installation
   if (tool === 'metallb-operator') return planOperator(context)
+  const { k0sChart } = context.installation
+  if (tool === 'k0s' && k0sChart && isFromChart) return planK0s(context, k0sChart)
   if (isByInstaller(context.installation)) {
     if (helmChart && !hasParentChart) return planHelmChart(context, helmChart)
     if (addon && !isFromChart) return planAddon(context, addon)

@@ -3,6 +3,7 @@ import { isMetallbImage } from '../../../core/cluster-objects/other-programs.ts'
 import type { ConfigObjects } from '../../../core/config/parse/config.ts'
 import { checkDaemons } from '../../../report/doctor/bgp-daemon-checks.ts'
 import { checkBgpSettings } from '../../../report/doctor/bgp-settings-check.ts'
+import { findBypassingProxy } from '../../../report/doctor/bypassing-proxy.ts'
 import { formatDoctor } from '../../../report/doctor/doctor.ts'
 import {
   checkKubernetesVersion,
@@ -13,7 +14,6 @@ import { checkKubeProxy } from '../../../report/doctor/kube-proxy-check.ts'
 import { error, listFindings, ok } from '../../../report/findings.ts'
 import type { NamedFinding } from '../../../report/findings.ts'
 import { mapResult } from '../../../report/snapshot/read-result.ts'
-import { findServiceProxy } from '../../../report/snapshot/service-proxy.ts'
 import { SnapshotIndex } from '../../../report/snapshot/snapshot-index.ts'
 import type { Snapshot } from '../../../report/snapshot/snapshot.ts'
 import { findSwitch, usesFrrK8s } from '../../../report/snapshot/switch-progress.ts'
@@ -31,6 +31,7 @@ import {
   offerSingleNode,
 } from './installation-checks.ts'
 import type { Installation } from './installation.ts'
+import { checkK0s } from './k0s-steps.ts'
 import { checkInstaller } from './k3s-steps.ts'
 import {
   checkLocalServices,
@@ -50,7 +51,7 @@ import type { Plan, PlanContext, Step } from './steps.ts'
 
 export interface PreflightInput extends Omit<
   PlanContext,
-  'option' | 'isCiliumProxy' | 'keepsFrrK8s' | 'hasBfd'
+  'option' | 'bypassingProxy' | 'keepsFrrK8s' | 'hasBfd'
 > {
   readonly snapshot: Snapshot
   readonly environment: EnvironmentObjects
@@ -112,8 +113,8 @@ export function runPreflight(input: PreflightInput): PreflightReport {
   const obstacle =
     findObstacle(installation, { hasPeers, hasAddressPools }) ??
     (keepsFrrK8s ? findRefusedPeer(snapshot, objects) : undefined)
-  const isCiliumProxy = findServiceProxy([], environment.ciliumConfig.value) === 'cilium'
-  const possible = oldKernels.length > 0 || isCiliumProxy ? 'patient' : 'connection-forwarding'
+  const bypassingProxy = findBypassingProxy(environment)
+  const possible = oldKernels.length > 0 || bypassingProxy ? 'patient' : 'connection-forwarding'
   const option = hasGossip && !hasWanConfig ? possible : undefined
   const workloads = mapResult(environment.workloads, (all) =>
     all.filter((it) => it.namespace !== namespace || !it.images.some(isMetallbImage)),
@@ -139,6 +140,7 @@ export function runPreflight(input: PreflightInput): PreflightReport {
     'other BGP daemons': checkDaemons(snapshot, environment, mode !== 'native'),
     ...checkInstallation(installation, snapshot),
     installer: checkInstaller(installation),
+    k0s: checkK0s(installation),
     ...checkSettings(installation, environment),
     'frr-k8s': checkBundledFrrK8s(installation, snapshot, environment, keepsFrrK8s),
     Kubernetes: checkKubernetesVersion(environment),
@@ -154,7 +156,7 @@ export function runPreflight(input: PreflightInput): PreflightReport {
     services,
     nodes,
     manual: locateManual(input),
-    ...(!obstacle && choosePlan({ ...input, option, isCiliumProxy, keepsFrrK8s, hasBfd })),
+    ...(!obstacle && choosePlan({ ...input, option, bypassingProxy, keepsFrrK8s, hasBfd })),
   }
 }
 
