@@ -18,3 +18,20 @@ jobs:
       - run: sudo modprobe br_netfilter
       - run: sudo make test-host RELEASE="$RELEASE"
         env: { RELEASE: '${{ matrix.release }}' }
+  # The command of docs/plugin.md. npm 12 runs the script `prepare` of a Git URL only through a gap that a release may close.
+  npm-12:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    container:
+      image: docker.io/library/node:24-bookworm-slim@sha256:873f586f3794f52281bd039bf02c048a0be08fde619338f9941bad1eb6b34530
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make
+      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd # v5.0.1
+        with: { fetch-depth: 0, persist-credentials: false }
+      - run: git config --global --add safe.directory '*'
+      - name: Install the plugin from the Git URL
+        run: |
+          cd "$(mktemp -d)"
+          npm install --global npm@12
+          npm install --global --install-links --allow-git=all "git+file://$GITHUB_WORKSPACE"
+          kubectl-bellwether version
