@@ -7,7 +7,7 @@ import { FakeController, ingressOf } from '../../test/fakes/controller.ts'
 import { flushPromises } from '../../test/fakes/clock.ts'
 import { parseConfig } from '../core/config/parse/config.ts'
 import { parseService } from '../core/config/kubernetes-objects.ts'
-import { AWAIT_POOL_MS } from '../core/ipam/holds.ts'
+import { GIVE_BACK_MS } from '../core/ipam/former-addresses.ts'
 import { parseIp } from '../core/net/ip.ts'
 import { rangeContains } from '../core/net/ip-range.ts'
 import { ApiError } from '../ports/cluster.ts'
@@ -139,8 +139,8 @@ test('restart: after kills between any two writes, the addresses are valid and a
       it.start()
       for (const act of steps) await act(it)
       await it.waitUntilIdle()
-      // After a start without pools, Services keep their addresses for a while.
-      await it.clock.advance(AWAIT_POOL_MS)
+      // The end of this time causes a write.
+      await it.clock.advance(GIVE_BACK_MS)
       await it.waitUntilIdle()
       // With invalid pools there may have been no valid ones since the last start.
       const pools = await it.cluster.list(IP_ADDRESS_POOLS, {})

@@ -16,6 +16,8 @@ export interface AllocationState {
   /** Assigned on request, or when no other address is available: nodes last. */
   readonly externalIps: ReadonlySet<string>
   readonly nodes: ReadonlySet<string>
+  /** Addresses of nodes and of other load balancers. */
+  readonly answered: ReadonlySet<string>
   /** Names of the pools in which only Services of the same namespace may share an address. */
   readonly separated: readonly string[]
   /** All other Services. */
@@ -25,6 +27,8 @@ export interface AllocationState {
   /** Deleted Services whose addresses are retained. */
   readonly deleted: readonly Service[]
   readonly namespaceLabels: Labels
+  /** Former addresses of any Service, that which has been free for the longest time first. */
+  readonly remembered: readonly string[]
 }
 
 const familyOf = (ip: string): Family => (ip.includes(':') ? 6 : 4)
@@ -90,14 +94,14 @@ export function mayBeginToShare(a: Service, b: Service, isSeparated: boolean): b
 }
 
 /**
- * Returns the addresses that the Service must get. `retained`: since a Service of this name was deleted; `before`: what that
- * Service had, if it was a moment ago.
+ * Returns the addresses that the Service must get. `retained`: since a Service of this name was deleted; `former`: what it has
+ * had, the most recent first; `givenUp`: those of them that it gets only as a new Service would.
  */
 export function expectedIps(
   state: AllocationState,
   service: Service,
-  retained: readonly string[] = [],
-  before: readonly string[] = [],
+  retained: readonly string[],
+  { former, givenUp }: Readonly<Record<'former' | 'givenUp', readonly string[]>>,
 ): readonly string[] {
   const { pools, holders, deleted, separated, reserved, externalIps, nodes, namespaceLabels } =
     state
@@ -145,7 +149,11 @@ export function expectedIps(
   const lowest = (pool: Pool, family: Family, allowsUsed = false) => {
     const free = freeIn(pool, family)
     const ordinary = free.filter(isOrdinary)
-    const preferred = ordinary.find(isShared) ?? ordinary[0]
+    const preferred = 
+      ordinary.find(isShared) ??
+      ordinary.find((ip) => !state.remembered.includes(ip)) ??
+      state.remembered.find((ip) => ordinary.includes(ip)) ??
+      ordinary[0]
     if (preferred !== undefined || !allowsUsed) return preferred
     const externalIp = free.find((ip) => externalIps.has(ip) && !nodes.has(ip))
     const all = addressesOf(pool).filter((ip) => familyOf(ip) === family)
@@ -233,12 +241,37 @@ export function expectedIps(
     const apart = wanted.flatMap((family) => firstIn(usable, family, allowsUsed) ?? [])
     return apart.length === wanted.length && requestedPool === '' ? apart : []
   }
-  const again = before.filter(hasFamily)
-  const isAvailable = (ip: string) =>
+  const isOffered = (ip: string) =>
     usable.some((pool) => freeIn(pool, familyOf(ip)).includes(ip)) && isOrdinary(ip)
-  if (ips.length + service.ingress.length === 0 && again.every(isAvailable)) {
-    ips = again
+  const isOfNodes = (ip: string) =>
+    pools.some((pool) => {
+      const all = addressesOf(pool).filter((it) => familyOf(it) === familyOf(ip))
+      return all.includes(ip) && all.every((it) => nodes.has(it))
+    })
+  const again = former.filter(
+    (ip) =>
+      hasFamily(ip) &&
+      allowed([ip]) &&
+      isRequestedPool(ip) &&
+      (!state.answered.has(ip) || isOfNodes(ip)) &&
+      (!givenUp.includes(ip) || isOffered(ip)),
+  )
+  const findSecond = (first: readonly string[], family: Family) => {
+    const pool = poolWith(first)
+    const others = requestedPool === '' ? usableFor([family]) : []
+    return (
+      again.find((ip) => familyOf(ip) === family) ??
+      (pool && lowest(pool, family, true)) ??
+      firstIn(others, family, false) ??
+      firstIn(others, family, true)
+    )
   }
+  const [withFormer] = again.flatMap((ip) => {
+    const found = families.map((it) => (it === familyOf(ip) ? ip : findSecond([ip], it)))
+    const all = found.filter((it) => it !== undefined)
+    return all.length === families.length || policy === 'PreferDualStack' ? [all] : []
+  })
+  if (ips.length === 0) ips = withFormer ?? []
   if (ips.length === 0) {
     const attempts =
       policy === 'PreferDualStack' && families.length === 2
@@ -252,15 +285,10 @@ export function expectedIps(
   }
   const missing = families.find((family) => !ips.some((ip) => familyOf(ip) === family))
   if (missing === undefined) return ips
-  const pool = poolWith(ips)
-  const others = requestedPool === '' ? usableFor([missing]) : []
-  const second =
-    (pool && lowest(pool, missing, true)) ??
-    firstIn(others, missing, false) ??
-    firstIn(others, missing, true)
+  const second = findSecond(ips, missing)
   if (second !== undefined) return missing === order[0] ? [second, ...ips] : [...ips, second]
   if (policy === 'PreferDualStack') return orWorking(ips)
   const both = [false, true].map((allowsUsed) => choose(families, allowsUsed))
   // It needs both addresses: the pair that it has is better than one of the requested pool.
-  return both.find((found) => found.length > 0) ?? orWorking([])
+  return withFormer ?? both.find((found) => found.length > 0) ?? orWorking([])
 }

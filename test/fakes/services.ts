@@ -8,7 +8,6 @@ import type { Ip } from '../../src/core/net/ip.ts'
 import { Allocator } from '../../src/core/ipam/allocator.ts'
 import { converge } from '../../src/core/ipam/converge.ts'
 import type { ConvergeResult } from '../../src/core/ipam/converge.ts'
-import { giveBackPrevious } from '../../src/core/ipam/previous-addresses.ts'
 
 export const ip = (text: string): Ip => {
   const parsed = parseIp(text)
@@ -77,7 +76,6 @@ export function createAllocator(...specs: Parameters<typeof pools>) {
   const run = (it: Service, labels = {}, now = 0): ConvergeResult & { freed: boolean } => {
     allocator.takeFreed()
     namespaces.set(it.namespace, labels)
-    giveBackPrevious(allocator, it, now)
     return { ...converge(allocator, it, now), freed: allocator.takeFreed() }
   }
   return { allocator, run }

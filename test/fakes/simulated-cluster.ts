@@ -7,18 +7,17 @@ import { parsePoolOptions } from '../../src/core/config/parse/pool-annotations.t
 import { Allocator } from '../../src/core/ipam/allocator.ts'
 import { converge } from '../../src/core/ipam/converge.ts'
 import { EXCHANGED } from '../../src/core/ipam/exchange.ts'
-import {
-  GIVE_BACK_DELETED_MS,
-  forgetService,
-  formatPreviousAddresses,
-  giveBackPrevious,
-} from '../../src/core/ipam/previous-addresses.ts'
+import { formerFirst } from '../../src/core/ipam/decision-order.ts'
+import { catchUp, listRecorded } from '../../src/core/ipam/former-addresses.ts'
+import { giveBack } from '../../src/core/ipam/give-back.ts'
+import { recordOf } from '../../src/core/ipam/stored-addresses.ts'
 import { holdOf } from '../../src/core/ipam/ledger.ts'
 import { inRestoreOrder, restoreAllocation } from '../../src/core/ipam/restore.ts'
 import { formatGrants } from '../../src/core/ipam/stored-grants.ts'
 import { SpecialAddresses } from '../../src/core/ipam/special-addresses.ts'
 import type { AddressUse } from '../../src/core/ipam/special-addresses.ts'
 import { formatIp } from '../../src/core/net/ip.ts'
+import type { Ip } from '../../src/core/net/ip.ts'
 import { rangeContains } from '../../src/core/net/ip-range.ts'
 import { expectedIps, mayBeginToShare } from './allocation-oracle.ts'
 import type { AllocationState } from './allocation-oracle.ts'
@@ -52,8 +51,6 @@ export class SimulatedCluster {
   #usage: ReturnType<Allocator['usage']> = new Map()
   /** Services that get other addresses when they can. */
   readonly waiting = new Set<string>()
-  /** Addresses of deleted Services, until one of the same name has an address. */
-  readonly #deleted = new Map<string, { readonly ips: readonly string[]; readonly until: number }>()
   /** When to converge a Service again. */
   readonly #deadlines = new Map<string, number>()
 
@@ -110,15 +107,10 @@ export class SimulatedCluster {
         this.services.delete(it.key)
         this.#deadlines.delete(it.key)
         this.waiting.delete(it.key)
-        forgetService(this.#allocator, it.key, this.#now)
+        this.#allocator.forgetService(it.key, this.#now)
         if (service && this.#retain && service.ingress.length > 0) {
           const retained = { ...service, ...withAddresses(this.#findReturnable(service)) }
           this.retained.add(retained, [...this.services.values()], this.#now + RETAIN_MS)
-        }
-        this.#deleted.delete(it.key)
-        if (service && service.ingress.length > 0 && !this.retained.get(it.key)) {
-          const until = this.#now + GIVE_BACK_DELETED_MS
-          this.#deleted.set(it.key, { ips: service.ingress, until })
         }
         return this.#convergeFrom(this.services.keys())
       }
@@ -163,7 +155,8 @@ export class SimulatedCluster {
   couldGetAgain(service: Service): boolean {
     const { key } = service
     const canReturn = this.#findReturnable(service).length === service.ingress.length
-    return !this.waiting.has(key) && !this.isIntruder(key) && canReturn
+    const isUsed = service.ips.some((it) => this.#allocator.special.isAnswered(it))
+    return !this.waiting.has(key) && !this.isIntruder(key) && canReturn && !isUsed
   }
 
   /** Returns the usage by pool, calculated only for the pools that have changed since the last call. */
@@ -189,7 +182,6 @@ export class SimulatedCluster {
 
   /** Restores current addresses first, then retained ones. */
   #restart(): void {
-    this.#deleted.clear()
     const { retained } = this.#allocator
     const stored = [...this.pools.keys()].flatMap((pool) => retained.list(pool))
     const limits = [...this.pools.keys()].flatMap((pool) => retained.listLimits(pool))
@@ -253,22 +245,14 @@ export class SimulatedCluster {
     let rounds = 0
     for (let next = [...keys]; next.length > 0;) {
       assert.ok(rounds++ < 100, 'the Services never settle')
-      for (const key of next) this.#giveBack(key)
-      for (const key of next) this.#convergeOne(key)
+      const items = next.map((key) => ({ service: this.services.get(key) ?? assert.fail(key) }))
+      for (const item of formerFirst(this.#allocator, items, this.#now)) {
+        if (item) this.#convergeOne(item.service.key)
+      }
       next = this.#allocator.takeFreed()
         ? [...this.services.keys()].filter((key) => this.waiting.has(key))
         : []
     }
-  }
-
-  #giveBack(key: string): void {
-    const service = this.services.get(key)
-    assert.ok(service)
-    giveBackPrevious(this.#allocator, service, this.#now)
-    const { ips, unreported } = this.#allocator.allocation(key) ?? {}
-    if (!ips || unreported === undefined) return
-    // The others that converge now cannot get them any more.
-    this.services.set(key, { ...service, ...withAddresses(ips.map(formatIp)) })
   }
 
   #convergeOne(key: string): void {
@@ -280,7 +264,7 @@ export class SimulatedCluster {
     const hasPartner = [...this.services.keys()].some((it) => this.#takeExchanged(it))
     const expected = hasPartner ? this.#expected(service) : expectedAlone
     if (hasPartner) assert.notDeepEqual(result.ips, expectedAlone, `${key} needs no exchange`)
-    const { ips, pool, previous } = result
+    const { ips, pool, record } = result
     // The controller sees its own write, and judges the Service again.
     const isRenamed = pool !== (service.annotations[ALLOCATED_FROM_POOL] ?? pool)
     const isJudgedAgain = isRenamed && ips.length > 1 && ips.join() === service.ingress.join()
@@ -291,7 +275,7 @@ export class SimulatedCluster {
     if (deadline === Infinity) this.#deadlines.delete(key)
     else this.#deadlines.set(key, deadline)
     // While a Service has a deadline, it and others can have addresses that are invalid or were lost.
-    if (!this.#allocator.hasHadPools)
+    if (this.#allocator.seenPools.size === 0)
       assert.deepEqual(ips, service.ingress, `${key} waits for a pool`)
     else if (!hadDeadlines && deadline === Infinity) {
       // An exchange orders the addresses by family, not as requested.
@@ -301,11 +285,10 @@ export class SimulatedCluster {
     const annotations = {
       ...pickAnnotations(service, 'user'),
       ...(pool !== undefined && { [ALLOCATED_FROM_POOL]: pool }),
-      ...(previous && { [PREVIOUS_ADDRESSES]: formatPreviousAddresses(previous) }),
+      ...(record !== undefined && { [PREVIOUS_ADDRESSES]: record }),
     }
     const storedGrants = { message: formatGrants(this.#allocator, service) ?? '', since: '' }
     this.services.set(key, { ...service, ...withAddresses(ips), annotations, storedGrants })
-    if (ips.length > 0 || !result.waiting) this.#deleted.delete(key)
     this.retained.delete(key)
     const isBeside = (it: Service) =>
       it.ingress.some((text) => this.#holdOf(key, text)?.state.name === 'valid')
@@ -333,6 +316,8 @@ export class SimulatedCluster {
       reserved: new Set([...RESERVED.split(','), ...usedBy('otherLoadBalancer')]),
       externalIps: new Set(usedBy('externalIp')),
       nodes: new Set(usedBy('node')).difference(new Set(usedBy('otherLoadBalancer'))),
+      answered: new Set([...usedBy('node'), ...usedBy('otherLoadBalancer')]),
+      remembered: this.#listRemembered(),
       separated: SEPARATED,
       holders: others,
       grantOf: (key, text) => this.#holdOf(key, text)?.grant,
@@ -340,8 +325,26 @@ export class SimulatedCluster {
       namespaceLabels: this.#namespaces.get('d') ?? {},
     }
     const retained = this.retained.get(service.key)?.ingress ?? []
-    const deleted = this.#deleted.get(service.key)
-    const isRecent = deleted !== undefined && deleted.until > this.#now
-    return expectedIps(situation, service, retained, isRecent ? deleted.ips : [])
+    // The naive allocator has no memory: it takes the record, and the own addresses that return, from the real one.
+    const allocator = this.#allocator
+    const current = allocator.allocation(service.key)
+    const record = catchUp(recordOf(allocator, service, this.#now), current?.ips ?? [], this.#now)
+    const returned = giveBack(allocator, service, record, current)?.ips.map(formatIp)
+    return expectedIps(situation, { ...service, ...(returned && withAddresses(returned)) }, retained, {
+      former: listRecorded(record).map(formatIp),
+      givenUp: record.givenUp.map(formatIp),
+    })
+  }
+
+  #listRemembered(): readonly string[] {
+    const { addresses } = this.#allocator
+    const ips: Ip[] = []
+    for (const pool of this.pools.values()) {
+      for (const family of [4, 6] as const) {
+        const next = () => addresses.oldestRemembered(pool, family, ips)
+        for (let it = next(); it; it = next()) ips.push(it)
+      }
+    }
+    return ips.map(formatIp)
   }
 }

@@ -6,8 +6,6 @@ import {
   HOME_NODE,
   PREVIOUS_ADDRESSES,
 } from '../../core/config/annotations.ts'
-import type { PreviousAddresses } from '../../core/ipam/allocator.ts'
-import { formatPreviousAddresses } from '../../core/ipam/previous-addresses.ts'
 import { GRANTED } from '../../core/config/conditions.ts'
 import { formatIp, parseIp } from '../../core/net/ip.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
@@ -15,7 +13,8 @@ import type { KubeObject } from '../../ports/cluster.ts'
 export interface AssignedAddresses {
   readonly ips: readonly string[]
   readonly pool: string | undefined
-  readonly previous?: PreviousAddresses | undefined
+  /** As in core/ipam/stored-addresses.ts. */
+  readonly record?: string | undefined
   /** As in core/ipam/stored-grants.ts. */
   readonly grants?: string | undefined
   readonly homeNode?: string | undefined
@@ -60,6 +59,14 @@ export const keepGrants = (
   grants: grantedOf(object)?.message,
 })
 
+export const keepRecord = (
+  object: KubeObject,
+  addresses: AssignedAddresses,
+): AssignedAddresses => ({
+  ...addresses,
+  record: object.metadata.annotations?.[PREVIOUS_ADDRESSES],
+})
+
 export const keepHomeNode = (
   object: KubeObject,
   addresses: AssignedAddresses,
@@ -85,12 +92,12 @@ function canonicalIp({ ip: text = '' }: Ingress): string | undefined {
 
 const buildAnnotations = ({
   pool,
-  previous,
+  record,
   homeNode,
 }: AssignedAddresses): Record<string, string> => ({
   ...(pool !== undefined && { [ALLOCATED_FROM_POOL]: pool }),
   ...(homeNode !== undefined && { [HOME_NODE]: homeNode }),
-  ...(previous && { [PREVIOUS_ADDRESSES]: formatPreviousAddresses(previous) }),
+  ...(record !== undefined && { [PREVIOUS_ADDRESSES]: record }),
 })
 
 /** Keeps the conditions of other programs. The time is that of the last change of the grants, which decides between outdated ones. */

@@ -67,6 +67,10 @@ export function createReviewer(deps: ReviewerDeps): JsonServerOptions['handle'] 
 
 /** A ServiceCIDR has a list of CIDRs, a node one of addresses. Has the kinds of OpenELB only with `--openelb`. */
 function listByKind(objects: KnownObjects): ClusterObjects & OpenElbObjects {
-  const lists = [...objects].map(([kind, byKey]) => [kind, [...byKey.values()].flat()])
-  return Object.fromEntries(lists) as ClusterObjects & OpenElbObjects
+  // Only on demand: the review of a Service must not cost more with each other one.
+  const lists = [...objects].map(([kind, byKey]) => {
+    let list: readonly unknown[] | undefined
+    return [kind, { enumerable: true, get: () => (list ??= [...byKey.values()].flat()) }] as const
+  })
+  return Object.defineProperties({}, Object.fromEntries(lists)) as ClusterObjects & OpenElbObjects
 }

@@ -1,6 +1,7 @@
 /** Watches the objects that reviews are compared with, and reports their changes to the webhook thread. */
 import type { SharedInformers } from '../../adapters/kubernetes/shared-informers.ts'
 import { delay } from '../../adapters/process/delay.ts'
+import { toAddressHolder } from '../../core/admission/lost-addresses.ts'
 import { parsePluginPeers } from '../../core/bgp/plugin-peers.ts'
 import { PEER_KINDS } from '../../core/cluster-objects/other-programs.ts'
 import { parseNode, parseServiceCidr } from '../../core/config/kubernetes-objects.ts'
@@ -18,11 +19,14 @@ import {
   EIPS,
   IP_ADDRESS_POOLS,
   L2_ADVERTISEMENTS,
+  NAMESPACES,
   NODES,
   OPENELB_BGP_CONFS,
   OPENELB_BGP_PEERS,
+  SERVICES,
   SERVICE_CIDRS,
 } from '../../ports/resources.ts'
+import { storedIpsOf } from '../services/service-status.ts'
 import type { KnownKind, KnownObject } from './messages.ts'
 
 interface Source {
@@ -73,6 +77,11 @@ const SOURCES: Readonly<Record<KnownKind, Source | Source[]>> = {
   },
   serviceCidrs: { resource: SERVICE_CIDRS, select: parseServiceCidr },
   pluginPeers: PEER_KINDS.flatMap((versions) => toPeerSource(versions) ?? []),
+  holders: { resource: SERVICES, select: (it) => toAddressHolder(it.metadata, storedIpsOf(it)) },
+  namespaces: {
+    resource: NAMESPACES,
+    select: ({ metadata: { name, labels = {} } }) => ({ name, labels }),
+  },
   Eip: configuration(EIPS),
   BgpConf: configuration(OPENELB_BGP_CONFS),
   BgpPeer: configuration(OPENELB_BGP_PEERS),
@@ -82,7 +91,7 @@ const OPENELB_KINDS: readonly KnownKind[] = ['Eip', 'BgpConf', 'BgpPeer']
 /** Kubernetes serves ServiceCIDRs from 1.33 on, and a cluster has the kinds of one network plugin at most. */
 const OPTIONAL_KINDS: readonly KnownKind[] = ['serviceCidrs', 'pluginPeers']
 /** The webhooks do not wait for these kinds. */
-const ONLY_FOR_WARNINGS: readonly KnownKind[] = [...OPTIONAL_KINDS, 'nodeSubnets']
+const ONLY_FOR_WARNINGS: readonly KnownKind[] = [...OPTIONAL_KINDS, 'nodeSubnets', 'holders', 'namespaces']
 
 /** Objects of different sources can have the same name. */
 const keyIn = ({ resource }: Source, key: string): string =>
@@ -108,7 +117,7 @@ export class ReviewedObjects {
     )
     const watch = async (of: KnownKind, source: Source): Promise<void> => {
       const { resource, select, fallback } = source
-      const scope = resource.namespaced ? { namespace } : {}
+      const scope = resource.namespaced && resource !== SERVICES ? { namespace } : {}
       const options = OPTIONAL_KINDS.includes(of) ? { optional: true } : scope
       const onChange = withParsed(select, (key, object) =>
         this.onChange({ of, key: keyIn(source, key), object }),

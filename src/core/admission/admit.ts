@@ -19,7 +19,8 @@ import { limitMessage } from '../event-message.ts'
 import { findLoopWarnings, findMissingPools } from './advertisement-warnings.ts'
 import type { ClusterObjects, ValidatedKind } from './cluster-objects.ts'
 import { findJoinedNames } from './joined-names.ts'
-import { findDeletionWarnings, findPoolWarnings } from './pool-warnings.ts'
+import { findLostAddresses } from './lost-addresses.ts'
+import { findPoolWarnings } from './pool-warnings.ts'
 import { findSubnetWarnings } from './subnet-warnings.ts'
 
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE'
@@ -50,11 +51,10 @@ export function admit(
   namespace: string,
 ): AdmissionResult {
   const { kind, operation, object } = request
-  if (operation === 'DELETE') {
-    const warnings = kind === 'IPAddressPool' ? findDeletionWarnings(request.oldObject) : []
-    return toResult(findReferences(request, existing), warnings)
-  }
+  const losses = kind === 'IPAddressPool' ? findLostAddresses(request, existing) : []
+  if (operation === 'DELETE') return toResult(findReferences(request, existing), losses)
   const warnings = [
+    ...losses,
     ...(kind === 'IPAddressPool' ? findPoolWarnings(object, existing) : []),
     ...findWarnings(kind, object),
     ...(kind === 'BGPPeer' ? findCollisionWarnings(object, existing) : []),

@@ -6,7 +6,6 @@ import { metadata } from '../config/crd/schema.ts'
 import { parsePoolOptions } from '../config/parse/pool-annotations.ts'
 import { addPrefix, parsePoolPrefix } from '../config/parse/pool-prefix.ts'
 import { formatList } from '../format-list.ts'
-import { GIVE_BACK_MS } from '../ipam/previous-addresses.ts'
 import { findUnusable, serviceCidrRange } from '../ipam/special-addresses.ts'
 import { isSubnetRouterAnycast, parseRange, rangeContains } from '../net/ip-range.ts'
 import type { IpRange, WrittenRange } from '../net/ip-range.ts'
@@ -84,20 +83,4 @@ function findNodeAddresses(range: IpRange, nodes: readonly Ip[]): string[] {
   return used.length > 0
     ? [`contains addresses of nodes (${formatList(used, 3)}): exclude them`]
     : []
-}
-
-const count = z.number().catch(0)
-const poolInUse = z.object({
-  status: z.object({ assignedIPv4: count, assignedIPv6: count }),
-})
-
-/** `object`: an IPAddressPool that is being deleted. */
-export function findDeletionWarnings(object: unknown): string[] {
-  const status = poolInUse.safeParse(object).data?.status
-  const used = (status?.assignedIPv4 ?? 0) + (status?.assignedIPv6 ?? 0)
-  if (used === 0) return []
-  const seconds = GIVE_BACK_MS / 1000
-  return [
-    `addresses of this pool in use: ${used}. Their Services lose them, unless a pool contains them again within ${seconds} s`,
-  ]
 }

@@ -222,7 +222,7 @@ export const ANNOTATIONS = {
   },
   [PREVIOUS_ADDRESSES]: written(
     'Service',
-    'addresses that it gets back if a pool contains them again in time',
+    'its present and former addresses, which it gets again when it needs one, also after a restore',
   ),
   [DRAINED_AT]: written('Node', 'when `kubectl bellwether drain` excluded it'),
   [USABLE_INTERFACES]: written(

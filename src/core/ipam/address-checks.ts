@@ -37,7 +37,7 @@ export function checkAddresses(
     const others = counted[result].filter(({ family }) => family === ip.family)
     if (others.length >= addressCountOf(service, ledger.poolOf([ip])).max) {
       const reason = `${formatIps(others)} is already its IPv${ip.family} address`
-      return { ...checked, problem: { severity: 'harmful', reason } }
+      return { ...checked, problem: { severity: 'harmful', reason, cause: 'surplus' } }
     }
     counted[result].push(ip)
     return checked
@@ -61,10 +61,11 @@ function checkAddress(
   const pool = ledger.poolOf([ip])
   if (!pool) {
     const reason = `${formatIp(ip)} is in no pool`
-    return result({ severity: 'harmful', reason, isInNoPool: true })
+    return result({ severity: 'harmful', reason, cause: 'noPool' })
   }
   const { reason } = checkPoolRules(ledger, service, { ip, pool, requestedPool }) ?? {}
-  return result(reason === undefined ? conflict : { severity: 'harmless', ...conflict, reason })
+  if (reason === undefined) return result(conflict)
+  return result({ severity: 'harmless', ...conflict, reason, cause: 'poolRule' })
 }
 
 /** Returns why the Service may neither get nor keep the address of the pool, or undefined. */

@@ -1,5 +1,6 @@
-/** Index of the addresses in use and of the pools' ranges. Rebuilt when pools change. */
+/** Index of the addresses in use, of former ones, and of the pools' ranges. Rebuilt when pools change. */
 import type { Pool } from '../config/model.ts'
+import { includesIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import type { IpRange } from '../net/ip-range.ts'
 import { compareRanges, indexOfRange } from '../net/sorted-ranges.ts'
@@ -21,9 +22,15 @@ export interface AddressCounts {
   readonly available: bigint
 }
 
+const queueKey = ({ name }: Pool, family: Family): string => `${family}/${name}`
+
 export class AddressIndex {
   /** Keys of the Services by address. Most addresses have one holder, which needs no set. */
   readonly #holders = new Map<AddressKey, string | Set<string>>()
+  /** Former addresses of Services, each with the number of records that have it. That which became free first comes first. */
+  readonly #remembered = new Map<AddressKey, { readonly ip: Ip; count: number }>()
+  /** Those of them that are available, in the same order, by `queueKey`. */
+  readonly #queues = new Map<string, Map<AddressKey, Ip>>()
   /** Ranges of all pools, sorted. */
   readonly #ranges: readonly PoolRange[]
   /** Ranges in the order of the spec. */
@@ -59,6 +66,7 @@ export class AddressIndex {
     if (holders === undefined) {
       this.#holders.set(key, service)
       this.#findRange(ip)?.assign(ip.value)
+      if (this.#remembered.has(key)) this.#queueOf(ip)?.delete(key)
     } else if (holders instanceof Set) holders.add(service)
     else this.#holders.set(key, new Set([holders, service]))
   }
@@ -72,6 +80,46 @@ export class AddressIndex {
     } else if (holders !== service) return
     this.#holders.delete(key)
     this.#findRange(ip)?.release(ip.value)
+    const remembered = this.#remembered.get(key)
+    if (!remembered) return
+    this.#remembered.delete(key)
+    this.remember(ip, remembered.count)
+  }
+
+  /** Counts a record that has the address as a former one. */
+  remember(ip: Ip, count = 1): void {
+    const key = ipKey(ip)
+    const remembered = this.#remembered.get(key)
+    if (remembered) return void (remembered.count += count)
+    this.#remembered.set(key, { ip, count })
+    if (!this.#holders.has(key)) this.#queueOf(ip)?.set(key, ip)
+  }
+
+  forget(ip: Ip): void {
+    const key = ipKey(ip)
+    const remembered = this.#remembered.get(key)
+    if (!remembered || --remembered.count > 0) return
+    this.#remembered.delete(key)
+    if (this.#queueOf(ip)?.delete(key)) this.#findRange(ip)?.offerAgain(ip.value)
+  }
+
+  /** Takes over the former addresses from the index that this one replaces. */
+  rememberAll(before: AddressIndex): void {
+    for (const { ip, count } of before.#remembered.values()) this.remember(ip, count)
+  }
+
+  isRemembered(ip: Ip): boolean {
+    return this.#remembered.has(ipKey(ip))
+  }
+
+  /** Returns undefined for an address that a Service must request. */
+  #queueOf(ip: Ip): Map<AddressKey, Ip> | undefined {
+    const range = this.#findRange(ip)
+    if (!range?.isAutoAssignable(ip.value)) return undefined
+    const key = queueKey(range.pool, ip.family)
+    const queue = this.#queues.get(key) ?? new Map<AddressKey, Ip>()
+    this.#queues.set(key, queue)
+    return queue
   }
 
   poolOf(ip: Ip): Pool | undefined {
@@ -83,16 +131,25 @@ export class AddressIndex {
     return this.#findRange(ip)?.isAutoAssignable(ip.value) ?? false
   }
 
-  /** Returns the lowest address without a holder; ranges in the order of the spec. */
+  /** Returns the lowest address that has no holder and is no former one; ranges in the order of the spec. */
   lowestAvailable(pool: Pool, family: Family, except: readonly Ip[] = []): Ip | undefined {
     const values = except.filter((ip) => ip.family === family).map(({ value }) => value)
     for (const range of this.#rangesByPool.get(pool.name) ?? []) {
       if (range.family !== family) continue
-      const isInUse = (value: bigint) => this.#holders.has(ipKey({ family, value }))
+      const isInUse = (value: bigint) => {
+        const key = ipKey({ family, value })
+        return this.#holders.has(key) || this.#remembered.has(key)
+      }
       const value = range.lowestAvailable(isInUse, values)
       if (value !== undefined) return { family, value }
     }
     return undefined
+  }
+
+  /** Returns the former address that has been free for the longest time: the Service that had it is least likely to return. */
+  oldestRemembered(pool: Pool, family: Family, except: readonly Ip[] = []): Ip | undefined {
+    const queue = this.#queues.get(queueKey(pool, family))
+    return queue?.values().find((ip) => !includesIp(except, ip))
   }
 
   /**

@@ -1,14 +1,15 @@
-/** All that a decision (converge.ts) reads: the ledger, retained and previous addresses, and how requests name pools. */
-import { ALLOCATED_FROM_POOL } from '../config/annotations.ts'
+/** All that a decision (converge.ts) reads: the ledger, retained and former addresses, and how requests name pools. */
 import type { Pool, Service } from '../config/model.ts'
 import { haveSameNetwork, sameIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { SUBNET_SIZE, rangeContains } from '../net/ip-range.ts'
 import type { IpPrefix } from '../wire/bgp/prefix.ts'
+import { AddressMemory } from './address-memory.ts'
 import { parseAddressRequest } from './address-request.ts'
 import type { ParsedAddressRequest } from './address-request.ts'
 import { candidatePools } from './candidate-pools.ts'
 import type { CandidatePools } from './candidate-pools.ts'
+import { NO_RECORD } from './former-addresses.ts'
 import { Ledger } from './ledger.ts'
 import type { LedgerChanges } from './ledger.ts'
 import { withPrefixOf } from './pool-prefix.ts'
@@ -18,26 +19,16 @@ import { countUsage } from './usage.ts'
 import type { PoolUsage } from './usage.ts'
 
 /** The allocator as a decision sees it. */
-export type AllocatorView = Readonly<Omit<Allocator, LedgerChanges | 'retained' | 'previous'>> & {
-  readonly previous: ReadonlyMap<string, PreviousAddresses>
-}
+export type AllocatorView = Readonly<
+  Omit<Allocator, LedgerChanges | 'retained' | 'memory' | 'forgetService'>
+> & { readonly memory: Pick<AddressMemory, 'get' | 'getDeleted'> }
 
 /** End of an event (`Allocation.unreported`). */
 const PREFIX_CHANGED = ', whose IPv6 prefix has changed'
 
-/** Addresses of a Service before it lost one that was in no pool any more, or before it was deleted. */
-export interface PreviousAddresses {
-  readonly ips: readonly Ip[]
-  /** The Service gets them back until then (ms since 1970) if a pool contains them again. */
-  readonly until: number
-  /** A new Service of this name gets them back if it could get them as any others. */
-  readonly isDeleted?: true
-}
-
 export class Allocator extends Ledger {
   readonly retained = new RetainedAddresses(this)
-  /** By key of the Service. */
-  readonly previous = new Map<string, PreviousAddresses>()
+  readonly memory = new AddressMemory(this)
   #aliases: ReadonlyMap<string, string> = new Map()
   /** A Service may get its two addresses from two pools. */
   combinesPools = true
@@ -52,6 +43,12 @@ export class Allocator extends Ledger {
       if (pool && prefix?.network) this.#followPrefix(pool, prefix.network)
     }
     this.retained.checkPools()
+  }
+
+  /** Handles the deletion of a Service. `now`: ms since 1970. `waiting`: as for `retainOrRelease`. */
+  forgetService(service: string, now: number, waiting: Iterable<string> = []): void {
+    this.memory.retire(service)
+    this.retained.retainOrRelease(service, now, waiting)
   }
 
   /**
@@ -85,22 +82,21 @@ export class Allocator extends Ledger {
   #followPrefix(pool: Pool, { prefix, length }: IpPrefix): void {
     const network = pool.prefix?.network?.prefix
     if (!network || sameIp(network, prefix)) return
+    const isOld = (ip: Ip) => haveSameNetwork(ip, prefix, length)
+    const follow = (ip: Ip) => (isOld(ip) && withPrefixOf(pool, ip)) || ip
+    this.memory.replace(follow)
     for (const allocation of [...this.allocations, ...this.deleted.values()]) {
-      const isOld = (ip: Ip) => haveSameNetwork(ip, prefix, length)
       if (!allocation.ips.some(isOld)) continue
-      const holds = allocation.holds.map(({ ip, ...hold }) => ({
-        ...hold,
-        ip: (isOld(ip) && withPrefixOf(pool, ip)) || ip,
-      }))
+      const holds = allocation.holds.map((hold) => ({ ...hold, ip: follow(hold.ip) }))
       const unreported = allocation.retainedUntil === undefined ? PREFIX_CHANGED : undefined
       this.put({ ...allocation, holds, ...(unreported && { unreported }) })
     }
   }
 
-  /** Returns the addresses in the status, those of an earlier prefix of their pool with the current one. */
-  withCurrentPrefix({ annotations, ips }: Service): readonly Ip[] {
-    const pool = this.pools.get(annotations[ALLOCATED_FROM_POOL] ?? '')
-    if (!pool?.prefix) return ips
+  /** Returns stored addresses of these pools, those of an earlier prefix with the current one. */
+  withCurrentPrefix(ips: readonly Ip[], names: readonly string[]): readonly Ip[] {
+    const pool = names.map((name) => this.pools.get(name)).find((it) => it?.prefix)
+    if (!pool) return ips
     return ips.map((ip) => (this.isInPool(ip) ? ip : (withPrefixOf(pool, ip) ?? ip)))
   }
 
@@ -128,11 +124,14 @@ export class Allocator extends Ledger {
     )
   }
 
-  /** Returns whether the Service has no address, and requests neither a certain nor a shared one. */
+  /** Returns whether the Service has no address, requests neither a certain nor a shared one, and has had no reserved one. */
   takesAny(service: Service): boolean {
     const parsed = this.parseRequest(service)
     const isPlain = parsed.ok && parsed.request.ips.length === 0 && !service.openelb
-    return isPlain && sharingOf(service) === NOT_SHARED && !this.get(service.key)
+    if (!isPlain || sharingOf(service) !== NOT_SHARED || this.get(service.key)) return false
+    const { own, former } = this.memory.get(service.key) ?? NO_RECORD
+    const isReserved = (ip: Ip) => this.isInPool(ip) && !this.addresses.isAutoAssignable(ip)
+    return !own.some(isReserved) && !former.some(isReserved)
   }
 
   /** Returns the usage of these pools by name, by default of all. */

@@ -17,6 +17,9 @@ import type { AllocatorView } from './allocator.ts'
 import { EXCHANGED, findExchange } from './exchange.ts'
 import { AddressFinder } from './find-addresses.ts'
 import type { Failure, FoundAddresses } from './find-addresses.ts'
+import { listRecorded } from './former-addresses.ts'
+import type { AddressRecord } from './former-addresses.ts'
+import { AGAIN } from './give-back.ts'
 import { ipsOf, newHolds } from './holds.ts'
 import type { Hold } from './holds.ts'
 import type { Allocation } from './ledger.ts'
@@ -39,6 +42,7 @@ export class Assignment {
   readonly #view: AllocatorView
   readonly #service: Service
   readonly #before: Allocation | undefined
+  readonly #record: AddressRecord
   readonly events: EventWithFix[] = []
   holds: readonly Hold[] = []
   /** The Service does not have all that it requests. */
@@ -47,7 +51,8 @@ export class Assignment {
   /** New allocation of the other Service of an exchange. */
   partner: Allocation | undefined
 
-  constructor(view: AllocatorView, service: Service, before: Allocation | undefined) {
+  constructor(view: AllocatorView, service: Service, before: Allocation | undefined, record: AddressRecord) {
+    this.#record = record
     this.#view = view
     this.#service = service
     this.#before = before
@@ -127,7 +132,8 @@ export class Assignment {
     const skipped = found.skipped
       .filter((it) => !found.ips.some((ip) => this.#view.poolOf([ip])?.name === it.pool))
       .map((it) => `"${it.pool}" (${it.reason})`)
-    const suffix = skipped.length > 0 ? `; skipped pools ${formatList(skipped, 10)}` : ''
+    const again = found.ips.every((ip) => includesIp(listRecorded(this.#record), ip)) ? AGAIN : ''
+    const suffix = skipped.length > 0 ? `; skipped pools ${formatList(skipped, 10)}` : again
     this.#replaceAll(found.ips, hasOne ? ': the Service needs both addresses' : suffix)
     return this.#assign(request)
   }
@@ -219,7 +225,7 @@ export class Assignment {
   }
 
   get #finder(): AddressFinder {
-    return new AddressFinder(this.#view, this.#service, this.ips, this.partner)
+    return new AddressFinder(this.#view, this.#service, this.ips, this.partner, this.#record)
   }
 
   #ipsOf(family: Family): readonly Ip[] {

@@ -83,7 +83,7 @@ export const checkAccess = (
 /** Returns why spec.serviceAllocation of the pool excludes the Service, or undefined. */
 export function checkServiceAllocation(
   { serviceAllocation }: Pool,
-  service: Service,
+  service: Pick<Service, 'namespace' | 'labels'>,
   namespaceLabels: Labels,
 ): Rejection | undefined {
   if (!serviceAllocation) return undefined

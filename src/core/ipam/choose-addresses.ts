@@ -1,6 +1,6 @@
 /**
  * Chooses addresses for a Service that requests no exact ones. The result depends on no map order: pools by priority
- * and name, addresses lowest first. Changes nothing.
+ * and name, addresses lowest first, and former ones of other Services last in their pool. Changes nothing.
  */
 import type { Pool } from '../config/model.ts'
 import { includesIp } from '../net/ip.ts'
@@ -146,10 +146,15 @@ export class AddressChooser {
 
   #findFree(pool: Pool, family: Family): Ip | undefined {
     const planned = this.#planned
-    const free = this.#ledger.addresses.lowestAvailable(pool, family, planned)
-    if (planned.length === 0) return free
-    const ips = free ? [free, ...planned] : planned
-    return this.#findLowest(pool, family, ips, (ip) => !this.#isHeld(ip))
+    const { addresses } = this.#ledger
+    const free = addresses.lowestAvailable(pool, family, planned)
+    const left = planned.filter((ip) => !this.#isHeld(ip))
+    const fresh = [...(free ? [free] : []), ...left.filter((ip) => !addresses.isRemembered(ip))]
+    return (
+      (left.length === 0 ? free : this.#findLowest(pool, family, fresh, () => true)) ??
+      addresses.oldestRemembered(pool, family, planned) ??
+      this.#findLowest(pool, family, left, () => true)
+    )
   }
 
   #findLowest(pool: Pool, family: Family, ips: readonly Ip[], fits: (ip: Ip) => boolean) {

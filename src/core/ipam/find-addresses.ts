@@ -3,15 +3,19 @@ import type { Pool, Service } from '../config/model.ts'
 import { formatIp, formatIps, includesIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import { checkPoolRules } from './address-checks.ts'
+import { inFamilyOrder } from './address-request.ts'
 import type { AddressRequest } from './address-request.ts'
 import type { AllocatorView } from './allocator.ts'
 import { checkDisabled } from './candidate-pools.ts'
 import type { SkippedPool } from './candidate-pools.ts'
 import { AddressChooser } from './choose-addresses.ts'
 import { describeFailure } from './failure-text.ts'
+import { NO_RECORD, listRecorded } from './former-addresses.ts'
+import type { AddressRecord } from './former-addresses.ts'
 import { describeGatewayConflict } from './gateway-ports.ts'
 import { holdOf } from './ledger.ts'
 import { withPrefixOf } from './pool-prefix.ts'
+import { isInPoolOfNodes } from './service-warnings.ts'
 import { claimantOf, describeConflict } from './sharing-conflicts.ts'
 import type { Claim, Claimant, PlannedAllocation } from './sharing-conflicts.ts'
 import type { Obstacle, Obstacles } from './waiting-remedies.ts'
@@ -32,6 +36,8 @@ export class AddressFinder {
   readonly #service: Service
   readonly #kept: readonly Ip[]
   readonly #claimant: Claimant
+  readonly #partner: PlannedAllocation | undefined
+  readonly #record: AddressRecord
 
   /** `kept`: the addresses that the Service keeps; its others count as free. `partner`: the other Service of an exchange. */
   constructor(
@@ -39,11 +45,14 @@ export class AddressFinder {
     service: Service,
     kept: readonly Ip[] = [],
     partner?: PlannedAllocation,
+    record = view.memory.get(service.key) ?? NO_RECORD,
   ) {
     const own = { ...claimantOf(service), ips: kept }
     this.#view = view
     this.#service = service
     this.#kept = kept
+    this.#partner = partner
+    this.#record = record
     this.#claimant = { ...own, plans: partner ? [own, partner] : [own] }
   }
 
@@ -51,6 +60,8 @@ export class AddressFinder {
   findAll(request: AddressRequest): FoundAddresses {
     const { ips: requested, pool } = request
     if (requested.length > 0) return this.findExact(requested, 'requested', pool)
+    const former = this.#findWithFormer(request)
+    if (former) return { ok: true, ips: former, skipped: [] }
     const candidates = this.#view.candidatePools(this.#service, pool)
     const { skipped } = candidates
     const combinesPools = this.#view.mayCombinePools(this.#service, pool)
@@ -83,7 +94,16 @@ export class AddressFinder {
     const lack = { cause: 'noAddress', families: [family] } as const
     if (!pool) return failed('the service has no address of a pool', { ...lack, pools: [] })
     const view = this.#view
-    const others = view.mayCombinePools(this.#service, requestedPool)
+    const combinesPools = view.mayCombinePools(this.#service, requestedPool)
+    const isFirst = this.#kept.every((it) => it.family !== family)
+    const former = this.#listFormer(requestedPool).find((it) => {
+      const isOfPool = view.poolOf([it]) === pool
+      if (it.family !== family) return false
+      // A request could not choose further addresses of the family more freely.
+      return isFirst ? isOfPool || combinesPools : isOfPool && view.addresses.isAutoAssignable(it)
+    })
+    if (former) return { ok: true, ips: [former], skipped: [] }
+    const others = combinesPools
       ? view.candidatePools(this.#service, undefined).pools
       : []
     const chooser = new AddressChooser(view, this.#claimant)
@@ -98,9 +118,44 @@ export class AddressFinder {
     return failed(shortages.join('; '), { ...lack, pools })
   }
 
+  /** Returns whether the Service may have an address that it had before. Meanwhile, a node or another load balancer may use it. */
+  mayHaveAgain(ip: Ip, requestedPool: string | undefined): boolean {
+    const view = this.#view
+    if (!view.isInPool(ip) || (view.special.isAnswered(ip) && !isInPoolOfNodes(view, ip)))
+      return false
+    return this.#reject(ip, 'any', requestedPool) === undefined
+  }
+
+  /** Yields the former addresses that the Service can have, the most recent first. */
+  *#listFormer(requestedPool: string | undefined): Generator<Ip, undefined> {
+    const view = this.#view
+    const isOffered = (ip: Ip) =>
+      view.addresses.isAutoAssignable(ip) &&
+      view.candidatePools(this.#service, requestedPool).pools.some((it) => it === view.poolOf([ip]))
+    for (const ip of listRecorded(this.#record)) {
+      if (includesIp(this.#kept, ip) || !this.mayHaveAgain(ip, requestedPool)) continue
+      if (!this.#record.givenUp.includes(ip) || isOffered(ip)) yield ip
+    }
+  }
+
+  /** Returns the most recent former address with which the Service has all that it requires, and one of its other family. */
+  #findWithFormer({ families, oneFamilySuffices, pool }: AddressRequest) {
+    const [view, service] = [this.#view, this.#service]
+    for (const ip of this.#listFormer(pool)) {
+      if (!families.includes(ip.family)) continue
+      const other = families.find((it) => it !== ip.family)
+      if (other === undefined) return [ip]
+      const finder = new AddressFinder(view, service, [ip], this.#partner, this.#record)
+      const added = finder.findAdditional(other, view.poolOf([ip]), pool)
+      if (added.ok) return inFamilyOrder(service, [ip, ...added.ips])
+      if (oneFamilySuffices) return [ip]
+    }
+    return undefined
+  }
+
   /**
-   * Returns an address of the same pool as `chosen`, with the last 64 bits of one that has lost its pool. A Service stores only its
-   * first pool, so a new leader cannot know that the second one has got another prefix.
+   * Returns an address of the same pool as `chosen`, with the last 64 bits of one that has lost its pool: that may have got
+   * another name together with its prefix.
    */
   #findWithFormerSuffix(chosen: Ip): Ip | undefined {
     const view = this.#view

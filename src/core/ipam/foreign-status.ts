@@ -6,7 +6,7 @@ import {
   readAnnotationText,
 } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
-import { parseIps } from '../net/ip.ts'
+import { includesIp, parseIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import type { Allocator } from './allocator.ts'
 import { checkAccess } from './candidate-pools.ts'
@@ -18,7 +18,9 @@ import { checkAccess } from './candidate-pools.ts'
 export function hasForeignStatus(allocator: Allocator, service: Service): boolean {
   const { key, type, ingress, annotations, loadBalancerIP = '' } = service
   if (type !== 'LoadBalancer' || ingress.length === 0) return false
-  if (allocator.allocation(key) || allocator.previous.get(key)) return false
+  if (allocator.allocation(key)) return false
+  // The status may still show an address that the Service has lost.
+  if (allocator.memory.get(key)?.own.some((ip) => includesIp(service.ips, ip))) return false
   const ips = [...service.ips, ...parseIps([loadBalancerIP])]
   const isAssigned = readAnnotationText(annotations, ALLOCATED_FROM_POOL) !== undefined
   // OpenELB assigned the address. Its Eip may be invalid here, or the address belongs to a node proxy.

@@ -5,7 +5,7 @@
  * | ------------ | --------------------------------------------------------------------------------------------- |
  * | restored     | a new leader has read the address from the status, and has not checked it yet                 |
  * | valid        | pools and sharing rules allow the address                                                     |
- * | awaitingPool | no pool has existed since the controller started, as after a reinstallation                   |
+ * | awaitingPool | its pool has not existed since the controller started, as after a reinstallation              |
  * | grace        | the address is not allowed, but the next object of the same `kubectl apply` may allow it      |
  * | tolerated    | the address is not allowed, but it works, and the Service can get no other one                |
  * | retained     | the Service is deleted, and the pool keeps the address for its name (retained-addresses.ts)   |
@@ -15,13 +15,12 @@
  * - harmful: the address is in no pool, the Service has too many, or it could take connections of another Service there.
  * - urgent: the Service takes a port of another namespace or of a gateway, or the address of another host.
  *
- * | from            | allowed | harmless       | harmful                             | urgent |
- * | --------------- | ------- | -------------- | ----------------------------------- | ------ |
- * | restored, valid | valid   | grace, for 5 s | grace, for 5 s                      | free   |
- * | awaitingPool    | valid   | grace, for 5 s | grace, for 5 s; in no pool for 60 s | free   |
- * | grace           | valid   | grace          | grace                               | free   |
- * | grace has ended | valid   | tolerated      | free                                | free   |
- * | tolerated       | valid   | tolerated      | grace, for 5 s                      | free   |
+ * | from                          | allowed | harmless       | harmful        | urgent |
+ * | ----------------------------- | ------- | -------------- | -------------- | ------ |
+ * | restored, valid, awaitingPool | valid   | grace, for 5 s | grace, for 5 s | free   |
+ * | grace                         | valid   | grace          | grace          | free   |
+ * | grace has ended               | valid   | tolerated      | free           | free   |
+ * | tolerated                     | valid   | tolerated      | grace, for 5 s | free   |
  *
  * The grace of a restored address counts from the start of the leader. An address that another program writes into the status
  * counts as one whose grace has ended, and is free if it conflicts with another Service. The other transitions:
@@ -29,8 +28,9 @@
  * | from      | event                                                          | to             |
  * | --------- | -------------------------------------------------------------- | -------------- |
  * | free      | the Service gets the address (assignment.ts)                   | valid          |
- * | free      | the Service gets a previous address (previous-addresses.ts)    | valid          |
+ * | free      | the Service gets its own address back (give-back.ts)           | valid          |
  * | any       | a check fails, also as urgent, and there has been no pool yet  | awaitingPool   |
+ * | any       | no pool has the address, and its own one has not existed yet   | awaitingPool   |
  * | tolerated | the Service gets another address of the family                 | free           |
  * | any       | the Service gets other addresses on request, or needs none     | free           |
  * | any       | the Service is deleted                                         | retained, free |
@@ -39,14 +39,13 @@
  * | retained  | a limit is exceeded, or no pool retains the address any more   | free           |
  *
  * The status of the pool stores `retained`, and that of the Service `tolerated`. For a new leader, any other address is `restored`.
- * So a grace begins again, and lasts 5 s if a pool exists. The status of the Service also stores the grant: the sharing key and ports
+ * So a grace begins again, and lasts 5 s if its pool exists. The status of the Service also stores the grant: the sharing key and ports
  * that the Service may use on the address. The grant decides which Service must leave a shared address (grants.ts).
  */
 import type { Ip } from '../net/ip.ts'
 import type { Grant, Sharing } from './sharing.ts'
 
 export const KEEP_INVALID_MS = 5000
-export const AWAIT_POOL_MS = 60_000
 
 /** Times are in ms since 1970. */
 export type HoldState =
@@ -64,7 +63,8 @@ export interface Hold {
 export interface AddressProblem {
   readonly severity: 'harmless' | 'harmful' | 'urgent'
   readonly reason: string
-  readonly isInNoPool?: true
+  /** Absent: a conflict with another Service or a host. */
+  readonly cause?: 'noPool' | 'poolRule' | 'surplus'
 }
 
 const VALID: HoldState = { name: 'valid' }
@@ -74,10 +74,10 @@ const TOLERATED: HoldState = { name: 'tolerated' }
 export function nextState(
   state: HoldState | undefined,
   problem: AddressProblem | undefined,
-  { now, hasHadPools }: { readonly now: number; readonly hasHadPools: boolean },
+  { now, awaitsPool }: { readonly now: number; readonly awaitsPool: boolean },
 ): HoldState | undefined {
   if (!problem) return VALID
-  if (!hasHadPools) return { name: 'awaitingPool' }
+  if (awaitsPool) return { name: 'awaitingPool' }
   if (problem.severity === 'urgent') return undefined
   const afterGrace = problem.severity === 'harmless' ? TOLERATED : undefined
   const graceUntil = (until: number): HoldState | undefined =>
@@ -86,9 +86,8 @@ export function nextState(
     case 'restored':
       return graceUntil(state.at + KEEP_INVALID_MS)
     case 'valid':
-      return graceUntil(now + KEEP_INVALID_MS)
     case 'awaitingPool':
-      return graceUntil(now + (problem.isInNoPool ? AWAIT_POOL_MS : KEEP_INVALID_MS))
+      return graceUntil(now + KEEP_INVALID_MS)
     case 'grace':
       return graceUntil(state.until)
     case 'tolerated':

@@ -72,8 +72,8 @@ export class Ledger {
   /** By pool. */
   #options: ReadonlyMap<string, AllocationOptions> = new Map()
   #special = new SpecialAddresses()
-  /** False after a reinstallation until the first pool is created. */
-  hasHadPools = false
+  /** Names of the pools that have existed since the controller started. After a reinstallation, they come one by one. */
+  readonly #seenPools = new Set<string>()
   readonly #allocations = new Map<string, Allocation>()
   readonly #deleted = new Map<string, Allocation>()
   readonly #terminating = new Map<string, Allocation>()
@@ -119,8 +119,12 @@ export class Ledger {
     this.#pools = pools
     this.#options = options
     this.#overlaps = [...pools.values()].flatMap(({ overlaps }) => overlaps ?? [])
-    this.hasHadPools ||= pools.size > 0
+    for (const name of pools.keys()) this.#seenPools.add(name)
     this.#buildIndex()
+  }
+
+  get seenPools(): ReadonlySet<string> {
+    return this.#seenPools
   }
 
   /** Changes no allocation, even if its addresses are special now. */
@@ -137,10 +141,12 @@ export class Ledger {
     const skipped = [...this.#pools.keys()].map(
       (pool) => [pool, [...this.reserved(pool), ...used]] as const,
     )
+    const before = this.#addresses
     this.#addresses = new AddressIndex(this.#pools, new Map(skipped), unusable)
     for (const { service, ips } of this.#allocations.values()) {
       for (const ip of ips) this.#addresses.assign(ip, service)
     }
+    this.#addresses.rememberAll(before)
     this.#changedPools = new Set(this.#pools.keys())
   }
 

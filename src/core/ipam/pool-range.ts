@@ -95,6 +95,11 @@ export class PoolRange implements IpRange {
     this.#inUse--
     if (!this.isAutoAssignable(value)) return
     this.#autoAssignableInUse--
+    this.offerAgain(value)
+  }
+
+  /** Lets `lowestAvailable` consider an address that it has skipped as in use. */
+  offerAgain(value: bigint): void {
     if (value < this.#nextUnused) this.#released.add(value)
   }
 

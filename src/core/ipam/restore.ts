@@ -3,12 +3,13 @@ import { compareText } from '../compare.ts'
 import { ALLOCATED_FROM_POOL } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
 import { includesIp } from '../net/ip.ts'
+import type { Ip } from '../net/ip.ts'
 import type { Allocator } from './allocator.ts'
 import { hasForeignStatus } from './foreign-status.ts'
 import { renewGrant } from './grants.ts'
 import type { Hold, HoldState } from './holds.ts'
-import { restorePrevious } from './previous-addresses.ts'
 import { commonPorts, fullSharingOf } from './sharing.ts'
+import { restoreRecord } from './stored-addresses.ts'
 import { hasCurrentGrants, readGrant, wasTolerated } from './stored-grants.ts'
 
 /**
@@ -42,13 +43,18 @@ function requestsOthers(allocator: Allocator, service: Service): boolean {
 }
 
 /**
- * Records the addresses in the status, also those that the Service may not keep. The allocator must know the gateways already.
+ * Records the former addresses, and those in the status, also those that the Service may not keep. The allocator must know the gateways already.
  * `now`: ms since 1970.
  */
 export function restoreAllocation(allocator: Allocator, service: Service, now: number): void {
-  restorePrevious(allocator, service, now)
-  if (service.ips.length === 0 || hasForeignStatus(allocator, service)) return
-  const ips = allocator.withCurrentPrefix(service)
+  if (hasForeignStatus(allocator, service)) return
+  const record = restoreRecord(allocator, service, now)
+  const ips = allocator.withCurrentPrefix(service.ips, record.pools)
+  if (ips.length > 0) restoreHolds(allocator, service, ips, now)
+  allocator.memory.set(service.key, record)
+}
+
+function restoreHolds(allocator: Allocator, service: Service, ips: readonly Ip[], now: number) {
   const holds = ips.map((ip, index): Hold => {
     const storedIp = service.ips[index] ?? ip
     const stored = readGrant(allocator, service, storedIp)

@@ -17,8 +17,8 @@ export interface Review {
   readonly holds: readonly Hold[]
   /** The Service looks for no other addresses yet: one is in its grace, and none has become free. */
   readonly isPostponed: boolean
-  /** The addresses before, if one has become free because no pool contains it. */
-  readonly previous?: readonly Ip[]
+  /** The addresses that have become free, or that the Service keeps only until it gets others. */
+  readonly leaving: readonly CheckedAddress[]
   /** Messages of events `ClearAssignment`. */
   readonly losses: readonly string[]
 }
@@ -28,12 +28,14 @@ export interface ReviewInput {
   readonly allocation: Allocation | undefined
   /** Undefined if invalid. */
   readonly request: AddressRequest | undefined
+  /** A pool of its addresses that has not existed since the controller started. */
+  readonly missingPool: string | undefined
   /** In ms since 1970. */
   readonly now: number
 }
 
 export function reviewHolds(ledger: LedgerView, input: ReviewInput): Review {
-  const { service, allocation, request, now } = input
+  const { service, allocation, request, missingPool, now } = input
   const { key } = service
   // The allocation is newer than the status while a write is in progress.
   const current = allocation?.ips ?? service.ips
@@ -42,18 +44,20 @@ export function reviewHolds(ledger: LedgerView, input: ReviewInput): Review {
   const others = formatIps(current.filter((ip) => !ips.includes(ip)))
   const losses = others === '' ? [] : [`released ${others}: "${key}" no longer has this IP family`]
 
-  const time = { now, hasHadPools: ledger.hasHadPools }
+  const hasHadPools = ledger.seenPools.size > 0
   const all = check(ledger, input, ips).map((it) => {
     // A status can list an address twice, so a search by value could find the state of the other entry.
     const hold = allocation?.holds[current.indexOf(it.ip)]
     // The watch may still show an address that the Service has released. Drop it if it conflicts with its new holder.
-    const isTaken = !hold && !isFullGrant(it.grant, fullSharingOf(service)) && time.hasHadPools
+    const isTaken = !hold && !isFullGrant(it.grant, fullSharingOf(service)) && hasHadPools
+    const awaitsPool = !hasHadPools || (missingPool !== undefined && it.problem?.cause === 'noPool')
+    const time = { now, awaitsPool }
     return { ...it, state: isTaken ? undefined : nextState(hold?.state, it.problem, time) }
   })
   const holds = all.flatMap(({ ip, state, grant }) => (state ? { ip, state, grant } : []))
   const isPostponed = holds.length === all.length && findGraceEnd(holds) !== undefined
   const leaving = all.filter(({ state }) => !state || state.name === 'tolerated')
-  if (isPostponed || leaving.length === 0) return { holds, isPostponed, losses }
+  if (isPostponed || leaving.length === 0) return { holds, isPostponed, leaving: [], losses }
 
   const remaining = all.filter((it) => !leaving.includes(it)).map(({ ip }) => ip.family)
   const isComplete = request?.families.every((it) => remaining.includes(it)) ?? remaining.length > 0
@@ -62,8 +66,7 @@ export function reviewHolds(ledger: LedgerView, input: ReviewInput): Review {
   const reasons = leaving.map(({ problem }) => problem?.reason).join('; ')
   const lost = formatIps(ipsOf(leaving))
   losses.push(`current IP ${lost} for "${key}" not allowed by config${next}: ${reasons}`)
-  const hasLostPool = allocation && leaving.some(({ problem }) => problem?.isInNoPool)
-  return { holds, isPostponed, losses, ...(hasLostPool && { previous: ips }) }
+  return { holds, isPostponed, leaving, losses }
 }
 
 function check(

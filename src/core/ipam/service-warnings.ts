@@ -78,7 +78,7 @@ const findUsedAddresses = (
   })
 
 /** Returns true if the pool of the address has nothing but addresses of nodes. That is on purpose, as on a server with one address. */
-function isInPoolOfNodes({ special, addresses }: AllocatorView, ip: Ip): boolean {
+export function isInPoolOfNodes({ special, addresses }: AllocatorView, ip: Ip): boolean {
   const pool = special.isOfNode(ip) && addresses.poolOf(ip)
   if (!pool) return false
   const { total } = addresses.count(pool.name, ip.family)

@@ -172,7 +172,7 @@ export class SpecialAddresses {
 
   /** Returns true if a node or another load balancer answers for the address. */
   isAnswered(ip: Ip): boolean {
-    return this.uses.some((use) => use.by !== 'externalIp' && sameIp(use.ip, ip))
+    return (this.#useAt.get(ipKey(ip))?.by ?? 'externalIp') !== 'externalIp'
   }
 
   isOfNode(ip: Ip): boolean {

@@ -136,7 +136,7 @@ export function observeService(
     ...service,
     ips: addressesOf(object),
     homes: annotations?.[HOME_NODE]?.split(',') ?? [],
-    mayReturn: annotations?.[PREVIOUS_ADDRESSES] !== undefined,
+    mayReturn: annotations?.[PREVIOUS_ADDRESSES]?.includes('"until"') ?? false,
     reported: l2Statuses.flatMap(nodeOf),
     reportedByBgp: bgpStatuses.flatMap(nodeOf),
     warnings,

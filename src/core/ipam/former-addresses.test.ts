@@ -16,7 +16,7 @@ import {
 import { PREVIOUS_ADDRESSES } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
 import { KEEP_INVALID_MS } from './holds.ts'
-import { GIVE_BACK_MS, formatPreviousAddresses, forgetService } from './previous-addresses.ts'
+import { GIVE_BACK_MS } from './former-addresses.ts'
 import { restoreAllocation } from './restore.ts'
 
 const other = { other: [['10.7.0.0/30', 'fd00:7::/126']] } as const
@@ -51,7 +51,7 @@ for (const [what, specs, spec, ingress, expected] of [
     ['10.0.0.3', 'fd00::3'],
   ],
 ] as const) {
-  test(`ipam/previous: a Service whose pool changes ${what}`, () => {
+  test(`ipam/former: a Service whose pool changes ${what}`, () => {
     const { run, allocator } = createAllocator(dualStackPool)
     const it = service('s', { ...spec, ingress })
     run(it)
@@ -61,7 +61,7 @@ for (const [what, specs, spec, ingress, expected] of [
   })
 }
 
-test('ipam/previous: a Service that requests a pair keeps both until it can get that pair', () => {
+test('ipam/former: a Service that requests a pair keeps both until it can get that pair', () => {
   const { run } = createAllocator(dualStackPool)
   run(
     service('holder', {
@@ -86,47 +86,48 @@ function loseAddress() {
   run(it)
   const lost = run(it, {}, KEEP_INVALID_MS)
   assert.deepEqual(lost.ips, ['10.7.0.0'])
-  const { previous } = lost
-  assert.ok(previous)
   assert.equal(lost.deadline, KEEP_INVALID_MS + GIVE_BACK_MS)
-  const annotations = { [PREVIOUS_ADDRESSES]: formatPreviousAddresses(previous) }
+  const annotations = { [PREVIOUS_ADDRESSES]: lost.record ?? '' }
   return {
     run,
     allocator,
     it: { ...it, ...withAddresses(lost.ips), annotations },
-    end: previous.until,
+    end: lost.deadline,
   }
 }
 
-test('ipam/previous: a Service gets its address back if a pool contains it again in time', () => {
+test('ipam/former: a Service gets its address back if a pool contains it again in time', () => {
   const { run, allocator, it, end } = loseAddress()
   allocator.setPools(pools({ renamed: onePool.p, ...other }))
   const result = run(it, {}, end - 1)
-  assert.deepEqual([result.ips, result.pool, result.previous], [['10.0.0.3'], 'renamed', undefined])
+  assert.deepEqual([result.ips, result.pool, result.deadline], [['10.0.0.3'], 'renamed', Infinity])
   assert.match(result.events[0]?.message ?? '', /\["10\.0\.0\.3"\] from pool "renamed" again/)
   assert.deepEqual(run(it, {}, end).ips, ['10.0.0.3'])
 })
 
-test('ipam/previous: after that time it keeps its new address', () => {
+test('ipam/former: after that time it keeps its new address', () => {
   const { run, allocator, it, end } = loseAddress()
   allocator.setPools(pools({ ...onePool, ...other }))
   const result = run(it, {}, end)
   assert.deepEqual(
-    [result.ips, result.previous, result.deadline],
-    [['10.7.0.0'], undefined, Infinity],
+    [result.ips, result.record, result.deadline],
+    [['10.7.0.0'], '{"service":"default/s","addresses":["10.7.0.0"],"former":["10.0.0.3"]}', Infinity],
   )
 })
 
-test('ipam/previous: a Service that requests another address meanwhile does not get it back', () => {
+test('ipam/former: a Service that requests another address meanwhile does not get it back', () => {
   const { run, allocator, it, end } = loseAddress()
   allocator.setPools(pools({ ...onePool, ...other }))
   assert.deepEqual(run({ ...it, loadBalancerIP: '10.0.0.1' }, {}, end - 1).ips, ['10.0.0.1'])
 })
 
-test('ipam/previous: the annotation survives a restart, but never lasts longer', () => {
+test('ipam/former: the annotation survives a restart, but never lasts longer', () => {
   for (const [text, isRestored] of [
     [undefined, true],
     ['10.0.0.3 until 9999-01-01T00:00:00Z', true],
+    ['{"service":"default/s","addresses":["10.0.0.3"],"until":"9999-01-01T00:00:00Z"}', true],
+    ['{"service":"default/s","addresses":["10.0.0.3"]}', false],
+    ['{"service":"default/s","addresses":7}', false],
     ['10.0.0.3 until x', false],
     ['x until 2026-01-01T00:00:00Z', false],
     ['', false],
@@ -136,12 +137,12 @@ test('ipam/previous: the annotation survives a restart, but never lasts longer',
       text === undefined ? it : { ...it, annotations: { [PREVIOUS_ADDRESSES]: text } }
     const { run, allocator } = createAllocator({ ...onePool, ...other })
     restoreAllocation(allocator, restarted, 10_000)
-    assert.ok((allocator.previous.get(it.key)?.until ?? 0) <= 10_000 + GIVE_BACK_MS)
+    assert.ok((allocator.memory.get(it.key)?.until ?? 0) <= 10_000 + GIVE_BACK_MS)
     assert.deepEqual(run(restarted, {}, 10_000).ips, [isRestored ? '10.0.0.3' : '10.7.0.0'], text)
   }
 })
 
-test('ipam/previous: a Service that requests one of its two addresses gets both back', () => {
+test('ipam/former: a Service that requests one of its two addresses gets both back', () => {
   const { run, allocator } = createAllocator(dualStackPool)
   run(service('s', preferDualStack))
   const ingress = ['10.0.0.0', 'fd00::1']
@@ -153,20 +154,20 @@ test('ipam/previous: a Service that requests one of its two addresses gets both 
   assert.deepEqual(run({ ...it, ...withAddresses([]) }, {}, KEEP_INVALID_MS + 1).ips, ingress)
 })
 
-test('ipam/previous-addresses: a Service that is created again and requires both families does not get one alone', () => {
+test('ipam/former: a Service that is created again and requires both families does not get one alone', () => {
   const { allocator, run } = createAllocator({ p: [['10.0.0.0/32', 'fd00::/126']] })
   run(service('other', requestIps('10.0.0.0')))
   run(service('web', { clusterIPs: [ip('fd00:96::7')], ipFamilies: [6] }))
-  forgetService(allocator, 'default/web', 0)
+  allocator.forgetService('default/web', 0)
   const { ips, waiting } = run(service('web', requireDualStack))
   assert.deepEqual([ips, waiting], [[], true])
 })
 
-test('ipam/previous: a Service that is created again with a lower count gets a former address that is free', () => {
+test('ipam/former: a Service that is created again with a lower count gets a former address that is free', () => {
   const { allocator, run } = createAllocator(onePool)
   run(service('first'))
   run(service('web', { annotations: { 'bellwether.io/address-count': '3' } }))
-  for (const name of ['first', 'web']) forgetService(allocator, `default/${name}`, 0)
+  for (const name of ['first', 'web']) allocator.forgetService(`default/${name}`, 0)
   run(service('other', requestIps('10.0.0.1')))
   assert.deepEqual(run(service('web')).ips, ['10.0.0.2'])
 })
