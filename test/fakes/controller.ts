@@ -4,7 +4,7 @@
 import { speakerState } from '../../src/adapters/kubernetes/configuration-state.ts'
 import { COMBINES_POOLS_LABEL } from '../../src/core/config/crd/configuration-state.ts'
 import type { UsedAddress } from '../../src/core/config/crd/configuration-state.ts'
-import { ALLOCATED_FROM_POOL } from '../../src/core/config/annotations.ts'
+import { ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES } from '../../src/core/config/annotations.ts'
 import { Reconciler } from '../../src/controller/services/reconciler.ts'
 import { withRemedy } from '../../src/core/reasons/warning-remedies.ts'
 import type { ObjectMeta, KubeObject } from '../../src/ports/cluster.ts'
@@ -145,7 +145,7 @@ export class FakeController {
     const metadata = { namespace: 'd', name, ...meta }
     const existing = await this.serviceObject(name)
     if (!existing) return void (await this.cluster.create(SERVICES, { metadata, spec: fullSpec }))
-    const { [ALLOCATED_FROM_POOL]: _pool, ...annotations } = existing.metadata.annotations ?? {}
+    const { [ALLOCATED_FROM_POOL]: _pool, [PREVIOUS_ADDRESSES]: _record, ...annotations } = existing.metadata.annotations ?? {}
     const patch = {
       metadata: {
         labels: replaceFields(existing.metadata.labels, meta.labels),

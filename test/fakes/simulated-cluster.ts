@@ -9,7 +9,7 @@ import { converge } from '../../src/core/ipam/converge.ts'
 import { EXCHANGED } from '../../src/core/ipam/exchange.ts'
 import { formerFirst } from '../../src/core/ipam/decision-order.ts'
 import { catchUp, listRecorded } from '../../src/core/ipam/former-addresses.ts'
-import { giveBack } from '../../src/core/ipam/give-back.ts'
+import { AGAIN, giveBack } from '../../src/core/ipam/give-back.ts'
 import { recordOf } from '../../src/core/ipam/stored-addresses.ts'
 import { holdOf } from '../../src/core/ipam/ledger.ts'
 import { inRestoreOrder, restoreAllocation } from '../../src/core/ipam/restore.ts'
@@ -278,8 +278,9 @@ export class SimulatedCluster {
     if (this.#allocator.seenPools.size === 0)
       assert.deepEqual(ips, service.ingress, `${key} waits for a pool`)
     else if (!hadDeadlines && deadline === Infinity) {
-      // An exchange orders the addresses by family, not as requested.
-      const ordered = (texts: readonly string[]) => (hasPartner ? texts.toSorted() : texts)
+      // An exchange orders the addresses by family, not as requested. So does a Service that gets one of two back.
+      const isBack = service.ingress.length === 0 && result.events[0]?.message.endsWith(AGAIN)
+      const ordered = (texts: readonly string[]) => (hasPartner || isBack ? texts.toSorted() : texts)
       assert.deepEqual(ordered(ips), ordered(expected), `${key}: ${JSON.stringify(result.events)}`)
     }
     const annotations = {

@@ -4,10 +4,9 @@ import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { applyStep, sharingStep, startWithPools } from '../../../test/fakes/sharing-steps.ts'
+import { GIVE_BACK_MS } from '../../core/ipam/former-addresses.ts'
 
 const RUNS = process.env['BELLWETHER_SOAK'] === '1' ? 1000 : 80
-/** Only one leader remembers the addresses of a deleted Service that no pool retains, for this time. */
-const FORGOTTEN_MS = 600_000
 const AT_REST_MS = 30_000
 
 /** The leader fails before it has seen the step, within the grace, or at rest. */
@@ -27,7 +26,13 @@ test('leader change: a new leader after any step changes no address', async () =
         for (const it of both) await it.clock.advance(failsAt === 'before' ? 0 : failsAt)
         changing.kill()
         changing.start()
-        for (const it of both) await it.clock.advance(FORGOTTEN_MS + 1000)
+        for (const it of both) await it.clock.advance(GIVE_BACK_MS + AT_REST_MS)
+        // Only one leader remembers the addresses of a deleted Service that no pool retains.
+        if ('deleted' in step) {
+          steady.kill()
+          steady.start()
+          await steady.clock.advance(0)
+        }
         const [actual, expected] = [await changing.addresses(), await steady.addresses()]
         const differing = Object.keys(expected).filter(
           (it) => !isDeepStrictEqual(actual[it], expected[it]),

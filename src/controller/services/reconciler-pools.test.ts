@@ -218,10 +218,10 @@ test('reconciler: forgets the previous address of a Service that is no LoadBalan
     for (const ms of [0, 6000]) await it.clock.advance(ms)
     const annotation = async () =>
       (await it.serviceObject('s'))?.metadata.annotations?.['bellwether.io/previous-addresses']
-    assert.match((await annotation()) ?? '', /^10\.0\.0\.0 until /)
+    assert.equal(await annotation(), '{"service":"d/s","addresses":["10.0.0.0"]}')
     const spec = { type: 'ClusterIP' }
-    if (removesAnnotations) await it.service('s', spec)
-    else await it.cluster.patch(SERVICES, { namespace: 'd', name: 's' }, { spec })
+    const metadata = removesAnnotations ? { annotations: null } : {}
+    await it.cluster.patch(SERVICES, { namespace: 'd', name: 's' }, { metadata, spec })
     await it.clock.advance(1000)
     assert.equal(await annotation(), undefined)
     // With a deadline that stays, the controller would reconcile without end.

@@ -62,7 +62,9 @@ for (const [what, ms, others, reinstall] of [
     await it.clock.advance(120_000)
     await it.waitUntilIdle()
     const annotations = (await it.serviceObject('a'))?.metadata.annotations
-    assert.deepEqual(annotations, { 'metallb.io/ip-allocated-from-pool': 'renamed' })
+    const { 'bellwether.io/previous-addresses': record = '', ...rest } = annotations ?? {}
+    assert.deepEqual(rest, { 'metallb.io/ip-allocated-from-pool': 'renamed' })
+    assert.match(record, /"addresses":\["10.0.0.1"\](,"former":.*)?}$/)
   })
 }
 
@@ -76,7 +78,9 @@ test('unchanged: Services of a pool that stays deleted lose their addresses', as
   assert.deepEqual(await it.addresses(), { s: [] })
   await it.clock.advance(60_000)
   await it.waitUntilIdle()
-  assert.deepEqual((await it.serviceObject('s'))?.metadata.annotations, {})
+  assert.deepEqual((await it.serviceObject('s'))?.metadata.annotations, {
+'bellwether.io/previous-addresses': '{"service":"d/s","addresses":["10.0.0.0"]}',
+})
 })
 
 for (const ingress of [[{ ip: '203.0.113.7', ipMode: 'Proxy' }], [{ hostname: 'lb.example' }]]) {

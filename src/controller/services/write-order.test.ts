@@ -52,7 +52,7 @@ test('write-order: Services that exchange their addresses do not wait for each o
 
 /** Each write of the Service `stuck` fails with this status, while it requests one address after the other. */
 async function requestInVain(t: TestContext, status: number) {
-  const it = await startController({ p: [{ addresses: ['10.0.0.0/30'] }] })
+  const it = await startController({ p: [{ addresses: ['10.0.0.0-10.0.0.2'] }] })
   const update = it.cluster.updateStatus.bind(it.cluster)
   const failing: Cluster['updateStatus'] = (resource, object) =>
     object.metadata.name === 'stuck'

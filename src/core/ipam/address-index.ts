@@ -149,7 +149,8 @@ export class AddressIndex {
   /** Returns the former address that has been free for the longest time: the Service that had it is least likely to return. */
   oldestRemembered(pool: Pool, family: Family, except: readonly Ip[] = []): Ip | undefined {
     const queue = this.#queues.get(queueKey(pool, family))
-    return queue?.values().find((ip) => !includesIp(except, ip))
+    for (const ip of queue?.values() ?? []) if (!includesIp(except, ip)) return ip
+    return undefined
   }
 
   /**

@@ -136,7 +136,9 @@ for (const ingress of [
       const { run, allocator } = createAllocator(onePool)
       if (restored) restoreAllocation(allocator, it, 0)
       const result = run(it, {}, KEEP_INVALID_MS)
-      assert.deepEqual([result.ips, reasonsOf(result)], [['10.0.0.1'], ['ClearAssignment']])
+      const isLost = restored && ingress[0] === '203.0.113.7'
+      const reasons = ['ClearAssignment', ...(isLost ? ['AddressLost'] : [])]
+      assert.deepEqual([result.ips, reasonsOf(result)], [['10.0.0.1'], reasons])
     }
   })
 }
@@ -169,7 +171,7 @@ test('ipam: a new sharing key moves a Service only if it shares its address', ()
   assert.deepEqual(run(changed).ips, ['10.0.0.0'])
   const moved = run(changed, {}, KEEP_INVALID_MS)
   assert.deepEqual(moved.ips, ['10.0.0.1'])
-  assert.deepEqual(reasonsOf(moved), ['ClearAssignment', 'IPAllocated'])
+  assert.deepEqual(reasonsOf(moved), ['ClearAssignment', 'IPAllocated', 'AddressLost'])
 })
 
 test('ipam: Services with externalTrafficPolicy Local share an address only with the same selector', () => {

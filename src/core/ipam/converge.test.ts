@@ -300,7 +300,7 @@ test('ipam: replaces an address that is in no pool any more', () => {
   assert.deepEqual(result.ips, ['10.5.0.0'])
   assert.deepEqual(
     result.events.map(({ reason }) => reason),
-    ['ClearAssignment', 'IPAllocated'],
+    ['ClearAssignment', 'IPAllocated', 'AddressLost'],
   )
 })
 
@@ -395,8 +395,8 @@ test('ipam: a Service that requests a missing pool keeps its address, with a war
   const { run } = createAllocator(onePool)
   run(service('s'))
   assert.deepEqual(run(service('s', requestPool('x'))).ips, ['10.0.0.0'])
-  const { ips, events, previous } = run(service('s', requestPool('x')), {}, KEEP_INVALID_MS)
-  assert.deepEqual([ips, previous], [['10.0.0.0'], undefined])
+  const { ips, events, deadline } = run(service('s', requestPool('x')), {}, KEEP_INVALID_MS)
+  assert.deepEqual([ips, deadline], [['10.0.0.0'], Infinity])
   assert.match(events[0]?.message ?? '', /pool "x" does not exist$/)
   assert.match(events[1]?.message ?? '', /it keeps 10\.0\.0\.0 until .*: pool "x": does not exist/)
 })

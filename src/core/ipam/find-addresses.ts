@@ -10,7 +10,7 @@ import { checkDisabled } from './candidate-pools.ts'
 import type { SkippedPool } from './candidate-pools.ts'
 import { AddressChooser } from './choose-addresses.ts'
 import { describeFailure } from './failure-text.ts'
-import { NO_RECORD, listRecorded } from './former-addresses.ts'
+import { NO_RECORD, listRecorded, withoutIps } from './former-addresses.ts'
 import type { AddressRecord } from './former-addresses.ts'
 import { describeGatewayConflict } from './gateway-ports.ts'
 import { holdOf } from './ledger.ts'
@@ -126,16 +126,16 @@ export class AddressFinder {
     return this.#reject(ip, 'any', requestedPool) === undefined
   }
 
-  /** Yields the former addresses that the Service can have, the most recent first. */
-  *#listFormer(requestedPool: string | undefined): Generator<Ip, undefined> {
+  /** Returns the former addresses that the Service can have, the most recent first. */
+  #listFormer(requestedPool: string | undefined): readonly Ip[] {
     const view = this.#view
     const isOffered = (ip: Ip) =>
       view.addresses.isAutoAssignable(ip) &&
       view.candidatePools(this.#service, requestedPool).pools.some((it) => it === view.poolOf([ip]))
-    for (const ip of listRecorded(this.#record)) {
-      if (includesIp(this.#kept, ip) || !this.mayHaveAgain(ip, requestedPool)) continue
-      if (!this.#record.givenUp.includes(ip) || isOffered(ip)) yield ip
-    }
+    return withoutIps(listRecorded(this.#record), this.#kept).filter(
+      (ip) =>
+        this.mayHaveAgain(ip, requestedPool) && (!this.#record.givenUp.includes(ip) || isOffered(ip)),
+    )
   }
 
   /** Returns the most recent former address with which the Service has all that it requires, and one of its other family. */

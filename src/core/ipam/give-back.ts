@@ -26,6 +26,8 @@ export function giveBack(
   const held = current?.ips ?? []
   const missing = withoutIps(own, held)
   if (missing.length === 0 || service.type !== 'LoadBalancer') return undefined
+  // Retained addresses are more recent than those in a backup.
+  if (view.deleted.has(service.key)) return undefined
   const parsed = view.parseRequest(service)
   // With an invalid request, a Service keeps what it has.
   const { ips: requested, pool } = parsed.ok ? parsed.request : { ips: [], pool: undefined }

@@ -121,7 +121,8 @@ test('ipam/retained: releases an address if the new Service has another family',
   const six = { clusterIPs: [ip('fd00:96::7')], ipFamilies: [6] } as const
   const again = run(service('s', six))
   assert.deepEqual([again.ips, again.freed], [['fd00::1'], true])
-  assert.deepEqual(run(service('t')).ips, ['10.0.0.0'])
+  const other = service('t', { namespace: 'other', key: 'other/t', loadBalancerIP: '10.0.0.0' })
+  assert.deepEqual(run(other).ips, ['10.0.0.0'])
 })
 
 test('ipam/retained: an address that an existing Service shares counts as assigned', () => {
