@@ -1,6 +1,7 @@
 /** A Service that needs an address gets a former one, and others get that one last (core/ipam/former-addresses.ts). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { flushPromises } from '../../../test/fakes/clock.ts'
 import { startController } from '../../../test/fakes/controller.ts'
 import type { FakeController } from '../../../test/fakes/controller.ts'
 import { requestIps, requestPool } from '../../../test/fakes/services.ts'
@@ -24,6 +25,12 @@ async function start(pool = RIGHT) {
   return it
 }
 
+/** The controller sees all changes first. */
+async function pass(it: FakeController, ms: number): Promise<void> {
+  await flushPromises()
+  await it.clock.advance(ms)
+}
+
 async function expectAddresses(it: FakeController, expected: object): Promise<void> {
   await it.waitUntilIdle()
   assert.deepEqual(await it.addresses(), expected)
@@ -42,7 +49,7 @@ for (const [what, mistake] of [
   test(`former: after ${what}, days and a new leader, each Service gets its address back`, async () => {
     const it = await start()
     await mistake(it)
-    await it.clock.advance(DAYS_MS)
+    await pass(it, DAYS_MS)
     await it.service('a')
     await changeLeader(it)
     await it.deletePool('lan')
@@ -56,7 +63,7 @@ test('former: in a full pool, its Services come before an older one that waits',
   const it = await start(full)
   await it.service('a', {}, { creationTimestamp: '1970-01-01T00:00:00Z' })
   await it.pool('lan', TYPO)
-  await it.clock.advance(DAYS_MS)
+  await pass(it, DAYS_MS)
   await it.pool('lan', full)
   await expectAddresses(it, { a: [], ...BEFORE })
 })
@@ -64,9 +71,9 @@ test('former: in a full pool, its Services come before an older one that waits',
 test('former: Services without an address return from the pool that is created first', async () => {
   const it = await start()
   await it.deletePool('lan')
-  await it.clock.advance(DAYS_MS)
+  await pass(it, DAYS_MS)
   await it.pool('public', PUBLIC)
-  await it.clock.advance(10_000)
+  await pass(it, 10_000)
   await it.pool('lan', RIGHT)
   await expectAddresses(it, BEFORE)
 })
@@ -79,11 +86,12 @@ for (const [what, reason, set] of [
 ] as const) {
   const lose = async (ms: number) => {
     const it = await startController({ lan: [ZERO], public: [PUBLIC] })
-    await set(it, false)
+    await it.namespace('d', { lan: 'yes' })
+    await flushPromises()
     await it.service('web')
     await it.waitUntilIdle()
     await set(it, true)
-    await it.clock.advance(ms)
+    await pass(it, ms)
     const moved = await it.addresses()
     assert.notDeepEqual(moved, { web: ['192.0.2.0'] })
     await set(it, false)
@@ -114,7 +122,7 @@ test('former: the address of a deleted Service goes out last, also after days', 
   const it = await start()
   await it.service('a')
   await it.deleteService('d')
-  await it.clock.advance(DAYS_MS)
+  await pass(it, DAYS_MS)
   await it.service('new', {}, { namespace: 'other' })
   await it.waitUntilIdle()
   await it.service('d')
@@ -136,7 +144,7 @@ test('former: a Service that changes its type and back, or its pool and back, ha
   await it.pool('public', PUBLIC)
   await it.service('b', { type: 'ClusterIP' })
   await it.service('c', {}, requestPool('public'))
-  await it.clock.advance(DAYS_MS)
+  await pass(it, DAYS_MS)
   await it.service('b')
   await it.service('c', {}, requestPool('lan'))
   await expectAddresses(it, BEFORE)
@@ -159,7 +167,7 @@ test('former: after a reinstallation, Services keep their addresses until their 
   await it.deletePool('lan')
   it.start()
   await it.pool('public', PUBLIC)
-  await it.clock.advance(DAYS_MS)
+  await pass(it, DAYS_MS)
   await changeLeader(it)
   await expectAddresses(it, BEFORE)
   assert.match(it.warnings.get('b') ?? '', /^keeps 192.0.2.13 until pool "lan" exists.*Create this/)
@@ -180,7 +188,7 @@ test('former: the same for the pool of its second family', async () => {
   await it.deletePool('six')
   await it.pool('public', { addresses: ['2001:db8::1-2001:db8::9'] })
   for (let i = 0; i < 2; i++) await changeLeader(it)
-  await it.clock.advance(DAYS_MS)
+  await pass(it, DAYS_MS)
   await expectAddresses(it, both)
 })
 
@@ -196,7 +204,7 @@ test('former: a restore without the status brings back each address, with one wr
   const it = await startController({ lan: [RIGHT] })
   await restore(await start(), it)
   await it.service('new')
-  await it.clock.advance(DAYS_MS)
+  await pass(it, DAYS_MS)
   await expectAddresses(it, { ...BEFORE, new: ['192.0.2.10'] })
   assert.equal(it.writes, 4)
 })

@@ -18,7 +18,10 @@ test('leader change: a new leader after any step changes no address', async () =
     fc.asyncProperty(steps, async (steps) => {
       const [steady, changing] = [await startWithPools(), await startWithPools()]
       const both = [steady, changing]
+      const used = new Set<string>()
       for (const [step, drawn] of steps) {
+        const before = await steady.addresses()
+        for (const ip of Object.values(before).flat()) used.add(ip)
         // A grant goes with its Service: after a deletion that no leader has seen, the address is retained without its key.
         const failsAt = drawn === 'before' && 'deleted' in step ? 2000 : drawn
         if (failsAt === 'before') changing.kill()
@@ -42,6 +45,13 @@ test('leader change: a new leader after any step changes no address', async () =
           steady.events.some((it) => new RegExp(`^${name} \\w+Failed`).test(it)),
         )
         if (failsAt === 'before' && differing.length > 1 && haveWaited) break
+        // A new leader does not know which former address of a full pool has been free for the longest time.
+        const takesFormer = (name: string) => {
+          const ips = new Set(actual[name]).symmetricDifference(new Set(expected[name]))
+          const isFormer = (ip: string) => used.has(ip) && !before[name]?.includes(ip)
+          return actual[name]?.length === expected[name]?.length && ips.size > 0 && [...ips].every(isFormer)
+        }
+        if (differing.length > 0 && differing.every(takesFormer)) break
         assert.deepEqual(actual, expected)
       }
       for (const it of both) it.kill()

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { flushPromises } from '../../../test/fakes/clock.ts'
 import { startController } from '../../../test/fakes/controller.ts'
 import type { FakeController } from '../../../test/fakes/controller.ts'
 import { GIVE_BACK_MS } from '../../core/ipam/former-addresses.ts'
@@ -77,6 +78,7 @@ test('pool mistakes: after they are undone, each address is where it was', async
         for (const [i, { pool, kind, lastsMs, changesLeader, addsService }] of mistakes.entries()) {
           await setPool(it, pool, kind)
           if (addsService) await it.service(`new${i}`)
+          await flushPromises()
           await it.clock.advance(lastsMs)
           elapsedMs += lastsMs
           for (const [name, ips] of Object.entries(await it.addresses())) {
@@ -88,6 +90,7 @@ test('pool mistakes: after they are undone, each address is where it was', async
           it.start()
         }
         for (const name of order) await setPool(it, name)
+        await flushPromises()
         await it.clock.advance(2 * GIVE_BACK_MS)
         const after = await it.addresses()
         it.kill()

@@ -6,6 +6,7 @@ import { FakeCluster } from '../../../test/fakes/cluster.ts'
 import { ApiError } from '../../ports/cluster.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
 import { SERVICES } from '../../ports/resources.ts'
+import { withAddresses } from './service-status.ts'
 import { ServiceWriter } from './service-writer.ts'
 
 const REF = { namespace: 'd', name: 's' }
@@ -207,3 +208,37 @@ for (const first of ['reply', 'watch']) {
     assert.deepEqual(minutes, [0, 2, 7, 12])
   })
 }
+
+test('service-writer: the records of an upgrade delay neither a new address nor a home node', async (t) => {
+  const { cluster, writer, object } = await createWriter()
+  const create = async (name: string) => {
+    const created = await cluster.create(SERVICES, { metadata: { namespace: 'd', name } })
+    return cluster.updateStatus(SERVICES, withAddresses(created, TWO, 0))
+  }
+  const existing = await Promise.all(Array.from({ length: 100 }, (_, i) => create(`old${i}`)))
+  const homeless = await create('homeless')
+  const sent: string[] = []
+  t.mock.method(cluster, 'updateStatus', (_: unknown, { metadata }: KubeObject) => {
+    sent.push(metadata.name)
+    return new Promise(() => undefined)
+  })
+  for (const it of existing) writer.write(`d/${it.metadata.name}`, it, { ...TWO, record: '{}' })
+  await flushPromises()
+  writer.write('d/s', object, { ...ONE, record: '{}' })
+  writer.write('d/homeless', homeless, { ...TWO, record: '{}', homeNode: 'w1' })
+  await flushPromises()
+  assert.deepEqual(sent.toSorted(), ['homeless', 'old0', 'old1', 's'])
+})
+
+test('service-writer: writes the addresses without a record that the API server refuses', async (t) => {
+  const { cluster, writer, object, stored } = await createWriter()
+  const updateStatus = cluster.updateStatus.bind(cluster)
+  t.mock.method(cluster, 'updateStatus', (...args: Parameters<typeof updateStatus>) =>
+    args[1].metadata.annotations?.['bellwether.io/previous-addresses'] === undefined
+      ? updateStatus(...args)
+      : Promise.reject(new ApiError(403, 'Forbidden', 'denied by a policy')),
+  )
+  writer.write('d/s', object, { ...ONE, record: '{}' })
+  await flushPromises()
+  assert.equal(await stored(), '10.0.0.1 p')
+})
