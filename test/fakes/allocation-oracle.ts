@@ -149,7 +149,7 @@ export function expectedIps(
   const lowest = (pool: Pool, family: Family, allowsUsed = false) => {
     const free = freeIn(pool, family)
     const ordinary = free.filter(isOrdinary)
-    const preferred = 
+    const preferred =
       ordinary.find(isShared) ??
       ordinary.find((ip) => !state.remembered.includes(ip)) ??
       state.remembered.find((ip) => ordinary.includes(ip)) ??

@@ -145,7 +145,11 @@ export class FakeController {
     const metadata = { namespace: 'd', name, ...meta }
     const existing = await this.serviceObject(name)
     if (!existing) return void (await this.cluster.create(SERVICES, { metadata, spec: fullSpec }))
-    const { [ALLOCATED_FROM_POOL]: _pool, [PREVIOUS_ADDRESSES]: _record, ...annotations } = existing.metadata.annotations ?? {}
+    const {
+      [ALLOCATED_FROM_POOL]: _pool,
+      [PREVIOUS_ADDRESSES]: _record,
+      ...annotations
+    } = existing.metadata.annotations ?? {}
     const patch = {
       metadata: {
         labels: replaceFields(existing.metadata.labels, meta.labels),

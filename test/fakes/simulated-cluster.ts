@@ -280,7 +280,8 @@ export class SimulatedCluster {
     else if (!hadDeadlines && deadline === Infinity) {
       // An exchange orders the addresses by family, not as requested. So does a Service that gets one of two back.
       const isBack = service.ingress.length === 0 && result.events[0]?.message.endsWith(AGAIN)
-      const ordered = (texts: readonly string[]) => (hasPartner || isBack ? texts.toSorted() : texts)
+      const ordered = (texts: readonly string[]) =>
+        hasPartner || isBack ? texts.toSorted() : texts
       assert.deepEqual(ordered(ips), ordered(expected), `${key}: ${JSON.stringify(result.events)}`)
     }
     const annotations = {
@@ -331,10 +332,15 @@ export class SimulatedCluster {
     const current = allocator.allocation(service.key)
     const record = catchUp(recordOf(allocator, service, this.#now), current?.ips ?? [], this.#now)
     const returned = giveBack(allocator, service, record, current)?.ips.map(formatIp)
-    return expectedIps(situation, { ...service, ...(returned && withAddresses(returned)) }, retained, {
-      former: listRecorded(record).map(formatIp),
-      givenUp: record.givenUp.map(formatIp),
-    })
+    return expectedIps(
+      situation,
+      { ...service, ...(returned && withAddresses(returned)) },
+      retained,
+      {
+        former: listRecorded(record).map(formatIp),
+        givenUp: record.givenUp.map(formatIp),
+      },
+    )
   }
 
   #listRemembered(): readonly string[] {

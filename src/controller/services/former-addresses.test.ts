@@ -78,11 +78,22 @@ test('former: Services without an address return from the pool that is created f
   await expectAddresses(it, BEFORE)
 })
 
-const ZERO = { addresses: ['192.0.2.0/29'], serviceAllocation: { namespaceSelectors: [{ matchLabels: { lan: 'yes' } }] } }
+const ZERO = {
+  addresses: ['192.0.2.0/29'],
+  serviceAllocation: { namespaceSelectors: [{ matchLabels: { lan: 'yes' } }] },
+}
 
 for (const [what, reason, set] of [
-  ['avoidBuggyIPs', '192.0.2.0 is excluded by avoidBuggyIPs of pool "lan"', (it: FakeController, isWrong: boolean) => it.pool('lan', { ...ZERO, avoidBuggyIPs: isWrong })],
-  ['a label', 'pool "lan": namespace "d" is not selected', (it: FakeController, isWrong: boolean) => it.namespace('d', isWrong ? {} : { lan: 'yes' })],
+  [
+    'avoidBuggyIPs',
+    '192.0.2.0 is excluded by avoidBuggyIPs of pool "lan"',
+    (it: FakeController, isWrong: boolean) => it.pool('lan', { ...ZERO, avoidBuggyIPs: isWrong }),
+  ],
+  [
+    'a label',
+    'pool "lan": namespace "d" is not selected',
+    (it: FakeController, isWrong: boolean) => it.namespace('d', isWrong ? {} : { lan: 'yes' }),
+  ],
 ] as const) {
   const lose = async (ms: number) => {
     const it = await startController({ lan: [ZERO], public: [PUBLIC] })
@@ -196,7 +207,10 @@ test('former: the same for the pool of its second family', async () => {
 async function restore(from: FakeController, to: FakeController, suffix = ''): Promise<void> {
   for (const { metadata, spec } of await from.cluster.list(SERVICES, {})) {
     const { namespace = '', name, annotations = {} } = metadata
-    await to.cluster.create(SERVICES, { metadata: { namespace, name: name + suffix, annotations }, spec })
+    await to.cluster.create(SERVICES, {
+      metadata: { namespace, name: name + suffix, annotations },
+      spec,
+    })
   }
 }
 

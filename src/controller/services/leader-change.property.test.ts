@@ -49,7 +49,11 @@ test('leader change: a new leader after any step changes no address', async () =
         const takesFormer = (name: string) => {
           const ips = new Set(actual[name]).symmetricDifference(new Set(expected[name]))
           const isFormer = (ip: string) => used.has(ip) && !before[name]?.includes(ip)
-          return actual[name]?.length === expected[name]?.length && ips.size > 0 && [...ips].every(isFormer)
+          return (
+            actual[name]?.length === expected[name]?.length &&
+            ips.size > 0 &&
+            [...ips].every(isFormer)
+          )
         }
         if (differing.length > 0 && differing.every(takesFormer)) break
         assert.deepEqual(actual, expected)

@@ -97,7 +97,8 @@ test('pool mistakes: after they are undone, each address is where it was', async
         for (const [name, ips] of Object.entries(before)) {
           if (!settled.has(name)) assert.deepEqual(after[name]?.toSorted(), ips.toSorted(), name)
           // No other Service has taken the addresses, so a request brings them back.
-          const key = (it: string) => services[9 - Number(it[1])]?.annotations['metallb.io/allow-shared-ip']
+          const key = (it: string) =>
+            services[9 - Number(it[1])]?.annotations['metallb.io/allow-shared-ip']
           for (const [other, taken] of Object.entries(after)) {
             if (other === name || (key(name) && key(name) === key(other))) continue
             assert.ok(!taken.some((ip) => ips.includes(ip)), `${other} has an address of ${name}`)

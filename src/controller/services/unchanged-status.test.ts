@@ -79,8 +79,8 @@ test('unchanged: Services of a pool that stays deleted lose their addresses', as
   await it.clock.advance(60_000)
   await it.waitUntilIdle()
   assert.deepEqual((await it.serviceObject('s'))?.metadata.annotations, {
-'bellwether.io/previous-addresses': '{"service":"d/s","addresses":["10.0.0.0"]}',
-})
+    'bellwether.io/previous-addresses': '{"service":"d/s","addresses":["10.0.0.0"]}',
+  })
 })
 
 for (const ingress of [[{ ip: '203.0.113.7', ipMode: 'Proxy' }], [{ hostname: 'lb.example' }]]) {

@@ -91,7 +91,12 @@ const OPENELB_KINDS: readonly KnownKind[] = ['Eip', 'BgpConf', 'BgpPeer']
 /** Kubernetes serves ServiceCIDRs from 1.33 on, and a cluster has the kinds of one network plugin at most. */
 const OPTIONAL_KINDS: readonly KnownKind[] = ['serviceCidrs', 'pluginPeers']
 /** The webhooks do not wait for these kinds. */
-const ONLY_FOR_WARNINGS: readonly KnownKind[] = [...OPTIONAL_KINDS, 'nodeSubnets', 'holders', 'namespaces']
+const ONLY_FOR_WARNINGS: readonly KnownKind[] = [
+  ...OPTIONAL_KINDS,
+  'nodeSubnets',
+  'holders',
+  'namespaces',
+]
 
 /** Objects of different sources can have the same name. */
 const keyIn = ({ resource }: Source, key: string): string =>

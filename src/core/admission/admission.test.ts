@@ -137,9 +137,21 @@ for (const [what, request, expected] of [
   ['a typo', edit({ addresses: ['10.0.9.0/24'] }), BOTH],
   ['a smaller range', edit({ addresses: ['10.0.0.0/29', 'fd00::/64'] }), DNS],
   ['avoidBuggyIPs', edit({ avoidBuggyIPs: true }), '1 Service: a/web (10.0.0.0)'],
-  ['a namespace selector', edit({ serviceAllocation: { namespaceSelectors: [{ matchLabels: { team: 'a' } }] } }), DNS],
-  ['a service selector', edit({ serviceAllocation: { serviceSelectors: [{ matchLabels: { tier: 'web' } }] } }), DNS],
-  ['a lower count', edit({}, { annotations: { 'bellwether.io/max-address-count': '1' } }), '1 Service: b/dns (10.0.0.9)'],
+  [
+    'a namespace selector',
+    edit({ serviceAllocation: { namespaceSelectors: [{ matchLabels: { team: 'a' } }] } }),
+    DNS,
+  ],
+  [
+    'a service selector',
+    edit({ serviceAllocation: { serviceSelectors: [{ matchLabels: { tier: 'web' } }] } }),
+    DNS,
+  ],
+  [
+    'a lower count',
+    edit({}, { annotations: { 'bellwether.io/max-address-count': '1' } }),
+    '1 Service: b/dns (10.0.0.9)',
+  ],
 ] as const) {
   test(`admission: names the Services that lose addresses by ${what}`, () => {
     const { allowed, warnings } = admitWith(request, inUse)

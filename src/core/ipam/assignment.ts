@@ -51,7 +51,12 @@ export class Assignment {
   /** New allocation of the other Service of an exchange. */
   partner: Allocation | undefined
 
-  constructor(view: AllocatorView, service: Service, before: Allocation | undefined, record: AddressRecord) {
+  constructor(
+    view: AllocatorView,
+    service: Service,
+    before: Allocation | undefined,
+    record: AddressRecord,
+  ) {
     this.#record = record
     this.#view = view
     this.#service = service

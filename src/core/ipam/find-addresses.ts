@@ -103,9 +103,7 @@ export class AddressFinder {
       return isFirst ? isOfPool || combinesPools : isOfPool && view.addresses.isAutoAssignable(it)
     })
     if (former) return { ok: true, ips: [former], skipped: [] }
-    const others = combinesPools
-      ? view.candidatePools(this.#service, undefined).pools
-      : []
+    const others = combinesPools ? view.candidatePools(this.#service, undefined).pools : []
     const chooser = new AddressChooser(view, this.#claimant)
     const ip = chooser.chooseAdditional(pool, others, family)
     if (ip) return { ok: true, ips: [this.#findWithFormerSuffix(ip) ?? ip], skipped: [] }
@@ -134,7 +132,8 @@ export class AddressFinder {
       view.candidatePools(this.#service, requestedPool).pools.some((it) => it === view.poolOf([ip]))
     return withoutIps(listRecorded(this.#record), this.#kept).filter(
       (ip) =>
-        this.mayHaveAgain(ip, requestedPool) && (!this.#record.givenUp.includes(ip) || isOffered(ip)),
+        this.mayHaveAgain(ip, requestedPool) &&
+        (!this.#record.givenUp.includes(ip) || isOffered(ip)),
     )
   }
 

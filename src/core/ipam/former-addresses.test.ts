@@ -111,7 +111,11 @@ test('ipam/former: after that time it keeps its new address', () => {
   const result = run(it, {}, end)
   assert.deepEqual(
     [result.ips, result.record, result.deadline],
-    [['10.7.0.0'], '{"service":"default/s","addresses":["10.7.0.0"],"former":["10.0.0.3"]}', Infinity],
+    [
+      ['10.7.0.0'],
+      '{"service":"default/s","addresses":["10.7.0.0"],"former":["10.0.0.3"]}',
+      Infinity,
+    ],
   )
 })
 

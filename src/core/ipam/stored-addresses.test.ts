@@ -26,7 +26,9 @@ for (const field of ['addresses', 'former', 'givenUp']) {
     const { allocator, run } = createAllocator({})
     const all = pools({ ...wide, closed: [['10.1.0.0/24'], closed] })
     allocator.setPools(all, new Map([['p', { retainMs: 1000 }]]))
-    allocator.setSpecial(new SpecialAddresses([{ ip: ip('10.0.0.9'), description: '', by: 'node' }]))
+    allocator.setSpecial(
+      new SpecialAddresses([{ ip: ip('10.0.0.9'), description: '', by: 'node' }]),
+    )
     for (const name of ['holder', 'deleted']) run(service(name))
     allocator.forgetService('default/deleted', 0)
     const ips = ['10.0.0.0', '10.0.0.1', '10.1.0.1', '10.0.0.9', '203.0.113.1']

@@ -180,7 +180,7 @@ test('recipes: a Service gets the only address of the pool for a server', async 
 test('recipes: a restored Service gets its static IP', async () => {
   await runBlock('examples/tutorial/ip-pool.yaml')
   await follow('static-ip')
-  await shows('kubectl get service nginx', BACKUP)
+  await gets('nginx', '172.18.0.10')
 })
 
 // Last, because no later test can use an API server with another CRD.

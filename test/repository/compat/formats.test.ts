@@ -61,3 +61,21 @@ for (const file of readdirSync(FOLDER)) {
     assert.deepEqual({ requester, deleted }, { requester: [], deleted: ['10.0.0.1'] })
   })
 }
+
+test('compat/formats: the Services of 5.yaml get their addresses without a status, or else a former one', async () => {
+  const recording = parse(readFileSync(join(FOLDER, '5.yaml'), 'utf8')) as Recording
+  const before = await (await load(recording)).addresses()
+  const services = recording.services.map(({ status: _status, ...rest }) => rest as KubeObject)
+  const ipaddresspools = recording.ipaddresspools.map(({ status: { prefix }, ...rest }) => ({
+    ...rest,
+    status: { prefix },
+  }))
+  const it = await load({ ...recording, services, ipaddresspools })
+  it.start()
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), before)
+  await it.deletePool('spare')
+  await it.pool('lost', { addresses: ['10.0.8.0/28'] })
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), { ...before, moved: ['10.0.8.9'] })
+})

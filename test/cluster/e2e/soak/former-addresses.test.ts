@@ -47,8 +47,6 @@ vips.before(async () => {
   await lab.kubectl('-n', namespace, 'delete', 'service', 'gap')
 })
 
-
-
 async function expectServed(expected: Addresses): Promise<void> {
   await passes('the addresses', async () => assert.deepEqual(await readAddresses(), expected))
   for (const [name, ips] of Object.entries(expected)) {
@@ -67,7 +65,9 @@ const listServices = async () =>
 
 const expectRecords = (count: number) =>
   passes('the records', async () => {
-    const records = (await listServices()).flatMap((it) => it.metadata.annotations?.[PREVIOUS_ADDRESSES] ?? [])
+    const records = (await listServices()).flatMap(
+      (it) => it.metadata.annotations?.[PREVIOUS_ADDRESSES] ?? [],
+    )
     assert.equal(records.length, count, records.join('\n'))
   })
 
@@ -76,7 +76,11 @@ async function mistypeRange(ms: number): Promise<void> {
   await lab.apply(poolYaml(namespace, TYPO))
   await passes('the mistyped addresses', async () => {
     const ips = Object.values(await readAddresses()).flat()
-    assert.deepEqual(ips.map((ip) => /[.:]91[.:]/.test(ip)), Array<boolean>(7).fill(true), ips.join())
+    assert.deepEqual(
+      ips.map((ip) => /[.:]91[.:]/.test(ip)),
+      Array<boolean>(7).fill(true),
+      ips.join(),
+    )
     assert.match((await events(lab, 'Service', vips.key('web'))).join('\n'), /Warning AddressLost/)
   })
   await Promise.all([delay(ms), restartControllers()])
@@ -117,25 +121,30 @@ test('soak/former-addresses: a restore into a new installation', async () => {
   await expectServed(before)
 })
 
-test(`soak/former-addresses: both after a rollback to ${RELEASE} and an upgrade`, needsHistory(), async () => {
-  const before = await readAddresses()
-  await lab.loadImage(await releaseImage(RELEASE))
-  await lab.apply(await releaseManifest(RELEASE))
-  await ready(lab)
-  await expectRecords(0)
-  await expectServed(before)
+test(
+  `soak/former-addresses: both after a rollback to ${RELEASE} and an upgrade`,
+  needsHistory(),
+  async () => {
+    const before = await readAddresses()
+    await lab.loadImage(await releaseImage(RELEASE))
+    await lab.apply(await releaseManifest(RELEASE))
+    await ready(lab)
+    await expectRecords(0)
+    await expectServed(before)
 
-  const moved = { ...before, web: ['172.18.19.25'] }
-  const annotate = (text: string) => lab.kubectl('-n', namespace, 'annotate', 'service', 'web', text)
-  await annotate('metallb.io/loadBalancerIPs=172.18.19.25')
-  await expectServed(moved)
-  await annotate('metallb.io/loadBalancerIPs-')
+    const moved = { ...before, web: ['172.18.19.25'] }
+    const annotate = (text: string) =>
+      lab.kubectl('-n', namespace, 'annotate', 'service', 'web', text)
+    await annotate('metallb.io/loadBalancerIPs=172.18.19.25')
+    await expectServed(moved)
+    await annotate('metallb.io/loadBalancerIPs-')
 
-  await installFull()
-  await expectRecords(NAMES.length)
-  await expectServed(moved)
-  await mistypeRange(90_000)
-  await expectServed(moved)
-  await restoreIntoNewInstallation()
-  await expectServed(moved)
-})
+    await installFull()
+    await expectRecords(NAMES.length)
+    await expectServed(moved)
+    await mistypeRange(90_000)
+    await expectServed(moved)
+    await restoreIntoNewInstallation()
+    await expectServed(moved)
+  },
+)

@@ -21,6 +21,19 @@ const CASES: Readonly<Record<string, Partial<Case> & Pick<Case, 'steps'>>> = {
       apply('red/a', { sharingKey: 'x', port: 443 }),
     ],
   },
+  'Services get their addresses back after a typo of five minutes, from a new leader': {
+    steps: [
+      ...['blue/a', 'red/c', 'red/b'].map((name) => apply(name)),
+      { do: 'check' },
+      { do: 'delete', name: 'blue/a' },
+      { do: 'pools', layout: 'mistyped' },
+      { do: 'wait', ms: 300_000 },
+      apply('red/a'),
+      { do: 'kill', target: 'leader' },
+      { do: 'check' },
+      { do: 'pools', layout: 'one' },
+    ],
+  },
   'a new leader moves the Service that has changed': {
     steps: [
       apply('red/a', { pool: 'extra', sharingKey: 'x' }),

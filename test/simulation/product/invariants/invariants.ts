@@ -4,6 +4,7 @@ import { ALLOCATION_INVARIANTS } from './allocation-invariants.ts'
 import { CONNECTION_INVARIANT } from './connection-invariant.ts'
 import { COST_INVARIANTS } from './cost-invariants.ts'
 import { DEADLINE_INVARIANTS } from './deadline-invariants.ts'
+import { FORMER_INVARIANTS } from './former-invariants.ts'
 import { FRAME_INVARIANT } from './frame-invariant.ts'
 import { KERNEL_INVARIANTS } from './kernel-invariants.ts'
 import { LOSS_INVARIANTS } from './loss-invariants.ts'
@@ -65,6 +66,7 @@ export const INVARIANTS = {
 export const ALL_INVARIANTS = {
   ...INVARIANTS,
   ...ALLOCATION_INVARIANTS,
+  ...FORMER_INVARIANTS,
   ...RETENTION_INVARIANTS,
   ...COST_INVARIANTS,
   ...MOVE_INVARIANTS,

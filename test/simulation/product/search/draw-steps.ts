@@ -48,7 +48,7 @@ interface Setup {
 }
 
 export function listChanges(dice: Dice, nodes: Nodes, { retention, hasEip }: Setup) {
-  const layouts = ['one', 'renamed', 'byFamily', 'split', 'shrunk', 'shrunk'] as const
+  const layouts = ['one', 'renamed', 'byFamily', 'split', 'shrunk', 'mistyped'] as const
   const protocols = () => dice.pick(['layer2', 'bgp', 'both', 'both', 'both'])
   return {
     pools: () => ({ do: 'pools', layout: dice.pick(layouts), ...retention }),

@@ -7,6 +7,7 @@ const numbered = (prefix: string, first: number, count: number): string[] =>
 /** Few, so that pools run full. */
 export const IPV4 = numbered('10.0.0.', 101, 9)
 const IPV6 = numbered('fd00::', 101, 6)
+const MISTYPED = [...numbered('10.0.0.', 121, 9), ...numbered('fd00::', 121, 6)]
 const EXTRA = numbered('10.0.0.', 201, 2)
 export const EIP = numbered('10.0.0.', 211, 3)
 /** One for each name of a Service. */
@@ -24,7 +25,7 @@ export const inAllPrefixes = (ip: string): string[] =>
     : PREFIXES.map((it) => withoutPrefix(ip).replace('::', networkIn(it)))
 const inPrefix = (prefix: Prefix): string[] => numbered(networkIn(prefix), 101, 6)
 
-export const ALL_ADDRESSES = [IPV4, IPV6, EXTRA, EIP, GATEWAYS, LARGE]
+export const ALL_ADDRESSES = [IPV4, IPV6, MISTYPED, EXTRA, EIP, GATEWAYS, LARGE]
   .concat(PREFIXES.map(inPrefix))
   .flat()
 
@@ -69,6 +70,7 @@ const LAYOUTS: Readonly<Record<Exclude<Layout, 'prefixed'>, Pools>> = {
     six: IPV6,
   },
   shrunk: { main: [...IPV4.slice(2), ...IPV6.slice(1)] },
+  mistyped: { main: MISTYPED },
 }
 
 export const poolsOf = ({ layout, prefix, hasEip }: PoolSettings): Pools => ({

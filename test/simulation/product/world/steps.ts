@@ -27,8 +27,8 @@ export interface ServiceOptions {
   readonly otherProxy?: true
 }
 
-/** The same addresses in different pools, except in `shrunk` and `prefixed` (pools.ts). */
-export type Layout = 'one' | 'renamed' | 'byFamily' | 'split' | 'shrunk' | 'prefixed'
+/** The same addresses in different pools, except in `shrunk`, `mistyped` and `prefixed` (pools.ts). */
+export type Layout = 'one' | 'renamed' | 'byFamily' | 'split' | 'shrunk' | 'mistyped' | 'prefixed'
 
 export type Protocols = 'layer2' | 'bgp' | 'both'
 

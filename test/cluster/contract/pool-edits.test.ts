@@ -1,0 +1,43 @@
+/** The warning that kubectl prints when a change of a pool takes addresses away. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { IP_ADDRESS_POOLS, SERVICES } from '../../../src/ports/resources.ts'
+import { MemoryLog } from '../../fakes/memory-log.ts'
+import { passes } from '../../support/lab/timing/until.ts'
+import { NAMESPACE } from './installed-manifest.ts'
+import { takeSharedApiServer } from './shared-api-server.ts'
+import { routeWebhooksTo, startReplica } from './webhook-replica.ts'
+
+const api = await takeSharedApiServer()
+
+test('pool-edits: kubectl names the Services that lose an address, also in a dry run', async (t) => {
+  const cluster = api.connect(new MemoryLog())
+  await cluster.create(IP_ADDRESS_POOLS, {
+    apiVersion: 'metallb.io/v1beta1',
+    kind: 'IPAddressPool',
+    metadata: { namespace: NAMESPACE, name: 'lan' },
+    spec: { addresses: ['10.0.0.0/24'] },
+  })
+  const annotations = { 'metallb.io/ip-allocated-from-pool': 'lan' }
+  const service = await cluster.create(SERVICES, {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { namespace: 'default', name: 'web', annotations },
+    spec: { type: 'LoadBalancer', ports: [{ port: 80 }] },
+  })
+  const status = { loadBalancer: { ingress: [{ ip: '10.0.0.0' }] } }
+  await cluster.updateStatus(SERVICES, { ...service, status })
+  const replica = await startReplica(api)
+  t.after(() => replica.stop())
+  await routeWebhooksTo(api, replica.webhooks.port() ?? 0)
+
+  const patch = ['patch', 'ipaddresspool/lan', '--type=merge', '-p={"spec":{"avoidBuggyIPs":true}}']
+  const remove = ['delete', 'ipaddresspool/lan']
+  for (const command of [[...patch, '--dry-run=server'], [...remove, '--dry-run=server'], patch]) {
+    await passes('the warning', async () => {
+      const result = api.kubectl('-n', NAMESPACE, ...command, '--warnings-as-errors')
+      const expected = /takes addresses from 1 Service: default\/web \(10\.0\.0\.0\)/
+      assert.match(await result.then(String, String), expected)
+    })
+  }
+})
