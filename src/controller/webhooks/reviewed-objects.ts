@@ -26,7 +26,6 @@ import {
   SERVICES,
   SERVICE_CIDRS,
 } from '../../ports/resources.ts'
-import { storedIpsOf } from '../services/service-status.ts'
 import type { KnownKind, KnownObject } from './messages.ts'
 
 interface Source {
@@ -77,7 +76,7 @@ const SOURCES: Readonly<Record<KnownKind, Source | Source[]>> = {
   },
   serviceCidrs: { resource: SERVICE_CIDRS, select: parseServiceCidr },
   pluginPeers: PEER_KINDS.flatMap((versions) => toPeerSource(versions) ?? []),
-  holders: { resource: SERVICES, select: (it) => toAddressHolder(it.metadata, storedIpsOf(it)) },
+  holders: { resource: SERVICES, select: toAddressHolder },
   namespaces: {
     resource: NAMESPACES,
     select: ({ metadata: { name, labels = {} } }) => ({ name, labels }),

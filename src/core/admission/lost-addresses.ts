@@ -23,12 +23,19 @@ interface ServiceMetadata {
   readonly annotations?: Labels | undefined
 }
 
-/** Returns undefined for a Service without an address from a pool. `addresses`: those in its status. */
-export function toAddressHolder(
-  { name, namespace = '', labels = {}, annotations }: ServiceMetadata,
-  addresses: readonly string[],
-): AddressHolder | undefined {
-  if (addresses.length === 0 || annotations?.[ALLOCATED_FROM_POOL] === undefined) return undefined
+const withAddresses = z.object({
+  loadBalancer: z.object({ ingress: z.array(z.object({ ip: z.string().optional() })) }),
+})
+
+/** Returns undefined for a Service without an address from a pool. */
+export function toAddressHolder(service: {
+  readonly metadata: ServiceMetadata
+  readonly status?: unknown
+}): AddressHolder | undefined {
+  const { name, namespace = '', labels = {}, annotations } = service.metadata
+  if (annotations?.[ALLOCATED_FROM_POOL] === undefined) return undefined
+  const ingress = withAddresses.safeParse(service.status).data?.loadBalancer.ingress ?? []
+  const addresses = ingress.flatMap(({ ip }) => ip ?? [])
   const isSmall = Object.keys(labels).length <= MAX_LABELS
   return { key: `${namespace}/${name}`, namespace, addresses, ...(isSmall && { labels }) }
 }

@@ -11,6 +11,8 @@ const WITH_OWN_REMEDY = [
   ...Object.keys(WARNING_CHECKS),
   'AllocationFailed',
   'AdditionalAssignFailed',
+  'AddressLost',
+  'PoolMissing',
   'LoadBalancerFailed',
   'not enough clusterips',
   'noclusterIPsIPFamily',

@@ -67,7 +67,8 @@ type FindFix = (obstacle: Obstacle) => Fix
 
 /** Returns the Warning that says why the Service does not get what it requests. */
 function findFailure({ events }: ConvergeResult) {
-  const event = events.find(({ type, fix }) => type === 'Warning' && fix)
+  // The remedy of `AddressLost` is for afterwards.
+  const event = events.find((it) => it.type === 'Warning' && it.fix && it.reason !== 'AddressLost')
   return event?.fix && { ...event, fix: event.fix }
 }
 

@@ -260,3 +260,22 @@ test('controller: creates the memberlist Secret once; the Deployment owns it', a
   await until('the existing Secret', () => second.log.events().includes('memberlist-secret-found'))
   await second.stop()
 })
+
+test('controller: the record of the addresses is no drift for a tool that applies the Service', async () => {
+  const it = start()
+  try {
+    await pool('gitops', ['10.109.0.0/28'])
+    const metadata = { namespace: 'default', name: 'applied', annotations: { team: 'a' } }
+    const spec = { type: 'LoadBalancer', ports: [{ port: 80 }] }
+    const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'Service', metadata, spec })
+    const apply = () => api.kubectlWith(manifest, 'apply', '--server-side', '-f', '-')
+    await apply()
+    await waitForAddresses('applied', 1)
+    const before = await cluster.get(SERVICES, metadata)
+    assert.match(before.metadata.annotations?.['bellwether.io/previous-addresses'] ?? '', /10.109/)
+    await apply()
+    assert.deepEqual(await cluster.get(SERVICES, metadata), before)
+  } finally {
+    await it.stop()
+  }
+})

@@ -8,9 +8,8 @@ import { NAMESPACE } from './installed-manifest.ts'
 import { takeSharedApiServer } from './shared-api-server.ts'
 import { routeWebhooksTo, startReplica } from './webhook-replica.ts'
 
-const api = await takeSharedApiServer()
-
 test('pool-edits: kubectl names the Services that lose an address, also in a dry run', async (t) => {
+  const api = await takeSharedApiServer()
   const cluster = api.connect(new MemoryLog())
   await cluster.create(IP_ADDRESS_POOLS, {
     apiVersion: 'metallb.io/v1beta1',
