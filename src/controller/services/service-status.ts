@@ -44,12 +44,16 @@ const grantedOf = (object: KubeObject): Condition | undefined =>
 export const storedIpsOf = (object: KubeObject): readonly string[] =>
   ingressOf(object).flatMap((entry) => canonicalIp(entry) ?? [])
 
-export const hasAddresses = (object: KubeObject, addresses: AssignedAddresses): boolean =>
-  grantedOf(object)?.message === addresses.grants &&
-  isDeepStrictEqual(ingressOf(object), buildIngress(object, addresses)) &&
-  [ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES, HOME_NODE].every(
-    (key) => object.metadata.annotations?.[key] === buildAnnotations(addresses)[key],
+export function hasAddresses(object: KubeObject, addresses: AssignedAddresses): boolean {
+  const stored = object.metadata.annotations
+  return (
+    stored?.[ALLOCATED_FROM_POOL] === addresses.pool &&
+    stored?.[PREVIOUS_ADDRESSES] === addresses.record &&
+    stored?.[HOME_NODE] === addresses.homeNode &&
+    grantedOf(object)?.message === addresses.grants &&
+    isDeepStrictEqual(ingressOf(object), buildIngress(object, addresses))
   )
+}
 
 export const keepGrants = (
   object: KubeObject,

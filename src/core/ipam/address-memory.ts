@@ -2,6 +2,7 @@
 import type { Ip } from '../net/ip.ts'
 import { giveUp, listRecorded, withoutIps } from './former-addresses.ts'
 import type { AddressRecord } from './former-addresses.ts'
+import { sameIps } from './ledger.ts'
 import type { LedgerView } from './ledger.ts'
 
 /** When there are more deleted Services, the first ones are forgotten. */
@@ -37,7 +38,10 @@ export class AddressMemory {
   /** The ledger must have the allocation of the Service already. */
   set(service: string, record: AddressRecord): void {
     const held = this.#ledger.allocation(service)?.ips ?? []
-    const entry = this.#remember(record, withoutIps(listRecorded(record), held))
+    const remembered = withoutIps(listRecorded(record), held)
+    const before = this.#existing.get(service)
+    if (before?.record === record && sameIps(before.remembered, remembered)) return
+    const entry = this.#remember(record, remembered)
     this.#forget(service)
     this.#existing.set(service, entry)
   }

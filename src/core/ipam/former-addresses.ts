@@ -28,6 +28,7 @@
  */
 import { includesIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
+import { sameIps } from './ledger.ts'
 
 /** Time in which a Service leaves a valid address for the one that it has lost. */
 export const GIVE_BACK_MS = 60_000
@@ -71,7 +72,7 @@ export const listRecorded = ({ own, former, givenUp }: AddressRecord): readonly 
   former.length + givenUp.length === 0 ? own : [...own, ...former, ...givenUp]
 
 export const withoutIps = (ips: readonly Ip[], others: readonly Ip[]): readonly Ip[] =>
-  ips.length === 0 ? NONE : ips.filter((ip) => !includesIp(others, ip))
+  containsAll(others, ips) ? NONE : ips.filter((ip) => !includesIp(others, ip))
 
 const containsAll = (ips: readonly Ip[], others: readonly Ip[]): boolean =>
   others.every((ip) => includesIp(ips, ip))
@@ -90,6 +91,8 @@ export function nextRecord(
   record: AddressRecord,
   { before, after, cause, now }: AddressChange,
 ): AddressRecord {
+  const isSettled = record.until === undefined && sameIps(after, record.own)
+  if (isSettled && cause === undefined) return record
   if (cause === 'request') return withOwn(giveUp(record, before), after)
   if (cause === 'conflict' || containsAll(after, record.own)) return withOwn(record, after, before)
   const next = withOwn(record, record.own, after)
@@ -97,6 +100,12 @@ export function nextRecord(
   if (standIns.length === 0) return next
   const until = containsAll(before, standIns) ? record.until : now + GIVE_BACK_MS
   return { ...next, until: until ?? now }
+}
+
+/** Returns the same record if it has these pools. */
+export function withPools(record: AddressRecord, pools: readonly string[]): AddressRecord {
+  const isSame = pools.length === record.pools.length && pools.every((it, i) => it === record.pools[i])
+  return isSame ? record : { ...record, pools }
 }
 
 /** Returns the record with all addresses given up. `ips`: those that the Service has had last. */

@@ -314,5 +314,5 @@ const samePlaces = (a: Allocation, b: Allocation): boolean =>
   sameIps(a.ips, b.ips) &&
   a.pools.every((pool, i) => pool === b.pools[i])
 
-const sameIps = (a: readonly Ip[], b: readonly Ip[]): boolean =>
+export const sameIps = (a: readonly Ip[], b: readonly Ip[]): boolean =>
   a.length === b.length && a.every((ip, i) => b[i] !== undefined && sameIp(ip, b[i]))

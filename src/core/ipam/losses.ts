@@ -42,9 +42,9 @@ export function findLossCause(outcome: Outcome): LossCause | undefined {
 
 export function findLossWarnings(view: AllocatorView, outcome: Outcome): readonly EventWithFix[] {
   const { service, holds, missingPool } = outcome
-  const awaiting = ipsOf(holds.filter(({ state }) => state.name === 'awaitingPool'))
-  if (missingPool !== undefined && awaiting.length > 0) {
-    return [warnOfMissingPool(service, awaiting, missingPool)]
+  if (missingPool !== undefined) {
+    const awaiting = ipsOf(holds.filter(({ state }) => state.name === 'awaitingPool'))
+    if (awaiting.length > 0) return [warnOfMissingPool(service, awaiting, missingPool)]
   }
   const loss = findLoss(outcome) ?? findStandIn(view, outcome)
   return loss ? [warnOfLoss(service, loss, ipsOf(holds))] : []
