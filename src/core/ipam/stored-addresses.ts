@@ -10,6 +10,7 @@
 import * as z from 'zod'
 import { ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
+import { memoize } from '../memoize.ts'
 import { formatIp, parseIps, sameIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { parseJson } from '../parse-json.ts'
@@ -36,6 +37,9 @@ const storedRecord = z.object({
 
 type StoredRecord = z.infer<typeof storedRecord>
 
+/** Each decision needs the texts, and those of IPv6 addresses are slow to build. */
+export const textsOf = memoize((ips: readonly Ip[]): readonly string[] => ips.map(formatIp))
+
 /** Returns the value of the annotation; undefined if there is nothing to store. `pool`: that of the other annotation. */
 export function formatRecord(
   { dateOffsetMs }: AllocatorView,
@@ -45,7 +49,7 @@ export function formatRecord(
 ): string | undefined {
   if (listRecorded(record).length === 0) return undefined
   const { own, until, former, givenUp, pools } = record
-  const format = (ips: readonly Ip[]) => (ips.length > 0 ? ips.map(formatIp) : undefined)
+  const format = (ips: readonly Ip[]) => (ips.length > 0 ? textsOf(ips) : undefined)
   return JSON.stringify({
     service,
     addresses: format(own),
