@@ -104,7 +104,8 @@ export function nextRecord(
 
 /** Returns the same record if it has these pools. */
 export function withPools(record: AddressRecord, pools: readonly string[]): AddressRecord {
-  const isSame = pools.length === record.pools.length && pools.every((it, i) => it === record.pools[i])
+  const isSame =
+    pools.length === record.pools.length && pools.every((it, i) => it === record.pools[i])
   return isSame ? record : { ...record, pools }
 }
 
