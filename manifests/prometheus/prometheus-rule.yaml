@@ -190,9 +190,9 @@ spec:
             runbook: docs/alerts.md#bellwetherrequestsunanswered
         - alert: BellwetherServicesNotAnnounced
           expr: max by (reason) (bellwether_services_not_announced{reason!="noEndpoints"}) > 0
-          for: 5m
+          for: 2m
           labels:
-            severity: warning
+            severity: critical
           annotations:
             message: '{{ $value }} Services are not announced by any node: {{ $labels.reason }}'
             runbook: docs/alerts.md#bellwetherservicesnotannounced

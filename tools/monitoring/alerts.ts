@@ -232,8 +232,8 @@ export const BELLWETHER: readonly Alert[] = [
   {
     alert: 'BellwetherServicesNotAnnounced',
     expr: 'max by (reason) (bellwether_services_not_announced{reason!="noEndpoints"}) > 0',
-    for: '5m',
-    labels: { severity: 'warning' },
+    for: '2m',
+    labels: { severity: 'critical' },
     message: '{{ $value }} Services are not announced by any node: {{ $labels.reason }}',
   },
   {
