@@ -503,3 +503,39 @@ spec:
                       - node
                       - since
                       - error
+                lastSessions:
+                  description: Nodes that have had a session. Until such a node boots, a new speaker there is ready
+                    only with a session. Bellwether extension.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      node:
+                        type: string
+                        description: Name of the node.
+                      since:
+                        type: string
+                        format: date-time
+                        description: Time at which its last session was established.
+                    required:
+                      - node
+                      - since
+                turn:
+                  description: Node that may now restart its session, to apply an edit. Bellwether extension.
+                  type: object
+                  properties:
+                    node:
+                      type: string
+                      description: Name of the node.
+                    since:
+                      type: string
+                      format: date-time
+                      description: Time at which it got the turn.
+                    sessionSince:
+                      type: string
+                      format: date-time
+                      description: Time at which the session that it may restart was established.
+                  required:
+                    - node
+                    - since
+                    - sessionSince

@@ -123,6 +123,12 @@ spec:
                       bfdUp:
                         description: Whether the BFD session with the peer is up. Absent without a BFDProfile.
                         type: boolean
+                      holdTimeSeconds:
+                        description: "Negotiated hold time of an established session; 0: none. Absent with frr-k8s."
+                        type: integer
+                      outdated:
+                        description: Whether the session has the settings from before an edit, and waits for its turn.
+                        type: boolean
                     required:
                       - peer
                       - established

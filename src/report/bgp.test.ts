@@ -59,10 +59,10 @@ test('report/bgp: lists sessions, and the nodes that announce a Service or not',
   assert.equal(report.ok, true)
   assert.equal(
     renderText(formatBgp(report)),
-    `PEER     NODE   SESSION       FOR    ERROR
-router   w1     established   4m5s
-router   w2     established   4m5s
-router   w3     established   4m5s
+    `PEER     NODE   SESSION       FOR    HOLD TIME   ERROR
+router   w1     established   4m5s   -
+router   w2     established   4m5s   -
+router   w3     established   4m5s   -
 
 SERVICE       ADDRESSES   PEERS    ANNOUNCED BY   NOT ANNOUNCED BY
 default/web   10.0.0.1    router   w1, w2         w3 (nodeLabeledExcludeBalancers)

@@ -114,7 +114,7 @@ export function formatBgp({ sessions, services, message }: BgpReport): StyledTex
   const legend = [...new Set(reasons)].sort().map((reason) => [reason, NOT_ANNOUNCED[reason].text])
   return [
     sessions.length > 0 &&
-      table(['PEER', 'NODE', 'SESSION', 'FOR', 'ERROR'], sessions.map(formatSession)),
+      table(['PEER', 'NODE', 'SESSION', 'FOR', 'HOLD TIME', 'ERROR'], sessions.map(formatSession)),
     services.length > 0 && table(head, services.map(formatService)),
     legend.length > 0 && table(['REASON', 'MEANING'], legend),
     message === undefined
@@ -124,11 +124,28 @@ export function formatBgp({ sessions, services, message }: BgpReport): StyledTex
 }
 
 function formatSession(session: Session): Span[] {
-  const { peer, node, established, age = '-', error = '', bfdUp } = session
+  const {
+    peer,
+    node,
+    established,
+    age = '-',
+    error = '',
+    bfdUp,
+    holdTimeSeconds,
+    outdated,
+  } = session
+  const notes = [bfdUp && 'BFD up', outdated && 'edit waits'].filter(Boolean)
   const state: Span = established
-    ? { style: 'ok', text: bfdUp ? 'established, BFD up' : 'established' }
+    ? { style: outdated ? 'warning' : 'ok', text: ['established', ...notes].join(', ') }
     : { style: 'error', text: isUnknown(session) ? 'unknown' : 'down' }
-  return [peer, node, state, age, error]
+  return [
+    peer,
+    node,
+    state,
+    age,
+    holdTimeSeconds === undefined ? '-' : `${holdTimeSeconds}s`,
+    error,
+  ]
 }
 
 type Session = BgpReport['sessions'][number]

@@ -45,6 +45,7 @@ export function runSpeaker(deps: SpeakerDeps, stop: AbortSignal): Speaker {
     ...(statusWriter.synced ? [] : ['ServiceL2Status not listed yet']),
     ...(messages.joined ? [] : ['gossip not joined yet']),
     ...bgp.sessions.notReady(),
+    ...bgp.hold.notReady(),
   ]
 
   const shutdown = async () => {

@@ -91,6 +91,7 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
       },
       announced: (services) => (last.announced = services),
       configProblems: (problems) => (last.problems = problems.map(({ path }) => path)),
+      statuses: () => undefined,
       config: (config) => (last.config = config),
       updated: () => undefined,
     },

@@ -26,6 +26,7 @@ const SAMPLE_DETAILS: Partial<Record<ProblemReason, string>> = {
   GossipMtuTooSmall: '1400',
   NodePacketLoss: 'w1',
   PathPacketLoss: 'w1 and w2',
+  BGPSessionsLost: 'BGPPeer router: connection refused',
   ConntrackTableFull: '120000 of 131072',
   NodeAddressChanged: '10.0.0.1 to 10.0.0.9',
 }

@@ -17,6 +17,7 @@ const session = (error?: string) => ({
   since: SINCE,
   ...(error !== undefined && { error }),
 })
+const lastSessions = ['w1', 'w2'].map((node) => ({ node, since: SINCE }))
 const isReady = (status: 'True' | 'Unknown') => ({
   conditions: [{ type: 'Ready', status, lastTransitionTime: '2026-01-02T00:00:00Z' }],
 })
@@ -50,12 +51,18 @@ async function setUp() {
 
 test('controller/peer-status-writer: reports the failing nodes, and writes only changes', async () => {
   const { cluster, status, setSession } = await setUp()
-  assert.deepEqual(await status(), { nodes: 2, establishedNodes: 2, failingNodes: [] })
+  assert.deepEqual(await status(), {
+    nodes: 2,
+    establishedNodes: 2,
+    failingNodes: [],
+    lastSessions,
+  })
   await setSession('w2', 'connection refused')
   assert.deepEqual(await status(), {
     nodes: 2,
     establishedNodes: 1,
     failingNodes: [{ node: 'w2', since: SINCE, error: 'connection refused' }],
+    lastSessions,
   })
   const writes = () => cluster.calls.filter((call) => call.startsWith('patch bgppeers')).length
   assert.equal(writes(), 2)
@@ -71,6 +78,7 @@ test('controller/peer-status-writer: the session of a node that is not ready cou
     nodes: 2,
     establishedNodes: 1,
     failingNodes: [{ node: 'w1', since: '2026-01-02T00:00:00Z', error: 'node not ready' }],
+    lastSessions: lastSessions.slice(1),
   })
 })
 
@@ -80,5 +88,20 @@ test('controller/peer-status-writer: tries to write a missing object until the w
   t.mock.method(cluster, 'patch', missing, { times: 1 })
   assert.equal(await status(), undefined)
   await clock.advance(1000)
-  assert.deepEqual(await status(), { nodes: 2, establishedNodes: 2, failingNodes: [] })
+  assert.deepEqual(await status(), {
+    nodes: 2,
+    establishedNodes: 2,
+    failingNodes: [],
+    lastSessions,
+  })
+})
+
+test('controller/peer-status-writer: the last session of a node outlasts its speaker, but not the Node', async () => {
+  const { cluster, status } = await setUp()
+  await status()
+  await cluster.delete(CONFIGURATION_STATES, { namespace, name: 'speaker-w1' })
+  const one = { nodes: 1, establishedNodes: 1, failingNodes: [] }
+  assert.deepEqual(await status(), { ...one, lastSessions })
+  await cluster.delete(NODES, { name: 'w1' })
+  assert.deepEqual(await status(), { ...one, lastSessions: lastSessions.slice(1) })
 })

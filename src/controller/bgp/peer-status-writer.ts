@@ -7,13 +7,16 @@ import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
+import { updateLastSessions } from '../../core/bgp/last-sessions.ts'
 import { buildPeerStatus } from '../../core/bgp/peer-status.ts'
 import type { NodeSession } from '../../core/bgp/peer-status.ts'
+import { chooseTurn, endOfTurn } from '../../core/bgp/turns.ts'
 import { findCondition } from '../../core/config/conditions.ts'
 import { canonicalJson } from '../../core/config/config-problem.ts'
+import { bgpPeerStatus } from '../../core/config/crd/bgp-peer.ts'
 import { configurationStateStatus, nodeOfState } from '../../core/config/crd/configuration-state.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { ifFound } from '../../ports/cluster.ts'
+import { hasStatus } from '../../ports/cluster.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
 import { BGP_PEERS, CONFIGURATION_STATES, NODES } from '../../ports/resources.ts'
 
@@ -39,13 +42,35 @@ export function writePeerStatuses(
   const failureLog = new FailureLog(clock, log, 'peer-status-write-failed')
   const queue = new WorkQueue({ clock, failureLog, signal, keyField: 'peer' }, async (name) => {
     const object = peers.objects.get(`${namespace}/${name}`)
-    const status = buildPeerStatus(sessions.get(name) ?? [])
-    if (!object || canonicalJson(object['status']) === canonicalJson(status)) return
-    // Null removes a field that is no longer in `status`.
-    const patch = { status: { bfdUpNodes: null, ...status } }
-    const written = cluster.patch(BGP_PEERS, { namespace, name }, patch, { subresource: 'status' })
-    if (!(await ifFound(written))) queue.addAfterWatch(name)
+    if (!object) return
+    const status = buildStatus(object, sessions.get(name) ?? [])
+    if (status.turn) queue.addAfter(name, endOfTurn(status.turn) - Date.now())
+    if (canonicalJson(object['status']) === canonicalJson(status)) return
+    const patch = {
+      // The status depends on the stored one: an old version could give two nodes the turn.
+      metadata: { resourceVersion: object.metadata.resourceVersion },
+      // Null removes a field that is no longer in `status`.
+      status: { bfdUpNodes: null, turn: null, ...status },
+    }
+    try {
+      await cluster.patch(BGP_PEERS, { namespace, name }, patch, { subresource: 'status' })
+    } catch (error) {
+      if (!hasStatus(error, 404, 409)) throw error
+      queue.addAfterWatch(name)
+    }
   })
+
+  const buildStatus = (peer: KubeObject, its: readonly NodeSession[]) => {
+    const stored = bgpPeerStatus.safeParse(peer['status']).data
+    const isNode = (name: string) => nodes.objects.has(name)
+    const onReadyNodes = its.filter(({ node }) => !notReady.has(node))
+    const turn = chooseTurn(stored?.turn, onReadyNodes, Date.now())
+    return {
+      ...buildPeerStatus(its),
+      lastSessions: updateLastSessions(stored?.lastSessions ?? [], its, isNode),
+      ...(turn && { turn }),
+    }
+  }
 
   const update = onceWithin(clock, MIN_INTERVAL_MS, () => {
     const all = [...reported.values()].flat().map((session) => {
@@ -62,7 +87,7 @@ export function writePeerStatuses(
   })
   const peers = informers.watch(BGP_PEERS, { namespace }, () => undefined)
   informers.watch(CONFIGURATION_STATES, { namespace }, parseInto(reported, parseSessions))
-  informers.watch(NODES, {}, parseInto(notReady, notReadySince))
+  const nodes = informers.watch(NODES, {}, parseInto(notReady, notReadySince))
   return queue
 }
 

@@ -194,3 +194,21 @@ test('pool-prefixes: while nodes disagree or have none, addresses stay, and one 
   await it.waitUntilIdle()
   assert.equal((await it.poolStatus('p'))['prefix'], undefined)
 })
+
+test('pool-prefixes: a speaker that holds a rollout counts while no other is ready', async () => {
+  const it = await start()
+  await report(it, 'w1', SECOND)
+  await report(it, 'w2', FIRST)
+  const status = { networkProblems: [{ reason: 'BGPSessionsLost', message: '', subjects: [] }] }
+  const ref = { namespace, name: 'speaker-w1' }
+  await it.cluster.patch(CONFIGURATION_STATES, ref, { status }, { subresource: 'status' })
+  await setReady(it, 'w1', false)
+  await it.waitUntilIdle()
+  assert.equal((await it.poolStatus('p'))['prefix'], FIRST)
+  await it.cluster.delete(CONFIGURATION_STATES, { namespace, name: 'speaker-w2' })
+  await it.waitUntilIdle()
+  // The last report of w2 counts for a minute.
+  await it.clock.advance(60_000)
+  await it.waitUntilIdle()
+  assert.equal((await it.poolStatus('p'))['prefix'], SECOND)
+})

@@ -64,7 +64,6 @@ export class Connection {
   readonly #holdTimer: Deadline
   readonly #keepaliveTimer: Deadline
   #state: 'openSent' | 'openConfirm' | 'established' | 'closed' = 'openSent'
-  /** Negotiated hold time; 0: none. */
   #holdMs = 0
   /** Undefined until the peer's OPEN. */
   #rib: AdjRibOut | undefined
@@ -90,6 +89,11 @@ export class Connection {
   /** Routes that the peer has; undefined until its OPEN. */
   get rib(): AdjRibOut | undefined {
     return this.#rib
+  }
+
+  /** Negotiated hold time; 0: none. */
+  get holdMs(): number {
+    return this.#holdMs
   }
 
   /** True if a NOTIFICATION of either side has named the cause of the end. A missing OPEN is only a symptom. */

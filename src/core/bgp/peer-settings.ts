@@ -48,7 +48,11 @@ export const hasAddress = ({ address }: PeerSettings): boolean => !sameIp(addres
 /** Returns the device to which the sockets are bound (SO_BINDTODEVICE). */
 export const deviceOf = ({ interface: name, vrf }: PeerSettings): string | undefined => name ?? vrf
 
-/** Returns whether a change of settings ends the session. Names and timers do not. */
+/** Returns whether the timers differ, which a connection gets once, with its OPEN messages. */
+export const hasOtherTimers = (a: PeerSettings, b: PeerSettings): boolean =>
+  a.holdTimeMs !== b.holdTimeMs || a.keepaliveMs !== b.keepaliveMs
+
+/** Returns whether the settings are those of another connection: the peer must not keep the routes of the old one. */
 export const needsReconnect = (a: PeerSettings, b: PeerSettings): boolean =>
   formatConnection(a) !== formatConnection(b)
 

@@ -12,11 +12,13 @@ interface StatusFields extends Pick<SessionStatus, 'peer' | 'since' | 'problems'
   readonly state: string
   readonly lastError?: { readonly text: string } | undefined
   readonly isBfdUp?: boolean | undefined
+  readonly holdTimeMs?: number | undefined
+  readonly isOutdated?: boolean | undefined
 }
 
 /** Intermediate states are left out, so that a session that fails again and again stays the same. */
 export const toSessionState = (session: StatusFields): BgpSessionState => {
-  const { peer, state, since, lastError, problems, isBfdUp } = session
+  const { peer, state, since, lastError, problems, isBfdUp, holdTimeMs, isOutdated } = session
   const errors = [...(lastError ? [lastError.text] : []), ...problems]
   return {
     peer,
@@ -24,6 +26,8 @@ export const toSessionState = (session: StatusFields): BgpSessionState => {
     since: formatTime(since),
     ...(errors.length > 0 && { error: errors.join('; ') }),
     ...(isBfdUp !== undefined && { bfdUp: isBfdUp }),
+    ...(holdTimeMs !== undefined && { holdTimeSeconds: holdTimeMs / 1000 }),
+    ...(isOutdated && { outdated: true }),
   }
 }
 

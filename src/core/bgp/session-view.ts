@@ -21,6 +21,10 @@ export interface SessionStatus {
   readonly problems: readonly string[]
   /** Whether the BFD session is up. Absent: without BFD. */
   readonly isBfdUp?: boolean
+  /** Negotiated, while the session is established; 0: none. frr-k8s does not report it. */
+  readonly holdTimeMs?: number
+  /** The session has the settings from before an edit (peer-edits.ts). */
+  readonly isOutdated?: true
 }
 
 export interface SessionError {

@@ -339,13 +339,22 @@ for (const [what, settings, ipv4, routerId] of [
   })
 }
 
-test('bgp/session: new timers do not end the session, a new password does', () => {
+test('bgp/session: a new hold time comes into force with a new session', () => {
+  const link = new BgpLink({}, { asn: 64501, holdTimeSeconds: 30 })
+  const before = link.peer
+  assert.equal(link.session.status.holdTimeMs, 30_000)
+  link.run((session) => session.setSettings({ ...SETTINGS, holdTimeMs: 9000 }, 0))
+  assert.equal(before?.received.at(-1), 'configuration change')
+  assert.equal(link.session.status.holdTimeMs, undefined)
+  link.pass(1000)
+  assert.equal(link.session.status.holdTimeMs, 9000)
+})
+
+test('bgp/session: a new connect time does not end the session, a new password does', () => {
   const link = new BgpLink()
   link.setRoutes(route('10.0.0.1'))
   link.takeKinds()
-  link.run((session) =>
-    session.setSettings({ ...SETTINGS, holdTimeMs: 9000, connectRetryMs: 1000 }, 0),
-  )
+  link.run((session) => session.setSettings({ ...SETTINGS, connectRetryMs: 1000 }, 0))
   assert.deepEqual(link.takeKinds(), [])
   const before = link.peer
   link.run((session) => session.setSettings({ ...SETTINGS, password: 'new' }, 0))

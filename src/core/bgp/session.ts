@@ -17,7 +17,7 @@ import { Connection } from './connection.ts'
 import { addError, describeErrors } from './error-history.ts'
 import type { ErrorHistory } from './error-history.ts'
 import { allCapabilities, chooseCapabilities, createOpen } from './negotiation.ts'
-import { hasAddress, needsReconnect } from './peer-settings.ts'
+import { hasAddress, hasOtherTimers, needsReconnect } from './peer-settings.ts'
 import type { PeerSettings } from './peer-settings.ts'
 import type { Route } from './route.ts'
 import { toRouteTable } from './route-table.ts'
@@ -137,8 +137,7 @@ export class BgpSession {
 
   /**
    * Applies new settings of the same BGPPeer. Reconnects only if the connection depends on a changed
-   * one; the adapter must then use the new settings. New timers apply from the next connection on, as
-   * in FRR.
+   * one; the adapter must then use the new settings.
    */
   setSettings(settings: PeerSettings, now: number): void {
     const before = this.#settings
@@ -154,9 +153,16 @@ export class BgpSession {
     else this.#connect(now)
   }
 
-  /** A corrected timer must not wait for the next attempt by the old one. */
-  #setTimers({ connectRetryMs, holdTimeMs }: PeerSettings, now: number): void {
+  /** With graceful restart, the peer keeps the routes until the next connection has the new timers. */
+  #setTimers(before: PeerSettings, now: number): void {
     const settings = this.#settings
+    if (this.connection && hasOtherTimers(before, settings)) {
+      this.stopForRestart(now, 'configurationChange')
+      this.#backoff.reset()
+      return this.#connectLater(0, now)
+    }
+    // A corrected timer must not wait for the next attempt by the old one.
+    const { connectRetryMs, holdTimeMs } = before
     const isSame = connectRetryMs === settings.connectRetryMs && holdTimeMs === settings.holdTimeMs
     if (isSame || this.#status.state !== 'idle' || !this.#connectTimer.isSet) return
     this.#backoff.reset()
@@ -174,11 +180,11 @@ export class BgpSession {
   }
 
   /**
-   * The speaker is replaced: ends the session so that the peer keeps the routes until it has those of the next
-   * speaker. Peers without graceful restart get a withdrawal.
+   * Ends the session so that the peer keeps the routes until it has those of the next session or
+   * speaker. Peers without graceful restart get a withdrawal, and the `reason`.
    */
-  stopForRestart(now: number): void {
-    if (!this.canRestart) return this.stop('administrativeShutdown', now)
+  stopForRestart(now: number, reason: NotificationName = 'administrativeShutdown'): void {
+    if (!this.canRestart) return this.#close(reason, now)
     this.connection?.stop()
     this.#disconnect(now)
   }
@@ -294,7 +300,8 @@ export class BgpSession {
   }
 
   #disconnect(now: number): void {
-    const { state, since } = this.#status
+    const { holdTimeMs, ...status } = this.#status
+    const { state, since } = (this.#status = status)
     if (state !== 'idle') this.#effects.push({ kind: 'close' })
     this.connection = undefined
     this.#connectTimer.cancel()
@@ -303,7 +310,8 @@ export class BgpSession {
 
   #established(now: number): void {
     const { lastError, ...status } = this.#status
-    this.#status = { ...status, state: 'established', since: now }
+    const holdTimeMs = this.connection?.holdMs ?? 0
+    this.#status = { ...status, state: 'established', since: now, holdTimeMs }
     this.#wasEstablished = true
     this.#errors = {}
     this.#log('info', 'bgp-session-up', { address: status.address })

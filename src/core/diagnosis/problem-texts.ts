@@ -36,6 +36,10 @@ export const FILTER_LIKE: readonly string[] = [
   'NodeAddressChanged',
 ] satisfies ProblemReason[]
 
+/** Returns whether a speaker with these problems is not ready only to stop a rolling update. It does all its other work. */
+export const holdsRollout = (problems: readonly { readonly reason: string }[]): boolean =>
+  problems.some(({ reason }) => reason === ('BGPSessionsLost' satisfies ProblemReason))
+
 export const TCP_ERROR_TEXT: Readonly<Record<string, string>> = {
   silent: 'no answer',
   ECONNREFUSED: 'connection refused',
@@ -147,6 +151,12 @@ function explain(first: SpeakerProblem, problems: readonly SpeakerProblem[], por
         text: `the speaker on ${peers} has lost the API server, which answers other nodes. It owns only addresses that no other node can serve`,
         remedy: `check the error of api-unreachable or watch-rejected in the log of that speaker, and the way from its node to the API server`,
       }
+    case 'BGPSessionsLost':
+      return {
+        text: `the new speaker on ${peers} gets no BGP session, although the node has had one: ${first.detail}. It stays not ready, which stops a rolling update`,
+        remedy:
+          'correct the update or take it back. If the router is down on purpose, see docs/bgp-failures.md#an-update-stops',
+      }
     case 'ConnectionFilterInactive':
       return parseAdvice(
         `new connections to pods of a dead node are not sent to others: ${first.detail}`,
@@ -176,6 +186,7 @@ export const RESOLVED_MESSAGES = {
   KubeProxyNotResponding: 'kube-proxy answers again',
   KubeProxyRulesMissing: 'kube-proxy has rules for all addresses of this node',
   APIServerLost: 'this speaker no longer reports others that have lost the API server',
+  BGPSessionsLost: 'this speaker no longer stops a rolling update',
   ConnectionFilterInactive: 'the connection filter works',
   ConnectionForwardingInactive: 'open connections survive when an address moves to this node',
 }

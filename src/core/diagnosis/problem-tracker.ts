@@ -15,7 +15,10 @@ const STABLE_MS = 3000
 /** Minimum time between two events of one reason. */
 const MIN_EVENT_INTERVAL_MS = 60_000
 /** A new detail of these is another cause. Other problems keep their first one, since it can change every second. */
-const DETAIL_IS_CAUSE: readonly ProblemReason[] = ['ConnectionForwardingInactive']
+const DETAIL_IS_CAUSE: readonly ProblemReason[] = [
+  'ConnectionForwardingInactive',
+  'BGPSessionsLost',
+]
 
 /** All problems of one reason. */
 export interface ActiveProblem {

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { problems } from '../../../test/fakes/doctor.ts'
-import { view } from '../../../test/fakes/snapshot.ts'
+import { healthy, pod, view } from '../../../test/fakes/snapshot.ts'
+import { formatBgp, reportBgp } from '../bgp.ts'
+import { SnapshotIndex } from '../snapshot/snapshot-index.ts'
+import { renderText } from '../text/text.ts'
 
 const SINCE = '2026-01-02T03:00:00Z'
 const ESTABLISHED = { peer: 'router', established: true, since: SINCE }
@@ -14,16 +17,20 @@ const spec = {
   bfdProfile: 'fast',
 }
 
+const stateOf = (node: string, status: object) => ({
+  metadata: { name: `speaker-${node}`, labels: { 'metallb.io/node-name': node } },
+  status,
+})
+
 /** Returns the problems of a cluster whose w3 has these sessions in its ConfigurationState, and in its view. */
 const problemsWith = (written: readonly object[], inView: unknown): string[] =>
   problems(
     {},
     {
       bgpPeers: [{ metadata: { name: 'router' }, spec }],
-      configurationStates: ['w1', 'w2', 'w3'].map((name) => ({
-        metadata: { name: `speaker-${name}`, labels: { 'metallb.io/node-name': name } },
-        status: { bgpSessions: name === 'w3' ? written : [ESTABLISHED] },
-      })),
+      configurationStates: ['w1', 'w2', 'w3'].map((name) =>
+        stateOf(name, { bgpSessions: name === 'w3' ? written : [ESTABLISHED] }),
+      ),
       views: { w1: view('w1'), w2: view('w2'), w3: view('w3', { bgp: inView }) },
     },
   )
@@ -47,4 +54,41 @@ test('doctor: takes the sessions from the ConfigurationState if the view has non
       'BGP sessions error: 2 of 3 established; router: not established yet (w3)',
     ])
   }
+})
+
+test('doctor: names an edit that waits, and the hold time that is in force', () => {
+  const bgpSessions = [{ ...ESTABLISHED, holdTimeSeconds: 90, outdated: true }]
+  const parts = {
+    bgpPeers: [
+      { metadata: { name: 'router' }, spec: { ...spec, bfdProfile: undefined, holdTime: '9s' } },
+    ],
+    configurationStates: ['w1', 'w2', 'w3'].map((name) => stateOf(name, { bgpSessions })),
+  }
+  assert.deepEqual(problems({}, parts), [
+    'BGP settings warning: an edit of BGPPeer/router is not in force yet on w1, w2, w3',
+    'BGP settings warning: BGPPeer/router: without bfdProfile, the router sends connections to a node that has lost power for up to 90 s',
+  ])
+  const table = renderText(formatBgp(reportBgp(healthy(parts), '')))
+  assert.match(table, /w1 +established, edit waits +\S+ +90s/)
+})
+
+test('doctor: a speaker that holds a rollout is one problem, and its layer 2 counts as working', () => {
+  const networkProblems = [{ reason: 'BGPSessionsLost', message: 'no session', subjects: ['w1'] }]
+  const parts = {
+    pods: [
+      pod('controller', 'w1'),
+      { ...pod('speaker', 'w1'), status: { phase: 'Running' } },
+      ...['w2', 'w3'].map((name) => pod('speaker', name)),
+    ],
+    configurationStates: [stateOf('w1', { networkProblems })],
+    views: {
+      w1: view('w1', { notReady: ['no BGP session'], problems: networkProblems }),
+      w2: view('w2'),
+      w3: view('w3'),
+    },
+  }
+  assert.deepEqual(problems({}, parts), [
+    'rolling update error: BGPSessionsLost, reported by w1 (no session)',
+  ])
+  assert.ok(new SnapshotIndex(healthy(parts)).nodeStates.hasReadySpeaker('w1'))
 })

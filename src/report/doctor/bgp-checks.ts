@@ -3,7 +3,7 @@ import { isBfdPortTaken } from '../../core/bgp/session-errors.ts'
 import { formatList } from '../../core/format-list.ts'
 import { FREE_BFD_PORT } from '../explain/bgp-checks.ts'
 import { fixNode } from '../explain/node-fixes.ts'
-import { error, ok, unknown } from '../findings.ts'
+import { error, ok, unknown, warning } from '../findings.ts'
 import type { Checks, Finding } from '../findings.ts'
 import {
   countSessions,
@@ -27,9 +27,22 @@ export function checkSpeakerBgp(index: SnapshotIndex, environment: ClusterEnviro
   const hasOwnFrr = flags.usesFrrK8s || findSwitch(index.snapshot) !== undefined
   return {
     'BGP sessions': checkSessions(index),
-    'BGP settings': checkBgpSettings(bgp.peers, flags.usesFrrK8s),
+    'BGP settings': [
+      ...checkEdits(index),
+      ...checkBgpSettings(bgp.peers, flags.usesFrrK8s, index.sessions),
+    ],
     'other BGP daemons': checkDaemons(index.snapshot, environment, hasOwnFrr),
   }
+}
+
+function checkEdits({ sessions }: SnapshotIndex): Finding[] {
+  const outdated = sessions.filter((it) => it.outdated)
+  return [...Map.groupBy(outdated, ({ peer }) => peer)].map(([peer, its]) =>
+    warning(
+      `an edit of BGPPeer/${peer} is not in force yet on ${formatList(its.map(({ node }) => node))}`,
+      'wait until the controller has given each node its turn: docs/bgp-failures.md#changes-of-the-configuration',
+    ),
+  )
 }
 
 /** The speakers connect to each peer, so their errors also say whether the port of the router is reachable. */

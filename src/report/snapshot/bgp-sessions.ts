@@ -47,6 +47,10 @@ export interface ExpectedSession {
   readonly error?: string | undefined
   /** Whether the BFD session is up; absent without BFD. */
   readonly bfdUp?: boolean | undefined
+  /** As negotiated; 0: none. Absent without a session, and with frr-k8s. */
+  readonly holdTimeSeconds?: number | undefined
+  /** It has the settings from before an edit, and waits for its turn. */
+  readonly outdated?: boolean | undefined
 }
 
 /** Returns the sessions that there should be, by peer and node. */
@@ -79,7 +83,7 @@ export function listSessions(
         if (!nodeStates.hasFailed(node)) return { ...session, node }
         const silence = nodeStates.is(node, 'frozen') ? NODE_FROZEN : NODE_SILENT
         const failure = nodeStates.isSilent(node) ? silence : NODE_NOT_READY
-        return { ...session, node, established: false, error: failure, bfdUp: undefined }
+        return { peer, node, established: false, since: session.since, error: failure }
       }),
   )
 }

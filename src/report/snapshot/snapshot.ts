@@ -14,6 +14,7 @@ import type { ParsedBgp } from '../../core/config/parse/bgp.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
 import { parsePoolOptions } from '../../core/config/parse/pool-annotations.ts'
 import type { ParsedPoolOptions } from '../../core/config/parse/pool-annotations.ts'
+import { holdsRollout } from '../../core/diagnosis/problem-texts.ts'
 import { translateOpenElbAnnotations } from '../../core/openelb/translate-annotations.ts'
 import type { Clues } from './clues.ts'
 import { parseNodeEvent, parseServiceEvent } from './events.ts'
@@ -34,7 +35,7 @@ import type {
   PoolObject,
 } from '../../core/cluster-objects/objects.ts'
 import { readComponentFlags } from '../../core/cluster-objects/pod-flags.ts'
-import { hasEnded, parsePodObject } from '../../core/cluster-objects/pods.ts'
+import { hasEnded, isRunning, parsePodObject } from '../../core/cluster-objects/pods.ts'
 import type { ComponentFlags } from '../../core/cluster-objects/pod-flags.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
 import { mapResult } from './read-result.ts'
@@ -156,7 +157,7 @@ export function buildSnapshot(
     bgpAdvertisements: list('bgpAdvertisements'),
     communities: list('communities'),
   }
-  const pods = list('pods').toSorted(byName)
+  const pods = markWorking(list('pods'), list('configurationStates')).toSorted(byName)
   const { controller = [], speaker = [] } = Object.groupBy(pods, ({ component }) => component)
   const readyLast = speaker.toSorted((a, b) => Number(a.ready) - Number(b.ready))
   const flags = readComponentFlags(pods)
@@ -189,6 +190,16 @@ export function buildSnapshot(
     events: list('events').toSorted((a, b) => compareText(b.lastSeenAt, a.lastSeenAt)),
     nodeEvents: list('nodeEvents'),
   }
+}
+
+/** A speaker that only holds a rollout counts as ready, since it does all its other work. It keeps its `notReadyReason`. */
+function markWorking(pods: readonly PodObject[], states: readonly ConfigurationState[]) {
+  const nodes = new Set(states.flatMap((it) => (holdsRollout(it.networkProblems) ? it.node : [])))
+  return pods.map((pod) =>
+    pod.component === 'speaker' && nodes.has(pod.node) && isRunning(pod)
+      ? { ...pod, ready: true }
+      : pod,
+  )
 }
 
 const startOf = ({ since, created }: L2Status): string => since ?? created

@@ -74,7 +74,7 @@ test('speaker/bgp-loop: routes that were set before the peer; then a change of b
   await prefixes('10.0.0.1/32')
 
   const count = connections.length
-  loop.onMain({ kind: 'peers', peers: [settings('router', { keepaliveMs: 1000 })] })
+  loop.onMain({ kind: 'peers', peers: [settings('router', { connectRetryMs: 1000 })] })
   loop.onMain({ kind: 'routes', routes: routes('10.0.0.2') })
   await prefixes('10.0.0.2/32')
   assert.equal(connections.length, count, 'the session was reset')

@@ -1,6 +1,7 @@
 /** Runs the BGP sessions of this node: the BGP thread of the speaker (bgp-sessions.ts), or frr-k8s. */
 import type { NodePeer } from '../../core/bgp/node-config.ts'
 import type { SessionReport } from '../../core/bgp/session-view.ts'
+import type { Turn } from '../../core/config/crd/bgp-peer.ts'
 import type { PeerRoutes } from '../messages/bgp-messages.ts'
 
 export interface SessionReports {
@@ -13,6 +14,8 @@ export interface SessionReports {
 export interface BgpBackend {
   /** Takes all peers of this node. */
   setPeers(peers: readonly NodePeer[]): void
+  /** Takes the turns that this node has, by name of the BGPPeer. Absent if the backend applies each edit at once. */
+  setTurns?(turns: ReadonlyMap<string, Turn>): void
   /** Takes all routes to all peers. */
   setRoutes(routes: PeerRoutes): void
   /** Returns why the speaker should not count as ready. start-wait.ts has the time limits. */

@@ -9,11 +9,13 @@ import { findReportedSession, toReportedSessions } from '../../core/bgp/peer-sta
 import type { ReportedSessions } from '../../core/bgp/peer-status.ts'
 import { bgpAdvertisementSpec } from '../../core/config/crd/bgp-advertisement.ts'
 import { bgpPeerSpec, bgpPeerStatus } from '../../core/config/crd/bgp-peer.ts'
+import type { BgpPeerStatus } from '../../core/config/crd/bgp-peer.ts'
 import type { Labels } from '../../core/config/label-selector.ts'
 import type { BgpObjects } from '../../core/config/parse/bgp.ts'
 import { parseObject } from '../../core/config/parse/object.ts'
+import { memoize } from '../../core/memoize.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import type { Resource, Store } from '../../ports/cluster.ts'
+import type { KubeObject, Resource, Store } from '../../ports/cluster.ts'
 import { BFD_PROFILES, BGP_ADVERTISEMENTS, BGP_PEERS, COMMUNITIES } from '../../ports/resources.ts'
 import { watchPasswordSecrets } from './password-secrets.ts'
 
@@ -33,7 +35,10 @@ export class WatchedBgpObjects {
   ) {
     this.#informers = new InformerGroup(deps, onChange)
     this.#watch = (resource) => this.#informers.watch(resource, { namespace }, () => undefined)
-    this.#peers = this.#watch(BGP_PEERS)
+    this.#peers = this.#informers.watch(BGP_PEERS, { namespace }, () => {
+      // `readStatuses` must not wait for a kind that the speaker cannot list.
+      if (!this.#informers.synced) onChange()
+    })
     this.#advertisements = this.#watch(BGP_ADVERTISEMENTS)
     if (readsPasswords) this.#readSecrets = watchPasswordSecrets(deps, namespace, onChange)
   }
@@ -50,12 +55,14 @@ export class WatchedBgpObjects {
   }
 
   get #statuses() {
-    return new Map(
-      list(this.#peers).map(({ metadata, status }) => [
-        metadata.name,
-        bgpPeerStatus.safeParse(status).data,
-      ]),
-    )
+    return new Map(list(this.#peers).map((it) => [it.metadata.name, statusOf(it)]))
+  }
+
+  /** Returns the status of each BGPPeer that selects a node with these labels, by name; undefined if they are not listed yet. */
+  readStatuses(labels: Labels): ReadonlyMap<string, BgpPeerStatus> | undefined {
+    if (!this.#peers.synced) return undefined
+    const ofNode = list(this.#peers).filter((object) => selectsNode(object, labels))
+    return new Map(ofNode.map((it) => [it.metadata.name, statusOf(it) ?? {}]))
   }
 
   /**
@@ -89,6 +96,8 @@ export class WatchedBgpObjects {
 }
 
 const list = ({ objects }: Store) => [...objects.values()]
+
+const statusOf = memoize(({ status }: KubeObject) => bgpPeerStatus.safeParse(status).data)
 
 const hasCommunities = (object: unknown): boolean =>
   !!parseObject('BGPAdvertisement', bgpAdvertisementSpec.prefault({}), object, [])?.spec.communities

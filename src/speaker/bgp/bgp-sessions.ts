@@ -4,6 +4,9 @@
  */
 import { withTimeout } from '../../adapters/process/delay.ts'
 import { doubleDelay } from '../../core/backoff.ts'
+import { applyEdits } from '../../core/bgp/peer-edits.ts'
+import type { PeerEditFacts } from '../../core/bgp/peer-edits.ts'
+import type { Turn } from '../../core/config/crd/bgp-peer.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
 import type {
@@ -39,6 +42,9 @@ export class BgpSessions implements BgpBackend {
   /** Names of the BGPPeers that have had a session. */
   readonly #established = new Set<string>()
   #thread: BgpThread | undefined
+  #facts: PeerEditFacts = { wanted: [], established: new Set() }
+  #turns: ReadonlyMap<string, Turn> = new Map()
+  /** The settings in force. */
   #peers: readonly PeerSettings[] = []
   #routes: PeerRoutes | undefined
   #startedAt = 0
@@ -53,12 +59,16 @@ export class BgpSessions implements BgpBackend {
     this.#view = new ThreadQuery(deps.clock, () => this.#thread?.send({ kind: 'view' }))
   }
 
-  setPeers(peers: readonly PeerSettings[]): void {
-    this.#peers = peers
+  setPeers(wanted: readonly PeerSettings[]): void {
     if (!this.#routes) this.#startWait.awaitAttempt()
-    if (this.#stopping) return
-    if (this.#thread) this.#thread.send({ kind: 'peers', peers })
-    else this.#startIfNeeded()
+    this.#applyEdits({ wanted })
+  }
+
+  setTurns(turns: ReadonlyMap<string, Turn>): void {
+    const isNew = (peer: string) => turns.get(peer)?.since !== this.#turns.get(peer)?.since
+    const begun = [...turns.keys()].filter(isNew)
+    this.#turns = turns
+    this.#applyEdits({}, begun)
   }
 
   setRoutes(routes: PeerRoutes): void {
@@ -90,7 +100,7 @@ export class BgpSessions implements BgpBackend {
   async fetchView(): Promise<SessionReports> {
     const isRunning = this.#peers.length > 0 && this.#routes !== undefined
     const view = this.#thread && (await this.#view.fetch())
-    return { isRunning, sessions: view?.answer }
+    return { isRunning, sessions: view?.answer?.map((it) => this.#markOutdated(it)) }
   }
 
   checkHung(): boolean {
@@ -113,6 +123,21 @@ export class BgpSessions implements BgpBackend {
     thread.send({ kind: 'stop', timeoutMs, isReplaced: keepsRoutes })
     await withTimeout(this.#deps.clock, timeoutMs + STOP_MARGIN_MS, this.#stopped.promise)
     await thread.terminate()
+  }
+
+  /** The thread answers new peers with its sessions, so each edit leads to a report, also one that waits. */
+  #applyEdits(changes: Partial<PeerEditFacts>, turns: readonly string[] = []): void {
+    const before = this.#peers
+    this.#facts = { ...this.#facts, ...changes }
+    const peers = (this.#peers = applyEdits(before, this.#facts, turns))
+    if (this.#stopping || (!changes.wanted && peers.every((it, i) => it === before[i]))) return
+    if (this.#thread) this.#thread.send({ kind: 'peers', peers })
+    else this.#startIfNeeded()
+  }
+
+  #markOutdated<T extends SessionStatus>(session: T): T {
+    const i = this.#peers.findIndex(({ name }) => name === session.peer)
+    return this.#peers[i] === this.#facts.wanted[i] ? session : { ...session, isOutdated: true }
   }
 
   /**
@@ -146,6 +171,7 @@ export class BgpSessions implements BgpBackend {
       this.#restartTimer = undefined
       this.#startIfNeeded()
     })
+    this.#applyEdits({ established: new Set() })
     const since = Date.now()
     const lastError = { text: 'the BGP thread of the speaker failed; it starts again', since }
     onSessions(
@@ -163,12 +189,13 @@ export class BgpSessions implements BgpBackend {
   #receive(message: BgpToMain): void {
     const { log, onSessions } = this.#deps
     switch (message.kind) {
-      case 'sessions':
+      case 'sessions': {
         this.#startWait.endWithin(SESSIONS_TIMEOUT_MS)
-        for (const { peer, state } of message.sessions) {
-          if (state === 'established') this.#established.add(peer)
-        }
-        return onSessions(message.sessions)
+        const up = message.sessions.flatMap((it) => (it.state === 'established' ? it.peer : []))
+        for (const peer of up) this.#established.add(peer)
+        this.#applyEdits({ established: new Set(up) })
+        return onSessions(message.sessions.map((it) => this.#markOutdated(it)))
+      }
       case 'view':
         return this.#view.resolve(message.sessions)
       case 'stopped':

@@ -108,6 +108,8 @@ export class Diagnosis {
     const now = clock.now()
     const tcpPorts = this.#ports.states(now)
     this.#tracker.end('GossipPortBlocked', findOpenPorts(this.#speakers, tcpPorts))
+    if (!this.#ofNode.has('BGPSessionsLost'))
+      this.#tracker.end('BGPSessionsLost', [this.#deps.node])
     const problems = findSpeakerProblems({
       node: this.#deps.node,
       speakers: this.#speakers,

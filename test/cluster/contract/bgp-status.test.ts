@@ -75,6 +75,7 @@ test('bgp-status: the controller writes the sessions of all speakers to the BGPP
     nodes: 1,
     establishedNodes: 0,
     failingNodes: [{ node: 'w1', since: session.since, error: 'connection refused' }],
+    lastSessions: [],
   })
 })
 

@@ -203,6 +203,20 @@ export const MAX_FAILING_NODES = 20
 
 const count = (description: string) => z.int().min(0).optional().describe(description)
 
+const lastSession = z.object({
+  node: z.string().describe('Name of the node.'),
+  since: time('Time at which its last session was established.'),
+})
+
+const turn = z.object({
+  node: z.string().describe('Name of the node.'),
+  since: time('Time at which it got the turn.'),
+  sessionSince: time('Time at which the session that it may restart was established.'),
+})
+
+export type LastSession = z.infer<typeof lastSession>
+export type Turn = z.infer<typeof turn>
+
 export const bgpPeerStatus = z.object({
   nodes: count(
     'Number of nodes that have a session with the peer, established or not. Bellwether extension.',
@@ -224,6 +238,15 @@ export const bgpPeerStatus = z.object({
     .describe(
       `Nodes without an established session, then those whose session has a problem: at most ${MAX_FAILING_NODES}. Bellwether extension.`,
     ),
+  lastSessions: z
+    .array(lastSession)
+    .optional()
+    .describe(
+      'Nodes that have had a session. Until such a node boots, a new speaker there is ready only with a session. Bellwether extension.',
+    ),
+  turn: turn
+    .optional()
+    .describe('Node that may now restart its session, to apply an edit. Bellwether extension.'),
 })
 
 export type BgpPeerStatus = z.infer<typeof bgpPeerStatus>

@@ -51,6 +51,13 @@ const bgpSession = z.object({
   ),
   error: text('Why the session is not established, or why it does not carry some of the routes.'),
   bfdUp: flag('Whether the BFD session with the peer is up. Absent without a BFDProfile.'),
+  holdTimeSeconds: z
+    .int()
+    .optional()
+    .describe('Negotiated hold time of an established session; 0: none. Absent with frr-k8s.'),
+  outdated: flag(
+    'Whether the session has the settings from before an edit, and waits for its turn.',
+  ),
 })
 
 const networkProblem = z.object({

@@ -167,13 +167,8 @@ let hasShortHoldTime = false
 async function prepareInternal(): Promise<void> {
   await internal.established('frr')
   if (!hasShortHoldTime) {
-    const countOpens = async () => (await internal.view('frr')).sent.open
     internal.setPeers({ ...internalPeer, holdTimeMs: 3000 })
-    const before = await countOpens()
-    // Timers apply from the next connection on.
-    await frr.run('vtysh', '-c', `clear bgp ${ipv6Of(HOSTS.internal)}`)
-    await until('another session', async () => (await countOpens()) > before)
-    await internal.established('frr')
+    await until('another session', () => internal.session('frr')?.holdTimeMs === 3000)
     hasShortHoldTime = true
   }
   internal.announce(['frr'], route(IPV4))

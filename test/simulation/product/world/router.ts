@@ -20,6 +20,8 @@ export class Router {
   readonly withdrawn: Withdrawal[] = []
   /** The time of the last message, by node. The hold time counts from it. */
   readonly receivedAt = new Map<string, number>()
+  /** Fault of new connections. `silent`: as with a wrong password. */
+  fault: 'closed' | 'silent' | undefined
   readonly #clock: Clock
   /** By node. A new session replaces the one before. */
   readonly #sessions = new Map<string, { readonly peer: BgpPeer; end(): void }>()
@@ -42,6 +44,11 @@ export class Router {
       }
     }
     return routes
+  }
+
+  /** Ends all sessions. */
+  clear(): void {
+    for (const session of this.#sessions.values()) session.end()
   }
 
   connect(node: Node, process: Process, listener: BgpSocketEvents): BgpConnection {
@@ -75,7 +82,8 @@ export class Router {
     process.ended.addEventListener('abort', close)
     toRouter(() => {
       // The speaker has given up, and so has its kernel.
-      if (!events) return
+      if (!events || this.fault === 'silent') return
+      if (this.fault === 'closed') return toSpeaker(() => events?.connectFailed('ECONNREFUSED'))
       this.#sessions.get(node.name)?.end()
       this.#sessions.set(node.name, session)
       toSpeaker(() => events?.connected(nextHops))

@@ -96,6 +96,7 @@ function parseOptions({ node, pod, revision, installation }: SpeakerSetup): Spea
     METALLB_ML_LABELS: 'app=metallb,component=speaker',
     BELLWETHER_FAILURE_DETECTION: installation.detection,
     BELLWETHER_ADDRESS_CONFLICT: installation.onConflict,
+    BELLWETHER_BGP_BACKEND: installation.bgpBackend,
     BELLWETHER_ANNOUNCE_RATE: installation.announceRate?.toString(),
     ...(installation.disablesFailback && { BELLWETHER_DISABLE_FAILBACK: 'true' }),
     ...(installation.protects &&

@@ -264,6 +264,8 @@ export interface Installation {
   readonly detection?: 'fast' | 'patient' | 'memberlist'
   /** `--address-conflict`. Default: report. */
   readonly onConflict?: 'defend' | 'yield'
+  /** `--bgp-backend`. The cluster has no frr-k8s. */
+  readonly bgpBackend?: 'frr-k8s'
   /** `--announce-rate`. */
   readonly announceRate?: number
   /** The firewalls of the nodes drop host probes by TCP. */
