@@ -18,10 +18,15 @@ import type { BgpPeerStatus } from '../../core/config/crd/bgp-peer.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { SESSIONS_TIMEOUT_MS } from './start-wait.ts'
 
+const NOT_STARTED = 'not started: see the ConfigurationState and the log of this speaker'
+/** Without its CRDs or the role for them, the backend cannot list the sessions. */
+const NO_FRR_REPORT = 'no report from frr-k8s: if it is not installed, set --bgp-backend=native'
+
 export interface RolloutHoldDeps {
   readonly clock: Clock
   /** Name of this node. */
   readonly self: string
+  readonly usesFrr: boolean
   /** Returns the Unix time of its boot, in ms. */
   readonly bootedAt: () => number
   /** Takes the errors of the missing sessions. Undefined: the speaker does not hold the update. */
@@ -76,7 +81,7 @@ export class RolloutHold {
   get #errors(): string {
     const errorOf = (name: string) => {
       const session = this.#sessions.find(({ peer }) => peer === name)
-      if (!session) return 'not started: see the ConfigurationState and the log of this speaker'
+      if (!session) return this.#deps.usesFrr ? NO_FRR_REPORT : NOT_STARTED
       return session.lastError?.text ?? 'not established yet'
     }
     return this.#peers.map((name) => `BGPPeer ${name}: ${errorOf(name)}`).join('; ')
