@@ -29,6 +29,7 @@ kind: ClusterRoleBinding
 metadata:
   name: metallb-system:prometheus-k8s
   labels: { app: metallb }
+# In a Helm release with metallbNames, the role is metallb:metrics-reader (docs/migration.md#helm-releases).
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: 'metallb-system:metrics-reader' }
 subjects:
   - { kind: ServiceAccount, name: prometheus-k8s, namespace: monitoring }
