@@ -106,3 +106,17 @@ switch, these objects are no longer part of the release.
 {{- end -}}
 {{- end -}}{{- end -}}
 {{- end }}
+
+{{/*
+Refuses the backend frr-k8s in a cluster without its CRD, where no node would have routes. The lookup finds nothing if Helm only renders,
+as for Argo CD. The first installation of a parent chart may bring frr-k8s itself.
+*/}}
+{{- define "bellwether.requireFrrK8s" -}}
+{{- $isUsed := and .Values.speaker.enabled (eq .Values.speaker.bgpBackend "frr-k8s") -}}
+{{- $mayFollow := and .Release.IsInstall (contains "/charts/" .Template.BasePath) -}}
+{{- if and $isUsed (not $mayFollow) (not (.Capabilities.APIVersions.Has "frrk8s.metallb.io/v1beta1/FRRConfiguration")) -}}
+{{- if lookup "v1" "Namespace" "" "kube-system" -}}
+{{- fail "speaker.bgpBackend: expected native, since the cluster has no CRD frrconfigurations.frrk8s.metallb.io, and no node would have BGP routes. Set speaker.bgpBackend=native, or install frr-k8s first" -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
