@@ -1,6 +1,6 @@
 /** The switch of MetalLB's chart or manifest with frr-k8s, by the printed steps. The API server has no nodes, so no pod runs. */
 import assert from 'node:assert/strict'
-import { cpSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { test } from 'node:test'
@@ -61,7 +61,7 @@ async function installMetallb(t: TestContext, major: 3 | 4) {
     legacyKey: false,
   })
   const objects = addFrrK8s(join(cwd, 'metallb'))
-  await shell(`helm -n ${namespace} install metallb ./metallb --create-namespace`)
+  await shell(`helm -n ${namespace} install metallb ./metallb --create-namespace --set own=1`)
   await api.kubectl('wait', '--for=condition=Established', 'crd', '--all')
   // No pod answers the webhooks.
   await api.kubectl('delete', 'validatingwebhookconfiguration', 'metallb-webhook-configuration')
@@ -72,9 +72,9 @@ async function installMetallb(t: TestContext, major: 3 | 4) {
 const toScript = (steps: readonly Step[]): string =>
   steps
     .flatMap(({ commands }) => commands)
-    .filter((it) => !/rollout status|--for=create|kubectl bellwether/.test(it))
+    .filter((it) => !/rollout status|--for=create|kubectl bellwether|vtysh|^sleep/.test(it))
     .join('\n')
-    .replace(/metallb --repo \S+ --version \S+/, './metallb')
+    .replaceAll(/metallb --repo \S+ --version \S+/g, './metallb')
 
 for (const major of [3, 4] as const) {
   test(`frr-k8s-switch: with Helm ${major}, frr-k8s stays as long as a node uses it`, async (t) => {
@@ -100,7 +100,7 @@ for (const major of [3, 4] as const) {
 
     const { out } = await runPluginAs(api.kubeconfig, 'preflight', '-o', 'json')
     const { steps, wayBack } = JSON.parse(out) as PreflightReport
-    const second = steps.findIndex(({ commands }) => commands.join().includes('=native'))
+    const second = steps.findIndex(({ text }) => text.includes('take the sessions over'))
     const getSpeaker = () => kubectl('get', 'ds/metallb-speaker', '-o=jsonpath={.spec}')
     await shell(toScript(steps.slice(0, second)))
     assert.match(await getSpeaker(), /--bgp-backend=frr-k8s/)
@@ -121,8 +121,30 @@ for (const major of [3, 4] as const) {
     await shell(toScript(steps))
     assert.equal(await get('name'), '')
     await kubectl('get', ...OWN_NAMES)
+
+    // Helm forgets all earlier revisions, as it does after ten upgrades.
+    const again = `helm -n ${namespace} upgrade metallb charts/bellwether -f switch/values.yaml --history-max=1`
+    const final = await getSpeaker()
+    await shell(`${again}\n${again}`)
+    assert.equal(await getSpeaker(), final)
+    await assert.rejects(
+      shell(`${again} --set speaker.bgpBackend=frr-k8s`),
+      /speaker.bgpBackend: expected native, since the cluster has no CRD/,
+    )
+    // A repeated step must keep the saved values.
+    await shell(toScript(steps.filter(({ text }) => text.startsWith('Save'))))
+
     await shell(toScript(wayBack))
     assert.equal(await get('name'), names)
+    assert.equal(
+      await shell(`helm -n ${namespace} get values metallb -o json | tr -d '\\n'`),
+      '{"own":1}',
+    )
+    assert.equal(
+      await kubectl('get', 'deploy/metallb-controller', '-o=jsonpath={.spec.replicas}'),
+      '1',
+    )
+    assert.match(await getSpeaker(), /"type":"RollingUpdate"/)
     assert.doesNotMatch(await kubectl('get', 'ds/metallb-speaker', '-o=wide'), /example.com/)
     await kubectl('get', 'bgppeers.metallb.io/router')
   })
@@ -140,7 +162,18 @@ test('frr-k8s-switch: with kubectl, the second upgrade leaves nothing of the bac
   for (const it of ['controller', 'speaker']) await api.apply(metallbWorkload(it))
   await api.apply({ ...frrK8s, kind: 'DaemonSet' })
   for (const it of OWN) await kubectl('create', ...it)
-  await api.apply({ ...PEER, metadata: { name: 'router', namespace: 'lb' } })
+  const password = ` a'"$b `
+  const spec = { ...PEER.spec, password }
+  await api.apply({ ...PEER, metadata: { name: 'router', namespace: 'lb' }, spec })
+  await api.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'w1' } })
+
+  const refused = await runPluginAs(api.kubeconfig, 'preflight', '-o', 'json')
+  const { remedy = '' } = (JSON.parse(refused.out) as PreflightReport).checks.at(-1) ?? {}
+  await shell(/kubectl -n .*/.exec(remedy)?.[0] ?? assert.fail(remedy))
+  const moved = await kubectl('get', 'secret/router-password', '-o=jsonpath={.data.password}')
+  assert.equal(atob(moved), password)
+  const fields = '-o=jsonpath={.spec.password}{.spec.passwordSecret.name}'
+  assert.equal(await kubectl('get', 'bgppeers.metallb.io/router', fields), 'router-password')
 
   const { out } = await runPluginAs(api.kubeconfig, 'preflight', '-o', 'json')
   const { steps, wayBack } = JSON.parse(out) as PreflightReport
@@ -150,6 +183,10 @@ test('frr-k8s-switch: with kubectl, the second upgrade leaves nothing of the bac
   assert.match(await getSpeaker(), /BGP_BACKEND","value":"frr-k8s"/)
   await shell(toScript(steps.slice(second)))
   assert.doesNotMatch(await getSpeaker(), /BGP_BACKEND/)
+  assert.equal(
+    await shell('grep -rlE "BGP_BACKEND|manifests/frr-k8s" switch --exclude-dir=manifests || true'),
+    '',
+  )
   const kinds = 'daemonset,role,rolebinding,clusterrole,clusterrolebinding,crd'
   assert.doesNotMatch(await kubectl('get', kinds, '-o=name'), /frr-?k8s/)
   await kubectl('get', ...OWN_NAMES)
@@ -166,4 +203,17 @@ test('frr-k8s-switch: with kubectl, the second upgrade leaves nothing of the bac
   await shell(toScript(wayBack.filter(({ text }) => text.includes('policies'))))
   const policies = 'validatingadmissionpolicy,validatingadmissionpolicybinding'
   assert.equal(await kubectl('get', policies, '-o=jsonpath={.items[*].metadata.name}'), 'own')
+})
+
+test('frr-k8s-switch: without the CRD, the backend passes only if Helm renders, or a parent chart may bring it', async (t) => {
+  const { cwd, shell } = await openShell(t, 4)
+  cpSync(CHART, join(cwd, 'parent/charts/bellwether'), { recursive: true })
+  writeFileSync(join(cwd, 'parent/Chart.yaml'), '{ apiVersion: v2, name: parent, version: 1.0.0 }')
+  const helm = (words: string, prefix = '') =>
+    shell(`helm ${words} --set ${prefix}speaker.bgpBackend=frr-k8s,${prefix}image.repository=a/b`)
+  const chart = 'parent/charts/bellwether'
+  await assert.rejects(helm(`install a ${chart} --dry-run=server`), /has no CRD frrconfigurations/)
+  const flag = /--bgp-backend=frr-k8s/
+  assert.match(await helm(`template a ${chart} --kube-version=1.34`), flag)
+  assert.match(await helm('install a ./parent --dry-run=server', 'bellwether.'), flag)
 })

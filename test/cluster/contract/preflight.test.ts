@@ -1,6 +1,6 @@
 /** Runs `preflight` and its steps for kubectl against a real API server, with MetalLB in another namespace. */
 import assert from 'node:assert/strict'
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { after, before, test } from 'node:test'
@@ -19,6 +19,13 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const folder = mkdtempSync(join(tmpdir(), 'bellwether-preflight-'))
 /** A shell must not expand it. */
 const EXCLUDED = 'announcedInterfacesToExclude: ["^wg\\\\d$", "$HOME `id`"]\n'
+/** The defaults that Kubernetes' reference suggests. */
+const KUBERC = `apiVersion: kubectl.config.k8s.io/v1beta1
+kind: Preference
+defaults:
+  - { command: apply, options: [{ name: server-side, default: 'true' }] }
+  - { command: delete, options: [{ name: interactive, default: 'true' }] }
+`
 const PLACEMENT = {
   nodeSelector: { 'kubernetes.io/os': 'linux', role: 'infra' },
   tolerations: [{ key: 'infra', operator: 'Exists' }],
@@ -52,6 +59,8 @@ before(async () => {
     'lb/viewer',
     'kube-system/metallb-system-viewer',
   ])
+  mkdirSync(join(folder, '.kube'))
+  writeFileSync(join(folder, '.kube/kuberc'), KUBERC)
   cpSync(join(ROOT, 'manifests'), join(folder, 'manifests'), { recursive: true })
 })
 after(async () => {
@@ -69,7 +78,7 @@ async function runSteps(steps: readonly Step[]): Promise<void> {
   const PATH = [dirname((await binaries()).kubectl), process.env['PATH']].join(delimiter)
   await must(['sh', '-euc', lines.join('\n')], {
     cwd: folder,
-    env: { PATH, KUBECONFIG: api.kubeconfig },
+    env: { PATH, KUBECONFIG: api.kubeconfig, HOME: folder, KUBERC: undefined },
   })
 }
 

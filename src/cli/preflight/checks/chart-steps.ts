@@ -1,10 +1,10 @@
-/** Steps for a MetalLB from its chart: by Helm, by Flux, or by a tool whose files only the user can edit. */
+/** Steps for a MetalLB from its chart: by Flux, or by a tool whose files only the user can edit. */
 import { quote } from '../../../report/text/shell.ts'
 import { buildValues } from './carried-settings.ts'
 import { HOLD_SPEAKERS, SET_NATIVE, restoreEachNode, takeOverSessions } from './frr-k8s-steps.ts'
 import { FLUX_KUSTOMIZATION } from './installation.ts'
 import type { HelmRelease } from './installation.ts'
-import { chartArguments, nameCharts, nameSources, provideRenamedChart } from './sources.ts'
+import { provideRenamedChart } from './sources.ts'
 import {
   STOP_CONTROLLERS,
   describeOptions,
@@ -26,49 +26,6 @@ const describeValues = (context: PlanContext): string =>
 
 export const writeValues = (context: PlanContext): Step =>
   step(describeValues(context), ...writeFile(context, 'values.yaml', buildValues(context)))
-
-export function planHelm(context: PlanContext): Plan {
-  const { installation } = context
-  const { namespace, release = '', chart = 'metallb-' } = installation
-  const helm = (verb: string) => `helm -n ${namespace} ${verb} ${quote(release)}`
-  const upgrade = `${helm('upgrade')} ${chartArguments(context)} --reset-then-reuse-values`
-  // `helm rollback` takes no values, and Helm 3 refuses it if objects exist that are not in the present revision.
-  const hold = step(
-    HOLD_SPEAKERS,
-    `${helm('get values')} --revision "\${REVISION:?}" -o yaml > switch/metallb-values.yaml &&`,
-    `  ${helm('upgrade')} metallb --repo https://metallb.github.io/metallb --version ${quote(chart.replace(/^metallb-/, ''))} --reset-values -f switch/metallb-values.yaml --set speaker.updateStrategy.type=OnDelete --history-max=0`,
-  )
-  return {
-    steps: [
-      nameSources(context, 'chart'),
-      writeValues(context),
-      step(
-        'Switch. The condition protects a parent chart, whose other objects this upgrade would delete.',
-        `if ${helm('get manifest')} | grep -Eq '^# Source: (metallb|bellwether)/templates/speaker(/daemonset)?.yaml'`,
-        `then ${upgrade} -f switch/values.yaml`,
-        "else echo 'Nothing has changed: see docs/migration.md#parent-chart'; fi",
-      ),
-      waitForPods(installation),
-      ...takeOverSessions(context, SET_NATIVE, `${upgrade} --set speaker.bgpBackend=native`),
-    ],
-    wayBack: [
-      step(
-        'Find the last revision with MetalLB. Helm keeps ten.',
-        `REVISION=$(${helm('history')} | grep -v failed | grep -F ${quote(chart)} | awk 'END { print $1 }')`,
-      ),
-      // After `kubectl scale`, Helm 4 would leave the replicas to kubectl.
-      step(
-        STOP_CONTROLLERS,
-        ...nameCharts(context),
-        `: "\${REVISION:?}" && ${upgrade} --set controller.replicas=0 --history-max=0`,
-        ...waitForStop(installation),
-      ),
-      ...(context.keepsFrrK8s ? [hold, restoreEachNode(context)] : []),
-      step('Roll back.', `${helm('rollback')} "\${REVISION:?}"`),
-      waitForPods(installation),
-    ],
-  }
-}
 
 /** Two changes, since no tool stops one Deployment before it starts the next version. */
 export function revertInRepository(context: PlanContext): Step[] {
@@ -138,7 +95,7 @@ export function planFlux(context: PlanContext, { metadata, spec }: HelmRelease):
         ...prepare,
         step(text, ...wait),
         waitForPods(installation),
-        ...takeOverSessions(context, `${SET_NATIVE} in a further commit`),
+        ...takeOverSessions(context, 'release.yaml', `${SET_NATIVE} in a further commit`),
       ],
       wayBack: revertInRepository(context),
     }
@@ -172,6 +129,7 @@ export function planFlux(context: PlanContext, { metadata, spec }: HelmRelease):
       waitForPods(installation),
       ...takeOverSessions(
         context,
+        'release.yaml',
         SET_NATIVE,
         onRelease(
           'patch',
@@ -225,7 +183,11 @@ export function planChartSource(context: PlanContext): Plan {
         `${change} Keep the names of the release and its namespace. Let ${tool} apply all this at once.`,
       ),
       waitForPods(installation),
-      ...takeOverSessions(context, `in the same place, ${SET_NATIVE}, and let ${tool} apply it`),
+      ...takeOverSessions(
+        context,
+        'values.yaml',
+        `in the same place, ${SET_NATIVE}, and let ${tool} apply it`,
+      ),
     ],
     wayBack: revertInRepository(context),
   }

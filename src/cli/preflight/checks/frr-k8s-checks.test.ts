@@ -73,6 +73,15 @@ test('preflight: prints no steps for a BGPPeer that the backend frr-k8s would dr
   assert.match(text, /ERROR +steps .* with router: .* set passwordSecret/)
 })
 
+test('preflight: names the metrics that end with frr-k8s, and their successors', () => {
+  const env = [{ name: 'METALLB_BGP_TYPE', value: 'frr-k8s' }]
+  const lost =
+    /warn +metrics .*frrk8s_bgp_\* and frrk8s_bfd_\*.*\n.*metallb_bgp_\* and metallb_bfd_\*/
+  assert.match(runWith({ ...METALLB, env }).text, lost)
+  assert.doesNotMatch(runWith({ ...METALLB, env }, { parts: {} }).text, lost)
+  assert.doesNotMatch(runWith(METALLB).text, lost)
+})
+
 test('preflight: on the way back, it prints no steps of a new switch', () => {
   const pods = [speaker('w1', METALLB), speaker('w2', BELLWETHER)]
   const { steps, text } = runWith(METALLB, { pods })
@@ -87,12 +96,12 @@ test('preflight: says that open connections break, unless the forwarding rules c
   assert.match(runWith(METALLB, { kernelVersion: '5.4.0' }).text, cost)
 })
 
-test('preflight: with BFD, the first step is about the router, and a later one frees the port', () => {
+test('preflight: with BFD, an early step is about the router, and a later one frees the port', () => {
   assert.doesNotMatch(runWith(METALLB).text, /ROUTER_NEEDS_BFD/)
   const parts = { bgpPeers: [peer({ bfdProfile: 'fast' })] }
   const { steps, text } = runWith(METALLB, { parts })
   assert.match(
-    steps[0]?.text ?? '',
+    steps[1]?.text ?? '',
     /FRR 10.2 or 10.3.*ROUTER_NEEDS_BFD=yes.*Do not switch BFD off/,
   )
   assert.match(text, /take the sessions over[^]*--cascade=orphan daemonset\/frr-k8s-daemon/)

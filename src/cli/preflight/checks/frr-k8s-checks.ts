@@ -13,7 +13,9 @@ import type { Checks, Finding, Findings } from '../../../report/findings.ts'
 import { SnapshotIndex } from '../../../report/snapshot/snapshot-index.ts'
 import type { ReadResult } from '../../../report/snapshot/read-result.ts'
 import type { Snapshot } from '../../../report/snapshot/snapshot.ts'
+import { quote } from '../../../report/text/shell.ts'
 import type { Installation } from './installation.ts'
+import { kubectl } from './steps.ts'
 
 export type SessionStates = ReadResult<readonly unknown[]>
 
@@ -82,8 +84,21 @@ function checkCpuRequest({ frrK8s, workloads, namespace, speaker }: Installation
   )
 }
 
+/** Returns one command, which prints no password. MetalLB refuses a BGPPeer with both fields. */
+function movePassword(installation: Installation, peer: string): string {
+  const [object, name] = [quote(`bgppeers.metallb.io/${peer}`), `${peer}-password`]
+  const patch = JSON.stringify({ spec: { password: null, passwordSecret: { name } } })
+  const [read, create, replace] = [
+    `get ${object} -o jsonpath='{.spec.password}'`,
+    `create secret generic ${quote(name)} --type=kubernetes.io/basic-auth --from-file=password=/dev/stdin`,
+    `patch ${object} --type=merge -p ${quote(patch)}`,
+  ].map((it) => kubectl(installation, it))
+  return `${read} | ${create} && ${replace}`
+}
+
 /** Returns an error for the first BGPPeer whose sessions the first upgrade would end. */
 export function findRefusedPeer(
+  installation: Installation,
   { nodes, config }: Snapshot,
   objects: ConfigObjects,
 ): Finding | undefined {
@@ -91,9 +106,12 @@ export function findRefusedPeer(
   for (const node of nodes) {
     const { peers } = parseNodeBgp(objects, pools, node.labels).config
     for (const [peer, reason] of buildFrrConfiguration(node.name, peers, new Map()).refused) {
+      const hasPassword = peers.some(({ name, spec }) => name === peer && spec.password)
       return error(
         `the first upgrade leaves the sessions to frr-k8s, and would end those with ${peer}: ${reason}`,
-        `correct BGPPeer/${peer}, and run preflight again`,
+        hasPassword
+          ? `move the password into a Secret, and run preflight again. If a tool manages the BGPPeer, change its source. Otherwise: ${movePassword(installation, peer)}`
+          : `correct BGPPeer/${peer}, and run preflight again`,
       )
     }
   }

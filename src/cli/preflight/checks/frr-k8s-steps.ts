@@ -59,9 +59,22 @@ function buildRole({ namespace, speaker }: Installation): object {
 export const SET_NATIVE = 'set the value speaker.bgpBackend to native'
 export const REMOVE_COMPONENT = 'remove manifests/frr-k8s from the components'
 
+/** The file in `switch` that selects the backend. */
+type BackendFile = 'values.yaml' | 'release.yaml' | 'kustomization.yaml'
+
+/** Users apply the file again, when frr-k8s is gone. BSD's sed needs the ending of a backup. */
+function selectNative(file: BackendFile): string {
+  const script =
+    file === 'kustomization.yaml'
+      ? '/manifests.frr-k8s$/d'
+      : 's/bgpBackend: frr-k8s/bgpBackend: native/'
+  return `sed -i.bak '${script}' switch/${file} && rm switch/${file}.bak`
+}
+
 /** Returns the steps of the second upgrade. `change`: what to do. `commands`: do it, or wait until the user's tool has. */
 export function takeOverSessions(
   { installation, keepsFrrK8s, hasBfd }: PlanContext,
+  file: BackendFile,
   change: string,
   ...commands: readonly string[]
 ): Step[] {
@@ -75,7 +88,8 @@ export function takeOverSessions(
       'kubectl bellwether preflight',
     ),
     step(
-      `Let the speakers take the sessions over: ${change}. One node at a time has no routes for a moment. The new sessions have no BFD until FRR has left their node. The rollout stops at a node that gets no session: kubectl bellwether bgp then says why.`,
+      `Let the speakers take the sessions over: ${change}. One node at a time has no routes for a moment. The new sessions have no BFD until FRR has left their node. The rollout stops at a node that gets no session: kubectl bellwether bgp then says why. The first command makes the change in switch/${file}, so that you can apply this file again.`,
+      selectNative(file),
       ...(commands.length > 0 ? commands : [waitForChange]),
     ),
     ...(hasBfd ? [freeBfdPorts(installation)] : []),
@@ -201,14 +215,19 @@ export function restoreEachNode({ installation, option }: PlanContext): Step {
     option === 'connection-forwarding'
       ? ' Finish all nodes within ten minutes of the first: only so long do the rules of a stopped speaker stay, and keep the open connections.'
       : ''
-  const deletePod = (selector: string) =>
+  const onNode = (verb: string, selector: string) =>
     kubectl(
       installation,
-      `delete pod -l ${quote(selector)} --field-selector "spec.nodeName=\${NODE:?}"`,
+      `${verb} pod -l ${quote(selector)} --field-selector "spec.nodeName=\${NODE:?}"`,
     )
+  // A BGPSessionState can be 2 min old, so the loop asks FRR itself.
+  const neighbors = `exec "$(${onNode('get', FRR_PODS)} -o name)" -c frr -- vtysh -c 'show bgp vrf all neighbors'`
+  const allUp = `awk '/BGP state =/ { all++ } /BGP state = Established/ { up++ } END { exit !(all && up == all) }'`
   return step(
-    `For one node after another, set NODE to its name, and replace its speaker. Its FRR restarts, too, since Bellwether may have had the port of BFD. Go on only when the router has a new session with this node, and its routes. MetalLB's speaker is ready before that, and with graceful restart the router still shows the old routes.${deadline}`,
-    deletePod(formatSelector(installation.speaker)),
-    deletePod(FRR_PODS),
+    `For one node after another, set NODE to its name, and replace its speaker. Its FRR restarts, too, since Bellwether may have had the port of BFD. The loop waits until FRR has all sessions of this node, and prints errors until FRR runs. Leave it out if no BGPPeer selects the node. The routes follow a moment later.${deadline}`,
+    onNode('delete', formatSelector(installation.speaker)),
+    onNode('delete', FRR_PODS),
+    `until ${kubectl(installation, neighbors)} | ${allUp}; do sleep 2; done`,
+    'sleep 5',
   )
 }

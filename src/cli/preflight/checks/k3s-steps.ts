@@ -144,7 +144,7 @@ export function planHelmChart(context: PlanContext, helmChart: HelmChart): Plan 
         `Switch: change the ${nameOf(helmChart)} ${place}. In one change, merge switch/helm-chart.yaml into it, where null removes a key, and switch/values.yaml into its valuesContent. The fields set, values and valuesSecrets, and a HelmChartConfig, must not override these values. Keep the name and the namespaces.`,
       ),
       ...finish(installation),
-      ...takeOverSessions(context, `in the same place, ${SET_NATIVE}`),
+      ...takeOverSessions(context, 'values.yaml', `in the same place, ${SET_NATIVE}`),
     ],
     wayBack: [
       step(

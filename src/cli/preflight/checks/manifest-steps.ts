@@ -38,7 +38,7 @@ export function prepare(context: PlanContext): Step[] {
   return [
     nameSources(context, 'manifests'),
     step(
-      `Write the manifests, with your settings of MetalLB.${folder}${option}`,
+      `Write the manifests, with your settings of MetalLB. Keep them for later upgrades (docs/upgrade.md).${folder}${option}`,
       copyManifests(context),
       ...chooseTag(context),
       ...Object.entries(files).flatMap(([name, content]) => writeFile(context, name, content)),
@@ -55,6 +55,7 @@ function apply({ controller, speaker }: Installation): Step {
     "kubectl apply -k switch -l '!component'",
     'mkdir -p switch/objects && kubectl kustomize switch -o switch/objects',
     'for file in switch/objects/*apps_v1_*; do kubectl replace --save-config -f "$file"; done',
+    'rm -r switch/objects',
   ]
   const text =
     "Switch. This overwrites MetalLB's objects, and can drop each change of yours that the folder lacks. Kubernetes replaces one speaker after another."
@@ -123,8 +124,8 @@ export function planKubectl(context: PlanContext): Plan {
       waitForPods(installation),
       ...takeOverSessions(
         context,
+        'kustomization.yaml',
         REMOVE_COMPONENT,
-        "sed -i.bak '/manifests.frr-k8s$/d' switch/kustomization.yaml",
         'kubectl apply -k switch',
       ),
     ],
@@ -159,6 +160,7 @@ export function planRepository(context: PlanContext): Plan {
       waitForPods(installation),
       ...takeOverSessions(
         context,
+        'kustomization.yaml',
         `${REMOVE_COMPONENT} in a further commit, and let ${tool} apply it`,
       ),
     ],

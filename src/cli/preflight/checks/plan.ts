@@ -3,8 +3,9 @@ import { canonicalJson } from '../../../core/config/config-problem.ts'
 import { error } from '../../../report/findings.ts'
 import type { Finding } from '../../../report/findings.ts'
 import { quote } from '../../../report/text/shell.ts'
-import { planChartSource, planFlux, planHelm } from './chart-steps.ts'
+import { planChartSource, planFlux } from './chart-steps.ts'
 import { canKeepFrrK8s, withFrrK8s } from './frr-k8s-steps.ts'
+import { planHelm } from './helm-steps.ts'
 import { isOlder } from './installation.ts'
 import type { Installation } from './installation.ts'
 import { isK0s } from './k0s-chart.ts'
@@ -89,12 +90,27 @@ export function findObstacle(
   return undefined
 }
 
+const IGNORE_KUBERC = step(
+  'In each shell that runs these steps, let kubectl ignore your kuberc, including its credentialPluginPolicy. With server-side apply or interactive deletion as defaults, the steps would stop halfway.',
+  'export KUBERC=off',
+)
+
+const REMOVE_ALERTS = step(
+  "If you have added Bellwether's rules.yaml or prometheus-rule.yaml to Prometheus, remove it, or the alert BellwetherNoLeader fires.",
+)
+
 export function choosePlan(context: PlanContext): Plan {
-  const { installation, keepsFrrK8s } = context
-  if (isOlder(installation.version, MIN_VERSION)) return planUpgrade(installation)
+  const { installation } = context
+  const { steps, wayBack } = isOlder(installation.version, MIN_VERSION)
+    ? planUpgrade(installation)
+    : planSwitch(context)
+  return { steps: [IGNORE_KUBERC, ...steps], wayBack: [IGNORE_KUBERC, ...wayBack] }
+}
+
+function planSwitch(context: PlanContext): Plan {
   const plan = planForTool(context)
-  const { steps, wayBack } = keepsFrrK8s ? withFrrK8s(context, plan) : plan
-  return { steps: [...steps, checkResult(context)], wayBack }
+  const { steps, wayBack } = context.keepsFrrK8s ? withFrrK8s(context, plan) : plan
+  return { steps: [...steps, checkResult(context)], wayBack: [...wayBack, REMOVE_ALERTS] }
 }
 
 function planForTool(context: PlanContext): Plan {

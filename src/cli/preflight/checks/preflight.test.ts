@@ -57,7 +57,7 @@ for (const [tool, how, given, expected] of [
     'Helm',
     'the chart',
     HELM,
-    /^then helm -n lb upgrade metallb [^]*controller.replicas=0[^]*^helm -n lb rollback/m,
+    /get values metallb -o json > (\S+)[^]*^then helm -n lb upgrade metallb [^]*controller.replicas=0[^]*--version 0.15.3 --reset-values -f \1$/m,
   ],
   [
     'Helm',
@@ -117,6 +117,12 @@ for (const [tool, how, given, expected] of [
     assertHonest([...steps, ...wayBack])
   })
 
+  test(`preflight: both ways for ${tool} with ${how} ignore kuberc, and no alert stays behind`, () => {
+    const { steps, wayBack } = run(given)
+    for (const [first] of [steps, wayBack]) assert.deepEqual(first?.commands, ['export KUBERC=off'])
+    assert.match(wayBack.at(-1)?.text ?? '', /rules\.yaml.*BellwetherNoLeader/)
+  })
+
   test(`preflight: the steps of a release for ${tool} with ${how} need no checkout and no registry`, () => {
     const { text } = run({ ...given, published: { registry: 'ghcr.io/a', url: 'https://b.test' } })
     assert.match(
@@ -136,6 +142,17 @@ test('preflight: neither another cluster nor a repeated step replaces the object
       /^test -s (switch\/metallb-0123abcd.json) \|\| .* > \1$[^]*The way back[^]*\1/m,
     )
   }
+})
+
+test('preflight: the way back with Helm keeps the version of Bellwether that runs by then', () => {
+  const { wayBack } = run({ ...HELM, published: { registry: 'ghcr.io/a', url: '' } })
+  const script = wayBack.flatMap(({ commands }) => commands).join('\n')
+  assert.match(script, /VERSION=.* get metadata [^]*--version "\$\{VERSION:\?\}" .*replicas=0/)
+  assert.doesNotMatch(script, /1\.2\.3/)
+})
+
+test("preflight: the way back with Helm takes Bitnami's chart from its own repository", () => {
+  assert.match(run(BITNAMI).text, /^METALLB_CHARTS=.*bitnami$/m)
 })
 
 test('preflight: beside the replacement of kube-proxy, the steps promise no open connections', () => {
@@ -199,12 +216,14 @@ for (const [how, given, keep] of [
       'rollout status daemonset',
       'kubectl bellwether preflight',
       'take the sessions over: .*(bgpBackend to native|remove manifests/frr-k8s).*no BFD until',
+      'sed -i.bak .*frr-k8s.* switch/(values|release|kustomization).yaml',
       'rollout status daemonset',
       'Remove frr-k8s',
       'Restart each speaker that gets no BFD',
       'The way back',
       'OnDelete',
       'one node after another.*within ten minutes',
+      'until .*vtysh.*Established',
     ]
     assert.match(text, new RegExp(order.join('[^]*')))
     assert.doesNotMatch(run({ ...given, others }).text, /frr-k8s|OnDelete/)

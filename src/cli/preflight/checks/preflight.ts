@@ -112,7 +112,7 @@ export function runPreflight(input: PreflightInput): PreflightReport {
   const hasBfd = snapshot.bgp.peers.some(({ spec }) => spec.bfdProfile)
   const obstacle =
     findObstacle(installation, { hasPeers, hasAddressPools }) ??
-    (keepsFrrK8s ? findRefusedPeer(snapshot, objects) : undefined)
+    (keepsFrrK8s ? findRefusedPeer(installation, snapshot, objects) : undefined)
   const bypassingProxy = findBypassingProxy(environment)
   const possible = oldKernels.length > 0 || bypassingProxy ? 'patient' : 'connection-forwarding'
   const option = hasGossip && !hasWanConfig ? possible : undefined
@@ -141,7 +141,7 @@ export function runPreflight(input: PreflightInput): PreflightReport {
     ...checkInstallation(installation, snapshot),
     installer: checkInstaller(installation),
     k0s: checkK0s(installation),
-    ...checkSettings(installation, environment),
+    ...checkSettings(installation, environment, hasPeers),
     'frr-k8s': checkBundledFrrK8s(installation, snapshot, environment, keepsFrrK8s),
     Kubernetes: checkKubernetesVersion(environment),
     kernels: checkKernels(oldKernels),

@@ -11,11 +11,12 @@ import { plainMetricsPort } from './program.ts'
 export const checkSettings = (
   installation: Installation,
   environment: EnvironmentObjects,
+  hasPeers: boolean,
 ): Checks => ({
   'resource limits': checkLimits(installation),
   'resource requests': checkRequests(installation),
   'own settings': [checkOwnSettings(installation), ...checkExclusions(installation)],
-  metrics: checkMetrics(installation),
+  metrics: [checkMetrics(installation), ...(hasPeers ? checkFrrMetrics(installation) : [])],
   CRDs: checkCrdOwner(installation, environment),
   'parent chart': checkHooks(installation),
 })
@@ -97,7 +98,7 @@ function checkExclusions(installation: Installation): Finding[] {
   ]
 }
 
-function checkMetrics({ speaker, isFromChart }: Installation): Findings {
+function checkMetrics({ speaker, isFromChart }: Installation): Finding {
   const port = plainMetricsPort(speaker)
   const access = port ? `HTTP without a token on port ${port.containerPort}` : 'HTTPS with a token'
   if (!port || !isFromChart)
@@ -108,6 +109,16 @@ function checkMetrics({ speaker, isFromChart }: Installation): Findings {
       'use the new name in a PodMonitor or Service that you have written yourself',
     ),
   )
+}
+
+function checkFrrMetrics({ mode }: Installation): Finding[] {
+  if (mode !== 'frr-k8s') return []
+  return [
+    warning(
+      'the series frrk8s_bgp_* and frrk8s_bfd_* end when the speakers take the sessions over, so alerts on them stay silent',
+      'use metallb_bgp_* and metallb_bfd_* in your alerts and dashboards: see docs/reference/metrics.md',
+    ),
+  ]
 }
 
 /** Without a release, as with Argo CD, the CRDs do not show where they come from. */
