@@ -1,6 +1,6 @@
 /**
- * Switches MetalLB's default BGP installation there and back by the steps of `preflight`, behind a router with ECMP and BFD. MetalLB
- * is a fake, and its frr-k8s is real FRR in the pods of a stand-in.
+ * Switches MetalLB's default BGP installation by the steps of `preflight`, upgrades it ten times, and goes back, behind a router with
+ * ECMP and BFD. MetalLB is a fake, and its frr-k8s is real FRR in the pods of a stand-in.
  */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -97,9 +97,8 @@ after(async () => {
   rmSync(folder, { recursive: true })
 })
 
-/** The user waits for the routes of a restored node. While speakers of both kinds run, no command advises a repair. */
+/** While speakers of both kinds run, no command advises a repair. */
 async function checkRestoredNode(): Promise<void> {
-  await ecmp.nextHops()
   const commands = await kubectl('get', 'pods', '-o=jsonpath={..containers[*].command}')
   if (!commands.includes('/app/speaker.js')) return
   for (const command of ['doctor', 'status', 'bgp', 'preflight']) {
@@ -136,6 +135,17 @@ test('e2e/bgp-switch: only one node at a time has no routes, and no connection f
   const { steps, wayBack } = await runPreflight()
   await assertKeepsConnections('the switch', steps)
   assert.equal(await kubectl('get', ...frrK8s, '--ignore-not-found', '-o=name'), '')
+
+  const readGeneration = () =>
+    kubectl('get', 'daemonset/metallb-speaker', '-o=jsonpath={.metadata.generation}')
+  const generation = await readGeneration()
+  const upgrade = `helm -n ${NAMESPACE} upgrade ${RELEASE} charts/bellwether -f switch/values.yaml`
+  await assertKeepsConnections('ten upgrades', [
+    { text: '', commands: Array.from({ length: 10 }, () => upgrade) },
+  ])
+  assert.equal(await readGeneration(), generation)
+  assert.doesNotMatch(await shell(`helm -n ${NAMESPACE} history ${RELEASE}`), /metallb-0/)
+
   // One step waits for MetalLB's controller, and the fake is never ready.
   await assertKeepsConnections(
     'the way back',

@@ -40,13 +40,13 @@ const withLocalSources = (script: string): string =>
   script
     .replace(/^IMAGE=.*/m, `IMAGE=${projectImage().replace(':', ' TAG=')}`)
     .replace(/^METALLB=.*/m, 'METALLB=metallb.yaml')
-    .replace(/metallb --repo \S+ --version \S+/, './metallb')
+    .replaceAll(/metallb --repo \S+ --version \S+/g, './metallb')
 
-/** `waitForRoutes`: what the user does after a step for a single node. */
+/** `afterNode` runs after a step for a single node. */
 export async function followSteps(
   shell: Shell,
   steps: readonly Step[],
-  waitForRoutes: () => Promise<void>,
+  afterNode: () => Promise<void>,
 ): Promise<void> {
   for (const { commands } of steps) {
     const script = withLocalSources(commands.join('\n'))
@@ -56,7 +56,7 @@ export async function followSteps(
     }
     for (const node of lab.nodes) {
       await shell(`NODE=${node}\n${script}`)
-      await waitForRoutes()
+      await afterNode()
     }
   }
 }
