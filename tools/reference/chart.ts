@@ -9,7 +9,7 @@ export const chartPage = (valuesFile: string): string =>
   page(
     'Values of the Helm chart',
     'charts/bellwether/values.yaml',
-    'The chart rejects other values. An empty value keeps the setting of the plain manifests.',
+    'Other values have no effect, and the output of Helm lists them. An empty value keeps the setting of the plain manifests.',
     table(
       ['value', 'default', 'description'],
       mergeRows(valueRows(chartValues(valuesFile)), lastKey),
