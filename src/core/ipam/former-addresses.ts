@@ -79,7 +79,7 @@ const containsAll = (ips: readonly Ip[], others: readonly Ip[]): boolean =>
 
 /**
  * Returns the record of a Service that has `ips` at `now`. It settles them if the minute is over, or if the record does not know
- * them: the status is right, whoever has written it.
+ * them: the status is right, also if another program has written it.
  */
 export function catchUp(record: AddressRecord, ips: readonly Ip[], now: number): AddressRecord {
   const isCurrent = containsAll(record.own, ips) || now < (record.until ?? now)
