@@ -1,9 +1,11 @@
 /**
- * The README, the manual and the examples of a release. A page marks the passages that differ from those of a branch:
+ * The manual and the examples of a release. Each page but the README (readme.ts) marks the passages that differ from those of a branch:
  *
  *   <!-- checkout -->Text that a release omits.<!-- /checkout -->
  *   <!-- release: Text that only a release has, with {version}, {registry} and {url}. -->
  */
+import { releaseReadme } from './readme.ts'
+
 export interface ReleaseNames {
   readonly version: string
   readonly registry: string
@@ -13,9 +15,10 @@ export interface ReleaseNames {
 const CHECKOUT_PASSAGE = /<!-- checkout -->[^]*?<!-- \/checkout -->/g
 export const RELEASE_PASSAGE = /<!-- release:\s([^]*?)\s-->/g
 
-export function releasePage(text: string, names: ReleaseNames): string {
+export function releasePage(text: string, names: ReleaseNames, path: string): string {
   const fill = (passage: string) =>
     passage.replaceAll(/\{(version|registry|url)\}/g, (_, name: keyof ReleaseNames) => names[name])
+  if (path === 'README.md') return fill(releaseReadme(text))
   return text
     .replaceAll(CHECKOUT_PASSAGE, '')
     .replaceAll(RELEASE_PASSAGE, (_, passage: string) => fill(passage))

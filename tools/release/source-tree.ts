@@ -56,7 +56,7 @@ function setPublication(folder: string, { version, registry, url = '' }: Release
   const rewrite = (patterns: string[], convert: typeof releasePage) => {
     for (const path of globSync(patterns, { cwd: folder })) {
       const file = join(folder, path)
-      writeFileSync(file, convert(readFileSync(file, 'utf8'), { version, registry, url }))
+      writeFileSync(file, convert(readFileSync(file, 'utf8'), { version, registry, url }, path))
     }
   }
   rewrite(['examples/**/*.yaml'], releaseExample)

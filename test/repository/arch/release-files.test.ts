@@ -163,7 +163,7 @@ test('release: the pages of a tag have no placeholder, need no own image, and ke
   const stale =
     /OWNER|\{(version|registry|url)\}|<!-- \/?(checkout|release)|cat IMAGE\)#registry|localhost\/bellwether:dev|no published|(not|been) published|没有发布/
   for (const path of globSync(['*.md', 'docs/**/*.md'], { cwd: ROOT })) {
-    const page = releasePage(read(path), NAMES)
+    const page = releasePage(read(path), NAMES, path)
     assert.equal(stale.exec(page)?.[0], undefined, path)
     const headings = read(path)
       .match(/^##.*/gm)
@@ -172,9 +172,20 @@ test('release: the pages of a tag have no placeholder, need no own image, and ke
   }
 })
 
+test('release: the README of a tag downloads what that of a branch builds, and a release keeps it', () => {
+  const page = releasePage(read('README.md'), NAMES, 'README.md')
+  assert.deepEqual(page.match(/(?<= https?:\S+\/)(kubectl-)?bellwether\S+/g), [
+    'bellwether-full.yaml',
+    'bellwether-files.tar.gz',
+    'kubectl-bellwether_linux_amd64.tar.gz',
+  ])
+  assert.doesNotMatch(page, /docker build|make plugin|published/)
+  assert.equal(releasePage(page, NAMES, 'README.md'), page)
+})
+
 test('release: the pages of a tag name no commit, and so link to no heading that they omit', () => {
   for (const path of globSync(['*.md', 'docs/**/*.md'], { cwd: ROOT })) {
-    assert.equal(COMMIT.exec(releasePage(read(path), NAMES))?.[0], undefined, path)
+    assert.equal(COMMIT.exec(releasePage(read(path), NAMES, path))?.[0], undefined, path)
   }
 })
 

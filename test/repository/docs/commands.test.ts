@@ -18,7 +18,11 @@ test('docs/commands: a test runs each command, or a comment says why not', () =>
         .filter((it) => !needsNoShell(it) || !(isTutorial(page) || isReadOnly(it)))
         .map((it) => `${page}:${line}: ${it}`),
     )
-  assert.deepEqual(unmarked, [], 'add <!-- not run: REASON --> above the block')
+  assert.deepEqual(
+    unmarked,
+    [],
+    'add <!-- not run: REASON --> above the block, or for the README a reason to pages.ts',
+  )
 })
 
 const isTutorial = (page: string) => [TUTORIAL, TRANSLATED, 'README.md'].includes(page)
@@ -32,6 +36,10 @@ test('docs/commands: README creates a Service and connects to it, by commands of
     readme,
     [...new Set(tutorial)].filter((it) => readme.includes(it)),
   )
+})
+
+test('docs/commands: README has no comments, since many read it as raw text', () => {
+  assert.doesNotMatch(readPage('README.md'), /<!--/)
 })
 
 for (const [page, translated] of [

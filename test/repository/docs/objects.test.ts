@@ -64,6 +64,11 @@ test('docs/objects: the manual shows each file of the tutorial and the recipes a
   assert.deepEqual([...notShown], [])
 })
 
+test('docs/objects: the README shows the pool of the tutorial as it is in examples/', () => {
+  const [, shown] = /^```yaml\n([^]*?)^```/m.exec(readPage('README.md')) ?? []
+  assert.equal(shown, readPage('examples/tutorial/ip-pool.yaml'))
+})
+
 test('docs/objects: the config.json that enables encryption keeps the default timing', () => {
   const [, text = ''] = /^```json\n([^]*?)^```/m.exec(readPage('docs/operate.md')) ?? []
   assert.deepEqual(parseMemberlistFile(text, 'config.json'), {

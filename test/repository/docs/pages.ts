@@ -22,6 +22,16 @@ const TESTED_SEPARATELY: readonly string[] = [
   'docs/zh-CN/migration.md',
 ]
 
+/** The README has no comments, so the reasons why its blocks are not run are here, by their first words. */
+const NOT_RUN_IN_README: Readonly<Record<string, string>> = {
+  'make demo': 'it is what the end-to-end tests do, on its own lab',
+  'docker build': 'it needs Docker and your nodes; the tests apply the same manifest',
+  'make plugin': 'it installs for the whole machine; the tests build and run the same file',
+}
+
+const reasonInReadme = (block: string): string | undefined =>
+  Object.entries(NOT_RUN_IN_README).find(([words]) => block.startsWith(words))?.[1]
+
 export interface Block {
   readonly page: string
   /** Line number of the first command. */
@@ -48,7 +58,7 @@ export function findBlocks(page: string, source: string): Block[] {
       .split('\n')
       .map((line) => line.replace(/(^|\s)#.*/, '').trim())
       .filter((line) => line !== ''),
-    notRun,
+    notRun: page === 'README.md' ? reasonInReadme(body) : notRun,
   }))
 }
 
