@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import published from '../../../src/cli/published.json' with { type: 'json' }
 import { RELEASE_PASSAGE } from '../../../tools/release/pages.ts'
 import { projectFiles } from '../files.ts'
 
@@ -29,8 +30,15 @@ const NOT_RUN_IN_README: Readonly<Record<string, string>> = {
   'make plugin': 'it installs for the whole machine; the tests build and run the same file',
 }
 
-const reasonInReadme = (block: string): string | undefined =>
-  Object.entries(NOT_RUN_IN_README).find(([words]) => block.startsWith(words))?.[1]
+/** Only a tag has these places, and its tests run before anything is published there. */
+const PUBLISHED = [published.url, published.registry].filter((it) => it !== '')
+
+/** Returns why a block without a comment is not run. */
+function findReason(page: string, block: string): string | undefined {
+  if (PUBLISHED.some((it) => block.includes(it))) return 'it needs the published release'
+  if (page !== 'README.md') return undefined
+  return Object.entries(NOT_RUN_IN_README).find(([words]) => block.startsWith(words))?.[1]
+}
 
 export interface Block {
   readonly page: string
@@ -58,7 +66,7 @@ export function findBlocks(page: string, source: string): Block[] {
       .split('\n')
       .map((line) => line.replace(/(^|\s)#.*/, '').trim())
       .filter((line) => line !== ''),
-    notRun: page === 'README.md' ? reasonInReadme(body) : notRun,
+    notRun: notRun ?? findReason(page, body),
   }))
 }
 
