@@ -16,10 +16,9 @@ export interface LabelExpression {
 
 /** Returns true if all labels and expressions match. An empty selector matches everything. */
 export function selectorMatches(selector: LabelSelector, labels: Labels): boolean {
-  return (
-    Object.entries(selector.matchLabels ?? {}).every(([key, value]) => labels[key] === value) &&
-    (selector.matchExpressions ?? []).every((expression) => expressionMatches(expression, labels))
-  )
+  const { matchLabels, matchExpressions } = selector
+  for (const key in matchLabels) if (labels[key] !== matchLabels[key]) return false
+  return matchExpressions?.every((expression) => expressionMatches(expression, labels)) ?? true
 }
 
 /** Returns true if one of the selectors matches, or if there is none. */

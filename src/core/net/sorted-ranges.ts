@@ -1,13 +1,14 @@
-/** Operations on sorted lists of address ranges that do not overlap. */
+/** Operations on sorted lists of address ranges. */
 import { compareIp } from './ip.ts'
-import type { Ip } from './ip.ts'
+import type { Family, Ip } from './ip.ts'
 import { rangeContains, rangesOverlap } from './ip-range.ts'
 import type { IpRange } from './ip-range.ts'
 
 /** Orders by family, then by first address. */
-export const compareRanges = (a: IpRange, b: IpRange): number => compareIp(firstIp(a), firstIp(b))
+export const compareRanges = (a: IpRange, b: IpRange): number =>
+  a.family - b.family || (a.first < b.first ? -1 : a.first > b.first ? 1 : 0)
 
-/** Returns the index of the range that contains the address, or -1 (binary search). */
+/** Returns the index of the range that contains the address, or -1 (binary search). The ranges do not overlap. */
 export function indexOfRange(sorted: readonly IpRange[], ip: Ip): number {
   let low = 0
   let high = sorted.length - 1
@@ -20,6 +21,28 @@ export function indexOfRange(sorted: readonly IpRange[], ip: Ip): number {
     else low = middle + 1
   }
   return -1
+}
+
+/** Returns a function that finds the item of each range that contains an address. The ranges may overlap. */
+export function indexRanges<T>(
+  items: Iterable<T>,
+  rangesOf: (item: T) => readonly IpRange[],
+): (ip: Ip) => T[] {
+  const entries = [...items].flatMap((item) => rangesOf(item).map((range) => ({ item, range })))
+  /** Each has the entries that overlap each other: mostly one. */
+  const spans: { family: Family; first: bigint; last: bigint; entries: typeof entries }[] = []
+  for (const entry of entries.sort((a, b) => compareRanges(a.range, b.range))) {
+    const { family, first, last } = entry.range
+    const span = spans.at(-1)
+    if (span && rangesOverlap(span, entry.range)) {
+      span.entries.push(entry)
+      if (last > span.last) span.last = last
+    } else spans.push({ family, first, last, entries: [entry] })
+  }
+  return (ip) =>
+    (spans[indexOfRange(spans, ip)]?.entries ?? [])
+      .filter(({ range }) => rangeContains(range, ip))
+      .map(({ item }) => item)
 }
 
 /** Returns the parts of `ranges` inside `outer`: sorted, overlaps merged. */

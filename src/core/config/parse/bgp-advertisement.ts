@@ -20,7 +20,7 @@ import {
 } from './community.ts'
 import { parseObject } from './object.ts'
 import type { ParsedObject } from './object.ts'
-import { selectAdvertisedPools } from './pool.ts'
+import { selectAdvertisedPools } from '../pool-index.ts'
 
 export interface BgpAdvertisement
   extends ParsedObject<z.infer<typeof bgpAdvertisementSpec>>, CommunityNumbers {

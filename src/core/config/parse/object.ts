@@ -1,5 +1,6 @@
 /** Parses one configuration object of any kind with the schema of its spec. */
 import * as z from 'zod'
+import { memoize } from '../../memoize.ts'
 import { annotationPath, findWrongValues, isStrictKind } from '../annotation-problems.ts'
 import { ObjectProblems } from '../config-problem.ts'
 import type { ConfigProblem } from '../config-problem.ts'
@@ -40,19 +41,35 @@ export function parseObject<Spec>(
 }
 
 /**
- * Results by object. A program has several readers of the configuration, and each checks all objects again when one
- * changes: so it parses only that one.
+ * Returns a parser that repeats its result and its problems for an object that it has seen. A program has several readers
+ * of the configuration, and each checks all objects again when one changes: so it parses only that one.
  */
-const results = new WeakMap<object, { readonly kind: string; readonly parsed: unknown }>()
+export function parseOnce<T>(
+  parse: (object: unknown, all: ConfigProblem[]) => T,
+): (object: unknown, all: ConfigProblem[]) => T {
+  const parseNew = memoize((object: object) => {
+    const problems: ConfigProblem[] = []
+    return { result: parse(object, problems), problems }
+  })
+  return (object, all) => {
+    if (typeof object !== 'object' || object === null) return parse(object, all)
+    const { result, problems } = parseNew(object)
+    if (problems.length > 0) all.push(...problems)
+    return result
+  }
+}
+
+/** By kind. zod compiles a schema at its first use, which takes far longer than a use. */
+const validators = new Map<string, (object: unknown, all: ConfigProblem[]) => unknown>()
 
 function validate<Spec>(kind: string, spec: z.ZodType<Spec>, object: unknown) {
-  const parse = () => z.object({ metadata: objectMetadata, spec }).safeParse(trimSpec(object))
-  if (typeof object !== 'object' || object === null) return parse()
-  const known = results.get(object)
-  if (known?.kind === kind) return known.parsed as ReturnType<typeof parse>
-  const parsed = parse()
-  results.set(object, { kind, parsed })
-  return parsed
+  const create = () => {
+    const schema = z.object({ metadata: objectMetadata, spec })
+    return parseOnce((it) => schema.safeParse(trimSpec(it)))
+  }
+  const validator = (validators.get(kind) ?? create()) as ReturnType<typeof create>
+  validators.set(kind, validator)
+  return validator(object, [])
 }
 
 /** Removes white space around all texts of the spec: copied values and YAML blocks often end in a line feed. */

@@ -2,6 +2,7 @@
  * Pools that overlap, for example while a GitOps tool moves addresses from one to another. No Service gets
  * one of the common addresses until a change of a pool resolves the overlap. Services that have them keep them.
  */
+import { memoize } from '../../memoize.ts'
 import { rangesOverlap } from '../../net/ip-range.ts'
 import type { IpRange, WrittenRange } from '../../net/ip-range.ts'
 import { compareRanges, intersect } from '../../net/sorted-ranges.ts'
@@ -17,7 +18,7 @@ export function separateOverlaps(
   invalid: ConfigProblem[],
   conflicts: ConfigProblem[],
 ): readonly Pool[] {
-  const withinPools = pools.flatMap((pool) => findOverlaps([pool]))
+  const withinPools = pools.filter(({ ranges }) => ranges.length > 1).flatMap(findOwnOverlaps)
   invalid.push(...withinPools.map((overlap) => toProblem(overlap, false)))
   if (withinPools.length > 0) return pools
   const overlaps = findOverlaps(pools)
@@ -69,6 +70,8 @@ function findOverlaps(pools: readonly Pool[]): readonly Overlap[] {
   }
   return overlaps
 }
+
+const findOwnOverlaps = memoize((pool: Pool) => findOverlaps([pool]))
 
 function toProblem({ first, second }: Overlap, transient: boolean): ConfigProblem {
   const message =

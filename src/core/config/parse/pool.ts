@@ -1,19 +1,17 @@
-/** Parses and validates IPAddressPools, and selects the pools of an advertisement. */
+/** Parses and validates IPAddressPools. */
 import * as z from 'zod'
 import { parseRange } from '../../net/ip-range.ts'
 import { ALLOW_ALL_NODES, ALLOW_EGRESS, MAX_COUNT, readAnnotation } from '../annotations.ts'
-import type { ConfigProblem } from '../config-problem.ts'
 import { ipAddressPoolSpec } from '../crd/ip-address-pool.ts'
 import { metadata } from '../crd/schema.ts'
 import { parseEipLabels } from '../eip-labels.ts'
-import { checkSelectors, selectorMatches } from '../label-selector.ts'
-import type { LabelSelector } from '../label-selector.ts'
+import { checkSelectors } from '../label-selector.ts'
 import type { Pool } from '../model.ts'
-import { parseObject } from './object.ts'
+import { parseObject, parseOnce } from './object.ts'
 import { addPrefix, parsePoolPrefix } from './pool-prefix.ts'
 
 /** Returns the pool without invalid ranges; undefined if it has no name. */
-export function parsePool(object: unknown, all: ConfigProblem[]): Pool | undefined {
+export const parsePool = parseOnce((object, all): Pool | undefined => {
   const parsed = parseObject('IPAddressPool', ipAddressPoolSpec, object, all)
   if (!parsed) return parseMetadata(object)
   const { name, labels, annotations, spec, problems } = parsed
@@ -61,7 +59,7 @@ export function parsePool(object: unknown, all: ConfigProblem[]): Pool | undefin
     ...(readAnnotation(annotations, ALLOW_ALL_NODES) === false && { forbidsAllNodes: true }),
     ...(eip && { eip }),
   }
-}
+})
 
 const withMetadata = z.object({ metadata })
 
@@ -71,20 +69,4 @@ function parseMetadata(object: unknown): Pool | undefined {
   if (!found) return undefined
   const { name, labels } = found
   return { name, labels, ranges: [], isIncomplete: true, autoAssign: false, avoidBuggyIPs: false }
-}
-
-/**
- * Returns the pools that an advertisement lists or selects, or all pools if it does neither. Ignores names of
- * missing pools, as MetalLB does.
- */
-export function selectAdvertisedPools(
-  pools: readonly Pool[],
-  names: readonly string[],
-  selectors: readonly LabelSelector[],
-): readonly Pool[] {
-  if (names.length === 0 && selectors.length === 0) return pools
-  return pools.filter(
-    ({ name, labels }) =>
-      names.includes(name) || selectors.some((selector) => selectorMatches(selector, labels)),
-  )
 }
