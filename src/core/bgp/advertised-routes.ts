@@ -1,7 +1,7 @@
 /** Routes to one address of a Service, as its BGPAdvertisements define them. */
 import type { Pool } from '../config/model.ts'
-import { haveCommonPeer } from '../config/parse/bgp-advertisement.ts'
 import type { BgpAdvertisement } from '../config/parse/bgp-advertisement.ts'
+import { haveCommonPeer } from '../config/parse/bgp-conflicts.ts'
 import { ADDRESS_BITS, networkOf } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import type { PeerSettings } from './peer-settings.ts'

@@ -5,12 +5,11 @@ import type { IpRange } from '../../net/ip-range.ts'
 import { ADDRESS_BITS } from '../../net/ip.ts'
 import type { CommunityNumbers } from '../../wire/bgp/attributes.ts'
 import { readAnnotation } from '../annotations.ts'
+import { ObjectProblems } from '../config-problem.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import { bgpAdvertisementSpec } from '../crd/bgp-advertisement.ts'
 import { checkSelectors } from '../label-selector.ts'
-import type { Labels } from '../label-selector.ts'
 import type { Pool } from '../model.ts'
-import { selectCommonNode } from './bgp-peer.ts'
 import {
   NO_EXPORT,
   classifyCommunity,
@@ -18,12 +17,13 @@ import {
   resolveCommunity,
   toCommunityNumbers,
 } from './community.ts'
-import { parseObject } from './object.ts'
+import { parseObject, parseOnce } from './object.ts'
 import type { ParsedObject } from './object.ts'
 import { selectAdvertisedPools } from '../pool-index.ts'
 
-export interface BgpAdvertisement
-  extends ParsedObject<z.infer<typeof bgpAdvertisementSpec>>, CommunityNumbers {
+type Advertisement = Omit<ParsedObject<z.infer<typeof bgpAdvertisementSpec>>, 'problems'>
+
+export interface BgpAdvertisement extends Advertisement, CommunityNumbers {
   readonly pools: readonly Pool[]
   /** Names of the pools whose addresses cannot be aggregated as `spec` says. */
   readonly unaggregatedPools: readonly string[]
@@ -31,17 +31,55 @@ export interface BgpAdvertisement
   readonly hasLinkBandwidth: boolean
 }
 
-/** `aliases`: values of all aliases of communities, by name. */
+/**
+ * Returns the identical result while the object, its pools and its aliases stay the same. `aliases`: values of all aliases of
+ * communities, by name.
+ */
 export function parseBgpAdvertisement(
   object: unknown,
   pools: readonly Pool[],
   aliases: ReadonlyMap<string, string>,
   all: ConfigProblem[],
 ): BgpAdvertisement | undefined {
-  const schema = bgpAdvertisementSpec.prefault({})
+  const parsed = parseAlone(object, all)
+  if (!parsed) return undefined
+  const { ipAddressPools = [], ipAddressPoolSelectors = [], communities = [] } = parsed.spec
+  const advertised = selectAdvertisedPools(pools, ipAddressPools, ipAddressPoolSelectors)
+  const values = communities.map((text) => aliases.get(text))
+  let last = lastResults.get(parsed)
+  if (
+    !last ||
+    !haveSameItems(last.result.pools, advertised) ||
+    !haveSameItems(last.values, values)
+  ) {
+    const problems: ConfigProblem[] = []
+    last = { result: resolve(parsed, advertised, aliases, problems), values, problems }
+    lastResults.set(parsed, last)
+  }
+  all.push(...last.problems)
+  return last.result
+}
+
+interface Resolved {
+  readonly result: BgpAdvertisement
+  /** Of its communities, if they are aliases. */
+  readonly values: readonly (string | undefined)[]
+  readonly problems: readonly ConfigProblem[]
+}
+
+const lastResults = new WeakMap<Advertisement, Resolved>()
+
+const haveSameItems = <T>(a: readonly T[], b: readonly T[]): boolean =>
+  a.length === b.length && a.every((it, index) => it === b[index])
+
+const schema = bgpAdvertisementSpec.prefault({})
+
+/** Parses what does not depend on other objects. */
+const parseAlone = parseOnce((object, all): Advertisement | undefined => {
   const parsed = parseObject('BGPAdvertisement', schema, object, all)
   if (!parsed) return undefined
-  const { spec, problems } = parsed
+  const { problems, ...advertisement } = parsed
+  const { spec } = parsed
   const { ipAddressPools = [], ipAddressPoolSelectors = [], serviceSelectors = [] } = spec
   problems.addDuplicates('spec.ipAddressPools', 'of ipAddressPools', ipAddressPools)
   problems.addDuplicates('spec.communities', 'of community', spec.communities ?? [])
@@ -58,6 +96,17 @@ export function parseBgpAdvertisement(
       problems.add(`spec.${field}`, message)
     }
   }
+  return advertisement
+})
+
+function resolve(
+  parsed: Advertisement,
+  pools: readonly Pool[],
+  aliases: ReadonlyMap<string, string>,
+  all: ConfigProblem[],
+): BgpAdvertisement {
+  const { name, spec } = parsed
+  const problems = new ObjectProblems(`BGPAdvertisement/${name}`, all)
   const communities = (spec.communities ?? []).map((text, index) => {
     const value = resolveCommunity(text, aliases)
     const format = classifyCommunity(value)
@@ -79,14 +128,14 @@ export function parseBgpAdvertisement(
     // It may limit how far the route spreads.
     return NO_EXPORT
   })
-  const advertised = selectAdvertisedPools(pools, ipAddressPools, ipAddressPoolSelectors)
-  const smallerPools = advertised.filter((pool) => !checkAggregation(parsed, pool))
+  const aggregated = spec.aggregationLength < 32 || spec.aggregationLengthV6 < 128 ? pools : []
+  const smallerPools = aggregated.filter((pool) => !checkAggregation(spec, pool, problems))
   // With selectors, the prefix would attract the traffic of other Services.
-  const unaggregated = serviceSelectors.length > 0 ? advertised : smallerPools
+  const unaggregated = spec.serviceSelectors?.length ? aggregated : smallerPools
   return {
     ...parsed,
     ...toCommunityNumbers(communities),
-    pools: advertised,
+    pools,
     unaggregatedPools: unaggregated.map(({ name }) => name),
     hasLinkBandwidth: readAnnotation(parsed.annotations, 'bellwether.io/link-bandwidth') ?? false,
   }
@@ -97,8 +146,9 @@ export function parseBgpAdvertisement(
  * that other pools contain, too. Returns false otherwise.
  */
 function checkAggregation(
-  { spec, problems }: Pick<BgpAdvertisement, 'spec' | 'problems'>,
+  spec: Advertisement['spec'],
   pool: Pool,
+  problems: ObjectProblems,
 ): boolean {
   let isValid = true
   for (const text of new Set(pool.ranges.map((range) => range.text))) {
@@ -129,65 +179,3 @@ export function shortestPrefixLength({ family, first, last }: IpRange): number {
   }
   return bits
 }
-
-/** Fields of which a route has one value, with their names in messages. MetalLB's `error` has the typing mistake. */
-const SINGLE_ATTRIBUTES = [
-  { field: 'localPref', name: 'local preference', nameInError: 'local preferernce' },
-  { field: 'asPathPrepend', name: 'as path prepend', nameInError: 'as path prepend' },
-] as const
-
-/**
- * Advertisements that announce the same prefix to the same peer must have the same local preference and AS path.
- * `advertisements` are in order of name.
- */
-export function checkCommonRoutes(
-  advertisements: readonly BgpAdvertisement[],
-  nodes: readonly Labels[],
-): void {
-  advertisements.forEach((advertisement, index) => {
-    const { spec, problems, pools } = advertisement
-    for (const other of advertisements.slice(0, index)) {
-      for (const { field, name, nameInError } of SINGLE_ATTRIBUTES) {
-        const [own, others] = [spec[field] ?? 0, other.spec[field] ?? 0]
-        if (own === others || !canMeet(advertisement, other, nodes)) continue
-        const common = pools.find((pool) => isAnnouncedAlike(pool, advertisement, other))
-        if (!common) continue
-        const message =
-          `invalid ${name} ${own}: ${name} ${others} was already set by ` +
-          `${other.name} for the same type of BGP update of pool "${common.name}"`
-        const error =
-          `invalid ${name} ${own}: ${nameInError} ${others} was already set for the same type of BGP ` +
-          'update. Check existing BGP advertisements with common pools and aggregation lengths'
-        problems.add(`spec.${field}`, message, true, error)
-      }
-    }
-  })
-}
-
-/** Returns true if both can announce from the same node to the same peer. */
-function canMeet(
-  { spec: a }: BgpAdvertisement,
-  { spec: b }: BgpAdvertisement,
-  nodes: readonly Labels[],
-): boolean {
-  return (
-    // With selectors, the result depends on the Services.
-    !a.serviceSelectors?.length &&
-    !b.serviceSelectors?.length &&
-    haveCommonPeer(a.peers, b.peers) &&
-    selectCommonNode(a.nodeSelectors, b.nodeSelectors, nodes)
-  )
-}
-
-/** Returns true if both announce the same prefixes of the pool. */
-const isAnnouncedAlike = (pool: Pool, a: BgpAdvertisement, b: BgpAdvertisement): boolean =>
-  b.pools.includes(pool) &&
-  pool.ranges.some(({ family }) =>
-    family === 4
-      ? a.spec.aggregationLength === b.spec.aggregationLength
-      : a.spec.aggregationLengthV6 === b.spec.aggregationLengthV6,
-  )
-
-/** An empty list means all peers. */
-export const haveCommonPeer = (a: readonly string[] = [], b: readonly string[] = []): boolean =>
-  a.length === 0 || b.length === 0 || a.some((peer) => b.includes(peer))

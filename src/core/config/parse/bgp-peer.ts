@@ -3,12 +3,12 @@ import type * as z from 'zod'
 import { parseGoDuration } from '../../go-duration.ts'
 import { parseIp, withHiddenFault } from '../../net/ip.ts'
 import { TTL_SECURITY, readAnnotation } from '../annotations.ts'
-import type { ConfigProblem, ObjectProblems } from '../config-problem.ts'
+import { ObjectProblems } from '../config-problem.ts'
+import type { ConfigProblem } from '../config-problem.ts'
 import type { bfdProfileSpec } from '../crd/bfd-profile.ts'
 import { bgpPeerSpec } from '../crd/bgp-peer.ts'
-import { anySelectorMatches, checkSelectors } from '../label-selector.ts'
-import type { LabelSelector, Labels } from '../label-selector.ts'
-import { parseObject, trimPassword } from './object.ts'
+import { checkSelectors } from '../label-selector.ts'
+import { parseObject, parseOnce, trimPassword } from './object.ts'
 import type { ParsedObject } from './object.ts'
 import { NOT_UNICODE, decodeText } from '../../text.ts'
 import { encodeUtf8 } from '../../wire/utf8.ts'
@@ -16,7 +16,7 @@ import { encodeUtf8 } from '../../wire/utf8.ts'
 type PeerSpec = z.infer<typeof bgpPeerSpec>
 type BfdProfileSpec = z.infer<typeof bfdProfileSpec>
 
-export interface BgpPeer extends ParsedObject<PeerSpec> {
+export interface BgpPeer extends Omit<ParsedObject<PeerSpec>, 'problems'> {
   /** Password in the spec or the Secret; '': none. */
   readonly password: string
   /** Whether to accept packets from the peer only with TTL 255 (RFC 5082). */
@@ -42,21 +42,34 @@ export function parseBgpPeer(
   references: PeerReferences,
   all: ConfigProblem[],
 ): BgpPeer | undefined {
-  const parsed = parseObject('BGPPeer', bgpPeerSpec, object, all)
-  if (!parsed) return undefined
-  const { spec, problems, name } = parsed
-  checkNumbers(spec, problems)
-  checkAddresses(spec, problems)
-  checkTimers(spec, problems)
-  const password = readPassword(parsed, references.secrets)
-  checkSelectors('spec.nodeSelectors', spec.nodeSelectors ?? [], problems)
+  const peer = parseAlone(object, all)
+  if (!peer) return undefined
+  const { spec, name } = peer
+  if (!spec.passwordSecret?.name && !spec.bfdProfile) return peer
+  const problems = new ObjectProblems(`BGPPeer/${name}`, all)
+  const password = readPassword(peer, references.secrets, problems)
   const bfdProfile = references.bfdProfiles.get(spec.bfdProfile ?? '')
   if (spec.bfdProfile && !bfdProfile) {
     const message = `peer ${name} referencing non existing bfd profile ${spec.bfdProfile}`
     problems.add('spec.bfdProfile', message, true, message)
   }
-  return { ...parsed, password, ttlSecurity: readTtlSecurity(parsed), bfdProfile }
+  return { ...peer, password, bfdProfile }
 }
+
+/** Parses what does not depend on other objects. */
+const parseAlone = parseOnce((object, all): BgpPeer | undefined => {
+  const parsed = parseObject('BGPPeer', bgpPeerSpec, object, all)
+  if (!parsed) return undefined
+  const { problems, ...peer } = parsed
+  const { spec } = peer
+  checkNumbers(spec, problems)
+  checkAddresses(spec, problems)
+  checkTimers(spec, problems)
+  const own = spec.passwordSecret?.name ? '' : (spec.password ?? '')
+  const password = checkPassword('spec.password', own, problems)
+  checkSelectors('spec.nodeSelectors', spec.nodeSelectors ?? [], problems)
+  return { ...peer, password, ttlSecurity: readTtlSecurity(parsed), bfdProfile: undefined }
+})
 
 function readTtlSecurity(peer: ParsedObject<PeerSpec>): boolean {
   const isOn = readAnnotation(peer.annotations, TTL_SECURITY) ?? false
@@ -152,19 +165,21 @@ function checkTimers(spec: PeerSpec, problems: ObjectProblems): void {
 /** Limit of the kernel (TCP_MD5SIG_MAXKEYLEN). */
 const MAX_PASSWORD_BYTES = 80
 
+function checkPassword(path: string, password: string, problems: ObjectProblems): string {
+  if (/[\r\n]/.test(password)) problems.add(path, `password${NOT_ONE_LINE}`)
+  const bytes = encodeUtf8(password).length
+  if (bytes <= MAX_PASSWORD_BYTES) return password
+  problems.add(path, `password too long: expected at most 80 bytes, got ${bytes}`)
+  return ''
+}
+
 function readPassword(
-  { name, namespace, spec, problems }: ParsedObject<PeerSpec>,
+  { name, namespace, spec, password }: BgpPeer,
   secrets: PeerReferences['secrets'],
+  problems: ObjectProblems,
 ): string {
   const secretName = spec.passwordSecret?.name
-  const check = (path: string, password: string) => {
-    if (/[\r\n]/.test(password)) problems.add(path, `password${NOT_ONE_LINE}`)
-    const bytes = encodeUtf8(password).length
-    if (bytes <= MAX_PASSWORD_BYTES) return password
-    problems.add(path, `password too long: expected at most 80 bytes, got ${bytes}`)
-    return ''
-  }
-  if (!secretName) return check('spec.password', spec.password ?? '')
+  if (!secretName) return password
   const path = 'spec.passwordSecret'
   if (spec.password) {
     const message = `can not have both password and secret ref set in peer config "${namespace}"/"${name}"`
@@ -188,60 +203,10 @@ function readPassword(
   }
   if (secret.password !== undefined) {
     const text = decodeText(secret.password)
-    if (text !== undefined) return check(path, trimPassword(text))
+    if (text !== undefined) return checkPassword(path, trimPassword(text), problems)
     problems.add(path, `password in the secret "${namespace}"/"${secretName}": ${NOT_UNICODE}`)
     return ''
   }
   add(`password not specified in the secret "${namespace}"/"${secretName}"`)
   return ''
-}
-
-/**
- * A router accepts one session from each address of a node. Unlike in MetalLB, peers of one node may differ in
- * router ID and AS number, since each has its own session. `peers` are in order of name.
- */
-export function checkPeerConflicts(peers: readonly BgpPeer[], nodes: readonly Labels[]): void {
-  const selectedBy = (labels: Labels) =>
-    peers.filter(({ spec }) => anySelectorMatches(spec.nodeSelectors ?? [], labels))
-  const duplicates = new Map<BgpPeer, BgpPeer>()
-  for (const peersOfNode of nodes.length === 0 ? [peers] : nodes.map(selectedBy)) {
-    const byRouter = new Map<string, readonly BgpPeer[]>()
-    for (const peer of peersOfNode) {
-      const router = `${peer.spec.vrf ?? ''} ${endpointOf(peer.spec)}`
-      const accepted = byRouter.get(router) ?? []
-      const other = accepted.find(({ spec }) => !canCoexist(spec, peer.spec))
-      if (!other) byRouter.set(router, [...accepted, peer])
-      else if (!duplicates.has(peer)) duplicates.set(peer, other)
-    }
-  }
-  for (const [{ spec, problems }, other] of duplicates) {
-    const endpoint = endpointOf(spec)
-    const message = `peer ${endpoint} already exists as ${other.name}, duplicate BGPPeers are not supported`
-    const identifier = endpoint + (spec.vrf ? `-${spec.vrf}` : '')
-    const error = `peer ${identifier} already exists, FRR mode doesn't support duplicate BGPPeers selecting the same node`
-    // A renamed peer exists twice for a moment.
-    problems.add('spec.peerAddress', message, true, error)
-  }
-}
-
-/**
- * Returns true if two peers with one address have different connections, as MetalLB's native mode allows: often each node has one of
- * the source addresses. BFD finds its session by the address of the router alone.
- */
-export const canCoexist = (a: PeerSpec, b: PeerSpec): boolean =>
-  [a, b].every((it) => !it.bfdProfile && !it.interface) &&
-  ((a.sourceAddress ?? '') !== (b.sourceAddress ?? '') || a.peerPort !== b.peerPort)
-
-const endpointOf = (spec: PeerSpec): string => spec.peerAddress || (spec.interface ?? '')
-
-/** Returns true if both lists of selectors match the same node, or if no nodes are known. */
-export function selectCommonNode(
-  a: readonly LabelSelector[] = [],
-  b: readonly LabelSelector[] = [],
-  nodes: readonly Labels[],
-): boolean {
-  return (
-    nodes.length === 0 ||
-    nodes.some((labels) => anySelectorMatches(a, labels) && anySelectorMatches(b, labels))
-  )
 }

@@ -5,9 +5,10 @@
 import { byName } from '../../compare.ts'
 import { sortCommunities } from '../../wire/bgp/attributes.ts'
 import type { CommunityNumbers } from '../../wire/bgp/attributes.ts'
+import { ObjectProblems } from '../config-problem.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import { communitySpec } from '../crd/community.ts'
-import { parseObject } from './object.ts'
+import { parseObject, parseOnce } from './object.ts'
 
 /** `alias`: the text does not have the form of a community, so it can only be an alias. */
 export type CommunityFormat = 'valid' | 'invalid' | 'alias'
@@ -66,28 +67,35 @@ export function parseCommunities(
   /** Object that defines an alias, by alias. */
   const definedIn = new Map<string, string>()
   const values = new Map<string, string>()
-  const communities = objects
-    .flatMap((object) => parseObject('Community', communitySpec.prefault({}), object, all) ?? [])
-    .sort(byName)
-  for (const { spec, problems } of communities) {
-    spec.communities?.forEach(({ name, value }, index) => {
-      const path = `spec.communities[${index}]`
-      if (classifyCommunity(value) !== 'valid') {
-        const message = describeInvalidCommunity(value)
-        problems.add(`${path}.value`, message, false, `parsing community "${name}": ${message}`)
-      }
+  const communities = objects.flatMap((object) => parseCommunity(object, all) ?? []).sort(byName)
+  for (const community of communities) {
+    const problems = new ObjectProblems(`Community/${community.name}`, all)
+    community.aliases.forEach(({ name, value }, index) => {
       const other = definedIn.get(name)
       if (other === undefined) {
         definedIn.set(name, problems.object)
         values.set(name, value)
       } else {
         const error = `duplicate definition of community "${name}"`
-        problems.add(`${path}.name`, `${error}, also in ${other}`, false, error)
+        problems.add(`spec.communities[${index}].name`, `${error}, also in ${other}`, false, error)
       }
     })
   }
   return values
 }
+
+const parseCommunity = parseOnce((object, all) => {
+  const parsed = parseObject('Community', communitySpec.prefault({}), object, all)
+  if (!parsed) return undefined
+  const aliases = parsed.spec.communities ?? []
+  aliases.forEach(({ name, value }, index) => {
+    if (classifyCommunity(value) === 'valid') return
+    const message = describeInvalidCommunity(value)
+    const error = `parsing community "${name}": ${message}`
+    parsed.problems.add(`spec.communities[${index}].value`, message, false, error)
+  })
+  return { name: parsed.name, aliases }
+})
 
 /** Converts valid communities, and drops invalid ones. */
 export function toCommunityNumbers(texts: readonly string[]): CommunityNumbers {
