@@ -82,6 +82,19 @@ export function annotationPage(read: (path: string) => string): string {
     '## Set by users',
     'The prefix `metallb.universe.tf/` is deprecated, and an event reports it. For wrong values and keys, see docs/addresses.md#wrong-annotations.',
     userTable(false),
+    '### Values',
+    table(
+      ['value', 'accepted'],
+      [
+        ['on', '`true`, `t`, `1`, `yes`, `y`, `on`, `enable`, `enabled`, also in upper case'],
+        ['off', '`false`, `f`, `0`, `no`, `n`, `off`, `disable`, `disabled`, also in upper case'],
+        [
+          'duration',
+          'numbers with the units `d`, `h`, `m` or `min`, and `s`, such as `10min` or `1d12h`',
+        ],
+      ],
+    ),
+    'On an advertisement or a BGPPeer, write `"true"` or `"false"`.',
     '## Written by Bellwether',
     table(head, keys.filter(({ isWritten }) => isWritten).map(toCells)),
     '## Of OpenELB',
