@@ -16,7 +16,7 @@ export interface Usage {
   longestMs: number
 }
 
-function processorMs(): number {
+export function processorMs(): number {
   const { user, system } = process.threadCpuUsage()
   return (user + system) / 1000
 }
@@ -29,7 +29,7 @@ const unused = (): Record<Thread, Usage> => ({
 })
 
 /** Node.js runs the next tick after the last microtask. */
-const flushMicrotasks = (): Promise<void> =>
+export const flushMicrotasks = (): Promise<void> =>
   new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)))
 
 export class MeteredLoop {

@@ -1,0 +1,158 @@
+/** A controller and a speaker on a GrowingCluster, and the processor time that a change costs each. */
+// The controller loads these on request. That would take real time.
+import '../../../src/controller/openelb/openelb.ts'
+import '../../../src/controller/openelb/other-controller.ts'
+import { startController } from '../../fakes/running-controller.ts'
+import { ApiClient, log } from './api-client.ts'
+import { median, repeat, report, reportMedian } from './figures.ts'
+import type { Goal } from './figures.ts'
+import { range } from './growing-cluster.ts'
+import type { GrowingCluster } from './growing-cluster.ts'
+import { MeteredLoop } from './metered-loop.ts'
+import type { Thread, Usage } from './metered-loop.ts'
+import { MeteredSpeaker } from './speaker.ts'
+
+/** Has its own pool in each dimension. */
+export const OTHER_TENANT = 'other'
+
+const PROGRAMS = { controller: ['controller'], speaker: ['main', 'gossip'] } as const
+/** A multiple of the periods of most timers, so that each window has the same idle load. */
+const WINDOW_MS = 10_000
+/** A window with more processor time may have left work for the next one. */
+const BUSY_MS = 250
+const MAX_WINDOWS = 200
+/** Until the controller has begun with a change. */
+const HEAD_START_MS = 10
+
+type Change = (count: number) => Promise<unknown>
+
+interface Run {
+  readonly usage: Record<Thread, Usage>
+  readonly durationMs: number
+}
+
+const totalOf = ({ usage }: Pick<Run, 'usage'>, threads: readonly Thread[]): number =>
+  threads.reduce((sum, it) => sum + usage[it].totalMs, 0)
+const busyMsOf = (run: Pick<Run, 'usage'>) => totalOf(run, Object.values(PROGRAMS).flat())
+
+export class Programs {
+  readonly #cluster: GrowingCluster
+  readonly #loop = new MeteredLoop()
+  #speaker: MeteredSpeaker | undefined
+
+  constructor(cluster: GrowingCluster) {
+    this.#cluster = cluster
+    // Otherwise the controller sees steps of the date, and decides about all Services again.
+    const startedAt = Date.now()
+    Date.now = () => Math.round(startedAt + this.#loop.now())
+  }
+
+  /** Runs once and without a warm-up, as in a pod. `expected`: Services that must get an address. */
+  async start(expected: number): Promise<void> {
+    const [loop, { server, assigned, nodeCount }] = [this.#loop, this.#cluster]
+    const run = await this.#run(async () => {
+      loop.after('controller', 0, () => {
+        const { cluster } = new ApiClient(server, loop, 'controller')
+        // Without a Lease: the loop is shared, so a turn of the speaker would delay its renewal.
+        const options = { secretName: '', deployment: '', leaderElect: false }
+        const base = { cluster, clock: loop.clockOf('controller'), log }
+        startController(base, { options: { ...options, deadNodes: 'protect' } })
+      })
+      const { cluster } = new ApiClient(server, loop, 'main')
+      this.#speaker = new MeteredSpeaker(loop, cluster, range(nodeCount))
+      await this.#until('the first address', () => assigned.size > 0)
+      const title = 'wait of another tenant, during the start'
+      report({ title, goal: 'short', ms: await this.#serveOtherTenant() })
+      await this.#until(`${expected} addresses`, () => assigned.size > expected)
+    })
+    await this.#report('start', 'linear', [run])
+  }
+
+  /** `change` must change something each time. */
+  async measure(title: string, change: Change, goal: Goal = 'constant'): Promise<void> {
+    const runs = await repeat((count) => this.#run(() => change(count)), busyMsOf)
+    await this.#report(title, goal, runs)
+  }
+
+  /** For a change of as many objects as the size. */
+  async measureOnce(title: string, change: () => Promise<unknown>): Promise<void> {
+    await this.#report(title, 'linear', [await this.#run(change)])
+  }
+
+  /** Measures the time of the controller for a Service that is created right after `change`. */
+  measureWait(title: string, change: Change): Promise<void> {
+    return reportMedian(`wait of another tenant, ${title}`, 'short', async (count) => {
+      let ms = NaN
+      await this.#run(async () => {
+        await change(count)
+        await this.#loop.advance(HEAD_START_MS)
+        ms = await this.#serveOtherTenant()
+      })
+      return ms
+    })
+  }
+
+  /** Measures the load that the other figures leave out. */
+  async measureRest(): Promise<void> {
+    const windows = await this.#rest()
+    for (const [name, threads] of Object.entries(PROGRAMS)) {
+      const ms = median(windows.map((it) => totalOf(it, threads)))
+      report({ title: `${WINDOW_MS / 1000} s without a change: ${name}`, goal: undefined, ms })
+    }
+  }
+
+  async #serveOtherTenant(): Promise<number> {
+    const { controller } = this.#loop.usage
+    const beforeMs = controller.totalMs
+    const key = await this.#cluster.addService(OTHER_TENANT)
+    await this.#until(`the address of ${key}`, () => this.#cluster.assigned.has(key))
+    return controller.totalMs - beforeMs
+  }
+
+  async #until(what: string, isDone: () => boolean): Promise<void> {
+    await this.#loop.advance(MAX_WINDOWS * WINDOW_MS, isDone)
+    if (!isDone()) throw new Error(`waited in vain for ${what}`)
+  }
+
+  /** Makes the change, and runs until both programs are at rest. */
+  async #run(change: () => Promise<unknown>): Promise<Run> {
+    const [loop, { server, objects }] = [this.#loop, this.#cluster]
+    const startedAt = loop.now()
+    loop.resetUsage()
+    await change()
+    for (const window of range(MAX_WINDOWS)) {
+      const beforeMs = busyMsOf(loop)
+      await loop.advance(WINDOW_MS / 2)
+      server.calls.length = 0
+      if (this.#speaker) await objects.reportOwners(this.#speaker.otherOwners)
+      const ownCalls = server.calls.length
+      await loop.advance(WINDOW_MS / 2)
+      // Events and statuses have a rate limit.
+      const isWriting = server.calls.slice(ownCalls).some((it) => !/^(get|list) /.test(it))
+      if (!isWriting && busyMsOf(loop) - beforeMs < BUSY_MS * (1 + window / 10)) break
+    }
+    return { usage: loop.usage, durationMs: loop.now() - startedAt }
+  }
+
+  async #rest(): Promise<readonly Run[]> {
+    const windows: Run[] = []
+    while (windows.length < 3) {
+      this.#loop.resetUsage()
+      await this.#loop.advance(WINDOW_MS)
+      windows.push({ usage: this.#loop.usage, durationMs: WINDOW_MS })
+    }
+    return windows
+  }
+
+  /** Reports the medians, less the load of the same time without a change. */
+  async #report(title: string, goal: Goal, runs: readonly Run[]): Promise<void> {
+    const windows = await this.#rest()
+    for (const [name, threads] of Object.entries(PROGRAMS)) {
+      const idleShare = median(windows.map((it) => totalOf(it, threads) / it.durationMs))
+      const ms = median(runs.map((it) => totalOf(it, threads) - idleShare * it.durationMs))
+      const longest = runs.map(({ usage }) => Math.max(...threads.map((it) => usage[it].longestMs)))
+      const longestTurnMs = median(longest)
+      report({ title: `${title}: ${name}`, goal, ms: Math.max(0, ms), longestTurnMs })
+    }
+  }
+}
