@@ -1,6 +1,8 @@
 /** `drain`: predicts what happens to the addresses of a node that is excluded from announcing. */
+import type { NodeObject } from '../core/cluster-objects/objects.ts'
 import type { Service } from '../core/config/model.ts'
 import { EXCLUDE_LABEL, findCandidates } from '../core/election/candidates/eligibility.ts'
+import { indexNodes } from '../core/election/candidates/node-index.ts'
 import type { NotAnnouncedCode } from '../core/reasons/not-announced.ts'
 import { explainNoRoute } from './snapshot/bgp-announcements.ts'
 import { toEligibilityInput } from './snapshot/elections.ts'
@@ -55,12 +57,11 @@ export function planDrain(snapshot: Snapshot, node: string): DrainPlan {
       return isReady ? it : []
     }),
   }
-  const isOffline = (name: string) =>
-    snapshot.nodes.some((it) => it.name === name && it.networkUnavailable)
+  const { withoutNetwork } = indexNodes(snapshot.nodes)
   // Nodes without network take addresses over only if no others are left: no reason to move one there on purpose.
   const online = {
     ...drained,
-    nodes: drained.nodes.filter(({ name }) => name === node || !isOffline(name)),
+    nodes: drained.nodes.filter(({ name }) => name === node || !withoutNetwork.has(name)),
   }
   const servicesIn = (statuses: readonly { readonly service: string; readonly node: string }[]) =>
     new Set(statuses.filter((it) => it.node === node).map(({ service }) => service))
@@ -82,7 +83,7 @@ export function planDrain(snapshot: Snapshot, node: string): DrainPlan {
     if (!byLayer2.has(key) && !byBgp.has(key)) continue
     const hasStatus = !byBgp.has(key) && index.statuses(key).length > 0
     const addresses = hasStatus ? index.addressesOn(node, service) : ingress
-    const needsOffline = !isOffline(node) && explain(service, online) !== undefined
+    const needsOffline = !withoutNetwork.has(node) && explain(service, online) !== undefined
     const reason = explain(service, drained) ?? (needsOffline ? NO_NETWORK : undefined)
     if (reason) unmovable.push({ service: key, addresses, ...reason })
     else movable.push({ service: key, addresses })
@@ -129,8 +130,9 @@ function listReasons(
 
 /** Returns undefined if some node can announce the Service by BGP. */
 function explainNoBgpNode(snapshot: Snapshot, service: Service): NotAnnouncedCode | undefined {
-  const reasons = snapshot.nodes.map((node) => explainNoRoute(snapshot, service, node))
-  return reasons.includes(undefined) ? undefined : reasons[0]
+  const explain = (node: NodeObject) => explainNoRoute(snapshot, service, node)
+  const [first] = snapshot.nodes
+  return first && snapshot.nodes.every(explain) ? explain(first) : undefined
 }
 
 /** Returns the lines with which `drain` refuses if the speakers have `--ignore-exclude-lb`. */

@@ -2,7 +2,7 @@
 import { listReachable } from '../core/reachable.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
 import { hasJoined, isLiveMember } from './snapshot/speaker-views.ts'
-import type { SpeakerView } from './snapshot/speaker-views.ts'
+import type { ReportedMember, SpeakerView } from './snapshot/speaker-views.ts'
 import { paragraph, table } from './text/text.ts'
 import type { Span, StyledText } from './text/text.ts'
 
@@ -39,7 +39,7 @@ export interface DisputedAddress {
 
 interface Observer {
   readonly node: string
-  readonly members: NonNullable<SpeakerView['gossip']>['members']
+  readonly members: ReadonlyMap<string, ReportedMember>
 }
 
 export function reportMembers({
@@ -53,10 +53,14 @@ export function reportMembers({
     if (view.unavailable !== undefined) missing.push({ node, reason: view.unavailable })
     else if (!view.value.gossip)
       missing.push({ node, reason: 'memberlist is disabled, or its thread does not respond' })
-    else if (hasJoined(view.value)) observers.push({ node, members: view.value.gossip.members })
+    else if (hasJoined(view.value))
+      observers.push({
+        node,
+        members: new Map(view.value.gossip.members.map((it) => [it.name, it])),
+      })
     else missing.push({ node, reason: 'the speaker is starting, and has not joined the others' })
   }
-  const names = new Set(observers.flatMap((it) => it.members.map(({ name }) => name)))
+  const names = new Set(observers.flatMap((it) => [...it.members.keys()]))
   const members = [...names].sort().map((name) => toMemberRow(name, observers))
   const disputed = findDisputed(views.flatMap(({ view }) => view.value ?? []))
   return {
@@ -72,7 +76,7 @@ export function reportMembers({
 function toMemberRow(name: string, observers: readonly Observer[]): MemberRow {
   const reports = observers.map(({ node, members }) => ({
     node,
-    member: members.find((it) => it.name === name),
+    member: members.get(name),
   }))
   const own = reports.find(({ node }) => node === name)?.member
   const best = own ?? reports.find(({ member }) => member)?.member
@@ -101,31 +105,38 @@ function combineStates(states: readonly string[]): string {
 
 /** Groups the observers that see each other alive, directly or through others. */
 function findPartitions(observers: readonly Observer[]): string[][] {
-  const reachable = new Map(
-    observers.map(({ node, members }) => [
-      node,
-      new Set(members.filter(isLiveMember).map(({ name }) => name)),
-    ]),
-  )
-  const peersOf = (node: string) =>
-    [...(reachable.get(node) ?? [])].filter((other) => reachable.get(other)?.has(node))
+  const views = new Map(observers.map(({ node, members }) => [node, members]))
+  const sees = (node: string, other: string) => {
+    const member = views.get(node)?.get(other)
+    return member !== undefined && isLiveMember(member)
+  }
+  const rest = new Set([...views.keys()].sort())
   const partitions: string[][] = []
-  for (const node of [...reachable.keys()].sort()) {
-    if (!partitions.flat().includes(node)) partitions.push(listReachable(node, peersOf).sort())
+  for (const first of rest) {
+    const peersOf = (node: string) => [...rest].filter((it) => sees(node, it) && sees(it, node))
+    const partition = listReachable(first, peersOf).sort()
+    for (const node of partition) rest.delete(node)
+    partitions.push(partition)
   }
   return partitions
 }
 
 function findDisputed(views: readonly Pick<SpeakerView, 'node' | 'owners'>[]): DisputedAddress[] {
-  const reports = views.flatMap(({ node, owners }) =>
-    owners.map(({ ip, owner = 'none' }) => ({ ip, node, owner })),
-  )
-  return [...Map.groupBy(reports, ({ ip }) => ip)]
-    .filter(([, its]) => new Set(its.map(({ owner }) => owner)).size > 1)
-    .map(([ip, its]) => ({
-      ip,
-      owners: Object.fromEntries(its.map(({ node, owner }) => [node, owner])),
-    }))
+  // Copies only the disputed reports: each speaker has one for each Service.
+  const firstOwners = new Map<string, string>()
+  const disputed = new Map<string, [node: string, owner: string][]>()
+  for (const { owners } of views) {
+    for (const { ip, owner = 'none' } of owners) {
+      if (!firstOwners.has(ip)) firstOwners.set(ip, owner)
+      else if (firstOwners.get(ip) !== owner) disputed.set(ip, [])
+    }
+  }
+  for (const { node, owners } of views)
+    for (const { ip, owner = 'none' } of owners) disputed.get(ip)?.push([node, owner])
+  return [...firstOwners.keys()].flatMap((ip) => {
+    const reports = disputed.get(ip)
+    return reports ? { ip, owners: Object.fromEntries(reports) } : []
+  })
 }
 
 export function formatMembers(report: MembersReport): StyledText {

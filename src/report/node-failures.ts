@@ -39,23 +39,25 @@ const inOrder = (a: NodeEvent, b: NodeEvent): number =>
  */
 export function listNodeFailures(index: SnapshotIndex): NodeFailure[] {
   const returned = new Set<string>()
+  const lost = new Set<string>()
+  for (const { gossip } of index.speakerViews.available.values())
+    for (const { name, state } of gossip?.members ?? []) if (state !== 'alive') lost.add(name)
   return combineEvents(index.snapshot.nodeEvents).map((failure) => {
     const { node, returnedAt } = failure
-    if (returnedAt !== undefined || isAlive(index, failure)) returned.add(node)
+    if (returnedAt !== undefined || isAlive(index, failure, lost)) returned.add(node)
     return returnedAt === undefined && returned.has(node) ? { ...failure, isBack: true } : failure
   })
 }
 
+/** `lost`: the members that some speaker does not call alive. */
 function isAlive(
   { snapshot, speakerViews, nodeStates }: SnapshotIndex,
   { node, at }: NodeFailure,
+  lost: ReadonlySet<string>,
 ): boolean {
   if (!nodeStates.all.has(node) || nodeStates.hasFailed(node)) return false
-  const reports = [...speakerViews.available.values()].flatMap(
-    ({ gossip }) => gossip?.members.filter(({ name }) => name === node) ?? [],
-  )
   // A failure is over only when all speakers reach the node again.
-  if (reports.length > 0) return reports.every(({ state }) => state === 'alive')
+  if (speakerViews.member(node)) return !lost.has(node)
   const ageMs = snapshot.takenAt - (parseTime(at) ?? Infinity)
   return !nodeStates.is(node, 'cutOff') && ageMs > 2 * NOT_READY_AFTER_MS
 }
@@ -63,8 +65,9 @@ function isAlive(
 /** Returns the newest failure first. */
 function combineEvents(events: readonly NodeEvent[]): NodeFailure[] {
   const failures: NodeFailure[] = []
+  const lastOfNode = new Map<string, number>()
   for (const event of events.toSorted(inOrder)) {
-    const i = failures.findLastIndex(({ node }) => node === event.node)
+    const i = lastOfNode.get(event.node) ?? -1
     const last = failures[i]
     if (isReturn(event)) {
       if (!last || last.returnedAt !== undefined) continue
@@ -80,6 +83,7 @@ function combineEvents(events: readonly NodeEvent[]): NodeFailure[] {
         failures[i] = { ...toFailure(event), at: last.at }
       }
     } else {
+      lastOfNode.set(event.node, failures.length)
       failures.push(toFailure(event))
     }
   }

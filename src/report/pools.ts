@@ -5,7 +5,7 @@ import { formatRange } from '../core/net/ip-range.ts'
 import { compareIp } from '../core/net/ip.ts'
 import type { Family } from '../core/net/ip.ts'
 import type { PoolObject } from '../core/cluster-objects/objects.ts'
-import { addressesOf, describeAddress, formatNodes } from './snapshot/addresses.ts'
+import { addressesOf, describeAddress, findPool, formatNodes } from './snapshot/addresses.ts'
 import { SnapshotIndex } from './snapshot/snapshot-index.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
 import { formatCount } from './text/count.ts'
@@ -55,17 +55,17 @@ export interface AddressHolder {
 export function reportPools(snapshot: Snapshot, only?: string): PoolsReport {
   const index = new SnapshotIndex(snapshot)
   const isReported = (pool: string | undefined) => only === undefined || pool === only
-  const holders = listHolders(index)
   return {
     pools: summarizePools(index).filter(({ name }) => isReported(name)),
-    holders: holders.flatMap(({ pool, ...holder }) =>
-      pool !== undefined && isReported(pool) ? [{ ...holder, pool }] : [],
+    holders: listHolders(index, (pool) => pool !== undefined && isReported(pool)).map(
+      ({ pool = '', ...holder }) => ({ ...holder, pool }),
     ),
-    outsidePools: holders.flatMap(({ pool, ...holder }) =>
-      pool === undefined && only === undefined ? [holder] : [],
-    ),
+    outsidePools: only === undefined ? listOutsidePools(index) : [],
   }
 }
+
+export const listOutsidePools = (index: SnapshotIndex): PoolsReport['outsidePools'] =>
+  listHolders(index, (pool) => pool === undefined).map(({ pool: _, ...holder }) => holder)
 
 export function summarizePools({ snapshot, allocator }: SnapshotIndex): PoolSummary[] {
   const objects = new Map(snapshot.pools.map((pool) => [pool.name, pool]))
@@ -110,10 +110,12 @@ export function summarizePools({ snapshot, allocator }: SnapshotIndex): PoolSumm
 const toNumberOrText = (count: bigint): number | string =>
   count <= Number.MAX_SAFE_INTEGER ? Number(count) : `${count}`
 
-/** Returns the assigned addresses of all LoadBalancers, sorted. `pool`: undefined outside the pools. */
-function listHolders(index: SnapshotIndex) {
+/** Returns the addresses that LoadBalancers have of some pools, sorted. `pool`: undefined outside the pools. */
+function listHolders(index: SnapshotIndex, isListed: (pool: string | undefined) => boolean) {
   const services = index.snapshot.services.filter(({ type }) => type === 'LoadBalancer')
-  const ips = addressesOf(services).sort(compareIp)
+  const ips = addressesOf(services)
+    .filter((ip) => isListed(findPool(index, ip)))
+    .sort(compareIp)
   return ips.map((it) => {
     const { ip, pool, services, node = null, ownerUnknown, bgpNodes } = describeAddress(index, it)
     return {

@@ -1,13 +1,14 @@
 /** `rebalance`: finds the fewest addresses to move so that all nodes have a similar number of them. */
 import { compareText } from '../core/compare.ts'
 import type { Service } from '../core/config/model.ts'
-import { findCandidates, withoutCordoned } from '../core/election/candidates/eligibility.ts'
 import { storedHomeOf } from '../core/election/candidates/service-addresses.ts'
 import { groupAddresses, maxLoad } from '../core/home-nodes/bounded-loads.ts'
+import { memoize } from '../core/memoize.ts'
 import { formatIp } from '../core/net/ip.ts'
 import { addressesOf } from './snapshot/addresses.ts'
 import { isManaged } from './snapshot/services.ts'
-import { toEligibilityInput } from './snapshot/elections.ts'
+import { prepareTargets } from './snapshot/move-targets.ts'
+import type { Targets } from './snapshot/move-targets.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
 import { paragraph, table } from './text/text.ts'
 import type { StyledText } from './text/text.ts'
@@ -40,19 +41,20 @@ interface PlacedGroup extends AddressGroup {
   readonly home: string
 }
 
-interface MovableGroup extends PlacedGroup {
-  /** Nodes that can announce all Services of the group now, best first. */
-  readonly targets: readonly string[]
-}
+type MovableGroup = PlacedGroup & Targets
 
 export function planRebalance(snapshot: Snapshot): RebalancePlan {
-  const groups = placeGroups(snapshot).map((group): MovableGroup => {
-    const { candidates, isTarget } = findTargets(snapshot, group)
-    return { ...group, targets: [...candidates].filter(isTarget) }
-  })
+  const findTargets = prepareTargets(snapshot)
+  const groups = placeGroups(snapshot).map((group) => ({
+    ...group,
+    ...findTargets(group.services),
+  }))
   const before = Map.groupBy(groups, ({ home }) => home)
   const current = new Map<string, Set<MovableGroup>>()
-  for (const node of groups.flatMap(({ targets }) => targets)) current.set(node, new Set())
+  for (const [targets, [first]] of Map.groupBy(groups, (it) => it.targets)) {
+    if (targets.isSubsetOf(current)) continue
+    for (const node of first?.order ?? []) if (targets.has(node)) current.set(node, new Set())
+  }
   for (const [node, its] of before) current.set(node, new Set(its))
   for (let step = findMove(current); step; step = findMove(current)) {
     current.get(step.from)?.delete(step.group)
@@ -78,15 +80,14 @@ export function planRebalance(snapshot: Snapshot): RebalancePlan {
 export function findOverloadedNode(snapshot: Snapshot): string | undefined {
   const byHome = Map.groupBy(placeGroups(snapshot), ({ home }) => home)
   const loadOf = (node: string) => byHome.get(node)?.length ?? 0
+  const findTargets = prepareTargets(snapshot)
+  const sumLoads = memoize((nodes: ReadonlySet<string>) =>
+    [...nodes].reduce((sum, node) => sum + loadOf(node), 0),
+  )
   const isAboveLimit = (group: PlacedGroup) => {
-    const { candidates, isTarget } = findTargets(snapshot, group)
-    const all = { load: loadOf(group.home), nodes: 1 }
-    candidates.forEach((other) => {
-      if (other === group.home || !isTarget(other)) return
-      all.load += loadOf(other)
-      all.nodes++
-    })
-    return loadOf(group.home) > maxLoad(all.load, all.nodes)
+    const { targets } = findTargets(group.services)
+    const [load, own] = [loadOf(group.home), targets.has(group.home) ? 0 : 1]
+    return load > maxLoad(sumLoads(targets) + own * load, targets.size + own)
   }
   const minLoad = Math.min(...[...snapshot.speakers.keys()].map(loadOf))
   return [...byHome.keys()]
@@ -132,21 +133,6 @@ function groupServices(services: readonly Service[]): readonly AddressGroup[] {
   })
 }
 
-/** `isTarget`: the candidate can announce all Services of the group now. */
-function findTargets(snapshot: Snapshot, { services }: AddressGroup) {
-  const found = services.map((service) => findCandidates(toEligibilityInput(snapshot, service)))
-  const isTarget = (node: string) =>
-    snapshot.speakers.get(node)?.ready === true &&
-    found.every(
-      ({ homeCandidates, candidates }) =>
-        homeCandidates.includes(node) &&
-        candidates.every(
-          (it) => withoutCordoned(it).includes(node) && it.endpointGaps?.[node] === undefined,
-        ),
-    )
-  return { candidates: found[0]?.homeCandidates ?? [], isTarget }
-}
-
 interface GroupMove {
   readonly group: MovableGroup
   readonly from: string
@@ -156,18 +142,17 @@ interface GroupMove {
 /** Returns the move from the most to the least loaded node; undefined if none makes the spread more even. */
 function findMove(groups: ReadonlyMap<string, ReadonlySet<MovableGroup>>): GroupMove | undefined {
   const loadOf = (node: string) => groups.get(node)?.size ?? 0
-  const byLoad = [...groups.keys()].sort((a, b) => loadOf(b) - loadOf(a))
-  const minLoad = loadOf(byLoad.at(-1) ?? '')
-  for (const from of byLoad) {
-    let best: GroupMove | undefined
-    for (const group of groups.get(from) ?? []) {
-      for (const to of group.targets) {
-        const isBetter = loadOf(to) < (best ? loadOf(best.to) : loadOf(from) - 1)
-        if (isBetter) best = { group, from, to }
-      }
-      if (best && loadOf(best.to) === minLoad) break
+  const byLoad = [...groups].sort(([, a], [, b]) => b.size - a.size)
+  const minLoad = byLoad.at(-1)?.[1].size ?? 0
+  const findLeast = memoize((nodes: ReadonlySet<string>) => Math.min(...Array.from(nodes, loadOf)))
+  for (const [from, its] of byLoad) {
+    let [best, load]: [MovableGroup | undefined, number] = [undefined, its.size - 1]
+    for (const group of its) {
+      if (load <= minLoad) break
+      if (findLeast(group.targets) < load) [best, load] = [group, findLeast(group.targets)]
     }
-    if (best) return best
+    const to = best?.order.find((node) => loadOf(node) === load && best.targets.has(node))
+    if (best && to !== undefined) return { group: best, from, to }
   }
   return undefined
 }

@@ -1,22 +1,15 @@
-/** Checks the address of a Service: allowed pools, sharing, and the allocation. The remedy for a Service that waits is that of its Warning. */
+/** Checks the address of a Service: allowed pools, and the allocation. The remedy for a Service that waits is that of its Warning. */
 import type { Pool, Service } from '../../core/config/model.ts'
+import { addressKey, indexNodes } from '../../core/election/candidates/node-index.ts'
 import { addressesOf, poolsOf } from '../../core/election/candidates/service-addresses.ts'
 import { quote } from '../../core/event-message.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { AddressRequest } from '../../core/ipam/address-request.ts'
 import { candidatePools } from '../../core/ipam/candidate-pools.ts'
 import type { ConvergeResult } from '../../core/ipam/converge.ts'
-import {
-  backendOf,
-  commonPorts,
-  portsOf,
-  searchSharingOf,
-  sharingConflict,
-  sharingOf,
-} from '../../core/ipam/sharing.ts'
 import { findFix } from '../../core/ipam/waiting-remedies.ts'
 import type { Obstacle } from '../../core/ipam/waiting-remedies.ts'
-import { formatIp, sameIp } from '../../core/net/ip.ts'
+import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'
 import { parseAdvice } from '../../core/reasons/advice.ts'
@@ -27,8 +20,13 @@ import { simulateAllocation } from '../snapshot/allocator.ts'
 import type { ServiceObject } from '../snapshot/service-object.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
+import { checkSharing } from './sharing-check.ts'
 
-export function checkAddress(index: SnapshotIndex, service: Service): Checks {
+export function checkAddress(
+  index: SnapshotIndex,
+  service: Service,
+  onlyProblems: boolean,
+): Checks {
   const missing = index.snapshot.unavailable.pools
   if (missing !== undefined) {
     const ips = service.ingress.join(', ')
@@ -51,13 +49,15 @@ export function checkAddress(index: SnapshotIndex, service: Service): Checks {
   const fix: FindFix = (obstacle) => decided ?? findFix(allocator, waiting, [obstacle])
   if (!parsed.ok) return { pools: error(parsed.problem, fix(parsed)), address }
   const { request } = parsed
+  const sharing = checkSharing(index, service, request, decided, onlyProblems)
+  if (onlyProblems && address.status === 'ok') return { sharing, address }
   const check = request.ips.length > 0 ? checkRequestedIps : checkPools
-  const pools = check(snapshot, service, request, fix)
+  const pools = check(snapshot, service, request, fix, onlyProblems)
   // Only a Service that needs another address needs a pool: it keeps that of a pool that is taken out of use.
   const isKept = pools.status === 'error' && address.status === 'ok'
   return {
     pools: isKept ? ok(`${pools.text}, but it keeps its address`, pools.details) : pools,
-    sharing: checkSharing(index, service, request, decided),
+    sharing,
     address,
   }
 }
@@ -93,12 +93,14 @@ function checkPools(
   service: Service,
   request: AddressRequest,
   fix: FindFix,
+  onlyProblems: boolean,
 ): Finding {
   const obstacle = { cause: 'noAddress', families: request.families, pools: [] } as const
   if (config.pools.size === 0) return error('there is no IPAddressPool', fix(obstacle))
   const labels = namespaces.get(service.namespace) ?? {}
-  const { pools, skipped } = candidatePools(config.pools, service, request.pool, labels)
-  const reasons = skipped.map(
+  const candidates = candidatePools(config.pools, service, request.pool, labels)
+  const { pools } = candidates
+  const reasons = (onlyProblems ? [] : candidates.skipped).map(
     ({ pool, reason }) => `${config.pools.has(pool) ? pool : quote(pool)}: ${reason}`,
   )
   if (pools.length > 0) {
@@ -112,8 +114,8 @@ function checkPools(
   if (config.pools.has(request.pool)) {
     return error(`${text} is not allowed for this Service`, fix(obstacle), reasons)
   }
-  const existing = `existing pools: ${formatList([...config.pools.keys()])}`
-  return error(`${text} does not exist`, fix(obstacle), [...reasons, existing])
+  if (!onlyProblems) reasons.push(`existing pools: ${formatList([...config.pools.keys()])}`)
+  return error(`${text} does not exist`, fix(obstacle), reasons)
 }
 
 function checkRequestedIps(
@@ -137,44 +139,6 @@ function checkRequestedIps(
   return ok(`${formatNames(pools)}, which contains the requested ${requested}`)
 }
 
-/** `decided`: the remedy of the Warning, if the Service waits. */
-function checkSharing(
-  index: SnapshotIndex,
-  service: Service,
-  request: AddressRequest,
-  decided: Fix | undefined,
-): Finding {
-  const sharing = sharingOf(service)
-  if (sharing.key === '') return ok('not shared (no metallb.io/allow-shared-ip)')
-  const hasKey = searchSharingOf(sharing) === sharing
-  const assigned = service.ips
-  const ips = (assigned.length > 0 ? assigned : request.ips).map(formatIp)
-  const holders = ips.flatMap((ip) =>
-    index
-      .holders(ip)
-      .filter(({ key }) => key !== service.key)
-      .map((holder) => ({ ip, holder })),
-  )
-  const conflicts = holders.flatMap(({ ip, holder }) => {
-    const conflict = sharingConflict(sharingOf(holder), sharing)
-    if (conflict === undefined) return []
-    const text = `cannot share ${ip} with ${holder.key}: ${conflict}`
-    const remedy: Remedy = `give Services ${service.key} and ${holder.key} the same key in metallb.io/allow-shared-ip, different ports, and with externalTrafficPolicy Local the same selector; or request another address for ${service.key}`
-    const isError = assigned.length === 0 || (hasKey && losesConnections(service, holder))
-    return (isError ? error : warning)(text, decided ?? remedy)
-  })
-  const worst = conflicts.find(({ status }) => status === 'error') ?? conflicts[0]
-  if (worst) return worst
-  const names = [...new Set(holders.map(({ holder }) => holder.key))]
-  const partners = names.length > 0 ? `with ${formatList(names)}` : 'with no other Service now'
-  return ok(`${hasKey ? 'by its sharing key' : 'without a key, as in OpenELB'}, ${partners}`)
-}
-
-/** With policy Local, the other Service can draw the address to a node without a pod of this one. */
-const losesConnections = (service: Service, other: Service): boolean =>
-  commonPorts(portsOf(service), portsOf(other)).length > 0 ||
-  (backendOf(service) !== '' && backendOf(service) !== backendOf(other))
-
 function checkAssignedAddress(
   index: SnapshotIndex,
   service: ServiceObject,
@@ -183,8 +147,9 @@ function checkAssignedAddress(
   const { ips } = service
   const failure = findFailure(result)
   const texts = formatIps(ips)
-  const nodeIps = index.snapshot.nodes.flatMap(({ addresses }) => addresses)
-  const isForeign = ips.every((ip) => nodeIps.some((it) => sameIp(it, ip)))
+  const isForeign = ips.every((ip) =>
+    indexNodes(index.snapshot.nodes).byAddress.has(addressKey(ip)),
+  )
   const pools = poolsOf(addressesOf(service, index.snapshot.config, ips)) ?? []
   const [pool] = pools
   if (!pool && isForeign) return overwritten(service, service.ingress.join(', '))

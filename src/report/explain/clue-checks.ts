@@ -3,6 +3,7 @@ import { ADMITS_ALL, NODE_SOURCES } from '../../core/diagnosis/path-warnings.ts'
 import { selectorMatches } from '../../core/config/label-selector.ts'
 import type { Service } from '../../core/config/model.ts'
 import { formatList } from '../../core/format-list.ts'
+import { memoize } from '../../core/memoize.ts'
 import { asRemark, error, ok, unknown, warning } from '../findings.ts'
 import type { Finding, Findings } from '../findings.ts'
 import type { MisplacedObject, NetworkPolicy } from '../snapshot/clues.ts'
@@ -14,42 +15,61 @@ export const APPLY_CRDS =
   'apply the CustomResourceDefinitions of your release (crds/, or the manifest)'
 
 /** Without its CRD, no object of a kind can be created. During a switch, the CRDs can be MetalLB's. */
-export function checkMissingKinds(snapshot: Snapshot): Finding | undefined {
+export const checkMissingKinds = memoize((snapshot: Snapshot): Finding | undefined => {
   const { missingKinds = [] } = snapshot.clues ?? {}
   if (missingKinds.length === 0 || findSwitch(snapshot)) return undefined
   const fix = { object: 'CustomResourceDefinition', remedy: APPLY_CRDS } as const
   return error(`the cluster has no CRD for ${formatList(missingKinds)}`, fix)
-}
+})
 
 /** The webhook denies such objects, but not before the controller is ready. */
 export const checkMisplaced = (
   { clues, namespace: expected }: Snapshot,
-  isRelevant: (object: MisplacedObject) => boolean = () => true,
+  objects = clues?.misplaced ?? [],
 ): readonly Finding[] =>
-  (clues?.misplaced ?? []).filter(isRelevant).map(({ kind, namespace, name }) =>
+  objects.map(({ kind, namespace, name }) =>
     warning(`${kind} ${name} has no effect in namespace ${namespace}`, {
       object: `${kind}/${namespace}/${name}`,
       remedy: `create ${kind} ${name} in namespace ${expected}, and delete it in ${namespace}`,
     }),
   )
 
-/** Returns an error for each misplaced object of a kind that the Service lacks. */
-export function checkNamespaces(index: SnapshotIndex, service: Service): Findings {
-  const { snapshot, allocator, elections } = index
-  const isMissing = ({ kind, name }: MisplacedObject) => {
-    if (kind !== 'IPAddressPool') {
-      const hasNone = elections.of(service)?.advertisements.length === 0
-      return hasNone && snapshot.bgp.advertisements.length === 0
-    }
-    if (service.ingress.length > 0 || snapshot.config.pools.has(name)) return false
+const groupMisplaced = memoize((objects: readonly MisplacedObject[]) => {
+  const { pools = [], advertisements = [] } = Object.groupBy(objects, ({ kind }) =>
+    kind === 'IPAddressPool' ? 'pools' : 'advertisements',
+  )
+  return { pools, advertisements, poolsByName: Map.groupBy(pools, ({ name }) => name) }
+})
+
+/** Returns an error for each misplaced object of a kind that the Service lacks. `onlyProblems`: only the first counts. */
+export function checkNamespaces(
+  { snapshot, allocator, elections }: SnapshotIndex,
+  service: Service,
+  onlyProblems: boolean,
+): Findings {
+  const { clues, config, bgp } = snapshot
+  if (!clues?.misplaced?.length) return undefined
+  const { pools, poolsByName, advertisements } = groupMisplaced(clues.misplaced)
+  const findMissing = () => {
+    const lacksAdvertisement =
+      elections.of(service)?.advertisements.length === 0 && bgp.advertisements.length === 0
+    if (service.ingress.length > 0) return lacksAdvertisement ? advertisements : []
+    if (config.pools.size === 0) return pools
     const parsed = allocator.parseRequest(service)
-    return snapshot.config.pools.size === 0 || (parsed.ok && parsed.request.pool === name)
+    const name = (parsed.ok && parsed.request.pool) || ''
+    return config.pools.has(name) ? [] : (poolsByName.get(name) ?? [])
   }
-  return checkMisplaced(snapshot, isMissing).map((it) => ({ ...it, status: 'error' }))
+  const missing = findMissing().slice(0, onlyProblems ? 1 : undefined)
+  return checkMisplaced(snapshot, missing).map((it) => ({ ...it, status: 'error' }))
 }
 
-const namesOf = (policies: readonly NetworkPolicy[]): string =>
-  formatList([...new Set(policies.map(({ name }) => name))])
+const byNamespace = memoize((policies: readonly NetworkPolicy[]) =>
+  Map.groupBy(policies, ({ namespace }) => namespace),
+)
+
+const namesOf = memoize((policies: readonly NetworkPolicy[]): string =>
+  formatList([...new Set(policies.map(({ name }) => name))]),
+)
 
 /** Names the NetworkPolicies that select the pods. Policies add up: one that admits the clients is enough. */
 export function checkNetworkPolicies({ snapshot }: SnapshotIndex, service: Service): Findings {
@@ -57,8 +77,8 @@ export function checkNetworkPolicies({ snapshot }: SnapshotIndex, service: Servi
   const { key, namespace, selector, externalTrafficPolicy } = service
   if (!networkPolicies || Object.keys(selector).length === 0) return undefined
   if (networkPolicies.unavailable !== undefined) return unknown(networkPolicies.unavailable)
-  const policies = networkPolicies.value.filter((it) => it.namespace === namespace)
-  if (policies.length === 0) return undefined
+  const policies = byNamespace(networkPolicies.value).get(namespace)
+  if (!policies) return undefined
   const pods = podLabels?.get(key)
   if (!pods) return unknown(`${namesOf(policies)} may select the pods, which could not be read`)
   const byPod = pods

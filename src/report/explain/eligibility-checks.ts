@@ -6,6 +6,7 @@ import { isAdvertised as isAdvertisedByBgp } from '../../core/bgp/service-routes
 import type { NodeObject } from '../../core/cluster-objects/objects.ts'
 import { isProxyIgnoring } from '../../core/config/endpoint-slice.ts'
 import type { Endpoint, L2Advertisement, Service } from '../../core/config/model.ts'
+import { advertisementsOfPool } from '../../core/config/pool-index.ts'
 import { hasOnlyPlaceholders, isServed } from '../../core/config/serving-endpoints.ts'
 import { explainTargetPorts } from '../../core/diagnosis/target-ports.ts'
 import { findCandidates, ineligibleNodes } from '../../core/election/candidates/eligibility.ts'
@@ -121,12 +122,14 @@ export function checkAdvertisement(
   { snapshot }: SnapshotIndex,
   service: Service,
   { addresses, pools, advertisements }: ServiceElection,
+  onlyProblems: boolean,
 ): Finding {
   const { bgp, config, unavailable } = snapshot
   if (unavailable.l2Advertisements !== undefined) return unknown(unavailable.l2Advertisements)
   const withoutLayer2 = addresses.find((it) => it.advertisements.length === 0)
   const pool = withoutLayer2?.pool ?? pools[0]
-  const others = config.l2Advertisements.filter((ad) => !advertisements.includes(ad))
+  const used = new Set(advertisements)
+  const others = onlyProblems ? [] : config.l2Advertisements.filter((ad) => !used.has(ad))
   const details = others.map((ad) => `${ad.name}: ${explainMismatch(ad, pool.name)}`)
   const text = `${NOT_ANNOUNCED.noMatchingAdvertisement.text}: pool ${pool.name}`
   const creation: Fix = {
@@ -138,11 +141,11 @@ export function checkAdvertisement(
     if (addresses.some((it) => isAdvertisedByBgp(service, it, bgp.advertisements))) {
       return error(NO_BGP_PEER, { object: 'BGPPeer', remedy: 'create a BGPPeer' })
     }
-    if (bgp.peers.length + bgp.advertisements.length > 0 && others.length === 0) {
+    if (bgp.peers.length + bgp.advertisements.length > 0 && config.l2Advertisements.length === 0) {
       const remedy: Remedy = `create a BGPAdvertisement with spec.ipAddressPools: [${pool.name}]`
       return error(text, { object: 'BGPAdvertisement', remedy })
     }
-    const ofPool = others.find((ad) => ad.pools.includes(pool.name))
+    const [ofPool] = advertisementsOfPool(config.l2Advertisements, pool.name)
     if (!ofPool) return error(text, creation, details)
     const object = `L2Advertisement/${ofPool.name}`
     const remedy: Remedy = `change spec.serviceSelectors of L2Advertisement ${ofPool.name} to select Service ${service.key}`

@@ -137,7 +137,7 @@ export function toExplanation(
   }
 }
 
-/** `onlyProblems`: leaves out checks that cannot fail, but list all nodes: too slow for thousands of Services. */
+/** `onlyProblems`: leaves out the checks and details that show no problem, but list all nodes or pools: too slow for thousands of Services. */
 export const runChecks = (
   index: SnapshotIndex,
   service: Service,
@@ -166,8 +166,8 @@ function checkService(index: SnapshotIndex, service: Service, onlyProblems: bool
     clients: checkClients(service),
     configuration: checkConfiguration(index, works, bgp !== undefined),
     controller: checkController(index, hasAddress),
-    namespace: checkNamespaces(index, service),
-    ...(isManaged(index.snapshot, service) && checkAddress(index, service)),
+    namespace: checkNamespaces(index, service, onlyProblems),
+    ...(isManaged(index.snapshot, service) && checkAddress(index, service, onlyProblems)),
     'pool limits': checkPoolLimits(index, service),
     endpoints,
     'traffic policy': checkTrafficPolicy(index, service),
@@ -187,8 +187,8 @@ function checkService(index: SnapshotIndex, service: Service, onlyProblems: bool
   const hasCandidates = election.nodes.length > 0
   // BGP alone is enough: then there is no owner to elect.
   if (bgp && !isAdvertised) return { ...checks, ...bgp }
-  checks['advertisement'] = checkAdvertisement(index, service, election)
-  if (isAdvertised && !(onlyProblems && hasCandidates)) {
+  checks['advertisement'] = checkAdvertisement(index, service, election, onlyProblems)
+  if (isAdvertised && (!onlyProblems || election.reason === 'noEligibleNode')) {
     checks['candidates'] = checkCandidates(index, service, election)
   }
   if (!hasCandidates) return { ...checks, ...bgp }

@@ -2,6 +2,7 @@
 import { EXCLUDE_LABEL } from '../../core/election/candidates/eligibility.ts'
 import type { NodeObject } from '../../core/cluster-objects/objects.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
+import { memoize } from '../../core/memoize.ts'
 import { parseAdvice } from '../../core/reasons/advice.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { DRAIN_VALUE, TALOS_PAGE } from '../drain.ts'
@@ -52,13 +53,16 @@ export const findCauseOfCut = (
     (it) => canSplitGossip(it) && (it.node === node || it.reportedBy.includes(node)),
   )
 
+const podsByAddress = memoize((speakers: Snapshot['speakers']) =>
+  Map.groupBy(speakers.values(), ({ address }) => address),
+)
+
 /** Returns the fix for the Node that a renamed or replaced machine has left, if a working speaker has its address. */
 function deleteFormerNode({ snapshot, nodeStates }: SnapshotIndex, node: string): Fix | undefined {
   const address = snapshot.speakers.get(node)?.address
   if (!address || !nodeStates.is(node, 'notReady')) return undefined
-  const successor = [...snapshot.speakers.values()].find(
-    (it) => it.address === address && nodeStates.hasReadySpeaker(it.node),
-  )?.node
+  const pods = podsByAddress(snapshot.speakers).get(address)
+  const successor = pods?.find((it) => nodeStates.hasReadySpeaker(it.node))?.node
   if (successor === undefined) return undefined
   return {
     object: `Node/${node}`,

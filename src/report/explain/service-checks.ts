@@ -13,6 +13,7 @@ import { removeFinalizers } from '../../core/ipam/holder-remedies.ts'
 import { isLeftBehind } from '../../core/ipam/left-services.ts'
 import { findForbiddenRequests } from '../../core/ipam/pool-limits.ts'
 import { commonPorts, portsOf } from '../../core/ipam/sharing.ts'
+import { memoize } from '../../core/memoize.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'
 import { parseAdvice } from '../../core/reasons/advice.ts'
@@ -146,11 +147,15 @@ export const checkClients = ({ sourceRanges }: Service): Findings =>
 const BGP_OBJECT = /^(?:BGPPeer|BGPAdvertisement|BFDProfile|Community)\//
 
 /** `works`: an invalid configuration is not the reason if the Service is unreachable, so it is only a warning. */
-export function checkConfiguration(
-  { snapshot, nodeStates }: SnapshotIndex,
-  works: boolean,
-  usesBgp = false,
-): Finding {
+export function checkConfiguration(index: SnapshotIndex, works: boolean, usesBgp = false): Finding {
+  const { isOfBgp, ...finding } = judgeConfiguration(index)
+  const isUnrelated = works || (isOfBgp && !usesBgp)
+  return finding.status === 'error' && isUnrelated ? { ...finding, status: 'warning' } : finding
+}
+
+/** `isOfBgp`: only objects of BGP are invalid. */
+const judgeConfiguration = memoize((index: SnapshotIndex): Finding & { isOfBgp?: boolean } => {
+  const { snapshot, nodeStates } = index
   const { configProblems, configurationStates, unavailable } = snapshot
   // The state of a failed node is old.
   const invalid = configurationStates.filter(
@@ -160,9 +165,6 @@ export function checkConfiguration(
     ...configProblems.map((problem) => formatProblem(problem)),
     ...invalid.flatMap(({ errorSummary }) => errorSummary.split('\n')),
   ].filter((line) => line !== '')
-  const isUnrelated =
-    !usesBgp && problems.length > 0 && problems.every((line) => BGP_OBJECT.test(line))
-  const failed = works || isUnrelated ? warning : error
   const stateRef = `ConfigurationState/${invalid[0]?.name ?? ''}`
   const [first] = problems
   if (first !== undefined) {
@@ -170,15 +172,16 @@ export function checkConfiguration(
     const source = reporters === '' ? '' : ` (reported by ${reporters})`
     const text = `invalid${source}: the last valid configuration stays in use`
     const object = configProblems[0]?.object ?? /^([A-Z]\w+\/[^\s:]+)/.exec(first)?.[1] ?? stateRef
-    return failed(text, { object, remedy: `correct ${first}` }, [...new Set(problems)])
+    const finding = error(text, { object, remedy: `correct ${first}` }, [...new Set(problems)])
+    return { ...finding, isOfBgp: problems.every((line) => BGP_OBJECT.test(line)) }
   }
-  if (invalid.length > 0) return failed('invalid', { object: stateRef, remedy: `see ${stateRef}` })
+  if (invalid.length > 0) return error('invalid', { object: stateRef, remedy: `see ${stateRef}` })
   const missing =
     unavailable.pools ?? unavailable.l2Advertisements ?? unavailable.configurationStates
   if (missing !== undefined) return unknown(missing)
   const users = configurationStates.filter(({ result }) => result === 'Valid').length
   return ok(users > 0 ? `valid, in use by ${users} components` : 'valid')
-}
+})
 
 /** `works`: the Service has an address, so that a missing controller is only a warning. */
 export function checkController(index: SnapshotIndex, works: boolean): Finding {

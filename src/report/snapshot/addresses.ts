@@ -35,7 +35,7 @@ export function describeAddress(index: SnapshotIndex, ip: Ip): AssignedAddress {
   const holders = index.holders(text)
   const node = findOwner(index, text)
   const status = findStatusOn(index, text, node)
-  const [pool] = holders.flatMap((service) => index.poolOf(ip, service) ?? [])
+  const pool = findPool(index, ip)
   const bgpNodes = [...new Set(holders.flatMap((service) => index.bgpNodes(service, [ip])))]
   // MetalLB's definition of the status has no time.
   const ownedMs = index.speakerViews.reportOf(text, node)?.ownedMs
@@ -53,6 +53,10 @@ export function describeAddress(index: SnapshotIndex, ip: Ip): AssignedAddress {
     }),
   }
 }
+
+/** Returns the pool of an assigned address. */
+export const findPool = (index: SnapshotIndex, ip: Ip): string | undefined =>
+  index.holders(formatIp(ip)).flatMap((service) => index.poolOf(ip, service) ?? [])[0]
 
 /** The speakers know a new owner before it has written its status. */
 function findOwner(index: SnapshotIndex, ip: string): string | undefined {

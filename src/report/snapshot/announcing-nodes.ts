@@ -1,7 +1,7 @@
 /** Nodes that announce an address according to the speakers. Their views are ahead of the ServiceL2Statuses while it moves. */
 import type { Service } from '../../core/config/model.ts'
 import type { Elections } from './elections.ts'
-import { isForeignHost } from './speaker-views.ts'
+import { isAnswered, isForeignHost } from './speaker-views.ts'
 import type { SpeakerViews } from './speaker-views.ts'
 
 interface Sources {
@@ -28,10 +28,7 @@ export function findAnnouncingNode(
     advertisements.some(({ interfaces }) => interfaces.length === 0 || interfaces.includes(name))
   const usable = speakerViews.available.get(owner)?.interfaces ?? []
   if (!usable.some(({ name }) => isAllowed(name))) return undefined
-  const isAnswered = reports.some(
-    ({ takeover, state }) => takeover !== undefined || state === 'releasing',
-  )
-  return isAnswered ? owner : undefined
+  return reports.some(isAnswered) ? owner : undefined
 }
 
 /** Returns the nodes of all addresses of the Service that layer 2 can announce; none if one of them is in doubt. */

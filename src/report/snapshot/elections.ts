@@ -2,7 +2,7 @@
 import type { L2Advertisement, Pool, Service } from '../../core/config/model.ts'
 import { withoutMember } from '../../core/election/members/available-nodes.ts'
 import type { EligibleMembers } from '../../core/election/members/available-nodes.ts'
-import { electOwners } from '../../core/election/choice/common-rule.ts'
+import { electAddresses } from '../../core/election/choice/common-rule.ts'
 import type { ElectedOwner } from '../../core/election/choice/common-rule.ts'
 import { findCandidates } from '../../core/election/candidates/eligibility.ts'
 import type {
@@ -11,6 +11,7 @@ import type {
 } from '../../core/election/candidates/eligibility.ts'
 import { RankedGroup } from '../../core/election/candidates/ranked-nodes.ts'
 import type { CandidatesByName } from '../../core/election/candidates/ranked-nodes.ts'
+import type { Rank } from '../../core/election/candidates/ranking.ts'
 import {
   addressesOf,
   advertisementsOf,
@@ -18,8 +19,12 @@ import {
 } from '../../core/election/candidates/service-addresses.ts'
 import type { ServiceAddress } from '../../core/election/candidates/service-addresses.ts'
 import { groupByAddress } from '../../core/election/candidates/shared-address.ts'
-import type { VipCandidatesByIp } from '../../core/election/candidates/shared-address.ts'
+import type {
+  VipCandidates,
+  VipCandidatesByIp,
+} from '../../core/election/candidates/shared-address.ts'
 import { assignHomeNodes } from '../../core/home-nodes/bounded-loads.ts'
+import { memoize } from '../../core/memoize.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { canAnnounce } from './services.ts'
 import type { Snapshot } from './snapshot.ts'
@@ -31,7 +36,7 @@ export interface ServiceElection extends ServiceCandidates {
   readonly pools: readonly [Pool, ...Pool[]]
   /** Advertisements of the pools that select the Service. */
   readonly advertisements: readonly L2Advertisement[]
-  /** Eligible nodes by name. Services with the same nodes and advertisements share the list. */
+  /** Eligible nodes by name. Services with the same nodes share the list. */
   readonly nodes: readonly string[]
 }
 
@@ -39,9 +44,13 @@ export class Elections {
   readonly #snapshot: Snapshot
   readonly #members: EligibleMembers
   readonly #byService = new Map<string, ServiceElection | undefined>()
-  readonly #nodeLists = new Map<CandidatesByName, Map<string, readonly string[]>>()
+  readonly #listNodes = memoize((nodes: CandidatesByName) => [...nodes.keys()].sort())
+  /** By Service. */
+  readonly #ownersAt = memoize((address: VipCandidates) =>
+    Map.groupBy(this.#electOwners(address, this.#members), ({ service }) => service),
+  )
   #addresses: VipCandidatesByIp | undefined
-  #owners: readonly ElectedOwner[] | undefined
+  #homeNodes: ReadonlyMap<string, string> | undefined
 
   constructor(snapshot: Snapshot, members: EligibleMembers) {
     this.#snapshot = snapshot
@@ -63,64 +72,68 @@ export class Elections {
     const advertisements = advertisementsOf(addresses)
     const found = findCandidates(toEligibilityInput(this.#snapshot, service))
     const ranked = found.candidates[0]?.nodes ?? []
-    const nodes =
-      ranked instanceof RankedGroup
-        ? this.#listNodes(ranked.group.nodes, advertisements)
-        : [...ranked]
+    const nodes = ranked instanceof RankedGroup ? this.#listNodes(ranked.group.nodes) : [...ranked]
     return { ...found, addresses, pools, advertisements, nodes }
-  }
-
-  #listNodes(
-    nodes: CandidatesByName,
-    advertisements: readonly L2Advertisement[],
-  ): readonly string[] {
-    const lists = this.#nodeLists.get(nodes) ?? new Map<string, readonly string[]>()
-    this.#nodeLists.set(nodes, lists)
-    const key = advertisements.map(({ name }) => name).join()
-    const names = lists.get(key) ?? [...nodes.keys()].sort()
-    lists.set(key, names)
-    return names
   }
 
   /** Returns the node that owns the Service while all nodes are available. */
   homeNode(service: Service): string | undefined {
     const address = this.addresses.get(this.of(service)?.candidates[0]?.ip ?? '')
-    return address?.storedHome ?? address?.home
+    return address && (address.storedHome ?? this.#computeHome(address))
   }
 
   /** Returns the owners of the Service's addresses according to the snapshot. */
   expectedOwners(service: string): readonly ElectedOwner[] {
-    this.#owners ??= electOwners(this.addresses, this.#members)
-    return this.#owners.filter((it) => it.service === service)
+    const own = groupByService(this.addresses).get(service) ?? []
+    return own.flatMap(({ address }) => this.#ownersAt(address).get(service) ?? [])
   }
 
   /** Returns the node that takes the address over if `failed` fails. */
   nextOwner(service: string, ip: string, failed: string): string | undefined {
-    const owners = electOwners(this.addresses, withoutMember(this.#members, failed))
-    return owners.find((it) => it.service === service && it.ip === ip)?.owner
+    const address = this.addresses.get(ip)
+    const owners = address && this.#electOwners(address, withoutMember(this.#members, failed))
+    return owners?.find((it) => it.service === service)?.owner
   }
 
-  /** Candidates of all Services. */
+  /** Candidates of all Services, without computed home nodes. */
   get addresses(): VipCandidatesByIp {
-    if (this.#addresses) return this.#addresses
-    const services = this.#snapshot.services
-      .filter((service) => canAnnounce(this.#snapshot, service))
-      .flatMap((service) => {
-        const election = this.of(service)
-        return election ? [{ ips: service.ips.map(formatIp), election }] : []
-      })
-    const homeNodes = assignHomeNodes(
-      services.map(({ ips, election }) => ({ ips, nodes: election.homeCandidates })),
-    )
-    const candidates = services.flatMap(({ election }) =>
-      election.candidates.map((candidates) => {
-        const home = homeNodes.get(candidates.ip)
-        return home ? { ...candidates, home } : candidates
+    this.#addresses ??= groupByAddress(this.#all().flatMap(({ election }) => election.candidates))
+    return this.#addresses
+  }
+
+  #all(): { readonly service: Service; readonly election: ServiceElection }[] {
+    return this.#snapshot.services.flatMap((service) => {
+      const election = canAnnounce(this.#snapshot, service) && this.of(service)
+      return election ? { service, election } : []
+    })
+  }
+
+  #electOwners(address: VipCandidates, members: EligibleMembers): ElectedOwner[] {
+    const home = address.storedHome === undefined && this.#computeHome(address)
+    return electAddresses([home ? { ...address, home } : address], members).flat()
+  }
+
+  /** The first call costs a hash for each node and address of the cluster. */
+  #computeHome({ ip }: VipCandidates): string | undefined {
+    this.#homeNodes ??= assignHomeNodes(
+      this.#all().map(({ service, election }) => {
+        return { ips: service.ips.map(formatIp), nodes: election.homeCandidates }
       }),
     )
-    return (this.#addresses = groupByAddress(candidates))
+    return this.#homeNodes.get(ip)
   }
 }
+
+const groupByService = memoize((addresses: VipCandidatesByIp) => {
+  const all = [...addresses.values()].flatMap((address) =>
+    address.services.map(({ service }) => ({ service, address })),
+  )
+  return Map.groupBy(all, ({ service }) => service)
+})
+
+/** Services with the same nodes have one group, so that an address which they share is ranked once. */
+const groupOf = memoize((nodes: CandidatesByName) => ({ nodes }))
+const rank: Rank = (nodes, ip) => new RankedGroup(groupOf(nodes), ip)
 
 export const toEligibilityInput = (snapshot: Snapshot, service: Service): EligibilityInput => ({
   service,
@@ -130,4 +143,5 @@ export const toEligibilityInput = (snapshot: Snapshot, service: Service): Eligib
   self: '',
   ignoreExcludeLabel: snapshot.flags.ignoreExcludeLabel,
   releaseCordoned: snapshot.flags.releaseCordoned,
+  rank,
 })

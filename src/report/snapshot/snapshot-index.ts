@@ -6,6 +6,7 @@ import type { Service } from '../../core/config/model.ts'
 import { isServed } from '../../core/config/serving-endpoints.ts'
 import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
+import { memoize } from '../../core/memoize.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Family, Ip } from '../../core/net/ip.ts'
 import { parseTime } from '../../core/rfc3339.ts'
@@ -19,7 +20,7 @@ import type { ServiceEvent } from './events.ts'
 import { findNetworkProblems } from './network-problems.ts'
 import type { NetworkProblem } from './network-problems.ts'
 import { NodeStates } from './node-states.ts'
-import type { BgpStatus, L2Status } from '../../core/cluster-objects/objects.ts'
+import type { BgpStatus, ConfigurationState, L2Status } from '../../core/cluster-objects/objects.ts'
 import { findServiceWarnings } from './service-warnings.ts'
 import type { StandingWarning } from './service-warnings.ts'
 import { canAnnounce } from './services.ts'
@@ -44,7 +45,8 @@ export class SnapshotIndex {
   readonly #families: ReadonlyMap<string, readonly Family[] | undefined>
   readonly #statuses: ReadonlyMap<string, readonly L2Status[]>
   readonly #bgpStatuses: ReadonlyMap<string, readonly BgpStatus[]>
-  readonly #holders: ReadonlyMap<string, readonly { readonly service: Service }[]>
+  readonly #holders: ReadonlyMap<string, readonly Service[]>
+  readonly #states: ReadonlyMap<string, readonly ConfigurationState[]>
   readonly #warnings: ReadonlyMap<string, readonly StandingWarning[]>
   readonly #events: ReadonlyMap<string, readonly ServiceEvent[]>
 
@@ -72,7 +74,9 @@ export class SnapshotIndex {
     const holders = snapshot.services
       .filter(({ type }) => type === 'LoadBalancer')
       .flatMap((service) => service.ips.map((ip) => ({ ip: formatIp(ip), service })))
-    this.#holders = Map.groupBy(holders, ({ ip }) => ip)
+    const byIp = [...Map.groupBy(holders, ({ ip }) => ip)]
+    this.#holders = new Map(byIp.map(([ip, its]) => [ip, its.map(({ service }) => service)]))
+    this.#states = Map.groupBy(snapshot.configurationStates, ({ node }) => node)
     const ready = [...snapshot.speakers.values()].filter((pod) => pod.ready)
     const members = this.speakerViews.eligibleMembers(ready.map(({ node }) => node))
     this.elections = new Elections(snapshot, members)
@@ -85,7 +89,7 @@ export class SnapshotIndex {
 
   /** Returns the LoadBalancers with this address. */
   holders(ip: string): readonly Service[] {
-    return (this.#holders.get(ip) ?? []).map(({ service }) => service)
+    return this.#holders.get(ip) ?? []
   }
 
   /** Returns the statuses written by the owners, newest first. One address can have two while it moves. */
@@ -137,7 +141,7 @@ export class SnapshotIndex {
   refusedPorts({ key, ingress }: Service): { ip: string; port: number; owner: string }[] {
     return ingress.flatMap((ip) => {
       const owner = this.statusOf(key, ip)?.node ?? ''
-      const state = this.snapshot.configurationStates.find(({ node }) => node === owner)
+      const [state] = this.#states.get(owner) ?? []
       const reported = state?.refusedPorts.find((it) => it.ip === ip)?.port
       const port = this.speakerViews.available.get(owner)?.refusedPorts[ip] ?? reported
       return port === undefined ? [] : { ip, port, owner }
@@ -188,16 +192,12 @@ export class SnapshotIndex {
   }
 }
 
-/** Returns a check that runs once for all Services with the same eligible nodes and advertisements. */
+/** Returns a check that runs once for all Services with the same eligible nodes. */
 export function perNodes<T>(
-  check: (index: SnapshotIndex, election: ServiceElection) => T,
-): typeof check {
-  const results = new WeakMap<readonly string[], T>()
-  return (index, election) => {
-    const known = results.get(election.nodes)
-    if (known !== undefined) return known
-    const result = check(index, election)
-    results.set(election.nodes, result)
-    return result
-  }
+  check: (index: SnapshotIndex, nodes: readonly string[]) => T,
+): (index: SnapshotIndex, election: ServiceElection) => T {
+  const checkOf = memoize((index: SnapshotIndex) =>
+    memoize((nodes: readonly string[]) => check(index, nodes)),
+  )
+  return (index, { nodes }) => checkOf(index)(nodes)
 }
