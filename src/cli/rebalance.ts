@@ -1,7 +1,5 @@
 /** `rebalance`: moves addresses to other nodes by the annotation of their Services, a few at a time. */
 import { HOME_NODE } from '../core/config/annotations.ts'
-import { NODE_LABEL, serviceKeyFromLabels } from '../core/config/crd/service-l2-status.ts'
-import { toLabelValue } from '../core/config/fit-name.ts'
 import { SERVICES, SERVICE_L2_STATUSES } from '../ports/resources.ts'
 import { formatRebalance, planRebalance } from '../report/rebalance.ts'
 import type { AddressMove } from '../report/rebalance.ts'
@@ -53,22 +51,19 @@ async function moveAll(
   onProgress: (moved: number) => void,
 ): Promise<number> {
   const announced = new Announcements(connection, [SERVICE_L2_STATUSES])
-  const nodesOf = (service: string) =>
-    announced.labels
-      .filter((it) => serviceKeyFromLabels(it) === service)
-      .map((it) => it[NODE_LABEL])
   const move = async ({ services, to }: AddressMove): Promise<boolean> => {
     const patch = { metadata: { annotations: { [HOME_NODE]: to } } }
     const permission = describePermission('patch', SERVICES)
-    const moving = services.filter((service) => nodesOf(service).length > 0)
+    const moving = services.filter((service) => announced.countStatuses(service) > 0)
     const writes = services.map((key) => {
       const [serviceNamespace = '', name = ''] = key.split('/')
       const ref = { namespace: serviceNamespace, name }
       return tryRead(permission, () => connection.cluster.patch(SERVICES, ref, patch))
     })
     requireAll(await Promise.all(writes))
-    const isMoved = () => moving.every((service) => nodesOf(service).join() === toLabelValue(to))
-    return announced.waitUntil(isMoved, MOVE_TIMEOUT_MS)
+    const isMoved = (service: string) =>
+      announced.countStatuses(service) === 1 && announced.servicesOn(to).get(service) === 1
+    return announced.waitUntil(() => moving.every(isMoved), MOVE_TIMEOUT_MS)
   }
   try {
     await announced.waitUntil(() => announced.isListed, MOVE_TIMEOUT_MS)

@@ -11,6 +11,10 @@ export class Counts {
     return this.#counts.size
   }
 
+  keys(): Iterable<string> {
+    return this.#counts.keys()
+  }
+
   /** Returns the largest count; 0 if there is none. */
   get max(): number {
     return [...this.#counts.values()].reduce((max, count) => Math.max(max, count), 0)
