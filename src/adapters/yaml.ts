@@ -257,10 +257,14 @@ function parseJsonObjects(text: string): NotedDocument[] | undefined {
   try {
     const objects = ends.map((end, index) => text.slice(ends[index - 1] ?? 0, end))
     if (text.slice(ends.at(-1) ?? 0).trim() !== '') return undefined
-    return objects.map((object, index) => {
+    let nextLine = 1
+    return objects.map((object) => {
+      const line = nextLine
+      nextLine += object.split('\n').length - 1
+      let parsed: ReturnType<typeof parse> | undefined
       const lineOf = (path: string) => {
-        const offset = findOffset(parse(object).documents[0]?.contents, path)
-        return text.slice(0, (ends[index - 1] ?? 0) + offset).split('\n').length
+        parsed ??= parse(object)
+        return line - 1 + parsed.lineAt(findOffset(parsed.documents[0]?.contents, path))
       }
       return { content: JSON.parse(object) as unknown, notes: [], lineOf }
     })

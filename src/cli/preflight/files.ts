@@ -1,8 +1,9 @@
 /** Reads the files of `preflight -f`, and separates what can be checked from what a tool must render first. */
-import { basename, dirname, join, sep } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { findClose } from '../../core/closest.ts'
 import { CUSTOM_RESOURCES } from '../../core/config/crd/custom-resources.ts'
 import { countOf, formatList } from '../../core/format-list.ts'
+import { memoize } from '../../core/memoize.ts'
 import { ok, unknown } from '../../report/findings.ts'
 import type { NamedFinding } from '../../report/findings.ts'
 import { checkWrittenObjects, isChecked } from './checks/file-checks.ts'
@@ -53,7 +54,11 @@ export async function checkFiles(options: Options): Promise<NamedFinding[]> {
   // A patch can replace a request.
   const requests = documents
     .flatMap((it) => it.requests ?? [])
-    .filter((it) => rendered.requests.get(toRealPath(it.file))?.includes(it.key + it.value) ?? true)
+    .filter(
+      (it) =>
+        rendered.requests.get(toRealPath(it.file))?.some((found) => found.has(it.key + it.value)) ??
+        true,
+    )
   const all = findGroups(documents, plain, rendered).map((it) => it.filter(isIncluded))
   const groups = all.map((it) => it.filter(({ object }) => isChecked(object)))
   const objects = [...new Set(groups.flat())]
@@ -159,10 +164,10 @@ function findGroups(documents: FileDocument[], plain: WrittenObject[], rendered:
   // An object counts once if several overlays leave it alike.
   const known = new Map<string, WrittenObject>()
   return groups.map(([folder, objects]) => {
-    const patches = [...findAppliers(folder).map(({ document }) => document), ...ofFleet]
-    if (selectIn(patches, '.*components').length > 0) patches.push(...rendered.components)
+    const appliers = findAppliers(folder).map(({ document }) => document)
+    const components = [appliers, ofFleet].some(namesComponents) ? rendered.components : []
     return objects
-      .map((it) => markPatched(it, patches))
+      .map((it) => markPatched(it, appliers, ofFleet, components))
       .map((it) => {
         const key = JSON.stringify(it)
         if (!known.has(key)) known.set(key, it)
@@ -170,6 +175,10 @@ function findGroups(documents: FileDocument[], plain: WrittenObject[], rendered:
       })
   })
 }
+
+const namesComponents = memoize(
+  (documents: readonly FileDocument[]) => selectIn(documents, '.*components').length > 0,
+)
 
 /** Two files that define the same object, such as `prod.yaml` and `test.yaml`, are not applied together. */
 const hasVariants = (objects: readonly WrittenObject[]): boolean =>
@@ -181,8 +190,12 @@ const hasVariants = (objects: readonly WrittenObject[]): boolean =>
 const isFleetPatch = (file: string, { resources, patches }: Rendered): boolean =>
   /_patch\.\w+$/.test(file) && ![resources, patches].some((it) => it.has(toRealPath(file)))
 
-const isBelowKustomization = (path: string, { resources }: Rendered): boolean =>
-  [...resources].some((it) => path.startsWith(it + sep))
+function isBelowKustomization(path: string, rendered: Rendered): boolean {
+  const folder = dirname(path)
+  return (
+    folder !== path && (rendered.resources.has(folder) || isBelowKustomization(folder, rendered))
+  )
+}
 
 /** A link to a resource also belongs to its own folder, if that has no kustomization. */
 function isResource(file: string, rendered: Rendered): boolean {

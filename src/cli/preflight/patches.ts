@@ -1,6 +1,7 @@
 /** Marks the fields that a patch may change after this check. It applies no patch, and only looks for words in its text. */
 import { basename, matchesGlob, posix, sep } from 'node:path'
 import { nameOf } from '../../core/config/parse/object.ts'
+import { memoize } from '../../core/memoize.ts'
 import { listValues, selectValues } from './checks/field-values.ts'
 import { namespaceOf } from './checks/file-findings.ts'
 import type { WrittenObject } from './checks/file-findings.ts'
@@ -11,22 +12,33 @@ import type { FileDocument } from './documents.ts'
 
 const OUR_ANNOTATION = /(?:metallb\\?\.|bellwether\\?\.)[\w.\\]*(?:\/|~1)(?!v1)/
 
+const readPatches = memoize((patches: readonly FileDocument[]) => {
+  const text = patches.map((it) => it.text).join('\n')
+  const namespaces = selectIn(patches, '(.*kustomize.)?namespace|spec.targetNamespace')
+  return {
+    words: new Set(text.match(/[$\w-]+/g)),
+    hasAnnotation: OUR_ANNOTATION.test(text),
+    namespaces: [...new Set(namespaces)],
+  }
+})
+
+/** Reads each list of patches only once. */
 export function markPatched(
   written: WrittenObject,
-  patches: readonly FileDocument[],
+  ...lists: readonly (readonly FileDocument[])[]
 ): WrittenObject {
   const { kind = '' } = written.object
-  const text = patches.map((it) => it.text).join('\n')
-  const words = new Set(text.match(/[$\w-]+/g))
-  const isTarget = [kind, nameOf(written.object) ?? '', 'labelSelector'].some((it) => words.has(it))
+  const patches = lists.map(readPatches)
+  const has = (word: string) => patches.some(({ words }) => words.has(word))
+  const isTarget = [kind, nameOf(written.object) ?? '', 'labelSelector'].some(has)
   const fields = kind === 'Service' ? SERVICE_FIELDS : listSpecFields(kind)
-  const namespaces = selectIn(patches, '(.*kustomize.)?namespace|spec.targetNamespace')
+  const isOther = (namespace: string) => namespace !== (namespaceOf(written) ?? namespace)
   const paths = [
-    ...fields.map((it) => isTarget && words.has(it) && `spec.${it}`),
-    words.has(kind) && words.has('$patch') && 'spec',
-    kind === 'Service' && OUR_ANNOTATION.test(text) && 'metadata.annotations',
-    (words.has('namePrefix') || words.has('nameSuffix')) && 'metadata.name',
-    namespaces.some((it) => it !== (namespaceOf(written) ?? it)) && 'metadata.namespace',
+    ...fields.map((it) => isTarget && has(it) && `spec.${it}`),
+    has(kind) && has('$patch') && 'spec',
+    kind === 'Service' && patches.some((it) => it.hasAnnotation) && 'metadata.annotations',
+    (has('namePrefix') || has('nameSuffix')) && 'metadata.name',
+    patches.some((it) => it.namespaces.some(isOther)) && 'metadata.namespace',
   ]
   return { ...written, unresolved: [...written.unresolved, ...paths.filter((it) => it !== false)] }
 }
@@ -39,11 +51,22 @@ export function indexAppliers(documents: readonly FileDocument[]) {
   const appliers = documents
     .filter(({ objects }) => /^(?:Kustomization|Application)/.test(objects[0]?.object.kind ?? ''))
     .flatMap(listSources)
+  const byPath = Map.groupBy(appliers.entries(), ([, { path }]) =>
+    hasMarker(path) ? '/' : posix.normalize(`/${path}/`),
+  )
   return (folder: string) =>
-    appliers.filter(
-      ({ path }) =>
-        hasMarker(path) || `${folder.replaceAll(sep, '/')}/`.includes(posix.normalize(`/${path}/`)),
-    )
+    [...listSubpaths(`${folder.replaceAll(sep, '/')}/`)]
+      .flatMap((path) => byPath.get(path) ?? [])
+      .sort(([a], [b]) => a - b)
+      .map(([, applier]) => applier)
+}
+
+/** Returns each part of the path that begins and ends with a slash. */
+function listSubpaths(path: string): ReadonlySet<string> {
+  const slashes = Array.from(path.matchAll(/\//g), ({ index }) => index)
+  return new Set(
+    slashes.flatMap((start, i) => slashes.slice(i).map((end) => path.slice(start, end + 1))),
+  )
 }
 
 /** `selects` exists if Argo CD applies only some files. It is false for a file that may be excluded. */

@@ -38,7 +38,7 @@ export async function renderKustomizations(files: Files, kubectl: Kubectl) {
   const skipped: Skipped[] = []
   const unrendered = new Map<string, string | undefined>()
   /** The keys and values of the embedded requests in the builds that have rendered a file. */
-  const requests = new Map<string, readonly string[]>()
+  const requests = new Map<string, ReadonlySet<string>[]>()
 
   async function load(path: string, parents: readonly string[]): Promise<WrittenObject[]> {
     const [own] = settingsOf(path)
@@ -56,9 +56,11 @@ export async function renderKustomizations(files: Files, kubectl: Kubectl) {
     const output = obstacle ? { reason: obstacle } : await kubectl.kustomize(path)
     if (Buffer.isBuffer(output)) {
       const documents = parseDocuments(nameOf(own), output)
-      const found = documents.flatMap((it) => it.requests ?? []).map((it) => it.key + it.value)
+      const found = new Set(
+        documents.flatMap((it) => it.requests ?? []).map((it) => it.key + it.value),
+      )
       for (const it of [...parts, ...parts.flatMap(settingsOf)])
-        requests.set(it, [...(requests.get(it) ?? []), ...found])
+        if (!requests.get(it)?.push(found)) requests.set(it, [found])
       return listRenderedObjects(documents, resources, patches)
     }
     skipped.push({ file: nameOf(own), line: 1, reason: `not rendered, since ${output.reason}` })
@@ -70,9 +72,10 @@ export async function renderKustomizations(files: Files, kubectl: Kubectl) {
     const objects: WrittenObject[] = []
     for (const part of partsOf(path)) objects.push(...(await load(part, [...parents, path])))
     const patching = listReachable(path, (it) => partsOf(it).filter(isComponent))
+    const settings = readSettings(patching)
     return patching.some((it) => all.get(it)?.hasUnknownPatch)
       ? objects.map((it) => ({ ...it, unresolved: ['spec', 'metadata'] }))
-      : objects.map((it) => markPatched(it, readSettings(patching)))
+      : objects.map((it) => markPatched(it, settings))
   }
 
   const included = new Set([...all.keys()].flatMap(partsOf))

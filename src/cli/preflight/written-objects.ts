@@ -1,6 +1,6 @@
 /** Selects the objects to check, and finds the file and line of their fields. */
 import { isChecked } from './checks/file-checks.ts'
-import { isWithin } from './checks/file-findings.ts'
+import { isWithin, namespaceOf } from './checks/file-findings.ts'
 import type { Place, WrittenObject } from './checks/file-findings.ts'
 import { isInstallation } from './checks/file-namespace.ts'
 import { findPlaceholders } from './checks/placeholders.ts'
@@ -27,13 +27,11 @@ export function listRenderedObjects(
   resources: readonly FileDocument[],
   patches: readonly FileDocument[],
 ): WrittenObject[] {
-  const sources = resources.flatMap(({ objects }) => objects)
+  const findSources = indexSources(resources)
   const rendered = output.flatMap(({ isTemplate: _, ...document }) => listWrittenObjects(document))
   return rendered.map(({ file, object }) => {
     const name = nameOf(object) ?? ''
-    // A kustomization can add a prefix and a suffix to the name.
-    const [source] = sources
-      .filter((it) => it.object.kind === object.kind && name.includes(nameOf(it.object) ?? ''))
+    const [source] = findSources(object)
       .map((it) => ({ ...it, changes: listChanges(it.object, object) }))
       .sort((a, b) => a.changes.length - b.changes.length)
     const placeOf = (path: string): Place => {
@@ -41,11 +39,35 @@ export function listRenderedObjects(
       if (source && !change) return { file: source.file, line: source.lineOf(path) }
       const named = patches.filter((it) => findWord(nameOf(source?.object) ?? name, [it]))
       // kustomize reads some values differently: `yes` is a text.
-      const own = resources.filter((it) => it.objects.some((one) => one.object === source?.object))
+      const own = source ? [source.document] : []
       return findWord(change?.text ?? name, [...named, ...patches, ...own]) ?? { file, line: 1 }
     }
     return { file: source?.file ?? file, object, placeOf, unresolved: findPlaceholders(object) }
   })
+}
+
+/** Returns a search for the objects from which one may have been rendered, in their order. */
+function indexSources(resources: readonly FileDocument[]) {
+  const sources = resources
+    .flatMap((document) => document.objects.map((it) => ({ ...it, document })))
+    .map((it, position) => ({ ...it, position, name: nameOf(it.object) ?? '' }))
+  const byName = Map.groupBy(sources, ({ object, name }) => `${object.kind} ${name}`)
+  const byNamespace = Map.groupBy(
+    sources,
+    (it) => `${it.object.kind} ${it.name} ${namespaceOf(it)}`,
+  )
+  const lengths = [...new Set(sources.map(({ name }) => name.length))]
+  return (object: WrittenObject['object']) => {
+    const [name, namespace] = [nameOf(object) ?? '', namespaceOf({ object })]
+    // A kustomization can add a prefix and a suffix to the name, and set the namespace.
+    const parts = lengths.flatMap((length) =>
+      Array.from({ length: name.length - length + 1 }, (_, i) => name.slice(i, i + length)),
+    )
+    return [...new Set(parts)]
+      .map((part) => `${object.kind} ${part}`)
+      .flatMap((key) => byNamespace.get(`${key} ${namespace}`) ?? byName.get(key) ?? [])
+      .sort((a, b) => a.position - b.position)
+  }
 }
 
 function listChanges(source: object, rendered: object) {

@@ -24,7 +24,7 @@ export function planAdoption(
   pools: readonly ExistingObject[],
   snapshot: Snapshot,
 ): AdoptionPlan {
-  const adopted = new Map(objects.map((object) => [object, adopt(object, snapshot)]))
+  const adopted = adopt(objects, snapshot)
   const after = pools.map((pool) => adopted.get(pool) ?? pool)
   return {
     patches: objects.map((object) => buildPatch(object, adopted.get(object) ?? object)),
@@ -32,12 +32,19 @@ export function planAdoption(
   }
 }
 
-function adopt(object: ExistingObject, snapshot: Snapshot): ExistingObject {
-  const metadata = { ...object.metadata, labels: userLabelsOf(object) }
-  const independent = { ...object, metadata }
-  const excluded = findExcludedNamespaces(independent, snapshot)
-  if (excluded.size === 0) return independent
-  return { ...independent, spec: addNamespaces(object['spec'] as object, excluded.keys()) }
+/** Returns the new state of each object. */
+function adopt(objects: readonly ExistingObject[], snapshot: Snapshot) {
+  const independent = new Map(
+    objects.map((it) => [it, { ...it, metadata: { ...it.metadata, labels: userLabelsOf(it) } }]),
+  )
+  const excluded = findExcludedNamespaces([...independent.values()], snapshot)
+  return new Map(
+    independent.entries().map(([before, after]): [ExistingObject, ExistingObject] => {
+      const namespaces = excluded.get(after)?.keys()
+      const spec = namespaces && addNamespaces(before['spec'] as object, namespaces)
+      return [before, spec ? { ...after, spec } : after]
+    }),
+  )
 }
 
 /** Returns a merge patch that removes the labels of this object, also from another one. */

@@ -10,6 +10,7 @@ import type { Snapshot } from '../../../report/snapshot/snapshot.ts'
 import { findAffectedServices } from './affected-services.ts'
 import type { AffectedService } from './affected-services.ts'
 import { addNamespaces, findExcludedNamespaces } from './pool-namespaces.ts'
+import type { ExcludedNamespaces } from './pool-namespaces.ts'
 
 export interface ObjectsToConvert {
   readonly eips: readonly ExistingObject[]
@@ -29,9 +30,16 @@ export function convertOpenElb(
   existing: ExistingObjects,
 ): Conversion {
   const placed = placeObjects(translate(eips, bgpConfs, bgpPeers), eips, existing, '')
-  const translations = placed.translations
-    .map((it) => takePlacedObjects(it, placed))
-    .map((it) => admitHolders(it, snapshot))
+  const bySource = Map.groupBy(placed.objects, sourceOf)
+  const taken = placed.translations.map((it) => {
+    const objects = bySource.get(sourceKey(it.kind, it.name)) ?? []
+    return takePlacedObjects(it, { ...placed, objects })
+  })
+  const takenPools = taken
+    .flatMap((it) => it.objects)
+    .filter(({ kind }) => kind === 'IPAddressPool')
+  const excluded = findExcludedNamespaces(takenPools, snapshot)
+  const translations = taken.map((it) => admitHolders(it, excluded))
   const objects = translations.flatMap((it) => it.objects)
   const newPools = objects.filter(({ kind }) => kind === 'IPAddressPool')
   const pools = [...existing.IPAddressPool, ...newPools]
@@ -40,15 +48,16 @@ export function convertOpenElb(
 
 const NAME = 'metadata.name'
 
-/** Returns the objects with the names that they get in the cluster, and without the labels of the controller. */
+/** Returns the objects of the translation with the names that they get in the cluster, and without the labels of the controller. */
 function takePlacedObjects(
   translation: Translation,
   { objects, aliases }: PlacedObjects,
 ): Translation {
   const { kind, name, notes } = translation
-  const own = objects
-    .filter((object) => sourceOf(object) === sourceKey(kind, name))
-    .map((object): TranslatedObject => ({ ...object, metadata: { name: object.metadata.name } }))
+  const own = objects.map((object): TranslatedObject => ({
+    ...object,
+    metadata: { name: object.metadata.name },
+  }))
   const pool = kind === 'Eip' ? aliases.get(name) : undefined
   if (pool === undefined) return { ...translation, objects: own }
   const isNew = own.some((object) => object.kind === 'IPAddressPool')
@@ -60,12 +69,14 @@ function takePlacedObjects(
 }
 
 /** Opens a pool to the namespaces of all Services that have one of its addresses. */
-function admitHolders(translation: Translation, snapshot: Snapshot): Translation {
+function admitHolders(
+  translation: Translation,
+  byPool: ReadonlyMap<unknown, ExcludedNamespaces>,
+): Translation {
   const notes: Note[] = []
   const objects = translation.objects.map((object): TranslatedObject => {
-    if (object.kind !== 'IPAddressPool') return object
-    const excluded = findExcludedNamespaces(object, snapshot)
-    if (excluded.size === 0) return object
+    const excluded = byPool.get(object)
+    if (!excluded) return object
     const list = [...excluded].map(([name, services]) => `${name} (${services.join(', ')})`)
     const message = `added for Services that have an address of the pool: ${list.join(', ')}`
     const at = 'spec.serviceAllocation.namespaces'

@@ -4,27 +4,35 @@
  */
 import { parsePool } from '../../../core/config/parse/pool.ts'
 import { checkServiceAllocation } from '../../../core/ipam/candidate-pools.ts'
-import { rangeContains } from '../../../core/net/ip-range.ts'
+import { indexRanges } from '../../../core/net/sorted-ranges.ts'
 import { isManaged } from '../../../report/snapshot/services.ts'
 import type { Snapshot } from '../../../report/snapshot/snapshot.ts'
 
-/** Returns the Services with an address of the pool whose namespace it excludes, by namespace. */
+/** By namespace: the Services with an address of a pool that excludes it. */
+export type ExcludedNamespaces = ReadonlyMap<string, readonly string[]>
+
+/** Returns only the pools that exclude a namespace. */
 export function findExcludedNamespaces(
-  poolObject: unknown,
+  poolObjects: readonly unknown[],
   snapshot: Snapshot,
-): ReadonlyMap<string, readonly string[]> {
-  const pool = parsePool(poolObject, [])
-  const excluded = snapshot.services.filter((service) => {
-    if (!pool?.serviceAllocation || !isManaged(snapshot, service)) return false
-    const labels = snapshot.namespaces.get(service.namespace) ?? {}
-    const ips = service.ips
-    return (
-      ips.some((ip) => pool.ranges.some((range) => rangeContains(range, ip))) &&
-      checkServiceAllocation(pool, service, labels)?.cause === 'namespace'
-    )
+): ReadonlyMap<unknown, ExcludedNamespaces> {
+  const pools = poolObjects.flatMap((object) => {
+    const pool = parsePool(object, [])
+    return pool?.serviceAllocation ? { object, pool } : []
   })
-  const byNamespace = Map.groupBy(excluded, ({ namespace }) => namespace)
-  return new Map([...byNamespace].map(([name, its]) => [name, its.map(({ key }) => key)]))
+  const poolsAt = indexRanges(pools, ({ pool }) => pool.ranges)
+  const excluded = new Map<unknown, Map<string, string[]>>()
+  for (const service of snapshot.services.filter((it) => isManaged(snapshot, it))) {
+    const { key, namespace, ips } = service
+    const labels = snapshot.namespaces.get(namespace) ?? {}
+    for (const { object, pool } of new Set(ips.flatMap(poolsAt))) {
+      if (checkServiceAllocation(pool, service, labels)?.cause !== 'namespace') continue
+      const byNamespace = excluded.get(object) ?? new Map<string, string[]>()
+      excluded.set(object, byNamespace)
+      if (!byNamespace.get(namespace)?.push(key)) byNamespace.set(namespace, [key])
+    }
+  }
+  return excluded
 }
 
 /** `spec` of an IPAddressPool. */

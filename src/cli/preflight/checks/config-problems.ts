@@ -22,23 +22,33 @@ const ALTERNATIVES = new Map([
   ['spec.interface', 'spec.peerAddress'],
 ])
 
+const toSchema = (spec: z.ZodType = z.unknown()) => z.object({ metadata, spec: spec.optional() })
+const SCHEMAS = new Map<string | undefined, z.ZodType>(
+  CUSTOM_RESOURCES.map(({ kind, spec }) => [kind, toSchema(spec)]),
+)
+const OTHER_KIND = toSchema()
+
 export function findConfigProblems(written: readonly ConfigObject[]): ConfigProblem[] {
   const objects = written.map((it): ConfigObject => {
     const converted = it.kind === 'BGPPeer' && convertBgpPeer(it, `${GROUP}/v1beta2`)
     return converted && converted.ok ? converted.object : it
   })
-  const cleared = objects.map((it) => {
-    const spec = CUSTOM_RESOURCES.find(({ kind }) => kind === it.kind)?.spec ?? z.unknown()
-    return clearInvalidFields(it, z.object({ metadata, spec: spec.optional() }))
-  })
-  const places = cleared.flatMap(({ object, paths }) =>
-    paths.flatMap((it) => [it, ALTERNATIVES.get(it) ?? it]).map((it) => `${idOf(object)} ${it}.`),
+  const cleared = objects.map((it) => clearInvalidFields(it, SCHEMAS.get(it.kind) ?? OTHER_KIND))
+  const places = Map.groupBy(
+    cleared.flatMap(({ object, paths }) =>
+      paths
+        .flatMap((it) => [it, ALTERNATIVES.get(it) ?? it])
+        .map((path) => ({ id: idOf(object), path })),
+    ),
+    ({ id }) => id,
   )
   const further = [
     ...parse(cleared.map(({ object }) => object).filter(({ kind }) => kind === 'IPAddressPool')),
     // Each object alone: without its selectors, it would seem to conflict with others.
     ...cleared.flatMap(({ object }) => parse([object])).filter(({ transient }) => !transient),
-  ].filter(({ object, path }) => !places.some((it) => `${object} ${path}.`.startsWith(it)))
+  ].filter(
+    ({ object, path }) => !places.get(object)?.some((it) => `${path}.`.startsWith(`${it.path}.`)),
+  )
   return [...new Map([...parse(objects), ...further].map((it) => [formatProblem(it), it])).values()]
 }
 

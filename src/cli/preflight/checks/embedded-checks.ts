@@ -6,7 +6,7 @@ import {
 } from '../../../core/config/annotation-problems.ts'
 import { formatIp, parseIp } from '../../../core/net/ip.ts'
 import type { EmbeddedRequest, FileFinding, FileResults } from './file-findings.ts'
-import { hasAddress, poolOf } from './file-pools.ts'
+import { indexClusters, poolOf } from './file-pools.ts'
 import type { FilePools } from './file-pools.ts'
 import { findPlaceholders } from './placeholders.ts'
 import { suggest } from './written-object.ts'
@@ -17,13 +17,16 @@ const OF_POOL = /\/address-pool$/
 const LIKE_ADDRESS = /^\d+\.|:.*:/
 
 export type Claim = Pick<EmbeddedRequest, 'file' | 'line' | 'owner' | 'value' | 'sharingKey'>
+/** By address. */
+type Claims = Map<string, Claim[]>
 
 export function checkEmbeddedRequests(
   all: readonly EmbeddedRequest[],
   pools: FilePools,
   ofServices: readonly Claim[],
 ): FileResults {
-  const claims = [...ofServices]
+  const claims: Claims = new Map()
+  for (const claim of ofServices) addClaim(claims, claim)
   const results = all.map((request) => ({ ...request, ...check(request, pools, claims) }))
   return {
     findings: results.flatMap(({ file, line, key, problems }) =>
@@ -37,7 +40,7 @@ export function checkEmbeddedRequests(
 function check(
   request: EmbeddedRequest,
   pools: FilePools,
-  claims: Claim[],
+  claims: Claims,
 ): { problems: string[]; reason?: string } {
   const { key, value, isAnnotation, isActive, wrongKind } = request
   if (wrongKind)
@@ -58,7 +61,7 @@ function check(
   const problems = OF_POOL.test(key) ? checkPoolName(value, pools) : checkAddresses(request, pools)
   const hasClusters = (pools.hasVariants ?? pools.clusters.length > 1) && OF_ADDRESSES.test(key)
   if (OF_ADDRESSES.test(key) && !hasClusters) problems.push(...findConflicts(request, claims))
-  claims.push(request)
+  addClaim(claims, request)
   const rest = hasClusters && 'not compared with other Services, which may be in another cluster'
   const reason = pools.obstacle ?? rest
   return { problems, ...(reason && { reason: `${key} is ${reason}` }) }
@@ -70,17 +73,21 @@ const listAddresses = ({ value }: Claim): string[] =>
     .flatMap((it) => parseIp(it.trim()) ?? [])
     .map(formatIp)
 
+function addClaim(claims: Claims, claim: Claim): void {
+  for (const ip of listAddresses(claim)) if (!claims.get(ip)?.push(claim)) claims.set(ip, [claim])
+}
+
 /** One chart may repeat an address, and a Service beside a file with values may be its output. */
 const isPartOf = (claim: Claim, { owner }: Claim): boolean =>
   claim.owner === owner || claim.file.replace(/[\\/][^\\/]*$/, '') === owner
 
-const findConflicts = (request: Claim, claims: readonly Claim[]): string[] =>
+const findConflicts = (request: Claim, claims: Claims): string[] =>
   listAddresses(request).flatMap((ip) => {
+    const mayShare = ({ sharingKey }: Claim) =>
+      sharingKey !== '' && sharingKey === request.sharingKey
     const other = claims
-      .filter(
-        (it) => !isPartOf(it, request) && !isPartOf(request, it) && listAddresses(it).includes(ip),
-      )
-      .find((it) => it.sharingKey === '' || it.sharingKey !== request.sharingKey)
+      .get(ip)
+      ?.find((it) => !mayShare(it) && !isPartOf(it, request) && !isPartOf(request, it))
     if (!other) return []
     return `${other.file}:${other.line} requests ${ip}, too: choose another address, or give both the same metallb.io/allow-shared-ip`
   })
@@ -89,21 +96,21 @@ const hasPlaceholder = (key: string, value: string): boolean =>
   findPlaceholders(value, [key]).length > 0
 
 function checkPoolName(name: string, { clusters }: FilePools): string[] {
-  const names = clusters.flat().flatMap((it) => poolOf(it)?.name ?? [])
-  if (clusters.length === 0 || names.includes(name)) return []
-  return [`these files have no IPAddressPool "${name}"${suggest(name, names)}`]
+  const { byName } = indexClusters(clusters)
+  if (clusters.length === 0 || byName.has(name)) return []
+  return [`these files have no IPAddressPool "${name}"${suggest(name, [...byName.keys()])}`]
 }
 
 function checkAddresses({ value, pool }: EmbeddedRequest, { clusters }: FilePools): string[] {
-  const all = clusters.flat().map((it) => poolOf(it))
-  const named = all.filter((it) => it?.name === pool)
-  const [pools, place] =
-    named.length > 0 ? [named, `IPAddressPool/${pool}`] : [all, 'the pools in these files']
+  const { at, byName } = indexClusters(clusters)
+  const isNamed = byName.has(pool)
+  const place = isNamed ? `IPAddressPool/${pool}` : 'the pools in these files'
   return value.split(',').flatMap((part) => {
     const text = part.trim()
     const ip = parseIp(text)
     if (!ip) return LIKE_ADDRESS.test(text) ? `expected an IP address, got "${text}"` : []
-    if (pools.length === 0 || pools.some((it) => hasAddress(it, ip))) return []
+    if (clusters.length === 0 || at(ip).some((it) => !isNamed || poolOf(it)?.name === pool))
+      return []
     return `expected an address of ${place}, got ${text}`
   })
 }

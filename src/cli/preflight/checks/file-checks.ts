@@ -48,8 +48,9 @@ export function checkWrittenObjects(
   const config = [...new Set(groups.flat())].filter(isConfig)
   const pools = findPools(groups, skippedKinds)
   const services = checkServices(groups, pools)
-  const embedded = requests.filter((it) => !isCopy(it, groups))
-  const ofRequests = [services, checkEmbeddedRequests(embedded, pools, services.claims)]
+  const embedded = dropCopies(requests, groups)
+  const claims = embedded.length > 0 ? services.listClaims() : []
+  const ofRequests = [services, checkEmbeddedRequests(embedded, pools, claims)]
   const findings = [
     ...config.flatMap(checkAlone),
     ...groups.flatMap((group) => checkTogether(group.filter(isConfig))),
@@ -64,9 +65,15 @@ export function checkWrittenObjects(
 }
 
 /** Charts and kustomizations can give all their objects the annotations of the Service. */
-const isCopy = ({ wrongKind, key, value }: EmbeddedRequest, groups: Groups): boolean =>
-  wrongKind !== undefined &&
-  groups.flat().some(({ object }) => isService(object) && annotationsOf(object)[key] === value)
+function dropCopies(requests: readonly EmbeddedRequest[], groups: Groups): EmbeddedRequest[] {
+  const services = groups.flat().filter(({ object }) => isService(object))
+  const entries = services.flatMap(({ object }) => Object.entries(annotationsOf(object)))
+  const known = new Set(entries.map((it) => JSON.stringify(it)))
+  return requests.filter(
+    ({ wrongKind, key, value }) =>
+      wrongKind === undefined || !known.has(JSON.stringify([key, value])),
+  )
+}
 
 const NO_CLUSTER = { serviceCidrs: [], nodeAddresses: [] }
 

@@ -67,7 +67,7 @@ export const byPlace = (a: Place, b: Place): number =>
 
 const withNamespace = z.object({ metadata: z.object({ namespace: z.string() }) })
 
-export const namespaceOf = ({ object }: WrittenObject): string | undefined =>
+export const namespaceOf = ({ object }: Pick<WrittenObject, 'object'>): string | undefined =>
   withNamespace.safeParse(object).data?.metadata.namespace
 
 const toPrefix = (path: string): string => path && `${path.replace(/\["?(.*?)"?\]/g, '.$1')}.`

@@ -1,11 +1,13 @@
 /** Compares the pools of files with the requests of Services, and with the addresses of peers. */
 import * as z from 'zod'
-import type { Pool, Service } from '../../../core/config/model.ts'
+import type { Service } from '../../../core/config/model.ts'
 import { parsePool } from '../../../core/config/parse/pool.ts'
+import { parseAddressRequest } from '../../../core/ipam/address-request.ts'
 import { memoize } from '../../../core/memoize.ts'
 import { rangeContains } from '../../../core/net/ip-range.ts'
 import { parseIp } from '../../../core/net/ip.ts'
 import type { Ip } from '../../../core/net/ip.ts'
+import { indexRanges } from '../../../core/net/sorted-ranges.ts'
 import {
   rebuildAllocator,
   simulateAllAllocations,
@@ -30,8 +32,22 @@ export interface FilePools {
 const isPool = ({ object }: WrittenObject) => object.kind === 'IPAddressPool'
 export const poolOf = memoize(({ object }: WrittenObject) => parsePool(object, []))
 
-export const hasAddress = (pool: Pool | undefined, ip: Ip): boolean =>
-  pool?.ranges.some((it) => rangeContains(it, ip)) === true
+/** Finds pools by an address, by their name, and by a namespace that they list. */
+function indexPools(pools: readonly WrittenObject[]) {
+  const positions = new Map(pools.map((it, i) => [it, i]))
+  const positionOf = (it: WrittenObject) => positions.get(it) ?? 0
+  const find = indexRanges(pools, (it) => poolOf(it)?.ranges ?? [])
+  const namespaces = pools.flatMap((pool) =>
+    (poolOf(pool)?.serviceAllocation?.namespaces ?? []).map((name) => ({ name, pool })),
+  )
+  return {
+    at: (ip: Ip) => find(ip).sort((a, b) => positionOf(a) - positionOf(b)),
+    byName: Map.groupBy(pools, (it) => poolOf(it)?.name ?? ''),
+    byNamespace: Map.groupBy(namespaces, ({ name }) => name),
+  }
+}
+
+export const indexClusters = memoize((clusters: Groups) => indexPools(clusters.flat()))
 
 export function findPools(groups: Groups, skippedKinds: ReadonlySet<string>): FilePools {
   const poolGroups = groups.map((it) => it.filter(isPool)).filter((it) => it.length > 0)
@@ -108,10 +124,26 @@ export function simulateAllocations(
     const results = simulateAllAllocations(allocator, snapshot)
     return (it: Service) => results.get(it.key) ?? simulateAllocation(allocator, snapshot, it)
   })
+  const { at, byName, byNamespace } = indexClusters(clusters)
+  const allocatorOf = new Map(
+    clusters.flatMap((pools, i) => pools.map((it) => [it, allocators[i]])),
+  )
   return (service) => {
-    const results = allocators.map((allocate) => allocate(service))
-    if (results.some(({ ips }) => ips.length > 0)) return undefined
-    return results[0]?.events.map(({ message }) => message).join('; ')
+    const parsed = parseAddressRequest(service)
+    const { ips = [], pool = '' } = parsed.ok ? parsed.request : {}
+    // With a folder for each tenant, there are thousands of clusters: try the likely ones first.
+    const likely = [
+      ips.flatMap(at)[0],
+      byName.get(pool)?.[0],
+      byNamespace.get(service.namespace)?.[0]?.pool,
+    ]
+    const serves = (allocate?: (typeof allocators)[number]) =>
+      Boolean(allocate?.(service).ips.length)
+    if (likely.some((it) => it && serves(allocatorOf.get(it))) || allocators.some(serves))
+      return undefined
+    return allocators[0]?.(service).events
+      .map(({ message }) => message)
+      .join('; ')
   }
 }
 
@@ -122,21 +154,24 @@ export function checkPeerAddresses(
   group: readonly WrittenObject[],
   { clusters }: FilePools,
 ): FileFinding[] {
-  const pools = group.some(isPool) || clusters.length > 1 ? group.filter(isPool) : clusters.flat()
+  const { at } =
+    group.some(isPool) || clusters.length > 1
+      ? indexPools(group.filter(isPool))
+      : indexClusters(clusters)
   return group.flatMap((written) => {
     const address = peer.safeParse(written.object).data?.spec.peerAddress ?? ''
     const ip = parseIp(address)
-    const pool = ip && pools.find((it) => isResolved(it, 'spec') && assigns(it, ip))
+    const pool = ip && at(ip).find((it) => isResolved(it, 'spec') && assigns(it, ip))
     if (!pool) return []
     const message = `expected an address outside the pools, got ${address} of ${idOf(pool.object)}: remove it from the pool, or a Service can get the address of the router`
     return toFindings('warning', written, [{ path: 'spec.peerAddress', message }])
   })
 }
 
-/** Returns true if a Service can get the address without a request. */
+/** Returns true if a Service can get this address of the pool without a request. */
 function assigns(written: WrittenObject, ip: Ip): boolean {
   const pool = poolOf(written)
-  if (!pool?.autoAssign || !hasAddress(pool, ip)) return false
+  if (!pool?.autoAssign) return false
   const reserved = toSnapshot([written], []).poolOptions.get(pool.name)?.options.reserved
   return !reserved?.some((it) => rangeContains(it, ip))
 }

@@ -1,10 +1,11 @@
 /** Warns of names that no file defines, of pools that no file advertises, and of BGP without a peer. */
 import * as z from 'zod'
 import { labelSelector } from '../../../core/config/crd/schema.ts'
+import { indexBySelectors } from '../../../core/config/label-index.ts'
+import type { LabelSelector, Labels } from '../../../core/config/label-selector.ts'
 import { classifyCommunity, resolveCommunity } from '../../../core/config/parse/community.ts'
 import { nameOf, trimSpec } from '../../../core/config/parse/object.ts'
 import { parsePool } from '../../../core/config/parse/pool.ts'
-import { selectAdvertisedPools } from '../../../core/config/pool-index.ts'
 import { memoize } from '../../../core/memoize.ts'
 import { idOf } from './config-problems.ts'
 import { selectValues } from './field-values.ts'
@@ -30,7 +31,8 @@ export function checkReferences(
   all: readonly WrittenObject[],
   skippedKinds: ReadonlySet<string>,
 ): FileFinding[] {
-  const ofKind = (kind: string) => all.filter(({ object }) => object.kind === kind)
+  const byKind = Map.groupBy(all, ({ object }) => object.kind)
+  const ofKind = (kind: string) => byKind.get(kind) ?? []
   const check = (
     field: 'ipAddressPools' | 'peers' | 'communities' | 'bfdProfile',
     kind: string,
@@ -61,7 +63,7 @@ export function checkReferences(
     })
   }
   const pools = ADVERTISEMENTS.some((it) => skippedKinds.has(it)) ? [] : ofKind('IPAddressPool')
-  const advertisements = ADVERTISEMENTS.flatMap(ofKind)
+  const findSelecting = indexBySelectors(ADVERTISEMENTS.flatMap(ofKind), poolSelectorsOf)
   // Files without a pool are only a part of the configuration.
   const needsPeer = !skippedKinds.has('BGPPeer') && ofKind('IPAddressPool').length > 0
   return [
@@ -69,7 +71,7 @@ export function checkReferences(
     ...check('peers', 'BGPPeer'),
     ...check('communities', 'Community'),
     ...check('bfdProfile', 'BFDProfile'),
-    ...pools.flatMap((it) => checkAdvertised(it, advertisements)),
+    ...pools.flatMap((it) => checkAdvertised(it, findSelecting)),
     ...(needsPeer ? ofKind('BGPAdvertisement') : []).flatMap((it) =>
       checkHasPeer(it, ofKind('BGPPeer')),
     ),
@@ -89,19 +91,24 @@ const listAliases = ({ object }: WrittenObject): string[] =>
 const needsAlias = (text: string): boolean =>
   classifyCommunity(resolveCommunity(text, new Map())) === 'alias'
 
+/** The name of a pool as a label, with a key that no real one can have. */
+const NAME = ' name'
+
+/** An advertisement whose pools are unknown may select each one. */
+function poolSelectorsOf(advertisement: WrittenObject): readonly LabelSelector[] {
+  const { ipAddressPools: values, ipAddressPoolSelectors: selectors } = referencesOf(advertisement)
+  const isKnown = isResolved(advertisement, 'spec.ipAddressPools', 'spec.ipAddressPoolSelectors')
+  if (!isKnown || values.length + selectors.length === 0) return [{}]
+  return [...selectors, { matchExpressions: [{ key: NAME, operator: 'In', values }] }]
+}
+
 function checkAdvertised(
   written: WrittenObject,
-  advertisements: readonly WrittenObject[],
+  findSelecting: (labels: Labels) => readonly WrittenObject[],
 ): FileFinding[] {
   const pool = parsePool(written.object, [])
   if (!pool || !isResolved(written, 'metadata.name', 'metadata.labels')) return []
-  const selecting = advertisements.filter((it) => {
-    const { ipAddressPools, ipAddressPoolSelectors } = referencesOf(it)
-    return (
-      !isResolved(it, 'spec.ipAddressPools', 'spec.ipAddressPoolSelectors') ||
-      selectAdvertisedPools([pool], ipAddressPools, ipAddressPoolSelectors).length > 0
-    )
-  })
+  const selecting = findSelecting({ ...pool.labels, [NAME]: pool.name })
   const applied = selecting.filter((it) => mayBeApplied(it, written))
   if (applied.some((it) => mayShareNamespace(it, written))) return []
   const [other, unlisted] = [applied[0], selecting[0]]

@@ -6,11 +6,12 @@ import type { Service } from '../../../core/config/model.ts'
 import { parseAddressRequest } from '../../../core/ipam/address-request.ts'
 import { sharingConflict, sharingOf } from '../../../core/ipam/sharing.ts'
 import { formatIp } from '../../../core/net/ip.ts'
+import { SharingConflicts } from '../../../report/snapshot/sharing-conflicts.ts'
 import { idOf } from './config-problems.ts'
 import type { Claim } from './embedded-checks.ts'
 import { formatPlace, isResolved, toFindings, toProblem } from './file-findings.ts'
 import type { FileFinding, FileResults, Groups, Skipped, WrittenObject } from './file-findings.ts'
-import { hasAddress, poolOf, simulateAllocations } from './file-pools.ts'
+import { indexClusters, simulateAllocations } from './file-pools.ts'
 import type { FilePools } from './file-pools.ts'
 import { hasRequest, isService, mayBeOurClass, typeOf } from './request-keys.ts'
 import { completeService } from './written-service.ts'
@@ -46,7 +47,10 @@ const SHARING_FIELDS = [
   'externalTrafficPolicy',
 ].map((it) => `spec.${it}`)
 
-export function checkServices(groups: Groups, pools: FilePools): FileResults & { claims: Claim[] } {
+export function checkServices(
+  groups: Groups,
+  pools: FilePools,
+): FileResults & { listClaims: () => Claim[] } {
   const services = [...new Set(groups.flat())].filter(({ object }) => isService(object))
   const checked = new Map(services.map((it) => [it, checkAlone(it)]))
   const requestsOf = (all: readonly WrittenObject[]) =>
@@ -64,12 +68,13 @@ export function checkServices(groups: Groups, pools: FilePools): FileResults & {
     )
   const uncompared = pools.obstacle ? rest.filter((it) => hasRequest(it.written.object)) : []
   return {
-    claims: rest.map(({ written, path, service, ips }) => ({
-      ...written.placeOf(path),
-      owner: idOf(written.object),
-      value: ips.join(),
-      sharingKey: sharingOf(service).key,
-    })),
+    listClaims: () =>
+      rest.map(({ written, path, service, ips }) => ({
+        ...written.placeOf(path),
+        owner: idOf(written.object),
+        value: ips.join(),
+        sharingKey: sharingOf(service).key,
+      })),
     findings: [
       ...[...checked.values()].flatMap(({ findings }) => findings),
       ...report('error', conflicts),
@@ -88,7 +93,7 @@ function checkExternalIps(all: readonly Request[], { clusters }: FilePools): Fil
   const requested = new Set(all.flatMap(({ ips }) => ips))
   return all.flatMap(({ written, service }) => {
     const problems = service.externalIPs
-      .filter((ip) => clusters.flat().some((it) => hasAddress(poolOf(it), ip)))
+      .filter((ip) => indexClusters(clusters).at(ip).length > 0)
       .map(formatIp)
       .filter((ip) => !requested.has(ip))
       .map((ip) => ({
@@ -167,18 +172,20 @@ const dropReplaced = (all: readonly Request[]): Request[] => [
 
 /** Finds Services that request an address which they cannot share. No pool can solve this. */
 function findConflicts(group: readonly Request[]): (readonly [Request, string])[] {
-  const holders = new Map<string, readonly Request[]>()
-  return dropReplaced(group).flatMap((request) =>
+  const requests = new Map(dropReplaced(group).map((it) => [it.service, it]))
+  const byAddress = new Map<string, SharingConflicts>()
+  return [...requests].flatMap(([service, request]) =>
     request.ips.flatMap((ip) => {
-      const others = holders.get(ip) ?? []
-      for (const { service, written, path } of others) {
-        const conflict = sharingConflict(sharingOf(service), sharingOf(request.service))
-        if (conflict === undefined) continue
-        const other = `${idOf(written.object)} in ${formatPlace(written.placeOf(path))}`
-        return [[request, `${other} requests ${ip}, too: ${conflict}`] as const]
+      const holders = byAddress.get(ip) ?? new SharingConflicts()
+      byAddress.set(ip, holders)
+      const [holder] = holders.of(service).map((it) => requests.get(it))
+      if (!holder) {
+        holders.add(service)
+        return []
       }
-      holders.set(ip, [...others, request])
-      return []
+      const other = `${idOf(holder.written.object)} in ${formatPlace(holder.written.placeOf(holder.path))}`
+      const conflict = sharingConflict(sharingOf(holder.service), sharingOf(service))
+      return [[request, `${other} requests ${ip}, too: ${conflict}`] as const]
     }),
   )
 }

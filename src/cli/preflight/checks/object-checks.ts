@@ -124,8 +124,12 @@ export function checkSessions(
   keepsConnections: boolean,
 ): Findings {
   if (forecasts.length === 0) return undefined
-  const nodesOf = (field: 'peers' | 'lostPeers', peer: string) =>
-    forecasts.filter((it) => it[field].includes(peer)).map(({ node }) => node)
+  const groupNodes = (field: 'peers' | 'lostPeers') =>
+    Map.groupBy(
+      forecasts.flatMap((it) => it[field].map((peer) => ({ peer, node: it.node }))),
+      ({ peer }) => peer,
+    )
+  const served = groupNodes('peers')
   const kept = forecasts.filter(({ lostPeers }) => lostPeers.length === 0)
   const hasSecrets = bgp.peers.some(({ spec }) => spec.passwordSecret?.name)
   return [
@@ -142,14 +146,14 @@ export function checkSessions(
             ),
           ),
         ]),
-    ...[...new Set(forecasts.flatMap(({ lostPeers }) => lostPeers))].map((peer) =>
+    ...[...groupNodes('lostPeers')].map(([peer, its]) =>
       error(
-        `no session with ${peer} on ${formatList(nodesOf('lostPeers', peer))}`,
+        `no session with ${peer} on ${formatList(its.map(({ node }) => node))}`,
         `correct BGPPeer/${peer}`,
       ),
     ),
     ...bgp.peers
-      .filter(({ name, spec }) => spec.sourceAddress && nodesOf('peers', name).length > 1)
+      .filter(({ name, spec }) => spec.sourceAddress && (served.get(name)?.length ?? 0) > 1)
       .map(({ name, spec }) =>
         warning(
           `${name} works only on the node with ${spec.sourceAddress}; the others will report a failed session`,

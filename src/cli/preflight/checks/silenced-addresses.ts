@@ -88,16 +88,19 @@ export function checkAnnouncements(snapshot: Snapshot, facts: MetallbFacts): Fin
 function isInLayer2(snapshot: Snapshot, service: Service, ip: Ip): boolean {
   const { candidates } = findCandidates(toEligibilityInput(snapshot, service))
   const own = candidates.find((it) => it.ip === formatIp(ip))
-  return own !== undefined && snapshot.nodes.some(({ name }) => canServe(own, name))
+  return own !== undefined && own.nodes.some((node) => canServe(own, node))
 }
 
 function isInBgp(snapshot: Snapshot, service: Service, ip: Ip): boolean {
   if (snapshot.bgp.advertisements.length === 0) return false
   const withEndpoints = new Set(snapshot.endpoints.get(service.key)?.map((it) => it.nodeName))
   if (withEndpoints.size === 0) return false
-  return snapshot.nodes
-    .filter(({ name }) => service.externalTrafficPolicy === 'Cluster' || withEndpoints.has(name))
-    .some((node) => !explainNoRoute(snapshot, { ...service, ips: [ip] }, node))
+  const nodes =
+    service.externalTrafficPolicy === 'Cluster'
+      ? snapshot.nodes
+      : snapshot.nodes.filter(({ name }) => withEndpoints.has(name))
+  const alone = { ...service, ips: [ip] }
+  return nodes.some((node) => !explainNoRoute(snapshot, alone, node))
 }
 
 /** Returns copies of the snapshot. Each escapes one more of our rules, and the last one all. */

@@ -143,9 +143,9 @@ interface Named {
 const namesOf = (entries: readonly Named[]): readonly string[] => entries.map(({ name }) => name)
 
 const findRepeatedNames = (entries: readonly Named[]): string[] =>
-  namesOf(entries)
-    .filter((name, index, names) => names.indexOf(name) < index)
-    .map((name) => `"${name}" is there twice: give each entry its own name`)
+  [...Map.groupBy(entries, ({ name }) => name).values()]
+    .flatMap((same) => same.slice(1))
+    .map(({ name }) => `"${name}" is there twice: give each entry its own name`)
 
 /** Returns labels that the selector matches. */
 const buildNode = (selector: NodeSelector): Labels => ({
