@@ -4,26 +4,21 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { countOf } from '../core/format-list.ts'
 import { BgpSessions } from './bgp-sessions.tsx'
 import { FailoverHistory } from './failover-history.tsx'
-import { countServices, describeFailovers, search, toRows } from './model.ts'
+import { countServices, describeFailovers, toRows } from './model.ts'
 import { NodeFailures } from './node-failures.tsx'
+import { findNotice } from './notice.ts'
 import { PathPanel } from './path-panel.tsx'
 import { Pools } from './pools.tsx'
 import { Problems } from './problems.tsx'
 import { useOpenService } from './route.ts'
 import { SearchResults } from './search-results.tsx'
+import { search } from './search.ts'
 import { Segment } from './segment.tsx'
 import { Services } from './services.tsx'
-import { subscribe } from './subscribe.ts'
-import type { LiveState } from './subscribe.ts'
-
-const CONNECTION_TEXT = {
-  connecting: 'connecting',
-  live: 'live',
-  lost: 'connection lost, reconnecting',
-}
+import { INITIAL_STATE, subscribe } from './subscribe.ts'
 
 function App() {
-  const [live, setLive] = useState<LiveState>()
+  const [live, setLive] = useState(INITIAL_STATE)
   const [query, setQuery] = useState('')
   const [announcement, setAnnouncement] = useState('')
   const searchInput = useRef<HTMLInputElement>(null)
@@ -44,7 +39,7 @@ function App() {
     return () => removeEventListener('keydown', focusSearch)
   }, [])
 
-  const report = live?.report
+  const { report } = live
   const rows = useMemo(() => (report ? toRows(report) : []), [report])
   const found = useMemo(() => search(rows, query), [rows, query])
   const showInTable = (newQuery: string) => {
@@ -54,8 +49,7 @@ function App() {
     table?.scrollIntoView({ behavior: reducedMotion ? 'auto' : 'smooth', block: 'nearest' })
     table?.querySelector<HTMLElement>('h2')?.focus({ preventScroll: true })
   }
-  const connection = live?.connection ?? 'connecting'
-  const isStale = connection === 'lost'
+  const notice = findNotice(live)
   return (
     <>
       <a class="skip" href="#services">
@@ -65,8 +59,8 @@ function App() {
         <h1>
           <img src="/icon.svg" alt="" width="28" height="28" /> Bellwether
         </h1>
-        <p class={`connection ${connection}`} role="status">
-          {CONNECTION_TEXT[connection]}
+        <p class={`connection ${notice ? (notice.isFault ? 'lost' : '') : 'live'}`} role="status">
+          {notice?.label ?? 'live'}
         </p>
         <form role="search" onSubmit={(event) => (event.preventDefault(), showInTable(query))}>
           <label for="search">Find a Service or address</label>
@@ -93,10 +87,10 @@ function App() {
       <p class="visually-hidden" id="announcement" aria-live="polite">
         {announcement}
       </p>
-      <main aria-busy={!report} class={isStale ? 'stale' : ''}>
+      <main class={notice ? 'stale' : ''}>
+        <Problems report={report} notice={notice} />
         {report && (
           <>
-            <Problems problems={report.problems} speakers={report.speakers} isStale={isStale} />
             <div class="columns">
               <Services rows={found} total={countServices(rows)} query={query} />
               <Segment
@@ -114,12 +108,13 @@ function App() {
           </>
         )}
       </main>
-      {live && report && openService !== undefined && (
+      {report && openService !== undefined && (
         <PathPanel
           key={openService}
           service={openService}
           rows={rows.filter(({ key }) => key === openService)}
-          live={live}
+          eventCount={live.eventCount}
+          notice={notice}
           onClose={closeService}
         />
       )}

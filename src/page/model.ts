@@ -38,17 +38,6 @@ export const listFeatures = ({ allNodes, egress, addressCount }: ServiceRow): st
 /** Faster than `compare`, which matters for thousands of rows. */
 const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
-/** Returns the rows that contain all words of the query. */
-export function search(all: readonly Row[], query: string): readonly Row[] {
-  const words = query.toLowerCase().split(/\s+/).filter(Boolean)
-  if (words.length === 0) return all
-  // `node:w1` does not find w10, if there is a node w1.
-  const isName = (word: string) =>
-    /^(?:node|pool):./.test(word) && all.some((it) => it.searchText.includes(`${word} `))
-  const parts = words.map((word) => (isName(word) ? `${word} ` : word))
-  return all.filter(({ searchText }) => parts.every((part) => searchText.includes(part)))
-}
-
 /** Returns the nodes that announce the Service. */
 export const formatPlace = ({ owner, bgp }: ServiceRow): string =>
   [owner?.node, bgp].filter(Boolean).join(', ') || 'not announced'

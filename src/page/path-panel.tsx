@@ -1,47 +1,38 @@
 /** Dialog with the path of one Service. Asks the controller for it after each event of the stream. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ServicePath } from '../report/dashboard/dashboard-report.ts'
+import { CopyButton } from './copy-button.tsx'
+import { Modal } from './modal.tsx'
 import type { Row } from './model.ts'
+import type { Notice } from './notice.ts'
 import { PathSteps } from './path-steps.tsx'
 import { Features } from './service-link.tsx'
 import { StatusMark, worstOf } from './status-mark.tsx'
-import type { LiveState } from './subscribe.ts'
 
 const REQUEST_TIMEOUT_MS = 25_000
+const NO_ANSWER = 'The controller does not answer: this may be out of date'
 
 interface Props {
   /** `namespace/name`, as in the URL. */
   readonly service: string
   /** Empty: there is no such Service. */
   readonly rows: readonly Row[]
-  readonly live: LiveState
+  readonly eventCount: number
+  readonly notice: Notice | undefined
   readonly onClose: () => void
 }
 
-export function PathPanel({ service, rows, live, onClose }: Props) {
-  const dialog = useRef<HTMLDialogElement>(null)
+export function PathPanel({ service, rows, eventCount, notice, onClose }: Props) {
   const [row] = rows
-  const { path, hasFailed } = usePath(row?.key, live.eventCount)
-  const isStale = hasFailed || live.connection === 'lost'
+  const { path, hasFailed } = usePath(row?.key, eventCount)
+  const warning = notice?.title ?? (hasFailed ? NO_ANSWER : undefined)
+  const isStale = warning !== undefined
   useLayoutEffect(() => {
-    const element = dialog.current
-    element?.showModal()
     document.title = `${service} · Bellwether`
-    return () => {
-      // Returns the focus to the link.
-      element?.close()
-      document.title = 'Bellwether'
-    }
+    return () => void (document.title = 'Bellwether')
   }, [])
   return (
-    <dialog
-      id="path"
-      ref={dialog}
-      aria-labelledby="path-title"
-      onCancel={(event) => (event.preventDefault(), onClose())}
-      // The content covers the dialog, so this is a click on the backdrop.
-      onClick={(event) => event.target === dialog.current && onClose()}
-    >
+    <Modal id="path" onClose={onClose}>
       <div class={isStale ? 'content stale' : 'content'} aria-busy={row && !path && !isStale}>
         <div class="title">
           <div>
@@ -53,57 +44,41 @@ export function PathPanel({ service, rows, live, onClose }: Props) {
         </div>
         {isStale && (
           <p class="verdict warning" role="status">
-            <StatusMark status="warning" /> The controller does not answer: this may be out of date.
+            <StatusMark status="warning" /> <span>{warning}.</span>
           </p>
         )}
         {!row && (
           <p class="verdict unknown" role="status">
-            <StatusMark status="unknown" /> Bellwether serves no Service of this name. It may have
-            been deleted.
+            <StatusMark status="unknown" />{' '}
+            <span>Bellwether serves no Service of this name. It may have been deleted.</span>
           </p>
         )}
         {row && path && (
           <>
             <Verdict checks={path.checks} isStale={isStale} />
-            <ConnectCommand service={row.key} />
+            {path.addresses.length > 0 && <ConnectCommand service={row.key} />}
             <PathSteps path={path} rows={rows} />
           </>
         )}
       </div>
-    </dialog>
+    </Modal>
   )
 }
 
-/** Browsers offer the clipboard only to HTTPS and localhost. Elsewhere, a click on the command selects it. */
 function ConnectCommand({ service }: Pick<Props, 'service'>) {
   const command = `kubectl bellwether explain ${service} --connect`
-  const [label, setLabel] = useState('Copy')
-  const copy = () =>
-    navigator.clipboard.writeText(command).then(
-      () => setLabel('Copied'),
-      () => setLabel('Not allowed'),
-    )
   return (
     <p class="sub command">
       <span>These checks see no packets. To follow a real connection:</span>
       <code>{command}</code>
-      {isSecureContext && (
-        <button
-          type="button"
-          aria-live="polite"
-          onClick={() => void copy()}
-          onBlur={() => setLabel('Copy')}
-        >
-          {label}
-        </button>
-      )}
+      <CopyButton label="Copy command" text={command} />
     </p>
   )
 }
 
 /** The problems and fixes that `explain` prints. */
 function Verdict({ checks, isStale }: Pick<ServicePath, 'checks'> & { readonly isStale: boolean }) {
-  const problems = checks.filter(({ remedy }) => remedy !== undefined)
+  const problems = checks.flatMap(({ remedy, ...check }) => (remedy ? { ...check, remedy } : []))
   const status = worstOf(checks)
   return (
     <div role="status">
@@ -120,6 +95,7 @@ function Verdict({ checks, isStale }: Pick<ServicePath, 'checks'> & { readonly i
             <br />
             <b>Fix:</b> {remedy}
           </span>
+          <CopyButton label="Copy fix" text={remedy} />
         </p>
       ))}
     </div>

@@ -3,34 +3,42 @@ import { useState } from 'preact/hooks'
 import { countOf, formatList } from '../core/format-list.ts'
 import type { DashboardReport } from '../report/dashboard/dashboard-report.ts'
 import { hasFailed } from './model.ts'
+import type { Notice } from './notice.ts'
 import { linkTo } from './route.ts'
 import { StatusMark } from './status-mark.tsx'
+import type { Status } from './status-mark.tsx'
 
 /** More would move the table of Services far down. */
 const INITIAL_COUNT = 5
 const MORE_COUNT = 100
 
-interface Props extends Pick<DashboardReport, 'problems' | 'speakers'> {
-  /** The page has lost its connection, and shows the last report. */
-  readonly isStale: boolean
+interface Props {
+  readonly report: DashboardReport | undefined
+  readonly notice: Notice | undefined
 }
 
-export function Problems({ problems, speakers, isStale }: Props) {
+export function Problems({ report, notice }: Props) {
+  const { problems = [], speakers = [], unavailable = {} } = report ?? {}
   const failedNodes = new Set(speakers.filter(hasFailed).map(({ node }) => `Node/${node}`))
   const groups = Object.groupBy(problems, (it) =>
     failedNodes.has(it.object) ? 'failed' : it.severity,
   )
   const { failed = [], error = [], warning = [] } = groups
   const failedCount = new Set(failed.map(({ object }) => object)).size
-  const worst = failedCount + error.length > 0 ? 'error' : warning.length > 0 ? 'warning' : 'ok'
-  const status = isStale ? 'unknown' : worst
-  const verdict = problems.length > 0 ? countOf(problems.length, 'problem') : 'No problems'
+  const [status, title] = summarize({ report, notice }, failedCount + error.length > 0)
+  const unread = Map.groupBy(Object.keys(unavailable), (name) => unavailable[name])
   return (
     <section id="problems" aria-labelledby="problems-title" class={status}>
       <h2 id="problems-title" aria-live="polite">
         <StatusMark status={status} />
-        {isStale ? 'No connection to the controller: this page may be out of date' : verdict}
+        {title}
       </h2>
+      {notice?.hint && <p class="sub">{notice.hint}</p>}
+      {[...unread].map(([reason, names]) => (
+        <p key={reason} class="sub">
+          {names.join(', ')}: {reason}
+        </p>
+      ))}
       {failedCount > 0 && (
         <details key="failed" id="failed-nodes" class="error" open>
           <summary>
@@ -62,7 +70,18 @@ export function Problems({ problems, speakers, isStale }: Props) {
   )
 }
 
-function ProblemList({ problems }: Pick<Props, 'problems'>) {
+/** Returns `ok` only for a current and complete report without any problem. */
+function summarize({ report, notice }: Props, hasErrors: boolean): readonly [Status, string] {
+  if (notice) return [notice.isFault ? 'warning' : 'unknown', notice.title]
+  const { problems = [], hasNewProblems, unavailable } = report ?? {}
+  if (problems.length > 0) {
+    return [hasErrors ? 'error' : 'warning', countOf(problems.length, 'problem')]
+  }
+  if (hasNewProblems) return ['unknown', 'Checking whether a new problem lasts']
+  return unavailable ? ['unknown', 'Some checks could not run'] : ['ok', 'No problems']
+}
+
+function ProblemList({ problems }: Pick<DashboardReport, 'problems'>) {
   const [count, setCount] = useState(INITIAL_COUNT)
   return (
     <>

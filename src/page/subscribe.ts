@@ -1,17 +1,18 @@
-/** Receives the reports of the controller: one with each connection, and then one after each change. */
+/** Receives the reports of the controller while the tab is visible. Without any such tab, it computes none. */
 import type { DashboardReport, Failover } from '../report/dashboard/dashboard-report.ts'
+import type { StreamMessage } from './read-stream.ts'
+import { shareStream } from './share-stream.ts'
 
 /** Without a change, the controller sends a heartbeat every 5 s. */
 const STREAM_TIMEOUT_MS = 25_000
-/** After a response that is not an event stream, the browser does not reconnect by itself. */
-const RECONNECT_DELAY_MS = 2000
 /** Limits redraws to one per frame. */
 const FRAME_MS = 16
 
-export type ConnectionState = 'connecting' | 'live' | 'lost'
-
 export interface LiveState {
-  readonly connection: ConnectionState
+  /** `starting`: the controller answers, but has no report yet. */
+  readonly connection: 'connecting' | 'starting' | 'live' | 'lost'
+  /** Why the stream was refused. */
+  readonly hint?: string | undefined
   /** Undefined before the first one. */
   readonly report: DashboardReport | undefined
   /** Changes whenever the controller has looked at the cluster, even if the report is the same. */
@@ -20,54 +21,58 @@ export interface LiveState {
   readonly newFailovers: readonly Failover[]
 }
 
-export function subscribe(onChange: (live: LiveState) => void): void {
-  let report: DashboardReport | undefined
-  let connection: ConnectionState = 'connecting'
-  let newFailovers: Failover[] = []
-  let eventCount = 0
-  let frame = 0
-  let reconnectTimer: ReturnType<typeof setTimeout> | undefined
-  let source: EventSource | undefined
+export const INITIAL_STATE: LiveState = {
+  connection: 'connecting',
+  report: undefined,
+  eventCount: 0,
+  newFailovers: [],
+}
 
-  const notify = () => {
-    frame = 0
-    onChange({ connection, report, eventCount, newFailovers })
-    newFailovers = []
+export function subscribe(onChange: (live: LiveState) => void): void {
+  let state = INITIAL_STATE
+  let frame = 0
+  let stream = new AbortController()
+  let silenceTimer = 0
+
+  const update = (change: Partial<LiveState>) => {
+    state = { ...state, ...change }
+    // Not requestAnimationFrame, which pauses while the page is in the background.
+    frame ||= window.setTimeout(() => {
+      frame = 0
+      onChange(state)
+      state = { ...state, newFailovers: [] }
+    }, FRAME_MS)
   }
-  // Not requestAnimationFrame, which pauses while the page is in the background.
-  const scheduleNotify = () => (frame ||= window.setTimeout(notify, FRAME_MS))
-  const reconnectAfter = (ms: number) => {
-    clearTimeout(reconnectTimer)
-    reconnectTimer = setTimeout(connect, ms)
-  }
-  const onEvent = () => {
-    connection = 'live'
-    eventCount++
-    reconnectAfter(STREAM_TIMEOUT_MS)
-    scheduleNotify()
-  }
-  const onLoss = () => {
-    connection = 'lost'
-    scheduleNotify()
-  }
-  const connect = () => {
+  const awaitMessage = () => {
+    clearTimeout(silenceTimer)
     // A stream that has only become silent reports no error.
-    if (source) onLoss()
-    source?.close()
-    source = new EventSource('/reports')
-    source.addEventListener('heartbeat', onEvent)
-    source.addEventListener('report', (event: MessageEvent<string>) => {
-      const known = report?.failovers
-      report = JSON.parse(event.data) as DashboardReport
-      const added = Object.entries(report.failovers).filter(([key]) => known && !(key in known))
-      newFailovers.push(...added.map(([, failover]) => failover))
-      onEvent()
-    })
-    source.addEventListener('error', () => {
-      onLoss()
-      const isClosed = source?.readyState === EventSource.CLOSED
-      reconnectAfter(isClosed ? RECONNECT_DELAY_MS : STREAM_TIMEOUT_MS)
-    })
+    silenceTimer = window.setTimeout(() => restart('lost'), STREAM_TIMEOUT_MS)
   }
-  connect()
+  const receive = (message: StreamMessage) => {
+    awaitMessage()
+    update(toChange(state, message))
+  }
+  const restart = (connection: LiveState['connection']) => {
+    stream.abort()
+    stream = new AbortController()
+    clearTimeout(silenceTimer)
+    update({ connection, hint: undefined })
+    if (document.hidden) return
+    awaitMessage()
+    shareStream(receive, stream.signal)
+  }
+  document.addEventListener('visibilitychange', () => restart('connecting'))
+  restart('connecting')
+}
+
+function toChange(state: LiveState, message: StreamMessage): Partial<LiveState> {
+  const eventCount = state.eventCount + 1
+  if (message.kind === 'heartbeat') return { eventCount }
+  if (message.kind === 'starting') return { connection: 'starting' }
+  if (message.kind === 'lost') return { connection: 'lost', hint: message.hint }
+  const report = JSON.parse(message.json) as DashboardReport
+  const known = state.report?.failovers
+  const added = Object.entries(report.failovers).filter(([key]) => known && !(key in known))
+  const newFailovers = [...state.newFailovers, ...added.map(([, failover]) => failover)]
+  return { connection: 'live', report, eventCount, newFailovers }
 }

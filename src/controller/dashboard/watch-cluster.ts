@@ -1,10 +1,12 @@
 /** Watches the objects of the dashboard. */
 import { identityOf } from '../../adapters/kubernetes/reflector-store.ts'
+import type { Clock } from '../../ports/clock.ts'
 import type { Cluster } from '../../ports/cluster.ts'
 import { SNAPSHOT_RESOURCES, scopeOf } from '../../ports/resources.ts'
 import type { DashboardModel } from '../../report/dashboard/dashboard-model.ts'
 import { SNAPSHOT_PARTS } from '../../report/snapshot/snapshot.ts'
 import type { SnapshotPart } from '../../report/snapshot/snapshot.ts'
+import { monitorFreshness } from './freshness.ts'
 
 const NOT_LISTED =
   'not listed yet; if this persists, apply manifests/dashboard/dashboard.yaml, which contains the permission'
@@ -19,7 +21,7 @@ const EVENTS_OF: { readonly [P in SnapshotPart]?: string } = {
 
 /** Returns whether all required objects have been listed. Ends with `signal`. */
 export function watchCluster(
-  cluster: Pick<Cluster, 'watch'>,
+  { cluster, clock }: { readonly cluster: Pick<Cluster, 'watch' | 'get'>; readonly clock: Clock },
   namespace: string,
   model: DashboardModel,
   onChange: () => void,
@@ -40,6 +42,12 @@ export function watchCluster(
       cluster.watch(resource, { ...options, store: identityOf }, apply, signal),
     ] as const
   })
+  const setOutdated = (reason: string | undefined) => {
+    model.outdated = reason
+    onChange()
+  }
+  const monitored = { cluster, clock, namespace, stores: stores.map(([, store]) => store) }
+  void monitorFreshness(monitored, setOutdated, signal)
   return () => {
     const missing = stores.flatMap(([part, { synced }]) => (synced ? [] : part))
     model.unavailable = Object.fromEntries(

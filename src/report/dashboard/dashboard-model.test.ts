@@ -153,6 +153,24 @@ test('dashboard: a problem that ends soon is never shown, but all those at the s
   assert.equal(problems(model, 4000 + GRACE_PERIOD_MS).length, 1)
 })
 
+test('dashboard: while a problem is too new to be listed, neither the report nor its Service is ok', () => {
+  const model = createModel()
+  fill(model, { endpointSlices: [] })
+  const setReady = (ready: boolean) =>
+    model.put('endpointSlices', 'web', slice('web', [{ node: 'w1', ready }]))
+  setReady(true)
+  const summarize = (now: number) => {
+    const { problems, hasNewProblems, services } = model.report(now)
+    return [problems.length, hasNewProblems, services[0]?.severity]
+  }
+  const { takenAt } = healthy({})
+  assert.deepEqual(summarize(takenAt), [0, undefined, undefined])
+  setReady(false)
+  assert.deepEqual(summarize(takenAt), [0, true, 'unknown'])
+  model.skipGracePeriod()
+  assert.deepEqual(summarize(takenAt), [1, undefined, 'error'])
+})
+
 test('dashboard: a dead node is back when all its monitors have withdrawn their reports', () => {
   const model = createModel()
   const since = '2026-01-02T03:00:00Z'

@@ -122,7 +122,7 @@ test('page: while the stream is silent, neither the page nor a path says that al
     const repaired = Promise.withResolvers<void>()
     await page.route('**/reports', (route) => repaired.promise.then(() => route.continue()))
     await page.clock.fastForward(30_000)
-    await page.locator('.stale #problems.unknown').getByText('No connection').waitFor()
+    await page.locator('.stale #problems.warning').getByText('No connection').waitFor()
     assert.equal(await verdicts.count(), 0)
     repaired.resolve()
     await verdicts.nth(1).waitFor()

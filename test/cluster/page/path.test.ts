@@ -36,7 +36,7 @@ test('path: a click shows addresses, nodes with their shares, pods, and the chec
     const ports = await page.locator('#path .ports').allInnerTexts()
     assert.deepEqual(ports, ['Port 443/TCP', 'Target port 8443/TCP'])
     await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
-    await page.getByRole('button', { name: 'Copy' }).click()
+    await page.getByRole('button', { name: 'Copy command' }).click()
     await page.getByRole('button', { name: 'Copied' }).waitFor()
     const copied = await page.evaluate('navigator.clipboard.readText()')
     assert.equal(copied, 'kubectl bellwether explain shop/storefront --connect')
@@ -74,9 +74,9 @@ test('path: its URL works with the keyboard, a reload and the back button', asyn
     assert.equal(new URL(page.url()).hash, '#/services/shop/api')
     await page.keyboard.press('Escape')
     await panel.waitFor({ state: 'detached' })
-    assert.equal(new URL(page.url()).hash, '')
+    await page.waitForURL(({ hash }) => hash === '')
     assert.equal(await page.evaluate('document.activeElement.textContent'), 'shop/api')
-    await page.goBack()
+    await page.goForward()
     await panel.waitFor()
     await page.reload()
     await panel.locator('.items').getByText('192.0.2.18').waitFor()
@@ -86,11 +86,97 @@ test('path: its URL works with the keyboard, a reload and the back button', asyn
     await page.goForward()
     await panel.getByRole('button', { name: 'Close' }).click()
     await panel.waitFor({ state: 'detached' })
+    await page.waitForURL(({ hash }) => hash === '')
     await page.locator('#search').fill('192.0.2.18')
     await page.locator('.results a').click()
     await panel.waitFor()
     await page.mouse.click(5, 5)
     await panel.waitFor({ state: 'detached' })
+  })
+})
+
+test('path: each fix has its own button, and only a Service with an address has a command', async () => {
+  await withPage(shopSegment, {}, async (page, objects) => {
+    await objects.service('pending', undefined, 'office')
+    await link(page, 'pending').click()
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+    await page.getByRole('button', { name: 'Copy' }).click()
+    await page.getByRole('button', { name: 'Copied' }).waitFor()
+    const [, fix] = (await page.locator('.verdict > span').innerText()).split('Fix: ')
+    assert.equal(await page.evaluate('navigator.clipboard.readText()'), fix)
+    assert.equal(await page.getByText('--connect').count(), 0)
+  })
+})
+
+test('path: a selection that begins or ends on the backdrop does not close it', async () => {
+  await withPage(shopSegment, {}, async (page) => {
+    await link(page, 'api').click()
+    const { x = 0, y = 0 } = (await page.locator('.verdict').boundingBox()) ?? {}
+    const [inside, outside] = [
+      [x + 100, y + 20],
+      [5, 5],
+    ] as const
+    for (const [from, to] of [
+      [inside, outside],
+      [outside, inside],
+    ] as const) {
+      await page.mouse.move(from[0], from[1])
+      await page.mouse.down()
+      await page.mouse.move(to[0], to[1])
+      await page.mouse.up()
+      assert.equal(await page.getByRole('dialog').count(), 1)
+    }
+  })
+})
+
+test('path: its link also works with a trailing slash, an encoded slash or a query', async () => {
+  await withPage(shopSegment, {}, async (page) => {
+    for (const text of ['shop/api/', 'mail%2Fsmtp', 'infra/dns/?from=chat']) {
+      await open(page, text)
+      const name = /\w+\/\w+/.exec(decodeURIComponent(text))?.[0] ?? ''
+      await page.getByRole('dialog', { name, exact: true }).locator('.steps').waitFor()
+    }
+  })
+})
+
+test('path: after Close, Back leads to the page before the dashboard', async () => {
+  await withPage(shopSegment, {}, async (page) => {
+    const home = page.url()
+    const click = () => page.goto(home).then(() => link(page, 'api').click())
+    const ways = {
+      click,
+      link: () => page.goto(`${home}#/services/shop/api`),
+      'two paths': () => click().then(() => open(page, 'mail/smtp')),
+    }
+    for (const [way, openPath] of Object.entries(ways)) {
+      await page.goto(`${home}?before`)
+      await openPath()
+      await page.getByRole('button', { name: 'Close' }).click()
+      await page.waitForURL(home)
+      await page.goBack()
+      assert.equal(page.url(), `${home}?before`, way)
+    }
+  })
+})
+
+test('path: the focus returns to a search result, or near a link that is gone', async () => {
+  await withPage(smallSegment, {}, async (page, objects) => {
+    const close = async () => {
+      await page.keyboard.press('Escape')
+      await page.waitForURL(({ hash }) => hash === '')
+    }
+    await page.locator('#search').fill('edge-4')
+    await page.locator('.results a').press('Enter')
+    await step(page, 'pods').waitFor()
+    await close()
+    await page.locator('.results a:focus').waitFor()
+    await page.locator('#search').fill('')
+    await page.locator('#segment').getByRole('link', { name: 'web-0' }).press('Enter')
+    await step(page, 'pods').waitFor()
+    await objects.failOver('web-0', 'node-1', 'node-2', 'handover', 0)
+    await page.locator('.card[data-node=node-2] [data-key="default/web-0"]').waitFor()
+    await close()
+    await page.locator('#segment :focus').waitFor()
   })
 })
 

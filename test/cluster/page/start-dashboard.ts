@@ -14,14 +14,14 @@ await buildPage(folder)
 process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
 
 /** `fill`: creates the objects. */
-export async function startDashboard(fill: (objects: SegmentObjects) => Promise<void>) {
+export async function startDashboard(fill: (objects: SegmentObjects) => Promise<void>, atPort = 0) {
   const objects = new SegmentObjects(new FakeCluster())
   await fill(objects)
   const stop = new AbortController()
   const log = new MemoryLog()
   const port = await serveDashboard(
     { cluster: objects.cluster, clock: systemClock, log },
-    { namespace: NAMESPACE, loadBalancerClass: undefined, port: 0, folder },
+    { namespace: NAMESPACE, loadBalancerClass: undefined, port: atPort, folder },
     stop.signal,
   )
   return { objects, url: `http://127.0.0.1:${port}/`, port, stop: () => stop.abort() }

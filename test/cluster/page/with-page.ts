@@ -28,20 +28,34 @@ export async function saveScreenshot(page: Page, name: string, fullPage = true):
 let browser: Promise<Browser> | undefined
 after(async () => (await browser)?.close())
 
-/** Opens the dashboard with the objects that `fill` creates, and fails if the page has an error. */
+/** Opens a URL, and fails if the page has an error. */
+export async function withWindow(
+  url: string,
+  options: WindowOptions,
+  work: (page: Page) => Promise<void>,
+): Promise<void> {
+  const window = await openWindow(url, options, await (browser ??= launchBrowser()))
+  try {
+    await work(window.page)
+    assert.deepEqual(await window.errors(), [])
+  } finally {
+    await window.close()
+  }
+}
+
+/** Opens the dashboard with the objects that `fill` creates. */
 export async function withPage(
   fill: (objects: SegmentObjects) => Promise<void>,
   options: WindowOptions,
   work: (page: Page, objects: SegmentObjects) => Promise<void>,
 ): Promise<void> {
   const { objects, url, stop } = await startDashboard(fill)
-  const window = await openWindow(url, options, await (browser ??= launchBrowser()))
   try {
-    await window.page.locator('#segment .card').first().waitFor()
-    await work(window.page, objects)
-    assert.deepEqual(await window.errors(), [])
+    await withWindow(url, options, async (page) => {
+      await page.locator('#segment .card').first().waitFor()
+      await work(page, objects)
+    })
   } finally {
-    await window.close()
     stop()
   }
 }
