@@ -1,23 +1,23 @@
 /** Configures VitePress for `make site`. The pages in docs/ are written for GitHub, and need no front matter. */
+import { rmSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitepress'
 import type { Plugin } from 'vitepress'
-import { FileCopies } from './file-copies.ts'
 import { renderLikeGitHub, slugify } from './github-markdown.ts'
 import { checkAnchors, rewriteLinks } from './links.ts'
-import type { FileUrl } from './links.ts'
 import { readSidebar } from './navigation.ts'
-import { DOCS, toSitePath } from './pages.ts'
+import { FILES, ROOT, isMarkdown, isPicture } from './pages.ts'
+import { collectSources } from './site-sources.ts'
 import { fitTables } from './tables.ts'
 
-const { SITE_PATH, SOURCE_URL } = process.env
+const { SITE_OUT, SITE_PATH, SOURCE_URL } = process.env
 const base = `/${SITE_PATH ?? ''}/`.replaceAll(/\/+/g, '/')
 
-const copies = new FileCopies(base)
-const fileUrl: FileUrl = (path, anchor) =>
-  SOURCE_URL ? `${SOURCE_URL}/${path}${anchor}` : copies.add(path)
+const srcDir = join(ROOT, 'dist/site-sources')
+const sources = collectSources(srcDir, (path) => !SOURCE_URL || isMarkdown(path) || isPicture(path))
 
-/** Resolves Vue from this folder. Each page becomes a module that imports it, and docs/ has no packages. */
+/** Resolves Vue from this folder. Each page becomes a module that imports it, and `srcDir` has no packages. */
 const resolveVue: Plugin = {
   name: 'resolve-vue',
   resolveId(id) {
@@ -29,10 +29,9 @@ export default defineConfig({
   title: 'Bellwether',
   description: 'A load balancer for Kubernetes clusters that have no cloud behind them',
   base,
-  srcDir: DOCS,
-  outDir: '../dist/site',
+  srcDir,
+  outDir: resolve(ROOT, SITE_OUT || 'dist/site'),
   cacheDir: 'node_modules/.cache',
-  rewrites: toSitePath,
   // The site has no icon. This line keeps browsers from requesting one.
   head: [['link', { rel: 'icon', href: 'data:,' }]],
   // Such links lead to the reader's own port-forward.
@@ -53,9 +52,12 @@ export default defineConfig({
       provider: 'local',
       options: {
         detailedView: true,
+        // Only the manual.
+        _render: (text, env, markdown) =>
+          env.relativePath.startsWith(FILES) ? '' : markdown.render(text, env),
         miniSearch: {
           options: { tokenize },
-          searchOptions: { combineWith: 'AND', fuzzy: 0.1, boostDocument },
+          searchOptions: { combineWith: 'AND', fuzzy: 0.1, prefix, boostDocument },
         },
       },
     },
@@ -63,7 +65,11 @@ export default defineConfig({
   markdown: {
     anchor: { slugify },
     attrs: { disable: true },
-    config: (markdown) => markdown.use(renderLikeGitHub).use(fitTables).use(rewriteLinks, fileUrl),
+    config: (markdown) =>
+      markdown
+        .use(renderLikeGitHub)
+        .use(fitTables)
+        .use(rewriteLinks, { sources, sourceUrl: SOURCE_URL }),
   },
   vite: {
     plugins: [resolveVue],
@@ -72,16 +78,23 @@ export default defineConfig({
   },
   transformPageData({ relativePath, frontmatter }) {
     if (relativePath.startsWith('reference/')) frontmatter['pageClass'] = 'reference'
+    // They are not in the order of the manual.
+    if (relativePath.startsWith(FILES)) frontmatter['next'] = false
   },
   buildEnd({ outDir }) {
     checkAnchors(outDir, base)
-    copies.write(outDir)
+    rmSync(srcDir, { recursive: true })
   },
 })
 
-/** Ranks the guides above the reference. Like `tokenize`, this function runs in the browser. */
+/** Ranks the guides above the reference. Like the functions below, it runs in the browser. */
 function boostDocument(url: string): number {
   return url.includes('/reference/') ? 0.4 : 1
+}
+
+/** Lets a short word match longer ones only while it is typed: `pin an address` is not about pings. */
+function prefix(term: string, i: number, terms: readonly string[]): boolean {
+  return term.length > 3 || i === terms.length - 1
 }
 
 /**

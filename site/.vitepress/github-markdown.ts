@@ -10,10 +10,12 @@ export const slugify = (heading: string): string =>
     .trim()
     .replaceAll(/\s/g, '-')
 
+/** Comments hold notes for tests. The search must not find them. */
+export const removeComments = (text: string): string => text.replaceAll(/<!--[^]*?-->/g, '')
+
 export function renderLikeGitHub(markdown: MarkdownRenderer): void {
-  // Comments hold notes for tests, and passages for releases. The search must not find them.
   markdown.core.ruler.after('normalize', 'remove-comments', (state) => {
-    state.src = state.src.replaceAll(/<!--[^]*?-->/g, '')
+    state.src = removeComments(state.src)
   })
   // Without `v-pre`, Vue would evaluate the {{ … }} of a Helm template.
   markdown.renderer.rules.code_inline = (tokens, i) =>

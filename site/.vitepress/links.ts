@@ -2,26 +2,42 @@
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { MarkdownEnv, MarkdownRenderer } from 'vitepress'
-import { DOCS, isPage, toSitePath } from './pages.ts'
+import { ROOT, isMarkdown, toSitePath } from './pages.ts'
 
-/** Returns the URL of a file that is no page, such as an example, by its path in the repository. */
-export type FileUrl = (path: string, anchor: string) => string
+/** Returns the target of a link in the repository. Undefined: it is on the same page, or on another site. */
+export function resolveLink(
+  from: string,
+  link: string,
+): { readonly path: string; readonly anchor: string } | undefined {
+  if (/^([a-z]+:|#)/.test(link)) return undefined
+  const [file = '', anchor = ''] = link.split(/(?=#)/)
+  const path = join(file.startsWith('/') ? '.' : dirname(from), file).replace(/\/$/, '')
+  return path.startsWith('..') ? undefined : { path, anchor }
+}
 
-export function rewriteLinks(markdown: MarkdownRenderer, fileUrl: FileUrl): void {
+export interface LinkOptions {
+  /** Paths in the repository, by their paths on the site. */
+  readonly sources: ReadonlyMap<string, string>
+  /** Has the files that the site lacks. */
+  readonly sourceUrl: string | undefined
+}
+
+export function rewriteLinks(
+  markdown: MarkdownRenderer,
+  { sources, sourceUrl }: LinkOptions,
+): void {
   markdown.core.ruler.push('rewrite-links', ({ tokens, env }) => {
-    const { relativePath: page } = env as MarkdownEnv
+    const page = sources.get((env as MarkdownEnv).relativePath) ?? ''
     for (const token of tokens.flatMap(({ children }) => children ?? [])) {
-      const link = token.attrGet('href')
-      if (link === null || /^([a-z]+:|#)/.test(link)) continue
-      const [file = '', anchor = ''] = link.split(/(?=#)/)
-      const target = join(dirname(page), file)
-      if (!existsSync(join(DOCS, target))) throw new Error(`broken link in ${page}: ${link}`)
-      if (isPage(target)) token.attrSet('href', toSitePath(link))
-      else {
-        token.attrSet('href', fileUrl(join('docs', target), anchor))
-        // With a target, VitePress leaves the link to the browser.
-        token.attrSet('target', '_self')
-      }
+      const attribute = token.type === 'image' ? 'src' : 'href'
+      const link = token.attrGet(attribute)
+      const target = link === null ? undefined : resolveLink(page, link)
+      if (!target) continue
+      const { path, anchor } = target
+      if (!existsSync(join(ROOT, path))) throw new Error(`broken link in ${page}: ${link}`)
+      const onSite = `/${toSitePath(path)}${isMarkdown(path) ? anchor : ''}`
+      const isElsewhere = sourceUrl && !sources.has(toSitePath(path))
+      token.attrSet(attribute, isElsewhere ? `${sourceUrl}/${path}${anchor}` : onSite)
     }
   })
 }

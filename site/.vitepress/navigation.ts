@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { DefaultTheme } from 'vitepress'
-import { DOCS, isPage } from './pages.ts'
+import { ROOT, isMarkdown } from './pages.ts'
 
 /** Number of groups that are open at first, and fit on a screen. The group of the current page opens, too. */
 const OPEN_GROUPS = 2
 
-const readPage = (page: string): string => readFileSync(join(DOCS, page), 'utf8')
+const readPage = (page: string): string => readFileSync(join(ROOT, 'docs', page), 'utf8')
 
 const firstHeading = (text: string): string =>
   /^#+ (.*)/m.exec(text)?.[1]?.replaceAll('`', '') ?? ''
@@ -24,7 +24,8 @@ export function readSidebar(index: string): DefaultTheme.SidebarItem[] {
     .map((section, i) => {
       const items = []
       for (const [, link = ''] of section.matchAll(/\]\(([\w./-]+)\)/g)) {
-        if (!isPage(link) || link.endsWith('README.md') || listed.has(link)) continue
+        const isPage = isMarkdown(link) && !link.startsWith('../')
+        if (!isPage || link.endsWith('README.md') || listed.has(link)) continue
         listed.add(link)
         const page = join(dirname(index), link)
         items.push({ text: firstHeading(readPage(page)), link: `/${page}` })
