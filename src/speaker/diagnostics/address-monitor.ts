@@ -3,6 +3,7 @@
  * (core/diagnosis/awaited-addresses.ts), and those that others have lost.
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
+import { HOME_NODE } from '../../core/config/annotations.ts'
 import { findProxiedPort } from '../../core/config/proxied-ports.ts'
 import { AwaitedAddresses, EVIDENCE_MS } from '../../core/diagnosis/awaited-addresses.ts'
 import { ProxyRuleMonitor, isAnswer } from '../../core/diagnosis/proxy-rule-monitor.ts'
@@ -54,6 +55,10 @@ interface Checked {
   readonly namespace: string
   readonly port: number
 }
+
+/** Leaves out the further Services on an address that have the same owner. */
+const oncePerOwner = (all: readonly OwnerView[]): OwnerView[] =>
+  all.filter(({ ip, owner }, i) => ip !== all[i - 1]?.ip || owner !== all[i - 1]?.owner)
 
 export class AddressMonitor {
   readonly #deps: AddressMonitorDeps
@@ -116,7 +121,7 @@ export class AddressMonitor {
       this.#isDueSoon = true
       this.#timer.setDelay(0)
     }
-    for (const it of changed) {
+    for (const it of oncePerOwner(changed)) {
       if (!this.#isAwaited(it)) this.#awaited.forget(it.ip)
       else if (!this.#awaited.has(it.ip)) this.checkSoon()
     }
@@ -217,7 +222,8 @@ export class AddressMonitor {
     this.#doubted = new Set(
       [...own].filter((ip) => evidence.isMissingElsewhere(ip)).slice(0, MAX_REQUESTED),
     )
-    const awaited = new Set(owners.all.filter((it) => this.#isAwaited(it)).map(({ ip }) => ip))
+    const all = oncePerOwner(owners.all)
+    const awaited = new Set(all.filter((it) => this.#isAwaited(it)).map(({ ip }) => ip))
     const round = new Set([
       ...this.#requested,
       ...this.#doubted,
@@ -256,6 +262,8 @@ export class AddressMonitor {
     if (owner === undefined || owner === self || this.#monitor.unforwarded.has(ip)) return false
     const { service } = table.find(owners.onAddress(ip)[0]?.service ?? key) ?? {}
     if (service?.externalTrafficPolicy !== 'Cluster') return false
+    // Each round comes here for all addresses, of which few need to be parsed.
+    if (!service.annotations[HOME_NODE]?.includes(self)) return false
     const parsed = parseIp(ip)
     return !!parsed && storedHomeOf(service, parsed).home === self && !!this.#findTarget(ip)
   }

@@ -1,4 +1,6 @@
 /** Owners of all addresses, by the reports of the gossip thread. */
+import { isDeepStrictEqual } from 'node:util'
+import { isSameOwner } from '../../core/election/reports/owner-view.ts'
 import type { AddressOwners, OwnerView } from '../messages/messages.ts'
 
 export class ReportedOwners {
@@ -27,18 +29,23 @@ export class ReportedOwners {
     return this.#byService.get(service) ?? []
   }
 
-  /** Returns the Services concerned. */
+  /** Returns the Services concerned: of those that share an address, often only one. */
   apply(changes: readonly AddressOwners[]): ReadonlySet<string> {
     const services = new Set<string>()
     for (const { ip, owners } of changes) {
-      for (const { service } of this.onAddress(ip)) {
+      const replace = (service: string, ...current: OwnerView[]) => {
         const others = this.ofService(service).filter((it) => it.ip !== ip)
-        this.#byService.set(service, others)
-        services.add(service)
+        this.#byService.set(service, others.concat(current))
       }
+      const before = new Map(this.onAddress(ip).map((it) => [it.service, it]))
       for (const owner of owners) {
-        this.#byService.set(owner.service, this.ofService(owner.service).concat(owner))
-        services.add(owner.service)
+        replace(owner.service, owner)
+        if (!isSameReport(owner, before.get(owner.service))) services.add(owner.service)
+        before.delete(owner.service)
+      }
+      for (const service of before.keys()) {
+        replace(service)
+        services.add(service)
       }
       if (owners.length > 0) this.#byIp.set(ip, owners)
       else this.#byIp.delete(ip)
@@ -54,5 +61,9 @@ export class ReportedOwners {
     else this.#announced.delete(service)
   }
 }
+
+/** Each message has its own copy of a takeover. */
+const isSameReport = (a: OwnerView, b: OwnerView | undefined): boolean =>
+  isSameOwner({ ...a, takeover: b?.takeover }, b) && isDeepStrictEqual(a.takeover, b?.takeover)
 
 const isAnnounced = ({ owner, unserved }: OwnerView): boolean => owner !== undefined && !unserved

@@ -3,7 +3,7 @@
  * vip-owners.ts tells which addresses have changed. The reports are made later, so that they delay no announcement.
  */
 import type { Member } from '../../memberlist/members.ts'
-import { isUnable } from '../members/available-nodes.ts'
+import { isBesideMetallb, isUnable } from '../members/available-nodes.ts'
 import { nextOwners } from '../choice/common-rule.ts'
 import type { ElectedOwner } from '../choice/common-rule.ts'
 import type { HomeTracker } from '../choice/home-tracker.ts'
@@ -132,11 +132,20 @@ export class ElectionReports {
     if (!address) return []
     const { self, member } = this.#options
     const describeAbsent = (node: string) => describeMember(member(node))
-    return this.#election.elected(ip).map((elected) => {
-      const why = needsReason(elected)
-        ? explainOwner(address, elected, this.#election.members, describeAbsent) +
+    const { members } = this.#election
+    // The Services on an address have the same reason, except that beside MetalLB each has its own election.
+    const reasons = new Map<unknown, string>()
+    const explain = (elected: ElectedOwner) => {
+      const key = isBesideMetallb(members) ? elected.service : elected.unserved
+      const reason =
+        reasons.get(key) ??
+        explainOwner(address, elected, members, describeAbsent) +
           explainNewHome(this.#homes.givenUpBy(ip))
-        : ''
+      reasons.set(key, reason)
+      return reason
+    }
+    return this.#election.elected(ip).map((elected) => {
+      const why = needsReason(elected) ? explain(elected) : ''
       // A new VIP counts as taken when it is announced: the probe may find a conflict.
       const isOwn = elected.owner === self && !this.#unannounced.has(ip)
       const takeover = isOwn ? this.#takeovers.get(ip) : undefined
