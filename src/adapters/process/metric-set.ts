@@ -3,6 +3,9 @@ import { Counter, Gauge, Histogram, Registry } from '@prometheus-io/client'
 import type { Metric, MetricFamily } from './metric-family.ts'
 import { PROCESS_FAMILIES } from './process-metrics.ts'
 
+/** Other work runs after a family with so many samples: each takes some µs, and there can be one for each address or pool. */
+const MANY_SAMPLES = 1000
+
 export class MetricSet<Input> {
   /** Those that the program counts, for docs/reference/metrics.md. */
   readonly counted: Metric[] = []
@@ -35,14 +38,20 @@ export class MetricSet<Input> {
     return new Histogram({ ...this.#configure({ name, labels, help }), buckets })
   }
 
-  render(input: Input): Promise<string> {
-    for (const [{ labels, read }, metric] of this.#families) {
+  async render(input: Input): Promise<string> {
+    const texts: string[] = []
+    for (const [{ name, labels, read }, metric] of this.#families) {
       metric.reset()
       // After `reset` a metric without labels is 0; an unknown value must be absent instead.
       if (labels.length === 0) metric.remove()
-      for (const [values, value] of read(input)) metric.inc(values, value)
+      const samples = read(input)
+      for (const [values, value] of samples) metric.inc(values, value)
+      texts.push(await this.#registry.getSingleMetricAsString(name))
+      if (samples.length >= MANY_SAMPLES) await new Promise((resolve) => setImmediate(resolve))
     }
-    return this.#registry.metrics()
+    for (const { name } of this.counted)
+      texts.push(await this.#registry.getSingleMetricAsString(name))
+    return `${texts.join('\n\n')}\n`
   }
 
   #configure({ name, help, labels }: Omit<Metric, 'type'>) {
