@@ -27,15 +27,20 @@ async function measure(speaker: SpeakerInProcess, work: () => Promise<void>): Pr
   }
 }
 
-/** Returns the CPU time in µs per created Service, with `size` present. */
+/** Returns the CPU time in µs per created Service, with `size` present. Leaves out the checks that also run at rest. */
 export async function measureCreation(size: number): Promise<ThreadTimes> {
   const speaker = await SpeakerInProcess.start(3)
   await speaker.create(size)
   await speaker.finishReports()
   await speaker.create(CREATED, { oneByOne: true })
+  const startedAt = speaker.clock.now()
   const all = await measure(speaker, () => speaker.create(CREATED, { oneByOne: true }))
+  const atRest = await measure(speaker, () =>
+    speaker.clock.advance(speaker.clock.now() - startedAt),
+  )
   speaker.stop()
-  return { main: all.main / CREATED, gossip: all.gossip / CREATED, packet: all.packet / CREATED }
+  const each = (thread: keyof ThreadTimes) => Math.max(0, all[thread] - atRest[thread]) / CREATED
+  return { main: each('main'), gossip: each('gossip'), packet: each('packet') }
 }
 
 /** The speaker of a new node starts beside `nodes` others and existing Services. */
