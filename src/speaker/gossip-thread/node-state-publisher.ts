@@ -33,6 +33,8 @@ export class NodeStatePublisher {
   readonly #networks = new Map<string, IpPrefix>()
   /** Interfaces that advertisements list for this node, with the Services announced there. */
   readonly #listed = new Map<string, Set<string>>()
+  /** The same by Service. */
+  readonly #listedFor = new Map<string, readonly string[]>()
   #serving: Serving = { problem: undefined, unforwarded: [] }
   readonly #publish: NodeStatePublisherOptions['publish']
 
@@ -77,9 +79,12 @@ export class NodeStatePublisher {
   }
 
   #setListed(service: string, names: readonly string[]): void {
-    for (const [name, services] of this.#listed) {
-      if (services.delete(service) && services.size === 0) this.#listed.delete(name)
+    for (const name of this.#listedFor.get(service) ?? []) {
+      const services = this.#listed.get(name)
+      if (services?.delete(service) && services.size === 0) this.#listed.delete(name)
     }
+    if (names.length > 0) this.#listedFor.set(service, names)
+    else this.#listedFor.delete(service)
     for (const name of names) {
       this.#listed.set(name, (this.#listed.get(name) ?? new Set()).add(service))
     }
