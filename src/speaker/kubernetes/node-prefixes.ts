@@ -6,11 +6,16 @@ import { sendChanges } from '../../adapters/process/send-changes.ts'
 import type { InterfacePrefix } from '../../core/config/crd/configuration-state.ts'
 import type { Config } from '../../core/config/model.ts'
 import { PrefixHistory, parseGlobalPrefixes } from '../../core/config/interface-prefixes.ts'
+import { memoize } from '../../core/memoize.ts'
 import { formatPrefix } from '../../core/wire/bgp/prefix.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 
 const INTERVAL_MS = 2000
+
+const prefixesOf = memoize(({ pools }: Config) =>
+  [...pools.values()].map(({ prefix }) => prefix).filter((it) => it !== undefined),
+)
 
 export interface NodePrefixesDeps {
   readonly clock: Clock
@@ -41,7 +46,8 @@ export class NodePrefixes {
   /** Call it after each change of pools. */
   update(): void {
     const { getConfig, read } = this.#deps
-    const pools = [...(getConfig()?.pools.values() ?? [])].flatMap(({ prefix }) => prefix ?? [])
+    const config = getConfig()
+    const pools = config ? prefixesOf(config) : []
     const names = [...new Set(pools.map((it) => it.interface))].sort()
     if (names.length > 0) {
       const used = new Set(pools.flatMap(({ network }) => network ?? []).map(formatPrefix))

@@ -12,7 +12,7 @@ export class NodeTable {
     return this.#byName
   }
 
-  /** The same until a change that matters: what the Services have in common is computed once for each list. */
+  /** The same until a node changes: what the Services have in common is computed once for each list. */
   get list(): readonly Node[] {
     return (this.#list ??= [...this.#byName.values()])
   }
@@ -24,33 +24,29 @@ export class NodeTable {
     config: Config | undefined,
   ): 'nothing' | 'selectors' | 'candidates' {
     const previous = this.#byName.get(name)
+    if (isDeepStrictEqual(previous, node)) return 'nothing'
     if (node) this.#byName.set(name, node)
     else this.#byName.delete(name)
-    if (isDeepStrictEqual(previous, node)) return 'nothing'
-    const hasSamePart =
-      previous &&
-      node &&
-      config &&
-      isDeepStrictEqual(relevantPart(previous, config), relevantPart(node, config))
-    if (hasSamePart) return 'selectors'
     this.#list = undefined
-    return 'candidates'
-  }
-
-  /** Makes a new list: another configuration can select other nodes. */
-  renewList(): void {
-    this.#list = undefined
+    return previous && node && config && isAlike(previous, node, config)
+      ? 'selectors'
+      : 'candidates'
   }
 }
 
-/** Returns what the candidates depend on: most labels of a node do not matter, but change often. */
-const relevantPart = (
-  { labels, addresses, networkUnavailable, cordoned = false }: Node,
-  { l2Advertisements }: Config,
-): unknown => [
-  addresses,
-  networkUnavailable,
-  cordoned,
-  Object.hasOwn(labels, EXCLUDE_LABEL),
-  l2Advertisements.map((it) => matchNode(it, { labels })),
+/** Compares what candidates and data path depend on: most labels of a node do not matter, but change often. */
+const isAlike = (a: Node, b: Node, { l2Advertisements }: Config): boolean =>
+  isDeepStrictEqual(relevantPart(a), relevantPart(b)) &&
+  l2Advertisements.every(
+    (it) =>
+      it.nodeSelectors.length + it.preferredNodeSelectors.length === 0 ||
+      isDeepStrictEqual(matchNode(it, a), matchNode(it, b)),
+  )
+
+const relevantPart = (node: Node): unknown => [
+  node.addresses,
+  node.podCidrs,
+  node.networkUnavailable,
+  node.cordoned ?? false,
+  Object.hasOwn(node.labels, EXCLUDE_LABEL),
 ]

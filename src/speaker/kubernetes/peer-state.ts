@@ -1,4 +1,5 @@
 /** Combines ready speaker pods, gossip members and owners, and passes the result to the reports that need several of them. */
+import { isDeepStrictEqual } from 'node:util'
 import type { L2StatusWriter } from './l2-status-writer.ts'
 import type { ServiceReporter } from './service-reporter.ts'
 import type { UnannouncedServices } from './unannounced-services.ts'
@@ -30,7 +31,8 @@ export function trackPeers(
     const before = peers
     peers = { ...peers, ...changes }
     const { readyNodes, members, ownedServices } = peers
-    const isChanged = readyNodes !== before.readyNodes || ownedServices !== before.ownedServices
+    const isChanged =
+      !isDeepStrictEqual(readyNodes, before.readyNodes) || ownedServices !== before.ownedServices
     if (isChanged && readyNodes && ownedServices)
       statusWriter.setSpeakers(readyNodes, ownedServices)
     if (members !== before.members) unannounced.setMembers(members)

@@ -81,6 +81,7 @@ async function setUp(pools = [POOL], ip = '10.0.0.1') {
   return {
     log,
     clock,
+    table,
     reconciler,
     setFailing: (isFailing: boolean) =>
       Object.assign(watch.mock.calls[0]?.result ?? assert.fail(), { isFailing }),
@@ -225,6 +226,24 @@ test('speaker/reconciler: collects many new Services, but no change of an announ
   )
   await flushPromises()
   assert.equal(it.candidateCount(), 0)
+  it.stop()
+})
+
+test('speaker/reconciler: many new Services of one namespace do not delay the address of another', async () => {
+  const it = await setUp()
+  const create = async (namespace: string, i: number) => {
+    const before = it.updatedWith.length
+    await it.cluster.create(SERVICES, {
+      metadata: { name: `new-${i}`, namespace },
+      spec: { type: 'LoadBalancer' },
+      status: { loadBalancer: { ingress: [{ ip: `10.0.0.${i}` }] } },
+    })
+    await flushPromises()
+    return it.updatedWith.length > before ? 'at once' : 'waits'
+  }
+  it.table.inService.setWatching(true)
+  for (let i = 2; i < 200; i++) await create('busy', i)
+  assert.deepEqual([await create('busy', 200), await create('quiet', 201)], ['waits', 'at once'])
   it.stop()
 })
 

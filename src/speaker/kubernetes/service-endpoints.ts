@@ -7,9 +7,11 @@ export class ServiceEndpoints {
   /** Keys of the slices by Service. */
   readonly #slicesOf = new Map<string, readonly string[]>()
 
-  of(service: string): Endpoint[] {
+  of(service: string): readonly Endpoint[] {
     const slices = this.#slicesOf.get(service) ?? []
-    return slices.flatMap((slice) => this.#slices.get(slice)?.endpoints ?? [])
+    const lists = slices.map((slice) => this.#slices.get(slice)?.endpoints ?? [])
+    // Most Services have one slice, which needs no copy.
+    return lists.length > 1 ? lists.flat() : (lists[0] ?? [])
   }
 
   /**

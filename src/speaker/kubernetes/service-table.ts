@@ -2,9 +2,11 @@
  * Services that this cluster may announce, with their endpoints: those of its own class, and those of other controllers whose
  * class a pool lists (core/election/candidates/other-classes.ts).
  */
+import { changedPools } from '../../core/config/config-changes.ts'
 import type { Config, Endpoint, Service } from '../../core/config/model.ts'
 import { addressKey } from '../../core/election/candidates/node-index.ts'
 import { announcesClass, withPermittedPools } from '../../core/election/candidates/other-classes.ts'
+import { mayUsePools } from '../../core/election/candidates/service-addresses.ts'
 import { commonPorts, portsOf } from '../../core/ipam/sharing.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { ServiceEndpoints } from './service-endpoints.ts'
@@ -14,19 +16,12 @@ export interface ServiceWithEndpoints {
   readonly endpoints: readonly Endpoint[]
 }
 
-type ServiceAt = readonly [ip: string, Service]
-
-const byIp = (service: Service): readonly ServiceAt[] =>
-  service.ips.map((ip) => [addressKey(ip), service])
-
 export class ServiceTable {
   readonly endpoints = new ServiceEndpoints()
   readonly #loadBalancerClass: string | undefined
   readonly #services = new Map<string, Service>()
-  /** Keys of those to which other controllers assign addresses, by address. */
-  readonly #others = new Map<string, readonly string[]>()
-  /** Services of this load balancer by address, while Services of others need them; undefined after a change. */
-  #ownByIp: ReadonlyMap<string, readonly ServiceAt[]> | undefined
+  readonly #loadBalancers = new Map<string, Service>()
+  readonly #byAddress = new Map<string, readonly Service[]>()
 
   /** Undefined: Services without a class are ours. */
   constructor(loadBalancerClass: string | undefined) {
@@ -38,26 +33,34 @@ export class ServiceTable {
     return this.#services
   }
 
+  /** Those of type LoadBalancer, and others that still have an address. Most Services of a cluster are neither. */
+  get loadBalancers(): ReadonlyMap<string, Service> {
+    return this.#loadBalancers
+  }
+
   isOurs({ loadBalancerClass }: Service): boolean {
     return loadBalancerClass === this.#loadBalancerClass
   }
 
   set(key: string, service: Service | undefined): void {
-    for (const ip of this.#foreignAddresses(this.#services.get(key))) {
-      const left = this.#others.get(ip)?.filter((it) => it !== key) ?? []
-      if (left.length > 0) this.#others.set(ip, left)
-      else this.#others.delete(ip)
+    const before = this.#services.get(key)
+    for (const ip of before?.ips.map(addressKey) ?? []) {
+      const others = this.#byAddress.get(ip)?.filter((it) => it !== before) ?? []
+      if (others.length > 0) this.#byAddress.set(ip, others)
+      else this.#byAddress.delete(ip)
     }
-    for (const ip of this.#foreignAddresses(service)) {
-      this.#others.set(ip, [...(this.#others.get(ip) ?? []), key])
-    }
-    if (service) this.#services.set(key, service)
-    else this.#services.delete(key)
-    this.#ownByIp = undefined
+    if (service) {
+      this.#services.set(key, service)
+      for (const ip of service.ips)
+        this.#byAddress.set(addressKey(ip), this.#at(ip).concat(service))
+    } else this.#services.delete(key)
+    if (service?.type === 'LoadBalancer' || service?.ips.length)
+      this.#loadBalancers.set(key, service)
+    else this.#loadBalancers.delete(key)
   }
 
-  #foreignAddresses(service: Service | undefined): string[] {
-    return service && !this.isOurs(service) ? service.ips.map(addressKey) : []
+  #at(ip: Ip): readonly Service[] {
+    return this.#byAddress.get(addressKey(ip)) ?? []
   }
 
   /** Returns undefined if the Service is neither ours nor of a class that a pool lists. */
@@ -71,7 +74,22 @@ export class ServiceTable {
 
   /** Returns the keys of the Services of others that have one of these addresses. */
   findOthersAt(ips: readonly Ip[]): string[] {
-    return ips.flatMap((ip) => this.#others.get(addressKey(ip)) ?? [])
+    return ips.flatMap((ip) => this.#at(ip).filter((it) => !this.isOurs(it))).map(({ key }) => key)
+  }
+
+  /** Returns the Services for which the two configurations can differ. */
+  findAffected(before: Config, after: Config): Service[] {
+    const names = [...changedPools(before, after)]
+    const pick = ({ pools }: Config) =>
+      new Map(names.flatMap((name) => pools.get(name) ?? []).map((pool) => [pool.name, pool]))
+    const [former, current] = [pick(before), pick(after)]
+    return [...this.#loadBalancers.values()].filter(
+      (it) =>
+        mayUsePools(it, former) ||
+        mayUsePools(it, current) ||
+        announcesClass(before, it.loadBalancerClass) !==
+          announcesClass(after, it.loadBalancerClass),
+    )
   }
 
   /** Returns the configuration that applies to the Service. */
@@ -82,11 +100,8 @@ export class ServiceTable {
   /** Returns whether another controller has assigned an address on which one of our Services has the same port. */
   hasTakenPort(service: Service): boolean {
     if (this.isOurs(service)) return false
-    this.#ownByIp ??= Map.groupBy(
-      [...this.#services.values()].filter((it) => this.isOurs(it)).flatMap(byIp),
-      ([ip]) => ip,
-    )
-    const others = service.ips.flatMap((ip) => this.#ownByIp?.get(addressKey(ip)) ?? [])
-    return others.some(([, other]) => commonPorts(portsOf(other), portsOf(service)).length > 0)
+    const ports = portsOf(service)
+    const isTaken = (it: Service) => this.isOurs(it) && commonPorts(portsOf(it), ports).length > 0
+    return service.ips.some((ip) => this.#at(ip).some(isTaken))
   }
 }

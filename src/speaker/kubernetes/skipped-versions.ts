@@ -8,11 +8,29 @@ export class SkippedVersions {
   /** All Services depend on one. */
   concernsAll = false
   readonly #changed = new Set<string>()
+  /** Changes of pools and advertisements whose Services are not known yet. */
+  #configChanges = 0
 
   /** `object`: its kind and key. */
   addChange(object: string, services: Iterable<string> | 'all'): void {
-    if (!this.#changed.has(object)) this.#changed.add(object)
-    else if (services === 'all') this.concernsAll = true
+    if (this.#changed.has(object)) this.#add(services)
+    else this.#changed.add(object)
+  }
+
+  /** The configuration also has a version between the changes of two different objects. */
+  addConfigChange(object: string): void {
+    this.addChange(object, 'all')
+    this.#configChanges++
+  }
+
+  /** Takes the Services that the changes of the configuration concern. */
+  endConfigChanges(services: Iterable<string> | 'all'): void {
+    if (this.#configChanges > 1) this.#add(services)
+    this.#configChanges = 0
+  }
+
+  #add(services: Iterable<string> | 'all'): void {
+    if (services === 'all') this.concernsAll = true
     else for (const key of services) this.services.add(key)
   }
 }

@@ -37,8 +37,14 @@ interface FromApiServer {
   outdated: [isOutdated: boolean]
   /** Objects have changed. Once for each burst of changes. */
   objects: []
-  /** Keys of Services whose objects, endpoints, nodes or pools have changed. */
+  /** Keys of Services whose objects, endpoints, nodes or pools have changed. Also without a key, if other pools have. */
   services: [keys: readonly string[]]
+  /** The same for Services that neither are nor were load balancers. */
+  otherServices: [keys: readonly string[]]
+  /** A node is new or gone, or candidates or the data path depend on its change. `services` then has all keys. */
+  nodes: []
+  /** Any other change of a node: the selectors of BGPPeers and BGPAdvertisements may match other nodes than before. */
+  nodeLabels: []
   /** Of any Service, also one that is no LoadBalancer. */
   endpointSlice: [change: Change]
   /** A ServiceL2Status of any node. No `addresses`: the status lacks this field. */

@@ -16,7 +16,11 @@ export function startReconciler(deps: MainThreadDeps, changes: Changes) {
     self,
     ...options,
     now: () => clock.now(),
-    onChange: (services) => changes.emit('services', [...services]),
+    onChange(services, change) {
+      if (change === 'nodeLabels') return void changes.emit(change)
+      if (change === 'nodes') changes.emit(change)
+      changes.emit(change === 'nodes' ? 'services' : change, [...services])
+    },
   })
   const setSpeakers = trackSpeakerAddresses(clock, (addresses) =>
     threads.toPacket({ kind: 'speakers', addresses }),

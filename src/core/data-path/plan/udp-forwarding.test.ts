@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import fc from 'fast-check'
 import { UDP_FORWARDING } from '../../config/annotations.ts'
 import { parseIps } from '../../net/ip.ts'
 import { UdpForwarding } from './udp-forwarding.ts'
@@ -16,7 +17,7 @@ test('data-path/udp-forwarding: on a shared address, all Services with a UDP por
   const udp = new UdpForwarding()
   const set = (key: string, value?: ReturnType<typeof service>) => [
     udp.update([key], () => value),
-    udp.findSwitchedOff().has(VIP),
+    udp.switchedOff.has(VIP),
   ]
   assert.deepEqual(set('dns', service('UDP', 'false')), [true, true])
   assert.deepEqual(set('dns', service('UDP', 'false')), [false, true])
@@ -24,4 +25,35 @@ test('data-path/udp-forwarding: on a shared address, all Services with a UDP por
   assert.deepEqual(set('game', service('UDP')), [true, false])
   assert.deepEqual(set('game'), [true, true])
   assert.deepEqual(set('dns', service('UDP', 'true')), [true, false])
+})
+
+test('data-path/udp-forwarding: after any changes, the addresses are those of the last state', () => {
+  const step = fc.record({
+    key: fc.constantFrom('a', 'b', 'c'),
+    protocol: fc.constantFrom('UDP', 'UDP', 'TCP'),
+    value: fc.constantFrom('true', 'false'),
+    ips: fc.subarray([VIP, '172.18.0.11']),
+  })
+  fc.assert(
+    fc.property(fc.array(step), (steps) => {
+      const udp = new UdpForwarding()
+      const last = new Map<string, (typeof steps)[0]>()
+      const having = (value: string) =>
+        new Set(
+          last
+            .values()
+            .flatMap((it) => (it.protocol === 'UDP' && it.value === value ? it.ips : [])),
+        )
+      for (const it of steps) {
+        last.set(it.key, it)
+        const before = new Set(udp.switchedOff)
+        const isChanged = udp.update([it.key], () => ({
+          ...service(it.protocol, it.value),
+          ips: parseIps(it.ips),
+        }))
+        assert.deepEqual(udp.switchedOff, having('false').difference(having('true')))
+        assert.equal(isChanged, before.symmetricDifference(udp.switchedOff).size > 0)
+      }
+    }),
+  )
 })

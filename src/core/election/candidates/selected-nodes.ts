@@ -1,6 +1,6 @@
 /**
- * Nodes that the advertisements of a Service select. Many Services have the same advertisements, so the result is kept
- * for as long as nodes and configuration are the same objects.
+ * Nodes that the advertisements of a Service select. Many Services have advertisements with the same rules, so the result is kept
+ * for as long as the list of nodes is the same object.
  */
 import { anySelectorMatches, selectorMatches } from '../../config/label-selector.ts'
 import type { Config, L2Advertisement, Node } from '../../config/model.ts'
@@ -22,9 +22,12 @@ export interface SelectionInput {
 
 type NodeSelection = ReturnType<typeof createSelection>
 
-/** By names of advertisements and `ignoreExcludeLabel`. */
-const selectionsOf = memoize((_nodes: readonly Node[]) =>
-  memoize((_config: Config) => new Map<string, NodeSelection>()),
+/** By rules of the advertisements and `ignoreExcludeLabel`. */
+const selectionsOf = memoize((_nodes: readonly Node[]) => new Map<string, NodeSelection>())
+
+/** Leaves out name and pools: thousands of tenants can have an advertisement each, and select the same nodes. */
+const rulesOf = memoize(({ nodeSelectors, preferredNodeSelectors, interfaces }: L2Advertisement) =>
+  JSON.stringify([nodeSelectors, preferredNodeSelectors, interfaces]),
 )
 
 /** Returns all that an advertisement says about a node. The election, its cache and `explain` have no other rule for that. */
@@ -42,8 +45,8 @@ export function selectNodes(
   input: SelectionInput,
   advertisements: readonly L2Advertisement[],
 ): NodeSelection {
-  const selections = selectionsOf(input.nodes)(input.config)
-  const key = [input.ignoreExcludeLabel, ...advertisements.map(({ name }) => name)].join()
+  const selections = selectionsOf(input.nodes)
+  const key = [input.ignoreExcludeLabel, ...advertisements.map(rulesOf)].join()
   const selection = selections.get(key) ?? createSelection(key, input, advertisements)
   selections.set(key, selection)
   return selection
@@ -64,7 +67,7 @@ function createSelection(
   const lighter = candidates.filter(({ weight }) => weight < max).map(({ name }) => name)
   const weights = Object.fromEntries(preferred.map(({ name, weight }) => [name, weight]))
   return {
-    /** Equal for the same advertisements. */
+    /** Equal for advertisements with the same rules. */
     key,
     nodes,
     /** Nodes with the highest weight. The same object if all have it. */

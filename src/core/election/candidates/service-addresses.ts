@@ -12,9 +12,9 @@ import {
 } from '../../config/annotations.ts'
 import { anySelectorMatches } from '../../config/label-selector.ts'
 import type { Config, L2Advertisement, Pool, Service } from '../../config/model.ts'
+import { advertisementsOfPool, poolsAt } from '../../config/pool-index.ts'
 import { sameIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
-import { rangeContains } from '../../net/ip-range.ts'
 
 export interface ServiceAddress extends StoredHome {
   readonly ip: Ip
@@ -116,24 +116,26 @@ export const advertisementsOf = (addresses: readonly ServiceAddress[]): L2Advert
   ...new Set(addresses.flatMap(({ advertisements }) => advertisements)),
 ]
 
+/** Returns whether `addressesOf` can choose one of these pools for the Service. */
+export const mayUsePools = ({ annotations, ips }: Service, pools: Config['pools']): boolean =>
+  pools.has(annotations[ALLOCATED_FROM_POOL] ?? '') ||
+  ips.some((ip) => poolsAt(pools, ip).length > 0)
+
 /** Returns whether the ranges of a pool contain the address, whichever Service has it. */
-export const isInPool = (ip: Ip, config: Config): boolean => findPool([ip], config) !== undefined
+export const isInPool = (ip: Ip, config: Config): boolean => poolsAt(config.pools, ip).length > 0
 
 /**
  * Returns the pool that contains all the addresses. `recorded`: the pool that the controller has written to the Service.
  * It decides while pools overlap.
  */
 function findPool(ips: readonly Ip[], config: Config, recorded?: Pool): Pool | undefined {
-  const containsAll = (pool: Pool) => ips.every((ip) => contains(pool, ip))
-  if (recorded && containsAll(recorded)) return recorded
-  return [...config.pools.values()].find(containsAll)
+  const common = ips
+    .map((ip) => poolsAt(config.pools, ip))
+    .reduce((all, pools) => all.filter((it) => pools.includes(it)))
+  return common.find((it) => it === recorded) ?? common[0]
 }
 
-const contains = ({ ranges, overlaps = [] }: Pool, ip: Ip): boolean =>
-  ranges.some((range) => rangeContains(range, ip)) ||
-  overlaps.some((range) => rangeContains(range, ip))
-
 const findAdvertisements = ({ labels }: Service, pool: Pool, config: Config): L2Advertisement[] =>
-  config.l2Advertisements.filter(
-    (it) => it.pools.includes(pool.name) && anySelectorMatches(it.serviceSelectors, labels),
+  advertisementsOfPool(config.l2Advertisements, pool.name).filter((it) =>
+    anySelectorMatches(it.serviceSelectors, labels),
   )
