@@ -66,12 +66,14 @@ export function PathPanel({ service, rows, eventCount, notice, onClose }: Props)
 }
 
 function ConnectCommand({ service }: Pick<Props, 'service'>) {
-  const command = `kubectl bellwether explain ${service} --connect`
+  const command = `kubectl bellwether explain ${service}`
   return (
     <p class="sub command">
       <span>These checks see no packets. To follow a real connection:</span>
-      <code>{command}</code>
-      <CopyButton label="Copy command" text={command} />
+      <code>
+        {command} <span class="flag">--connect</span>
+      </code>
+      <CopyButton label="Copy command" text={`${command} --connect`} />
     </p>
   )
 }
