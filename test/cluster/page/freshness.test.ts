@@ -1,7 +1,9 @@
 /** Tests in Chromium that the dashboard is green only for what it has seen, and says why it has no current data. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { TestContext } from 'node:test'
 import type { Page } from 'playwright-core'
+import { EventStream } from '../../../src/controller/dashboard/stream.ts'
 import { ENDPOINT_SLICES, SERVICES } from '../../../src/ports/resources.ts'
 import { passes } from '../../support/lab/timing/until.ts'
 import { smallSegment } from './segment-objects.ts'
@@ -32,23 +34,20 @@ const setHidden = (page: Page, value: boolean) =>
     Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true })
     document.dispatchEvent(new Event('visibilitychange'))`)
 
-/** Counts the streams that the pages of a browser begin from now on, and that are still open. */
-function countStreams(page: Page): () => number {
-  const open = new Set<unknown>()
-  const context = page.context()
-  context.on('request', (it) => it.url().endsWith('/reports') && open.add(it))
-  context.on('requestfailed', (it) => open.delete(it))
-  context.on('requestfinished', (it) => open.delete(it))
-  return () => open.size
+/** Returns a function that waits until the controller has this number of streams. */
+function watchStreams(t: TestContext): (count: number) => Promise<void> {
+  const { mock } = t.mock.method(EventStream.prototype, 'addClient')
+  const countOpen = () => (mock.calls.at(-1)?.this as EventStream | undefined)?.clients
+  return (count) => passes(`${count} streams`, () => assert.equal(countOpen(), count))
 }
 
-test('page: a problem that began while the page was closed is there at once', async () => {
+test('page: a problem that began while the page was closed is there at once', async (t) => {
+  const untilStreams = watchStreams(t)
   await withPage(shopSegment, {}, async (page, objects) => {
     const url = page.url()
     await title(page, 'No problems').waitFor()
     await page.goto(`${url}icon.svg`)
-    // Its answer follows the end of the stream at the server.
-    await fetch(url)
+    await untilStreams(0)
     await addBrokenService(objects)
     await page.addInitScript(RECORD_TITLES)
     await page.goto(url)
@@ -145,9 +144,9 @@ test('page: it shows why the stream was refused, and tries again', async () => {
   })
 })
 
-test('page: seven tabs share one stream, also after the tab that reads it is closed', async () => {
+test('page: seven tabs share one stream, also after the tab that reads it is closed', async (t) => {
+  const untilStreams = watchStreams(t)
   await withPage(smallSegment, {}, async (page, objects) => {
-    const streams = countStreams(page)
     const tabs = [page]
     while (tabs.length < 7) {
       const tab = await page.context().newPage()
@@ -155,20 +154,19 @@ test('page: seven tabs share one stream, also after the tab that reads it is clo
       await tab.locator('#path .steps').waitFor()
       tabs.push(tab)
     }
-    await passes('one stream', () => assert.equal(streams(), 1))
+    await untilStreams(1)
     await tabs.pop()?.close()
     await objects.failOver('web-0', 'node-1', 'node-2', 'nodeGone', 812)
     for (const tab of tabs) await tab.locator('#failovers').getByText('812 ms').waitFor()
   })
 })
 
-test('page: a hidden tab has no stream, and is not green until it has a new report', async () => {
+test('page: a hidden tab has no stream, and is not green until it has a new report', async (t) => {
+  const untilStreams = watchStreams(t)
   await withPage(shopSegment, {}, async (page) => {
-    const streams = countStreams(page)
-    await page.reload()
     await title(page, 'No problems').waitFor()
     await setHidden(page, true)
-    await passes('no stream', () => assert.equal(streams(), 0))
+    await untilStreams(0)
     const answered = Promise.withResolvers<void>()
     await page.route('**/reports', (route) => answered.promise.then(() => route.continue()))
     await setHidden(page, false)
