@@ -1,4 +1,5 @@
 /** Processor time of the plugin's commands and of the dashboard. Leaves out the views of the speakers, and the layout. */
+import { systemClock } from '../../../src/adapters/process/clock.ts'
 import type { Connection } from '../../../src/cli/connection.ts'
 import { takeSnapshot } from '../../../src/cli/take-snapshot.ts'
 import { watchCluster } from '../../../src/controller/dashboard/watch-cluster.ts'
@@ -48,7 +49,8 @@ export async function measureReports(server: Cluster, service: string, prefix = 
 
   const model = new DashboardModel({ namespace: NAMESPACE, loadBalancerClass: undefined })
   const stop = new AbortController()
-  const isComplete = watchCluster(server, NAMESPACE, model, () => undefined, stop.signal)
+  const deps = { cluster: server, clock: systemClock }
+  const isComplete = watchCluster(deps, NAMESPACE, model, () => undefined, stop.signal)
   await flushMicrotasks()
   if (!isComplete()) throw new Error('the dashboard has not listed its objects')
   await reportMedian(`${prefix}dashboard: one report`, 'linear', () =>
