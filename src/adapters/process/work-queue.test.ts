@@ -149,3 +149,18 @@ test('work-queue: no timer remains after the signal aborted', async () => {
   await succeed('b')
   assert.equal(timers.size, 0)
 })
+
+test('work-queue: namespaces take turns', async () => {
+  const { queue, started, succeed } = createQueue()
+  for (const key of ['a/1', 'a/2', 'a/3', 'a/4', 'b/1', 'b/2']) queue.add(key)
+  await flushPromises()
+  for (let i = 0; i < 5; i++) await succeed(started[i] ?? '')
+  assert.deepEqual(started, ['a/1', 'a/2', 'b/1', 'a/3', 'b/2', 'a/4'])
+})
+
+test('work-queue: a namespace whose writes hang leaves a spare worker to each other one', async () => {
+  const { queue, started } = createQueue({ workers: 2, spareWorkers: 2 })
+  for (const key of ['a/1', 'a/2', 'a/3', 'b/1', 'b/2', 'c/1', 'd/1']) queue.add(key)
+  await flushPromises()
+  assert.deepEqual(started, ['a/1', 'a/2', 'b/1', 'c/1'])
+})

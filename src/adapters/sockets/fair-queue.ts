@@ -2,29 +2,22 @@
  * Runs one task per turn of the event loop, and clients take turns: one client with many expensive tasks delays the
  * others only by one task each.
  */
+import { FairSet } from '../../core/fair-set.ts'
+
 export class FairQueue {
-  /** Tasks by client, oldest first. The first client is next. */
-  readonly #tasks = new Map<string, (() => void)[]>()
+  readonly #tasks = new FairSet<{ client: string; run: () => void }>(({ client }) => client)
 
   /** Resolves to the result of the task. */
   run<T>(client: string, task: () => T): Promise<T> {
     return new Promise((resolve) => {
-      if (this.#tasks.size === 0) setImmediate(() => this.#runNext())
-      const tasks = this.#tasks.get(client) ?? []
-      this.#tasks.set(client, tasks)
+      if (this.#tasks.isEmpty) setImmediate(() => this.#runNext())
       // Within a promise, so that an error of the task rejects it.
-      tasks.push(() => resolve(Promise.resolve().then(task)))
+      this.#tasks.add({ client, run: () => resolve(Promise.resolve().then(task)) })
     })
   }
 
   #runNext(): void {
-    const [next] = this.#tasks
-    if (!next) return
-    const [client, tasks] = next
-    this.#tasks.delete(client)
-    const [task, ...others] = tasks
-    if (others.length > 0) this.#tasks.set(client, others)
-    task?.()
-    if (this.#tasks.size > 0) setImmediate(() => this.#runNext())
+    this.#tasks.take()?.run()
+    if (!this.#tasks.isEmpty) setImmediate(() => this.#runNext())
   }
 }
