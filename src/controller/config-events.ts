@@ -40,7 +40,7 @@ export function recordConfigEvents(
     watch(IP_ADDRESS_POOLS),
     watch(L2_ADVERTISEMENTS),
   ]
-  const list = ({ objects }: Store) => [...objects.values()]
+  const list = ({ objects }: Pick<Store, 'objects'>) => [...objects.values()]
 
   function recordChanges(): void {
     const parsed = parseConfig({

@@ -1,6 +1,6 @@
 /** Watches several kinds and reconciles once per burst of changes, after all kinds have been listed. */
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import type { Change, Resource, Store, WatchOptions } from '../../ports/cluster.ts'
+import type { Change, KubeObject, Resource, Store, WatchOptions } from '../../ports/cluster.ts'
 import { oncePerTurn } from '../process/once-per-turn.ts'
 import { specChanges } from './spec-changes.ts'
 
@@ -46,15 +46,15 @@ export class InformerGroup {
     return store
   }
 
-  /** Like `watch`, but ignores a change if only the status of the object differs. */
+  /** Like `watch`, but ignores a change if only the status of the object differs. So their statuses can be old. */
   watchSpecs(
     resource: Resource,
     options: WatchOptions,
     handle: (change: Change) => unknown = () => undefined,
-  ): Store {
-    const isRelevant = specChanges()
-    return this.watch(resource, options, (change) =>
-      isRelevant(change) ? handle(change) : 'unchanged',
-    )
+  ): Pick<Store, 'resource' | 'objects'> {
+    const objects = new Map<string, KubeObject>()
+    const isRelevant = specChanges(objects)
+    this.watch(resource, options, (change) => (isRelevant(change) ? handle(change) : 'unchanged'))
+    return { resource, objects }
   }
 }

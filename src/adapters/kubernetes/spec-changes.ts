@@ -2,17 +2,19 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Change, KubeObject } from '../../ports/cluster.ts'
 
-/** The returned function returns false if only the status of an object differs from its last change, but not the prefix of a pool. */
-export function specChanges(): (change: Change) => boolean {
-  const known = new Map<string, unknown>()
+/**
+ * The returned function returns false if only the status of an object differs from its last change, but not the prefix of a pool.
+ * It keeps each object in `known` as it was at its last other change, so that what was parsed from it stays valid.
+ */
+export function specChanges(known = new Map<string, KubeObject>()): (change: Change) => boolean {
   return (change) => {
     if (change.kind === 'synced') return true
-    const before = known.get(change.key)
-    known.delete(change.key)
-    if (change.kind === 'delete') return true
-    const relevant = relevantPart(change.object)
-    known.set(change.key, relevant)
-    return !isDeepStrictEqual(before, relevant)
+    const { kind, key, object } = change
+    const before = known.get(key)
+    if (kind === 'delete') known.delete(key)
+    else if (before && isDeepStrictEqual(relevantPart(before), relevantPart(object))) return false
+    else known.set(key, object)
+    return true
   }
 }
 
