@@ -76,7 +76,7 @@ export function createAllocator(...specs: Parameters<typeof pools>) {
   const run = (it: Service, labels = {}, now = 0): ConvergeResult & { freed: boolean } => {
     allocator.takeFreed()
     namespaces.set(it.namespace, labels)
-    return { ...converge(allocator, it, now), freed: allocator.takeFreed() }
+    return { ...converge(allocator, it, now), freed: allocator.takeFreed() !== undefined }
   }
   return { allocator, run }
 }
@@ -86,7 +86,7 @@ export const retain = (
   allocator: Allocator,
   retainMs: Readonly<Record<string, number>>,
   all: ReadonlyMap<string, Pool> = allocator.pools,
-): void =>
+): unknown =>
   allocator.setPools(
     all,
     new Map(Object.entries(retainMs).map(([name, ms]) => [name, { retainMs: ms }])),

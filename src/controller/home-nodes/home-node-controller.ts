@@ -28,8 +28,7 @@ import type { EligibleNodesOptions } from './eligible-nodes.ts'
 const CHECK_INTERVAL_MS = 500
 
 export interface HomeNodeOptions extends EligibleNodesOptions {
-  /** Has the pools in use. */
-  readonly allocator: Pick<Allocator, 'pools'>
+  readonly allocator: Pick<Allocator, 'pools' | 'allocations'>
   /** Called with Services that may need another home node. */
   readonly reconcile: (services: readonly string[]) => void
 }
@@ -49,8 +48,14 @@ export class HomeNodeController {
     this.#options = options
     this.#checkSoon = onceWithin(clock, CHECK_INTERVAL_MS, () => this.#check())
     const { namespace } = options
-    const onChange = () => {
-      this.#homes.checkAll(clock.now())
+    const onChange = (pools?: ReadonlySet<string>) => {
+      const inPools =
+        pools &&
+        options.allocator.allocations.filter((it) => it.pools.some((pool) => pools.has(pool)))
+      this.#homes.checkAll(
+        clock.now(),
+        inPools?.map(({ service }) => service),
+      )
       this.#schedule()
     }
     this.#eligible = new EligibleNodes(deps, options, onChange)

@@ -5,15 +5,19 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
 import { specChanges } from '../../adapters/kubernetes/spec-changes.ts'
-import { RESERVED_ADDRESSES, checkAnnotation } from '../../core/config/annotations.ts'
+import type { Steps } from '../../adapters/process/slices.ts'
+import { changedKeys } from '../../core/config/config-changes.ts'
 import { formatProblem } from '../../core/config/config-problem.ts'
 import type { ConfigProblem } from '../../core/config/config-problem.ts'
+import type { Labels } from '../../core/config/label-selector.ts'
 import type { Pool } from '../../core/config/model.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
-import { parsePoolOptions } from '../../core/config/parse/pool-annotations.ts'
+import { parsePool } from '../../core/config/parse/pool.ts'
 import type { PoolOptions } from '../../core/config/parse/pool-annotations.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
+import { poolsWithPrefix } from '../../core/ipam/pool-prefix.ts'
 import { parsePoolStatus, restoreRetained } from '../../core/ipam/stored-pool-status.ts'
+import type { StoredPoolStatus } from '../../core/ipam/stored-pool-status.ts'
 import { describeUsage, highestUsage, reachedThreshold } from '../../core/ipam/usage.ts'
 import type { KubeEvent } from '../../core/reasons/event-remedies.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
@@ -22,9 +26,11 @@ import type { Log } from '../../ports/log.ts'
 import { IP_ADDRESS_POOLS } from '../../ports/resources.ts'
 import { STATUS_OVERWRITTEN } from '../events.ts'
 import type { RecordEvent } from '../events.ts'
+import { nextOptions } from './pool-options.ts'
+import type { OptionsState } from './pool-options.ts'
 import { PoolPrefixes } from './pool-prefixes.ts'
 import { PoolStatusWriter } from './pool-status-writer.ts'
-import { buildPoolStatus, reportedThreshold } from './pool-status.ts'
+import { poolStatusBuilder, reportedThreshold } from './pool-status.ts'
 import type { DesiredPoolStatus } from './pool-status.ts'
 
 export interface ActivePoolsDeps extends ClusterDeps {
@@ -47,7 +53,11 @@ export class ActivePools {
   readonly #outputs: ActivePoolsOutputs
   readonly #store: Store
   readonly statusWriter: PoolStatusWriter
+  /** The objects as they were at the last change of more than their status. */
+  readonly #specs = new Map<string, KubeObject>()
   #isSpecChanged = true
+  /** Names of the pools with such a change since the last valid configuration. */
+  #edited = new Set<string>()
   /** Names of the IPAddressPools of which anything has changed since the last reconciliation, also the status. */
   #changed = new Set<string>()
   /** Reached usage threshold by pool, so that each one warns once. Absent: none. */
@@ -55,12 +65,9 @@ export class ActivePools {
   readonly prefixes = new PoolPrefixes()
   #pools: ReadonlyMap<string, Pool> | undefined
   #options: ReadonlyMap<string, PoolOptions> = new Map()
-  /** Last valid reserved addresses, by pool: a wrong entry does not show which ones it meant. */
-  #validReserved: ReadonlyMap<string, PoolOptions['reserved']> = new Map()
+  readonly #optionsStates = new Map<string, OptionsState>()
   /** Problems of the pools as reported last, as JSON. */
   #reportedProblems = '[]'
-  /** Problems of the annotations as reported last, as JSON, by pool. */
-  #reportedAnnotations: ReadonlyMap<string, string> = new Map()
 
   constructor(deps: ActivePoolsDeps, allocator: Allocator, outputs: ActivePoolsOutputs) {
     const { informers, log, namespace } = deps
@@ -73,12 +80,16 @@ export class ActivePools {
       buildStatuses: (names) => this.#buildStatuses(names),
       onOverwritten: (name) => this.#recordEvent(name, STATUS_OVERWRITTEN),
     })
-    const isRelevant = specChanges()
+    const isRelevant = specChanges(this.#specs)
     this.#store = informers.watch(IP_ADDRESS_POOLS, { namespace }, (change) => {
       if (change.kind === 'synced') return
       if (change.kind === 'delete') this.statusWriter.forget(change.object.metadata.name)
       this.#changed.add(change.object.metadata.name)
-      if (isRelevant(change)) this.#isSpecChanged = true
+      if (!isRelevant(change)) return
+      this.#isSpecChanged = true
+      this.#edited.add(change.object.metadata.name)
+      // Now, since a list arrives in slices: `update` would parse thousands in one turn.
+      parsePool(change.object, [])
     })
   }
 
@@ -87,36 +98,50 @@ export class ActivePools {
     return this.#pools !== undefined
   }
 
-  /** Uses the new pools if they are valid. Returns true if pools or options have changed. */
-  update(): boolean {
-    if (!this.#isSpecChanged) return false
+  /** Uses the new pools if they are valid. Returns the names of those that have changed, or whose options have. */
+  *update(): Steps<ReadonlySet<string>> {
+    if (!this.#isSpecChanged) return new Set()
     this.#isSpecChanged = false
-    const parsed = parseConfig({ pools: [...this.#store.objects.values()], l2Advertisements: [] })
+    const specs = new Map(this.#specs)
+    const parsed = parseConfig({ pools: [...specs.values()], l2Advertisements: [] })
     this.#reportProblems(parsed.ok ? parsed.conflicts : parsed.problems, parsed.ok)
-    if (!parsed.ok) return false
-    const { pools } = parsed.config
-    const options = this.#parseOptions(pools)
-    // The objects also change with their status, which is irrelevant here.
-    if (isDeepStrictEqual([this.#pools, this.#options], [pools, options])) return false
-    this.#log.info('pools-loaded', { pools: [...pools.keys()] })
-    for (const name of this.#pools?.keys() ?? []) {
-      if (!pools.has(name)) this.#thresholds.delete(name)
+    if (!parsed.ok) return new Set()
+    const before = this.#pools ?? new Map<string, Pool>()
+    const differing = changedKeys(before, parsed.config.pools)
+    // The allocator keeps its indexes for each pool that is the same object.
+    const pools = new Map(parsed.config.pools)
+    before.forEach((pool, name) => differing.has(name) || pools.set(name, pool))
+    const options = new Map(this.#options)
+    const edited = this.#edited.union(differing)
+    this.#edited = new Set()
+    for (const name of edited) {
+      const { annotations = {} } = specs.get(`${this.#namespace}/${name}`)?.metadata ?? {}
+      const pool = pools.get(name)
+      if (pool) options.set(name, this.#parseOptions(pool, annotations))
+      else for (const map of [options, this.#optionsStates, this.#thresholds]) map.delete(name)
+      yield
     }
+    const isFirst = !this.#pools
+    const isSame = differing.size === 0 && changedKeys(this.#options, options).size === 0
+    if (isSame && !isFirst) return new Set()
     this.#pools = pools
     this.#options = options
-    this.#allocator.setPools(pools, options)
-    return true
+    const changed = this.#allocator.setPools(pools, options)
+    this.#log.info('pools-loaded', { pools: [...changed] })
+    return changed
   }
 
   /**
    * Restores what the stored statuses contain after a restart: reported thresholds and retained addresses.
    * `now`: ms since 1970.
    */
-  restore(now: number): void {
-    const pools = [...this.#options.keys()].flatMap((name) => {
+  *restore(now: number): Steps {
+    const pools: { name: string; status: StoredPoolStatus }[] = []
+    for (const name of this.#options.keys()) {
       const object = this.#findObject(name)
-      return object ? { name, status: parsePoolStatus(object['status']) } : []
-    })
+      if (object) pools.push({ name, status: parsePoolStatus(object['status']) })
+      yield
+    }
     for (const { name, status } of pools) this.#thresholds.set(name, reportedThreshold(status))
     restoreRetained(this.#allocator.retained, pools, now)
   }
@@ -159,7 +184,7 @@ export class ActivePools {
 
   /** Reports pools whose prefix is unclear, and notes those that may have another one. */
   #checkPrefixes(now: number): void {
-    const pools = [...this.#allocator.pools.values()].filter(({ prefix }) => prefix)
+    const pools = poolsWithPrefix(this.#allocator.pools)
     if (this.prefixes.takeChange(now)) for (const { name } of pools) this.#changed.add(name)
     for (const [name, message] of this.prefixes.takeProblems(pools, now)) {
       this.#recordEvent(name, { type: 'Warning', reason: 'PrefixUnclear', message })
@@ -168,39 +193,28 @@ export class ActivePools {
 
   #buildStatuses(names: Iterable<string>): ReadonlyMap<string, DesiredPoolStatus> {
     const statuses = new Map<string, DesiredPoolStatus>()
+    const buildPoolStatus = poolStatusBuilder(this.#allocator)
     for (const [name, usage] of this.#allocator.usage(names)) {
       const options = this.#options.get(name)
       if (!options) continue
       const threshold = this.#thresholds.get(name) ?? 0
       const pool = this.#pools?.get(name)
       const prefix = pool && this.prefixes.choose(pool)
-      const status = buildPoolStatus(name, usage, options, threshold, this.#allocator)
+      const status = buildPoolStatus(name, usage, options, threshold)
       statuses.set(name, { ...status, ...(prefix !== undefined && { prefix }) })
     }
     return statuses
   }
 
-  #parseOptions(pools: ReadonlyMap<string, Pool>): Map<string, PoolOptions> {
-    const reported = new Map<string, string>()
-    const options = new Map<string, PoolOptions>()
-    const validReserved = new Map<string, PoolOptions['reserved']>()
-    for (const [name, { ranges, overlaps = [], prefix }] of pools) {
-      const annotations = this.#findObject(name)?.metadata.annotations ?? {}
-      const parsed = parsePoolOptions(name, annotations, [...ranges, ...overlaps], prefix)
-      const isWrong = checkAnnotation(annotations, RESERVED_ADDRESSES).length > 0
-      const earlier = isWrong ? this.#validReserved.get(name) : undefined
-      const { reserved } = parsed.options
-      validReserved.set(name, earlier ?? reserved)
-      options.set(name, { ...parsed.options, reserved: [...reserved, ...(earlier ?? [])] })
-      if (parsed.problems.length === 0) continue
-      const json = JSON.stringify(parsed.problems)
-      reported.set(name, json)
-      if (this.#reportedAnnotations.get(name) === json) continue
-      this.#log.warn('pool-annotations-invalid', { pool: name, problems: parsed.problems })
-      this.#recordProblems(parsed.problems)
+  #parseOptions(pool: Pool, annotations: Labels): PoolOptions {
+    const before = this.#optionsStates.get(pool.name)
+    const state = nextOptions(pool, annotations, before)
+    this.#optionsStates.set(pool.name, state)
+    const { problems, options } = state
+    if (problems.length > 0 && !isDeepStrictEqual(before?.problems, problems)) {
+      this.#log.warn('pool-annotations-invalid', { pool: pool.name, problems })
+      this.#recordProblems(problems)
     }
-    this.#reportedAnnotations = reported
-    this.#validReserved = validReserved
     return options
   }
 

@@ -15,6 +15,8 @@ import type { DesiredPoolStatus } from './pool-status.ts'
 
 /** Allocations come in bursts: a status is written at most once in this interval. */
 const MIN_INTERVAL_MS = 200
+/** The same thread renews the Lease. */
+const MAX_POOLS_PER_TURN = 100
 /** No decision reads the counts of a status. While only they change, a pool gets this many writes per second, after a burst. */
 const COUNT_WRITES = { perSecond: 0.2, burst: 10 }
 const NO_COUNTS = {
@@ -52,7 +54,7 @@ export class PoolStatusWriter {
   readonly #restores: RestoreBackoff
   readonly #enqueueSoon: () => void
   /** Names of the pools whose status must be calculated. */
-  #changed = new Set<string>()
+  readonly #changed = new Set<string>()
 
   constructor(deps: ClusterDeps, pools: PoolSource) {
     const { clock, log, signal } = deps
@@ -89,8 +91,9 @@ export class PoolStatusWriter {
   }
 
   #enqueueChanged(): void {
-    const changed = this.#changed
-    this.#changed = new Set()
+    const changed = this.#changed.values().take(MAX_POOLS_PER_TURN).toArray()
+    for (const pool of changed) this.#changed.delete(pool)
+    if (this.#changed.size > 0) this.#deps.clock.after(0, () => this.#enqueueChanged())
     for (const [pool, status] of this.#pools.buildStatuses(changed)) {
       const object = this.#pools.findObject(pool)
       if (!object) continue

@@ -15,6 +15,7 @@ import {
 import type { AddressUse, UnusableRange } from '../../core/ipam/special-addresses.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
+import type { Change } from '../../ports/cluster.ts'
 import { NODES, SERVICE_CIDRS } from '../../ports/resources.ts'
 
 export class ClusterAddresses {
@@ -26,22 +27,35 @@ export class ClusterAddresses {
   #interfaceAddresses: readonly AddressUse[] = []
   /** Addresses that the allocator got last, as text. */
   #applied = ''
+  /** Pools at the last `apply`; undefined after a change of the addresses. */
+  #checkedPools: Allocator['pools'] | undefined
 
   constructor(informers: Pick<InformerGroup, 'watch'>) {
-    informers.watch(NODES, {}, parseInto(this.#nodes, parseNodeUses))
-    informers.watch(SERVICE_CIDRS, { optional: true }, parseInto(this.#serviceCidrs, parseCidrs))
+    const noting = (handle: (change: Change) => unknown) => (change: Change) => {
+      const result = handle(change)
+      if (result !== 'unchanged') this.#checkedPools = undefined
+      return result
+    }
+    informers.watch(NODES, {}, noting(parseInto(this.#nodes, parseNodeUses)))
+    informers.watch(
+      SERVICE_CIDRS,
+      { optional: true },
+      noting(parseInto(this.#serviceCidrs, parseCidrs)),
+    )
   }
 
   setService(service: Service, isServedByOther: boolean): void {
     const uses = usesOfService(service, isServedByOther)
-    if (uses.length > 0) this.#services.set(service.key, uses)
-    else this.#services.delete(service.key)
+    if (uses.length === 0) return this.deleteService(service.key)
+    this.#services.set(service.key, uses)
+    this.#checkedPools = undefined
   }
 
   /** Takes the addresses that speakers report as used. Returns whether they have changed. */
   setUsedAddresses(addresses: readonly UnusableRange[]): boolean {
     if (isDeepStrictEqual(addresses, this.#usedAddresses)) return false
     this.#usedAddresses = addresses
+    this.#checkedPools = undefined
     return true
   }
 
@@ -49,11 +63,12 @@ export class ClusterAddresses {
   setInterfaceAddresses(uses: readonly AddressUse[]): boolean {
     if (isDeepStrictEqual(uses, this.#interfaceAddresses)) return false
     this.#interfaceAddresses = uses
+    this.#checkedPools = undefined
     return true
   }
 
   deleteService(key: string): void {
-    this.#services.delete(key)
+    if (this.#services.delete(key)) this.#checkedPools = undefined
   }
 
   /**
@@ -61,6 +76,8 @@ export class ClusterAddresses {
    * of other load balancers then: the stored grants there depend on the ports of gateways.
    */
   apply(allocator: Allocator): readonly Ip[] {
+    if (this.#checkedPools === allocator.pools) return []
+    this.#checkedPools = allocator.pools
     // Most load balancers and nodes have addresses that are in no pool.
     const all = [
       ...this.#nodes.values(),

@@ -85,8 +85,14 @@ export class HomeNodeLedger {
     const group = this.#groups.get(home.ips[0] ?? '')
     if (!group) return
     this.#loads.add(group.first.node, -1)
-    for (const ip of [...group.homes].flatMap(({ ips }) => ips)) this.#groups.delete(ip)
     group.homes.delete(home)
+    // Another Service with all its addresses holds the group together.
+    if (group.homes.values().some(({ ips }) => home.ips.every((ip) => ips.includes(ip)))) {
+      if (group.first === home)
+        group.first = group.homes.values().reduce((a, b) => (a.order < b.order ? a : b))
+      return this.#loads.add(group.first.node, 1)
+    }
+    for (const ip of [home, ...group.homes].flatMap(({ ips }) => ips)) this.#groups.delete(ip)
     for (const it of group.homes) this.#add(it)
   }
 }

@@ -24,6 +24,12 @@ const poolOf = (name: string, ranges: string[], avoidBuggyIPs = false): Pool => 
 })
 const mapOf = (...pools: Pool[]) => new Map(pools.map((pool) => [pool.name, pool]))
 
+function indexOf(...args: Parameters<AddressIndex['setPools']>): AddressIndex {
+  const addresses = new AddressIndex()
+  addresses.setPools(...args)
+  return addresses
+}
+
 test('ipam/min-heap: returns each number once, smallest first', () => {
   fc.assert(
     fc.property(fc.array(fc.bigInt({ min: 0n, max: 30n })), (values) => {
@@ -67,7 +73,7 @@ test('ipam/address-index: finds the same lowest available address as a naive sea
   )
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
-      const addresses = new AddressIndex(mapOf(pool), new Map([['p', reserved]]))
+      const addresses = indexOf(mapOf(pool), new Map([['p', reserved]]))
       const held = new Map<string, Set<string>>()
       const isHeld = (ip: Ip) => (held.get(formatIp(ip))?.size ?? 0) > 0
       for (const [index, who, what] of steps) {
@@ -116,7 +122,7 @@ test('ipam/address-index: finds the pool of an address among many', () => {
       `fd00:${(i * 7919).toString(16).slice(-4)}::/64`,
     ]),
   )
-  const addresses = new AddressIndex(mapOf(...pools))
+  const addresses = indexOf(mapOf(...pools))
   for (const pool of pools.slice(0, 90)) {
     for (const { family, first, last } of pool.ranges) {
       const at = (value: bigint) =>
@@ -132,7 +138,7 @@ test('ipam/address-index: finds the pool of an address among many', () => {
 
 test('ipam/address-index: skips a reserved /49 of a /48 at once', () => {
   const pool = poolOf('p', ['fd00::/48'])
-  const addresses = new AddressIndex(mapOf(pool), new Map([['p', [range('fd00::/49')]]]))
+  const addresses = indexOf(mapOf(pool), new Map([['p', [range('fd00::/49')]]]))
   const first = addresses.lowestAvailable(pool, 6)
   assert.equal(first && formatIp(first), 'fd00:0:0:8000::1')
   // One address of each /64 is anycast.

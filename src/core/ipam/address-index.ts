@@ -1,7 +1,8 @@
-/** Index of the addresses in use, of former ones, and of the pools' ranges. Rebuilt when pools change. */
+/** Index of the addresses in use, of former ones, and of the pools' ranges. */
 import type { Pool } from '../config/model.ts'
 import { includesIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
+import { rangesOverlap } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
 import { compareRanges, indexOfRange } from '../net/sorted-ranges.ts'
 import { PoolRange } from './pool-range.ts'
@@ -10,7 +11,12 @@ export type AddressKey = number | string
 
 /** Returns a map key for the address: faster than its text. */
 export const ipKey = ({ family, value }: Ip): AddressKey =>
-  family === 4 ? Number(value) : value.toString(36)
+  family === 4 ? Number(value) : value.toString(16)
+
+const ipOfKey = (key: AddressKey): Ip =>
+  typeof key === 'number'
+    ? { family: 4, value: BigInt(key) }
+    : { family: 6, value: BigInt(`0x${key}`) }
 
 /** Numbers of addresses of one family in one pool. */
 export interface AddressCounts {
@@ -22,7 +28,7 @@ export interface AddressCounts {
   readonly available: bigint
 }
 
-const queueKey = ({ name }: Pool, family: Family): string => `${family}/${name}`
+const queueKey = (pool: string, family: Family): string => `${family}/${pool}`
 
 export class AddressIndex {
   /** Keys of the Services by address. Most addresses have one holder, which needs no set. */
@@ -32,26 +38,60 @@ export class AddressIndex {
   /** Those of them that are available, in the same order, by `queueKey`. */
   readonly #queues = new Map<string, Map<AddressKey, Ip>>()
   /** Ranges of all pools, sorted. */
-  readonly #ranges: readonly PoolRange[]
+  #ranges: readonly PoolRange[] = []
   /** Ranges in the order of the spec. */
-  readonly #rangesByPool: ReadonlyMap<string, readonly PoolRange[]>
+  readonly #rangesByPool = new Map<string, readonly PoolRange[]>()
 
-  /** `reserved`: by pool, only assigned on request. `unusable`: never assigned. Pools must not overlap. */
-  constructor(
-    pools: ReadonlyMap<string, Pool> = new Map(),
+  /**
+   * Replaces the pools with these names; undefined: it is gone. `reserved`: by pool, only assigned on request. `unusable`: never
+   * assigned. Pools must not overlap.
+   */
+  setPools(
+    pools: ReadonlyMap<string, Pool | undefined>,
     reserved: ReadonlyMap<string, readonly IpRange[]> = new Map(),
     unusable: readonly IpRange[] = [],
-  ) {
-    this.#rangesByPool = new Map(
-      [...pools.values()].map((pool) => [
-        pool.name,
-        pool.ranges.map(
-          (range, index) =>
-            new PoolRange(pool, index, range, reserved.get(pool.name) ?? [], unusable),
-        ),
-      ]),
+  ): void {
+    const added = [...pools].flatMap(([name, pool]) => {
+      for (const family of [4, 6] as const) this.#queues.delete(queueKey(name, family))
+      this.#rangesByPool.delete(name)
+      if (!pool) return []
+      const ranges = pool.ranges.map(
+        (range, index) => new PoolRange(pool, index, range, reserved.get(name) ?? [], unusable),
+      )
+      this.#rangesByPool.set(name, ranges)
+      return ranges
+    })
+    added.sort(compareRanges)
+    const kept = this.#ranges.filter(({ pool }) => !pools.has(pool.name))
+    this.#ranges = kept.concat(added).sort(compareRanges)
+    if (added.length === 0) return
+    this.#holders.forEach((_, key) => {
+      const ip = ipOfKey(key)
+      added[indexOfRange(added, ip)]?.assign(ip.value)
+    })
+    for (const [key, { ip }] of this.#remembered) {
+      if (indexOfRange(added, ip) >= 0 && !this.#holders.has(key)) this.#queueOf(ip)?.set(key, ip)
+    }
+  }
+
+  /** Returns the pools that have addresses of these ranges. */
+  poolsIn(ranges: readonly IpRange[]): readonly Pool[] {
+    const found = ranges.flatMap((range) =>
+      range.first === range.last
+        ? (this.#findRange({ family: range.family, value: range.first }) ?? [])
+        : this.#ranges.filter((it) => rangesOverlap(it, range)),
     )
-    this.#ranges = [...this.#rangesByPool.values()].flat().sort(compareRanges)
+    return [...new Set(found.map(({ pool }) => pool))]
+  }
+
+  countHolders(ip: Ip): number {
+    const holders = this.#holders.get(ipKey(ip))
+    return typeof holders === 'string' ? 1 : (holders?.size ?? 0)
+  }
+
+  isHolder(ip: Ip, service: string): boolean {
+    const holders = this.#holders.get(ipKey(ip))
+    return holders === service || (holders instanceof Set && holders.has(service))
   }
 
   /** Returns the keys of the Services that hold the address. */
@@ -103,11 +143,6 @@ export class AddressIndex {
     if (this.#queueOf(ip)?.delete(key)) this.#findRange(ip)?.offerAgain(ip.value)
   }
 
-  /** Takes over the former addresses from the index that this one replaces. */
-  rememberAll(before: AddressIndex): void {
-    for (const { ip, count } of before.#remembered.values()) this.remember(ip, count)
-  }
-
   isRemembered(ip: Ip): boolean {
     return this.#remembered.has(ipKey(ip))
   }
@@ -116,7 +151,7 @@ export class AddressIndex {
   #queueOf(ip: Ip): Map<AddressKey, Ip> | undefined {
     const range = this.#findRange(ip)
     if (!range?.isAutoAssignable(ip.value)) return undefined
-    const key = queueKey(range.pool, ip.family)
+    const key = queueKey(range.pool.name, ip.family)
     const queue = this.#queues.get(key) ?? new Map<AddressKey, Ip>()
     this.#queues.set(key, queue)
     return queue
@@ -148,7 +183,7 @@ export class AddressIndex {
 
   /** Returns the former address that has been free for the longest time: the Service that had it is least likely to return. */
   oldestRemembered(pool: Pool, family: Family, except: readonly Ip[] = []): Ip | undefined {
-    const queue = this.#queues.get(queueKey(pool, family))
+    const queue = this.#queues.get(queueKey(pool.name, family))
     for (const ip of queue?.values() ?? []) if (!includesIp(except, ip)) return ip
     return undefined
   }

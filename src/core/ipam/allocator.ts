@@ -1,4 +1,5 @@
 /** All that a decision (converge.ts) reads: the ledger, retained and former addresses, and how requests name pools. */
+import { changedKeys } from '../config/config-changes.ts'
 import type { Pool, Service } from '../config/model.ts'
 import { haveSameNetwork, sameIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
@@ -12,7 +13,7 @@ import type { CandidatePools } from './candidate-pools.ts'
 import { NO_RECORD } from './former-addresses.ts'
 import { Ledger } from './ledger.ts'
 import type { LedgerChanges } from './ledger.ts'
-import { withPrefixOf } from './pool-prefix.ts'
+import { poolsWithPrefix, withPrefixOf } from './pool-prefix.ts'
 import { RetainedAddresses } from './retained-addresses.ts'
 import { NOT_SHARED, sharingOf } from './sharing.ts'
 import { countUsage } from './usage.ts'
@@ -35,14 +36,15 @@ export class Allocator extends Ledger {
   /** Added to times that are stored: the steps of the wall clock since the allocator was restored. */
   dateOffsetMs = 0
 
-  override setPools(...args: Parameters<Ledger['setPools']>): void {
+  override setPools(...args: Parameters<Ledger['setPools']>): ReadonlySet<string> {
     const before = this.pools
-    super.setPools(...args)
-    for (const { name, prefix } of before.values()) {
+    const changed = super.setPools(...args)
+    for (const { name, prefix } of poolsWithPrefix(before)) {
       const pool = this.pools.get(name)
       if (pool && prefix?.network) this.#followPrefix(pool, prefix.network)
     }
-    this.retained.checkPools()
+    this.retained.checkPools(changed)
+    return changed
   }
 
   /** Handles the deletion of a Service. `now`: ms since 1970. `waiting`: as for `retainOrRelease`. */
@@ -53,10 +55,12 @@ export class Allocator extends Ledger {
 
   /**
    * Sets other names of pools. An existing pool of that name takes precedence, except over the Eip that a Service of
-   * OpenELB names.
+   * OpenELB names. Returns those that have changed.
    */
-  setAliases(aliases: ReadonlyMap<string, string>): void {
+  setAliases(aliases: ReadonlyMap<string, string>): ReadonlySet<string> {
+    const changed = changedKeys(this.#aliases, aliases)
     this.#aliases = aliases
+    return changed
   }
 
   /** Parses the request of a Service; its pool may be an alias. */
@@ -74,8 +78,7 @@ export class Allocator extends Ledger {
   /** Adds the prefix of a pool to an address that has only the last 64 bits. */
   #complete(ip: Ip): Ip {
     if (ip.value >= SUBNET_SIZE) return ip
-    const pools = [...this.pools.values()]
-    return pools.flatMap((pool) => withPrefixOf(pool, ip) ?? [])[0] ?? ip
+    return poolsWithPrefix(this.pools).flatMap((pool) => withPrefixOf(pool, ip) ?? [])[0] ?? ip
   }
 
   /** Moves all addresses to the new prefix together, so that no Service gets the last 64 bits of another one. */
@@ -116,12 +119,13 @@ export class Allocator extends Ledger {
     return candidatePools(this.pools, service, requestedPool, this.labelsOf(service))
   }
 
-  /** Returns whether no pool has an address for a Service that requests none. */
-  isExhausted(): boolean {
-    return [...this.usage().values()].every(
-      ({ exhausted, total }) =>
-        (exhausted[4] || total[4] === 0n) && (exhausted[6] || total[6] === 0n),
-    )
+  /** Returns those of the pools that have an address for a Service that requests none. */
+  withRoom(pools: readonly Pool[]): readonly Pool[] {
+    const usage = this.usage(pools.map(({ name }) => name))
+    return pools.filter(({ name }) => {
+      const { exhausted, total } = usage.get(name) ?? {}
+      return ([4, 6] as const).some((family) => total?.[family] && !exhausted?.[family])
+    })
   }
 
   /** Returns whether the Service has no address, requests neither a certain nor a shared one, and has had no reserved one. */

@@ -2,8 +2,13 @@
 import { findClose } from '../closest.ts'
 import { byName } from '../compare.ts'
 import { anySelectorMatches, selectorMatches } from '../config/label-selector.ts'
+import { indexBySelectors } from '../config/label-index.ts'
 import type { Labels } from '../config/label-selector.ts'
 import type { Pool, Service } from '../config/model.ts'
+import { memoize } from '../memoize.ts'
+
+/** Among more pools, messages name only those that the Service may use: the others belong to other tenants. */
+export const MAX_NAMED_POOLS = 32
 
 /** A pool that cannot serve the Service, and why. */
 export interface SkippedPool {
@@ -35,26 +40,73 @@ export function candidatePools(
     const pool = all.get(requestedPool)
     const rejection = pool
       ? (checkDisabled(pool) ?? checkAccess(pool, service, namespaceLabels))
-      : unknownPool(all, requestedPool)
+      : unknownPool(listNamedPools(all, service, namespaceLabels), requestedPool)
     if (rejection) return { pools: [], skipped: [{ pool: requestedPool, ...rejection }] }
     return { pools: pool ? [pool] : [], skipped: [] }
   }
-  const skipped: SkippedPool[] = []
-  const pools: Pool[] = []
-  const ofProtocol: Pool[] = []
-  const withoutEip: Pool[] = []
-  for (const pool of all.values()) {
-    const rejection =
-      checkDisabled(pool) ??
-      checkAutoAssign(pool, service) ??
-      checkServiceAllocation(pool, service, namespaceLabels)
-    if (rejection) skipped.push({ pool: pool.name, ...rejection })
-    else if (service.openelb && !pool.eip) withoutEip.push(pool)
-    else if (pool.autoAssign) pools.push(pool)
-    else ofProtocol.push(pool)
-  }
-  return { pools: [pools, ofProtocol, withoutEip].flatMap((it) => it.sort(byPriority)), skipped }
+  const check = (pool: Pool) =>
+    checkDisabled(pool) ??
+    checkAutoAssign(pool, service) ??
+    checkServiceAllocation(pool, service, namespaceLabels)
+  const skipped = listNamedPools(all, service, namespaceLabels).flatMap((pool) => {
+    const rejection = check(pool)
+    return rejection ? { pool: pool.name, ...rejection } : []
+  })
+  const rankOf = ({ eip, autoAssign }: Pool) => (service.openelb && !eip ? 2 : autoAssign ? 0 : 1)
+  const pools = assignablePools(all)(service, namespaceLabels)
+    .filter((pool) => !check(pool))
+    .sort((a, b) => rankOf(a) - rankOf(b) || byPriority(a, b))
+  return { pools, skipped }
 }
+
+/** Returns the pools that a message about the Service may name, in order of name. */
+export function listNamedPools(
+  all: ReadonlyMap<string, Pool>,
+  service: Service,
+  namespaceLabels: Labels,
+): readonly Pool[] {
+  if (all.size <= MAX_NAMED_POOLS) return [...all.values()]
+  return allPools(all)(service, namespaceLabels)
+    .values()
+    .filter((pool) => !checkServiceAllocation(pool, service, namespaceLabels))
+    .take(MAX_NAMED_POOLS)
+    .toArray()
+}
+
+/** Returns a function that narrows the pools to those whose spec.serviceAllocation may select a Service, in order of name. */
+function indexPools(
+  pools: readonly Pool[],
+): (service: Service, namespaceLabels: Labels) => readonly Pool[] {
+  const byNamespace = new Map<string, Pool[]>()
+  const [selectingNamespaces, selectingServices, open] = [[], [], []] as [Pool[], Pool[], Pool[]]
+  for (const pool of pools) {
+    const { namespaces = [], namespaceSelectors, serviceSelectors } = pool.serviceAllocation ?? {}
+    for (const it of namespaces) if (!byNamespace.get(it)?.push(pool)) byNamespace.set(it, [pool])
+    if (namespaceSelectors?.length) selectingNamespaces.push(pool)
+    else if (namespaces.length === 0)
+      (serviceSelectors?.length ? selectingServices : open).push(pool)
+  }
+  const byNamespaceLabels = indexBySelectors(
+    selectingNamespaces,
+    (it) => it.serviceAllocation?.namespaceSelectors ?? [],
+  )
+  const byServiceLabels = indexBySelectors(
+    selectingServices,
+    (it) => it.serviceAllocation?.serviceSelectors ?? [],
+  )
+  return ({ namespace, labels }, namespaceLabels) => {
+    if (open.length === pools.length) return open
+    const selecting = [...byNamespaceLabels(namespaceLabels), ...byServiceLabels(labels)]
+    return [...open, ...new Set([...(byNamespace.get(namespace) ?? []), ...selecting])].sort(byName)
+  }
+}
+
+const allPools = memoize((all: ReadonlyMap<string, Pool>) => indexPools([...all.values()]))
+/** Of the pools that give addresses without a request. */
+const assignablePools = memoize((all: ReadonlyMap<string, Pool>) => {
+  const pools = [...all.values()].filter(({ autoAssign, eip }) => autoAssign || eip)
+  return pools.length === all.size ? allPools(all) : indexPools(pools)
+})
 
 export function checkAutoAssign(
   { autoAssign, eip }: Pool,
@@ -103,8 +155,11 @@ export function checkServiceAllocation(
 }
 
 /** Names only a similar pool: with a list of all, each new pool would cause another event. */
-function unknownPool(pools: ReadonlyMap<string, Pool>, requested: string): Rejection {
-  const similar = findClose(requested, [...pools.keys()])
+function unknownPool(pools: readonly Pool[], requested: string): Rejection {
+  const similar = findClose(
+    requested,
+    pools.map(({ name }) => name),
+  )
   const hint = similar === undefined ? '' : `, but "${similar}" does`
   return { cause: 'unknown', reason: `does not exist${hint}` }
 }

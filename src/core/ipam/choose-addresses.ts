@@ -82,7 +82,7 @@ export class AddressChooser {
     )
     const count = (isHeld: (ip: Ip) => boolean) => new Set(planned.filter(isHeld).map(ipKey)).size
     const change =
-      count((ip) => this.#isHeld(ip)) - count((ip) => [...ledger.holders(ip)].length > 0)
+      count((ip) => this.#isHeld(ip)) - count((ip) => ledger.addresses.countHolders(ip) > 0)
     return describeShortage(ledger, pool, family, this.#claimant, change)
   }
 

@@ -334,7 +334,7 @@ test('ipam: after a restart, a waiting Service gets the address that a later one
   restoreAllocation(allocator, leaving, 0)
   assert.deepEqual(converge(allocator, waiting, 0).ips, [])
   assert.deepEqual(converge(allocator, leaving, 0).ips, ['10.0.2.1'])
-  assert.equal(allocator.takeFreed(), true)
+  assert.ok(allocator.takeFreed())
   assert.deepEqual(converge(allocator, waiting, 0).ips, ['10.0.1.1'])
 })
 

@@ -54,7 +54,7 @@ function findAvailable(view: AllocatorView, service: Service, now: number): Avai
   const recorded = listRecorded(record)
   const ips = withoutIps(recorded, view.allocation(service.key)?.ips ?? []).filter(
     (ip) =>
-      view.isInPool(ip) && (view.existingAt(ip).length === 0 || fullSharingOf(service).key !== ''),
+      view.isInPool(ip) && (fullSharingOf(service).key !== '' || view.existingAt(ip).length === 0),
   )
   const [first] = ips
   return first && { ips, rank: Math.max(0, recorded.indexOf(first) + 1 - record.own.length) }

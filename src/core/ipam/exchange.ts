@@ -30,7 +30,7 @@ export function findExchange(
         ? includesIp(move.request.ips, ip)
         : view.poolOf([ip])?.name === move.request.pool,
     )
-  const partners = view.allocations.filter(
+  const partners = [...view.moving.values()].filter(
     (it) => it.service !== own.service && wants(it, own) && wants(own, it),
   )
   for (const partner of partners.slice(0, MAX_ATTEMPTS)) {

@@ -9,8 +9,14 @@ import { describeSharingProblem } from './sharing-conflicts.ts'
 import type { Claimant } from './sharing-conflicts.ts'
 
 /** Describes why no pool has an address for the Service. */
-export function describeFailure(request: AddressRequest, skipped: readonly SkippedPool[]): string {
-  if (skipped.length === 0) return 'no available IPs: there is no IPAddressPool'
+export function describeFailure(
+  ledger: LedgerView,
+  request: AddressRequest,
+  skipped: readonly SkippedPool[],
+): string {
+  if (ledger.pools.size === 0 && skipped.length === 0)
+    return 'no available IPs: there is no IPAddressPool'
+  if (skipped.length === 0) return 'no available IPs: no IPAddressPool selects the Service'
   const list = skipped.map(({ pool, reason }) => `pool ${quote(pool)}: ${reason}`).join('; ')
   return request.pool === undefined ? `no available IPs: ${list}` : list
 }

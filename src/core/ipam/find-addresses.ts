@@ -70,7 +70,11 @@ export class AddressFinder {
     if (ips) return { ok: true, ips, skipped }
     const { pools } = candidates
     const families = chooser.listLacking(request, pools)
-    return failed(describeFailure(request, skipped), { cause: 'noAddress', families, pools })
+    return failed(describeFailure(this.#view, request, skipped), {
+      cause: 'noAddress',
+      families,
+      pools,
+    })
   }
 
   /** Returns exactly these addresses, if pools and sharing rules allow them. */

@@ -43,8 +43,8 @@ export function renewGrant(
 ): GrantResult {
   const claimant = claimantOf(service)
   const { sharing } = claimant
-  const others = ledger.existingAt(ip).filter((it) => it.service !== service.key)
-  const refusals = others.flatMap((holder) => findRefusal(holder, ip, service, before) ?? [])
+  const rivals = [...ledger.rivals(ip, claimant)].filter((it) => it.retainedUntil === undefined)
+  const refusals = rivals.flatMap((holder) => findRefusal(holder, ip, service, before) ?? [])
   const [first] = refusals
   if (!first) return { grant: { hasKey: true, ports: sharing.ports }, problem: undefined }
 
@@ -56,6 +56,7 @@ export function renewGrant(
     const reason = `a Service of another namespace uses port ${port} of ${formatIp(ip)}`
     return { grant, problem: { severity: 'urgent', reason } }
   }
+  const others = ledger.existingAt(ip).filter((it) => it.service !== service.key)
   const isHarmless =
     refusedPorts.length === 0 &&
     others.every((it) => isOfNamespace(it, service) && canHaveOneOwner(it.sharing, sharing))

@@ -1,19 +1,16 @@
 /** Record of all allocations: one per Service. All indexes in here are derived from it. */
-import type { Labels } from '../config/label-selector.ts'
-import type { Pool, Service } from '../config/model.ts'
-import type { PoolOptions } from '../config/parse/pool-annotations.ts'
+import type { Service } from '../config/model.ts'
 import { Counts } from '../counts.ts'
 import { sameIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
-import { rangeContains } from '../net/ip-range.ts'
-import type { IpRange } from '../net/ip-range.ts'
-import { AddressIndex } from './address-index.ts'
+import { singleRange } from '../net/ip-range.ts'
 import type { AddressRequest } from './address-request.ts'
 import { ipsOf, newHolds } from './holds.ts'
 import type { Hold } from './holds.ts'
+import { PoolTable } from './pool-table.ts'
+import { Sharers, fitTogether } from './sharers.ts'
 import { SharingIndex, namespaceOf, sameSharing } from './sharing.ts'
 import type { Sharing } from './sharing.ts'
-import { SpecialAddresses } from './special-addresses.ts'
 
 /** Addresses of one Service. */
 export interface Allocation {
@@ -60,118 +57,16 @@ export function newAllocation(
   return { service, pool: pools[0] ?? '', pools, ips, holds, sharing, unreported }
 }
 
-/** Options of a pool that decide who gets an address. */
-export type AllocationOptions = Partial<
-  Pick<PoolOptions, 'reserved' | 'shareWithinNamespace' | 'retainMs'>
->
-
-export class Ledger {
-  /** Labels by name of the namespace. */
-  readonly #namespaces: ReadonlyMap<string, Labels>
-  #pools: ReadonlyMap<string, Pool> = new Map()
-  /** By pool. */
-  #options: ReadonlyMap<string, AllocationOptions> = new Map()
-  #special = new SpecialAddresses()
-  /** Names of the pools that have existed since the controller started. After a reinstallation, they come one by one. */
-  readonly #seenPools = new Set<string>()
+export class Ledger extends PoolTable {
   readonly #allocations = new Map<string, Allocation>()
   readonly #deleted = new Map<string, Allocation>()
   readonly #terminating = new Map<string, Allocation>()
+  readonly #moving = new Map<string, Allocation>()
   /** Numbers of existing Services. */
   readonly servicesByPool = new Counts()
   readonly servicesByNamespace = new Counts()
   readonly shared = new SharingIndex()
-  #addresses = new AddressIndex()
-  /** Addresses that several pools contain. */
-  #overlaps: readonly IpRange[] = []
-  /** Names of the pools whose usage may have changed. */
-  #changedPools = new Set<string>()
-  /** Since the last `takeFreed`. */
-  #isFreed = false
-
-  /** `namespaces`: labels by name, kept up to date by the caller. */
-  constructor(namespaces: ReadonlyMap<string, Labels> = new Map()) {
-    this.#namespaces = namespaces
-  }
-
-  get pools(): ReadonlyMap<string, Pool> {
-    return this.#pools
-  }
-
-  get addresses(): AddressIndex {
-    return this.#addresses
-  }
-
-  get special(): SpecialAddresses {
-    return this.#special
-  }
-
-  /** Returns the labels of its namespace, by which pools select the Service. */
-  labelsOf({ namespace }: Service): Labels {
-    return this.#namespaces.get(namespace) ?? {}
-  }
-
-  /** Changes no allocation, even if its addresses are in no pool any more. */
-  setPools(
-    pools: ReadonlyMap<string, Pool>,
-    options: ReadonlyMap<string, AllocationOptions> = new Map(),
-  ): void {
-    this.#pools = pools
-    this.#options = options
-    this.#overlaps = [...pools.values()].flatMap(({ overlaps }) => overlaps ?? [])
-    for (const name of pools.keys()) this.#seenPools.add(name)
-    this.#buildIndex()
-  }
-
-  get seenPools(): ReadonlySet<string> {
-    return this.#seenPools
-  }
-
-  /** Changes no allocation, even if its addresses are special now. */
-  setSpecial(special: SpecialAddresses): void {
-    this.#special = special
-    // An address that was special may be free now.
-    this.#isFreed = true
-    this.#buildIndex()
-  }
-
-  #buildIndex(): void {
-    const { uses, unusable } = this.#special
-    const used = uses.map(({ ip }) => ({ family: ip.family, first: ip.value, last: ip.value }))
-    const skipped = [...this.#pools.keys()].map(
-      (pool) => [pool, [...this.reserved(pool), ...used]] as const,
-    )
-    const before = this.#addresses
-    this.#addresses = new AddressIndex(this.#pools, new Map(skipped), unusable)
-    for (const { service, ips } of this.#allocations.values()) {
-      for (const ip of ips) this.#addresses.assign(ip, service)
-    }
-    this.#addresses.rememberAll(before)
-    this.#changedPools = new Set(this.#pools.keys())
-  }
-
-  takeChangedPools(): ReadonlySet<string> {
-    const changed = this.#changedPools
-    this.#changedPools = new Set()
-    return changed
-  }
-
-  /** Returns whether there may be addresses or grants for waiting Services that they could not get at the last call. */
-  takeFreed(): boolean {
-    const isFreed = this.#isFreed
-    this.#isFreed = false
-    return isFreed
-  }
-
-  /** Addresses that only Services that request them get. */
-  reserved(pool: string): readonly IpRange[] {
-    return this.#options.get(pool)?.reserved ?? []
-  }
-
-  /** Returns how long the pool retains the addresses of a deleted Service; undefined: not at all; `current`: no new ones. */
-  retainMs(pool: string): PoolOptions['retainMs'] {
-    return this.#options.get(pool)?.retainMs
-  }
+  readonly #sharers = new Sharers()
 
   /** Returns the allocation of an existing or deleted Service. */
   get(service: string): Allocation | undefined {
@@ -200,6 +95,11 @@ export class Ledger {
     return this.#terminating
   }
 
+  /** Allocations of Services that wait for other addresses. */
+  get moving(): ReadonlyMap<string, Allocation> {
+    return this.#moving
+  }
+
   /** Replaces the allocation of the Service; without holds, releases it. */
   put(added: NewAllocation): void {
     const { service, holds } = added
@@ -209,7 +109,8 @@ export class Ledger {
     const before = this.#allocations.get(service)
     const isMoved = !before || !samePlaces(before, allocation)
     if (before) {
-      this.#isFreed ||= before.holds.some((hold) => this.#makesRoom(hold, before, allocation))
+      const freed = before.holds.filter((hold) => this.#makesRoom(hold, before, allocation))
+      this.freed.push(...ipsOf(freed).map(singleRange))
       this.#indexGrants(before, 'remove')
       if (isMoved) this.#indexAddresses(before, -1)
     }
@@ -218,6 +119,9 @@ export class Ledger {
     else this.#deleted.set(service, allocation)
     if (allocation.pendingFinalizers) this.#terminating.set(service, allocation)
     else this.#terminating.delete(service)
+    if (allocation.move && allocation.retainedUntil === undefined)
+      this.#moving.set(service, allocation)
+    else this.#moving.delete(service)
     this.#indexGrants(allocation, 'add')
     if (isMoved) this.#indexAddresses(allocation, 1)
   }
@@ -229,9 +133,10 @@ export class Ledger {
     this.#allocations.delete(service)
     this.#deleted.delete(service)
     this.#terminating.delete(service)
+    this.#moving.delete(service)
     this.#indexGrants(allocation, 'remove')
     this.#indexAddresses(allocation, -1)
-    this.#isFreed = true
+    this.freed.push(...allocation.ips.map(singleRange))
     return true
   }
 
@@ -244,17 +149,22 @@ export class Ledger {
     return after.sharing.key !== '' || this.existingAt(ip).length > 1
   }
 
-  #indexGrants({ holds, sharing: { key } }: Allocation, change: 'add' | 'remove'): void {
-    for (const { ip, grant } of holds) this.shared[change](ip, { key, ports: grant.ports })
+  #indexGrants(allocation: Allocation, change: 'add' | 'remove'): void {
+    for (const [index, { ip, grant }] of allocation.holds.entries()) {
+      this.shared[change](ip, { key: allocation.sharing.key, ports: grant.ports })
+      // A status can list an address twice.
+      if (allocation.ips.findIndex((it) => sameIp(it, ip)) < index) continue
+      this.#sharers.count(ip, allocation, change === 'add' ? 1 : -1)
+    }
   }
 
   #indexAddresses(allocation: Allocation, change: 1 | -1): void {
     const { service, ips, retainedUntil } = allocation
-    for (const ip of ips) this.#addresses[change > 0 ? 'assign' : 'release'](ip, service)
+    for (const ip of ips) this.addresses[change > 0 ? 'assign' : 'release'](ip, service)
     const pools = new Set(allocation.pools)
     // A Service can keep an address that another pool contains now.
-    const current = ips.flatMap((ip) => this.#addresses.poolOf(ip)?.name ?? [])
-    for (const pool of [...pools, ...current]) this.#changedPools.add(pool)
+    const current = ips.flatMap((ip) => this.addresses.poolOf(ip)?.name ?? [])
+    for (const pool of [...pools, ...current]) this.changedPools.add(pool)
     if (retainedUntil !== undefined) return
     for (const pool of pools) this.servicesByPool.add(pool, change)
     this.servicesByNamespace.add(namespaceOf(service), change)
@@ -262,43 +172,28 @@ export class Ledger {
 
   /** Addresses in the pool of the first one, and those in no pool, count for the recorded pool. */
   #findPools(ips: readonly Ip[], pool: string): readonly string[] {
-    const current = ips.map((ip) => this.#addresses.poolOf(ip)?.name)
+    const current = ips.map((ip) => this.addresses.poolOf(ip)?.name)
     return current.map((name) => (name === undefined || name === current[0] ? pool : name))
-  }
-
-  /** Returns the pools of the addresses, that of the first one first; undefined if one is in no pool. */
-  poolsOf(ips: readonly Ip[]): readonly Pool[] | undefined {
-    const pools = ips.flatMap((ip) => this.#addresses.poolOf(ip) ?? [])
-    return pools.length === ips.length ? [...new Set(pools)] : undefined
-  }
-
-  /** Returns the pool that contains all the addresses. */
-  poolOf(ips: readonly Ip[]): Pool | undefined {
-    const [pool, ...others] = ips.map((ip) => this.#addresses.poolOf(ip))
-    return others.every((other) => other === pool) ? pool : undefined
-  }
-
-  isInPool(ip: Ip): boolean {
-    return this.#addresses.poolOf(ip) !== undefined
-  }
-
-  /** Returns true if several pools contain the address: only a Service that has it keeps it. */
-  isInSeveralPools(ip: Ip): boolean {
-    return this.#overlaps.some((range) => rangeContains(range, ip))
-  }
-
-  /** Returns whether only Services of one namespace share the address. `isRetained`: the address is retained for the Service that asks. */
-  separatesNamespaces(ip: Ip, isRetained = false): boolean {
-    const pool = this.#addresses.poolOf(ip)?.name ?? ''
-    const separates = this.#options.get(pool)?.shareWithinNamespace ?? false
-    return separates === 'new' ? !isRetained : separates
   }
 
   /** Returns the allocations of existing and deleted Services that contain the address. */
   *holders(ip: Ip): Iterable<Allocation> {
-    for (const service of this.#addresses.holders(ip)) {
+    for (const service of this.addresses.holders(ip)) {
       const allocation = this.#allocations.get(service)
       if (allocation) yield allocation
+    }
+  }
+
+  /** Returns the other holders of the address with which the Service may be in conflict, in their order. */
+  *rivals(ip: Ip, sharer: Pick<Allocation, 'service' | 'sharing'>): Iterable<Allocation> {
+    const { service, sharing } = sharer
+    const holders = this.addresses.countHolders(ip)
+    const own = this.addresses.isHolder(ip, service) ? this.get(service) : undefined
+    if (holders === (own ? 1 : 0)) return
+    const needsOneNamespace = sharing.backend !== '' || this.separatesNamespaces(ip)
+    if (this.#sharers.fitsAll(ip, sharer, { holders, own }, needsOneNamespace)) return
+    for (const holder of this.holders(ip)) {
+      if (holder !== own && !fitTogether(holder, sharer, needsOneNamespace)) yield holder
     }
   }
 

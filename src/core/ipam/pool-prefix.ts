@@ -1,9 +1,14 @@
 /** Which IPv6 prefix the addresses of a pool have if the pool takes it from the nodes, and Services in such a pool. */
 import type { InterfacePrefix } from '../config/crd/configuration-state.ts'
 import type { Pool } from '../config/model.ts'
+import { memoize } from '../memoize.ts'
 import { SUBNET_SIZE, rangeContains } from '../net/ip-range.ts'
 import type { Ip } from '../net/ip.ts'
 import { formatPrefix } from '../wire/bgp/prefix.ts'
+
+export const poolsWithPrefix = memoize((pools: ReadonlyMap<string, Pool>): readonly Pool[] =>
+  [...pools.values()].filter(({ prefix }) => prefix),
+)
 
 export interface NodePrefix extends InterfacePrefix {
   readonly node: string

@@ -12,7 +12,12 @@ import type { Pool, Service } from '../config/model.ts'
 import { quote } from '../event-message.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import type { Fix, Remedy } from '../reasons/advice.ts'
-import { checkAccess, checkAutoAssign, checkServiceAllocation } from './candidate-pools.ts'
+import {
+  checkAccess,
+  checkAutoAssign,
+  checkServiceAllocation,
+  listNamedPools,
+} from './candidate-pools.ts'
 import { fixHolder, offerSharing } from './holder-remedies.ts'
 import type { LedgerView } from './ledger.ts'
 import { claimantOf, findKnownHolder } from './sharing-conflicts.ts'
@@ -61,9 +66,11 @@ export function fixNoPool(
     const { total, inUse } = ledger.addresses.count(pool.name, family)
     return total > inUse || ips.some((ip) => ip.family === family && ledger.poolOf([ip]) === pool)
   }
-  const options = [...ledger.pools.values()]
-    .filter(({ name }) => name === (requestedPool ?? name))
-    .sort(byName)
+  const requested = ledger.pools.get(requestedPool ?? '')
+  const options = (
+    requested ? [requested] : listNamedPools(ledger.pools, service, ledger.labelsOf(service))
+  )
+    .toSorted(byName)
     .map((pool) => {
       const lacking = families.filter((family) => !hasRoom(pool, family))
       const access = listAccessFixes(ledger, service, pool, requestedPool !== undefined)
@@ -74,6 +81,10 @@ export function fixNoPool(
   const weigh = (fixes: readonly Fix[]) =>
     fixes.length + fixes.filter(({ object }) => !object.startsWith('Service/')).length
   const [best = []] = options.sort((a, b) => weigh(a) - weigh(b))
+  if (options.length === 0 && ledger.pools.size > 0) {
+    const remedy: Remedy = `create an IPAddressPool for namespace ${service.namespace}, or change spec.serviceAllocation of one to select Service ${service.key}`
+    return { object: 'IPAddressPool', remedy }
+  }
   return joinFixes(best) ?? fixMissingPools(service)
 }
 

@@ -38,10 +38,13 @@ export class RetainedAddresses {
 
   /**
    * Releases the addresses that no pool retains any more. If deleted Services may no longer share
-   * an address, the one whose retention ends first gives it up.
+   * an address, the one whose retention ends first gives it up. `changed`: names of pools.
    */
-  checkPools(): void {
-    for (const allocation of this.#sorted) {
+  checkPools(changed: ReadonlySet<string>): void {
+    const isChanged = ({ pools, ips }: Allocation) =>
+      pools.some((it) => changed.has(it)) ||
+      ips.some((ip) => changed.has(this.#poolOf(ip) ?? '') || !this.#ledger.isInPool(ip))
+    for (const allocation of this.#sort(isChanged)) {
       const ips = allocation.ips.filter(
         (ip) => this.#ledger.isInSeveralPools(ip) || this.canRetain(this.#poolOf(ip) ?? '', ip),
       )
@@ -95,7 +98,7 @@ export class RetainedAddresses {
    */
   setLimit(namespace: string, services: number): void {
     this.#limits.set(namespace, services)
-    const own = this.#sorted.filter((it) => namespaceOf(it.service) === namespace)
+    const own = this.#sort((it) => namespaceOf(it.service) === namespace)
     for (const { service } of own.slice(0, -services)) this.#ledger.release(service)
   }
 
@@ -109,11 +112,13 @@ export class RetainedAddresses {
    * Releases the retained addresses that cannot be shared with these holds of an existing Service.
    */
   releaseLost(holds: readonly Hold[]): void {
+    const { addresses, deleted } = this.#ledger
+    if (deleted.size === 0) return
     // Only valid holds count. In any other state, the Service may still give the address up.
     const ips = ipsOf(holds.filter(({ state }) => state.name === 'valid'))
-    const holders = ips.flatMap((ip) => [...this.#ledger.holders(ip)])
-    const beside = holders.filter((it) => it.retainedUntil !== undefined).sort(byExpiry)
-    for (const it of new Set(beside)) this.#retain(it)
+    const beside = ips.flatMap((ip) => [...addresses.holders(ip)].filter((it) => deleted.has(it)))
+    const allocations = [...new Set(beside)].flatMap((it) => deleted.get(it) ?? [])
+    for (const it of allocations.sort(byExpiry)) this.#retain(it)
   }
 
   get(service: string): Allocation | undefined {
@@ -122,7 +127,7 @@ export class RetainedAddresses {
 
   /** Returns the retained allocations of the pool, the next to expire first. */
   list(pool: string): readonly Allocation[] {
-    return this.#sorted.filter((it) => it.pool === pool)
+    return this.#sort((it) => it.pool === pool)
   }
 
   /** Returns the limits of the namespaces that retain addresses of the pool. */
@@ -136,21 +141,26 @@ export class RetainedAddresses {
    * shortens the remaining times, because a restart would do the same.
    */
   expire(now: number): void {
-    for (const allocation of this.#sorted) {
-      const { service, retainedUntil = 0 } = allocation
-      const latest = now + (this.#retentionOf(allocation.pools, retainedUntil) ?? Infinity)
-      if (retainedUntil <= now) this.#ledger.release(service)
-      else if (retainedUntil > latest) this.#ledger.put({ ...allocation, retainedUntil: latest })
+    for (const { service } of this.#sort(({ retainedUntil = 0 }) => retainedUntil <= now)) {
+      this.#ledger.release(service)
+    }
+    for (const allocation of this.#ledger.deleted.values()) {
+      const { pools, retainedUntil = 0 } = allocation
+      const latest = now + (this.#retentionOf(pools, retainedUntil) ?? Infinity)
+      if (retainedUntil > latest) this.#ledger.put({ ...allocation, retainedUntil: latest })
     }
   }
 
   /** Time of the next expiry, in ms since 1970. */
   get nextDeadline(): number {
-    return this.#sorted[0]?.retainedUntil ?? Infinity
+    return this.#ledger.deleted
+      .values()
+      .reduce((min, it) => Math.min(min, it.retainedUntil ?? min), Infinity)
   }
 
-  get #sorted(): readonly Allocation[] {
-    return [...this.#ledger.deleted.values()].sort(byExpiry)
+  /** Returns some of the retained allocations, the next to expire first. */
+  #sort(condition: (allocation: Allocation) => boolean): readonly Allocation[] {
+    return [...this.#ledger.deleted.values()].filter(condition).sort(byExpiry)
   }
 
   /**
@@ -208,10 +218,9 @@ export class RetainedAddresses {
   #releaseExcess({ service }: Retained): void {
     const pool = this.get(service)?.pool
     const namespace = namespaceOf(service)
-    const others = this.#sorted.filter((it) => it.service !== service)
-    const own = others.filter((it) => namespaceOf(it.service) === namespace)
+    const own = this.#sort((it) => it.service !== service && it.service.startsWith(`${namespace}/`))
     if (own.length >= (this.#limits.get(namespace) ?? 0)) return this.#release(own)
-    const inPool = others.filter((it) => it.pool === pool)
+    const inPool = this.#sort((it) => it.service !== service && it.pool === pool)
     if (inPool.length < MAX_RETAINED) return
     const byNamespace = [...Map.groupBy(inPool, (it) => namespaceOf(it.service)).values()]
     this.#release(byNamespace.sort((a, b) => b.length - a.length)[0] ?? [])

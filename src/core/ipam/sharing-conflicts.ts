@@ -6,6 +6,9 @@ import type { Allocation, LedgerView } from './ledger.ts'
 import { fullSharingOf, namespaceOf, sharingConflict } from './sharing.ts'
 import type { Sharing } from './sharing.ts'
 
+/** No further Service gets an address that has so many. More of them keep it. */
+export const MAX_SHARERS = 2000
+
 /**
  * Why a Service gets an address:
  * - any: it needs one.
@@ -45,7 +48,11 @@ export function describeConflict(
   claim: Claim = 'any',
 ): string | undefined {
   const conflict = findConflict(ledger, ip, claimant, claim)
-  return conflict && describeHolder(ledger, ip, claimant, conflict)
+  if (conflict) return describeHolder(ledger, ip, claimant, conflict)
+  const { addresses } = ledger
+  const isFull =
+    addresses.countHolders(ip) >= MAX_SHARERS && !addresses.isHolder(ip, claimant.service)
+  return isFull ? `in use by ${MAX_SHARERS} Services, the limit for one address` : undefined
 }
 
 /** Names the holder only if the claimant may know it. */
@@ -76,14 +83,15 @@ export function findKnownHolder(
   return holder && !isSeparated(ledger, ip, holder, claimant) ? holder : undefined
 }
 
-/** Yields the existing and deleted Services that hold the address if the plans are carried out. */
+/** Yields the existing and deleted Services that hold the address if the plans are carried out. `recorded`: those to consider without plans. */
 export function* plannedHolders(
   ledger: LedgerView,
   ip: Ip,
   { plans = [] }: Claimant,
+  recorded = ledger.holders(ip),
 ): Generator<Claimant, void> {
   const planned = new Set(plans.map(({ service }) => service))
-  for (const holder of ledger.holders(ip)) {
+  for (const holder of recorded) {
     if (!planned.has(holder.service)) yield holder
   }
   yield* plans.filter(({ ips }) => includesIp(ips, ip))
@@ -112,7 +120,7 @@ export function describeSharingProblem(
 function findConflict(ledger: LedgerView, ip: Ip, claimant: Claimant, claim: Claim) {
   const { service } = claimant
   let ending: { holder: Claimant; problem: string } | undefined
-  for (const holder of plannedHolders(ledger, ip, claimant)) {
+  for (const holder of plannedHolders(ledger, ip, claimant, ledger.rivals(ip, claimant))) {
     if (holder.service === service) continue
     const isOfNamespace = namespaceOf(holder.service) === namespaceOf(service)
     if (claim === 'requested' && holder.retainedUntil !== undefined && isOfNamespace) continue

@@ -5,12 +5,19 @@
  * - Addresses of nodes, if a pool contains nothing else. From other pools they would be a danger: with IPVS, kube-proxy
  *   binds the address on all nodes, which then cannot reach its node any more.
  */
+import { isDeepStrictEqual } from 'node:util'
 import { compareText } from '../compare.ts'
 import type { InterfaceAddress, UsedAddress } from '../config/crd/configuration-state.ts'
 import type { Node, Service } from '../config/model.ts'
 import { compareIp, formatIp, parseIps, sameIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
-import { isSubnetRouterAnycast, parseRange, rangeContains, rangesOverlap } from '../net/ip-range.ts'
+import {
+  isSubnetRouterAnycast,
+  parseRange,
+  rangeContains,
+  rangesOverlap,
+  singleRange,
+} from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
 import { ipKey } from './address-index.ts'
 import type { AddressKey } from './address-index.ts'
@@ -155,6 +162,20 @@ export class SpecialAddresses {
         return !previous || !sameIp(previous.ip, ip)
       })
     this.#useAt = new Map(this.uses.map((use) => [ipKey(use.ip), use]))
+  }
+
+  /** Returns the addresses of which the two may say something different: also all of other load balancers, whose ports count. */
+  differenceTo(before: SpecialAddresses): readonly IpRange[] {
+    const onlyIn = (a: SpecialAddresses, b: SpecialAddresses) => [
+      ...a.uses
+        .filter((use) => use.other || !isDeepStrictEqual(use, b.#useAt.get(ipKey(use.ip))))
+        .map(({ ip }) => singleRange(ip)),
+      ...a.unusable.filter(
+        (range) =>
+          !b.unusable.some((it) => it.first === range.first && isDeepStrictEqual(it, range)),
+      ),
+    ]
+    return [...onlyIn(this, before), ...onlyIn(before, this)]
   }
 
   /** Returns why no Service can use the address, or undefined. `isCurrent`: why the one that has it must release it. */

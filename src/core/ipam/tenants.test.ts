@@ -8,11 +8,13 @@ import {
   retain,
   service,
   sharing,
+  withAddresses,
 } from '../../../test/fakes/services.ts'
 import { parsePoolOptions } from '../config/parse/pool-annotations.ts'
 import type { Service } from '../config/model.ts'
 import { translateOpenElbAnnotations } from '../openelb/translate-annotations.ts'
 import { AddressFinder } from './find-addresses.ts'
+import { MAX_SHARERS } from './sharing-conflicts.ts'
 import { sharingConflict } from './sharing.ts'
 import { SpecialAddresses, usesOfService } from './special-addresses.ts'
 
@@ -202,18 +204,23 @@ for (const [name, over] of [
   })
 }
 
-test('tenants: many Services and many pools cause short events', () => {
+test('tenants: among many pools, events name none of another tenant', () => {
   const many = Array.from({ length: 500 }, (_, i) => {
     const spec = { serviceAllocation: { namespaces: [`other-${i}`] } }
     return [`pool-${i}`, [[`10.${i >> 8}.${i & 255}.0/32`], spec]] as const
   })
   const { run } = createAllocator(Object.fromEntries(many))
   const [event] = run(of('attacker', 'web')).events
-  assert.match(
-    event?.message ?? '',
-    /^Failed to allocate IP.*pool "pool-0": namespace "attacker" is not selected/,
+  assert.match(event?.message ?? '', /: no available IPs: no IPAddressPool selects the Service$/)
+  assert.match(event?.fix?.remedy ?? '', /^create an IPAddressPool for namespace attacker, or /)
+  assert.equal(
+    run(of('other-7', 'web')).events[0]?.message,
+    'Assigned IP ["10.0.7.0"] from pool "pool-7"',
   )
-  assert.ok((event?.message.length ?? 0) <= 1024)
+  assert.match(
+    run(of('other-7', 'second')).events[0]?.message ?? '',
+    /: no available IPs: pool "pool-7": all 1 IPv4 addresses in use$/,
+  )
 })
 
 test('tenants: many Services that cannot exchange two shared addresses cause little work', (t) => {
@@ -270,4 +277,17 @@ test('tenants: with annotations of OpenELB, a Service cannot take a port of anot
   assert.deepEqual(run(openElb('attacker', 80)).ips, ['10.0.0.0'])
   assert.deepEqual(run(openElb('attacker', 443)).ips, [])
   assert.deepEqual(run(openElb('victim', 443)).ips, ['10.0.0.0'])
+})
+
+test('tenants: an address takes a limited number of Services, and those on it keep it', () => {
+  const { run } = createAllocator(POOL)
+  const sharer = (port: number, loadBalancerIP?: string) =>
+    of('games', `s${port}`, { ...sharing('k', port), ...(loadBalancerIP && { loadBalancerIP }) })
+  for (let port = 1; port <= MAX_SHARERS; port++) run(sharer(port, '10.0.0.1'))
+  const [refusal] = run(sharer(9000, '10.0.0.1')).events
+  assert.match(refusal?.message ?? '', /10.0.0.1 is in use by 2000 Services, the limit for one/)
+  assert.match(refusal?.fix?.remedy ?? '', /^request another address than 10.0.0.1/)
+  assert.deepEqual(run(sharer(9001)).ips, ['10.0.0.0'])
+  const migrated = { ...sharer(9002, '10.0.0.1'), ...withAddresses(['10.0.0.1']) }
+  for (const it of [migrated, sharer(1, '10.0.0.1')]) assert.deepEqual(run(it).ips, ['10.0.0.1'])
 })

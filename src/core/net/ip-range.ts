@@ -28,6 +28,12 @@ export function parseRange(text: string): ParsedIpRange {
   return { ok: false, problem: remedy === undefined ? parsed : `${parsed}; ${remedy}` }
 }
 
+export const singleRange = ({ family, value }: Ip): IpRange => ({
+  family,
+  first: value,
+  last: value,
+})
+
 /** Also accepts an address alone. */
 export function parseAddressOrRange(text: string): ParsedIpRange {
   const ip = parseIp(text)

@@ -1,5 +1,4 @@
 /** Operations on sorted lists of address ranges. */
-import { compareIp } from './ip.ts'
 import type { Family, Ip } from './ip.ts'
 import { rangeContains, rangesOverlap } from './ip-range.ts'
 import type { IpRange } from './ip-range.ts'
@@ -17,7 +16,8 @@ export function indexOfRange(sorted: readonly IpRange[], ip: Ip): number {
     const range = sorted[middle]
     if (!range) return -1
     if (rangeContains(range, ip)) return middle
-    if (compareIp(ip, firstIp(range)) < 0) high = middle - 1
+    if (ip.family === range.family ? ip.value < range.first : ip.family < range.family)
+      high = middle - 1
     else low = middle + 1
   }
   return -1
@@ -57,5 +57,3 @@ export function intersect(ranges: readonly IpRange[], outer: IpRange): readonly 
   }
   return result
 }
-
-const firstIp = ({ family, first }: IpRange): Ip => ({ family, value: first })

@@ -41,6 +41,19 @@ export function matchNode(
   return { isSelected: anySelectorMatches(nodeSelectors, labels), weight }
 }
 
+/** Returns the keys of the labels of a node on which its selection can depend. */
+export const nodeLabelsOf = memoize(({ l2Advertisements }: Config): ReadonlySet<string> => {
+  const selectors = l2Advertisements.flatMap((it) => [
+    ...it.nodeSelectors,
+    ...it.preferredNodeSelectors.map(({ preference }) => preference),
+  ])
+  const keys = selectors.flatMap(({ matchLabels = {}, matchExpressions = [] }) => [
+    ...Object.keys(matchLabels),
+    ...matchExpressions.map(({ key }) => key),
+  ])
+  return new Set([EXCLUDE_LABEL, ...keys])
+})
+
 export function selectNodes(
   input: SelectionInput,
   advertisements: readonly L2Advertisement[],

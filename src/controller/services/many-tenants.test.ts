@@ -1,0 +1,85 @@
+/** A change costs no decision about the Services of other tenants, and no tenant delays another one. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { TestContext } from 'node:test'
+import { flushPromises } from '../../../test/fakes/clock.ts'
+import { FakeController } from '../../../test/fakes/controller.ts'
+import { MAX_NAMED_POOLS } from '../../core/ipam/candidate-pools.ts'
+import { ServiceDecisions } from './service-decisions.ts'
+
+/** Returns a function that lists the Services decided since its last call. */
+function watchDecisions(t: TestContext) {
+  const { mock } = t.mock.method(ServiceDecisions.prototype, 'converge')
+  return () => {
+    const keys = mock.calls.map(({ arguments: [{ service }] }) => service.key)
+    mock.resetCalls()
+    return keys
+  }
+}
+
+const selecting = (tenant: string) => ({
+  serviceAllocation: { namespaceSelectors: [{ matchLabels: { tenant } }] },
+})
+
+/** Each tenant has a pool of one address, and a Service that waits for it. */
+async function startTenants(t: TestContext) {
+  const it = new FakeController()
+  const addTenant = async (i: number) => {
+    const namespace = `t${i}`
+    await it.namespace(namespace, { tenant: namespace })
+    await it.pool(namespace, { addresses: [`10.0.${i}.1/32`], ...selecting(namespace) })
+    for (const name of ['a', 'b']) await it.service(`${name}${i}`, {}, { namespace })
+  }
+  for (let i = 0; i <= MAX_NAMED_POOLS; i++) await addTenant(i)
+  const take = watchDecisions(t)
+  it.start()
+  const decided = async () => {
+    await it.waitUntilIdle()
+    await it.clock.advance(5000)
+    return [...new Set(take())].sort()
+  }
+  await decided()
+  return { it, addTenant, decided }
+}
+
+test('controller/many-tenants: a change concerns only the Services of its tenant', async (t) => {
+  const { it, addTenant, decided } = await startTenants(t)
+  await addTenant(99)
+  assert.deepEqual(await decided(), ['t99/a99', 't99/b99'])
+  await it.pool('t1', { addresses: ['10.0.1.1-10.0.1.2'], ...selecting('t1') })
+  assert.deepEqual(await decided(), ['t1/a1', 't1/b1'])
+  await it.namespace('empty')
+  assert.deepEqual(await decided(), [])
+  await it.namespace('t2', { tenant: 't2', more: 'label' })
+  assert.deepEqual(await decided(), ['t2/a2', 't2/b2'])
+  await it.service('a3', { type: 'ClusterIP' }, { namespace: 't3' })
+  assert.deepEqual(await decided(), ['t3/a3', 't3/b3'])
+  const { a99, b1, b3 } = await it.addresses()
+  assert.deepEqual([a99, b1, b3], [['10.0.99.1'], ['10.0.1.2'], ['10.0.3.1']])
+})
+
+test('controller/many-tenants: a new Service does not wait for all waiting Services of another tenant', async (t) => {
+  const it = new FakeController()
+  for (const name of ['d', 'other']) await it.namespace(name)
+  await it.pool('p', { addresses: ['10.0.0.0/24'] })
+  for (let i = 0; i < 300; i++) await it.service(`s${1000 + i}`, { loadBalancerIP: '10.0.0.9' })
+  it.start()
+  await it.waitUntilIdle()
+  const take = watchDecisions(t)
+  // Each look at the clock takes a millisecond, so the pass pauses.
+  const now = it.clock.now.bind(it.clock)
+  let elapsedMs = 0
+  t.mock.method(it.clock, 'now', () => now() + elapsedMs++)
+  await it.deleteService('s1000')
+  await flushPromises()
+  await it.service('web', {}, { namespace: 'other' })
+  await it.waitUntilIdle()
+  const keys = take()
+  const around = ['d/s1100', 'other/web', 'd/s1101', 'd/s1299']
+  assert.deepEqual(
+    keys.filter((key) => around.includes(key)),
+    around,
+  )
+  const { s1001, web } = await it.addresses()
+  assert.deepEqual([s1001, web], [['10.0.0.9'], ['10.0.0.0']])
+})

@@ -1,0 +1,70 @@
+/** Which Services a change concerns, so that it costs no decision about the thousands of others. */
+import { ADDRESS_POOL, readAnnotation } from '../config/annotations.ts'
+import type { Pool, Service } from '../config/model.ts'
+import { poolsAt } from '../config/pool-index.ts'
+import type { Ip } from '../net/ip.ts'
+import type { IpRange } from '../net/ip-range.ts'
+import { indexRanges } from '../net/sorted-ranges.ts'
+import type { AllocatorView } from './allocator.ts'
+import { MAX_NAMED_POOLS, checkAccess } from './candidate-pools.ts'
+
+/** With more, the test for each Service and pool would cost as much as a decision. */
+const MAX_CHANGED_POOLS = 32
+
+export interface PoolChange {
+  /** Of the pools that are new, gone or changed, or have other options, and the aliases that have changed. */
+  readonly names: ReadonlySet<string>
+  readonly before: ReadonlyMap<string, Pool>
+}
+
+/**
+ * Returns a test for the Services whose decision may differ now. `isSettled`: at its last decision, the Service had all
+ * that it requests, and no deadline.
+ */
+export function affectedByPools(
+  view: AllocatorView,
+  { names, before }: PoolChange,
+): (service: Service, isSettled: boolean) => boolean {
+  const versions = [before, view.pools].map(
+    (all) => new Map([...names].flatMap((name) => all.get(name) ?? []).map((it) => [it.name, it])),
+  )
+  const changed = versions.flatMap((it) => [...it.values()])
+  // Any request can have only the last 64 bits of an address.
+  if (names.size > MAX_CHANGED_POOLS || changed.some(({ prefix }) => prefix)) return () => true
+  const isChanged = (name: string | undefined) => name !== undefined && names.has(name)
+  const isInChanged = (ip: Ip) => versions.some((pools) => poolsAt(pools, ip).length > 0)
+  const warningsNameAll = Math.min(before.size, view.pools.size) <= MAX_NAMED_POOLS
+  return (service, isSettled) => {
+    if (service.type !== 'LoadBalancer') return false
+    const allocation = view.allocation(service.key)
+    if (allocation && (isChanged(allocation.pool) || allocation.pools.some(isChanged))) return true
+    if (isChanged(readAnnotation(service.annotations, ADDRESS_POOL))) return true
+    if (allocation && isSettled) return service.externalIPs.some(isInChanged)
+    if (warningsNameAll || view.memory.get(service.key)?.pools.some(isChanged)) return true
+    const parsed = view.parseRequest(service)
+    const { ips = [], pool } = parsed.ok ? parsed.request : {}
+    const addresses = [...ips, ...(allocation?.ips ?? []), ...service.ips, ...service.externalIPs]
+    return isChanged(pool) || addresses.some(isInChanged) || mayUseOne(view, service, changed)
+  }
+}
+
+/** Returns a test for the waiting Services that may gain by the `freed` addresses (`Ledger.takeFreed`), which are in these pools. */
+export function affectedByFreed(
+  view: AllocatorView,
+  freed: readonly IpRange[],
+  pools: readonly Pool[],
+): (service: Service) => boolean {
+  const findFreed = indexRanges(freed, (range) => [range])
+  const isFreed = (ip: Ip) => findFreed(ip).length > 0
+  return (service) => {
+    const parsed = view.parseRequest(service)
+    const { ips = [], families = [] } = parsed.ok ? parsed.request : {}
+    const held = view.allocation(service.key)?.ips
+    if (ips.some(isFreed) || held?.some(isFreed) || service.externalIPs.some(isFreed)) return true
+    const takesNoOther = !held && ips.length > 0 && ips.length === families.length
+    return !takesNoOther && mayUseOne(view, service, pools)
+  }
+}
+
+export const mayUseOne = (view: AllocatorView, service: Service, pools: readonly Pool[]): boolean =>
+  pools.some((pool) => !checkAccess(pool, service, view.labelsOf(service)))
