@@ -1,10 +1,14 @@
 /** Services that the next pass decides about: those that have changed, or that a change of pools or namespaces concerns. */
 import type { Pool, Service } from '../../core/config/model.ts'
-import { affectedByPools } from '../../core/ipam/affected-services.ts'
+import { affectedByPools, mayUseOne } from '../../core/ipam/affected-services.ts'
 import type { PoolChange } from '../../core/ipam/affected-services.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
+import { namespaceOf } from '../../core/ipam/sharing.ts'
 import { memoize } from '../../core/memoize.ts'
 import type { ServiceRecord, ServiceRecords } from './service-records.ts'
+
+/** One tenant can have thousands of Services in a pass: after so many decisions, the changes of other tenants come first. */
+export const MAX_IN_A_ROW = 100
 
 const selectsNamespaces = memoize((pools: ReadonlyMap<string, Pool>) =>
   pools.values().some((pool) => pool.serviceAllocation?.namespaceSelectors.length),
@@ -19,6 +23,10 @@ export class ChangedServices {
   constructor(allocator: Allocator, services: ServiceRecords) {
     this.#allocator = allocator
     this.#services = services
+  }
+
+  get isEmpty(): boolean {
+    return !this.#isAll && this.keys.size === 0
   }
 
   addAll(): void {
@@ -44,13 +52,31 @@ export class ChangedServices {
     this.#services.byKey.forEach(({ service }, key) => isAffected(service) && this.keys.add(key))
   }
 
-  /** Leaves out a Service that has arrived before its namespace, if the labels of that decide about the pool. */
   take(): readonly ServiceRecord[] {
-    const services = this.#services
-    const records = services.inOrder(this.#isAll ? services.byKey.keys() : this.keys)
+    const keys = [...(this.#isAll ? this.#services.byKey.keys() : this.keys)]
     this.#isAll = false
     this.keys.clear()
+    return this.#inOrder(keys)
+  }
+
+  /** Takes only those that `pickIndependent` returns. */
+  takeIndependent(pools: readonly Pool[]): readonly ServiceRecord[] {
+    const records = this.pickIndependent(this.keys, pools)
+    for (const { service } of records) this.keys.delete(service.key)
+    return records
+  }
+
+  /** Returns the Services that need not wait for a long pass: of namespaces that have few of the `keys`, and with no use for the `pools`. */
+  pickIndependent(keys: Iterable<string>, pools: readonly Pool[]): readonly ServiceRecord[] {
+    const groups = [...Map.groupBy(keys, namespaceOf).values()]
+    const few = groups.filter(({ length }) => length <= MAX_IN_A_ROW).flat()
+    return this.#inOrder(few).filter(({ service }) => !mayUseOne(this.#allocator, service, pools))
+  }
+
+  /** Leaves out a Service that has arrived before its namespace, if the labels of that decide about the pool. */
+  #inOrder(keys: readonly string[]): readonly ServiceRecord[] {
+    const records = this.#services.inOrder(keys)
     if (!selectsNamespaces(this.#allocator.pools)) return records
-    return records.filter(({ service }) => services.namespaces.has(service.namespace))
+    return records.filter(({ service }) => this.#services.namespaces.has(service.namespace))
   }
 }

@@ -58,28 +58,51 @@ test('controller/many-tenants: a change concerns only the Services of its tenant
   assert.deepEqual([a99, b1, b3], [['10.0.99.1'], ['10.0.1.2'], ['10.0.3.1']])
 })
 
-test('controller/many-tenants: a new Service does not wait for all waiting Services of another tenant', async (t) => {
+/** Starts beside 300 Services of `d` that request one address. From then on, each pass pauses often. */
+async function startLargeTenant(t: TestContext) {
   const it = new FakeController()
-  for (const name of ['d', 'other']) await it.namespace(name)
-  await it.pool('p', { addresses: ['10.0.0.0/24'] })
+  for (const name of ['d', 'other']) await it.namespace(name, { tenant: name })
+  await it.pool('p', { addresses: ['10.0.0.0/24'], ...selecting('d') })
+  await it.pool('q', { addresses: ['10.0.1.0/24'], ...selecting('other') })
   for (let i = 0; i < 300; i++) await it.service(`s${1000 + i}`, { loadBalancerIP: '10.0.0.9' })
   it.start()
   await it.waitUntilIdle()
   const take = watchDecisions(t)
-  // Each look at the clock takes a millisecond, so the pass pauses.
   const now = it.clock.now.bind(it.clock)
   let elapsedMs = 0
   t.mock.method(it.clock, 'now', () => now() + elapsedMs++)
+  /** Creates a Service in each namespace. Returns the order of their first decisions, and of that about the last of the 300. */
+  const createDuringPass = async () => {
+    await flushPromises()
+    await it.service('web', {}, { namespace: 'other' })
+    await it.service('younger')
+    await it.waitUntilIdle()
+    return [...new Set(take())].filter((key) => /web|younger|s1299/.test(key))
+  }
+  return { it, createDuringPass }
+}
+
+test('controller/many-tenants: a new Service does not wait for all that wait for a freed address', async (t) => {
+  const { it, createDuringPass } = await startLargeTenant(t)
   await it.deleteService('s1000')
-  await flushPromises()
-  await it.service('web', {}, { namespace: 'other' })
-  await it.waitUntilIdle()
-  const keys = take()
-  const around = ['d/s1100', 'other/web', 'd/s1101', 'd/s1299']
-  assert.deepEqual(
-    keys.filter((key) => around.includes(key)),
-    around,
-  )
+  assert.deepEqual(await createDuringPass(), ['d/younger', 'other/web', 'd/s1299'])
   const { s1001, web } = await it.addresses()
-  assert.deepEqual([s1001, web], [['10.0.0.9'], ['10.0.0.0']])
+  assert.deepEqual([s1001, web], [['10.0.0.9'], ['10.0.1.0']])
+})
+
+test('controller/many-tenants: only a new Service of the same pool waits for all that an edit of it concerns', async (t) => {
+  const { it, createDuringPass } = await startLargeTenant(t)
+  await it.pool('p', { addresses: ['10.0.0.0/25'], ...selecting('d') })
+  assert.deepEqual(await createDuringPass(), ['other/web', 'd/s1299', 'd/younger'])
+})
+
+test('controller/many-tenants: nor does another Service wait that arrives together with the edit', async (t) => {
+  const { it, createDuringPass } = await startLargeTenant(t)
+  await it.pool('p', { addresses: ['10.0.0.0/25'], ...selecting('d') })
+  await it.service('web-at-once', {}, { namespace: 'other' })
+  assert.deepEqual((await createDuringPass()).slice(0, 3), [
+    'other/web-at-once',
+    'other/web',
+    'd/s1299',
+  ])
 })

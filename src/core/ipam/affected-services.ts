@@ -9,7 +9,7 @@ import type { AllocatorView } from './allocator.ts'
 import { MAX_NAMED_POOLS, checkAccess } from './candidate-pools.ts'
 
 /** With more, the test for each Service and pool would cost as much as a decision. */
-const MAX_CHANGED_POOLS = 32
+export const MAX_CHANGED_POOLS = 32
 
 export interface PoolChange {
   /** Of the pools that are new, gone or changed, or have other options, and the aliases that have changed. */

@@ -9,6 +9,7 @@ import { ipsOf, newHolds } from './holds.ts'
 import type { Hold } from './holds.ts'
 import { PoolTable } from './pool-table.ts'
 import { Sharers, fitTogether } from './sharers.ts'
+import type { Sharer } from './sharers.ts'
 import { SharingIndex, namespaceOf, sameSharing } from './sharing.ts'
 import type { Sharing } from './sharing.ts'
 
@@ -185,7 +186,7 @@ export class Ledger extends PoolTable {
   }
 
   /** Returns the other holders of the address with which the Service may be in conflict, in their order. */
-  *rivals(ip: Ip, sharer: Pick<Allocation, 'service' | 'sharing'>): Iterable<Allocation> {
+  *rivals(ip: Ip, sharer: Sharer): Iterable<Allocation> {
     const { service, sharing } = sharer
     const holders = this.addresses.countHolders(ip)
     const own = this.addresses.isHolder(ip, service) ? this.get(service) : undefined

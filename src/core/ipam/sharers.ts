@@ -3,10 +3,14 @@ import { Counts } from '../counts.ts'
 import type { Ip } from '../net/ip.ts'
 import { ipKey } from './address-index.ts'
 import type { AddressKey } from './address-index.ts'
-import type { Allocation } from './ledger.ts'
 import { commonPorts, namespaceOf } from './sharing.ts'
+import type { Sharing } from './sharing.ts'
 
-type Sharer = Pick<Allocation, 'service' | 'sharing'>
+export interface Sharer {
+  /** Its key. */
+  readonly service: string
+  readonly sharing: Sharing
+}
 
 /** Sharing key and backend, as one text. */
 const kindOf = ({ sharing: { key, backend } }: Sharer): string => `${key.length} ${key}${backend}`
