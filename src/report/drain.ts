@@ -1,10 +1,9 @@
 /** `drain`: predicts what happens to the addresses of a node that is excluded from announcing. */
-import type { NodeObject } from '../core/cluster-objects/objects.ts'
 import type { Service } from '../core/config/model.ts'
 import { EXCLUDE_LABEL, findCandidates } from '../core/election/candidates/eligibility.ts'
 import { indexNodes } from '../core/election/candidates/node-index.ts'
 import type { NotAnnouncedCode } from '../core/reasons/not-announced.ts'
-import { explainNoRoute } from './snapshot/bgp-announcements.ts'
+import { explainNoRoutes } from './snapshot/bgp-announcements.ts'
 import { toEligibilityInput } from './snapshot/elections.ts'
 import { describeMoveEffect, nameReplacement } from './snapshot/service-proxy.ts'
 import type { MoveFacts } from './snapshot/service-proxy.ts'
@@ -130,9 +129,8 @@ function listReasons(
 
 /** Returns undefined if some node can announce the Service by BGP. */
 function explainNoBgpNode(snapshot: Snapshot, service: Service): NotAnnouncedCode | undefined {
-  const explain = (node: NodeObject) => explainNoRoute(snapshot, service, node)
-  const [first] = snapshot.nodes
-  return first && snapshot.nodes.every(explain) ? explain(first) : undefined
+  const reasons = snapshot.nodes.map(({ name }) => name).map(explainNoRoutes(snapshot, service))
+  return reasons.includes(undefined) ? undefined : reasons[0]
 }
 
 /** Returns the lines with which `drain` refuses if the speakers have `--ignore-exclude-lb`. */

@@ -13,11 +13,12 @@ import {
   NODES,
   SERVICES,
 } from '../../src/ports/resources.ts'
+import type { BgpForwarding } from '../../src/speaker/data-path/bgp-forwarding.ts'
 import { CandidateTable } from '../../src/speaker/kubernetes/candidate-table.ts'
 import { Reconciler } from '../../src/speaker/kubernetes/reconciler.ts'
 import type { PeerRoutes, PeerSettings } from '../../src/speaker/messages/bgp-messages.ts'
 import { BgpAnnouncer } from '../../src/speaker/bgp/bgp-announcer.ts'
-import type { BgpAnnouncement } from '../../src/speaker/bgp/bgp-announcer.ts'
+import type { BgpAnnouncement } from '../../src/speaker/bgp/peer-routes.ts'
 
 export const namespace = 'metallb-system'
 
@@ -36,6 +37,7 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
     announced?: ReadonlyMap<string, BgpAnnouncement>
     problems?: readonly string[]
   } = {}
+  const followers: Pick<BgpForwarding, 'setChanged' | 'setConfig'>[] = []
   const counts = { peers: 0, routes: 0 }
 
   const create = async (kind: Resource, name: string, spec: object, rest: object = {}) => {
@@ -66,7 +68,10 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
     ignoreExcludeLabel: false,
     loadBalancerClass: undefined,
     now: () => clock.now(),
-    onChange: (services) => announcer.setChanged(services),
+    onChange(services, change) {
+      const keys = change === 'services' ? [...services] : []
+      for (const it of [announcer, ...followers]) it.setChanged(keys)
+    },
   })
   table.addProtocol({ isAnnounced: (service) => announcer.isAnnounced(service) })
   const deps = { cluster, clock, log: new MemoryLog(), signal: stop.signal }
@@ -92,7 +97,10 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
       announced: (services) => (last.announced = services),
       configProblems: (problems) => (last.problems = problems.map(({ path }) => path)),
       statuses: () => undefined,
-      config: (config) => (last.config = config),
+      config(config) {
+        last.config = config
+        for (const it of followers) it.setConfig(config)
+      },
       updated: () => undefined,
     },
   )
@@ -115,6 +123,7 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
     clock,
     last,
     counts,
+    followers,
     announcer,
     table,
     create,

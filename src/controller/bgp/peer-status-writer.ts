@@ -2,6 +2,7 @@
  * Writes the status of BGPPeers. Each speaker reports its sessions in its own ConfigurationState, so only one
  * program writes a BGPPeer, however many nodes have a session with it.
  */
+import { isDeepStrictEqual } from 'node:util'
 import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
@@ -15,6 +16,7 @@ import { findCondition } from '../../core/config/conditions.ts'
 import { canonicalJson } from '../../core/config/config-problem.ts'
 import { bgpPeerStatus } from '../../core/config/crd/bgp-peer.ts'
 import { configurationStateStatus, nodeOfState } from '../../core/config/crd/configuration-state.ts'
+import { memoize } from '../../core/memoize.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { hasStatus } from '../../ports/cluster.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
@@ -60,9 +62,9 @@ export function writePeerStatuses(
     }
   })
 
+  const isNode = (name: string) => nodes.objects.has(name)
   const buildStatus = (peer: KubeObject, its: readonly NodeSession[]) => {
-    const stored = bgpPeerStatus.safeParse(peer['status']).data
-    const isNode = (name: string) => nodes.objects.has(name)
+    const stored = statusOf(peer)
     const onReadyNodes = its.filter(({ node }) => !notReady.has(node))
     const turn = chooseTurn(stored?.turn, onReadyNodes, Date.now())
     return {
@@ -70,6 +72,17 @@ export function writePeerStatuses(
       lastSessions: updateLastSessions(stored?.lastSessions ?? [], its, isNode),
       ...(turn && { turn }),
     }
+  }
+
+  /** What the status depends on, beside the time, when this version of a BGPPeer was last queued. */
+  const queuedWith = new WeakMap<KubeObject, unknown>()
+  const queueIfChanged = (peer: KubeObject) => {
+    const its = sessions.get(peer.metadata.name) ?? []
+    const named = [...its, ...(statusOf(peer)?.lastSessions ?? [])]
+    const inputs = [...its, ...named.map(({ node }) => isNode(node))]
+    if (isDeepStrictEqual(queuedWith.get(peer), inputs)) return
+    queuedWith.set(peer, inputs)
+    queue.add(peer.metadata.name)
   }
 
   const update = onceWithin(clock, MIN_INTERVAL_MS, () => {
@@ -80,7 +93,7 @@ export function writePeerStatuses(
     })
     sessions = Map.groupBy(all, ({ peer }) => peer)
     onSessions(sessions)
-    for (const { metadata } of peers.objects.values()) queue.add(metadata.name)
+    for (const peer of peers.objects.values()) queueIfChanged(peer)
   })
   const informers = new InformerGroup(deps, () => {
     if (peers.objects.size > 0) update()
@@ -90,6 +103,8 @@ export function writePeerStatuses(
   const nodes = informers.watch(NODES, {}, parseInto(notReady, notReadySince))
   return queue
 }
+
+const statusOf = memoize(({ status }: KubeObject) => bgpPeerStatus.safeParse(status).data)
 
 /** Returns undefined for a ConfigurationState without sessions. */
 function parseSessions({ metadata, status }: KubeObject): readonly NodeSession[] | undefined {

@@ -1,35 +1,61 @@
 /** Which BGP addresses get connection forwarding, and which nodes may have their connections. */
-import { anySelectorMatches } from '../config/label-selector.ts'
 import type { Labels } from '../config/label-selector.ts'
-import type { Service } from '../config/model.ts'
 import type { BgpAdvertisement } from '../config/parse/bgp-advertisement.ts'
 import type { BgpPeer } from '../config/parse/bgp-peer.ts'
-import type { ServiceAddress } from '../election/candidates/service-addresses.ts'
+import { memoize } from '../memoize.ts'
 import type { NodeBgpConfig } from './node-config.ts'
-import { isAdvertised } from './service-routes.ts'
+import { isForPeer, matchesNode, peersOfNode } from './selection.ts'
 
 type ClusterBgp = Pick<NodeBgpConfig, 'allPeers' | 'allAdvertisements'>
 
-const isFor = ({ spec }: BgpAdvertisement, { name }: BgpPeer): boolean =>
-  !spec.peers?.length || spec.peers.includes(name)
-
-/** Returns the peers to which any node may announce the address, also while the Service has no pod. */
-export const findPeersOf = (
-  service: Service,
-  address: ServiceAddress,
-  { allPeers, allAdvertisements }: ClusterBgp,
-): BgpPeer[] => {
-  const own = allAdvertisements.filter((it) => isAdvertised(service, address, [it]))
-  return allPeers.filter((peer) => own.some((it) => isFor(it, peer)))
+/** The peers to which any node may announce an address, also while the Service has no pod. */
+interface Receivers {
+  readonly hasPeer: boolean
+  /** Name of the first one in a VRF. A forwarded packet takes the main routing table, so it would leave its VRF. */
+  readonly inVrf: string | undefined
 }
 
-/** A forwarded packet takes the main routing table, so it would leave its VRF. */
-export const isInVrf = ({ spec }: BgpPeer): boolean => !!spec.vrf
+/** `advertisements`: those of the address. */
+export function findReceivers(
+  advertisements: readonly BgpAdvertisement[],
+  allPeers: readonly BgpPeer[],
+): Receivers {
+  const { names, inVrf } = indexPeers(allPeers)
+  const hasPeer = ({ spec: { peers = [] } }: BgpAdvertisement) =>
+    peers.length > 0 ? peers.some((name) => names.has(name)) : names.size > 0
+  return {
+    hasPeer: advertisements.some(hasPeer),
+    inVrf: inVrf.find((peer) => advertisements.some((it) => isForPeer(it, peer)))?.name,
+  }
+}
+
+const indexPeers = memoize((peers: readonly BgpPeer[]) => ({
+  names: new Set(peers.map(({ name }) => name)),
+  inVrf: peers.filter(({ spec }) => spec.vrf),
+}))
 
 /** Returns whether a node with these labels may announce any address. */
 export function speaksBgp(labels: Labels, { allPeers, allAdvertisements }: ClusterBgp): boolean {
-  const selects = ({ spec }: BgpPeer | BgpAdvertisement) =>
-    anySelectorMatches(spec.nodeSelectors ?? [], labels)
-  const peers = allPeers.filter(selects)
-  return allAdvertisements.some((it) => selects(it) && peers.some((peer) => isFor(it, peer)))
+  const peers = peersOfNode(allPeers, labels)
+  return [...groupBySessions(allAdvertisements).values()].some(
+    ([it]) => it && peers.some((peer) => isForPeer(it, peer)) && matchesNode(it, labels),
+  )
 }
+
+/** Returns a value that is equal for labels that the same peers and advertisements select. */
+export const describeSelection = (
+  labels: Labels,
+  { allPeers, allAdvertisements }: ClusterBgp,
+): unknown => [
+  peersOfNode(allPeers, labels),
+  [...groupBySessions(allAdvertisements).values()].map(([it]) => it && matchesNode(it, labels)),
+]
+
+/** Groups the advertisements that select the same nodes and peers, as those of most tenants do. */
+export const groupBySessions = memoize((advertisements: readonly BgpAdvertisement[]) =>
+  Map.groupBy(advertisements, describeSessions),
+)
+
+const describeSessions = memoize(({ spec }: BgpAdvertisement) =>
+  JSON.stringify([spec.nodeSelectors, spec.peers]),
+)

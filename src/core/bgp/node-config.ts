@@ -11,7 +11,7 @@ import type { BgpObjects } from '../config/parse/bgp.ts'
 import type { BgpAdvertisement } from '../config/parse/bgp-advertisement.ts'
 import { canCoexist } from '../config/parse/bgp-conflicts.ts'
 import type { BgpPeer } from '../config/parse/bgp-peer.ts'
-import { trimSpec } from '../config/parse/object.ts'
+import { parseOnce, trimSpec } from '../config/parse/object.ts'
 import { sameIp } from '../net/ip.ts'
 import type { PeerSettings } from './peer-settings.ts'
 import { toPeerSettings } from './session-settings.ts'
@@ -64,6 +64,7 @@ export function parseNodeBgp(
     current: readonly T[],
     old: readonly T[],
   ) => {
+    if (invalid.size === 0) return current
     const isIn = (objects: ReadonlySet<string>, { name }: T) => objects.has(`${kind}/${name}`)
     const retained = old.filter((it) => isIn(invalid, it))
     const isUsed = (it: T) =>
@@ -112,10 +113,12 @@ const withSelectors = z.object({
   spec: z.object({ nodeSelectors: labelSelectors('').default([]) }).prefault({}),
 })
 
+/** Invalid selectors count as none. */
+const parseSelectors = parseOnce((object) => {
+  const selectors = withSelectors.safeParse(trimSpec(object)).data?.spec.nodeSelectors ?? []
+  return selectors.every(isValidSelector) ? selectors : []
+})
+
 /** Returns true also for an object with invalid selectors, so that its problems are reported. */
-export function selectsNode(object: unknown, labels: Labels): boolean {
-  const parsed = withSelectors.safeParse(trimSpec(object))
-  if (!parsed.success) return true
-  const { nodeSelectors } = parsed.data.spec
-  return !nodeSelectors.every(isValidSelector) || anySelectorMatches(nodeSelectors, labels)
-}
+export const selectsNode = (object: unknown, labels: Labels): boolean =>
+  anySelectorMatches(parseSelectors(object, []), labels)

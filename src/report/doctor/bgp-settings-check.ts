@@ -14,7 +14,10 @@ export function checkBgpSettings(
   usesFrrK8s: boolean,
   sessions: readonly ExpectedSession[] = [],
 ): Finding[] {
-  const byCosts = Map.groupBy(peers, (peer) => listCosts(peer, usesFrrK8s, sessions).join('; '))
+  const byPeer = Map.groupBy(sessions, ({ peer }) => peer)
+  const byCosts = Map.groupBy(peers, (peer) =>
+    listCosts(peer, usesFrrK8s, byPeer.get(peer.name) ?? []).join('; '),
+  )
   byCosts.delete('')
   return [...byCosts].map(([costs, its]) =>
     asRemark(
@@ -34,9 +37,7 @@ function listCosts(
   const { bfdProfile, enableGracefulRestart, holdTime, keepaliveTime } = peer.spec
   const hasFrrDefault = usesFrrK8s && !holdTime && !keepaliveTime
   const proposedMs = hasFrrDefault ? FRR_HOLD_TIME_MS : (toPeerSettings(peer)?.holdTimeMs ?? 0)
-  const inForce = sessions.flatMap((it) =>
-    it.peer === peer.name ? (it.holdTimeSeconds ?? []) : [],
-  )
+  const inForce = sessions.flatMap(({ holdTimeSeconds }) => holdTimeSeconds ?? [])
   const seconds = inForce.length > 0 ? inForce : [proposedMs / 1000]
   const duration = seconds.includes(0) ? 'until it is back' : `for up to ${Math.max(...seconds)} s`
   const powerFailure = `without bfdProfile, the router sends connections to a node that has lost power ${duration}`

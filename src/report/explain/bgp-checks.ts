@@ -6,12 +6,19 @@ import type { UnannouncedAddress } from '../../core/bgp/unannounced-service.ts'
 import type { Service } from '../../core/config/model.ts'
 import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 import { formatList } from '../../core/format-list.ts'
+import { memoize } from '../../core/memoize.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { error, ok, unknown, warning } from '../findings.ts'
 import type { Checks, Finding, Fix } from '../findings.ts'
-import { findAnnouncements, findOwnRoutes, findUnannounced } from '../snapshot/bgp-announcements.ts'
+import {
+  findAnnouncements,
+  findOwnRoutes,
+  findUnannounced,
+  sortNodes,
+  statusesOf,
+} from '../snapshot/bgp-announcements.ts'
 import type { NodeAnnouncement, NotAnnouncedReason } from '../snapshot/bgp-announcements.ts'
 import {
   countSessions,
@@ -25,8 +32,15 @@ import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import { checkBgpConnections } from './bgp-connections-check.ts'
 import { includeNode, repairNode, resumeNode, speakerLog } from './node-fixes.ts'
 
-/** Returns undefined if no BGPAdvertisement selects the Service, or if there is no BGPPeer. */
-export function checkBgp(index: SnapshotIndex, service: Service): Checks | undefined {
+/**
+ * Returns undefined if no BGPAdvertisement selects the Service, or if there is no BGPPeer. `onlyProblems`: leaves out the details, which
+ * list all nodes, and the check that cannot fail.
+ */
+export function checkBgp(
+  index: SnapshotIndex,
+  service: Service,
+  onlyProblems = false,
+): Checks | undefined {
   const { snapshot } = index
   const { bgp, config, unavailable } = snapshot
   if (bgp.peers.length === 0) return undefined
@@ -34,31 +48,35 @@ export function checkBgp(index: SnapshotIndex, service: Service): Checks | undef
   if (!addresses.some((it) => isAdvertised(service, it, bgp.advertisements))) return undefined
   const missing = unavailable.bgpStatuses ?? unavailable.nodes
   if (missing !== undefined) return { 'BGP routes': unknown(missing) }
-  const announcements = findAnnouncements(index, service)
-  const announcing = announcements.filter(({ peers }) => peers.length > 0)
+  const reporting = statusesOf(snapshot, service).map(({ node }) => node)
+  const announcing = findAnnouncements(index, service, sortNodes(snapshot, reporting)).filter(
+    ({ peers }) => peers.length > 0,
+  )
   return {
-    'BGP routes': checkRoutes(index, service, announcements),
+    'BGP routes': checkRoutes(index, service, announcing, onlyProblems),
     'BGP sessions': announcing.length > 0 ? checkSessions(index, announcing) : undefined,
-    connections: checkBgpConnections(index, service, index.bgpNodes(service)),
+    connections: onlyProblems
+      ? undefined
+      : checkBgpConnections(index, service, index.bgpNodes(service)),
   }
 }
 
 function checkRoutes(
   index: SnapshotIndex,
   service: Service,
-  announcements: readonly NodeAnnouncement[],
+  announcing: readonly NodeAnnouncement[],
+  onlyProblems: boolean,
 ): Finding {
-  const announcing = announcements.filter(({ peers }) => peers.length > 0)
   const address = findUnannounced(index, service).find(
     ({ peerWithoutFamily }) => announcing.length > 0 || peerWithoutFamily !== undefined,
   )
-  if (address) return reportAddress(index, service, address)
-  const details = listReasons(announcements)
+  if (address) return reportAddress(index, service, address, onlyProblems)
+  const details = onlyProblems ? [] : listReasons(findAnnouncements(index, service))
   const carrying = announcing.filter(({ reason }) => reason === undefined)
   if (carrying.length > 0) {
     const peers = new Set(carrying.flatMap((it) => it.peers))
     const nodes = formatList(carrying.map(({ node }) => node))
-    const own = findOwnRoutes(index.snapshot, service).map(
+    const own = (onlyProblems ? [] : findOwnRoutes(index.snapshot, service)).map(
       (route) =>
         `the router must accept ${route}: nodes without an endpoint announce its prefix, too`,
     )
@@ -66,8 +84,9 @@ function checkRoutes(
   }
   const failing = findFirst(listFailing(sessionsOf(index, announcing)))
   if (failing) return error('no session carries the routes', fixSession(failing), details)
+  const announcements = findAnnouncements(index, service)
   const mayAnnounce = announcements.some(({ reason }) => reason === 'notReported')
-  const unreported = index.sessions.find(isUnreported)?.error
+  const unreported = indexSessions(index).unreported?.error
   if (mayAnnounce && unreported) return unknown(unreported)
   const addresses = addressesOf(service, index.snapshot.config)
   const hasLayer2 = addresses.every(({ advertisements }) => advertisements.length > 0)
@@ -88,6 +107,7 @@ function reportAddress(
   index: SnapshotIndex,
   service: Service,
   { ip, nodesByReason, sessions, peerWithoutFamily: peer }: UnannouncedAddress,
+  onlyProblems: boolean,
 ): Finding {
   const text = `no node announces ${formatIp(ip)}`
   if (peer !== undefined) {
@@ -99,7 +119,7 @@ function reportAddress(
   )
   const failing = findFirst(sessions)
   const fix = failing ? fixSession(failing) : findFix(index, service, announcements)
-  return error(text, fix, listReasons(announcements))
+  return error(text, fix, onlyProblems ? [] : listReasons(announcements))
 }
 
 const SELECT_NODES: Fix = {
@@ -142,10 +162,19 @@ function findFix(
   return { object: `DaemonSet/${snapshot.namespace}/speaker`, remedy }
 }
 
-function sessionsOf({ sessions }: SnapshotIndex, announcing: readonly NodeAnnouncement[]) {
-  const peersOf = new Map(announcing.map(({ node, peers }) => [node, peers]))
-  return sessions.filter(({ node, peer }) => peersOf.get(node)?.includes(peer) === true)
-}
+const indexSessions = memoize(({ sessions }: SnapshotIndex) => ({
+  byNode: Map.groupBy(sessions.entries(), ([, { node }]) => node),
+  unreported: sessions.find(isUnreported),
+}))
+
+/** Returns them by peer and node. */
+const sessionsOf = (index: SnapshotIndex, announcing: readonly NodeAnnouncement[]) =>
+  announcing
+    .flatMap(({ node, peers }) =>
+      (indexSessions(index).byNode.get(node) ?? []).filter(([, { peer }]) => peers.includes(peer)),
+    )
+    .sort(([a], [b]) => a - b)
+    .map(([, session]) => session)
 
 type Failing = Pick<ExpectedSession, 'node' | 'peer' | 'error'>
 

@@ -1,5 +1,6 @@
 /** Says whether the open connections of a Service survive when a router chooses another node for them (docs/open-connections.md). */
-import { findPeersOf, isInVrf, speaksBgp } from '../../core/bgp/forwarded-addresses.ts'
+import { findReceivers, speaksBgp } from '../../core/bgp/forwarded-addresses.ts'
+import { findAdvertisements } from '../../core/bgp/selection.ts'
 import type { Service } from '../../core/config/model.ts'
 import { MAX_SEARCH_NODES } from '../../core/data-path/forwarding-table.ts'
 import type { SearchResult } from '../../core/data-path/plan/search-nodes.ts'
@@ -59,10 +60,13 @@ export function checkBgpConnections(
   if (!flags.bgpForwarding) return breaks('the speakers run with --disable-bgp-forwarding')
   const cluster = { allPeers: bgp.peers, allAdvertisements: bgp.advertisements }
   const addresses = addressesOf(service, config)
-    .map((it) => ({ ip: it.ip, peers: findPeersOf(service, it, cluster) }))
-    .filter(({ peers }) => peers.length > 0)
-  const inVrf = addresses.flatMap(({ peers }) => peers).find(isInVrf)
-  if (inVrf) return breaks(`BGPPeer ${inVrf.name} is in a VRF`)
+    .map((it) => {
+      const advertisements = findAdvertisements(service, it, bgp.advertisements)
+      return { ip: it.ip, ...findReceivers(advertisements, bgp.peers) }
+    })
+    .filter(({ hasPeer }) => hasPeer)
+  const [inVrf] = addresses.flatMap((it) => it.inVrf ?? [])
+  if (inVrf !== undefined) return breaks(`BGPPeer ${inVrf} is in a VRF`)
   if (views.length === 0) return unknown(speakerViews.explainMissing(announcing[0]))
   // With the policy Local, the next pod can be on any node.
   const nodes = snapshot.nodes.flatMap(({ name, labels }) =>
@@ -93,8 +97,9 @@ function findCauses(view: SpeakerView, ip: Ip, others: readonly string[]): Cause
     ]
   }
   const known = bgpForwarding.nodes.filter(({ family }) => family === ip.family)
+  const results = new Map(known.map((it) => [it.node, it.result]))
   const causes = others.flatMap((other): Cause[] => {
-    const result = known.find((it) => it.node === other)?.result ?? 'unknown'
+    const result = results.get(other) ?? 'unknown'
     if (other === node || result === 'asked') return []
     return [{ text: NOT_ASKED[result](node, other), isRack: result === 'otherSegment' }]
   })

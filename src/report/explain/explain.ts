@@ -154,7 +154,7 @@ function checkService(index: SnapshotIndex, service: Service, onlyProblems: bool
   // All later remedies would need objects that cannot be created.
   if (missingKinds && !index.isAnnounced(service)) return { ...basics, configuration: missingKinds }
   const hasAddress = service.ingress.length > 0
-  const bgp = checkBgp(index, service)
+  const bgp = checkBgp(index, service, onlyProblems)
   const endpoints = checkEndpoints(index, service)
   // Without endpoints, no node announces it, whatever the configuration is.
   const works = hasAddress && (index.isAnnounced(service) || endpoints.status === 'error')

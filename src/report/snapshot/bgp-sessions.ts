@@ -1,6 +1,6 @@
 /** BGP sessions that there should be, with the state that the speakers report. */
 import { isFailing, toSessionState } from '../../core/bgp/peer-status.ts'
-import { anySelectorMatches } from '../../core/config/label-selector.ts'
+import { peersOfNode } from '../../core/bgp/selection.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { NodeStates } from './node-states.ts'
 import type { Snapshot } from './snapshot.ts'
@@ -68,22 +68,25 @@ export function listSessions(
   for (const [node, view] of speakerViews.available) {
     if (view.bgp && !progress) reported.set(node, view.bgp.map(toSessionState))
   }
-  return bgp.peers.flatMap(({ name: peer, spec }) =>
-    nodes
-      .filter(({ name }) => speakers.has(name))
-      .filter(({ labels }) => anySelectorMatches(spec.nodeSelectors ?? [], labels))
-      .map(({ name: node }): ExpectedSession => {
-        if (isMetallb) return { peer, node, established: false, error: ONLY_METALLB }
-        const session = reported.get(node)?.find((it) => it.peer === peer)
-        if (progress && (!session || progress.metallbNodes.has(node))) {
-          return { peer, node, established: false, error: UNREPORTED }
-        }
-        const error = 'the speaker reports no session: see its ConfigurationState'
-        if (!session) return { peer, node, established: false, error }
-        if (!nodeStates.hasFailed(node)) return { ...session, node }
-        const silence = nodeStates.is(node, 'frozen') ? NODE_FROZEN : NODE_SILENT
-        const failure = nodeStates.isSilent(node) ? silence : NODE_NOT_READY
-        return { peer, node, established: false, since: session.since, error: failure }
-      }),
+  const expected = nodes
+    .filter(({ name }) => speakers.has(name))
+    .flatMap(({ name: node, labels }) =>
+      peersOfNode(bgp.peers, labels).map(({ name: peer }) => ({ peer, node })),
+    )
+  const byPeer = Map.groupBy(expected, ({ peer }) => peer)
+  return bgp.peers.flatMap(({ name }) =>
+    (byPeer.get(name) ?? []).map(({ peer, node }): ExpectedSession => {
+      if (isMetallb) return { peer, node, established: false, error: ONLY_METALLB }
+      const session = reported.get(node)?.find((it) => it.peer === peer)
+      if (progress && (!session || progress.metallbNodes.has(node))) {
+        return { peer, node, established: false, error: UNREPORTED }
+      }
+      const error = 'the speaker reports no session: see its ConfigurationState'
+      if (!session) return { peer, node, established: false, error }
+      if (!nodeStates.hasFailed(node)) return { ...session, node }
+      const silence = nodeStates.is(node, 'frozen') ? NODE_FROZEN : NODE_SILENT
+      const failure = nodeStates.isSilent(node) ? silence : NODE_NOT_READY
+      return { peer, node, established: false, since: session.since, error: failure }
+    }),
   )
 }

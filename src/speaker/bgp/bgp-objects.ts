@@ -3,14 +3,14 @@
  * BGPAdvertisements: the other kinds do not concern it.
  */
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
-import type { SessionOf } from '../../core/bgp/carried-routes.ts'
+import { specChanges } from '../../adapters/kubernetes/spec-changes.ts'
+import type { Steps } from '../../adapters/process/slices.ts'
 import { selectsNode } from '../../core/bgp/node-config.ts'
-import { findReportedSession, toReportedSessions } from '../../core/bgp/peer-status.ts'
-import type { ReportedSessions } from '../../core/bgp/peer-status.ts'
 import { bgpAdvertisementSpec } from '../../core/config/crd/bgp-advertisement.ts'
 import { bgpPeerSpec, bgpPeerStatus } from '../../core/config/crd/bgp-peer.ts'
 import type { BgpPeerStatus } from '../../core/config/crd/bgp-peer.ts'
 import type { Labels } from '../../core/config/label-selector.ts'
+import { parseBgp } from '../../core/config/parse/bgp.ts'
 import type { BgpObjects } from '../../core/config/parse/bgp.ts'
 import { parseObject } from '../../core/config/parse/object.ts'
 import { memoize } from '../../core/memoize.ts'
@@ -19,43 +19,68 @@ import type { KubeObject, Resource, Store } from '../../ports/cluster.ts'
 import { BFD_PROFILES, BGP_ADVERTISEMENTS, BGP_PEERS, COMMUNITIES } from '../../ports/resources.ts'
 import { watchPasswordSecrets } from './password-secrets.ts'
 
+/** By name of the BGPPeer. */
+type Statuses = ReadonlyMap<string, BgpPeerStatus | undefined>
+
 export class WatchedBgpObjects {
   readonly #informers: InformerGroup
   readonly #watch: (resource: Resource) => Store
   readonly #peers: Store
   readonly #advertisements: Store
   readonly #readSecrets: ReturnType<typeof watchPasswordSecrets> | undefined
+  #version = 0
+  /** Undefined after a change. */
+  #statuses: Statuses | undefined
   #others: { readonly profiles: Store; readonly communities: Store } | undefined
 
-  /** `onChange`: call `read` again. */
+  /** `onChange`: the objects or their statuses have changed. */
   constructor(
     deps: ClusterDeps,
     { namespace, readsPasswords }: { readonly namespace: string; readonly readsPasswords: boolean },
     onChange: () => void,
   ) {
     this.#informers = new InformerGroup(deps, onChange)
-    this.#watch = (resource) => this.#informers.watch(resource, { namespace }, () => undefined)
-    this.#peers = this.#informers.watch(BGP_PEERS, { namespace }, () => {
+    this.#watch = (resource) =>
+      this.#informers.watch(resource, { namespace }, () => this.#version++)
+    const isSpecChange = specChanges()
+    this.#peers = this.#informers.watch(BGP_PEERS, { namespace }, (change) => {
+      this.#statuses = undefined
+      if (isSpecChange(change)) this.#version++
       // `readStatuses` must not wait for a kind that the speaker cannot list.
       if (!this.#informers.synced) onChange()
     })
     this.#advertisements = this.#watch(BGP_ADVERTISEMENTS)
-    if (readsPasswords) this.#readSecrets = watchPasswordSecrets(deps, namespace, onChange)
+    if (!readsPasswords) return
+    this.#readSecrets = watchPasswordSecrets(deps, namespace, () => {
+      this.#version++
+      onChange()
+    })
   }
 
-  /** By name of the BGPPeer. */
-  get sessions(): ReadonlyMap<string, ReportedSessions | undefined> {
-    return new Map([...this.#statuses].map(([name, it]) => [name, it && toReportedSessions(it)]))
+  /** Rises with each change of what `read` returns, except for the statuses. */
+  get version(): number {
+    return this.#version
   }
 
-  /** Looks sessions up in the statuses that the BGPPeers have now. */
-  get sessionOf(): SessionOf {
-    const statuses = this.#statuses
-    return (node, peer) => findReportedSession(statuses.get(peer) ?? {}, node)
+  /** The identical map until a BGPPeer changes. */
+  get statuses(): Statuses {
+    return (this.#statuses ??= new Map(
+      list(this.#peers).map((it) => [it.metadata.name, statusOf(it)]),
+    ))
   }
 
-  get #statuses() {
-    return new Map(list(this.#peers).map((it) => [it.metadata.name, statusOf(it)]))
+  /** Parses the objects one by one, and keeps the results for `parseBgp`: at the start, thousands would take one long turn. */
+  *parseEach(): Steps {
+    for (const [field, store] of [
+      ['bgpPeers', this.#peers],
+      ['bgpAdvertisements', this.#advertisements],
+    ] as const) {
+      for (const object of list(store)) {
+        parseBgp({ [field]: [object] }, [], [])
+        selectsNode(object, {})
+        yield
+      }
+    }
   }
 
   /** Returns the status of each BGPPeer that selects a node with these labels, by name; undefined if they are not listed yet. */
@@ -99,9 +124,12 @@ const list = ({ objects }: Store) => [...objects.values()]
 
 const statusOf = memoize(({ status }: KubeObject) => bgpPeerStatus.safeParse(status).data)
 
-const hasCommunities = (object: unknown): boolean =>
-  !!parseObject('BGPAdvertisement', bgpAdvertisementSpec.prefault({}), object, [])?.spec.communities
-    ?.length
+const advertisementSpec = bgpAdvertisementSpec.prefault({})
+
+const hasCommunities = memoize(
+  (object: KubeObject) =>
+    !!parseObject('BGPAdvertisement', advertisementSpec, object, [])?.spec.communities?.length,
+)
 
 const secretNameOf = (object: unknown): string[] => {
   const name = parseObject('BGPPeer', bgpPeerSpec, object, [])?.spec.passwordSecret?.name

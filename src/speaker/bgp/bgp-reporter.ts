@@ -8,7 +8,7 @@ import { toSessionState } from '../../core/bgp/peer-status.ts'
 import type { BgpSessionState } from '../../core/config/crd/configuration-state.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { RecordEvent } from '../kubernetes/service-reporter.ts'
-import type { BgpAnnouncement } from './bgp-announcer.ts'
+import type { BgpAnnouncement } from './peer-routes.ts'
 import type { IpPrefix } from '../../core/wire/bgp/prefix.ts'
 import type { PeerRoutes, SessionStatus } from '../messages/bgp-messages.ts'
 

@@ -7,7 +7,7 @@ import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { SERVICE_BGP_STATUSES } from '../../ports/resources.ts'
 import { ServiceStatusWriter } from '../kubernetes/service-status-writer.ts'
 import type { StatusWriterOptions } from '../kubernetes/service-status-writer.ts'
-import type { BgpAnnouncement } from './bgp-announcer.ts'
+import type { BgpAnnouncement } from './peer-routes.ts'
 
 /** Returns the label selector for the statuses of a node. */
 export const ofNode = (node: string): string => `${NODE_LABEL}=${toLabelValue(node)}`

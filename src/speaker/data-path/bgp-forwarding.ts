@@ -2,10 +2,18 @@
  * The part of the forwarding table for BGP addresses: follows the addresses, and the nodes to
  * search (core/data-path/plan/search-nodes.ts).
  */
+import { isDeepStrictEqual } from 'node:util'
 import type { Steps } from '../../adapters/process/slices.ts'
-import { findPeersOf, isInVrf, speaksBgp } from '../../core/bgp/forwarded-addresses.ts'
+import {
+  describeSelection,
+  findReceivers,
+  groupBySessions,
+  speaksBgp,
+} from '../../core/bgp/forwarded-addresses.ts'
 import type { NodeBgpConfig } from '../../core/bgp/node-config.ts'
-import { isAdvertised } from '../../core/bgp/service-routes.ts'
+import { findAdvertisements, findChangedPools } from '../../core/bgp/selection.ts'
+import { changedKeys } from '../../core/config/config-changes.ts'
+import type { Node } from '../../core/config/model.ts'
 import type { ForwardingRoute, ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import { LikelyNodes } from '../../core/data-path/plan/likely-nodes.ts'
 import type { Announcement } from '../../core/data-path/plan/likely-nodes.ts'
@@ -30,7 +38,7 @@ export interface BgpForwardingDeps {
   readonly self: string
   readonly peers: PeerNodes
   readonly readFile: (path: string) => string
-  readonly table: Pick<CandidateTable, 'nodes' | 'find' | 'addressesOf' | 'keys'>
+  readonly table: Pick<CandidateTable, 'nodes' | 'find' | 'addressesOf' | 'keys' | 'keysInPools'>
   /**
    * Returns false if the plans must have no BGP addresses. Such a plan also removes those of the
    * previous process.
@@ -84,6 +92,7 @@ export class BgpForwarding {
    */
   #hadRules = false
   #filtersQuestions = false
+  #plannedNodes: ReadonlyMap<string, Node> = new Map()
   #planned: BgpForwardingView | undefined
   #written: BgpForwardingView | undefined
 
@@ -94,6 +103,16 @@ export class BgpForwarding {
   /** Whether any node may announce an address by BGP. */
   get isInUse(): boolean {
     return !!this.#config?.allPeers.length && this.#config.allAdvertisements.length > 0
+  }
+
+  /** Whether labels have changed since the last plan, so that peers or advertisements select other nodes. */
+  get selectsOtherNodes(): boolean {
+    const [config, before, after] = [this.#config, this.#plannedNodes, this.#deps.table.nodes]
+    if (!config || !this.isInUse) return false
+    const describe = (node: Node | undefined) => describeSelection(node?.labels ?? {}, config)
+    return [...changedKeys(before, after)].some(
+      (name) => !isDeepStrictEqual(describe(before.get(name)), describe(after.get(name))),
+    )
   }
 
   /**
@@ -132,9 +151,15 @@ export class BgpForwarding {
   }
 
   setConfig(config: NodeBgpConfig): void {
+    const { table } = this.#deps
+    const before = this.isInUse ? this.#config : undefined
     this.#config = config
-    if (this.isInUse) this.setChanged(this.#deps.table.keys())
-    else this.#addresses.clear()
+    if (!this.isInUse) this.#addresses.clear()
+    else if (!before || hasOtherReceivers(before, config)) this.setChanged(table.keys())
+    else {
+      const pools = findChangedPools(before.allAdvertisements, config.allAdvertisements)
+      this.setChanged(table.keysInPools(pools))
+    }
     this.#deps.onChange()
   }
 
@@ -175,6 +200,7 @@ export class BgpForwarding {
       isOn,
       table: { nodes },
     } = this.#deps
+    if (this.isInUse) this.#plannedNodes = new Map(nodes)
     const byIp = Map.groupBy(isOn() ? [...this.#addresses.values()].flat() : [], ({ ip }) => ip)
     const ips = new Set(byIp.keys())
     const routers = config.peers.filter(({ vrf }) => !vrf)
@@ -243,6 +269,17 @@ export class BgpForwarding {
   }
 }
 
+/** Returns whether a change of the peers turns forwarding on or off for an advertisement. */
+function hasOtherReceivers(before: NodeBgpConfig, after: NodeBgpConfig): boolean {
+  return [...groupBySessions(after.allAdvertisements).values()].some((group) => {
+    const first = group.slice(0, 1)
+    return !isDeepStrictEqual(
+      findReceivers(first, before.allPeers),
+      findReceivers(first, after.allPeers),
+    )
+  })
+}
+
 /** Returns the addresses of a Service whose connections are searched. */
 function findAddresses(table: BgpForwardingDeps['table'], key: string, config: NodeBgpConfig) {
   const { service, endpoints = [] } = table.find(key) ?? {}
@@ -250,9 +287,9 @@ function findAddresses(table: BgpForwardingDeps['table'], key: string, config: N
   const isLocal = service.externalTrafficPolicy === 'Local'
   const podNodes = isLocal ? endpoints.flatMap(({ nodeName }) => nodeName ?? []) : undefined
   return table.addressesOf(key).flatMap((address) => {
-    const peers = findPeersOf(service, address, config)
-    if (peers.length === 0 || peers.some(isInVrf)) return []
-    const own = config.allAdvertisements.filter((it) => isAdvertised(service, address, [it]))
+    const own = findAdvertisements(service, address, config.allAdvertisements)
+    const { hasPeer, inVrf } = findReceivers(own, config.allPeers)
+    if (!hasPeer || inVrf !== undefined) return []
     return { ip: formatIp(address.ip), advertisements: own.map(({ name }) => name), podNodes }
   })
 }

@@ -28,9 +28,10 @@ async function start(edge: readonly string[]) {
     onChange: ignore,
     onPrepared: ignore,
   })
+  objects.followers.push(bgp)
+  bgp.setConfig(objects.last.config ?? assert.fail())
   /** The address of each node is its name. */
   const findLikely = () => {
-    bgp.setConfig(objects.last.config ?? assert.fail())
     const steps = bgp.plan(
       { routes: [], allNodes: [] },
       {
@@ -48,7 +49,7 @@ async function start(edge: readonly string[]) {
       if (done) return value.routes?.[0]?.likelyNodes
     }
   }
-  return { ...objects, findLikely }
+  return { ...objects, bgp, findLikely }
 }
 
 test('speaker/likely-nodes: they are the selected nodes, also after one has lost its label', async () => {
@@ -68,4 +69,14 @@ test('speaker/likely-nodes: if all nodes are selected, only the policy Local mak
   assert.equal(findLikely(), undefined)
   await patch(SERVICES, 'web', { spec: { externalTrafficPolicy: 'Local' } }, 'default')
   assert.deepEqual(findLikely(), ['n3', 'n6'])
+})
+
+test('speaker/likely-nodes: only a label that an advertisement or a peer selects needs a new plan', async () => {
+  const { bgp, findLikely, patch } = await start(['n5'])
+  findLikely()
+  await patch(NODES, 'n7', { metadata: { labels: { other: 'x' } } })
+  assert.equal(bgp.selectsOtherNodes, false)
+  await patch(NODES, 'n7', { metadata: { labels: { edge: 'true' } } })
+  assert.equal(bgp.selectsOtherNodes, true)
+  assert.deepEqual([findLikely(), bgp.selectsOtherNodes], [['n5', 'n7'], false])
 })

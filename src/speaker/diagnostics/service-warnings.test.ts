@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FakeClock } from '../../../test/fakes/clock.ts'
+import { BusyClock, FakeClock } from '../../../test/fakes/clock.ts'
 import type { ServiceWarning } from '../../core/config/crd/configuration-state.ts'
 import { ServiceWarnings } from './service-warnings.ts'
 
-function setUp() {
-  const clock = new FakeClock()
+function setUp(clock = new FakeClock()) {
   const events: string[] = []
   const published: (readonly ServiceWarning[])[] = []
   const state = { services: [] as readonly string[], isIsolated: false, createdAt: 'first' }
@@ -66,4 +65,18 @@ test('speaker/service-warnings: the events of many Services come in portions', a
     [50],
   )
   assert.deepEqual(warnings.current[0]?.services, services)
+})
+
+test('speaker/service-warnings: other work runs while a source visits many Services', async () => {
+  const clock = new BusyClock()
+  const { events, warnings, hold } = setUp(clock)
+  const order: string[] = []
+  warnings.add('L2AdvertisementMissing', function* () {
+    clock.after(0, () => order.push('other'))
+    yield
+    order.push('source')
+    return new Map([['d/web', 'm']])
+  })
+  await hold(60_000)
+  assert.deepEqual([order.slice(0, 2), events], [['other', 'source'], ['d/web']])
 })

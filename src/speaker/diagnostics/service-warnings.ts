@@ -3,6 +3,8 @@
  * in the ConfigurationState.
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
+import { runInSlices } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../adapters/process/slices.ts'
 import { MAX_WARNED_SERVICES } from '../../core/config/crd/configuration-state.ts'
 import type { ServiceWarning } from '../../core/config/crd/configuration-state.ts'
 import type { WarningReason } from '../../core/diagnosis/path-warnings.ts'
@@ -17,8 +19,10 @@ const MAX_EVENTS = 20
 /** In the ConfigurationState. */
 const MAX_PUBLISHED = { warnings: 20, services: MAX_WARNED_SERVICES } as const
 
-/** Returns the current messages by Service. */
-export type FindWarnings = () => ReadonlyMap<string, string>
+type Messages = ReadonlyMap<string, string>
+
+/** Returns the current messages by Service: in steps, if it visits many Services. */
+export type FindWarnings = () => Messages | Steps<Messages>
 
 export interface ServiceWarningsDeps {
   readonly clock: Clock
@@ -36,7 +40,7 @@ interface Source {
   /** False: the source records them itself. */
   readonly needsEvents: boolean
   /** Of the last round. */
-  found: ReadonlyMap<string, string>
+  found: Messages
   /** When an event was recorded, or last still true, by Service and its creation time. */
   readonly recordedAt: Map<string, number>
 }
@@ -50,7 +54,7 @@ export class ServiceWarnings {
   constructor(deps: ServiceWarningsDeps) {
     this.#deps = deps
     this.#publish = sendChanges(deps.publish, [])
-    deps.clock.after(INTERVAL_MS, () => this.#update())
+    this.#schedule()
   }
 
   /** Services with the same message have one entry. */
@@ -62,20 +66,27 @@ export class ServiceWarnings {
     this.#sources.push({ reason, find, needsEvents, found: new Map(), recordedAt: new Map() })
   }
 
-  #update(): void {
-    const { clock, isIsolated } = this.#deps
-    clock.after(INTERVAL_MS, () => this.#update())
-    this.#current = this.#sources.flatMap((source) => {
+  #schedule(): void {
+    const { clock } = this.#deps
+    clock.after(INTERVAL_MS, () => void runInSlices(clock, this.#update()))
+  }
+
+  *#update(): Steps {
+    const warnings: ServiceWarning[] = []
+    for (const source of this.#sources) {
       const before = source.found
-      source.found = isIsolated() ? new Map() : source.find()
+      const found = this.#deps.isIsolated() ? new Map<string, string>() : source.find()
+      source.found = 'next' in found ? yield* found : found
+      yield
       // What lasts for only one round is no cause for a warning.
       const standing = [...source.found].filter(([service]) => before.has(service))
-      if (source.needsEvents) this.#record(source, standing)
-      return Array.from(
-        Map.groupBy(standing, ([, message]) => message),
-        ([message, its]) => ({ reason: source.reason, message, services: its.map(([key]) => key) }),
-      )
-    })
+      if (source.needsEvents) yield* this.#record(source, standing)
+      for (const [message, its] of Map.groupBy(standing, ([, message]) => message)) {
+        warnings.push({ reason: source.reason, message, services: its.map(([key]) => key) })
+      }
+    }
+    this.#current = warnings
+    this.#schedule()
     this.#publish(
       this.#current
         .slice(0, MAX_PUBLISHED.warnings)
@@ -83,13 +94,14 @@ export class ServiceWarnings {
     )
   }
 
-  #record(source: Source, standing: readonly (readonly [string, string])[]): void {
+  *#record(source: Source, standing: readonly (readonly [string, string])[]): Steps {
     const { clock, record, createdAt } = this.#deps
     const { reason, recordedAt } = source
     const now = clock.now()
     for (const [id, at] of recordedAt) if (now - at > REPEAT_MS) recordedAt.delete(id)
     let count = 0
     for (const [service, message] of standing) {
+      yield
       const id = `${service} ${createdAt(service)}`
       if (!recordedAt.has(id)) {
         if (++count > MAX_EVENTS) continue

@@ -16,6 +16,9 @@ export interface ServiceWithEndpoints {
   readonly endpoints: readonly Endpoint[]
 }
 
+export const pickPools = ({ pools }: Config, names: readonly string[]): Config['pools'] =>
+  new Map(names.flatMap((name) => pools.get(name) ?? []).map((pool) => [pool.name, pool]))
+
 export class ServiceTable {
   readonly endpoints = new ServiceEndpoints()
   readonly #loadBalancerClass: string | undefined
@@ -80,9 +83,7 @@ export class ServiceTable {
   /** Returns the Services for which the two configurations can differ. */
   findAffected(before: Config, after: Config): Service[] {
     const names = [...changedPools(before, after)]
-    const pick = ({ pools }: Config) =>
-      new Map(names.flatMap((name) => pools.get(name) ?? []).map((pool) => [pool.name, pool]))
-    const [former, current] = [pick(before), pick(after)]
+    const [former, current] = [pickPools(before, names), pickPools(after, names)]
     return [...this.#loadBalancers.values()].filter(
       (it) =>
         mayUsePools(it, former) ||

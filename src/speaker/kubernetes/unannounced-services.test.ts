@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { BgpServiceState, NodeReason } from '../../core/bgp/unannounced-service.ts'
+import type { NodeReason } from '../../core/bgp/node-reasons.ts'
+import type { BgpServiceState } from '../../core/bgp/unannounced-service.ts'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import type { ServiceCandidates } from '../../core/election/candidates/eligibility.ts'
+import { electionOrder } from '../../core/election/candidates/order.ts'
 import type { OwnerView } from '../messages/messages.ts'
 import { ReportedOwners } from './reported-owners.ts'
 import { UnannouncedServices } from './unannounced-services.ts'
@@ -59,7 +61,7 @@ test('speaker/unannounced-services: a Service with only a BGPAdvertisement needs
   const { services, events, hold, bgp } = setUp()
   bgp.set(SERVICE, { state: 'announced' })
   await hold({ ...NO_ENDPOINTS, reason: 'noMatchingAdvertisement' })
-  assert.deepEqual([events, services.current.size], [[], 0])
+  assert.deepEqual([events, (await services.list()).size], [[], 0])
   await hold(NO_ENDPOINTS)
   assert.equal(events.length, 1)
 })
@@ -73,7 +75,7 @@ test('speaker/unannounced-services: records that one of two addresses is not adv
   } as const
   bgp.set(SERVICE, { state: 'announced' })
   await hold(partial)
-  assert.deepEqual([events, services.current.size], [[], 0])
+  assert.deepEqual([events, (await services.list()).size], [[], 0])
   bgp.delete(SERVICE)
   services.update()
   await hold(partial)
@@ -215,6 +217,36 @@ test('speaker/unannounced-services: only one of several speakers records the eve
   assert.equal(each.flatMap(({ events }) => events).length, 1)
 })
 
+test('speaker/unannounced-services: only the speaker that records the event explains a BGP Service, until it leaves', async (t) => {
+  const members = electionOrder(
+    ['w1', 'w2', 'w3'].map((name) => ({ name, weight: 0 })),
+    SERVICE,
+  )
+  const each = members.map((self) => setUp(self, ...members.toSorted()))
+  const explained: boolean[] = []
+  for (const { services, hold, bgp } of each) {
+    bgp.set(SERVICE, unannounced('noSession'))
+    const { mock } = t.mock.method(bgp, 'get')
+    await hold({ ...NO_ENDPOINTS, reason: 'noMatchingAdvertisement' })
+    services.update()
+    explained.push(mock.callCount() > 0)
+    assert.equal((await services.list()).get(SERVICE)?.reason, 'noBgpRoute')
+  }
+  const countEvents = () => each.map(({ events }) => events.length)
+  assert.deepEqual(
+    [explained, countEvents()],
+    [
+      [true, false, false],
+      [1, 0, 0],
+    ],
+  )
+  for (const { services, clock } of each.slice(1)) {
+    services.setMembers(members.slice(1))
+    await clock.advance(5000)
+  }
+  assert.deepEqual(countEvents(), [1, 1, 0])
+})
+
 test('speaker/unannounced-services: ignores a Service without an address, for which the controller records events', async () => {
   const { events, hold } = setUp()
   await hold({ candidates: [], homeCandidates: [], reason: 'noAddress' })
@@ -225,7 +257,7 @@ test('speaker/unannounced-services: records that no candidate is alive, once eve
   const { services, clock, events, own } = setUp()
   const owned = (owner: string | undefined, why: string) => own({ service: SERVICE, owner, why })
   owned(undefined, 'no live candidate: w2 (no speaker)')
-  assert.equal(services.current.get(SERVICE)?.reason, 'noCandidateAlive')
+  assert.equal((await services.list()).get(SERVICE)?.reason, 'noCandidateAlive')
   await clock.advance(5000)
   owned(undefined, 'no live candidate: w2 (dead)')
   await clock.advance(5000)
@@ -233,7 +265,7 @@ test('speaker/unannounced-services: records that no candidate is alive, once eve
     'default/nginx Warning notAnnounced: not announced (noCandidateAlive): no live candidate: w2 (no speaker); check the speaker pods of these nodes',
   ])
   owned('w2', 'only candidate')
-  assert.equal(services.current.size, 0)
+  assert.equal((await services.list()).size, 0)
 })
 
 test('speaker/unannounced-services: records that the owner of a shared address has no endpoint of the Service', async () => {

@@ -38,7 +38,7 @@ interface FromApiServer {
   /** Objects have changed. Once for each burst of changes. */
   objects: []
   /** Keys of Services whose objects, endpoints, nodes or pools have changed. Also without a key, if other pools have. */
-  services: [keys: readonly string[]]
+  services: [keys: readonly string[], onlyNodes: boolean]
   /** The same for Services that neither are nor were load balancers. */
   otherServices: [keys: readonly string[]]
   /** A node is new or gone, or candidates or the data path depend on its change. `services` then has all keys. */

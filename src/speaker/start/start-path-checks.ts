@@ -71,19 +71,22 @@ function startNeighborCheck(
       table.nodes.get(name)?.addresses.some((ip) => rangeContains(subnet, ip))
     return (members.find(isIn) ?? members[0] ?? self) === self
   }
-  warnings.add('L2AdvertisementMissing', () => {
-    if (unannounced.withoutLayer2.size === 0) return new Map()
+  warnings.add('L2AdvertisementMissing', function* () {
+    const messages = new Map<string, string>()
+    if (unannounced.withoutLayer2.size === 0) return messages
     const ranges = [...(table.config?.pools.values() ?? [])].flatMap((pool) => pool.ranges)
     const subnets = host
       .listInterfaceAddresses()
       .filter(hasSubnet)
       .map(({ subnet }) => subnet)
       .filter((subnet) => ranges.some((it) => rangesOverlap(it, subnet)) && isFirstIn(subnet))
-    return toMessages(subnets.length > 0 ? unannounced.withoutLayer2 : [], (key) =>
-      bgp.explainUnannounced(key).state === 'announced'
-        ? explainNoNeighbors(table.addressesOf(key), subnets)
-        : undefined,
-    )
+    for (const key of subnets.length > 0 ? unannounced.withoutLayer2 : []) {
+      const advice = explainNoNeighbors(table.addressesOf(key), subnets)
+      if (advice && bgp.explainUnannounced(key).state === 'announced')
+        messages.set(key, formatAdvice(advice))
+      yield
+    }
+    return messages
   })
 }
 

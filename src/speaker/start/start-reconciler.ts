@@ -18,8 +18,9 @@ export function startReconciler(deps: MainThreadDeps, changes: Changes) {
     now: () => clock.now(),
     onChange(services, change) {
       if (change === 'nodeLabels') return void changes.emit(change)
+      if (change === 'otherServices') return void changes.emit(change, [...services])
       if (change === 'nodes') changes.emit(change)
-      changes.emit(change === 'nodes' ? 'services' : change, [...services])
+      changes.emit('services', [...services], change === 'nodes')
     },
   })
   const setSpeakers = trackSpeakerAddresses(clock, (addresses) =>

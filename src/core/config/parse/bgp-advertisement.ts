@@ -44,9 +44,12 @@ export function parseBgpAdvertisement(
   const parsed = parseAlone(object, all)
   if (!parsed) return undefined
   const { ipAddressPools = [], ipAddressPoolSelectors = [], communities = [] } = parsed.spec
-  const advertised = selectAdvertisedPools(pools, ipAddressPools, ipAddressPoolSelectors)
   const values = communities.map((text) => aliases.get(text))
   let last = lastResults.get(parsed)
+  const advertised =
+    last?.allPools === pools
+      ? last.result.pools
+      : selectAdvertisedPools(pools, ipAddressPools, ipAddressPoolSelectors)
   if (
     !last ||
     !haveSameItems(last.result.pools, advertised) ||
@@ -56,6 +59,7 @@ export function parseBgpAdvertisement(
     last = { result: resolve(parsed, advertised, aliases, problems), values, problems }
     lastResults.set(parsed, last)
   }
+  last.allPools = pools
   all.push(...last.problems)
   return last.result
 }
@@ -65,6 +69,8 @@ interface Resolved {
   /** Of its communities, if they are aliases. */
   readonly values: readonly (string | undefined)[]
   readonly problems: readonly ConfigProblem[]
+  /** The list from which its pools were last selected. */
+  allPools?: readonly Pool[]
 }
 
 const lastResults = new WeakMap<Advertisement, Resolved>()

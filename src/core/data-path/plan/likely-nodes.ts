@@ -5,7 +5,8 @@
 import type { Labels } from '../../config/label-selector.ts'
 import type { BgpAdvertisement } from '../../config/parse/bgp-advertisement.ts'
 import type { BgpPeer } from '../../config/parse/bgp-peer.ts'
-import { speaksBgp } from '../../bgp/forwarded-addresses.ts'
+import { groupBySessions, speaksBgp } from '../../bgp/forwarded-addresses.ts'
+import { memoize } from '../../memoize.ts'
 
 /** With fewer other nodes, the search through all of them is as fast. */
 const MIN_NODES = 5
@@ -28,16 +29,20 @@ export class LikelyNodes {
     allPeers: readonly BgpPeer[],
     advertisements: readonly BgpAdvertisement[],
   ): void {
-    const select = (advertisement: BgpAdvertisement) => {
-      const before = this.#selected.get(advertisement.name)
-      const config = { allPeers, allAdvertisements: [advertisement] }
-      return new Set(
-        [...nodes].flatMap(([node, labels]) =>
-          before?.has(node) || speaksBgp(labels, config) ? node : [],
-        ),
+    const selected = new Map<string, ReadonlySet<string>>()
+    for (const group of groupBySessions(advertisements).values()) {
+      const config = { allPeers, allAdvertisements: group.slice(0, 1) }
+      const now = new Set(
+        [...nodes].flatMap(([node, labels]) => (speaksBgp(labels, config) ? node : [])),
       )
+      // Advertisements with the same past share their result.
+      const add = memoize((before: ReadonlySet<string>) => {
+        const all = now.union(before.intersection(nodes))
+        return all.size === now.size ? now : all
+      })
+      for (const { name } of group) selected.set(name, add(this.#selected.get(name) ?? now))
     }
-    this.#selected = new Map(advertisements.map((it) => [it.name, select(it)]))
+    this.#selected = selected
   }
 
   /** Returns those of the asked nodes that are likely, in their order; none if they are not few among them. */
