@@ -11,6 +11,7 @@ import type { Clock } from '../../src/ports/clock.ts'
 import { interceptRequests } from '../../src/ports/cluster.ts'
 import type { Cluster, Resource, WatchOptions } from '../../src/ports/cluster.ts'
 import type { FakeCluster } from '../fakes/cluster.ts'
+import { answerList } from '../fakes/list-response.ts'
 import { MemoryLog } from '../fakes/memory-log.ts'
 
 /** Of a watch without `timeoutSeconds`: `--min-request-timeout` of the API server, up to twice as long. */
@@ -46,11 +47,12 @@ function answer(
   onRequest: OnRequest,
 ): ReflectorDeps['http'] {
   return {
-    async fetch() {
+    async fetch(request) {
       onRequest('list')
       const items = await server.list(resource, options)
       const versions = items.map(({ metadata }) => Number(metadata.resourceVersion))
-      return { metadata: { resourceVersion: `${Math.max(0, ...versions)}` }, items }
+      const metadata = { resourceVersion: `${Math.max(0, ...versions)}` }
+      return answerList(request, { metadata, items })
     },
     stream({ query = {}, signal }: ApiRequest & { readonly signal: AbortSignal }) {
       onRequest('watch')

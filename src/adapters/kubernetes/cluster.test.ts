@@ -6,8 +6,9 @@ import { test } from 'node:test'
 import type { TestContext } from 'node:test'
 import { KubeConfig } from '@kubernetes/client-node'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
-import { NODES } from '../../ports/resources.ts'
+import { EIPS, NODES, SERVICES } from '../../ports/resources.ts'
 import { KubeCluster } from './cluster.ts'
+import { dropForeignAnnotations } from './foreign-annotations.ts'
 
 const node = (name: string) => ({ metadata: { name } })
 
@@ -46,4 +47,15 @@ test('kube/cluster: the response to a write has no managedFields: writers keep i
   const managedFields = [{ manager: 'bellwether-speaker', operation: 'Update' }]
   const cluster = await connect(t, () => [200, { metadata: { name: 'a', managedFields } }])
   assert.deepEqual(await cluster.patch(NODES, { name: 'a' }, {}), node('a'))
+})
+
+test('kube/cluster: refuses to write back an object without its foreign annotations', async (t) => {
+  const cluster = await connect(t, () => [200, node('a')])
+  const object = { metadata: { namespace: 'shop', name: 'a', annotations: { note: 'yes' } } }
+  const watched = dropForeignAnnotations(SERVICES, object)
+  const copy = { ...watched, metadata: { ...watched.metadata } }
+  await assert.rejects(cluster.update(SERVICES, copy), /would delete annotations/)
+  await assert.rejects(cluster.updateStatus(SERVICES, copy), /would delete annotations/)
+  // The API server ignores the metadata in the status of a custom resource.
+  assert.deepEqual(await cluster.updateStatus(EIPS, copy), node('a'))
 })

@@ -13,10 +13,11 @@ import type {
   Store,
   WatchOptions,
 } from '../../ports/cluster.ts'
-import { hasStatus } from '../../ports/cluster.ts'
+import { hasStatus, keyOf } from '../../ports/cluster.ts'
 import type { Log } from '../../ports/log.ts'
 import { systemClock } from '../process/clock.ts'
 import { ApiFailureLog } from './api-failure-log.ts'
+import { lacksAnnotations } from './foreign-annotations.ts'
 import { DEFAULT_TIMEOUTS, KubeHttp } from './http.ts'
 import type { ApiRequest } from './http.ts'
 import { apiVersionOf, collectionPath, objectPath } from './paths.ts'
@@ -37,6 +38,11 @@ const PAGE_SIZE = 500
 interface ObjectList {
   readonly metadata: { readonly continue?: string }
   readonly items: readonly KubeObject[]
+}
+
+function requireAnnotations(object: KubeObject): void {
+  if (!lacksAnnotations(object)) return
+  throw new Error(`the update would delete annotations of ${keyOf(object)}: get the object first`)
 }
 
 export class KubeCluster implements Cluster {
@@ -117,11 +123,14 @@ export class KubeCluster implements Cluster {
     return this.#fetch({ method: 'POST', path, body: object })
   }
 
-  update(resource: Resource, object: KubeObject): Promise<KubeObject> {
+  async update(resource: Resource, object: KubeObject): Promise<KubeObject> {
+    requireAnnotations(object)
     return this.#fetch({ method: 'PUT', path: objectPath(resource, object.metadata), body: object })
   }
 
-  updateStatus(resource: Resource, object: KubeObject): Promise<KubeObject> {
+  async updateStatus(resource: Resource, object: KubeObject): Promise<KubeObject> {
+    // With the status of a custom resource, the API server stores no metadata.
+    if (resource.group === '') requireAnnotations(object)
     const path = objectPath(resource, object.metadata, 'status')
     return this.#fetch({ method: 'PUT', path, body: object })
   }

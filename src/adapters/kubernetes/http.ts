@@ -1,4 +1,5 @@
 /** HTTP client for the API server: undici, with the credentials of client-node's KubeConfig. */
+import { json } from 'node:stream/consumers'
 import type { KubeConfig } from '@kubernetes/client-node'
 import type { Dispatcher } from 'undici'
 import manifest from '../../../package.json' with { type: 'json' }
@@ -36,6 +37,8 @@ export interface ApiRequest {
    * (`--request-timeout`). Data of other responses does not count: they may come from another API server.
    */
   readonly extendTimeout?: boolean
+  /** Parses the body while it arrives. Default: as one JSON text. */
+  readonly read?: (body: AsyncIterable<Uint8Array>) => Promise<unknown>
 }
 
 export class KubeHttp {
@@ -92,12 +95,7 @@ export class KubeHttp {
     try {
       const { body } = await untilAborted(signal, this.#send(dispatcher, request, { signal }))
       onData()
-      const chunks: Uint8Array[] = []
-      for await (const chunk of body as AsyncIterable<Uint8Array>) {
-        chunks.push(chunk)
-        onData()
-      }
-      return JSON.parse(Buffer.concat(chunks).toString())
+      return await (request.read ?? json)(readChunks(body, onData))
     } catch (error) {
       if (late.signal.aborted || isUntrusted(error)) this.#discard(dispatcher, silentSince)
       throw asApiError(request, error, late.signal.aborted ? 'Timeout' : '')
@@ -216,6 +214,13 @@ async function untilAborted<T>(signal: AbortSignal, request: Promise<T>): Promis
 /** The server has a certificate of another CA: the kubelet may have updated the file with the CA since. */
 const isUntrusted = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && /CERT|ISSUER|SIGNATURE/.test(String(error.code))
+
+async function* readChunks(body: AsyncIterable<Uint8Array>, onData: () => void) {
+  for await (const chunk of body) {
+    onData()
+    yield chunk
+  }
+}
 
 async function* readLines(request: ApiRequest, body: Dispatcher.ResponseData['body']) {
   const decoder = new TextDecoder()

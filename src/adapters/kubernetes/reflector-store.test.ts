@@ -136,3 +136,25 @@ test('kube/reflector-store: relist resolves after the first list that begins aft
   assert.equal(store.needsList, false)
   await refreshed
 })
+
+test('kube/store: of a list, only the changed objects wait whole for its end', () => {
+  const changes: string[] = []
+  const store = new ReflectorStore(SERVICES, ({ kind }) => changes.push(kind))
+  const build = (uid: string, resourceVersion: string) => ({
+    metadata: { name: 'a', uid, resourceVersion },
+    spec: {},
+  })
+  // The first list breaks off, and the object is replaced before the next attempt.
+  store.add(build('old', '1'))
+  const listed = store.add(build('new', '2'))
+  assert.deepEqual(listed, identityOf(build('new', '2')))
+  store.replace([listed], '2')
+  assert.deepEqual(changes.splice(0), ['upsert', 'delete', 'upsert', 'synced'])
+  assert.deepEqual(store.objects.get('a'), build('new', '2'))
+
+  assert.deepEqual(store.add(build('new', '2')), listed)
+  for (const changed of [build('new', '3'), build('restored', '2')]) {
+    assert.equal(store.add(changed), changed)
+  }
+  assert.deepEqual(changes, [])
+})

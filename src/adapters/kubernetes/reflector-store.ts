@@ -55,9 +55,20 @@ export class ReflectorStore implements Store {
     this.#awaitingThisList.push(...this.#awaitingNextList.splice(0))
   }
 
-  /** Takes an object of a list ahead of `replace`. */
-  add(object: KubeObject): void {
-    this.#upsert(keyOf(object), object)
+  /**
+   * Takes an object of a list, and returns what `replace` needs of it. Only the first list is reported at once: receivers
+   * wait for its end. A later one must not show them half of its differences.
+   */
+  add(object: KubeObject): KubeObject {
+    const key = keyOf(object)
+    const { uid, resourceVersion } = object.metadata
+    const known = this.objects.get(key)
+    const isReplaced = known && known.metadata.uid !== uid
+    if (this.synced) {
+      if (!known || isReplaced || known.metadata.resourceVersion !== resourceVersion) return object
+    } else if (isReplaced) this.#delete(key, known)
+    this.#upsert(key, object)
+    return identityOf(object)
   }
 
   /** Replaces the content by a complete list and reports the differences. */

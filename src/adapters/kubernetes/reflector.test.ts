@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
 import { BusyClock, FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
+import { answerList } from '../../../test/fakes/list-response.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { ApiError } from '../../ports/cluster.ts'
 import type { WatchOptions } from '../../ports/cluster.ts'
@@ -40,12 +42,13 @@ test('tenants: objects that are too large for one response are listed in smaller
     metadata: { namespace: 'attacker', name: `s${index}`, uid: `${index}`, resourceVersion: '1' },
   }))
   const http = {
-    fetch({ query = {} }: ApiRequest): Promise<unknown> {
+    fetch(request: ApiRequest): Promise<unknown> {
+      const { query = {} } = request
       const [limit, first] = [Number(query['limit'] ?? Infinity), Number(query['continue'] ?? 0)]
       if (limit > 100) return Promise.reject(new ApiError(0, '', 'the response is too large'))
       const end = first + limit
       const metadata = { resourceVersion: '1', ...(end < items.length && { continue: `${end}` }) }
-      return Promise.resolve({ metadata, items: items.slice(first, end) })
+      return answerList(request, { metadata, items: items.slice(first, end) })
     },
     stream: () => new Promise<never>(() => undefined),
   }
@@ -61,12 +64,12 @@ test('tenants: objects that are too large for one response are listed in smaller
   stop.abort()
 })
 
-test('kube/reflector: the first list pauses, a later one reports all its differences at once', async () => {
+test('kube/reflector: a list pauses, and a later one reports all its differences at its end', async () => {
   let resourceVersion = '1'
   const http = {
-    fetch() {
+    fetch(request: ApiRequest) {
       const items = ['a', 'b', 'c'].map((name) => ({ metadata: { name, resourceVersion } }))
-      return Promise.resolve({ metadata: { resourceVersion }, items })
+      return answerList(request, { metadata: { resourceVersion }, items })
     },
     stream: ({ signal }: { readonly signal: AbortSignal }) =>
       once(signal, 'abort').then(() => Promise.reject(new Error('aborted'))),
@@ -85,6 +88,8 @@ test('kube/reflector: the first list pauses, a later one reports all its differe
   resourceVersion = '2'
   void store.relist()
   await flushPromises()
+  assert.deepEqual(changes, [])
+  await clock.advance(0)
   assert.deepEqual(changes, all)
   stop.abort()
 })
@@ -105,14 +110,15 @@ function start(
     error: undefined as ApiError | undefined,
   }
   const http = {
-    fetch({ query = {}, extendTimeout }: ApiRequest): Promise<unknown> {
+    fetch(request: ApiRequest): Promise<unknown> {
+      const { query = {}, extendTimeout } = request
       if (query['limit'] !== 1) server.lists++
       server.extended.push(extendTimeout)
       server.selectors.push(query['labelSelector'])
       if (server.error) return Promise.reject(server.error)
       const resourceVersion = `${server.version}`
       const items = server.names.map((name) => ({ metadata: { name, resourceVersion, uid: name } }))
-      return Promise.resolve({ metadata: { resourceVersion }, items })
+      return answerList(request, { metadata: { resourceVersion }, items })
     },
     stream({ query = {}, signal }: ApiRequest & { readonly signal: AbortSignal }) {
       server.watches++
@@ -244,5 +250,26 @@ test('kube/reflector: the store is failing from an error until a watch lasts', a
   server.error = undefined
   await clock.advance(10_000)
   assert.equal(store.isFailing, false)
+  stop.abort()
+})
+
+test('kube/reflector: takes the objects of a list while it arrives, without foreign annotations', async () => {
+  const metadata = { name: 'a', resourceVersion: '1', annotations: { note: 'x'.repeat(200_000) } }
+  const body = new PassThrough()
+  const http = {
+    fetch: async ({ read }: ApiRequest) => read?.(body),
+    stream: () => new Promise<never>(() => undefined),
+  }
+  const clock = new FakeClock()
+  const store = new ReflectorStore(SERVICES, () => undefined)
+  const deps = { http, clock, failureLog: new ApiFailureLog(clock, new MemoryLog()) }
+  const stop = new AbortController()
+  void new Reflector(deps, store, {}, stop.signal).run()
+  body.write(`{"items":[${JSON.stringify({ metadata })}`)
+  await flushPromises()
+  assert.deepEqual([store.objects.get('a')?.metadata.annotations, store.synced], [{}, false])
+  body.end('],"metadata":{"resourceVersion":"2"}}')
+  await flushPromises()
+  assert.deepEqual([store.objects.size, store.synced, store.resourceVersion], [1, true, '2'])
   stop.abort()
 })

@@ -7,11 +7,13 @@ import type { Clock } from '../../ports/clock.ts'
 import { ApiError, retryDelayMs } from '../../ports/cluster.ts'
 import type { KubeObject, ListOptions, WatchOptions } from '../../ports/cluster.ts'
 import { delay } from '../process/delay.ts'
-import { runInSlices } from '../process/slices.ts'
-import type { Steps } from '../process/slices.ts'
+import { SLICE_MS } from '../process/slices.ts'
 import type { ApiFailureLog } from './api-failure-log.ts'
+import { dropForeignAnnotations } from './foreign-annotations.ts'
 import { isGoaway } from './goaway.ts'
 import type { ApiRequest, KubeHttp } from './http.ts'
+import { readList } from './list-reader.ts'
+import type { ListMetadata, OnItem } from './list-reader.ts'
 import { collectionPath } from './paths.ts'
 import type { ReflectorStore, WatchEvent } from './reflector-store.ts'
 import { dropUnusedFields } from './unused-fields.ts'
@@ -103,41 +105,36 @@ export class Reflector {
    */
   async #checkVersion(): Promise<void> {
     // Without the label selector: to find a matching object, the API server may read all others from etcd.
-    const { metadata } = await this.#fetch({ limit: 1, labelSelector: undefined })
+    const metadata = await this.#fetch({ limit: 1, labelSelector: undefined }, () => undefined)
     if (Number(metadata.resourceVersion) < Number(this.#store.resourceVersion)) {
       this.#store.resourceVersion = ''
     }
   }
 
   async #list(): Promise<void> {
+    const { clock } = this.#deps
     const items: KubeObject[] = []
-    let next: string | undefined
-    let resourceVersion: string
-    this.#store.beginList()
-    do {
-      const page = await this.#fetchPage(next)
-      items.push(...page.items.map(dropUnusedFields))
-      next = page.metadata.continue || undefined
-      resourceVersion = page.metadata.resourceVersion
-    } while (next !== undefined)
-    this.#lostLists = 0
-    await runInSlices(this.#deps.clock, this.#fill(items, resourceVersion))
-  }
-
-  /** Only the first list pauses: receivers wait for its end. A later one must not show them half of its differences. */
-  *#fill(items: readonly KubeObject[], resourceVersion: string): Steps {
-    for (const object of this.#store.synced ? [] : items) {
-      this.#store.add(object)
-      yield
-      if (this.#signal.aborted) return
+    let pausesAt = clock.now() + SLICE_MS
+    const onItem = async (object: KubeObject) => {
+      this.#signal.throwIfAborted()
+      items.push(this.#store.add(this.#reduce(object)))
+      if (clock.now() < pausesAt) return
+      await delay(clock, 0)
+      pausesAt = clock.now() + SLICE_MS
     }
-    this.#store.replace(items, resourceVersion)
+    let page: ListMetadata | undefined
+    this.#store.beginList()
+    do page = await this.#fetchPage(page?.continue, onItem)
+    while (page.continue)
+    this.#lostLists = 0
+    this.#signal.throwIfAborted()
+    this.#store.replace(items, page.resourceVersion)
   }
 
-  async #fetchPage(next: string | undefined): Promise<ListPage> {
+  async #fetchPage(next: string | undefined, onItem: OnItem): Promise<ListMetadata> {
     const limit = PAGE_SIZES[Math.min(this.#lostLists, PAGE_SIZES.length - 1)]
     try {
-      return await this.#fetch({ limit, continue: next })
+      return await this.#fetch({ limit, continue: next }, onItem)
     } catch (error) {
       // An overloaded API server (429), or one that has just started, must not get ten times as many requests.
       const isRefused = error instanceof ApiError && error.status >= 400 && error.status < 500
@@ -183,17 +180,22 @@ export class Reflector {
   }
 
   #apply({ type, object }: WatchEvent): void {
-    if (type !== 'ERROR') return this.#store.apply({ type, object: dropUnusedFields(object) })
+    if (type !== 'ERROR') return this.#store.apply({ type, object: this.#reduce(object) })
     const status = object as Partial<Status>
     const { code = 0, message = 'the watch ended with an error', details } = status
     const retryAfterMs = (details?.retryAfterSeconds ?? 0) * 1000
     throw new ApiError(code, '', message, { retryAfterMs })
   }
 
-  async #fetch(query: NonNullable<ApiRequest['query']>): Promise<ListPage> {
+  #reduce(object: KubeObject): KubeObject {
+    return dropForeignAnnotations(this.#store.resource, dropUnusedFields(object))
+  }
+
+  async #fetch(query: NonNullable<ApiRequest['query']>, onItem: OnItem): Promise<ListMetadata> {
+    const read = (body: AsyncIterable<Uint8Array>) => readList(body, onItem)
     // Given up while it arrives, a large list would have to be sent again by a server that is already slow.
-    const request = { ...this.#request(query, this.#signal), extendTimeout: true }
-    return (await this.#deps.http.fetch(request)) as ListPage
+    const request = { ...this.#request(query, this.#signal), extendTimeout: true, read }
+    return (await this.#deps.http.fetch(request)) as ListMetadata
   }
 
   #request(query: NonNullable<ApiRequest['query']>, signal: AbortSignal): ApiRequest {
@@ -219,11 +221,6 @@ function isUnconnected(error: unknown): boolean {
   return /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$/.test(
     code,
   )
-}
-
-interface ListPage {
-  readonly metadata: { readonly resourceVersion: string; readonly continue?: string }
-  readonly items: readonly KubeObject[]
 }
 
 /** Object of an ERROR event. */

@@ -1,6 +1,7 @@
 /**
  * Removes the finalizers of OpenELB: without its controller, a Service or Eip that has one can never be deleted.
  */
+import { updateService } from '../../adapters/kubernetes/foreign-annotations.ts'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
@@ -30,7 +31,7 @@ export function removeFinalizers({ cluster, clock, log, signal }: ClusterDeps): 
     try {
       // The controller may write only the status of a Service. The API server also stores its metadata.
       await (store.resource === SERVICES
-        ? cluster.updateStatus(SERVICES, { ...object, metadata: { ...metadata, finalizers } })
+        ? updateService(cluster, { ...object, metadata: { ...metadata, finalizers } })
         : cluster.patch(store.resource, metadata, { metadata: { finalizers, resourceVersion } }))
     } catch (error) {
       if (!hasStatus(error, 404, 409)) throw error

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod'
 import { findObjectWarnings } from '../config/annotation-problems.ts'
-import { DRAINED_AT } from '../config/annotations.ts'
+import { DRAINED_AT, TALOS_LABELS } from '../config/annotations.ts'
 import { findCondition } from '../config/conditions.ts'
 import type { ConfigProblem } from '../config/config-problem.ts'
 import { configurationStateStatus, nodeOfState } from '../config/crd/configuration-state.ts'
@@ -29,9 +29,6 @@ export interface NodeObject extends Node {
   readonly taints: readonly Taint[]
   readonly annotationProblems: readonly ConfigProblem[]
 }
-
-/** JSON list of the labels that come from the machine configuration. */
-const TALOS_LABELS = 'talos.dev/owned-labels'
 
 const withAnnotations = z.object({ metadata: z.object({ annotations: labels }) })
 

@@ -61,6 +61,9 @@ export const EIP_NAME = 'eip.openelb.kubesphere.io/v1alpha2'
 export const EIP_ADDRESS = 'eip.openelb.kubesphere.io/v1alpha1'
 export const NODE_PROXY = 'node-proxy.openelb.kubesphere.io/type'
 
+/** Of Talos Linux, on a Node: JSON list of the labels that come from the machine configuration. */
+export const TALOS_LABELS = 'talos.dev/owned-labels'
+
 export const ANNOTATIONS = {
   [ADDRESS_POOL]: {
     kinds: ['Service'],

@@ -1,4 +1,5 @@
 /** The API server as one thread sees it: the reflectors of the product, and JSON in both directions. Leaves out HTTP and TLS. */
+import { json } from 'node:stream/consumers'
 import { ApiFailureLog } from '../../../src/adapters/kubernetes/api-failure-log.ts'
 import { ReflectorStore } from '../../../src/adapters/kubernetes/reflector-store.ts'
 import { Reflector } from '../../../src/adapters/kubernetes/reflector.ts'
@@ -111,8 +112,16 @@ export class ApiClient {
         }
       }
     }
+    const nextTurn = () =>
+      new Promise<void>((resolve) => this.#loop.after(this.#thread, 0, resolve))
+    async function* readChunks(body: Buffer) {
+      for (let at = 0; at < body.length; at += CHUNK_BYTES) {
+        yield body.subarray(at, at + CHUNK_BYTES)
+        await nextTurn()
+      }
+    }
     return {
-      fetch: async () => JSON.parse((await this.#request(list)).toString()) as unknown,
+      fetch: async ({ read = json }) => read(readChunks(await this.#request(list))),
       stream: (request) => Promise.resolve(readLines(request.signal)),
     }
   }
