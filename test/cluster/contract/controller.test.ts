@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { afterEach, before, test } from 'node:test'
 import { systemClock } from '../../../src/adapters/process/clock.ts'
+import { ALLOCATED_FROM_POOL } from '../../../src/core/config/annotations.ts'
 import type { Cluster } from '../../../src/ports/cluster.ts'
 import { EVENTS, IP_ADDRESS_POOLS, SECRETS, SERVICES } from '../../../src/ports/resources.ts'
 import { ingressOf } from '../../fakes/controller.ts'
@@ -106,6 +107,29 @@ test('tenants: the largest request that the API server accepts causes a short ev
     assert.ok(String(event['message']).length <= 1024)
     await create('other-tenant')
     await waitForAddresses('other-', 1)
+  } finally {
+    await it.stop()
+  }
+})
+
+test('tenants: the controller keeps no large foreign annotation in memory, and its writes lose none', async () => {
+  await pool('p', ['10.110.0.0/28'])
+  const foreign = { 'example.com/notes': '{"ä\\'.repeat(30_000), team: 'a' }
+  const { metadata } = await create('annotated', {}, foreign)
+  const it = start()
+  try {
+    await waitForAddresses('annotated', 1)
+    const { annotations } = (await cluster.get(SERVICES, metadata)).metadata
+    assert.partialDeepStrictEqual(annotations, { ...foreign, [ALLOCATED_FROM_POOL]: 'p' })
+    const watched = it.informers.start(SERVICES, {}).store.objects.get('default/annotated')
+    assert.ok(JSON.stringify(watched).length < 5000)
+
+    await cluster.patch(SERVICES, metadata, { spec: { type: 'ClusterIP' } })
+    const released = await until('the release', async () => {
+      const { annotations = {} } = (await cluster.get(SERVICES, metadata)).metadata
+      return !(ALLOCATED_FROM_POOL in annotations) && annotations
+    })
+    assert.partialDeepStrictEqual(released, foreign)
   } finally {
     await it.stop()
   }
