@@ -19,6 +19,9 @@ export interface ServiceWithEndpoints {
 export const pickPools = ({ pools }: Config, names: readonly string[]): Config['pools'] =>
   new Map(names.flatMap((name) => pools.get(name) ?? []).map((pool) => [pool.name, pool]))
 
+/** Fields that users can make large, and that only matter for the addresses of a Service. */
+const UNREAD = { labels: {}, annotations: {} } as const
+
 export class ServiceTable {
   readonly endpoints = new ServiceEndpoints()
   readonly #loadBalancerClass: string | undefined
@@ -52,13 +55,13 @@ export class ServiceTable {
       if (others.length > 0) this.#byAddress.set(ip, others)
       else this.#byAddress.delete(ip)
     }
+    const isLoadBalancer = service && (service.type === 'LoadBalancer' || service.ips.length > 0)
     if (service) {
-      this.#services.set(key, service)
+      this.#services.set(key, isLoadBalancer ? service : { ...service, ...UNREAD })
       for (const ip of service.ips)
         this.#byAddress.set(addressKey(ip), this.#at(ip).concat(service))
     } else this.#services.delete(key)
-    if (service?.type === 'LoadBalancer' || service?.ips.length)
-      this.#loadBalancers.set(key, service)
+    if (isLoadBalancer) this.#loadBalancers.set(key, service)
     else this.#loadBalancers.delete(key)
   }
 

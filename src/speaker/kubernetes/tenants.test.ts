@@ -106,3 +106,15 @@ test('speaker/tenants: after several changes of the configuration at once, only 
   assert.deepEqual(change(['advertisement t1'], toConfig({}, everything, {})), [])
   assert.deepEqual(change(['pool t1', 'advertisement t1'], toConfig({}, {}, {})), ['default/t1'])
 })
+
+test('tenants: a speaker keeps labels and annotations only of LoadBalancers', () => {
+  const { table } = setUp()
+  const fields = { labels: { a: 'b' }, annotations: { 'metallb.io/c': 'd' } }
+  const keptOf = (type: string) => {
+    table.setService('default/db', { ...service('db', ''), ...fields, type, ...withAddresses([]) })
+    const { labels, annotations } = table.find('default/db')?.service ?? {}
+    return { labels, annotations }
+  }
+  assert.deepEqual(keptOf('ClusterIP'), { labels: {}, annotations: {} })
+  assert.deepEqual(keptOf('LoadBalancer'), fields)
+})
