@@ -31,7 +31,7 @@ const unused = (): Record<Thread, Usage> => ({
 })
 
 /** Node.js runs the next tick after the last microtask. */
-export const flushMicrotasks = (): Promise<void> =>
+const flushMicrotasks = (): Promise<void> =>
   new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)))
 
 export class MeteredLoop {

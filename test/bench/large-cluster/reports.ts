@@ -1,19 +1,20 @@
 /** Processor time of the plugin's commands and of the dashboard. Leaves out the views of the speakers, and the layout. */
-import { systemClock } from '../../../src/adapters/process/clock.ts'
 import type { Connection } from '../../../src/cli/connection.ts'
 import { takeSnapshot } from '../../../src/cli/take-snapshot.ts'
-import { watchCluster } from '../../../src/controller/dashboard/watch-cluster.ts'
+import { keyOf } from '../../../src/ports/cluster.ts'
 import type { Cluster, KubeObject } from '../../../src/ports/cluster.ts'
+import { SNAPSHOT_RESOURCES, scopeOf } from '../../../src/ports/resources.ts'
 import { reportBgp } from '../../../src/report/bgp.ts'
 import { DashboardModel } from '../../../src/report/dashboard/dashboard-model.ts'
 import { explain } from '../../../src/report/explain/explain.ts'
 import { reportPools } from '../../../src/report/pools.ts'
+import { SNAPSHOT_PARTS } from '../../../src/report/snapshot/snapshot.ts'
 import type { Snapshot } from '../../../src/report/snapshot/snapshot.ts'
 import { reportStatus } from '../../../src/report/status.ts'
 import { locate } from '../../../src/report/where.ts'
 import { NAMESPACE } from '../../simulation/product/world/objects.ts'
 import { reportMedian } from './figures.ts'
-import { flushMicrotasks, processorMs } from './metered-loop.ts'
+import { processorMs } from './metered-loop.ts'
 
 const COMMANDS: Readonly<Record<string, (snapshot: Snapshot, service: string) => unknown>> = {
   status: (snapshot) => reportStatus(snapshot),
@@ -22,6 +23,8 @@ const COMMANDS: Readonly<Record<string, (snapshot: Snapshot, service: string) =>
   where: locate,
   explain,
 }
+
+const OF_NODES = { fieldSelector: 'involvedObject.kind=Node' }
 
 async function time(work: () => unknown): Promise<number> {
   const startMs = processorMs()
@@ -48,13 +51,14 @@ export async function measureReports(server: Cluster, service: string, prefix = 
   }
 
   const model = new DashboardModel({ namespace: NAMESPACE, loadBalancerClass: undefined })
-  const stop = new AbortController()
-  const deps = { cluster: server, clock: systemClock }
-  const isComplete = watchCluster(deps, NAMESPACE, model, () => undefined, stop.signal)
-  await flushMicrotasks()
-  if (!isComplete()) throw new Error('the dashboard has not listed its objects')
+  for (const part of SNAPSHOT_PARTS) {
+    const resource = SNAPSHOT_RESOURCES[part]
+    const scope = { ...scopeOf(resource, NAMESPACE), ...(part === 'nodeEvents' && OF_NODES) }
+    for (const object of await server.list(resource, scope)) {
+      model.put(part, keyOf(object), object)
+    }
+  }
   await reportMedian(`${prefix}dashboard: one report`, 'linear', () =>
     time(() => model.report(Date.now())),
   )
-  stop.abort()
 }
