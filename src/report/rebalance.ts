@@ -151,7 +151,8 @@ function findMove(groups: ReadonlyMap<string, ReadonlySet<MovableGroup>>): Group
       if (load <= minLoad) break
       if (findLeast(group.targets) < load) [best, load] = [group, findLeast(group.targets)]
     }
-    const to = best?.order.find((node) => loadOf(node) === load && best.targets.has(node))
+    // Ranks only the nodes with the lowest load.
+    const [to] = best?.order.filter((node) => loadOf(node) === load && best.targets.has(node)) ?? []
     if (best && to !== undefined) return { group: best, from, to }
   }
   return undefined

@@ -98,9 +98,8 @@ function checkPools(
   const obstacle = { cause: 'noAddress', families: request.families, pools: [] } as const
   if (config.pools.size === 0) return error('there is no IPAddressPool', fix(obstacle))
   const labels = namespaces.get(service.namespace) ?? {}
-  const candidates = candidatePools(config.pools, service, request.pool, labels)
-  const { pools } = candidates
-  const reasons = (onlyProblems ? [] : candidates.skipped).map(
+  const { pools, skipped } = candidatePools(config.pools, service, request.pool, labels)
+  const reasons = skipped.map(
     ({ pool, reason }) => `${config.pools.has(pool) ? pool : quote(pool)}: ${reason}`,
   )
   if (pools.length > 0) {

@@ -13,6 +13,7 @@ import { findCandidates, ineligibleNodes } from '../../core/election/candidates/
 import type { IneligibleReason } from '../../core/election/candidates/eligibility.ts'
 import { formatList } from '../../core/format-list.ts'
 import { sharingOf } from '../../core/ipam/sharing.ts'
+import { memoize } from '../../core/memoize.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED, NO_BGP_PEER } from '../../core/reasons/not-announced.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
@@ -173,11 +174,17 @@ export function checkCandidates(
   { snapshot, nodeStates }: SnapshotIndex,
   service: Service,
   election: ServiceElection,
+  onlyProblems: boolean,
 ): Finding {
   const { nodes, unavailable } = snapshot
   const { advertisements, reason } = election
   if (unavailable.nodes !== undefined) return unknown(unavailable.nodes)
-  const ineligible = ineligibleNodes(toEligibilityInput(snapshot, service), advertisements)
+  const ineligible =
+    (election.pools.length === 1 && election.ineligible) ||
+    ineligibleNodes(toEligibilityInput(snapshot, service), advertisements)
+  const fix =
+    reason === 'noEligibleNode' && eligibilityFix(snapshot, service, advertisements, ineligible)
+  if (fix && onlyProblems) return error(NOT_ANNOUNCED.noEligibleNode.text, fix)
   const isDead = ({ name }: NodeObject) => nodeStates.is(name, 'frozen', 'unreachable', 'notReady')
   // Speakers count a dead node among their candidates, as in `first of 3 candidates`.
   const eligible = nodes.filter(({ name }) => ineligible[name] === undefined)
@@ -193,12 +200,19 @@ export function checkCandidates(
     return `${node.name}: ${nodeStates.isSilent(node.name) ? 'does not answer' : 'not ready'}`
   })
   if (election.nodes.length > 0) return ok(text, details)
-  if (reason !== 'noEligibleNode') {
+  if (!fix) {
     return ok(`none because of the error above; otherwise ${text}`, details)
   }
-  const fix = eligibilityFix(snapshot, service, advertisements, ineligible)
   return error(NOT_ANNOUNCED.noEligibleNode.text, fix, details)
 }
+
+const listDrained = memoize((nodes: Snapshot['nodes']) => nodes.filter(isDrained))
+
+const listWithoutEndpoint = memoize((ineligible: Readonly<Record<string, IneligibleReason>>) =>
+  Object.keys(ineligible)
+    .filter((name) => ineligible[name] === 'noLocalEndpoints')
+    .sort(),
+)
 
 /** Returns the smallest change that makes one node eligible. */
 function eligibilityFix(
@@ -209,16 +223,15 @@ function eligibilityFix(
 ): Fix | Remedy {
   const input = { ...toEligibilityInput(snapshot, service), ignoreExcludeLabel: true }
   const [candidates] = findCandidates(input).candidates
-  const excluded = snapshot.nodes.filter(({ name }) => candidates?.nodes.includes(name))
-  const drained = excluded.find(isDrained)
+  const isExcluded = ({ name }: NodeObject) => candidates?.nodes.includes(name)
+  const drained = listDrained(snapshot.nodes).find(isExcluded)
   if (drained) return includeNode(drained)
-  const withoutEndpoint = snapshot.nodes
-    .map(({ name }) => name)
-    .filter((name) => ineligible[name] === 'noLocalEndpoints')
+  const withoutEndpoint = listWithoutEndpoint(ineligible)
   if (withoutEndpoint.length > 0) {
     return `run a pod of Service ${service.key} on an eligible node (${formatList(withoutEndpoint)}), or set its spec.externalTrafficPolicy to Cluster`
   }
-  if (excluded[0]) return includeNode(excluded[0])
+  const excluded = candidates && snapshot.nodes.find(isExcluded)
+  if (excluded) return includeNode(excluded)
   const name = advertisements[0]?.name ?? ''
   const remedy: Remedy = `change spec.nodeSelectors of L2Advertisement ${name} to select an eligible node`
   return { object: `L2Advertisement/${name}`, remedy }

@@ -189,7 +189,7 @@ function checkService(index: SnapshotIndex, service: Service, onlyProblems: bool
   if (bgp && !isAdvertised) return { ...checks, ...bgp }
   checks['advertisement'] = checkAdvertisement(index, service, election, onlyProblems)
   if (isAdvertised && (!onlyProblems || election.reason === 'noEligibleNode')) {
-    checks['candidates'] = checkCandidates(index, service, election)
+    checks['candidates'] = checkCandidates(index, service, election, onlyProblems)
   }
   if (!hasCandidates) return { ...checks, ...bgp }
   return {

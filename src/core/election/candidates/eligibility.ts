@@ -161,6 +161,9 @@ function findCommon(first: RankedNodes, second: RankedNodes): RankedNodes {
   return common.length > 0 ? common : first
 }
 
+/** If no node is eligible, the reasons depend only on the selected nodes, and not on the Service. */
+const unservedSelections = new WeakMap<object, Readonly<Record<string, IneligibleReason>>>()
+
 /** `first`: first address of the Service; `addresses`: those of the pool that can have candidates. */
 function findPoolCandidates(
   input: EligibilityInput,
@@ -186,7 +189,8 @@ function findPoolCandidates(
   if (served.length === 0) return noCandidates('noEndpoints', homeCandidates)
   const eligible = findEligible(input, selection.nodes)
   if (eligible.size === 0) {
-    const ineligible = ineligibleNodes(input, advertisements)
+    const ineligible = unservedSelections.get(selection) ?? ineligibleNodes(input, advertisements)
+    unservedSelections.set(selection, ineligible)
     return { ...noCandidates('noEligibleNode', homeCandidates), ineligible }
   }
   const isLocal = service.externalTrafficPolicy === 'Local'

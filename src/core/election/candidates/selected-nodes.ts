@@ -26,8 +26,9 @@ type NodeSelection = ReturnType<typeof createSelection>
 const selectionsOf = memoize((_nodes: readonly Node[]) => new Map<string, NodeSelection>())
 
 /** Leaves out name and pools: thousands of tenants can have an advertisement each, and select the same nodes. */
-const rulesOf = memoize(({ nodeSelectors, preferredNodeSelectors, interfaces }: L2Advertisement) =>
-  JSON.stringify([nodeSelectors, preferredNodeSelectors, interfaces]),
+export const rulesOf = memoize(
+  ({ nodeSelectors, preferredNodeSelectors, interfaces }: L2Advertisement) =>
+    JSON.stringify([nodeSelectors, preferredNodeSelectors, interfaces]),
 )
 
 /** Returns all that an advertisement says about a node. The election, its cache and `explain` have no other rule for that. */
