@@ -10,6 +10,13 @@ export function memoize<K extends object, V>(compute: (key: K) => V): (key: K) =
   }
 }
 
+/** `memoize` for a parser, whose input need not be an object. */
+export function memoizeParser<V>(parse: (input: unknown) => V): (input: unknown) => V {
+  const parseObject = memoize(parse)
+  return (input) =>
+    typeof input === 'object' && input !== null ? parseObject(input) : parse(input)
+}
+
 /** Returns a function that keeps the latest `count` results of `compute`. */
 export function memoizeLatest<K, V>(count: number, compute: (key: K) => V): (key: K) => V {
   const results = new LruMap<K, V>(count)

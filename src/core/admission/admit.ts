@@ -9,10 +9,8 @@ import { canonicalJson, formatProblem } from '../config/config-problem.ts'
 import type { ConfigProblem } from '../config/config-problem.ts'
 import { bgpPeerSpec } from '../config/crd/bgp-peer.ts'
 import { metadata } from '../config/crd/schema.ts'
-import type { Pool } from '../config/model.ts'
 import { parseConfig } from '../config/parse/config.ts'
 import { nameOf, parseObject } from '../config/parse/object.ts'
-import { parsePool } from '../config/parse/pool.ts'
 import { findCollision } from '../bgp/plugin-peers.ts'
 import { findUnsupportedFields } from '../bgp/session-settings.ts'
 import { limitMessage } from '../event-message.ts'
@@ -20,7 +18,10 @@ import { findLoopWarnings, findMissingPools } from './advertisement-warnings.ts'
 import type { ClusterObjects, ValidatedKind } from './cluster-objects.ts'
 import { findJoinedNames } from './joined-names.ts'
 import { findLostAddresses } from './lost-addresses.ts'
+import { checkObjectLimit } from './object-limits.ts'
 import { findPoolWarnings } from './pool-warnings.ts'
+import { parsePools, selectRelated } from './related-objects.ts'
+import type { RelatedObjects } from './related-objects.ts'
 import { findSubnetWarnings } from './subnet-warnings.ts'
 
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE'
@@ -51,22 +52,41 @@ export function admit(
   namespace: string,
 ): AdmissionResult {
   const { kind, operation, object } = request
-  const losses = kind === 'IPAddressPool' ? findLostAddresses(request, existing) : []
-  if (operation === 'DELETE') return toResult(findReferences(request, existing), losses)
+  if (operation === 'DELETE') {
+    return toResult(findReferences(request, existing), findLosses(request, existing))
+  }
+  const excess = checkObjectLimit(request, existing[kind])
+  if (excess) return toResult([...checkNamespace(request, namespace), excess], [])
+  return admitAmong(selectRelated(kind, object, existing), request, existing, namespace)
+}
+
+const findLosses = (request: AdmissionRequest, existing: ClusterObjects): string[] =>
+  request.kind === 'IPAddressPool' ? findLostAddresses(request, existing) : []
+
+/** Reviews a creation or an update. `related`: at least the objects of `existing` that the object can conflict with. */
+export function admitAmong(
+  related: RelatedObjects,
+  request: AdmissionRequest,
+  existing: ClusterObjects,
+  namespace: string,
+): AdmissionResult {
+  const { kind, object } = request
   const warnings = [
-    ...losses,
+    ...findLosses(request, existing),
     ...(kind === 'IPAddressPool' ? findPoolWarnings(object, existing) : []),
     ...findWarnings(kind, object),
     ...(kind === 'BGPPeer' ? findCollisionWarnings(object, existing) : []),
-    ...findSubnetWarnings(kind, object, existing),
+    ...findSubnetWarnings(kind, object, related, existing),
     ...(/^(?:L2|BGP)Advertisement$/.test(kind)
       ? findMissingPools(object, existing.IPAddressPool)
       : []),
-    ...(kind === 'BGPAdvertisement' ? findLoopWarnings(object, parsePools(existing)) : []),
+    ...(kind === 'BGPAdvertisement'
+      ? findLoopWarnings(object, parsePools(related.IPAddressPool))
+      : []),
   ]
   const validated = isStrictKind(kind) ? keysOfKind(kind) : []
   if (isUnchanged(object, request.oldObject, validated)) return toResult([], warnings)
-  const { denials, conflicts } = findNewProblems(request, existing)
+  const { denials, conflicts } = findNewProblems(request, related)
   const joined = findJoinedNames(object, request.oldObject)
   return toResult(
     [...checkNamespace(request, namespace), ...joined, ...denials],
@@ -107,12 +127,12 @@ function checkNamespace({ operation, namespace }: AdmissionRequest, expected: st
  */
 function findNewProblems(
   { kind, name, object, operation }: AdmissionRequest,
-  existing: ClusterObjects,
+  related: RelatedObjects,
 ): { readonly denials: readonly string[]; readonly conflicts: readonly string[] } {
   const self = `${kind}/${name}`
-  const others = existing[kind].filter((other) => nameOf(other) !== name)
+  const others = related[kind].filter((other) => nameOf(other) !== name)
   const toKeys = (problems: readonly ConfigProblem[]) => new Set(problems.map(canonicalJson))
-  const oldProblems = toKeys(findProblems({ ...existing, [kind]: others }))
+  const oldProblems = toKeys(findProblems({ ...related, [kind]: others }))
   const ownProblems = toKeys(findProblems({ [kind]: [object] }))
   const isDenial = (problem: ConfigProblem) =>
     !problem.transient &&
@@ -120,7 +140,7 @@ function findNewProblems(
       ? // A duplicate is a problem of the later object by name.
         problem.object.startsWith(`${kind}/`)
       : problem.object === self && ownProblems.has(canonicalJson(problem)))
-  const problems = findProblems({ ...existing, [kind]: [...others, object] }).filter(
+  const problems = findProblems({ ...related, [kind]: [...others, object] }).filter(
     (problem) => !oldProblems.has(canonicalJson(problem)),
   )
   const format = (list: readonly ConfigProblem[]) => list.map((it) => formatProblem(it, self))
@@ -130,10 +150,7 @@ function findNewProblems(
   }
 }
 
-const parsePools = ({ IPAddressPool }: ClusterObjects): readonly Pool[] =>
-  IPAddressPool.flatMap((object) => parsePool(object, []) ?? [])
-
-function findProblems(objects: Partial<ClusterObjects>): readonly ConfigProblem[] {
+export function findProblems(objects: Partial<RelatedObjects>): readonly ConfigProblem[] {
   const parsed = parseConfig({
     pools: objects.IPAddressPool ?? [],
     l2Advertisements: objects.L2Advertisement ?? [],

@@ -8,10 +8,12 @@ import { parsePool } from '../config/parse/pool.ts'
 import { countOf, formatList } from '../format-list.ts'
 import { checkServiceAllocation } from '../ipam/candidate-pools.ts'
 import { isUsable } from '../ipam/pool-range.ts'
+import { memoize } from '../memoize.ts'
 import { formatIps, parseIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
-import { rangeContains } from '../net/ip-range.ts'
+import { indexRanges, overlapsAny } from '../net/sorted-ranges.ts'
 import type { AddressHolder, ClusterObjects } from './cluster-objects.ts'
+import { findOverlapping, parsePools } from './related-objects.ts'
 
 /** Users can give a Service thousands, and the webhook thread has little memory. */
 const MAX_LABELS = 64
@@ -49,6 +51,7 @@ export function findLostAddresses(
   existing: ClusterObjects,
 ): string[] {
   const name = nameOf(oldObject)
+  if (name === undefined) return []
   const known = existing.IPAddressPool.find((it) => nameOf(it) === name)
   // Any pod can send a review. Only a client that may read the pool knows its UID, and learns the names of its Services.
   const before = known !== undefined && uidOf(known) === uidOf(oldObject) && parsePool(known, [])
@@ -57,13 +60,20 @@ export function findLostAddresses(
   const changed = object ? parsePool(object, problems) : undefined
   // An invalid pool is denied.
   if (problems.length > 0) return []
-  const others = existing.IPAddressPool.flatMap((it) => (it !== known && parsePool(it, [])) || [])
-  const after = changed ? [changed, ...others] : others
-  const namespaces = new Map(existing.namespaces?.map((it) => [it.name, it.labels]))
-  const losers = (existing.holders ?? []).flatMap((holder) => {
+  const others = parsePools(findOverlapping([before], existing)).filter((it) => it.name !== name)
+  const poolsBefore = indexRanges([before], ({ ranges }) => ranges)
+  const poolsAfter = indexRanges(changed ? [changed, ...others] : others, ({ ranges }) => ranges)
+  const isInPool = overlapsAny(before.ranges)
+  const holders = existing.holders?.filter((it) => rangesOf(it).some(isInPool)) ?? []
+  const used = new Set(holders.map(({ namespace }) => namespace))
+  const namespaces = new Map(
+    existing.namespaces?.filter((it) => used.has(it.name)).map((it) => [it.name, it.labels]),
+  )
+  const losers = holders.flatMap((holder) => {
     const labels = namespaces.get(holder.namespace) ?? {}
-    const had = pickAllowed([before], holder, labels, parseIps(holder.addresses))
-    const kept = pickAllowed(after, holder, labels, had)
+    const ips = rangesOf(holder).map(({ family, first }) => ({ family, value: first }))
+    const had = pickAllowed(poolsBefore, holder, labels, ips)
+    const kept = pickAllowed(poolsAfter, holder, labels, had)
     const lost = had.filter((ip) => !kept.includes(ip))
     return lost.length > 0 ? `${holder.key} (${formatIps(lost)})` : []
   })
@@ -72,9 +82,14 @@ export function findLostAddresses(
   return [`this change takes addresses from ${count}: ${formatList(losers.sort())}`]
 }
 
-/** Returns the addresses that one of the pools lets the Service keep. */
+/** One range for each address. */
+const rangesOf = memoize(({ addresses }: AddressHolder) =>
+  parseIps(addresses).map(({ family, value }) => ({ family, first: value, last: value })),
+)
+
+/** Returns the addresses that one of the pools that contain them lets the Service keep. */
 function pickAllowed(
-  pools: readonly Pool[],
+  poolsAt: (ip: Ip) => readonly Pool[],
   { namespace, labels }: AddressHolder,
   namespaceLabels: Labels,
   ips: readonly Ip[],
@@ -86,11 +101,10 @@ function pickAllowed(
   for (const ip of ips) {
     const count = kept.filter(({ family }) => family === ip.family).length
     const allows = (pool: Pool) =>
-      pool.ranges.some((range) => rangeContains(range, ip)) &&
       isUsable(pool, ip) &&
       isOpen(pool) &&
       (typeof pool.maxAddressCount !== 'number' || count < pool.maxAddressCount)
-    if (pools.some(allows)) kept.push(ip)
+    if (poolsAt(ip).some(allows)) kept.push(ip)
   }
   return kept
 }

@@ -11,6 +11,7 @@ import { isSubnetRouterAnycast, parseRange, rangeContains } from '../net/ip-rang
 import type { IpRange, WrittenRange } from '../net/ip-range.ts'
 import { ADDRESS_BITS, formatIp, parseIp, parseIps } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
+import { overlapsAny } from '../net/sorted-ranges.ts'
 import type { ClusterObjects } from './cluster-objects.ts'
 
 /** A longer list is denied, whatever it contains. */
@@ -26,7 +27,6 @@ export function findPoolWarnings(
 ): string[] {
   const { addresses } = pool.safeParse(object).data?.spec ?? { addresses: [] }
   const cidrs = serviceCidrs.flatMap(serviceCidrRange)
-  const nodes = parseIps(nodeAddresses)
   const parsed = addresses.flatMap((text) => {
     const range = parseRange(text)
     return range.ok ? range.value : []
@@ -34,6 +34,10 @@ export function findPoolWarnings(
   const { name, annotations } = withMetadata.safeParse(object).data?.metadata ?? NO_METADATA
   const prefix = parsePoolPrefix(object, annotations, parsed)
   const ranges = addPrefix(parsed, prefix)
+  const isInPool = overlapsAny(ranges)
+  const nodes = parseIps(nodeAddresses).filter(({ family, value }) =>
+    isInPool({ family, first: value, last: value }),
+  )
   // Nothing but addresses of nodes in one family is no mistake: Services get them (ipam/special-addresses.ts).
   const familiesWithOthers = new Set(
     ranges.filter((range) => !hasOnlyNodes(range, nodes)).map(({ family }) => family),

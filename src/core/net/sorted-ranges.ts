@@ -57,3 +57,25 @@ export function intersect(ranges: readonly IpRange[], outer: IpRange): readonly 
   }
   return result
 }
+
+/** Returns a function that tests whether a range overlaps one of `ranges` (binary search). These may overlap. */
+export function overlapsAny(ranges: readonly IpRange[]): (range: IpRange) => boolean {
+  /** Without ranges inside another one, so that the last addresses ascend, too. */
+  const sorted: IpRange[] = []
+  for (const range of ranges.toSorted(compareRanges)) {
+    const previous = sorted.at(-1)
+    if (previous?.family !== range.family || range.last > previous.last) sorted.push(range)
+  }
+  return (range) => {
+    let low = 0
+    let high = sorted.length - 1
+    while (low <= high) {
+      const middle = (low + high) >> 1
+      const other = sorted[middle] as IpRange
+      if (rangesOverlap(range, other)) return true
+      if (compareRanges(range, other) < 0) high = middle - 1
+      else low = middle + 1
+    }
+    return false
+  }
+}

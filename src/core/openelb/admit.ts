@@ -5,10 +5,12 @@
 import * as z from 'zod'
 import { isUnchanged } from '../admission/admit.ts'
 import type { AdmissionRequest, AdmissionResult } from '../admission/admit.ts'
+import { checkObjectLimit } from '../admission/object-limits.ts'
 import { answerReview } from '../admission/review.ts'
 import type { AdmissionSummary, ReviewResult } from '../admission/review.ts'
 import { labels, metadata } from '../config/crd/schema.ts'
 import { nameOf } from '../config/parse/object.ts'
+import { memoizeParser } from '../memoize.ts'
 import { parseAddressOrRange, rangeContains, rangesOverlap } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
 import { parseIp } from '../net/ip.ts'
@@ -42,18 +44,27 @@ export const reviewOpenElb = (
 export function admitOpenElb(request: OpenElbRequest, existing: OpenElbObjects): AdmissionResult {
   const { kind, name, object, oldObject } = request
   if (isUnchanged(object, oldObject)) return { allowed: true, message: '', warnings: [] }
+  const excess = checkObjectLimit(request, existing[kind])
+  if (excess) return { allowed: false, message: excess, warnings: [] }
   const others = existing[kind].filter((it) => nameOf(it) !== name)
-  const all = { ...existing, [kind]: [...others, object] }
-  const notes =
-    translate(all.Eip, all.BgpConf, all.BgpPeer).find((it) => it.kind === kind && it.name === name)
-      ?.notes ?? []
+  // Only the translation of a BgpPeer depends on other objects.
+  const translations =
+    kind === 'BgpPeer'
+      ? translate([], existing.BgpConf, [...others, object])
+      : translate(kind === 'Eip' ? [object] : [], kind === 'Eip' ? [] : [object], [])
+  const notes = translations.find((it) => it.kind === kind && it.name === name)?.notes ?? []
   const format = (isIncluded: (effect: string) => boolean) =>
     notes
       .filter(({ effect }) => isIncluded(effect))
       .map(({ path, message }) => (path === '' || kind === 'Eip' ? message : `${path}: ${message}`))
   // A BgpPeer can come before its BgpConf.
   const denials =
-    kind === 'Eip' ? [...format((effect) => effect === 'invalid'), ...checkEip(object, all)] : []
+    kind === 'Eip'
+      ? [
+          ...format((effect) => effect === 'invalid'),
+          ...checkEip(object, others, existing.IPAddressPool),
+        ]
+      : []
   const warnings = format(
     (effect) =>
       effect === 'ignored' || effect === 'different' || (effect === 'invalid' && kind !== 'Eip'),
@@ -77,31 +88,38 @@ function toRange(address: string): IpRange | undefined {
   return range.ok ? range.value : undefined
 }
 
-function checkEip(object: unknown, { Eip, IPAddressPool }: OpenElbObjects): string[] {
+const parseEip = memoizeParser((object) => {
   const eip = eipObject.safeParse(object).data
-  const range = eip && toRange(eip.spec.address)
+  return eip && { range: toRange(eip.spec.address), isDefault: isDefaultEip(eip.metadata) }
+})
+
+/** Returns no ranges for the pool of an Eip. */
+const parseUserRanges = memoizeParser((object) => {
+  const pool = poolObject.safeParse(object).data
+  if (!pool || pool.metadata.labels[MANAGED_LABELS.Eip] !== undefined) return []
+  return pool.spec.addresses.flatMap((text) => toRange(text) ?? [])
+})
+
+function checkEip(
+  object: unknown,
+  others: readonly unknown[],
+  pools: readonly unknown[],
+): string[] {
+  const { range, isDefault } = parseEip(object) ?? {}
   if (!range) return []
   const isSame = (other: IpRange) => other.first === range.first && other.last === range.last
-  const others = Eip.flatMap((it) => eipObject.safeParse(it).data ?? []).filter(
-    ({ metadata }) => metadata.name !== eip.metadata.name,
-  )
-  const isDefault = ({ metadata }: typeof eip) => isDefaultEip(metadata)
-  const overlapping = others.find(({ spec }) => {
-    const other = toRange(spec.address)
-    return other && rangesOverlap(other, range)
+  const overlaps = (other: IpRange | undefined) => other && rangesOverlap(other, range)
+  const eip = others.find((it) => overlaps(parseEip(it)?.range))
+  const pool = pools.find((it) => {
+    const ranges = parseUserRanges(it)
+    // An Eip with exactly the addresses of the pool is another name for it.
+    return ranges.some(overlaps) && !(ranges.length === 1 && ranges.every(isSame))
   })
-  const pool = IPAddressPool.flatMap((it) => poolObject.safeParse(it).data ?? [])
-    .filter(({ metadata }) => metadata.labels[MANAGED_LABELS.Eip] === undefined)
-    .find(({ spec }) => {
-      const ranges = spec.addresses.flatMap((text) => toRange(text) ?? [])
-      // An Eip with exactly the addresses of the pool is another name for it.
-      if (ranges.length === 1 && ranges.every(isSame)) return false
-      return ranges.some((other) => rangesOverlap(other, range))
-    })
+  const isSecondDefault = isDefault && others.some((it) => parseEip(it)?.isDefault)
   return [
-    ...(overlapping ? [`eip address overlap with ${overlapping.metadata.name}`] : []),
-    ...(pool ? [`eip address overlap with IPAddressPool ${pool.metadata.name}`] : []),
-    ...(isDefault(eip) && others.some(isDefault) ? ['already exists a default EIP'] : []),
+    ...(eip ? [`eip address overlap with ${nameOf(eip)}`] : []),
+    ...(pool ? [`eip address overlap with IPAddressPool ${nameOf(pool)}`] : []),
+    ...(isSecondDefault ? ['already exists a default EIP'] : []),
   ]
 }
 

@@ -1,4 +1,5 @@
 /** Runs the parser and the allocator on the objects of a cluster with MetalLB: do addresses and BGP sessions stay? */
+import { findReachedLimit } from '../../../core/admission/object-limits.ts'
 import { parseNodeBgp, selectsNode } from '../../../core/bgp/node-config.ts'
 import { formatProblem } from '../../../core/config/config-problem.ts'
 import { parseConfig } from '../../../core/config/parse/config.ts'
@@ -20,7 +21,21 @@ export function checkObjects(snapshot: Snapshot, objects: ConfigObjects): Findin
     ...problems.map((it) => error(formatProblem(it), `correct ${it.object}`)),
     ...snapshot.annotationProblems.map((it) => warning(formatProblem(it), `correct ${it.object}`)),
   ]
-  return findings.length > 0 ? findings : ok('all objects of metallb.io are valid')
+  const valid = findings.length > 0 ? findings : [ok('all objects of metallb.io are valid')]
+  return [...valid, ...checkObjectLimits(objects)]
+}
+
+function checkObjectLimits(objects: ConfigObjects) {
+  return Object.entries({
+    IPAddressPool: objects.pools,
+    L2Advertisement: objects.l2Advertisements,
+    BGPAdvertisement: objects.bgpAdvertisements,
+    BGPPeer: objects.bgpPeers,
+  }).flatMap(([kind, list = []]) => {
+    const limit = findReachedLimit(kind, list.length)
+    if (!limit) return []
+    return warning(`${limit.text}: they stay in use, but you could not create more`, limit.remedy)
+  })
 }
 
 export interface ServiceForecast {

@@ -92,8 +92,8 @@ function trimTexts(value: unknown, key = ''): unknown {
 /** Blanks can belong to a password, line feeds cannot. */
 export const trimPassword = (text: string): string => text.replace(/[\r\n]+$/, '')
 
-const withName = z.object({ metadata: z.object({ name: z.string() }) })
-
-/** Returns undefined if the object has no name. */
-export const nameOf = (object: unknown): string | undefined =>
-  withName.safeParse(object).data?.metadata.name
+/** Returns undefined if the object has no name. Without a schema, because a review reads thousands of names. */
+export function nameOf(object: unknown): string | undefined {
+  const name = (object as { metadata?: { name?: unknown } } | undefined)?.metadata?.name
+  return typeof name === 'string' ? name : undefined
+}
