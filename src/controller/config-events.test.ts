@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { flushPromises } from '../../test/fakes/clock.ts'
+import type { TestContext } from 'node:test'
+import { BusyClock, FakeClock, flushPromises } from '../../test/fakes/clock.ts'
 import { FakeCluster } from '../../test/fakes/cluster.ts'
-import { BGP_ADVERTISEMENTS, BGP_PEERS, L2_ADVERTISEMENTS } from '../ports/resources.ts'
+import {
+  BGP_ADVERTISEMENTS,
+  BGP_PEERS,
+  IP_ADDRESS_POOLS,
+  L2_ADVERTISEMENTS,
+  NODES,
+} from '../ports/resources.ts'
 import { recordConfigEvents } from './config-events.ts'
 
 for (const [resource, key, spec] of [
@@ -15,9 +22,13 @@ for (const [resource, key, spec] of [
     const annotations = { [key]: 'yes', [`${key}s`]: 'true' }
     await cluster.create(resource, { metadata: { namespace: 'n', name: 'x', annotations }, spec })
     const events: string[] = []
-    recordConfigEvents({ cluster, signal: t.signal }, 'n', (_object, _resource, event) => {
-      events.push(`${event.reason} ${event.message}`)
-    })
+    recordConfigEvents(
+      { cluster, clock: new FakeClock(), signal: t.signal },
+      'n',
+      (_object, _resource, event) => {
+        events.push(`${event.reason} ${event.message}`)
+      },
+    )
     await flushPromises()
     assert.deepEqual(events, [
       `ConfigurationError metadata.annotations["${key}"]: expected "true" or "false", got "yes"`,
@@ -25,3 +36,48 @@ for (const [resource, key, spec] of [
     ])
   })
 }
+
+/** Two BGPPeers with one router, for nodes with different labels. */
+async function startWithPeers(t: TestContext, clock: FakeClock) {
+  const cluster = new FakeCluster()
+  await cluster.create(NODES, { metadata: { name: 'w1', labels: { a: 'x' } } })
+  for (const name of ['a', 'b']) {
+    const nodeSelectors = [{ matchLabels: { [name]: 'x' } }]
+    const spec = { myASN: 1, peerASN: 2, peerAddress: '10.0.0.1', nodeSelectors }
+    await cluster.create(BGP_PEERS, { metadata: { namespace: 'n', name }, spec })
+  }
+  const events: string[] = []
+  recordConfigEvents({ cluster, clock, signal: t.signal }, 'n', (object, _resource, event) => {
+    events.push(`${event.reason} ${object.metadata.name}`)
+  })
+  await flushPromises()
+  return { cluster, events }
+}
+
+test('config-events: of a node, only a change of its labels causes a check', async (t) => {
+  const clock = new FakeClock()
+  const { cluster, events } = await startWithPeers(t, clock)
+  // Each check reads the clock.
+  const now = t.mock.method(clock, 'now')
+  const patch = { metadata: { annotations: { a: 'b' } }, spec: { unschedulable: true } }
+  await cluster.patch(NODES, { name: 'w1' }, patch)
+  await flushPromises()
+  assert.equal(now.mock.callCount(), 0)
+  await cluster.patch(NODES, { name: 'w1' }, { metadata: { labels: { b: 'x' } } })
+  await flushPromises()
+  assert.notEqual(now.mock.callCount(), 0)
+  assert.deepEqual(events, ['ConfigurationError b'])
+})
+
+test('config-events: a long check pauses, and changes in that time cause another one', async (t) => {
+  const clock = new BusyClock()
+  const { cluster, events } = await startWithPeers(t, clock)
+  await cluster.patch(NODES, { name: 'w1' }, { metadata: { labels: { b: 'x' } } })
+  const metadata = { namespace: 'n', name: 'wide' }
+  await cluster.create(IP_ADDRESS_POOLS, { metadata, spec: { addresses: ['10.1.0.0/24'] } })
+  await cluster.create(BGP_ADVERTISEMENTS, { metadata, spec: { aggregationLength: 24 } })
+  await flushPromises()
+  assert.deepEqual(events, [])
+  await clock.advance(60_000)
+  assert.deepEqual(events, ['ConfigurationError b', 'RoutingLoop wide'])
+})

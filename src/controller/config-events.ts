@@ -2,14 +2,21 @@
  * Records events on advertisements and BGP objects: the problems of the object, fields and annotations without effect, and
  * prefixes with unused addresses. Those on pools: pools/active-pools.ts.
  */
+import { isDeepStrictEqual } from 'node:util'
 import { InformerGroup } from '../adapters/kubernetes/informer-group.ts'
+import { delay } from '../adapters/process/delay.ts'
+import { runInSlices } from '../adapters/process/slices.ts'
+import type { Steps } from '../adapters/process/slices.ts'
 import { findLoopWarnings } from '../core/admission/advertisement-warnings.ts'
-import { findWarnings } from '../core/admission/admit.ts'
+import { findProblems, findWarnings } from '../core/admission/admit.ts'
 import { formatProblem } from '../core/config/config-problem.ts'
+import type { Labels } from '../core/config/label-selector.ts'
 import { parseConfig } from '../core/config/parse/config.ts'
+import { parsePool } from '../core/config/parse/pool.ts'
+import { memoize } from '../core/memoize.ts'
 import type { EventReason } from '../core/reasons/event-remedies.ts'
 import type { ClusterDeps } from '../ports/cluster-deps.ts'
-import type { Resource, Store } from '../ports/cluster.ts'
+import type { Change, KubeObject, Resource, Store } from '../ports/cluster.ts'
 import {
   BFD_PROFILES,
   BGP_ADVERTISEMENTS,
@@ -21,57 +28,110 @@ import {
 } from '../ports/resources.ts'
 import type { RecordEvent } from './events.ts'
 
+/** After a check, the next one waits this many times its duration: events must not slow down the assignment of addresses. */
+const REST_FACTOR = 20
+const MAX_REST_MS = 5000
+
+/** By kind, then by object. The parser keeps its results, too, so that the check of all objects together parses none. */
+const checkAlone = memoize(({ kind }: Resource) =>
+  memoize((object: KubeObject) => ({
+    problems: findProblems({ [kind]: [object] }),
+    warnings: findWarnings(kind, object),
+  })),
+)
+
+const list = ({ objects }: Pick<Store, 'objects'>) => [...objects.values()]
+
 export function recordConfigEvents(
-  deps: Pick<ClusterDeps, 'cluster' | 'signal'>,
+  deps: Pick<ClusterDeps, 'cluster' | 'clock' | 'signal'>,
   namespace: string,
   recordEvent: RecordEvent,
 ): void {
-  /** Messages of the last call, by reason and uid of the object. */
+  const { clock, signal } = deps
+  /** Messages of the last check, by reason and uid of the object. */
   let recorded: ReadonlyMap<string, string> = new Map()
-  const informers = new InformerGroup(deps, () => recordChanges())
+  let [isBusy, isOutdated] = [false, false]
+  const informers = new InformerGroup(deps, () => void checkSoon())
   const watch = (resource: Resource) => informers.watchSpecs(resource, { namespace })
-  // Heartbeats change only the status of nodes.
-  const nodes = informers.watchSpecs(NODES, {})
-  const [peers, advertisements, profiles, communities, pools, l2Advertisements] = [
+  const [peers, advertisements, profiles, communities, l2Advertisements] = [
     watch(BGP_PEERS),
     watch(BGP_ADVERTISEMENTS),
     watch(BFD_PROFILES),
     watch(COMMUNITIES),
-    watch(IP_ADDRESS_POOLS),
     watch(L2_ADVERTISEMENTS),
   ]
-  const list = ({ objects }: Pick<Store, 'objects'>) => [...objects.values()]
+  // Only BGPAdvertisements have problems with pools, and only they and BGPPeers with nodes.
+  const readsPools = () => advertisements.objects.size > 0
+  const pools = informers.watchSpecs(IP_ADDRESS_POOLS, { namespace }, ({ kind }) =>
+    kind === 'synced' || readsPools() ? undefined : 'unchanged',
+  )
+  const nodeLabels = new Map<string, Labels>()
+  informers.watch(NODES, {}, (change: Change) => {
+    if (change.kind === 'synced') return undefined
+    const before = nodeLabels.get(change.key)
+    if (change.kind === 'delete') nodeLabels.delete(change.key)
+    else nodeLabels.set(change.key, change.object.metadata.labels ?? {})
+    const isRead = readsPools() || peers.objects.size > 0
+    return isRead && !isDeepStrictEqual(before, nodeLabels.get(change.key))
+      ? undefined
+      : 'unchanged'
+  })
 
-  function recordChanges(): void {
+  async function checkSoon(): Promise<void> {
+    isOutdated = true
+    if (isBusy) return
+    isBusy = true
+    while (isOutdated && !signal.aborted) {
+      isOutdated = false
+      const start = clock.now()
+      await runInSlices(clock, check())
+      const restMs = Math.min(REST_FACTOR * (clock.now() - start), MAX_REST_MS)
+      if (restMs > 0) await delay(clock, restMs, signal)
+    }
+    isBusy = false
+  }
+
+  function* check(): Steps {
+    const kinds = [peers, advertisements, profiles, communities, l2Advertisements]
+    const lists = new Map(kinds.map((store) => [store.resource, list(store)]))
+    const poolObjects = readsPools() ? list(pools) : []
+    for (const object of poolObjects) yield void parsePool(object, [])
+    for (const [resource, objects] of lists) {
+      for (const object of objects) yield void checkAlone(resource)(object)
+    }
     const parsed = parseConfig({
-      pools: list(pools),
-      l2Advertisements: list(l2Advertisements),
-      bgpPeers: list(peers),
-      bgpAdvertisements: list(advertisements),
-      bfdProfiles: list(profiles),
-      communities: list(communities),
-      nodes: list(nodes).map(({ metadata }) => metadata.labels ?? {}),
+      pools: poolObjects,
+      l2Advertisements: [],
+      bgpPeers: lists.get(BGP_PEERS),
+      bgpAdvertisements: lists.get(BGP_ADVERTISEMENTS),
+      bfdProfiles: lists.get(BFD_PROFILES),
+      communities: lists.get(COMMUNITIES),
+      nodes: [...nodeLabels.values()],
     })
-    const problems = parsed.ok ? [] : parsed.problems
-    const current = new Map<string, string>()
+    const problems = Map.groupBy(parsed.ok ? [] : parsed.problems, ({ object }) => object)
     const validPools = [...(parsed.ok ? parsed.config : parsed.usable).pools.values()]
-    for (const { resource, objects } of [peers, advertisements, profiles, l2Advertisements]) {
-      for (const object of objects.values()) {
+    const current = new Map<string, string>()
+    lists.delete(COMMUNITIES)
+    for (const [resource, objects] of lists) {
+      for (const object of objects) {
+        yield
+        if (signal.aborted) return
         const name = `${resource.kind}/${object.metadata.name}`
         const record = (reason: EventReason, texts: readonly string[]) => {
+          if (texts.length === 0) return
           const key = `${reason} ${object.metadata.uid ?? ''}`
           const message = texts.join('; ')
-          if (message === '') return
           current.set(key, message)
           if (recorded.get(key) === message) return
           recordEvent(object, resource, { type: 'Warning', reason, message })
         }
-        const own = problems.filter((problem) => problem.object === name)
+        const alone = checkAlone(resource)(object)
+        const own = resource === L2_ADVERTISEMENTS ? alone.problems : (problems.get(name) ?? [])
         record(
           'ConfigurationError',
           own.map((problem) => formatProblem(problem, name)),
         )
-        record('FieldIgnored', findWarnings(resource.kind, object))
+        record('FieldIgnored', alone.warnings)
         if (resource === BGP_ADVERTISEMENTS) {
           record('RoutingLoop', findLoopWarnings(object, validPools))
         }
