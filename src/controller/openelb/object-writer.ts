@@ -8,18 +8,30 @@ import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import {
   findChanges,
+  indexByName,
   sourceKey,
   sourceOf,
   userLabelsOf,
 } from '../../core/openelb/managed-objects.ts'
 import { MANAGED_LABELS } from '../../core/openelb/labels.ts'
-import type { ExistingObjects, ManagedObject } from '../../core/openelb/managed-objects.ts'
+import type {
+  ExistingObjects,
+  ManagedKind,
+  ManagedObject,
+} from '../../core/openelb/managed-objects.ts'
 import { placeObjects } from '../../core/openelb/place-objects.ts'
 import type { PlacedObjects } from '../../core/openelb/place-objects.ts'
 import { translate } from '../../core/openelb/translate.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
-import { ApiError, hasStatus, ifFound } from '../../ports/cluster.ts'
-import type { Change, Cluster, ListOptions, Resource, Store } from '../../ports/cluster.ts'
+import { ApiError, hasStatus, ifFound, keyOf } from '../../ports/cluster.ts'
+import type {
+  Change,
+  Cluster,
+  KubeObject,
+  ListOptions,
+  Resource,
+  Store,
+} from '../../ports/cluster.ts'
 import {
   BGP_ADVERTISEMENTS,
   BGP_PEERS,
@@ -61,6 +73,15 @@ export function writeObjects(
   onPlaced: OnPlaced,
 ): { readonly ready: Promise<void>; idle(): Promise<void> } {
   const ready = Promise.withResolvers<void>()
+  const stores = new Map<Resource, Store>()
+  /** Replaces each listed object with the watched one of the same version, for which earlier passes have results. */
+  const toWatched = (resource: Resource, listed: readonly KubeObject[]) =>
+    listed.map((object) => {
+      const known = stores.get(resource)?.objects.get(keyOf(object))
+      return known && known.metadata.resourceVersion === object.metadata.resourceVersion
+        ? known
+        : object
+    })
   const synchronize = async () => {
     const lists = await Promise.all(SOURCES.map((resource) => ifFound(cluster.list(resource, {}))))
     // After the lists: the definitions are marked as deleted before their objects are.
@@ -72,12 +93,17 @@ export function writeObjects(
       })
       return ready.resolve()
     }
-    const [eips = [], confs = [], peers = []] = lists.map((list) => {
+    const [eips = [], confs = [], peers = []] = SOURCES.map((resource, index) => {
+      const list = lists[index]
       // After a start, the API server needs a moment for its definitions.
       if (!list) throw new ApiError(404, 'NotFound', 'a kind of OpenELB is not served yet')
-      return list
+      return toWatched(resource, list)
     })
-    const existing = await listTargets(cluster, namespace)
+    const listed = await listTargets(cluster, namespace)
+    const existing = { ...listed }
+    for (const kind of Object.keys(TARGETS) as ManagedKind[]) {
+      existing[kind] = toWatched(TARGETS[kind], listed[kind])
+    }
     const translations = translate(eips, confs, peers)
     const placed = placeObjects(translations, eips, existing, definitions)
     const sources = new Map(
@@ -90,7 +116,7 @@ export function writeObjects(
     const refusals = new Map<string, string>()
     for (const object of writes) {
       try {
-        await writeObject(cluster, namespace, object, existing)
+        await writeObject(cluster, namespace, object, listed)
         log.info('openelb-object-written', { object: nameOf(object) })
       } catch (error) {
         if (!isRefusal(error)) throw error
@@ -119,7 +145,9 @@ export function writeObjects(
       if (resource === IP_ADDRESS_POOLS) lag.onPoolChange()
       queue.add(QUEUE_KEY)
     }
-    return cluster.watch(resource, scope, onChange, signal)
+    const store = cluster.watch(resource, scope, onChange, signal)
+    stores.set(resource, store)
+    return store
   }
   for (const resource of SOURCES) watch(resource, {})
   const { Secret: _, IPAddressPool, ...watched } = TARGETS
@@ -128,7 +156,7 @@ export function writeObjects(
   return { ready: ready.promise, idle: () => queue.idle() }
 }
 
-async function listTargets(cluster: Cluster, namespace: string): Promise<ExistingObjects> {
+async function listTargets(cluster: Cluster, namespace: string) {
   const list = (resource: Resource, options: ListOptions = {}) =>
     cluster.list(resource, { namespace, ...options })
   const [IPAddressPool, L2Advertisement, BGPAdvertisement, BGPPeer, Secret] = await Promise.all([
@@ -162,7 +190,7 @@ async function writeObject(
   const { kind, metadata } = object
   const { name, labels } = metadata
   const resource = TARGETS[kind]
-  const current = existing[kind].find((it) => it.metadata.name === name)
+  const current = indexByName(existing[kind]).get(name)
   const create = () =>
     cluster.create(resource, { ...object, metadata: { namespace, name, labels } })
   if (!current) return void (await create())

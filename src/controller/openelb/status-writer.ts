@@ -4,6 +4,7 @@ import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { apiVersionOf } from '../../adapters/kubernetes/paths.ts'
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
+import { memoize } from '../../core/memoize.ts'
 import { formatTime } from '../../core/rfc3339.ts'
 import type { Condition } from '../../core/config/crd/schema.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
@@ -34,6 +35,15 @@ export interface StatusInputs {
   readonly sessions?: Sessions
 }
 
+const indexPlaced = memoize(({ translations, objects }: PlacedObjects) => {
+  const peers = objects.filter(({ kind }) => kind === 'BGPPeer')
+  return {
+    translations: new Map(translations.map((it) => [`${it.kind}/${it.name}`, it])),
+    peers,
+    peersBySource: Map.groupBy(peers, sourceOf),
+  }
+})
+
 export class SourceStatusWriter {
   readonly #cluster: Cluster
   readonly #queueAll: () => void
@@ -43,13 +53,18 @@ export class SourceStatusWriter {
   #inputs: StatusInputs = {}
   /** By name of the pool. */
   #allocations = new Map<string, Allocation[]>()
+  /** For each Eip, what its status was built from when it was last queued. */
+  readonly #queued = new WeakMap<KubeObject, readonly unknown[]>()
 
   constructor({ cluster, clock, log, signal }: ClusterDeps, recordEvent: RecordEvent) {
     this.#cluster = cluster
     this.#queueAll = onceWithin(clock, MIN_INTERVAL_MS, () => {
       this.#allocations = Map.groupBy(this.#inputs.allocator?.allocations ?? [], ({ pool }) => pool)
       for (const { resource, objects } of this.#stores) {
-        for (const name of objects.keys()) this.#queue.add(`${resource.kind}/${name}`)
+        for (const [name, object] of objects) {
+          if (resource !== EIPS || this.#hasChanged(object))
+            this.#queue.add(`${resource.kind}/${name}`)
+        }
       }
     })
     this.#recordEvent = recordEvent
@@ -72,13 +87,30 @@ export class SourceStatusWriter {
     return this.#queue.idle()
   }
 
+  /** Returns whether the Eip or an input of its status has changed since the last call. */
+  #hasChanged(eip: KubeObject): boolean {
+    const { name } = eip.metadata
+    const refusal = this.#inputs.refusals?.get(sourceKey('Eip', name))
+    const inputs = [this.#translationOf(`Eip/${name}`), refusal, ...this.#allocationsOf(name)]
+    const before = this.#queued.get(eip)
+    this.#queued.set(eip, inputs)
+    return before?.length !== inputs.length || inputs.some((it, index) => it !== before[index])
+  }
+
+  #translationOf(key: string): Translation | undefined {
+    const { placed } = this.#inputs
+    return placed && indexPlaced(placed).translations.get(key)
+  }
+
+  #allocationsOf(eip: string): readonly Allocation[] {
+    return this.#allocations.get(this.#inputs.placed?.aliases.get(eip) ?? eip) ?? []
+  }
+
   async #write(key: string): Promise<void> {
     const [kind, name = ''] = key.split('/')
     const store = this.#stores.find(({ resource }) => resource.kind === kind)
     const object = store?.objects.get(name)
-    const translation = this.#inputs.placed?.translations.find(
-      (it) => it.kind === kind && it.name === name,
-    )
+    const translation = this.#translationOf(key)
     if (!store || !object || !translation) return
     const { resource } = store
     const previous = (object['status'] ?? {}) as { readonly conditions?: readonly Condition[] }
@@ -111,17 +143,16 @@ export class SourceStatusWriter {
     const conditions = buildConditions(translation, refusals?.get(source), previous, now)
     if (kind === 'Eip') {
       const { address = '' } = (object['spec'] ?? {}) as { readonly address?: string }
-      const pool = placed?.aliases.get(name) ?? name
-      const usage = buildEipUsage(address, this.#allocations.get(pool) ?? [])
+      const usage = buildEipUsage(address, this.#allocationsOf(name))
       const isReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True')
       return { ...usage, ...(isReady && { ready: true }), conditions }
     }
-    const all = placed?.objects.filter((it) => it.kind === 'BGPPeer') ?? []
+    const index = placed && indexPlaced(placed)
     if (kind === 'BgpConf') {
       const isUsed = name === BGP_CONF_NAME
-      return { ...(isUsed && buildNodeSettings(all, sessions)), conditions }
+      return { ...(isUsed && buildNodeSettings(index?.peers ?? [], sessions)), conditions }
     }
-    const peers = all.filter((it) => sourceOf(it) === source)
+    const peers = index?.peersBySource.get(source) ?? []
     return { ...buildSessionStatus(peers, sessions), conditions }
   }
 }

@@ -8,6 +8,7 @@ import { bgpPeerSpec } from '../config/crd/bgp-peer.ts'
 import { ipAddressPoolSpec } from '../config/crd/ip-address-pool.ts'
 import { l2AdvertisementSpec } from '../config/crd/l2-advertisement.ts'
 import type { Labels } from '../config/label-selector.ts'
+import { memoize } from '../memoize.ts'
 import { MANAGED_LABELS, managedLabels } from './labels.ts'
 import type { OpenElbKind, TranslatedObject } from './translation.ts'
 
@@ -35,9 +36,11 @@ export interface ManagedObject extends Omit<TranslatedObject, 'metadata'> {
   readonly metadata: { readonly name: string; readonly labels: Labels }
 }
 
+const SOURCE_LABELS = Object.values(MANAGED_LABELS)
+
 /** Returns a key for the Eip or BgpPeer from which the object was translated; undefined for an object of a user. */
 export function sourceOf({ metadata: { labels = {} } }: ExistingObject): string | undefined {
-  const label = Object.values(MANAGED_LABELS).find((key) => labels[key] !== undefined)
+  const label = SOURCE_LABELS.find((key) => labels[key] !== undefined)
   return label && `${label}=${labels[label]}`
 }
 
@@ -46,6 +49,12 @@ export const sourceKey = (kind: OpenElbKind, name: string): string =>
   Object.entries(managedLabels(kind, name))
     .map((pair) => pair.join('='))
     .join()
+
+/** Returns the objects by name. */
+export const indexByName = memoize(
+  (objects: readonly ExistingObject[]): ReadonlyMap<string, ExistingObject> =>
+    new Map(objects.map((it) => [it.metadata.name, it])),
+)
 
 export interface ObjectChanges {
   /** Objects to create or update, in this order. */
@@ -65,7 +74,7 @@ export function findChanges(
   definitions: string,
 ): ObjectChanges {
   const writes = desired.filter((object) => {
-    const current = existing[object.kind].find((it) => it.metadata.name === object.metadata.name)
+    const current = indexByName(existing[object.kind]).get(object.metadata.name)
     return !current || !isUpToDate(object, current)
   })
   const wanted = new Set(desired.map(({ kind, metadata }) => `${kind}/${metadata.name}`))
@@ -97,15 +106,22 @@ const SPECS = {
   BGPPeer: bgpPeerSpec,
 } as const
 
+/** For each existing object, the desired one that it was last found to match, as JSON. */
+const matched = new WeakMap<ExistingObject, string>()
+
 /** The API server adds defaults, and users may add labels. */
 function isUpToDate(object: ManagedObject, current: ExistingObject): boolean {
   const { kind } = object
+  const json = JSON.stringify(object)
+  if (matched.get(current) === json) return true
   const contentOf = (it: ExistingObject) =>
     canonicalJson([
       kind === 'Secret' ? it['data'] : SPECS[kind].safeParse(it['spec']).data,
       selectLabels(it, isOurLabel),
     ])
-  return contentOf(object) === contentOf(current)
+  if (contentOf(object) !== contentOf(current)) return false
+  matched.set(current, json)
+  return true
 }
 
 /** The controller uses all of these labels. */
