@@ -43,9 +43,10 @@ export function* decideInOrder(deps: PassDeps, batch: Batch, isFirst: boolean): 
     yield* convergeAll(deps, formerFirst(allocator, records, now), now)
   } else {
     const keys = records.map(({ service }) => service.key)
-    const first = new Set(changed.pickIndependent(keys, changedPools))
+    const contested = [...new Set([...changedPools, ...changed.claimedByMany(keys)])]
+    const first = new Set(changed.pickIndependent(keys, contested))
     for (const part of [[...first], records.filter((it) => !first.has(it))]) {
-      yield* convergeAll(deps, formerFirst(allocator, part, now), now, changedPools)
+      yield* convergeAll(deps, formerFirst(allocator, part, now), now, contested)
     }
   }
   for (let round = 0; round < MAX_ROUNDS; round++) {

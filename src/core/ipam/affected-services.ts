@@ -3,10 +3,13 @@ import { ADDRESS_POOL, readAnnotation } from '../config/annotations.ts'
 import type { Pool, Service } from '../config/model.ts'
 import { poolsAt } from '../config/pool-index.ts'
 import type { Ip } from '../net/ip.ts'
+import { singleRange } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
 import { indexRanges } from '../net/sorted-ranges.ts'
 import type { AllocatorView } from './allocator.ts'
 import { MAX_NAMED_POOLS, checkAccess } from './candidate-pools.ts'
+import { listRecorded } from './former-addresses.ts'
+import { recordOf } from './stored-addresses.ts'
 
 /** With more, the test for each Service and pool would cost as much as a decision. */
 export const MAX_CHANGED_POOLS = 32
@@ -39,11 +42,13 @@ export function affectedByPools(
     const allocation = view.allocation(service.key)
     if (allocation && (isChanged(allocation.pool) || allocation.pools.some(isChanged))) return true
     if (isChanged(readAnnotation(service.annotations, ADDRESS_POOL))) return true
-    if (allocation && isSettled) return service.externalIPs.some(isInChanged)
+    // The recorded pool may be gone: other pools overlap at the address, or the Service awaits a pool.
+    if (allocation?.ips.some(isInChanged) || service.externalIPs.some(isInChanged)) return true
+    if (isSettled && allocation?.holds.every(({ state }) => state.name === 'valid')) return false
     if (warningsNameAll || view.memory.get(service.key)?.pools.some(isChanged)) return true
     const parsed = view.parseRequest(service)
     const { ips = [], pool } = parsed.ok ? parsed.request : {}
-    const addresses = [...ips, ...(allocation?.ips ?? []), ...service.ips, ...service.externalIPs]
+    const addresses = [...ips, ...service.ips]
     return isChanged(pool) || addresses.some(isInChanged) || mayUseOne(view, service, changed)
   }
 }
@@ -64,6 +69,21 @@ export function affectedByFreed(
     const takesNoOther = !held && ips.length > 0 && ips.length === families.length
     return !takesNoOther && mayUseOne(view, service, pools)
   }
+}
+
+/**
+ * Returns the pools in which new Services request or have had a free address. Until the first decision about them, nothing keeps
+ * another Service from taking it.
+ */
+export function claimedPools(view: AllocatorView, services: readonly Service[]): readonly Pool[] {
+  const claimed = services.flatMap((service) => {
+    if (service.type !== 'LoadBalancer' || view.memory.get(service.key)) return []
+    const parsed = view.parseRequest(service)
+    const requested = parsed.ok ? parsed.request.ips : []
+    return [...service.ips, ...requested, ...listRecorded(recordOf(view, service, 0))]
+  })
+  const free = claimed.filter((ip) => view.addresses.countHolders(ip) === 0)
+  return view.addresses.poolsIn(free.map(singleRange))
 }
 
 export const mayUseOne = (view: AllocatorView, service: Service, pools: readonly Pool[]): boolean =>
