@@ -1,5 +1,6 @@
 /** Network and faults of the lab, without Kubernetes. */
 import assert from 'node:assert/strict'
+import { existsSync, globSync, mkdirSync } from 'node:fs'
 import { after, before, beforeEach, test } from 'node:test'
 import { cutCable, healCable, macOf, setLoss } from '../../../support/lab/faults/faults.ts'
 import { lockOneOf } from '../../../../tools/host/cache.ts'
@@ -16,6 +17,8 @@ import {
   namespacesOf,
   workers,
 } from '../../../support/lab/network/topology.ts'
+import { Lab } from '../../../support/lab/lab.ts'
+import { startGatewayRouter } from '../../../support/lab/network/gateway-router.ts'
 import { until } from '../../../support/lab/timing/until.ts'
 
 const PREFIX = 'bwnet'
@@ -83,7 +86,11 @@ test('netns/lab: macOf returns the MAC that answers ARP', async () => {
   assert.ok(output.includes(await macOf(PREFIX, w1.name, 'eth0')), output)
 })
 
-test('netns/lab: tearDown leaves no namespace', async () => {
+test('netns/lab: tearDown leaves no namespace, and no configuration of a running router', async () => {
+  mkdirSync(STATE, { recursive: true })
+  await startGatewayRouter(new Lab({ prefix: PREFIX }))
+  assert.equal(globSync(`${STATE}/bellwether-router-*/config`).length, 1)
   await tearDown(PREFIX, STATE)
+  assert.equal(existsSync(STATE), false)
   assert.deepEqual(await namespacesOf(PREFIX), [])
 })

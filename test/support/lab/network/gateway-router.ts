@@ -34,5 +34,6 @@ export async function startGatewayRouter(
   await must(lab.commandIn(GATEWAY, ['sysctl', '-qw', ...settings]))
   // Linux has no setting that stops a router from sending IPv6 redirects.
   await must(lab.commandIn(CLIENT.name, 'sysctl -qw net.ipv6.conf.eth0.accept_redirects=0'))
-  return Router.start('frr', namespace(lab.prefix, GATEWAY), config)
+  // Its files end with the lab: the demo leaves the router running.
+  return Router.start('frr', namespace(lab.prefix, GATEWAY), config, lab.folder)
 }

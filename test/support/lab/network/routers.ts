@@ -92,22 +92,39 @@ export async function ensureRouters(...kinds: readonly RouterKind[]): Promise<vo
 export class Router {
   readonly kind: RouterKind
   readonly netns: string
-  readonly #folder = mkdtempSync(join(tmpdir(), 'bellwether-router-'))
-  readonly #config = join(this.#folder, 'config')
-  readonly #log = join(this.#folder, 'log')
+  readonly #folder: string
+  readonly #config: string
+  readonly #log: string
   readonly #withFrr: FrrLauncher
   #daemons: ChildProcess[] = []
 
-  private constructor(kind: RouterKind, netns: string, config: string, withFrr: FrrLauncher) {
+  private constructor(
+    kind: RouterKind,
+    netns: string,
+    config: string,
+    withFrr: FrrLauncher,
+    parent: string,
+  ) {
     this.kind = kind
     this.netns = netns
     this.#withFrr = withFrr
+    this.#folder = mkdtempSync(join(parent, 'bellwether-router-'))
+    this.#config = join(this.#folder, 'config')
+    this.#log = join(this.#folder, 'log')
     writeFileSync(this.#config, config)
   }
 
-  /** `config`: text of frr.conf, bird.conf or gobgpd.toml. Resolves when the router has read it. */
-  static async start(kind: RouterKind, netns: string, config: string): Promise<Router> {
-    const router = new Router(kind, netns, config, await findFrr())
+  /**
+   * `config`: text of frr.conf, bird.conf or gobgpd.toml. Resolves when the router has read it.
+   * `parent`: gets the folder with its files.
+   */
+  static async start(
+    kind: RouterKind,
+    netns: string,
+    config: string,
+    parent = tmpdir(),
+  ): Promise<Router> {
+    const router = new Router(kind, netns, config, await findFrr(), parent)
     try {
       await router.start()
     } catch (error) {
