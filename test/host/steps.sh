@@ -39,6 +39,9 @@ step_root-test-long() { PATH=$user_path make test-long NO_SKIP=1; }
 step_user-demo() { as_user make demo; }
 step_user-test() { as_user make test; }
 
+# The sysctls that root can write, without those that count something. A kernel module that a step loads adds others.
+sysctls=$(find /proc/sys -type f -perm -600 ! -name ns_last_pid ! -name stat_refresh | sort || true)
+
 # Prints everything that no step may change.
 describe_machine() {
   find /etc/systemd /etc/rc?.d -type l ! -name 'K*' | sort
@@ -46,8 +49,9 @@ describe_machine() {
   find /var/lib/kubelet /var/log/containers -mindepth 1 -printf '%p %i %T@\n' | sort
   find "$project" ! -user user
   xargs dpkg-query --show --showformat '${Package} ${db:Status-Status}\n' </srv/packages
-  # The files that root can write, without those that count something.
-  find /proc/sys -type f -perm -600 ! -name ns_last_pid ! -name stat_refresh -exec grep -s '' {} + | sort || true
+  # The network interfaces.
+  ls /proc/sys/net/ipv4/conf
+  xargs grep -s '' <<<"$sysctls" || true
 }
 
 if ! id user &>/dev/null; then
