@@ -36,8 +36,8 @@ export function writePeerStatuses(
   const { cluster, clock, log, signal } = deps
   /** Sessions that the speakers report, by ConfigurationState. */
   const reported = new Map<string, readonly NodeSession[]>()
-  /** Nodes that are not ready, with the time since then. Their speakers report no change. */
-  const notReady = new Map<string, string>()
+  /** All nodes, by name. The speakers of those that are not ready report no change. */
+  const nodes = new Map<string, { readonly notReadySince: string | undefined }>()
   /** By name of the BGPPeer. */
   let sessions: Sessions = new Map()
 
@@ -45,6 +45,7 @@ export function writePeerStatuses(
   const queue = new WorkQueue({ clock, failureLog, signal, keyField: 'peer' }, async (name) => {
     const object = peers.objects.get(`${namespace}/${name}`)
     if (!object) return
+    builtWith.set(object, listInputs(object))
     const status = buildStatus(object, sessions.get(name) ?? [])
     if (status.turn) queue.addAfter(name, endOfTurn(status.turn) - Date.now())
     if (canonicalJson(object['status']) === canonicalJson(status)) return
@@ -62,10 +63,10 @@ export function writePeerStatuses(
     }
   })
 
-  const isNode = (name: string) => nodes.objects.has(name)
+  const isNode = (name: string) => nodes.has(name)
   const buildStatus = (peer: KubeObject, its: readonly NodeSession[]) => {
     const stored = statusOf(peer)
-    const onReadyNodes = its.filter(({ node }) => !notReady.has(node))
+    const onReadyNodes = its.filter(({ node }) => nodes.get(node)?.notReadySince === undefined)
     const turn = chooseTurn(stored?.turn, onReadyNodes, Date.now())
     return {
       ...buildPeerStatus(its),
@@ -74,33 +75,34 @@ export function writePeerStatuses(
     }
   }
 
-  /** What the status depends on, beside the time, when this version of a BGPPeer was last queued. */
-  const queuedWith = new WeakMap<KubeObject, unknown>()
-  const queueIfChanged = (peer: KubeObject) => {
+  /** Returns what the status of this version of a BGPPeer depends on, beside the time. */
+  const listInputs = (peer: KubeObject): unknown => {
     const its = sessions.get(peer.metadata.name) ?? []
     const named = [...its, ...(statusOf(peer)?.lastSessions ?? [])]
-    const inputs = [...its, ...named.map(({ node }) => isNode(node))]
-    if (isDeepStrictEqual(queuedWith.get(peer), inputs)) return
-    queuedWith.set(peer, inputs)
-    queue.add(peer.metadata.name)
+    return [its, named.map(({ node }) => nodes.get(node))]
   }
+  /** The inputs when the status was last built. A Node can change between `update` and that moment, and change back. */
+  const builtWith = new WeakMap<KubeObject, unknown>()
 
   const update = onceWithin(clock, MIN_INTERVAL_MS, () => {
     const all = [...reported.values()].flat().map((session) => {
-      const since = notReady.get(session.node)
+      const since = nodes.get(session.node)?.notReadySince
       if (since === undefined) return session
       return { ...session, established: false, since, error: 'node not ready' }
     })
     sessions = Map.groupBy(all, ({ peer }) => peer)
     onSessions(sessions)
-    for (const peer of peers.objects.values()) queueIfChanged(peer)
+    for (const peer of peers.objects.values()) {
+      if (!isDeepStrictEqual(builtWith.get(peer), listInputs(peer))) queue.add(peer.metadata.name)
+    }
   })
   const informers = new InformerGroup(deps, () => {
     if (peers.objects.size > 0) update()
   })
   const peers = informers.watch(BGP_PEERS, { namespace }, () => undefined)
   informers.watch(CONFIGURATION_STATES, { namespace }, parseInto(reported, parseSessions))
-  const nodes = informers.watch(NODES, {}, parseInto(notReady, notReadySince))
+  const setNode = parseInto(nodes, (it) => ({ notReadySince: notReadySince(it) }))
+  informers.watch(NODES, {}, setNode)
   return queue
 }
 
