@@ -11,6 +11,13 @@ export class SkippedVersions {
   /** Changes of pools and advertisements whose Services are not known yet. */
   #configChanges = 0
 
+  /** Returns the record for the next computation. Changes of the configuration during a pause of this one belong to it. */
+  next(): SkippedVersions {
+    const next = new SkippedVersions()
+    next.#configChanges = this.#configChanges
+    return next
+  }
+
   /** `object`: its kind and key. */
   addChange(object: string, services: Iterable<string> | 'all'): void {
     if (this.#changed.has(object)) this.#add(services)

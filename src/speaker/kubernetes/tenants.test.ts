@@ -107,6 +107,23 @@ test('speaker/tenants: after several changes of the configuration at once, only 
   assert.deepEqual(change(['pool t1', 'advertisement t1'], toConfig({}, {}, {})), ['default/t1'])
 })
 
+test('speaker/tenants: changes of the configuration during a pause count for the next computation', () => {
+  const { table } = setUp()
+  table.setNode('w12', node('w12'))
+  const steps = table.computeInSteps()
+  steps.next()
+  table.configChanged('advertisement t0')
+  table.configChanged('pool t0')
+  Array.from(steps)
+  // It selects all Services, so the candidates stay the same.
+  table.setConfig(toConfig({ serviceSelectors: [{}] }, {}))
+  const { changed = [] } = computeChanges(table).candidates ?? {}
+  assert.deepEqual(
+    changed.map((it) => it.service),
+    ['default/t0'],
+  )
+})
+
 test('tenants: a speaker keeps labels and annotations only of LoadBalancers', () => {
   const { table } = setUp()
   const fields = { labels: { a: 'b' }, annotations: { 'metallb.io/c': 'd' } }
