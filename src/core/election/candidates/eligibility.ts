@@ -3,7 +3,7 @@
  * (speaker/layer2_controller.go) without the liveness of the speakers, so that it can be computed from API
  * objects ahead of time. common-rule.ts then picks the owner among the members that are alive.
  */
-import type { Endpoint, L2Advertisement, Node, Service } from '../../config/model.ts'
+import type { Config, Endpoint, L2Advertisement, Node, Service } from '../../config/model.ts'
 import { hasOnlyPlaceholders, isServed } from '../../config/serving-endpoints.ts'
 import { sharingOf } from '../../ipam/sharing.ts'
 import { formatIp } from '../../net/ip.ts'
@@ -95,6 +95,7 @@ export interface ServiceCandidates {
 }
 
 export interface EligibilityInput extends SelectionInput {
+  readonly config: Config
   readonly service: Service
   readonly endpoints: readonly Endpoint[]
   /** Nodes that have only new endpoints (new-endpoints.ts). */

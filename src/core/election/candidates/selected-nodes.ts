@@ -15,7 +15,6 @@ export type NotSelectedReason = 'nodeNotSelected' | 'nodeLabeledExcludeBalancers
 
 export interface SelectionInput {
   readonly nodes: readonly Node[]
-  readonly config: Config
   /** `--ignore-exclude-lb`. */
   readonly ignoreExcludeLabel: boolean
 }
