@@ -14,7 +14,8 @@ import type { Allocator } from '../../core/ipam/allocator.ts'
 import type { ConvergeResult } from '../../core/ipam/converge.ts'
 import { HomeNodes } from '../../core/home-nodes/home-nodes.ts'
 import { sharingOf } from '../../core/ipam/sharing.ts'
-import { formatIp, parseIps } from '../../core/net/ip.ts'
+import { textsOf } from '../../core/ipam/stored-addresses.ts'
+import { parseIps } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import type { Change } from '../../ports/cluster.ts'
@@ -69,7 +70,7 @@ export class HomeNodeController {
     const { key, ips, annotations } = service
     // `#spread` decides for a Service with several home nodes, so HomeNodes gets none of them.
     const home = storedHomesOf(service).length > 1 ? undefined : annotations[HOME_NODE]
-    this.#homes.setService(key, ips.map(formatIp), home, this.#clock.now())
+    this.#homes.setService(key, textsOf(ips), home, this.#clock.now())
     this.#schedule()
   }
 
@@ -83,7 +84,7 @@ export class HomeNodeController {
     { ips, pool }: Pick<ConvergeResult, 'ips' | 'pool'>,
   ): { readonly homeNode: string | undefined; readonly events: readonly KubeEvent[] } {
     const { key, type, annotations } = service
-    const storedIps = service.ips.map(formatIp)
+    const storedIps = textsOf(service.ips)
     if (ips.length === 0) {
       // A user can choose the node before the Service has an address.
       const isWaiting = type === 'LoadBalancer' && storedIps.length === 0
@@ -91,8 +92,14 @@ export class HomeNodeController {
       return { homeNode: isWaiting ? annotations[HOME_NODE] : undefined, events: [] }
     }
     const { pools } = this.#options.allocator
-    const withPool = { ...annotations, [ALLOCATED_FROM_POOL]: pool ?? '' }
-    const assigned = { ...service, ips: parseIps(ips), annotations: withPool }
+    const isStored = annotations[ALLOCATED_FROM_POOL] === pool && storedIps.join() === ips.join()
+    const assigned = isStored
+      ? service
+      : {
+          ...service,
+          ips: parseIps(ips),
+          annotations: { ...annotations, [ALLOCATED_FROM_POOL]: pool ?? '' },
+        }
     if (isSpread(assigned, pools.get(pool ?? ''))) {
       return { homeNode: this.#spread(assigned, pools), events: [] }
     }
@@ -125,7 +132,7 @@ export class HomeNodeController {
     return chooseHomes({
       count: Math.max(...[...families].map((ips) => ips.length)),
       stored: storedHomesOf(service),
-      substitutes: this.#homes.substitutesOf(service.key, service.ips.map(formatIp)),
+      substitutes: this.#homes.substitutesOf(service.key, textsOf(service.ips)),
       possible: this.#eligible.find(service, pools),
       ready,
     }).join(',')

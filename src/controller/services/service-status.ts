@@ -51,33 +51,29 @@ export function hasAddresses(object: KubeObject, addresses: AssignedAddresses): 
     stored?.[PREVIOUS_ADDRESSES] === addresses.record &&
     stored?.[HOME_NODE] === addresses.homeNode &&
     grantedOf(object)?.message === addresses.grants &&
-    isDeepStrictEqual(ingressOf(object), buildIngress(object, addresses))
+    hasIngress(object, addresses)
   )
 }
 
-export const keepGrants = (
-  object: KubeObject,
-  addresses: AssignedAddresses,
-): AssignedAddresses => ({
-  ...addresses,
-  grants: grantedOf(object)?.message,
-})
+function hasIngress(object: KubeObject, addresses: AssignedAddresses): boolean {
+  const entries = ingressOf(object)
+  const { ips } = addresses
+  // The usual case, without parsing an address.
+  if (entries.length === ips.length && entries.every(({ ip }, i) => ip === ips[i])) return true
+  return isDeepStrictEqual(entries, buildIngress(object, addresses))
+}
 
-export const keepRecord = (
-  object: KubeObject,
-  addresses: AssignedAddresses,
-): AssignedAddresses => ({
-  ...addresses,
-  record: object.metadata.annotations?.[PREVIOUS_ADDRESSES],
-})
+/** Returns a function that replaces one field by what the Service has stored. */
+const keeping =
+  (field: keyof AssignedAddresses, read: (object: KubeObject) => string | undefined) =>
+  (object: KubeObject, addresses: AssignedAddresses): AssignedAddresses => ({
+    ...addresses,
+    [field]: read(object),
+  })
 
-export const keepHomeNode = (
-  object: KubeObject,
-  addresses: AssignedAddresses,
-): AssignedAddresses => ({
-  ...addresses,
-  homeNode: object.metadata.annotations?.[HOME_NODE],
-})
+export const keepGrants = keeping('grants', (it) => grantedOf(it)?.message)
+export const keepRecord = keeping('record', (it) => it.metadata.annotations?.[PREVIOUS_ADDRESSES])
+export const keepHomeNode = keeping('homeNode', (it) => it.metadata.annotations?.[HOME_NODE])
 
 /** Keeps all fields of the entries that stay, and entries without an IP that others added to ours. */
 function buildIngress(object: KubeObject, { ips }: AssignedAddresses): readonly Ingress[] {

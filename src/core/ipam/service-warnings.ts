@@ -14,6 +14,7 @@ import {
 import type { Labels } from '../config/label-selector.ts'
 import type { Service } from '../config/model.ts'
 import { formatList } from '../format-list.ts'
+import { memoize } from '../memoize.ts'
 import { formatIp, includesIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import type { KubeEvent } from '../reasons/event-remedies.ts'
@@ -127,14 +128,18 @@ function findOpenElbWarnings(
 }
 
 /** Leaves out wrong requested addresses: they make the allocation fail, which has its own events. */
+const checkAnnotations = memoize((annotations: Labels) =>
+  findAnnotationProblems('Service', annotations).filter(
+    ({ key }) => key !== findKeyInUse(annotations, LOAD_BALANCER_IPS),
+  ),
+)
+
 export const findServiceAnnotationProblems = (
   allocator: AllocatorView,
   { annotations, labels }: Service,
   ips: readonly Ip[],
 ): readonly AnnotationProblem[] => [
-  ...findAnnotationProblems('Service', annotations).filter(
-    ({ key }) => key !== findKeyInUse(annotations, LOAD_BALANCER_IPS),
-  ),
+  ...checkAnnotations(annotations),
   // The serviceSelectors of a pool may select a label with its name.
   ...findMisplacedLabels('Service', labels, annotations).filter(
     ({ key }) => !allocator.poolsOf(ips)?.some(({ name }) => name === labels[key]),
