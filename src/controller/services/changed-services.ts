@@ -1,5 +1,5 @@
 /** Services that the next pass decides about: those that have changed, or that a change of pools or namespaces concerns. */
-import type { Pool, Service } from '../../core/config/model.ts'
+import type { Pool } from '../../core/config/model.ts'
 import {
   MAX_CHANGED_POOLS,
   affectedByPools,
@@ -44,7 +44,7 @@ export class ChangedServices {
 
   /** The namespace is new, or has other labels. */
   addNamespace(name: string): void {
-    if (selectsNamespaces(this.#allocator.pools)) this.#add(({ namespace }) => namespace === name)
+    if (selectsNamespaces(this.#allocator.pools)) this.#add((it) => it.service.namespace === name)
   }
 
   /** `isSettled`: as for `affectedByPools`. */
@@ -53,16 +53,19 @@ export class ChangedServices {
     // Services without their namespace have been left out.
     this.#isAll ||= selectsNamespaces(change.before) && !selectsNamespaces(this.#allocator.pools)
     const isAffected = affectedByPools(this.#allocator, change)
-    const count = this.#add((service) => isAffected(service, isSettled(service.key)))
+    const count = this.#add(({ service, solePool }) =>
+      isAffected(service, solePool !== undefined || isSettled(service.key), solePool),
+    )
     if (count > MAX_IN_A_ROW) for (const name of change.names) this.#contested.add(name)
   }
 
   /** Returns the number of Services that the change concerns. */
-  #add(isAffected: (service: Service) => boolean): number {
+  #add(isAffected: (record: ServiceRecord) => boolean): number {
     if (this.#isAll) return this.#services.byKey.size
     let count = 0
-    this.#services.byKey.forEach(({ service }, key) => {
-      if (!isAffected(service)) return
+    this.#services.byKey.forEach((record, key) => {
+      if (!isAffected(record)) return
+      record.solePool = undefined
       this.keys.add(key)
       count++
     })

@@ -8,6 +8,8 @@ import type { KubeObject } from '../../ports/cluster.ts'
 export interface ServiceRecord {
   readonly object: KubeObject
   readonly service: Service
+  /** Result of `findSolePool`, from a decision until a change of that pool. */
+  solePool?: string | undefined
 }
 
 export class ServiceRecords {

@@ -21,13 +21,29 @@ export interface PoolChange {
 }
 
 /**
+ * Returns the pool of a settled Service if no other one concerns it. Another pool cannot come to contain its addresses unless
+ * that changes this pool, too: by `overlaps`.
+ */
+export function findSolePool(view: AllocatorView, service: Service): string | undefined {
+  const allocation = view.allocation(service.key)
+  if (!allocation || service.externalIPs.length > 0) return undefined
+  const { pool, ips, holds } = allocation
+  const isSole =
+    view.poolOf(ips)?.name === pool &&
+    allocation.pools.every((it) => it === pool) &&
+    holds.every(({ state }) => state.name === 'valid') &&
+    (readAnnotation(service.annotations, ADDRESS_POOL) ?? pool) === pool
+  return isSole ? pool : undefined
+}
+
+/**
  * Returns a test for the Services whose decision may differ now. `isSettled`: at its last decision, the Service had all
- * that it requests, and no deadline.
+ * that it requests, and no deadline. `solePool`: of that decision, which spares most Services the rest of the test.
  */
 export function affectedByPools(
   view: AllocatorView,
   { names, before }: PoolChange,
-): (service: Service, isSettled: boolean) => boolean {
+): (service: Service, isSettled: boolean, solePool?: string) => boolean {
   const versions = [before, view.pools].map(
     (all) => new Map([...names].flatMap((name) => all.get(name) ?? []).map((it) => [it.name, it])),
   )
@@ -37,7 +53,8 @@ export function affectedByPools(
   const isChanged = (name: string | undefined) => name !== undefined && names.has(name)
   const isInChanged = (ip: Ip) => versions.some((pools) => poolsAt(pools, ip).length > 0)
   const warningsNameAll = Math.min(before.size, view.pools.size) <= MAX_NAMED_POOLS
-  return (service, isSettled) => {
+  return (service, isSettled, solePool) => {
+    if (solePool !== undefined) return names.has(solePool)
     if (service.type !== 'LoadBalancer') return false
     const allocation = view.allocation(service.key)
     if (allocation && (isChanged(allocation.pool) || allocation.pools.some(isChanged))) return true

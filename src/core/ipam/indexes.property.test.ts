@@ -6,7 +6,7 @@ import { DUAL, ip, service as plainService } from '../../../test/fakes/services.
 import { changedKeys } from '../config/config-changes.ts'
 import type { Pool, Service } from '../config/model.ts'
 import { parseConfig } from '../config/parse/config.ts'
-import { affectedByFreed, affectedByPools } from './affected-services.ts'
+import { affectedByFreed, affectedByPools, findSolePool } from './affected-services.ts'
 import { Allocator } from './allocator.ts'
 import {
   MAX_NAMED_POOLS,
@@ -119,7 +119,7 @@ const edit = (before: PoolObjects, [added, deleted]: [PoolObjects, string | unde
   ].filter((it) => it.metadata.name !== deleted)
 
 test('ipam/indexes: a change of pools changes no decision about a Service that it does not affect', () => {
-  let unaffected = 0
+  let [unaffected, withSolePool] = [0, 0]
   fc.assert(
     fc.property(poolObjects, others, services, edits, edits, (first, rest, all, ...changes) => {
       const allocator = start(parsePools([...first, ...rest]), all)
@@ -127,13 +127,19 @@ test('ipam/indexes: a change of pools changes no decision about a Service that i
       for (const change of changes) {
         const before = allocator.pools
         const results = all.map((it) => decide(allocator, it, now).result)
+        const solePools = all.map((it) => findSolePool(allocator, it))
         objects = edit(objects, change)
         allocator.setPools(parsePools([...objects, ...rest]))
         const names = changedKeys(before, allocator.pools)
         const isAffected = affectedByPools(allocator, { names, before })
         for (const [i, it] of all.entries()) {
           const result = results[i] ?? assert.fail()
-          if (isAffected(it, !result.waiting && result.deadline === Infinity)) continue
+          const isSettled = !result.waiting && result.deadline === Infinity
+          if (isSettled && solePools[i] !== undefined) {
+            withSolePool++
+            assert.equal(isAffected(it, true, solePools[i]), isAffected(it, true))
+          }
+          if (isAffected(it, isSettled)) continue
           unaffected += Math.sign(names.size)
           assert.deepEqual(decide(allocator, it, now).result, result)
         }
@@ -143,7 +149,7 @@ test('ipam/indexes: a change of pools changes no decision about a Service that i
     }),
     { numRuns: 1000 },
   )
-  assert.ok(unaffected > 500)
+  assert.ok(unaffected > 500 && withSolePool > 100)
 })
 
 test('ipam/indexes: a freed address gives nothing to a waiting Service that it does not affect', () => {
