@@ -81,3 +81,28 @@ test('config-events: a long check pauses, and changes in that time cause another
   await clock.advance(60_000)
   assert.deepEqual(events, ['ConfigurationError b', 'RoutingLoop wide'])
 })
+
+test('config-events: a check skips faultless L2Advertisements, and repeats no event of the others', async (t) => {
+  const [cluster, clock] = [new FakeCluster(), new FakeClock()]
+  const ref = (name: string) => ({ namespace: 'n', name })
+  const create = (name: string) => cluster.create(L2_ADVERTISEMENTS, { metadata: ref(name) })
+  const setInterfaces = async (name: string, interfaces: readonly string[]) => {
+    await cluster.patch(L2_ADVERTISEMENTS, ref(name), { spec: { interfaces } })
+    await flushPromises()
+  }
+  const COUNT = 50
+  for (let i = 0; i < COUNT; i++) await create(`a${i}`)
+  const events: string[] = []
+  recordConfigEvents({ cluster, clock, signal: t.signal }, 'n', ({ metadata }) => {
+    events.push(metadata.name)
+  })
+  await flushPromises()
+  // Each step reads the clock.
+  const now = t.mock.method(clock, 'now')
+  await setInterfaces('a0', ['eth0', 'eth0'])
+  assert.ok(now.mock.callCount() < COUNT)
+  await setInterfaces('a1', ['eth0', 'eth0'])
+  await setInterfaces('a0', ['eth0'])
+  await setInterfaces('a0', ['eth0', 'eth0'])
+  assert.deepEqual(events, ['a0', 'a1', 'a0'])
+})

@@ -50,6 +50,8 @@ export function recordConfigEvents(
   const { clock, signal } = deps
   /** Messages of the last check, by reason and uid of the object. */
   let recorded: ReadonlyMap<string, string> = new Map()
+  /** L2Advertisements without problems or warnings. No other object can change that, so a check skips them. */
+  const faultless = new WeakSet<KubeObject>()
   let [isBusy, isOutdated] = [false, false]
   const informers = new InformerGroup(deps, () => void checkSoon())
   const watch = (resource: Resource) => informers.watchSpecs(resource, { namespace })
@@ -93,7 +95,9 @@ export function recordConfigEvents(
 
   function* check(): Steps {
     const kinds = [peers, advertisements, profiles, communities, l2Advertisements]
-    const lists = new Map(kinds.map((store) => [store.resource, list(store)]))
+    const lists = new Map(
+      kinds.map((store) => [store.resource, list(store).filter((it) => !faultless.has(it))]),
+    )
     const poolObjects = readsPools() ? list(pools) : []
     for (const object of poolObjects) yield void parsePool(object, [])
     for (const [resource, objects] of lists) {
@@ -132,6 +136,9 @@ export function recordConfigEvents(
           own.map((problem) => formatProblem(problem, name)),
         )
         record('FieldIgnored', alone.warnings)
+        if (resource === L2_ADVERTISEMENTS && own.length + alone.warnings.length === 0) {
+          faultless.add(object)
+        }
         if (resource === BGP_ADVERTISEMENTS) {
           record('RoutingLoop', findLoopWarnings(object, validPools))
         }
