@@ -109,8 +109,9 @@ export class ActivePools {
     const before = this.#pools ?? new Map<string, Pool>()
     const differing = changedKeys(before, parsed.config.pools)
     // The allocator keeps its indexes for each pool that is the same object.
-    const pools = new Map(parsed.config.pools)
-    before.forEach((pool, name) => differing.has(name) || pools.set(name, pool))
+    const equal = changedKeys(before, parsed.config.pools, Object.is).difference(differing)
+    const kept = equal.size > 0 ? [...before].filter(([name]) => equal.has(name)) : undefined
+    const pools = kept ? new Map([...parsed.config.pools, ...kept]) : parsed.config.pools
     const options = new Map(this.#options)
     const edited = this.#edited.union(differing)
     this.#edited = new Set()

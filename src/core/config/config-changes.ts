@@ -1,17 +1,26 @@
 /** Compares two versions of the configuration, so that a change costs only what it concerns. */
 import { isDeepStrictEqual } from 'node:util'
+import { countCommonEnds, findChangedItems, haveSameItems } from '../list-changes.ts'
 import { memoize } from '../memoize.ts'
 import type { Config, L2Advertisement } from './model.ts'
 
-/** Returns the keys that are new, gone, or have another value. Unchanged values are mostly identical, which is fast. */
+/** Returns the keys that are new, gone, or have another value. Unchanged values are mostly identical and in the same order, which is fast. */
 export function changedKeys<T>(
   before: ReadonlyMap<string, T>,
   after: ReadonlyMap<string, T>,
+  isEqual: (a: T | undefined, b: T | undefined) => boolean = isSame,
 ): Set<string> {
-  const changed = new Set<string>()
-  before.forEach((_, key) => after.has(key) || changed.add(key))
-  after.forEach((value, key) => isSame(before.get(key), value) || changed.add(key))
-  return changed
+  const [earlier, current] = [[...before.keys()], [...after.keys()]]
+  const ofKeys = countCommonEnds(earlier, current)
+  const ofValues = countCommonEnds([...before.values()], [...after.values()])
+  const start = Math.min(ofKeys[0], ofValues[0])
+  // If the keys are the same, their common start is all of them.
+  const end = haveSameItems(earlier, current) ? ofValues[1] : Math.min(ofKeys[1], ofValues[1])
+  const middleOf = (keys: readonly string[]) => keys.slice(start, keys.length - end)
+  return new Set([
+    ...middleOf(earlier).filter((key) => !after.has(key)),
+    ...middleOf(current).filter((key) => !isEqual(before.get(key), after.get(key))),
+  ])
 }
 
 const isSame = (a: unknown, b: unknown): boolean => a === b || isDeepStrictEqual(a, b)
@@ -24,8 +33,9 @@ export function changedPools(before: Config, after: Config): ReadonlySet<string>
   const differences = memoize((a: readonly string[]) =>
     memoize((b: readonly string[]) => [...new Set(a).symmetricDifference(new Set(b))]),
   )
-  const rest = new Map(before.l2Advertisements.map((it) => [it.name, it]))
-  for (const current of after.l2Advertisements) {
+  const { removed, added } = findChangedItems(before.l2Advertisements, after.l2Advertisements)
+  const rest = new Map(removed.map((it) => [it.name, it]))
+  for (const current of added) {
     const earlier = rest.get(current.name)
     if (!earlier || !hasSameRules(earlier, current)) {
       whole.add(current.pools)

@@ -3,14 +3,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
-import { rangeContains } from '../net/ip-range.ts'
-import { changedPools } from './config-changes.ts'
+import { rangeContains, rangesOverlap } from '../net/ip-range.ts'
+import { changedKeys, changedPools } from './config-changes.ts'
 import { indexByLabels, indexBySelectors } from './label-index.ts'
 import { selectorMatches } from './label-selector.ts'
 import type { LabelSelector, Labels } from './label-selector.ts'
 import type { Config } from './model.ts'
+import { parseBgp } from './parse/bgp.ts'
 import { parseConfig } from './parse/config.ts'
-import { advertisementsOfPool, poolsAt } from './pool-index.ts'
+import { advertisementsOfPool, allRangesOf, areDisjoint, poolsAt } from './pool-index.ts'
 
 const key = fc.constantFrom('a', 'b', 'constructor')
 const value = fc.constantFrom('x', 'y', '')
@@ -92,6 +93,9 @@ test('config/pool-index: finds the pools of an address or an advertisement, and 
         )
         assert.deepEqual(poolsAt(config.pools, ip), expected)
       }
+      const ranges = all.flatMap(allRangesOf)
+      const hasOverlap = ranges.some((a, i) => ranges.slice(0, i).some((b) => rangesOverlap(a, b)))
+      assert.equal(areDisjoint(config.pools), !hasOverlap)
       for (const { metadata, spec } of input.l2Advertisements) {
         const { ipAddressPools: names = [], ipAddressPoolSelectors: list = [] } = spec
         const expected = all.filter(
@@ -140,6 +144,72 @@ test('config/config-changes: names exactly the pools that differ, or whose adver
     }),
     { numRuns: 500 },
   )
+})
+
+test('config/config-changes: finds the changed keys of two maps, in any order', () => {
+  const map = fc.array(fc.tuple(name, fc.nat(1)), { maxLength: 6 }).map((it) => new Map(it))
+  fc.assert(
+    fc.property(map, map, (before, after) => {
+      const expected = NAMES.filter((it) => before.get(it) !== after.get(it))
+      assert.deepEqual([...changedKeys(before, after)].sort(), expected)
+    }),
+    { numRuns: 2000 },
+  )
+})
+
+test('config/parse: after each of a series of changes, the result is that of new objects', () => {
+  /** More pools than an advertisement tests one by one. */
+  const many = Array.from({ length: 9 }, (_, i) => ({
+    metadata: { name: `many-${i}`, labels: { a: 'x' } },
+    spec: { addresses: [`0.0.1.${i}/32`] },
+  }))
+  const parse = (pools: readonly unknown[], list: readonly { readonly spec: object }[]) => {
+    const config = toConfig({ pools, l2Advertisements: list })
+    const { advertisements } = parseBgp({ bgpAdvertisements: list }, [...config.pools.values()], [])
+    return { config, advertisements }
+  }
+  const step = fc.record({
+    set: fc.array(pool, { maxLength: 2 }),
+    deleted: fc.subarray(NAMES, { maxLength: 1 }),
+    more: fc.constantFrom([], [], [], many),
+  })
+  const selecting = fc.record({
+    ipAddressPools: fc.subarray(NAMES),
+    ipAddressPoolSelectors: fc.uniqueArray(selector, { maxLength: 2 }),
+  })
+  const list = fc.uniqueArray(
+    fc.record({ metadata: fc.record({ name }), spec: selecting }),
+    byOwnName,
+  )
+  fc.assert(
+    fc.property(list, fc.array(step), (advertisements, steps) => {
+      const pools = new Map<string, unknown>()
+      for (const { set, deleted, more } of steps) {
+        for (const it of set) pools.set(it.metadata.name, it)
+        for (const it of deleted) pools.delete(it)
+        const all = [...pools.values(), ...more]
+        const expected = parse(structuredClone(all), structuredClone(advertisements))
+        assert.deepEqual(parse(all, advertisements), expected)
+      }
+    }),
+    { numRuns: 300 },
+  )
+})
+
+test('config/parse: a new pool leaves the advertisements of other pools identical', () => {
+  const poolOf = (i: number) => ({
+    metadata: { name: `p${i}`, labels: { tenant: `${i}` } },
+    spec: { addresses: [`10.0.${i}.0/24`] },
+  })
+  const l2Advertisements = [0, 1].map((i) => ({
+    metadata: { name: `a${i}` },
+    spec: { ipAddressPoolSelectors: [{ matchLabels: { tenant: `${i}` } }] },
+  }))
+  const first = poolOf(0)
+  const before = toConfig({ pools: [first], l2Advertisements })
+  const after = toConfig({ pools: [first, poolOf(1)], l2Advertisements })
+  assert.equal(after.l2Advertisements[0], before.l2Advertisements[0])
+  assert.deepEqual(after.l2Advertisements[1]?.pools, ['p1'])
 })
 
 test('config/parse: an object that it has seen gives the identical pool, and its problems again', () => {

@@ -2,6 +2,7 @@
 import { byName } from '../compare.ts'
 import { memoize } from '../memoize.ts'
 import type { Ip } from '../net/ip.ts'
+import type { IpRange } from '../net/ip-range.ts'
 import { indexRanges } from '../net/sorted-ranges.ts'
 import { indexByLabels } from './label-index.ts'
 import type { LabelSelector } from './label-selector.ts'
@@ -32,11 +33,13 @@ export function poolsAt(pools: Config['pools'], ip: Ip): readonly Pool[] {
   return found.length < 2 ? found : [...new Set(found)].sort(byName)
 }
 
-const poolsByAddress = memoize((pools: Config['pools']) =>
-  indexRanges(pools.values(), ({ ranges, overlaps }) =>
-    overlaps ? [...ranges, ...overlaps] : ranges,
-  ),
-)
+/** Returns whether no two ranges overlap, neither within a pool nor between pools. */
+export const areDisjoint = (pools: Config['pools']): boolean => poolsByAddress(pools).isDisjoint
+
+export const allRangesOf = ({ ranges, overlaps }: Pool): readonly IpRange[] =>
+  overlaps ? [...ranges, ...overlaps] : ranges
+
+const poolsByAddress = memoize((pools: Config['pools']) => indexRanges(pools.values(), allRangesOf))
 
 interface Advertisement {
   readonly name: string

@@ -1,4 +1,5 @@
 /** The part of the ledger that knows the pools: their options, their special addresses, and the index of their ranges. */
+import { changedKeys } from '../config/config-changes.ts'
 import type { Labels } from '../config/label-selector.ts'
 import type { Pool, Service } from '../config/model.ts'
 import type { PoolOptions } from '../config/parse/pool-annotations.ts'
@@ -56,17 +57,15 @@ export class PoolTable {
     pools: ReadonlyMap<string, Pool>,
     options: ReadonlyMap<string, AllocationOptions> = new Map(),
   ): ReadonlySet<string> {
-    const changed = [...this.#pools.keys()].filter((name) => !pools.has(name))
-    pools.forEach((pool, name) => {
-      const isSame = pool === this.#pools.get(name) && options.get(name) === this.#options.get(name)
-      if (!isSame) changed.push(name)
-    })
+    const withOtherOptions = [...changedKeys(this.#options, options, Object.is)]
+    const changed = changedKeys(this.#pools, pools, Object.is)
+    for (const name of withOtherOptions) if (pools.has(name)) changed.add(name)
     this.#pools = pools
     this.#options = options
-    this.#hasOverlaps = pools.values().some(({ overlaps }) => overlaps)
+    this.#hasOverlaps = [...pools.values()].some(({ overlaps }) => overlaps)
     for (const name of changed) this.#seenPools.add(name)
-    this.#indexPools(changed)
-    return new Set(changed)
+    this.#indexPools([...changed])
+    return changed
   }
 
   get seenPools(): ReadonlySet<string> {

@@ -1,5 +1,5 @@
 /** Operations on sorted lists of address ranges. */
-import type { Family, Ip } from './ip.ts'
+import type { Ip } from './ip.ts'
 import { rangeContains, rangesOverlap } from './ip-range.ts'
 import type { IpRange } from './ip-range.ts'
 
@@ -23,26 +23,57 @@ export function indexOfRange(sorted: readonly IpRange[], ip: Ip): number {
   return -1
 }
 
-/** Returns a function that finds the item of each range that contains an address. The ranges may overlap. */
+/** A range of an item, in a sorted list of ranges that may overlap. */
+interface RangeEntry<T> extends IpRange {
+  readonly item: T
+  /** Highest address of this range and of those of its family before it. */
+  reach: bigint
+}
+
+export interface RangeIndex<T> {
+  /** Returns the item of each range that contains the address. */
+  (ip: Ip): T[]
+  /** No two ranges overlap. */
+  readonly isDisjoint: boolean
+}
+
+/** The ranges may overlap. */
 export function indexRanges<T>(
   items: Iterable<T>,
   rangesOf: (item: T) => readonly IpRange[],
-): (ip: Ip) => T[] {
-  const entries = [...items].flatMap((item) => rangesOf(item).map((range) => ({ item, range })))
-  /** Each has the entries that overlap each other: mostly one. */
-  const spans: { family: Family; first: bigint; last: bigint; entries: typeof entries }[] = []
-  for (const entry of entries.sort((a, b) => compareRanges(a.range, b.range))) {
-    const { family, first, last } = entry.range
-    const span = spans.at(-1)
-    if (span && rangesOverlap(span, entry.range)) {
-      span.entries.push(entry)
-      if (last > span.last) span.last = last
-    } else spans.push({ family, first, last, entries: [entry] })
+): RangeIndex<T> {
+  const entries: RangeEntry<T>[] = []
+  for (const item of items) {
+    for (const { family, first, last } of rangesOf(item))
+      entries.push({ family, first, last, item, reach: last })
   }
-  return (ip) =>
-    (spans[indexOfRange(spans, ip)]?.entries ?? [])
-      .filter(({ range }) => rangeContains(range, ip))
-      .map(({ item }) => item)
+  let isDisjoint = true
+  entries.sort(compareRanges).forEach((entry, index) => {
+    const previous = index > 0 ? entries[index - 1] : undefined
+    if (previous?.family !== entry.family || previous.reach < entry.first) return
+    isDisjoint = false
+    if (previous.reach > entry.last) entry.reach = previous.reach
+  })
+  return Object.assign((ip: Ip) => findItems(entries, ip), { isDisjoint })
+}
+
+function findItems<T>(entries: readonly RangeEntry<T>[], ip: Ip): T[] {
+  // Binary search for the first entry that reaches the address.
+  let low = 0
+  let high = entries.length
+  while (low < high) {
+    const middle = (low + high) >> 1
+    const { family, reach } = entries[middle] as RangeEntry<T>
+    if (family === ip.family ? reach < ip.value : family < ip.family) low = middle + 1
+    else high = middle
+  }
+  const found: T[] = []
+  for (; low < entries.length; low++) {
+    const entry = entries[low] as RangeEntry<T>
+    if (entry.family !== ip.family || entry.first > ip.value) break
+    if (entry.last >= ip.value) found.push(entry.item)
+  }
+  return found
 }
 
 /** Returns the parts of `ranges` inside `outer`: sorted, overlaps merged. */

@@ -3,7 +3,7 @@
  * class a pool lists (core/election/candidates/other-classes.ts).
  */
 import { changedPools } from '../../core/config/config-changes.ts'
-import type { Config, Endpoint, Service } from '../../core/config/model.ts'
+import type { Config, Endpoint, Pool, Service } from '../../core/config/model.ts'
 import { addressKey } from '../../core/election/candidates/node-index.ts'
 import { announcesClass, withPermittedPools } from '../../core/election/candidates/other-classes.ts'
 import { mayUsePools } from '../../core/election/candidates/service-addresses.ts'
@@ -16,8 +16,8 @@ export interface ServiceWithEndpoints {
   readonly endpoints: readonly Endpoint[]
 }
 
-export const pickPools = ({ pools }: Config, names: readonly string[]): Config['pools'] =>
-  new Map(names.flatMap((name) => pools.get(name) ?? []).map((pool) => [pool.name, pool]))
+export const pickPools = ({ pools }: Config, names: ReadonlySet<string>): readonly Pool[] =>
+  [...names].flatMap((name) => pools.get(name) ?? [])
 
 /** Fields that users can make large, and that only matter for the addresses of a Service. */
 const UNREAD = { labels: {}, annotations: {} } as const
@@ -85,12 +85,11 @@ export class ServiceTable {
 
   /** Returns the Services for which the two configurations can differ. */
   findAffected(before: Config, after: Config): Service[] {
-    const names = [...changedPools(before, after)]
-    const [former, current] = [pickPools(before, names), pickPools(after, names)]
+    const names = changedPools(before, after)
+    const isInChanged = mayUsePools([...pickPools(before, names), ...pickPools(after, names)])
     return [...this.#loadBalancers.values()].filter(
       (it) =>
-        mayUsePools(it, former) ||
-        mayUsePools(it, current) ||
+        isInChanged(it) ||
         announcesClass(before, it.loadBalancerClass) !==
           announcesClass(after, it.loadBalancerClass),
     )

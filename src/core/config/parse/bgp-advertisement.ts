@@ -1,5 +1,6 @@
 /** Parses and validates BGPAdvertisements, with MetalLB's rules and messages (internal/config). */
 import type * as z from 'zod'
+import { haveSameItems } from '../../list-changes.ts'
 import { parseRange } from '../../net/ip-range.ts'
 import type { IpRange } from '../../net/ip-range.ts'
 import { ADDRESS_BITS } from '../../net/ip.ts'
@@ -10,6 +11,7 @@ import type { ConfigProblem } from '../config-problem.ts'
 import { bgpAdvertisementSpec } from '../crd/bgp-advertisement.ts'
 import { checkSelectors } from '../label-selector.ts'
 import type { Pool } from '../model.ts'
+import { PoolSelection } from '../pool-selection.ts'
 import {
   NO_EXPORT,
   classifyCommunity,
@@ -19,7 +21,6 @@ import {
 } from './community.ts'
 import { parseObject, parseOnce } from './object.ts'
 import type { ParsedObject } from './object.ts'
-import { selectAdvertisedPools } from '../pool-index.ts'
 
 type Advertisement = Omit<ParsedObject<z.infer<typeof bgpAdvertisementSpec>>, 'problems'>
 
@@ -46,20 +47,17 @@ export function parseBgpAdvertisement(
   const { ipAddressPools = [], ipAddressPoolSelectors = [], communities = [] } = parsed.spec
   const values = communities.map((text) => aliases.get(text))
   let last = lastResults.get(parsed)
-  const advertised =
-    last?.allPools === pools
-      ? last.result.pools
-      : selectAdvertisedPools(pools, ipAddressPools, ipAddressPoolSelectors)
+  const selection = last?.selection ?? new PoolSelection(ipAddressPools, ipAddressPoolSelectors)
+  const advertised = selection.selectFrom(pools)
   if (
     !last ||
     !haveSameItems(last.result.pools, advertised) ||
     !haveSameItems(last.values, values)
   ) {
     const problems: ConfigProblem[] = []
-    last = { result: resolve(parsed, advertised, aliases, problems), values, problems }
+    last = { result: resolve(parsed, advertised, aliases, problems), values, problems, selection }
     lastResults.set(parsed, last)
   }
-  last.allPools = pools
   all.push(...last.problems)
   return last.result
 }
@@ -69,14 +67,10 @@ interface Resolved {
   /** Of its communities, if they are aliases. */
   readonly values: readonly (string | undefined)[]
   readonly problems: readonly ConfigProblem[]
-  /** The list from which its pools were last selected. */
-  allPools?: readonly Pool[]
+  readonly selection: PoolSelection
 }
 
 const lastResults = new WeakMap<Advertisement, Resolved>()
-
-const haveSameItems = <T>(a: readonly T[], b: readonly T[]): boolean =>
-  a.length === b.length && a.every((it, index) => it === b[index])
 
 const schema = bgpAdvertisementSpec.prefault({})
 

@@ -4,7 +4,8 @@
  */
 import { byName, compareText } from '../../compare.ts'
 import type { ConfigProblem } from '../config-problem.ts'
-import type { Config } from '../model.ts'
+import type { Config, Pool } from '../model.ts'
+import { areDisjoint } from '../pool-index.ts'
 import { parseBgp } from './bgp.ts'
 import type { BgpObjects } from './bgp.ts'
 import { parseL2Advertisement } from './l2-advertisement.ts'
@@ -25,22 +26,35 @@ export type ParsedConfig =
 export function parseConfig(objects: ConfigObjects): ParsedConfig {
   const problems: ConfigProblem[] = []
   const conflicts: ConfigProblem[] = []
-  const pools = separateOverlaps(
-    objects.pools.flatMap((object) => parsePool(object, problems) ?? []).sort(byName),
-    problems,
-    conflicts,
+  const listed = parseAll(objects.pools, (object) => parsePool(object, problems))
+  const index = indexByName(listed)
+  // Files can have two pools of one name.
+  const isDisjoint = index.size === listed.length && areDisjoint(index)
+  const pools = isDisjoint ? listed : separateOverlaps(listed, problems, conflicts)
+  const l2Advertisements = parseAll(objects.l2Advertisements, (object) =>
+    parseL2Advertisement(object, pools, problems),
   )
-  const l2Advertisements = objects.l2Advertisements
-    .flatMap((object) => parseL2Advertisement(object, pools, problems) ?? [])
-    .sort(byName)
   parseBgp(objects, pools, problems)
-  const config = Object.freeze({
-    pools: new Map(pools.map((pool) => [pool.name, pool])),
-    l2Advertisements,
-  })
+  const config = Object.freeze({ pools: isDisjoint ? index : indexByName(pools), l2Advertisements })
   return problems.length === 0
     ? { ok: true, config, conflicts: conflicts.sort(byPlace) }
     : { ok: false, problems: [...problems, ...conflicts].sort(byPlace), usable: config }
+}
+
+/** Returns the valid objects, in order of name. */
+export const parseAll = <T extends { readonly name: string }>(
+  objects: readonly unknown[],
+  parse: (object: unknown) => T | undefined,
+): readonly T[] =>
+  objects
+    .map(parse)
+    .filter((it) => it !== undefined)
+    .sort(byName)
+
+function indexByName(pools: readonly Pool[]): Config['pools'] {
+  const index = new Map<string, Pool>()
+  pools.forEach((pool) => index.set(pool.name, pool))
+  return index
 }
 
 const byPlace = (a: ConfigProblem, b: ConfigProblem): number =>

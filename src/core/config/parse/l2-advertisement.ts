@@ -5,9 +5,10 @@ import type { ConfigProblem } from '../config-problem.ts'
 import { l2AdvertisementSpec } from '../crd/l2-advertisement.ts'
 import { checkSelector, checkSelectors } from '../label-selector.ts'
 import type { L2Advertisement, Pool } from '../model.ts'
-import { selectAdvertisedPools } from '../pool-index.ts'
+import { PoolSelection } from '../pool-selection.ts'
 import { parseObject, parseOnce } from './object.ts'
 
+/** `pools` are in order of name. A change of other pools than its own mostly gives the identical result. */
 export function parseL2Advertisement(
   object: unknown,
   pools: readonly Pool[],
@@ -15,8 +16,19 @@ export function parseL2Advertisement(
 ): L2Advertisement | undefined {
   const parsed = parseAlone(object, all)
   if (!parsed) return undefined
-  const selected = selectAdvertisedPools(pools, parsed.names, parsed.selectors)
-  return { ...parsed.rules, pools: selected === pools ? allNames(pools) : namesOf(selected) }
+  const selected = parsed.selection.selectFrom(pools)
+  if (selected !== parsed.selected) {
+    parsed.selected = selected
+    parsed.result = { ...parsed.result, pools: (selected === pools ? allNames : namesOf)(selected) }
+  }
+  return parsed.result
+}
+
+/** An advertisement with its last result. */
+interface Resolved {
+  readonly selection: PoolSelection
+  selected: readonly Pool[] | undefined
+  result: L2Advertisement
 }
 
 const namesOf = (pools: readonly Pool[]): readonly string[] => pools.map(({ name }) => name)
@@ -26,7 +38,7 @@ const allNames = memoize(namesOf)
 const schema = l2AdvertisementSpec.prefault({})
 
 /** Parses what does not depend on the pools. */
-const parseAlone = parseOnce((object, all) => {
+const parseAlone = parseOnce((object, all): Resolved | undefined => {
   const parsed = parseObject('L2Advertisement', schema, object, all)
   if (!parsed) return undefined
   const { name, spec, problems } = parsed
@@ -40,13 +52,18 @@ const parseAlone = parseOnce((object, all) => {
   preferredNodeSelectors.forEach(({ preference }, index) =>
     checkSelector(`spec.preferredNodeSelectors[${index}].preference`, preference, problems),
   )
-  const rules: Omit<L2Advertisement, 'pools'> = {
+  const result: L2Advertisement = {
     name,
+    pools: [],
     nodeSelectors,
     interfaces,
     serviceSelectors,
     preferredNodeSelectors,
     ...(readAnnotation(parsed.annotations, ALL_NODES) && { allNodes: true }),
   }
-  return { rules, names, selectors: ipAddressPoolSelectors }
+  return {
+    selection: new PoolSelection(names, ipAddressPoolSelectors),
+    selected: undefined,
+    result,
+  }
 })

@@ -12,9 +12,10 @@ import {
 } from '../../config/annotations.ts'
 import { anySelectorMatches } from '../../config/label-selector.ts'
 import type { Config, L2Advertisement, Pool, Service } from '../../config/model.ts'
-import { advertisementsOfPool, poolsAt } from '../../config/pool-index.ts'
+import { advertisementsOfPool, allRangesOf, poolsAt } from '../../config/pool-index.ts'
 import { sameIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
+import { indexRanges } from '../../net/sorted-ranges.ts'
 
 export interface ServiceAddress extends StoredHome {
   readonly ip: Ip
@@ -116,10 +117,14 @@ export const advertisementsOf = (addresses: readonly ServiceAddress[]): L2Advert
   ...new Set(addresses.flatMap(({ advertisements }) => advertisements)),
 ]
 
-/** Returns whether `addressesOf` can choose one of these pools for the Service. */
-export const mayUsePools = ({ annotations, ips }: Service, pools: Config['pools']): boolean =>
-  pools.has(annotations[ALLOCATED_FROM_POOL] ?? '') ||
-  ips.some((ip) => poolsAt(pools, ip).length > 0)
+/** Returns a test for the Services for which `addressesOf` can choose one of these pools. */
+export function mayUsePools(pools: readonly Pool[]): (service: Service) => boolean {
+  const names = new Set(pools.map(({ name }) => name))
+  const findPools = indexRanges(pools, allRangesOf)
+  const isInPools = (ip: Ip) => findPools(ip).length > 0
+  return ({ annotations, ips }) =>
+    ips.some(isInPools) || names.has(annotations[ALLOCATED_FROM_POOL] ?? '')
+}
 
 /** Returns whether the ranges of a pool contain the address, whichever Service has it. */
 export const isInPool = (ip: Ip, config: Config): boolean => poolsAt(config.pools, ip).length > 0
