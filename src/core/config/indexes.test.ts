@@ -170,6 +170,7 @@ test('config/parse: after each of a series of changes, the result is that of new
   }
   const step = fc.record({
     set: fc.array(pool, { maxLength: 2 }),
+    edited: fc.subarray(NAMES, { maxLength: 1 }),
     deleted: fc.subarray(NAMES, { maxLength: 1 }),
     more: fc.constantFrom([], [], [], many),
   })
@@ -183,9 +184,10 @@ test('config/parse: after each of a series of changes, the result is that of new
   )
   fc.assert(
     fc.property(list, fc.array(step), (advertisements, steps) => {
-      const pools = new Map<string, unknown>()
-      for (const { set, deleted, more } of steps) {
+      const pools = new Map<string, object>()
+      for (const { set, edited, deleted, more } of steps) {
         for (const it of set) pools.set(it.metadata.name, it)
+        for (const [key, it] of pools) if (edited.includes(key)) pools.set(key, { ...it })
         for (const it of deleted) pools.delete(it)
         const all = [...pools.values(), ...more]
         const expected = parse(structuredClone(all), structuredClone(advertisements))

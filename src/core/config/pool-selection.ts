@@ -1,4 +1,5 @@
 /** Pools of one advertisement. A change of a few pools costs each of thousands of advertisements only a test of those. */
+import { isDeepStrictEqual } from 'node:util'
 import { byName } from '../compare.ts'
 import { findChangedItems } from '../list-changes.ts'
 import { memoize } from '../memoize.ts'
@@ -15,8 +16,11 @@ const findChanges = memoize((after: readonly Pool[]) =>
   memoize((before: readonly Pool[]) => {
     if (Math.abs(after.length - before.length) > MAX_CHANGED_POOLS) return undefined
     const { removed, added } = findChangedItems(before, after)
-    const all = [...removed, ...added]
-    return all.length > MAX_CHANGED_POOLS ? undefined : { removed, added, all }
+    if (removed.length + added.length > MAX_CHANGED_POOLS) return undefined
+    // An advertisement selects another version of a pool with the same labels only if it has selected the last one.
+    const isEdited = ({ name, labels }: Pool) =>
+      removed.some((it) => it.name === name && isDeepStrictEqual(it.labels, labels))
+    return { removed, added, unknown: added.filter((it) => !isEdited(it)) }
   }),
 )
 
@@ -38,7 +42,10 @@ export class PoolSelection {
     const changes = this.#pools && findChanges(pools)(this.#pools)
     this.#pools = pools
     if (!changes) this.#selected = selectAdvertisedPools(pools, this.#names, this.#selectors)
-    else if (changes.all.some((it) => this.#selects(it))) {
+    else if (
+      changes.removed.some((it) => this.#selected.includes(it)) ||
+      changes.unknown.some((it) => this.#selects(it))
+    ) {
       const kept = this.#selected.filter((it) => !changes.removed.includes(it))
       this.#selected = kept.concat(changes.added.filter((it) => this.#selects(it))).sort(byName)
     }

@@ -119,11 +119,12 @@ export const advertisementsOf = (addresses: readonly ServiceAddress[]): L2Advert
 
 /** Returns a test for the Services for which `addressesOf` can choose one of these pools. */
 export function mayUsePools(pools: readonly Pool[]): (service: Service) => boolean {
-  const names = new Set(pools.map(({ name }) => name))
+  const fallbacks = new Set(pools.filter((it) => it.isIncomplete).map(({ name }) => name))
   const findPools = indexRanges(pools, allRangesOf)
   const isInPools = (ip: Ip) => findPools(ip).length > 0
   return ({ annotations, ips }) =>
-    ips.some(isInPools) || names.has(annotations[ALLOCATED_FROM_POOL] ?? '')
+    ips.some(isInPools) ||
+    (fallbacks.size > 0 && fallbacks.has(annotations[ALLOCATED_FROM_POOL] ?? ''))
 }
 
 /** Returns whether the ranges of a pool contain the address, whichever Service has it. */
