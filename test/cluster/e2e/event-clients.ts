@@ -10,6 +10,7 @@ import type { ClientKind } from '../../bench/open-connections-client.ts'
 import { closeConnections, createServices, openKinds } from '../../bench/open-connections-run.ts'
 import { inspectArp } from '../../support/lab/network/arp-inspection.ts'
 import { backendContainer } from '../../support/lab/clients/backend.ts'
+import { forgetConnections } from '../../support/lab/clients/connection-paths.ts'
 import { Ecmp } from '../../support/lab/network/ecmp.ts'
 import {
   externalIp,
@@ -189,7 +190,7 @@ export function stageAt(
     await ecmp.nextHops()
     const inspection = await inspectArp(lab)
     try {
-      await gatherAt(node)
+      await Promise.all([gatherAt(node), forgetConnections(lab)])
       const assertEgress = await watchEgress()
       await event()
       await assertEgress()

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import type { Connection } from '../../bench/open-connections-client.ts'
 import { closeConnections, listConnections, openKinds } from '../../bench/open-connections-run.ts'
-import { dependsOn, readEntries, readPaths } from '../../support/lab/clients/connection-paths.ts'
+import { dependsOn, readPaths } from '../../support/lab/clients/connection-paths.ts'
 import type { ConnectionPath } from '../../support/lab/clients/connection-paths.ts'
 import { timeLimit } from '../../support/lab/timing/time-limit.ts'
 import { until } from '../../support/lab/timing/until.ts'
@@ -47,9 +47,8 @@ export async function assertLostConnectionsEnd(
 ): Promise<void> {
   // Not the second network: the lab cuts only the first one.
   const ips = [...hit, ...ecmp.ips]
-  const earlier = await readEntries(lab)
   const client = await openKinds(lab, ips, COUNT_EACH)
-  const pathOf = await readPaths(lab, earlier)
+  const pathOf = await readPaths(lab)
   const place = (it: Connection): Placed => ({
     ...it,
     ...(pathOf(it) ?? assert.fail(`no node knows ${JSON.stringify(it)}`)),

@@ -9,40 +9,33 @@ export interface ConnectionPath {
   readonly podNode: string | undefined
 }
 
-const LIST = 'for f in ipv4 ipv6; do conntrack -L -f $f -p tcp --dport 80 --state ESTABLISHED; done'
+const ENTRY = /dst=(\S+) sport=(\d+) dport=80 src=(\S+)/g
 
-type Nodes = Pick<Lab, 'nodes' | 'exec'>
-
-/** Returns a line for each entry: node, address of the Service, port of the client, and pod. */
-export async function readEntries(lab: Nodes): Promise<ReadonlySet<string>> {
-  const entries = new Set<string>()
-  for (const node of lab.nodes) {
-    const { stdout } = await lab.exec(node, LIST)
-    for (const [, ip, port, pod] of stdout.matchAll(/dst=(\S+) sport=(\d+) dport=80 src=(\S+)/g)) {
-      entries.add(`${node} ${ip} ${port} ${pod}`)
-    }
-  }
-  return entries
-}
+const forEachFamily = (action: string): string =>
+  `for f in ipv4 ipv6; do conntrack -f $f -p tcp --dport 80 ${action}; done`
 
 /**
- * Reads the tables. Returns a function that finds a connection by the address of its Service and the port of the client.
- * `earlier`: the entries before the connections were opened. They count only if there is no other,
- * because a node that has missed the end of a connection keeps it, and the client reuses the port.
+ * Deletes the entries of earlier connections on all nodes. The client may reuse their ports. An old entry would then show a wrong
+ * path, and delay a reset (docs/reference/limits.md, "Waiting clients get no reset").
  */
+export async function forgetConnections(lab: Lab): Promise<void> {
+  await Promise.all(lab.nodes.map((node) => lab.exec(node, forEachFamily('-D'))))
+}
+
+/** Reads the tables. Returns a function that finds a connection by the address of its Service and the port of the client. */
 export async function readPaths(
-  lab: Nodes,
-  earlier: ReadonlySet<string> = new Set(),
+  lab: Lab,
 ): Promise<(connection: { host: string; port: number }) => ConnectionPath | undefined> {
   const nodeOf = (pod: string) =>
     workers(lab.nodes.length).find((node) =>
       podCidrs(node).some((cidr) => pod.startsWith(cidr.replace(/0?\/\d+$/, ''))),
     )?.name
   const paths = new Map<string, ConnectionPath>()
-  const entries = await readEntries(lab)
-  for (const entry of [...entries, ...entries.difference(earlier)]) {
-    const [entryNode = '', ip, port, pod = ''] = entry.split(' ')
-    paths.set(`${ip} ${port}`, { entryNode, podNode: nodeOf(pod) })
+  for (const entryNode of lab.nodes) {
+    const { stdout } = await lab.exec(entryNode, forEachFamily('-L --state ESTABLISHED'))
+    for (const [, ip, port, pod = ''] of stdout.matchAll(ENTRY)) {
+      paths.set(`${ip} ${port}`, { entryNode, podNode: nodeOf(pod) })
+    }
   }
   return ({ host, port }) => paths.get(`${host} ${port}`)
 }
