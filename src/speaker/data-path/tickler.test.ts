@@ -39,12 +39,12 @@ function setUp(count = 1) {
   return { tickler, events, sentAfter }
 }
 
-test('speaker/tickler: each shutdown gives six rounds, also if the node is back soon', async () => {
+test('speaker/tickler: each shutdown gives eight rounds, also if the node is back soon', async () => {
   const { sentAfter, events } = setUp()
   assert.equal(await sentAfter(1000, {}), 1)
   assert.equal(await sentAfter(3000, {}), 4)
-  assert.equal(await sentAfter(60_000), 6)
-  assert.equal(await sentAfter(600_000, {}), 12)
+  assert.equal(await sentAfter(600_000), 8)
+  assert.equal(await sentAfter(600_000, {}), 16)
   assert.deepEqual(events, ['connections-lost', 'connections-lost'])
 })
 
@@ -54,6 +54,12 @@ test('speaker/tickler: two early pauses last over a second, since a keepalive pr
   for (let ms = 0; ms < 5000; ms += 100) counts.push(await sentAfter(100, {}))
   const pausesMs = [1, 2, 3].map((round) => 100 * counts.filter((it) => it === round).length)
   assert.equal(pausesMs.filter((ms) => ms > 1000).length, 2)
+})
+
+test('speaker/tickler: a round of each kind comes after conntrack has forgotten closed connections', async () => {
+  const { sentAfter } = setUp()
+  const inTimeWait = await sentAfter(121_000, {})
+  assert.equal((await sentAfter(60_000, {})) - inTimeWait, 2)
 })
 
 test('speaker/tickler: SYN-ACKs alternate with ACKs that stay just behind the client', async () => {

@@ -13,9 +13,13 @@ export const TICKLES_PER_S = 5000
  * The pause before each round of ACKs. There are several rounds, because TCP repeats no lost ACK,
  * and Linux answers at most two a second. Two pauses exceed a second: the BGP search can drop
  * answers until a second has passed without one (connection-search.ts), and a keepalive probe can
- * spoil one such pause. The late rounds are for a node that writes its rules slowly.
+ * spoil one such pause. The next two rounds are for a node that writes its rules slowly.
+ *
+ * The last two come after two minutes, for which conntrack keeps a closed connection. If an earlier
+ * one with the same client port has passed the node that gets the answer, kube-proxy drops the
+ * answer as invalid until then.
  */
-const PAUSES_MS = [0, 1200, 700, 1200, 10_000, 30_000]
+const PAUSES_MS = [0, 1200, 700, 1200, 10_000, 30_000, 80_000, 1200]
 
 export interface TicklerDeps extends Pick<Host, 'sendAcks'> {
   readonly clock: Clock
