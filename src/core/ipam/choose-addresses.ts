@@ -92,7 +92,7 @@ export class AddressChooser {
     const reserved = this.#ledger.reserved(pool.name)
     const { total } = addresses.count(pool.name, family)
     return special
-      .lastResorts(family, total, (ip) => addresses.poolOf(ip) === pool)
+      .lastResorts(pool, family, total)
       .find(
         (ip) =>
           !reserved.some((range) => rangeContains(range, ip)) &&

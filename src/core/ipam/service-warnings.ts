@@ -83,8 +83,7 @@ export function isInPoolOfNodes({ special, addresses }: AllocatorView, ip: Ip): 
   const pool = special.isOfNode(ip) && addresses.poolOf(ip)
   if (!pool) return false
   const { total } = addresses.count(pool.name, ip.family)
-  const lastResorts = special.lastResorts(ip.family, total, (it) => addresses.poolOf(it) === pool)
-  return includesIp(lastResorts, ip)
+  return includesIp(special.lastResorts(pool, ip.family, total), ip)
 }
 
 /** Returns the external IPs of the Service that are in a pool, but that no Service or node has: they do not work. */

@@ -1,6 +1,7 @@
 /** Addresses that no Service can use, and those that something else uses. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import fc from 'fast-check'
 import {
   createAllocator,
   ip,
@@ -10,6 +11,7 @@ import {
   service,
   sharing,
 } from '../../../test/fakes/services.ts'
+import { rangeContains } from '../net/ip-range.ts'
 import type { ConvergeResult } from './converge.ts'
 import { SpecialAddresses, serviceCidrRange } from './special-addresses.ts'
 import type { AddressUse } from './special-addresses.ts'
@@ -129,4 +131,19 @@ test('ipam/special: warns of an external IP in a pool that no node announces', (
   const corrected = service('s', { externalIPs, loadBalancerIP: '10.0.0.5' })
   assert.doesNotMatch(messages(run(corrected)), /externalIPs/)
   assert.equal(messages(run(service('internal', { externalIPs, type: 'ClusterIP' }))), '')
+})
+
+test('ipam/special: the last resorts of a pool are the external IPs in its ranges, ascending', () => {
+  const ranges = ['10.0.0.8/30', 'fd00::4/126', '10.0.0.2-10.0.0.4', '10.0.0.6/32']
+  const pool = createAllocator({ p: [ranges] }).allocator.pools.get('p') ?? assert.fail()
+  const texts = Array.from({ length: 14 }, (_, i) => [`10.0.0.${i}`, `fd00::${i}`]).flat()
+  fc.assert(
+    fc.property(fc.shuffledSubarray(texts), fc.constantFrom(4, 6), (used, family) => {
+      const special = new SpecialAddresses(used.map((it) => use(it, 'externalIp')))
+      const expected = special.uses
+        .map((it) => it.ip)
+        .filter((it) => it.family === family && pool.ranges.some((its) => rangeContains(its, it)))
+      assert.deepEqual(special.lastResorts(pool, family, 8n), expected)
+    }),
+  )
 })

@@ -8,7 +8,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { compareText } from '../compare.ts'
 import type { InterfaceAddress, UsedAddress } from '../config/crd/configuration-state.ts'
-import type { Node, Service } from '../config/model.ts'
+import type { Node, Pool, Service } from '../config/model.ts'
 import { compareIp, formatIp, parseIps, sameIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import {
@@ -217,11 +217,27 @@ export class SpecialAddresses {
   /**
    * Returns the addresses of a pool for Services that get no other one. `total`: number of its addresses of the family.
    */
-  lastResorts(family: Family, total: bigint, isInPool: (ip: Ip) => boolean): readonly Ip[] {
-    const uses = this.uses.filter(({ ip }) => ip.family === family && isInPool(ip))
+  lastResorts({ ranges }: Pool, family: Family, total: bigint): readonly Ip[] {
+    const uses = ranges
+      .filter((range) => range.family === family)
+      .flatMap(({ first, last }) =>
+        this.uses.slice(this.#countBelow(family, first), this.#countBelow(family, last + 1n)),
+      )
+      .sort((a, b) => compareIp(a.ip, b.ip))
     const ipsOf = (wanted: AddressUse['by']) =>
       uses.filter(({ by }) => by === wanted).map(({ ip }) => ip)
     const nodeIps = ipsOf('node')
     return [...ipsOf('externalIp'), ...(BigInt(nodeIps.length) === total ? nodeIps : [])]
+  }
+
+  /** Returns the number of uses before the address (binary search). */
+  #countBelow(family: Family, value: bigint): number {
+    let [low, high] = [0, this.uses.length]
+    while (low < high) {
+      const middle = (low + high) >> 1
+      if (compareIp((this.uses[middle] as AddressUse).ip, { family, value }) < 0) low = middle + 1
+      else high = middle
+    }
+    return low
   }
 }
