@@ -21,6 +21,7 @@ import { runDoctor } from './doctor/doctor.ts'
 import { planDrain } from './drain.ts'
 import { explain } from './explain/explain.ts'
 import { reportPools } from './pools.ts'
+import { planRebalance } from './rebalance.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
 import { reportStatus } from './status.ts'
 import { locate } from './where.ts'
@@ -50,7 +51,7 @@ const tenants = (size: number): Parts => ({
     return service(`s${i}`, {}, { ips: [ipOf(i)], annotations })
   }),
   pools: times(size, (i) =>
-    pool(`p${i}`, [`${ipOf(i)}/32`, `10.1.0.${i + 1}/32`], {
+    pool(`p${i}`, [`${ipOf(i)}/32`], {
       serviceAllocation: { namespaces: ['default'] },
     }),
   ),
@@ -82,6 +83,13 @@ const CLUSTERS: Readonly<Record<string, (size: number) => Parts>> = {
     ...nodes(size, { [EXCLUDE_LABEL]: '' }),
     l2Statuses: [],
   }),
+  'Services with policy Local, each with a pod on another node': (size) => ({
+    ...nodes(size),
+    services: times(size, (i) =>
+      service(`s${i}`, { externalTrafficPolicy: 'Local' }, { ips: [ipOf(i)], annotations: HOME }),
+    ),
+    endpointSlices: times(size, (i) => slice(`s${i}`, [{ node: 'w1' }, { node: `w${i}` }])),
+  }),
   'Services without a status': () => ({ l2Statuses: [] }),
 }
 
@@ -92,6 +100,7 @@ const REPORTS: Readonly<Record<string, (snapshot: Snapshot) => unknown>> = {
   explain: (it) => explain(it, 's0'),
   doctor: (it) => runDoctor(it, HEALTHY),
   drain: (it) => planDrain(it, 'w1'),
+  rebalance: planRebalance,
 }
 
 for (const [title, partsOf] of Object.entries(CLUSTERS)) {

@@ -5,10 +5,10 @@ import { storedHomeOf } from '../core/election/candidates/service-addresses.ts'
 import { groupAddresses, maxLoad } from '../core/home-nodes/bounded-loads.ts'
 import { memoize } from '../core/memoize.ts'
 import { formatIp } from '../core/net/ip.ts'
+import { spreadEvenly } from './even-spread.ts'
 import { addressesOf } from './snapshot/addresses.ts'
 import { isManaged } from './snapshot/services.ts'
 import { prepareTargets } from './snapshot/move-targets.ts'
-import type { Targets } from './snapshot/move-targets.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
 import { paragraph, table } from './text/text.ts'
 import type { StyledText } from './text/text.ts'
@@ -41,25 +41,11 @@ interface PlacedGroup extends AddressGroup {
   readonly home: string
 }
 
-type MovableGroup = PlacedGroup & Targets
-
 export function planRebalance(snapshot: Snapshot): RebalancePlan {
   const findTargets = prepareTargets(snapshot)
-  const groups = placeGroups(snapshot).map((group) => ({
-    ...group,
-    ...findTargets(group.services),
-  }))
+  const groups = placeGroups(snapshot).map((it) => ({ ...it, targets: findTargets(it.services) }))
   const before = Map.groupBy(groups, ({ home }) => home)
-  const current = new Map<string, Set<MovableGroup>>()
-  for (const [targets, [first]] of Map.groupBy(groups, (it) => it.targets)) {
-    if (targets.isSubsetOf(current)) continue
-    for (const node of first?.order ?? []) if (targets.has(node)) current.set(node, new Set())
-  }
-  for (const [node, its] of before) current.set(node, new Set(its))
-  for (let step = findMove(current); step; step = findMove(current)) {
-    current.get(step.from)?.delete(step.group)
-    current.get(step.to)?.add(step.group)
-  }
+  const current = spreadEvenly(before)
   const moves = [...current].flatMap(([to, its]) =>
     [...its]
       .filter(({ home }) => home !== to)
@@ -73,10 +59,7 @@ export function planRebalance(snapshot: Snapshot): RebalancePlan {
   return { moves, nodes: nodes.sort((a, b) => compareText(a.node, b.node)) }
 }
 
-/**
- * Returns the fullest node that is above the limit for new addresses, and that `rebalance` can relieve. Needs no order of the
- * nodes, which costs a hash for each node and address.
- */
+/** Returns the fullest node that is above the limit for new addresses, and that `rebalance` can relieve. */
 export function findOverloadedNode(snapshot: Snapshot): string | undefined {
   const byHome = Map.groupBy(placeGroups(snapshot), ({ home }) => home)
   const loadOf = (node: string) => byHome.get(node)?.length ?? 0
@@ -85,7 +68,7 @@ export function findOverloadedNode(snapshot: Snapshot): string | undefined {
     [...nodes].reduce((sum, node) => sum + loadOf(node), 0),
   )
   const isAboveLimit = (group: PlacedGroup) => {
-    const { targets } = findTargets(group.services)
+    const targets = findTargets(group.services)
     const [load, own] = [loadOf(group.home), targets.has(group.home) ? 0 : 1]
     return load > maxLoad(sumLoads(targets) + own * load, targets.size + own)
   }
@@ -131,29 +114,4 @@ function groupServices(services: readonly Service[]): readonly AddressGroup[] {
   return [...groups.values()].map((services) => {
     return { services, addresses: addressesOf(services).map(formatIp) }
   })
-}
-
-interface GroupMove {
-  readonly group: MovableGroup
-  readonly from: string
-  readonly to: string
-}
-
-/** Returns the move from the most to the least loaded node; undefined if none makes the spread more even. */
-function findMove(groups: ReadonlyMap<string, ReadonlySet<MovableGroup>>): GroupMove | undefined {
-  const loadOf = (node: string) => groups.get(node)?.size ?? 0
-  const byLoad = [...groups].sort(([, a], [, b]) => b.size - a.size)
-  const minLoad = byLoad.at(-1)?.[1].size ?? 0
-  const findLeast = memoize((nodes: ReadonlySet<string>) => Math.min(...Array.from(nodes, loadOf)))
-  for (const [from, its] of byLoad) {
-    let [best, load]: [MovableGroup | undefined, number] = [undefined, its.size - 1]
-    for (const group of its) {
-      if (load <= minLoad) break
-      if (findLeast(group.targets) < load) [best, load] = [group, findLeast(group.targets)]
-    }
-    // Ranks only the nodes with the lowest load.
-    const [to] = best?.order.filter((node) => loadOf(node) === load && best.targets.has(node)) ?? []
-    if (best && to !== undefined) return { group: best, from, to }
-  }
-  return undefined
 }

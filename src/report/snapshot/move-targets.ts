@@ -6,25 +6,21 @@ import type { NodeGroup, RankedNodes } from '../../core/election/candidates/rank
 import { toEligibilityInput } from './elections.ts'
 import type { Snapshot } from './snapshot.ts'
 
-export interface Targets {
-  /** Nodes that can announce all the Services now. Most addresses have the same, and share the set. */
-  readonly targets: ReadonlySet<string>
-  /** These and other nodes, best first. The order costs a hash for each node. */
-  readonly order: RankedNodes
-}
+/** Nodes that can announce some Services now. Equal sets are one object. */
+export type Targets = ReadonlySet<string>
 
 const groupOf = (nodes: RankedNodes) => (nodes instanceof RankedGroup ? nodes.group : undefined)
 
 /** Returns a function for the Services that move together. */
 export function prepareTargets(snapshot: Snapshot): (services: readonly Service[]) => Targets {
   /** By the home candidates, and then by the eligible nodes. */
-  const shared = new Map<NodeGroup | undefined, Map<NodeGroup | undefined, ReadonlySet<string>>>()
+  const shared = new Map<NodeGroup | undefined, Map<NodeGroup | undefined, Targets>>()
+  const byNames = new Map<string, Targets>()
   return (services) => {
     const found = services.map((service) => findCandidates(toEligibilityInput(snapshot, service)))
     const homes = found.map(({ homeCandidates }) => homeCandidates)
     const addresses = found.flatMap(({ candidates }) => candidates)
-    const order = homes[0] ?? []
-    const nodes = addresses[0]?.nodes ?? order
+    const nodes = addresses[0]?.nodes ?? homes[0] ?? []
     const isTarget = (node: string) =>
       snapshot.speakers.get(node)?.ready === true &&
       homes.every((it) => it.includes(node)) &&
@@ -32,18 +28,21 @@ export function prepareTargets(snapshot: Snapshot): (services: readonly Service[
         (it) => withoutCordoned(it).includes(node) && it.endpointGaps?.[node] === undefined,
       )
     const list = () => {
-      const targets = new Set<string>()
-      nodes.forEach((node) => isTarget(node) && targets.add(node))
+      const names: string[] = []
+      nodes.forEach((node) => isTarget(node) && names.push(node))
+      const key = names.sort().join()
+      const targets = byNames.get(key) ?? new Set(names)
+      byNames.set(key, targets)
       return targets
     }
-    const [home, eligible] = [groupOf(order), groupOf(addresses[0]?.nodes ?? [])]
+    const [home, eligible] = [groupOf(homes[0] ?? []), groupOf(addresses[0]?.nodes ?? [])]
     const isUsual =
       homes.every((it) => home && groupOf(it) === home) &&
       addresses.every((it) => eligible && groupOf(it.nodes) === eligible && !it.endpointGaps)
-    if (!isUsual) return { targets: list(), order }
-    const known = shared.get(home) ?? new Map<NodeGroup | undefined, ReadonlySet<string>>()
+    if (!isUsual) return list()
+    const known = shared.get(home) ?? new Map<NodeGroup | undefined, Targets>()
     const targets = known.get(eligible) ?? list()
     shared.set(home, known.set(eligible, targets))
-    return { targets, order }
+    return targets
   }
 }
