@@ -7,6 +7,7 @@ import { ApiError } from '../ports/cluster.ts'
 import { PODS } from '../ports/resources.ts'
 import type { L2Status } from '../core/cluster-objects/objects.ts'
 import type { PodObject } from '../core/cluster-objects/pods.ts'
+import { completeViews } from '../report/snapshot/brief-views.ts'
 import type { ReadResult } from '../report/snapshot/read-result.ts'
 import { findServices } from '../report/snapshot/services.ts'
 import { parseSpeakerView } from '../report/snapshot/speaker-views.ts'
@@ -26,6 +27,8 @@ const MAX_PARALLEL = 20
 const MAX_SAMPLE = 20
 /** Speakers in the sample that are not ready: they often know why. */
 const MAX_NOT_READY = 5
+/** Digests in one request. Only the latest matter while the cluster changes. */
+const MAX_KNOWN = 20
 
 /** Returns all speakers of a small cluster; of a large one, those of the `relevant` nodes and some others. */
 export function selectSpeakers(
@@ -55,28 +58,34 @@ export function findRelevantNodes(
   ])
 }
 
-/** Queries a few speakers at a time. */
+/** Queries a few speakers at a time. One that agrees with an earlier one sends a brief view. */
 export async function readSpeakerViews(
   connection: Connection,
   speakers: readonly PodObject[],
 ): Promise<SpeakerViewResults> {
   const views: SpeakerViewResults[number][] = []
+  const digests = new Set<string>()
   const entries = speakers.entries()
   const work = async () => {
     // All workers share the iterator.
     for (const [i, pod] of entries) {
-      views[i] = { node: pod.node || pod.name, view: await readSpeakerView(connection, pod) }
+      const view = await readSpeakerView(connection, pod, [...digests].slice(-MAX_KNOWN))
+      if (view.value?.digest !== undefined && !view.value.isBrief) digests.add(view.value.digest)
+      views[i] = { node: pod.node || pod.name, view }
     }
   }
   await Promise.all(Array.from({ length: MAX_PARALLEL }, work))
-  return views
+  return completeViews(views)
 }
 
 async function readSpeakerView(
   connection: Connection,
   { name, images }: PodObject,
+  known: readonly string[],
 ): Promise<ReadResult<SpeakerView>> {
-  const result = await fetchFromSpeaker(connection, name, VIEW_PATH, {
+  const query = new URLSearchParams(known.map((it): [string, string] => ['known', it]))
+  const path = known.length > 0 ? `${VIEW_PATH}?${query.toString()}` : VIEW_PATH
+  const result = await fetchFromSpeaker(connection, name, path, {
     // An image from a mirror can have any name.
     explainStatus: (status) =>
       status === 404 ? `the pod is gone, or it is not Bellwether's: ${NO_VIEW}` : undefined,

@@ -1,7 +1,8 @@
 /** `members`: compares the gossip views of all speakers, to find partitions and disagreement about owners. */
 import { listReachable } from '../core/reachable.ts'
+import { findDisputedIps } from './snapshot/brief-views.ts'
 import type { Snapshot } from './snapshot/snapshot.ts'
-import { hasJoined, isLiveMember } from './snapshot/speaker-views.ts'
+import { hasJoined, isLiveMember, membersByName } from './snapshot/speaker-views.ts'
 import type { ReportedMember, SpeakerView } from './snapshot/speaker-views.ts'
 import { paragraph, table } from './text/text.ts'
 import type { Span, StyledText } from './text/text.ts'
@@ -37,35 +38,32 @@ export interface DisputedAddress {
   readonly owners: Readonly<Record<string, string>>
 }
 
-interface Observer {
-  readonly node: string
-  readonly members: ReadonlyMap<string, ReportedMember>
-}
+type Members = ReadonlyMap<string, ReportedMember>
+
+/** By node. Speakers with brief views share one object. */
+type Observers = ReadonlyMap<string, Members>
 
 export function reportMembers({
   views,
   unavailable,
 }: Pick<Snapshot, 'views' | 'unavailable'>): MembersReport {
-  const observers: Observer[] = []
+  const observers = new Map<string, Members>()
   const missing: { node: string; reason: string }[] = []
   if (unavailable.pods !== undefined) missing.push({ node: 'all', reason: unavailable.pods })
   for (const { node, view } of views) {
     if (view.unavailable !== undefined) missing.push({ node, reason: view.unavailable })
     else if (!view.value.gossip)
       missing.push({ node, reason: 'memberlist is disabled, or its thread does not respond' })
-    else if (hasJoined(view.value))
-      observers.push({
-        node,
-        members: new Map(view.value.gossip.members.map((it) => [it.name, it])),
-      })
+    else if (hasJoined(view.value)) observers.set(node, membersByName(view.value.gossip))
     else missing.push({ node, reason: 'the speaker is starting, and has not joined the others' })
   }
-  const names = new Set(observers.flatMap((it) => [...it.members.keys()]))
-  const members = [...names].sort().map((name) => toMemberRow(name, observers))
+  const lists = [...new Set(observers.values())]
+  const names = new Set(lists.flatMap((it) => [...it.keys()]))
+  const members = [...names].sort().map((name) => toMemberRow(name, lists, observers))
   const disputed = findDisputed(views.flatMap(({ view }) => view.value ?? []))
   return {
     agreed: disputed.length === 0 && members.every(({ state }) => state !== 'disputed'),
-    observers: observers.map(({ node }) => node).sort(),
+    observers: [...observers.keys()].sort(),
     unavailable: missing,
     members,
     disputed,
@@ -73,22 +71,21 @@ export function reportMembers({
   }
 }
 
-function toMemberRow(name: string, observers: readonly Observer[]): MemberRow {
-  const reports = observers.map(({ node, members }) => ({
-    node,
-    member: members.get(name),
-  }))
-  const own = reports.find(({ node }) => node === name)?.member
-  const best = own ?? reports.find(({ member }) => member)?.member
-  const states = reports.map(({ node, member }) => [node, member?.state ?? 'unknown'] as const)
+/** `lists`: those of the observers, each once. */
+function toMemberRow(name: string, lists: readonly Members[], observers: Observers): MemberRow {
+  const best = observers.get(name)?.get(name) ?? lists.find((it) => it.has(name))?.get(name)
+  const stateIn = (members: Members) => members.get(name)?.state ?? 'unknown'
   return {
     name,
     address: best?.address ?? '',
-    state: combineStates(states.map(([, state]) => state)),
+    state: combineStates(lists.map(stateIn)),
     kind: best?.kind ?? '',
     stable: best?.stable ?? false,
     downInterfaces: Object.keys(best?.interfaceStates ?? {}),
-    stateByObserver: Object.fromEntries(states),
+    // On request: only JSON shows it for each pair of nodes.
+    get stateByObserver() {
+      return Object.fromEntries([...observers].map(([node, members]) => [node, stateIn(members)]))
+    },
   }
 }
 
@@ -104,39 +101,30 @@ function combineStates(states: readonly string[]): string {
 }
 
 /** Groups the observers that see each other alive, directly or through others. */
-function findPartitions(observers: readonly Observer[]): string[][] {
-  const views = new Map(observers.map(({ node, members }) => [node, members]))
+function findPartitions(views: Observers): string[][] {
   const sees = (node: string, other: string) => {
     const member = views.get(node)?.get(other)
     return member !== undefined && isLiveMember(member)
   }
   const rest = new Set([...views.keys()].sort())
   const partitions: string[][] = []
+  const takePeers = (node: string) =>
+    [...rest].filter((it) => sees(node, it) && sees(it, node) && rest.delete(it))
   for (const first of rest) {
-    const peersOf = (node: string) => [...rest].filter((it) => sees(node, it) && sees(it, node))
-    const partition = listReachable(first, peersOf).sort()
-    for (const node of partition) rest.delete(node)
-    partitions.push(partition)
+    rest.delete(first)
+    partitions.push(listReachable(first, takePeers).sort())
   }
   return partitions
 }
 
 function findDisputed(views: readonly Pick<SpeakerView, 'node' | 'owners'>[]): DisputedAddress[] {
   // Copies only the disputed reports: each speaker has one for each Service.
-  const firstOwners = new Map<string, string>()
-  const disputed = new Map<string, [node: string, owner: string][]>()
-  for (const { owners } of views) {
-    for (const { ip, owner = 'none' } of owners) {
-      if (!firstOwners.has(ip)) firstOwners.set(ip, owner)
-      else if (firstOwners.get(ip) !== owner) disputed.set(ip, [])
-    }
-  }
+  const disputed = new Map<string, [node: string, owner: string][]>(
+    [...findDisputedIps(views)].map((ip) => [ip, []]),
+  )
   for (const { node, owners } of views)
     for (const { ip, owner = 'none' } of owners) disputed.get(ip)?.push([node, owner])
-  return [...firstOwners.keys()].flatMap((ip) => {
-    const reports = disputed.get(ip)
-    return reports ? { ip, owners: Object.fromEntries(reports) } : []
-  })
+  return [...disputed].map(([ip, reports]) => ({ ip, owners: Object.fromEntries(reports) }))
 }
 
 export function formatMembers(report: MembersReport): StyledText {
@@ -160,7 +148,7 @@ export function formatMembers(report: MembersReport): StyledText {
 }
 
 function formatRow(member: MemberRow): Span[] {
-  const { name, state, address, kind, stable, downInterfaces, stateByObserver } = member
+  const { name, state, address, kind, stable, downInterfaces } = member
   return [
     name,
     { style: state === 'alive' ? 'ok' : state === 'disputed' ? 'error' : 'warning', text: state },
@@ -168,7 +156,7 @@ function formatRow(member: MemberRow): Span[] {
     kind,
     stable ? 'yes' : 'no',
     downInterfaces.join(', ') || '-',
-    state === 'disputed' ? formatByObserver(stateByObserver) : '',
+    state === 'disputed' ? formatByObserver(member.stateByObserver) : '',
   ]
 }
 

@@ -39,9 +39,8 @@ const inOrder = (a: NodeEvent, b: NodeEvent): number =>
  */
 export function listNodeFailures(index: SnapshotIndex): NodeFailure[] {
   const returned = new Set<string>()
-  const lost = new Set<string>()
-  for (const { gossip } of index.speakerViews.available.values())
-    for (const { name, state } of gossip?.members ?? []) if (state !== 'alive') lost.add(name)
+  const { opinions } = index.speakerViews
+  const lost = new Set(opinions.filter(({ state }) => state !== 'alive').map(({ name }) => name))
   return combineEvents(index.snapshot.nodeEvents).map((failure) => {
     const { node, returnedAt } = failure
     if (returnedAt !== undefined || isAlive(index, failure, lost)) returned.add(node)

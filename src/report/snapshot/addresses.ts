@@ -38,7 +38,8 @@ export function describeAddress(index: SnapshotIndex, ip: Ip): AssignedAddress {
   const pool = findPool(index, ip)
   const bgpNodes = [...new Set(holders.flatMap((service) => index.bgpNodes(service, [ip])))]
   // MetalLB's definition of the status has no time.
-  const ownedMs = index.speakerViews.reportOf(text, node)?.ownedMs
+  const reported = index.speakerViews.reportOf(text, node)
+  const ownedMs = reported?.owner === node ? reported?.ownedMs : undefined
   const since = parseTime(status?.since) ?? (ownedMs === undefined ? undefined : takenAt - ownedMs)
   return {
     ip: text,

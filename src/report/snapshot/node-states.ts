@@ -101,7 +101,10 @@ function prepareFacts(snapshot: Snapshot, views: SpeakerViews): (node: string) =
   const queryFailures = new Map(snapshot.views.map(({ node, view }) => [node, view.kind]))
   const witnesses = [...views.available.values()].filter(hasJoined)
   const opinions = Map.groupBy(
-    witnesses.flatMap(({ node, gossip }) => gossip?.members.filter((it) => it.name !== node) ?? []),
+    [...Map.groupBy(witnesses, ({ gossip }) => gossip)].flatMap(
+      ([gossip, its]) =>
+        gossip?.members.filter(({ name }) => its.some(({ node }) => node !== name)) ?? [],
+    ),
     ({ name }) => name,
   )
   const silences = findReportedSilences(snapshot)
