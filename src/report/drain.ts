@@ -110,11 +110,11 @@ export function describeDrainEffect(snapshot: Snapshot, node: string, facts: Mov
 const listUnreported = (index: SnapshotIndex): { service: string; node: string }[] =>
   index.snapshot.services
     .filter(({ key }) => index.statuses(key).length === 0)
-    .flatMap(({ key }) =>
+    .flatMap((service) =>
       index.elections
-        .expectedOwners(key)
+        .expectedOwners(service)
         .flatMap(({ owner, unserved }) =>
-          owner === undefined || unserved ? [] : { service: key, node: owner },
+          owner === undefined || unserved ? [] : { service: service.key, node: owner },
         ),
     )
 

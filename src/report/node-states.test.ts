@@ -6,7 +6,9 @@ import { healthy, l2Status, node, pod, slice, view } from '../../test/fakes/snap
 import type { Obj, Parts } from '../../test/fakes/snapshot.ts'
 import { NODE_NAME_LABEL } from '../core/config/crd/configuration-state.ts'
 import { buildReport } from '../core/node-failure/report.ts'
+import { finish } from '../core/steps.ts'
 import { reportDashboard } from './dashboard/dashboard-report.ts'
+import type { DashboardReport } from './dashboard/dashboard-report.ts'
 import { runDoctor } from './doctor/doctor.ts'
 import { explain } from './explain/explain.ts'
 import type { NodeState } from './snapshot/node-states.ts'
@@ -161,7 +163,7 @@ function assertOnly(actual: readonly (string | undefined)[], expected: RegExp | 
 
 /** `report`: of `status`, or of the dashboard. */
 function assertOverview(
-  report: Pick<ReturnType<typeof reportDashboard>, 'speakers' | 'problems'>,
+  report: Pick<DashboardReport, 'speakers' | 'problems'>,
   state: NodeState,
 ): void {
   assert.equal(report.speakers.find((it) => it.node === 'w2')?.state, state)
@@ -203,10 +205,7 @@ for (const [name, [scene, state, withoutViews]] of Object.entries(SCENES)) {
     const views = snapshot.views.map((it) => ({ ...it, view: forbidden }))
     assertCommands({ ...snapshot, views }, withoutViews)
     const index = new SnapshotIndex({ ...snapshot, views: [] })
-    assertOverview(
-      reportDashboard(index, new Map(), (all) => all),
-      withoutViews,
-    )
+    assertOverview(finish(reportDashboard(index, new Map(), (all) => all)), withoutViews)
   })
 }
 

@@ -3,12 +3,14 @@ import { EXCLUDE_LABEL } from '../core/election/candidates/eligibility.ts'
 import { formatList } from '../core/format-list.ts'
 import { compareIp } from '../core/net/ip.ts'
 import { parseTime } from '../core/rfc3339.ts'
+import { finish, mapInSteps } from '../core/steps.ts'
+import type { Steps } from '../core/steps.ts'
 import { describeSpeaker } from './explain/node-texts.ts'
 import { formatNodeFailures, listNodeFailures } from './node-failures.ts'
 import type { NodeFailure } from './node-failures.ts'
 import { summarizePools } from './pools.ts'
 import type { AddressUsage, PoolSummary } from './pools.ts'
-import { findProblems, formatProblems } from './problems.ts'
+import { findProblemsInSteps, formatProblems } from './problems.ts'
 import type { ReportedProblem } from './problems.ts'
 import { findOverloadedNode } from './rebalance.ts'
 import { addressesOf, describeAddress, formatNodes } from './snapshot/addresses.ts'
@@ -53,14 +55,23 @@ export interface SpeakerRow {
   readonly member?: string
 }
 
-export function reportStatus(
-  snapshot: Snapshot,
-  index = new SnapshotIndex(snapshot),
-): StatusReport {
+export function reportStatus(snapshot: Snapshot): StatusReport {
+  const index = new SnapshotIndex(snapshot)
+  // MetalLB's election ignores home nodes.
+  const { stable } = index.speakerViews.eligibleMembers([...snapshot.speakers.keys()])
+  const overloadedNode = stable && findOverloadedNode(snapshot)
+  return {
+    ...finish(reportOverview(index)),
+    ...(overloadedNode !== undefined && { overloadedNode }),
+  }
+}
+
+/** Returns the parts that the dashboard shows, too. */
+export function* reportOverview(index: SnapshotIndex): Steps<Omit<StatusReport, 'overloadedNode'>> {
+  const { snapshot } = index
   const { controllers, speakers } = snapshot
-  const addresses = addressesOf(index.services)
-    .sort(compareIp)
-    .map((ip) => describeAddress(index, ip))
+  const ips = addressesOf(index.services).sort(compareIp)
+  const addresses = yield* mapInSteps(ips, (ip) => describeAddress(index, ip))
   const { available, unavailable } = index.speakerViews
   const missingViews = [...unavailable].map(([node, reason]): [string, string] => [
     `speaker of ${node}`,
@@ -77,11 +88,10 @@ export function reportStatus(
     const text = `${unreported[0].error}; these nodes may announce more than is shown`
     missingViews.push([`BGP of ${formatList([...nodes])}`, text])
   }
-  // MetalLB's election ignores home nodes.
-  const { stable } = index.speakerViews.eligibleMembers([...speakers.keys()])
-  const overloadedNode = stable && findOverloadedNode(snapshot)
+  const problems = yield* findProblemsInSteps(index)
+  yield
   return {
-    problems: findProblems(snapshot, index),
+    problems,
     nodeFailures: listNodeFailures(index).map((failure) => {
       const failedAt = parseTime(failure.at)
       const age = failedAt === undefined ? '-' : formatAge(snapshot.takenAt - failedAt)
@@ -92,7 +102,6 @@ export function reportStatus(
       pods: controllers.length,
     },
     speakers: listSpeakers(index, addresses),
-    ...(overloadedNode !== undefined && { overloadedNode }),
     pools: summarizePools(index),
     addresses,
     pending: index.services.filter(({ ingress }) => ingress.length === 0).map(({ key }) => key),

@@ -1,18 +1,15 @@
 /** Time slicing of long work: sockets, timers and the Lease of the same thread must not wait for thousands of Services. */
+import type { Steps } from '../../core/steps.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { delay } from './delay.ts'
 
 /** Far below 100 ms: one turn of the event loop can have slices of several works, and a garbage collection. */
 export const SLICE_MS = 25
 
-/** Work that can pause at each `yield`. */
-export type Steps<T = void> = Generator<void, T>
+export type { Steps }
 
 /** Runs the first slice at once. Returns a promise only if the work has paused, or returns one itself. */
-export function runInSlices(
-  clock: Clock,
-  steps: Steps<void | Promise<void>>,
-): void | Promise<void> {
+export function runInSlices<T = void>(clock: Clock, steps: Steps<T | Promise<T>>): T | Promise<T> {
   const pausesAt = clock.now() + SLICE_MS
   for (;;) {
     const step = steps.next()

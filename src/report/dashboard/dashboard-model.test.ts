@@ -17,6 +17,7 @@ import { DEAD_NODE_REPORT } from '../../core/config/annotations.ts'
 import { NODE_NAME_LABEL } from '../../core/config/crd/configuration-state.ts'
 import { buildNodeFailureEvent } from '../../core/node-failure/action.ts'
 import { findProblems } from '../problems.ts'
+import { finish } from '../../core/steps.ts'
 import type { SnapshotPart } from '../snapshot/snapshot.ts'
 import { GRACE_PERIOD_MS } from './dashboard-model.ts'
 import type { DashboardModel } from './dashboard-model.ts'
@@ -32,13 +33,13 @@ function fill(model: DashboardModel, parts: Parts): void {
 }
 
 const problems = (model: DashboardModel, now: number) =>
-  model.report(now).problems.map(({ severity, object, reason, remedy }) => {
+  finish(model.report(now)).problems.map(({ severity, object, reason, remedy }) => {
     return { severity, object, reason, remedy }
   })
 
 test('dashboard: the owner is the node with the newest status', () => {
   const model = createModel()
-  const owner = () => model.report(0).services.map((it) => it.owner?.node)
+  const owner = () => finish(model.report(0)).services.map((it) => it.owner?.node)
   model.put('services', 'd/a', service('a', '10.0.0.1'))
   model.put('l2Statuses', 'new', status('a', 'n2', '2026-01-01T00:00:02Z'))
   model.put('l2Statuses', 'old', status('a', 'n1', '2026-01-01T00:00:01Z'))
@@ -51,7 +52,7 @@ test('dashboard: Services of another class or type are not shown', () => {
   const model = createModel()
   model.put('services', 'd/a', service('a', '10.0.0.1', { loadBalancerClass: 'other' }))
   model.put('services', 'd/b', service('b', undefined, { type: 'ClusterIP' }))
-  assert.deepEqual(model.report(0).services, [])
+  assert.deepEqual(finish(model.report(0)).services, [])
 })
 
 test('dashboard: node failures appear with their events, and disappear with them', () => {
@@ -65,12 +66,12 @@ test('dashboard: node failures appear with their events, and disappear with them
     })
   put('1', '01', 'removed', 2)
   put('2', '31', 'restored', 2)
-  assert.partialDeepStrictEqual(model.report(0).nodeFailures, [
+  assert.partialDeepStrictEqual(finish(model.report(0)).nodeFailures, [
     { node: 'n1', returnedAt: '2026-01-01T00:00:31Z', endpoints: 'removed: 2 pods of 1 Service' },
   ])
   model.remove('nodeEvents', '2')
   model.remove('nodeEvents', '1')
-  assert.deepEqual(model.report(0).nodeFailures, [])
+  assert.deepEqual(finish(model.report(0)).nodeFailures, [])
 })
 
 test('dashboard: a node without a BGP session announces nothing', () => {
@@ -89,7 +90,7 @@ test('dashboard: a node without a BGP session announces nothing', () => {
       metadata: { name: `speaker-${name}`, labels: { [NODE_NAME_LABEL]: name } },
       status: { bgpSessions: [session] },
     })
-    return model.report(0)
+    return finish(model.report(0))
   }
   assert.equal(putNode('n1', false).services[0]?.bgp, undefined)
   const { services, sessions } = putNode('n2', true)
@@ -142,7 +143,7 @@ test('dashboard: a problem that ends soon is never shown, but all those at the s
   const model = createModel()
   fill(model, { l2Statuses: [l2Status('web', 'w3')] })
   const fail = () => model.put('pods', 'speaker-w1', pod('speaker', 'w1', false))
-  model.report(0)
+  finish(model.report(0))
   fail()
   assert.deepEqual(problems(model, 1000), [])
   model.put('pods', 'speaker-w1', pod('speaker', 'w1'))
@@ -160,7 +161,7 @@ test('dashboard: while a problem is too new to be listed, neither the report nor
     model.put('endpointSlices', 'web', slice('web', [{ node: 'w1', ready }]))
   setReady(true)
   const summarize = (now: number) => {
-    const { problems, hasNewProblems, services } = model.report(now)
+    const { problems, hasNewProblems, services } = finish(model.report(now))
     return [problems.length, hasNewProblems, services[0]?.severity]
   }
   const { takenAt } = healthy({})
@@ -182,7 +183,7 @@ test('dashboard: a dead node is back when all its monitors have withdrawn their 
   }
   const isReadyAfter = (name: string, annotations: object) => {
     model.put('configurationStates', name, { metadata: { name, annotations } })
-    return model.report(Date.parse(since)).speakers.at(-1)?.speaker === 'ready'
+    return finish(model.report(Date.parse(since))).speakers.at(-1)?.speaker === 'ready'
   }
   assert.equal(isReadyAfter('speaker-w1', {}), false)
   assert.equal(isReadyAfter('speaker-w1', dead), false)
@@ -204,7 +205,7 @@ test('dashboard: a failover has only the address that moved, of several ones of 
   move('w2', 'w4', '00')
   move('w4', 'w2', '10')
   assert.deepEqual(
-    Object.values(model.report(0).failovers).map(({ to, addresses }) => [to, addresses]),
+    Object.values(finish(model.report(0)).failovers).map(({ to, addresses }) => [to, addresses]),
     [
       ['w4', ['10.0.0.2']],
       ['w2', ['10.0.0.2']],
@@ -217,7 +218,11 @@ test('dashboard: a Service whose addresses are on several nodes has a row for ea
   const { services, l2Statuses } = severalAddresses()
   fill(model, { services, l2Statuses })
   assert.deepEqual(
-    model.report(0).services.map(({ id, addresses, owner }) => [id, addresses, owner?.node]),
+    finish(model.report(0)).services.map(({ id, addresses, owner }) => [
+      id,
+      addresses,
+      owner?.node,
+    ]),
     [
       ['default/web', ['10.0.0.1'], 'w1'],
       ['default/web 10.0.0.2', ['10.0.0.2'], 'w2'],

@@ -18,11 +18,8 @@ import {
   poolsOf,
 } from '../../core/election/candidates/service-addresses.ts'
 import type { ServiceAddress } from '../../core/election/candidates/service-addresses.ts'
-import { groupByAddress } from '../../core/election/candidates/shared-address.ts'
-import type {
-  VipCandidates,
-  VipCandidatesByIp,
-} from '../../core/election/candidates/shared-address.ts'
+import { mergeServices } from '../../core/election/candidates/shared-address.ts'
+import type { VipCandidates } from '../../core/election/candidates/shared-address.ts'
 import { assignHomeNodes } from '../../core/home-nodes/bounded-loads.ts'
 import { memoize } from '../../core/memoize.ts'
 import { formatIp } from '../../core/net/ip.ts'
@@ -49,10 +46,17 @@ export class Elections {
   readonly #ownersAt = memoize((address: VipCandidates) =>
     Map.groupBy(this.#electOwners(address, this.#members), ({ service }) => service),
   )
-  #addresses: VipCandidatesByIp | undefined
+  readonly #holders: (ip: string) => readonly Service[]
+  readonly #byAddress = new Map<string, VipCandidates | undefined>()
   #homeNodes: ReadonlyMap<string, string> | undefined
 
-  constructor(snapshot: Snapshot, members: EligibleMembers) {
+  /** `holders`: returns the LoadBalancers with an address, oldest first. */
+  constructor(
+    snapshot: Snapshot,
+    members: EligibleMembers,
+    holders: (ip: string) => readonly Service[],
+  ) {
+    this.#holders = holders
     this.#snapshot = snapshot
     this.#members = members
   }
@@ -78,31 +82,38 @@ export class Elections {
 
   /** Returns the node that owns the Service while all nodes are available. */
   homeNode(service: Service): string | undefined {
-    const address = this.addresses.get(this.of(service)?.candidates[0]?.ip ?? '')
+    const address = this.address(this.of(service)?.candidates[0]?.ip ?? '')
     return address && (address.storedHome ?? this.#computeHome(address))
   }
 
   /** Returns the owners of the Service's addresses according to the snapshot. */
-  expectedOwners(service: string): readonly ElectedOwner[] {
-    const own = groupByService(this.addresses).get(service) ?? []
-    return own.flatMap(({ address }) => this.#ownersAt(address).get(service) ?? [])
+  expectedOwners(service: Service): readonly ElectedOwner[] {
+    return (this.of(service)?.candidates ?? []).flatMap(({ ip }) => {
+      const address = this.address(ip)
+      return (address && this.#ownersAt(address).get(service.key)) ?? []
+    })
   }
 
   /** Returns the node that takes the address over if `failed` fails. */
   nextOwner(service: string, ip: string, failed: string): string | undefined {
-    const address = this.addresses.get(ip)
+    const address = this.address(ip)
     const owners = address && this.#electOwners(address, withoutMember(this.#members, failed))
     return owners?.find((it) => it.service === service)?.owner
   }
 
-  /** Candidates of all Services, without computed home nodes. */
-  get addresses(): VipCandidatesByIp {
-    this.#addresses ??= groupByAddress(this.#all().flatMap(({ election }) => election.candidates))
-    return this.#addresses
+  /** Returns the candidates of all Services on the address, without a computed home node. */
+  address(ip: string): VipCandidates | undefined {
+    if (!this.#byAddress.has(ip)) {
+      const candidates = this.#electAll([...new Set(this.#holders(ip))])
+        .flatMap(({ election }) => election.candidates)
+        .filter((it) => it.ip === ip)
+      this.#byAddress.set(ip, candidates[0] && mergeServices(ip, candidates))
+    }
+    return this.#byAddress.get(ip)
   }
 
-  #all(): { readonly service: Service; readonly election: ServiceElection }[] {
-    return this.#snapshot.services.flatMap((service) => {
+  #electAll(services: readonly Service[]): { service: Service; election: ServiceElection }[] {
+    return services.flatMap((service) => {
       const election = canAnnounce(this.#snapshot, service) && this.of(service)
       return election ? { service, election } : []
     })
@@ -116,20 +127,13 @@ export class Elections {
   /** The first call costs a hash for each node and address of the cluster. */
   #computeHome({ ip }: VipCandidates): string | undefined {
     this.#homeNodes ??= assignHomeNodes(
-      this.#all().map(({ service, election }) => {
+      this.#electAll(this.#snapshot.services).map(({ service, election }) => {
         return { ips: service.ips.map(formatIp), nodes: election.homeCandidates }
       }),
     )
     return this.#homeNodes.get(ip)
   }
 }
-
-const groupByService = memoize((addresses: VipCandidatesByIp) => {
-  const all = [...addresses.values()].flatMap((address) =>
-    address.services.map(({ service }) => ({ service, address })),
-  )
-  return Map.groupBy(all, ({ service }) => service)
-})
 
 /** Services with the same nodes have one group, so that an address which they share is ranked once. */
 const groupOf = memoize((nodes: CandidatesByName) => ({ nodes }))

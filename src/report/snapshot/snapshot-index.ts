@@ -31,7 +31,6 @@ export class SnapshotIndex {
   readonly snapshot: Snapshot
   /** Services that the speakers of this installation can announce. */
   readonly services: readonly Service[]
-  readonly allocator: Allocator
   readonly speakerViews: SpeakerViews
   readonly nodeStates: NodeStates
   /** Ready pods of the controller, without those on nodes that do not answer. */
@@ -49,11 +48,13 @@ export class SnapshotIndex {
   readonly #states: ReadonlyMap<string, readonly ConfigurationState[]>
   readonly #warnings: ReadonlyMap<string, readonly StandingWarning[]>
   readonly #events: ReadonlyMap<string, readonly ServiceEvent[]>
+  #allocator: Allocator | undefined
 
-  constructor(snapshot: Snapshot) {
+  /** `allocator`: if it is rebuilt already. */
+  constructor(snapshot: Snapshot, allocator?: Allocator) {
     this.snapshot = snapshot
     this.services = snapshot.services.filter((service) => canAnnounce(snapshot, service))
-    this.allocator = rebuildAllocator(snapshot)
+    this.#allocator = allocator
     this.speakerViews = new SpeakerViews(snapshot.views)
     this.nodeStates = new NodeStates(snapshot, this.speakerViews)
     this.readyControllers = snapshot.controllers.filter(
@@ -79,7 +80,11 @@ export class SnapshotIndex {
     this.#states = Map.groupBy(snapshot.configurationStates, ({ node }) => node)
     const ready = [...snapshot.speakers.values()].filter((pod) => pod.ready)
     const members = this.speakerViews.eligibleMembers(ready.map(({ node }) => node))
-    this.elections = new Elections(snapshot, members)
+    this.elections = new Elections(snapshot, members, (ip) => this.holders(ip))
+  }
+
+  get allocator(): Allocator {
+    return (this.#allocator ??= rebuildAllocator(this.snapshot))
   }
 
   /** Returns what the speakers report about the Service now. */
@@ -126,7 +131,7 @@ export class SnapshotIndex {
   statusOf(service: string, ip: string): L2Status | undefined {
     const statuses = this.statuses(service)
     if (statuses.length <= 1) return statuses[0]
-    const { homes = [], index = 0 } = this.elections.addresses.get(ip)?.spread ?? {}
+    const { homes = [], index = 0 } = this.elections.address(ip)?.spread ?? {}
     const reported = this.speakerViews.owners(ip).find((it) => it.owner === it.reportedBy)
     const owner = reported?.owner ?? homes[index]
     return (

@@ -38,6 +38,8 @@ import { readComponentFlags } from '../../core/cluster-objects/pod-flags.ts'
 import { hasEnded, isRunning, parsePodObject } from '../../core/cluster-objects/pods.ts'
 import type { ComponentFlags } from '../../core/cluster-objects/pod-flags.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
+import { finish } from '../../core/steps.ts'
+import type { Steps } from '../../core/steps.ts'
 import { mapResult } from './read-result.ts'
 import type { ReadResult } from './read-result.ts'
 import { parseServiceObject } from './service-object.ts'
@@ -142,16 +144,20 @@ export interface SnapshotContext extends Pick<Snapshot, 'namespace' | 'takenAt' 
   readonly ignoreOpenElb?: boolean
 }
 
-export function buildSnapshot(
+export const buildSnapshot = (results: SnapshotResults, context: SnapshotContext): Snapshot =>
+  finish(buildSnapshotInSteps(results, context))
+
+export function* buildSnapshotInSteps(
   results: SnapshotResults,
   { ignoreOpenElb = false, ...context }: SnapshotContext,
-): Snapshot {
+): Steps<Snapshot> {
   const list = <P extends SnapshotPart>(part: P): readonly SnapshotObject<P>[] =>
     results[part]?.value ?? []
   const unavailable = SNAPSHOT_PARTS.filter((part) => !results[part]?.value).map(
     (part) => [part, results[part]?.unavailable ?? 'it was not requested'] as const,
   )
   const pools = parsePools(list('pools'), list('l2Advertisements'))
+  yield
   const bgpObjects = {
     bgpPeers: list('bgpPeers'),
     bgpAdvertisements: list('bgpAdvertisements'),

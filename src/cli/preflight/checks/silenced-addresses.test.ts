@@ -135,7 +135,7 @@ const PROTOCOLS = {
 function listAnnounced(parts: Parts): string[] {
   const snapshot = healthy(parts)
   const [web = assert.fail()] = snapshot.services
-  const owners = new SnapshotIndex(snapshot).elections.expectedOwners(web.key)
+  const owners = new SnapshotIndex(snapshot).elections.expectedOwners(web)
   return web.ingress.filter(
     (ip, i) =>
       owners.some((it) => it.ip === ip && it.owner) ||
