@@ -1,64 +1,113 @@
-/** Processor time of the plugin's commands and of the dashboard. Leaves out the views of the speakers, and the layout. */
-import type { Connection } from '../../../src/cli/connection.ts'
-import { takeSnapshot } from '../../../src/cli/take-snapshot.ts'
+/** Processor time of the plugin's commands, each as a process of the bundle, and of the dashboard's reports. */
+import { execFile, execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { runInSlices } from '../../../src/adapters/process/slices.ts'
+import { EXIT_PROBLEM } from '../../../src/cli/exit-codes.ts'
+import type { Steps } from '../../../src/core/steps.ts'
+import type { Clock } from '../../../src/ports/clock.ts'
 import { keyOf } from '../../../src/ports/cluster.ts'
-import type { Cluster, KubeObject } from '../../../src/ports/cluster.ts'
+import type { Cluster } from '../../../src/ports/cluster.ts'
 import { SNAPSHOT_RESOURCES, scopeOf } from '../../../src/ports/resources.ts'
-import { reportBgp } from '../../../src/report/bgp.ts'
 import { DashboardModel } from '../../../src/report/dashboard/dashboard-model.ts'
-import { explain } from '../../../src/report/explain/explain.ts'
-import { reportPools } from '../../../src/report/pools.ts'
 import { SNAPSHOT_PARTS } from '../../../src/report/snapshot/snapshot.ts'
-import type { Snapshot } from '../../../src/report/snapshot/snapshot.ts'
-import { reportStatus } from '../../../src/report/status.ts'
-import { locate } from '../../../src/report/where.ts'
 import { NAMESPACE } from '../../simulation/product/world/objects.ts'
-import { reportMedian } from './figures.ts'
+import { median, repeat, report, reportMedian } from './figures.ts'
 import { processorMs } from './metered-loop.ts'
+import { servePlugin } from './plugin-server.ts'
 
-const COMMANDS: Readonly<Record<string, (snapshot: Snapshot, service: string) => unknown>> = {
-  status: (snapshot) => reportStatus(snapshot),
-  pools: (snapshot) => reportPools(snapshot),
-  bgp: (snapshot) => reportBgp(snapshot, ''),
-  where: locate,
-  explain,
-}
-
+const BUILD = fileURLToPath(new URL('../../../tools/plugin.ts', import.meta.url))
+/** Prints the processor time of all threads, in ms. */
+const METER = `process.on('exit', () => {
+  const { user, system } = process.cpuUsage()
+  console.error((user + system) / 1000)
+})`
 const OF_NODES = { fieldSelector: 'involvedObject.kind=Node' }
-
-async function time(work: () => unknown): Promise<number> {
-  const startMs = processorMs()
-  await work()
-  return processorMs() - startMs
-}
 
 /** `service`: the operand of the commands that need one. `prefix`: of the titles. */
 export async function measureReports(server: Cluster, service: string, prefix = ''): Promise<void> {
-  // Each run parses its own objects, so it finds nothing of an earlier one in a cache.
-  const texts = new Map<string, string>()
-  const list: Cluster['list'] = async (resource, options) => {
-    const key = JSON.stringify([resource, options])
-    const text = texts.get(key) ?? JSON.stringify(await server.list(resource, options))
-    texts.set(key, text)
-    return JSON.parse(text) as KubeObject[]
-  }
-  const connection = { cluster: { list }, metallbNamespace: NAMESPACE } as unknown as Connection
-  await takeSnapshot(connection, false)
-  for (const [name, command] of Object.entries(COMMANDS)) {
-    await reportMedian(`${prefix}plugin: ${name}`, 'linear', () =>
-      time(async () => command(await takeSnapshot(connection, false), service)),
-    )
-  }
+  await measurePlugin(server, service, prefix)
+  await measureDashboard(server, prefix)
+}
 
+async function measurePlugin(cluster: Cluster, service: string, prefix: string): Promise<void> {
+  const cwd = mkdtempSync(join(tmpdir(), 'bellwether-bench-'))
+  const server = await servePlugin(cluster)
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const kubeconfig = {
+    clusters: [{ name: 'a', cluster: { server: url, 'insecure-skip-tls-verify': true } }],
+    users: [{ name: 'a', user: {} }],
+    contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }],
+    'current-context': 'a',
+  }
+  const run = (command: readonly string[]) =>
+    new Promise<number>((resolve, reject) => {
+      const args = ['--require', './meter.cjs', 'kubectl-bellwether', ...command]
+      const options = { cwd, env: { KUBECONFIG: 'kubeconfig' }, maxBuffer: Infinity }
+      execFile(process.execPath, args, options, (error: Error | null, _, stderr) => {
+        if (error && !('code' in error && error.code === EXIT_PROBLEM)) reject(error)
+        else resolve(Number(stderr))
+      })
+    })
+  try {
+    execFileSync(process.execPath, [BUILD, cwd])
+    writeFileSync(join(cwd, 'kubeconfig'), JSON.stringify(kubeconfig))
+    writeFileSync(join(cwd, 'meter.cjs'), METER)
+    for (const name of ['status', 'pools', 'bgp', 'members', 'doctor', 'rebalance'])
+      await reportMedian(`${prefix}plugin: ${name}`, 'linear', () => run([name]))
+    for (const name of ['where', 'explain'])
+      await reportMedian(`${prefix}plugin: ${name}`, 'linear', () => run([name, service]))
+  } finally {
+    server.close()
+    rmSync(cwd, { recursive: true })
+  }
+}
+
+async function measureDashboard(server: Cluster, prefix: string): Promise<void> {
   const model = new DashboardModel({ namespace: NAMESPACE, loadBalancerClass: undefined })
   for (const part of SNAPSHOT_PARTS) {
     const resource = SNAPSHOT_RESOURCES[part]
     const scope = { ...scopeOf(resource, NAMESPACE), ...(part === 'nodeEvents' && OF_NODES) }
-    for (const object of await server.list(resource, scope)) {
-      model.put(part, keyOf(object), object)
-    }
+    // Copies, so that no parser knows them yet.
+    for (const object of await server.list(resource, scope))
+      model.put(part, keyOf(object), structuredClone(object))
   }
-  await reportMedian(`${prefix}dashboard: one report`, 'linear', () =>
-    time(() => model.report(Date.now())),
-  )
+  function* format(): Steps {
+    const content = yield* model.report(Date.now())
+    yield
+    JSON.stringify(content)
+  }
+  const measure = () => measureTurns(format())
+  const title = `${prefix}dashboard: first report`
+  report({ title, goal: 'linear', ...(await measure()) })
+  const runs = await repeat(measure, ({ ms }) => ms)
+  report({
+    title: `${prefix}dashboard: next report`,
+    goal: 'linear',
+    ms: median(runs.map(({ ms }) => ms)),
+    longestTurnMs: median(runs.map(({ longestTurnMs }) => longestTurnMs)),
+  })
+}
+
+async function measureTurns(steps: Steps): Promise<{ ms: number; longestTurnMs: number }> {
+  const startMs = processorMs()
+  let [turnStartMs, longestTurnMs] = [startMs, 0]
+  const endTurn = () => {
+    longestTurnMs = Math.max(longestTurnMs, processorMs() - turnStartMs)
+    turnStartMs = processorMs()
+  }
+  const clock: Clock = {
+    now: processorMs,
+    after(_, fire) {
+      endTurn()
+      queueMicrotask(fire)
+      return { cancel: () => undefined }
+    },
+  }
+  await runInSlices(clock, steps)
+  endTurn()
+  return { ms: turnStartMs - startMs, longestTurnMs }
 }
