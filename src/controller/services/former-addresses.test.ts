@@ -68,6 +68,17 @@ test('former: in a full pool, its Services come before an older one that waits',
   await expectAddresses(it, { a: [], ...BEFORE })
 })
 
+test('former: they also come first if the mistyped range was full', async () => {
+  const full = { addresses: ['192.0.2.11-192.0.2.13'] }
+  const it = await start(full)
+  await it.pool('lan', { addresses: ['192.0.22.11-192.0.22.13'] })
+  await pass(it, DAYS_MS)
+  await it.service('a')
+  await it.pool('lan', full)
+  await pass(it, DAYS_MS)
+  await expectAddresses(it, { a: [], ...BEFORE })
+})
+
 test('former: Services without an address return from the pool that is created first', async () => {
   const it = await start()
   await it.deletePool('lan')

@@ -7,6 +7,8 @@ import { checkAddresses } from './address-checks.ts'
 import type { CheckedAddress } from './address-checks.ts'
 import { familiesOf } from './address-request.ts'
 import type { AddressRequest } from './address-request.ts'
+import type { AllocatorView } from './allocator.ts'
+import { AddressFinder } from './find-addresses.ts'
 import { findGraceEnd, ipsOf, nextState } from './holds.ts'
 import type { Hold } from './holds.ts'
 import type { Allocation, LedgerView } from './ledger.ts'
@@ -30,11 +32,13 @@ export interface ReviewInput {
   readonly request: AddressRequest | undefined
   /** A pool of its addresses that has not existed since the controller started. */
   readonly missingPool: string | undefined
+  /** Former addresses of the Service (former-addresses.ts). */
+  readonly former: readonly Ip[]
   /** In ms since 1970. */
   readonly now: number
 }
 
-export function reviewHolds(ledger: LedgerView, input: ReviewInput): Review {
+export function reviewHolds(ledger: AllocatorView, input: ReviewInput): Review {
   const { service, allocation, request, missingPool, now } = input
   const { key } = service
   // The allocation is newer than the status while a write is in progress.
@@ -52,7 +56,8 @@ export function reviewHolds(ledger: LedgerView, input: ReviewInput): Review {
     const isTaken = !hold && !isFullGrant(it.grant, fullSharingOf(service)) && hasHadPools
     const awaitsPool = !hasHadPools || (missingPool !== undefined && it.problem?.cause === 'noPool')
     const time = { now, awaitsPool }
-    return { ...it, state: isTaken ? undefined : nextState(hold?.state, it.problem, time) }
+    const isFree = isTaken || (!awaitsPool && isCorrected(ledger, input, it))
+    return { ...it, state: isFree ? undefined : nextState(hold?.state, it.problem, time) }
   })
   const holds = all.flatMap(({ ip, state, grant }) => (state ? { ip, state, grant } : []))
   const isPostponed = holds.length === all.length && findGraceEnd(holds) !== undefined
@@ -67,6 +72,25 @@ export function reviewHolds(ledger: LedgerView, input: ReviewInput): Review {
   const lost = formatIps(ipsOf(leaving))
   losses.push(`current IP ${lost} for "${key}" not allowed by config${next}: ${reasons}`)
   return { holds, isPostponed, leaving, losses }
+}
+
+/**
+ * Returns whether its pool now has a former address of the Service instead of this one. A grace would leave that address to
+ * a Service that waits.
+ */
+function isCorrected(
+  view: AllocatorView,
+  { service, allocation, request, former }: ReviewInput,
+  { ip, problem }: CheckedAddress,
+): boolean {
+  if (problem?.cause !== 'noPool' || !allocation || request?.ips.length !== 0) return false
+  const finder = new AddressFinder(view, service)
+  return former.some(
+    (it) =>
+      it.family === ip.family &&
+      view.poolOf([it])?.name === allocation.pool &&
+      finder.mayHaveAgain(it, request.pool),
+  )
 }
 
 function check(
