@@ -17,6 +17,11 @@ export class NodeTable {
     return (this.#list ??= [...this.#byName.values()])
   }
 
+  /** Frees what has been computed for the list, such as the nodes of selectors that no longer exist. */
+  renewList(): void {
+    this.#list = undefined
+  }
+
   /** Returns what the change can do with `config`: nothing, match other selectors, or change candidates. */
   set(
     name: string,

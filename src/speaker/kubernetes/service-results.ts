@@ -66,6 +66,8 @@ export class ServiceResults {
       const previous = this.#results.get(key)
       if (result) this.#results.set(key, result)
       else this.#results.delete(key)
+      this.#countGroups(previous, -1)
+      this.#countGroups(result, 1)
       const addresses = toAddresses(key, result)
       if (addresses) changed.push(addresses)
       else if (toAddresses(key, previous)) removed.push(key)
@@ -73,13 +75,20 @@ export class ServiceResults {
       if (isDeepStrictEqual(noCandidateReason(previous), reason)) continue
       withoutCandidates.set(key, reason === undefined ? undefined : result?.evaluated)
     }
-    const groups = this.#groups.takeChanged()
+    const { changed: groups, freed } = this.#groups.takeChanges()
     const hasCandidates = isFirst || changed.length + removed.length + groups.length > 0
     return {
       ...(hasCandidates && {
-        candidates: { changed, removed, ...(groups.length > 0 && { groups }) },
+        candidates: { changed, removed, ...(groups.length > 0 && { groups }), ...(freed.length > 0 && { freedGroups: freed }) },
       }),
       ...(withoutCandidates.size > 0 && { withoutCandidates }),
     }
+  }
+
+  #countGroups(result: ServiceResult | undefined, by: 1 | -1): void {
+    if (!result) return
+    const { homeCandidates, candidates } = result.evaluated
+    this.#groups.count(homeCandidates, by)
+    for (const { nodes } of candidates) this.#groups.count(nodes, by)
   }
 }
