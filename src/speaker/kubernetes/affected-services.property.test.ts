@@ -5,7 +5,13 @@ import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { computeChanges } from '../../../test/fakes/candidate-table.ts'
 import { PODS, service } from '../../../test/fakes/services.ts'
-import { ALLOCATED_FROM_POOL, ALL_NODES } from '../../core/config/annotations.ts'
+import {
+  ALLOCATED_FROM_POOL,
+  ALLOW_ALL_NODES,
+  ALLOW_EGRESS,
+  ALL_NODES,
+  EGRESS,
+} from '../../core/config/annotations.ts'
 import type { Config, Node, Service } from '../../core/config/model.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
 import { CHECKED_ADDRESS_MS } from '../../core/election/candidates/new-addresses.ts'
@@ -26,12 +32,38 @@ const selector = fc.constantFrom({ matchLabels: { x: '1' } }, { matchLabels: { y
 const selectors = fc.oneof(fc.constant([]), fc.tuple(selector))
 const RANGES = ['10.0.0.0/25', '10.0.0.0/30', '10.0.0.128/25', '10.0.1.0/24', 'fd00::/120', 'wrong']
 
+const poolAnnotations = fc.constantFrom(
+  {},
+  { 'bellwether.io/announce-classes': CLASS },
+  { [ALLOW_EGRESS]: 'false' },
+  { [ALLOW_ALL_NODES]: 'false' },
+)
+const poolRanges = fc.record({ addresses: fc.subarray(RANGES, { minLength: 1, maxLength: 2 }) })
+
 const poolStep = fc.record({
   pool: fc.constantFrom(...POOLS),
   isGone: rarely,
   labels,
-  annotations: fc.constantFrom({}, { 'bellwether.io/announce-classes': CLASS }),
-  spec: fc.record({ addresses: fc.subarray(RANGES, { minLength: 1, maxLength: 2 }) }),
+  annotations: poolAnnotations,
+  spec: poolRanges,
+})
+/** Changes one field of a pool that exists. */
+const editStep = fc.record({
+  edited: fc.constantFrom(...POOLS),
+  edit: fc.oneof(
+    fc.record({ metadata: fc.record({ labels }) }),
+    fc.record({ metadata: fc.record({ annotations: poolAnnotations }) }),
+    fc.record({ spec: poolRanges }),
+    fc.record({ spec: fc.record({ autoAssign: fc.boolean(), avoidBuggyIPs: fc.boolean() }) }),
+    fc.record({
+      spec: fc.record({
+        serviceAllocation: fc.record({
+          namespaces: fc.subarray(['default', 'other']),
+          serviceSelectors: selectors,
+        }),
+      }),
+    }),
+  ),
 })
 const advertisementStep = fc.record({
   advertisement: fc.constantFrom('k', 'l', 'm'),
@@ -57,8 +89,10 @@ const serviceStep = fc.record({
   isForeign: rarely,
 })
 const nodeStep = fc.record({ node: fc.constantFrom(...NODES.slice(0, 3)), labels, isGone: rarely })
-const step = fc.oneof(poolStep, advertisementStep, serviceStep, nodeStep)
+const step = fc.oneof(poolStep, editStep, editStep, advertisementStep, serviceStep, nodeStep)
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never
+
+type ConfigObject = Record<'metadata' | 'spec', object>
 
 const toNode = (name: string, labels = { x: '1', y: '1' }): Node => ({
   name,
@@ -113,15 +147,19 @@ class Speaker {
 
   /** Returns what BGP and the data path read. */
   read(key: string): unknown {
-    const addresses = this.table.addressesOf(key).map(({ advertisements, ...it }) => {
-      return { ...it, advertisements: advertisements.map((ad) => ({ ...ad, pools: [] })) }
+    const addresses = this.table.addressesOf(key).map(({ advertisements, pool, ...it }) => {
+      return {
+        ...it,
+        pool: pool && [pool.name, pool.prefix],
+        advertisements: advertisements.map((ad) => ({ ...ad, pools: [] })),
+      }
     })
     return [this.table.find(key), addresses]
   }
 }
 
 function checkHistory(steps: readonly (readonly [Step, isBatched: boolean])[]): void {
-  const [pools, advertisements] = [new Map<string, object>(), new Map<string, object>()]
+  const [pools, advertisements] = [new Map<string, ConfigObject>(), new Map<string, ConfigObject>()]
   const nodes = new Map(NODES.map((name) => [name, toNode(name)]))
   const services = new Map<string, Service>()
   let config: Config = { pools: new Map(), l2Advertisements: [] }
@@ -152,7 +190,7 @@ function checkHistory(steps: readonly (readonly [Step, isBatched: boolean])[]): 
   for (const [step, isBatched] of steps) {
     if ('service' in step) {
       const { service: name, recorded, isForeign, ...fields } = step
-      const annotations = { [ALLOCATED_FROM_POOL]: recorded }
+      const annotations = { [ALLOCATED_FROM_POOL]: recorded, [EGRESS]: 'true' }
       const it = service(name, {
         ...fields,
         annotations,
@@ -165,6 +203,15 @@ function checkHistory(steps: readonly (readonly [Step, isBatched: boolean])[]): 
       if (step.isGone) nodes.delete(step.node)
       else nodes.set(step.node, toNode(step.node, { ...step.labels }))
       table.setNode(step.node, nodes.get(step.node))
+    } else if ('edited' in step) {
+      const pool = pools.get(step.edited)
+      if (!pool) continue
+      const { metadata, spec } = { metadata: {}, spec: {}, ...structuredClone(step.edit) }
+      pools.set(step.edited, {
+        metadata: { ...pool.metadata, ...metadata },
+        spec: { ...pool.spec, ...spec },
+      })
+      setConfig()
     } else {
       const [objects, name] =
         'pool' in step ? [pools, step.pool] : [advertisements, step.advertisement]

@@ -4,11 +4,13 @@
  */
 import { changedPools } from '../../core/config/config-changes.ts'
 import type { Config, Endpoint, Pool, Service } from '../../core/config/model.ts'
+import { poolsAt } from '../../core/config/pool-index.ts'
 import { addressKey } from '../../core/election/candidates/node-index.ts'
 import { announcesClass, withPermittedPools } from '../../core/election/candidates/other-classes.ts'
 import { mayUsePools } from '../../core/election/candidates/service-addresses.ts'
 import { commonPorts, portsOf } from '../../core/ipam/sharing.ts'
 import type { Ip } from '../../core/net/ip.ts'
+import { comparePool } from './pool-changes.ts'
 import { ServiceEndpoints } from './service-endpoints.ts'
 
 export interface ServiceWithEndpoints {
@@ -16,7 +18,7 @@ export interface ServiceWithEndpoints {
   readonly endpoints: readonly Endpoint[]
 }
 
-export const pickPools = ({ pools }: Config, names: ReadonlySet<string>): readonly Pool[] =>
+export const pickPools = ({ pools }: Config, names: Iterable<string>): readonly Pool[] =>
   [...names].flatMap((name) => pools.get(name) ?? [])
 
 /** Fields that users can make large, and that only matter for the addresses of a Service. */
@@ -83,13 +85,23 @@ export class ServiceTable {
     return ips.flatMap((ip) => this.#at(ip).filter((it) => !this.isOurs(it))).map(({ key }) => key)
   }
 
-  /** Returns the Services for which the two configurations can differ. */
-  findAffected(before: Config, after: Config): Service[] {
-    const names = changedPools(before, after)
-    const isInChanged = mayUsePools([...pickPools(before, names), ...pickPools(after, names)])
+  /** Returns the Services for which the two configurations can differ. `inChangedPools`: also all others of a changed pool. */
+  findAffected(before: Config, after: Config, inChangedPools: boolean): Service[] {
+    const { whole = [], ranges = [] } = Object.groupBy(changedPools(before, after), (name) =>
+      inChangedPools ? 'whole' : comparePool(before, after, name),
+    )
+    if (whole.length + ranges.length === 0) return []
+    const isInChanged = mayUsePools([...pickPools(before, whole), ...pickPools(after, whole)])
+    const edited = (config: Config) => new Map(pickPools(config, ranges).map((it) => [it.name, it]))
+    const [from, to] = [edited(before), edited(after)]
+    const hasOtherPools = (ip: Ip) => {
+      const [a, b] = [poolsAt(from, ip), poolsAt(to, ip)]
+      return a.length !== b.length || a.some(({ name }, i) => name !== b[i]?.name)
+    }
     return [...this.#loadBalancers.values()].filter(
       (it) =>
-        isInChanged(it) ||
+        (whole.length > 0 && isInChanged(it)) ||
+        (ranges.length > 0 && it.ips.some(hasOtherPools)) ||
         announcesClass(before, it.loadBalancerClass) !==
           announcesClass(after, it.loadBalancerClass),
     )

@@ -30,9 +30,14 @@ export class SkippedVersions {
     this.#configChanges++
   }
 
+  /** Between the last configuration and the next one was another. */
+  get hasSkippedConfig(): boolean {
+    return this.#configChanges > 1
+  }
+
   /** Takes the Services that the changes of the configuration concern. */
   endConfigChanges(services: Iterable<string> | 'all'): void {
-    if (this.#configChanges > 1) this.#add(services)
+    if (this.hasSkippedConfig) this.#add(services)
     this.#configChanges = 0
   }
 

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { computeChanges, node, serve, service, slice } from '../../../test/fakes/candidate-table.ts'
 import { withAddresses } from '../../../test/fakes/services.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
+import { CandidateDecoder, CandidateEncoder } from '../messages/candidate-delta.ts'
 import { CandidateTable } from './candidate-table.ts'
 
 /** Returns a pool and an advertisement for each of `specs`. */
@@ -50,6 +51,51 @@ test('speaker/tenants: a new pool or an edited advertisement concerns only its S
   table.setConfig(toConfig({ interfaces: ['eth1'] }, {}, {}))
   assert.equal(countEvaluations(table), 1)
   assert.deepEqual(reported, ['services default/t2', 'services default/t0'])
+})
+
+test('speaker/tenants: an edit of a pool concerns only the Services whose addresses enter or leave it', () => {
+  const { table, reported } = setUp()
+  const edit = (spec: object) => {
+    const parsed = parseConfig({
+      pools: [spec, {}].map((it, i) => ({
+        metadata: { name: `t${i}` },
+        spec: { addresses: [`10.0.${i}.0/24`], ...it },
+      })),
+      l2Advertisements: ['t0', 't1'].map((name) => ({
+        metadata: { name },
+        spec: { ipAddressPools: [name] },
+      })),
+    })
+    assert.ok(parsed.ok)
+    table.configChanged('pool t0')
+    assert.deepEqual(table.setConfig(parsed.config), [])
+    return countEvaluations(table)
+  }
+  assert.equal(edit({ autoAssign: false, serviceAllocation: { priority: 3 } }), 0)
+  assert.equal(edit({ addresses: ['10.0.0.0/24', '10.0.2.0/24'] }), 1)
+  assert.deepEqual(reported, ['services', 'services default/t2'])
+})
+
+test('speaker/tenants: both threads free a group of nodes when its last Service has left it', () => {
+  const without = (key: string) => ({
+    nodeSelectors: [{ matchExpressions: [{ key, operator: 'DoesNotExist' }] }],
+  })
+  const { table, first } = setUp(without('a'), without('a'))
+  const [encoder, decoder] = [new CandidateEncoder(), new CandidateDecoder()]
+  const send = (changes = computeChanges(table).candidates) => {
+    const encoded = encoder.encode(changes ?? { changed: [], removed: [] })
+    decoder.decode(encoded)
+    return { sent: encoded.nodes?.map(([index]) => index), freed: encoded.freed }
+  }
+  assert.deepEqual(send(first), { sent: [0], freed: undefined })
+  table.setConfig(toConfig(without('b'), without('a')))
+  assert.deepEqual(send(), { sent: [1], freed: undefined })
+  table.setService('default/t1', undefined)
+  assert.deepEqual(send(), { sent: undefined, freed: [0] })
+  table.setConfig(toConfig(without('a'), without('a')))
+  assert.deepEqual(send(), { sent: [2], freed: [1] })
+  const { groups } = decoder.decode({ changed: [], removed: [], nodes: [[1, new Map()]] })
+  assert.equal(groups, undefined, 'the decoder no longer knows it')
 })
 
 test('speaker/tenants: advertisements with the same rules share their nodes, also after a label that they ignore', () => {
