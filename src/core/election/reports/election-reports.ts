@@ -89,10 +89,10 @@ export class ElectionReports {
   /** Returns the takeovers completed since the last call. `unixMs`: the same moment as `now`. */
   takeCompletedTakeovers(now: number, unixMs: number): readonly Takeover[] {
     const { owners } = this.#election
-    const changed = [...this.#untracked].filter((ip) => owners.has(ip))
+    const changed = new Map<string, string | undefined>()
+    for (const ip of this.#untracked) if (owners.has(ip)) changed.set(ip, owners.get(ip))
     this.#untracked = new Set()
-    const changedOwners = new Map(changed.map((ip) => [ip, owners.get(ip)]))
-    this.#takeovers.update(changedOwners, this.#handover, now, unixMs)
+    this.#takeovers.update(changed, this.#handover, now, unixMs)
     return this.#takeovers.takeCompleted()
   }
 
@@ -101,7 +101,7 @@ export class ElectionReports {
    * announces the address: that node reports it, and it changes with each new node.
    */
   takeOwnerChanges(limit = Infinity): AddressOwners[] {
-    const changed = [...this.#unreported].slice(0, limit)
+    const changed = this.#unreported.values().take(limit).toArray()
     for (const ip of changed) this.#unreported.delete(ip)
     const needsReason = ({ owner, unserved }: ElectedOwner) =>
       owner === undefined || unserved === true || owner === this.#options.self
