@@ -79,7 +79,12 @@ export class ServiceResults {
     const hasCandidates = isFirst || changed.length + removed.length + groups.length > 0
     return {
       ...(hasCandidates && {
-        candidates: { changed, removed, ...(groups.length > 0 && { groups }), ...(freed.length > 0 && { freedGroups: freed }) },
+        candidates: {
+          changed,
+          removed,
+          ...(groups.length > 0 && { groups }),
+          ...(freed.length > 0 && { freedGroups: freed }),
+        },
       }),
       ...(withoutCandidates.size > 0 && { withoutCandidates }),
     }
