@@ -56,11 +56,15 @@ async function measureTurns(nodes = '500', services = '5000'): Promise<void> {
     ],
     ...situations.map(([title, usage]) => [
       title,
-      ...MEASURED.map(
-        (it) => `${usage[it].longestMs.toFixed(0)} ms (${inSeconds(usage[it].totalMs)})`,
-      ),
+      ...MEASURED.map((it) => {
+        const { longestOwnMs, longestMs, totalMs } = usage[it]
+        return `${longestOwnMs.toFixed(0)} [${longestMs.toFixed(0)}] ms (${inSeconds(totalMs)})`
+      }),
     ]),
   ])
+  console.log(
+    '  [ ]: including full garbage collections, of one heap for all programs and the API server',
+  )
   console.log(
     `  all Services assigned after ${inSeconds(assignedMs)} of the controller, goal ≤ 5 s`,
   )

@@ -2,7 +2,7 @@
  * One event loop for the threads of several programs. A turn is a callback with its microtasks. Time passes by the
  * processor time of this thread, and jumps to the next timer: other work on the machine changes little.
  */
-import { deserialize, serialize } from 'node:v8'
+import { deserialize, getHeapSpaceStatistics, serialize } from 'node:v8'
 import { Timers } from '../../../src/core/timers.ts'
 import type { Clock } from '../../../src/ports/clock.ts'
 
@@ -14,7 +14,13 @@ export type Thread = (typeof MEASURED)[number] | 'other'
 export interface Usage {
   totalMs: number
   longestMs: number
+  /** Of the turns without a full garbage collection. That takes longer than in a pod: all programs and the API server share one heap. */
+  longestOwnMs: number
 }
+
+/** It only shrinks in a full garbage collection. */
+const oldSpaceBytes = (): number =>
+  getHeapSpaceStatistics().find((it) => it.space_name === 'old_space')?.space_used_size ?? 0
 
 export function processorMs(): number {
   // Linux then brings the time of this thread up to date. Otherwise it grows in ticks of several ms.
@@ -24,10 +30,10 @@ export function processorMs(): number {
 }
 
 const unused = (): Record<Thread, Usage> => ({
-  controller: { totalMs: 0, longestMs: 0 },
-  main: { totalMs: 0, longestMs: 0 },
-  gossip: { totalMs: 0, longestMs: 0 },
-  other: { totalMs: 0, longestMs: 0 },
+  controller: { totalMs: 0, longestMs: 0, longestOwnMs: 0 },
+  main: { totalMs: 0, longestMs: 0, longestOwnMs: 0 },
+  gossip: { totalMs: 0, longestMs: 0, longestOwnMs: 0 },
+  other: { totalMs: 0, longestMs: 0, longestOwnMs: 0 },
 })
 
 /** Node.js runs the next tick after the last microtask. */
@@ -96,6 +102,7 @@ export class MeteredLoop {
 
   async #turn(thread: Thread, work: () => void): Promise<void> {
     this.#thread = thread
+    const bytesBefore = thread === 'other' ? 0 : oldSpaceBytes()
     this.#processorAtStart = processorMs()
     work()
     await flushMicrotasks()
@@ -103,6 +110,7 @@ export class MeteredLoop {
     const usage = this.usage[thread]
     usage.totalMs += ms
     usage.longestMs = Math.max(usage.longestMs, ms)
+    if (ms > usage.longestOwnMs && oldSpaceBytes() >= bytesBefore) usage.longestOwnMs = ms
     if (thread !== 'other') this.#turnStartedAt += ms
     this.#thread = 'other'
   }
