@@ -33,6 +33,11 @@ export class PartWriter<T> {
     this.#deps = deps
   }
 
+  /** The last message, whether the kernel has it or not. */
+  get latest(): T | undefined {
+    return this.#latest?.message
+  }
+
   /** Resolves when the kernel has this message, or a later one. */
   set(message: T): Promise<void> {
     this.#latest = { message, at: this.#deps.clock.now() }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TestContext } from 'node:test'
-import { ACCEPTED, NO_FAILURES, WITHOUT_CONNECTIONS } from '../../test/fakes/forwarding-state.ts'
+import { NO_FAILURES, WITHOUT_CONNECTIONS, keepTables } from '../../test/fakes/forwarding-state.ts'
 import { FakeClock } from '../../test/fakes/clock.ts'
 import { FakeCluster } from '../../test/fakes/cluster.ts'
 import { MemoryLog } from '../../test/fakes/memory-log.ts'
@@ -188,10 +188,7 @@ class Speaker {
     return {
       connectionFilter: () => ({
         setAddresses: () => Promise.resolve(0),
-        setTable: (table) => {
-          this.table = table
-          return Promise.resolve(ACCEPTED)
-        },
+        ...keepTables((table) => (this.table = table)),
         fetchCounters: () => Promise.resolve(NO_FAILURES),
         removeTable: () => Promise.resolve(),
         fetchRoutes: () => Promise.resolve({ previous: {}, buckets: {}, senders: {} }),

@@ -1,5 +1,5 @@
 /** A ForwardingClient on the node w1, whose connection filter records its tables. */
-import { ACCEPTED, NO_FAILURES } from './forwarding-state.ts'
+import { ACCEPTED, NO_FAILURES, receiveTables } from './forwarding-state.ts'
 import { FakeClock, flushPromises } from './clock.ts'
 import type { ForwardingTable } from '../../src/core/data-path/forwarding-table.ts'
 import { parseIp } from '../../src/core/net/ip.ts'
@@ -68,7 +68,7 @@ export function setUp(
     peers,
     self: 'w1',
     nodes: NODES,
-    setTable(table) {
+    ...receiveTables((table) => {
       if (state.hangMs > 0)
         return new Promise<void>((end) => clock.after(state.hangMs, end)).then(fail)
       if (state.error) return fail()
@@ -80,7 +80,7 @@ export function setUp(
         if (state.writeMs > 0) clock.after(state.writeMs, accept)
         else accept()
       })
-    },
+    }),
     fetchCounters: () => Promise.resolve(state.counters),
     fetchRoutes() {
       if (state.error) return fail()

@@ -40,6 +40,13 @@ const route = z
   .refine(isOneFamily, ONE_FAMILY)
 export type ForwardingRoute = Readonly<z.infer<typeof route>>
 
+const routes = z
+  .array(route)
+  .refine((all) => new Set(all.map(({ ip }) => ip)).size === all.length, {
+    message: 'expected one route per VIP',
+  })
+  .readonly()
+
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
 
 /** Per bucket, the position of a node in `nodes`, from 1; 0: none. A schema for each number would take longer than `nft`. */
@@ -77,12 +84,7 @@ export const forwardingTable = z.strictObject({
   /** Interfaces on which packets of clients arrive. */
   interfaces: z.array(interfaceName).readonly(),
   nodes: z.array(sender).readonly(),
-  routes: z
-    .array(route)
-    .refine((routes) => new Set(routes.map(({ ip }) => ip)).size === routes.length, {
-      message: 'expected one route per VIP',
-    })
-    .readonly(),
+  routes,
   /** These addresses are absent from the routes. */
   allNodes: z.array(allNodesAddress).readonly(),
   /** The nodes to ask about connections to BGP addresses, in this order, for both families. */
@@ -97,3 +99,14 @@ export const forwardingTable = z.strictObject({
   hasDeadline: z.boolean().optional(),
 })
 export type ForwardingTable = Readonly<z.infer<typeof forwardingTable>>
+
+/** Differences to the last table: new or changed routes, and the addresses that lose theirs. */
+export const routeChanges = z.strictObject({ routes, removed: z.array(ipAddress).readonly() })
+export type RouteChanges = Readonly<z.infer<typeof routeChanges>>
+
+/** The result shares all other fields and routes with `table`. */
+export function applyRouteChanges(table: ForwardingTable, changes: RouteChanges): ForwardingTable {
+  const replaced = new Set([...changes.removed, ...changes.routes.map(({ ip }) => ip)])
+  const kept = table.routes.filter(({ ip }) => !replaced.has(ip))
+  return { ...table, routes: [...kept, ...changes.routes] }
+}

@@ -1,7 +1,7 @@
 /** More addresses request all nodes than they can serve: from the Services to the table of the connection filter. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ACCEPTED, NO_FAILURES } from '../../../test/fakes/forwarding-state.ts'
+import { NO_FAILURES, keepTables } from '../../../test/fakes/forwarding-state.ts'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import { ip, service } from '../../../test/fakes/services.ts'
 import { parseNode } from '../../core/config/kubernetes-objects.ts'
@@ -55,10 +55,7 @@ async function start(first: Record<string, ServiceInput>, kernel: readonly AllNo
   const client = new ForwardingClient({
     ...common,
     peers,
-    setTable: ({ allNodes }) => {
-      state.kernel = allNodes
-      return Promise.resolve(ACCEPTED)
-    },
+    ...keepTables(({ allNodes }) => (state.kernel = allNodes)),
     fetchCounters: () => Promise.resolve(NO_FAILURES),
     fetchRoutes: () => Promise.resolve(stored),
     testNodes: (reached) => Promise.resolve({ reached, dropped: [] }),

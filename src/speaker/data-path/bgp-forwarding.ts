@@ -4,19 +4,12 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Steps } from '../../adapters/process/slices.ts'
-import {
-  describeSelection,
-  findReceivers,
-  groupBySessions,
-  speaksBgp,
-} from '../../core/bgp/forwarded-addresses.ts'
+import { describeSelection, speaksBgp } from '../../core/bgp/forwarded-addresses.ts'
 import type { NodeBgpConfig } from '../../core/bgp/node-config.ts'
-import { findAdvertisements, findChangedPools } from '../../core/bgp/selection.ts'
 import { changedKeys } from '../../core/config/config-changes.ts'
 import type { Node } from '../../core/config/model.ts'
 import type { ForwardingRoute, ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import { LikelyNodes } from '../../core/data-path/plan/likely-nodes.ts'
-import type { Announcement } from '../../core/data-path/plan/likely-nodes.ts'
 import { isDead, maySearch } from '../../core/data-path/plan/peer-node.ts'
 import { filtersQuestions } from '../../core/data-path/plan/search-interface.ts'
 import { SearchNodes, addBgpRoutes } from '../../core/data-path/plan/search-nodes.ts'
@@ -26,10 +19,11 @@ import type {
   SearchResult,
 } from '../../core/data-path/plan/search-nodes.ts'
 import type { StoredRoutes } from '../../core/data-path/rules/stored-routes.ts'
-import { familyOf, formatIp } from '../../core/net/ip.ts'
+import { familyOf } from '../../core/net/ip.ts'
 import { GONE_MS } from '../../core/node-failure/dead-nodes.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { CandidateTable } from '../kubernetes/candidate-table.ts'
+import { BgpAddresses } from './bgp-addresses.ts'
 import type { PeerNodes } from './peer-nodes.ts'
 
 export interface BgpForwardingDeps {
@@ -73,15 +67,15 @@ type PlanInputs = Pick<SearchInputs, 'ready' | 'filtering' | 'subnets' | 'addres
   readonly failing: readonly string[]
 }
 
+const NO_ADDRESSES: BgpAddresses['byIp'] = new Map()
+
 export class BgpForwarding {
   readonly #deps: BgpForwardingDeps
   readonly #nodes = new SearchNodes()
   readonly #likely = new LikelyNodes()
   /** Undefined: the BGP objects are not listed yet. */
   #config: NodeBgpConfig | undefined
-  /** The forwarded addresses of each Service that has any. */
-  readonly #addresses = new Map<string, readonly (Announcement & { readonly ip: string })[]>()
-  readonly #changed = new Set<string>()
+  readonly #addresses: BgpAddresses
   /** Since when this node has a BGP session; Infinity: it has none. */
   #routedSince = Infinity
   #hasStoredSearch = false
@@ -93,11 +87,14 @@ export class BgpForwarding {
   #hadRules = false
   #filtersQuestions = false
   #plannedNodes: ReadonlyMap<string, Node> = new Map()
+  /** The search of the last plan. */
+  #search: SearchPlan = { hops: [], named: new Map(), results: new Map() }
   #planned: BgpForwardingView | undefined
   #written: BgpForwardingView | undefined
 
   constructor(deps: BgpForwardingDeps) {
     this.#deps = deps
+    this.#addresses = new BgpAddresses(deps.table)
   }
 
   /** Whether any node may announce an address by BGP. */
@@ -123,14 +120,14 @@ export class BgpForwarding {
   }
 
   /**
-   * The addresses whose connections other nodes pass to this one. The list is empty if this node
+   * The addresses whose connections other nodes pass to this one. There are none if this node
    * has no neighbors: other nodes then reset the connections, and this kernel does not notice it.
    */
-  get forwardedIps(): readonly string[] {
+  get forwardedIps(): Pick<ReadonlySet<string>, 'has' | 'keys'> {
     const hasNeighbors = this.#written?.nodes.some(({ result }) =>
       ['asked', 'failing'].includes(result),
     )
-    return hasNeighbors ? [...this.#addresses.values()].flat().map(({ ip }) => ip) : []
+    return hasNeighbors ? this.#addresses.byIp : NO_ADDRESSES
   }
 
   /**
@@ -151,21 +148,14 @@ export class BgpForwarding {
   }
 
   setConfig(config: NodeBgpConfig): void {
-    const { table } = this.#deps
-    const before = this.isInUse ? this.#config : undefined
     this.#config = config
-    if (!this.isInUse) this.#addresses.clear()
-    else if (!before || hasOtherReceivers(before, config)) this.setChanged(table.keys())
-    else {
-      const pools = findChangedPools(before.allAdvertisements, config.allAdvertisements)
-      this.setChanged(table.keysInPools(pools))
-    }
+    this.#addresses.setConfig(this.isInUse ? config : undefined)
     this.#deps.onChange()
   }
 
   /** Takes the keys of Services whose objects or pools have changed. The next plan reads them. */
   setChanged(services: Iterable<string>): void {
-    if (this.isInUse) for (const service of services) this.#changed.add(service)
+    this.#addresses.setChanged(services)
   }
 
   setHasSession(hasSession: boolean): void {
@@ -183,26 +173,35 @@ export class BgpForwarding {
 
   /** Returns the addresses that any node may announce, if their connections are forwarded. */
   *findAddresses(): Steps<ReadonlySet<string>> {
-    yield* this.#readServices()
-    const addresses = this.#deps.isOn() ? [...this.#addresses.values()].flat() : []
-    return new Set(addresses.map(({ ip }) => ip))
+    yield* this.#addresses.update()
+    this.#addresses.takeChanged()
+    return new Set(this.#forwarded.keys())
+  }
+
+  /**
+   * Returns the addresses whose Services have changed since the last plan. Undefined: the search
+   * must change, too, because an IP family is new or gone.
+   */
+  *takeChanged(): Steps<ReadonlySet<string> | undefined> {
+    yield* this.#addresses.update()
+    const families = new Set(this.#deps.isOn() ? this.#addresses.families : [])
+    const isSame = isDeepStrictEqual(families, new Set(this.#search.results.keys()))
+    return isSame ? this.#addresses.takeChanged() : undefined
   }
 
   /** Takes the routes of layer 2. Returns the fields of the table that BGP changes. */
   *plan(layer2: Routes, inputs: PlanInputs): Steps<Partial<ForwardingTable>> {
-    yield* this.#readServices()
+    yield* this.#addresses.update()
     const config = this.#config
     if (!config) return {}
     const {
       self,
       peers,
       readFile,
-      isOn,
       table: { nodes },
     } = this.#deps
     if (this.isInUse) this.#plannedNodes = new Map(nodes)
-    const byIp = Map.groupBy(isOn() ? [...this.#addresses.values()].flat() : [], ({ ip }) => ip)
-    const ips = new Set(byIp.keys())
+    const ips = new Set(this.#forwarded.keys())
     const routers = config.peers.filter(({ vrf }) => !vrf)
     const ownAddresses = nodes.get(self)?.addresses ?? []
     this.#filtersQuestions =
@@ -220,18 +219,26 @@ export class BgpForwarding {
       failing: new Set([...inputs.failing, ...peers.select(isDead)]),
       searched: peers.select((peer) => maySearch(peer, isConnected, isAlone)),
     })
-    const routes = ips.size > 0 ? addBgpRoutes(layer2, ips, search) : []
+    this.#search = search
     this.#planned = {
       nodes: [...search.results].flatMap(([family, results]) =>
         [...results].map(([node, result]) => ({ node, family, result })),
       ),
-      unsearched: routes.flatMap(({ ip, isSearched }) => (ips.has(ip) && !isSearched ? ip : [])),
+      unsearched: [],
     }
     if (ips.size === 0) return {}
     const known = [...search.results.values()].flatMap((results) => [...results.keys()])
     const labels = new Map(known.map((node) => [node, nodes.get(node)?.labels ?? {}]))
     this.#likely.update(labels, config.allPeers, config.allAdvertisements)
-    return { routes: yield* this.#addLikelyNodes(routes, byIp, search), searchNodes: search.hops }
+    return { routes: yield* this.#addSearch(layer2, ips), searchNodes: search.hops }
+  }
+
+  /** As `plan` for some addresses, with the search of the last plan. Returns their routes. */
+  planRoutes(routes: Routes['routes'], changed: ReadonlySet<string>): Steps<ForwardingRoute[]> {
+    const unsearched = this.#planned?.unsearched.filter((ip) => !changed.has(ip)) ?? []
+    this.#planned &&= { ...this.#planned, unsearched }
+    const ips = new Set(changed.values().filter((ip) => this.#forwarded.has(ip)))
+    return this.#addSearch({ routes, allNodes: [] }, ips)
   }
 
   /** Call it when the kernel has accepted the last plan. */
@@ -241,11 +248,17 @@ export class BgpForwarding {
       this.#deps.onPrepared()
   }
 
-  *#addLikelyNodes(
-    routes: readonly ForwardingRoute[],
-    announcements: ReadonlyMap<string, readonly Announcement[]>,
-    { named }: SearchPlan,
-  ): Steps<ForwardingRoute[]> {
+  get #forwarded(): BgpAddresses['byIp'] {
+    return this.#deps.isOn() ? this.#addresses.byIp : NO_ADDRESSES
+  }
+
+  /** `ips`: the BGP addresses that get a route, too. */
+  *#addSearch(layer2: Routes, ips: ReadonlySet<string>): Steps<ForwardingRoute[]> {
+    const { named } = this.#search
+    const announcements = this.#addresses.byIp
+    const routes = addBgpRoutes(layer2, ips, this.#search)
+    const added = routes.flatMap(({ ip, isSearched }) => (ips.has(ip) && !isSearched ? ip : []))
+    this.#planned &&= { ...this.#planned, unsearched: [...this.#planned.unsearched, ...added] }
     const results: ForwardingRoute[] = []
     for (const route of routes) {
       const hops = route.isSearched ? named.get(familyOf(route.ip)) : undefined
@@ -256,40 +269,4 @@ export class BgpForwarding {
     }
     return results
   }
-
-  *#readServices(): Steps {
-    const { table } = this.#deps
-    for (const key of this.#changed) {
-      this.#changed.delete(key)
-      const addresses = this.#config ? findAddresses(table, key, this.#config) : []
-      if (addresses.length > 0) this.#addresses.set(key, addresses)
-      else this.#addresses.delete(key)
-      yield
-    }
-  }
-}
-
-/** Returns whether a change of the peers turns forwarding on or off for an advertisement. */
-function hasOtherReceivers(before: NodeBgpConfig, after: NodeBgpConfig): boolean {
-  return [...groupBySessions(after.allAdvertisements).values()].some((group) => {
-    const first = group.slice(0, 1)
-    return !isDeepStrictEqual(
-      findReceivers(first, before.allPeers),
-      findReceivers(first, after.allPeers),
-    )
-  })
-}
-
-/** Returns the addresses of a Service whose connections are searched. */
-function findAddresses(table: BgpForwardingDeps['table'], key: string, config: NodeBgpConfig) {
-  const { service, endpoints = [] } = table.find(key) ?? {}
-  if (!service) return []
-  const isLocal = service.externalTrafficPolicy === 'Local'
-  const podNodes = isLocal ? endpoints.flatMap(({ nodeName }) => nodeName ?? []) : undefined
-  return table.addressesOf(key).flatMap((address) => {
-    const own = findAdvertisements(service, address, config.allAdvertisements)
-    const { hasPeer, inVrf } = findReceivers(own, config.allPeers)
-    if (!hasPeer || inVrf !== undefined) return []
-    return { ip: formatIp(address.ip), advertisements: own.map(({ name }) => name), podNodes }
-  })
 }

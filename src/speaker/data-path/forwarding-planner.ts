@@ -39,6 +39,8 @@ export interface ForwardingPlannerDeps {
 /** What the Services ask for. */
 export type Requests = Pick<StepInputs, 'requested' | 'weighted' | 'withoutUdp'>
 
+type Routes = ForwardingTable['routes']
+
 interface NodeInputs extends ReturnType<PeerNodes['findPlanInputs']> {
   /** Names of the nodes by address. */
   readonly names: ReadonlyMap<string, string> | undefined
@@ -51,7 +53,7 @@ interface NodeInputs extends ReturnType<PeerNodes['findPlanInputs']> {
 export interface ForwardingPlan {
   readonly table: ForwardingTable
   readonly shares: Shares
-  readonly hops: NextHops
+  readonly inputs: StepInputs & NodeInputs
   /**
    * With this table, the node can take addresses over. False while the routes lack a node that has
    * no test result yet, or while buckets of the previous process can differ from those of other
@@ -142,12 +144,33 @@ export class ForwardingPlanner {
     const hasOldBuckets = now < this.#oldBucketsUntil && switchAt < Infinity
 
     return {
-      table: mode === 'on' ? { ...table, hasDeadline: true } : withoutLikelyNodes(table),
+      table:
+        mode === 'on'
+          ? { ...table, hasDeadline: true }
+          : { ...table, routes: withoutLikelyNodes(table.routes) },
       shares: new Map(table.allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)])),
-      hops,
+      inputs,
       isComplete: tested.isSupersetOf(hops.nodes) && !hasOldBuckets,
       nextStep: mode === 'restart' ? now : Math.min(switchAt, peers.nextDeadline),
     }
+  }
+
+  /**
+   * Plans the routes of some addresses with the inputs of the last plan. Returns undefined if they
+   * need a node that this plan has not, since the tests and the deadlines depend on all nodes.
+   */
+  *planRoutes(
+    ips: ReadonlySet<string>,
+    { inputs, table }: ForwardingPlan,
+    now: number,
+  ): Steps<Routes | undefined> {
+    const { records, bgp } = this.#deps
+    const { size } = inputs.hops.nodes
+    const { routes, inUse } = yield* records.step(inputs, now, ips)
+    if (inputs.hops.nodes.size > size) return undefined
+    this.#inUse = this.#inUse.union(inUse)
+    const all = bgp ? yield* bgp.planRoutes(routes, ips) : routes
+    return table.hasDeadline ? all : withoutLikelyNodes(all)
   }
 
   /** Returns what is known about the other nodes at the start of a plan. */
@@ -217,7 +240,5 @@ export class ForwardingPlanner {
 }
 
 /** Removes the likely nodes, which a connection filter from before the deadlines would refuse. */
-const withoutLikelyNodes = (table: ForwardingTable): ForwardingTable => ({
-  ...table,
-  routes: table.routes.map(({ likelyNodes: _, ...route }) => route),
-})
+const withoutLikelyNodes = (routes: Routes): Routes =>
+  routes.map(({ likelyNodes: _, ...route }) => route)

@@ -2,6 +2,7 @@
  * Reports why connections would break when an address moves to this node, and whether it can
  * forward at all.
  */
+import type { AddressRecords } from '../../core/data-path/plan/address-records.ts'
 import { FilterFailures } from '../../core/data-path/plan/filter-failures.ts'
 import type { NextHops } from '../../core/data-path/plan/next-hops.ts'
 import { isDead } from '../../core/data-path/plan/peer-node.ts'
@@ -27,14 +28,14 @@ export interface ForwardingProblemsDeps {
   readonly onProblem: (detail: string | undefined) => void
 }
 
-type Owners = Iterable<readonly [ip: string, owner: string | undefined]>
-
 /** What is known when the kernel has accepted a table. */
 interface Network {
   readonly hops: NextHops
   /** Addresses of nodes with a speaker. The others return no test packets. */
   readonly speakers: ReadonlySet<string>
-  readonly owners: Owners
+  readonly records: Pick<AddressRecords, 'listUsed' | 'ownerOf'>
+  /** The addresses of a partial plan; undefined: the whole table was planned. */
+  readonly changed: ReadonlySet<string> | undefined
   /** As in the AcceptedTable. */
   readonly fqInterfaces: readonly string[]
   readonly bgp: BgpForwardingView | undefined
@@ -46,6 +47,8 @@ export class ForwardingProblems {
   readonly #failures = new FilterFailures()
   /** Whether forwarded packets reached any node in the last network tests. */
   #reachesAny: boolean | undefined
+  /** The owners without an address on the segment of this node, by the address that they own. */
+  readonly #distantOwners = new Map<string, string>()
 
   constructor(deps: ForwardingProblemsDeps, tested: TestedNodes) {
     this.#deps = deps
@@ -65,9 +68,10 @@ export class ForwardingProblems {
 
   /** Reports what the network tests have found. Call it when the kernel has accepted a table. */
   reportNetwork(network: Network): void {
-    const { hops, owners, bgp } = network
+    const { hops, bgp } = network
     const { clock, peers, onCanForward, onProblem } = this.#deps
     this.#failures.recordSuccess()
+    this.#updateDistantOwners(network)
     // Keep the reported problem if the nodes that failed their tests have died. No test fails any
     // more, but the network has not been repaired.
     if (this.#reachesAny === false && hops.nodes.size === 0 && peers.select(isDead).size > 0) return
@@ -75,7 +79,7 @@ export class ForwardingProblems {
     this.#reachesAny = canForward ?? this.#reachesAny
     if (canForward !== undefined) onCanForward(canForward)
     const cause = this.#explainTests(network) ?? explainReversePath(bgp)
-    onProblem(cause ?? this.#explainDistantOwners(hops, owners))
+    onProblem(cause ?? this.#explainDistantOwners())
   }
 
   #explainTests({ hops, speakers, fqInterfaces }: Network): string | undefined {
@@ -101,12 +105,20 @@ export class ForwardingProblems {
     return `no test packet has come back from ${failing} for ${LONG_FAILURE_MS / 60_000} minutes. Check that connection forwarding runs there, and that the network between the nodes carries UDP from any address`
   }
 
-  /** Names the nodes whose connections would break if their addresses moved to this one. */
-  #explainDistantOwners(hops: NextHops, owners: Owners): string | undefined {
+  #updateDistantOwners({ hops, records, changed }: Network): void {
     const { self, nodes } = this.#deps
-    const distant = [...owners].flatMap(([ip, owner = self]) =>
-      owner !== self && nodes.has(owner) && !hops.isNeighbor(ip, owner) ? owner : [],
-    )
+    if (changed) for (const ip of changed) this.#distantOwners.delete(ip)
+    else this.#distantOwners.clear()
+    for (const ip of records.listUsed(changed)) {
+      const owner = records.ownerOf(ip) ?? self
+      if (owner !== self && nodes.has(owner) && !hops.isNeighbor(ip, owner))
+        this.#distantOwners.set(ip, owner)
+    }
+  }
+
+  /** Names the nodes whose connections would break if their addresses moved to this one. */
+  #explainDistantOwners(): string | undefined {
+    const distant = [...this.#distantOwners.values()]
     if (distant.length === 0) return undefined
     return `no address of ${listNames(distant)} is on the segment of this node. Give the nodes an address in the network of the pool`
   }

@@ -25,9 +25,18 @@ export class ForwardingView {
   }
 
   /** The addresses whose connections other nodes would pass to this one. */
-  get addresses(): ReadonlySet<string> {
+  get addresses(): Pick<ReadonlySet<string>, 'has' | 'keys'> {
     const { records, bgp } = this.#deps
-    return new Set([...records.owners().map(([ip]) => ip), ...(bgp?.forwardedIps ?? [])])
+    const routed = bgp?.forwardedIps ?? new Set<string>()
+    // No copy: each table asks about a few of thousands.
+    return {
+      has: (ip) => records.isUsed(ip) || routed.has(ip),
+      *keys() {
+        yield* records.listUsed()
+        yield* routed.keys().filter((ip) => !records.isUsed(ip))
+        return undefined
+      },
+    }
   }
 
   /**
@@ -36,10 +45,8 @@ export class ForwardingView {
   get served(): readonly string[] {
     const { self, clock, records, writer } = this.#deps
     const shares = writer.sharesAt(clock.now())
-    return [...records.owners()].flatMap(([ip, owner]) => {
-      const buckets = shares.get(ip)
-      return (buckets ? buckets.get(self) : owner === self) ? ip : []
-    })
+    const shared = records.listUsed(shares.keys()).filter((ip) => shares.get(ip)?.get(self))
+    return [...records.listOwn().filter((ip) => !shares.has(ip)), ...shared]
   }
 
   /**

@@ -47,7 +47,10 @@ export interface NoticesDeps
    * Returns the addresses with connection forwarding, and those of them whose new connections come
    * to this node.
    */
-  readonly findAddresses: () => Readonly<Record<'all' | 'served', ReadonlySet<string>>>
+  readonly findAddresses: () => {
+    readonly all: Pick<ReadonlySet<string>, 'has' | 'keys'>
+    readonly served: ReadonlySet<string>
+  }
   /** Returns the address of the node that gets the notices for this one. */
   readonly findNeighbor: (ip: string) => string | undefined
 }
@@ -83,12 +86,13 @@ export class Notices {
    */
   setChanged(): void {
     const { all, served } = this.#deps.findAddresses()
-    if (all.size === 0) return
-    const before = this.#lastServedHere ?? all
-    const hasMoved = !before.intersection(all).isSubsetOf(served)
+    if (all.keys().next().done) return
+    const before = [...(this.#lastServedHere ?? all).keys()]
+    const unused = before.filter((ip) => !all.has(ip))
+    const hasMoved = before.some((ip) => !served.has(ip) && all.has(ip))
     // Remember unused addresses, too. An address can lack a Service or a ready pod for a moment,
     // and then go to another node.
-    this.#lastServedHere = new Set([...served, ...before.difference(all).values().take(MAX_UNUSED)])
+    this.#lastServedHere = new Set([...served, ...unused.slice(0, MAX_UNUSED)])
     if (!hasMoved || this.#isMovePending) return
     this.#isMovePending = true
     this.#deps.clock.after(MOVE_MS, () => {
@@ -104,12 +108,12 @@ export class Notices {
    */
   async sendForAll(clock: Clock, options: { readonly isLast: boolean }): Promise<void> {
     this.#updates.close()
-    await this.#send(clock, this.#deps.findAddresses().all, options)
+    await this.#send(clock, new Set(this.#deps.findAddresses().all.keys()), options)
   }
 
   async #sendForMoved(): Promise<void> {
     const { all, served } = this.#deps.findAddresses()
-    const moved = all.difference(served)
+    const moved = new Set(all.keys()).difference(served)
     if (moved.size > 0 && (await this.#send(this.#deps.clock, moved)))
       this.#timer.setDelay(REFRESH_MS)
   }

@@ -1,7 +1,7 @@
 /** ForwardingClient with a pool in a VLAN, whose addresses the Node objects do not have. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ACCEPTED, NO_FAILURES } from '../../../test/fakes/forwarding-state.ts'
+import { ACCEPTED, NO_FAILURES, receiveTables } from '../../../test/fakes/forwarding-state.ts'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import { LIFETIME_S } from '../../core/data-path/rules/tables.ts'
@@ -37,12 +37,12 @@ function setUp(stored: readonly string[] = [], members = NAMES) {
   const client = new ForwardingClient({
     ...common,
     peers,
-    setTable(table) {
+    ...receiveTables((table) => {
       if (state.isRefused) return Promise.reject(new Error('refused'))
       state.table = table
       state.tables.push(table)
       return Promise.resolve(ACCEPTED)
-    },
+    }),
     fetchCounters: () => Promise.resolve(NO_FAILURES),
     fetchRoutes: () => Promise.resolve({ previous: { [VIP]: stored }, buckets: {}, senders: {} }),
     testNodes: (ips) =>

@@ -1,9 +1,10 @@
 /** Sends forwarding tables to the connection filter, and remembers what the kernel has. */
 import { isDeepStrictEqual } from 'node:util'
+import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { ALL_NODES_LIFETIME_S } from '../../core/data-path/rules/all-nodes-rules.ts'
 import { NOTHING_KNOWN } from '../../core/data-path/forwarding-state.ts'
 import type { AcceptedTable } from '../../core/data-path/forwarding-state.ts'
-import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
+import type { ForwardingRoute, ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import type { Throttle } from '../throttle.ts'
 
 /**
@@ -14,7 +15,7 @@ export const REFRESH_MS = 60_000
 /** Minimum time before an unchanged table is written again, because each write starts programs. */
 const MIN_REWRITE_MS = 10_000
 
-/** Rate limit for writes to the connection filter, each of which replaces a whole table. */
+/** Rate limit for writes to the connection filter, each of which runs `nft`. */
 export const TABLE_WRITES = { intervalMs: 5000, burst: 10 }
 
 /**
@@ -28,19 +29,25 @@ export const costOfTable = (addresses: number, added: number): number =>
 /** Number of buckets of each node, by address that all nodes serve. */
 export type Shares = ReadonlyMap<string, ReadonlyMap<string, number>>
 
+type Filter = Pick<ConnectionFilter, 'setTable' | 'changeRoutes'>
+
+const byIp = (routes: readonly ForwardingRoute[]) => new Map(routes.map((it) => [it.ip, it]))
+
 export class TableWriter {
-  readonly #send: (table: ForwardingTable) => Promise<AcceptedTable>
+  readonly #filter: Filter
   readonly #throttle: Throttle
   /** The table that the kernel has. It is unknown during a write, and after a failed one. */
-  #inKernel: ForwardingTable | undefined
-  /** Shares and time of the last table that the kernel has accepted. */
+  #inKernel:
+    | (Omit<ForwardingTable, 'routes'> & { routes: Map<string, ForwardingRoute> })
+    | undefined
+  /** Shares and time of the last whole table that the kernel has accepted. */
   #shares: Shares = new Map()
   #writtenAt = -Infinity
   #accepted = NOTHING_KNOWN
   #hasDeadline: boolean | undefined
 
-  constructor(send: (table: ForwardingTable) => Promise<AcceptedTable>, throttle: Throttle) {
-    this.#send = send
+  constructor(filter: Filter, throttle: Throttle) {
+    this.#filter = filter
     this.#throttle = throttle
   }
 
@@ -70,16 +77,33 @@ export class TableWriter {
    * the time of the plan.
    */
   async write(table: ForwardingTable, shares: Shares, now: number): Promise<void> {
-    const isRefresh = isDeepStrictEqual(table, this.#inKernel)
+    const indexed = { ...table, routes: byIp(table.routes) }
+    const isRefresh = isDeepStrictEqual(indexed, this.#inKernel)
     if (isRefresh && now - this.#writtenAt < MIN_REWRITE_MS) return
     const { length } = table.routes
-    const added = length - (this.#inKernel ?? table).routes.length
+    const added = length - (this.#inKernel ?? indexed).routes.size
     this.#inKernel = undefined
     if (!isRefresh) this.#throttle.charge(costOfTable(length, added))
-    this.#accepted = await this.#send(table)
-    this.#inKernel = table
+    this.#accepted = await this.#filter.setTable(table)
+    this.#inKernel = indexed
     this.#hasDeadline = table.hasDeadline === true
     this.#shares = shares
     this.#writtenAt = now
+  }
+
+  /** Replaces the routes of these addresses, if they differ. The last write must have succeeded. */
+  async change(ips: ReadonlySet<string>, planned: readonly ForwardingRoute[]): Promise<void> {
+    const table = this.#inKernel
+    if (!table) throw new Error('the table in the kernel is unknown')
+    const { size } = table.routes
+    const routes = planned.filter((it) => !isDeepStrictEqual(it, table.routes.get(it.ip)))
+    const removed = [...ips.difference(byIp(planned))].filter((ip) => table.routes.has(ip))
+    if (routes.length + removed.length === 0) return
+    this.#inKernel = undefined
+    for (const ip of removed) table.routes.delete(ip)
+    for (const route of routes) table.routes.set(route.ip, route)
+    this.#throttle.charge(costOfTable(table.routes.size, table.routes.size - size))
+    this.#accepted = await this.#filter.changeRoutes({ routes, removed })
+    this.#inKernel = table
   }
 }

@@ -55,25 +55,40 @@ export class AddressRecords {
     this.#self = self
   }
 
-  /** The addresses that the election lists, each with its owner. */
-  *owners(): Generator<readonly [ip: string, owner: string | undefined], void> {
-    for (const [ip, { use, owner }] of this.#records) if (use.is !== 'unused') yield [ip, owner]
+  /** Returns the addresses that the election lists; with `among`, only those of them. */
+  listUsed(among: Iterable<string> = this.#records.keys()): IteratorObject<string> {
+    return Iterator.from(among).filter((ip) => this.isUsed(ip))
+  }
+
+  listOwn(): string[] {
+    const ips: string[] = []
+    this.#records.forEach(({ owner }, ip) => owner === this.#self && ips.push(ip))
+    return ips
+  }
+
+  isUsed(ip: string): boolean {
+    return (this.#records.get(ip)?.use.is ?? 'unused') !== 'unused'
+  }
+
+  ownerOf(ip: string): string | undefined {
+    return this.#records.get(ip)?.owner
+  }
+
+  /** Returns whether the address has buckets, or requests a slot for them. */
+  isAllNodes(ip: string): boolean {
+    const record = this.#records.get(ip)
+    return record !== undefined && (record.slot.is !== 'none' || record.buckets !== undefined)
   }
 
   /** Returns whether open connections can depend on the next plan, if the address gets this owner. */
   isMove(ip: string, owner: string | undefined): boolean {
     const record = this.#records.get(ip)
     if (!record || record.owner === owner) return false
-    return (
-      record.slot.is !== 'none' ||
-      record.buckets !== undefined ||
-      record.history.owners.length > 0 ||
-      record.owner !== undefined
-    )
+    return this.isAllNodes(ip) || record.history.owners.length > 0 || record.owner !== undefined
   }
 
   isOwn(ip: string): boolean {
-    return this.#records.get(ip)?.owner === this.#self
+    return this.ownerOf(ip) === this.#self
   }
 
   isWaiting(ip: string): boolean {
@@ -154,7 +169,10 @@ export class AddressRecords {
     }
   }
 
-  /** Advances the states of all records, and returns what the kernel should have. Pauses after each address: thousands take long. */
+  /**
+   * Advances the states of all records, and returns what the kernel should have. Pauses after each address: thousands take long.
+   * `only`: leaves all other addresses alone. None of them may pass `isAllNodes`, since the slots are shared.
+   */
   *step(
     {
       requested,
@@ -169,16 +187,21 @@ export class AddressRecords {
       hops,
     }: StepInputs,
     now: number,
+    only?: ReadonlySet<string>,
   ): Generator<void, Plan> {
-    // -Infinity: the record of an address that is only requested counts as expired, so it puts nothing into the kernel.
-    const requestedRecords = new Set(requested.map((ip) => this.#open(ip, -Infinity)))
-    assignSlots(this.#records.values(), requestedRecords, now)
+    if (!only) {
+      // -Infinity: the record of an address that is only requested counts as expired, so it puts nothing into the kernel.
+      const requestedRecords = new Set(requested.map((ip) => this.#open(ip, -Infinity)))
+      assignSlots(this.#records.values(), requestedRecords, now)
+    }
     const byIp = new Map(weighted.map((it) => [it.ip, it]))
     const routes: ForwardingRoute[] = []
     const allNodes: AllNodesAddress[] = []
     const inUse = new Set<string>()
     let switchAt = Infinity
-    for (const [ip, record] of this.#records) {
+    for (const ip of only ?? this.#records.keys()) {
+      const record = this.#records.get(ip)
+      if (!record) continue
       if (record.use.is === 'unused' && now - record.use.since >= KEPT_MS) {
         this.#forget(ip, record)
         continue

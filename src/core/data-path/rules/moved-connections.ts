@@ -25,6 +25,7 @@ import {
   LIFETIME_S,
   TABLE,
   addressSet,
+  changeElements,
   deletePart,
   interfaceSet,
   isOf,
@@ -65,10 +66,35 @@ export const DUP_CHECK = FAMILIES.map(
 
 /** Returns the script for a table. Pass `teeMarks` on a kernel without `dup` (tee-rules.ts). */
 export const buildMovedConnections = (table: ForwardingTable, teeMarks?: Marks): string =>
-  FAMILIES.map((ipFamily) => {
-    const hasSearch = table.routes.some(({ ip, isSearched }) => isSearched && isOf(ipFamily)(ip))
-    return replacePart(ipFamily, partOf(ipFamily, table, hasSearch, teeMarks))
+  FAMILIES.map((ipFamily) =>
+    replacePart(ipFamily, partOf(ipFamily, table, needsSearch(ipFamily, table), teeMarks)),
+  ).join('')
+
+/**
+ * Returns a script that changes only the elements of some routes, on a kernel with `dup` that has the table `before`. Undefined: `after`
+ * is no result of `applyRouteChanges` for that table, or needs other rules.
+ */
+export function buildRouteChanges(
+  before: ForwardingTable,
+  after: ForwardingTable,
+): string | undefined {
+  const fields = Object.keys({ ...before, ...after }) as (keyof ForwardingTable)[]
+  if (fields.some((it) => it !== 'routes' && before[it] !== after[it])) return undefined
+  if (FAMILIES.some((it) => needsSearch(it, before) !== needsSearch(it, after))) return undefined
+  const [old, current] = [new Set(before.routes), new Set(after.routes)]
+  const [removed, added] = [[...old.difference(current)], [...current.difference(old)]]
+  return FAMILIES.flatMap((ipFamily) => {
+    const elementsOf = (routes: ForwardingTable['routes']) =>
+      partOf(ipFamily, { ...after, routes }, needsSearch(ipFamily, after)).elements
+    const values = new Map(elementsOf(removed).map((it) => [it.name, it.values]))
+    return elementsOf(added).map((it) =>
+      changeElements(ipFamily.family, values.get(it.name) ?? [], it),
+    )
   }).join('')
+}
+
+const needsSearch = (ipFamily: Family, { routes }: ForwardingTable): boolean =>
+  routes.some(({ ip, isSearched }) => isSearched && isOf(ipFamily)(ip))
 
 export const deleteMovedConnections = (teeMarks?: Marks): string =>
   FAMILIES.map((ipFamily) => deletePart(ipFamily, partOf(ipFamily, EMPTY, true, teeMarks))).join('')

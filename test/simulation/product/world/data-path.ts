@@ -1,11 +1,14 @@
 /** The connection filter of a node and its elements in the kernel, as data. They outlast the speaker, and expire. */
 import { REQUEST_TIMEOUT_MS } from '../../../../src/adapters/http/connection-filter.ts'
 import type { ConnectionFilter } from '../../../../src/adapters/http/connection-filter.ts'
+import { RequestFailed } from '../../../../src/adapters/http/local-request.ts'
 import { ALL_NODES_LIFETIME_S } from '../../../../src/core/data-path/rules/all-nodes-rules.ts'
 import { ADDRESS_TIMEOUT_S } from '../../../../src/core/data-path/rules/dead-endpoints.ts'
+import { applyRouteChanges } from '../../../../src/core/data-path/forwarding-table.ts'
 import type {
   AllNodesAddress,
   ForwardingTable,
+  RouteChanges,
 } from '../../../../src/core/data-path/forwarding-table.ts'
 import {
   DROP_LIFETIME_S,
@@ -153,6 +156,10 @@ export class DataPath {
           this.#setTable(table)
           return ACCEPTED
         }),
+      changeRoutes: async (changes) => {
+        if (await request(() => this.#changeRoutes(changes))) return ACCEPTED
+        throw new RequestFailed('no table to change')
+      },
       fetchCounters: () => request(() => ({ ...NO_FAILURES, ...this.deadlines.counters })),
       removeTable: () => request(() => void (this.#table = this.#allNodes = undefined)),
       setOwnAddresses: (own) => request(() => this.#setOwn(own)),
@@ -193,6 +200,13 @@ export class DataPath {
     this.#table = expiring(table, LIFETIME_S)
     const byIp = new Map(table.allNodes.map((it) => [it.ip, it]))
     this.#allNodes = expiring(byIp, ALL_NODES_LIFETIME_S)
+  }
+
+  /** Renews no element. Returns false without a table. */
+  #changeRoutes(changes: RouteChanges): boolean {
+    if (!this.#table || !this.table) return false
+    this.#table = { ...this.#table, value: applyRouteChanges(this.table, changes) }
+    return true
   }
 
   #setOwn(own: OwnAddresses): void {
