@@ -6,6 +6,7 @@ import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { carries } from '../../core/bgp/carried-routes.ts'
 import { toSessionState } from '../../core/bgp/peer-status.ts'
 import type { BgpSessionState } from '../../core/config/crd/configuration-state.ts'
+import { memoize } from '../../core/memoize.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { RecordEvent } from '../kubernetes/service-reporter.ts'
 import type { BgpAnnouncement } from './peer-routes.ts'
@@ -16,6 +17,10 @@ import type { PeerRoutes, SessionStatus } from '../messages/bgp-messages.ts'
 const SESSIONS_DELAY_MS = 1000
 
 type Announced = ReadonlyMap<string, BgpAnnouncement>
+
+const listAddresses = memoize((announced: Announced) =>
+  [...announced].flatMap(([service, { ips }]) => ips.map((ip) => ({ service, ip }))),
+)
 
 export interface BgpReporterOutputs {
   readonly recordEvent: RecordEvent
@@ -45,7 +50,7 @@ export class BgpReporter {
 
   /** Addresses that this node announces. */
   get addresses(): readonly { readonly service: string; readonly ip: string }[] {
-    return [...this.#announced].flatMap(([service, { ips }]) => ips.map((ip) => ({ service, ip })))
+    return listAddresses(this.#announced)
   }
 
   /** Routes that this node announces to any peer. */
