@@ -8,7 +8,7 @@ import { HomeNodeController } from '../home-nodes/home-node-controller.ts'
 import { ServiceDecisions } from './service-decisions.ts'
 
 const NAMES = Array.from({ length: 12 }, (_, i) => `s${10 + i}`)
-const DECISION_MS = 10
+const DECISION_MS = 4
 
 /** Starts a controller beside Services that wait. Each decision takes DECISION_MS of its clock. */
 async function start(t: TestContext) {
@@ -24,7 +24,7 @@ async function start(t: TestContext) {
   return { it, decisions: () => mock.callCount() }
 }
 
-test('controller/long-pass: pauses after 25 ms, and assigns the same addresses', async (t) => {
+test('controller/long-pass: pauses after 10 ms, and assigns the same addresses', async (t) => {
   const { it, decisions } = await start(t)
   assert.equal(decisions(), 3, 'the others wait for a timer, whatever the watches deliver')
   await it.waitUntilIdle()

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TestContext } from 'node:test'
 import { flushPromises } from '../../../test/fakes/clock.ts'
-import { FakeController } from '../../../test/fakes/controller.ts'
+import { FakeController, startController } from '../../../test/fakes/controller.ts'
+import { PREVIOUS_ADDRESSES } from '../../core/config/annotations.ts'
 import { MAX_NAMED_POOLS } from '../../core/ipam/candidate-pools.ts'
 import { ServiceDecisions } from './service-decisions.ts'
 
@@ -58,6 +59,12 @@ test('controller/many-tenants: a change concerns only the Services of its tenant
   assert.deepEqual([a99, b1, b3], [['10.0.99.1'], ['10.0.1.2'], ['10.0.3.1']])
 })
 
+function pauseOften(t: TestContext, { clock }: FakeController): void {
+  const now = clock.now.bind(clock)
+  let elapsedMs = 0
+  t.mock.method(clock, 'now', () => now() + elapsedMs++)
+}
+
 /** Starts beside 300 Services of `d` that request one address. From then on, each pass pauses often. */
 async function startLargeTenant(t: TestContext) {
   const it = new FakeController()
@@ -68,9 +75,7 @@ async function startLargeTenant(t: TestContext) {
   it.start()
   await it.waitUntilIdle()
   const take = watchDecisions(t)
-  const now = it.clock.now.bind(it.clock)
-  let elapsedMs = 0
-  t.mock.method(it.clock, 'now', () => now() + elapsedMs++)
+  pauseOften(t, it)
   /** Creates a Service in each namespace. Returns the order of their first decisions, and of that about the last of the 300. */
   const createDuringPass = async () => {
     await flushPromises()
@@ -106,3 +111,64 @@ test('controller/many-tenants: nor does another Service wait that arrives togeth
     'd/s1299',
   ])
 })
+
+test('controller/many-tenants: a pool that gives them no address costs no decision about many pending Services', async (t) => {
+  const it = await startController({ p: [{ addresses: ['10.0.0.0/32'] }] })
+  for (let i = 0; i < 300; i++) await it.service(`s${1000 + i}`)
+  await it.service('web', { loadBalancerIP: '10.0.1.0' })
+  await it.waitUntilIdle()
+  const take = watchDecisions(t)
+  await it.pool('q', { addresses: ['10.0.1.0/24'], autoAssign: false })
+  await it.waitUntilIdle()
+  assert.deepEqual(new Set(take()), new Set(['d/web']))
+  await it.pool('q', { addresses: ['10.0.1.0/24'], autoAssign: true })
+  await it.waitUntilIdle()
+  assert.deepEqual((await it.addresses())['s1001'], ['10.0.1.1'])
+})
+
+/**
+ * Starts beside 300 Services of `d` from a backup, which have had the first addresses of the only pool. `web` of another tenant
+ * arrives after `count` decisions. Returns the number of Services that got an address in between, and the addresses.
+ */
+async function startBesideBackup(t: TestContext, range: string, count: number) {
+  const it = new FakeController()
+  for (const name of ['d', 'other']) await it.namespace(name)
+  await it.pool('p', { addresses: [range] })
+  for (let i = 0; i < 300; i++) {
+    const addresses = [`10.0.${i >> 8}.${i & 255}`]
+    const record = JSON.stringify({ service: `d/s${1000 + i}`, addresses })
+    await it.service(`s${1000 + i}`, {}, { annotations: { [PREVIOUS_ADDRESSES]: record } })
+  }
+  const take = watchDecisions(t)
+  pauseOften(t, it)
+  if (count === 0) await it.service('web', {}, { namespace: 'other' })
+  it.start()
+  if (count > 0) {
+    const now = it.clock.now.bind(it.clock)
+    let decided = 0
+    t.mock.method(it.clock, 'now', () => {
+      const isDue = decided < count && (decided += take().length) >= count
+      if (isDue) void it.service('web', {}, { namespace: 'other' })
+      return now()
+    })
+  }
+  await it.waitUntilIdle()
+  const { s1000, s1299, web } = await it.addresses()
+  return { waited: take().indexOf('other/web'), addresses: [s1000, s1299, web] }
+}
+
+for (const [when, count] of [
+  ['before', 0],
+  ['during', 50],
+] as const) {
+  test(`controller/many-tenants: a Service that arrives ${when} the first pass does not wait for those from a backup`, async (t) => {
+    const { waited, addresses } = await startBesideBackup(t, '10.0.0.0/23', count)
+    assert.deepEqual(addresses, [['10.0.0.0'], ['10.0.1.43'], ['10.0.1.44']])
+    assert.ok(waited >= 0 && waited <= 30, `${waited} decisions`)
+  })
+
+  test(`controller/many-tenants: a Service that arrives ${when} the first pass takes no address of a backup from a full pool`, async (t) => {
+    const { addresses } = await startBesideBackup(t, '10.0.0.0-10.0.1.43', count)
+    assert.deepEqual(addresses, [['10.0.0.0'], ['10.0.1.43'], []])
+  })
+}

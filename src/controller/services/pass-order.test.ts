@@ -5,7 +5,7 @@ import type { TestContext } from 'node:test'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeController } from '../../../test/fakes/controller.ts'
 import { ALLOW_SHARED_IP, PREVIOUS_ADDRESSES } from '../../core/config/annotations.ts'
-import { MAX_IN_A_ROW } from './changed-services.ts'
+import { MAX_IN_A_ROW } from './pass-order.ts'
 
 const OTHER = { namespace: 'other' }
 const LAN = { addresses: ['10.0.0.0/24'] }
@@ -64,6 +64,24 @@ test('controller/pass-order: a pool that appears during a long pass serves the o
   await it.waitUntilIdle()
   const { s1000, web } = await it.addresses()
   assert.deepEqual([s1000, web], [['10.0.0.1'], []])
+})
+
+test('controller/pass-order: a pool that appears during the first pass serves the Service that has had its address', async (t) => {
+  const it = new FakeController()
+  await it.namespace('d')
+  const record = JSON.stringify({ service: 'd/a', addresses: ['10.0.0.1'] })
+  await it.service('a', {}, { annotations: { [PREVIOUS_ADDRESSES]: record } })
+  for (const name of MANY) await it.service(name)
+  const now = it.clock.now.bind(it.clock)
+  let elapsedMs = 0
+  let created: Promise<void> | undefined
+  t.mock.method(it.clock, 'now', () => {
+    if (it.warnings.has('a')) created ??= it.pool('lan', { addresses: ['10.0.0.1/32'] })
+    return now() + elapsedMs++
+  })
+  it.start()
+  await it.waitUntilIdle()
+  assert.deepEqual((await it.addresses())['a'], ['10.0.0.1'])
 })
 
 test('controller/pass-order: no Service joins an address on a port that its holder has begun to use', async (t) => {

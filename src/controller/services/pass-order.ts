@@ -1,13 +1,14 @@
 /**
  * Order of the decisions in a pass: the changed Services, then those that wait for an address that has become free. One tenant can
- * have thousands of either kind, so the Services of other tenants come before them, or in between.
+ * have thousands of either kind, so a Service of another tenant that lacks an address comes before them, or in between, unless it
+ * would take an address from one of them (core/ipam/claims.ts).
  */
 import type { Steps } from '../../adapters/process/slices.ts'
-import type { Pool } from '../../core/config/model.ts'
-import { MAX_CHANGED_POOLS } from '../../core/ipam/affected-services.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
+import { Claims, listGained } from '../../core/ipam/claims.ts'
+import type { Decision } from '../../core/ipam/converge.ts'
 import { formerFirst } from '../../core/ipam/decision-order.ts'
-import { MAX_IN_A_ROW } from './changed-services.ts'
+import type { Ip } from '../../core/net/ip.ts'
 import type { ChangedServices } from './changed-services.ts'
 import type { ServiceDecisions } from './service-decisions.ts'
 import type { ServiceRecord, ServiceRecords } from './service-records.ts'
@@ -17,11 +18,15 @@ import type { ServiceRecord, ServiceRecords } from './service-records.ts'
  * Lease: after so many rounds, other work comes first.
  */
 const MAX_ROUNDS = 10
+/** A pass with more Services is long, and a namespace that lacks more addresses overtakes no other. */
+export const MAX_IN_A_ROW = 100
+/** Between two interruptions, so that no stream of changes keeps a pass from its end. */
+const MIN_STEPS = 10
+/** Finding one claim takes less time than reading the clock. */
+const CLAIMS_PER_STEP = 100
 
 export interface Batch {
   readonly records: readonly ServiceRecord[]
-  /** In these, the order of the records decides who gets an address. */
-  readonly changedPools: readonly Pool[]
   /** In ms since 1970. One time for all, so that graces end together. */
   readonly now: number
 }
@@ -31,53 +36,114 @@ interface PassDeps {
   readonly services: ServiceRecords
   readonly changed: ChangedServices
   readonly decisions: ServiceDecisions
-  /** Takes the latest changes, and prepares the Services that `take` returns. Undefined: nothing can be decided now. */
-  readonly begin: (take: () => readonly ServiceRecord[]) => Steps<Batch | undefined>
+  /** Takes the latest changes, and prepares their Services. Undefined: there has been no pause, or nothing can be decided now. */
+  readonly takeChanges: () => Steps<Batch | undefined>
 }
 
-/** Returns whether all is decided. Otherwise, another pass must follow. */
-export function* decideInOrder(deps: PassDeps, batch: Batch, isFirst: boolean): Steps<boolean> {
-  const { allocator, changed, decisions } = deps
-  const { records, changedPools, now } = batch
-  if (isFirst || records.length <= MAX_IN_A_ROW || changedPools.length > MAX_CHANGED_POOLS) {
-    yield* convergeAll(deps, formerFirst(allocator, records, now), now)
-  } else {
-    const keys = records.map(({ service }) => service.key)
-    const contested = [...new Set([...changedPools, ...changed.claimedByMany(keys)])]
-    const first = new Set(changed.pickIndependent(keys, contested))
-    for (const part of [[...first], records.filter((it) => !first.has(it))]) {
-      yield* convergeAll(deps, formerFirst(allocator, part, now), now, contested)
+type Permits = (decision: Decision) => boolean
+type Records = Iterable<ServiceRecord | undefined>
+
+export class Pass {
+  readonly #deps: PassDeps
+  /** Of the undecided Services of a long pass, and of those that have changed during the pass. */
+  readonly #claims: Claims
+  /** Names of the pools that have changed before the pass. */
+  readonly #changedPools: ReadonlySet<string>
+
+  constructor(deps: PassDeps) {
+    this.#deps = deps
+    this.#claims = new Claims(deps.allocator)
+    this.#changedPools = deps.changed.takePools()
+  }
+
+  /** Returns whether all is decided. Otherwise, another pass must follow. */
+  *run(batch: Batch): Steps<boolean> {
+    const { allocator, changed, decisions } = this.#deps
+    const { records, now } = batch
+    if (records.length > MAX_IN_A_ROW) yield* this.#convergeMany(batch)
+    else yield* this.#convergeEach(formerFirst(allocator, records, now), now)
+    let round = 0
+    for (let freed; round < MAX_ROUNDS && (freed = allocator.takeFreed()); round++) {
+      yield* this.#convergeLong(decisions.waiting.next(freed, now), now)
+    }
+    this.#claims.clear()
+    return round < MAX_ROUNDS && changed.isEmpty
+  }
+
+  *#convergeMany(batch: Batch): Steps {
+    const { allocator } = this.#deps
+    const { records, now } = batch
+    const first = yield* this.#addClaims(batch)
+    if (records.length - first.length > MAX_IN_A_ROW) {
+      yield* this.#convergeLong(formerFirst(allocator, first, now), now, (it) =>
+        this.#permitsAhead(it),
+      )
+    }
+    const rest = records.filter(({ service }) => this.#claims.has(service.key))
+    yield* this.#convergeLong(formerFirst(allocator, rest, now), now)
+  }
+
+  /** Returns the Services that may overtake others. */
+  *#addClaims({ records, now }: Batch): Steps<readonly ServiceRecord[]> {
+    const { decisions } = this.#deps
+    for (const [index, { service }] of records.entries()) {
+      const isOurs = decisions.isOurs(service) && !decisions.isServedByOther(service)
+      this.#claims.set(service, isOurs, now)
+      if (index % CLAIMS_PER_STEP === CLAIMS_PER_STEP - 1) yield
+    }
+    return records.filter(({ service }) => {
+      const demand = this.#claims.demandAround(service)
+      return demand > 0 && demand <= MAX_IN_A_ROW
+    })
+  }
+
+  #permitsAhead(decision: Decision): boolean {
+    const { pools } = this.#deps.changed
+    return this.#claims.permits(decision, (it) => this.#changedPools.has(it) || pools.has(it))
+  }
+
+  /** In a pool that has changed during the pass, the rest of the pass is ahead of the Services that were decided before. */
+  #permitsInOrder(decision: Decision): boolean {
+    const { allocator, changed } = this.#deps
+    const isChanged = (ip: Ip) => changed.pools.has(allocator.addresses.poolOf(ip)?.name ?? '')
+    const isAhead = changed.pools.size > 0 && listGained(allocator, decision).some(isChanged)
+    return !isAhead || this.#permitsAhead(decision)
+  }
+
+  /** Lets Services that change meanwhile come in between. They get at most half of the decisions. */
+  *#convergeLong(
+    records: Records,
+    now: number,
+    permits: Permits = (it) => this.#permitsInOrder(it),
+  ): Steps {
+    let stepsLeft = MIN_STEPS
+    for (const record of records) {
+      if (record) this.#converge(record, now, permits)
+      yield
+      if (--stepsLeft > 0) continue
+      const batch = yield* this.#deps.takeChanges()
+      if (!batch) continue
+      const first = yield* this.#addClaims(batch)
+      const ordered = formerFirst(this.#deps.allocator, first, batch.now)
+      yield* this.#convergeEach(ordered, batch.now, (it) => this.#permitsAhead(it))
+      stepsLeft = Math.max(MIN_STEPS, first.length)
     }
   }
-  for (let round = 0; round < MAX_ROUNDS; round++) {
-    const freed = allocator.takeFreed()
-    if (!freed) return changed.isEmpty
-    yield* convergeAll(deps, decisions.waiting.next(freed, now), now, [])
-  }
-  return false
-}
 
-/** With `contested`, changed Services that have no use for these pools come in between. */
-function* convergeAll(
-  deps: PassDeps,
-  records: Iterable<ServiceRecord | undefined>,
-  now: number,
-  contested?: readonly Pool[],
-): Steps {
-  let count = 0
-  for (const record of records) {
-    if (record) converge(deps, record, now)
-    yield
-    if (!record || !contested || ++count % MAX_IN_A_ROW > 0) continue
-    const batch = yield* deps.begin(() => deps.changed.takeIndependent(contested))
-    if (!batch) continue
-    yield* convergeAll(deps, formerFirst(deps.allocator, batch.records, batch.now), batch.now)
+  *#convergeEach(records: Records, now: number, permits?: Permits): Steps {
+    for (const record of records) {
+      if (record) this.#converge(record, now, permits)
+      yield
+    }
   }
-}
 
-function converge(deps: PassDeps, { service }: ServiceRecord, now: number): void {
-  // The next pass takes a Service that has changed during a pause: the pools may have changed before it.
-  const current = deps.services.byKey.get(service.key)
-  if (!current || (current.service !== service && deps.changed.keys.has(service.key))) return
-  deps.decisions.converge(current, now)
+  #converge({ service }: ServiceRecord, now: number, permits?: Permits): void {
+    const { services, changed, decisions } = this.#deps
+    const { key } = service
+    // A Service that has changed during a pause must be taken first: the pools may have changed before it.
+    const current = services.byKey.get(key)
+    if (current && current.service !== service && changed.keys.has(key)) return
+    if (!current || decisions.converge(current, now, permits)) this.#claims.delete(key)
+    else changed.postponed.add(key)
+  }
 }

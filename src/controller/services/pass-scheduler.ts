@@ -1,8 +1,10 @@
 /** Runs the passes of a reconciler one after the other, each in slices of time. */
-import { SLICE_MS } from '../../adapters/process/slices.ts'
 import type { Steps } from '../../adapters/process/slices.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
+
+/** Shorter than other slices: a new Service waits for one before its event is read, and for one with each request. */
+const SLICE_MS = 10
 
 export class PassScheduler {
   readonly #clock: Clock
@@ -11,6 +13,7 @@ export class PassScheduler {
   #paused: Steps | undefined
   /** Something has changed during a pause. */
   #needsAnotherPass = false
+  #hasPaused = false
 
   constructor(clock: Clock, newPass: () => Steps) {
     this.#clock = clock
@@ -29,7 +32,15 @@ export class PassScheduler {
     this.#timer.setDelay(ms)
   }
 
+  /** Returns whether the pass has paused since the last call: only then can anything have changed. */
+  takePause(): boolean {
+    const hasPaused = this.#hasPaused
+    this.#hasPaused = false
+    return hasPaused
+  }
+
   #runSlice(): void {
+    this.#hasPaused = this.#paused !== undefined
     const pass = this.#paused ?? this.#newPass()
     const pausesAt = this.#clock.now() + SLICE_MS
     this.#paused = undefined

@@ -1,9 +1,7 @@
 /** Which Services a change concerns, so that it costs no decision about the thousands of others. */
 import { ADDRESS_POOL, readAnnotation } from '../config/annotations.ts'
 import type { Pool, Service } from '../config/model.ts'
-import { poolsAt } from '../config/pool-index.ts'
 import type { Ip } from '../net/ip.ts'
-import { singleRange } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
 import { indexRanges } from '../net/sorted-ranges.ts'
 import type { AllocatorView } from './allocator.ts'
@@ -12,12 +10,14 @@ import { listRecorded } from './former-addresses.ts'
 import { recordOf } from './stored-addresses.ts'
 
 /** With more, the test for each Service and pool would cost as much as a decision. */
-export const MAX_CHANGED_POOLS = 32
+const MAX_CHANGED_POOLS = 32
 
 export interface PoolChange {
   /** Of the pools that are new, gone or changed, or have other options, and the aliases that have changed. */
   readonly names: ReadonlySet<string>
   readonly before: ReadonlyMap<string, Pool>
+  /** Leaves out the Services of which only the text of a Warning would change: it can name all pools. */
+  readonly keepsWarnings?: boolean
 }
 
 /**
@@ -42,7 +42,7 @@ export function findSolePool(view: AllocatorView, service: Service): string | un
  */
 export function affectedByPools(
   view: AllocatorView,
-  { names, before }: PoolChange,
+  { names, before, keepsWarnings }: PoolChange,
 ): (service: Service, isSettled: boolean, solePool?: string) => boolean {
   const versions = [before, view.pools].map(
     (all) => new Map([...names].flatMap((name) => all.get(name) ?? []).map((it) => [it.name, it])),
@@ -51,8 +51,13 @@ export function affectedByPools(
   // Any request can have only the last 64 bits of an address.
   if (names.size > MAX_CHANGED_POOLS || changed.some(({ prefix }) => prefix)) return () => true
   const isChanged = (name: string | undefined) => name !== undefined && names.has(name)
-  const isInChanged = (ip: Ip) => versions.some((pools) => poolsAt(pools, ip).length > 0)
-  const warningsNameAll = Math.min(before.size, view.pools.size) <= MAX_NAMED_POOLS
+  const findChanged = indexRanges(changed, ({ ranges, overlaps = [] }) => [...ranges, ...overlaps])
+  const isInChanged = (ip: Ip) => findChanged(ip).length > 0
+  const concernsAll =
+    Math.min(before.size, view.pools.size) <= (keepsWarnings ? 0 : MAX_NAMED_POOLS)
+  const offered = keepsWarnings
+    ? changed.filter(({ autoAssign, eip }) => autoAssign || eip)
+    : changed
   return (service, isSettled, solePool) => {
     if (solePool !== undefined) return names.has(solePool)
     if (service.type !== 'LoadBalancer') return false
@@ -62,11 +67,14 @@ export function affectedByPools(
     // The recorded pool may be gone: other pools overlap at the address, or the Service awaits a pool.
     if (allocation?.ips.some(isInChanged) || service.externalIPs.some(isInChanged)) return true
     if (isSettled && allocation?.holds.every(({ state }) => state.name === 'valid')) return false
-    if (warningsNameAll || view.memory.get(service.key)?.pools.some(isChanged)) return true
+    if (concernsAll || mayUseOne(view, service, offered)) return true
+    const record = recordOf(view, service, 0)
+    if (record.pools.some(isChanged)) return true
     const parsed = view.parseRequest(service)
     const { ips = [], pool } = parsed.ok ? parsed.request : {}
-    const addresses = [...ips, ...service.ips]
-    return isChanged(pool) || addresses.some(isInChanged) || mayUseOne(view, service, changed)
+    const retained = view.deleted.get(service.key)?.ips ?? []
+    const addresses = [...ips, ...service.ips, ...retained, ...listRecorded(record)]
+    return isChanged(pool) || addresses.some(isInChanged)
   }
 }
 
@@ -86,21 +94,6 @@ export function affectedByFreed(
     const takesNoOther = !held && ips.length > 0 && ips.length === families.length
     return !takesNoOther && mayUseOne(view, service, pools)
   }
-}
-
-/**
- * Returns the pools in which new Services request or have had a free address. Until the first decision about them, nothing keeps
- * another Service from taking it.
- */
-export function claimedPools(view: AllocatorView, services: readonly Service[]): readonly Pool[] {
-  const claimed = services.flatMap((service) => {
-    if (service.type !== 'LoadBalancer' || view.memory.get(service.key)) return []
-    const parsed = view.parseRequest(service)
-    const requested = parsed.ok ? parsed.request.ips : []
-    return [...service.ips, ...requested, ...listRecorded(recordOf(view, service, 0))]
-  })
-  const free = claimed.filter((ip) => view.addresses.countHolders(ip) === 0)
-  return view.addresses.poolsIn(free.map(singleRange))
 }
 
 export const mayUseOne = (view: AllocatorView, service: Service, pools: readonly Pool[]): boolean =>

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { DUAL, ip, service as plainService } from '../../../test/fakes/services.ts'
+import { PREVIOUS_ADDRESSES } from '../config/annotations.ts'
 import { changedKeys } from '../config/config-changes.ts'
 import type { Pool, Service } from '../config/model.ts'
 import { parseConfig } from '../config/parse/config.ts'
+import { precedenceOf } from './address-request.ts'
 import { affectedByFreed, affectedByPools, findSolePool } from './affected-services.ts'
 import { Allocator } from './allocator.ts'
 import {
@@ -14,7 +16,10 @@ import {
   checkAutoAssign,
   checkServiceAllocation,
 } from './candidate-pools.ts'
-import { converge, decide } from './converge.ts'
+import { Claims } from './claims.ts'
+import { applyDecision, converge, decide } from './converge.ts'
+import type { ConvergeResult } from './converge.ts'
+import { formerFirst } from './decision-order.ts'
 import { KEEP_INVALID_MS } from './holds.ts'
 import { fitTogether } from './sharers.ts'
 import { fullSharingOf } from './sharing.ts'
@@ -118,6 +123,11 @@ const edit = (before: PoolObjects, [added, deleted]: [PoolObjects, string | unde
     ...new Map([...before, ...added.slice(0, 1)].map((it) => [it.metadata.name, it])).values(),
   ].filter((it) => it.metadata.name !== deleted)
 
+const withoutTexts = (result: ConvergeResult) => ({
+  ...result,
+  events: result.events.map(({ reason }) => reason),
+})
+
 test('ipam/indexes: a change of pools changes no decision about a Service that it does not affect', () => {
   let [unaffected, withSolePool] = [0, 0]
   fc.assert(
@@ -132,6 +142,7 @@ test('ipam/indexes: a change of pools changes no decision about a Service that i
         allocator.setPools(parsePools([...objects, ...rest]))
         const names = changedKeys(before, allocator.pools)
         const isAffected = affectedByPools(allocator, { names, before })
+        const mayGain = affectedByPools(allocator, { names, before, keepsWarnings: true })
         for (const [i, it] of all.entries()) {
           const result = results[i] ?? assert.fail()
           const isSettled = !result.waiting && result.deadline === Infinity
@@ -139,9 +150,11 @@ test('ipam/indexes: a change of pools changes no decision about a Service that i
             withSolePool++
             assert.equal(isAffected(it, true, solePools[i]), isAffected(it, true))
           }
+          const next = decide(allocator, it, now).result
+          if (!mayGain(it, isSettled)) assert.deepEqual(withoutTexts(next), withoutTexts(result))
           if (isAffected(it, isSettled)) continue
           unaffected += Math.sign(names.size)
-          assert.deepEqual(decide(allocator, it, now).result, result)
+          assert.deepEqual(next, result)
         }
         settle(allocator, all, now)
         settle(allocator, all, (now += KEEP_INVALID_MS))
@@ -175,6 +188,43 @@ test('ipam/indexes: a freed address gives nothing to a waiting Service that it d
     { numRuns: 1000 },
   )
   assert.ok(unaffected > 100)
+})
+
+/** Returns the Service without a sharing key, as from a backup in which it has had the address. */
+function fromBackup(service: Service, former: string | undefined): Service {
+  const { 'metallb.io/allow-shared-ip': _key, ...annotations } = service.annotations
+  const record = JSON.stringify({ service: service.key, addresses: former ? [former] : [] })
+  return { ...service, annotations: { ...annotations, [PREVIOUS_ADDRESSES]: record } }
+}
+
+test('ipam/indexes: a Service that is decided ahead of others takes no address from them', () => {
+  let permitted = 0
+  const formers = fc.array(fc.option(address, { nil: undefined }), { minLength: 8 })
+  fc.assert(
+    fc.property(poolObjects, services, formers, (objects, drawn, former) => {
+      const [ahead = assert.fail(), ...rest] = drawn.map((it, i) => fromBackup(it, former[i]))
+      const [alone, overtaken] = [start(parsePools(objects), []), start(parsePools(objects), [])]
+      const claims = new Claims(overtaken)
+      for (const it of [ahead, ...rest]) claims.set(it, true, 0)
+      const decision = decide(overtaken, ahead, 0)
+      if (!claims.permits(decision, () => true)) return
+      permitted += Math.sign(applyDecision(overtaken, decision).ips.length * rest.length)
+      claims.clear()
+      const items = rest.map((service, i) => ({ service, former: former[i + 1] ?? '' }))
+      items.sort((a, b) => precedenceOf(a.service) - precedenceOf(b.service))
+      const decideRest = (allocator: Allocator) =>
+        formerFirst(allocator, items, 0)
+          .filter((it) => it !== undefined)
+          .map(({ service, former }) => {
+            const { ips } = converge(allocator, service, 0)
+            return [service.key, ips.length, ips.includes(former)]
+          })
+          .toArray()
+      assert.deepEqual(decideRest(overtaken), decideRest(alone))
+    }),
+    { numRuns: 3000 },
+  )
+  assert.ok(permitted > 50)
 })
 
 test('ipam/indexes: pools that are replaced one by one count as if all were new', () => {
