@@ -53,8 +53,7 @@ function findAvailable(view: AllocatorView, service: Service, now: number): Avai
   const record = recordOf(view, service, now)
   const recorded = listRecorded(record)
   const ips = withoutIps(recorded, view.allocation(service.key)?.ips ?? []).filter(
-    (ip) =>
-      view.isInPool(ip) && (fullSharingOf(service).key !== '' || view.existingAt(ip).length === 0),
+    (ip) => view.isInPool(ip) && (fullSharingOf(service).key !== '' || !view.hasExisting(ip)),
   )
   const [first] = ips
   return first && { ips, rank: Math.max(0, recorded.indexOf(first) + 1 - record.own.length) }

@@ -18,6 +18,7 @@ import type { AddressProblem } from './holds.ts'
 import { holdOf } from './ledger.ts'
 import type { Allocation, LedgerView } from './ledger.ts'
 import { claimantOf, describeHolder, podConflict } from './sharing-conflicts.ts'
+import type { Claimant } from './sharing-conflicts.ts'
 import {
   commonPorts,
   keepsSharedAddress,
@@ -43,34 +44,51 @@ export function renewGrant(
 ): GrantResult {
   const claimant = claimantOf(service)
   const { sharing } = claimant
-  const rivals = [...ledger.rivals(ip, claimant)].filter((it) => it.retainedUntil === undefined)
-  const refusals = rivals.flatMap((holder) => findRefusal(holder, ip, service, before) ?? [])
+  // Of a thousand refusals of only the key, the first one says all.
+  const refusals: Refusal[] = []
+  let hasKey = true
+  for (const holder of ledger.rivals(ip, claimant)) {
+    const refusal = holder.retainedUntil === undefined && findRefusal(holder, ip, claimant, before)
+    if (!refusal) continue
+    if (hasKey || refusal.ports.length > 0) refusals.push(refusal)
+    hasKey &&= !refusal.refusesKey
+  }
   const [first] = refusals
   if (!first) return { grant: { hasKey: true, ports: sharing.ports }, problem: undefined }
 
   const refusedPorts = refusals.flatMap(({ ports }) => ports)
-  const hasKey = refusals.every((it) => !it.refusesKey)
   const grant = { hasKey, ports: withoutPorts(sharing.ports, refusedPorts) }
-  const [port] = refusals.flatMap((it) => (isOfNamespace(it.holder, service) ? [] : it.ports))
+  const [port] = refusals.flatMap((it) => (isOfNamespace(it.holder, claimant) ? [] : it.ports))
   if (port !== undefined) {
     const reason = `a Service of another namespace uses port ${port} of ${formatIp(ip)}`
     return { grant, problem: { severity: 'urgent', reason } }
   }
-  const others = ledger.existingAt(ip).filter((it) => it.service !== service.key)
-  const isHarmless =
-    refusedPorts.length === 0 &&
-    others.every((it) => isOfNamespace(it, service) && canHaveOneOwner(it.sharing, sharing))
+  const isFriendly = (it: Allocation) =>
+    it.service === service.key ||
+    (isOfNamespace(it, claimant) && canHaveOneOwner(it.sharing, sharing))
+  const isHarmless = refusedPorts.length === 0 && ledger.existingAt(ip).every(isFriendly)
   const reason = `${formatIp(ip)} is ${describeHolder(ledger, ip, claimant, first)}`
   return { grant, problem: { severity: isHarmless ? 'harmless' : 'harmful', reason } }
 }
 
+interface Refusal {
+  readonly holder: Allocation
+  readonly problem: string
+  readonly ports: readonly string[]
+  readonly refusesKey: boolean
+}
+
 /** Returns what the grant of the holder keeps from the Service, or undefined. */
-function findRefusal(holder: Allocation, ip: Ip, service: Service, before: Grant | undefined) {
-  const claimant = claimantOf(service)
+function findRefusal(
+  holder: Allocation,
+  ip: Ip,
+  claimant: Claimant,
+  before: Grant | undefined,
+): Refusal | undefined {
   const { sharing } = claimant
   const { hasKey = false, ports: granted = [] } = holdOf(holder, ip)?.grant ?? {}
   const isExempt = keepsSharedAddress(holder.sharing, sharing)
-  if (isExempt && isOfNamespace(holder, service)) return undefined
+  if (isExempt && isOfNamespace(holder, claimant)) return undefined
   const common = commonPorts(granted, sharing.ports)
   const ports = isExempt ? withoutPorts(common, before?.ports ?? common) : common
   // MetalLB lets Services of two namespaces share with policy Local. So that rule applies only if the key was refused before.
@@ -82,8 +100,8 @@ function findRefusal(holder: Allocation, ip: Ip, service: Service, before: Grant
   return { holder, problem, ports, refusesKey: keyProblem !== undefined }
 }
 
-const isOfNamespace = (holder: Allocation, { namespace }: Service): boolean =>
-  namespaceOf(holder.service) === namespace
+const isOfNamespace = (holder: Allocation, { service }: Claimant): boolean =>
+  namespaceOf(holder.service) === namespaceOf(service)
 
 /** Policy Local works beside policy Cluster: the node with the local endpoint serves both Services. */
 const canHaveOneOwner = (a: Sharing, b: Sharing): boolean =>

@@ -147,7 +147,7 @@ export class Ledger extends PoolTable {
     if (!holdOf(after, ip) || before.retainedUntil !== after.retainedUntil) return true
     if (before.pendingFinalizers?.join() !== after.pendingFinalizers?.join()) return true
     if (sameSharing(before.sharing, after.sharing)) return false
-    return after.sharing.key !== '' || this.existingAt(ip).length > 1
+    return after.sharing.key !== '' || this.hasExisting(ip, 2)
   }
 
   #indexGrants(allocation: Allocation, change: 'add' | 'remove'): void {
@@ -193,9 +193,19 @@ export class Ledger extends PoolTable {
     if (holders === (own ? 1 : 0)) return
     const needsOneNamespace = sharing.backend !== '' || this.separatesNamespaces(ip)
     if (this.#sharers.fitsAll(ip, sharer, { holders, own }, needsOneNamespace)) return
-    for (const holder of this.holders(ip)) {
-      if (holder !== own && !fitTogether(holder, sharer, needsOneNamespace)) yield holder
+    for (const key of this.addresses.holders(ip)) {
+      const holder = this.#allocations.get(key)
+      if (holder && holder !== own && !fitTogether(holder, sharer, needsOneNamespace)) yield holder
     }
+  }
+
+  /** Returns whether at least `count` existing Services have the address. */
+  hasExisting(ip: Ip, count = 1): boolean {
+    if (this.addresses.countHolders(ip) < count) return false
+    for (const service of this.addresses.holders(ip)) {
+      if (!this.#deleted.has(service) && --count === 0) return true
+    }
+    return false
   }
 
   /** Returns the allocations of existing Services that contain the address. */

@@ -93,9 +93,7 @@ export const findDeadExternalIps = (
 ): readonly Ip[] =>
   externalIPs.filter(
     (ip) =>
-      allocator.isInPool(ip) &&
-      allocator.existingAt(ip).length === 0 &&
-      !allocator.special.isAnswered(ip),
+      allocator.isInPool(ip) && !allocator.hasExisting(ip) && !allocator.special.isAnswered(ip),
   )
 
 /** MetalLB users often expect that it announces spec.externalIPs. */

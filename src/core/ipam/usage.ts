@@ -59,7 +59,7 @@ export function countUsage(
 function findOnlyRetained(ledger: Ledger): ReadonlyMap<string, ReadonlySet<AddressKey>> {
   const result = new Map<string, Set<AddressKey>>()
   for (const { ips } of ledger.deleted.values()) {
-    for (const ip of ips.filter((it) => ledger.existingAt(it).length === 0)) {
+    for (const ip of ips.filter((it) => !ledger.hasExisting(it))) {
       const pool = ledger.poolOf([ip])
       // No pool counts an address that several contain, or none any more.
       if (!pool) continue
