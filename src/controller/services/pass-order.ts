@@ -64,7 +64,8 @@ export class Pass {
     else yield* this.#convergeEach(formerFirst(allocator, records, now), now)
     let round = 0
     for (let freed; round < MAX_ROUNDS && (freed = allocator.takeFreed()); round++) {
-      yield* this.#convergeLong(decisions.waiting.next(freed, now), now)
+      // No new Service overtakes the first ones that have waited.
+      yield* this.#convergeLong(decisions.waiting.next(freed, now), now, { inRow: MAX_IN_A_ROW })
     }
     this.#claims.clear()
     return round < MAX_ROUNDS && changed.isEmpty
@@ -75,9 +76,7 @@ export class Pass {
     const { records, now } = batch
     const first = yield* this.#addClaims(batch)
     if (records.length - first.length > MAX_IN_A_ROW) {
-      yield* this.#convergeLong(formerFirst(allocator, first, now), now, (it) =>
-        this.#permitsAhead(it),
-      )
+      yield* this.#convergeLong(formerFirst(allocator, first, now), now, { isAhead: true })
     }
     const rest = records.filter(({ service }) => this.#claims.has(service.key))
     yield* this.#convergeLong(formerFirst(allocator, rest, now), now)
@@ -110,17 +109,15 @@ export class Pass {
     return !isAhead || this.#permitsAhead(decision)
   }
 
-  /** Lets Services that change meanwhile come in between. They get at most half of the decisions. */
-  *#convergeLong(
-    records: Records,
-    now: number,
-    permits: Permits = (it) => this.#permitsInOrder(it),
-  ): Steps {
-    let stepsLeft = MIN_STEPS
+  /** After `inRow` decisions, lets Services that change meanwhile come in between. They get at most half of the decisions. */
+  *#convergeLong(records: Records, now: number, { inRow = 0, isAhead = false } = {}): Steps {
+    const permits: Permits = (it) => (isAhead ? this.#permitsAhead(it) : this.#permitsInOrder(it))
+    let [decided, stepsLeft] = [0, MIN_STEPS]
     for (const record of records) {
       if (record) this.#converge(record, now, permits)
       yield
-      if (--stepsLeft > 0) continue
+      if (record) decided++
+      if (decided < inRow || --stepsLeft > 0) continue
       const batch = yield* this.#deps.takeChanges()
       if (!batch) continue
       const first = yield* this.#addClaims(batch)
