@@ -4,6 +4,7 @@ import type { Pool, Service } from '../config/model.ts'
 import type { Ip } from '../net/ip.ts'
 import type { IpRange } from '../net/ip-range.ts'
 import { indexRanges } from '../net/sorted-ranges.ts'
+import { precedenceOf } from './address-request.ts'
 import type { AllocatorView } from './allocator.ts'
 import { MAX_NAMED_POOLS, checkAccess } from './candidate-pools.ts'
 import { listRecorded } from './former-addresses.ts'
@@ -63,18 +64,20 @@ export function affectedByPools(
     if (service.type !== 'LoadBalancer') return false
     const allocation = view.allocation(service.key)
     if (allocation && (isChanged(allocation.pool) || allocation.pools.some(isChanged))) return true
-    if (isChanged(readAnnotation(service.annotations, ADDRESS_POOL))) return true
+    const requestedPool = readAnnotation(service.annotations, ADDRESS_POOL)
+    if (isChanged(requestedPool)) return true
     // The recorded pool may be gone: other pools overlap at the address, or the Service awaits a pool.
     if (allocation?.ips.some(isInChanged) || service.externalIPs.some(isInChanged)) return true
     if (isSettled && allocation?.holds.every(({ state }) => state.name === 'valid')) return false
     if (concernsAll || mayUseOne(view, service, offered)) return true
     const record = recordOf(view, service, 0)
-    if (record.pools.some(isChanged)) return true
+    if (record.pools.some(isChanged) || listRecorded(record).some(isInChanged)) return true
+    if (view.deleted.get(service.key)?.ips.some(isInChanged)) return true
+    // Most have neither a status nor a request, which is slow to parse.
+    if (requestedPool === undefined && precedenceOf(service) === 2) return false
     const parsed = view.parseRequest(service)
     const { ips = [], pool } = parsed.ok ? parsed.request : {}
-    const retained = view.deleted.get(service.key)?.ips ?? []
-    const addresses = [...ips, ...service.ips, ...retained, ...listRecorded(record)]
-    return isChanged(pool) || addresses.some(isInChanged)
+    return isChanged(pool) || [...ips, ...service.ips].some(isInChanged)
   }
 }
 
