@@ -1,5 +1,10 @@
 /** Compares two versions of a list by the identity of their items. With one change among thousands, this hashes none of the others. */
 
+export interface ListChanges<T> {
+  readonly removed: readonly T[]
+  readonly added: readonly T[]
+}
+
 export const haveSameItems = <T>(a: readonly T[], b: readonly T[]): boolean =>
   a === b || (a.length === b.length && a.every((it, index) => it === b[index]))
 
@@ -13,12 +18,51 @@ export function countCommonEnds<T>(a: readonly T[], b: readonly T[]): [start: nu
 }
 
 /** Returns the items that only the first list has, and those that only the second one has. No list may have an item twice. */
-export function findChangedItems<T>(
-  before: readonly T[],
-  after: readonly T[],
-): { readonly removed: readonly T[]; readonly added: readonly T[] } {
+export function findChangedItems<T>(before: readonly T[], after: readonly T[]): ListChanges<T> {
   const [start, end] = countCommonEnds(before, after)
   const removed = new Set(before.slice(start, before.length - end))
   const added = after.slice(start, after.length - end).filter((it) => !removed.delete(it))
   return { removed: [...removed], added }
+}
+
+/** With more changes, it is faster to compute a result from the whole list than from the last result. */
+const MAX_FEW = 8
+
+/** As `findChangedItems`; undefined: they are too many. */
+export function findFewChanges<T>(
+  before: readonly T[],
+  after: readonly T[],
+): ListChanges<T> | undefined {
+  if (Math.abs(after.length - before.length) > MAX_FEW) return undefined
+  const changes = findChangedItems(before, after)
+  return changes.removed.length + changes.added.length > MAX_FEW ? undefined : changes
+}
+
+/** Returns a sorted list with a few changes, and compares only some of its items. */
+export function changeSorted<T>(
+  sorted: readonly T[],
+  { removed, added }: ListChanges<T>,
+  compare: (a: T, b: T) => number,
+): readonly T[] {
+  const result = sorted.filter((it) => !removed.includes(it))
+  for (const item of added) {
+    result.splice(
+      countWhile(result, (it) => compare(it, item) <= 0),
+      0,
+      item,
+    )
+  }
+  return result
+}
+
+/** Returns the number of items that pass the test (binary search). These must come first. */
+export function countWhile<T>(items: readonly T[], test: (item: T) => boolean): number {
+  let low = 0
+  let high = items.length
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (test(items[middle] as T)) low = middle + 1
+    else high = middle
+  }
+  return low
 }

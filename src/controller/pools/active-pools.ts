@@ -11,7 +11,7 @@ import { formatProblem } from '../../core/config/config-problem.ts'
 import type { ConfigProblem } from '../../core/config/config-problem.ts'
 import type { Labels } from '../../core/config/label-selector.ts'
 import type { Pool } from '../../core/config/model.ts'
-import { parseConfig } from '../../core/config/parse/config.ts'
+import { ConfigParser } from '../../core/config/parse/config.ts'
 import { parsePool } from '../../core/config/parse/pool.ts'
 import type { PoolOptions } from '../../core/config/parse/pool-annotations.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
@@ -55,6 +55,7 @@ export class ActivePools {
   readonly statusWriter: PoolStatusWriter
   /** The objects as they were at the last change of more than their status. */
   readonly #specs = new Map<string, KubeObject>()
+  readonly #parser = new ConfigParser()
   #isSpecChanged = true
   /** Names of the pools with such a change since the last valid configuration. */
   #edited = new Set<string>()
@@ -103,7 +104,7 @@ export class ActivePools {
     if (!this.#isSpecChanged) return new Set()
     this.#isSpecChanged = false
     const specs = new Map(this.#specs)
-    const parsed = parseConfig({ pools: [...specs.values()], l2Advertisements: [] })
+    const parsed = this.#parser.parse({ pools: [...specs.values()], l2Advertisements: [] })
     this.#reportProblems(parsed.ok ? parsed.conflicts : parsed.problems, parsed.ok)
     if (!parsed.ok) return new Set()
     const before = this.#pools ?? new Map<string, Pool>()

@@ -10,7 +10,7 @@ import { selectorMatches } from './label-selector.ts'
 import type { LabelSelector, Labels } from './label-selector.ts'
 import type { Config } from './model.ts'
 import { parseBgp } from './parse/bgp.ts'
-import { parseConfig } from './parse/config.ts'
+import { ConfigParser, parseConfig } from './parse/config.ts'
 import { advertisementsOfPool, allRangesOf, areDisjoint, poolsAt } from './pool-index.ts'
 
 const key = fc.constantFrom('a', 'b', 'constructor')
@@ -45,10 +45,11 @@ test('config/label-index: finds the objects of selectors, and the selectors of a
 
 const NAMES = ['p', 'q', 'r', 's']
 const name = fc.constantFrom(...NAMES)
-const range = fc.tuple(fc.nat(12), fc.nat(3)).map(([a, more]) => `0.0.0.${a}-0.0.0.${a + more}`)
+const rangeUpTo = (max: number) =>
+  fc.tuple(fc.nat(max), fc.nat(3)).map(([a, more]) => `0.0.0.${a}-0.0.0.${a + more}`)
 const pool = fc.record({
   metadata: fc.record({ name, labels }),
-  spec: fc.record({ addresses: fc.array(range, { minLength: 1, maxLength: 2 }) }),
+  spec: fc.record({ addresses: fc.array(rangeUpTo(12), { minLength: 1, maxLength: 2 }) }),
 })
 const advertisement = fc.record({
   metadata: fc.record({
@@ -73,8 +74,8 @@ const objects = fc.record({
   l2Advertisements: fc.uniqueArray(advertisement, byOwnName),
 })
 
-function toConfig(input: Parameters<typeof parseConfig>[0]): Config {
-  const parsed = parseConfig(input)
+function toConfig(input: Parameters<typeof parseConfig>[0], parser = new ConfigParser()): Config {
+  const parsed = parser.parse(input)
   return parsed.ok ? parsed.config : parsed.usable
 }
 
@@ -158,40 +159,64 @@ test('config/config-changes: finds the changed keys of two maps, in any order', 
 })
 
 test('config/parse: after each of a series of changes, the result is that of new objects', () => {
-  /** More pools than an advertisement tests one by one. */
+  /** More than a few changes. */
   const many = Array.from({ length: 9 }, (_, i) => ({
     metadata: { name: `many-${i}`, labels: { a: 'x' } },
     spec: { addresses: [`0.0.1.${i}/32`] },
   }))
-  const parse = (pools: readonly unknown[], list: readonly { readonly spec: object }[]) => {
-    const config = toConfig({ pools, l2Advertisements: list })
+  type Objects = readonly object[]
+  const parse = (parser: ConfigParser, pools: Objects, list: Objects) => {
+    const parsed = parser.parse({ pools, l2Advertisements: list })
+    const config = parsed.ok ? parsed.config : parsed.usable
     const { advertisements } = parseBgp({ bgpAdvertisements: list }, [...config.pools.values()], [])
-    return { config, advertisements }
+    const ips = Array.from({ length: 44 }, (_, i) => ({ family: 4, value: BigInt(i) }) as const)
+    return { parsed, advertisements, byAddress: ips.map((ip) => poolsAt(config.pools, ip)) }
   }
-  const step = fc.record({
-    set: fc.array(pool, { maxLength: 2 }),
-    edited: fc.subarray(NAMES, { maxLength: 1 }),
-    deleted: fc.subarray(NAMES, { maxLength: 1 }),
-    more: fc.constantFrom([], [], [], many),
+  // Most versions have no overlap, so that the index of the addresses is derived.
+  const address = fc.oneof(
+    { weight: 8, arbitrary: rangeUpTo(40) },
+    fc.constantFrom('::1/128', '::/126', 'wrong'),
+  )
+  const addresses = fc.array(address, { minLength: 1, maxLength: 2 })
+  const anyPool = fc.record({
+    metadata: fc.record({ name, labels }),
+    spec: fc.record({ addresses }),
   })
   const selecting = fc.record({
     ipAddressPools: fc.subarray(NAMES),
-    ipAddressPoolSelectors: fc.uniqueArray(selector, { maxLength: 2 }),
+    ipAddressPoolSelectors: fc.array(selector, { maxLength: 2 }),
   })
-  const list = fc.uniqueArray(
-    fc.record({ metadata: fc.record({ name }), spec: selecting }),
-    byOwnName,
-  )
+  const anyAdvertisement = fc.record({
+    metadata: fc.record({ name }),
+    spec: fc.oneof({ weight: 8, arbitrary: selecting }, fc.constant({ ipAddressPools: 'wrong' })),
+  })
+  const changesOf = (object: fc.Arbitrary<{ metadata: { name: string } }>) =>
+    fc.oneof(
+      fc.constant({ set: [], copied: [], deleted: [] }),
+      fc.record({
+        set: fc.array(object, { maxLength: 2 }),
+        copied: fc.subarray(NAMES, { maxLength: 1 }),
+        deleted: fc.subarray(NAMES, { maxLength: 1 }),
+      }),
+    )
+  const more = fc.constantFrom([], [], [], [], many)
+  const step = fc.tuple(changesOf(anyPool), changesOf(anyAdvertisement), more)
   fc.assert(
-    fc.property(list, fc.array(step), (advertisements, steps) => {
-      const pools = new Map<string, object>()
-      for (const { set, edited, deleted, more } of steps) {
-        for (const it of set) pools.set(it.metadata.name, it)
-        for (const [key, it] of pools) if (edited.includes(key)) pools.set(key, { ...it })
-        for (const it of deleted) pools.delete(it)
-        const all = [...pools.values(), ...more]
-        const expected = parse(structuredClone(all), structuredClone(advertisements))
-        assert.deepEqual(parse(all, advertisements), expected)
+    fc.property(fc.array(step, { size: 'medium', maxLength: 20 }), (steps) => {
+      const parser = new ConfigParser()
+      const stores = [new Map<string, object>(), new Map<string, object>()] as const
+      for (const changes of steps) {
+        const [pools = [], list = []] = ([0, 1] as const).map((kind) => {
+          const [store, { set, copied, deleted }] = [stores[kind], changes[kind]]
+          for (const it of set) store.set(it.metadata.name, it)
+          for (const [key, it] of store)
+            if (copied.some((of) => of === key)) store.set(key, { ...it })
+          for (const it of deleted) store.delete(it)
+          return [...store.values()]
+        })
+        pools.push(...changes[2])
+        const expected = parse(new ConfigParser(), structuredClone(pools), structuredClone(list))
+        assert.deepEqual(parse(parser, pools, list), expected)
       }
     }),
     { numRuns: 300 },
@@ -208,8 +233,9 @@ test('config/parse: a new pool leaves the advertisements of other pools identica
     spec: { ipAddressPoolSelectors: [{ matchLabels: { tenant: `${i}` } }] },
   }))
   const first = poolOf(0)
-  const before = toConfig({ pools: [first], l2Advertisements })
-  const after = toConfig({ pools: [first, poolOf(1)], l2Advertisements })
+  const parser = new ConfigParser()
+  const before = toConfig({ pools: [first], l2Advertisements }, parser)
+  const after = toConfig({ pools: [first, poolOf(1)], l2Advertisements }, parser)
   assert.equal(after.l2Advertisements[0], before.l2Advertisements[0])
   assert.deepEqual(after.l2Advertisements[1]?.pools, ['p1'])
 })

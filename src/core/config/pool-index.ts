@@ -1,9 +1,11 @@
 /** Looks pools and their advertisements up without a scan. Each index lives as long as its immutable input. */
 import { byName } from '../compare.ts'
+import { findFewChanges } from '../list-changes.ts'
 import { memoize } from '../memoize.ts'
 import type { Ip } from '../net/ip.ts'
 import type { IpRange } from '../net/ip-range.ts'
 import { indexRanges } from '../net/sorted-ranges.ts'
+import type { RangeIndex } from '../net/sorted-ranges.ts'
 import { indexByLabels } from './label-index.ts'
 import type { LabelSelector } from './label-selector.ts'
 import type { Config, Pool } from './model.ts'
@@ -33,13 +35,27 @@ export function poolsAt(pools: Config['pools'], ip: Ip): readonly Pool[] {
   return found.length < 2 ? found : [...new Set(found)].sort(byName)
 }
 
-/** Returns whether no two ranges overlap, neither within a pool nor between pools. */
-export const areDisjoint = (pools: Config['pools']): boolean => poolsByAddress(pools).isDisjoint
+/**
+ * Returns whether no two ranges overlap, neither within a pool nor between pools. `earlier`: another version, from whose index
+ * that of the addresses is derived if few pools differ.
+ */
+export const areDisjoint = (pools: Config['pools'], earlier?: Config['pools']): boolean =>
+  poolsByAddress(pools, earlier).isDisjoint
 
 export const allRangesOf = ({ ranges, overlaps }: Pool): readonly IpRange[] =>
   overlaps ? [...ranges, ...overlaps] : ranges
 
-const poolsByAddress = memoize((pools: Config['pools']) => indexRanges(pools.values(), allRangesOf))
+const addressIndexes = new WeakMap<Config['pools'], RangeIndex<Pool>>()
+
+function poolsByAddress(pools: Config['pools'], earlier?: Config['pools']): RangeIndex<Pool> {
+  let index = addressIndexes.get(pools)
+  if (index) return index
+  const changes = earlier && findFewChanges([...earlier.values()], [...pools.values()])
+  if (earlier && changes) index = addressIndexes.get(earlier)?.change(changes)
+  index ??= indexRanges(pools.values(), allRangesOf)
+  addressIndexes.set(pools, index)
+  return index
+}
 
 interface Advertisement {
   readonly name: string
@@ -58,11 +74,17 @@ export function advertisementsOfPool<T extends Advertisement>(
 /** Advertisements of all pools have one list of them, and stand in the index as one group. */
 const groupsByPool = memoize((advertisements: readonly Advertisement[]) => {
   const index = new Map<string, Advertisement[][]>()
-  for (const [pools, group] of Map.groupBy(advertisements, (it) => it.pools)) {
+  const groups = new Map<Advertisement['pools'], Advertisement[]>()
+  advertisements.forEach((advertisement) => {
+    const { pools } = advertisement
+    const mayBeShared = pools.length > 1
+    if (mayBeShared && groups.get(pools)?.push(advertisement)) return
+    const group = [advertisement]
+    if (mayBeShared) groups.set(pools, group)
     for (const pool of pools) {
       const name = typeof pool === 'string' ? pool : pool.name
       if (!index.get(name)?.push(group)) index.set(name, [group])
     }
-  }
+  })
   return index
 })

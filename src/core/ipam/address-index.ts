@@ -4,7 +4,7 @@ import { includesIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import { rangesOverlap } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
-import { compareRanges, indexOfRange } from '../net/sorted-ranges.ts'
+import { compareRanges, indexOfRange, listFewIps } from '../net/sorted-ranges.ts'
 import { PoolRange } from './pool-range.ts'
 
 export type AddressKey = number | string
@@ -65,10 +65,10 @@ export class AddressIndex {
     const kept = this.#ranges.filter(({ pool }) => !pools.has(pool.name))
     this.#ranges = kept.concat(added).sort(compareRanges)
     if (added.length === 0) return
-    this.#holders.forEach((_, key) => {
-      const ip = ipOfKey(key)
-      added[indexOfRange(added, ip)]?.assign(ip.value)
-    })
+    const held =
+      listFewIps(added, this.#holders.size)?.filter((ip) => this.#holders.has(ipKey(ip))) ??
+      this.#holders.keys().map(ipOfKey)
+    for (const ip of held) added[indexOfRange(added, ip)]?.assign(ip.value)
     for (const [key, { ip }] of this.#remembered) {
       if (indexOfRange(added, ip) >= 0 && !this.#holders.has(key)) this.#queueOf(ip)?.set(key, ip)
     }

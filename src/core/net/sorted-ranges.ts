@@ -1,4 +1,6 @@
 /** Operations on sorted lists of address ranges. */
+import { countWhile } from '../list-changes.ts'
+import type { ListChanges } from '../list-changes.ts'
 import type { Ip } from './ip.ts'
 import { rangeContains, rangesOverlap } from './ip-range.ts'
 import type { IpRange } from './ip-range.ts'
@@ -35,45 +37,75 @@ export interface RangeIndex<T> {
   (ip: Ip): T[]
   /** No two ranges overlap. */
   readonly isDisjoint: boolean
+  /** Returns the index of other items; undefined if ranges overlap, before or after. */
+  change(changes: ListChanges<T>): RangeIndex<T> | undefined
 }
 
+type RangesOf<T> = (item: T) => readonly IpRange[]
+
 /** The ranges may overlap. */
-export function indexRanges<T>(
-  items: Iterable<T>,
-  rangesOf: (item: T) => readonly IpRange[],
-): RangeIndex<T> {
-  const entries: RangeEntry<T>[] = []
-  for (const item of items) {
-    for (const { family, first, last } of rangesOf(item))
-      entries.push({ family, first, last, item, reach: last })
-  }
+export function indexRanges<T>(items: Iterable<T>, rangesOf: RangesOf<T>): RangeIndex<T> {
+  const entries = toEntries(items, rangesOf).sort(compareRanges)
   let isDisjoint = true
-  entries.sort(compareRanges).forEach((entry, index) => {
+  entries.forEach((entry, index) => {
     const previous = index > 0 ? entries[index - 1] : undefined
     if (previous?.family !== entry.family || previous.reach < entry.first) return
     isDisjoint = false
     if (previous.reach > entry.last) entry.reach = previous.reach
   })
-  return Object.assign((ip: Ip) => findItems(entries, ip), { isDisjoint })
+  return toIndex(entries, rangesOf, isDisjoint)
 }
 
-function findItems<T>(entries: readonly RangeEntry<T>[], ip: Ip): T[] {
-  // Binary search for the first entry that reaches the address.
-  let low = 0
-  let high = entries.length
-  while (low < high) {
-    const middle = (low + high) >> 1
-    const { family, reach } = entries[middle] as RangeEntry<T>
-    if (family === ip.family ? reach < ip.value : family < ip.family) low = middle + 1
-    else high = middle
+function toEntries<T>(items: Iterable<T>, rangesOf: RangesOf<T>): RangeEntry<T>[] {
+  const entries: RangeEntry<T>[] = []
+  for (const item of items) {
+    for (const { family, first, last } of rangesOf(item))
+      entries.push({ family, first, last, item, reach: last })
   }
-  const found: T[] = []
-  for (; low < entries.length; low++) {
-    const entry = entries[low] as RangeEntry<T>
-    if (entry.family !== ip.family || entry.first > ip.value) break
-    if (entry.last >= ip.value) found.push(entry.item)
+  return entries
+}
+
+/** Returns the position of the first entry that reaches the address. */
+const findReaching = <T>(entries: readonly RangeEntry<T>[], { family, value }: Ip): number =>
+  countWhile(entries, (it) => (it.family === family ? it.reach < value : it.family < family))
+
+function toIndex<T>(
+  entries: readonly RangeEntry<T>[],
+  rangesOf: RangesOf<T>,
+  isDisjoint: boolean,
+): RangeIndex<T> {
+  function find(ip: Ip): T[] {
+    const found: T[] = []
+    for (let at = findReaching(entries, ip); at < entries.length; at++) {
+      const entry = entries[at] as RangeEntry<T>
+      if (entry.family !== ip.family || entry.first > ip.value) break
+      if (entry.last >= ip.value) found.push(entry.item)
+    }
+    return found
   }
-  return found
+  function change({ removed, added }: ListChanges<T>): RangeIndex<T> | undefined {
+    if (!isDisjoint) return undefined
+    const result = entries.filter(({ item }) => !removed.includes(item))
+    for (const entry of toEntries(added, rangesOf)) {
+      const at = findReaching(result, { family: entry.family, value: entry.first })
+      const next = result[at]
+      if (next && rangesOverlap(next, entry)) return undefined
+      result.splice(at, 0, entry)
+    }
+    return toIndex(result, rangesOf, true)
+  }
+  return Object.assign(find, { isDisjoint, change })
+}
+
+/** Returns the addresses of the ranges; undefined if they are more than `max`. */
+export function listFewIps(ranges: readonly IpRange[], max: number): Ip[] | undefined {
+  if (ranges.reduce((sum, { first, last }) => sum + last - first + 1n, 0n) > max) return undefined
+  return ranges.flatMap(({ family, first, last }) =>
+    Array.from({ length: Number(last - first) + 1 }, (_, i) => ({
+      family,
+      value: first + BigInt(i),
+    })),
+  )
 }
 
 /** Returns the parts of `ranges` inside `outer`: sorted, overlaps merged. */

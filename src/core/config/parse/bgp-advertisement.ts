@@ -11,7 +11,6 @@ import type { ConfigProblem } from '../config-problem.ts'
 import { bgpAdvertisementSpec } from '../crd/bgp-advertisement.ts'
 import { checkSelectors } from '../label-selector.ts'
 import type { Pool } from '../model.ts'
-import { PoolSelection } from '../pool-selection.ts'
 import {
   NO_EXPORT,
   classifyCommunity,
@@ -21,6 +20,8 @@ import {
 } from './community.ts'
 import { parseObject, parseOnce } from './object.ts'
 import type { ParsedObject } from './object.ts'
+import { selectAdvertisedPools } from '../pool-index.ts'
+import { findDifferingPools, selectsPool } from '../pool-selection.ts'
 
 type Advertisement = Omit<ParsedObject<z.infer<typeof bgpAdvertisementSpec>>, 'problems'>
 
@@ -47,17 +48,22 @@ export function parseBgpAdvertisement(
   const { ipAddressPools = [], ipAddressPoolSelectors = [], communities = [] } = parsed.spec
   const values = communities.map((text) => aliases.get(text))
   let last = lastResults.get(parsed)
-  const selection = last?.selection ?? new PoolSelection(ipAddressPools, ipAddressPoolSelectors)
-  const advertised = selection.selectFrom(pools)
+  const selection = { names: ipAddressPools, selectors: ipAddressPoolSelectors }
+  const differing = last?.allPools && findDifferingPools(pools)(last.allPools)
+  const advertised =
+    last && differing?.every((it) => !selectsPool(selection, it))
+      ? last.result.pools
+      : selectAdvertisedPools(pools, ipAddressPools, ipAddressPoolSelectors)
   if (
     !last ||
     !haveSameItems(last.result.pools, advertised) ||
     !haveSameItems(last.values, values)
   ) {
     const problems: ConfigProblem[] = []
-    last = { result: resolve(parsed, advertised, aliases, problems), values, problems, selection }
+    last = { result: resolve(parsed, advertised, aliases, problems), values, problems }
     lastResults.set(parsed, last)
   }
+  last.allPools = pools
   all.push(...last.problems)
   return last.result
 }
@@ -67,7 +73,8 @@ interface Resolved {
   /** Of its communities, if they are aliases. */
   readonly values: readonly (string | undefined)[]
   readonly problems: readonly ConfigProblem[]
-  readonly selection: PoolSelection
+  /** The list from which its pools were last selected. */
+  allPools?: readonly Pool[]
 }
 
 const lastResults = new WeakMap<Advertisement, Resolved>()

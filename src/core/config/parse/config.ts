@@ -2,13 +2,14 @@
  * Parses all custom resources into one Config, or returns all problems. The rules and their messages are
  * MetalLB's (internal/config/config.go).
  */
-import { byName, compareText } from '../../compare.ts'
+import { compareText } from '../../compare.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import type { Config, Pool } from '../model.ts'
 import { areDisjoint } from '../pool-index.ts'
 import { parseBgp } from './bgp.ts'
 import type { BgpObjects } from './bgp.ts'
-import { parseL2Advertisement } from './l2-advertisement.ts'
+import { L2AdvertisementList } from './l2-advertisement.ts'
+import { ParsedList } from './parsed-list.ts'
 import { parsePool } from './pool.ts'
 import { separateOverlaps } from './pool-overlaps.ts'
 
@@ -23,33 +24,41 @@ export type ParsedConfig =
   /** `usable`: the rest, for a speaker that has no valid configuration since its start. */
   | { readonly ok: false; readonly problems: readonly ConfigProblem[]; readonly usable: Config }
 
-export function parseConfig(objects: ConfigObjects): ParsedConfig {
-  const problems: ConfigProblem[] = []
-  const conflicts: ConfigProblem[] = []
-  const listed = parseAll(objects.pools, (object) => parsePool(object, problems))
-  const index = indexByName(listed)
-  // Files can have two pools of one name.
-  const isDisjoint = index.size === listed.length && areDisjoint(index)
-  const pools = isDisjoint ? listed : separateOverlaps(listed, problems, conflicts)
-  const l2Advertisements = parseAll(objects.l2Advertisements, (object) =>
-    parseL2Advertisement(object, pools, problems),
-  )
-  parseBgp(objects, pools, problems)
-  const config = Object.freeze({ pools: isDisjoint ? index : indexByName(pools), l2Advertisements })
-  return problems.length === 0
-    ? { ok: true, config, conflicts: conflicts.sort(byPlace) }
-    : { ok: false, problems: [...problems, ...conflicts].sort(byPlace), usable: config }
-}
+export const parseConfig = (objects: ConfigObjects): ParsedConfig =>
+  new ConfigParser().parse(objects)
 
-/** Returns the valid objects, in order of name. */
-export const parseAll = <T extends { readonly name: string }>(
-  objects: readonly unknown[],
-  parse: (object: unknown) => T | undefined,
-): readonly T[] =>
-  objects
-    .map(parse)
-    .filter((it) => it !== undefined)
-    .sort(byName)
+/** Parses one version after another. Each result is that of `parseConfig`, but is derived from the last one. */
+export class ConfigParser {
+  readonly #pools = new ParsedList(parsePool)
+  readonly #l2Advertisements = new L2AdvertisementList()
+  /** The last pools as written, with their overlaps. */
+  #written: Config['pools'] | undefined
+
+  /** It keeps the lists of `objects`: do not change them. */
+  parse(objects: ConfigObjects): ParsedConfig {
+    const problems: ConfigProblem[] = []
+    const conflicts: ConfigProblem[] = []
+    const listed = this.#pools.update(objects.pools, problems)
+    const written = indexByName(listed)
+    // Files can have two pools of one name.
+    const isDisjoint = written.size === listed.length && areDisjoint(written, this.#written)
+    this.#written = written
+    const pools = isDisjoint ? listed : separateOverlaps(listed, problems, conflicts)
+    const l2Advertisements = this.#l2Advertisements.update(
+      objects.l2Advertisements,
+      pools,
+      problems,
+    )
+    parseBgp(objects, pools, problems)
+    const config = Object.freeze({
+      pools: isDisjoint ? written : indexByName(pools),
+      l2Advertisements,
+    })
+    return problems.length === 0
+      ? { ok: true, config, conflicts: conflicts.sort(byPlace) }
+      : { ok: false, problems: [...problems, ...conflicts].sort(byPlace), usable: config }
+  }
+}
 
 function indexByName(pools: readonly Pool[]): Config['pools'] {
   const index = new Map<string, Pool>()

@@ -1,34 +1,79 @@
-/** Parses and validates an L2Advertisement. */
+/** Parses and validates L2Advertisements. */
+import { isDeepStrictEqual } from 'node:util'
+import { findFewChanges } from '../../list-changes.ts'
 import { memoize } from '../../memoize.ts'
 import { ALL_NODES, readAnnotation } from '../annotations.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import { l2AdvertisementSpec } from '../crd/l2-advertisement.ts'
 import { checkSelector, checkSelectors } from '../label-selector.ts'
 import type { L2Advertisement, Pool } from '../model.ts'
-import { PoolSelection } from '../pool-selection.ts'
+import { selectAdvertisedPools } from '../pool-index.ts'
+import { findDifferingPools, selectsAll, selectsPool } from '../pool-selection.ts'
+import type { PoolSelection } from '../pool-selection.ts'
 import { parseObject, parseOnce } from './object.ts'
+import { ParsedList } from './parsed-list.ts'
 
-/** `pools` are in order of name. A change of other pools than its own mostly gives the identical result. */
-export function parseL2Advertisement(
-  object: unknown,
-  pools: readonly Pool[],
-  all: ConfigProblem[],
-): L2Advertisement | undefined {
-  const parsed = parseAlone(object, all)
-  if (!parsed) return undefined
-  const selected = parsed.selection.selectFrom(pools)
-  if (selected !== parsed.selected) {
-    parsed.selected = selected
-    parsed.result = { ...parsed.result, pools: (selected === pools ? allNames : namesOf)(selected) }
-  }
-  return parsed.result
+/** What does not depend on the pools. */
+interface Parsed extends PoolSelection {
+  readonly name: string
+  readonly rules: Omit<L2Advertisement, 'pools'>
 }
 
-/** An advertisement with its last result. */
-interface Resolved {
-  readonly selection: PoolSelection
-  selected: readonly Pool[] | undefined
-  result: L2Advertisement
+interface Version {
+  readonly pools: readonly Pool[]
+  readonly parsed: readonly Parsed[]
+  /** One for each of `parsed`. */
+  readonly results: readonly L2Advertisement[]
+}
+
+/** Parses one version after another of all L2Advertisements. */
+export class L2AdvertisementList {
+  readonly #list = new ParsedList(parseL2Advertisement)
+  #last: Version | undefined
+
+  /** `pools` and the result are in order of name. What a change does not concern mostly stays identical. */
+  update(
+    objects: readonly unknown[],
+    pools: readonly Pool[],
+    all: ConfigProblem[],
+  ): readonly L2Advertisement[] {
+    const parsed = this.#list.update(objects, all)
+    const results =
+      (this.#last && derive(this.#last, parsed, pools)) ?? parsed.map((it) => resolve(it, pools))
+    this.#last = { pools, parsed, results }
+    return results
+  }
+}
+
+/** Resolves only the advertisements that are new, or whose pools may have other names. Undefined: too much has changed. */
+function derive(
+  last: Version,
+  parsed: readonly Parsed[],
+  pools: readonly Pool[],
+): readonly L2Advertisement[] | undefined {
+  const differing = findDifferingPools(pools)(last.pools)
+  const changes = findFewChanges(last.parsed, parsed)
+  if (!differing || !changes) return undefined
+  const relabeled = differing.filter((pool) => !differing.some((it) => isEditOf(it, pool)))
+  if (relabeled.length === 0 && parsed === last.parsed) return last.results
+  const removed = changes.removed.map((it) => last.parsed.indexOf(it))
+  const kept = last.results.filter((_, index) => !removed.includes(index))
+  let next = 0
+  return parsed.map((it) => {
+    const earlier = changes.added.includes(it) ? undefined : kept[next++]
+    // Those of all pools must share their list.
+    const isConcerned = selectsAll(it) || relabeled.some((pool) => selectsPool(it, pool))
+    return earlier && !isConcerned ? earlier : resolve(it, pools)
+  })
+}
+
+/** Returns whether these are two versions of a pool that the same advertisements select. */
+const isEditOf = (a: Pool, b: Pool): boolean =>
+  a !== b && a.name === b.name && isDeepStrictEqual(a.labels, b.labels)
+
+function resolve({ rules, names, selectors }: Parsed, pools: readonly Pool[]): L2Advertisement {
+  const selected = selectAdvertisedPools(pools, names, selectors)
+  return { ...rules, pools: selected === pools ? allNames(pools) : namesOf(selected) }
 }
 
 const namesOf = (pools: readonly Pool[]): readonly string[] => pools.map(({ name }) => name)
@@ -37,8 +82,7 @@ const allNames = memoize(namesOf)
 
 const schema = l2AdvertisementSpec.prefault({})
 
-/** Parses what does not depend on the pools. */
-const parseAlone = parseOnce((object, all): Resolved | undefined => {
+export const parseL2Advertisement = parseOnce((object, all): Parsed | undefined => {
   const parsed = parseObject('L2Advertisement', schema, object, all)
   if (!parsed) return undefined
   const { name, spec, problems } = parsed
@@ -52,18 +96,13 @@ const parseAlone = parseOnce((object, all): Resolved | undefined => {
   preferredNodeSelectors.forEach(({ preference }, index) =>
     checkSelector(`spec.preferredNodeSelectors[${index}].preference`, preference, problems),
   )
-  const result: L2Advertisement = {
+  const rules: Parsed['rules'] = {
     name,
-    pools: [],
     nodeSelectors,
     interfaces,
     serviceSelectors,
     preferredNodeSelectors,
     ...(readAnnotation(parsed.annotations, ALL_NODES) && { allNodes: true }),
   }
-  return {
-    selection: new PoolSelection(names, ipAddressPoolSelectors),
-    selected: undefined,
-    result,
-  }
+  return { name, rules, names, selectors: ipAddressPoolSelectors }
 })
