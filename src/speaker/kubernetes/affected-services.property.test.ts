@@ -38,7 +38,14 @@ const poolAnnotations = fc.constantFrom(
   { [ALLOW_EGRESS]: 'false' },
   { [ALLOW_ALL_NODES]: 'false' },
 )
-const poolRanges = fc.record({ addresses: fc.subarray(RANGES, { minLength: 1, maxLength: 2 }) })
+/** With fewer addresses than there are Services, the table looks each one up. */
+const SMALL_RANGES = ['10.0.0.1/32', '10.0.0.199-10.0.0.200', 'fd00::1/128', 'wrong']
+const PENDING = Array.from({ length: 8 }, (_, i) => service(`pending-${i}`, { ingress: [] }))
+const poolRanges = fc.record({
+  addresses: fc.oneof(
+    ...[RANGES, SMALL_RANGES].map((it) => fc.subarray(it, { minLength: 1, maxLength: 2 })),
+  ),
+})
 
 const poolStep = fc.record({
   pool: fc.constantFrom(...POOLS),
@@ -161,9 +168,9 @@ class Speaker {
 function checkHistory(steps: readonly (readonly [Step, isBatched: boolean])[]): void {
   const [pools, advertisements] = [new Map<string, ConfigObject>(), new Map<string, ConfigObject>()]
   const nodes = new Map(NODES.map((name) => [name, toNode(name)]))
-  const services = new Map<string, Service>()
+  const services = new Map(PENDING.map((it) => [it.key, it]))
   let config: Config = { pools: new Map(), l2Advertisements: [] }
-  const speaker = new Speaker(config, nodes.values(), [])
+  const speaker = new Speaker(config, nodes.values(), PENDING)
   const { table } = speaker
   let announced = new Set<string>()
 

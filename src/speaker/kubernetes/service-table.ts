@@ -4,12 +4,13 @@
  */
 import { changedPools } from '../../core/config/config-changes.ts'
 import type { Config, Endpoint, Pool, Service } from '../../core/config/model.ts'
-import { poolsAt } from '../../core/config/pool-index.ts'
+import { allRangesOf, poolsAt } from '../../core/config/pool-index.ts'
 import { addressKey } from '../../core/election/candidates/node-index.ts'
 import { announcesClass, withPermittedPools } from '../../core/election/candidates/other-classes.ts'
 import { mayUsePools } from '../../core/election/candidates/service-addresses.ts'
 import { commonPorts, portsOf } from '../../core/ipam/sharing.ts'
 import type { Ip } from '../../core/net/ip.ts'
+import { listFewIps } from '../../core/net/sorted-ranges.ts'
 import { comparePool } from './pool-changes.ts'
 import { ServiceEndpoints } from './service-endpoints.ts'
 
@@ -98,13 +99,22 @@ export class ServiceTable {
       const [a, b] = [poolsAt(from, ip), poolsAt(to, ip)]
       return a.length !== b.length || a.some(({ name }, i) => name !== b[i]?.name)
     }
-    return [...this.#loadBalancers.values()].filter(
+    const changed = [before, after].flatMap((it) => pickPools(it, [...whole, ...ranges]))
+    return this.#narrowTo(changed).filter(
       (it) =>
         (whole.length > 0 && isInChanged(it)) ||
         (ranges.length > 0 && it.ips.some(hasOtherPools)) ||
         announcesClass(before, it.loadBalancerClass) !==
           announcesClass(after, it.loadBalancerClass),
     )
+  }
+
+  /** Returns the load balancers that these pools can concern, or all if that is faster. */
+  #narrowTo(pools: readonly Pool[]): Service[] {
+    // Such pools also concern Services outside of their ranges.
+    const reachesFurther = pools.some((it) => it.isIncomplete === true || it.announceClasses)
+    const ips = !reachesFurther && listFewIps(pools.flatMap(allRangesOf), this.#loadBalancers.size)
+    return [...(ips ? new Set(ips.flatMap((ip) => this.#at(ip))) : this.#loadBalancers.values())]
   }
 
   /** Returns the configuration that applies to the Service. */

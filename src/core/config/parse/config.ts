@@ -34,7 +34,7 @@ export class ConfigParser {
   /** The last pools as written, with their overlaps. */
   #written: Config['pools'] | undefined
 
-  /** It keeps the lists of `objects`: do not change them. */
+  /** It keeps the lists of `objects`: do not change them. Only a single version may have a name twice. */
   parse(objects: ConfigObjects): ParsedConfig {
     const problems: ConfigProblem[] = []
     const conflicts: ConfigProblem[] = []
