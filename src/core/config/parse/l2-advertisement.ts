@@ -13,6 +13,9 @@ import type { PoolSelection } from '../pool-selection.ts'
 import { parseObject, parseOnce } from './object.ts'
 import { ParsedList } from './parsed-list.ts'
 
+/** For more advertisements, an index of the pools costs less than a scan for each. */
+const MAX_SCANS = 2
+
 /** What does not depend on the pools. */
 interface Parsed extends PoolSelection {
   readonly name: string
@@ -58,12 +61,14 @@ function derive(
   if (relabeled.length === 0 && parsed === last.parsed) return last.results
   const removed = changes.removed.map((it) => last.parsed.indexOf(it))
   const kept = last.results.filter((_, index) => !removed.includes(index))
-  let next = 0
+  let [next, scans] = [0, 0]
   return parsed.map((it) => {
     const earlier = changes.added.includes(it) ? undefined : kept[next++]
     // Those of all pools must share their list.
     const isConcerned = selectsAll(it) || relabeled.some((pool) => selectsPool(it, pool))
-    return earlier && !isConcerned ? earlier : resolve(it, pools)
+    if (earlier && !isConcerned) return earlier
+    if (selectsAll(it) || ++scans > MAX_SCANS) return resolve(it, pools)
+    return { ...it.rules, pools: namesOf(pools.filter((pool) => selectsPool(it, pool))) }
   })
 }
 
