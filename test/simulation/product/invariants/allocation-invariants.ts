@@ -136,7 +136,14 @@ export const ALLOCATION_INVARIANTS = {
   },
 
   *'a Service keeps an address without a pool for 5 s'(evidence) {
-    for (const { at, before, was, lost, versions } of findChanges(evidence)) {
+    for (const { at, before, was, lost, gained, versions } of findChanges(evidence)) {
+      // After a corrected range, it returns at once to an address that a pool has taken from it.
+      const returns = evidence.history.states.some(
+        (state) =>
+          state.at < at &&
+          findIn(state, was)?.ips.some((ip) => gained.includes(ip) && !poolOf(state, ip)),
+      )
+      if (returns) continue
       const isUnchanged = versions.every(
         ({ state, service }) =>
           service.options === was.options && !requestsOthers(state, service, was.ips),
