@@ -79,6 +79,20 @@ test('former: they also come first if the mistyped range was full', async () => 
   await expectAddresses(it, { a: [], ...BEFORE })
 })
 
+test('former: a pool that has had a former address all along is split with a grace', async () => {
+  const it = await start()
+  await it.pool('lan', PUBLIC)
+  await pass(it, DAYS_MS)
+  await it.pool('lan', { addresses: [...RIGHT.addresses, ...PUBLIC.addresses] })
+  await pass(it, DAYS_MS)
+  const before = await it.addresses()
+  await it.pool('lan', RIGHT)
+  await pass(it, 1000)
+  assert.deepEqual(await it.addresses(), before)
+  await it.pool('public', PUBLIC)
+  await expectAddresses(it, before)
+})
+
 test('former: Services without an address return from the pool that is created first', async () => {
   const it = await start()
   await it.deletePool('lan')

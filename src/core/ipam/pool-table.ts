@@ -5,7 +5,7 @@ import type { Pool, Service } from '../config/model.ts'
 import type { PoolOptions } from '../config/parse/pool-annotations.ts'
 import { poolsAt } from '../config/pool-index.ts'
 import type { Ip } from '../net/ip.ts'
-import { singleRange } from '../net/ip-range.ts'
+import { rangeContains, singleRange } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
 import { AddressIndex } from './address-index.ts'
 import { SpecialAddresses } from './special-addresses.ts'
@@ -24,6 +24,8 @@ export class PoolTable {
   #special = new SpecialAddresses()
   /** Names of the pools that have existed since the controller started. After a reinstallation, they come one by one. */
   readonly #seenPools = new Set<string>()
+  /** By pool: its ranges before its last change. */
+  readonly #earlierRanges = new Map<string, readonly IpRange[] | undefined>()
   readonly addresses = new AddressIndex()
   #hasOverlaps = false
   /** Names of the pools whose usage may have changed. */
@@ -60,6 +62,7 @@ export class PoolTable {
     const withOtherOptions = [...changedKeys(this.#options, options, Object.is)]
     const changed = changedKeys(this.#pools, pools, Object.is)
     for (const name of withOtherOptions) if (pools.has(name)) changed.add(name)
+    for (const name of changed) this.#earlierRanges.set(name, this.#pools.get(name)?.ranges)
     this.#pools = pools
     this.#options = options
     this.#hasOverlaps = [...pools.values()].some(({ overlaps }) => overlaps)
@@ -131,6 +134,12 @@ export class PoolTable {
 
   isInPool(ip: Ip): boolean {
     return this.addresses.poolOf(ip) !== undefined
+  }
+
+  /** Returns whether the last change of the pool has added the address to it. */
+  hasGained(pool: string, ip: Ip): boolean {
+    const earlier = this.#earlierRanges.get(pool) ?? []
+    return this.addresses.poolOf(ip)?.name === pool && !earlier.some((it) => rangeContains(it, ip))
   }
 
   /** Returns true if several pools contain the address: only a Service that has it keeps it. */

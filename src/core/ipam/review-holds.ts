@@ -75,7 +75,7 @@ export function reviewHolds(ledger: AllocatorView, input: ReviewInput): Review {
 }
 
 /**
- * Returns whether its pool now has a former address of the Service instead of this one. A grace would leave that address to
+ * Returns whether its pool has gained a former address of the Service instead of this one. A grace would leave that address to
  * a Service that waits.
  */
 function isCorrected(
@@ -88,7 +88,7 @@ function isCorrected(
   return former.some(
     (it) =>
       it.family === ip.family &&
-      view.poolOf([it])?.name === allocation.pool &&
+      view.hasGained(allocation.pool, it) &&
       finder.mayHaveAgain(it, request.pool),
   )
 }
