@@ -230,3 +230,17 @@ test('dashboard: a Service whose addresses are on several nodes has a row for ea
     ],
   )
 })
+
+test('dashboard: a failover during a report is in the next one, with its new owner', () => {
+  const model = createModel()
+  model.put('services', 'd/a', service('a', '10.0.0.1'))
+  model.put('l2Statuses', 'a', status('a', 'n1', '2026-01-01T00:00:01Z'))
+  const during = model.report(0)
+  during.next()
+  model.put('l2Statuses', 'a', status('a', 'n2', '2026-01-01T00:00:02Z'))
+  const shown = [finish(during), finish(model.report(0))].map(({ services, failovers }) => [
+    services[0]?.owner?.node,
+    ...Object.values(failovers).map(({ to }) => to),
+  ])
+  assert.deepEqual(shown, [['n1'], ['n2', 'n2']])
+})
