@@ -54,6 +54,8 @@ export interface ForwardingPlan {
   readonly table: ForwardingTable
   readonly shares: Shares
   readonly inputs: StepInputs & NodeInputs
+  /** Number of the nodes that the table depends on. `hasFirewall` can add more to `inputs.hops`. */
+  readonly nodeCount: number
   /**
    * With this table, the node can take addresses over. False while the routes lack a node that has
    * no test result yet, or while buckets of the previous process can differ from those of other
@@ -150,6 +152,7 @@ export class ForwardingPlanner {
           : { ...table, routes: withoutLikelyNodes(table.routes) },
       shares: new Map(table.allNodes.map((it) => [it.ip, countBuckets(it, self, hops.nodes)])),
       inputs,
+      nodeCount: hops.nodes.size,
       isComplete: tested.isSupersetOf(hops.nodes) && !hasOldBuckets,
       nextStep: mode === 'restart' ? now : Math.min(switchAt, peers.nextDeadline),
     }
@@ -161,13 +164,12 @@ export class ForwardingPlanner {
    */
   *planRoutes(
     ips: ReadonlySet<string>,
-    { inputs, table }: ForwardingPlan,
+    { inputs, table, nodeCount }: ForwardingPlan,
     now: number,
   ): Steps<Routes | undefined> {
     const { records, bgp } = this.#deps
-    const { size } = inputs.hops.nodes
     const { routes, inUse } = yield* records.step(inputs, now, ips)
-    if (inputs.hops.nodes.size > size) return undefined
+    if (inputs.hops.nodes.size > nodeCount) return undefined
     this.#inUse = this.#inUse.union(inUse)
     const all = bgp ? yield* bgp.planRoutes(routes, ips) : routes
     return table.hasDeadline ? all : withoutLikelyNodes(all)

@@ -10,6 +10,7 @@ import { RequestFailed } from '../../adapters/http/local-request.ts'
 import { compareText } from '../../core/compare.ts'
 import { applyRouteChanges } from '../../core/data-path/forwarding-table.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
+import { KEPT_MS } from '../../core/data-path/plan/address-record.ts'
 import { parseRange } from '../../core/net/ip-range.ts'
 import { ENDPOINT_SLICES, IP_ADDRESS_POOLS, NODES, SERVICES } from '../../ports/resources.ts'
 import { BgpForwarding } from './bgp-forwarding.ts'
@@ -65,7 +66,13 @@ async function setUp(hasBgp: boolean) {
   if (hasBgp) await objects.addPeer('p')
   await objects.addAdvertisement('ad')
   const filter = new Filter()
-  const state = { isOn: true, subnet: '10.9.0.0/16', filtered: [] as string[], problem: '' }
+  const state = {
+    isOn: true,
+    subnet: '10.9.0.0/16',
+    filtered: [] as string[],
+    behindFirewall: [] as string[],
+    problem: '',
+  }
   const common = { clock, self: 'w1', nodes: table.nodes, onPrepared: () => undefined }
   const peers = new PeerNodes(common)
   const bgp = new BgpForwarding({
@@ -88,7 +95,11 @@ async function setUp(hasBgp: boolean) {
     fetchCounters: () => Promise.resolve(NO_FAILURES),
     fetchRoutes: () => Promise.resolve({ previous: {}, buckets: {}, senders: {} }),
     testNodes: (all) =>
-      Promise.resolve({ reached: all.filter((it) => !state.filtered.includes(it)), dropped: [] }),
+      Promise.resolve({
+        reached: all.filter((it) => !state.filtered.includes(it)),
+        dropped: [],
+        oneSided: { passed: [], dropped: state.behindFirewall },
+      }),
     listServicePorts: () => [],
     countConnections: () => Promise.resolve(0),
     subnetsOf() {
@@ -282,6 +293,42 @@ test('speaker/partial-plans: a new address on a node that no route has yet needs
   client.setOwners([{ ip: '10.0.0.2', owners: ownersOf('10.0.0.2', 'w3') }])
   await settle()
   assert.deepEqual([filter.changes, filter.kernel?.routes[1]?.nodes], [0, [addressOf('w3')]])
+})
+
+test('speaker/partial-plans: a node that only the check for a firewall has added needs the whole table, too', async () => {
+  const { client, clock, filter, state, setMembers, settle } = await setUp(false)
+  state.behindFirewall = [addressOf('w2')]
+  // w2 confirms no connection. It stays usable for a while after its last route is gone.
+  setMembers(NAMES, false)
+  await settle()
+  client.setOwners([{ ip: '10.0.0.1', owners: [] }])
+  for (let ms = 0; ms <= KEPT_MS; ms += REFRESH_MS) {
+    await clock.advance(REFRESH_MS)
+    await settle()
+  }
+  assert.deepEqual([filter.kernel?.routes, filter.kernel?.hasDeadline], [[], true])
+  assert.ok(client.hasFirewall('10.0.0.2', 'w2'))
+  client.setOwners([{ ip: '10.0.0.2', owners: ownersOf('10.0.0.2', 'w2') }])
+  await settle()
+  assert.deepEqual(filter.kernel?.routes[0]?.nodes, [addressOf('w2')])
+  assert.equal(filter.kernel.hasDeadline, undefined)
+})
+
+test('speaker/partial-plans: a deleted BGP address loses its route, and the last one ends the search', async () => {
+  const { addService, cluster, filter, settle } = await setUp(true)
+  await addService('api', '10.0.0.2')
+  await settle()
+  const deleteService = async (name: string) => {
+    const { changes } = filter
+    await write(cluster, SERVICES, { name, namespace: 'default' })
+    await settle()
+    const { routes = [], searchNodes } = filter.kernel ?? {}
+    return [filter.changes - changes, routes.map(({ ip }) => ip), searchNodes !== undefined]
+  }
+  assert.equal(filter.kernel?.routes.length, 2)
+  assert.deepEqual(await deleteService('api'), [1, ['10.0.0.1'], true])
+  // Layer 2 still has this address.
+  assert.deepEqual(await deleteService('web'), [0, ['10.0.0.1'], false])
 })
 
 test('speaker/partial-plans: new and deleted addresses plan no other one, and delay no renewal', async (t) => {
