@@ -5,6 +5,7 @@
  *   node bgp-process.ts COUNT ADDRESS…
  */
 import { startBgpThread } from '../../src/speaker/messages/bgp-thread.ts'
+import { toRouteTable } from '../fakes/bgp-routes.ts'
 import { benchRoutes, benchPeer } from './bgp-routes.ts'
 
 /** Garbage of the start is collected until then. */
@@ -12,7 +13,7 @@ const SETTLE_MS = 3000
 
 const [count = '', ...addresses] = process.argv.slice(2)
 const peers = addresses.map(benchPeer)
-const routes = benchRoutes(Number(count))
+const routes = toRouteTable(benchRoutes(Number(count)))
 
 const memoryMiB = (): number => process.memoryUsage.rss() / 2 ** 20
 const beforeMiB = memoryMiB()
@@ -20,7 +21,7 @@ const requestView = () => thread.send({ kind: 'view' })
 
 const thread = startBgpThread({ node: 'bench' }, (message) => {
   if (message.kind !== 'view') return
-  const isComplete = message.sessions.every((it) => it.advertisedPrefixes === routes.length)
+  const isComplete = message.sessions.every((it) => it.advertisedPrefixes === routes.size)
   if (!isComplete) return void setTimeout(requestView, 200)
   setTimeout(() => {
     console.log(JSON.stringify({ beforeMiB, afterMiB: memoryMiB() }))

@@ -3,7 +3,8 @@ import { FakeClock, flushPromises } from './clock.ts'
 import { FakeCluster } from './cluster.ts'
 import { MemoryLog } from './memory-log.ts'
 import type { NodeBgpConfig } from '../../src/core/bgp/node-config.ts'
-import { formatIp } from '../../src/core/net/ip.ts'
+import { applyRouteChanges } from '../../src/core/bgp/route-table.ts'
+import { compareIp, formatIp } from '../../src/core/net/ip.ts'
 import type { Resource } from '../../src/ports/cluster.ts'
 import {
   BGP_ADVERTISEMENTS,
@@ -16,8 +17,9 @@ import {
 import type { BgpForwarding } from '../../src/speaker/data-path/bgp-forwarding.ts'
 import { CandidateTable } from '../../src/speaker/kubernetes/candidate-table.ts'
 import { Reconciler } from '../../src/speaker/kubernetes/reconciler.ts'
-import type { PeerRoutes, PeerSettings } from '../../src/speaker/messages/bgp-messages.ts'
+import type { PeerSettings, Route } from '../../src/speaker/messages/bgp-messages.ts'
 import { BgpAnnouncer } from '../../src/speaker/bgp/bgp-announcer.ts'
+import type { BgpOutputs } from '../../src/speaker/bgp/bgp-announcer.ts'
 import type { BgpAnnouncement } from '../../src/speaker/bgp/peer-routes.ts'
 
 export const namespace = 'metallb-system'
@@ -26,18 +28,44 @@ export const ready = (nodeName: string) => ({ nodeName, conditions: { ready: tru
 
 export const ESTABLISHED = { nodes: 2, establishedNodes: 2, failingNodes: [] }
 
+interface Announced {
+  /** By peer, in the order of the prefixes. */
+  routes?: ReadonlyMap<string, readonly Route[]>
+  announced?: Map<string, BgpAnnouncement>
+}
+
+/** Returns outputs that add up the changes in `last`. */
+export function followChanges(last: Announced): Pick<BgpOutputs, 'routes' | 'announced'> {
+  let tables: ReturnType<typeof applyRouteChanges> | undefined
+  const byPrefix = (a: Route, b: Route) => compareIp(a.prefix, b.prefix) || a.length - b.length
+  return {
+    routes(_all, changes) {
+      tables = applyRouteChanges(tables, changes)
+      last.routes = new Map(
+        [...tables].map(([peer, it]) => [peer, [...it.values()].sort(byPrefix)]),
+      )
+    },
+    announced(changes) {
+      last.announced ??= new Map()
+      for (const [service, announcement] of changes) {
+        if (announcement) last.announced.set(service, announcement)
+        else last.announced.delete(service)
+      }
+    },
+  }
+}
+
 export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
   const cluster = new FakeCluster()
   const stop = new AbortController()
   /** Last outputs. */
-  const last: {
+  const last: Announced & {
     config?: NodeBgpConfig
     peers?: readonly PeerSettings[]
-    routes?: PeerRoutes
-    announced?: ReadonlyMap<string, BgpAnnouncement>
     problems?: readonly string[]
   } = {}
   const followers: Pick<BgpForwarding, 'setChanged' | 'setConfig'>[] = []
+  const outputs = followChanges(last)
   const counts = { peers: 0, routes: 0 }
 
   const create = async (kind: Resource, name: string, spec: object, rest: object = {}) => {
@@ -90,11 +118,11 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
         last.peers = peers
         counts.peers++
       },
-      routes(routes) {
-        last.routes = routes
+      routes(routes, changes) {
+        outputs.routes(routes, changes)
         counts.routes++
       },
-      announced: (services) => (last.announced = services),
+      announced: outputs.announced,
       configProblems: (problems) => (last.problems = problems.map(({ path }) => path)),
       statuses: () => undefined,
       config(config) {

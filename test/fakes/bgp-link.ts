@@ -1,11 +1,13 @@
 /** A BGP session, its peer and the network between them, in virtual time. */
 import type { PeerSettings } from '../../src/core/bgp/peer-settings.ts'
 import type { Route } from '../../src/core/bgp/route.ts'
+import type { RouteTable } from '../../src/core/bgp/route-table.ts'
 import type { NextHops, SessionEffect } from '../../src/core/bgp/session-effects.ts'
 import { BgpSession } from '../../src/core/bgp/session.ts'
 import type { Random } from '../../src/core/random.ts'
 import { BgpPeer } from './bgp-peer.ts'
 import type { PeerOptions } from './bgp-peer.ts'
+import { findChanges, toRouteTable } from './bgp-routes.ts'
 import { ip } from './segment.ts'
 
 export const SETTINGS: PeerSettings = {
@@ -32,6 +34,7 @@ export class BgpLink {
   /** Effects so far, without those of log. */
   readonly effects: SessionEffect[] = []
   #unread: Uint8Array[] = []
+  #routes: RouteTable | undefined
 
   constructor(
     settings: Partial<PeerSettings> = {},
@@ -51,7 +54,10 @@ export class BgpLink {
   }
 
   setRoutes(...routes: readonly Route[]): void {
-    this.run((session) => session.setRoutes(routes))
+    const table = toRouteTable(routes)
+    const changed = findChanges(this.#routes, table).keys()
+    this.#routes = table
+    this.run((session) => session.setRoutes(table, changed))
   }
 
   /** A peer accepts the connection. */

@@ -1,5 +1,8 @@
 /** Prefixes and routes from text, for tests of BGP. */
 import type { Route } from '../../src/core/bgp/route.ts'
+import { mergeRoutes, prefixKey } from '../../src/core/bgp/route-table.ts'
+import type { PeerRoutes, RouteTable } from '../../src/core/bgp/route-table.ts'
+import { changedKeys } from '../../src/core/config/config-changes.ts'
 import type { IpPrefix } from '../../src/core/wire/bgp/prefix.ts'
 import { ip } from './segment.ts'
 
@@ -17,3 +20,17 @@ export const route = (text: string, attributes: Partial<Route> = {}): Route => (
   largeCommunities: [],
   ...attributes,
 })
+
+/** Merges the routes with the same prefix. */
+export function toRouteTable(routes: readonly Route[]): RouteTable {
+  const table = new Map<string, Route>()
+  for (const it of routes) table.set(prefixKey(it), mergeRoutes(table.get(prefixKey(it)), it))
+  return table
+}
+
+export const toPeerRoutes = (routes: Readonly<Record<string, readonly Route[]>>): PeerRoutes =>
+  new Map(Object.entries(routes).map(([peer, list]) => [peer, toRouteTable(list)]))
+
+/** Returns the changes that turn one table into the other. */
+export const findChanges = (before: RouteTable | undefined, after: RouteTable) =>
+  new Map([...changedKeys(before ?? new Map(), after)].map((key) => [key, after.get(key)]))

@@ -48,20 +48,24 @@ interface RibEntry {
   /** Equal for routes that can share a message. */
   readonly attributes: string
 }
-/** By prefix. */
-type AdvertisedRoutes = ReadonlyMap<string, RibEntry>
 
 export class AdjRibOut {
   readonly options: RibOptions
   /** Apply from the next update on. */
   nextHops: NextHops
-  #advertised: AdvertisedRoutes = new Map()
+  /** Families of the BGPPeer. Routes of others are ignored. */
+  readonly #configured: readonly Family[]
+  /** By prefix. */
+  readonly #advertised = new Map<string, RibEntry>()
+  /** Why a route is not advertised, by prefix. */
+  readonly #problems = new Map<string, string>()
   /** Families of which the peer wants all routes again. */
   readonly #refresh = new Set<Family>()
   #isComplete = false
 
-  constructor(options: RibOptions, nextHops: NextHops) {
+  constructor(options: RibOptions, nextHops: NextHops, configured: readonly Family[]) {
     this.options = options
+    this.#configured = configured
     this.nextHops = nextHops
   }
 
@@ -77,52 +81,62 @@ export class AdjRibOut {
 
   /**
    * Returns the messages after which the peer has `routes`. Withdrawals come last, so that there always
-   * is a route when one prefix replaces another.
+   * is a route when one prefix replaces another. `changed`: the prefixes that differ from the last update, if
+   * nothing else does.
    */
-  update(routes: RouteTable): RibUpdate {
-    const { wanted, problems } = this.#select(routes)
-    const changed = [...wanted].filter(([key, { route, attributes }]) => {
-      const isSame = this.#advertised.get(key)?.attributes === attributes
-      return !isSame || this.#refresh.has(route.prefix.family)
-    })
-    const withdrawn = [...this.#advertised].filter(([key]) => !wanted.has(key))
-    const groups = Map.groupBy(changed, ([, { attributes }]) => attributes)
+  update(routes: RouteTable, changed?: Iterable<string>): RibUpdate {
+    const entries: RibEntry[] = []
+    const withdrawn: Route[] = []
+    for (const key of (this.#isComplete && changed) || this.#listPrefixes(routes)) {
+      const before = this.#advertised.get(key)
+      const { entry, problem } = this.#select(routes.get(key))
+      if (problem) this.#problems.set(key, problem)
+      else this.#problems.delete(key)
+      if (entry) {
+        const isSame = before?.attributes === entry.attributes
+        if (!isSame || this.#refresh.has(entry.route.prefix.family)) entries.push(entry)
+        this.#advertised.set(key, entry)
+      } else if (before) {
+        withdrawn.push(before.route)
+        this.#advertised.delete(key)
+      }
+    }
+    const groups = Map.groupBy(entries, ({ attributes }) => attributes)
     const messages = [
-      ...[...groups.values()].flatMap((group) => this.#encode(group.map(([, { route }]) => route))),
-      ...encodeAllWithdrawals(withdrawn.map(([, { route }]) => route)),
+      ...[...groups.values()].flatMap((group) => this.#encode(group.map(({ route }) => route))),
+      ...encodeAllWithdrawals(withdrawn),
       ...(this.#isComplete ? [] : this.#encodeEndOfRib()),
     ]
-    this.#advertised = wanted
     this.#refresh.clear()
     this.#isComplete = true
-    return { messages, problems }
+    return { messages, problems: [...new Set(this.#problems.values())].sort() }
   }
 
   withdrawAll(): Uint8Array[] {
     const routes = [...this.#advertised.values()].map(({ route }) => route)
-    this.#advertised = new Map()
+    this.#advertised.clear()
     return encodeAllWithdrawals(routes)
   }
 
   /** Number of prefixes for which the peer does not have what `routes` says. */
   countPending(routes: RouteTable): number {
     const all = new Set([...routes.keys(), ...this.#advertised.keys()])
-    const current = [...this.#select(routes).wanted].filter(
-      ([key, { attributes }]) => this.#advertised.get(key)?.attributes === attributes,
-    )
-    return all.size - current.length
+    const isPending = (key: string) => {
+      const { entry } = this.#select(routes.get(key))
+      return !entry || entry.attributes !== this.#advertised.get(key)?.attributes
+    }
+    return [...all].filter(isPending).length
   }
 
-  /** Separates the routes that can be advertised from the reasons why others cannot. */
-  #select(routes: RouteTable): { wanted: AdvertisedRoutes; problems: string[] } {
-    const wanted = new Map<string, RibEntry>()
-    const problems = new Set<string>()
-    for (const [key, route] of routes) {
-      const problem = this.#findProblem(route)
-      if (problem) problems.add(problem)
-      else wanted.set(key, { route, attributes: this.#formatAttributes(route) })
-    }
-    return { wanted, problems: [...problems] }
+  #listPrefixes(routes: RouteTable): ReadonlySet<string> {
+    return new Set([...routes.keys(), ...this.#advertised.keys(), ...this.#problems.keys()])
+  }
+
+  /** Returns the entry that the peer should have, or why it cannot have it. */
+  #select(route: Route | undefined): { entry?: RibEntry; problem?: string } {
+    if (!route || !this.#configured.includes(route.prefix.family)) return {}
+    const problem = this.#findProblem(route)
+    return problem ? { problem } : { entry: { route, attributes: this.#formatAttributes(route) } }
   }
 
   /** Returns why the route cannot be advertised. */

@@ -120,9 +120,11 @@ export class Connection {
     if (this.#isWaiting) this.#advertise()
   }
 
-  setRoutes(routes: RouteTable): void {
+  /** As that of BgpSession. */
+  setRoutes(routes: RouteTable, changed?: Iterable<string>): void {
     this.#routes = routes
-    this.#advertise()
+    // After a wait, earlier changes are missing, too.
+    this.#advertise(this.#isWaiting ? undefined : changed)
   }
 
   /** Addresses of the interface may have changed. */
@@ -204,7 +206,8 @@ export class Connection {
       return this.#fail('badPeerAs', describeWrongAsn(asn, settings), now)
     }
     this.#holdMs = 1000 * Math.min(open.holdTimeSeconds, holdTimeSeconds)
-    this.#rib = new AdjRibOut(negotiate(settings, open.capabilities, peer.value), nextHops)
+    const negotiated = negotiate(settings, open.capabilities, peer.value)
+    this.#rib = new AdjRibOut(negotiated, nextHops, settings.families)
     this.#state = 'openConfirm'
     this.#keepAlive(now)
     this.#restartHoldTimer(now)
@@ -233,13 +236,13 @@ export class Connection {
 
   /**
    * Sends what differs. Waits until the kernel has accepted everything before: a slow peer then gets
-   * the latest routes, not each change.
+   * the latest routes, not each change. Without `changed`, it compares all prefixes.
    */
-  #advertise(): void {
+  #advertise(changed?: Iterable<string>): void {
     if (this.#state !== 'established' || !this.#rib || !this.#routes) return
     this.#isWaiting = this.#unwritten > 0
     if (this.#isWaiting) return
-    const { messages, problems } = this.#rib.update(this.#routes)
+    const { messages, problems } = this.#rib.update(this.#routes, changed)
     for (const message of messages) this.#send('update', message)
     if (problems.join() === this.#problems) return
     this.#problems = problems.join()

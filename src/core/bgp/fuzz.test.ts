@@ -11,7 +11,7 @@ import { BgpLink, SETTINGS } from '../../../test/fakes/bgp-link.ts'
 import { encodeRouteRefresh } from '../../../test/fakes/bgp-messages.ts'
 import { formatPrefix } from '../../../test/fakes/bgp-peer.ts'
 import type { PeerOptions } from '../../../test/fakes/bgp-peer.ts'
-import { prefix, route } from '../../../test/fakes/bgp-routes.ts'
+import { prefix, route, toRouteTable } from '../../../test/fakes/bgp-routes.ts'
 import { below, noise, pick, withFlippedBit } from '../../../test/support/fuzz/mutate.ts'
 import { SEEDS } from '../../../test/simulation/gossip/cluster.ts'
 import { seeded } from '../../../test/simulation/gossip/seeded.ts'
@@ -24,7 +24,6 @@ import { encodeOpen } from '../wire/bgp/open.ts'
 import { encodeAdvertisements, encodeWithdrawals } from '../wire/bgp/update.ts'
 import { concat } from '../wire/bytes.ts'
 import type { Route } from './route.ts'
-import { toRouteTable } from './route-table.ts'
 
 const RUNS = Number(process.env['FUZZ_RUNS'] ?? 600)
 const STEPS_PER_SESSION = 100

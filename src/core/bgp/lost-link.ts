@@ -5,9 +5,7 @@
 import type { Ip } from '../net/ip.ts'
 import { isDirectlyConnected } from '../net/links.ts'
 import type { LinkAddress } from '../net/links.ts'
-import type { ServiceRoute } from './advertised-routes.ts'
 import type { PeerSettings } from './peer-settings.ts'
-import { prefixKey } from './route-table.ts'
 import type { ServiceRoutesInput } from './service-routes.ts'
 
 /** Interfaces that still have a carrier. */
@@ -39,15 +37,3 @@ export const needsOtherNodes = (
 ): boolean =>
   service.externalTrafficPolicy === 'Cluster' &&
   endpoints.some(({ serving, nodeName }) => serving && nodeName !== self)
-
-/**
- * Returns a function that makes each route worse whose prefix is among the `affected` ones. Services can share a prefix: a
- * node that kept it for one of them would attract all traffic of the others.
- */
-export function stepBack(affected: readonly ServiceRoute[]): (it: ServiceRoute) => ServiceRoute {
-  const prefixes = new Set(affected.map(({ route }) => prefixKey(route)))
-  return (it) =>
-    prefixes.size > 0 && prefixes.has(prefixKey(it.route))
-      ? { ...it, route: { ...it.route, isLeaving: true } }
-      : it
-}

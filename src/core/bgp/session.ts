@@ -19,8 +19,6 @@ import type { ErrorHistory } from './error-history.ts'
 import { allCapabilities, chooseCapabilities, createOpen } from './negotiation.ts'
 import { hasAddress, hasOtherTimers, needsReconnect } from './peer-settings.ts'
 import type { PeerSettings } from './peer-settings.ts'
-import type { Route } from './route.ts'
-import { toRouteTable } from './route-table.ts'
 import type { RouteTable } from './route-table.ts'
 import type { NextHops, SessionEffect, SessionLogEvent } from './session-effects.ts'
 import { describeConnectError, describeNoAnswer } from './session-errors.ts'
@@ -69,7 +67,7 @@ export class BgpSession {
   #connectDeadline = 0
   /** Time of the last `connect` effect. */
   #lastSynAt = 0
-  #routes: readonly Route[] | undefined
+  #routes: RouteTable | undefined
   #status: SessionStatus
   /** That of the last `changed` effect. */
   #reported: SessionStatus
@@ -128,11 +126,12 @@ export class BgpSession {
 
   /**
    * All routes to advertise; the last call applies. Sends only differences, and never resets the
-   * session. Before the first call the session advertises nothing, not even End-of-RIB.
+   * session. Before the first call the session advertises nothing, not even End-of-RIB. Call it after
+   * each change of the table. `changed`: the only prefixes that differ from the last call.
    */
-  setRoutes(routes: readonly Route[]): void {
+  setRoutes(routes: RouteTable, changed?: Iterable<string>): void {
     this.#routes = routes
-    this.connection?.setRoutes(this.#wantedRoutes(routes))
+    this.connection?.setRoutes(routes, changed)
   }
 
   /**
@@ -214,7 +213,10 @@ export class BgpSession {
 
   get view(): SessionView {
     const rib = this.connection?.rib
-    const routes = this.#wantedRoutes(this.#routes ?? [])
+    const { families } = this.#settings
+    const routes = new Map(
+      [...(this.#routes ?? [])].filter(([, { prefix }]) => families.includes(prefix.family)),
+    )
     return {
       ...this.#status,
       ...this.#counters,
@@ -259,14 +261,9 @@ export class BgpSession {
         onProblems: (problems) => this.#change({ problems }),
         onEnd: (error, at, notification) => this.#end(error, at, notification),
       },
-      this.#routes && this.#wantedRoutes(this.#routes),
+      this.#routes,
       now,
     )
-  }
-
-  #wantedRoutes(routes: readonly Route[]): RouteTable {
-    const { families } = this.#settings
-    return toRouteTable(routes.filter(({ prefix }) => families.includes(prefix.family)))
   }
 
   /** Ends a connection or an attempt, and connects again later. */

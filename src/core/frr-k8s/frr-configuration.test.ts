@@ -1,7 +1,7 @@
 /** FRRConfiguration of a node, from BGPPeers and routes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { route } from '../../../test/fakes/bgp-routes.ts'
+import { route, toPeerRoutes } from '../../../test/fakes/bgp-routes.ts'
 import { parseNodeBgp } from '../bgp/node-config.ts'
 import type { Route } from '../bgp/route.ts'
 import { buildFrrConfiguration } from './frr-configuration.ts'
@@ -16,11 +16,7 @@ function build(bgpPeers: readonly object[], routes: Readonly<Record<string, Rout
   const objects = { bgpPeers, bfdProfiles: [FAST] }
   const { config, problems } = parseNodeBgp(objects, [], {})
   assert.deepEqual(problems, [])
-  const { spec, refused } = buildFrrConfiguration(
-    'w1.example',
-    config.peers,
-    new Map(Object.entries(routes)),
-  )
+  const { spec, refused } = buildFrrConfiguration('w1.example', config.peers, toPeerRoutes(routes))
   return { ...spec, refused: Object.fromEntries(refused) }
 }
 

@@ -5,7 +5,7 @@
 import { DEFAULT_LOCAL_PREF } from '../bgp/advertised-routes.ts'
 import type { NodePeer } from '../bgp/node-config.ts'
 import type { Route } from '../bgp/route.ts'
-import { toRouteTable } from '../bgp/route-table.ts'
+import type { PeerRoutes } from '../bgp/route-table.ts'
 import { toMs } from '../bgp/session-settings.ts'
 import { compareText } from '../compare.ts'
 import { formatPrefix } from '../wire/bgp/prefix.ts'
@@ -18,12 +18,12 @@ export interface FrrConfiguration {
 }
 
 /**
- * `hostname`: label `kubernetes.io/hostname` of the node. `peers`: in order of name. `routes`: by name of the BGPPeer.
+ * `hostname`: label `kubernetes.io/hostname` of the node. `peers`: in order of name.
  */
 export function buildFrrConfiguration(
   hostname: string,
   peers: readonly NodePeer[],
-  routes: ReadonlyMap<string, readonly Route[]>,
+  routes: PeerRoutes,
 ): FrrConfiguration {
   const refused = new Map<string, string>()
   const accepted: NodePeer[] = []
@@ -35,7 +35,9 @@ export function buildFrrConfiguration(
   const byVrf = Map.groupBy(accepted, ({ spec }) => spec.vrf ?? '')
   const routers = [...byVrf].map(([vrf, ofVrf]) => {
     const id = ofVrf.find(({ spec }) => spec.routerID)?.spec.routerID
-    const neighbors = ofVrf.map((peer) => toNeighbor(peer, routes.get(peer.name) ?? []))
+    const neighbors = ofVrf.map((peer) =>
+      toNeighbor(peer, [...(routes.get(peer.name)?.values() ?? [])]),
+    )
     return {
       asn: ofVrf[0]?.spec.myASN ?? 0,
       ...(id && { id }),
@@ -128,20 +130,19 @@ function toTimers({
 const formatSeconds = (ms: number): string => `${Math.trunc(ms / 1000)}s`
 
 function toAdvertise(routes: readonly Route[], isInternal: boolean): FrrNeighbor['toAdvertise'] {
-  const merged = [...toRouteTable(routes).values()]
-  const withCommunity = groupPrefixes(merged, (route) => [
+  const withCommunity = groupPrefixes(routes, (route) => [
     ...route.communities.map((value) => `${value >>> 16}:${value & 0xffff}`),
     ...route.largeCommunities.map((parts) => `large:${parts.join(':')}`),
   ])
-  const withLocalPref = groupPrefixes(merged, ({ localPref }) =>
+  const withLocalPref = groupPrefixes(routes, ({ localPref }) =>
     localPref === DEFAULT_LOCAL_PREF ? [] : [String(localPref)],
   )
   // FRR would also prepend for a peer in the same AS, which drops such a route as a loop.
-  const withAsPathPrepend = groupPrefixes(merged, ({ asPathPrepend }) =>
+  const withAsPathPrepend = groupPrefixes(routes, ({ asPathPrepend }) =>
     asPathPrepend === undefined || isInternal ? [] : [String(asPathPrepend)],
   )
   return {
-    allowed: { prefixes: sortUnique(merged.map(formatPrefix)) },
+    allowed: { prefixes: sortUnique(routes.map(formatPrefix)) },
     ...(withCommunity.length > 0 && {
       withCommunity: withCommunity.map(([community, prefixes]) => ({ community, prefixes })),
     }),

@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import type { AddressInfo, Server, Socket } from 'node:net'
 import { after, before, test } from 'node:test'
 import { BgpPeer } from '../../../test/fakes/bgp-peer.ts'
-import { route } from '../../../test/fakes/bgp-routes.ts'
+import { findChanges, route, toPeerRoutes, toRouteTable } from '../../../test/fakes/bgp-routes.ts'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { ip } from '../../../test/fakes/segment.ts'
@@ -68,14 +68,14 @@ const prefixes = (...expected: readonly string[]) =>
 
 test('speaker/bgp-loop: routes that were set before the peer; then a change of both', async () => {
   const { loop, receive } = startLoop()
-  const routes = (address: string) => new Map([['router', [route(address)]]])
-  loop.onMain({ kind: 'routes', routes: routes('10.0.0.1') })
+  const [first, second] = [toRouteTable([route('10.0.0.1')]), toRouteTable([route('10.0.0.2')])]
+  loop.onMain({ kind: 'routes', routes: new Map([['router', first]]) })
   loop.onMain({ kind: 'peers', peers: [settings('router')] })
   await prefixes('10.0.0.1/32')
 
   const count = connections.length
   loop.onMain({ kind: 'peers', peers: [settings('router', { connectRetryMs: 1000 })] })
-  loop.onMain({ kind: 'routes', routes: routes('10.0.0.2') })
+  loop.onMain({ kind: 'routes', routes: new Map([['router', findChanges(first, second)]]) })
   await prefixes('10.0.0.2/32')
   assert.equal(connections.length, count, 'the session was reset')
 
@@ -92,7 +92,7 @@ test('speaker/bgp-loop: announces the end of its routes before it withdraws them
   const clock = new FakeClock()
   const { loop, receive } = startLoop(clock)
   loop.onMain({ kind: 'peers', peers: [settings('router')] })
-  loop.onMain({ kind: 'routes', routes: new Map([['router', [route('10.0.0.1')]]]) })
+  loop.onMain({ kind: 'routes', routes: toPeerRoutes({ router: [route('10.0.0.1')] }) })
   await prefixes('10.0.0.1/32')
   const { peer } = connections.at(-1) ?? assert.fail()
   loop.onMain({ kind: 'stop', timeoutMs: 60_000, isReplaced: false })
@@ -106,11 +106,11 @@ test('speaker/bgp-loop: announces the end of its routes before it withdraws them
 test('speaker/bgp-loop: routes that come just before the end are announced only as leaving', async () => {
   const { loop, receive } = startLoop()
   loop.onMain({ kind: 'peers', peers: [settings('router')] })
-  loop.onMain({ kind: 'routes', routes: new Map([['router', [route('10.0.0.1')]]]) })
+  loop.onMain({ kind: 'routes', routes: toPeerRoutes({ router: [route('10.0.0.1')] }) })
   await prefixes('10.0.0.1/32')
   const { peer } = connections.at(-1) ?? assert.fail()
   const before = peer.received.length
-  loop.onMain({ kind: 'routes', routes: new Map([['router', [route('10.0.0.1')]]]) })
+  loop.onMain({ kind: 'routes', routes: toPeerRoutes({ router: [route('10.0.0.1')] }) })
   loop.onMain({ kind: 'stop', timeoutMs: 60_000, isReplaced: false })
   await receive('stopped')
   const last = ['update', 'update', 'administrative shutdown']
@@ -119,7 +119,7 @@ test('speaker/bgp-loop: routes that come just before the end are announced only 
 
 test('speaker/bgp-loop: stops in time although a peer does not close the connection', async () => {
   const { loop, receive } = startLoop()
-  const routes = new Map([['router', [route('10.0.0.1')]]])
+  const routes = toPeerRoutes({ router: [route('10.0.0.1')] })
   loop.onMain({ kind: 'peers', peers: [settings('router')] })
   loop.onMain({ kind: 'routes', routes })
   await prefixes('10.0.0.1/32')

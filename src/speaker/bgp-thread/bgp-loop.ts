@@ -3,8 +3,10 @@ import { delay, withTimeout } from '../../adapters/process/delay.ts'
 import { oncePerTurn } from '../../adapters/process/once-per-turn.ts'
 import type { PeerSettings } from '../../core/bgp/peer-settings.ts'
 import type { Route } from '../../core/bgp/route.ts'
+import { applyRouteChanges } from '../../core/bgp/route-table.ts'
+import type { RouteTable } from '../../core/bgp/route-table.ts'
 import type { SessionStatus } from '../../core/bgp/session-view.ts'
-import type { BgpToMain, MainToBgp, PeerRoutes } from '../messages/bgp-messages.ts'
+import type { BgpToMain, MainToBgp, PeerRouteChanges } from '../messages/bgp-messages.ts'
 import { BfdReceivers } from './bfd-receivers.ts'
 import { SessionShell } from './session-shell.ts'
 import type { SessionShellDeps } from './session-shell.ts'
@@ -28,13 +30,7 @@ export class BgpLoop {
   /** By name of the BGPPeer, in the order of the last `peers`. */
   #sessions = new Map<string, SessionShell>()
   /** Undefined before the first `routes`. */
-  #routes: PeerRoutes | undefined
-  /** Of several tables in the queue, only the last one is compared with what the peers have. */
-  readonly #applyRoutes = oncePerTurn(() => {
-    // Routes that are being withdrawn would stay for longer.
-    if (this.#isStopping) return
-    for (const [name, session] of this.#sessions) session.setRoutes(this.#routesOf(name))
-  })
+  #routes: ReadonlyMap<string, Map<string, Route>> | undefined
   readonly #reportSessions = oncePerTurn(() => {
     const sessions = [...this.#sessions.values()].map(({ status }) => this.#toUnixTime(status))
     this.#deps.toMain({ kind: 'sessions', sessions })
@@ -56,8 +52,7 @@ export class BgpLoop {
       case 'peers':
         return this.#setPeers(message.peers)
       case 'routes':
-        this.#routes = message.routes
-        return this.#applyRoutes()
+        return this.#changeRoutes(message.routes)
       case 'takeOver':
         for (const session of this.#sessions.values()) session.takeOver()
         return
@@ -93,8 +88,15 @@ export class BgpLoop {
     return session
   }
 
-  #routesOf(peer: string): readonly Route[] {
-    return this.#routes?.get(peer) ?? []
+  #changeRoutes(changes: PeerRouteChanges): void {
+    this.#routes = applyRouteChanges(this.#routes, changes)
+    for (const [name, session] of this.#sessions) {
+      session.setRoutes(this.#routesOf(name), changes.get(name)?.keys())
+    }
+  }
+
+  #routesOf(peer: string): RouteTable {
+    return this.#routes?.get(peer) ?? new Map()
   }
 
   #toUnixTime<T extends SessionStatus>(status: T): T {
@@ -116,9 +118,9 @@ export class BgpLoop {
     const stopped = Promise.all(
       [...this.#sessions].map(async ([name, session]) => {
         if (isReplaced && session.canRestart) return session.stop('restart')
-        const routes = this.#routesOf(name)
+        const routes = [...this.#routesOf(name)]
         if (session.status.state === 'established' && routes.length > 0) {
-          session.setRoutes(routes.map((route) => ({ ...route, isLeaving: true })))
+          session.setRoutes(new Map(routes.map(([key, it]) => [key, { ...it, isLeaving: true }])))
           await delay(clock, LEAVING_MS)
         }
         return session.stop('administrativeShutdown')

@@ -6,7 +6,7 @@ import { BgpSocket } from '../../adapters/sockets/bgp-socket.ts'
 import type { BgpSocketEvents } from '../../adapters/sockets/bgp-socket.ts'
 import { hasAddress } from '../../core/bgp/peer-settings.ts'
 import type { PeerSettings } from '../../core/bgp/peer-settings.ts'
-import type { Route } from '../../core/bgp/route.ts'
+import type { RouteTable } from '../../core/bgp/route-table.ts'
 import type { SessionEffect } from '../../core/bgp/session-effects.ts'
 import { BgpSession } from '../../core/bgp/session.ts'
 import type { CeaseReason } from '../../core/bgp/session.ts'
@@ -68,8 +68,8 @@ export class SessionShell {
     return this.#addBfd(bfd ? { ...view, bfd } : view)
   }
 
-  setRoutes(routes: readonly Route[]): void {
-    this.#run((session) => session.setRoutes(routes))
+  setRoutes(routes: RouteTable, changed?: Iterable<string>): void {
+    this.#run((session) => session.setRoutes(routes, changed))
   }
 
   takeOver(): void {

@@ -37,7 +37,7 @@ test('speaker/announced-services: a node with a terminating pod waits for a node
   const announces = (now: number, ...endpoints: Endpoint[]) => {
     services.setChanged(['web'])
     Array.from(services.update(INPUT, () => ({ service: WEB, endpoints }), now))
-    return services.has('web')
+    return services.all.has('web')
   }
   assert.ok(announces(0, pod('w1'), pod('w2')))
   const rollout = [pod('w1', true), pod('w2'), pod('w3')]

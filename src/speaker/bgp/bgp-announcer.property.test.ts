@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { namespace, setUp } from '../../../test/fakes/bgp-announcer.ts'
+import { followChanges, namespace, setUp } from '../../../test/fakes/bgp-announcer.ts'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { write } from '../../../test/simulation/product/world/api-writes.ts'
@@ -88,11 +88,11 @@ const advertisement = fc
   }))
 const service = (i: number) =>
   fc
-    .tuple(zone, fc.constantFrom('Local', 'Local', 'Cluster'), fc.nat(1))
-    .map(([labels, externalTrafficPolicy, third]) => ({
+    .tuple(zone, fc.constantFrom('Local', 'Local', 'Cluster'), fc.nat(1), rarely(i + 1, 1))
+    .map(([labels, externalTrafficPolicy, third, fourth]) => ({
       metadata: { labels },
       spec: { type: 'LoadBalancer', clusterIP: '10.96.0.1', externalTrafficPolicy },
-      status: { loadBalancer: { ingress: [{ ip: `10.0.${third}.${i + 1}` }] } },
+      status: { loadBalancer: { ingress: [{ ip: `10.0.${third}.${fourth}` }] } },
     }))
 const slice = (name: string) =>
   fc.tuple(fc.subarray(NODE_NAMES), fc.boolean()).map(([nodes, isEnding]) => ({
@@ -127,6 +127,7 @@ const change = fc.oneof(
   ),
   fc.record({ speakers: fc.subarray(NODE_NAMES) }),
   fc.record({ problems: fc.subarray(NODE_NAMES) }),
+  fc.record({ isCutOff: fc.boolean() }),
 )
 
 const createForwarding = ({ clock, table }: World) =>
@@ -174,8 +175,7 @@ async function evaluateAll(world: World, setFacts: (announcer: BgpAnnouncer) => 
       table,
     },
     {
-      routes: (routes) => (last.routes = routes),
-      announced: (announced) => (last.announced = announced),
+      ...followChanges(last),
       config: (config) => forwarding.setConfig(config),
       peers: ignore,
       statuses: ignore,
@@ -211,7 +211,7 @@ test('speaker/bgp-announcer: evaluating only the affected Services gives the sam
       const forwarding = createForwarding(world)
       world.followers.push(forwarding)
       forwarding.setConfig(world.last.config ?? assert.fail())
-      const facts = { speakers: NODE_NAMES, problems: [] as string[] }
+      const facts = { speakers: NODE_NAMES, problems: [] as string[], isCutOff: false }
       const setFacts = (announcer: BgpAnnouncer) => {
         announcer.setSpeakers(new Set(facts.speakers))
         announcer.setProblems(new Map(facts.problems.map((name) => [name, 'removal'])))
@@ -220,11 +220,18 @@ test('speaker/bgp-announcer: evaluating only the affected Services gives the sam
         for (const it of burst) {
           if ('kind' in it) await write(world.cluster, it.kind, it.ref, it.patch)
           else Object.assign(facts, it)
+          if ('isCutOff' in it) world.announcer.setCutOff(it.isCutOff)
         }
         setFacts(world.announcer)
         await settle(world)
         const actual = describe(world.last, world.announcer, forwarding)
-        assert.deepEqual(actual, await evaluateAll(world, setFacts))
+        assert.deepEqual(
+          actual,
+          await evaluateAll(world, (it) => {
+            setFacts(it)
+            it.setCutOff(facts.isCutOff)
+          }),
+        )
       }
     }),
     { numRuns: 60, endOnFailure: true },
@@ -244,6 +251,6 @@ test('speaker/bgp-announcer: a label, a session or another tenant evaluates no o
   await it.addAdvertisement('other', { ipAddressPools: ['b'] })
   await it.addService('api', '10.0.1.1')
   await settle(it)
-  assert.deepEqual(it.routes(), { p: ['10.0.1.1', '10.0.0.1'] })
+  assert.deepEqual(it.routes(), { p: ['10.0.0.1', '10.0.1.1'] })
   assert.deepEqual([...new Set(find.mock.calls.map((call) => call.arguments[0]))], ['default/api'])
 })

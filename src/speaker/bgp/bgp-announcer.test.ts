@@ -50,7 +50,7 @@ test('speaker/bgp-announcer: announces a Service to the peers of its advertiseme
   await it.addService('api', '10.0.0.2')
   assert.deepEqual(it.routes(), { p: ['10.0.0.1'], qq: [] }, 'kube-proxy does not know it yet')
   await it.clock.advance(NEW_ADDRESS_MS)
-  assert.deepEqual(it.routes(), { p: ['10.0.0.2', '10.0.0.1'], qq: [] })
+  assert.deepEqual(it.routes(), { p: ['10.0.0.1', '10.0.0.2'], qq: [] })
 })
 
 test('speaker/bgp-announcer: explains why no node announces a Service', async () => {
@@ -130,19 +130,19 @@ test('speaker/bgp-announcer: with link bandwidth, routes say how many endpoints 
   await it.addAdvertisement('ad')
   await it.addAdvertisement('same')
   const counts = () => it.last.routes?.get('p')?.map(({ endpointCount }) => endpointCount)
-  assert.deepEqual(counts(), [undefined, undefined])
+  assert.deepEqual(counts(), [undefined])
   await it.patch(BGP_ADVERTISEMENTS, 'ad', annotate('true'), namespace)
   await it.patch(BGP_ADVERTISEMENTS, 'same', annotate('true'), namespace)
-  assert.deepEqual(counts(), [1, undefined], 'counted twice')
+  assert.deepEqual(counts(), [1], 'counted twice')
   await it.patch(SERVICES, 'web', { spec: { externalTrafficPolicy: 'Local' } }, 'default')
   const endpoints = { endpoints: [ready('w1'), ready('w1'), ready('w2')] }
   await it.patch(ENDPOINT_SLICES, 'web', endpoints, 'default')
-  assert.deepEqual(counts(), [1, undefined], 'not stable yet')
+  assert.deepEqual(counts(), [1], 'not stable yet')
   await it.clock.advance(STABLE_MS)
-  assert.deepEqual(counts(), [2, undefined])
+  assert.deepEqual(counts(), [2])
   await it.patch(BGP_ADVERTISEMENTS, 'ad', annotate('yes'), namespace)
   assert.deepEqual(it.last.problems, ['metadata.annotations["bellwether.io/link-bandwidth"]'])
-  assert.deepEqual(counts(), [2, undefined])
+  assert.deepEqual(counts(), [2])
 })
 
 test('speaker/bgp-announcer: an address gets its own route when another node gets a peer for its prefix', async () => {

@@ -2,7 +2,7 @@
 import type { NodePeer } from '../../core/bgp/node-config.ts'
 import type { SessionReport } from '../../core/bgp/session-view.ts'
 import type { Turn } from '../../core/config/crd/bgp-peer.ts'
-import type { PeerRoutes } from '../messages/bgp-messages.ts'
+import type { PeerRouteChanges, PeerRoutes } from '../messages/bgp-messages.ts'
 
 export interface SessionReports {
   /** Whether an answer was expected. */
@@ -16,8 +16,8 @@ export interface BgpBackend {
   setPeers(peers: readonly NodePeer[]): void
   /** Takes the turns that this node has, by name of the BGPPeer. Absent if the backend applies each edit at once. */
   setTurns?(turns: ReadonlyMap<string, Turn>): void
-  /** Takes all routes to all peers. */
-  setRoutes(routes: PeerRoutes): void
+  /** Takes all routes to all peers, and how they differ from those of the last call. */
+  setRoutes(routes: PeerRoutes, changes: PeerRouteChanges): void
   /** Returns why the speaker should not count as ready. start-wait.ts has the time limits. */
   notReady(): readonly string[]
   fetchView(): Promise<SessionReports>

@@ -25,16 +25,18 @@ function setUp() {
 const announced = (...peers: string[]) =>
   new Map([['default/web', { peers, ips: ['10.0.0.1', 'fd00::1'] }]])
 
+const WITHDRAWN = new Map([['default/web', undefined]])
+
 const session = (state: SessionStatus['state']): SessionStatus[] => [
   { peer: 'p', address: '10.9.0.1:179', state, since: 0, problems: [] },
 ]
 
 test('speaker/bgp-reporter: a Service is not announced before a session with one of its peers is established', () => {
   const { events, reporter } = setUp()
-  reporter.setAnnounced(announced('q'))
+  reporter.changeAnnounced(announced('q'))
   reporter.setSessions(session('established'))
   reporter.setSessions(session('connect'))
-  reporter.setAnnounced(announced('p'))
+  reporter.changeAnnounced(announced('p'))
   assert.equal(events.length, 0)
   reporter.setSessions(session('established'))
   reporter.setSessions(session('established'))
@@ -43,11 +45,11 @@ test('speaker/bgp-reporter: a Service is not announced before a session with one
 
 test('speaker/bgp-reporter: records one event per announcement', () => {
   const { events, reporter, writers } = setUp()
-  reporter.setAnnounced(new Map())
+  reporter.changeAnnounced(WITHDRAWN)
   assert.equal(writers(), 0)
   reporter.setSessions(session('established'))
-  reporter.setAnnounced(announced('p'))
-  reporter.setAnnounced(announced('p', 'q'))
+  reporter.changeAnnounced(announced('p'))
+  reporter.changeAnnounced(announced('p', 'q'))
   assert.deepEqual(events, [
     'default/web Normal nodeAssigned: announcing from node "w1" with protocol "bgp": to p',
   ])
@@ -55,8 +57,8 @@ test('speaker/bgp-reporter: records one event per announcement', () => {
     reporter.addresses.map(({ ip }) => ip),
     ['10.0.0.1', 'fd00::1'],
   )
-  reporter.setAnnounced(new Map())
-  reporter.setAnnounced(announced('p'))
+  reporter.changeAnnounced(WITHDRAWN)
+  reporter.changeAnnounced(announced('p'))
   assert.deepEqual([events.length, writers()], [2, 1])
 })
 

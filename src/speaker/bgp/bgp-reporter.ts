@@ -6,26 +6,24 @@ import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { carries } from '../../core/bgp/carried-routes.ts'
 import { toSessionState } from '../../core/bgp/peer-status.ts'
 import type { BgpSessionState } from '../../core/config/crd/configuration-state.ts'
-import { memoize } from '../../core/memoize.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { RecordEvent } from '../kubernetes/service-reporter.ts'
-import type { BgpAnnouncement } from './peer-routes.ts'
+import type { AnnouncementChanges, BgpAnnouncement } from './peer-routes.ts'
 import type { IpPrefix } from '../../core/wire/bgp/prefix.ts'
 import type { PeerRoutes, SessionStatus } from '../messages/bgp-messages.ts'
 
 /** Most sessions that end are established again soon, and several change together. */
 const SESSIONS_DELAY_MS = 1000
 
-type Announced = ReadonlyMap<string, BgpAnnouncement>
-
-const listAddresses = memoize((announced: Announced) =>
-  [...announced].flatMap(([service, { ips }]) => ips.map((ip) => ({ service, ip }))),
-)
+interface AnnouncedAddress {
+  readonly service: string
+  readonly ip: string
+}
 
 export interface BgpReporterOutputs {
   readonly recordEvent: RecordEvent
   /** Called for the first announcement or session, so that a node without BGP watches no status objects. */
-  readonly startStatusWriter: () => (announced: Announced) => void
+  readonly startStatusWriter: () => (changes: AnnouncementChanges) => void
   readonly publishSessions: (sessions: readonly BgpSessionState[]) => void
 }
 
@@ -33,8 +31,10 @@ export class BgpReporter {
   readonly #self: string
   readonly #publishSessions: () => void
   readonly #outputs: BgpReporterOutputs
-  #writeStatuses: ((announced: Announced) => void) | undefined
-  #announced: Announced = new Map()
+  #writeStatuses: ((changes: AnnouncementChanges) => void) | undefined
+  readonly #announced = new Map<string, BgpAnnouncement>()
+  /** Those of `#announced`, by Service. */
+  readonly #addresses = new Map<string, readonly AnnouncedAddress[]>()
   /** Services of `#announced` without an event: no session carries their routes yet. */
   readonly #waiting = new Set<string>()
   #routes: PeerRoutes = new Map()
@@ -48,14 +48,21 @@ export class BgpReporter {
     this.#outputs = outputs
   }
 
+  /** Services that this node announces, by key. */
+  get announced(): ReadonlyMap<string, BgpAnnouncement> {
+    return this.#announced
+  }
+
   /** Addresses that this node announces. */
-  get addresses(): readonly { readonly service: string; readonly ip: string }[] {
-    return listAddresses(this.#announced)
+  get addresses(): readonly AnnouncedAddress[] {
+    const all: AnnouncedAddress[] = []
+    for (const addresses of this.#addresses.values()) all.push(...addresses)
+    return all
   }
 
   /** Routes that this node announces to any peer. */
   get routes(): readonly IpPrefix[] {
-    return [...this.#routes.values()].flat()
+    return ([] as IpPrefix[]).concat(...this.#routes.values().map((it) => [...it.values()]))
   }
 
   /** Takes all routes to all peers. */
@@ -63,15 +70,20 @@ export class BgpReporter {
     this.#routes = routes
   }
 
-  /** Takes all Services that this node announces, by key. */
-  setAnnounced(announced: Announced): void {
-    for (const service of announced.keys()) {
-      if (!this.#announced.has(service)) this.#waiting.add(service)
+  changeAnnounced(changes: AnnouncementChanges): void {
+    for (const [service, announcement] of changes) {
+      if (announcement) {
+        if (!this.#announced.has(service)) this.#waiting.add(service)
+        this.#announced.set(service, announcement)
+        this.#addresses.set(
+          service,
+          announcement.ips.map((ip) => ({ service, ip })),
+        )
+      } else for (const it of [this.#announced, this.#addresses, this.#waiting]) it.delete(service)
     }
-    this.#announced = announced
-    this.#recordAssigned()
-    if (announced.size > 0) this.#writeStatuses ??= this.#outputs.startStatusWriter()
-    this.#writeStatuses?.(announced)
+    this.#recordAssigned(changes.keys().filter((it) => this.#waiting.has(it)))
+    if (this.#announced.size > 0) this.#writeStatuses ??= this.#outputs.startStatusWriter()
+    this.#writeStatuses?.(changes)
   }
 
   /** Takes all sessions of this node. */
@@ -79,20 +91,19 @@ export class BgpReporter {
     // After a restart, the sessions of the previous process no longer exist.
     if (!this.#sessions) this.#outputs.publishSessions(sessions.map(toSessionState))
     this.#sessions = sessions
-    this.#recordAssigned()
+    this.#recordAssigned(this.#waiting)
     this.deleteFormerStatuses()
     this.#publishSessions()
   }
 
-  #recordAssigned(): void {
+  #recordAssigned(waiting: Iterable<string>): void {
     const sessions = (this.#sessions ?? []).map(toSessionState)
-    for (const service of this.#waiting) {
-      const { peers, ips = [] } = this.#announced.get(service) ?? {}
+    for (const service of waiting) {
+      const { peers = [], ips = [] } = this.#announced.get(service) ?? {}
       const isCarried = (ip: string) =>
-        sessions.some((it) => peers?.includes(it.peer) && carries(it, ip.includes(':') ? 6 : 4))
-      if (peers && !ips.some(isCarried)) continue
+        sessions.some((it) => peers.includes(it.peer) && carries(it, ip.includes(':') ? 6 : 4))
+      if (!ips.some(isCarried)) continue
       this.#waiting.delete(service)
-      if (!peers) continue
       // The message starts with MetalLB's text.
       const message = `announcing from node "${this.#self}" with protocol "bgp": to ${peers.join(', ')}`
       this.#outputs.recordEvent(service, 'Normal', 'nodeAssigned', message)

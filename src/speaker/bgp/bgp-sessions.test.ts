@@ -53,14 +53,14 @@ function setUp({ hasRoutes = true } = {}) {
     },
     onSessions: (list) => (reported = list),
   })
-  if (hasRoutes) sessions.setRoutes(new Map())
+  if (hasRoutes) sessions.setRoutes(new Map(), new Map())
   return { clock, log, threads, sessions, reported: () => reported }
 }
 
 test('speaker/bgp-sessions: starts the thread for the first peer only', async () => {
   const { threads, sessions } = setUp()
   sessions.setPeers([])
-  sessions.setRoutes(new Map())
+  sessions.setRoutes(new Map(), new Map())
   assert.equal(threads.length, 0)
   assert.deepEqual(await sessions.fetchView(), { isRunning: false, sessions: undefined })
   await sessions.stop(1000, notReplaced)
@@ -73,14 +73,14 @@ test('speaker/bgp-sessions: has no session before the first routes', async () =>
   sessions.setPeers([PEER])
   assert.equal(threads.length, 0)
   assert.equal((await sessions.fetchView()).isRunning, false)
-  sessions.setRoutes(new Map())
+  sessions.setRoutes(new Map(), new Map())
   assert.deepEqual(threads[0]?.received, ['peers', 'routes'])
 })
 
 test('speaker/bgp-sessions: starts a failed thread again with its peers and routes', async () => {
   const { clock, log, threads, sessions, reported } = setUp()
   sessions.setPeers([PEER])
-  sessions.setRoutes(new Map())
+  sessions.setRoutes(new Map(), new Map())
   for (const restartMs of [1000, 2000, 4000]) {
     threads.at(-1)?.fail()
     await flushPromises()
@@ -111,7 +111,7 @@ test('speaker/bgp-sessions: waits for the withdrawal of the routes when it stops
   sessions.setPeers([PEER])
   let isStopped = false
   const stopped = sessions.stop(1000, notReplaced).then(() => (isStopped = true))
-  sessions.setRoutes(new Map())
+  sessions.setRoutes(new Map(), new Map())
   await flushPromises()
   assert.deepEqual([threads[0]?.received, isStopped], [['peers', 'routes', 'stop'], false])
   threads[0]?.answer({ kind: 'stopped' })
@@ -143,7 +143,7 @@ test('speaker/bgp-sessions: keeps the routes up to date until the API server has
   const answer = Promise.withResolvers<boolean>()
   const stopped = sessions.stop(1000, () => answer.promise)
   await clock.advance(9000)
-  sessions.setRoutes(new Map())
+  sessions.setRoutes(new Map(), new Map())
   assert.deepEqual(threads[0]?.received, ['peers', 'routes', 'routes'])
   answer.resolve(true)
   await flushPromises()
@@ -173,7 +173,7 @@ test('speaker/bgp-sessions: a new speaker is ready with its sessions, or after a
   const { clock, threads, sessions } = setUp({ hasRoutes: false })
   assert.deepEqual(sessions.notReady(), ['BGP routes not computed yet'])
   sessions.setPeers([PEER, { ...PEER, name: 'q' }])
-  sessions.setRoutes(new Map())
+  sessions.setRoutes(new Map(), new Map())
   const report = (state: 'established' | 'idle') => {
     const session = { peer: 'p', address: '', state, since: 0, problems: [] }
     threads[0]?.answer({ kind: 'sessions', sessions: [session] })
@@ -195,7 +195,7 @@ test('speaker/bgp-sessions: a slow speaker is not ready before it has tried its 
   assert.equal(await isReadyAfter(30_000), false, 'the BGPPeers are not listed')
   sessions.setPeers([PEER])
   assert.equal(await isReadyAfter(100_000), false, 'there are no routes')
-  sessions.setRoutes(new Map())
+  sessions.setRoutes(new Map(), new Map())
   assert.equal(await isReadyAfter(100_000), false, 'the thread has not started')
   const session = { peer: 'p', address: '', state: 'connect', since: 0, problems: [] } as const
   for (const isReady of [false, true]) {
@@ -211,7 +211,7 @@ test('speaker/bgp-sessions: neither unreadable BGP objects nor a failing thread 
 
   const { clock, threads, sessions } = setUp({ hasRoutes: false })
   sessions.setPeers([PEER])
-  sessions.setRoutes(new Map())
+  sessions.setRoutes(new Map(), new Map())
   threads[0]?.fail()
   await flushPromises()
   await clock.advance(12_000)
@@ -229,7 +229,7 @@ test('speaker/bgp-sessions: a ready speaker stays ready when it gets its first p
 test('speaker/bgp-sessions: a speaker that replaces FRR stops the update until it has one session', async () => {
   const { clock, threads, sessions } = setUp({ hasRoutes: false })
   sessions.setPeers([PEER, { ...PEER, name: 'q' }])
-  sessions.setRoutes(new Map())
+  sessions.setRoutes(new Map(), new Map())
   sessions.takeOver()
   assert.equal(threads[0]?.received.at(-1), 'takeOver')
   const isReadyAfter = async (state: 'established' | 'idle') => {

@@ -11,6 +11,7 @@ import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
 import type {
   BgpToMain,
+  PeerRouteChanges,
   PeerRoutes,
   PeerSettings,
   SessionStatus,
@@ -71,11 +72,11 @@ export class BgpSessions implements BgpBackend {
     this.#applyEdits({}, begun)
   }
 
-  setRoutes(routes: PeerRoutes): void {
+  setRoutes(routes: PeerRoutes, changes: PeerRouteChanges): void {
     this.#routes = routes
     if (this.#peers.length === 0) this.#startWait.endWithin(0)
     if (this.#stopping) return
-    if (this.#thread) this.#thread.send({ kind: 'routes', routes })
+    if (this.#thread) this.#thread.send({ kind: 'routes', routes: changes })
     else this.#startIfNeeded()
   }
 

@@ -48,7 +48,7 @@ test('speaker/bgp-status-writer: keeps one object per Service, and leaves those 
   assert.equal(cluster.calls.length, writes + 1, 'only the list of this test')
   write(web('p', 'q'))
   assert.deepEqual(await statuses(), ['bgp-old-w2', status('p', 'q')])
-  write(new Map())
+  write(new Map([['default/web', undefined]]))
   assert.deepEqual(await statuses(), ['bgp-old-w2'])
 })
 

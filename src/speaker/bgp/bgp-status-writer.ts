@@ -7,16 +7,16 @@ import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { SERVICE_BGP_STATUSES } from '../../ports/resources.ts'
 import { ServiceStatusWriter } from '../kubernetes/service-status-writer.ts'
 import type { StatusWriterOptions } from '../kubernetes/service-status-writer.ts'
-import type { BgpAnnouncement } from './peer-routes.ts'
+import type { AnnouncementChanges, BgpAnnouncement } from './peer-routes.ts'
 
 /** Returns the label selector for the statuses of a node. */
 export const ofNode = (node: string): string => `${NODE_LABEL}=${toLabelValue(node)}`
 
-/** Returns a function that takes all Services that this node announces, by key. */
+/** Returns a function that takes the changes of what this node announces. */
 export function writeBgpStatuses(
   deps: ClusterDeps,
   options: StatusWriterOptions,
-): (announced: ReadonlyMap<string, BgpAnnouncement>) => void {
+): (changes: AnnouncementChanges) => void {
   const { clock, log } = deps
   const writer = new ServiceStatusWriter<BgpAnnouncement>({
     ...deps,
@@ -30,9 +30,7 @@ export function writeBgpStatuses(
     contentOf: ({ peers }) => peers.join(),
     build: ({ peers }) => ({ peers }),
   })
-  let services: Iterable<string> = []
-  return (announced) => {
-    for (const it of new Set([...services, ...announced.keys()])) writer.set(it, announced.get(it))
-    services = announced.keys()
+  return (changes) => {
+    for (const [service, announcement] of changes) writer.set(service, announcement)
   }
 }

@@ -1,7 +1,7 @@
 /** The FRRConfiguration of w1, and what frr-k8s reports about it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { route } from '../../../test/fakes/bgp-routes.ts'
+import { route, toPeerRoutes } from '../../../test/fakes/bgp-routes.ts'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeCluster } from '../../../test/fakes/cluster.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
@@ -73,7 +73,8 @@ async function setUp({
   return { cluster, clock, log, sessions, configuration, prefixes, reported: () => reported }
 }
 
-const routes = (...texts: readonly string[]) => new Map([['p0', texts.map((text) => route(text))]])
+const routes = (...texts: readonly string[]) =>
+  toPeerRoutes({ p0: texts.map((text) => route(text)) })
 
 test('speaker/frr-k8s-sessions: adopts the object of MetalLB with the first routes, not before', async () => {
   const it = await setUp({ former: FORMER })

@@ -3,7 +3,6 @@
  * reports its sessions as BGPSessionStates.
  */
 import type { NodePeer } from '../../core/bgp/node-config.ts'
-import { toRouteTable } from '../../core/bgp/route-table.ts'
 import type { SessionStatus } from '../../core/bgp/session-view.ts'
 import { toLabelValue } from '../../core/config/fit-name.ts'
 import { buildFrrConfiguration } from '../../core/frr-k8s/frr-configuration.ts'
@@ -64,7 +63,7 @@ export class FrrK8sSessions implements BgpBackend {
   fetchView(): Promise<SessionReports> {
     const sessions = (this.#peers ?? []).flatMap(({ name, spec }) => {
       const status = this.#sessions.get(name)
-      const wantedPrefixes = toRouteTable(this.#routes?.get(name) ?? []).size
+      const wantedPrefixes = this.#routes?.get(name)?.size ?? 0
       return status ? [{ ...status, vrf: spec.vrf || 'default', wantedPrefixes }] : []
     })
     return Promise.resolve({ isRunning: false, sessions })

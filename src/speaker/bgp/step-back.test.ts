@@ -25,7 +25,7 @@ async function twoLinks({ advertisement = {}, peerAddress = '10.8.0.1', routedBy
   const deps = { clock: it.clock, log: new MemoryLog(), findInterface: () => routedBy }
   const link = new StepBack(deps, (isCutOff) => it.announcer.setCutOff(isCutOff))
   link.setPeers(it.last.peers ?? [])
-  /** Returns for each route, by name of its Service, whether it is worse after this time. */
+  /** Returns for each route, in the order of the addresses, whether it is worse after this time. */
   const worseAfter = async (ms: number) => {
     await it.clock.advance(ms)
     return it.last.routes?.get('second')?.map(({ isLeaving }) => isLeaving === true)
@@ -41,9 +41,9 @@ test('speaker/step-back: only routes that need other nodes become worse, until t
   await it.clock.advance(NEW_ADDRESS_MS)
   it.link.setCarrier(SECOND_LINK)
   assert.deepEqual(await it.worseAfter(999), [false, false, false])
-  assert.deepEqual(await it.worseAfter(1), [false, false, true])
+  assert.deepEqual(await it.worseAfter(1), [true, false, false])
   await it.spread('alone')
-  assert.deepEqual(await it.worseAfter(0), [true, false, true])
+  assert.deepEqual(await it.worseAfter(0), [true, true, false])
   it.link.setCarrier(undefined)
   assert.deepEqual(await it.worseAfter(0), [false, false, false])
 })
@@ -53,7 +53,7 @@ test('speaker/step-back: a shared prefix becomes worse if one of its Services ne
   await it.addService('alone', '10.0.0.2')
   await it.clock.advance(NEW_ADDRESS_MS)
   it.link.setCarrier(SECOND_LINK)
-  assert.deepEqual(await it.worseAfter(1000), [true, true])
+  assert.deepEqual(await it.worseAfter(1000), [true])
 })
 
 test('speaker/step-back: the loopback address of a router counts if its route uses a remaining link', async () => {

@@ -5,21 +5,19 @@
 import type { LogMessage } from '../../adapters/process/main-port.ts'
 import type { PeerSettings } from '../../core/bgp/peer-settings.ts'
 import type { Route } from '../../core/bgp/route.ts'
+import type { PeerRouteChanges, PeerRoutes } from '../../core/bgp/route-table.ts'
 import type { SessionStatus, SessionView } from '../../core/bgp/session-view.ts'
 
-export type { PeerSettings, Route, SessionStatus, SessionView }
-
-/** By name of the BGPPeer. */
-export type PeerRoutes = ReadonlyMap<string, readonly Route[]>
+export type { PeerRouteChanges, PeerRoutes, PeerSettings, Route, SessionStatus, SessionView }
 
 export type MainToBgp =
   /** All peers of this node. Only settings that matter to a session restart it; a missing peer is closed. */
   | { readonly kind: 'peers'; readonly peers: readonly PeerSettings[] }
   /**
-   * All routes of all peers; a peer that is missing has none. Only differences are sent. A session announces
+   * The routes that differ from the messages before; a peer that is missing has none. A session announces
    * nothing, not even the end of its routes, before the first of these messages.
    */
-  | { readonly kind: 'routes'; readonly routes: PeerRoutes }
+  | { readonly kind: 'routes'; readonly routes: PeerRouteChanges }
   /** FRR is about to end its sessions with these peers: connect without a back-off. */
   | { readonly kind: 'takeOver' }
   /** Answered by `view`. */

@@ -2,6 +2,7 @@
 export const DIMENSIONS = {
   tenants: { size: 3000, title: 'tenants, each with namespace, pool, advertisement and Service' },
   bgp: { size: 500, title: 'BGP nodes, two peers for each 20, and 100 Services' },
+  routes: { size: 5000, title: 'Services that one node announces by BGP, to two peers' },
   shared: { size: 1000, title: 'Services on one address' },
   pool: { size: 5000, title: 'Services in one pool' },
   pending: { size: 5000, title: 'pending Services of a full pool' },

@@ -8,6 +8,7 @@ import { nodeName } from './objects.ts'
 import type { Programs } from './programs.ts'
 import { measureReports } from './reports.ts'
 import { measureReviews } from './reviews.ts'
+import { measureRoutes } from './routes.ts'
 
 interface Context {
   readonly size: number
@@ -175,6 +176,7 @@ async function largeTenant(context: Context, tenant: LargeTenant): Promise<void>
 export const SCENARIOS: Readonly<Record<Dimension, (context: Context) => Promise<void>>> = {
   tenants,
   bgp,
+  routes: ({ size, cluster, programs }) => measureRoutes(size, cluster, programs),
   shared: (context) =>
     largeTenant(context, {
       cidr: '10.128.0.0/24',

@@ -50,7 +50,7 @@ test('bgp-status: a speaker keeps one ServiceBGPStatus per Service', async () =>
   await hasPeers('p')
   write(announced('p', 'q'))
   await hasPeers('p,q')
-  write(new Map())
+  write(new Map([['default/web', undefined]]))
   await hasPeers('')
 })
 

@@ -9,7 +9,7 @@ import type { Cluster } from '../../../src/ports/cluster.ts'
 import { BGP_SESSION_STATES, FRR_CONFIGURATIONS, NODES } from '../../../src/ports/resources.ts'
 import { formerFrrConfiguration } from '../../../src/speaker/bgp/former-frr-configuration.ts'
 import { FrrK8sSessions } from '../../../src/speaker/bgp/frr-k8s-sessions.ts'
-import { route } from '../../fakes/bgp-routes.ts'
+import { route, toPeerRoutes } from '../../fakes/bgp-routes.ts'
 import { FakeClock } from '../../fakes/clock.ts'
 import { MemoryLog } from '../../fakes/memory-log.ts'
 import { installFrrK8s } from '../../support/lab/network/frr-k8s.ts'
@@ -93,7 +93,7 @@ test('frr-k8s: writes one object, reads the sessions, and deletes it', async () 
   sessions.setPeers(peers)
   const attributes = { localPref: 200, communities: [1], largeCommunities: [[1, 2, 3]] } as const
   const routes = [route('172.30.0.10', attributes), route('fd00:30::10')]
-  sessions.setRoutes(new Map([['p0', routes]]))
+  sessions.setRoutes(toPeerRoutes({ p0: routes }))
   await until('the written object', () => {
     reading('the log', log.lines)
     return reading('not ready', sessions.notReady()).length === 0
@@ -149,7 +149,7 @@ test('frr-k8s: announces without asPathPrepend, and reports that, until its CRD 
     })
   await reportSession()
   sessions.setPeers(peers)
-  sessions.setRoutes(new Map([['p0', [route('172.30.0.10', { asPathPrepend: 3 })]]]))
+  sessions.setRoutes(toPeerRoutes({ p0: [route('172.30.0.10', { asPathPrepend: 3 })] }))
   await reaches([], /^routes are announced without asPathPrepend/)
   await installFrrK8s(api, 'v0.0.27')
   await reaches([{ asPathPrepend: 3, prefixes }], /^$/)

@@ -11,7 +11,7 @@ import { chooseTurn } from '../../../../src/core/bgp/turns.ts'
 import type { Turn } from '../../../../src/core/config/crd/bgp-peer.ts'
 import { BgpSessions } from '../../../../src/speaker/bgp/bgp-sessions.ts'
 import { startBgpThread } from '../../../../src/speaker/messages/bgp-thread.ts'
-import { route } from '../../../fakes/bgp-routes.ts'
+import { route, toPeerRoutes } from '../../../fakes/bgp-routes.ts'
 import { MemoryLog } from '../../../fakes/memory-log.ts'
 import { Router, ensureRouters } from '../../../support/lab/network/routers.ts'
 import { reading } from '../../../support/lab/timing/readings.ts'
@@ -72,7 +72,8 @@ async function shortenHoldTime(t: TestContext, nodes: string[], settings: Partia
     })
     t.after(() => sessions.stop(5000, () => Promise.resolve(false)))
     sessions.setPeers([peer])
-    sessions.setRoutes(new Map([['router', [route(`${VIP}/32`)]]]))
+    const routes = toPeerRoutes({ router: [route(`${VIP}/32`)] })
+    sessions.setRoutes(routes, routes)
     return { node, sessions }
   })
   const allHave = (seconds: number) =>

@@ -1,7 +1,6 @@
 /** The next hops that FRR and BIRD use when nodes make their routes worse, with eBGP and with iBGP. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { stepBack } from '../../../../src/core/bgp/lost-link.ts'
 import { route } from '../../../fakes/bgp-routes.ts'
 import { Router, ensureRouters } from '../../../support/lab/network/routers.ts'
 import { passes } from '../../../support/lab/timing/until.ts'
@@ -65,10 +64,9 @@ for (const [what, cutOff, used] of [
   ['the first node that returns', [NODES.w1, NODES.w3], [NODES.w2]],
 ] as const satisfies readonly (readonly [string, readonly number[], readonly number[]])[]) {
   test(`netns/bgp-lost-link: routers use ${what}`, async () => {
-    const usual = { route: route(PREFIX), peers: [] }
     for (const [host, speaker] of speakers) {
-      const affected = cutOff.some((it) => it === host) ? [usual] : []
-      speaker.announce([...routers.keys()], stepBack(affected)(usual).route)
+      const isCutOff = cutOff.some((it) => it === host)
+      speaker.announce([...routers.keys()], route(PREFIX, isCutOff ? { isLeaving: true } : {}))
     }
     for (const [name, router] of routers) {
       await passes(`the next hops in ${name}`, async () => {

@@ -12,6 +12,8 @@ import type {
   SessionStatus,
   SessionView,
 } from '../../../../src/speaker/messages/bgp-messages.ts'
+import type { PeerRoutes } from '../../../../src/core/bgp/route-table.ts'
+import { findChanges, toRouteTable } from '../../../fakes/bgp-routes.ts'
 import { startBgpThread } from '../../../../src/speaker/messages/bgp-thread.ts'
 import type { BgpThread } from '../../../../src/speaker/messages/bgp-thread.ts'
 import { ip } from '../../../fakes/segment.ts'
@@ -114,6 +116,7 @@ export class BgpSpeaker {
   readonly messages: BgpToMain[] = []
   readonly #host: string
   readonly #thread: BgpThread
+  #routes: PeerRoutes = new Map()
   #isTerminated = false
 
   constructor(host: string) {
@@ -133,7 +136,10 @@ export class BgpSpeaker {
 
   /** Announces these routes to every peer of that name. */
   announce(peers: readonly string[], ...routes: readonly Route[]): void {
-    this.#thread.send({ kind: 'routes', routes: new Map(peers.map((peer) => [peer, routes])) })
+    const table = toRouteTable(routes)
+    const changes = new Map(peers.map((peer) => [peer, findChanges(this.#routes.get(peer), table)]))
+    this.#routes = new Map(peers.map((peer) => [peer, table]))
+    this.#thread.send({ kind: 'routes', routes: changes })
   }
 
   session(peer: string): SessionStatus | undefined {

@@ -14,7 +14,7 @@ import { FrrK8sSessions } from '../../../../src/speaker/bgp/frr-k8s-sessions.ts'
 import type { ApiServer } from '../../../cluster/contract/api-server.ts'
 import { NAMESPACE, startInstalledApiServer } from '../../../cluster/contract/installed-manifest.ts'
 import { connectAs } from '../../../cluster/contract/webhook-replica.ts'
-import { route } from '../../../fakes/bgp-routes.ts'
+import { route, toPeerRoutes } from '../../../fakes/bgp-routes.ts'
 import { MemoryLog } from '../../../fakes/memory-log.ts'
 import { installFrrK8s, startFrrK8s } from '../../../support/lab/network/frr-k8s.ts'
 import { must } from '../../../../tools/host/processes.ts'
@@ -157,12 +157,7 @@ test('frr-k8s: adopts that session, and the router gets all routes', async () =>
     communities: [65000 * 65536 + 1],
     largeCommunities: [[65000, 1, 2]],
   } as const
-  sessions.setRoutes(
-    new Map([
-      ['ipv4', [route(IPV4, attributes)]],
-      ['ipv6', [route(IPV6)]],
-    ]),
-  )
+  sessions.setRoutes(toPeerRoutes({ ipv4: [route(IPV4, attributes)], ipv6: [route(IPV6)] }))
   try {
     await passes('both routes', async () => {
       assert.partialDeepStrictEqual(await router.paths(IPV4), [
@@ -198,7 +193,7 @@ test('frr-k8s: a restarted speaker ends no session, and changes routes', async (
   const before = await sessionOf(SOURCE)
   const sessions = startSessions()
   sessions.setPeers(peers)
-  sessions.setRoutes(new Map([['ipv4', [route('172.30.0.11')]]]))
+  sessions.setRoutes(toPeerRoutes({ ipv4: [route('172.30.0.11')] }))
   await until('the new route', async () => (await router.paths('172.30.0.11/32')).length === 1)
   await passes('the end of the old routes', async () => {
     assert.deepEqual([await router.paths(IPV4), await router.paths(IPV6)], [[], []])
