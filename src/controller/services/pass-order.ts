@@ -1,7 +1,7 @@
 /**
  * Order of the decisions in a pass: the changed Services, then those that wait for an address that has become free. One tenant can
- * have thousands of either kind, so a Service of another tenant that lacks an address comes before them, or in between, unless it
- * would take an address from one of them (core/ipam/claims.ts).
+ * have thousands of either kind, so a Service of another tenant that lacks or frees an address comes before them, or in between,
+ * unless it would take an address from one of them (core/ipam/claims.ts).
  */
 import type { Steps } from '../../adapters/process/slices.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
@@ -12,6 +12,7 @@ import type { Ip } from '../../core/net/ip.ts'
 import type { ChangedServices } from './changed-services.ts'
 import type { ServiceDecisions } from './service-decisions.ts'
 import type { ServiceRecord, ServiceRecords } from './service-records.ts'
+import { SERVICES_PER_STEP } from './waiting-services.ts'
 
 /**
  * Each round can free addresses for the next one. Users can build long chains, and the same thread renews the
@@ -49,6 +50,8 @@ export class Pass {
   readonly #claims: Claims
   /** Names of the pools that have changed before the pass. */
   readonly #changedPools: ReadonlySet<string>
+  /** Number of freed ranges that have been offered in between. The next round takes them again. */
+  #offered = 0
 
   constructor(deps: PassDeps) {
     this.#deps = deps
@@ -64,6 +67,7 @@ export class Pass {
     else yield* this.#convergeEach(formerFirst(allocator, records, now), now)
     let round = 0
     for (let freed; round < MAX_ROUNDS && (freed = allocator.takeFreed()); round++) {
+      this.#offered = 0
       // No new Service overtakes the first ones that have waited.
       yield* this.#convergeLong(decisions.waiting.next(freed, now), now, { inRow: MAX_IN_A_ROW })
     }
@@ -123,8 +127,30 @@ export class Pass {
       const first = yield* this.#addClaims(batch)
       const ordered = formerFirst(this.#deps.allocator, first, batch.now)
       yield* this.#convergeEach(ordered, batch.now, (it) => this.#permitsAhead(it))
-      stepsLeft = Math.max(MIN_STEPS, first.length)
+      stepsLeft = Math.max(MIN_STEPS, first.length + (yield* this.#offerFreed(batch.now)))
     }
+  }
+
+  /** Decides ahead about the Services that wait for a freed address, if they are few. Returns the number of its steps. */
+  *#offerFreed(now: number): Steps<number> {
+    const { allocator, changed, decisions } = this.#deps
+    let steps = 0
+    for (let round = 0; round < MAX_ROUNDS; round++) {
+      const freed = allocator.listFreed(this.#offered)
+      if (freed.length === 0) break
+      this.#offered += freed.length
+      const records = yield* decisions.waiting.findAffected(freed, MAX_IN_A_ROW)
+      steps += records.length + decisions.waiting.keys.size / SERVICES_PER_STEP
+      yield* this.#addClaims({ records, now })
+      for (const record of formerFirst(allocator, records, now)) {
+        if (record && !changed.keys.has(record.service.key))
+          this.#converge(record, now, (it) => this.#permitsAhead(it))
+        // The younger ones must not overtake it.
+        if (record && this.#claims.has(record.service.key)) break
+        yield
+      }
+    }
+    return steps
   }
 
   *#convergeEach(records: Records, now: number, permits?: Permits): Steps {

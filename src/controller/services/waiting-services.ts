@@ -6,7 +6,7 @@ import type { IpRange } from '../../core/net/ip-range.ts'
 import type { ServiceRecord, ServiceRecords } from './service-records.ts'
 
 /** A look at one Service takes less time than reading the clock. */
-const SERVICES_PER_STEP = 100
+export const SERVICES_PER_STEP = 100
 
 export class WaitingServices {
   readonly keys = new Set<string>()
@@ -32,14 +32,7 @@ export class WaitingServices {
     this.#terminating = terminating
     if (this.keys.size === 0) return
     const pools = allocator.addresses.poolsIn(freed)
-    const isAffected = affectedByFreed(allocator, freed, pools)
-    const affected: string[] = []
-    for (const [index, key] of [...this.keys].entries()) {
-      const record = this.#services.byKey.get(key)
-      if (record && isAffected(record.service)) affected.push(key)
-      if (index % SERVICES_PER_STEP === SERVICES_PER_STEP - 1) yield
-    }
-    const waiting = this.#services.inOrder(affected)
+    const waiting = yield* this.findAffected(freed)
     let withRoom = allocator.withRoom(pools)
     let skipped = 0
     for (const record of withRoom.length > 0 ? formerFirst(allocator, waiting, now) : waiting) {
@@ -56,5 +49,21 @@ export class WaitingServices {
       yield record
       if (service && !this.keys.has(service.key)) withRoom = allocator.withRoom(withRoom)
     }
+  }
+
+  /** Returns those that may gain by the `freed` addresses, in order; none if there are more than `limit`. */
+  *findAffected(
+    freed: readonly IpRange[],
+    limit = Infinity,
+  ): Generator<undefined, readonly ServiceRecord[]> {
+    const allocator = this.#allocator
+    const isAffected = affectedByFreed(allocator, freed, allocator.addresses.poolsIn(freed))
+    const affected: string[] = []
+    for (const [index, key] of [...this.keys].entries()) {
+      const record = this.#services.byKey.get(key)
+      if (record && isAffected(record.service) && affected.push(key) > limit) return []
+      if (index % SERVICES_PER_STEP === SERVICES_PER_STEP - 1) yield
+    }
+    return this.#services.inOrder(affected)
   }
 }

@@ -13,13 +13,14 @@ import type { Decision } from './converge.ts'
 import { listRecorded, withoutIps } from './former-addresses.ts'
 import { ipsOf } from './holds.ts'
 import { addressCountOf } from './pool-limits.ts'
+import { fullSharingOf, namespaceOf, sameSharing } from './sharing.ts'
 import { recordOf } from './stored-addresses.ts'
 
 interface Claim {
   readonly service: Service
   /** Addresses that it requests or has had, and does not hold. */
   readonly ips: readonly Ip[]
-  /** Number of addresses of a family that it may need; 0 if it has all that it requests. */
+  /** Number of addresses of a family that it may need or free; 0 if it has just what it requests. */
   readonly demand: number
 }
 
@@ -39,7 +40,7 @@ export class Claims {
   set(service: Service, isOurs: boolean, now: number): void {
     const claim = isOurs
       ? findClaim(this.#allocator, service, now)
-      : { service, ips: [], demand: 0 }
+      : { service, ips: [], demand: this.#allocator.allocation(service.key) ? 1 : 0 }
     this.#count(claim, 1)
     this.delete(service.key)
     this.#claims.set(service.key, claim)
@@ -86,12 +87,13 @@ export class Claims {
     const { service, holds } = decision.allocation
     const { ips: claimed = [], demand = 0 } = this.#claims.get(service) ?? {}
     const mayBeFreed = (ip: Ip) => Iterator.from(addresses.holders(ip)).some((it) => this.has(it))
-    // A Service that gets another address would not return to its former one.
-    if (
-      decision.partner ||
-      (holds.length > 0 && withoutIps(claimed, ipsOf(holds)).some(mayBeFreed))
-    )
-      return false
+    // Without its claim, another undecided Service could take the address. With another address, it would not return.
+    if (decision.partner || withoutIps(claimed, ipsOf(holds)).some(mayBeFreed)) return false
+    // The port for which it leaves an address may be about to become free.
+    const mayMakeRoom = (holder: string) =>
+      namespaceOf(holder) !== namespaceOf(service) && Boolean(this.#claims.get(holder)?.demand)
+    const lost = withoutIps(this.#allocator.allocation(service)?.ips ?? [], ipsOf(holds))
+    if (lost.some((ip) => Iterator.from(addresses.holders(ip)).some(mayMakeRoom))) return false
     return listGained(this.#allocator, decision).every((ip) => {
       const own = claimed.filter((it) => sameIp(it, ip)).length
       if ((this.#countByAddress.get(ipKey(ip)) ?? 0) > own) return false
@@ -119,7 +121,7 @@ export const listGained = (view: AllocatorView, { allocation }: Decision): reado
 
 function findClaim(view: AllocatorView, service: Service, now: number): Claim {
   const { key } = service
-  const { ips: held = [], holds = [], pool: heldPool } = view.allocation(key) ?? {}
+  const { ips: held = [], holds = [], pool: heldPool, sharing } = view.allocation(key) ?? {}
   const parsed = view.parseRequest(service)
   const { ips: requested = [], families = [], pool } = parsed.ok ? parsed.request : {}
   const retained = view.deleted.get(key)?.ips ?? []
@@ -135,6 +137,9 @@ function findClaim(view: AllocatorView, service: Service, now: number): Claim {
     held.length >= families.length * count &&
     requested.every((ip) => includesIp(held, ip)) &&
     (pool === undefined || pool === heldPool) &&
+    held.every(({ family }) => service.clusterIPs.some((it) => it.family === family)) &&
+    // Otherwise, early-grants.ts has found a conflict.
+    (!sharing || sameSharing(sharing, fullSharingOf(service))) &&
     holds.every(({ state }) => state.name === 'valid' || state.name === 'restored')
   return { service, ips, demand: isServed ? 0 : addressCountOf(service, undefined).min }
 }

@@ -110,6 +110,11 @@ export class PoolTable {
     return this.freed.length > 0 ? this.freed.splice(0) : undefined
   }
 
+  /** Returns what `takeFreed` would, without the first `start` ranges. */
+  listFreed(start: number): readonly IpRange[] {
+    return this.freed.slice(start)
+  }
+
   /** Addresses that only Services that request them get. */
   reserved(pool: string): readonly IpRange[] {
     return this.#options.get(pool)?.reserved ?? []
