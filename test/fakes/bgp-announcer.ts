@@ -4,6 +4,7 @@ import { FakeCluster } from './cluster.ts'
 import { MemoryLog } from './memory-log.ts'
 import type { NodeBgpConfig } from '../../src/core/bgp/node-config.ts'
 import { applyRouteChanges } from '../../src/core/bgp/route-table.ts'
+import type { BgpServiceState } from '../../src/core/bgp/unannounced-service.ts'
 import { compareIp, formatIp } from '../../src/core/net/ip.ts'
 import type { Resource } from '../../src/ports/cluster.ts'
 import {
@@ -66,6 +67,8 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
   } = {}
   const followers: Pick<BgpForwarding, 'setChanged' | 'setConfig'>[] = []
   const outputs = followChanges(last)
+  /** Kept up to date by the output `updated`, once a Service has been explained. */
+  const explanations = new Map<string, BgpServiceState>()
   const counts = { peers: 0, routes: 0 }
 
   const create = async (kind: Resource, name: string, spec: object, rest: object = {}) => {
@@ -129,7 +132,9 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
         last.config = config
         for (const it of followers) it.setConfig(config)
       },
-      updated: () => undefined,
+      updated(services) {
+        for (const key of services) explanations.set(key, announcer.explainUnannounced(key))
+      },
     },
   )
   new Reconciler(
@@ -151,6 +156,7 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
     clock,
     last,
     counts,
+    explanations,
     followers,
     announcer,
     table,

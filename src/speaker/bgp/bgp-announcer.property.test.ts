@@ -216,6 +216,7 @@ test('speaker/bgp-announcer: evaluating only the affected Services gives the sam
         announcer.setSpeakers(new Set(facts.speakers))
         announcer.setProblems(new Map(facts.problems.map((name) => [name, 'removal'])))
       }
+      for (const key of KEYS) world.explanations.set(key, world.announcer.explainUnannounced(key))
       for (const burst of [first, ...later]) {
         for (const it of burst) {
           if ('kind' in it) await write(world.cluster, it.kind, it.ref, it.patch)
@@ -225,6 +226,7 @@ test('speaker/bgp-announcer: evaluating only the affected Services gives the sam
         setFacts(world.announcer)
         await settle(world)
         const actual = describe(world.last, world.announcer, forwarding)
+        assert.deepEqual([...world.explanations.values()], actual.explanations)
         assert.deepEqual(
           actual,
           await evaluateAll(world, (it) => {

@@ -62,6 +62,22 @@ test('speaker/bgp-reporter: records one event per announcement', () => {
   assert.deepEqual([events.length, writers()], [2, 1])
 })
 
+test('speaker/bgp-reporter: a shared address is announced until its last Service leaves it', () => {
+  const { reporter } = setUp()
+  const change = (service: string, ...ips: string[]) => {
+    reporter.changeAnnounced(
+      new Map([[service, ips.length > 0 ? { peers: ['p'], ips } : undefined]]),
+    )
+    return [...reporter.ips]
+  }
+  change('a/web', '10.0.0.1')
+  assert.deepEqual(change('a/dns', '10.0.0.1'), ['10.0.0.1'])
+  assert.deepEqual(change('a/dns', '10.0.0.1', 'fd00::1'), ['10.0.0.1', 'fd00::1'])
+  assert.deepEqual(change('a/web'), ['10.0.0.1', 'fd00::1'])
+  assert.deepEqual(change('a/dns', '10.0.0.2'), ['10.0.0.2'])
+  assert.deepEqual(change('a/dns'), [])
+})
+
 test('speaker/bgp-reporter: publishes the first sessions at once, and later changes together', async () => {
   const { clock, published, reporter, writers } = setUp()
   reporter.setSessions(session('connect'))

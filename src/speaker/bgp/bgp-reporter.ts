@@ -6,6 +6,7 @@ import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { carries } from '../../core/bgp/carried-routes.ts'
 import { toSessionState } from '../../core/bgp/peer-status.ts'
 import type { BgpSessionState } from '../../core/config/crd/configuration-state.ts'
+import { Counts } from '../../core/counts.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { RecordEvent } from '../kubernetes/service-reporter.ts'
 import type { AnnouncementChanges, BgpAnnouncement } from './peer-routes.ts'
@@ -14,11 +15,6 @@ import type { PeerRoutes, SessionStatus } from '../messages/bgp-messages.ts'
 
 /** Most sessions that end are established again soon, and several change together. */
 const SESSIONS_DELAY_MS = 1000
-
-interface AnnouncedAddress {
-  readonly service: string
-  readonly ip: string
-}
 
 export interface BgpReporterOutputs {
   readonly recordEvent: RecordEvent
@@ -33,8 +29,9 @@ export class BgpReporter {
   readonly #outputs: BgpReporterOutputs
   #writeStatuses: ((changes: AnnouncementChanges) => void) | undefined
   readonly #announced = new Map<string, BgpAnnouncement>()
-  /** Those of `#announced`, by Service. */
-  readonly #addresses = new Map<string, readonly AnnouncedAddress[]>()
+  /** Number of Services on each address. */
+  readonly #holders = new Counts()
+  readonly #ips = new Set<string>()
   /** Services of `#announced` without an event: no session carries their routes yet. */
   readonly #waiting = new Set<string>()
   #routes: PeerRoutes = new Map()
@@ -48,16 +45,14 @@ export class BgpReporter {
     this.#outputs = outputs
   }
 
-  /** Services that this node announces, by key. */
-  get announced(): ReadonlyMap<string, BgpAnnouncement> {
-    return this.#announced
+  /** Addresses that this node announces. */
+  get ips(): ReadonlySet<string> {
+    return this.#ips
   }
 
-  /** Addresses that this node announces. */
-  get addresses(): readonly AnnouncedAddress[] {
-    const all: AnnouncedAddress[] = []
-    for (const addresses of this.#addresses.values()) all.push(...addresses)
-    return all
+  /** The same addresses, once for each of their Services. */
+  get addresses(): readonly { readonly service: string; readonly ip: string }[] {
+    return [...this.#announced].flatMap(([service, { ips }]) => ips.map((ip) => ({ service, ip })))
   }
 
   /** Routes that this node announces to any peer. */
@@ -72,18 +67,23 @@ export class BgpReporter {
 
   changeAnnounced(changes: AnnouncementChanges): void {
     for (const [service, announcement] of changes) {
+      const before = this.#announced.get(service)
+      for (const ip of announcement?.ips ?? []) this.#count(ip, 1)
+      for (const ip of before?.ips ?? []) this.#count(ip, -1)
       if (announcement) {
-        if (!this.#announced.has(service)) this.#waiting.add(service)
+        if (!before) this.#waiting.add(service)
         this.#announced.set(service, announcement)
-        this.#addresses.set(
-          service,
-          announcement.ips.map((ip) => ({ service, ip })),
-        )
-      } else for (const it of [this.#announced, this.#addresses, this.#waiting]) it.delete(service)
+      } else for (const it of [this.#announced, this.#waiting]) it.delete(service)
     }
     this.#recordAssigned(changes.keys().filter((it) => this.#waiting.has(it)))
     if (this.#announced.size > 0) this.#writeStatuses ??= this.#outputs.startStatusWriter()
     this.#writeStatuses?.(changes)
+  }
+
+  #count(ip: string, change: 1 | -1): void {
+    this.#holders.add(ip, change)
+    if (this.#holders.get(ip) > 0) this.#ips.add(ip)
+    else this.#ips.delete(ip)
   }
 
   /** Takes all sessions of this node. */

@@ -87,12 +87,12 @@ export class Notices {
   setChanged(): void {
     const { all, served } = this.#deps.findAddresses()
     if (all.keys().next().done) return
-    const before = [...(this.#lastServedHere ?? all).keys()]
-    const unused = before.filter((ip) => !all.has(ip))
-    const hasMoved = before.some((ip) => !served.has(ip) && all.has(ip))
+    const lost = (this.#lastServedHere ?? new Set(all.keys())).difference(served)
+    const unused = [...lost].filter((ip) => !all.has(ip))
+    const hasMoved = unused.length < lost.size
     // Remember unused addresses, too. An address can lack a Service or a ready pod for a moment,
     // and then go to another node.
-    this.#lastServedHere = new Set([...served, ...unused.slice(0, MAX_UNUSED)])
+    this.#lastServedHere = served.union(new Set(unused.slice(0, MAX_UNUSED)))
     if (!hasMoved || this.#isMovePending) return
     this.#isMovePending = true
     this.#deps.clock.after(MOVE_MS, () => {

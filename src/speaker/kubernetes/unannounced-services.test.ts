@@ -77,7 +77,7 @@ test('speaker/unannounced-services: records that one of two addresses is not adv
   await hold(partial)
   assert.deepEqual([events, (await services.list()).size], [[], 0])
   bgp.delete(SERVICE)
-  services.update()
+  services.update(services.withoutLayer2)
   await hold(partial)
   assert.deepEqual(events, [
     'default/nginx Warning notAnnounced: not announced (noMatchingAdvertisement): fd00::1: no L2Advertisement or BGPAdvertisement selects both its pool and the Service; create or correct one',
@@ -102,7 +102,7 @@ test('speaker/unannounced-services: records that no node announces a Service by 
   bgp.set(SERVICE, { state: 'announced' })
   await hold({ ...NO_ENDPOINTS, reason: 'noMatchingAdvertisement' })
   bgp.set(SERVICE, unannounced('noSession'))
-  services.update()
+  services.update(services.withoutLayer2)
   await clock.advance(5000)
   assert.deepEqual(events, [
     'default/nginx Warning notAnnounced: not announced (noBgpRoute): noSession (w1)',
@@ -114,13 +114,13 @@ test('speaker/unannounced-services: records the lack of a BGP session or peer al
   bgp.set(SERVICE, unannounced('noEndpoints'))
   await hold({ ...NO_ENDPOINTS, reason: 'noMatchingAdvertisement' })
   bgp.set(SERVICE, unannounced('noSession'))
-  services.update()
+  services.update(services.withoutLayer2)
   await clock.advance(5000)
   assert.match(events[1] ?? '', /noSession/)
   const noFamily = unannounced('noMatchingPeer', 'fd00::1: no session carries IPv6')
   for (const result of [unannounced('noEndpoints'), noFamily]) {
     bgp.set(SERVICE, result)
-    services.update()
+    services.update(services.withoutLayer2)
     await clock.advance(5000)
   }
   assert.match(events.at(-1) ?? '', /no session carries IPv6/)
@@ -133,7 +133,7 @@ test('speaker/unannounced-services: records the error of a session that comes af
   await hold({ ...NO_ENDPOINTS, reason: 'noMatchingAdvertisement' })
   for (let i = 0; i < 2; i++) {
     bgp.set(SERVICE, failing('no OPEN message'))
-    services.update()
+    services.update(services.withoutLayer2)
     await clock.advance(5000)
   }
   assert.deepEqual(
@@ -154,7 +154,7 @@ for (const intervalMs of [3000, 10_000]) {
         errors: [error],
         message: error,
       })
-      services.update()
+      services.update(services.withoutLayer2)
       await clock.advance(intervalMs)
     }
     assert.equal(events.length, 1)
@@ -228,7 +228,7 @@ test('speaker/unannounced-services: only the speaker that records the event expl
     bgp.set(SERVICE, unannounced('noSession'))
     const { mock } = t.mock.method(bgp, 'get')
     await hold({ ...NO_ENDPOINTS, reason: 'noMatchingAdvertisement' })
-    services.update()
+    services.update(services.withoutLayer2)
     explained.push(mock.callCount() > 0)
     assert.equal((await services.list()).get(SERVICE)?.reason, 'noBgpRoute')
   }

@@ -90,10 +90,10 @@ interface FromPacketThread {
 interface FromFeatures {
   /** This node has begun or ceased to announce an address of the Service in layer 2. */
   layer2Announced: [service: string]
-  /** This node advertises other routes than before. */
-  bgpAnnounced: [all: ReadonlyMap<string, { readonly ips: readonly string[] }>]
-  /** The reasons why BGP does not announce a Service may have changed. */
-  bgpEvaluated: []
+  /** This node advertises other routes than before. Undefined: it no longer announces the Service. */
+  bgpAnnounced: [changed: ReadonlyMap<string, { readonly ips: readonly string[] } | undefined>]
+  /** The reasons why BGP does not announce these Services may have changed. */
+  bgpEvaluated: [services: ReadonlySet<string>]
   /** The BGP objects in use have changed. */
   bgpConfig: [config: NodeBgpConfig]
   /** Whether any BGP session of this node is established. */

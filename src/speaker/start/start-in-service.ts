@@ -30,6 +30,9 @@ export function startInService(
   /** MetalLB does not probe, and its older versions write no status. */
   let metalLbNodes: ReadonlySet<string | undefined> = new Set()
 
+  /** Addresses that this node advertises by BGP, of Services with one that is not in service yet. */
+  const routed = new Map<string, readonly string[]>()
+
   changes.once('synced', () => {
     inService.setWatching(true)
     changes.on('outdated', (isOutdated) => {
@@ -50,9 +53,13 @@ export function startInService(
       publish()
     })
     .on('l2StatusDeleted', (service, node) => inService.removeStatus(service, node))
-    .on('bgpAnnounced', (services) => {
-      for (const [service, { ips }] of services) {
-        if (!ips.some((ip) => inService.stateOf(ip) === 'unannounced')) continue
+    .on('bgpAnnounced', (changed) => {
+      for (const [service, announcement] of changed) routed.set(service, announcement?.ips ?? [])
+      for (const [service, ips] of routed) {
+        if (!ips.some((ip) => inService.stateOf(ip) === 'unannounced')) {
+          routed.delete(service)
+          continue
+        }
         for (const { ip, advertisements } of table.addressesOf(service)) {
           if (advertisements.length === 0 && ips.includes(formatIp(ip))) putInService(formatIp(ip))
         }

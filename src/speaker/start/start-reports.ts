@@ -103,7 +103,7 @@ export function startReports(
     .on('candidates', (changed) => serviceReporter.setCandidates(changed))
     .on('withoutCandidates', (changed) => unannounced.setWithoutCandidates(changed))
     .on('addressAnswered', (ip) => probes.onAnswer(ip))
-    .on('bgpEvaluated', () => unannounced.update())
+    .on('bgpEvaluated', (services) => unannounced.update(services))
     .on('speakers', (_pods, readyNodes) => setPeers({ readyNodes }))
     .on('members', (members) => setPeers({ members: members.map(({ name }) => name) }))
     .on('owners', (_changed, services) => {

@@ -11,7 +11,7 @@ import type { MainContext } from './context.ts'
 interface Features {
   readonly filter: ConnectionFilter
   readonly view: ForwardingView
-  readonly bgp: Pick<BgpReporter, 'addresses'>
+  readonly bgp: Pick<BgpReporter, 'ips'>
   readonly tickler: Tickler
 }
 
@@ -27,7 +27,7 @@ export function startTickleAcks(
     sendAcks: host.sendAcks,
     findAddresses: () => ({
       all: view.addresses,
-      served: new Set([...view.served, ...bgp.addresses.map(({ ip }) => ip)]),
+      served: bgp.ips.union(new Set(view.served)),
     }),
     findNeighbor: (ip) => view.findNeighbor(ip),
   })
