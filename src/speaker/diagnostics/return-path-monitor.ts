@@ -71,13 +71,14 @@ export class ReturnPathMonitor {
   }
 
   #openSockets(addresses: readonly WatchedAddress[], links: NodeLinks): void {
-    const { host } = this.#deps
+    const { clock, host } = this.#deps
     const all = addresses.length > 0 ? host.listInterfaceAddresses() : []
     const networks = { nodeAddresses: [], interfaces: all.filter(hasSubnet) }
     const outer = findOuterInterfaces(links, all)
     const wanted = new Set<string>()
+    const now = clock.now()
     for (const { ip, interfaces } of addresses) {
-      const defaults = this.#findDefaults(ip.family)
+      const defaults = this.#findDefaults(ip.family, now)
       if (!defaults) continue
       const near = findEgressInterfaces(ip, interfaces, networks)
       // Clients of an address outside all subnets can be behind any interface.
@@ -99,13 +100,13 @@ export class ReturnPathMonitor {
     }
   }
 
-  #findDefaults(family: Family): readonly string[] | undefined {
-    const { clock, host } = this.#deps
+  #findDefaults(family: Family, now: number): readonly string[] | undefined {
+    const { host } = this.#deps
     const known = this.#defaults.get(family)
-    if (known && clock.now() - known.at < DEFAULTS_MS) return known.names
+    if (known && now - known.at < DEFAULTS_MS) return known.names
     const table = host.readFile(ROUTE_FILES[family])
     const names = table === '' ? undefined : parseDefaultInterfaces(family, table)
-    this.#defaults.set(family, { names, at: clock.now() })
+    this.#defaults.set(family, { names, at: now })
     return names
   }
 }
