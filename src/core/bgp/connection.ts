@@ -123,8 +123,7 @@ export class Connection {
   /** As that of BgpSession. */
   setRoutes(routes: RouteTable, changed?: Iterable<string>): void {
     this.#routes = routes
-    // After a wait, earlier changes are missing, too.
-    this.#advertise(this.#isWaiting ? undefined : changed)
+    this.#advertise(changed)
   }
 
   /** Addresses of the interface may have changed. */
@@ -236,7 +235,7 @@ export class Connection {
 
   /**
    * Sends what differs. Waits until the kernel has accepted everything before: a slow peer then gets
-   * the latest routes, not each change. Without `changed`, it compares all prefixes.
+   * the latest routes, not each change. Without `changed`, as after that wait, it compares all prefixes.
    */
   #advertise(changed?: Iterable<string>): void {
     if (this.#state !== 'established' || !this.#rib || !this.#routes) return
