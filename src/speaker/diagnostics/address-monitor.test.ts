@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import { service } from '../../../test/fakes/services.ts'
-import type { Endpoint } from '../../core/config/model.ts'
+import type { Endpoint, Service } from '../../core/config/model.ts'
 import type { ProxyRuleResult } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { OwnerView } from '../messages/messages.ts'
@@ -19,6 +19,9 @@ function setUp(owner: string | undefined, resultOf: (ip: string) => ProxyRuleRes
   const owners = IPS.map((ip): OwnerView => {
     return { service: ip, ip, owner, state: 'owned', why: '', takeover: undefined }
   })
+  const services = new Map(
+    IPS.map((ip) => [ip, { service: service(ip, { ingress: [ip] }), endpoints: [POD] }]),
+  )
   const monitor: AddressMonitor = new AddressMonitor({
     clock,
     self: 'w1',
@@ -28,7 +31,8 @@ function setUp(owner: string | undefined, resultOf: (ip: string) => ProxyRuleRes
     },
     table: {
       keys: () => IPS,
-      find: (key) => ({ service: service(key, { ingress: [key] }), endpoints: [POD] }),
+      find: (key) => services.get(key),
+      serviceOf: (key) => services.get(key)?.service,
     },
     check(vips) {
       checked.push(...vips.map(({ ip, checkPort }) => `${ip}:${checkPort}`))
@@ -46,7 +50,7 @@ function setUp(owner: string | undefined, resultOf: (ip: string) => ProxyRuleRes
     onChange: ({ unforwarded }) => lost.push(unforwarded.map(formatIp)),
   })
   monitor.start()
-  return { clock, checked, lost, monitor }
+  return { clock, checked, lost, monitor, services }
 }
 
 test('speaker/address-monitor: checks the addresses of this node again and again', async () => {
@@ -94,4 +98,25 @@ test('speaker/address-monitor: names the Services whose pods do not answer for a
   assert.deepEqual(await after(10_000, 'forwarded'), [IPS[0]], 'one of several pods may answer')
   assert.deepEqual(await after(10_000, 'forwarded'), [])
   assert.deepEqual(lost, [])
+})
+
+test('speaker/address-monitor: forgets a lost address when its port changes, not with each new version', async () => {
+  const [ip = ''] = IPS
+  type Found = { service: Service; endpoints: Endpoint[] }
+  const changes: [change: (it: Found) => Found, isKept: boolean][] = [
+    [(it) => it, true],
+    [(it) => structuredClone(it), true],
+    [(it) => ({ ...it, endpoints: [] }), false],
+    [
+      (it) => ({ ...it, service: { ...it.service, ports: [{ port: 81, protocol: 'TCP' }] } }),
+      false,
+    ],
+  ]
+  for (const [change, isKept] of changes) {
+    const { clock, lost, services } = setUp('w1', (it) => (it === ip ? 'missing' : 'forwarded'))
+    await clock.advance(60_000)
+    services.set(ip, change(services.get(ip) ?? assert.fail()))
+    await clock.advance(20_000)
+    assert.deepEqual(lost, isKept ? [[ip]] : [[ip], []])
+  }
 })

@@ -14,11 +14,13 @@ import type { PeerEvidence } from '../../core/diagnosis/peer-evidence.ts'
 import { UnansweredAddresses } from '../../core/diagnosis/unanswered-addresses.ts'
 import { storedHomeOf } from '../../core/election/candidates/service-addresses.ts'
 import type { AnnouncedVip } from '../../core/layer2/vip-table.ts'
+import { haveSameItems } from '../../core/list-changes.ts'
 import { parseIp } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import type { CandidateTable } from '../kubernetes/candidate-table.ts'
 import type { ReportedOwners } from '../kubernetes/reported-owners.ts'
+import type { ServiceWithEndpoints } from '../kubernetes/service-table.ts'
 import type { DeadNodes, OwnerView } from '../messages/messages.ts'
 
 /** Longer than a round, which the next one would abort. */
@@ -32,7 +34,7 @@ export interface AddressMonitorDeps {
   readonly clock: Clock
   readonly self: string
   readonly owners: Pick<ReportedOwners, 'all' | 'onAddress'>
-  readonly table: Pick<CandidateTable, 'find' | 'keys'>
+  readonly table: Pick<CandidateTable, 'find' | 'keys' | 'serviceOf'>
   readonly evidence: Pick<
     PeerEvidence,
     'requested' | 'canMove' | 'isForwardedElsewhere' | 'isMissingElsewhere' | 'answersOwner'
@@ -54,6 +56,8 @@ interface Checked {
   readonly key: string
   readonly namespace: string
   readonly port: number
+  /** The last version of the Service that has led to this port. */
+  found: ServiceWithEndpoints
 }
 
 /** Leaves out the further Services on an address that have the same owner. */
@@ -209,20 +213,16 @@ export class AddressMonitor {
   }
 
   #check(): void {
-    const { clock, owners, evidence, check } = this.#deps
-    const own = this.#ownAddresses()
-    // Results for another Service or port say nothing about this one.
-    const isSame = (ip: string) => {
-      const [before, now] = [this.#checked.get(ip), this.#findTarget(ip)]
-      return now !== undefined && now.key === before?.key && now.port === before.port
-    }
+    const { clock, owners, evidence, check, self } = this.#deps
+    const all = oncePerOwner(owners.all)
+    const own = new Set(all.filter(({ owner }) => owner === self).map(({ ip }) => ip))
+    const isSame = (ip: string) => this.#hasSameTarget(ip)
     this.#isDueSoon = false
     if (this.#firstRound === 'due') this.#firstRound = 'running'
     this.#requested = this.#findRequested().difference(own)
     this.#doubted = new Set(
       [...own].filter((ip) => evidence.isMissingElsewhere(ip)).slice(0, MAX_REQUESTED),
     )
-    const all = oncePerOwner(owners.all)
     const awaited = new Set(all.filter((it) => this.#isAwaited(it)).map(({ ip }) => ip))
     const round = new Set([
       ...this.#requested,
@@ -260,10 +260,11 @@ export class AddressMonitor {
   #isAwaited({ service: key, ip, owner }: OwnerView): boolean {
     const { owners, table, self } = this.#deps
     if (owner === undefined || owner === self || this.#monitor.unforwarded.has(ip)) return false
-    const { service } = table.find(owners.onAddress(ip)[0]?.service ?? key) ?? {}
+    const first = owners.onAddress(ip)[0]?.service ?? key
+    // Each round comes here for all addresses, of which few need a closer look.
+    if (!table.serviceOf(first)?.annotations[HOME_NODE]?.includes(self)) return false
+    const { service } = table.find(first) ?? {}
     if (service?.externalTrafficPolicy !== 'Cluster') return false
-    // Each round comes here for all addresses, of which few need to be parsed.
-    if (!service.annotations[HOME_NODE]?.includes(self)) return false
     const parsed = parseIp(ip)
     return !!parsed && storedHomeOf(service, parsed).home === self && !!this.#findTarget(ip)
   }
@@ -280,14 +281,28 @@ export class AddressMonitor {
     )
   }
 
+  /** Results for another Service or port say nothing about this one. */
+  #hasSameTarget(ip: string): boolean {
+    const { owners, table } = this.#deps
+    const before = this.#checked.get(ip)
+    if (!before) return false
+    const { service, endpoints = [] } = table.find(owners.onAddress(ip)[0]?.service ?? '') ?? {}
+    if (service === before.found.service && haveSameItems(endpoints, before.found.endpoints))
+      return true
+    const now = this.#findTarget(ip)
+    if (now?.key !== before.key || now.port !== before.port) return false
+    before.found = now.found
+    return true
+  }
+
   /** Returns the first Service on the address that can be checked. */
   #findTarget(ip: string) {
     const { owners, table } = this.#deps
     const parsed = parseIp(ip)
     for (const { service: key } of owners.onAddress(ip)) {
-      const { service, endpoints = [] } = table.find(key) ?? {}
-      const first = service && parsed ? findProxiedPort(service, endpoints, parsed) : undefined
-      if (service && first) return { key, namespace: service.namespace, ...first }
+      const found = table.find(key)
+      const first = found && parsed && findProxiedPort(found.service, found.endpoints, parsed)
+      if (first) return { key, namespace: found.service.namespace, found, ...first }
     }
     return undefined
   }
@@ -298,10 +313,5 @@ export class AddressMonitor {
     return (
       new Set(services.flatMap(({ namespace, ips }) => (ips.length > 0 ? namespace : []))).size <= 1
     )
-  }
-
-  #ownAddresses(): ReadonlySet<string> {
-    const { owners, self } = this.#deps
-    return new Set(owners.all.filter(({ owner }) => owner === self).map(({ ip }) => ip))
   }
 }

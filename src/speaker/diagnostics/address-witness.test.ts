@@ -40,6 +40,9 @@ async function loseRules(
       evidence,
       owners: { all, onAddress: (ip) => all.filter((it) => it.ip === ip) },
       table: {
+        serviceOf(key) {
+          return this.find(key)?.service
+        },
         keys: () => IPS,
         find: (ip) => ({
           service: service('web', { ingress: [ip], namespace: ip }),

@@ -33,7 +33,7 @@ function setUp(port: number, address = '10.0.1.9') {
   const update = (address: string) => [
     ...monitor.update([{ ip: ip(address), interfaces: 'all' }], LINKS),
   ]
-  return { open, update }
+  return { open, update, monitor }
 }
 
 test('speaker/return-path-monitor: watches only an interface with an address, but without the default route', () => {
@@ -56,4 +56,20 @@ test('speaker/return-path-monitor: an address outside all subnets is watched on 
   const detour = { client: '10.70.0.0/24', arrives: 'eth1', leaves: 'eth0' }
   assert.deepEqual(update('10.200.0.16'), [['10.200.0.16', detour]])
   assert.deepEqual([...open], ['eth1'])
+})
+
+test('speaker/return-path-monitor: one address with another subnet or interface counts among many', () => {
+  const usual = { ip: ip('10.0.0.9'), interfaces: ['eth0'] }
+  const cases = [
+    [
+      { ...usual, interfaces: 'all' },
+      { ip: ip('10.0.1.9'), interfaces: 'all' },
+    ],
+    [usual, { ...usual, interfaces: ['eth1'] }],
+  ] as const
+  for (const [many, one] of cases) {
+    const { open, monitor } = setUp(80)
+    monitor.update([many, many, one, many], LINKS)
+    assert.deepEqual([...open], ['eth1'])
+  }
 })

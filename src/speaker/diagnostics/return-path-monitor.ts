@@ -4,6 +4,7 @@ import type { SynSocket } from '../../adapters/sockets/syn-socket.ts'
 import { findEgressInterfaces, hasSubnet } from '../../core/data-path/plan/egress-interfaces.ts'
 import { ReturnPaths } from '../../core/diagnosis/return-path.ts'
 import type { ArrivedSyn, Detour } from '../../core/diagnosis/return-path.ts'
+import { haveSameItems } from '../../core/list-changes.ts'
 import { parseRange, rangeContains } from '../../core/net/ip-range.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Family, Ip } from '../../core/net/ip.ts'
@@ -77,7 +78,7 @@ export class ReturnPathMonitor {
     const outer = findOuterInterfaces(links, all)
     const wanted = new Set<string>()
     const now = clock.now()
-    for (const { ip, interfaces } of addresses) {
+    for (const { ip, interfaces } of withoutRepetitions(addresses, networks.interfaces)) {
       const defaults = this.#findDefaults(ip.family, now)
       if (!defaults) continue
       const near = findEgressInterfaces(ip, interfaces, networks)
@@ -109,6 +110,25 @@ export class ReturnPathMonitor {
     this.#defaults.set(family, { names, at: now })
     return names
   }
+}
+
+/** Leaves out an address with the same interfaces and subnets as the last one of its family. Thousands are usually alike. */
+function withoutRepetitions(
+  addresses: readonly WatchedAddress[],
+  subnets: readonly NodeInterface[],
+): WatchedAddress[] {
+  const last: Partial<Record<Family, WatchedAddress>> = {}
+  const areAlike = (
+    { ip, interfaces: a }: WatchedAddress,
+    { ip: other, interfaces: b }: WatchedAddress,
+  ) =>
+    (a === 'all' || b === 'all' ? a === b : haveSameItems(a, b)) &&
+    subnets.every(({ subnet }) => rangeContains(subnet, ip) === rangeContains(subnet, other))
+  return addresses.filter((address) => {
+    const before = last[address.ip.family]
+    last[address.ip.family] = address
+    return !before || !areAlike(before, address)
+  })
 }
 
 /** A node with more has interfaces of pods among them. Each socket costs some time for each packet of its interface. */

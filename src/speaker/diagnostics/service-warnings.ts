@@ -101,13 +101,13 @@ export class ServiceWarnings {
     for (const [id, at] of recordedAt) if (now - at > REPEAT_MS) recordedAt.delete(id)
     let count = 0
     for (const [service, message] of standing) {
-      yield
       const id = `${service} ${createdAt(service)}`
       if (!recordedAt.has(id)) {
         if (++count > MAX_EVENTS) continue
         // A correct setup can have such an address, until its first client comes.
         const type = reason === 'AddressOutsideSubnets' ? 'Normal' : 'Warning'
         record(service, type, reason, message, {}, () => source.found.has(service))
+        yield
       }
       recordedAt.set(id, now)
     }

@@ -54,6 +54,9 @@ async function run(tenants: Record<string, Tenant>) {
       onAddress,
     },
     table: {
+      serviceOf(key) {
+        return this.find(key)?.service
+      },
       keys: () => Object.keys(tenants),
       find: (namespace) =>
         tenants[namespace] && {

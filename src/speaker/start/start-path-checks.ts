@@ -1,4 +1,5 @@
 /** Connects the checks of the path from a client to the pods and back (core/diagnosis/path-warnings.ts). */
+import { poolsAt } from '../../core/config/pool-index.ts'
 import { findProxiedPort } from '../../core/config/proxied-ports.ts'
 import { buildSubnetsAnnotation } from '../../core/config/subnets-annotation.ts'
 import { hasSubnet } from '../../core/data-path/plan/egress-interfaces.ts'
@@ -14,9 +15,12 @@ import {
   findKnownSubnets,
   findSubnetProblem,
 } from '../../core/diagnosis/subnets.ts'
+import type { SubnetProblem, SuspectAddress } from '../../core/diagnosis/subnets.ts'
+import { memoize } from '../../core/memoize.ts'
 import { rangeContains, rangesOverlap } from '../../core/net/ip-range.ts'
 import type { IpRange } from '../../core/net/ip-range.ts'
 import { parseIp, sameIp } from '../../core/net/ip.ts'
+import type { Ip } from '../../core/net/ip.ts'
 import { formatAdvice } from '../../core/reasons/advice.ts'
 import type { Advice } from '../../core/reasons/advice.ts'
 import type { BgpAnnouncer } from '../bgp/bgp-announcer.ts'
@@ -24,6 +28,7 @@ import type { BgpReporter } from '../bgp/bgp-reporter.ts'
 import type { SpeakerDeps } from '../deps.ts'
 import type { AddressMonitor } from '../diagnostics/address-monitor.ts'
 import { ReturnPathMonitor } from '../diagnostics/return-path-monitor.ts'
+import type { WatchedAddress } from '../diagnostics/return-path-monitor.ts'
 import type { ServiceWarnings } from '../diagnostics/service-warnings.ts'
 import type { ServiceReporter } from '../kubernetes/service-reporter.ts'
 import type { ServiceWithEndpoints } from '../kubernetes/service-table.ts'
@@ -97,6 +102,16 @@ function startSubnetCheck(
 ): void {
   const evidence = new RequestEvidence()
   let interfaces: NodeNetworks['interfaces'] = []
+  // The same subnets give the same problems, and those the same texts.
+  const subnetsOf = memoize((all: typeof interfaces) =>
+    memoize((nodeAddresses: readonly Ip[]) => findKnownSubnets(all, nodeAddresses)),
+  )
+  const format = memoize(formatAdvice)
+  const findPool = (service: string, ip: Ip) => {
+    const pools = table.config ? poolsAt(table.config.pools, ip) : []
+    if (pools.length < 2) return pools[0]
+    return table.addressesOf(service).find((it) => sameIp(it.ip, ip))?.pool
+  }
   changes
     .on('requestCounts', (vips) => evidence.count(vips))
     .on('interfaces', (names) => {
@@ -105,16 +120,16 @@ function startSubnetCheck(
       configurationState.annotate(buildSubnetsAnnotation(subnets.map(({ subnet }) => subnet)))
     })
   const findSuspects = () => {
-    const nodeAddresses = table.nodes.get(options.node)?.addresses ?? []
-    const subnets = findKnownSubnets(interfaces, nodeAddresses)
-    const all = serviceReporter.announcedAddresses.flatMap(({ service, ip }) => {
+    const subnets = subnetsOf(interfaces)(table.nodes.get(options.node)?.addresses ?? [])
+    const all: (SuspectAddress & { service: string; problem: SubnetProblem })[] = []
+    for (const { service, ip } of serviceReporter.announcedAddresses) {
       const parsed = parseIp(ip)
-      if (!parsed || bgp.isAnnounced(service)) return []
-      const findPool = () => table.addressesOf(service).find((it) => sameIp(it.ip, parsed))?.pool
+      if (!parsed || bgp.isAnnounced(service)) continue
       const listed = serviceReporter.listedInterfaces(service)
-      const problem = findSubnetProblem(parsed, findPool, listed, subnets)
-      return problem ? { ...problem, service, ip } : []
-    })
+      const problem = findSubnetProblem(parsed, () => findPool(service, parsed), listed, subnets)
+      if (problem)
+        all.push({ reason: problem.reason, remedy: problem.remedy, problem, service, ip })
+    }
     const suspects = evidence.select(all)
     // The answer comes before the next round, and a warning needs two.
     if (suspects.length > 0) threads.toPacket({ kind: 'counters' })
@@ -125,7 +140,7 @@ function startSubnetCheck(
     warnings.add(reason, () => {
       if (reason === SUBNET_REASONS[0]) suspects = findSuspects()
       const its = suspects.filter((it) => it.reason === reason)
-      return new Map(its.map((it) => [it.service, formatAdvice(it)]))
+      return new Map(its.map((it) => [it.service, format(it.problem)]))
     })
   }
 }
@@ -157,9 +172,11 @@ function startReturnPathCheck(
 ): void {
   let names: readonly string[] = []
   changes.on('interfaces', (all) => (names = all))
-  let byAddress: ReadonlyMap<string, readonly { readonly service: string }[]> = new Map()
+  let announced: readonly { readonly service: string; readonly ip: string }[] = []
+  // Only a node with a second network sees connections.
+  const byAddress = memoize((all: typeof announced) => Map.groupBy(all, ({ ip }) => ip))
   const isServed = (ip: string, port: number) =>
-    (byAddress.get(ip) ?? []).some(({ service: key }) => {
+    (byAddress(announced).get(ip) ?? []).some(({ service: key }) => {
       const found = table.find(key)
       const { endpoints = [] } = findPort(found, ip, port) ?? {}
       const isLocal = found?.service.externalTrafficPolicy === 'Local'
@@ -167,17 +184,17 @@ function startReturnPathCheck(
     })
   const monitor = new ReturnPathMonitor({ clock, host, isServed })
   warnings.add('AsymmetricRouting', () => {
-    const announced = [...serviceReporter.announcedAddresses, ...routed.addresses]
-    byAddress = Map.groupBy(announced, ({ ip }) => ip)
-    const detours = monitor.update(
-      announced.flatMap(({ service, ip: text }) => {
-        const ip = parseIp(text)
-        const listed = serviceReporter.listedInterfaces(service)
-        // No L2Advertisement limits an address that only BGP announces.
-        return ip ? { ip, interfaces: listed.length > 0 ? listed : 'all' } : []
-      }),
-      { names, podCidrs: table.nodes.get(options.node)?.podCidrs ?? [] },
-    )
+    announced = [...serviceReporter.announcedAddresses, ...routed.addresses]
+    const watched: WatchedAddress[] = []
+    for (const { service, ip: text } of announced) {
+      const ip = parseIp(text)
+      const listed = serviceReporter.listedInterfaces(service)
+      // No L2Advertisement limits an address that only BGP announces.
+      if (ip) watched.push({ ip, interfaces: listed.length > 0 ? listed : 'all' })
+    }
+    const podCidrs = table.nodes.get(options.node)?.podCidrs ?? []
+    const detours = monitor.update(watched, { names, podCidrs })
+    if (detours.size === 0) return new Map()
     const { unanswered } = addressMonitor
     return new Map(
       announced.flatMap(({ service, ip }) => {

@@ -92,7 +92,7 @@ export function startReports(
     record: reports.record,
     publish: (serviceWarnings) => configurationState.extend({ serviceWarnings }),
     isIsolated: () => serviceReporter.isIsolated,
-    createdAt: (service) => table.find(service)?.service.creationTimestamp,
+    createdAt: (service) => table.serviceOf(service)?.creationTimestamp,
   })
   const configHealth = new ConfigHealth((problems) => configurationState.set(problems))
   const setPeers = trackPeers(self, { statusWriter, serviceReporter, unannounced })
