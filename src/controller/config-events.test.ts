@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import type { TestContext } from 'node:test'
 import { BusyClock, FakeClock, flushPromises } from '../../test/fakes/clock.ts'
 import { FakeCluster } from '../../test/fakes/cluster.ts'
+import type { Resource } from '../ports/cluster.ts'
 import {
   BGP_ADVERTISEMENTS,
   BGP_PEERS,
@@ -105,4 +106,28 @@ test('config-events: a check skips faultless L2Advertisements, and repeats no ev
   await setInterfaces('a0', ['eth0'])
   await setInterfaces('a0', ['eth0', 'eth0'])
   assert.deepEqual(events, ['a0', 'a1', 'a0'])
+})
+
+test('config-events: a check skips faultless BGPAdvertisements, until another object concerns them', async (t) => {
+  const [cluster, clock] = [new FakeCluster(), new FakeClock()]
+  const create = async (resource: Resource, name: string, spec: object) => {
+    await cluster.create(resource, { metadata: { namespace: 'n', name }, spec })
+    await flushPromises()
+  }
+  const COUNT = 50
+  for (let i = 0; i < COUNT; i++)
+    await create(BGP_ADVERTISEMENTS, `b${i}`, { ipAddressPools: [`p${i}`] })
+  await create(BGP_ADVERTISEMENTS, 'wide', { ipAddressPools: ['p1'], aggregationLength: 24 })
+  const events: string[] = []
+  recordConfigEvents({ cluster, clock, signal: t.signal }, 'n', ({ metadata }, _, { reason }) => {
+    events.push(`${reason} ${metadata.name}`)
+  })
+  await flushPromises()
+  // Each step reads the clock.
+  const now = t.mock.method(clock, 'now')
+  await create(IP_ADDRESS_POOLS, 'p0', { addresses: ['10.0.0.0/24'] })
+  assert.ok(now.mock.callCount() < COUNT)
+  await create(BGP_ADVERTISEMENTS, 'a', { ipAddressPools: ['p0'], localPref: 7 })
+  await create(IP_ADDRESS_POOLS, 'p1', { addresses: ['10.0.1.0/24'] })
+  assert.deepEqual(events, ['ConfigurationError b0', 'RoutingLoop wide'])
 })

@@ -7,11 +7,11 @@ import { InformerGroup } from '../adapters/kubernetes/informer-group.ts'
 import { delay } from '../adapters/process/delay.ts'
 import { runInSlices } from '../adapters/process/slices.ts'
 import type { Steps } from '../adapters/process/slices.ts'
-import { findLoopWarnings } from '../core/admission/advertisement-warnings.ts'
+import { findLoopWarnings, isAggregating } from '../core/admission/advertisement-warnings.ts'
 import { findProblems, findWarnings } from '../core/admission/admit.ts'
 import { formatProblem } from '../core/config/config-problem.ts'
 import type { Labels } from '../core/config/label-selector.ts'
-import { parseConfig } from '../core/config/parse/config.ts'
+import { ConfigParser } from '../core/config/parse/config.ts'
 import { parsePool } from '../core/config/parse/pool.ts'
 import { memoize } from '../core/memoize.ts'
 import type { EventReason } from '../core/reasons/event-remedies.ts'
@@ -52,6 +52,11 @@ export function recordConfigEvents(
   let recorded: ReadonlyMap<string, string> = new Map()
   /** L2Advertisements without problems or warnings. No other object can change that, so a check skips them. */
   const faultless = new WeakSet<KubeObject>()
+  /** BGPAdvertisements without warnings, whatever the pools are. Other objects can still give them a problem. */
+  const withoutWarnings = new WeakSet<KubeObject>()
+  /** Objects that are parsed, and need no step of their own for it. */
+  const seen = new WeakSet<KubeObject>()
+  const parser = new ConfigParser()
   let [isBusy, isOutdated] = [false, false]
   const informers = new InformerGroup(deps, () => void checkSoon())
   const watch = (resource: Resource) => informers.watchSpecs(resource, { namespace })
@@ -99,11 +104,13 @@ export function recordConfigEvents(
       kinds.map((store) => [store.resource, list(store).filter((it) => !faultless.has(it))]),
     )
     const poolObjects = readsPools() ? list(pools) : []
-    for (const object of poolObjects) yield void parsePool(object, [])
+    const takeNew = (objects: readonly KubeObject[]) =>
+      objects.filter((it) => !seen.has(it) && seen.add(it))
+    for (const object of takeNew(poolObjects)) yield void parsePool(object, [])
     for (const [resource, objects] of lists) {
-      for (const object of objects) yield void checkAlone(resource)(object)
+      for (const object of takeNew(objects)) yield void checkAlone(resource)(object)
     }
-    const parsed = parseConfig({
+    const parsed = parser.parse({
       pools: poolObjects,
       l2Advertisements: [],
       bgpPeers: lists.get(BGP_PEERS),
@@ -117,10 +124,13 @@ export function recordConfigEvents(
     const current = new Map<string, string>()
     lists.delete(COMMUNITIES)
     for (const [resource, objects] of lists) {
-      for (const object of objects) {
+      const nameOf = ({ metadata }: KubeObject) => `${resource.kind}/${metadata.name}`
+      const mayHaveEvent = (it: KubeObject) =>
+        !withoutWarnings.has(it) || (problems.size > 0 && problems.has(nameOf(it)))
+      for (const object of objects.filter(mayHaveEvent)) {
         yield
         if (signal.aborted) return
-        const name = `${resource.kind}/${object.metadata.name}`
+        const name = nameOf(object)
         const record = (reason: EventReason, texts: readonly string[]) => {
           if (texts.length === 0) return
           const key = `${reason} ${object.metadata.uid ?? ''}`
@@ -141,6 +151,7 @@ export function recordConfigEvents(
         }
         if (resource === BGP_ADVERTISEMENTS) {
           record('RoutingLoop', findLoopWarnings(object, validPools))
+          if (alone.warnings.length === 0 && !isAggregating(object)) withoutWarnings.add(object)
         }
       }
     }

@@ -26,6 +26,15 @@ export function findMissingPools(object: unknown, pools: readonly unknown[]): st
   )
 }
 
+/** Returns false if `findLoopWarnings` finds none, whatever the pools are. */
+export function isAggregating(object: unknown): boolean {
+  const spec = PARSERS.BGPAdvertisement(object)
+  return (
+    !!spec &&
+    (spec.aggregationLength !== ADDRESS_BITS[4] || spec.aggregationLengthV6 !== ADDRESS_BITS[6])
+  )
+}
+
 /** `object`: a BGPAdvertisement. */
 export function findLoopWarnings(object: unknown, pools: readonly Pool[]): string[] {
   const spec = PARSERS.BGPAdvertisement(object)
