@@ -38,13 +38,20 @@ export function findFewChanges<T>(
   return changes.removed.length + changes.added.length > MAX_FEW ? undefined : changes
 }
 
-/** Returns a sorted list with a few changes, and compares only some of its items. */
+/** Returns a sorted list with the changes. If they are few, it compares only some of its items. */
 export function changeSorted<T>(
   sorted: readonly T[],
   { removed, added }: ListChanges<T>,
   compare: (a: T, b: T) => number,
 ): readonly T[] {
-  const result = sorted.filter((it) => !removed.includes(it))
+  if (removed.length + added.length > MAX_FEW) {
+    const gone = new Set(removed)
+    return sorted
+      .filter((it) => !gone.has(it))
+      .concat(added)
+      .sort(compare)
+  }
+  const result = removed.length > 0 ? sorted.filter((it) => !removed.includes(it)) : [...sorted]
   for (const item of added) {
     result.splice(
       countWhile(result, (it) => compare(it, item) <= 0),

@@ -7,7 +7,7 @@ import { memoize } from '../../core/memoize.ts'
 import type { ServiceRecord, ServiceRecords } from './service-records.ts'
 
 const selectsNamespaces = memoize((pools: ReadonlyMap<string, Pool>) =>
-  pools.values().some((pool) => pool.serviceAllocation?.namespaceSelectors.length),
+  [...pools.values()].some((pool) => pool.serviceAllocation?.namespaceSelectors.length),
 )
 
 export class ChangedServices {

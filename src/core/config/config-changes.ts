@@ -26,7 +26,13 @@ export function changedKeys<T>(
 const isSame = (a: unknown, b: unknown): boolean => a === b || isDeepStrictEqual(a, b)
 
 /** Returns the names of the pools that are new, gone or changed, or of which an L2Advertisement is. */
-export function changedPools(before: Config, after: Config): ReadonlySet<string> {
+export const changedPools = (before: Config, after: Config): ReadonlySet<string> =>
+  changesTo(after)(before)
+
+/** A speaker asks more than once. */
+const changesTo = memoize((after: Config) => memoize((before: Config) => compare(before, after)))
+
+function compare(before: Config, after: Config): ReadonlySet<string> {
   const changed = changedKeys(before.pools, after.pools)
   // Once for each list, since the advertisements of all pools share one.
   const whole = new Set<readonly string[]>()

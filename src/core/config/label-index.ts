@@ -1,5 +1,6 @@
 /** Matches many selectors with many labeled objects, without comparing each pair. */
 import { Counts } from '../counts.ts'
+import { memoize } from '../memoize.ts'
 import { selectorMatches } from './label-selector.ts'
 import type { LabelSelector, Labels } from './label-selector.ts'
 
@@ -12,6 +13,15 @@ const requirementsOf = ({ matchLabels = {}, matchExpressions = [] }: LabelSelect
     operator === 'In' ? [[key, values]] : [],
   ),
 ]
+
+/** A requirement as texts `key=value`, or as '' for a selector without any. */
+type Choice = readonly string[]
+
+/** Each change of a pool leads to a new index of mostly the same selectors. */
+const choicesOf = memoize((selector: LabelSelector): readonly Choice[] => {
+  const all = requirementsOf(selector).map(([key, values]) => values.map((it) => `${key}=${it}`))
+  return all.length > 0 ? all : [['']]
+})
 
 /** Returns the items at these positions, each once and in their order. */
 const pick = <T>(items: readonly T[], positions: readonly number[]): T[] =>
@@ -47,22 +57,23 @@ export function indexBySelectors<T>(
   items: readonly T[],
   selectorsOf: (item: T) => readonly LabelSelector[],
 ): (labels: Labels) => T[] {
-  const entries = items.flatMap((item, position) =>
-    selectorsOf(item).map((selector) => {
-      const choices = requirementsOf(selector).map(([key, values]) =>
-        values.map((value) => `${key}=${value}`),
-      )
-      return { position, selector, choices }
-    }),
-  )
+  const entries: { position: number; selector: LabelSelector; choices: readonly Choice[] }[] = []
+  items.forEach((item, position) => {
+    for (const selector of selectorsOf(item))
+      entries.push({ position, selector, choices: choicesOf(selector) })
+  })
   const counts = new Counts()
-  for (const label of entries.flatMap(({ choices }) => choices.flat())) counts.add(label, 1)
-  const countOf = (choice: readonly string[]) => choice.reduce((sum, it) => sum + counts.get(it), 0)
-  /** Each selector stands under its rarest requirement, or under '' if it has none. */
+  if (entries.some(({ choices }) => choices.length > 1)) {
+    for (const { choices } of entries)
+      for (const choice of choices) for (const label of choice) counts.add(label, 1)
+  }
+  const countOf = (choice: Choice) => choice.reduce((sum, it) => sum + counts.get(it), 0)
+  const rarer = (a: Choice, b: Choice) => (countOf(b) < countOf(a) ? b : a)
+  /** Each selector stands under its rarest requirement. */
   const byLabel = new Map<string, typeof entries>()
   for (const entry of entries) {
-    const [rarest = ['']] = entry.choices.sort((a, b) => countOf(a) - countOf(b))
-    for (const label of rarest) if (!byLabel.get(label)?.push(entry)) byLabel.set(label, [entry])
+    for (const label of entry.choices.reduce(rarer))
+      if (!byLabel.get(label)?.push(entry)) byLabel.set(label, [entry])
   }
   return (labels) => {
     const possible = ['', ...Object.entries(labels).map(([key, value]) => `${key}=${value}`)]

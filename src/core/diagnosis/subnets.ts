@@ -4,6 +4,7 @@
  */
 import type { Pool } from '../config/model.ts'
 import { formatList } from '../format-list.ts'
+import { memoize } from '../memoize.ts'
 import { formatRange, rangeContains } from '../net/ip-range.ts'
 import type { IpRange } from '../net/ip-range.ts'
 import { includesIp, isLinkLocal } from '../net/ip.ts'
@@ -57,16 +58,24 @@ export function findSubnetProblem(
       remedy: `add ${other.name} to spec.interfaces of the L2Advertisement of pool ${pool.name}`,
     }
   }
-  const networks = formatList([...new Set(ofFamily.map(({ subnet }) => formatRange(subnet)))])
-  return {
-    reason: 'AddressOutsideSubnets',
-    range,
-    text: `the address is not in the network of the nodes (${networks}), and no host has asked for it`,
-    remedy: `use a pool in the network of the nodes, or add a route for ${formatRange(range)} to their segment on the router`,
-  }
+  return describeOutside(subnets)(range)
 }
 
-export interface SuspectAddress extends SubnetProblem {
+/** A speaker asks every few seconds, for all addresses of a routed pool. */
+const describeOutside = memoize((subnets: readonly NodeInterface[]) =>
+  memoize((range: IpRange): SubnetProblem => {
+    const ofFamily = subnets.filter(({ address }) => address.family === range.family)
+    const networks = formatList([...new Set(ofFamily.map(({ subnet }) => formatRange(subnet)))])
+    return {
+      reason: 'AddressOutsideSubnets',
+      range,
+      text: `the address is not in the network of the nodes (${networks}), and no host has asked for it`,
+      remedy: `use a pool in the network of the nodes, or add a route for ${formatRange(range)} to their segment on the router`,
+    }
+  }),
+)
+
+export interface SuspectAddress extends Pick<SubnetProblem, 'reason' | 'remedy'> {
   readonly ip: string
 }
 

@@ -1,4 +1,5 @@
 /** Index of the addresses in use, of former ones, and of the pools' ranges. */
+import { changeSorted } from '../list-changes.ts'
 import type { Pool } from '../config/model.ts'
 import { includesIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
@@ -51,6 +52,7 @@ export class AddressIndex {
     reserved: ReadonlyMap<string, readonly IpRange[]> = new Map(),
     unusable: readonly IpRange[] = [],
   ): void {
+    const removed = [...pools.keys()].flatMap((name) => this.#rangesByPool.get(name) ?? [])
     const added = [...pools].flatMap(([name, pool]) => {
       for (const family of [4, 6] as const) this.#queues.delete(queueKey(name, family))
       this.#rangesByPool.delete(name)
@@ -62,8 +64,7 @@ export class AddressIndex {
       return ranges
     })
     added.sort(compareRanges)
-    const kept = this.#ranges.filter(({ pool }) => !pools.has(pool.name))
-    this.#ranges = kept.concat(added).sort(compareRanges)
+    this.#ranges = changeSorted(this.#ranges, { removed, added }, compareRanges)
     if (added.length === 0) return
     const held =
       listFewIps(added, this.#holders.size)?.filter((ip) => this.#holders.has(ipKey(ip))) ??

@@ -85,7 +85,8 @@ function toIndex<T>(
   }
   function change({ removed, added }: ListChanges<T>): RangeIndex<T> | undefined {
     if (!isDisjoint) return undefined
-    const result = entries.filter(({ item }) => !removed.includes(item))
+    const result =
+      removed.length > 0 ? entries.filter(({ item }) => !removed.includes(item)) : [...entries]
     for (const entry of toEntries(added, rangesOf)) {
       const at = findReaching(result, { family: entry.family, value: entry.first })
       const next = result[at]

@@ -21,7 +21,8 @@ import {
 import { parseObject, parseOnce } from './object.ts'
 import type { ParsedObject } from './object.ts'
 import { selectAdvertisedPools } from '../pool-index.ts'
-import { findDifferingPools, selectsPool } from '../pool-selection.ts'
+import { findDifferingPools, selectsAnyPool, toPoolSelection } from '../pool-selection.ts'
+import type { PoolSelection } from '../pool-selection.ts'
 
 type Advertisement = Omit<ParsedObject<z.infer<typeof bgpAdvertisementSpec>>, 'problems'>
 
@@ -45,31 +46,33 @@ export function parseBgpAdvertisement(
 ): BgpAdvertisement | undefined {
   const parsed = parseAlone(object, all)
   if (!parsed) return undefined
-  const { ipAddressPools = [], ipAddressPoolSelectors = [], communities = [] } = parsed.spec
-  const values = communities.map((text) => aliases.get(text))
+  const { spec } = parsed
+  const values = spec.communities?.map((text) => aliases.get(text)) ?? NO_VALUES
   let last = lastResults.get(parsed)
-  const selection = { names: ipAddressPools, selectors: ipAddressPoolSelectors }
+  const selection =
+    last?.selection ?? toPoolSelection(spec.ipAddressPools ?? [], spec.ipAddressPoolSelectors ?? [])
   const differing = last?.allPools && findDifferingPools(pools)(last.allPools)
   const advertised =
-    last && differing?.every((it) => !selectsPool(selection, it))
+    last && differing && !selectsAnyPool(selection, differing)
       ? last.result.pools
-      : selectAdvertisedPools(pools, ipAddressPools, ipAddressPoolSelectors)
+      : selectAdvertisedPools(pools, selection.names, selection.selectors)
   if (
     !last ||
     !haveSameItems(last.result.pools, advertised) ||
     !haveSameItems(last.values, values)
   ) {
     const problems: ConfigProblem[] = []
-    last = { result: resolve(parsed, advertised, aliases, problems), values, problems }
+    last = { result: resolve(parsed, advertised, aliases, problems), selection, values, problems }
     lastResults.set(parsed, last)
   }
   last.allPools = pools
-  all.push(...last.problems)
+  if (last.problems.length > 0) all.push(...last.problems)
   return last.result
 }
 
 interface Resolved {
   readonly result: BgpAdvertisement
+  readonly selection: PoolSelection
   /** Of its communities, if they are aliases. */
   readonly values: readonly (string | undefined)[]
   readonly problems: readonly ConfigProblem[]
@@ -77,6 +80,7 @@ interface Resolved {
   allPools?: readonly Pool[]
 }
 
+const NO_VALUES: Resolved['values'] = []
 const lastResults = new WeakMap<Advertisement, Resolved>()
 
 const schema = bgpAdvertisementSpec.prefault({})

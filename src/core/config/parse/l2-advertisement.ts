@@ -8,7 +8,13 @@ import { l2AdvertisementSpec } from '../crd/l2-advertisement.ts'
 import { checkSelector, checkSelectors } from '../label-selector.ts'
 import type { L2Advertisement, Pool } from '../model.ts'
 import { selectAdvertisedPools } from '../pool-index.ts'
-import { findDifferingPools, selectsAll, selectsPool } from '../pool-selection.ts'
+import {
+  findDifferingPools,
+  selectsAll,
+  selectsAnyPool,
+  selectsPool,
+  toPoolSelection,
+} from '../pool-selection.ts'
 import type { PoolSelection } from '../pool-selection.ts'
 import { parseObject, parseOnce } from './object.ts'
 import { ParsedList } from './parsed-list.ts'
@@ -59,18 +65,24 @@ function derive(
   if (!differing || !changes) return undefined
   const relabeled = differing.filter((pool) => !differing.some((it) => isEditOf(it, pool)))
   if (relabeled.length === 0 && parsed === last.parsed) return last.results
-  const removed = changes.removed.map((it) => last.parsed.indexOf(it))
-  const kept = last.results.filter((_, index) => !removed.includes(index))
-  let [next, scans] = [0, 0]
-  return parsed.map((it) => {
-    const earlier = changes.added.includes(it) ? undefined : kept[next++]
+  /** By position in `parsed`. */
+  const kept: (L2Advertisement | undefined)[] = [...last.results]
+  for (const it of changes.removed.toReversed()) kept.splice(last.parsed.indexOf(it), 1)
+  for (const it of changes.added) kept.splice(parsed.indexOf(it), 0, undefined)
+  let scans = 0
+  return parsed.map((it, position) => {
     // Those of all pools must share their list.
-    const isConcerned = selectsAll(it) || relabeled.some((pool) => selectsPool(it, pool))
-    if (earlier && !isConcerned) return earlier
-    if (selectsAll(it) || ++scans > MAX_SCANS) return resolve(it, pools)
-    return { ...it.rules, pools: namesOf(pools.filter((pool) => selectsPool(it, pool))) }
+    if (selectsAll(it)) return resolve(it, pools)
+    const earlier = kept[position]
+    if (earlier && !selectsAnyPool(it, relabeled)) return earlier
+    return ++scans > MAX_SCANS ? resolve(it, pools) : scan(it, pools)
   })
 }
+
+const scan = (parsed: Parsed, pools: readonly Pool[]): L2Advertisement => ({
+  ...parsed.rules,
+  pools: namesOf(pools.filter((pool) => selectsPool(parsed, pool))),
+})
 
 /** Returns whether these are two versions of a pool that the same advertisements select. */
 const isEditOf = (a: Pool, b: Pool): boolean =>
@@ -109,5 +121,5 @@ export const parseL2Advertisement = parseOnce((object, all): Parsed | undefined 
     preferredNodeSelectors,
     ...(readAnnotation(parsed.annotations, ALL_NODES) && { allNodes: true }),
   }
-  return { name, rules, names, selectors: ipAddressPoolSelectors }
+  return { name, rules, ...toPoolSelection(names, ipAddressPoolSelectors) }
 })
