@@ -1,5 +1,6 @@
 /** Composes the message about the addresses of this node (own-addresses.ts). */
 import { compareText } from '../../compare.ts'
+import { memoizeLatest } from '../../memoize.ts'
 import { ADDRESS_BITS, formatIp, parseIp, includesIp, haveSameNetwork } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { rangeContains } from '../../net/ip-range.ts'
@@ -23,10 +24,13 @@ export interface OwnAddressesInput {
   readonly cluster: readonly string[]
 }
 
+/** Each plan has nearly the addresses of the last one, and a node can announce more than the cache of `parseIp` holds. */
+const parseAnnounced = memoizeLatest(20_000, parseIp)
+
 export function planOwnAddresses(input: OwnAddressesInput): OwnAddresses {
   const { announced, nodeAddresses, interfaces } = input
   const addresses = [...new Set(announced)].sort()
-  const vips = addresses.flatMap((text) => parseIp(text) ?? [])
+  const vips = addresses.map(parseAnnounced).filter((ip) => ip !== undefined)
   const isNodeAddress = ({ address }: NodeInterface) => includesIp(nodeAddresses, address)
   // Network plugins send packets to VIPs through interfaces of their own (Antrea).
   const external = interfaces.filter(
