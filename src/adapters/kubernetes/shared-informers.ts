@@ -6,7 +6,7 @@
 import type { Clock } from '../../ports/clock.ts'
 import type { Change, Cluster, Resource, Store, WatchOptions } from '../../ports/cluster.ts'
 import { runInSlices } from '../process/slices.ts'
-import type { Steps } from '../process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 
 interface Informer {
   readonly store: Store

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
 import { specChanges } from '../../adapters/kubernetes/spec-changes.ts'
-import type { Steps } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 import { changedKeys } from '../../core/config/config-changes.ts'
 import { formatProblem } from '../../core/config/config-problem.ts'
 import type { ConfigProblem } from '../../core/config/config-problem.ts'

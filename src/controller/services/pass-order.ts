@@ -3,7 +3,7 @@
  * have thousands of either kind, so a Service of another tenant that lacks or frees an address comes before them, or in between,
  * unless it would take an address from one of them (core/ipam/claims.ts).
  */
-import type { Steps } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import { Claims, listGained } from '../../core/ipam/claims.ts'
 import type { Decision } from '../../core/ipam/converge.ts'

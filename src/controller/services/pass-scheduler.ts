@@ -1,5 +1,5 @@
 /** Runs the passes of a reconciler one after the other, each in slices of time. */
-import type { Steps } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 

@@ -4,7 +4,7 @@
  */
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
 import { specChanges } from '../../adapters/kubernetes/spec-changes.ts'
-import type { Steps } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 import { selectsNode } from '../../core/bgp/node-config.ts'
 import { bgpAdvertisementSpec } from '../../core/config/crd/bgp-advertisement.ts'
 import { bgpPeerSpec, bgpPeerStatus } from '../../core/config/crd/bgp-peer.ts'

@@ -3,7 +3,7 @@
  * prefixes of changed Services are merged again.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Steps } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 import { routesTo } from '../../core/bgp/advertised-routes.ts'
 import { applyRouteChanges, mergeRoutes, prefixKey } from '../../core/bgp/route-table.ts'
 import type { ServiceRoutes } from '../../core/bgp/service-routes.ts'

@@ -1,6 +1,6 @@
 /** Follows the addresses that any node may announce by BGP, and whose connections are searched. */
 import { isDeepStrictEqual } from 'node:util'
-import type { Steps } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 import { findReceivers, groupBySessions } from '../../core/bgp/forwarded-addresses.ts'
 import type { NodeBgpConfig } from '../../core/bgp/node-config.ts'
 import { findAdvertisements, findChangedPools } from '../../core/bgp/selection.ts'

@@ -3,7 +3,7 @@
  * search (core/data-path/plan/search-nodes.ts).
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Steps } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 import { describeSelection, speaksBgp } from '../../core/bgp/forwarded-addresses.ts'
 import type { NodeBgpConfig } from '../../core/bgp/node-config.ts'
 import { changedKeys } from '../../core/config/config-changes.ts'

@@ -2,7 +2,7 @@
  * Plans the forwarding table from the records of the addresses and from what is known about the
  * other nodes.
  */
-import type { Steps } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 import type { Node } from '../../core/config/model.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import { countBuckets } from '../../core/data-path/plan/address-buckets.ts'

@@ -13,7 +13,7 @@
  * time, so the whole table follows each minute.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Steps } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 import type { ForwardingRoute } from '../../core/data-path/forwarding-table.ts'
 import type {
   ForwardingPlan,

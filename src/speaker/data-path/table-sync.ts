@@ -2,7 +2,7 @@
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { RequestFailed } from '../../adapters/http/local-request.ts'
 import { runInSlices } from '../../adapters/process/slices.ts'
-import type { Steps } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 import { doubleDelay } from '../../core/backoff.ts'
 import type { ForwardingTraits } from '../../core/memberlist/node-metadata.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'

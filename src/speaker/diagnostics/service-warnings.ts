@@ -4,7 +4,7 @@
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import { runInSlices } from '../../adapters/process/slices.ts'
-import type { Steps } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 import { MAX_WARNED_SERVICES } from '../../core/config/crd/configuration-state.ts'
 import type { ServiceWarning } from '../../core/config/crd/configuration-state.ts'
 import type { WarningReason } from '../../core/diagnosis/path-warnings.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { node, serve, table as createTable } from '../../../test/fakes/candidate-table.ts'
-import type { Steps } from '../../adapters/process/slices.ts'
+import type { Steps } from '../../core/steps.ts'
 import type { TableChanges } from './service-results.ts'
 
 function setUp() {
