@@ -7,9 +7,9 @@ import { step } from './progress.ts'
 import { CACHE } from './environment.ts'
 
 /** Downloaded if the machine has no Go, or an older one than MIN_GO_MINOR. */
-const GO_VERSION = '1.24.13'
+const GO_VERSION = '1.27.5'
 /** Both download a newer Go themselves if a module requires it. */
-const MIN_GO_MINOR = 24
+const MIN_GO_MINOR = 27
 
 export interface GoToolchain {
   readonly go: string

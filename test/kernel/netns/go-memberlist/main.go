@@ -97,7 +97,7 @@ func (o options) create() (*memberlist.Memberlist, *memberlist.Keyring, error) {
 	}
 	if o.keys != "" {
 		var keys [][]byte
-		for _, text := range strings.Split(o.keys, ",") {
+		for text := range strings.SplitSeq(o.keys, ",") {
 			key, err := hex.DecodeString(text)
 			if err != nil {
 				return nil, nil, err

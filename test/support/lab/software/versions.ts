@@ -26,5 +26,5 @@ export const KUBERNETES_MINOR = Number(KUBERNETES_VERSION.split('.')[1])
  * the progress notifications of 3.4.31, 3.5.13 or newer, and Debian 12 has 3.4.23.
  */
 export const ETCD_VERSION = 'v3.5.16'
-/** The version of MetalLB 0.16. Needs Go 1.25, which an older `go` downloads. */
+/** The version of MetalLB 0.16. */
 export const FRR_K8S_VERSION = 'v0.0.25'

@@ -180,7 +180,7 @@ func main() {
 		log.Fatal(err)
 	}
 	s := &speaker{node: node, list: list, client: client, mac: ifi.HardwareAddr, owned: map[netip.Addr]time.Time{}}
-	for _, vip := range strings.Split(*vips, ",") {
+	for vip := range strings.SplitSeq(*vips, ",") {
 		s.vips = append(s.vips, netip.MustParseAddr(vip))
 	}
 	stop := make(chan os.Signal, 1)
