@@ -2,7 +2,7 @@
 # manager. `build` runs on this machine and cross-compiles for the target platform (linux/amd64, linux/arm64):
 #   docker buildx build --platform linux/amd64,linux/arm64 .
 # Pinned by digest, since a tag can change. `make base-image` writes the newest one.
-ARG BASE=docker.io/library/node:24-bookworm-slim@sha256:873f586f3794f52281bd039bf02c048a0be08fde619338f9941bad1eb6b34530
+ARG BASE=docker.io/library/node:26-bookworm-slim@sha256:86f07bc9c5dce4578cf37e5a418b7bfc7f817cda25cde66e2b66e95ed86c4567
 
 # Docker's legacy builder sets neither BUILDPLATFORM nor TARGETARCH; `linux` alone means this machine. It cannot build for
 # another processor: then this COPY fails at once, and the error has the name of the stage. Other builders skip both stages.
@@ -38,7 +38,7 @@ RUN arch=${TARGETARCH:-$(dpkg --print-architecture)} && echo "$arch" > /target-a
  && if [ "$arch" = "$(dpkg --print-architecture)" ]; then compiler=; else dpkg --add-architecture "$arch"; fi \
  && apt-get update \
  && apt-get install -y --no-install-recommends \
-      $compiler "nftables:$arch" "conntrack:$arch" "iptables:$arch" "libstdc++6:$arch" \
+      $compiler "nftables:$arch" "conntrack:$arch" "iptables:$arch" "libstdc++6:$arch" "libatomic1:$arch" \
  && rm -rf /var/lib/apt/lists/*
 COPY tools ./tools
 COPY src ./src
@@ -47,7 +47,7 @@ RUN node tools/bundle.ts /image/app --arch "$(cat /target-arch)" && cp LICENSE /
 # Lets nft work beside newer versions on the node. The other programs load it, too, which changes nothing for them.
 RUN case "$(cat /target-arch)" in arm64) cc=aarch64-linux-gnu-gcc;; amd64) cc=x86_64-linux-gnu-gcc;; esac \
  && mkdir -p /image/etc /image/usr/local/lib \
- && $cc -O2 -Wall -Wextra -Werror -shared -fPIC -s -o /image/usr/local/lib/nft-preload.so tools/nft-preload.c \
+ && $cc -std=gnu2x -O2 -Wall -Wextra -Werror -shared -fPIC -s -o /image/usr/local/lib/nft-preload.so tools/nft-preload.c \
  && echo /usr/local/lib/nft-preload.so > /image/etc/ld.so.preload
 COPY --from=runtime /usr/local/bin/node /image/usr/local/bin/node
 # The tools of the connection filter (3 MB), the shared libraries of all programs, and their licenses. Creates the

@@ -9,7 +9,11 @@ import { fileURLToPath } from 'node:url'
 
 const ROOT = fileURLToPath(new URL('../', import.meta.url))
 /** Those that name the base image. */
-export const FILES = ['Dockerfile', '.github/workflows/checks.yml'] as const
+export const FILES = [
+  'Dockerfile',
+  '.github/workflows/checks.yml',
+  '.github/workflows/hosts.yml',
+] as const
 const PINNED = /^ARG BASE=(docker\.io\/([a-z/]+):([\w.-]+)@(sha256:[0-9a-f]{64}))$/m
 /** Lists of images for several architectures. */
 const INDEX_TYPES = [
@@ -19,7 +23,7 @@ const INDEX_TYPES = [
 
 type Fetch = (url: string, options?: RequestInit) => Promise<Response>
 
-/** Returns `docker.io/library/node:24-bookworm-slim@sha256:…`. Throws if there is no digest. */
+/** Returns `docker.io/library/node:26-bookworm-slim@sha256:…`. Throws if there is no digest. */
 export function pinnedBaseImage(dockerfile: string): string {
   const image = PINNED.exec(dockerfile)?.[1]
   if (image === undefined) throw new Error('Dockerfile: expected ARG BASE=docker.io/…@sha256:…')

@@ -18,7 +18,6 @@ Object.assign(Dispatcher.prototype, require('./lib/api'))
 module.exports = {
   Agent: require('./lib/dispatcher/agent'),
   ProxyAgent: require('./lib/dispatcher/proxy-agent'),
-  buildConnector: require('./lib/core/connect'),
 }
 `
 

@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 90
     # Debian; `make base-image` replaces it.
     container:
-      image: docker.io/library/node:24-bookworm-slim@sha256:873f586f3794f52281bd039bf02c048a0be08fde619338f9941bad1eb6b34530
+      image: docker.io/library/node:26-bookworm-slim@sha256:86f07bc9c5dce4578cf37e5a418b7bfc7f817cda25cde66e2b66e95ed86c4567
       # The runner's first process does not reap the daemons of a lab that have ended.
       options: --privileged --init
       # containerd cannot put its overlays on that of the container. The runner has not loaded br_netfilter.
@@ -35,7 +35,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: docker.io/library/node:24-bookworm-slim@sha256:873f586f3794f52281bd039bf02c048a0be08fde619338f9941bad1eb6b34530
+      image: docker.io/library/node:26-bookworm-slim@sha256:86f07bc9c5dce4578cf37e5a418b7bfc7f817cda25cde66e2b66e95ed86c4567
       options: --privileged --init
       volumes: [/var/lib/bellwether-lab, '/lib/modules:/lib/modules:ro']
     steps:
@@ -54,7 +54,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: docker.io/library/node:24-bookworm-slim@sha256:873f586f3794f52281bd039bf02c048a0be08fde619338f9941bad1eb6b34530
+      image: docker.io/library/node:26-bookworm-slim@sha256:86f07bc9c5dce4578cf37e5a418b7bfc7f817cda25cde66e2b66e95ed86c4567
       options: --privileged --init
       volumes: [/var/lib/bellwether-lab, '/lib/modules:/lib/modules:ro']
     steps:
@@ -87,7 +87,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: docker.io/library/node:24-bookworm-slim@sha256:873f586f3794f52281bd039bf02c048a0be08fde619338f9941bad1eb6b34530
+      image: docker.io/library/node:26-bookworm-slim@sha256:86f07bc9c5dce4578cf37e5a418b7bfc7f817cda25cde66e2b66e95ed86c4567
       options: --privileged --init
       volumes: [/var/lib/bellwether-lab, '/lib/modules:/lib/modules:ro']
     steps:

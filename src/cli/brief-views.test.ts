@@ -1,7 +1,7 @@
 /** The plugin reports the same with brief views of the speakers as with complete ones. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { countCalls } from '../../test/fakes/count-calls.ts'
 import { HEALTHY } from '../../test/fakes/doctor.ts'
 import { healthy, l2Status, node, pod, pool, service, slice } from '../../test/fakes/snapshot.ts'
@@ -95,7 +95,7 @@ test('cli/brief-views: status, members and doctor report the same as with comple
     JSON.stringify([reportStatus(it), reportMembers(it), runDoctor(it, HEALTHY)], undefined, 1)
   let briefCount = 0
   await fc.assert(
-    fc.asyncProperty(fc.array(opinion, { maxLength: 4 }), index, async (opinions, old) => {
+    fc.property(fc.array(opinion, { maxLength: 4 }), index, async (opinions, old) => {
       const brief = await query(snapshot, opinions, (i) => i === old)
       briefCount += brief.views.filter(({ view }) => view.value?.isBrief).length
       assert.equal(report(brief), report(await query(snapshot, opinions, () => true)))

@@ -33,7 +33,7 @@ test('cli/main: an old Node.js is reported in one sentence', () => {
   )
   const argv = ['--require', preload, bundle, 'completion', 'bash']
   const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8' })
-  const message = 'kubectl bellwether needs Node.js 24 or newer; this is v20.20.2\n'
+  const message = 'kubectl bellwether needs Node.js 26 or newer; this is v20.20.2\n'
   assert.deepEqual([status, stdout, stderr], [2, '', message])
 })
 

@@ -1,7 +1,8 @@
 /** Random histories of a controller that is killed and restarted between its writes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
+import type { Pool } from '../core/config/model.ts'
 import { mayShare, mayStay } from '../../test/fakes/allocation-oracle.ts'
 import { FakeController, ingressOf } from '../../test/fakes/controller.ts'
 import { flushPromises } from '../../test/fakes/clock.ts'
@@ -113,7 +114,7 @@ async function checkInvariants(it: FakeController): Promise<void> {
     for (const [index, text] of service.ingress.entries()) {
       const ip = parseIp(text)
       // The second address may be in another pool.
-      const candidates = [...parsed.config.pools.values()].filter(
+      const candidates: Pool[] = [...parsed.config.pools.values()].filter(
         ({ name }) => index > 0 || name === pool,
       )
       const ranges = candidates.flatMap((it) => [...it.ranges, ...(it.overlaps ?? [])])
@@ -131,7 +132,7 @@ async function checkInvariants(it: FakeController): Promise<void> {
 
 test('restart: after kills between any two writes, the addresses are valid and a restart writes nothing', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 25, size: 'max' }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 25, size: 'max' }), async (steps) => {
       const it = new FakeController()
       await it.speaker('w1')
       await it.pool('one', POOLS.one)
@@ -165,7 +166,7 @@ test('restart: after kills between any two writes, the addresses are valid and a
 test('restart: the result does not depend on the order of the objects', async () => {
   const service = fc.tuple(fc.constantFrom(...NAMES, 'g', 'h'), specs, annotations)
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc
         .uniqueArray(service, { selector: ([name]) => name, minLength: 2, maxLength: 7 })
         .chain((services) =>

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Deadlines } from './deadlines.ts'
 
-test('deadlines: the due keys and the next deadline are those of a plain map', () => {
+test('deadlines: the due keys and the next deadline are those of a plain map', async () => {
   const key = fc.constantFrom('a', 'b', 'c', 'd')
   const time = fc.integer({ min: 0, max: 20 })
   const steps = fc.array(
@@ -12,7 +12,7 @@ test('deadlines: the due keys and the next deadline are those of a plain map', (
       time.map((now) => ({ now })),
     ),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (steps) => {
       const deadlines = new Deadlines()
       const expected = new Map<string, number>()

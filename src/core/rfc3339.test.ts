@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { formatTime, parseTime } from './rfc3339.ts'
 
-test('core/rfc3339: whole seconds survive formatting and parsing', () => {
+test('core/rfc3339: whole seconds survive formatting and parsing', async () => {
   const seconds = fc.integer({ min: 0, max: 7_258_118_400 })
-  fc.assert(
+  await fc.assert(
     fc.property(seconds, (second) => {
       assert.equal(parseTime(formatTime(second * 1000 + 999)), second * 1000)
     }),

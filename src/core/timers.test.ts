@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Deadline, Timers } from './timers.ts'
 
 test('timers: fire by deadline, then in the order they were set, including those set in the past', () => {
@@ -64,13 +64,13 @@ class Model {
   size = (): number => this.#pending.length
 }
 
-test('timers: behave like a sorted list for any sequence of set, cancel and run', () => {
+test('timers: behave like a sorted list for any sequence of set, cancel and run', async () => {
   const step = fc.oneof(
     { weight: 4, arbitrary: fc.record({ set: fc.integer({ min: 0, max: 50 }) }) },
     { weight: 3, arbitrary: fc.record({ cancel: fc.nat(100) }) },
     { weight: 1, arbitrary: fc.record({ run: fc.integer({ min: 0, max: 50 }) }) },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const timers = new Timers()
       const model = new Model()

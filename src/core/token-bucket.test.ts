@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { TokenBucket } from './token-bucket.ts'
 
 test('core/token-bucket: holds `burst` tokens and refills one per interval', () => {
@@ -26,9 +26,9 @@ test('core/token-bucket: an infinite rate has no limit', () => {
   assert.ok(bucket.readyAt <= 0)
 })
 
-test('core/token-bucket: never yields more than `burst` and the tokens refilled since', () => {
+test('core/token-bucket: never yields more than `burst` and the tokens refilled since', async () => {
   const steps = fc.array(fc.nat(500), { minLength: 1, maxLength: 200 })
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.integer({ min: 1, max: 5000 }), (pauses, perSecond) => {
       const bucket = new TokenBucket(perSecond, 20)
       let [now, taken] = [0, 0]

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { spreadEvenly } from './even-spread.ts'
 
 const NODES = ['w1', 'w2', 'w3', 'w4', 'w5']
@@ -8,13 +8,13 @@ const NODES = ['w1', 'w2', 'w3', 'w4', 'w5']
 const spread = (items: readonly { home: string; targets: ReadonlySet<string> }[]) =>
   spreadEvenly(Map.groupBy(items, ({ home }) => home))
 
-test('even-spread: each item ends on its node or a target, and no further move helps', () => {
+test('even-spread: each item ends on its node or a target, and no further move helps', async () => {
   const targets = fc.subarray(NODES).map((it) => new Set(it))
   const items = fc.array(targets, { minLength: 1, maxLength: 8 }).chain((sets) => {
     const item = fc.record({ home: fc.constantFrom(...NODES), targets: fc.constantFrom(...sets) })
     return fc.array(item, { maxLength: 60, size: 'max' })
   })
-  fc.assert(
+  await fc.assert(
     fc.property(items, (all) => {
       const after = spread(all)
       const placed = [...after].flatMap(([node, its]) => [...its].map((item) => ({ node, item })))

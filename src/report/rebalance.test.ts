@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { healthy, pod, pool, service, slice } from '../../test/fakes/snapshot.ts'
 import type { Obj } from '../../test/fakes/snapshot.ts'
 import { findOverloadedNode, planRebalance } from './rebalance.ts'
@@ -29,8 +29,8 @@ function clusterWith(
   })
 }
 
-test('rebalance: moves as few addresses as possible for an even spread', () => {
-  fc.assert(
+test('rebalance: moves as few addresses as possible for an even spread', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...NODES), { maxLength: 30 }), (homes) => {
       const { moves, nodes } = planRebalance(clusterWith(homes))
       const before = NODES.map((node) => homes.filter((home) => home === node).length)

@@ -1,7 +1,7 @@
 /** Properties of all reports: they accept any snapshot, however incomplete or inconsistent. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   advertisement,
   healthy,
@@ -176,9 +176,9 @@ const parts: fc.Arbitrary<Parts> = fc.record(
 /** Texts that a bug produces from missing values. */
 const PLACEHOLDER = /(?<!received )undefined|NaN|\[object/
 
-test('reports: explain returns each remedy in one line for any snapshot', () => {
+test('reports: explain returns each remedy in one line for any snapshot', async () => {
   const queries = fc.constantFrom('web', 'default/web', 'default/db', '?')
-  fc.assert(
+  await fc.assert(
     fc.property(parts, queries, (changes, query) => {
       const explanation = explain(healthy(changes), query)
       const hasError = explanation.checks.some(({ status }) => status === 'error')
@@ -196,9 +196,9 @@ test('reports: explain returns each remedy in one line for any snapshot', () => 
   )
 })
 
-test('reports: where and status accept any snapshot', () => {
+test('reports: where and status accept any snapshot', async () => {
   const queries = fc.constantFrom('web', '10.0.0.1', '10.0.0.7', 'x/y', '')
-  fc.assert(
+  await fc.assert(
     fc.property(parts, queries, (changes, query) => {
       const snapshot = healthy(changes)
       const where = locate(snapshot, query)

@@ -24,7 +24,7 @@ function serve(socket: Socket): void {
   const peer = new BgpPeer({ asn: 65000 })
   let isComplete = false
   socket.on('error', () => socket.destroy())
-  socket.on('data', (bytes) => {
+  socket.on('data', (bytes: Buffer) => {
     const receivedAt = performance.now()
     socket.write(peer.receive(bytes))
     if (peer.routes.size > 0) progress.firstUpdateAt ??= receivedAt

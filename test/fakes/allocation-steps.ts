@@ -1,6 +1,6 @@
 /** Random steps in the life of Services and pools, for the model test of the allocator. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Labels } from '../../src/core/config/label-selector.ts'
 import type { Pool, Service } from '../../src/core/config/model.ts'
 import { parseConfig } from '../../src/core/config/parse/config.ts'

@@ -1,5 +1,5 @@
 /** Random changes of Services that share addresses or have several, and of their pools, for a controller in memory. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { startController } from './controller.ts'
 import type { FakeController } from './controller.ts'
 

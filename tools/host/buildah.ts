@@ -15,7 +15,7 @@ const buildah = (...args: string[]): string[] => [
   ...args,
 ]
 
-/** Resolves short names such as `node:24` as Docker does; Debian's buildah has no default. */
+/** Resolves short names such as `node:26` as Docker does; Debian's buildah has no default. */
 function environment(): { CONTAINERS_REGISTRIES_CONF: string } {
   mkdirSync(STORE, { recursive: true })
   const path = join(STORE, 'registries.conf')

@@ -100,7 +100,7 @@ const SLIM = [
 async function debian(folder: string): Promise<string> {
   const options = [
     '--variant=apt',
-    '--include=ca-certificates,passwd,nginx-light',
+    '--include=ca-certificates,libatomic1,passwd,nginx-light',
     '--skip=output/dev',
     ...SLIM,
   ]

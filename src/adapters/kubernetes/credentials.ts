@@ -5,10 +5,12 @@ import type { KubeConfig } from '@kubernetes/client-node'
 // The bundle contains only these parts of undici: tools/tree-shaking.ts.
 import { Agent, ProxyAgent } from 'undici'
 import type { Dispatcher } from 'undici'
-import { isGoaway } from './goaway.ts'
-import { PING_INTERVAL_MS, connectWithPingTimeout } from './ping-timeout.ts'
 
-const HTTP2 = { h2Options: { pingInterval: PING_INTERVAL_MS } }
+/**
+ * undici closes a connection whose ping has no answer when the next one is due. So a watch of a dead API server ends within 45 s,
+ * as in client-go. The pings also keep load balancers from closing an idle connection, as kubeadm's HAProxy does after 35 s.
+ */
+const HTTP2 = { h2Options: { pingInterval: 22_500 } }
 
 export interface Credentials {
   readonly headers: Readonly<Record<string, string | string[]>>
@@ -56,15 +58,7 @@ async function createDispatcher(config: KubeConfig, options: RequestOptions): Pr
   const allowH2 = !Object.values(options.headers ?? {}).some((it) => Array.isArray(it))
   const merged = { ...connection, ...HTTP2, allowH2 }
   if (type === 'proxy') return new ProxyAgent(merged as ProxyAgent.Options)
-  if (type !== 'socks') {
-    const { connect: tcp, ...others } = merged as Agent.Options
-    // After a GOAWAY, undici sends no more pings, and only the idle timeout judges the remaining watches.
-    let sendsPings = true
-    const connect = connectWithPingTimeout({ ...tcp, allowH2 }, () => sendsPings)
-    return new Agent({ ...others, connect }).on('disconnect', (_origin, _targets, error) => {
-      if (isGoaway(error)) sendsPings = false
-    })
-  }
+  if (type !== 'socks') return new Agent(merged as Agent.Options)
   const { promise, resolve } = Promise.withResolvers<Dispatcher>()
   const context = { setHeaderParam: () => undefined, setDispatcher: resolve }
   type Context = Parameters<KubeConfig['applySecurityAuthentication']>[0]

@@ -29,7 +29,7 @@ async function serve(t: TestContext, certificate?: { cert: string; key: string }
   const watches: ServerHttp2Stream[] = []
   const lists: ServerHttp2Stream[] = []
   server.on('session', (session) => sessions.push(session))
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
     received.push(headers)
     if (headers[':path'] === '/watch') return void watches.push(stream)
     if (headers[':path'] === '/list') return void lists.push(stream)

@@ -163,7 +163,7 @@ export class KubeHttp {
 
   /**
    * Uses new connections and the current CA from now on: HTTP/2 has all requests on one, and its server may be dead. Requests in
-   * progress go on: watches of a dead server end when it answers no pings (ping-timeout.ts). `silentSince`: start of a request
+   * progress go on: watches of a dead server end when it answers no pings (credentials.ts). `silentSince`: start of a request
    * without a response, or its last data. If others had data since then, the server is only slow.
    */
   #discard(dispatcher: Dispatcher | undefined, silentSince: number): void {

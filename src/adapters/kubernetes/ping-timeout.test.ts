@@ -20,7 +20,7 @@ test('kube/http: pings idle connections, and closes them if the API server does 
   t.mock.timers.enable({ apis: ['setInterval'] })
   const api = createSecureServer(await newCertificateAuthority('test', new Date(), 1))
   // The response of a watch without events.
-  api.on('stream', (stream) => stream.respond({ ':status': 200 }))
+  api.on('stream', (stream: ServerHttp2Stream) => stream.respond({ ':status': 200 }))
   const apiPort = await listen(api)
   const sockets: Socket[] = []
   /** Keeps its connections open when the API server fails. */
@@ -44,20 +44,20 @@ test('kube/http: pings idle connections, and closes them if the API server does 
   for (let pings = 0; pings < 4; pings++) {
     // Its answer is on the same connection as that to the next ping.
     const pinged = once(session, 'ping')
-    t.mock.timers.tick(30_000)
+    t.mock.timers.tick(22_500)
     await pinged
     await new Promise((resolve) => session.ping(resolve))
   }
   for (const socket of sockets) socket.unpipe()
-  const ended = assert.rejects(watch[Symbol.asyncIterator]().next(), /no answer to pings/)
-  t.mock.timers.tick(60_000)
+  const ended = assert.rejects(watch[Symbol.asyncIterator]().next(), /connection unresponsive/)
+  t.mock.timers.tick(45_000)
   await ended
 })
 
 test('kube/http: a quiet watch goes on after a GOAWAY, which ends the pings', async (t) => {
   t.mock.timers.enable({ apis: ['setInterval'] })
   const api = createSecureServer(await newCertificateAuthority('test', new Date(), 1))
-  api.on('stream', (stream) => stream.respond({ ':status': 200 }))
+  api.on('stream', (stream: ServerHttp2Stream) => stream.respond({ ':status': 200 }))
   const server = `https://127.0.0.1:${await listen(api)}`
   const config = new KubeConfig()
   config.loadFromClusterAndUser({ name: 'c', server, skipTLSVerify: true }, { name: 'u' })

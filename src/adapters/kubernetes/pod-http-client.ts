@@ -66,6 +66,7 @@ export class PodHttpClient {
       ])
       isOpen = true
       socket.onclose = () => fromPod.end()
+      // @ts-expect-error Node.js takes a pair of its own streams, too, but @types/node 26 lacks that form.
       const stream = Duplex.from({ readable: fromPod, writable: toPod })
       const body = fetchOver(stream, { method, path }, target)
       return await Promise.race([body, refused, timedOut])

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Change, KubeObject } from '../../ports/cluster.ts'
 import { SERVICES } from '../../ports/resources.ts'
 import { ReflectorStore, identityOf } from './reflector-store.ts'
@@ -80,8 +80,8 @@ test('kube/reflector-store: a kind is missing from a 404 until the next list; it
   assert.equal(store.missing, true)
 })
 
-test('kube/reflector: the back-off grows from at least 125 ms to at most 5 s', () => {
-  fc.assert(
+test('kube/reflector: the back-off grows from at least 125 ms to at most 5 s', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 200 }),
       fc.double({ min: 0, max: 1, noNaN: true }),

@@ -97,7 +97,7 @@ export class BgpSocket {
         this.#isConnected = true
         this.#events?.connected(this.nextHops())
       })
-      .on('data', (bytes) => this.#events?.received(bytes))
+      .on('data', (bytes: Buffer) => this.#events?.received(bytes))
       // Unsent bytes must not delay the report.
       .on('end', () => this.#events && this.#socket.destroy())
       .on('error', (error: NodeJS.ErrnoException) => (code = error.code))

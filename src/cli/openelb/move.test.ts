@@ -1,7 +1,7 @@
 /** No Service changes its address if the user follows `convert` or `adopt`. A controller checks the result. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseAllDocuments } from 'yaml'
 import { NAMESPACE, OpenElbCluster } from '../../../test/fakes/openelb.ts'
 import type { KubeObject, Resource } from '../../ports/cluster.ts'
@@ -165,7 +165,7 @@ const anyService = fc.record({
 })
 
 test('openelb/move: convert predicts each change of an address', async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(anyEip, { minLength: 1, maxLength: 3 }),
     fc.array(anyService, { maxLength: 6 }),
     async (eips, services) => {

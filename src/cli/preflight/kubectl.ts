@@ -60,7 +60,9 @@ export class Kubectl {
       })
       return Buffer.from(stdout)
     } catch (error) {
-      const { syscall, code, killed, stderr, message } = error as ExecFileException
+      const { syscall, code, killed, stderr, message } = error as ExecFileException & {
+        stderr?: string
+      }
       if (syscall)
         this.failure = `cannot start it (${code}): install it, and add it to PATH or name it in KUBECTL_PATH`
       if (killed) this.failure = `timeout while it rendered ${folder}: raise --request-timeout`

@@ -1,7 +1,7 @@
 /** The writer visits only the BGPPeers that a change concerns. It must leave nothing to do for a new one, which visits all. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeCluster } from '../../../test/fakes/cluster.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
@@ -109,10 +109,7 @@ const retryDuring = (ready: 'gone' | 'Unknown'): Step[] => {
 test('controller/peer-status-writer: after any changes, the statuses are those of visiting all BGPPeers', async (t) => {
   // No turn ends by its time.
   t.mock.timers.enable({ apis: ['Date'], now: Date.parse(LATER) })
-  await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 40 }), checkHistory),
-    {
-      examples: [[retryDuring('gone')], [retryDuring('Unknown')]],
-    },
-  )
+  await fc.assert(fc.property(fc.array(step, { minLength: 10, maxLength: 40 }), checkHistory), {
+    examples: [[retryDuring('gone')], [retryDuring('Unknown')]],
+  })
 })

@@ -1,7 +1,7 @@
 /** Home nodes of Services: who changes them and when. The API server is in memory. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { startWithNodes } from '../../../test/fakes/home-nodes.ts'
 import { ApiError } from '../../ports/cluster.ts'
@@ -226,7 +226,7 @@ test('home-nodes: no change of one Service changes the home node of another', as
   )
   const history = fc.array(change, { minLength: 5, maxLength: 25 })
   await fc.assert(
-    fc.asyncProperty(history, async (changes) => {
+    fc.property(history, async (changes) => {
       const it = await startWithNodes()
       for (const current of changes) {
         const { name, kind } = current

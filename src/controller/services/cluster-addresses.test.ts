@@ -1,7 +1,7 @@
 /** Addresses of pools that nodes, Services of other load balancers and cluster IPs use. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FakeController } from '../../../test/fakes/controller.ts'
 import { ip, pools, service } from '../../../test/fakes/services.ts'
 import { Allocator } from '../../core/ipam/allocator.ts'
@@ -126,14 +126,14 @@ test('cluster-addresses: skips external IPs, and never assigns addresses of a Se
   assert.match(it.events.join(), /10\.96\.0\.1 cannot be used by a Service \(Service CIDR 10\.96/)
 })
 
-test('cluster-addresses: after any history, the allocator knows the same uses as after a restart', () => {
+test('cluster-addresses: after any history, the allocator knows the same uses as after a restart', async () => {
   const address = fc.constantFrom('10.0.0.1', '10.0.0.2', '10.0.1.1', '10.9.9.9')
   const step = fc.oneof(
     fc.record({ service: fc.constantFrom('a', 'b', 'c'), ips: fc.uniqueArray(address) }),
     fc.record({ node: fc.constantFrom('w1', 'w2'), ips: fc.uniqueArray(address) }),
     fc.subarray(['10.0.0.0/24', '10.0.1.0/24']).map((addresses) => ({ addresses })),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
       const allocator = new Allocator()
       let current = pools({})

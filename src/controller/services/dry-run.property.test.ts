@@ -1,7 +1,7 @@
 /** The dry run of the reports (report/snapshot/allocator.ts) predicts what a starting controller does. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FakeController, ingressOf } from '../../../test/fakes/controller.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import { formatIp } from '../../core/net/ip.ts'
@@ -140,7 +140,7 @@ const contentOf = (allocator: Allocator) =>
 
 test('controller/dry-run: a report predicts the addresses that a starting controller assigns', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       changes,
       changes,
       changes,

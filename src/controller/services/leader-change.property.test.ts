@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { applyStep, sharingStep, startWithPools } from '../../../test/fakes/sharing-steps.ts'
 import { GIVE_BACK_MS } from '../../core/ipam/former-addresses.ts'
 
@@ -15,7 +15,7 @@ const moment = fc.constantFrom<'before' | number>('before', 2000, AT_REST_MS)
 test('leader change: a new leader after any step changes no address', async () => {
   const steps = fc.array(fc.tuple(sharingStep, moment), { maxLength: 14, size: 'max' })
   await fc.assert(
-    fc.asyncProperty(steps, async (steps) => {
+    fc.property(steps, async (steps) => {
       const [steady, changing] = [await startWithPools(), await startWithPools()]
       const both = [steady, changing]
       const used = new Set<string>()

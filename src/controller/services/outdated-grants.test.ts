@@ -1,7 +1,7 @@
 /** Another controller, such as MetalLB's, keeps the stored grants, but does not update them. Its replacement must cost no address. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { GRANTED, findCondition } from '../../core/config/conditions.ts'
 import { parseService } from '../../core/config/kubernetes-objects.ts'
 import { SERVICES } from '../../ports/resources.ts'
@@ -52,7 +52,7 @@ async function hasConflict({ cluster }: FakeController): Promise<boolean> {
 test('outdated-grants: after random changes, a restart changes no address', async () => {
   const steps = fc.array(sharingStep, { maxLength: 8, size: 'max' })
   await fc.assert(
-    fc.asyncProperty(steps, steps, async (first, second) => {
+    fc.property(steps, steps, async (first, second) => {
       const it = await startWithPools()
       await applyAll(it, first)
       await withoutNewGrants(it, second)

@@ -1,7 +1,7 @@
 /** Makes random mistakes with pools, undoes them after any time, and finds each address where it was. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { startController } from '../../../test/fakes/controller.ts'
 import type { FakeController } from '../../../test/fakes/controller.ts'
@@ -54,7 +54,7 @@ const isRight = (ip: string) => /^(10\.0\.|fd00::)/.test(ip)
 test('pool mistakes: after they are undone, each address is where it was', async () => {
   const counts = { returnedLate: 0, stayed: 0 }
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(service, { minLength: 2, maxLength: 6 }),
       fc.array(mistake, { minLength: 1, maxLength: 4 }),
       fc.shuffledSubarray([...NAMES], { minLength: 2 }),

@@ -1,7 +1,7 @@
 /** Random histories of three Services that share the addresses of a full pool. Judges only the statuses, without a model. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { startController } from '../../../test/fakes/controller.ts'
 import type { FakeController } from '../../../test/fakes/controller.ts'
 
@@ -63,7 +63,7 @@ test('shared ports: no two Services keep the same port of an address', async () 
   const four = fc.constantFrom('10.0.0.0/32', '10.0.0.0/31')
   const steps = fc.array(step, { minLength: 4, maxLength: 16, size: 'max' })
   await fc.assert(
-    fc.asyncProperty(four, identities, steps, async (four, identities, steps) => {
+    fc.property(four, identities, steps, async (four, identities, steps) => {
       const addresses = [four, 'fd00::1/128']
       let pool = 'p'
       const it = await startController({ p: [{ addresses }] })

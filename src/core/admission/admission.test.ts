@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseYamlDocuments } from '../../adapters/yaml.ts'
 import { admit } from './admit.ts'
 import type { AdmissionRequest } from './admit.ts'
@@ -274,8 +274,8 @@ for (const [what, before, after] of [
     pools(['b', '10.0.0.0/25'], ['a', '10.0.0.128/25']),
   ],
 ] as const) {
-  test(`admission: a change that would ${what} pools is admitted in any order`, () => {
-    fc.assert(
+  test(`admission: a change that would ${what} pools is admitted in any order`, async () => {
+    await fc.assert(
       fc.property(fc.shuffledSubarray([...after], { minLength: after.length }), (order) => {
         const stored = new Map(before.map((object) => [object.metadata.name, object]))
         for (const object of order) {
@@ -371,9 +371,9 @@ test('admission: warns if all nodes serve a Service with policy Cluster', () => 
   assert.deepEqual([...review('true', 'Local'), ...review('false', 'Cluster')], [])
 })
 
-test('admission: never throws, whatever the input', () => {
+test('admission: never throws, whatever the input', async () => {
   const paths = fc.constantFrom(...Object.keys(VALIDATING_PATHS), '/elsewhere')
-  fc.assert(
+  await fc.assert(
     fc.property(paths, fc.anything(), fc.anything(), (path, object, oldObject) => {
       const operation = 'UPDATE'
       const request = { uid: 'u', operation, name: 'n', namespace: 'x', object, oldObject }

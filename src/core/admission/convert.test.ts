@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { convertBgpPeer } from './convert.ts'
 import { reviewConversion } from './review.ts'
 
@@ -27,8 +27,8 @@ const v1beta1Spec = fc.record(
   { requiredKeys: ['myASN', 'peerASN', 'peerAddress'], noNullPrototype: true },
 )
 
-test('admission/convert: v1beta1 to v1beta2 and back changes nothing', () => {
-  fc.assert(
+test('admission/convert: v1beta1 to v1beta2 and back changes nothing', async () => {
+  await fc.assert(
     fc.property(v1beta1Spec, (spec) => {
       const there = convertBgpPeer(old(spec), 'metallb.io/v1beta2')
       assert.ok(there.ok)

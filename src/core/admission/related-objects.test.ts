@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { rangesOverlap } from '../net/ip-range.ts'
 import { overlapsAny } from '../net/sorted-ranges.ts'
 import { admit, admitAmong, findProblems } from './admit.ts'
@@ -83,7 +83,7 @@ function withoutProblems(all: ClusterObjects): ClusterObjects {
 }
 
 for (const kind of KINDS) {
-  test(`related-objects: the answer for the kind ${kind} is the same as among all objects`, () => {
+  test(`related-objects: the answer for the kind ${kind} is the same as among all objects`, async () => {
     const operations = of('CREATE' as const, 'UPDATE' as const)
     const property = fc.property(clusters, objectOf(kind), operations, (all, object, operation) => {
       const request = { kind, operation, name: object.metadata.name, namespace: NAMESPACE, object }
@@ -92,7 +92,7 @@ for (const kind of KINDS) {
       const valid = withoutProblems(all)
       assert.deepEqual(admit(request, valid, NAMESPACE), plain(valid))
     })
-    fc.assert(property, { numRuns: 500, unbiased: true })
+    await fc.assert(property, { numRuns: 500, plugins: [fc.unbiased()] })
   })
 }
 
@@ -130,7 +130,7 @@ test('related-objects: the objects of other tenants are left out', () => {
   }
 })
 
-test('related-objects: overlapsAny finds what a comparison with each range finds', () => {
+test('related-objects: overlapsAny finds what a comparison with each range finds', async () => {
   const range = fc
     .tuple(of(4 as const, 6 as const), fc.bigInt(0n, 40n), fc.bigInt(0n, 12n))
     .map(([family, first, more]) => ({ family, first, last: first + more }))
@@ -138,5 +138,5 @@ test('related-objects: overlapsAny finds what a comparison with each range finds
     const expected = ranges.some((it) => rangesOverlap(it, one))
     assert.equal(overlapsAny(ranges)(one), expected)
   })
-  fc.assert(property, { numRuns: 1000 })
+  await fc.assert(property, { numRuns: 1000 })
 })

@@ -1,7 +1,7 @@
 /** Compares the evaluations that Services share with one for each Service and node. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseService } from '../config/kubernetes-objects.ts'
 import type { Node } from '../config/model.ts'
 import { parseBgp } from '../config/parse/bgp.ts'
@@ -74,7 +74,7 @@ function parse(peers: readonly object[], advertisements: readonly object[]) {
   return { config, allPeers: bgp.peers, allAdvertisements: bgp.advertisements }
 }
 
-test('bgp/node-reasons: a Service gets the same reasons from a shared evaluation as from its own', () => {
+test('bgp/node-reasons: a Service gets the same reasons from a shared evaluation as from its own', async () => {
   const cluster = fc.record({
     nodes: fc.tuple(node, node, node, node),
     speakers: fc.subarray(NODES, { minLength: 3 }),
@@ -82,7 +82,7 @@ test('bgp/node-reasons: a Service gets the same reasons from a shared evaluation
     peers: fc.array(peer, { minLength: 1, maxLength: 2 }),
     advertisements: fc.array(advertisement, { minLength: 1, maxLength: 4 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(cluster, fc.array(service, { minLength: 30, maxLength: 30 }), (drawn, services) => {
       const nodes = drawn.nodes.map(({ hasProblem, ...rest }, i): Node => {
         const name = NODES[i] ?? ''

@@ -1,7 +1,7 @@
 /** Tests of each row of the table, so that a new row is tested by itself; then the values as users write them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { findAnnotationProblems } from './annotation-problems.ts'
 import { ANNOTATION_ROWS, isOfOpenElb, readAnnotation } from './annotations.ts'
 import { parseService } from './kubernetes-objects.ts'
@@ -28,9 +28,9 @@ for (const [key, { kinds, value, formerKey = key, isWritten }] of ANNOTATION_ROW
     }
   })
 
-  test(`config/annotation-problems: ${key} has a value for each text, that of its schema for a valid one`, () => {
+  test(`config/annotation-problems: ${key} has a value for each text, that of its schema for a valid one`, async () => {
     const texts = fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom(...VALID))
-    fc.assert(
+    await fc.assert(
       fc.property(texts, fc.constantFrom(...keys), (text, written) => {
         const read = readAnnotation({ [written]: text }, key)
         const parsed = value.schema.safeParse(text.trim())

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { rangeContains, rangesOverlap } from '../net/ip-range.ts'
 import { changedKeys, changedPools } from './config-changes.ts'
 import { indexByLabels, indexBySelectors } from './label-index.ts'
@@ -26,8 +26,8 @@ const selectors = fc.array(selector, { maxLength: 3 })
 const anyMatches = (list: readonly LabelSelector[], of: Labels) =>
   list.some((it) => selectorMatches(it, of))
 
-test('config/label-index: finds the objects of selectors, and the selectors of an object', () => {
-  fc.assert(
+test('config/label-index: finds the objects of selectors, and the selectors of an object', async () => {
+  await fc.assert(
     fc.property(fc.array(labels), fc.array(selectors), (objects, lists) => {
       const findObjects = indexByLabels([...objects.entries()], ([, it]) => it)
       for (const list of lists) {
@@ -82,8 +82,8 @@ function toConfig(input: Parameters<typeof parseConfig>[0], parser = new ConfigP
 const scanAdvertisements = (config: Config, of: string) =>
   config.l2Advertisements.filter(({ pools }) => pools.includes(of))
 
-test('config/pool-index: finds the pools of an address or an advertisement, and the advertisements of a pool', () => {
-  fc.assert(
+test('config/pool-index: finds the pools of an address or an advertisement, and the advertisements of a pool', async () => {
+  await fc.assert(
     fc.property(objects, (input) => {
       const config = toConfig(input)
       const all = [...config.pools.values()]
@@ -119,12 +119,12 @@ test('config/pool-index: finds the pools of an address or an advertisement, and 
   )
 })
 
-test('config/config-changes: names exactly the pools that differ, or whose advertisements do', () => {
+test('config/config-changes: names exactly the pools that differ, or whose advertisements do', async () => {
   const describe = (config: Config, of: string) => [
     config.pools.get(of),
     scanAdvertisements(config, of).map((it) => ({ ...it, pools: [] })),
   ]
-  fc.assert(
+  await fc.assert(
     fc.property(objects, objects, fc.nat(4), fc.nat(4), (first, other, pools, advertisements) => {
       // The second version keeps some objects of the first.
       const mix = <T extends { metadata: { name: string } }>(kept: T[], added: T[]) => [
@@ -147,9 +147,9 @@ test('config/config-changes: names exactly the pools that differ, or whose adver
   )
 })
 
-test('config/config-changes: finds the changed keys of two maps, in any order', () => {
+test('config/config-changes: finds the changed keys of two maps, in any order', async () => {
   const map = fc.array(fc.tuple(name, fc.nat(1)), { maxLength: 6 }).map((it) => new Map(it))
-  fc.assert(
+  await fc.assert(
     fc.property(map, map, (before, after) => {
       const expected = NAMES.filter((it) => before.get(it) !== after.get(it))
       assert.deepEqual([...changedKeys(before, after)].sort(), expected)
@@ -158,7 +158,7 @@ test('config/config-changes: finds the changed keys of two maps, in any order', 
   )
 })
 
-test('config/parse: after each of a series of changes, the result is that of new objects', () => {
+test('config/parse: after each of a series of changes, the result is that of new objects', async () => {
   /** More than a few changes. */
   const many = Array.from({ length: 9 }, (_, i) => ({
     metadata: { name: `many-${i}`, labels: { a: 'x' } },
@@ -201,7 +201,7 @@ test('config/parse: after each of a series of changes, the result is that of new
     )
   const more = fc.constantFrom([], [], [], [], many)
   const step = fc.tuple(changesOf(anyPool), changesOf(anyAdvertisement), more)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { size: 'medium', maxLength: 20 }), (steps) => {
       const parser = new ConfigParser()
       const stores = [new Map<string, object>(), new Map<string, object>()] as const

@@ -1,7 +1,7 @@
 /** Services, Nodes and EndpointSlices, their annotations and label selectors. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { formatIp } from '../net/ip.ts'
 import { findDeprecatedAnnotations } from '../ipam/service-warnings.ts'
 import { ADDRESS_POOL, readAnnotation } from './annotations.ts'
@@ -189,8 +189,8 @@ for (const [selector, labels, expected] of [
   })
 }
 
-test('config: the parsers never throw, whatever the input', () => {
-  fc.assert(
+test('config: the parsers never throw, whatever the input', async () => {
+  await fc.assert(
     fc.property(fc.anything(), (object) => {
       parseService(object)
       parseNode(object)

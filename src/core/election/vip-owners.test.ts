@@ -1,7 +1,7 @@
 /** Addresses that speakers answer for, given the messages between them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { addressCandidates, setAllCandidates } from '../../../test/fakes/address-candidates.ts'
 import { liveMember } from '../../../test/fakes/members.ts'
 import type { Member } from '../memberlist/members.ts'
@@ -219,8 +219,8 @@ const step = fc.record({
   ms: fc.nat(500),
 })
 
-test('election/vip-owners: in any order of events, each address has one owner in the end', () => {
-  fc.assert(
+test('election/vip-owners: in any order of events, each address has one owner in the end', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 12 }), (steps) => {
       const speakers = NODES.map((self) => new VipOwners({ self, seq: 0, member: liveMember }))
       const inFlight: { to: string; message: HandoverMessage }[] = []

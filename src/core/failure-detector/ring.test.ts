@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Member } from '../memberlist/members.ts'
 import { encodeNodeMetadata } from '../memberlist/node-metadata.ts'
 import { assignMonitors, isMonitor, toRingMembers } from './ring.ts'
@@ -16,12 +16,12 @@ const member = (name: string, isBellwether: boolean): Member => ({
   changedAt: 0,
 })
 
-test('failure-detector/ring: isMonitor agrees with the assignment of all monitors', () => {
+test('failure-detector/ring: isMonitor agrees with the assignment of all monitors', async () => {
   const others = fc.uniqueArray(fc.record({ number: fc.nat(50), isBellwether: fc.boolean() }), {
     selector: ({ number }) => number,
     maxLength: 12,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(others, (others) => {
       const members = [
         member('self', true),

@@ -1,7 +1,7 @@
 /** Home nodes: the spread of new Services, and that no Service changes the home node of another one. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { electionOrder } from '../election/candidates/order.ts'
 import { HomeNodeLedger } from './home-node-ledger.ts'
 import { HomeNodes } from './home-nodes.ts'
@@ -30,8 +30,8 @@ function create(homes: HomeNodes, name: string, ips: readonly string[], nodes: r
   return node
 }
 
-test('home-nodes: in any order of creation, no node gets more than 1.25 times the mean, rounded up', () => {
-  fc.assert(
+test('home-nodes: in any order of creation, no node gets more than 1.25 times the mean, rounded up', async () => {
+  await fc.assert(
     fc.property(
       fc.uniqueArray(fc.ipV4(), { minLength: 1, maxLength: 80 }),
       fc.integer({ min: 1, max: 8 }),
@@ -46,7 +46,7 @@ test('home-nodes: in any order of creation, no node gets more than 1.25 times th
   )
 })
 
-test('home-nodes: the loads are those of a ledger that is built again after each change', () => {
+test('home-nodes: the loads are those of a ledger that is built again after each change', async () => {
   const ip = fc.integer({ min: 1, max: 12 }).map((i) => `10.0.0.${i}`)
   const change = fc.record({
     service: fc.integer({ min: 1, max: 9 }).map((i) => `s${i}`),
@@ -54,7 +54,7 @@ test('home-nodes: the loads are those of a ledger that is built again after each
     ips: fc.uniqueArray(ip, { maxLength: 2 }),
     node: fc.constantFrom(...nodeNames(3)),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 30 }), (changes) => {
       const ledger = new HomeNodeLedger()
       const current = new Map<string, { ips: readonly string[]; node: string }>()

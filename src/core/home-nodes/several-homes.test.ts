@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { chooseOwner } from '../election/choice/preferences.ts'
 import { groupByAddress } from '../election/candidates/shared-address.ts'
 import { chooseHomes } from './several-homes.ts'
@@ -66,7 +66,7 @@ const services = fc.record({
   added: fc.integer({ min: 1, max: 3 }),
 })
 
-test('home-nodes/several-homes: more addresses move none of the others, and the result is stable', () => {
+test('home-nodes/several-homes: more addresses move none of the others, and the result is stable', async () => {
   const property = fc.property(services, ({ stored, able, added }) => {
     const count = Math.min(stored.length + added, NODES.length)
     const before = elect(stored, able)
@@ -75,10 +75,10 @@ test('home-nodes/several-homes: more addresses move none of the others, and the 
     assert.deepEqual(after.slice(0, before.length), before)
     assert.deepEqual(choose(count, homes, after), homes)
   })
-  fc.assert(property, { numRuns: 2000 })
+  await fc.assert(property, { numRuns: 2000 })
 })
 
-test('home-nodes/several-homes: each address has its own node again when all nodes are back', () => {
+test('home-nodes/several-homes: each address has its own node again when all nodes are back', async () => {
   const property = fc.property(services, ({ stored, able, added }) => {
     const count = Math.min(stored.length + added, NODES.length)
     const during = choose(count, stored, elect(stored, able))
@@ -86,10 +86,10 @@ test('home-nodes/several-homes: each address has its own node again when all nod
     assert.deepEqual(homes.slice(0, stored.length), stored)
     assert.equal(new Set(elect(homes, NODES)).size, count)
   })
-  fc.assert(property, { numRuns: 2000 })
+  await fc.assert(property, { numRuns: 2000 })
 })
 
-test('home-nodes/several-homes: the deletion of dead home nodes moves no address, if there are enough nodes', () => {
+test('home-nodes/several-homes: the deletion of dead home nodes moves no address, if there are enough nodes', async () => {
   const homes = fc.shuffledSubarray([...NODES, 'x', 'y'], { minLength: 2, maxLength: 4 })
   const dead = fc.subarray(NODES, { maxLength: 2 })
   const property = fc.property(homes, dead, (stored, away) => {
@@ -100,10 +100,10 @@ test('home-nodes/several-homes: the deletion of dead home nodes moves no address
     assert.ok(chosen.every((node) => NODES.includes(node)))
     assert.deepEqual(elect(chosen, able), before)
   })
-  fc.assert(property, { numRuns: 2000 })
+  await fc.assert(property, { numRuns: 2000 })
 })
 
-test('home-nodes/several-homes: with too few nodes, any home nodes become even in one step', () => {
+test('home-nodes/several-homes: with too few nodes, any home nodes become even in one step', async () => {
   const homes = fc.array(fc.constantFrom(...NODES, 'gone'), { minLength: 7, maxLength: 16 })
   const property = fc.property(homes, (stored) => {
     const chosen = choose(stored.length, stored, [])
@@ -111,5 +111,5 @@ test('home-nodes/several-homes: with too few nodes, any home nodes become even i
     assert.ok(loads.every((it) => it >= 1 && it <= Math.ceil(stored.length / NODES.length)))
     assert.deepEqual(choose(stored.length, chosen, []), chosen)
   })
-  fc.assert(property, { numRuns: 2000 })
+  await fc.assert(property, { numRuns: 2000 })
 })

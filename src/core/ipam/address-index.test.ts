@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Pool } from '../config/model.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
@@ -30,8 +30,8 @@ function indexOf(...args: Parameters<AddressIndex['setPools']>): AddressIndex {
   return addresses
 }
 
-test('ipam/min-heap: returns each number once, smallest first', () => {
-  fc.assert(
+test('ipam/min-heap: returns each number once, smallest first', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.bigInt({ min: 0n, max: 30n })), (values) => {
       const heap = new MinHeap()
       for (const value of values) heap.add(value)
@@ -48,7 +48,7 @@ test('ipam/min-heap: returns each number once, smallest first', () => {
   )
 })
 
-test('ipam/address-index: finds the same lowest available address as a naive search', () => {
+test('ipam/address-index: finds the same lowest available address as a naive search', async () => {
   const pool = poolOf('p', ['10.0.1.0/29', '10.0.0.252-10.0.0.255'], true)
   // Unsorted: two overlap, one covers parts of both ranges, one is inside another.
   const reserved = [
@@ -71,7 +71,7 @@ test('ipam/address-index: finds the same lowest available address as a naive sea
     fc.constantFrom('a', 'b'),
     fc.constantFrom('take', 'release', 'lowest'),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
       const addresses = indexOf(mapOf(pool), new Map([['p', reserved]]))
       const held = new Map<string, Set<string>>()
@@ -102,8 +102,8 @@ test('ipam/address-index: finds the same lowest available address as a naive sea
   )
 })
 
-test('ipam/pool-range: the number of usable addresses is right for any range', () => {
-  fc.assert(
+test('ipam/pool-range: the number of usable addresses is right for any range', async () => {
+  await fc.assert(
     fc.property(fc.nat(600), fc.nat(600), fc.boolean(), (from, size, avoidBuggyIPs) => {
       const [first, last] = [BigInt(from), BigInt(from + size)]
       let usable = 0n

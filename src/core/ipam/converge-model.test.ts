@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { mayShare, mayStay } from '../../../test/fakes/allocation-oracle.ts'
 import { FOUR, history, keys, sharingHistory } from '../../../test/fakes/allocation-steps.ts'
 import type { Name } from '../../../test/fakes/allocation-steps.ts'
@@ -41,8 +41,8 @@ function checkInvariants(cluster: SimulatedCluster): void {
   assert.deepEqual(counted, [distinct.size, onlyRetained.size], 'each address is counted once')
 }
 
-test('ipam/model: every Service has the addresses of a naive allocator; only allowed sharing assigns an address twice', () => {
-  fc.assert(
+test('ipam/model: every Service has the addresses of a naive allocator; only allowed sharing assigns an address twice', async () => {
+  await fc.assert(
     fc.property(history(40), (steps) => {
       const cluster = new SimulatedCluster()
       for (const it of steps) {
@@ -54,8 +54,8 @@ test('ipam/model: every Service has the addresses of a naive allocator; only all
   )
 })
 
-test('ipam/model: the same for Services that share retained addresses', () => {
-  fc.assert(
+test('ipam/model: the same for Services that share retained addresses', async () => {
+  await fc.assert(
     fc.property(sharingHistory, (steps) => {
       const cluster = new SimulatedCluster()
       cluster.apply({ kind: 'pools', names: ['one'], retain: true })
@@ -68,8 +68,8 @@ test('ipam/model: the same for Services that share retained addresses', () => {
   )
 })
 
-test('ipam/model: a restart neither loses nor moves an address', () => {
-  fc.assert(
+test('ipam/model: a restart neither loses nor moves an address', async () => {
+  await fc.assert(
     fc.property(history(40), (steps) => {
       const cluster = new SimulatedCluster()
       for (const it of steps) cluster.apply(it)
@@ -88,8 +88,8 @@ test('ipam/model: a restart neither loses nor moves an address', () => {
   )
 })
 
-test('ipam/model: a Service that is created again in time gets its addresses back', () => {
-  fc.assert(
+test('ipam/model: a Service that is created again in time gets its addresses back', async () => {
+  await fc.assert(
     fc.property(history(30), keys, (steps, key) => {
       const cluster = new SimulatedCluster()
       cluster.apply({ kind: 'pools', names: ['one', 'two', 'chosen'], retain: true })
@@ -111,8 +111,8 @@ test('ipam/model: a Service that is created again in time gets its addresses bac
   )
 })
 
-test('ipam/model: pools that are created again in time give all Services their addresses back', () => {
-  fc.assert(
+test('ipam/model: pools that are created again in time give all Services their addresses back', async () => {
+  await fc.assert(
     fc.property(
       history(30),
       fc.subarray<Name>(['one', 'two', 'chosen', 'manual']),

@@ -1,7 +1,7 @@
 /** Compares what the allocator narrows or updates in parts with the plain computation. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DUAL, ip, service as plainService } from '../../../test/fakes/services.ts'
 import { PREVIOUS_ADDRESSES } from '../config/annotations.ts'
 import { changedKeys } from '../config/config-changes.ts'
@@ -128,46 +128,52 @@ const withoutTexts = (result: ConvergeResult) => ({
   events: result.events.map(({ reason }) => reason),
 })
 
-test('ipam/indexes: a change of pools changes no decision about a Service that it does not affect', () => {
+test('ipam/indexes: a change of pools changes no decision about a Service that it does not affect', async () => {
   let [unaffected, withSolePool] = [0, 0]
-  fc.assert(
-    fc.property(poolObjects, others, services, edits, edits, (first, rest, all, ...changes) => {
-      const allocator = start(parsePools([...first, ...rest]), all)
-      let [objects, now] = [first, 0]
-      for (const change of changes) {
-        const before = allocator.pools
-        const results = all.map((it) => decide(allocator, it, now).result)
-        const solePools = all.map((it) => findSolePool(allocator, it))
-        objects = edit(objects, change)
-        allocator.setPools(parsePools([...objects, ...rest]))
-        const names = changedKeys(before, allocator.pools)
-        const isAffected = affectedByPools(allocator, { names, before })
-        const mayGain = affectedByPools(allocator, { names, before, keepsWarnings: true })
-        for (const [i, it] of all.entries()) {
-          const result = results[i] ?? assert.fail()
-          const isSettled = !result.waiting && result.deadline === Infinity
-          if (isSettled && solePools[i] !== undefined) {
-            withSolePool++
-            assert.equal(isAffected(it, true, solePools[i]), isAffected(it, true))
+  await fc.assert(
+    fc.property(
+      poolObjects,
+      others,
+      services,
+      fc.tuple(edits, edits),
+      (first, rest, all, changes) => {
+        const allocator = start(parsePools([...first, ...rest]), all)
+        let [objects, now] = [first, 0]
+        for (const change of changes) {
+          const before = allocator.pools
+          const results = all.map((it) => decide(allocator, it, now).result)
+          const solePools = all.map((it) => findSolePool(allocator, it))
+          objects = edit(objects, change)
+          allocator.setPools(parsePools([...objects, ...rest]))
+          const names = changedKeys(before, allocator.pools)
+          const isAffected = affectedByPools(allocator, { names, before })
+          const mayGain = affectedByPools(allocator, { names, before, keepsWarnings: true })
+          for (const [i, it] of all.entries()) {
+            const result = results[i] ?? assert.fail()
+            const isSettled = !result.waiting && result.deadline === Infinity
+            if (isSettled && solePools[i] !== undefined) {
+              withSolePool++
+              assert.equal(isAffected(it, true, solePools[i]), isAffected(it, true))
+            }
+            const next = decide(allocator, it, now).result
+            if (!mayGain(it, isSettled)) assert.deepEqual(withoutTexts(next), withoutTexts(result))
+            if (isAffected(it, isSettled)) continue
+            unaffected += Math.sign(names.size)
+            assert.deepEqual(next, result)
           }
-          const next = decide(allocator, it, now).result
-          if (!mayGain(it, isSettled)) assert.deepEqual(withoutTexts(next), withoutTexts(result))
-          if (isAffected(it, isSettled)) continue
-          unaffected += Math.sign(names.size)
-          assert.deepEqual(next, result)
+          settle(allocator, all, now)
+          settle(allocator, all, (now += KEEP_INVALID_MS))
         }
-        settle(allocator, all, now)
-        settle(allocator, all, (now += KEEP_INVALID_MS))
-      }
-    }),
+      },
+    ),
     { numRuns: 1000 },
   )
   assert.ok(unaffected > 500 && withSolePool > 100)
 })
 
-test('ipam/indexes: a freed address gives nothing to a waiting Service that it does not affect', () => {
+test('ipam/indexes: a freed address gives nothing to a waiting Service that it does not affect', async () => {
   let unaffected = 0
-  fc.assert(
+  await fc.assert(
     fc.property(poolObjects, services, (objects, [deleted, ...all]) => {
       assert.ok(deleted)
       const allocator = start(parsePools(objects), [deleted, ...all])
@@ -197,10 +203,10 @@ function fromBackup(service: Service, former: string | undefined): Service {
   return { ...service, annotations: { ...annotations, [PREVIOUS_ADDRESSES]: record } }
 }
 
-test('ipam/indexes: a Service that is decided ahead of others takes no address from them', () => {
+test('ipam/indexes: a Service that is decided ahead of others takes no address from them', async () => {
   let permitted = 0
   const formers = fc.array(fc.option(address, { nil: undefined }), { minLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(poolObjects, services, formers, (objects, drawn, former) => {
       const [ahead = assert.fail(), ...rest] = drawn.map((it, i) => fromBackup(it, former[i]))
       const [alone, overtaken] = [start(parsePools(objects), []), start(parsePools(objects), [])]
@@ -227,8 +233,8 @@ test('ipam/indexes: a Service that is decided ahead of others takes no address f
   assert.ok(permitted > 50)
 })
 
-test('ipam/indexes: pools that are replaced one by one count as if all were new', () => {
-  fc.assert(
+test('ipam/indexes: pools that are replaced one by one count as if all were new', async () => {
+  await fc.assert(
     fc.property(poolObjects, services, edits, (first, all, change) => {
       const [parts, whole] = [start(parsePools(first), all), start(parsePools(first), all)]
       const pools = parsePools(edit(first, change))
@@ -248,8 +254,8 @@ test('ipam/indexes: pools that are replaced one by one count as if all were new'
   )
 })
 
-test('ipam/indexes: finds all pools that may serve a Service', () => {
-  fc.assert(
+test('ipam/indexes: finds all pools that may serve a Service', async () => {
+  await fc.assert(
     fc.property(poolObjects, others, services, (objects, rest, all) => {
       const pools = parsePools([...objects, ...rest])
       for (const it of all) {
@@ -266,10 +272,10 @@ test('ipam/indexes: finds all pools that may serve a Service', () => {
   )
 })
 
-test('ipam/indexes: finds all holders of an address that do not fit a Service', () => {
+test('ipam/indexes: finds all holders of an address that do not fit a Service', async () => {
   const pools = parsePools([{ metadata: { name: 'p' }, spec: { addresses: ['10.0.0.1/32'] } }])
   const shared = ip('10.0.0.1')
-  fc.assert(
+  await fc.assert(
     fc.property(services, services, (first, changed) => {
       const allocator = start(pools, first)
       for (const it of changed.slice(1)) converge(allocator, it, 0)

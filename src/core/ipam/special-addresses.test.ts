@@ -1,7 +1,7 @@
 /** Addresses that no Service can use, and those that something else uses. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   createAllocator,
   ip,
@@ -133,11 +133,11 @@ test('ipam/special: warns of an external IP in a pool that no node announces', (
   assert.equal(messages(run(service('internal', { externalIPs, type: 'ClusterIP' }))), '')
 })
 
-test('ipam/special: the last resorts of a pool are the external IPs in its ranges, ascending', () => {
+test('ipam/special: the last resorts of a pool are the external IPs in its ranges, ascending', async () => {
   const ranges = ['10.0.0.8/30', 'fd00::4/126', '10.0.0.2-10.0.0.4', '10.0.0.6/32']
   const pool = createAllocator({ p: [ranges] }).allocator.pools.get('p') ?? assert.fail()
   const texts = Array.from({ length: 14 }, (_, i) => [`10.0.0.${i}`, `fd00::${i}`]).flat()
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray(texts), fc.constantFrom(4, 6), (used, family) => {
       const special = new SpecialAddresses(used.map((it) => use(it, 'externalIp')))
       const expected = special.uses

@@ -1,7 +1,7 @@
 /** The record of a Service is bounded, and gives a user who writes it no more than a request. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createAllocator, ip, pools, service } from '../../../test/fakes/services.ts'
 import { ADDRESS_COUNT, PREVIOUS_ADDRESSES } from '../config/annotations.ts'
 import { parseRange } from '../net/ip-range.ts'
@@ -53,12 +53,12 @@ test('ipam/record: it yields no more addresses than the Service may have, and re
   assert.deepEqual(run(service('other')).ips, ['10.0.0.0'])
 })
 
-test('ipam/record: with any text, a Service gets one address', () => {
+test('ipam/record: with any text, a Service gets one address', async () => {
   const field = fc.oneof(fc.jsonValue(), fc.array(fc.oneof(fc.ipV4(), fc.constant('10.0.0.7'))))
   const fields = { addresses: field, former: field, givenUp: field, pools: field, until: field }
   const record = fc.record(fields, { requiredKeys: [] })
   const text = record.map((it) => JSON.stringify({ service: 'default/s', ...it }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), text), (value) => {
       const { allocator, run } = createAllocator(wide)
       const it = service('s', { annotations: { [PREVIOUS_ADDRESSES]: value } })

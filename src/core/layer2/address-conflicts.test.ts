@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   AddressConflicts,
   CONFLICT_TIMEOUT_MS,
@@ -139,9 +139,9 @@ test('layer2/address-conflicts: a VIP that this node no longer announces has no 
   assert.equal(conflicts.nextDeadline, Infinity)
 })
 
-test('layer2/address-conflicts: a flood of forged senders is limited in memory and in warnings', () => {
+test('layer2/address-conflicts: a flood of forged senders is limited in memory and in warnings', async () => {
   const senders = fc.array(fc.tuple(fc.nat(5000), fc.nat(50), fc.nat(200)), { maxLength: 2000 })
-  fc.assert(
+  await fc.assert(
     fc.property(senders, (frames) => {
       const conflicts = new AddressConflicts()
       let [now, warnings] = [0, 0]

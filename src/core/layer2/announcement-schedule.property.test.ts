@@ -1,7 +1,7 @@
 /** Updates with only the changed VIPs give the same announcements as updates with all of them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { eth0 } from '../../../test/fakes/segment.ts'
 import { AnnouncementSchedule } from './announcement-schedule.ts'
 import { FrameBudget } from './frame-budget.ts'
@@ -28,8 +28,8 @@ function takeAll(schedule: AnnouncementSchedule, now: number): string[] {
   return taken.sort()
 }
 
-test('layer2/announcement-schedule: a partial update is equal to a complete one', () => {
-  fc.assert(
+test('layer2/announcement-schedule: a partial update is equal to a complete one', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 12 }), (changes) => {
       const create = () => new AnnouncementSchedule(new FrameBudget(Infinity, () => 0))
       const [partial, complete] = [create(), create()]

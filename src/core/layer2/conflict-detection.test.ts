@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { toFrameBuffer } from '../../../test/fakes/frames.ts'
 import { OTHER_MAC, OWN_MAC, ZERO_MAC, eth0, ip, mac } from '../../../test/fakes/segment.ts'
 import { BROADCAST_MAC, formatMac } from '../net/mac.ts'
@@ -135,8 +135,8 @@ for (const [what, frame] of [
   })
 }
 
-test('layer2/conflict-detection: accepts any bytes', () => {
-  fc.assert(
+test('layer2/conflict-detection: accepts any bytes', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 120 }), (bytes) => {
       findAnnounced(bytes)
     }),

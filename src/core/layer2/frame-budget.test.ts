@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { findPeak } from '../../../test/fakes/frame-rate.ts'
 import { FrameBudget } from './frame-budget.ts'
 import type { Priority } from './frame-budget.ts'
@@ -34,10 +34,10 @@ for (const [rate, addresses, routine, urgent, onOtherInterface] of [
   })
 }
 
-test('layer2/frame-budget: both limits hold in each single second', () => {
+test('layer2/frame-budget: both limits hold in each single second', async () => {
   const burst = fc.record({ pauseMs: fc.nat(700), ifindex: fc.nat(2), frames: fc.nat(20) })
   const bursts = fc.array(burst, { maxLength: 60, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 40 }), fc.nat(10), bursts, (rate, addresses, all) => {
       const budget = new FrameBudget(rate, () => addresses)
       let now = 0

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ip, mac } from '../../../test/fakes/segment.ts'
 import { formatIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
@@ -101,7 +101,7 @@ for (const [what, frame, expected] of [
   })
 }
 
-test('layer2/host-probe: any bytes are a reply or have a drop reason', () => {
+test('layer2/host-probe: any bytes are a reply or have a drop reason', async () => {
   const damaged = [REPLY, ADVERTISEMENT].map(hex).flatMap((good) => [
     fc
       .tuple(
@@ -114,7 +114,7 @@ test('layer2/host-probe: any bytes are a reply or have a drop reason', () => {
         return bytes.subarray(0, length)
       }),
   ])
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 120 }), ...damaged), (bytes) => {
       const host = decodeProbeReply(bytes)
       assert.ok(host.ok || host.reason.length > 0)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { getHeapStatistics } from 'node:v8'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   decodeArp,
   decodeEthernet,
@@ -187,9 +187,9 @@ test('layer2/responder: for a VIP in handover only the answer to a DAD probe ove
   }
 })
 
-test('layer2/responder: any bytes get a reply or a drop reason', () => {
+test('layer2/responder: any bytes get a reply or a drop reason', async () => {
   const body = fc.uint8Array({ maxLength: 120 })
-  fc.assert(
+  await fc.assert(
     fc.property(body, fc.constantFrom(0x0806, 0x86dd), (noise, type) => {
       const frame = Uint8Array.of(...OWN_MAC, ...CLIENT_MAC, type >> 8, type & 0xff, ...noise)
       const reason = responder.respond(toFrameBuffer(frame), eth0, vips)
@@ -208,11 +208,11 @@ test('layer2/responder: does not read the buffer beyond the frame', () => {
   }
 })
 
-test('layer2/responder: answers for the requested one of many VIPs', () => {
+test('layer2/responder: answers for the requested one of many VIPs', async () => {
   const many = Array.from({ length: 500 }, (_, i) => [`10.9.${i >> 8}.${i & 255}`, `fd09::${i}`])
   const table = new VipTable(many.flat().map((ip) => ({ ip, interfaces: 'all' })))
   const index = fc.nat(many.length - 1)
-  fc.assert(
+  await fc.assert(
     fc.property(index, fc.boolean(), (i, isIpv4) => {
       const [ipv4 = '', ipv6 = ''] = many[i] ?? []
       const requested = isIpv4 ? ipv4 : ipv6

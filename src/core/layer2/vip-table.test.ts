@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { formatIp, ipToBytes } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { VipTable } from './vip-table.ts'
@@ -18,8 +18,8 @@ const getFromBytes = (table: VipTable, ip: Ip) => {
   return ip.family === 4 ? table.getIpv4At(view, 2) : table.getIpv6At(view, 2)
 }
 
-test('layer2/vip-table: a VIP is found by its text and by its bytes in a frame until it is deleted', () => {
-  fc.assert(
+test('layer2/vip-table: a VIP is found by its text and by its bytes in a frame until it is deleted', async () => {
+  await fc.assert(
     fc.property(ips, ([first, ...others]) => {
       const all = first ? [first, ...others] : []
       const table = new VipTable(all.map((ip) => ({ ip: formatIp(ip), interfaces: 'all' })))

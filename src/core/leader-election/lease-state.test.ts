@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { LeaseState, LONG_LEASE, SHORT_LEASE } from './lease-state.ts'
 import type { LeaseSpec } from './lease-state.ts'
 
@@ -157,7 +157,7 @@ test('lease-state: a shorter duration applies from the write on, even without a 
  * Simulates two replicas with different clocks and an API server with optimistic concurrency. Requests and
  * responses are slow or get lost.
  */
-test('lease-state: two replicas never hold the Lease at the same time', () => {
+test('lease-state: two replicas never hold the Lease at the same time', async () => {
   // Mostly small delays: the long Lease ends only after a minute without a late renewal.
   const ms = (max: number, usualMax: number) =>
     fc.oneof({ weight: 20, arbitrary: fc.nat(usualMax) }, { weight: 1, arbitrary: fc.nat(max) })
@@ -167,7 +167,7 @@ test('lease-state: two replicas never hold the Lease at the same time', () => {
     result: fc.constantFrom('ok', 'ok', 'ok', 'lost-before', 'lost-after'),
     takes: ms(14_000, 500),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), fc.nat(1e6), (steps, skew) => {
       const members = [new LeaseState('a'), new LeaseState('b')] as const
       const server = { spec: {} as LeaseSpec, version: 0 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { BroadcastQueue } from './broadcast-queue.ts'
 
 const bytes = (length: number, fill = 0) => new Uint8Array(length).fill(fill)
@@ -62,12 +62,12 @@ class Model {
   }
 }
 
-test('memberlist/broadcast-queue: behaves like a list that is sorted each time', () => {
+test('memberlist/broadcast-queue: behaves like a list that is sorted each time', async () => {
   const step = fc.oneof(
     fc.record({ member: fc.integer({ max: 9, min: 0 }), length: fc.nat(12) }),
     fc.record({ budget: fc.nat(60), limit: fc.integer({ min: 1, max: 5 }) }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), fc.nat(3), (steps, overhead) => {
       const queue = new BroadcastQueue()
       const model = new Model()

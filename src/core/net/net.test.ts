@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { compareIp, formatIp, ipFromBytes, ipToBytes, parseIp } from './ip.ts'
 import type { Ip } from './ip.ts'
 import { formatMac, parseMac } from './mac.ts'
@@ -48,8 +48,8 @@ for (const text of [
     assert.equal(parseIp(text), undefined))
 }
 
-test('net/ip: text and bytes round-trip', () => {
-  fc.assert(
+test('net/ip: text and bytes round-trip', async () => {
+  await fc.assert(
     fc.property(anyIp, (ip) => {
       assert.deepEqual(parseIp(formatIp(ip)), ip)
       assert.deepEqual(ipFromBytes(ipToBytes(ip)), ip)
@@ -62,8 +62,8 @@ test('net/ip: only 4 or 16 bytes are an address', () => {
     assert.equal(ipFromBytes(new Uint8Array(length)), undefined)
 })
 
-test('net/ip: parsing never throws', () => {
-  fc.assert(fc.property(fc.string(), (text) => void parseIp(text)))
+test('net/ip: parsing never throws', async () => {
+  await fc.assert(fc.property(fc.string(), (text) => void parseIp(text)))
 })
 
 for (const [text, range, size] of [
@@ -111,11 +111,11 @@ for (const [text, problem] of [
   })
 }
 
-test('net/ip-range: ranges overlap if they share an address, in either order', () => {
+test('net/ip-range: ranges overlap if they share an address, in either order', async () => {
   const range = fc
     .tuple(fc.bigInt(0n, 300n), fc.bigInt(0n, 40n))
     .map(([first, more]) => ({ family: 4 as const, first, last: first + more }))
-  fc.assert(
+  await fc.assert(
     fc.property(range, range, (a, b) => {
       let shared = false
       for (let value = a.first; value <= a.last; value++) {
@@ -127,8 +127,8 @@ test('net/ip-range: ranges overlap if they share an address, in either order', (
   )
 })
 
-test('net/ip: comparing in the other order gives the opposite result', () => {
-  fc.assert(
+test('net/ip: comparing in the other order gives the opposite result', async () => {
+  await fc.assert(
     fc.property(anyIp, anyIp, (a, b) => assert.equal(compareIp(a, b), -compareIp(b, a) + 0)),
   )
 })

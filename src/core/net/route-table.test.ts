@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ip } from '../../../test/fakes/services.ts'
 import { formatIp } from './ip.ts'
 import {
@@ -48,11 +48,11 @@ test('net/route-table: the longest prefix wins, then the lowest metric', () => {
   assert.equal(findInterfaceTo(ip('fd00:18:0:1::9'), onLink), undefined)
 })
 
-test('net/route-table: accepts any text', () => {
+test('net/route-table: accepts any text', async () => {
   const line = fc.array(fc.constantFrom('00000000', '0', 'x', ZERO, '00', '0102030'), {
     maxLength: 12,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(line, (fields) => {
       const text = fields.join(' ')
       for (const ip of parseDefaultGateways(text, text)) assert.ok(formatIp(ip))

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeDeadNodes, encodeDeadNodes } from './dead-nodes-message.ts'
 
 const bytes = (hex: string) => new Uint8Array(Buffer.from(hex.replaceAll(' ', ''), 'hex'))
@@ -42,8 +42,8 @@ for (const [spaced, reason] of [
   })
 }
 
-test('wire/dead-nodes: any bytes give nodes or a drop reason', () => {
-  fc.assert(
+test('wire/dead-nodes: any bytes give nodes or a drop reason', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (rest) => {
       decodeDeadNodes(Uint8Array.of(0x62, 0x64, 1, ...rest))
     }),

@@ -1,7 +1,7 @@
 /** One controller and the reports of all speakers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { GONE_MS } from './dead-nodes.ts'
 import { NodeFailures } from './node-failures.ts'
 import type { ClusterState, LifeSign } from './node-failures.ts'
@@ -180,8 +180,8 @@ const step = fc.oneof(
   fc.record({ falseAlarm: fc.constantFrom(...NODES) }),
 )
 
-test('node-failure/node-failures: at most one of five nodes in a minute, no silent one after false alarms', () => {
-  fc.assert(
+test('node-failure/node-failures: at most one of five nodes in a minute, no silent one after false alarms', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const controller = new Controller()
       const removed: { node: string; at: number }[] = []

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parsePodEndpoints, planRemoval } from './removal.ts'
 import type { PodEndpoints } from './removal.ts'
 
@@ -53,8 +53,8 @@ const slices = fc.array(
   }),
 )
 
-test('node-failure/removal: no Service loses its last ready endpoint', () => {
-  fc.assert(
+test('node-failure/removal: no Service loses its last ready endpoint', async () => {
+  await fc.assert(
     fc.property(slices, fc.subarray(['w1', 'w4']), (generated, dead) => {
       // A pod has one node and is ready in all slices or in none.
       const pods = new Map<string, { node: string; ready: boolean }>(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseConfig } from '../config/parse/config.ts'
 import { translate } from './translate.ts'
 import type { TranslatedObject } from './translation.ts'
@@ -77,8 +77,8 @@ const NODES = ['', 'r1', 'R1', 'r_1'].flatMap((rack) =>
 
 const byName = { selector: (it: { metadata: { name: string } }) => it.metadata.name }
 
-test('openelb: all translated objects are a valid configuration, or a note gives the reason', () => {
-  fc.assert(
+test('openelb: all translated objects are a valid configuration, or a note gives the reason', async () => {
+  await fc.assert(
     fc.property(
       fc.uniqueArray(anyEip, byName),
       fc.uniqueArray(anyConf, byName),

@@ -1,7 +1,7 @@
 /** ARP, with frames recorded between two Linux kernels on a veth pair. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeArp, decodeEthernet } from '../../../test/fakes/frames.ts'
 import { CLIENT_MAC, OWN_MAC, ZERO_MAC, ip } from '../../../test/fakes/segment.ts'
 import type { Ip } from '../net/ip.ts'
@@ -88,21 +88,21 @@ test('wire/arp: a probe has no sender address', () => {
 const mac = fc.uint8Array({ minLength: 6, maxLength: 6 })
 const ipv4 = fc.bigInt(0n, 2n ** 32n - 1n).map((value): Ip => ({ family: 4, value }))
 
-test('wire/arp: decodes what it encodes', () => {
+test('wire/arp: decodes what it encodes', async () => {
   const operation = fc.constantFrom('request' as const, 'reply' as const)
   const packets = fc.record(
     { operation, senderMac: mac, senderIp: ipv4, targetMac: mac, targetIp: ipv4 },
     { noNullPrototype: true },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(packets, mac, (value, destination) => {
       assert.deepEqual(decodeArp(payloadOf(encodeArp(value, destination))), { ok: true, value })
     }),
   )
 })
 
-test('wire/arp: any bytes give a packet or a drop reason', () => {
-  fc.assert(
+test('wire/arp: any bytes give a packet or a drop reason', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 120 }), (noise) => {
       for (const decoded of [decodeEthernet(noise), decodeArp(noise)]) {
         assert.ok(decoded.ok || decoded.reason.length > 0)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ip } from '../../../test/fakes/segment.ts'
 import { decodeUdp, encodeEcho } from './bfd-echo.ts'
 
@@ -18,7 +18,7 @@ test('wire/bfd-echo: source and destination are the sender', () => {
   })
 })
 
-test('wire/bfd-echo: decodes any bytes without an error', () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => void decodeUdp(bytes)))
+test('wire/bfd-echo: decodes any bytes without an error', async () => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => void decodeUdp(bytes)))
   assert.equal(decodeUdp(encodeEcho(ip('192.0.2.1'), 1).subarray(1)), undefined)
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeBfd, encodeBfd } from './bfd.ts'
 import type { BfdDropReason, BfdPacket } from './bfd.ts'
 
@@ -64,8 +64,8 @@ test('wire/bfd: names what is wrong with a packet', () => {
     assert.deepEqual(decodeBfd(bytesOf(hex)), { ok: false, reason })
 })
 
-test('wire/bfd: decodes any bytes without an error', () => {
-  fc.assert(
+test('wire/bfd: decodes any bytes without an error', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       const packet = decodeBfd(Uint8Array.from([0x20, 0xc0, 3, 24, ...bytes]))
       if (packet.ok) assert.ok(packet.value.discriminator > 0)

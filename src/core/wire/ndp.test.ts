@@ -1,7 +1,7 @@
 /** Neighbor discovery, with frames recorded between two Linux kernels on a veth pair. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeEthernet, decodeNeighbor } from '../../../test/fakes/frames.ts'
 import { CLIENT_MAC, OWN_MAC, ip } from '../../../test/fakes/segment.ts'
 import type { Ip } from '../net/ip.ts'
@@ -142,7 +142,7 @@ test('wire/ndp: the solicited-node group and its MAC end like the address', () =
 const mac = fc.uint8Array({ minLength: 6, maxLength: 6 })
 const unicast = fc.bigInt(1n, (0xffn << 120n) - 1n).map((value): Ip => ({ family: 6, value }))
 
-test('wire/ndp: decodes what it encodes', () => {
+test('wire/ndp: decodes what it encodes', async () => {
   const messages = fc.record(
     {
       kind: fc.constant('advertisement' as const),
@@ -155,7 +155,7 @@ test('wire/ndp: decodes what it encodes', () => {
     },
     { noNullPrototype: true },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(messages, mac, mac, (value, source, destination) => {
       const decoded = decodeNeighbor(payloadOf(encodeNeighbor(value, source, destination)))
       assert.deepEqual(decoded, { ok: true, value })
@@ -163,12 +163,12 @@ test('wire/ndp: decodes what it encodes', () => {
   )
 })
 
-test('wire/ndp: any bytes and any damaged packet give a message or a drop reason', () => {
+test('wire/ndp: any bytes and any damaged packet give a message or a drop reason', async () => {
   const offset = fc.nat(packet.length - 1)
   const damaged = fc
     .tuple(offset, fc.nat(255), fc.nat(packet.length))
     .map(([at, value, length]) => patch(at, value).subarray(0, length))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 120 }), damaged), (bytes) => {
       const decoded = decodeNeighbor(bytes)
       assert.ok(decoded.ok || decoded.reason.length > 0)

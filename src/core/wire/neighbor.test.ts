@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseIp } from '../net/ip.ts'
 import { decodeNeighborState, encodeNeighborRequest } from './neighbor.ts'
 
@@ -39,8 +39,8 @@ test('wire/neighbor: decodes the state', () => {
   assert.equal(decodeNeighborState(reply('0200', '0100')), undefined)
 })
 
-test('wire/neighbor: decodes any bytes', () => {
-  fc.assert(
+test('wire/neighbor: decodes any bytes', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => void decodeNeighborState(bytes)),
   )
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   decodeCounter,
   decodeTableHandle,
@@ -35,9 +35,9 @@ for (const [what, reply, expected] of [
   })
 }
 
-test('wire/nftables: any attributes give a handle or none', () => {
+test('wire/nftables: any attributes give a handle or none', async () => {
   const header = hex('00000000 000a 0000 00000000 00000000 02000001')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ max: 12, maxLength: 64 }), (attributes) => {
       const handle = decodeTableHandle(Uint8Array.of(...header, ...attributes))
       assert.ok(handle === undefined || handle >= 0n)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeQdiscMessages } from './qdiscs.ts'
 import { encodeDumpRequest } from './rtnetlink.ts'
 
@@ -49,9 +49,9 @@ for (const [what, message] of [
   })
 }
 
-test('wire/qdiscs: damaged bytes give messages or a drop reason', () => {
+test('wire/qdiscs: damaged bytes give messages or a drop reason', async () => {
   const good = hex(MQ + FQ_BELOW_MQ + FQ_CODEL + DONE)
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.nat(good.length - 1), fc.nat(255)), { maxLength: 4 }),
       fc.nat(good.length),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeRouterMessage, encodeRouterMessage } from './router-discovery.ts'
 
 const hex = (text: string) => new Uint8Array(Buffer.from(text.replaceAll(/\s/g, ''), 'hex'))
@@ -33,11 +33,11 @@ for (const [what, bytes, expected] of [
   })
 }
 
-test('wire/router-discovery: any bytes give a value or a reason', () => {
+test('wire/router-discovery: any bytes give a value or a reason', async () => {
   const bytes = fc
     .tuple(fc.constantFrom(133, 134), fc.uint8Array({ maxLength: 80 }))
     .map(([type, rest]) => Uint8Array.of(type, 0, ...rest))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(bytes, fc.uint8Array({ maxLength: 80 })), (message) => {
       const result = decodeRouterMessage(message)
       assert.ok(result.ok ? result.value.length > 0 : result.reason.length > 0)

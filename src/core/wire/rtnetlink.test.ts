@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { selectAnnouncingInterfaces } from '../layer2/announcing-interfaces.ts'
 import { LinkTable } from '../net/links.ts'
 import { parseIp } from '../net/ip.ts'
@@ -97,9 +97,9 @@ for (const [what, message] of [
   })
 }
 
-test('wire/rtnetlink: damaged bytes give messages or a drop reason', () => {
+test('wire/rtnetlink: damaged bytes give messages or a drop reason', async () => {
   const good = hex(ADDRESSES + LINK)
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.nat(good.length - 1), fc.nat(255)), { maxLength: 4 }),
       fc.nat(good.length),

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeUnusualNeighbor } from './neighbor.ts'
 import { decodeRoute } from './route.ts'
 import { decodeHeaders } from './traced-headers.ts'
 
-test('wire/traced-headers: the decoders of a trace accept any bytes', () => {
+test('wire/traced-headers: the decoders of a trace accept any bytes', async () => {
   const bytes = fc.array(fc.constantFrom(0, 1, 3, 6, 17, 24, 58, 135, 0x45, 0x60, 0xff), {
     maxLength: 120,
     size: 'max',
   })
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, (values) => {
       const packet = Uint8Array.from(values)
       for (const etherType of [0x0800, 0x0806, 0x86dd]) decodeHeaders(etherType, packet)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeUtf8, encodeUtf8 } from './utf8.ts'
 
 for (const [what, bytes, text] of [
@@ -20,8 +20,8 @@ for (const [what, bytes, text] of [
   })
 }
 
-test('memberlist/utf8: every text has exactly one encoding', () => {
-  fc.assert(
+test('memberlist/utf8: every text has exactly one encoding', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 8 }), (bytes) => {
       const text = decodeUtf8(bytes)
       if (text !== undefined) assert.deepEqual(encodeUtf8(text), bytes)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { service } from '../../../test/fakes/snapshot.ts'
 import { parseService } from '../../core/config/kubernetes-objects.ts'
 import type { Service } from '../../core/config/model.ts'
@@ -25,8 +25,8 @@ const services = fc.array(request, { minLength: 1 }).map((all) =>
   }),
 )
 
-test('sharing conflicts: the index finds the first of each kind, as a comparison with all holders does', () => {
-  fc.assert(
+test('sharing conflicts: the index finds the first of each kind, as a comparison with all holders does', async () => {
+  await fc.assert(
     fc.property(services, (all) => {
       // The first Service only requests the address.
       const holders = all.slice(1)

@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { checkList, paragraph, renderText, wrap } from './text.ts'
 
-test('report/text: wrap loses no text, and only single words are longer than a line', () => {
+test('report/text: wrap loses no text, and only single words are longer than a line', async () => {
   const texts = fc.string({ unit: fc.constantFrom('a', ' '), maxLength: 60 })
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.integer({ min: 0, max: 30 }), (text, width) => {
       const lines = wrap(text, width)
       assert.equal(lines.join(' '), text)

@@ -23,7 +23,7 @@ before(async () => {
   server = createServer((socket) => {
     const peer = new BgpPeer({ asn: 64501 })
     connections.push({ peer, socket })
-    socket.on('data', (bytes) => socket.write(peer.receive(bytes)))
+    socket.on('data', (bytes: Buffer) => socket.write(peer.receive(bytes)))
   })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')

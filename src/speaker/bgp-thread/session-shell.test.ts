@@ -54,7 +54,7 @@ async function startSession(t: TestContext, clock: Clock = systemClock) {
   const server = createServer((socket) => {
     connections.push(socket)
     const peer = new BgpPeer({ asn: 64501 })
-    socket.on('data', (bytes) => socket.write(peer.receive(bytes)))
+    socket.on('data', (bytes: Buffer) => socket.write(peer.receive(bytes)))
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.after(() => server.close())

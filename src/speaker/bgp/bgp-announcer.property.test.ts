@@ -1,7 +1,7 @@
 /** After each change, a running speaker has the same routes, explanations and forwarded addresses as one that evaluates everything. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { followChanges, namespace, setUp } from '../../../test/fakes/bgp-announcer.ts'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
@@ -206,7 +206,7 @@ test('speaker/bgp-announcer: evaluating only the affected Services gives the sam
     maxLength: 25,
   })
   await fc.assert(
-    fc.asyncProperty(fc.tuple(...objectChanges), bursts, async (first, later) => {
+    fc.property(fc.tuple(...objectChanges), bursts, async (first, later) => {
       const world = await setUp()
       const forwarding = createForwarding(world)
       world.followers.push(forwarding)

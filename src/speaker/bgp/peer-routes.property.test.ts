@@ -1,7 +1,7 @@
 /** Routers that get only changes, through the BGP thread, have the routes that a merge of all Services gives. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SETTINGS } from '../../../test/fakes/bgp-link.ts'
 import { BgpPeer } from '../../../test/fakes/bgp-peer.ts'
 import { route, toPeerRoutes } from '../../../test/fakes/bgp-routes.ts'
@@ -150,7 +150,7 @@ function mergeAll(
 test('speaker/peer-routes: after any changes and resets, routers have the merged routes of all Services', async () => {
   const bursts = fc.array(fc.array(step, { minLength: 1, maxLength: 4 }), { minLength: 20 })
   await fc.assert(
-    fc.asyncProperty(peersStep, bursts, async (first, later) => {
+    fc.property(peersStep, bursts, async (first, later) => {
       const { sessions, routers, settle, clock, failThread } = startSessions()
       const distributor = new RouteDistributor()
       const services = new Map<string, ServiceRoutes>()

@@ -1,7 +1,7 @@
 /** The controller and the plugin read the flags of a speaker from its pod, and must get what it runs with. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseFlags } from '../../adapters/process/flags.ts'
 import { listArguments, readComponentFlags } from '../../core/cluster-objects/pod-flags.ts'
 import { FLAGS } from './flags.ts'
@@ -21,7 +21,7 @@ const variables = fc.dictionary(
   value,
 )
 
-test('speaker/flags: the flags that are read from a pod are those that its speaker runs with', () => {
+test('speaker/flags: the flags that are read from a pod are those that its speaker runs with', async () => {
   const property = fc.property(fc.array(argument), variables, (list, variables) => {
     const parsed = parseFlags(FLAGS, list.flat(), variables)
     assert.ok(parsed.ok)
@@ -34,5 +34,5 @@ test('speaker/flags: the flags that are read from a pod are those that its speak
       connectionForwarding: parsed.values['connection-forwarding'],
     })
   })
-  fc.assert(property, { seed: 1, numRuns: 1000 })
+  await fc.assert(property, { seed: 1, numRuns: 1000 })
 })

@@ -1,7 +1,7 @@
 /** Partial plans leave the same table in the kernel as the plan of a whole one, with less work. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ready, setUp as setUpObjects } from '../../../test/fakes/bgp-announcer.ts'
 import { VIP, dead, setUp as setUpClient, silent } from '../../../test/fakes/forwarding-client.ts'
 import { NO_FAILURES } from '../../../test/fakes/forwarding-state.ts'
@@ -243,7 +243,7 @@ test('speaker/partial-plans: the plan of a whole table changes nothing after the
   let changes = 0
   const rounds = fc.array(round, { minLength: 12, maxLength: 12 })
   await fc.assert(
-    fc.asyncProperty(fc.boolean(), rounds, async (hasBgp, rounds) => {
+    fc.property(fc.boolean(), rounds, async (hasBgp, rounds) => {
       const world = await setUp(hasBgp)
       const { client, clock, settle, describe, filter } = world
       const planAll = async () => {

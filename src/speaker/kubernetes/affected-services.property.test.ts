@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { computeChanges } from '../../../test/fakes/candidate-table.ts'
 import { PODS, service } from '../../../test/fakes/services.ts'
 import {
@@ -238,7 +238,7 @@ function checkHistory(steps: readonly (readonly [Step, isBatched: boolean])[]): 
   }
 }
 
-test('speaker/affected-services: after any changes, the results are those of evaluating all Services', () => {
+test('speaker/affected-services: after any changes, the results are those of evaluating all Services', async () => {
   const start = fc.tuple(
     poolStep,
     poolStep,
@@ -248,7 +248,7 @@ test('speaker/affected-services: after any changes, the results are those of eva
     serviceStep,
   )
   const history = fc.array(fc.tuple(step, rarely), { minLength: 15, maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(start, history, (first, steps) =>
       checkHistory([...first.map((it) => [it, false] as const), ...steps]),
     ),

@@ -1,7 +1,7 @@
 /** For any Services and endpoints, all speakers elect one owner of each address: a node that can serve most of them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { computeChanges } from '../../../test/fakes/candidate-table.ts'
 import { service } from '../../../test/fakes/services.ts'
 import type { Endpoint, Service } from '../../core/config/model.ts'
@@ -91,8 +91,8 @@ function countServed(node: string, ip: string, inputs: readonly Input[]): readon
   return [states.length, states.filter(({ isReady }) => isReady).length]
 }
 
-test('speaker/candidate-table: all speakers elect the same owner of an address, which serves most of its Services', () => {
-  fc.assert(
+test('speaker/candidate-table: all speakers elect the same owner of an address, which serves most of its Services', async () => {
+  await fc.assert(
     fc.property(scenario, ({ services, usable }) => {
       const inputs = services.map(({ endpoints, ...over }, i) => ({
         service: service(`s${i}`, over),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { OwnerView } from '../messages/messages.ts'
 import { ReportedOwners } from './reported-owners.ts'
 
@@ -17,8 +17,8 @@ const report = fc.record({
   views: fc.uniqueArray(view, { selector: (it) => it.service }),
 })
 
-test('speaker/reported-owners: a report concerns exactly the Services whose owners differ from before', () => {
-  fc.assert(
+test('speaker/reported-owners: a report concerns exactly the Services whose owners differ from before', async () => {
+  await fc.assert(
     fc.property(fc.array(report, { minLength: 10 }), (reports) => {
       const reported = new ReportedOwners()
       const listOf = (service: string) =>

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { buildCrd } from '../../../src/core/config/crd/build-crd.ts'
 import { OPENELB_RESOURCES } from '../../../src/core/openelb/crd/resources.ts'
 import { until } from '../../support/lab/timing/until.ts'
@@ -98,7 +98,7 @@ test('openelb: adopt removes the labels of pools, advertisements, peers and Secr
 })
 
 test('convert: converts a file as the API server would store it, or refuses it, too', async () => {
-  const cases = fc.sample(anyObject, { seed: 1, numRuns: 300 })
+  const cases = await fc.sample(anyObject, { seed: 1, numRuns: 300 })
   const texts = cases.map(
     ({ kind, lines }, i) =>
       `apiVersion: network.kubesphere.io/v1alpha2\nkind: ${kind}\nmetadata:\n  name: o${i}\n${lines}`,
@@ -141,7 +141,7 @@ test('convert: converts a file as the API server would store it, or refuses it, 
 })
 
 test('convert: the API server gets the passwords that MetalLB had', async () => {
-  const passwords = fc.sample(anyText, { seed: 1, numRuns: 200 })
+  const passwords = await fc.sample(anyText, { seed: 1, numRuns: 200 })
   const peers = passwords.map((password, i) => ({
     'my-asn': 1,
     'peer-asn': 2,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, afterEach, before, test } from 'node:test'
 import { connect } from 'node:tls'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { systemClock } from '../../../src/adapters/process/clock.ts'
 import type { Cluster, KubeObject, NewObject, Resource } from '../../../src/ports/cluster.ts'
 import {
@@ -411,7 +411,7 @@ test('webhooks: accept the objects of an installation in any order, with the sam
   const any = fc.shuffledSubarray([...INSTALLATION], { minLength: INSTALLATION.length })
   try {
     await fc.assert(
-      fc.asyncProperty(any, async (order) => {
+      fc.property(any, async (order) => {
         for (const [resource, object] of order) await cluster.create(resource, object)
         const end = await until('addresses of both Services', async () => {
           const end = await readObjects()

@@ -1,7 +1,7 @@
 /** Random files as users write them, and what kubectl and the API server make of them. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { run } from '../../../tools/host/processes.ts'
 import { binaries } from '../../support/lab/software/binaries.ts'
 import type { ApiServer } from './api-server.ts'

@@ -72,7 +72,7 @@ test('release: the provenance names commit, base image and builder', () => {
   const request = parseRequest(['--version=1.2.3', '--registry=r.example.com/team/'], 'out')
   assert.equal(request.registry, 'r.example.com/team')
   const sources = { folder: '', commit: 'c'.repeat(40), epoch: 1 }
-  const base = `docker.io/library/node:24@sha256:${'b'.repeat(64)}`
+  const base = `docker.io/library/node:26@sha256:${'b'.repeat(64)}`
   const github = {
     GITHUB_SERVER_URL: 'https://github.com',
     GITHUB_REPOSITORY: 'o/r',
@@ -89,7 +89,7 @@ test('release: the provenance names commit, base image and builder', () => {
   assert.deepEqual(subject, [{ name: 'a', digest: { sha256: '00' } }])
   assert.deepEqual(predicate.buildDefinition.resolvedDependencies, [
     { uri: 'git+https://github.com/o/r', digest: { gitCommit: sources.commit } },
-    { uri: 'docker://docker.io/library/node:24', digest: { sha256: 'b'.repeat(64) } },
+    { uri: 'docker://docker.io/library/node:26', digest: { sha256: 'b'.repeat(64) } },
   ])
   assert.match(predicate.runDetails.builder.id, /release\.yml@refs\/tags\/v1\.2\.3$/)
 })

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type * as sharedAddress from '../../../src/core/election/candidates/shared-address.ts'
 import type * as commonRule from '../../../src/core/election/choice/common-rule.ts'
 import type * as eligibleMembers from '../../../src/core/election/members/eligible-members.ts'
@@ -118,5 +118,5 @@ test(`compat: with any members and candidates, speakers of ${RELEASE} elect the 
     const asReleased = candidates.map((it) => ({ ...it, home: it.home && { node: it.home } }))
     assert.deepEqual(elect('present', candidates), elect(RELEASE, asReleased))
   })
-  fc.assert(property, { seed: 1, numRuns: 10_000 })
+  await fc.assert(property, { seed: 1, numRuns: 10_000 })
 })

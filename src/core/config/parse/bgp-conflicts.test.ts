@@ -1,7 +1,7 @@
 /** Compares the checks between BGP objects, and results that are used again, with the plain computation. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { ConfigProblem } from '../config-problem.ts'
 import { anySelectorMatches } from '../label-selector.ts'
 import type { Labels } from '../label-selector.ts'
@@ -60,8 +60,8 @@ const findPairs = (problems: readonly ConfigProblem[]) =>
     return other ? `${object.slice(-2)} ${other}` : []
   })
 
-test('config/bgp-conflicts: finds the duplicate peers of each node', () => {
-  fc.assert(
+test('config/bgp-conflicts: finds the duplicate peers of each node', async () => {
+  await fc.assert(
     fc.property(fc.record({ bgpPeers, nodes }), (objects) => {
       const { peers, problems } = parse(objects)
       const expected = new Map<string, string>()
@@ -81,8 +81,8 @@ test('config/bgp-conflicts: finds the duplicate peers of each node', () => {
   )
 })
 
-test('config/bgp-conflicts: finds each pair of advertisements that disagree about a route', () => {
-  fc.assert(
+test('config/bgp-conflicts: finds each pair of advertisements that disagree about a route', async () => {
+  await fc.assert(
     fc.property(fc.record({ bgpAdvertisements, nodes }), (objects) => {
       const { advertisements, problems } = parse(objects)
       const disagree = (a: BgpAdvertisement, b: BgpAdvertisement) =>
@@ -101,7 +101,7 @@ test('config/bgp-conflicts: finds each pair of advertisements that disagree abou
   )
 })
 
-test('config/bgp: objects that it has seen give the same result as their copies, whatever they refer to', () => {
+test('config/bgp: objects that it has seen give the same result as their copies, whatever they refer to', async () => {
   const alias = fc.record({ name: fc.constant('alias'), value: fc.constantFrom('1:1', '2:2', 'x') })
   const others = fc.record({
     communities: objectsOf(fc.record({ communities: fc.tuple(alias) })),
@@ -109,7 +109,7 @@ test('config/bgp: objects that it has seen give the same result as their copies,
     nodes,
   })
   const versions = fc.array(fc.tuple(others, fc.subarray(POOLS)))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ bgpPeers, bgpAdvertisements }), versions, (kept, list) => {
       for (const [rest, pools] of list) {
         const objects = { ...kept, ...rest }

@@ -1,7 +1,7 @@
 /** Validation of BGP objects, one table row for each rule. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { ConfigObjects } from './config.ts'
 import { parseConfig } from './config.ts'
 import { shortestPrefixLength } from './bgp-advertisement.ts'
@@ -278,12 +278,12 @@ test('config/bgp: only problems that a later object can solve are transient', ()
   )
 })
 
-test('config/bgp: finds the largest prefix within a range', () => {
+test('config/bgp: finds the largest prefix within a range', async () => {
   const of = (first: bigint, last: bigint) => shortestPrefixLength({ family: 4, first, last })
   assert.equal(of(0x0a000000n, 0x0a0000ffn), 24)
   assert.equal(of(0x0a000001n, 0x0a0000ffn), 25)
   assert.equal(of(0x0a000001n, 0x0a000001n), 32)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.bigInt(0n, 1000n), fc.bigInt(0n, 1000n), (first, more) => {
       const size = 1n << BigInt(32 - of(first, first + more))
       const holds = (block: bigint) => {
@@ -311,9 +311,9 @@ for (const [text, expected] of [
   })
 }
 
-test('config/bgp: never throws, whatever the input', () => {
+test('config/bgp: never throws, whatever the input', async () => {
   const any = fc.array(fc.anything())
-  fc.assert(
+  await fc.assert(
     fc.property(any, any, any, any, (bgpPeers, bgpAdvertisements, bfdProfiles, communities) => {
       problems({ bgpPeers, bgpAdvertisements, bfdProfiles, communities })
     }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { formatRange } from '../../net/ip-range.ts'
 import type { Config } from '../model.ts'
 import { parseConfig } from './config.ts'
@@ -179,20 +179,20 @@ test('config: ignores white space around all texts', () => {
   assert.deepEqual(first?.nodeSelectors, [{ matchLabels: { a: 'b' } }])
 })
 
-test('config: the result does not depend on the order of the objects', () => {
+test('config: the result does not depend on the order of the objects', async () => {
   const order = fc.shuffledSubarray(three, { minLength: 3, maxLength: 3 })
   const ads = [ad({}, 'y'), ad({ ipAddressPools: ['a'] }, 'x')]
   const text = ({ pools, l2Advertisements }: Config) =>
     JSON.stringify([[...pools.keys()], l2Advertisements])
-  fc.assert(
+  await fc.assert(
     fc.property(order, (pools) => {
       assert.equal(text(good(pools, ads.toReversed())), text(good(three, ads)))
     }),
   )
 })
 
-test('config: never throws, whatever the input', () => {
-  fc.assert(
+test('config: never throws, whatever the input', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.anything()), fc.array(fc.anything()), (pools, l2Advertisements) => {
       parseConfig({ pools, l2Advertisements })
     }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { formatRange, rangeContains } from '../../net/ip-range.ts'
@@ -48,12 +48,12 @@ test('config/pool-overlaps: pools without overlaps have no such field', () => {
 const contains = (ranges: readonly IpRange[], ip: Ip) =>
   ranges.some((range) => rangeContains(range, ip))
 
-test('config/pool-overlaps: an address is in the ranges of one pool, or in the overlaps of several', () => {
+test('config/pool-overlaps: an address is in the ranges of one pool, or in the overlaps of several', async () => {
   const block = fc
     .tuple(fc.nat(30), fc.nat(8))
     .map(([first, more]) => [first, first + more] as const)
   const blocks = fc.array(block, { minLength: 1, maxLength: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(blocks, { maxLength: 5 }), (lists) => {
       const pools = Object.fromEntries(
         lists.map((list, i) => [`p${i}`, list.map(([a, b]) => `10.0.0.${a}-10.0.0.${b}`)]),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { NAMED_HOPS, TestRecords } from '../../../../test/fakes/address-records.ts'
 import { countBuckets } from './address-buckets.ts'
 import { AddressRecords } from './address-records.ts'
@@ -50,8 +50,8 @@ const change = fc.record({
   delaysMs: fc.tuple(...NODES.map(() => fc.integer({ min: 0, max: 900 }))),
 })
 
-test('data-path/address-records: connections survive changes that speakers see at different times', () => {
-  fc.assert(
+test('data-path/address-records: connections survive changes that speakers see at different times', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 7 }), (changes) => {
       const speakers = new Map(NODES.map((node) => [node, new TestRecords(node)]))
       const connections: { readonly bucket: number; readonly server: string }[] = []

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { assignBuckets } from './buckets.ts'
 import { BUCKETS } from '../forwarding-table.ts'
 
@@ -14,8 +14,8 @@ const weights = fc
 const count = (buckets: readonly string[], node: string) =>
   buckets.filter((it) => it === node).length
 
-test('data-path/buckets: the order of the facts does not matter', () => {
-  fc.assert(
+test('data-path/buckets: the order of the facts does not matter', async () => {
+  await fc.assert(
     fc.property(weights, (nodes) => {
       const reversed = new Map([['idle', 0], ...[...nodes].reverse()])
       assert.deepEqual(assignBuckets(reversed), assignBuckets(nodes))
@@ -23,8 +23,8 @@ test('data-path/buckets: the order of the facts does not matter', () => {
   )
 })
 
-test('data-path/buckets: shares follow the number of pods, to one bucket', () => {
-  fc.assert(
+test('data-path/buckets: shares follow the number of pods, to one bucket', async () => {
+  await fc.assert(
     fc.property(weights, (nodes) => {
       const buckets = assignBuckets(nodes)
       assert.equal(buckets.length, BUCKETS)
@@ -44,8 +44,8 @@ test('data-path/buckets: shares follow the number of pods, to one bucket', () =>
   assert.deepEqual(['w1', 'w2', 'w3'].map((node) => count(buckets, node)).sort(), [85, 85, 86])
 })
 
-test('data-path/buckets: a node that comes or goes moves few buckets of the others', () => {
-  fc.assert(
+test('data-path/buckets: a node that comes or goes moves few buckets of the others', async () => {
+  await fc.assert(
     fc.property(weights, (nodes) => {
       const others = new Map([...nodes].slice(1))
       const [node = ''] = nodes.keys()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { TestRecords } from '../../../../test/fakes/address-records.ts'
 
 const VIP = '172.18.0.10'
@@ -28,8 +28,8 @@ test('data-path/owner-history: each node asks the owner before it takes over', (
 
 const owners = fc.array(fc.constantFrom(...NODES), { minLength: 1, maxLength: 20 })
 
-test('data-path/owner-history: the latest four other owners, each once', () => {
-  fc.assert(
+test('data-path/owner-history: the latest four other owners, each once', async () => {
+  await fc.assert(
     fc.property(owners, (sequence) => {
       const nodes = histories()
       for (const owner of sequence) move(nodes, owner)
@@ -41,8 +41,8 @@ test('data-path/owner-history: the latest four other owners, each once', () => {
   )
 })
 
-test('data-path/owner-history: dead nodes get nothing until they own the address again', () => {
-  fc.assert(
+test('data-path/owner-history: dead nodes get nothing until they own the address again', async () => {
+  await fc.assert(
     fc.property(owners, fc.subarray(NODES), owners, (before, dead, after) => {
       const nodes = histories()
       for (const owner of before) move(nodes, owner)
@@ -77,8 +77,8 @@ test('data-path/owner-history: a new owner asks for UDP flows for two minutes, t
   assert.deepEqual([hasUdp('b', 11.9), hasUdp('b', 12.1), hasUdp('a', 20)], [1, 0, 1])
 })
 
-test('data-path/owner-history: a restarted speaker goes on where the last one stopped', () => {
-  fc.assert(
+test('data-path/owner-history: a restarted speaker goes on where the last one stopped', async () => {
+  await fc.assert(
     fc.property(owners, fc.constantFrom(...NODES), (sequence, name) => {
       const nodes = histories()
       for (const owner of sequence) move(nodes, owner)

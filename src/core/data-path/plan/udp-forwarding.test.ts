@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { UDP_FORWARDING } from '../../config/annotations.ts'
 import { parseIps } from '../../net/ip.ts'
 import { UdpForwarding } from './udp-forwarding.ts'
@@ -27,14 +27,14 @@ test('data-path/udp-forwarding: on a shared address, all Services with a UDP por
   assert.deepEqual(set('dns', service('UDP', 'true')), [true, false])
 })
 
-test('data-path/udp-forwarding: after any changes, the addresses are those of the last state', () => {
+test('data-path/udp-forwarding: after any changes, the addresses are those of the last state', async () => {
   const step = fc.record({
     key: fc.constantFrom('a', 'b', 'c'),
     protocol: fc.constantFrom('UDP', 'UDP', 'TCP'),
     value: fc.constantFrom('true', 'false'),
     ips: fc.subarray([VIP, '172.18.0.11']),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const udp = new UdpForwarding()
       const last = new Map<string, (typeof steps)[0]>()

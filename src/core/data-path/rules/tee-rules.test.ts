@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { ForwardingTable } from '../forwarding-table.ts'
 import { buildMovedConnections } from './moved-connections.ts'
 import { Marks } from './tee-rules.ts'
@@ -30,9 +30,9 @@ test('data-path/tee-rules: two rules for each node, whatever the number of addre
   assert.doesNotMatch(script, /dup to/)
 })
 
-test('data-path/tee-rules: marks without the bits of kube-proxy, and no two nodes with the same', () => {
+test('data-path/tee-rules: marks without the bits of kube-proxy, and no two nodes with the same', async () => {
   const nodes = fc.uniqueArray(fc.ipV4(), { maxLength: 300 })
-  fc.assert(
+  await fc.assert(
     fc.property(nodes, (nodes) => {
       const marks = new Marks()
       const values = nodes.map((node) => Number(marks.of(node)))

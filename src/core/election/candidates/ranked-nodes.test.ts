@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { countHashes } from '../../../../test/fakes/count-hashes.ts'
 import { electionOrder } from './order.ts'
 import { MAX_RANKED, RankedGroup } from './ranked-nodes.ts'
@@ -15,8 +15,8 @@ const change = fc.record({
   isBatched: fc.boolean(),
 })
 
-test('election/ranked-nodes: after any changes of a group, its order is that of a new election', () => {
-  fc.assert(
+test('election/ranked-nodes: after any changes of a group, its order is that of a new election', async () => {
+  await fc.assert(
     fc.property(fc.array(change), fc.subarray(NAMES), (changes, available) => {
       const group = { nodes: new Map(NAMES.map((name) => [name, { name, weight: 0 }])) }
       const ranked = new RankedGroup(group, IP)

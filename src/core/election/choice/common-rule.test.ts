@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { InterfaceStates } from '../../layer2/interface-states.ts'
 import type { EligibleMembers } from '../members/available-nodes.ts'
 import type { AddressCandidates } from '../candidates/eligibility.ts'
@@ -16,9 +16,9 @@ const ADDRESS: AddressCandidates = {
   interfaces: 'all',
 }
 
-test('election/common-rule: without bounded loads, a failure moves only the addresses of the failed node', () => {
+test('election/common-rule: without bounded loads, a failure moves only the addresses of the failed node', async () => {
   const names = fc.uniqueArray(fc.string({ minLength: 1 }), { minLength: 2, maxLength: 12 })
-  fc.assert(
+  await fc.assert(
     fc.property(names, fc.nat(11), (nodes, index) => {
       const candidates = [{ ...ADDRESS, nodes }]
       const usable = new Set(nodes)
@@ -119,7 +119,7 @@ test('election/common-rule: preference has priority over the load limit', () => 
   assert.deepEqual(new Set(owned.map(({ owner }) => owner)), new Set(['w2']))
 })
 
-test('election/common-rule: a change of one Service never moves the address of another', () => {
+test('election/common-rule: a change of one Service never moves the address of another', async () => {
   const address = fc.record({
     home: fc.constantFrom(...NODES, 'w9', undefined),
     nodes: fc.shuffledSubarray(NODES),
@@ -136,7 +136,7 @@ test('election/common-rule: a change of one Service never moves the address of a
     })
   const ownersOf = (candidates: readonly AddressCandidates[], eligible: EligibleMembers) =>
     new Map(electOwners(groupByAddress(candidates), eligible).map(({ ip, owner }) => [ip, owner]))
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(address, { minLength: 1, maxLength: 12 }),
       address,

@@ -1,7 +1,7 @@
 /** After a change of members, most addresses keep their owner: VipOwners updates only the others, and those that wait. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { PeerKind } from './handover-context.ts'
 import { Handover } from './handover.ts'
 
@@ -37,8 +37,8 @@ const sentBy = (handover: Handover) =>
     .send.map(({ to, message }) => [to, message.kind, ...message.ips.toSorted()].join(' '))
     .sort()
 
-test('election/handover: an update of the changed and the pending addresses is as good as one of all', () => {
-  fc.assert(
+test('election/handover: an update of the changed and the pending addresses is as good as one of all', async () => {
+  await fc.assert(
     fc.property(fc.array(event, { minLength: 1, maxLength: 20 }), (events) => {
       const kinds = new Map<string, PeerKind>(PEERS.map((name) => [name, 'bellwether']))
       const [some, all] = [0, 0].map(

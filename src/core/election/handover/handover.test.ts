@@ -1,7 +1,7 @@
 /** Handover between speakers that learn of a new owner at different times. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { HandoverMessage } from '../../wire/handover.ts'
 import { RELEASE_TIMEOUT_MS, REQUEST_TIMEOUT_MS } from './address-handover.ts'
 import type { PeerKind } from './handover-context.ts'
@@ -317,8 +317,8 @@ const step = fc.oneof(
 )
 const change = fc.record({ owner: fc.nat(2), steps: fc.array(step, { maxLength: 25 }) })
 
-test('election/handover: in any order of events there is always an answer, and one owner in the end', () => {
-  fc.assert(
+test('election/handover: in any order of events there is always an answer, and one owner in the end', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 4 }), (changes) => {
       const speakers = setUp()
       const names = [...speakers.all.keys()]

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { bestNodes, isBest } from './available-nodes.ts'
 import { electionOrder } from '../candidates/order.ts'
 import { mergeServices } from '../candidates/shared-address.ts'
@@ -39,8 +39,8 @@ const members = fc.record({
     .map((names) => new Map(names.map((name) => [name, new Map([['*', 'down' as const]])]))),
 })
 
-test('election/available-nodes: a node is the best if it is one of the best nodes', () => {
-  fc.assert(
+test('election/available-nodes: a node is the best if it is one of the best nodes', async () => {
+  await fc.assert(
     fc.property(fc.array(service, { minLength: 1, maxLength: 3 }), members, (services, members) => {
       const address = mergeServices('10.0.0.1', services)
       const best = [...bestNodes(address, members)]

@@ -1,7 +1,7 @@
 /** Framing of messages on a stream, and OPEN messages. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { NO_CAPABILITIES } from './capabilities.ts'
 import { MAX_BODY_LENGTH, MESSAGE_TYPE, MessageReader, encodeMessage } from './message.ts'
 import type { MessageKind } from './message.ts'
@@ -60,7 +60,7 @@ for (const [reason, field] of [
   })
 }
 
-test('bgp/message: reads what it encodes, in any chunks', () => {
+test('bgp/message: reads what it encodes, in any chunks', async () => {
   const bodyLength: Record<MessageKind, [min: number, max: number]> = {
     open: [10, MAX_BODY_LENGTH],
     update: [4, MAX_BODY_LENGTH],
@@ -72,7 +72,7 @@ test('bgp/message: reads what it encodes, in any chunks', () => {
     const [minLength, maxLength] = bodyLength[kind]
     return fc.tuple(fc.constant(kind), fc.uint8Array({ minLength, maxLength }))
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(message, { maxLength: 10 }), fc.integer({ min: 1 }), (messages, size) => {
       const stream = messages.flatMap(([kind, body]) => [...encodeMessage(kind, body)])
       const chunks: Uint8Array[] = []

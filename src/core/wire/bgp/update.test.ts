@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeUpdate } from '../../../../test/fakes/bgp-messages.ts'
 import { prefix } from '../../../../test/fakes/bgp-routes.ts'
 import { ip } from '../../../../test/fakes/segment.ts'
@@ -139,8 +139,8 @@ for (const [family, ofNextHop] of [
   [4, 6],
   [6, 6],
 ] as const) {
-  test(`bgp/update: IPv${family} by IPv${ofNextHop}: decodes what it encodes, in messages of limited size`, () => {
-    fc.assert(
+  test(`bgp/update: IPv${family} by IPv${ofNextHop}: decodes what it encodes, in messages of limited size`, async () => {
+    await fc.assert(
       fc.property(attributes(ofNextHop), prefixes(family), (value, all) => {
         const messages = encodeAdvertisements(value, all, 4)
         const updates = messages.map((body) => {
@@ -251,7 +251,7 @@ test('bgp/update: ignores unknown attributes, other families and host bits', () 
   assert.deepEqual(update.value.withdrawn, [])
 })
 
-test('bgp/update: any bytes give a value or a reason', () => {
+test('bgp/update: any bytes give a value or a reason', async () => {
   const [valid = new Uint8Array(4)] = encodeAdvertisements(
     { ...internal, communities: [1], largeCommunities: [[1, 2, 3]] },
     [prefix('10.0.0.0/8'), prefix('10.0.0.1')],
@@ -261,7 +261,7 @@ test('bgp/update: any bytes give a value or a reason', () => {
     .tuple(fc.nat(valid.length - 1), fc.nat(255), fc.integer({ min: 4, max: valid.length }))
     .map(([at, byte, length]) => valid.with(at, byte).subarray(0, length))
   const bytes = fc.oneof(fc.uint8Array({ minLength: 10, maxLength: 100 }), damaged)
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, (body) => {
       const update = decodeUpdate(body, 4)
       assert.ok(update.ok || update.reason.length > 0)

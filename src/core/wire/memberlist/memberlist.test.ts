@@ -1,7 +1,7 @@
 /** memberlist's wire format: known bytes and random bytes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { aesGcm } from '../../../adapters/sockets/aes-gcm.ts'
 import { legacyKey } from './keyring.ts'
 import { lzwDecode, lzwEncode } from './lzw.ts'

@@ -1,7 +1,7 @@
 /** Changes of some routes leave the same rules and elements in the kernel as the whole table. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { RequestFailed } from '../../../../src/adapters/http/local-request.ts'
 import { applyRouteChanges } from '../../../../src/core/data-path/forwarding-table.ts'
 import type {
@@ -58,7 +58,7 @@ const changes = fc.record({
 test('netns/route-changes: the kernel has the same as after the whole table', async () => {
   let table = EMPTY
   await filterOf('a').setTable(table)
-  for (const it of fc.sample(changes, 40)) {
+  for (const it of await fc.sample(changes, { numRuns: 40 })) {
     table = applyRouteChanges(table, it)
     await filterOf('a').changeRoutes(it)
     await filterOf('b').setTable(table)

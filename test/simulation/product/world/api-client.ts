@@ -97,7 +97,7 @@ function request<T>(deps: ApiClientDeps, send: SendRequest<T>, timeoutMs: number
 
 /** As in reflector.ts, a watch has recovered only when it has lasted so long. */
 const RECOVERY_MS = 5000
-/** As in ping-timeout.ts, a connection without any data is closed after this time. */
+/** A connection without answers to its pings is closed after at most this time (adapters/kubernetes/credentials.ts). */
 const SILENCE_MS = 45_000
 
 function startWatch(

@@ -63,7 +63,7 @@ const FOREIGN_BASE = `${NODE_IMAGE}-${FOREIGN}`
 async function buildForeignBase(): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'bellwether-base-'))
   try {
-    const name = `node-linux-${FOREIGN === 'amd64' ? 'x64' : FOREIGN}@24`
+    const name = `node-linux-${FOREIGN === 'amd64' ? 'x64' : FOREIGN}@26`
     const [tar = ''] = (await must(['npm', 'pack', '--silent', name], { cwd: folder })).split('\n')
     await must(['tar', '-xzf', tar, '--strip-components=2', 'package/bin/node'], { cwd: folder })
     const dockerfile = 'FROM scratch\nCOPY node /usr/local/bin/node\n'
@@ -79,6 +79,6 @@ export const pushBaseImage = ({ host }: Registry): Promise<string> =>
   locked('images', async () => {
     const native = await baseOrStandIn()
     if (!(await exists(FOREIGN_BASE))) await buildForeignBase()
-    const target = `${host}/library/node:24`
+    const target = `${host}/library/node:26`
     return `${target}@${await pushList([native, FOREIGN_BASE], target)}`
   })
