@@ -1,5 +1,6 @@
 /** The objects and the changes of each dimension. */
 import { ALLOW_SHARED_IP, LOAD_BALANCER_IPS } from '../../../src/core/config/annotations.ts'
+import type { Resource } from '../../../src/ports/cluster.ts'
 import * as kinds from '../../../src/ports/resources.ts'
 import type { Dimension } from './dimensions.ts'
 import { addressAt, range } from './growing-cluster.ts'
@@ -37,7 +38,7 @@ async function measureUnrelated({ cluster, programs }: Context): Promise<void> {
   await programs.measureRest()
 }
 
-async function tenants(context: Context): Promise<void> {
+async function tenants(context: Context, advertisements: Resource): Promise<void> {
   const { size, cluster, programs } = context
   const cidrOf = (i: number) => `${addressAt(10, 16 * i)}/28`
   const advertisementOf = (tenant: string) => ({
@@ -48,7 +49,7 @@ async function tenants(context: Context): Promise<void> {
     const pool = { addresses: [cidrOf(i)], serviceAllocation: { namespaces: [tenant] } }
     await cluster.setNamespace(tenant)
     await cluster.configure(POOLS, tenant, pool, { tenant })
-    await cluster.configure(L2_ADVERTISEMENTS, tenant, advertisementOf(tenant))
+    await cluster.configure(advertisements, tenant, advertisementOf(tenant))
     await cluster.addService(tenant)
   }
   await cluster.addNodes(NODES)
@@ -67,8 +68,8 @@ async function tenants(context: Context): Promise<void> {
       objectOf: (i) => [`new-${i}`, { addresses: [entryOf(100 + i)] }],
     },
     {
-      title: 'new L2Advertisement',
-      resource: L2_ADVERTISEMENTS,
+      title: `new ${advertisements.kind}`,
+      resource: advertisements,
       objectOf: (i) => [`new-${i}`, advertisementOf(`tenant-${i}`)],
     },
   ])
@@ -174,7 +175,12 @@ async function largeTenant(context: Context, tenant: LargeTenant): Promise<void>
 }
 
 export const SCENARIOS: Readonly<Record<Dimension, (context: Context) => Promise<void>>> = {
-  tenants,
+  tenants: (context) => tenants(context, L2_ADVERTISEMENTS),
+  async 'bgp-tenants'(context) {
+    const peer = { myASN: 64500, peerASN: 64501, peerAddress: addressAt(172, 1) }
+    await context.cluster.configure(kinds.BGP_PEERS, 'router', peer)
+    await tenants(context, kinds.BGP_ADVERTISEMENTS)
+  },
   bgp,
   routes: ({ size, cluster, programs }) => measureRoutes(size, cluster, programs),
   shared: (context) =>
