@@ -65,12 +65,12 @@ export class HomeNodeController {
     cluster.watch(SERVICE_L2_STATUSES, statusOptions, onStatus, signal)
   }
 
-  /** Takes a Service as stored, before any decision. */
-  setService(service: Service): void {
+  /** Takes a Service as stored, before any decision. `now`: of the clock. */
+  setService(service: Service, now: number): void {
     const { key, ips, annotations } = service
     // `#spread` decides for a Service with several home nodes, so HomeNodes gets none of them.
     const home = storedHomesOf(service).length > 1 ? undefined : annotations[HOME_NODE]
-    this.#homes.setService(key, textsOf(ips), home, this.#clock.now())
+    this.#homes.setService(key, textsOf(ips), home, now)
     this.#schedule()
   }
 

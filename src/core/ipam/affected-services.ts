@@ -21,13 +21,22 @@ export interface PoolChange {
   readonly keepsWarnings?: boolean
 }
 
+/** Sole pool of a Service that has, had and requests neither an address nor a pool. Thousands can wait for a full pool. */
+const NO_POOL = ''
+
 /**
- * Returns the pool of a settled Service if no other one concerns it. Another pool cannot come to contain its addresses unless
- * that changes this pool, too: by `overlaps`.
+ * Returns the pool of a settled Service if no other one concerns it, or `NO_POOL`. Another pool cannot come to contain its
+ * addresses unless that changes this pool, too: by `overlaps`. `isSettled`: as for `affectedByPools`.
  */
-export function findSolePool(view: AllocatorView, service: Service): string | undefined {
+export function findSolePool(
+  view: AllocatorView,
+  service: Service,
+  isSettled: boolean,
+): string | undefined {
+  if (service.externalIPs.length > 0) return undefined
   const allocation = view.allocation(service.key)
-  if (!allocation || service.externalIPs.length > 0) return undefined
+  if (!allocation) return isBlank(view, service) ? NO_POOL : undefined
+  if (!isSettled) return undefined
   const { pool, ips, holds } = allocation
   const isSole =
     view.poolOf(ips)?.name === pool &&
@@ -35,6 +44,13 @@ export function findSolePool(view: AllocatorView, service: Service): string | un
     holds.every(({ state }) => state.name === 'valid') &&
     (readAnnotation(service.annotations, ADDRESS_POOL) ?? pool) === pool
   return isSole ? pool : undefined
+}
+
+function isBlank(view: AllocatorView, service: Service): boolean {
+  if (service.type !== 'LoadBalancer' || precedenceOf(service) !== 2) return false
+  if (readAnnotation(service.annotations, ADDRESS_POOL) !== undefined) return false
+  const record = recordOf(view, service, 0)
+  return record.pools.length + listRecorded(record).length === 0 && !view.deleted.has(service.key)
 }
 
 /**
@@ -59,7 +75,9 @@ export function affectedByPools(
   const offered = keepsWarnings
     ? changed.filter(({ autoAssign, eip }) => autoAssign || eip)
     : changed
+  const isOffered = (service: Service) => concernsAll || mayUseOne(view, service, offered)
   return (service, isSettled, solePool) => {
+    if (solePool === NO_POOL) return isOffered(service)
     if (solePool !== undefined) return names.has(solePool)
     if (service.type !== 'LoadBalancer') return false
     const allocation = view.allocation(service.key)
@@ -69,7 +87,7 @@ export function affectedByPools(
     // The recorded pool may be gone: other pools overlap at the address, or the Service awaits a pool.
     if (allocation?.ips.some(isInChanged) || service.externalIPs.some(isInChanged)) return true
     if (isSettled && allocation?.holds.every(({ state }) => state.name === 'valid')) return false
-    if (concernsAll || mayUseOne(view, service, offered)) return true
+    if (isOffered(service)) return true
     const record = recordOf(view, service, 0)
     if (record.pools.some(isChanged) || listRecorded(record).some(isInChanged)) return true
     if (view.deleted.get(service.key)?.ips.some(isInChanged)) return true

@@ -129,7 +129,7 @@ const withoutTexts = (result: ConvergeResult) => ({
 })
 
 test('ipam/indexes: a change of pools changes no decision about a Service that it does not affect', async () => {
-  let [unaffected, withSolePool] = [0, 0]
+  let [unaffected, withSolePool, withNoPool] = [0, 0, 0]
   await fc.assert(
     fc.property(
       poolObjects,
@@ -142,7 +142,8 @@ test('ipam/indexes: a change of pools changes no decision about a Service that i
         for (const change of changes) {
           const before = allocator.pools
           const results = all.map((it) => decide(allocator, it, now).result)
-          const solePools = all.map((it) => findSolePool(allocator, it))
+          const settled = results.map((it) => !it.waiting && it.deadline === Infinity)
+          const solePools = all.map((it, i) => findSolePool(allocator, it, settled[i] === true))
           objects = edit(objects, change)
           allocator.setPools(parsePools([...objects, ...rest]))
           const names = changedKeys(before, allocator.pools)
@@ -150,11 +151,11 @@ test('ipam/indexes: a change of pools changes no decision about a Service that i
           const mayGain = affectedByPools(allocator, { names, before, keepsWarnings: true })
           for (const [i, it] of all.entries()) {
             const result = results[i] ?? assert.fail()
-            const isSettled = !result.waiting && result.deadline === Infinity
-            if (isSettled && solePools[i] !== undefined) {
-              withSolePool++
-              assert.equal(isAffected(it, true, solePools[i]), isAffected(it, true))
-            }
+            const [isSettled, solePool] = [settled[i] === true, solePools[i]]
+            if (solePool) withSolePool++
+            if (solePool === '') withNoPool++
+            for (const check of [isAffected, mayGain])
+              assert.equal(check(it, isSettled, solePool), check(it, isSettled))
             const next = decide(allocator, it, now).result
             if (!mayGain(it, isSettled)) assert.deepEqual(withoutTexts(next), withoutTexts(result))
             if (isAffected(it, isSettled)) continue
@@ -168,7 +169,7 @@ test('ipam/indexes: a change of pools changes no decision about a Service that i
     ),
     { numRuns: 1000 },
   )
-  assert.ok(unaffected > 500 && withSolePool > 100)
+  assert.ok(unaffected > 500 && withSolePool > 100 && withNoPool > 100)
 })
 
 test('ipam/indexes: a freed address gives nothing to a waiting Service that it does not affect', async () => {
