@@ -51,6 +51,16 @@ export const describeSelection = (
   [...groupBySessions(allAdvertisements).values()].map(([it]) => it && matchesNode(it, labels)),
 ]
 
+/** Returns whether the peers are identical, and the advertisements select the same nodes and peers, whatever their pools are. */
+export function haveSameSessions(a: NodeBgpConfig, b: NodeBgpConfig): boolean {
+  if (a.peers !== b.peers || a.allPeers !== b.allPeers) return false
+  const [before, after] = [
+    groupBySessions(a.allAdvertisements),
+    groupBySessions(b.allAdvertisements),
+  ]
+  return before.size === after.size && before.keys().every((key) => after.has(key))
+}
+
 /** Groups the advertisements that select the same nodes and peers, as those of most tenants do. */
 export const groupBySessions = memoize((advertisements: readonly BgpAdvertisement[]) =>
   Map.groupBy(advertisements, describeSessions),

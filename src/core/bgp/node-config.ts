@@ -6,7 +6,7 @@ import { labelSelectors } from '../config/crd/schema.ts'
 import { anySelectorMatches, isValidSelector } from '../config/label-selector.ts'
 import type { Labels } from '../config/label-selector.ts'
 import type { Pool } from '../config/model.ts'
-import { parseBgp } from '../config/parse/bgp.ts'
+import { BgpParser } from '../config/parse/bgp.ts'
 import type { BgpObjects } from '../config/parse/bgp.ts'
 import type { BgpAdvertisement } from '../config/parse/bgp-advertisement.ts'
 import { canCoexist } from '../config/parse/bgp-conflicts.ts'
@@ -34,23 +34,33 @@ export interface ParsedNodeBgp {
   readonly problems: readonly ConfigProblem[]
 }
 
+/** The parsers for the objects of all nodes, and for those of this one. */
+export const createNodeParsers = () => ({ ofAll: new BgpParser(), ofNode: new BgpParser() })
+
 /**
  * Ignores BGPPeers and BGPAdvertisements that do not select the node, with their problems. Uses the `previous`
  * version of each object that has a problem now: a mistake closes no session and withdraws no route. After a
  * restart there is none, so an object is also used without what is wrong in it (`REPLACED_FIELDS`).
- * `pools`: in order of name. `labels`: those of the node.
+ * `pools`: in order of name. `labels`: those of the node. `parsers`: those of the last call, which make a small change fast.
  */
 export function parseNodeBgp(
   objects: Omit<BgpObjects, 'nodes'>,
   pools: readonly Pool[],
   labels: Labels,
   previous: Pick<NodeBgpConfig, 'peers' | 'advertisements'> = { peers: [], advertisements: [] },
+  parsers = createNodeParsers(),
 ): ParsedNodeBgp {
   const problems: ConfigProblem[] = []
-  const all = parseBgp(objects, pools, [])
   const bgpPeers = objects.bgpPeers?.filter((object) => selectsNode(object, labels))
   const bgpAdvertisements = objects.bgpAdvertisements?.filter((it) => selectsNode(it, labels))
-  const { peers, advertisements } = parseBgp(
+  // Most often each advertisement selects the node. Both lists are one then, with one set of indexes.
+  const hasAll = bgpAdvertisements?.length === objects.bgpAdvertisements?.length
+  const all = parsers.ofAll.parse(
+    hasAll ? { ...objects, bgpAdvertisements: [] } : objects,
+    pools,
+    [],
+  )
+  const { peers, advertisements } = parsers.ofNode.parse(
     { ...objects, bgpPeers, bgpAdvertisements, nodes: [labels] },
     pools,
     problems,
@@ -96,7 +106,7 @@ export function parseNodeBgp(
       peers: useValid('BGPPeer', settings, previous.peers),
       advertisements: useValid('BGPAdvertisement', advertisements, previous.advertisements),
       allPeers: all.peers,
-      allAdvertisements: all.advertisements,
+      allAdvertisements: hasAll ? advertisements : all.advertisements,
     },
   }
 }

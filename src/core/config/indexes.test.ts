@@ -5,11 +5,12 @@ import { isDeepStrictEqual } from 'node:util'
 import * as fc from 'fast-check'
 import { rangeContains, rangesOverlap } from '../net/ip-range.ts'
 import { changedKeys, changedPools } from './config-changes.ts'
+import type { ConfigProblem } from './config-problem.ts'
 import { indexByLabels, indexBySelectors } from './label-index.ts'
 import { selectorMatches } from './label-selector.ts'
 import type { LabelSelector, Labels } from './label-selector.ts'
 import type { Config } from './model.ts'
-import { parseBgp } from './parse/bgp.ts'
+import { BgpParser } from './parse/bgp.ts'
 import { ConfigParser, parseConfig } from './parse/config.ts'
 import { advertisementsOfPool, allRangesOf, areDisjoint, poolsAt } from './pool-index.ts'
 
@@ -165,12 +166,19 @@ test('config/parse: after each of a series of changes, the result is that of new
     spec: { addresses: [`0.0.1.${i}/32`] },
   }))
   type Objects = readonly object[]
-  const parse = (parser: ConfigParser, pools: Objects, list: Objects) => {
-    const parsed = parser.parse({ pools, l2Advertisements: list })
+  const createParsers = () => ({ config: new ConfigParser(), bgp: new BgpParser() })
+  const parse = (
+    parsers: ReturnType<typeof createParsers>,
+    [pools = [], list = [], communities]: readonly Objects[],
+  ) => {
+    const parsed = parsers.config.parse({ pools, l2Advertisements: list })
     const config = parsed.ok ? parsed.config : parsed.usable
-    const { advertisements } = parseBgp({ bgpAdvertisements: list }, [...config.pools.values()], [])
+    const problems: ConfigProblem[] = []
+    const bgpObjects = { bgpAdvertisements: list, communities }
+    const { advertisements } = parsers.bgp.parse(bgpObjects, [...config.pools.values()], problems)
     const ips = Array.from({ length: 44 }, (_, i) => ({ family: 4, value: BigInt(i) }) as const)
-    return { parsed, advertisements, byAddress: ips.map((ip) => poolsAt(config.pools, ip)) }
+    const byAddress = ips.map((ip) => poolsAt(config.pools, ip))
+    return { parsed, advertisements, problems: new Set(problems), byAddress }
   }
   // Most versions have no overlap, so that the index of the addresses is derived.
   const address = fc.oneof(
@@ -185,6 +193,9 @@ test('config/parse: after each of a series of changes, the result is that of new
   const selecting = fc.record({
     ipAddressPools: fc.subarray(NAMES),
     ipAddressPoolSelectors: fc.array(selector, { maxLength: 2 }),
+    communities: fc.subarray(['alias']),
+    aggregationLength: fc.constantFrom(32, 31),
+    localPref: fc.nat(1),
   })
   const anyAdvertisement = fc.record({
     metadata: fc.record({ name }),
@@ -200,10 +211,14 @@ test('config/parse: after each of a series of changes, the result is that of new
       }),
     )
   const more = fc.constantFrom([], [], [], [], many)
-  const step = fc.tuple(changesOf(anyPool), changesOf(anyAdvertisement), more)
+  const aliasOf = (value: string) => [
+    { metadata: { name: 'c' }, spec: { communities: [{ name: 'alias', value }] } },
+  ]
+  const communities = fc.constantFrom<Objects[]>([], [], [], aliasOf('1:2'), aliasOf('1:3'))
+  const step = fc.tuple(changesOf(anyPool), changesOf(anyAdvertisement), more, communities)
   await fc.assert(
     fc.property(fc.array(step, { size: 'medium', maxLength: 20 }), (steps) => {
-      const parser = new ConfigParser()
+      const parsers = createParsers()
       const stores = [new Map<string, object>(), new Map<string, object>()] as const
       for (const changes of steps) {
         const [pools = [], list = []] = ([0, 1] as const).map((kind) => {
@@ -215,8 +230,9 @@ test('config/parse: after each of a series of changes, the result is that of new
           return [...store.values()]
         })
         pools.push(...changes[2])
-        const expected = parse(new ConfigParser(), structuredClone(pools), structuredClone(list))
-        assert.deepEqual(parse(parser, pools, list), expected)
+        const version = [pools, list, changes[3]]
+        const expected = parse(createParsers(), structuredClone(version))
+        assert.deepEqual(parse(parsers, version), expected)
       }
     }),
     { numRuns: 300 },

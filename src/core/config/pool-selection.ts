@@ -1,6 +1,4 @@
 /** Which advertisements a change of a few pools concerns, so that thousands of others need not select their pools again. */
-import { findFewChanges } from '../list-changes.ts'
-import { memoize } from '../memoize.ts'
 import { selectorMatches } from './label-selector.ts'
 import type { LabelSelector } from './label-selector.ts'
 import type { Pool } from './model.ts'
@@ -39,11 +37,3 @@ export function selectsAnyPool(selection: PoolSelection, pools: readonly Pool[])
   for (const pool of pools) if (selectsPool(selection, pool)) return true
   return false
 }
-
-/** Returns the pools that only one of two lists has, so both versions of an edited pool; undefined: they are many. */
-export const findDifferingPools = memoize((after: readonly Pool[]) =>
-  memoize((before: readonly Pool[]): readonly Pool[] | undefined => {
-    const changes = findFewChanges(before, after)
-    return changes && [...changes.removed, ...changes.added]
-  }),
-)

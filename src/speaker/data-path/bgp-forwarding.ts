@@ -4,7 +4,11 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Steps } from '../../core/steps.ts'
-import { describeSelection, speaksBgp } from '../../core/bgp/forwarded-addresses.ts'
+import {
+  describeSelection,
+  haveSameSessions,
+  speaksBgp,
+} from '../../core/bgp/forwarded-addresses.ts'
 import type { NodeBgpConfig } from '../../core/bgp/node-config.ts'
 import { changedKeys } from '../../core/config/config-changes.ts'
 import type { Node } from '../../core/config/model.ts'
@@ -26,6 +30,9 @@ import type { CandidateTable } from '../kubernetes/candidate-table.ts'
 import { BgpAddresses } from './bgp-addresses.ts'
 import type { PeerNodes } from './peer-nodes.ts'
 
+/** `addresses`: the search stays the same, so the addresses of `takeChanged` are enough. */
+export type BgpChangeScope = 'addresses' | 'all'
+
 export interface BgpForwardingDeps {
   readonly clock: Clock
   /** Name of this node. */
@@ -39,7 +46,7 @@ export interface BgpForwardingDeps {
    */
   readonly isOn: () => boolean
   /** Called when the next plan may differ from the last one. */
-  readonly onChange: () => void
+  readonly onChange: (scope?: BgpChangeScope) => void
   /**
    * Called when routers may send this node the connections of other nodes. Its kernel now passes
    * them on, as far as the network allows it.
@@ -73,6 +80,8 @@ export class BgpForwarding {
   readonly #deps: BgpForwardingDeps
   readonly #nodes = new SearchNodes()
   readonly #likely = new LikelyNodes()
+  /** At the last update of `#likely`. */
+  #likelyConfig: NodeBgpConfig | undefined
   /** Undefined: the BGP objects are not listed yet. */
   #config: NodeBgpConfig | undefined
   readonly #addresses: BgpAddresses
@@ -148,9 +157,10 @@ export class BgpForwarding {
   }
 
   setConfig(config: NodeBgpConfig): void {
+    const before = this.#config
     this.#config = config
     this.#addresses.setConfig(this.isInUse ? config : undefined)
-    this.#deps.onChange()
+    this.#deps.onChange(before && haveSameSessions(before, config) ? 'addresses' : 'all')
   }
 
   /** Takes the keys of Services whose objects or pools have changed. The next plan reads them. */
@@ -227,9 +237,7 @@ export class BgpForwarding {
       unsearched: [],
     }
     if (ips.size === 0) return {}
-    const known = [...search.results.values()].flatMap((results) => [...results.keys()])
-    const labels = new Map(known.map((node) => [node, nodes.get(node)?.labels ?? {}]))
-    this.#likely.update(labels, config.allPeers, config.allAdvertisements)
+    this.#updateLikely()
     return { routes: yield* this.#addSearch(layer2, ips), searchNodes: search.hops }
   }
 
@@ -238,6 +246,7 @@ export class BgpForwarding {
     const unsearched = this.#planned?.unsearched.filter((ip) => !changed.has(ip)) ?? []
     this.#planned &&= { ...this.#planned, unsearched }
     const ips = new Set(changed.values().filter((ip) => this.#forwarded.has(ip)))
+    if (this.#likelyConfig !== this.#config && this.#forwarded.size > 0) this.#updateLikely()
     return this.#addSearch({ routes, allNodes: [] }, ips)
   }
 
@@ -250,6 +259,14 @@ export class BgpForwarding {
 
   get #forwarded(): BgpAddresses['byIp'] {
     return this.#deps.isOn() ? this.#addresses.byIp : NO_ADDRESSES
+  }
+
+  #updateLikely(): void {
+    const [config, { nodes }] = [this.#config, this.#deps.table]
+    const known = [...this.#search.results.values()].flatMap((results) => [...results.keys()])
+    const labels = new Map(known.map((node) => [node, nodes.get(node)?.labels ?? {}]))
+    if (config) this.#likely.update(labels, config.allPeers, config.allAdvertisements)
+    this.#likelyConfig = config
   }
 
   /** `ips`: the BGP addresses that get a route, too. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { ready, setUp as setUpObjects } from '../../../test/fakes/bgp-announcer.ts'
+import { namespace, ready, setUp as setUpObjects } from '../../../test/fakes/bgp-announcer.ts'
 import { VIP, dead, setUp as setUpClient, silent } from '../../../test/fakes/forwarding-client.ts'
 import { NO_FAILURES } from '../../../test/fakes/forwarding-state.ts'
 import { write } from '../../../test/simulation/product/world/api-writes.ts'
@@ -12,7 +12,13 @@ import { applyRouteChanges } from '../../core/data-path/forwarding-table.ts'
 import type { ForwardingTable } from '../../core/data-path/forwarding-table.ts'
 import { KEPT_MS } from '../../core/data-path/plan/address-record.ts'
 import { parseRange } from '../../core/net/ip-range.ts'
-import { ENDPOINT_SLICES, IP_ADDRESS_POOLS, NODES, SERVICES } from '../../ports/resources.ts'
+import {
+  BGP_ADVERTISEMENTS,
+  ENDPOINT_SLICES,
+  IP_ADDRESS_POOLS,
+  NODES,
+  SERVICES,
+} from '../../ports/resources.ts'
 import { BgpForwarding } from './bgp-forwarding.ts'
 import { ForwardingClient } from './forwarding-client.ts'
 import { PeerNodes } from './peer-nodes.ts'
@@ -81,7 +87,7 @@ async function setUp(hasBgp: boolean) {
     peers,
     readFile: () => '',
     isOn: () => state.isOn,
-    onChange: (): void => client.setBgpChanged(),
+    onChange: (scope): void => client.setBgpChanged(scope),
   })
   const client = new ForwardingClient({
     ...common,
@@ -167,7 +173,18 @@ const owner = fc.constantFrom('w1', 'w2', 'w3', 'w4', DISTANT)
 const nodes = fc.subarray(NAMES.slice(1))
 const service = fc.constantFrom('web', 'api', 'dns').map((name) => ({ name, namespace: 'default' }))
 
+const advertisement = fc.record({
+  ipAddressPools: fc.subarray(['a', 'b']),
+  nodeSelectors: fc.constantFrom([], [], [{ matchLabels: { zone: 'a' } }]),
+})
+
 const addressStep = fc.oneof(
+  step(
+    'advertisement',
+    fc.tuple(fc.constantFrom('ad', 'other'), fc.option(advertisement)),
+    ({ cluster }, [name, spec]) =>
+      write(cluster, BGP_ADVERTISEMENTS, { name, namespace }, spec ? { spec } : undefined),
+  ),
   step('owner', fc.tuple(ip, fc.option(owner, { nil: undefined })), ({ client }, [ip, owner]) =>
     client.setOwners([{ ip, owners: ownersOf(ip, owner) }]),
   ),
@@ -329,6 +346,26 @@ test('speaker/partial-plans: a deleted BGP address loses its route, and the last
   assert.deepEqual(await deleteService('api'), [1, ['10.0.0.1'], true])
   // Layer 2 still has this address.
   assert.deepEqual(await deleteService('web'), [0, ['10.0.0.1'], false])
+})
+
+test('speaker/partial-plans: a new advertisement needs the whole table only if it selects other nodes', async () => {
+  const { addAdvertisement, addService, create, patch, filter, settle } = await setUp(true)
+  await patch(BGP_ADVERTISEMENTS, 'ad', { spec: { ipAddressPools: ['a'] } }, namespace)
+  const addTenant = async (i: number, spec: object) => {
+    const [name, ip] = [`tenant-${i}`, `10.0.${i}.1`]
+    await create(IP_ADDRESS_POOLS, name, { addresses: [`${ip}/32`] })
+    await addService(name, ip, { externalTrafficPolicy: 'Local' })
+    await patch(ENDPOINT_SLICES, name, { endpoints: [ready('w2')] }, 'default')
+    await settle()
+    const { changes } = filter
+    await addAdvertisement(name, { ipAddressPools: [name], ...spec })
+    await settle()
+    const { isSearched, likelyNodes } = filter.kernel?.routes.find((it) => it.ip === ip) ?? {}
+    return [filter.changes - changes, isSearched, likelyNodes]
+  }
+  assert.deepEqual(await addTenant(1, {}), [1, true, [addressOf('w2')]])
+  const nodeSelectors = [{ matchLabels: { zone: 'none' } }]
+  assert.deepEqual(await addTenant(2, { nodeSelectors }), [0, true, undefined])
 })
 
 test('speaker/partial-plans: new and deleted addresses plan no other one, and delay no renewal', async (t) => {

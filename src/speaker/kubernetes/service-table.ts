@@ -19,7 +19,7 @@ export interface ServiceWithEndpoints {
   readonly endpoints: readonly Endpoint[]
 }
 
-export const pickPools = ({ pools }: Config, names: Iterable<string>): readonly Pool[] =>
+const pickPools = ({ pools }: Config, names: Iterable<string>): readonly Pool[] =>
   [...names].flatMap((name) => pools.get(name) ?? [])
 
 /** Fields that users can make large, and that only matter for the addresses of a Service. */
@@ -107,6 +107,12 @@ export class ServiceTable {
         announcesClass(before, it.loadBalancerClass) !==
           announcesClass(after, it.loadBalancerClass),
     )
+  }
+
+  /** Returns the load balancers that can have an address of these pools. */
+  findInPools(config: Config, names: Iterable<string>): Service[] {
+    const pools = pickPools(config, names)
+    return this.#narrowTo(pools).filter(mayUsePools(pools))
   }
 
   /** Returns the load balancers that these pools can concern, or all if that is faster. */

@@ -1,4 +1,5 @@
 /** Parses and validates BGPAdvertisements, with MetalLB's rules and messages (internal/config). */
+import { isDeepStrictEqual } from 'node:util'
 import type * as z from 'zod'
 import { haveSameItems } from '../../list-changes.ts'
 import { parseRange } from '../../net/ip-range.ts'
@@ -11,6 +12,9 @@ import type { ConfigProblem } from '../config-problem.ts'
 import { bgpAdvertisementSpec } from '../crd/bgp-advertisement.ts'
 import { checkSelectors } from '../label-selector.ts'
 import type { Pool } from '../model.ts'
+import { toPoolSelection } from '../pool-selection.ts'
+import { AdvertisementList } from './advertisement-list.ts'
+import type { ParsedAdvertisement } from './advertisement-list.ts'
 import {
   NO_EXPORT,
   classifyCommunity,
@@ -20,9 +24,6 @@ import {
 } from './community.ts'
 import { parseObject, parseOnce } from './object.ts'
 import type { ParsedObject } from './object.ts'
-import { selectAdvertisedPools } from '../pool-index.ts'
-import { findDifferingPools, selectsAnyPool, toPoolSelection } from '../pool-selection.ts'
-import type { PoolSelection } from '../pool-selection.ts'
 
 type Advertisement = Omit<ParsedObject<z.infer<typeof bgpAdvertisementSpec>>, 'problems'>
 
@@ -34,59 +35,65 @@ export interface BgpAdvertisement extends Advertisement, CommunityNumbers {
   readonly hasLinkBandwidth: boolean
 }
 
-/**
- * Returns the identical result while the object, its pools and its aliases stay the same. `aliases`: values of all aliases of
- * communities, by name.
- */
-export function parseBgpAdvertisement(
-  object: unknown,
-  pools: readonly Pool[],
-  aliases: ReadonlyMap<string, string>,
-  all: ConfigProblem[],
-): BgpAdvertisement | undefined {
-  const parsed = parseAlone(object, all)
-  if (!parsed) return undefined
-  const { spec } = parsed
-  const values = spec.communities?.map((text) => aliases.get(text)) ?? NO_VALUES
-  let last = lastResults.get(parsed)
-  const selection =
-    last?.selection ?? toPoolSelection(spec.ipAddressPools ?? [], spec.ipAddressPoolSelectors ?? [])
-  const differing = last?.allPools && findDifferingPools(pools)(last.allPools)
-  const advertised =
-    last && differing && !selectsAnyPool(selection, differing)
-      ? last.result.pools
-      : selectAdvertisedPools(pools, selection.names, selection.selectors)
-  if (
-    !last ||
-    !haveSameItems(last.result.pools, advertised) ||
-    !haveSameItems(last.values, values)
-  ) {
-    const problems: ConfigProblem[] = []
-    last = { result: resolve(parsed, advertised, aliases, problems), selection, values, problems }
-    lastResults.set(parsed, last)
+/** Values of all aliases of communities, by name. */
+type Aliases = ReadonlyMap<string, string>
+
+/** Parses one version after another of all BGPAdvertisements. */
+export class BgpAdvertisementList {
+  #aliases: Aliases = new Map()
+  readonly #list = new AdvertisementList<Parsed, Resolved>({
+    parse: parseAlone,
+    resolve: (parsed, pools) => resolveOnce(parsed, pools, this.#aliases),
+  })
+
+  /** `pools` and the result are in order of name. */
+  update(
+    objects: readonly unknown[],
+    pools: readonly Pool[],
+    aliases: Aliases,
+    all: ConfigProblem[],
+  ): readonly BgpAdvertisement[] {
+    if (!isDeepStrictEqual(aliases, this.#aliases)) this.#list.setOutdated()
+    this.#aliases = aliases
+    return this.#list.update(objects, pools, all).map(({ result, problems }) => {
+      if (problems) all.push(...problems)
+      return result
+    })
   }
-  last.allPools = pools
-  if (last.problems.length > 0) all.push(...last.problems)
-  return last.result
+}
+
+interface Parsed extends ParsedAdvertisement {
+  readonly advertisement: Advertisement
 }
 
 interface Resolved {
   readonly result: BgpAdvertisement
-  readonly selection: PoolSelection
   /** Of its communities, if they are aliases. */
   readonly values: readonly (string | undefined)[]
-  readonly problems: readonly ConfigProblem[]
-  /** The list from which its pools were last selected. */
-  allPools?: readonly Pool[]
+  readonly problems: readonly ConfigProblem[] | undefined
 }
 
 const NO_VALUES: Resolved['values'] = []
-const lastResults = new WeakMap<Advertisement, Resolved>()
+const lastResults = new WeakMap<Parsed, Resolved>()
+
+/** Returns the identical result to all lists while the object, its pools and its aliases stay the same. */
+function resolveOnce(parsed: Parsed, pools: readonly Pool[], aliases: Aliases): Resolved {
+  const { advertisement } = parsed
+  const values = advertisement.spec.communities?.map((text) => aliases.get(text)) ?? NO_VALUES
+  const last = lastResults.get(parsed)
+  if (last && haveSameItems(last.result.pools, pools) && haveSameItems(last.values, values))
+    return last
+  const problems: ConfigProblem[] = []
+  const result = resolve(advertisement, pools, aliases, problems)
+  const resolved = { result, values, problems: problems.length > 0 ? problems : undefined }
+  lastResults.set(parsed, resolved)
+  return resolved
+}
 
 const schema = bgpAdvertisementSpec.prefault({})
 
 /** Parses what does not depend on other objects. */
-const parseAlone = parseOnce((object, all): Advertisement | undefined => {
+const parseAlone = parseOnce((object, all): Parsed | undefined => {
   const parsed = parseObject('BGPAdvertisement', schema, object, all)
   if (!parsed) return undefined
   const { problems, ...advertisement } = parsed
@@ -107,13 +114,17 @@ const parseAlone = parseOnce((object, all): Advertisement | undefined => {
       problems.add(`spec.${field}`, message)
     }
   }
-  return advertisement
+  return {
+    name: parsed.name,
+    advertisement,
+    ...toPoolSelection(ipAddressPools, ipAddressPoolSelectors),
+  }
 })
 
 function resolve(
   parsed: Advertisement,
   pools: readonly Pool[],
-  aliases: ReadonlyMap<string, string>,
+  aliases: Aliases,
   all: ConfigProblem[],
 ): BgpAdvertisement {
   const { name, spec } = parsed

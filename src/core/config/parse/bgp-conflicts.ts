@@ -87,8 +87,11 @@ export function checkCommonRoutes(
   all: ConfigProblem[],
 ): void {
   // With selectors, the result depends on the Services.
-  const checked = advertisements.filter(({ spec }) => !spec.serviceSelectors?.length)
-  if (checked.every((it) => haveSameAttributes(it, checked[0] ?? it))) return
+  const isChecked = ({ spec }: BgpAdvertisement) => !spec.serviceSelectors?.length
+  const first = advertisements.find(isChecked)
+  if (!first || advertisements.every((it) => haveSameAttributes(it, first) || !isChecked(it)))
+    return
+  const checked = advertisements.filter(isChecked)
   for (const advertisement of checked) {
     const { spec, pools } = advertisement
     /** The first common pool, by earlier advertisement. */
@@ -120,8 +123,12 @@ export function checkCommonRoutes(
   }
 }
 
-const haveSameAttributes = (a: BgpAdvertisement, b: BgpAdvertisement): boolean =>
-  SINGLE_ATTRIBUTES.every(({ field }) => (a.spec[field] ?? 0) === (b.spec[field] ?? 0))
+/** Compares the `SINGLE_ATTRIBUTES`, without a loop: each change runs it for all advertisements. */
+const haveSameAttributes = (
+  { spec: a }: BgpAdvertisement,
+  { spec: b }: BgpAdvertisement,
+): boolean =>
+  (a.localPref ?? 0) === (b.localPref ?? 0) && (a.asPathPrepend ?? 0) === (b.asPathPrepend ?? 0)
 
 /** Returns true if both announce the same prefixes of a common pool. */
 const isAnnouncedAlike = (pool: Pool, a: BgpAdvertisement, b: BgpAdvertisement): boolean =>

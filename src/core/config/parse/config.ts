@@ -6,9 +6,9 @@ import { compareText } from '../../compare.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import type { Config, Pool } from '../model.ts'
 import { areDisjoint } from '../pool-index.ts'
-import { parseBgp } from './bgp.ts'
+import { BgpParser } from './bgp.ts'
 import type { BgpObjects } from './bgp.ts'
-import { L2AdvertisementList } from './l2-advertisement.ts'
+import { createL2AdvertisementList } from './l2-advertisement.ts'
 import { ParsedList } from './parsed-list.ts'
 import { parsePool } from './pool.ts'
 import { separateOverlaps } from './pool-overlaps.ts'
@@ -30,7 +30,8 @@ export const parseConfig = (objects: ConfigObjects): ParsedConfig =>
 /** Parses one version after another. Each result is that of `parseConfig`, but is derived from the last one. */
 export class ConfigParser {
   readonly #pools = new ParsedList(parsePool)
-  readonly #l2Advertisements = new L2AdvertisementList()
+  readonly #l2Advertisements = createL2AdvertisementList()
+  readonly #bgp = new BgpParser()
   /** The last pools as written, with their overlaps. */
   #written: Config['pools'] | undefined
 
@@ -49,7 +50,7 @@ export class ConfigParser {
       pools,
       problems,
     )
-    parseBgp(objects, pools, problems)
+    this.#bgp.parse(objects, pools, problems)
     const config = Object.freeze({
       pools: isDisjoint ? written : indexByName(pools),
       l2Advertisements,
