@@ -2,7 +2,7 @@
 import type { L2Advertisement, Pool, Service } from '../../core/config/model.ts'
 import { withoutMember } from '../../core/election/members/available-nodes.ts'
 import type { EligibleMembers } from '../../core/election/members/available-nodes.ts'
-import { electAddresses } from '../../core/election/choice/common-rule.ts'
+import { electAddress } from '../../core/election/choice/common-rule.ts'
 import type { ElectedOwner } from '../../core/election/choice/common-rule.ts'
 import { findCandidates } from '../../core/election/candidates/eligibility.ts'
 import type {
@@ -121,7 +121,7 @@ export class Elections {
 
   #electOwners(address: VipCandidates, members: EligibleMembers): ElectedOwner[] {
     const home = address.storedHome === undefined && this.#computeHome(address)
-    return electAddresses([home ? { ...address, home } : address], members).flat()
+    return electAddress(home ? { ...address, home } : address, members)
   }
 
   /** The first call costs a hash for each node and address of the cluster. */
