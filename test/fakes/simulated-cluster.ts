@@ -21,6 +21,7 @@ import type { Ip } from '../../src/core/net/ip.ts'
 import { rangeContains } from '../../src/core/net/ip-range.ts'
 import { expectedIps, mayBeginToShare } from './allocation-oracle.ts'
 import type { AllocationState } from './allocation-oracle.ts'
+import { finish } from '../../src/core/steps.ts'
 import { RESERVED, SEPARATED, poolsOf } from './allocation-steps.ts'
 import type { Step } from './allocation-steps.ts'
 import { RetainedModel } from './retained-model.ts'
@@ -188,7 +189,7 @@ export class SimulatedCluster {
     this.#allocator = new Allocator(this.#namespaces)
     this.#allocator.setSpecial(new SpecialAddresses(this.#uses))
     this.#setPools()
-    for (const service of inRestoreOrder(this.#allocator, [...this.services.values()])) {
+    for (const service of finish(inRestoreOrder(this.#allocator, [...this.services.values()]))) {
       restoreAllocation(this.#allocator, service, this.#now)
     }
     for (const { retainedUntil, ...holding } of stored) {

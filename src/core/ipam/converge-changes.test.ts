@@ -14,6 +14,7 @@ import {
   createAllocator,
   sharing,
 } from '../../../test/fakes/services.ts'
+import { finish } from '../steps.ts'
 import { KEEP_INVALID_MS } from './holds.ts'
 import { converge } from './converge.ts'
 import type { ConvergeResult } from './converge.ts'
@@ -285,7 +286,8 @@ test('ipam: after a restart, the Service that dropped its sharing key moves, not
       const shared = service(name, { ...sharing('k', 80 + index), ingress: ['10.0.0.0'] })
       return name === dropped ? { ...shared, annotations: {} } : shared
     })
-    for (const it of inRestoreOrder(allocator, services)) restoreAllocation(allocator, it, 0)
+    for (const it of finish(inRestoreOrder(allocator, services)))
+      restoreAllocation(allocator, it, 0)
     for (const now of [0, KEEP_INVALID_MS]) for (const it of services) run(it, {}, now)
     assert.deepEqual(
       services.map((it) => [it.name, ...run(it, {}, KEEP_INVALID_MS).ips]),
@@ -302,7 +304,8 @@ test('ipam: after a restart, a Service that waits for another address displaces 
       service('waiting', { ...sharing('k', 80), ...request, ingress: ['10.0.0.0'] }),
       service('staying', { ...sharing('k', 81), annotations: {}, ingress: ['10.0.0.0'] }),
     ]
-    for (const it of inRestoreOrder(allocator, services)) restoreAllocation(allocator, it, 0)
+    for (const it of finish(inRestoreOrder(allocator, services)))
+      restoreAllocation(allocator, it, 0)
     for (const now of [0, KEEP_INVALID_MS]) {
       const ips = services.flatMap((it) => run(it, {}, now).ips)
       assert.deepEqual(ips, ['10.0.2.1', '10.0.0.0', '10.0.0.0'])
@@ -319,7 +322,7 @@ test('ipam: after a restart, another namespace takes no shared address from a Se
     service('waiting', { ...shared, annotations }),
     service('changed', { ...shared, key: 'other/changed', namespace: 'other' }),
   ]
-  for (const it of inRestoreOrder(allocator, services)) restoreAllocation(allocator, it, 0)
+  for (const it of finish(inRestoreOrder(allocator, services))) restoreAllocation(allocator, it, 0)
   for (const it of services) run(it, {}, 0)
   assert.deepEqual(
     services.map((it) => run(it, {}, KEEP_INVALID_MS).ips),

@@ -4,6 +4,8 @@ import { ALLOCATED_FROM_POOL } from '../config/annotations.ts'
 import type { Service } from '../config/model.ts'
 import { includesIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
+import { mapInSteps } from '../steps.ts'
+import type { Steps } from '../steps.ts'
 import type { Allocator } from './allocator.ts'
 import { hasForeignStatus } from './foreign-status.ts'
 import { renewGrant } from './grants.ts'
@@ -19,15 +21,16 @@ import { hasCurrentGrants, readGrant, wasTolerated } from './stored-grants.ts'
  * without a leader. These are granted what is left, by age. A Service without a key comes later: on a shared address, it must have
  * changed. Last is one that also requests other addresses. `services`: by age.
  */
-export function inRestoreOrder(
+export function* inRestoreOrder(
   allocator: Allocator,
   services: readonly Service[],
-): readonly Service[] {
-  const ranks = Map.groupBy(services, (service) => {
+): Steps<readonly Service[]> {
+  const rankAt = yield* mapInSteps(services, (service) => {
     if (hasCurrentGrants(allocator, service)) return 0
     if (fullSharingOf(service).key !== '') return 1
     return requestsOthers(allocator, service) ? 3 : 2
   })
+  const ranks = Map.groupBy(services, (_, i) => rankAt[i])
   ranks.get(0)?.sort((a, b) => compareText(grantTimeOf(b), grantTimeOf(a)))
   return ([0, 1, 2, 3] as const).flatMap((rank) => ranks.get(rank) ?? [])
 }
