@@ -4,7 +4,7 @@ import type { Clock } from '../../ports/clock.ts'
 import { delay } from './delay.ts'
 
 /** Far below 100 ms: one turn of the event loop can have slices of several works, and a garbage collection. */
-export const SLICE_MS = 25
+export const SLICE_MS = 10
 
 /** Runs the first slice at once. Returns a promise only if the work has paused, or returns one itself. */
 export function runInSlices<T = void>(clock: Clock, steps: Steps<T | Promise<T>>): T | Promise<T> {

@@ -1,10 +1,8 @@
 /** Runs the passes of a reconciler one after the other, each in slices of time. */
+import { SLICE_MS } from '../../adapters/process/slices.ts'
 import type { Steps } from '../../core/steps.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
-
-/** Shorter than other slices: a new Service waits for one before its event is read, and for one with each request. */
-const SLICE_MS = 10
 
 export class PassScheduler {
   readonly #clock: Clock

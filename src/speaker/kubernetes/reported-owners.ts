@@ -64,6 +64,8 @@ export class ReportedOwners {
 
 /** Each message has its own copy of a takeover. */
 const isSameReport = (a: OwnerView, b: OwnerView | undefined): boolean =>
-  isSameOwner({ ...a, takeover: b?.takeover }, b) && isDeepStrictEqual(a.takeover, b?.takeover)
+  b !== undefined &&
+  isSameOwner({ ...a, takeover: b.takeover }, b) &&
+  isDeepStrictEqual(a.takeover, b.takeover)
 
 const isAnnounced = ({ owner, unserved }: OwnerView): boolean => owner !== undefined && !unserved
