@@ -76,9 +76,13 @@ export class ProxyRuleMonitor {
   nextRound(now: number, own: readonly string[], exists: (ip: string) => boolean): string[] {
     for (const ip of [...this.#known, ...this.#missing.keys()]) if (!exists(ip)) this.#forget(ip)
     const start = own.indexOf(this.#last) + 1
-    const turn = [...own.slice(start), ...own.slice(0, start)]
+    const turn = own
+      .slice(start)
+      .concat(own.slice(0, start))
+      .values()
       .filter((ip) => !this.#missing.has(ip))
-      .slice(0, ROUND_SIZE)
+      .take(ROUND_SIZE)
+      .toArray()
     this.#last = turn.at(-1) ?? ''
     const due = [...this.#missing].filter(
       ([ip, { checkedAt }]) => !this.#unforwarded.has(ip) || now - checkedAt >= RECHECK_MS,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { route } from '../../../test/fakes/bgp-routes.ts'
 import { FakeClock } from '../../../test/fakes/clock.ts'
 import type { BgpSessionState } from '../../core/config/crd/configuration-state.ts'
 import type { SessionStatus } from '../messages/bgp-messages.ts'
@@ -68,7 +69,7 @@ test('speaker/bgp-reporter: a shared address is announced until its last Service
     reporter.changeAnnounced(
       new Map([[service, ips.length > 0 ? { peers: ['p'], ips } : undefined]]),
     )
-    return [...reporter.ips]
+    return [...new Set(reporter.sortedAddresses.map(({ ip }) => ip))]
   }
   change('a/web', '10.0.0.1')
   assert.deepEqual(change('a/dns', '10.0.0.1'), ['10.0.0.1'])
@@ -76,6 +77,19 @@ test('speaker/bgp-reporter: a shared address is announced until its last Service
   assert.deepEqual(change('a/web'), ['10.0.0.1', 'fd00::1'])
   assert.deepEqual(change('a/dns', '10.0.0.2'), ['10.0.0.2'])
   assert.deepEqual(change('a/dns'), [])
+})
+
+test('speaker/bgp-reporter: keeps the routes to more than one address, until they or their peer are gone', () => {
+  const { reporter } = setUp()
+  const [single, wide] = [route('10.0.0.1'), { ...route('10.0.0.0'), length: 24 }]
+  const change = (byPeer: Record<string, Record<string, typeof single | undefined>>) => {
+    const peers = Object.entries(byPeer)
+    reporter.changeRoutes(new Map(peers.map(([peer, it]) => [peer, new Map(Object.entries(it))])))
+    return reporter.aggregates
+  }
+  assert.deepEqual(change({ p: { single, wide }, q: { wide } }), [wide, wide])
+  assert.deepEqual(change({ p: { wide: undefined }, q: {} }), [wide])
+  assert.deepEqual(change({ p: {} }), [])
 })
 
 test('speaker/bgp-reporter: publishes the first sessions at once, and later changes together', async () => {

@@ -5,13 +5,16 @@
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { carries } from '../../core/bgp/carried-routes.ts'
 import { toSessionState } from '../../core/bgp/peer-status.ts'
+import { applyRouteChanges } from '../../core/bgp/route-table.ts'
 import type { BgpSessionState } from '../../core/config/crd/configuration-state.ts'
-import { Counts } from '../../core/counts.ts'
+import { AnnouncedAddresses } from '../../core/net/announced-addresses.ts'
+import type { AnnouncedAddress } from '../../core/net/announced-addresses.ts'
+import { ADDRESS_BITS } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { RecordEvent } from '../kubernetes/service-reporter.ts'
 import type { AnnouncementChanges, BgpAnnouncement } from './peer-routes.ts'
 import type { IpPrefix } from '../../core/wire/bgp/prefix.ts'
-import type { PeerRoutes, SessionStatus } from '../messages/bgp-messages.ts'
+import type { PeerRouteChanges, Route, SessionStatus } from '../messages/bgp-messages.ts'
 
 /** Most sessions that end are established again soon, and several change together. */
 const SESSIONS_DELAY_MS = 1000
@@ -29,12 +32,11 @@ export class BgpReporter {
   readonly #outputs: BgpReporterOutputs
   #writeStatuses: ((changes: AnnouncementChanges) => void) | undefined
   readonly #announced = new Map<string, BgpAnnouncement>()
-  /** Number of Services on each address. */
-  readonly #holders = new Counts()
-  readonly #ips = new Set<string>()
+  readonly #addresses = new AnnouncedAddresses()
   /** Services of `#announced` without an event: no session carries their routes yet. */
   readonly #waiting = new Set<string>()
-  #routes: PeerRoutes = new Map()
+  /** By peer and prefix. */
+  #aggregates = new Map<string, Map<string, Route>>()
   #sessions: readonly SessionStatus[] | undefined
 
   constructor(self: string, clock: Clock, outputs: BgpReporterOutputs) {
@@ -45,31 +47,33 @@ export class BgpReporter {
     this.#outputs = outputs
   }
 
-  /** Addresses that this node announces. */
-  get ips(): ReadonlySet<string> {
-    return this.#ips
+  get addresses(): readonly AnnouncedAddress[] {
+    return this.#addresses.all
   }
 
-  /** The same addresses, once for each of their Services. */
-  get addresses(): readonly { readonly service: string; readonly ip: string }[] {
-    return [...this.#announced].flatMap(([service, { ips }]) => ips.map((ip) => ({ service, ip })))
+  get sortedAddresses(): readonly AnnouncedAddress[] {
+    return this.#addresses.sorted
   }
 
-  /** Routes that this node announces to any peer. */
-  get routes(): readonly IpPrefix[] {
-    return ([] as IpPrefix[]).concat(...this.#routes.values().map((it) => [...it.values()]))
+  /** Routes to more than one address, once for each peer that gets them. */
+  get aggregates(): readonly IpPrefix[] {
+    return [...this.#aggregates.values()].flatMap((it) => [...it.values()])
   }
 
-  /** Takes all routes to all peers. */
-  setRoutes(routes: PeerRoutes): void {
-    this.#routes = routes
+  changeRoutes(changes: PeerRouteChanges): void {
+    const ofAggregates = [...changes].map(([peer, routes]) => {
+      const kept = routes
+        .entries()
+        .filter(([, it]) => !it || it.length < ADDRESS_BITS[it.prefix.family])
+      return [peer, new Map(kept)] as const
+    })
+    this.#aggregates = applyRouteChanges(this.#aggregates, new Map(ofAggregates))
   }
 
   changeAnnounced(changes: AnnouncementChanges): void {
     for (const [service, announcement] of changes) {
       const before = this.#announced.get(service)
-      for (const ip of announcement?.ips ?? []) this.#count(ip, 1)
-      for (const ip of before?.ips ?? []) this.#count(ip, -1)
+      this.#addresses.set(service, announcement?.ips ?? [])
       if (announcement) {
         if (!before) this.#waiting.add(service)
         this.#announced.set(service, announcement)
@@ -78,12 +82,6 @@ export class BgpReporter {
     this.#recordAssigned(changes.keys().filter((it) => this.#waiting.has(it)))
     if (this.#announced.size > 0) this.#writeStatuses ??= this.#outputs.startStatusWriter()
     this.#writeStatuses?.(changes)
-  }
-
-  #count(ip: string, change: 1 | -1): void {
-    this.#holders.add(ip, change)
-    if (this.#holders.get(ip) > 0) this.#ips.add(ip)
-    else this.#ips.delete(ip)
   }
 
   /** Takes all sessions of this node. */

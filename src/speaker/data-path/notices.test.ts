@@ -15,7 +15,7 @@ function setUp() {
   const notices = new Notices({
     clock,
     log: { warn: (event) => assert.fail(event) },
-    findAddresses: () => ({ all: new Set(state.all), served: new Set(state.served) }),
+    findAddresses: () => ({ all: new Set(state.all), served: state.served }),
     findNeighbor: () => (state.hasNeighbor ? '192.0.2.200' : undefined),
     listConnections(ips) {
       state.lists++

@@ -7,6 +7,7 @@ import type { Host } from '../../adapters/host.ts'
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
 import { LIFETIME_S } from '../../core/data-path/rules/tables.ts'
 import { numbersOfRound } from '../../core/data-path/rules/tickle-acks.ts'
+import { countCommonEnds } from '../../core/list-changes.ts'
 import { formatIpBytes, ipToBytes, parseIp } from '../../core/net/ip.ts'
 import type { Connection } from '../../core/wire/connection-list.ts'
 import type { EmptyAck } from '../../core/wire/tcp-ack.ts'
@@ -45,11 +46,11 @@ export interface NoticesDeps
   readonly log: Pick<Log, 'warn'>
   /**
    * Returns the addresses with connection forwarding, and those of them whose new connections come
-   * to this node.
+   * to this node. These may repeat, and are cheapest to compare if they keep their order.
    */
   readonly findAddresses: () => {
     readonly all: Pick<ReadonlySet<string>, 'has' | 'keys'>
-    readonly served: ReadonlySet<string>
+    readonly served: readonly string[]
   }
   /** Returns the address of the node that gets the notices for this one. */
   readonly findNeighbor: (ip: string) => string | undefined
@@ -61,10 +62,12 @@ export class Notices {
   readonly #updates: Throttle
   readonly #timer: DeadlineTimer
   /**
-   * The addresses that this node served at the last change, or until they became unused. It is
-   * undefined at the start, when the previous process may have served any address.
+   * The addresses that this node served at the last change. It is undefined at the start, when the
+   * previous process may have served any address.
    */
-  #lastServedHere: ReadonlySet<string> | undefined
+  #lastServed: readonly string[] | undefined
+  /** Those that it served until they became unused, the latest first. */
+  #unused: readonly string[] = []
   #isMovePending = false
 
   constructor(deps: NoticesDeps) {
@@ -87,12 +90,16 @@ export class Notices {
   setChanged(): void {
     const { all, served } = this.#deps.findAddresses()
     if (all.keys().next().done) return
-    const lost = (this.#lastServedHere ?? new Set(all.keys())).difference(served)
+    const before = this.#lastServed ?? [...all.keys()]
+    const [start, end] = countCommonEnds(before, served)
+    const lost = new Set(before.slice(start, before.length - end).concat(this.#unused))
+    if (lost.size > 0) served.forEach((ip) => lost.delete(ip))
+    this.#lastServed = served
     const unused = [...lost].filter((ip) => !all.has(ip))
     const hasMoved = unused.length < lost.size
     // Remember unused addresses, too. An address can lack a Service or a ready pod for a moment,
     // and then go to another node.
-    this.#lastServedHere = served.union(new Set(unused.slice(0, MAX_UNUSED)))
+    this.#unused = unused.slice(0, MAX_UNUSED)
     if (!hasMoved || this.#isMovePending) return
     this.#isMovePending = true
     this.#deps.clock.after(MOVE_MS, () => {
@@ -113,7 +120,7 @@ export class Notices {
 
   async #sendForMoved(): Promise<void> {
     const { all, served } = this.#deps.findAddresses()
-    const moved = new Set(all.keys()).difference(served)
+    const moved = new Set(all.keys()).difference(new Set(served))
     if (moved.size > 0 && (await this.#send(this.#deps.clock, moved)))
       this.#timer.setDelay(REFRESH_MS)
   }

@@ -1,12 +1,16 @@
 /**
  * Sends the connection filter the addresses that this node announces, so that it answers pings, and
- * refuses what no Service takes (core/data-path/rules/own-addresses.ts).
+ * refuses what no Service takes (core/data-path/rules/own-addresses.ts). If only addresses have come
+ * or gone, it sends the differences. These renew nothing, so the whole message follows each minute.
  */
 import { isDeepStrictEqual } from 'node:util'
+import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
+import { RequestFailed } from '../../adapters/http/local-request.ts'
 import { planOwnAddresses } from '../../core/data-path/plan/plan-own-addresses.ts'
 import type { OwnAddressesInput } from '../../core/data-path/plan/plan-own-addresses.ts'
 import { OWN_LIFETIME_S } from '../../core/data-path/rules/own-addresses.ts'
 import type { OwnAddresses } from '../../core/data-path/rules/own-addresses.ts'
+import { findChangedItems, haveSameItems } from '../../core/list-changes.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import { Throttle } from '../throttle.ts'
@@ -36,35 +40,57 @@ export interface OwnAddressClientDeps {
    * `nft` reads the chains of kube-proxy whenever it starts.
    */
   readonly countServices?: () => number
-  readonly send: (addresses: OwnAddresses) => Promise<void>
+  readonly filter: Pick<ConnectionFilter, 'setOwnAddresses' | 'changeOwnAddresses'>
   /** Takes the error of the last attempt; undefined: it succeeded. */
   readonly onResult: (error: unknown) => void
 }
+
+const hasSameRest = (a: OwnAddresses, b: OwnAddresses): boolean =>
+  isDeepStrictEqual({ ...a, addresses: [] }, { ...b, addresses: [] })
+const isSame = (a: OwnAddresses, b: OwnAddresses | undefined): boolean =>
+  b !== undefined && haveSameItems(a.addresses, b.addresses) && hasSameRest(a, b)
 
 /** Returns a function to call when the result of `read` may have changed. */
 export function sendOwnAddresses(
   deps: OwnAddressClientDeps,
 ): (change?: { readonly canWait: boolean }) => void {
-  const { clock, read, send, onResult } = deps
-  let sent: OwnAddresses | undefined
+  const { clock, read, filter, onResult } = deps
   /** The last message, also if it has failed. */
-  let tried: OwnAddresses | undefined
-  const update = async () => {
-    if (!deps.isSynced()) return
-    const addresses = planOwnAddresses(read())
-    if (isDeepStrictEqual(addresses, sent)) return
-    timer.setDelay(REFRESH_MS)
-    // Only changes count for the rate limit, so that a refresh does not delay the next change.
-    if (!isDeepStrictEqual(addresses, tried)) {
-      const added = addresses.addresses.length - (tried ?? addresses).addresses.length
-      updates.charge(costOfTable(deps.countServices?.() ?? 0, added))
-    }
-    tried = addresses
+  let last: OwnAddresses | undefined
+  /** True at the start, after a failure, and when the elements must be renewed. */
+  let needsAll = true
+  const sendChanges = async (before: OwnAddresses, own: OwnAddresses) => {
     try {
-      await send(addresses)
-      sent = addresses
+      await filter.changeOwnAddresses(findChangedItems(before.addresses, own.addresses))
+    } catch (error) {
+      if (!(error instanceof RequestFailed)) throw error
+      // The connection filter has restarted. Any other cause will show with the whole message.
+      await sendAll(own)
+    }
+  }
+  const sendAll = (own: OwnAddresses) => {
+    needsAll = false
+    timer.setDelay(REFRESH_MS)
+    return filter.setOwnAddresses(own)
+  }
+  const update = async () => {
+    // Addresses that move together are reported one by one, and should need only one write.
+    await Promise.resolve()
+    if (!deps.isSynced()) return
+    const [before, own] = [last, planOwnAddresses(read())]
+    // Only changes count for the rate limit, so that a refresh does not delay the next change.
+    if (!isSame(own, before)) {
+      const added = own.addresses.length - (before ?? own).addresses.length
+      updates.charge(costOfTable(deps.countServices?.() ?? 0, added))
+    } else if (!needsAll) return
+    last = own
+    try {
+      await (before && !needsAll && hasSameRest(before, own)
+        ? sendChanges(before, own)
+        : sendAll(own))
       onResult(undefined)
     } catch (error) {
+      needsAll = true
       timer.setDelay(RETRY_MS)
       onResult(error)
     }
@@ -74,7 +100,7 @@ export function sendOwnAddresses(
     budget: TABLE_WRITES,
   })
   const timer = new DeadlineTimer(clock, () => {
-    sent = undefined
+    needsAll = true
     updates.trigger()
   })
   return (change) => (change?.canWait ? updates.triggerSoon() : updates.trigger())

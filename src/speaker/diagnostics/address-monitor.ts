@@ -99,10 +99,7 @@ export class AddressMonitor {
 
   /** TCP ports that the pods refuse, by address of this node. */
   get refusedPorts(): Readonly<Record<string, number>> {
-    const { owners, self } = this.#deps
-    const refused = [...this.#refused].filter((ip) =>
-      owners.onAddress(ip).some(({ owner }) => owner === self),
-    )
+    const refused = [...this.#refused].filter((ip) => this.#isOwn(ip))
     return Object.fromEntries(refused.map((ip) => [ip, this.#checked.get(ip)?.port ?? 0]))
   }
 
@@ -195,14 +192,13 @@ export class AddressMonitor {
 
   /** Returns all lost addresses. Only a current result confirms one: rules may have returned on all nodes. */
   #confirmLost(results: ProxyRuleResults): LostAddress[] {
-    const { evidence, owners, self } = this.#deps
+    const { evidence } = this.#deps
     const { unforwarded } = this.#monitor
     for (const [ip, result] of results) {
       if (result === 'missing' && evidence.isForwardedElsewhere(ip)) this.#confirmed.add(ip)
     }
     this.#confirmed = this.#confirmed.intersection(unforwarded)
-    const canMove = (ip: string) =>
-      evidence.canMove(ip) && owners.onAddress(ip).some(({ owner }) => owner === self)
+    const canMove = (ip: string) => evidence.canMove(ip) && this.#isOwn(ip)
     return [...unforwarded].map((ip) => ({
       ip,
       namespace: this.#checked.get(ip)?.namespace ?? '',
@@ -212,25 +208,33 @@ export class AddressMonitor {
     }))
   }
 
+  #isOwn(ip: string): boolean {
+    const { owners, self } = this.#deps
+    return owners.onAddress(ip).some(({ owner }) => owner === self)
+  }
+
   #check(): void {
     const { clock, owners, evidence, check, self } = this.#deps
-    const all = oncePerOwner(owners.all)
-    const own = new Set(all.filter(({ owner }) => owner === self).map(({ ip }) => ip))
+    const own: string[] = []
+    const awaited = new Set<string>()
+    for (const it of oncePerOwner(owners.all)) {
+      if (it.owner === self && it.ip !== own.at(-1)) own.push(it.ip)
+      else if (this.#isAwaited(it)) awaited.add(it.ip)
+    }
     const isSame = (ip: string) => this.#hasSameTarget(ip)
     this.#isDueSoon = false
     if (this.#firstRound === 'due') this.#firstRound = 'running'
-    this.#requested = this.#findRequested().difference(own)
+    this.#requested = new Set(this.#findRequested().filter((ip) => !this.#isOwn(ip)))
     this.#doubted = new Set(
-      [...own].filter((ip) => evidence.isMissingElsewhere(ip)).slice(0, MAX_REQUESTED),
+      own.filter((ip) => evidence.isMissingElsewhere(ip)).slice(0, MAX_REQUESTED),
     )
-    const awaited = new Set(all.filter((it) => this.#isAwaited(it)).map(({ ip }) => ip))
     const round = new Set([
       ...this.#requested,
       ...this.#doubted,
       ...this.#awaited.nextRound(awaited),
       ...this.#lost.unconfirmed.filter((ip) => this.#monitor.unforwarded.has(ip)),
-      ...this.#monitor.nextRound(clock.now(), [...own], isSame),
-      ...this.#unanswered.nextRound((ip) => own.has(ip) && isSame(ip)),
+      ...this.#monitor.nextRound(clock.now(), own, isSame),
+      ...this.#unanswered.nextRound((ip) => this.#isOwn(ip) && isSame(ip)),
     ])
     for (const ip of this.#checked.keys()) {
       if (owners.onAddress(ip).length === 0) this.#checked.delete(ip)
@@ -269,16 +273,14 @@ export class AddressMonitor {
     return !!parsed && storedHomeOf(service, parsed).home === self && !!this.#findTarget(ip)
   }
 
-  #findRequested(): ReadonlySet<string> {
+  #findRequested(): string[] {
     const { clock, evidence } = this.#deps
     const all = evidence
       .requested(clock.now())
       .map((ip) => ({ ip, namespace: this.#findTarget(ip)?.namespace ?? '' }))
-    return new Set(
-      takeTurns(all)
-        .slice(0, MAX_REQUESTED)
-        .map(({ ip }) => ip),
-    )
+    return takeTurns(all)
+      .slice(0, MAX_REQUESTED)
+      .map(({ ip }) => ip)
   }
 
   /** Results for another Service or port say nothing about this one. */

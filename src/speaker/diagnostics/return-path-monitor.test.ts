@@ -31,7 +31,7 @@ function setUp(port: number, address = '10.0.1.9') {
     },
   })
   const update = (address: string) => [
-    ...monitor.update([{ ip: ip(address), interfaces: 'all' }], LINKS),
+    ...monitor.update([{ parsed: ip(address), interfaces: 'all' }], LINKS),
   ]
   return { open, update, monitor }
 }
@@ -59,11 +59,11 @@ test('speaker/return-path-monitor: an address outside all subnets is watched on 
 })
 
 test('speaker/return-path-monitor: one address with another subnet or interface counts among many', () => {
-  const usual = { ip: ip('10.0.0.9'), interfaces: ['eth0'] }
+  const usual = { parsed: ip('10.0.0.9'), interfaces: ['eth0'] }
   const cases = [
     [
       { ...usual, interfaces: 'all' },
-      { ip: ip('10.0.1.9'), interfaces: 'all' },
+      { parsed: ip('10.0.1.9'), interfaces: 'all' },
     ],
     [usual, { ...usual, interfaces: ['eth1'] }],
   ] as const
@@ -71,5 +71,26 @@ test('speaker/return-path-monitor: one address with another subnet or interface 
     const { open, monitor } = setUp(80)
     monitor.update([many, many, one, many], LINKS)
     assert.deepEqual([...open], ['eth1'])
+  }
+})
+
+test('speaker/return-path-monitor: the first and the last address of a subnet differ from their neighbors', () => {
+  for (const pair of [
+    ['10.0.0.255', '10.0.1.0'],
+    ['10.0.1.0', '10.0.0.255'],
+    ['10.244.1.0', '10.244.0.255'],
+    ['10.244.0.255', '10.244.1.0'],
+  ]) {
+    const addresses = pair.map((it) => ({ parsed: ip(it), interfaces: 'all' as const }))
+    const findOpen = (some: typeof addresses) => {
+      const { open, monitor } = setUp(80)
+      monitor.update(some, LINKS)
+      return [...open]
+    }
+    assert.deepEqual(
+      findOpen(addresses),
+      addresses.flatMap((it) => findOpen([it])),
+      pair.join(),
+    )
   }
 })

@@ -5,8 +5,10 @@ import { findEgressInterfaces, hasSubnet } from '../../core/data-path/plan/egres
 import { ReturnPaths } from '../../core/diagnosis/return-path.ts'
 import type { ArrivedSyn, Detour } from '../../core/diagnosis/return-path.ts'
 import { haveSameItems } from '../../core/list-changes.ts'
+import type { AnnouncedAddress } from '../../core/net/announced-addresses.ts'
 import { parseRange, rangeContains } from '../../core/net/ip-range.ts'
-import { formatIp } from '../../core/net/ip.ts'
+import type { IpRange } from '../../core/net/ip-range.ts'
+import { ADDRESS_BITS, formatIp } from '../../core/net/ip.ts'
 import type { Family, Ip } from '../../core/net/ip.ts'
 import type { NodeInterface } from '../../core/net/links.ts'
 import {
@@ -29,12 +31,7 @@ export interface ReturnPathMonitorDeps {
   readonly isServed: (ip: string, port: number) => boolean
 }
 
-/** An address that this node announces. */
-export interface WatchedAddress {
-  readonly ip: Ip
-  /** As the L2Advertisements list them. */
-  readonly interfaces: readonly string[] | 'all'
-}
+type WatchedAddress = Pick<AnnouncedAddress, 'parsed' | 'interfaces'>
 
 export interface NodeLinks {
   /** Interfaces on which the node can announce. */
@@ -78,7 +75,7 @@ export class ReturnPathMonitor {
     const outer = findOuterInterfaces(links, all)
     const wanted = new Set<string>()
     const now = clock.now()
-    for (const { ip, interfaces } of withoutRepetitions(addresses, networks.interfaces)) {
+    for (const { parsed: ip, interfaces } of withoutRepetitions(addresses, networks.interfaces)) {
       const defaults = this.#findDefaults(ip.family, now)
       if (!defaults) continue
       const near = findEgressInterfaces(ip, interfaces, networks)
@@ -117,18 +114,29 @@ function withoutRepetitions(
   addresses: readonly WatchedAddress[],
   subnets: readonly NodeInterface[],
 ): WatchedAddress[] {
-  const last: Partial<Record<Family, WatchedAddress>> = {}
-  const areAlike = (
-    { ip, interfaces: a }: WatchedAddress,
-    { ip: other, interfaces: b }: WatchedAddress,
-  ) =>
-    (a === 'all' || b === 'all' ? a === b : haveSameItems(a, b)) &&
-    subnets.every(({ subnet }) => rangeContains(subnet, ip) === rangeContains(subnet, other))
-  return addresses.filter((address) => {
-    const before = last[address.ip.family]
-    last[address.ip.family] = address
-    return !before || !areAlike(before, address)
+  const last: Partial<Record<Family, { listed: WatchedAddress['interfaces']; alike: IpRange }>> = {}
+  const areSame = (a: WatchedAddress['interfaces'], b: typeof a) =>
+    a === b || (a !== 'all' && b !== 'all' && haveSameItems(a, b))
+  return addresses.filter(({ parsed: ip, interfaces }) => {
+    const before = last[ip.family]
+    if (before && areSame(before.listed, interfaces) && rangeContains(before.alike, ip))
+      return false
+    last[ip.family] = { listed: interfaces, alike: findAlike(ip, subnets) }
+    return true
   })
+}
+
+/** Returns the range around the address in which no subnet begins or ends. */
+function findAlike({ family, value }: Ip, subnets: readonly NodeInterface[]): IpRange {
+  let [first, end] = [0n, 1n << BigInt(ADDRESS_BITS[family])]
+  for (const { subnet } of subnets) {
+    if (subnet.family !== family) continue
+    for (const border of [subnet.first, subnet.last + 1n]) {
+      if (border > first && border <= value) first = border
+      if (border > value && border < end) end = border
+    }
+  }
+  return { family, first, last: end - 1n }
 }
 
 /** A node with more has interfaces of pods among them. Each socket costs some time for each packet of its interface. */

@@ -17,6 +17,7 @@ import {
 } from '../../core/diagnosis/subnets.ts'
 import type { SubnetProblem, SuspectAddress } from '../../core/diagnosis/subnets.ts'
 import { memoize } from '../../core/memoize.ts'
+import type { AnnouncedAddress } from '../../core/net/announced-addresses.ts'
 import { rangeContains, rangesOverlap } from '../../core/net/ip-range.ts'
 import type { IpRange } from '../../core/net/ip-range.ts'
 import { parseIp, sameIp } from '../../core/net/ip.ts'
@@ -28,7 +29,6 @@ import type { BgpReporter } from '../bgp/bgp-reporter.ts'
 import type { SpeakerDeps } from '../deps.ts'
 import type { AddressMonitor } from '../diagnostics/address-monitor.ts'
 import { ReturnPathMonitor } from '../diagnostics/return-path-monitor.ts'
-import type { WatchedAddress } from '../diagnostics/return-path-monitor.ts'
 import type { ServiceWarnings } from '../diagnostics/service-warnings.ts'
 import type { ServiceReporter } from '../kubernetes/service-reporter.ts'
 import type { ServiceWithEndpoints } from '../kubernetes/service-table.ts'
@@ -122,10 +122,8 @@ function startSubnetCheck(
   const findSuspects = () => {
     const subnets = subnetsOf(interfaces)(table.nodes.get(options.node)?.addresses ?? [])
     const all: (SuspectAddress & { service: string; problem: SubnetProblem })[] = []
-    for (const { service, ip } of serviceReporter.announcedAddresses) {
-      const parsed = parseIp(ip)
-      if (!parsed || bgp.isAnnounced(service)) continue
-      const listed = serviceReporter.listedInterfaces(service)
+    for (const { service, ip, parsed, interfaces: listed } of serviceReporter.announcedAddresses) {
+      if (bgp.isAnnounced(service)) continue
       const problem = findSubnetProblem(parsed, () => findPool(service, parsed), listed, subnets)
       if (problem)
         all.push({ reason: problem.reason, remedy: problem.remedy, problem, service, ip })
@@ -172,7 +170,7 @@ function startReturnPathCheck(
 ): void {
   let names: readonly string[] = []
   changes.on('interfaces', (all) => (names = all))
-  let announced: readonly { readonly service: string; readonly ip: string }[] = []
+  let announced: readonly AnnouncedAddress[] = []
   // Only a node with a second network sees connections.
   const byAddress = memoize((all: typeof announced) => Map.groupBy(all, ({ ip }) => ip))
   const isServed = (ip: string, port: number) =>
@@ -184,16 +182,14 @@ function startReturnPathCheck(
     })
   const monitor = new ReturnPathMonitor({ clock, host, isServed })
   warnings.add('AsymmetricRouting', () => {
-    announced = [...serviceReporter.announcedAddresses, ...routed.addresses]
-    const watched: WatchedAddress[] = []
-    for (const { service, ip: text } of announced) {
-      const ip = parseIp(text)
-      const listed = serviceReporter.listedInterfaces(service)
+    const byBgp = routed.addresses.map((it) => {
+      const listed = serviceReporter.listedInterfaces(it.service)
       // No L2Advertisement limits an address that only BGP announces.
-      if (ip) watched.push({ ip, interfaces: listed.length > 0 ? listed : 'all' })
-    }
+      return listed === 'all' || listed.length === 0 ? it : { ...it, interfaces: listed }
+    })
+    announced = serviceReporter.announcedAddresses.concat(byBgp)
     const podCidrs = table.nodes.get(options.node)?.podCidrs ?? []
-    const detours = monitor.update(watched, { names, podCidrs })
+    const detours = monitor.update(announced, { names, podCidrs })
     if (detours.size === 0) return new Map()
     const { unanswered } = addressMonitor
     return new Map(

@@ -11,7 +11,7 @@ import type { MainContext } from './context.ts'
 interface Features {
   readonly filter: ConnectionFilter
   readonly view: ForwardingView
-  readonly bgp: Pick<BgpReporter, 'ips'>
+  readonly bgp: Pick<BgpReporter, 'sortedAddresses'>
   readonly tickler: Tickler
 }
 
@@ -27,7 +27,7 @@ export function startTickleAcks(
     sendAcks: host.sendAcks,
     findAddresses: () => ({
       all: view.addresses,
-      served: bgp.ips.union(new Set(view.served)),
+      served: view.served.concat(bgp.sortedAddresses.map(({ ip }) => ip)),
     }),
     findNeighbor: (ip) => view.findNeighbor(ip),
   })

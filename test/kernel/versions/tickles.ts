@@ -45,7 +45,7 @@ export function sendNotices({ vips, addressesOf }: Network): Promise<void> {
     clock: systemClock,
     log: { warn: (event, fields) => assert.fail(`${event}: ${inspect(fields)}`) },
     sendAcks: sendAcksOn('b'),
-    findAddresses: () => ({ all: new Set(vips), served: new Set() }),
+    findAddresses: () => ({ all: new Set(vips), served: [] }),
     findNeighbor: (ip) => addressesOf('a')[vips.indexOf(ip)],
   }).sendForAll(systemClock, { isLast: true })
 }

@@ -15,10 +15,12 @@ const route = (text: string) => {
   const [prefix = '', length] = text.split('/')
   return { prefix: ip(prefix), length: Number(length) }
 }
+const announced = (text: string) =>
+  ({ service: 'a/web', ip: text, parsed: ip(text), interfaces: 'all' }) as const
 
 const INPUT = {
-  announced: ['172.19.0.10', '172.18.0.10', '172.18.0.10', 'fd00::10'],
-  routes: ['192.0.2.0/24', '192.0.2.0/24', '192.0.2.64/26', '172.18.0.10/32', 'fd01::/64'].map(
+  announced: ['172.19.0.10', '172.18.0.10', '172.18.0.10', 'fd00::10'].map(announced),
+  aggregates: ['192.0.2.64/26', '192.0.2.0/25', '192.0.2.0/24', 'fd01::/64', '192.0.2.0/24'].map(
     route,
   ),
   nodeAddresses: [ip('203.0.113.7'), ip('172.18.0.3'), ip('fd00::3')],
@@ -41,6 +43,20 @@ test('data-path/plan-own-addresses: addresses, prefixes, and the interfaces to t
     egress: [],
     cluster: [],
   })
+})
+
+test('data-path/plan-own-addresses: an interface counts if its subnet has an address, also at its ends', () => {
+  const find = (text: string) =>
+    planOwnAddresses({
+      ...INPUT,
+      announced: ['fd00::10', text, '10.0.0.1'].map(announced),
+    }).interfaces.join()
+  assert.deepEqual(['172.18.255.255', '172.19.0.0', '172.19.255.255', '172.20.0.0'].map(find), [
+    'eth0',
+    'eth0,eth1',
+    'eth0,eth1',
+    'eth0',
+  ])
 })
 
 test('data-path/plan-own-addresses: the message becomes a script', () => {
