@@ -16,8 +16,8 @@ import { createUser } from './user.ts'
 
 /** Output of file(1) by platform. */
 const TYPES: Readonly<Record<string, RegExp>> = {
-  linux_amd64: /^ELF 64-bit LSB executable, x86-64/,
-  linux_arm64: /^ELF 64-bit LSB executable, ARM aarch64/,
+  linux_amd64: /^ELF 64-bit LSB pie executable, x86-64/,
+  linux_arm64: /^ELF 64-bit LSB pie executable, ARM aarch64/,
   darwin_amd64: /^Mach-O 64-bit x86_64 executable/,
   darwin_arm64: /^Mach-O 64-bit arm64 executable/,
   windows_amd64: /^PE32\+ executable \(console\) x86-64/,
