@@ -1,14 +1,8 @@
 /** Services that the next pass decides about: those that have changed, or that a change of pools or namespaces concerns. */
-import type { Pool } from '../../core/config/model.ts'
 import { affectedByPools } from '../../core/ipam/affected-services.ts'
 import type { PoolChange } from '../../core/ipam/affected-services.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
-import { memoize } from '../../core/memoize.ts'
 import type { ServiceRecord, ServiceRecords } from './service-records.ts'
-
-const selectsNamespaces = memoize((pools: ReadonlyMap<string, Pool>) =>
-  [...pools.values()].some((pool) => pool.serviceAllocation?.namespaceSelectors.length),
-)
 
 export class ChangedServices {
   readonly keys = new Set<string>()
@@ -18,6 +12,8 @@ export class ChangedServices {
   readonly pools = new Set<string>()
   readonly #allocator: Allocator
   readonly #services: ServiceRecords
+  /** Names of the pools that select namespaces by their labels. */
+  readonly #selecting = new Set<string>()
   #isAll = true
 
   constructor(allocator: Allocator, services: ServiceRecords) {
@@ -35,14 +31,20 @@ export class ChangedServices {
 
   /** The namespace is new, or has other labels. */
   addNamespace(name: string): void {
-    if (selectsNamespaces(this.#allocator.pools)) this.#add((it) => it.service.namespace === name)
+    if (this.#selecting.size > 0) this.#add((it) => it.service.namespace === name)
   }
 
-  /** `isSettled`: as for `affectedByPools`. */
+  /** Call it after each change of the allocator's pools. `isSettled`: as for `affectedByPools`. */
   addPools(change: PoolChange, isSettled: (key: string) => boolean): void {
     if (change.names.size === 0) return
+    const hadSelectors = this.#selecting.size > 0
+    for (const name of change.names) {
+      const pool = this.#allocator.pools.get(name)
+      if (pool?.serviceAllocation?.namespaceSelectors.length) this.#selecting.add(name)
+      else this.#selecting.delete(name)
+    }
     // Services without their namespace have been left out.
-    this.#isAll ||= selectsNamespaces(change.before) && !selectsNamespaces(this.#allocator.pools)
+    this.#isAll ||= hadSelectors && this.#selecting.size === 0
     const isAffected = affectedByPools(this.#allocator, change)
     this.#add(({ service, solePool }) =>
       isAffected(service, solePool !== undefined || isSettled(service.key), solePool),
@@ -89,7 +91,7 @@ export class ChangedServices {
   /** Leaves out a Service that has arrived before its namespace, if the labels of that decide about the pool. */
   #inOrder(keys: readonly string[]): readonly ServiceRecord[] {
     const records = this.#services.inOrder(keys)
-    if (!selectsNamespaces(this.#allocator.pools)) return records
+    if (this.#selecting.size === 0) return records
     return records.filter(({ service }) => this.#services.namespaces.has(service.namespace))
   }
 }

@@ -12,6 +12,7 @@ import type { BgpAdvertisement } from '../config/parse/bgp-advertisement.ts'
 import { canCoexist } from '../config/parse/bgp-conflicts.ts'
 import type { BgpPeer } from '../config/parse/bgp-peer.ts'
 import { parseOnce, trimSpec } from '../config/parse/object.ts'
+import { findFewChanges } from '../list-changes.ts'
 import { sameIp } from '../net/ip.ts'
 import type { PeerSettings } from './peer-settings.ts'
 import { toPeerSettings } from './session-settings.ts'
@@ -34,8 +35,23 @@ export interface ParsedNodeBgp {
   readonly problems: readonly ConfigProblem[]
 }
 
-/** The parsers for the objects of all nodes, and for those of this one. */
-export const createNodeParsers = () => ({ ofAll: new BgpParser(), ofNode: new BgpParser() })
+/** The parsers for the objects of all nodes and for those of this one, and the filter for its advertisements. */
+export const createNodeParsers = () => ({
+  ofAll: new BgpParser(),
+  ofNode: new BgpParser(),
+  select: createNodeFilter(),
+})
+
+/** Returns a filter for the objects that select a node. As long as all do, it looks only at new ones, and returns its argument. */
+function createNodeFilter(): (objects: readonly unknown[], labels: Labels) => readonly unknown[] {
+  let last: { readonly objects: readonly unknown[]; readonly labels: Labels } | undefined
+  return (objects, labels) => {
+    const selects = (object: unknown) => selectsNode(object, labels)
+    const changes = last?.labels === labels ? findFewChanges(last.objects, objects) : undefined
+    last = (changes?.added ?? objects).every(selects) ? { objects, labels } : undefined
+    return last ? objects : objects.filter(selects)
+  }
+}
 
 /**
  * Ignores BGPPeers and BGPAdvertisements that do not select the node, with their problems. Uses the `previous`
@@ -52,9 +68,9 @@ export function parseNodeBgp(
 ): ParsedNodeBgp {
   const problems: ConfigProblem[] = []
   const bgpPeers = objects.bgpPeers?.filter((object) => selectsNode(object, labels))
-  const bgpAdvertisements = objects.bgpAdvertisements?.filter((it) => selectsNode(it, labels))
+  const bgpAdvertisements = parsers.select(objects.bgpAdvertisements ?? [], labels)
   // Most often each advertisement selects the node. Both lists are one then, with one set of indexes.
-  const hasAll = bgpAdvertisements?.length === objects.bgpAdvertisements?.length
+  const hasAll = bgpAdvertisements === objects.bgpAdvertisements
   const all = parsers.ofAll.parse(
     hasAll ? { ...objects, bgpAdvertisements: [] } : objects,
     pools,

@@ -3,6 +3,7 @@
  * MetalLB's (internal/config/config.go).
  */
 import { compareText } from '../../compare.ts'
+import { findFewChanges } from '../../list-changes.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import type { Config, Pool } from '../model.ts'
 import { areDisjoint } from '../pool-index.ts'
@@ -40,7 +41,7 @@ export class ConfigParser {
     const problems: ConfigProblem[] = []
     const conflicts: ConfigProblem[] = []
     const listed = this.#pools.update(objects.pools, problems)
-    const written = indexByName(listed)
+    const written = (this.#written && withEdits(this.#written, listed)) ?? indexByName(listed)
     // Files can have two pools of one name.
     const isDisjoint = written.size === listed.length && areDisjoint(written, this.#written)
     this.#written = written
@@ -65,6 +66,15 @@ function indexByName(pools: readonly Pool[]): Config['pools'] {
   const index = new Map<string, Pool>()
   pools.forEach((pool) => index.set(pool.name, pool))
   return index
+}
+
+/** As `indexByName`, by a copy of the last index, which is far faster. Undefined: pools are new or gone, or many are edited. */
+function withEdits(index: Config['pools'], pools: readonly Pool[]): Config['pools'] | undefined {
+  const changes = index.size === pools.length && findFewChanges([...index.values()], pools)
+  if (!changes || !changes.added.every(({ name }) => index.has(name))) return undefined
+  const result = new Map(index)
+  for (const pool of changes.added) result.set(pool.name, pool)
+  return result
 }
 
 const byPlace = (a: ConfigProblem, b: ConfigProblem): number =>
