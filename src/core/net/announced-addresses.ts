@@ -1,5 +1,6 @@
 /** The addresses that a node announces by one protocol. There can be thousands, so each is parsed and sorted only once. */
 import { changeSorted, haveSameItems } from '../list-changes.ts'
+import { memoize } from '../memoize.ts'
 import { compareIp, parseIp } from './ip.ts'
 import type { Ip } from './ip.ts'
 
@@ -13,6 +14,13 @@ export interface AnnouncedAddress {
 
 export const compareAnnounced = (a: AnnouncedAddress, b: AnnouncedAddress): number =>
   compareIp(a.parsed, b.parsed)
+
+/** Returns each address of a sorted list once. */
+export const listIps = memoize((sorted: readonly AnnouncedAddress[]): readonly string[] => {
+  const ips: string[] = []
+  for (const { ip } of sorted) if (ip !== ips[ips.length - 1]) ips.push(ip)
+  return ips
+})
 
 export class AnnouncedAddresses {
   readonly #byService = new Map<string, readonly AnnouncedAddress[]>()

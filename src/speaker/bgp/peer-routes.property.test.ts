@@ -216,3 +216,35 @@ test('speaker/peer-routes: a new or deleted Service changes only its own prefix'
   assert.deepEqual([...(changes.get('router')?.values() ?? [])], [undefined, route('10.0.0.100')])
   assert.equal(get.mock.callCount(), 2)
 })
+
+test('speaker/peer-routes: Services with equal routes to one prefix merge as all others do', async () => {
+  const toRoutes = (...all: Parameters<typeof route>[1][]) =>
+    all.map((attributes) => ({ route: route('10.0.0.0/24', attributes), peers: [] }))
+  const routes = fc.constantFrom(
+    toRoutes(),
+    toRoutes({ communities: [1] }),
+    toRoutes({ endpointCount: 2 }),
+    toRoutes({ isLeaving: true, communities: [2] }, { localPref: 7 }),
+    toRoutes({ isLeaving: true }),
+  )
+  const burst = fc.array(fc.tuple(fc.constantFrom(...'abcdefghijkl'), routes), {
+    maxLength: 20,
+    size: 'max',
+  })
+  await fc.assert(
+    fc.property(fc.array(burst), (bursts) => {
+      const [distributor, peers] = [new RouteDistributor(), [SETTINGS]]
+      const services = new Map<string, ServiceRoutes>()
+      for (const changes of bursts) {
+        for (const [key, routes] of changes) {
+          if (routes.length > 0) services.set(key, { ips: [], routes })
+          else services.delete(key)
+        }
+        const result = finish(
+          distributor.update(services, new Set(changes.map(([key]) => key)), peers),
+        )
+        assert.deepEqual(result.routes, mergeAll(services, peers).routes)
+      }
+    }),
+  )
+})

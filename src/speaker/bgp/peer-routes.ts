@@ -8,6 +8,7 @@ import { routesTo } from '../../core/bgp/advertised-routes.ts'
 import { applyRouteChanges, mergeRoutes, prefixKey } from '../../core/bgp/route-table.ts'
 import type { ServiceRoutes } from '../../core/bgp/service-routes.ts'
 import { compareText } from '../../core/compare.ts'
+import { changeSorted } from '../../core/list-changes.ts'
 import type { PeerRouteChanges, PeerRoutes, PeerSettings, Route } from '../messages/bgp-messages.ts'
 
 /** Service that this node announces to at least one peer. */
@@ -36,13 +37,12 @@ interface Distribution {
 interface Share {
   readonly service: string
   readonly prefix: string
-  /** In the order of the peers. */
+  /** In the order of the peers. Shares have the same list only if the second one adds nothing to a merge. */
   readonly byPeer: readonly (readonly Route[])[]
 }
 
 export class RouteDistributor {
-  /** By Service. */
-  readonly #prefixes = new Map<string, readonly string[]>()
+  readonly #byService = new Map<string, readonly Share[]>()
   /** By prefix. Sorted by Service: the order of the merge must be the same on all nodes. */
   readonly #shares = new Map<string, readonly Share[]>()
   #tables = new Map<string, Map<string, Route>>()
@@ -62,24 +62,28 @@ export class RouteDistributor {
     this.#hasSteppedBack = stepsBack !== undefined
     const announcements = new Map<string, BgpAnnouncement | undefined>()
     /** Has each prefix that one of the Services has or had. */
-    const newShares = new Map<string, Share[]>()
+    const edits = new Map<string, { added: Share[]; removed: Share[] }>()
+    const editOf = ({ prefix }: Share) =>
+      edits.getOrInsertComputed(prefix, () => ({ added: [], removed: [] }))
     for (const key of keys) {
       const own = services.get(key)
-      const shares = own ? toShares(key, own, peers) : []
-      const prefixes = shares.map(({ prefix }) => prefix)
-      for (const prefix of [...(this.#prefixes.get(key) ?? []), ...prefixes]) {
-        if (!newShares.has(prefix)) newShares.set(prefix, [])
-      }
-      for (const share of shares) newShares.get(share.prefix)?.push(share)
-      if (own) this.#prefixes.set(key, prefixes)
-      else this.#prefixes.delete(key)
+      for (const share of this.#byService.get(key) ?? []) editOf(share).removed.push(share)
+      const shares = (own ? toShares(key, own, peers) : []).map((it) => {
+        const { added } = editOf(it)
+        const share = reuseRoutes(it, added.at(-1) ?? this.#shares.get(it.prefix)?.at(-1))
+        added.push(share)
+        return share
+      })
+      if (own) this.#byService.set(key, shares)
+      else this.#byService.delete(key)
       announcements.set(key, own && toAnnouncement(own.ips, shares, peers))
       yield
     }
     const changes = new Map(peers.map(({ name }) => [name, new Map<string, Route | undefined>()]))
-    for (const [prefix, added] of newShares) {
-      const kept = this.#shares.get(prefix)?.filter(({ service }) => !keys.has(service)) ?? []
-      const shares = kept.concat(added).sort((a, b) => compareText(a.service, b.service))
+    for (const [prefix, edit] of edits) {
+      const shares = changeSorted(this.#shares.get(prefix) ?? [], edit, (a, b) =>
+        compareText(a.service, b.service),
+      )
       if (shares.length > 0) this.#shares.set(prefix, shares)
       else this.#shares.delete(prefix)
       // A node that kept the prefix for one of its Services would attract all traffic of the others.
@@ -103,6 +107,13 @@ const toShares = (service: string, { routes }: ServiceRoutes, peers: Peers): Sha
     byPeer: peers.map((peer) => routesTo(peer, ofPrefix)),
   }))
 
+/** Thousands of Services can have equal routes to one prefix. Only their endpoints add up. */
+function reuseRoutes(share: Share, other: Share | undefined): Share {
+  if (!other || !isDeepStrictEqual(share.byPeer, other.byPeer)) return share
+  const hasEndpoints = share.byPeer.flat().some(({ endpointCount }) => endpointCount)
+  return hasEndpoints ? share : { ...share, byPeer: other.byPeer }
+}
+
 function toAnnouncement(
   ips: readonly string[],
   shares: readonly Share[],
@@ -120,7 +131,10 @@ function toAnnouncement(
 /** `peer`: its index. */
 function mergeShares(shares: readonly Share[], peer: number, isLeaving: boolean) {
   let merged: Route | undefined
+  let last: Share['byPeer'] | undefined
   for (const { byPeer } of shares) {
+    if (byPeer === last) continue
+    last = byPeer
     for (const route of byPeer[peer] ?? []) {
       merged = mergeRoutes(merged, isLeaving ? { ...route, isLeaving } : route)
     }

@@ -13,7 +13,7 @@ import { sendOwnAddresses } from './own-address-client.ts'
 import { TABLE_WRITES } from './table-writer.ts'
 
 const toInput = (ips: readonly string[], prefixes: readonly string[] = []): OwnAddressesInput => ({
-  announced: ips.map((it) => ({ service: it, ip: it, parsed: ip(it), interfaces: 'all' })),
+  announced: ips.map((it) => [{ service: it, ip: it, parsed: ip(it), interfaces: 'all' }]),
   aggregates: prefixes.map((it) => ({ prefix: ip(it), length: 24 })),
   nodeAddresses: [],
   interfaces: [],

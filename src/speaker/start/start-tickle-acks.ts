@@ -1,5 +1,6 @@
 /** Connects the tickle ACKs for moved connections (core/data-path/rules/tickle-acks.ts): both the notices, and the ACKs for a dead node. */
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
+import { listIps } from '../../core/net/announced-addresses.ts'
 import type { BgpReporter } from '../bgp/bgp-reporter.ts'
 import type { ForwardingView } from '../data-path/forwarding-view.ts'
 import { LostNodes } from '../data-path/lost-nodes.ts'
@@ -27,7 +28,7 @@ export function startTickleAcks(
     sendAcks: host.sendAcks,
     findAddresses: () => ({
       all: view.addresses,
-      served: view.served.concat(bgp.sortedAddresses.map(({ ip }) => ip)),
+      served: view.served.concat(listIps(bgp.sortedAddresses)),
     }),
     findNeighbor: (ip) => view.findNeighbor(ip),
   })

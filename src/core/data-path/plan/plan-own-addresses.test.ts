@@ -19,7 +19,10 @@ const announced = (text: string) =>
   ({ service: 'a/web', ip: text, parsed: ip(text), interfaces: 'all' }) as const
 
 const INPUT = {
-  announced: ['172.19.0.10', '172.18.0.10', '172.18.0.10', 'fd00::10'].map(announced),
+  announced: [
+    ['172.18.0.10', 'fd00::10'].map(announced),
+    ['172.18.0.10', '172.19.0.10'].map(announced),
+  ],
   aggregates: ['192.0.2.64/26', '192.0.2.0/25', '192.0.2.0/24', 'fd01::/64', '192.0.2.0/24'].map(
     route,
   ),
@@ -49,7 +52,7 @@ test('data-path/plan-own-addresses: an interface counts if its subnet has an add
   const find = (text: string) =>
     planOwnAddresses({
       ...INPUT,
-      announced: ['fd00::10', text, '10.0.0.1'].map(announced),
+      announced: [['10.0.0.1', text, 'fd00::10'].map(announced)],
     }).interfaces.join()
   assert.deepEqual(['172.18.255.255', '172.19.0.0', '172.19.255.255', '172.20.0.0'].map(find), [
     'eth0',

@@ -1,7 +1,7 @@
 /** Composes the message about the addresses of this node (own-addresses.ts). */
 import { compareText } from '../../compare.ts'
 import { countWhile } from '../../list-changes.ts'
-import { compareAnnounced } from '../../net/announced-addresses.ts'
+import { compareAnnounced, listIps } from '../../net/announced-addresses.ts'
 import type { AnnouncedAddress } from '../../net/announced-addresses.ts'
 import { compareIp, formatIp, includesIp, haveSameNetwork } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
@@ -13,8 +13,8 @@ import type { EgressSource } from '../rules/egress.ts'
 import type { OwnAddresses } from '../rules/own-addresses.ts'
 
 export interface OwnAddressesInput {
-  /** Addresses of Services that this node announces. The plan is cheap if they come in a few sorted runs. */
-  readonly announced: readonly AnnouncedAddress[]
+  /** Addresses of Services that this node announces: a sorted list for each protocol. */
+  readonly announced: readonly (readonly AnnouncedAddress[])[]
   /** Routes to more than one address that it announces by BGP. */
   readonly aggregates: readonly IpPrefix[]
   /** Addresses of the Node object. */
@@ -28,7 +28,7 @@ export interface OwnAddressesInput {
 
 export function planOwnAddresses(input: OwnAddressesInput): OwnAddresses {
   const { nodeAddresses, interfaces } = input
-  const announced = input.announced.toSorted(compareAnnounced)
+  const announced = input.announced.reduce(mergeSorted, [])
   const hasVip = ({ subnet }: NodeInterface) => {
     const first = { family: subnet.family, value: subnet.first }
     const next = announced[countWhile(announced, ({ parsed }) => compareIp(parsed, first) < 0)]
@@ -43,7 +43,7 @@ export function planOwnAddresses(input: OwnAddressesInput): OwnAddresses {
   for (const { address } of interfaces) sources.delete(formatIp(address))
   for (const address of input.cluster) sources.delete(address)
   return {
-    addresses: announced.map(({ ip }) => ip).filter((ip, i, all) => ip !== all[i - 1]),
+    addresses: listIps(announced),
     prefixes: findPrefixes(input.aggregates),
     // An external address is often not on the node itself.
     node: interfaces.filter(isNodeAddress).map(({ address }) => formatIp(address)),
@@ -51,6 +51,11 @@ export function planOwnAddresses(input: OwnAddressesInput): OwnAddresses {
     egress: [...sources.values()],
     cluster: sources.size > 0 ? input.cluster : [],
   }
+}
+
+function mergeSorted(a: readonly AnnouncedAddress[], b: typeof a): typeof a {
+  if (a.length === 0) return b
+  return b.length === 0 ? a : a.concat(b).sort(compareAnnounced)
 }
 
 /** Leaves out the routes inside of another one. */
