@@ -38,8 +38,7 @@ export class Announcements {
   #count(key: string, change: 1 | -1): void {
     const status = this.#statuses.get(key)
     if (!status) return
-    const services = this.#byNode.get(status.node) ?? new Counts()
-    this.#byNode.set(status.node, services)
+    const services = this.#byNode.getOrInsertComputed(status.node, () => new Counts())
     services.add(status.service, change)
     this.#byService.add(status.service, change)
   }

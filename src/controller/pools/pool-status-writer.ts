@@ -126,9 +126,10 @@ export class PoolStatusWriter {
     const last = this.#written.get(pool)?.status
     if (!last || !isDeepStrictEqual({ ...last, ...NO_COUNTS }, { ...status, ...NO_COUNTS }))
       return 0
-    const writes =
-      this.#countWrites.get(pool) ?? new TokenBucket(COUNT_WRITES.perSecond, COUNT_WRITES.burst)
-    this.#countWrites.set(pool, writes)
+    const writes = this.#countWrites.getOrInsertComputed(
+      pool,
+      () => new TokenBucket(COUNT_WRITES.perSecond, COUNT_WRITES.burst),
+    )
     const now = this.#deps.clock.now()
     if (writes.readyAt > now) return writes.readyAt - now
     writes.take(now)

@@ -41,8 +41,7 @@ export class PacketLoss {
     for (const [other, { stats }] of this.#paths) {
       if (now - stats.lastPingAt >= WINDOW_MS) this.#paths.delete(other)
     }
-    const path = this.#paths.get(name) ?? { stats: new PathStats(), ip }
-    this.#paths.set(name, path)
+    const path = this.#paths.getOrInsertComputed(name, () => ({ stats: new PathStats(), ip }))
     path.ip = ip
     path.stats.recordPing(now)
   }

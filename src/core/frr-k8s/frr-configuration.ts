@@ -169,8 +169,7 @@ function groupPrefixes(
   const groups = new Map<string, string[]>()
   for (const route of routes) {
     for (const attribute of attributesOf(route)) {
-      const prefixes = groups.get(attribute) ?? []
-      groups.set(attribute, prefixes)
+      const prefixes = groups.getOrInsertComputed(attribute, () => [])
       prefixes.push(formatPrefix(route))
     }
   }

@@ -177,8 +177,7 @@ export class PeerNodes extends EventEmitter<PeerEvents> {
   }
 
   #open(node: string): PeerNode {
-    const peer = this.#records.get(node) ?? {}
-    this.#records.set(node, peer)
+    const peer = this.#records.getOrInsertComputed(node, () => ({}))
     return peer
   }
 }

@@ -27,8 +27,7 @@ export function findExcludedNamespaces(
     const labels = snapshot.namespaces.get(namespace) ?? {}
     for (const { object, pool } of new Set(ips.flatMap(poolsAt))) {
       if (checkServiceAllocation(pool, service, labels)?.cause !== 'namespace') continue
-      const byNamespace = excluded.get(object) ?? new Map<string, string[]>()
-      excluded.set(object, byNamespace)
+      const byNamespace = excluded.getOrInsertComputed(object, () => new Map())
       if (!byNamespace.get(namespace)?.push(key)) byNamespace.set(namespace, [key])
     }
   }

@@ -176,8 +176,7 @@ function findConflicts(group: readonly Request[]): (readonly [Request, string])[
   const byAddress = new Map<string, SharingConflicts>()
   return [...requests].flatMap(([service, request]) =>
     request.ips.flatMap((ip) => {
-      const holders = byAddress.get(ip) ?? new SharingConflicts()
-      byAddress.set(ip, holders)
+      const holders = byAddress.getOrInsertComputed(ip, () => new SharingConflicts())
       const [holder] = holders.of(service).map((it) => requests.get(it))
       if (!holder) {
         holders.add(service)

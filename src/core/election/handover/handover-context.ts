@@ -51,8 +51,7 @@ export class HandoverContext {
 
   send(kind: HandoverMessage['kind'], to: string, ip: string): void {
     const key = `${kind} ${to}`
-    const batch = this.#batches.get(key) ?? { to, kind, ips: new Set() }
-    this.#batches.set(key, batch)
+    const batch = this.#batches.getOrInsertComputed(key, () => ({ to, kind, ips: new Set() }))
     batch.ips.add(ip)
   }
 
