@@ -5,9 +5,9 @@ import { connectionTo } from '../../../test/fakes/connections.ts'
 import { formatIpBytes } from '../../core/net/ip.ts'
 import { Notices } from './notices.ts'
 
-const [A, B] = ['192.0.2.1', '192.0.2.2']
+const [A, B, C] = ['192.0.2.1', '192.0.2.2', '192.0.2.3']
 
-/** The node serves both addresses, and each has one connection. */
+/** The node serves A and B, and each has one connection. */
 function setUp() {
   const clock = new FakeClock()
   const sent: string[] = []
@@ -42,6 +42,20 @@ test('speaker/notices: only a moved address gets notices, which are repeated whi
   state.isOpen = false
   assert.deepEqual(await sentIn(600_000), [])
   assert.equal(state.lists, 3)
+})
+
+test('speaker/notices: any served address can move, but another order or a repetition is no move', async () => {
+  const { state, sentIn } = setUp()
+  Object.assign(state, { all: [A, B, C], served: [A, B, C] })
+  await sentIn(1000)
+  const serve = (...served: string[]) => {
+    state.served = served
+    return sentIn(1000)
+  }
+  assert.deepEqual(await serve(A, C), [B])
+  assert.deepEqual(await serve(C, A, A), [])
+  assert.deepEqual(await serve(C, A), [])
+  assert.deepEqual(await serve(C), [A, B])
 })
 
 test('speaker/notices: an address that is unused for a moment gets them when another node has it', async () => {
