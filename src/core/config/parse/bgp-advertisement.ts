@@ -1,6 +1,7 @@
 /** Parses and validates BGPAdvertisements, with MetalLB's rules and messages (internal/config). */
 import { isDeepStrictEqual } from 'node:util'
 import type * as z from 'zod'
+import { compareText } from '../../compare.ts'
 import { haveSameItems } from '../../list-changes.ts'
 import { parseRange } from '../../net/ip-range.ts'
 import type { IpRange } from '../../net/ip-range.ts'
@@ -55,10 +56,14 @@ export class BgpAdvertisementList {
   ): readonly BgpAdvertisement[] {
     if (!isDeepStrictEqual(aliases, this.#aliases)) this.#list.setOutdated()
     this.#aliases = aliases
-    return this.#list.update(objects, pools, all).map(({ result, problems }) => {
-      if (problems) all.push(...problems)
+    const found: ConfigProblem[] = []
+    const results = this.#list.update(objects, pools, found).map(({ result, problems }) => {
+      if (problems) found.push(...problems)
       return result
     })
+    // The first one becomes the `errorSummary` of a speaker, which must not depend on the order of edits.
+    for (const problem of found.sort((a, b) => compareText(a.object, b.object))) all.push(problem)
+    return results
   }
 }
 
