@@ -14,8 +14,9 @@ has() { command -v "$1" >/dev/null; }
 # Returns whether npm has this major version or a later one.
 has_npm() { [ "$(npm --version 2>/dev/null | cut -d. -f1)" -ge "$1" ] 2>/dev/null; }
 
+# $1: the cause. $2: what to install, if that is not Node.js.
 fail() {
-  echo "$1. Install Node.js 26 or newer with npm (https://nodejs.org), and try again." >&2
+  echo "$1. Install ${2:-Node.js 26 or newer with npm (https://nodejs.org)}, and try again." >&2
   exit 1
 }
 
@@ -69,7 +70,7 @@ install_node() (
   # The official build for Linux needs a library that a minimal Debian lacks.
   if files/bin/node --version 2>&1 | grep -q libatomic; then
     { has apt-get && [ "$(id -u)" = 0 ] && sh "$installer" both libatomic1; } ||
-      fail 'The official build of Node.js needs the package libatomic1 or libatomic'
+      fail 'Node.js lacks a library' 'the package libatomic1, which Fedora calls libatomic'
   fi
   files/bin/node -e "$is_recent" || fail 'The official build of Node.js does not run on this system'
   rm -rf "$home"

@@ -10,8 +10,8 @@ import type { TestContext } from 'node:test'
 
 const ARCHIVE = 'node-v26.9.0-darwin-arm64.tar.gz'
 
-/** `npm`: the script of that command. */
-function runOnMac(t: TestContext, npm: string, checksum?: string) {
+/** `npm`: the script of that command. `others`: further scripts, by file. */
+function runOnMac(t: TestContext, npm: string, checksum?: string, others = {}) {
   const HOME = mkdtempSync(join(tmpdir(), 'bellwether home '))
   t.after(() => rmSync(HOME, { recursive: true }))
   const scripts = {
@@ -23,6 +23,7 @@ function runOnMac(t: TestContext, npm: string, checksum?: string) {
     'package/bin/npm': 'echo official npm',
     'package/bin/npx-cli.js': '',
     'package/bin/node': '[ "$1" = -e ] || echo "new Node.js: $1, $(npm)"',
+    ...others,
   }
   for (const [file, script] of Object.entries(scripts)) {
     mkdirSync(dirname(join(HOME, file)), { recursive: true })
@@ -49,5 +50,14 @@ test('node.sh: without a usable npm, takes the official archive', (t) => {
 test('node.sh: refuses a damaged archive, and says what to do', (t) => {
   const { status, stderr } = runOnMac(t, 'exit 127', WRONG_CHECKSUM)
   assert.match(stderr, /wrong checksum\. Install Node\.js 26/)
+  assert.equal(status, 1)
+})
+
+test('node.sh: tells a user which package has a library that Node.js lacks', (t) => {
+  const { status, stderr } = runOnMac(t, 'exit 127', undefined, {
+    'bin/id': 'echo 1000',
+    'package/bin/node': 'echo "libatomic.so.1: cannot open shared object file" >&2; exit 127',
+  })
+  assert.match(stderr, /Install the package libatomic1/)
   assert.equal(status, 1)
 })
