@@ -29,6 +29,7 @@ export class Throttle {
   readonly #budgetTimer: DeadlineTimer
   #busy = false
   #triggered = false
+  #isUnfinished = false
   #closed = false
 
   /**
@@ -56,6 +57,11 @@ export class Throttle {
     if (!this.#busy && !this.#closed) this.#run()
   }
 
+  /** Call it in a run that leaves a part of its work: the next one follows without a pause, in another turn of the event loop. */
+  continue(): void {
+    this.#triggered = this.#isUnfinished = true
+  }
+
   /** As `trigger`, but only when the budget allows it. Not for urgent changes, such as moves. */
   triggerSoon(): void {
     const { readyAt } = this.#budget
@@ -77,7 +83,7 @@ export class Throttle {
 
   #run(): void {
     this.#busy = true
-    this.#triggered = false
+    this.#triggered = this.#isUnfinished = false
     const startedAt = this.#clock.now()
     const done = this.#work()
     if (done) void done.then(() => this.#pause(startedAt))
@@ -85,6 +91,7 @@ export class Throttle {
   }
 
   #pause(startedAt: number): void {
+    if (this.#isUnfinished) return this.#pauseTimer.setDelay(0)
     const pauseMs = Math.min((this.#clock.now() - startedAt) * this.#restFactor, this.#maxPauseMs)
     if (pauseMs < MIN_PAUSE_MS) this.#resume()
     else this.#pauseTimer.setDelay(pauseMs)

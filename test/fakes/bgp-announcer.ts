@@ -70,6 +70,7 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
   /** Kept up to date by the output `updated`, once a Service has been explained. */
   const explanations = new Map<string, BgpServiceState>()
   const counts = { peers: 0, routes: 0 }
+  let onRoutes = (): unknown => undefined
 
   const create = async (kind: Resource, name: string, spec: object, rest: object = {}) => {
     await cluster.create(kind, { metadata: { name, namespace }, spec, ...rest })
@@ -124,6 +125,7 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
       routes(routes, changes) {
         outputs.routes(routes, changes)
         counts.routes++
+        onRoutes()
       },
       announced: outputs.announced,
       configProblems: (problems) => (last.problems = problems.map(({ path }) => path)),
@@ -156,6 +158,7 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
     clock,
     last,
     counts,
+    onRoutes: (listener: () => unknown) => void (onRoutes = listener),
     explanations,
     followers,
     announcer,

@@ -16,6 +16,7 @@ import {
   SECRETS,
   SERVICES,
 } from '../../ports/resources.ts'
+import { BATCH_SIZE } from '../backlog.ts'
 import { LEAVING_MS } from './announced-services.ts'
 
 test('speaker/bgp-announcer: a node that has booted starts its sessions at once, and announces later', async () => {
@@ -291,6 +292,24 @@ test('speaker/bgp: an evaluation that pauses publishes the routes of all Service
   assert.equal(counts.routes, before, 'it has paused')
   await clock.advance(10_000)
   assert.deepEqual([counts.routes, last.routes?.get('p')?.length], [before + 1, 2])
+})
+
+test('speaker/bgp-announcer: a withdrawal does not wait for an edit that concerns many Services', async () => {
+  const it = await setUp()
+  const count = 3 * BATCH_SIZE
+  for (let i = 2; i <= count; i++) await it.addService(`s${i}`, `10.0.0.${i}`)
+  await it.addPeer('p')
+  await it.addAdvertisement('ad')
+  await it.clock.advance(10_000)
+  const countEdited = () => it.last.routes?.get('p')?.filter((it) => it.localPref === 7).length
+  assert.equal(it.routes()['p']?.length, count)
+  await it.patch(BGP_ADVERTISEMENTS, 'ad', { spec: { localPref: 7 } }, namespace)
+  await it.patch(ENDPOINT_SLICES, 'web', { endpoints: [] }, 'default')
+  assert.deepEqual([countEdited(), it.routes()['p']?.length], [BATCH_SIZE, count])
+  const edited: unknown[] = []
+  it.onRoutes(() => it.routes()['p']?.includes('10.0.0.1') || edited.push(countEdited()))
+  await it.clock.advance(1)
+  assert.deepEqual(edited, [2 * BATCH_SIZE, count - 1])
 })
 
 test('speaker/bgp-announcer: a new peer is published together with its routes', async () => {

@@ -1,6 +1,7 @@
 /** Which configuration a speaker uses, and the problems that it reports. */
 import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
+import { serve } from '../../../test/fakes/candidate-table.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeCluster } from '../../../test/fakes/cluster.ts'
@@ -15,6 +16,7 @@ import {
   PODS,
   SERVICES,
 } from '../../ports/resources.ts'
+import { BATCH_SIZE } from '../backlog.ts'
 import { CandidateTable } from './candidate-table.ts'
 import { Reconciler } from './reconciler.ts'
 
@@ -61,7 +63,7 @@ async function setUp(pools = [POOL], ip = '10.0.0.1') {
     self: 'w1',
     ignoreExcludeLabel: false,
     loadBalancerClass: undefined,
-    now: () => 0,
+    now: () => clock.now(),
   })
   const clock = new FakeClock()
   const watch = mock.method(cluster, 'watch')
@@ -277,5 +279,24 @@ test('speaker/reconciler: a watch that goes on failing holds the others back onl
   await it.cluster.create(NODES, { metadata: { name: 'w1' } })
   await flushPromises()
   assert.equal(it.candidateCount(), 1)
+  it.stop()
+})
+
+test('speaker/reconciler: `relist` ends when an edit has reached the last batch of Services', async () => {
+  const it = await setUp()
+  for (let i = 2; i < 3 * BATCH_SIZE; i++) serve(it.table, `s${i}`, `10.0.0.${i}`)
+  it.reconciler.computeSoon()
+  await it.clock.advance(1000)
+  await it.cluster.patch(
+    L2_ADVERTISEMENTS,
+    { namespace, name: 'ad' },
+    { spec: { interfaces: ['eth1'] } },
+  )
+  await flushPromises()
+  assert.ok(it.table.hasBacklog)
+  const hasBacklog = it.reconciler.relist().then(() => it.table.hasBacklog)
+  await flushPromises()
+  await it.clock.advance(1000)
+  assert.equal(await hasBacklog, false)
   it.stop()
 })

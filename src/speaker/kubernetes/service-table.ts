@@ -86,6 +86,15 @@ export class ServiceTable {
     return ips.flatMap((ip) => this.#at(ip).filter((it) => !this.isOurs(it))).map(({ key }) => key)
   }
 
+  /** Returns a function for the keys of the Services on the addresses of one. It lists each address only once: a thousand can share it. */
+  sharersOnce(): (key: string) => string[] {
+    const listed = new Set<string>()
+    return (key) =>
+      (this.#services.get(key)?.ips ?? [])
+        .filter((ip) => !listed.has(addressKey(ip)) && listed.add(addressKey(ip)))
+        .flatMap((ip) => this.#at(ip).map((it) => it.key))
+  }
+
   /** Returns the Services for which the two configurations can differ. `inChangedPools`: also all others of a changed pool. */
   findAffected(before: Config, after: Config, inChangedPools: boolean): Service[] {
     const { whole = [], ranges = [] } = Object.groupBy(changedPools(before, after), (name) =>

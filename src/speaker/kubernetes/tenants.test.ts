@@ -50,7 +50,7 @@ test('speaker/tenants: a new pool or an edited advertisement concerns only its S
   assert.equal(countEvaluations(table), 1)
   table.setConfig(toConfig({ interfaces: ['eth1'] }, {}, {}))
   assert.equal(countEvaluations(table), 1)
-  assert.deepEqual(reported, ['services default/t2', 'services default/t0'])
+  assert.deepEqual(reported, ['services', 'services default/t2', 'services', 'services default/t0'])
 })
 
 test('speaker/tenants: an edit of a pool concerns only the Services whose addresses enter or leave it', () => {
@@ -73,7 +73,7 @@ test('speaker/tenants: an edit of a pool concerns only the Services whose addres
   }
   assert.equal(edit({ autoAssign: false, serviceAllocation: { priority: 3 } }), 0)
   assert.equal(edit({ addresses: ['10.0.0.0/24', '10.0.2.0/24'] }), 1)
-  assert.deepEqual(reported, ['services', 'services default/t2'])
+  assert.deepEqual(reported, ['services', 'services', 'services default/t2'])
 })
 
 test('speaker/tenants: both threads free a group of nodes when its last Service has left it', () => {
