@@ -38,20 +38,18 @@ export function findFewChanges<T>(
   return changes.removed.length + changes.added.length > MAX_FEW ? undefined : changes
 }
 
+/** Each insertion moves half of the list, which is far faster than a comparison of each item. */
+const MAX_INSERTED = 100
+
 /** Returns a sorted list with the changes. If they are few, it compares only some of its items. */
 export function changeSorted<T>(
   sorted: readonly T[],
   { removed, added }: ListChanges<T>,
   compare: (a: T, b: T) => number,
 ): readonly T[] {
-  if (removed.length + added.length > MAX_FEW) {
-    const gone = new Set(removed)
-    return sorted
-      .filter((it) => !gone.has(it))
-      .concat(added)
-      .sort(compare)
-  }
-  const result = removed.length > 0 ? sorted.filter((it) => !removed.includes(it)) : [...sorted]
+  const gone = new Set(removed)
+  const result = gone.size > 0 ? sorted.filter((it) => !gone.has(it)) : [...sorted]
+  if (added.length > MAX_INSERTED) return result.concat(added).sort(compare)
   for (const item of added) {
     result.splice(
       countWhile(result, (it) => compare(it, item) <= 0),
