@@ -7,6 +7,7 @@ import type { Ip } from '../net/ip.ts'
 import { inFamilyOrder } from './address-request.ts'
 import type { AllocatorView } from './allocator.ts'
 import { AddressFinder } from './find-addresses.ts'
+import { withoutIps } from './former-addresses.ts'
 import { newAllocation } from './ledger.ts'
 import type { Allocation } from './ledger.ts'
 import type { PlannedAllocation } from './sharing-conflicts.ts'
@@ -23,17 +24,17 @@ export function findExchange(
   view: AllocatorView,
   own: Moving,
 ): { readonly ips: readonly Ip[]; readonly partner: Allocation } | undefined {
-  const wants = ({ move }: Moving, { ips }: Moving) =>
-    move !== undefined &&
-    ips.some((ip) =>
-      move.request.ips.length > 0
-        ? includesIp(move.request.ips, ip)
-        : view.poolOf([ip])?.name === move.request.pool,
-    )
-  const partners = [...view.moving.values()].filter(
-    (it) => it.service !== own.service && wants(it, own) && wants(own, it),
-  )
-  for (const partner of partners.slice(0, MAX_ATTEMPTS)) {
+  const { ips: requested = [], pool } = own.move?.request ?? {}
+  const isWanted = (ip: Ip) =>
+    requested.length > 0 ? includesIp(requested, ip) : view.poolOf([ip])?.name === pool
+  // An address that it requests itself is no offer.
+  const partners = withoutIps(own.ips, requested)
+    .values()
+    .flatMap((ip) => view.moving.requesting(ip, view.poolOf([ip])?.name))
+    .filter((key) => key !== own.service)
+    .flatMap((key) => [view.get(key) ?? []].flat())
+    .filter(({ ips }) => ips.some(isWanted))
+  for (const partner of partners.take(MAX_ATTEMPTS)) {
     const ips = findRequested(view, own, { ...partner, ips: [] })
     const others = ips && findRequested(view, partner, { ...own, ips })
     if (others) return { ips, partner: newAllocation(view, partner, others, EXCHANGED) }

@@ -44,7 +44,7 @@ export function renewGrant(
 ): GrantResult {
   const claimant = claimantOf(service)
   const { sharing } = claimant
-  // Of a thousand refusals of only the key, the first one says all.
+  // Of many refusals of only the key, the first one says all.
   const refusals: Refusal[] = []
   let hasKey = true
   for (const holder of ledger.rivals(ip, claimant)) {
@@ -64,9 +64,10 @@ export function renewGrant(
     return { grant, problem: { severity: 'urgent', reason } }
   }
   const isFriendly = (it: Allocation) =>
-    it.service === service.key ||
+    it.retainedUntil !== undefined ||
     (isOfNamespace(it, claimant) && canHaveOneOwner(it.sharing, sharing))
-  const isHarmless = refusedPorts.length === 0 && ledger.existingAt(ip).every(isFriendly)
+  const isHarmless =
+    refusedPorts.length === 0 && ledger.otherGroups(ip, service.key).every(isFriendly)
   const reason = `${formatIp(ip)} is ${describeHolder(ledger, ip, claimant, first)}`
   return { grant, problem: { severity: isHarmless ? 'harmless' : 'harmful', reason } }
 }

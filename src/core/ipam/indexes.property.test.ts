@@ -21,8 +21,6 @@ import { applyDecision, converge, decide } from './converge.ts'
 import type { ConvergeResult } from './converge.ts'
 import { formerFirst } from './decision-order.ts'
 import { KEEP_INVALID_MS } from './holds.ts'
-import { fitTogether } from './sharers.ts'
-import { fullSharingOf } from './sharing.ts'
 
 const NAMESPACES = new Map([
   ['a', { team: 'x' }],
@@ -270,26 +268,5 @@ test('ipam/indexes: finds all pools that may serve a Service', async () => {
       }
     }),
     { numRuns: 300 },
-  )
-})
-
-test('ipam/indexes: finds all holders of an address that do not fit a Service', async () => {
-  const pools = parsePools([{ metadata: { name: 'p' }, spec: { addresses: ['10.0.0.1/32'] } }])
-  const shared = ip('10.0.0.1')
-  await fc.assert(
-    fc.property(services, services, (first, changed) => {
-      const allocator = start(pools, first)
-      for (const it of changed.slice(1)) converge(allocator, it, 0)
-      for (const it of [...first, ...changed]) {
-        const sharer = { service: it.key, sharing: fullSharingOf(it) }
-        const expected = [...allocator.holders(shared)].filter(
-          (holder) =>
-            holder.service !== it.key &&
-            !fitTogether(holder, sharer, sharer.sharing.backend !== ''),
-        )
-        assert.deepEqual([...allocator.rivals(shared, sharer)], expected)
-      }
-    }),
-    { numRuns: 500 },
   )
 })

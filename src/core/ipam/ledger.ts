@@ -4,9 +4,12 @@ import { Counts } from '../counts.ts'
 import { sameIp } from '../net/ip.ts'
 import type { Ip } from '../net/ip.ts'
 import { singleRange } from '../net/ip-range.ts'
+import { ipKey } from './address-index.ts'
+import type { AddressKey } from './address-index.ts'
 import type { AddressRequest } from './address-request.ts'
 import { ipsOf, newHolds } from './holds.ts'
 import type { Hold } from './holds.ts'
+import { MovingServices } from './moving-services.ts'
 import { PoolTable } from './pool-table.ts'
 import { Sharers, fitTogether } from './sharers.ts'
 import type { Sharer } from './sharers.ts'
@@ -62,12 +65,14 @@ export class Ledger extends PoolTable {
   readonly #allocations = new Map<string, Allocation>()
   readonly #deleted = new Map<string, Allocation>()
   readonly #terminating = new Map<string, Allocation>()
-  readonly #moving = new Map<string, Allocation>()
+  /** Services that wait for other addresses. */
+  readonly moving = new MovingServices()
   /** Numbers of existing Services. */
   readonly servicesByPool = new Counts()
   readonly servicesByNamespace = new Counts()
   readonly shared = new SharingIndex()
-  readonly #sharers = new Sharers()
+  /** Only of addresses with several holders. */
+  readonly #sharers = new Map<AddressKey, Sharers>()
 
   /** Returns the allocation of an existing or deleted Service. */
   get(service: string): Allocation | undefined {
@@ -96,11 +101,6 @@ export class Ledger extends PoolTable {
     return this.#terminating
   }
 
-  /** Allocations of Services that wait for other addresses. */
-  get moving(): ReadonlyMap<string, Allocation> {
-    return this.#moving
-  }
-
   /** Replaces the allocation of the Service; without holds, releases it. */
   put(added: NewAllocation): void {
     const { service, holds } = added
@@ -120,11 +120,10 @@ export class Ledger extends PoolTable {
     else this.#deleted.set(service, allocation)
     if (allocation.pendingFinalizers) this.#terminating.set(service, allocation)
     else this.#terminating.delete(service)
-    if (allocation.move && allocation.retainedUntil === undefined)
-      this.#moving.set(service, allocation)
-    else this.#moving.delete(service)
+    this.moving.replace(before, allocation)
     this.#indexGrants(allocation, 'add')
     if (isMoved) this.#indexAddresses(allocation, 1)
+    for (const ip of ips) this.#indexSharer(ip, allocation)
   }
 
   /** Releases the addresses of the Service, also retained ones. Returns true if there were any. */
@@ -134,7 +133,7 @@ export class Ledger extends PoolTable {
     this.#allocations.delete(service)
     this.#deleted.delete(service)
     this.#terminating.delete(service)
-    this.#moving.delete(service)
+    this.moving.replace(allocation, undefined)
     this.#indexGrants(allocation, 'remove')
     this.#indexAddresses(allocation, -1)
     this.freed.push(...allocation.ips.map(singleRange))
@@ -151,17 +150,31 @@ export class Ledger extends PoolTable {
   }
 
   #indexGrants(allocation: Allocation, change: 'add' | 'remove'): void {
-    for (const [index, { ip, grant }] of allocation.holds.entries()) {
+    for (const { ip, grant } of allocation.holds)
       this.shared[change](ip, { key: allocation.sharing.key, ports: grant.ports })
-      // A status can list an address twice.
-      if (allocation.ips.findIndex((it) => sameIp(it, ip)) < index) continue
-      this.#sharers.count(ip, allocation, change === 'add' ? 1 : -1)
+  }
+
+  #indexSharer(ip: Ip, allocation: Allocation): void {
+    if (this.addresses.countHolders(ip) < 2) return
+    const isNew = !this.#sharers.has(ipKey(ip))
+    const sharers = this.#sharers.getOrInsertComputed(ipKey(ip), () => new Sharers())
+    for (const it of isNew ? this.holders(ip) : [allocation]) {
+      const state = [
+        holdOf(it, ip)?.grant.hasKey,
+        it.retainedUntil === undefined,
+        !it.pendingFinalizers,
+      ]
+      sharers.set(it, state.join())
     }
   }
 
   #indexAddresses(allocation: Allocation, change: 1 | -1): void {
     const { service, ips, retainedUntil } = allocation
-    for (const ip of ips) this.addresses[change > 0 ? 'assign' : 'release'](ip, service)
+    for (const ip of ips) {
+      this.addresses[change > 0 ? 'assign' : 'release'](ip, service)
+      if (this.addresses.countHolders(ip) < 2) this.#sharers.delete(ipKey(ip))
+      else if (change < 0) this.#sharers.get(ipKey(ip))?.delete(service)
+    }
     const pools = new Set(allocation.pools)
     // A Service can keep an address that another pool contains now.
     const current = ips.flatMap((ip) => this.addresses.poolOf(ip)?.name ?? [])
@@ -185,18 +198,32 @@ export class Ledger extends PoolTable {
     }
   }
 
-  /** Returns the other holders of the address with which the Service may be in conflict, in their order. */
-  *rivals(ip: Ip, sharer: Sharer): Iterable<Allocation> {
+  /**
+   * Returns the other holders of the address with which the Service may be in conflict, in their order: those with one of its ports,
+   * and the first of each group (sharers.ts). `ignored`: keys of Services that do not count.
+   */
+  rivals(ip: Ip, sharer: Sharer, ignored: readonly string[] = []): readonly Allocation[] {
     const { service, sharing } = sharer
-    const holders = this.addresses.countHolders(ip)
-    const own = this.addresses.isHolder(ip, service) ? this.get(service) : undefined
-    if (holders === (own ? 1 : 0)) return
+    const { addresses } = this
+    if (addresses.countHolders(ip) === (addresses.isHolder(ip, service) ? 1 : 0)) return []
     const needsOneNamespace = sharing.backend !== '' || this.separatesNamespaces(ip)
-    if (this.#sharers.fitsAll(ip, sharer, { holders, own }, needsOneNamespace)) return
-    for (const key of this.addresses.holders(ip)) {
-      const holder = this.#allocations.get(key)
-      if (holder && holder !== own && !fitTogether(holder, sharer, needsOneNamespace)) yield holder
-    }
+    const fitting = needsOneNamespace || sharing.key === '' ? undefined : sharing
+    return this.#findSharers(ip, sharing.ports, [service, ...ignored], fitting).filter(
+      (holder) => !fitTogether(holder, sharer, needsOneNamespace),
+    )
+  }
+
+  /** Returns the first of each group (sharers.ts) of the holders of the address, without this Service. */
+  otherGroups(ip: Ip, service: string): readonly Allocation[] {
+    return this.#findSharers(ip, [], [service])
+  }
+
+  #findSharers(ip: Ip, ...args: Parameters<Sharers['find']>): readonly Allocation[] {
+    const [, ignored] = args
+    const keys =
+      this.#sharers.get(ipKey(ip))?.find(...args) ??
+      [...this.addresses.holders(ip)].filter((key) => !ignored.includes(key))
+    return keys.flatMap((key) => this.#allocations.get(key) ?? [])
   }
 
   /** Returns whether at least `count` existing Services have the address. */

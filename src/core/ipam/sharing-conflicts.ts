@@ -88,7 +88,7 @@ export function* plannedHolders(
   ledger: LedgerView,
   ip: Ip,
   { plans = [] }: Claimant,
-  recorded = ledger.holders(ip),
+  recorded: Iterable<Claimant> = ledger.holders(ip),
 ): Generator<Claimant, void> {
   const planned = new Set(plans.map(({ service }) => service))
   for (const holder of recorded) {
@@ -120,7 +120,8 @@ export function describeSharingProblem(
 function findConflict(ledger: LedgerView, ip: Ip, claimant: Claimant, claim: Claim) {
   const { service } = claimant
   let ending: { holder: Claimant; problem: string } | undefined
-  for (const holder of plannedHolders(ledger, ip, claimant, ledger.rivals(ip, claimant))) {
+  const planned = claimant.plans?.map((it) => it.service)
+  for (const holder of plannedHolders(ledger, ip, claimant, ledger.rivals(ip, claimant, planned))) {
     if (holder.service === service) continue
     const isOfNamespace = namespaceOf(holder.service) === namespaceOf(service)
     if (claim === 'requested' && holder.retainedUntil !== undefined && isOfNamespace) continue
