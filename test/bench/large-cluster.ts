@@ -19,9 +19,9 @@ import type { Figure } from './large-cluster/figures.ts'
 import { LEGEND, compareSizes } from './large-cluster/growth-table.ts'
 import type { Column } from './large-cluster/growth-table.ts'
 import type { Measurement } from './large-cluster/measure.ts'
-import { MEASURED } from './large-cluster/metered-loop.ts'
 import { printTable } from './print-table.ts'
 
+const THREADS = ['controller', 'speaker-main', 'speaker-gossip'] as const
 const PARTS = ['turns', ...Object.keys(DIMENSIONS)]
 
 const { values, positionals } = parseArgs({
@@ -56,15 +56,12 @@ async function measureTurns(nodes = '500', services = '5000'): Promise<void> {
     ],
     ...situations.map(([title, usage]) => [
       title,
-      ...MEASURED.map((it) => {
-        const { longestOwnMs, longestMs, totalMs } = usage[it]
-        return `${longestOwnMs.toFixed(0)} [${longestMs.toFixed(0)}] ms (${inSeconds(totalMs)})`
+      ...THREADS.map((it) => {
+        const { longestMs, totalMs } = usage[it]
+        return `${longestMs.toFixed(0)} ms (${inSeconds(totalMs)})`
       }),
     ]),
   ])
-  console.log(
-    '  [ ]: including full garbage collections, of one heap for all programs and the API server',
-  )
   console.log(
     `  all Services assigned after ${inSeconds(assignedMs)} of the controller, goal ≤ 5 s`,
   )

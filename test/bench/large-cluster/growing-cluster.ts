@@ -5,7 +5,8 @@ import * as kinds from '../../../src/ports/resources.ts'
 import { FakeCluster } from '../../fakes/cluster.ts'
 import { addressesOf } from '../../simulation/product/invariants/observation.ts'
 import { write } from '../../simulation/product/world/api-writes.ts'
-import { ClusterObjects, nodeName } from './objects.ts'
+import { nodeName } from './nodes.ts'
+import { ClusterObjects } from './objects.ts'
 
 export const range = (length: number): number[] => Array.from({ length }, (_, i) => i)
 
@@ -45,6 +46,13 @@ export class GrowingCluster {
     return this.objects.write(resource, name, { metadata: { labels }, spec })
   }
 
+  /** Gives a Service of `addService` one ready pod, or none. */
+  setPod(service: string, exists: boolean): Promise<void> {
+    const [namespace = '', name = ''] = service.split('/')
+    const endpoints = exists ? [this.#endpointOf(namespace, 0)] : []
+    return write(this.server, kinds.ENDPOINT_SLICES, { namespace, name }, { endpoints })
+  }
+
   /** Creates a LoadBalancer with two pods, unless `spec` has another type. Returns its key. */
   async addService(
     namespace: string,
@@ -72,13 +80,17 @@ export class GrowingCluster {
       metadata: { labels },
       addressType: 'IPv4',
       ports: [{ name: '', port: 80, protocol: 'TCP' }],
-      endpoints: [2 * i, 2 * i + 1].map((pod) => ({
-        addresses: [addressAt(100, pod)],
-        nodeName: nodeName(pod % this.nodeCount),
-        conditions: { ready: true, serving: true, terminating: false },
-        targetRef: { kind: 'Pod', namespace, name: `pod-${pod}`, uid: `pod-${pod}` },
-      })),
+      endpoints: [2 * i, 2 * i + 1].map((pod) => this.#endpointOf(namespace, pod)),
     })
     return `${namespace}/${ref.name}`
+  }
+
+  #endpointOf(namespace: string, pod: number): object {
+    return {
+      addresses: [addressAt(100, pod)],
+      nodeName: nodeName(pod % this.nodeCount),
+      conditions: { ready: true, serving: true, terminating: false },
+      targetRef: { kind: 'Pod', namespace, name: `pod-${pod}`, uid: `pod-${pod}` },
+    }
   }
 }

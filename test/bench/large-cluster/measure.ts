@@ -1,24 +1,21 @@
 /** Runs a controller and a speaker through the situations of a large cluster, and prints the rows of the table as JSON. */
-// The controller loads these on request. That would take real time.
-import '../../../src/controller/openelb/openelb.ts'
-import '../../../src/controller/openelb/other-controller.ts'
 import { EXCLUDE_LABEL } from '../../../src/core/election/candidates/eligibility.ts'
 import { withParsed } from '../../../src/ports/cluster.ts'
 import type { KubeObject } from '../../../src/ports/cluster.ts'
 import * as kinds from '../../../src/ports/resources.ts'
 import { FakeCluster } from '../../fakes/cluster.ts'
-import { startController } from '../../fakes/running-controller.ts'
 import { addressesOf } from '../../simulation/product/invariants/observation.ts'
-import { ApiClient, log } from './api-client.ts'
+import { startClient } from './api-server.ts'
 import { MeteredLoop } from './metered-loop.ts'
-import type { Thread, Usage } from './metered-loop.ts'
-import { ClusterObjects, nodeName } from './objects.ts'
+import type { Thread, ThreadName, Usage } from './metered-loop.ts'
+import { nodeName } from './nodes.ts'
+import { ClusterObjects } from './objects.ts'
 import { MeteredSpeaker } from './speaker.ts'
 
 export interface Measurement {
   /** Processor time of the controller until all Services have their addresses. */
   readonly assignedMs: number
-  readonly situations: readonly (readonly [title: string, Record<Thread, Usage>])[]
+  readonly situations: readonly (readonly [title: string, Record<ThreadName, Usage>])[]
   readonly speaker: string
 }
 
@@ -30,28 +27,23 @@ const [nodeCount = 0, serviceCount = 0] = process.argv.slice(2).map(Number)
 const loop = new MeteredLoop()
 const server = new FakeCluster()
 const objects = new ClusterObjects(server)
-const [controllerApi, speakerApi] = [
-  new ApiClient(server, loop, 'controller'),
-  new ApiClient(server, loop, 'main'),
-]
 let members = Array.from({ length: nodeCount }, (_, i) => i)
 const situations: Measurement['situations'][number][] = []
-let controller: ReturnType<typeof startController> | undefined
+let controller: Thread | undefined
 let speaker: MeteredSpeaker | undefined
 
 /** The new one takes the Lease of the one before. */
-function replaceController(identity: string): void {
-  loop.after('controller', 0, () => {
-    void controller?.stop()
-    const base = { cluster: controllerApi.cluster, clock: loop.clockOf('controller'), log }
-    const options = { secretName: '', deployment: '', openelb: true }
-    controller = startController(base, { identity, options })
-  })
+async function replaceController(identity: string): Promise<void> {
+  const before = controller
+  before?.on('done', () => before.stop())
+  before?.send('stop', undefined)
+  controller = await startClient(loop, 'controller', server)
+  controller.send('startController', { identity, options: { openelb: true } })
 }
 
-function replaceSpeaker(): void {
+async function replaceSpeaker(): Promise<void> {
   speaker?.stop()
-  speaker = new MeteredSpeaker(loop, speakerApi.cluster, members)
+  speaker = await MeteredSpeaker.start(loop, server, members)
 }
 
 async function measure(title: string, change: () => unknown): Promise<void> {
@@ -77,24 +69,24 @@ server.watch(kinds.SERVICES, {}, noteAssigned, new AbortController().signal)
 
 let assignedMs = 0
 await measure('start, all Services wait', async () => {
-  replaceController('first')
-  replaceSpeaker()
+  await replaceController('first')
+  await replaceSpeaker()
   await loop.advance(MAX_ASSIGN_MS, () => assigned.size === serviceCount)
   if (assigned.size < serviceCount) throw new Error(`only ${assigned.size} Services are assigned`)
   assignedMs = loop.usage.controller.totalMs
 })
-await measure('new leader and new speaker', () => {
-  replaceController('second')
-  replaceSpeaker()
+await measure('new leader and new speaker', async () => {
+  await replaceController('second')
+  await replaceSpeaker()
 })
 await measure('a node joins', async () => {
   await objects.addNode(nodeCount)
   await loop.advance(1000)
-  speaker?.setMembers((members = [...members, nodeCount]))
+  speaker?.gossip.send('members', (members = [...members, nodeCount]))
 })
 await measure('a node dies', async () => {
-  speaker?.setDead(3, members.length)
-  speaker?.setMembers((members = members.filter((it) => it !== 3)))
+  speaker?.gossip.send('dead', { node: 3, speakers: members.length })
+  speaker?.gossip.send('members', (members = members.filter((it) => it !== 3)))
   await loop.advance(1000)
   await objects.failNode(3)
 })
@@ -109,7 +101,7 @@ await measure('a pool changes', () =>
   }),
 )
 await measure('the IPv6 prefix changes', async () => {
-  if (speaker) speaker.generation = 2
+  speaker?.main.send('prefix', 2)
   for (const node of [...members, 3]) await objects.reportPrefix(node, 2)
   // Until the prefix of the dead node no longer counts.
   await loop.advance(60_000)
@@ -122,10 +114,11 @@ await measure('an advertisement changes', () =>
   }),
 )
 await measure('all kinds are listed again', () => {
-  controllerApi.relist()
-  speakerApi.relist()
+  controller?.send('relist', undefined)
+  speaker?.main.send('relist', undefined)
 })
 
-const result: Measurement = { assignedMs, situations, speaker: speaker?.describe() ?? '' }
+loop.resetUsage()
+const result: Measurement = { assignedMs, situations, speaker: (await speaker?.describe()) ?? '' }
 console.log(JSON.stringify(result))
 process.exit()

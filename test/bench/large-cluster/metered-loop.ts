@@ -1,86 +1,123 @@
 /**
- * One event loop for the threads of several programs. A turn is a callback with its microtasks. Time passes by the
- * processor time of this thread, and jumps to the next timer: other work on the machine changes little.
+ * Runs the threads of several programs in lock step on virtual time. Each is a Worker with its own
+ * heap, as in a pod (threads/metered-thread.ts). A turn keeps its thread busy for its processor time,
+ * and time jumps to the next turn: other work on the machine changes little. The work of the main
+ * thread, with the API server and the scenario, takes no time.
  */
-import { deserialize, getHeapSpaceStatistics, serialize } from 'node:v8'
+import { Worker } from 'node:worker_threads'
 import { Timers } from '../../../src/core/timers.ts'
-import type { Clock } from '../../../src/ports/clock.ts'
+import { Endpoint } from './messages.ts'
+import type { Kind, Message, Messages, ThreadData, Turn, TurnEnd } from './messages.ts'
 
-export const MEASURED = ['controller', 'main', 'gossip'] as const
+const MAX_WAIT_MS = 2_000_000
 
-/** `other`: the API server and the threads that are not measured. Their work takes no time. */
-export type Thread = (typeof MEASURED)[number] | 'other'
+/** Modules in threads/. */
+export type ThreadName = 'controller' | 'speaker-main' | 'speaker-gossip' | 'dashboard'
 
 export interface Usage {
   totalMs: number
   longestMs: number
-  /** Of the turns without a full garbage collection. That takes longer than in a pod: all programs and the API server share one heap. */
-  longestOwnMs: number
 }
 
-/** It only shrinks in a full garbage collection. */
-const oldSpaceBytes = (): number =>
-  getHeapSpaceStatistics().find((it) => it.space_name === 'old_space')?.space_used_size ?? 0
-
-export function processorMs(): number {
-  // Linux then brings the time of this thread up to date. Otherwise it grows in ticks of several ms.
-  process.cpuUsage()
-  const { user, system } = process.threadCpuUsage()
-  return (user + system) / 1000
-}
-
-const unused = (): Record<Thread, Usage> => ({
-  controller: { totalMs: 0, longestMs: 0, longestOwnMs: 0 },
-  main: { totalMs: 0, longestMs: 0, longestOwnMs: 0 },
-  gossip: { totalMs: 0, longestMs: 0, longestOwnMs: 0 },
-  other: { totalMs: 0, longestMs: 0, longestOwnMs: 0 },
+const unused = (): Record<ThreadName, Usage> => ({
+  controller: { totalMs: 0, longestMs: 0 },
+  'speaker-main': { totalMs: 0, longestMs: 0 },
+  'speaker-gossip': { totalMs: 0, longestMs: 0 },
+  dashboard: { totalMs: 0, longestMs: 0 },
 })
 
 /** Node.js runs the next tick after the last microtask. */
 const flushMicrotasks = (): Promise<void> =>
   new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)))
 
+/** A measured thread as the main thread sees it. An error in it ends the process. */
+export class Thread extends Endpoint {
+  readonly name: ThreadName
+  /** Resolves when it has loaded its modules, which is not measured. */
+  readonly loaded: Promise<unknown>
+  readonly #loop: MeteredLoop
+  readonly #worker: Worker
+  readonly #turns = new Int32Array(new SharedArrayBuffer(4))
+  readonly #stop = new AbortController()
+  readonly #inbox: Message[] = []
+  #nextDeadline = Infinity
+  #busyUntil = 0
+  #onTurnEnd: (ms: number) => void = () => undefined
+
+  constructor(loop: MeteredLoop, name: ThreadName) {
+    super()
+    this.name = name
+    this.#loop = loop
+    const workerData: ThreadData = { turns: this.#turns, epochMs: loop.epochMs }
+    this.#worker = new Worker(new URL(`threads/${name}.ts`, import.meta.url), { workerData })
+    this.#worker.on('message', (it: Message | TurnEnd) => {
+      if ('kind' in it) return loop.after(it.at - loop.now(), () => this.receive(it))
+      this.#nextDeadline = it.nextDeadline
+      this.#onTurnEnd(it.ms)
+    })
+    this.loaded = this.#turnEnd()
+  }
+
+  get stopped(): AbortSignal {
+    return this.#stop.signal
+  }
+
+  get nextTurnAt(): number {
+    const dueAt = Math.min(this.#nextDeadline, this.#inbox[0]?.at ?? Infinity)
+    return Math.max(this.#busyUntil, dueAt)
+  }
+
+  send<K extends Kind>(kind: K, body: Messages[K]): void {
+    this.#inbox.push({ kind, body, at: this.#loop.now() })
+  }
+
+  stop(): void {
+    this.#stop.abort()
+    void this.#worker.terminate()
+  }
+
+  /** Returns the processor time of the turn. */
+  async takeTurn(at: number): Promise<number> {
+    const isMessageFirst = (this.#inbox[0]?.at ?? Infinity) <= this.#nextDeadline
+    const turn: Turn = { at, message: isMessageFirst ? this.#inbox.shift() : undefined }
+    this.#worker.postMessage(turn)
+    Atomics.add(this.#turns, 0, 1)
+    Atomics.notify(this.#turns, 0)
+    const ms = await this.#turnEnd()
+    this.#busyUntil = at + ms
+    return ms
+  }
+
+  #turnEnd(): Promise<number> {
+    return new Promise((resolve) => {
+      this.#onTurnEnd = resolve
+    })
+  }
+}
+
 export class MeteredLoop {
+  /** Unix time at the virtual time 0. */
+  readonly epochMs = Date.now()
   usage = unused()
   readonly #timers = new Timers()
-  readonly #due: (readonly [Thread, () => void])[] = []
-  #thread: Thread = 'other'
-  #turnStartedAt = 0
-  #processorAtStart = 0
-
-  /** Takes the place of the event loop of this process, for ever. */
-  constructor() {
-    const setImmediate = (work: () => void) => void this.after(this.#thread, 0, work)
-    Object.assign(globalThis, { setImmediate })
-    performance.now = () => this.now()
-  }
+  readonly #threads = new Set<Thread>()
+  #now = 0
 
   now(): number {
-    if (this.#thread === 'other') return this.#turnStartedAt
-    return this.#turnStartedAt + processorMs() - this.#processorAtStart
+    return this.#now
   }
 
-  after(thread: Thread, ms: number, fire: () => void): { cancel(): void } {
-    let isCancelled = false
-    const turn = () => isCancelled || fire()
-    const cancel = this.#timers.set(this.now() + ms, () => this.#due.push([thread, turn]))
-    return {
-      cancel() {
-        isCancelled = true
-        cancel()
-      },
-    }
+  /** Sets a timer of the main thread. */
+  after(ms: number, fire: () => void): void {
+    this.#timers.set(this.#now + ms, fire)
   }
 
-  /** As in Node.js, a timer takes at least 1 ms. */
-  clockOf(thread: Thread): Clock {
-    return { now: () => this.now(), after: (ms, fire) => this.after(thread, Math.max(1, ms), fire) }
-  }
-
-  /** Copies a message as between threads: each side pays for its part. */
-  post<T>(to: Thread, message: T, receive: (message: T) => void): void {
-    const bytes = serialize(message)
-    this.after(to, 0, () => receive(deserialize(bytes) as T))
+  async start(name: ThreadName): Promise<Thread> {
+    const thread = new Thread(this, name)
+    await thread.loaded
+    this.#threads.add(thread)
+    thread.stopped.addEventListener('abort', () => this.#threads.delete(thread))
+    return thread
   }
 
   resetUsage(): void {
@@ -89,29 +126,35 @@ export class MeteredLoop {
 
   /** Runs for `ms`, or until `isDone` returns true. */
   async advance(ms: number, isDone = () => false): Promise<void> {
-    const end = this.now() + ms
-    await flushMicrotasks()
-    for (let at = this.#timers.nextDeadline; at <= end; at = this.#timers.nextDeadline) {
-      this.#turnStartedAt = Math.max(this.#turnStartedAt, at)
-      this.#timers.run(at)
-      for (const [thread, work] of this.#due.splice(0)) await this.#turn(thread, work)
-      if (isDone()) return
+    const end = this.#now + ms
+    for (await flushMicrotasks(); !isDone();) {
+      let [at, next]: [number, Thread?] = [this.#timers.nextDeadline]
+      for (const it of this.#threads) if (it.nextTurnAt < at) [at, next] = [it.nextTurnAt, it]
+      this.#now = Math.max(this.#now, Math.min(at, end))
+      if (at > end) return
+      if (next) {
+        const turnMs = await next.takeTurn(this.#now)
+        const usage = this.usage[next.name]
+        usage.totalMs += turnMs
+        usage.longestMs = Math.max(usage.longestMs, turnMs)
+      } else {
+        this.#timers.run(at)
+        await flushMicrotasks()
+      }
     }
-    this.#turnStartedAt = Math.max(this.#turnStartedAt, end)
   }
 
-  async #turn(thread: Thread, work: () => void): Promise<void> {
-    this.#thread = thread
-    const bytesBefore = thread === 'other' ? 0 : oldSpaceBytes()
-    this.#processorAtStart = processorMs()
-    work()
-    await flushMicrotasks()
-    const ms = processorMs() - this.#processorAtStart
-    const usage = this.usage[thread]
-    usage.totalMs += ms
-    usage.longestMs = Math.max(usage.longestMs, ms)
-    if (ms > usage.longestOwnMs && oldSpaceBytes() >= bytesBefore) usage.longestOwnMs = ms
-    if (thread !== 'other') this.#turnStartedAt += ms
-    this.#thread = 'other'
+  /** Runs until `isDone` returns true, and rejects if that takes too long. */
+  async until(what: string, isDone: () => boolean): Promise<void> {
+    await this.advance(MAX_WAIT_MS, isDone)
+    if (!isDone()) throw new Error(`waited in vain for ${what}`)
+  }
+
+  /** Runs until the thread sends a message of this kind, and returns its body. */
+  async next<K extends Kind>(thread: Thread, kind: K): Promise<Messages[K]> {
+    const bodies: Messages[K][] = []
+    thread.on(kind, (body) => bodies.push(body))
+    await this.until(`"${kind}" of ${thread.name}`, () => bodies.length > 0)
+    return bodies[0] as Messages[K]
   }
 }

@@ -13,13 +13,11 @@ import {
 } from '../../simulation/product/world/objects.ts'
 import { OTHER_CLASS } from '../../simulation/product/world/pools.ts'
 import type { ServiceOptions } from '../../simulation/product/world/steps.ts'
+import { ipv4, nodeAddress, nodeName } from './nodes.ts'
 
 const NAMESPACES = 50
 const READY = [{ type: 'Ready', status: 'True' }]
 
-export const nodeName = (i: number): string => `w${i}`
-const ipv4 = (network: string, i: number) => `${network}.${i >> 8}.${i & 255}`
-export const nodeAddress = (i: number): string => ipv4('10.0', i + 1)
 export const prefixOf = (generation: number): string => `2001:db8:${generation}::/64`
 
 /** Each Service has one of these, in turn. */

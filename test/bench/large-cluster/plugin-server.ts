@@ -10,10 +10,8 @@ import { parsePod, parseService } from '../../../src/core/config/kubernetes-obje
 import type { Cluster, Resource } from '../../../src/ports/cluster.ts'
 import * as kinds from '../../../src/ports/resources.ts'
 import { abridgeView } from '../../../src/speaker/diagnostics/brief-view.ts'
+import { RESOURCES } from './api-server.ts'
 
-const RESOURCES = Object.values<unknown>(kinds).filter(
-  (it): it is Resource => it instanceof Object && 'plural' in it,
-)
 /** RFC 6455, section 1.3. */
 const WEBSOCKET_GUID = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11'
 

@@ -1,69 +1,61 @@
 /** A controller and a speaker on a GrowingCluster, and the processor time that a change costs each. */
-// The controller loads these on request. That would take real time.
-import '../../../src/controller/openelb/openelb.ts'
-import '../../../src/controller/openelb/other-controller.ts'
-import { startController } from '../../fakes/running-controller.ts'
-import { ApiClient, log } from './api-client.ts'
+import { DELAY_MS, startClient } from './api-server.ts'
 import { median, repeat, report, reportMedian } from './figures.ts'
 import type { Goal } from './figures.ts'
 import { range } from './growing-cluster.ts'
 import type { GrowingCluster } from './growing-cluster.ts'
 import { MeteredLoop } from './metered-loop.ts'
-import type { Thread, Usage } from './metered-loop.ts'
+import type { ThreadName, Usage } from './metered-loop.ts'
 import { MeteredSpeaker } from './speaker.ts'
 
 /** Has its own pool in each dimension. */
 export const OTHER_TENANT = 'other'
 
-const PROGRAMS = { controller: ['controller'], speaker: ['main', 'gossip'] } as const
+const PROGRAMS = {
+  controller: ['controller'],
+  speaker: ['speaker-main', 'speaker-gossip'],
+} as const
 /** A multiple of the periods of most timers, so that each window has the same idle load. */
 const WINDOW_MS = 10_000
 /** A window with more processor time may have left work for the next one. */
 const BUSY_MS = 250
 const MAX_WINDOWS = 200
-/** Until the controller has begun with a change. */
+/** Until a program has begun with a change. */
 const HEAD_START_MS = 10
 
 type Change = (count: number) => Promise<unknown>
 
 interface Run {
-  readonly usage: Record<Thread, Usage>
+  readonly usage: Record<ThreadName, Usage>
   readonly durationMs: number
 }
 
-const totalOf = ({ usage }: Pick<Run, 'usage'>, threads: readonly Thread[]): number =>
+const totalOf = ({ usage }: Pick<Run, 'usage'>, threads: readonly ThreadName[]): number =>
   threads.reduce((sum, it) => sum + usage[it].totalMs, 0)
 const busyMsOf = (run: Pick<Run, 'usage'>) => totalOf(run, Object.values(PROGRAMS).flat())
 
 export class Programs {
+  readonly loop = new MeteredLoop()
   readonly #cluster: GrowingCluster
-  readonly #loop = new MeteredLoop()
   #speaker: MeteredSpeaker | undefined
 
   constructor(cluster: GrowingCluster) {
     this.#cluster = cluster
-    // Otherwise the controller sees steps of the date, and decides about all Services again.
-    const startedAt = Date.now()
-    Date.now = () => Math.round(startedAt + this.#loop.now())
   }
 
   /** Runs once and without a warm-up, as in a pod. `expected`: Services that must get an address. */
   async start(expected: number): Promise<void> {
-    const [loop, { server, assigned, nodeCount }] = [this.#loop, this.#cluster]
+    const [loop, { server, assigned, nodeCount }] = [this.loop, this.#cluster]
     const run = await this.#run(async () => {
-      loop.after('controller', 0, () => {
-        const { cluster } = new ApiClient(server, loop, 'controller')
-        // Without a Lease: the loop is shared, so a turn of the speaker would delay its renewal.
-        const options = { secretName: '', deployment: '', leaderElect: false }
-        const base = { cluster, clock: loop.clockOf('controller'), log }
-        startController(base, { options: { ...options, deadNodes: 'protect' } })
-      })
-      const { cluster } = new ApiClient(server, loop, 'main')
-      this.#speaker = new MeteredSpeaker(loop, cluster, range(nodeCount))
-      await this.#until('the first address', () => assigned.size > 0)
+      const controller = await startClient(loop, 'controller', server)
+      // Without a Lease: its renewals would count as work that is left.
+      const options = { leaderElect: false, deadNodes: 'protect' } as const
+      controller.send('startController', { identity: 'only', options })
+      this.#speaker = await MeteredSpeaker.start(loop, server, range(nodeCount))
+      await this.loop.until('the first address', () => assigned.size > 0)
       const title = 'wait of another tenant, during the start'
       report({ title, goal: 'short', ms: await this.#serveOtherTenant() })
-      await this.#until(`${expected} addresses`, () => assigned.size > expected)
+      await this.loop.until(`${expected} addresses`, () => assigned.size > expected)
     })
     await this.#report('start', 'linear', [run])
   }
@@ -74,9 +66,13 @@ export class Programs {
     await this.#report(title, goal, runs)
   }
 
-  /** For a change of as many objects as the size. */
-  async measureOnce(title: string, change: () => Promise<unknown>): Promise<void> {
-    await this.#report(title, 'linear', [await this.#run(change)])
+  /** For a change that concerns all objects. `prepare` undoes it, which is not measured. */
+  async measureFrom(title: string, prepare: Change, change: Change): Promise<void> {
+    const runs = await repeat(async (count) => {
+      await this.#run(() => prepare(count))
+      return this.#run(() => change(count))
+    }, busyMsOf)
+    await this.#report(title, 'linear', runs)
   }
 
   /** Measures the time of the controller for a Service that is created right after `change`. */
@@ -85,8 +81,29 @@ export class Programs {
       let ms = NaN
       await this.#run(async () => {
         await change(count)
-        await this.#loop.advance(HEAD_START_MS)
+        await this.loop.advance(HEAD_START_MS)
         ms = await this.#serveOtherTenant()
+      })
+      return ms
+    })
+  }
+
+  /**
+   * Measures the virtual time from the watch event of a Service that loses or gets its pod right
+   * after `change`, until the gossip thread has elected with it.
+   */
+  async measureSpeakerWait(title: string, change: Change): Promise<void> {
+    let service = ''
+    await this.#run(async () => (service = await this.#cluster.addService(OTHER_TENANT)))
+    await reportMedian(`wait of another tenant in a speaker, ${title}`, 'short', async (count) => {
+      let ms = NaN
+      await this.#run(async () => {
+        await change(count)
+        await this.loop.advance(HEAD_START_MS)
+        await this.#cluster.setPod(service, count % 2 === 1)
+        const eventAt = this.loop.now() + DELAY_MS
+        await this.#speaker?.untilElected(service)
+        ms = this.loop.now() - eventAt
       })
       return ms
     })
@@ -102,21 +119,16 @@ export class Programs {
   }
 
   async #serveOtherTenant(): Promise<number> {
-    const { controller } = this.#loop.usage
+    const { controller } = this.loop.usage
     const beforeMs = controller.totalMs
     const key = await this.#cluster.addService(OTHER_TENANT)
-    await this.#until(`the address of ${key}`, () => this.#cluster.assigned.has(key))
+    await this.loop.until(`the address of ${key}`, () => this.#cluster.assigned.has(key))
     return controller.totalMs - beforeMs
-  }
-
-  async #until(what: string, isDone: () => boolean): Promise<void> {
-    await this.#loop.advance(MAX_WINDOWS * WINDOW_MS, isDone)
-    if (!isDone()) throw new Error(`waited in vain for ${what}`)
   }
 
   /** Makes the change, and runs until both programs are at rest. */
   async #run(change: () => Promise<unknown>): Promise<Run> {
-    const [loop, { server, objects }] = [this.#loop, this.#cluster]
+    const [loop, { server, objects }] = [this.loop, this.#cluster]
     const startedAt = loop.now()
     loop.resetUsage()
     await change()
@@ -137,9 +149,9 @@ export class Programs {
   async #rest(): Promise<readonly Run[]> {
     const windows: Run[] = []
     while (windows.length < 3) {
-      this.#loop.resetUsage()
-      await this.#loop.advance(WINDOW_MS)
-      windows.push({ usage: this.#loop.usage, durationMs: WINDOW_MS })
+      this.loop.resetUsage()
+      await this.loop.advance(WINDOW_MS)
+      windows.push({ usage: this.loop.usage, durationMs: WINDOW_MS })
     }
     return windows
   }

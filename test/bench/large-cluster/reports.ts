@@ -5,18 +5,11 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { runInSlices } from '../../../src/adapters/process/slices.ts'
 import { EXIT_PROBLEM } from '../../../src/cli/exit-codes.ts'
-import type { Steps } from '../../../src/core/steps.ts'
-import type { Clock } from '../../../src/ports/clock.ts'
-import { keyOf } from '../../../src/ports/cluster.ts'
 import type { Cluster } from '../../../src/ports/cluster.ts'
-import { SNAPSHOT_RESOURCES, scopeOf } from '../../../src/ports/resources.ts'
-import { DashboardModel } from '../../../src/report/dashboard/dashboard-model.ts'
-import { SNAPSHOT_PARTS } from '../../../src/report/snapshot/snapshot.ts'
-import { NAMESPACE } from '../../simulation/product/world/objects.ts'
+import { startClient } from './api-server.ts'
 import { median, repeat, report, reportMedian } from './figures.ts'
-import { processorMs } from './metered-loop.ts'
+import type { MeteredLoop, Usage } from './metered-loop.ts'
 import { servePlugin } from './plugin-server.ts'
 
 const BUILD = fileURLToPath(new URL('../../../tools/plugin.ts', import.meta.url))
@@ -25,12 +18,16 @@ const METER = `process.on('exit', () => {
   const { user, system } = process.cpuUsage()
   console.error((user + system) / 1000)
 })`
-const OF_NODES = { fieldSelector: 'involvedObject.kind=Node' }
 
 /** `service`: the operand of the commands that need one. `prefix`: of the titles. */
-export async function measureReports(server: Cluster, service: string, prefix = ''): Promise<void> {
+export async function measureReports(
+  loop: MeteredLoop,
+  server: Cluster,
+  service: string,
+  prefix = '',
+): Promise<void> {
   await measurePlugin(server, service, prefix)
-  await measureDashboard(server, prefix)
+  await measureDashboard(loop, server, prefix)
 }
 
 async function measurePlugin(cluster: Cluster, service: string, prefix: string): Promise<void> {
@@ -66,48 +63,26 @@ async function measurePlugin(cluster: Cluster, service: string, prefix: string):
   }
 }
 
-async function measureDashboard(server: Cluster, prefix: string): Promise<void> {
-  const model = new DashboardModel({ namespace: NAMESPACE, loadBalancerClass: undefined })
-  for (const part of SNAPSHOT_PARTS) {
-    const resource = SNAPSHOT_RESOURCES[part]
-    const scope = { ...scopeOf(resource, NAMESPACE), ...(part === 'nodeEvents' && OF_NODES) }
-    // Copies, so that no parser knows them yet.
-    for (const object of await server.list(resource, scope))
-      model.put(part, keyOf(object), structuredClone(object))
+async function measureDashboard(loop: MeteredLoop, server: Cluster, prefix: string): Promise<void> {
+  const thread = await startClient(loop, 'dashboard', server)
+  async function untilDone(): Promise<Usage> {
+    loop.resetUsage()
+    await loop.next(thread, 'done')
+    return loop.usage.dashboard
   }
-  function* format(): Steps {
-    const content = yield* model.report(Date.now())
-    yield
-    JSON.stringify(content)
+  function measureReport(): Promise<Usage> {
+    thread.send('report', undefined)
+    return untilDone()
   }
-  const measure = () => measureTurns(format())
-  const title = `${prefix}dashboard: first report`
-  report({ title, goal: 'linear', ...(await measure()) })
-  const runs = await repeat(measure, ({ ms }) => ms)
-  report({
-    title: `${prefix}dashboard: next report`,
-    goal: 'linear',
-    ms: median(runs.map(({ ms }) => ms)),
-    longestTurnMs: median(runs.map(({ longestTurnMs }) => longestTurnMs)),
-  })
-}
-
-async function measureTurns(steps: Steps): Promise<{ ms: number; longestTurnMs: number }> {
-  const startMs = processorMs()
-  let [turnStartMs, longestTurnMs] = [startMs, 0]
-  const endTurn = () => {
-    longestTurnMs = Math.max(longestTurnMs, processorMs() - turnStartMs)
-    turnStartMs = processorMs()
-  }
-  const clock: Clock = {
-    now: processorMs,
-    after(_, fire) {
-      endTurn()
-      queueMicrotask(fire)
-      return { cancel: () => undefined }
-    },
-  }
-  await runInSlices(clock, steps)
-  endTurn()
-  return { ms: turnStartMs - startMs, longestTurnMs }
+  const print = (title: string, runs: readonly Usage[]) =>
+    report({
+      title: `${prefix}dashboard: ${title}`,
+      goal: 'linear',
+      ms: median(runs.map(({ totalMs }) => totalMs)),
+      longestTurnMs: median(runs.map(({ longestMs }) => longestMs)),
+    })
+  print('start', [await untilDone()])
+  print('first report', [await measureReport()])
+  print('next report', await repeat(measureReport, ({ totalMs }) => totalMs))
+  thread.stop()
 }

@@ -15,10 +15,10 @@ import { ifFound } from '../../../src/ports/cluster.ts'
 import type { Resource } from '../../../src/ports/cluster.ts'
 import { FakeClock } from '../../fakes/clock.ts'
 import { NAMESPACE } from '../../simulation/product/world/objects.ts'
-import { log } from './api-client.ts'
+import { log } from './log.ts'
 import { reportMedian } from './figures.ts'
 import type { GrowingCluster } from './growing-cluster.ts'
-import { processorMs } from './metered-loop.ts'
+import { processorMs } from './processor-time.ts'
 
 export interface Review {
   readonly title: string
@@ -68,7 +68,6 @@ export async function measureReviews(
 
 /** Resolves when the thread has taken all objects. */
 async function serve({ server: cluster }: GrowingCluster, signal: AbortSignal) {
-  // `Date.now` is ahead of the real time.
   const createdAt = new Date()
   const authority = await newCertificateAuthority('ca', createdAt, 1)
   const { cert, key } = await issueServerCertificate(authority, ['localhost'], createdAt, 1)

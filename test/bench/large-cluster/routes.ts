@@ -6,7 +6,7 @@ import { route, toRouteTable } from '../../fakes/bgp-routes.ts'
 import { reportMedian } from './figures.ts'
 import { addressAt, range } from './growing-cluster.ts'
 import type { GrowingCluster } from './growing-cluster.ts'
-import { processorMs } from './metered-loop.ts'
+import { processorMs } from './processor-time.ts'
 import type { Programs } from './programs.ts'
 
 const NODES = 10
@@ -32,8 +32,12 @@ export async function measureRoutes(size: number, cluster: GrowingCluster, progr
   )
   await measureSessions(size)
   // It concerns each Service.
-  await programs.measureOnce('all routes become one', () =>
-    cluster.configure(kinds.BGP_ADVERTISEMENTS, NAME, { aggregationLength: 16 }),
+  const aggregate = (aggregationLength: number) =>
+    cluster.configure(kinds.BGP_ADVERTISEMENTS, NAME, { aggregationLength })
+  await programs.measureFrom(
+    'all routes become one',
+    () => aggregate(32),
+    () => aggregate(16),
   )
   await programs.measure('one route, one more Service', addService)
 }

@@ -5,7 +5,7 @@ import * as kinds from '../../../src/ports/resources.ts'
 import type { Dimension } from './dimensions.ts'
 import { addressAt, range } from './growing-cluster.ts'
 import type { GrowingCluster } from './growing-cluster.ts'
-import { nodeName } from './objects.ts'
+import { nodeName } from './nodes.ts'
 import type { Programs } from './programs.ts'
 import { measureReports } from './reports.ts'
 import { measureReviews } from './reviews.ts'
@@ -73,7 +73,7 @@ async function tenants(context: Context, advertisements: Resource): Promise<void
       objectOf: (i) => [`new-${i}`, advertisementOf(`tenant-${i}`)],
     },
   ])
-  await measureReports(cluster.server, 'tenant-0/service-0')
+  await measureReports(programs.loop, cluster.server, 'tenant-0/service-0')
 }
 
 async function bgp(context: Context): Promise<void> {
@@ -113,16 +113,17 @@ async function bgp(context: Context): Promise<void> {
   await programs.measure('one more Service', addService)
   await programs.measure('lost session', (i) => setSessions(1 + (i % (size - 1)), 1))
   await measureUnrelated(context)
-  await measureReports(cluster.server, `${LARGE}/service-0`)
+  await measureReports(programs.loop, cluster.server, `${LARGE}/service-0`)
 
-  await programs.measureOnce('all sessions go down', async () => {
-    for (const node of range(size)) await setSessions(node, 0)
-  })
+  const setAllSessions = (established: number) => async () => {
+    for (const node of range(size)) await setSessions(node, established)
+  }
+  await programs.measureFrom('all sessions go down', setAllSessions(2), setAllSessions(0))
   await programs.measure('sessions down, one more Service', addService)
   await programs.measure('sessions down, label of a node', (i) =>
     cluster.setNode(1, { labels: { b: `${i}` } }),
   )
-  await measureReports(cluster.server, `${LARGE}/service-0`, 'sessions down, ')
+  await measureReports(programs.loop, cluster.server, `${LARGE}/service-0`, 'sessions down, ')
   await measureReviews(cluster, [
     {
       title: 'new BGPPeer',
@@ -164,6 +165,9 @@ async function largeTenant(context: Context, tenant: LargeTenant): Promise<void>
   await programs.measureWait('after an edited pool', (i) =>
     cluster.configure(POOLS, LARGE, edited(100 + i)),
   )
+  await programs.measureSpeakerWait('after an edited advertisement', (i) =>
+    cluster.configure(L2_ADVERTISEMENTS, LARGE, { interfaces: i % 2 === 0 ? ['eth0'] : [] }),
+  )
   await measureUnrelated(context)
   await programs.measure('deleted Service', (i) =>
     cluster.server.delete(kinds.SERVICES, { namespace: LARGE, name: `service-${i}` }),
@@ -171,7 +175,7 @@ async function largeTenant(context: Context, tenant: LargeTenant): Promise<void>
   await measureReviews(cluster, [
     { title: 'edited pool', resource: POOLS, objectOf: (i) => [LARGE, edited(200 + i)] },
   ])
-  await measureReports(cluster.server, `${LARGE}/service-${size - 1}`)
+  await measureReports(programs.loop, cluster.server, `${LARGE}/service-${size - 1}`)
 }
 
 export const SCENARIOS: Readonly<Record<Dimension, (context: Context) => Promise<void>>> = {
