@@ -12,6 +12,10 @@ import { Endpoint } from '../messages.ts'
 import type { Kind, Message, Messages, ThreadData, Turn, TurnEnd } from '../messages.ts'
 import { processorMs } from '../processor-time.ts'
 
+/** Sliced work reads the clock at each step, and the processor time costs two system calls. */
+const CLOCK_RESOLUTION_MS = 0.2
+const realNow = performance.now.bind(performance)
+
 class MeteredThread extends Endpoint {
   /** As in Node.js, a timer takes at least 1 ms. */
   readonly clock: Clock = {
@@ -23,9 +27,15 @@ class MeteredThread extends Endpoint {
   readonly #due: (() => void)[] = []
   #turnStartedAt = 0
   #processorAtStart = 0
+  #now = 0
+  /** Real time at which `#now` was computed. */
+  #nowAt = -Infinity
 
   now(): number {
-    return this.#turnStartedAt + processorMs() - this.#processorAtStart
+    if (realNow() - this.#nowAt < CLOCK_RESOLUTION_MS) return this.#now
+    this.#now = this.#turnStartedAt + processorMs() - this.#processorAtStart
+    this.#nowAt = realNow()
+    return this.#now
   }
 
   after(ms: number, fire: () => void): { cancel(): void } {
@@ -69,6 +79,7 @@ class MeteredThread extends Endpoint {
 
   #take({ at, message }: Turn): void {
     this.#turnStartedAt = at
+    this.#nowAt = -Infinity
     if (message) return this.receive(message)
     if (this.#due.length === 0) this.#timers.run(this.#timers.nextDeadline)
     this.#due.shift()?.()
