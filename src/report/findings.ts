@@ -55,6 +55,19 @@ export const listFindings = (checks: Checks): NamedFinding[] =>
     'status' in findings ? { name, ...findings } : findings.map((it) => ({ name, ...it })),
   )
 
+/** Returns the findings with a remedy. */
+export function keepFailed(checks: Checks): Checks {
+  const failed: Record<string, Findings> = {}
+  for (const name of Object.keys(checks)) {
+    const findings = checks[name]
+    if (findings && !('status' in findings)) failed[name] = findings.filter(hasRemedy)
+    else if (findings && hasRemedy(findings)) failed[name] = findings
+  }
+  return failed
+}
+
+const hasRemedy = ({ remedy }: Finding): boolean => remedy !== undefined
+
 /** The worst one is last. */
 export const sortByStatus = <T extends Pick<Finding, 'status'>>(all: readonly T[]): T[] =>
   STATUSES.flatMap((status) => all.filter((it) => it.status === status))

@@ -3,7 +3,7 @@ import { EXCLUDE_LABEL } from '../core/election/candidates/eligibility.ts'
 import { formatList } from '../core/format-list.ts'
 import { compareIp } from '../core/net/ip.ts'
 import { parseTime } from '../core/rfc3339.ts'
-import { finish, mapInSteps } from '../core/steps.ts'
+import { finish } from '../core/steps.ts'
 import type { Steps } from '../core/steps.ts'
 import { describeSpeaker } from './explain/node-texts.ts'
 import { formatNodeFailures, listNodeFailures } from './node-failures.ts'
@@ -60,18 +60,29 @@ export function reportStatus(snapshot: Snapshot): StatusReport {
   // MetalLB's election ignores home nodes.
   const { stable } = index.speakerViews.eligibleMembers([...snapshot.speakers.keys()])
   const overloadedNode = stable && findOverloadedNode(snapshot)
+  const ips = addressesOf(index.services).sort(compareIp)
+  const addresses = ips.map((ip) => describeAddress(index, ip))
+  const owners = addresses.map(({ node }) => node)
+  const { unavailable, ...overview } = finish(reportOverview(index, owners))
   return {
-    ...finish(reportOverview(index)),
+    ...overview,
+    addresses,
+    pending: index.services.filter(({ ingress }) => ingress.length === 0).map(({ key }) => key),
+    unavailable,
     ...(overloadedNode !== undefined && { overloadedNode }),
   }
 }
 
+/** The node of each address. Undefined: no node announces it by ARP or NDP. */
+type Owners = readonly (string | undefined)[]
+
 /** Returns the parts that the dashboard shows, too. */
-export function* reportOverview(index: SnapshotIndex): Steps<Omit<StatusReport, 'overloadedNode'>> {
+export function* reportOverview(
+  index: SnapshotIndex,
+  owners: Owners,
+): Steps<Omit<StatusReport, 'addresses' | 'pending' | 'overloadedNode'>> {
   const { snapshot } = index
   const { controllers, speakers } = snapshot
-  const ips = addressesOf(index.services).sort(compareIp)
-  const addresses = yield* mapInSteps(ips, (ip) => describeAddress(index, ip))
   const { available, unavailable } = index.speakerViews
   const missingViews = [...unavailable].map(([node, reason]): [string, string] => [
     `speaker of ${node}`,
@@ -90,6 +101,7 @@ export function* reportOverview(index: SnapshotIndex): Steps<Omit<StatusReport, 
   }
   const problems = yield* findProblemsInSteps(index)
   yield
+  const pools = yield* summarizePools(index)
   return {
     problems,
     nodeFailures: listNodeFailures(index).map((failure) => {
@@ -101,18 +113,16 @@ export function* reportOverview(index: SnapshotIndex): Steps<Omit<StatusReport, 
       ready: index.readyControllers.length,
       pods: controllers.length,
     },
-    speakers: listSpeakers(index, addresses),
-    pools: summarizePools(index),
-    addresses,
-    pending: index.services.filter(({ ingress }) => ingress.length === 0).map(({ key }) => key),
+    speakers: listSpeakers(index, owners),
+    pools,
     unavailable: { ...snapshot.unavailable, ...Object.fromEntries(missingViews) },
   }
 }
 
-function listSpeakers(index: SnapshotIndex, addresses: readonly AssignedAddress[]): SpeakerRow[] {
+function listSpeakers(index: SnapshotIndex, owners: Owners): SpeakerRow[] {
   const { snapshot, speakerViews, nodeStates } = index
   const nodes = new Map(snapshot.nodes.map((node) => [node.name, node]))
-  const addressesByNode = Map.groupBy(addresses, ({ node }) => node)
+  const addressesByNode = Map.groupBy(owners, (node) => node)
   return [...nodeStates.all].map(([name, state]) => {
     const node = nodes.get(name)
     const member = speakerViews.member(name)?.state

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { mock, test } from 'node:test'
 import { createModel, service, status } from '../../../test/fakes/dashboard.ts'
 import {
   advertisement,
@@ -15,6 +15,7 @@ import {
 import type { Parts } from '../../../test/fakes/snapshot.ts'
 import { DEAD_NODE_REPORT } from '../../core/config/annotations.ts'
 import { NODE_NAME_LABEL } from '../../core/config/crd/configuration-state.ts'
+import { Allocator } from '../../core/ipam/allocator.ts'
 import { buildNodeFailureEvent } from '../../core/node-failure/action.ts'
 import { findProblems } from '../problems.ts'
 import { finish } from '../../core/steps.ts'
@@ -243,4 +244,27 @@ test('dashboard: a failover during a report is in the next one, with its new own
     ...Object.values(failovers).map(({ to }) => to),
   ])
   assert.deepEqual(shown, [['n1'], ['n2', 'n2']])
+})
+
+test('dashboard: a report can pause while it reads, counts and lists many pools', () => {
+  const model = createModel()
+  const pools = Array.from({ length: 600 }, (_, i) =>
+    pool(`p${i}`, [`10.${i >> 8}.${i & 255}.0/24`]),
+  )
+  fill(model, { pools })
+  const steps = model.report(0)
+  const usage = mock.method(Allocator.prototype, 'usage')
+  let [stepCount, mostPools] = [0, 0]
+  try {
+    for (; !steps.next().done; stepCount++) {
+      const counted = usage.mock.calls.reduce((sum, { result }) => sum + (result?.size ?? 0), 0)
+      mostPools = Math.max(mostPools, counted)
+      usage.mock.resetCalls()
+    }
+  } finally {
+    usage.mock.restore()
+  }
+  assert.ok(mostPools > 0 && mostPools < pools.length / 2, `${mostPools} pools in one step`)
+  // Object, options, warnings and summary.
+  assert.ok(stepCount > 4 * pools.length, `${stepCount} steps`)
 })

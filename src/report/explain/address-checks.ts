@@ -149,7 +149,7 @@ function checkAssignedAddress(
   const isForeign = ips.every((ip) =>
     indexNodes(index.snapshot.nodes).byAddress.has(addressKey(ip)),
   )
-  const pools = poolsOf(addressesOf(service, index.snapshot.config, ips)) ?? []
+  const pools = index.elections.of(service)?.pools ?? []
   const [pool] = pools
   if (!pool && isForeign) return overwritten(service, service.ingress.join(', '))
   if (!pool) {

@@ -4,7 +4,6 @@ import { isAdvertised } from '../../core/bgp/service-routes.ts'
 import { adviseFamily } from '../../core/bgp/unannounced-service.ts'
 import type { UnannouncedAddress } from '../../core/bgp/unannounced-service.ts'
 import type { Service } from '../../core/config/model.ts'
-import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 import { formatList } from '../../core/format-list.ts'
 import { memoize } from '../../core/memoize.ts'
 import { formatIp } from '../../core/net/ip.ts'
@@ -42,9 +41,9 @@ export function checkBgp(
   onlyProblems = false,
 ): Checks | undefined {
   const { snapshot } = index
-  const { bgp, config, unavailable } = snapshot
+  const { bgp, unavailable } = snapshot
   if (bgp.peers.length === 0) return undefined
-  const addresses = addressesOf(service, config)
+  const addresses = index.addressesOf(service)
   if (!addresses.some((it) => isAdvertised(service, it, bgp.advertisements))) return undefined
   const missing = unavailable.bgpStatuses ?? unavailable.nodes
   if (missing !== undefined) return { 'BGP routes': unknown(missing) }
@@ -88,7 +87,7 @@ function checkRoutes(
   const mayAnnounce = announcements.some(({ reason }) => reason === 'notReported')
   const unreported = indexSessions(index).unreported?.error
   if (mayAnnounce && unreported) return unknown(unreported)
-  const addresses = addressesOf(service, index.snapshot.config)
+  const addresses = index.addressesOf(service)
   const hasLayer2 = addresses.every(({ advertisements }) => advertisements.length > 0)
   if (hasLayer2 && announcements.some(({ reason }) => reason === 'noMatchingPeer')) {
     const { remedy } = NOT_ANNOUNCED.noMatchingPeer

@@ -1,7 +1,6 @@
 /** Checks that the pods of a Service with egress have its address as source (docs/egress.md). */
 import type { Service } from '../../core/config/model.ts'
 import { FORWARDING_OFF, explainNoEgress } from '../../core/data-path/plan/requirements.ts'
-import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
 import { formatList } from '../../core/format-list.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
 import { ok, unknown, warning } from '../findings.ts'
@@ -12,8 +11,8 @@ import { checkReported } from './warning-checks.ts'
 
 /** Returns nothing if it is disabled, or if no node announces the Service. */
 export function checkEgress(index: SnapshotIndex, service: Service): Findings {
-  const { config, endpoints, flags, unavailable, clues } = index.snapshot
-  const addresses = addressesOf(service, config)
+  const { endpoints, flags, unavailable, clues } = index.snapshot
+  const addresses = index.addressesOf(service)
   const owners = index.statuses(service.key).map(({ node }) => node)
   if (!addresses.some(({ egress }) => egress) || owners.length === 0) return undefined
   // Only the speaker knows the routes and the options of its node.

@@ -5,7 +5,7 @@ import type { Service } from '../../core/config/model.ts'
 import { formatList } from '../../core/format-list.ts'
 import { parseIp } from '../../core/net/ip.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'
-import { error, sortByStatus, unknown } from '../findings.ts'
+import { error, keepFailed, sortByStatus, unknown } from '../findings.ts'
 import type { Checks, Finding, Findings } from '../findings.ts'
 import { canAnnounce, findServices, isManaged } from '../snapshot/services.ts'
 import { SnapshotIndex } from '../snapshot/snapshot-index.ts'
@@ -137,12 +137,15 @@ export function toExplanation(
   }
 }
 
-/** `onlyProblems`: leaves out the checks and details that show no problem, but list all nodes or pools: too slow for thousands of Services. */
-export const runChecks = (
+/** `onlyProblems`: returns only results with a fix, and skips the checks and details that list all nodes or pools: too slow for thousands of Services. */
+export function runChecks(
   index: SnapshotIndex,
   service: Service,
   { onlyProblems = false } = {},
-): CheckResult[] => toResults(checkService(index, service, onlyProblems), `Service/${service.key}`)
+): CheckResult[] {
+  const checks = checkService(index, service, onlyProblems)
+  return toResults(onlyProblems ? keepFailed(checks) : checks, `Service/${service.key}`)
+}
 
 /** Runs the checks in the order of cause and effect, as far as they apply to the Service. */
 function checkService(index: SnapshotIndex, service: Service, onlyProblems: boolean): Checks {

@@ -60,7 +60,7 @@ export const findPool = (index: SnapshotIndex, ip: Ip): string | undefined =>
   index.holders(formatIp(ip)).flatMap((service) => index.poolOf(ip, service) ?? [])[0]
 
 /** The speakers know a new owner before it has written its status. */
-function findOwner(index: SnapshotIndex, ip: string): string | undefined {
+export function findOwner(index: SnapshotIndex, ip: string): string | undefined {
   if (index.snapshot.unavailable.l2Statuses !== undefined) return undefined
   const written = index.ownerStatus(ip)?.node
   if (written !== undefined && index.speakerViews.owners(ip)[0]?.owner === written) return written

@@ -5,11 +5,15 @@ import { toPeerSettings } from '../../core/bgp/session-settings.ts'
 import type { Service } from '../../core/config/model.ts'
 import { isServed } from '../../core/config/serving-endpoints.ts'
 import { addressesOf } from '../../core/election/candidates/service-addresses.ts'
+import type { ServiceAddress } from '../../core/election/candidates/service-addresses.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
+import type { PoolUsage } from '../../core/ipam/usage.ts'
 import { memoize } from '../../core/memoize.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Family, Ip } from '../../core/net/ip.ts'
 import { parseTime } from '../../core/rfc3339.ts'
+import { shareSteps } from '../../core/steps.ts'
+import type { Steps } from '../../core/steps.ts'
 import { rebuildAllocator } from './allocator.ts'
 import { findAnnouncingNodes } from './announcing-nodes.ts'
 import { listSessions } from './bgp-sessions.ts'
@@ -27,6 +31,9 @@ import { canAnnounce } from './services.ts'
 import type { Snapshot } from './snapshot.ts'
 import { SpeakerViews } from './speaker-views.ts'
 
+/** Not one: each count also looks at all retained addresses. */
+const POOLS_PER_STEP = 250
+
 export class SnapshotIndex {
   readonly snapshot: Snapshot
   /** Services that the speakers of this installation can announce. */
@@ -40,6 +47,8 @@ export class SnapshotIndex {
   /** BGP sessions that there should be, by peer and node. */
   readonly sessions: readonly ExpectedSession[]
   readonly sessionOf: SessionOf
+  /** By name of the pool. */
+  readonly poolUsage = shareSteps(this.#countPoolUsage())
   /** The address families that each BGPPeer is configured for. */
   readonly #families: ReadonlyMap<string, readonly Family[] | undefined>
   readonly #statuses: ReadonlyMap<string, readonly L2Status[]>
@@ -85,6 +94,22 @@ export class SnapshotIndex {
 
   get allocator(): Allocator {
     return (this.#allocator ??= rebuildAllocator(this.snapshot))
+  }
+
+  *#countPoolUsage(): Steps<ReadonlyMap<string, PoolUsage>> {
+    const { allocator } = this
+    const names = [...allocator.pools.keys()]
+    const usage = new Map<string, PoolUsage>()
+    while (names.length > 0) {
+      for (const it of allocator.usage(names.splice(0, POOLS_PER_STEP))) usage.set(...it)
+      yield
+    }
+    return usage
+  }
+
+  /** Returns the records of the Service's addresses: those of its election, if it has one. */
+  addressesOf(service: Service): readonly ServiceAddress[] {
+    return this.elections.of(service)?.addresses ?? addressesOf(service, this.snapshot.config)
   }
 
   /** Returns what the speakers report about the Service now. */

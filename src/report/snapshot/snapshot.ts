@@ -38,7 +38,7 @@ import { readComponentFlags } from '../../core/cluster-objects/pod-flags.ts'
 import { hasEnded, isRunning, parsePodObject } from '../../core/cluster-objects/pods.ts'
 import type { ComponentFlags } from '../../core/cluster-objects/pod-flags.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
-import { finish } from '../../core/steps.ts'
+import { finish, mapInSteps } from '../../core/steps.ts'
 import type { Steps } from '../../core/steps.ts'
 import { mapResult } from './read-result.ts'
 import type { ReadResult } from './read-result.ts'
@@ -156,13 +156,24 @@ export function* buildSnapshotInSteps(
   const unavailable = SNAPSHOT_PARTS.filter((part) => !results[part]?.value).map(
     (part) => [part, results[part]?.unavailable ?? 'it was not requested'] as const,
   )
-  const pools = parsePools(list('pools'), list('l2Advertisements'))
-  yield
+  const pools = yield* parsePoolsInSteps(list('pools'), list('l2Advertisements'))
   const bgpObjects = {
     bgpPeers: list('bgpPeers'),
     bgpAdvertisements: list('bgpAdvertisements'),
     communities: list('communities'),
   }
+  const bgp = parseBgp(bgpObjects, [...pools.config.pools.values()], [])
+  yield
+  const warningsOf = (kind: string, part: SnapshotPart) =>
+    mapInSteps(list(part), (it) => findObjectWarnings(kind, it))
+  const objectWarnings = [
+    yield* warningsOf('IPAddressPool', 'pools'),
+    yield* warningsOf('L2Advertisement', 'l2Advertisements'),
+    yield* warningsOf('BGPAdvertisement', 'bgpAdvertisements'),
+    yield* warningsOf('BGPPeer', 'bgpPeers'),
+  ].flat(2)
+  const endpoints = groupEndpoints(list('endpointSlices'))
+  yield
   const pods = markWorking(list('pods'), list('configurationStates')).toSorted(byName)
   const { controller = [], speaker = [] } = Object.groupBy(pods, ({ component }) => component)
   const readyLast = speaker.toSorted((a, b) => Number(a.ready) - Number(b.ready))
@@ -173,7 +184,7 @@ export function* buildSnapshotInSteps(
     unavailable: Object.fromEntries(unavailable),
     services:
       flags.openelb && !ignoreOpenElb ? services.map(translateOpenElbAnnotations) : services,
-    endpoints: groupEndpoints(list('endpointSlices')),
+    endpoints,
     nodes: list('nodes').toSorted(byName),
     namespaces: new Map(list('namespaces').map(({ name, labels }) => [name, labels])),
     pods,
@@ -183,14 +194,11 @@ export function* buildSnapshotInSteps(
     ...pools,
     annotationProblems: [
       ...[...pools.poolOptions.values()].flatMap(({ problems }) => problems),
-      ...list('pools').flatMap((it) => findObjectWarnings('IPAddressPool', it)),
-      ...list('l2Advertisements').flatMap((it) => findObjectWarnings('L2Advertisement', it)),
-      ...list('bgpAdvertisements').flatMap((it) => findObjectWarnings('BGPAdvertisement', it)),
-      ...list('bgpPeers').flatMap((it) => findObjectWarnings('BGPPeer', it)),
+      ...objectWarnings,
       ...[...list('nodes'), ...list('namespaces')].flatMap((it) => it.annotationProblems),
     ],
     l2Statuses: list('l2Statuses').toSorted((a, b) => compareText(startOf(a), startOf(b))),
-    bgp: parseBgp(bgpObjects, [...pools.config.pools.values()], []),
+    bgp,
     bgpStatuses: list('bgpStatuses'),
     configurationStates: list('configurationStates').toSorted(byName),
     events: list('events').toSorted((a, b) => compareText(b.lastSeenAt, a.lastSeenAt)),
@@ -221,16 +229,25 @@ function groupEndpoints(slices: readonly EndpointSlice[]): Map<string, readonly 
   )
 }
 
+type ParsedPools = Pick<Snapshot, 'pools' | 'poolOptions' | 'config' | 'configProblems'>
+
 /** Parses all valid pools and advertisements, even if others are invalid. */
-export function parsePools(
+export const parsePools = (
   poolObjects: readonly unknown[],
   l2Advertisements: readonly unknown[],
-): Pick<Snapshot, 'pools' | 'poolOptions' | 'config' | 'configProblems'> {
+): ParsedPools => finish(parsePoolsInSteps(poolObjects, l2Advertisements))
+
+function* parsePoolsInSteps(
+  poolObjects: readonly unknown[],
+  l2Advertisements: readonly unknown[],
+): Steps<ParsedPools> {
   const parsed = parseConfig({ pools: poolObjects, l2Advertisements })
+  yield
   const config = parsed.ok ? parsed.config : parsed.usable
   const configProblems = parsed.ok ? parsed.conflicts : parsed.problems
-  const pools = poolObjects.flatMap((object) => parsePoolObject(object) ?? []).sort(byName)
-  const options = pools.map(({ name, annotations }) => {
+  const objects = yield* mapInSteps(poolObjects, (object) => parsePoolObject(object))
+  const pools = objects.filter((it) => it !== undefined).sort(byName)
+  const options = yield* mapInSteps(pools, ({ name, annotations }) => {
     const { ranges = [], overlaps = [], prefix } = config.pools.get(name) ?? {}
     return [name, parsePoolOptions(name, annotations, [...ranges, ...overlaps], prefix)] as const
   })
