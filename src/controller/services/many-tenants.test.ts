@@ -48,6 +48,8 @@ test('controller/many-tenants: a change concerns only the Services of its tenant
   await addTenant(99)
   assert.deepEqual(await decided(), ['t99/a99', 't99/b99'])
   await it.pool('t1', { addresses: ['10.0.1.1-10.0.1.2'], ...selecting('t1') })
+  assert.deepEqual(await decided(), ['t1/b1'], 'a1 keeps all that it has')
+  await it.pool('t1', { addresses: ['10.0.1.1-10.0.1.2'], avoidBuggyIPs: true, ...selecting('t1') })
   assert.deepEqual(await decided(), ['t1/a1', 't1/b1'])
   await it.namespace('empty')
   assert.deepEqual(await decided(), [])

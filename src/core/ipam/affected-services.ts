@@ -1,4 +1,5 @@
 /** Which Services a change concerns, so that it costs no decision about the thousands of others. */
+import { isDeepStrictEqual } from 'node:util'
 import { ADDRESS_POOL, readAnnotation } from '../config/annotations.ts'
 import type { Pool, Service } from '../config/model.ts'
 import type { Ip } from '../net/ip.ts'
@@ -36,7 +37,7 @@ export function findSolePool(
   if (service.externalIPs.length > 0) return undefined
   const allocation = view.allocation(service.key)
   if (!allocation) return isBlank(view, service) ? NO_POOL : undefined
-  if (!isSettled) return undefined
+  if (!isSettled || service.openelb) return undefined
   const { pool, ips, holds } = allocation
   const isSole =
     view.poolOf(ips)?.name === pool &&
@@ -76,9 +77,12 @@ export function affectedByPools(
     ? changed.filter(({ autoAssign, eip }) => autoAssign || eip)
     : changed
   const isOffered = (service: Service) => concernsAll || mayUseOne(view, service, offered)
+  const restricted = new Set(
+    names.values().filter((it) => !keepsHolders(before.get(it), view.pools.get(it))),
+  )
   return (service, isSettled, solePool) => {
     if (solePool === NO_POOL) return isOffered(service)
-    if (solePool !== undefined) return names.has(solePool)
+    if (solePool !== undefined) return restricted.has(solePool)
     if (service.type !== 'LoadBalancer') return false
     const allocation = view.allocation(service.key)
     if (allocation && (isChanged(allocation.pool) || allocation.pools.some(isChanged))) return true
@@ -98,6 +102,22 @@ export function affectedByPools(
     return isChanged(pool) || [...ips, ...service.ips].some(isInChanged)
   }
 }
+
+/** Returns whether the edit only adds addresses, or changes which pool new Services prefer. Most edits do. */
+function keepsHolders(before: Pool | undefined, after: Pool | undefined): boolean {
+  if (!before || !after || !isDeepStrictEqual(rulesOf(before), rulesOf(after))) return false
+  const findRanges = indexRanges(after.ranges, (range) => [range])
+  return before.ranges.every(({ family, first, last }) =>
+    findRanges({ family, value: first }).some((it) => it.last >= last),
+  )
+}
+
+const rulesOf = (pool: Pool): unknown => ({
+  ...pool,
+  ranges: undefined,
+  autoAssign: undefined,
+  serviceAllocation: { ...pool.serviceAllocation, priority: undefined },
+})
 
 /** Returns a test for the waiting Services that may gain by the `freed` addresses (`Ledger.takeFreed`), which are in these pools. */
 export function affectedByFreed(

@@ -7,6 +7,7 @@ import { PREVIOUS_ADDRESSES } from '../config/annotations.ts'
 import { changedKeys } from '../config/config-changes.ts'
 import type { Pool, Service } from '../config/model.ts'
 import { parseConfig } from '../config/parse/config.ts'
+import { singleRange } from '../net/ip-range.ts'
 import { precedenceOf } from './address-request.ts'
 import { affectedByFreed, affectedByPools, findSolePool } from './affected-services.ts'
 import { Allocator } from './allocator.ts'
@@ -126,25 +127,45 @@ const withoutTexts = (result: ConvergeResult) => ({
   events: result.events.map(({ reason }) => reason),
 })
 
+/** The first pool gets one more address, and other options. */
+const growth = fc.record({
+  added: address,
+  autoAssign: fc.boolean(),
+  options: fc.record({
+    shareWithinNamespace: fc.boolean(),
+    reserved: fc.subarray(ADDRESSES).map((all) => all.map((it) => singleRange(ip(it)))),
+  }),
+})
+
 test('ipam/indexes: a change of pools changes no decision about a Service that it does not affect', async () => {
-  let [unaffected, withSolePool, withNoPool] = [0, 0, 0]
+  let [unaffected, withSolePool, withNoPool, inEditedPool] = [0, 0, 0, 0]
   await fc.assert(
     fc.property(
       poolObjects,
       others,
       services,
       fc.tuple(edits, edits),
-      (first, rest, all, changes) => {
+      growth,
+      (first, rest, all, changes, { added, options, ...fields }) => {
         const allocator = start(parsePools([...first, ...rest]), all)
         let [objects, now] = [first, 0]
-        for (const change of changes) {
+        for (const change of [undefined, ...changes]) {
           const before = allocator.pools
           const results = all.map((it) => decide(allocator, it, now).result)
           const settled = results.map((it) => !it.waiting && it.deadline === Infinity)
           const solePools = all.map((it, i) => findSolePool(allocator, it, settled[i] === true))
-          objects = edit(objects, change)
-          allocator.setPools(parsePools([...objects, ...rest]))
+          objects = change
+            ? edit(objects, change)
+            : objects.map((it, i) => {
+                const addresses = [...new Set([...it.spec.addresses, `${added}/32`])]
+                return i > 0 ? it : { ...it, spec: { ...it.spec, ...fields, addresses } }
+              })
+          allocator.setPools(
+            parsePools([...objects, ...rest]),
+            new Map(first.slice(0, 1).map(({ metadata }) => [metadata.name, options])),
+          )
           const names = changedKeys(before, allocator.pools)
+          if (!change && first[0]) names.add(first[0].metadata.name)
           const isAffected = affectedByPools(allocator, { names, before })
           const mayGain = affectedByPools(allocator, { names, before, keepsWarnings: true })
           for (const [i, it] of all.entries()) {
@@ -153,10 +174,12 @@ test('ipam/indexes: a change of pools changes no decision about a Service that i
             if (solePool) withSolePool++
             if (solePool === '') withNoPool++
             for (const check of [isAffected, mayGain])
-              assert.equal(check(it, isSettled, solePool), check(it, isSettled))
+              assert.ok(check(it, isSettled) || !check(it, isSettled, solePool))
             const next = decide(allocator, it, now).result
-            if (!mayGain(it, isSettled)) assert.deepEqual(withoutTexts(next), withoutTexts(result))
-            if (isAffected(it, isSettled)) continue
+            if (!mayGain(it, isSettled, solePool))
+              assert.deepEqual(withoutTexts(next), withoutTexts(result))
+            if (isAffected(it, isSettled, solePool)) continue
+            if (solePool !== undefined && names.has(solePool)) inEditedPool++
             unaffected += Math.sign(names.size)
             assert.deepEqual(next, result)
           }
@@ -167,7 +190,7 @@ test('ipam/indexes: a change of pools changes no decision about a Service that i
     ),
     { numRuns: 1000 },
   )
-  assert.ok(unaffected > 500 && withSolePool > 100 && withNoPool > 100)
+  assert.ok(unaffected > 500 && withSolePool > 100 && withNoPool > 100 && inEditedPool > 20)
 })
 
 test('ipam/indexes: a freed address gives nothing to a waiting Service that it does not affect', async () => {
