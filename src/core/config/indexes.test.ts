@@ -112,9 +112,11 @@ test('config/pool-index: finds the pools of an address or an advertisement, and 
           expected.map((it) => it.name),
         )
       }
-      for (const it of NAMES) {
-        const found = advertisementsOfPool(config.l2Advertisements, it)
-        assert.deepEqual(found, scanAdvertisements(config, it))
+      // The first lookups in a list are scans, and the later ones use the index.
+      for (const names of [NAMES, ['x', 'y', 'z', ...NAMES]]) {
+        const list = [...config.l2Advertisements]
+        for (const it of names)
+          assert.deepEqual(advertisementsOfPool(list, it), scanAdvertisements(config, it))
       }
     }),
   )

@@ -67,13 +67,32 @@ export function advertisementsOfPool<T extends Advertisement>(
   advertisements: readonly T[],
   pool: string,
 ): readonly T[] {
+  const lookups = lookupsOf(advertisements)
+  if (lookups.size < MAX_SCANS && !lookups.has(pool))
+    lookups.set(
+      pool,
+      advertisements.filter(({ pools }) => hasPool(pools, pool)),
+    )
+  const scanned = lookups.get(pool)
+  if (scanned) return scanned as readonly T[]
   const groups = (groupsByPool(advertisements).get(pool) ?? []) as T[][]
   return groups.length > 1 ? groups.flat().sort(byName) : (groups[0] ?? [])
 }
 
+/** After a small change, only a few pools are looked up in the new list. The index costs as much as twenty scans. */
+const MAX_SCANS = 3
+const lookupsOf = memoize(
+  (_: readonly Advertisement[]) => new Map<string, readonly Advertisement[]>(),
+)
+
+const nameOf = (pool: string | Pool | undefined) => (typeof pool === 'string' ? pool : pool?.name)
+const namesOf = memoize((pools: Advertisement['pools']) => new Set(pools.map(nameOf)))
+const hasPool = (pools: Advertisement['pools'], name: string): boolean =>
+  pools.length > 1 ? namesOf(pools).has(name) : nameOf(pools[0]) === name
+
 /** Advertisements of all pools have one list of them, and stand in the index as one group. */
 const groupsByPool = memoize((advertisements: readonly Advertisement[]) => {
-  const index = new Map<string, Advertisement[][]>()
+  const index = new Map<string | undefined, Advertisement[][]>()
   const groups = new Map<Advertisement['pools'], Advertisement[]>()
   advertisements.forEach((advertisement) => {
     const { pools } = advertisement
@@ -82,7 +101,7 @@ const groupsByPool = memoize((advertisements: readonly Advertisement[]) => {
     const group = [advertisement]
     if (mayBeShared) groups.set(pools, group)
     for (const pool of pools) {
-      const name = typeof pool === 'string' ? pool : pool.name
+      const name = nameOf(pool)
       if (!index.get(name)?.push(group)) index.set(name, [group])
     }
   })
