@@ -29,7 +29,7 @@ import type { EligibleNodesOptions } from './eligible-nodes.ts'
 const CHECK_INTERVAL_MS = 500
 
 export interface HomeNodeOptions extends EligibleNodesOptions {
-  readonly allocator: Pick<Allocator, 'pools' | 'allocations'>
+  readonly allocator: Pick<Allocator, 'pools' | 'servicesIn'>
   /** Called with Services that may need another home node. */
   readonly reconcile: (services: readonly string[]) => void
 }
@@ -50,13 +50,7 @@ export class HomeNodeController {
     this.#checkSoon = onceWithin(clock, CHECK_INTERVAL_MS, () => this.#check())
     const { namespace } = options
     const onChange = (pools?: ReadonlySet<string>) => {
-      const inPools =
-        pools &&
-        options.allocator.allocations.filter((it) => it.pools.some((pool) => pools.has(pool)))
-      this.#homes.checkAll(
-        clock.now(),
-        inPools?.map(({ service }) => service),
-      )
+      this.#homes.checkAll(clock.now(), pools && options.allocator.servicesIn(pools))
       this.#schedule()
     }
     this.#eligible = new EligibleNodes(deps, options, onChange)

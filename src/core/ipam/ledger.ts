@@ -91,6 +91,17 @@ export class Ledger extends PoolTable {
     )
   }
 
+  /** Returns the keys of the existing Services with an address of these pools. */
+  servicesIn(names: ReadonlySet<string>): string[] {
+    const keys: string[] = []
+    const isNamed = (pool: string) => names.has(pool)
+    if (names.values().every((it) => this.servicesByPool.get(it) === 0)) return keys
+    this.#allocations.forEach(({ pools, retainedUntil }, key) => {
+      if (retainedUntil === undefined && pools.some(isNamed)) keys.push(key)
+    })
+    return keys
+  }
+
   /** Allocations of deleted Services. */
   get deleted(): ReadonlyMap<string, Allocation> {
     return this.#deleted
@@ -156,9 +167,10 @@ export class Ledger extends PoolTable {
 
   #indexSharer(ip: Ip, allocation: Allocation): void {
     if (this.addresses.countHolders(ip) < 2) return
-    const isNew = !this.#sharers.has(ipKey(ip))
-    const sharers = this.#sharers.getOrInsertComputed(ipKey(ip), () => new Sharers())
-    for (const it of isNew ? this.holders(ip) : [allocation]) {
+    const known = this.#sharers.get(ipKey(ip))
+    const sharers = known ?? new Sharers()
+    this.#sharers.set(ipKey(ip), sharers)
+    for (const it of known ? [allocation] : this.holders(ip)) {
       const state = [
         holdOf(it, ip)?.grant.hasKey,
         it.retainedUntil === undefined,

@@ -33,7 +33,7 @@ export class MovingServices {
       if (services?.delete(service) && services.size === 0) this.#byRequest.delete(request)
     }
     for (const request of requests)
-      this.#byRequest.getOrInsertComputed(request, () => new Set()).add(service)
+      this.#byRequest.set(request, (this.#byRequest.get(request) ?? new Set()).add(service))
   }
 
   /** Yields the keys of those that request the address, or any address of its pool. */

@@ -68,7 +68,8 @@ export class Sharers {
     const position = before?.position ?? this.#nextPosition++
     const holder = { service, position, kind, group, ports }
     this.#holders.set(service, holder)
-    const groups = this.#kinds.getOrInsertComputed(kind, (): Lists => new Map())
+    const groups = this.#kinds.get(kind) ?? new Map<string, Holder[]>()
+    this.#kinds.set(kind, groups)
     insert(groups, group, holder)
     for (const port of ports) insert(this.#byPort, port, holder)
   }
