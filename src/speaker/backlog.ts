@@ -1,5 +1,5 @@
 /**
- * Services that an edit of the configuration concerns, and that are not evaluated yet. One tenant can have thousands. They are
+ * Services that must be evaluated again although they have not changed, as after an edit of the configuration. One tenant can have thousands. They are
  * evaluated in batches, so that the changes of others come in between, and namespaces take turns.
  */
 import { FairSet } from '../core/fair-set.ts'

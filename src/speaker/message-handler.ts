@@ -1,6 +1,9 @@
 /** Turns the messages of the worker threads into changes (start/changes.ts), and sends them queries. */
+import { runInSlices } from '../adapters/process/slices.ts'
+import type { Steps } from '../core/steps.ts'
 import { SpeakerMetrics } from './diagnostics/metrics.ts'
 import type {
+  AddressOwners,
   CurrentOwner,
   GossipThreadView,
   GossipToMain,
@@ -39,9 +42,9 @@ export class MessageHandler {
     threads.onPacket((message) => this.#onPacket(message))
   }
 
-  #onGossip(message: Exclude<GossipToMain, { kind: 'candidatesApplied' }>): void {
-    const { log } = this.#deps
-    const { changes, owners } = this.#context
+  #onGossip(message: Exclude<GossipToMain, { kind: 'candidatesApplied' }>): void | Promise<void> {
+    const { clock, log } = this.#deps
+    const { changes } = this.#context
     switch (message.kind) {
       case 'joined':
         this.joined = true
@@ -53,10 +56,8 @@ export class MessageHandler {
         return void changes.emit('members', message.members)
       case 'speakerMacs':
         return void changes.emit('speakerMacs', message.macs)
-      case 'owners': {
-        const services = owners.apply(message.changes)
-        return void changes.emit('owners', message.changes, services)
-      }
+      case 'owners':
+        return runInSlices(clock, this.#applyOwners(message.changes))
       case 'takeovers':
         return this.metrics.recordTakeovers(message.takeovers)
       case 'faults':
@@ -74,6 +75,16 @@ export class MessageHandler {
         return this.left.resolve()
       case 'log':
         return log[message.level](message.event, message.fields)
+    }
+  }
+
+  /** The first report has all addresses. A feature must get it whole, so each takes its own step. */
+  *#applyOwners(changed: readonly AddressOwners[]): Steps {
+    const { changes, owners } = this.#context
+    const services = owners.apply(changed)
+    for (const listener of changes.listeners('owners')) {
+      yield
+      listener(changed, services)
     }
   }
 

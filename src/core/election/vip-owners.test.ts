@@ -8,6 +8,7 @@ import type { Member } from '../memberlist/members.ts'
 import type { HandoverMessage } from '../wire/handover.ts'
 import type { AnsweredVip } from './reply/answered-vips.ts'
 import type { AddressCandidates } from './candidates/eligibility.ts'
+import { finish } from '../steps.ts'
 import { VipOwners } from './vip-owners.ts'
 
 const TAGS = { receiver: 0, sender: 0 }
@@ -278,7 +279,9 @@ test('election/vip-owners: in any order of events, each address has one owner in
       const answered = speakers.map((speaker) => answeredBy(speaker).map(({ ip }) => ip))
       for (const ip of last.ips) {
         const answering = NODES.filter((_, i) => answered[i]?.includes(ip))
-        const owner = speakers[0]?.reports.currentOwners(now).find((it) => it.ip === ip)?.owner
+        const owner = finish((speakers[0] ?? assert.fail()).reports.currentOwners(now)).find(
+          (it) => it.ip === ip,
+        )?.owner
         assert.deepEqual(answering, [owner], ip)
       }
       assert.equal(answered.flat().length, last.ips.length)
@@ -336,9 +339,12 @@ test('election/vip-owners: a new address is reported as taken when it is announc
   setUnannounced(a, true)
   setCandidates(a, 'a', 'b')
   a.reports.takeCompletedTakeovers(0, 1000)
-  assert.deepEqual([tableOf(a).vips, a.reports.currentOwners(0)[0]?.takeover], [[VIP], undefined])
+  assert.deepEqual(
+    [tableOf(a).vips, finish(a.reports.currentOwners(0))[0]?.takeover],
+    [[VIP], undefined],
+  )
   a.onAnnounced([VIP.ip], 150)
-  assert.deepEqual(a.reports.currentOwners(0)[0]?.takeover, { cause: 'first', since: 1000 })
+  assert.deepEqual(finish(a.reports.currentOwners(0))[0]?.takeover, { cause: 'first', since: 1000 })
 })
 
 test('election/vip-owners: no address is new to a speaker that joins others', () => {
@@ -368,13 +374,13 @@ test('election/vip-owners: the new owner knows the previous owner, the cause and
   assert.deepEqual(takeovers()[1], [
     { cause: 'handover', from: 'a', outageMs: 0, since: 1000, why: 'at its load limit' },
   ])
-  const [current] = b.reports.currentOwners(700)
+  const [current] = finish(b.reports.currentOwners(700))
   assert.deepEqual([current?.owner, current?.next, current?.ownedMs], ['b', 'a', 700])
   assert.equal(current?.takeover?.cause, 'handover')
   setCandidates(a, 'b', 'a')
   a.onClaimed([VIP.ip], 0)
   takeovers()
-  assert.equal(a.reports.currentOwners(0)[0]?.takeover, undefined)
+  assert.equal(finish(a.reports.currentOwners(0))[0]?.takeover, undefined)
 })
 
 test('election/vip-owners: after a failure the new owner knows the length of the outage', () => {
@@ -394,13 +400,13 @@ test('election/vip-owners: after a failure the new owner knows the length of the
   isDead = true
   b.update(stable('b'), 1000)
   assert.deepEqual(b.reports.takeCompletedTakeovers(1000, 5000), [], 'not announced yet')
-  assert.equal(b.reports.currentOwners(0)[0]?.takeover, undefined)
+  assert.equal(finish(b.reports.currentOwners(0))[0]?.takeover, undefined)
   b.onAnnounced([VIP.ip], 1010)
   const takeover = { cause: 'nodeGone', from: 'a', outageMs: 710, since: 5000 }
   assert.deepEqual(b.reports.takeCompletedTakeovers(1010, 5010), [takeover])
-  assert.deepEqual(b.reports.currentOwners(0)[0]?.takeover, takeover)
+  assert.deepEqual(finish(b.reports.currentOwners(0))[0]?.takeover, takeover)
   assert.match(
-    b.reports.currentOwners(0)[0]?.why ?? '',
+    finish(b.reports.currentOwners(0))[0]?.why ?? '',
     /^2nd of 2 candidates, after a \(node or its link down\)$/,
   )
 })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setAllCandidates } from '../../../test/fakes/address-candidates.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
-import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
+import { BusyClock, FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { VipOwners } from '../../core/election/vip-owners.ts'
 import type { AnnounceMessage, GossipToMain } from '../messages/messages.ts'
 import { OwnershipPublisher } from './ownership-publisher.ts'
@@ -43,7 +43,7 @@ function setUp(clock: FakeClock) {
     publisher.publish()
   }
   const ownerReports = () => toMain.flatMap((message) => (message.kind === 'owners' ? message : []))
-  return { vips, publisher, publishAddresses, toPacket, ownerReports }
+  return { vips, publisher, publishAddresses, toMain, toPacket, ownerReports }
 }
 
 test('speaker/ownership-publisher: the packet thread gets each change, the main thread few reports', async () => {
@@ -125,4 +125,31 @@ test('speaker/ownership-publisher: reports that an address does not exist any mo
   publishAddresses(1)
   await clock.advance(30_000)
   assert.deepEqual(ownerReports().at(-1)?.changes, [{ ip: IPS[1], owners: [] }])
+})
+
+test('speaker/ownership-publisher: a long election is published in the next turn, unless the speaker has left', async () => {
+  const clock = new FakeClock()
+  const { publisher } = setUp(clock)
+  const published: string[] = []
+  publisher.publishElection(clock.now(), () => published.push('short'))
+  publisher.publishElection(clock.now() - 100, () => published.push('long'))
+  assert.deepEqual(published, ['short'])
+  await clock.advance(0)
+  publisher.publishElection(clock.now() - 100, () => published.push('late'))
+  publisher.close()
+  await clock.advance(1000)
+  assert.deepEqual(published, ['short', 'long'])
+})
+
+test('speaker/ownership-publisher: describes all owners in slices, without an address that goes meanwhile', async () => {
+  const clock = new BusyClock()
+  const { publisher, publishAddresses, toMain } = setUp(clock)
+  const answers = () =>
+    toMain.flatMap((it) => (it.kind === 'currentOwners' ? it.owners.length : []))
+  publishAddresses(5)
+  for (let i = 0; i < 3; i++) publisher.describeAll()
+  assert.deepEqual(answers(), [])
+  publishAddresses(4)
+  await clock.advance(1000)
+  assert.deepEqual(answers(), [4, 4])
 })

@@ -4,9 +4,11 @@
  * many messages of other speakers and of the packet thread concern one address each.
  */
 import { delay } from '../../adapters/process/delay.ts'
+import { runInSlices } from '../../adapters/process/slices.ts'
 import { isSameOwner } from '../../core/election/reports/owner-view.ts'
 import type { AddressOwners, OwnerView } from '../../core/election/reports/owner-view.ts'
 import type { VipOwners } from '../../core/election/vip-owners.ts'
+import type { Steps } from '../../core/steps.ts'
 import type { HandoverMessage } from '../../core/wire/handover.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
@@ -19,6 +21,8 @@ const PUBLISH_REST_FACTOR = 1
 const OWNERS_REST_FACTOR = 3
 /** Thousands of descriptions in one turn of the event loop would keep this thread from gossip. */
 const MAX_ADDRESSES_PER_TURN = 500
+/** After a longer election, as the first one of thousands of addresses, gossip gets a turn before the publication. */
+const LONG_ELECTION_MS = 40
 
 export interface OwnershipPublisherDeps {
   readonly clock: Clock
@@ -37,10 +41,12 @@ export class OwnershipPublisher {
   readonly #deps: OwnershipPublisherDeps
   readonly #publishes: Throttle
   readonly #ownerReports: Throttle
+  readonly #descriptions: Throttle
   readonly #timer: DeadlineTimer
   /** Owners that the main thread has got, by address. */
   readonly #reported = new Map<string, readonly OwnerView[]>()
   #hasReported = false
+  #isClosed = false
   #onOwnersApplied: (() => void) | undefined
 
   constructor(vips: VipOwners, deps: OwnershipPublisherDeps) {
@@ -49,6 +55,7 @@ export class OwnershipPublisher {
     const { clock } = deps
     this.#publishes = new Throttle(clock, PUBLISH_REST_FACTOR, () => this.publish())
     this.#ownerReports = new Throttle(clock, OWNERS_REST_FACTOR, () => this.#reportOwners())
+    this.#descriptions = new Throttle(clock, 0, () => runInSlices(clock, this.#describe()))
     this.#timer = new DeadlineTimer(clock, () => {
       vips.tick(clock.now())
       this.publish()
@@ -58,6 +65,18 @@ export class OwnershipPublisher {
   /** Publishes soon, after a change of a few addresses. */
   schedule(): void {
     this.#publishes.trigger()
+  }
+
+  /** Publishes the result of an election that began at `startedAt`. */
+  publishElection(startedAt: number, onPublished: () => void = () => undefined): void {
+    const { clock } = this.#deps
+    const publish = () => {
+      if (this.#isClosed) return
+      this.publish()
+      onPublished()
+    }
+    if (clock.now() - startedAt > LONG_ELECTION_MS) clock.after(0, publish)
+    else publish()
   }
 
   /** Publishes now. */
@@ -77,6 +96,16 @@ export class OwnershipPublisher {
     if (this.#vips.isIdle) onIdle()
   }
 
+  /** Sends the main thread all owners with their reasons, for its view. Requests during that work get one further answer. */
+  describeAll(): void {
+    this.#descriptions.trigger()
+  }
+
+  *#describe(): Steps {
+    const owners = yield* this.#vips.reports.currentOwners(this.#deps.clock.now())
+    this.#deps.toMain({ kind: 'currentOwners', owners })
+  }
+
   /** The main thread has processed the last report of owners. */
   ownersApplied(): void {
     this.#onOwnersApplied?.()
@@ -84,6 +113,7 @@ export class OwnershipPublisher {
 
   /** Stops answering for all addresses. */
   close(): void {
+    this.#isClosed = true
     this.#publishes.close()
     this.#ownerReports.close()
     this.#timer.cancel()

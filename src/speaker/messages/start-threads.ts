@@ -22,7 +22,7 @@ import { wakeThread } from './wake.ts'
  * Services in one message. The main thread ranks all nodes for each of them, and thousands would keep the gossip thread from
  * its sockets and from the ownership lease.
  */
-const MAX_SERVICES = 50
+const MAX_SERVICES = 25
 
 export interface GossipThreadOptions extends Keyring {
   readonly node: string
@@ -69,7 +69,10 @@ export interface Threads {
   toPacket(message: MainToPacket): void
   /** Sends `candidates`; resolves when they have been applied. */
   applyCandidates(changes: CandidateChanges): Promise<void>
-  onGossip(receive: (message: Exclude<GossipToMain, { kind: 'candidatesApplied' }>) => void): void
+  /** A returned promise delays the next `owners` until the receiver has applied these. */
+  onGossip(
+    receive: (message: Exclude<GossipToMain, { kind: 'candidatesApplied' }>) => unknown,
+  ): void
   onPacket(receive: (message: PacketToMain) => void): void
   /** Expires while the gossip thread hangs. */
   readonly ownershipLease: Pick<OwnershipLease, 'holds'>
@@ -137,8 +140,9 @@ export function connectGossip(
     onGossip(receive) {
       gossip.onMessage((message) => {
         if (message.kind === 'candidatesApplied') return unacknowledged.shift()?.()
-        receive(message)
-        if (message.kind === 'owners') gossip.send({ kind: 'ownersApplied' })
+        const done = receive(message)
+        if (message.kind !== 'owners') return
+        void Promise.resolve(done).then(() => gossip.send({ kind: 'ownersApplied' }))
       })
     },
   }

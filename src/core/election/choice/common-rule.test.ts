@@ -36,7 +36,10 @@ test('election/common-rule: no owner without a live candidate; without membershi
   assert.equal(electOwners(groupByAddress([ADDRESS]), members)[0]?.owner, undefined)
   const owned = electOwners(groupByAddress([ADDRESS]), undefined)
   assert.equal(owned[0]?.owner, 'w1')
-  assert.deepEqual(nextOwners(groupByAddress([ADDRESS]), owned, undefined, 'w1'), ['w2'])
+  assert.deepEqual(
+    nextOwners(groupByAddress([ADDRESS]).get(ADDRESS.ip) ?? assert.fail(), undefined, 'w1'),
+    ['w2'],
+  )
 })
 
 const homed = { ...ADDRESS, home: 'w1' }

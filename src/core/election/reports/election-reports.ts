@@ -3,7 +3,10 @@
  * vip-owners.ts tells which addresses have changed. The reports are made later, so that they delay no announcement.
  */
 import type { Member } from '../../memberlist/members.ts'
-import { isBesideMetallb, isUnable } from '../members/available-nodes.ts'
+import { memoize } from '../../memoize.ts'
+import type { Steps } from '../../steps.ts'
+import { isBesideMetallb, isUnable, withoutMember } from '../members/available-nodes.ts'
+import type { EligibleMembers } from '../members/available-nodes.ts'
 import { nextOwners } from '../choice/common-rule.ts'
 import type { ElectedOwner } from '../choice/common-rule.ts'
 import type { HomeTracker } from '../choice/home-tracker.ts'
@@ -113,15 +116,22 @@ export class ElectionReports {
     return this.#unreported.size
   }
 
-  /** Returns the owners of all addresses, those of the oldest Service first. */
-  currentOwners(now: number): CurrentOwner[] {
+  /** Returns the owners of all addresses, those of the oldest Service first. Each is as of its own step. */
+  *currentOwners(now: number): Steps<CurrentOwner[]> {
     const { self } = this.#options
-    const addresses = this.#election.listAddresses()
-    const owners = [...addresses.keys()].flatMap((ip) => this.#describeOwners(ip))
-    const next = nextOwners(addresses, owners, this.#election.members, self)
-    return owners.map((owner, i) => {
-      return { ...owner, ownedMs: this.#takeovers.ownedMs(owner.ip, now), next: next[i] }
-    })
+    const withoutSelf = memoize((members: EligibleMembers) => withoutMember(members, self))
+    const all: CurrentOwner[] = []
+    for (const ip of this.#election.listAddresses()) {
+      yield
+      const { members } = this.#election
+      const [address, owners] = [this.#election.address(ip), this.#describeOwners(ip)]
+      const isOwn = address && owners.some(({ owner }) => owner === self)
+      const next = isOwn ? nextOwners(address, members && withoutSelf(members), self) : []
+      const ownedMs = this.#takeovers.ownedMs(ip, now)
+      for (const [i, it] of owners.entries())
+        all.push({ ...it, ownedMs, next: it.owner === self ? next[i] : undefined })
+    }
+    return all
   }
 
   #describeOwners(
