@@ -5,6 +5,10 @@ export const DIMENSIONS = {
   bgp: { size: 500, title: 'BGP nodes, two peers for each 20, and 100 Services' },
   routes: { size: 5000, title: 'Services that one node announces by BGP, to two peers' },
   shared: { size: 1000, title: 'Services on one address' },
+  conflicts: {
+    size: 1000,
+    title: 'Services on one address, half of which get another sharing key',
+  },
   pool: { size: 5000, title: 'Services in one pool' },
   pending: { size: 5000, title: 'pending Services of a full pool' },
   others: { size: 5000, title: 'Services that are no LoadBalancers' },

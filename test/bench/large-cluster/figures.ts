@@ -15,7 +15,7 @@ export interface Figure {
   readonly longestTurnMs?: number
 }
 
-const MAX_RUNS = 6
+const MAX_RUNS = 12
 /** A step that takes longer stands out from the noise without further runs. */
 const BUDGET_MS = 2000
 

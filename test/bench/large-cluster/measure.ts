@@ -79,6 +79,11 @@ await measure('new leader and new speaker', async () => {
   await replaceController('second')
   await replaceSpeaker()
 })
+await measure('view and metrics are read', async () => {
+  speaker?.main.send('get', '/debug/view')
+  await loop.advance(5000)
+  speaker?.main.send('get', '/metrics')
+})
 await measure('a node joins', async () => {
   await objects.addNode(nodeCount)
   await loop.advance(1000)

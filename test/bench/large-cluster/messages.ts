@@ -48,6 +48,8 @@ export interface Messages {
   dead: { readonly node: number; readonly speakers: number }
   /** Generation of the IPv6 prefix of the speaker's node. */
   prefix: number
+  /** HTTP request to the speaker. */
+  get: '/metrics' | '/debug/view'
   /** A thread of the speaker answers with `description`. */
   describe: void
   description: string

@@ -148,7 +148,7 @@ export class Programs {
 
   async #rest(): Promise<readonly Run[]> {
     const windows: Run[] = []
-    while (windows.length < 3) {
+    while (windows.length < 7) {
       this.loop.resetUsage()
       await this.loop.advance(WINDOW_MS)
       windows.push({ usage: this.loop.usage, durationMs: WINDOW_MS })

@@ -1,7 +1,7 @@
 /** The objects and the changes of each dimension. */
-import { ALLOW_SHARED_IP, LOAD_BALANCER_IPS } from '../../../src/core/config/annotations.ts'
 import type { Resource } from '../../../src/ports/cluster.ts'
 import * as kinds from '../../../src/ports/resources.ts'
+import { addSharer, measureConflicts } from './conflicts.ts'
 import type { Dimension } from './dimensions.ts'
 import { addressAt, range } from './growing-cluster.ts'
 import type { GrowingCluster } from './growing-cluster.ts'
@@ -137,6 +137,8 @@ interface LargeTenant {
   readonly cidr: string
   /** Services that get an address. */
   readonly assigned: number
+  /** Its Services wait, so that each edit of the pool concerns them. */
+  readonly waits?: true
   readonly addService: (i: number) => Promise<string>
 }
 
@@ -156,15 +158,15 @@ async function largeTenant(context: Context, tenant: LargeTenant): Promise<void>
   await programs.measure('one more pool', (i) =>
     cluster.configure(POOLS, `new-${i}`, { addresses: [entryOf(i)], autoAssign: false }),
   )
-  // It concerns each Service of the tenant.
   await programs.measure(
-    'edited pool',
+    'priority of its pool',
     (i) => cluster.configure(POOLS, LARGE, edited(1 + i)),
-    'linear',
+    tenant.waits ? 'linear' : 'constant',
   )
-  await programs.measureWait('after an edited pool', (i) =>
-    cluster.configure(POOLS, LARGE, edited(100 + i)),
-  )
+  // It concerns each Service of the tenant.
+  const setLabel = (value: string) => cluster.configure(POOLS, LARGE, {}, { version: value })
+  await programs.measure('label of its pool', (i) => setLabel(`a${i}`), 'linear')
+  await programs.measureWait('after an edited pool', (i) => setLabel(`b${i}`))
   await programs.measureSpeakerWait('after an edited advertisement', (i) =>
     cluster.configure(L2_ADVERTISEMENTS, LARGE, { interfaces: i % 2 === 0 ? ['eth0'] : [] }),
   )
@@ -191,13 +193,9 @@ export const SCENARIOS: Readonly<Record<Dimension, (context: Context) => Promise
     largeTenant(context, {
       cidr: '10.128.0.0/24',
       assigned: context.size,
-      addService: (i) =>
-        context.cluster.addService(
-          LARGE,
-          { ports: [{ port: 10_000 + i, protocol: 'UDP' }] },
-          { [ALLOW_SHARED_IP]: 'games', [LOAD_BALANCER_IPS]: '10.128.0.7' },
-        ),
+      addService: (i) => addSharer(context.cluster, LARGE, i),
     }),
+  conflicts: ({ size, cluster, programs }) => measureConflicts(size, cluster, programs),
   pool: (context) =>
     largeTenant(context, {
       cidr: '10.128.0.0/16',
@@ -208,6 +206,7 @@ export const SCENARIOS: Readonly<Record<Dimension, (context: Context) => Promise
     largeTenant(context, {
       cidr: '10.128.0.8/29',
       assigned: 8,
+      waits: true,
       addService: () => context.cluster.addService(LARGE),
     }),
   others: (context) =>

@@ -3,6 +3,7 @@ import { serialize } from 'node:v8'
 import type { EligibleMembers } from '../../../../src/core/election/members/available-nodes.ts'
 import { ServingNodes } from '../../../../src/core/election/members/serving-nodes.ts'
 import { VipOwners } from '../../../../src/core/election/vip-owners.ts'
+import { finish } from '../../../../src/core/steps.ts'
 import { OwnershipPublisher } from '../../../../src/speaker/gossip-thread/ownership-publisher.ts'
 import { CandidateDecoder } from '../../../../src/speaker/messages/candidate-delta.ts'
 import type { GossipToMain } from '../../../../src/speaker/messages/messages.ts'
@@ -34,13 +35,16 @@ const publisher: OwnershipPublisher = new OwnershipPublisher(vips, {
 let eligible: EligibleMembers | undefined
 
 function elect(): void {
-  vips.update(eligible, thread.now())
-  publisher.publish()
+  const now = thread.now()
+  vips.update(eligible, now)
+  publisher.publishElection(now)
 }
 
 // As GossipLoop.
 thread.on('toGossip', (message) => {
   if (message.kind === 'ownersApplied') publisher.ownersApplied()
+  if (message.kind === 'currentOwners') publisher.describeAll()
+  if (message.kind === 'view') toMain({ kind: 'view', view: undefined })
   if (message.kind !== 'candidates') return
   vips.setCandidates(decoder.decode(message.changes), message.isPart)
   if (!message.isPart) elect()
@@ -78,7 +82,7 @@ thread.on('dead', ({ node, speakers }) => {
 })
 
 thread.on('describe', () => {
-  const owners = vips.reports.currentOwners(thread.now())
+  const owners = finish(vips.reports.currentOwners(thread.now()))
   const answered = new Set(owners.flatMap(({ ip }) => (vips.answeredVip(ip) ? ip : [])))
   thread.send('description', `${answered.size} addresses answered here`)
 })

@@ -4,6 +4,7 @@ import { ACCEPTED, NO_FAILURES, WITHOUT_CONNECTIONS } from '../../../fakes/forwa
 import { EventRecorder } from '../../../../src/adapters/kubernetes/event-recorder.ts'
 import type { Host } from '../../../../src/adapters/host.ts'
 import { parseSpeakerOptions } from '../../../../src/speaker/config/options.ts'
+import { speakerRoutes } from '../../../../src/speaker/diagnostics/routes.ts'
 import { MessageHandler } from '../../../../src/speaker/message-handler.ts'
 import { connectGossip } from '../../../../src/speaker/messages/start-threads.ts'
 import { newReportRate } from '../../../../src/speaker/report-rate.ts'
@@ -60,7 +61,10 @@ function start(): void {
     restart: () => undefined,
   }
   const main = startMainThread({ ...deps, signal: new AbortController().signal })
-  new MessageHandler(deps, main)
+  const { metrics, gossipView, packetCounters, currentOwners } = new MessageHandler(deps, main)
+  const threads = { metrics, gossipView, packetCounters, currentOwners }
+  const routes = speakerRoutes({ ...main, ...threads, node: SELF, notReady: () => [] })
+  thread.on('get', (path) => void routes[path]())
   main.changes.emit('interfaces', ['eth0'])
   thread.on('describe', () => {
     const [layer2, bgp] = [main.owners.announcedServices.size, main.bgp.reporter.addresses.length]
