@@ -127,18 +127,20 @@ test('speaker/ownership-publisher: reports that an address does not exist any mo
   assert.deepEqual(ownerReports().at(-1)?.changes, [{ ip: IPS[1], owners: [] }])
 })
 
-test('speaker/ownership-publisher: a long election is published in the next turn, unless the speaker has left', async () => {
+test('speaker/ownership-publisher: only a long first election is published in the next turn, unless the speaker has left', async () => {
   const clock = new FakeClock()
-  const { publisher } = setUp(clock)
   const published: string[] = []
-  publisher.publishElection(clock.now(), () => published.push('short'))
-  publisher.publishElection(clock.now() - 100, () => published.push('long'))
-  assert.deepEqual(published, ['short'])
-  await clock.advance(0)
-  publisher.publishElection(clock.now() - 100, () => published.push('late'))
-  publisher.close()
+  const publish = (publisher: OwnershipPublisher, name: string, ms: number) =>
+    publisher.publishElection(clock.now() - ms, () => published.push(name))
+  const [small, large, leaving] = [setUp(clock), setUp(clock), setUp(clock)]
+  publish(small.publisher, 'short', 0)
+  publish(small.publisher, 'failover', 100)
+  publish(large.publisher, 'long', 100)
+  publish(leaving.publisher, 'late', 100)
+  leaving.publisher.close()
+  assert.deepEqual(published, ['short', 'failover'])
   await clock.advance(1000)
-  assert.deepEqual(published, ['short', 'long'])
+  assert.deepEqual(published, ['short', 'failover', 'long'])
 })
 
 test('speaker/ownership-publisher: describes all owners in slices, without an address that goes meanwhile', async () => {

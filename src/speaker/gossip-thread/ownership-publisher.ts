@@ -21,7 +21,7 @@ const PUBLISH_REST_FACTOR = 1
 const OWNERS_REST_FACTOR = 3
 /** Thousands of descriptions in one turn of the event loop would keep this thread from gossip. */
 const MAX_ADDRESSES_PER_TURN = 500
-/** After a longer election, as the first one of thousands of addresses, gossip gets a turn before the publication. */
+/** The first election changes all addresses. If it takes longer, gossip gets a turn before its publication. A failover never waits. */
 const LONG_ELECTION_MS = 40
 
 export interface OwnershipPublisherDeps {
@@ -45,6 +45,7 @@ export class OwnershipPublisher {
   readonly #timer: DeadlineTimer
   /** Owners that the main thread has got, by address. */
   readonly #reported = new Map<string, readonly OwnerView[]>()
+  #hasElected = false
   #hasReported = false
   #isClosed = false
   #onOwnersApplied: (() => void) | undefined
@@ -75,7 +76,9 @@ export class OwnershipPublisher {
       this.publish()
       onPublished()
     }
-    if (clock.now() - startedAt > LONG_ELECTION_MS) clock.after(0, publish)
+    const waits = !this.#hasElected && clock.now() - startedAt > LONG_ELECTION_MS
+    this.#hasElected = true
+    if (waits) clock.after(0, publish)
     else publish()
   }
 
