@@ -312,6 +312,26 @@ test('speaker/bgp-announcer: a withdrawal does not wait for an edit that concern
   assert.deepEqual(edited, [2 * BATCH_SIZE, count - 1])
 })
 
+test('speaker/bgp-announcer: a route stays while an edit passes it to a Service of a later batch', async () => {
+  const it = await setUp()
+  for (let i = 2; i <= 3 * BATCH_SIZE; i++) await it.addService(`s${i}`, `10.0.0.${i}`)
+  await it.addService('blue', '10.0.0.1')
+  for (const name of ['blue', 's10', 'web']) {
+    const labels = { isOld: `${name !== 'web'}` }
+    await it.patch(SERVICES, name, { metadata: { labels } }, 'default')
+  }
+  const selecting = (isOld: string) => ({ serviceSelectors: [{ matchLabels: { isOld } }] })
+  await it.addPeer('p')
+  await it.addAdvertisement('ad', selecting('true'))
+  await it.clock.advance(10_000)
+  const seen = new Set([it.routes()['p']?.join()])
+  it.onRoutes(() => seen.add(it.routes()['p']?.join()))
+  await it.patch(BGP_ADVERTISEMENTS, 'ad', { spec: selecting('false') }, namespace)
+  await it.clock.advance(1000)
+  assert.deepEqual([...seen], ['10.0.0.1,10.0.0.10', '10.0.0.1'])
+  assert.deepEqual([...(it.last.announced?.keys() ?? [])], ['default/web'])
+})
+
 test('speaker/bgp-announcer: a new peer is published together with its routes', async () => {
   const { clock, last, addService, addPeer, addAdvertisement } = await setUp(0, new BusyClock())
   await addService('mail', '10.0.0.2')
