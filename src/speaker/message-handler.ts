@@ -82,7 +82,7 @@ export class MessageHandler {
   *#applyOwners(changed: readonly AddressOwners[]): Steps {
     const { changes, owners } = this.#context
     const services = owners.apply(changed)
-    for (const listener of changes.listeners('owners')) {
+    for (const listener of changes.rawListeners('owners')) {
       yield
       listener(changed, services)
     }

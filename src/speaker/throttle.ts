@@ -1,7 +1,7 @@
 /**
  * Throttle for work that many small changes trigger. The first trigger runs it at once; then it
  * pauses for a multiple of its duration, and triggers during that time are merged into one run. So it uses at
- * most a fixed share of the thread. Changes that can wait also keep to a budget, which a quiet cluster never uses up.
+ * most a fixed share of the thread, unless it must `continue`. Changes that can wait also keep to a budget, which a quiet cluster never uses up.
  */
 import { TokenBucket } from '../core/token-bucket.ts'
 import type { Clock } from '../ports/clock.ts'

@@ -103,7 +103,7 @@ export function affectedByPools(
   }
 }
 
-/** Returns whether the edit only adds addresses, or changes which pool new Services prefer. Most edits do. */
+/** Returns whether the edit only adds addresses, or changes which ones new Services get, as the options of a pool do. Most edits do. */
 function keepsHolders(before: Pool | undefined, after: Pool | undefined): boolean {
   if (!before || !after || !isDeepStrictEqual(rulesOf(before), rulesOf(after))) return false
   const findRanges = indexRanges(after.ranges, (range) => [range])

@@ -27,11 +27,12 @@ export function findExchange(
   const { ips: requested = [], pool } = own.move?.request ?? {}
   const isWanted = (ip: Ip) =>
     requested.length > 0 ? includesIp(requested, ip) : view.poolOf([ip])?.name === pool
+  const seen = new Set([own.service])
   // An address that it requests itself is no offer.
   const partners = withoutIps(own.ips, requested)
     .values()
     .flatMap((ip) => view.moving.requesting(ip, view.poolOf([ip])?.name))
-    .filter((key) => key !== own.service)
+    .filter((key) => !seen.has(key) && seen.add(key))
     .flatMap((key) => [view.get(key) ?? []].flat())
     .filter(({ ips }) => ips.some(isWanted))
   for (const partner of partners.take(MAX_ATTEMPTS)) {

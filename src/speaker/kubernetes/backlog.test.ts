@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { computeChanges, node, service, slice } from '../../../test/fakes/candidate-table.ts'
+import { HOME_NODE } from '../../core/config/annotations.ts'
 import { parseConfig } from '../../core/config/parse/config.ts'
 import { BATCH_SIZE } from '../backlog.ts'
 import { CandidateTable } from './candidate-table.ts'
@@ -39,7 +40,7 @@ function setUp(hostOf = (i: number) => i) {
     onChange: (keys) => Iterator.from(keys).forEach((key) => reported.add(key)),
   })
   const serve = (key: string, ip: string) => {
-    table.setService(key, { ...service('', ip), key })
+    table.setService(key, { ...service('', ip), key, annotations: { [HOME_NODE]: 'w1' } })
     table.setEndpointSlice(key, { ...slice(''), service: key })
   }
   const compute = () => computeChanges(table).candidates?.changed.map((it) => it.service) ?? []
@@ -106,4 +107,16 @@ test('speaker/backlog: Services that have missed an edit and its reversal are in
   compute()
   table.setConfig(toConfig())
   assert.equal(new Set(computeRest()).size, COUNT)
+})
+
+test('speaker/backlog: an edit has one result if it concerns an address whose home node is computed', () => {
+  const { table, compute } = setUp()
+  table.setService(largeKey(7), { ...service('', '10.0.0.7'), key: largeKey(7) })
+  compute()
+  table.setConfig(toConfig(EDITED))
+  assert.deepEqual([compute().length, table.hasBacklog], [COUNT, false])
+  table.setLastOwner(largeKey(7), 'w1')
+  compute()
+  table.setConfig(toConfig())
+  assert.deepEqual([compute().length, table.hasBacklog], [BATCH_SIZE, true])
 })

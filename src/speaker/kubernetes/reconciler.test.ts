@@ -282,11 +282,33 @@ test('speaker/reconciler: a watch that goes on failing holds the others back onl
   it.stop()
 })
 
-test('speaker/reconciler: `relist` ends when an edit has reached the last batch of Services', async () => {
+/** With Services for three batches. */
+async function setUpMany() {
   const it = await setUp()
-  for (let i = 2; i < 3 * BATCH_SIZE; i++) serve(it.table, `s${i}`, `10.0.0.${i}`)
+  it.table.setLastOwner('default/nginx', 'w1')
+  for (let i = 2; i < 3 * BATCH_SIZE; i++) {
+    serve(it.table, `s${i}`, `10.0.0.${i}`)
+    it.table.setLastOwner(`default/s${i}`, 'w1')
+  }
   it.reconciler.computeSoon()
+  await it.clock.advance(120_000)
+  return it
+}
+
+test('speaker/reconciler: a pool can be deleted while the deletion of its advertisement is still evaluated', async () => {
+  const it = await setUpMany()
+  await it.cluster.delete(L2_ADVERTISEMENTS, { namespace, name: 'ad' })
+  await flushPromises()
+  assert.ok(it.table.hasBacklog)
+  await it.cluster.delete(IP_ADDRESS_POOLS, { namespace, name: 'a' })
+  await flushPromises()
   await it.clock.advance(1000)
+  assert.deepEqual([it.problems.at(-1), it.table.config?.pools.size], [[], 0])
+  it.stop()
+})
+
+test('speaker/reconciler: `relist` ends when an edit has reached the last batch of Services', async () => {
+  const it = await setUpMany()
   await it.cluster.patch(
     L2_ADVERTISEMENTS,
     { namespace, name: 'ad' },

@@ -1,6 +1,6 @@
 /**
- * All that the main thread learns. Each feature subscribes in its `start-*.ts`. Listeners run at once, so the sender
- * updates a table (context.ts) before it emits the change. No listener may depend on the order of the others.
+ * All that the main thread learns. Each feature subscribes in its `start-*.ts`. Listeners run at once (those of `owners`
+ * in slices), so the sender updates a table (context.ts) before it emits the change. No listener may depend on the order of the others.
  */
 import type { EventEmitter } from 'node:events'
 import type { RemainingLinks } from '../../core/bgp/lost-link.ts'

@@ -127,7 +127,9 @@ export class ElectionReports {
       const [address, owners] = [this.#election.address(ip), this.#describeOwners(ip)]
       const isOwn = address && owners.some(({ owner }) => owner === self)
       const next = isOwn ? nextOwners(address, members && withoutSelf(members), self) : []
-      const ownedMs = this.#takeovers.ownedMs(ip, now)
+      // The takeover can be later than `now`.
+      const sinceMs = this.#takeovers.ownedMs(ip, now)
+      const ownedMs = sinceMs && Math.max(0, sinceMs)
       for (const [i, it] of owners.entries())
         all.push({ ...it, ownedMs, next: it.owner === self ? next[i] : undefined })
     }
