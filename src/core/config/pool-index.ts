@@ -79,7 +79,7 @@ export function advertisementsOfPool<T extends Advertisement>(
   return groups.length > 1 ? groups.flat().sort(byName) : (groups[0] ?? [])
 }
 
-/** After a small change, only a few pools are looked up in the new list. The index costs as much as twenty scans. */
+/** After a small change, only a few pools are looked up in the new list. Their scans cost less than the index. */
 const MAX_SCANS = 3
 const lookupsOf = memoize(
   (_: readonly Advertisement[]) => new Map<string, readonly Advertisement[]>(),
