@@ -68,6 +68,11 @@ export class HomeNodeController {
     this.#schedule()
   }
 
+  /** Other advertisements than before may select a pool. */
+  onPoolChange(): void {
+    this.#eligible.compareAdvertisements()
+  }
+
   deleteService(key: string): void {
     this.#homes.deleteService(key)
   }

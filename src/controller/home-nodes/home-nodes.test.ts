@@ -5,7 +5,7 @@ import * as fc from 'fast-check'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { startWithNodes } from '../../../test/fakes/home-nodes.ts'
 import { ApiError } from '../../ports/cluster.ts'
-import { NODES as NODE_OBJECTS, SERVICES } from '../../ports/resources.ts'
+import { IP_ADDRESS_POOLS, NODES as NODE_OBJECTS, SERVICES } from '../../ports/resources.ts'
 
 const NODES = ['w1', 'w2', 'w3']
 const otherThan = (node: string | undefined) => NODES.find((it) => it !== node) ?? ''
@@ -186,6 +186,20 @@ test('home-nodes: not on nodes that are not ready or have no speaker, and none w
   await it.service('by-bgp', {}, { annotations: { 'metallb.io/address-pool': 'bgp' } })
   await it.waitUntilIdle()
   assert.equal(await it.homeNode('by-bgp'), undefined)
+})
+
+test('home-nodes: a Service gets one when a label brings its pool into an advertisement', async () => {
+  const labels = { segment: 'lan' }
+  const it = await startWithNodes((it) =>
+    it.advertise({ ipAddressPoolSelectors: [{ matchLabels: labels }] }),
+  )
+  await it.service('s')
+  await it.waitUntilIdle()
+  assert.equal(await it.homeNode('s'), undefined)
+  const { metadata } = (await it.poolObject('p')) ?? assert.fail()
+  await it.cluster.patch(IP_ADDRESS_POOLS, metadata, { metadata: { labels } })
+  await it.waitUntilIdle()
+  assert.ok(NODES.includes((await it.homeNode('s')) ?? ''))
 })
 
 test('home-nodes: after a node failure with 1,000 addresses, a new Service does not wait', async () => {

@@ -4,8 +4,9 @@ import { test } from 'node:test'
 import type { TestContext } from 'node:test'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeController, startController } from '../../../test/fakes/controller.ts'
-import { PREVIOUS_ADDRESSES } from '../../core/config/annotations.ts'
+import { ALLOW_SHARED_IP, PREVIOUS_ADDRESSES } from '../../core/config/annotations.ts'
 import { MAX_NAMED_POOLS } from '../../core/ipam/candidate-pools.ts'
+import { IP_ADDRESS_POOLS } from '../../ports/resources.ts'
 import { ServiceDecisions } from './service-decisions.ts'
 
 /** Returns a function that lists the Services decided since its last call. */
@@ -126,6 +127,50 @@ test('controller/many-tenants: a pool that gives them no address costs no decisi
   await it.pool('q', { addresses: ['10.0.1.0/24'], autoAssign: true })
   await it.waitUntilIdle()
   assert.deepEqual((await it.addresses())['s1001'], ['10.0.1.1'])
+})
+
+test('controller/many-tenants: a label or a priority of a full pool costs no decision about its Services', async (t) => {
+  const it = await startController({
+    p: [{ addresses: ['10.0.0.0/30'], serviceAllocation: { priority: 2 } }],
+  })
+  for (let i = 0; i < 300; i++) await it.service(`s${1000 + i}`)
+  await it.waitUntilIdle()
+  const take = watchDecisions(t)
+  const { metadata } = (await it.poolObject('p')) ?? assert.fail()
+  await it.cluster.patch(IP_ADDRESS_POOLS, metadata, { metadata: { labels: { chart: '2' } } })
+  await it.waitUntilIdle()
+  await it.pool('p', { serviceAllocation: { priority: 1 } })
+  await it.waitUntilIdle()
+  assert.deepEqual(take(), [])
+  await it.pool('p', { addresses: ['10.0.0.0/29'] })
+  await it.waitUntilIdle()
+  assert.deepEqual((await it.addresses())['s1004'], ['10.0.0.4'])
+})
+
+test('controller/many-tenants: while many on an address change their key, each change costs few decisions', async (t) => {
+  const it = await startController({ p: [{ addresses: ['10.0.0.0/24'] }] })
+  const setKey = (i: number, key: string) =>
+    it.service(
+      `s${1000 + i}`,
+      { loadBalancerIP: '10.0.0.9', ports: [{ port: 1000 + i }] },
+      { annotations: { [ALLOW_SHARED_IP]: key } },
+    )
+  for (let i = 0; i < 130; i++) await setKey(i, 'old')
+  await it.waitUntilIdle()
+  for (let i = 0; i < 120; i++) await setKey(i, 'new')
+  await setKey(130, 'new')
+  await it.waitUntilIdle()
+  const take = watchDecisions(t)
+  await setKey(120, 'new')
+  await it.deleteService('s1121')
+  await it.waitUntilIdle()
+  assert.deepEqual(new Set(take()), new Set(['d/s1120']))
+  for (let i = 122; i < 130; i++) {
+    assert.deepEqual((await it.addresses())['s1130'], [])
+    await setKey(i, 'new')
+    await it.waitUntilIdle()
+  }
+  assert.deepEqual(new Set(Object.values(await it.addresses()).map(String)), new Set(['10.0.0.9']))
 })
 
 /**

@@ -2,11 +2,14 @@
 import { affectedByFreed, mayUseOne } from '../../core/ipam/affected-services.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import { formerFirst } from '../../core/ipam/decision-order.ts'
-import type { IpRange } from '../../core/net/ip-range.ts'
+import type { Freed } from '../../core/ipam/pool-table.ts'
 import type { ServiceRecord, ServiceRecords } from './service-records.ts'
 
 /** A look at one Service takes less time than reading the clock. */
 export const SERVICES_PER_STEP = 100
+
+/** With more waiting Services, none is decided again only for the text of its Warning. */
+const MAX_REWORDED = 100
 
 export class WaitingServices {
   readonly keys = new Set<string>()
@@ -20,12 +23,16 @@ export class WaitingServices {
     this.#services = services
   }
 
+  get keepsWarnings(): boolean {
+    return this.keys.size > MAX_REWORDED
+  }
+
   /**
    * Yields those that may gain by the `freed` addresses, which the caller converges one by one; undefined where it may pause.
    * Thousands can wait for an exhausted pool: those that would take any address are skipped while there is none, unless their remedy
    * may change: it names a Service that is being deleted.
    */
-  *next(freed: readonly IpRange[], now: number): Generator<ServiceRecord | undefined, void> {
+  *next(freed: readonly Freed[], now: number): Generator<ServiceRecord | undefined, void> {
     const allocator = this.#allocator
     const terminating = [...allocator.terminating.keys()].join()
     const hasSameRemedy = terminating === this.#terminating
@@ -53,11 +60,11 @@ export class WaitingServices {
 
   /** Returns those that may gain by the `freed` addresses, in order; none if there are more than `limit`. */
   *findAffected(
-    freed: readonly IpRange[],
+    freed: readonly Freed[],
     limit = Infinity,
   ): Generator<undefined, readonly ServiceRecord[]> {
     const allocator = this.#allocator
-    const isAffected = affectedByFreed(allocator, freed, allocator.addresses.poolsIn(freed))
+    const isAffected = affectedByFreed(allocator, freed, this.keepsWarnings)
     const affected: string[] = []
     for (const [index, key] of [...this.keys].entries()) {
       const record = this.#services.byKey.get(key)

@@ -32,14 +32,22 @@ export const changedPools = (before: Config, after: Config): ReadonlySet<string>
 /** A speaker asks more than once. */
 const changesTo = memoize((after: Config) => memoize((before: Config) => compare(before, after)))
 
-function compare(before: Config, after: Config): ReadonlySet<string> {
-  const changed = changedKeys(before.pools, after.pools)
+const compare = (before: Config, after: Config): ReadonlySet<string> =>
+  changedKeys(before.pools, after.pools).union(
+    withOtherAdvertisements(before.l2Advertisements, after.l2Advertisements),
+  )
+
+/** Returns the names of the pools of which an L2Advertisement is new, gone or changed. */
+export function withOtherAdvertisements(
+  before: readonly L2Advertisement[],
+  after: readonly L2Advertisement[],
+): ReadonlySet<string> {
   // Once for each list, since the advertisements of all pools share one.
   const whole = new Set<readonly string[]>()
   const differences = memoize((a: readonly string[]) =>
     memoize((b: readonly string[]) => [...new Set(a).symmetricDifference(new Set(b))]),
   )
-  const { removed, added } = findChangedItems(before.l2Advertisements, after.l2Advertisements)
+  const { removed, added } = findChangedItems(before, after)
   const rest = new Map(removed.map((it) => [it.name, it]))
   for (const current of added) {
     const earlier = rest.get(current.name)
@@ -52,8 +60,7 @@ function compare(before: Config, after: Config): ReadonlySet<string> {
     if (a.length !== b.length || a.length > 1 || a[0] !== b[0]) whole.add(differences(a)(b))
   }
   for (const { pools } of rest.values()) whole.add(pools)
-  for (const names of whole) for (const name of names) changed.add(name)
-  return changed
+  return new Set([...whole].flat())
 }
 
 const hasSameRules = (a: L2Advertisement, b: L2Advertisement): boolean =>

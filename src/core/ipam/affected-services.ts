@@ -9,6 +9,8 @@ import { precedenceOf } from './address-request.ts'
 import type { AllocatorView } from './allocator.ts'
 import { MAX_NAMED_POOLS, checkAccess } from './candidate-pools.ts'
 import { listRecorded } from './former-addresses.ts'
+import type { Freed } from './pool-table.ts'
+import { fullSharingOf } from './sharing.ts'
 import { recordOf } from './stored-addresses.ts'
 
 /** With more, the test for each Service and pool would cost as much as a decision. */
@@ -80,8 +82,15 @@ export function affectedByPools(
   const restricted = new Set(
     names.values().filter((it) => !keepsHolders(before.get(it), view.pools.get(it))),
   )
+  const promising = offered.filter(
+    (it) => restricted.has(it.name) || view.withRoom([it]).length > 0,
+  )
   return (service, isSettled, solePool) => {
-    if (solePool === NO_POOL) return isOffered(service)
+    if (solePool === NO_POOL) {
+      // With a sharing key, it can gain in a full pool.
+      const needsRoom = keepsWarnings && !concernsAll && fullSharingOf(service).key === ''
+      return needsRoom ? mayUseOne(view, service, promising) : isOffered(service)
+    }
     if (solePool !== undefined) return restricted.has(solePool)
     if (service.type !== 'LoadBalancer') return false
     const allocation = view.allocation(service.key)
@@ -103,7 +112,7 @@ export function affectedByPools(
   }
 }
 
-/** Returns whether the edit only adds addresses, or changes which ones new Services get, as the options of a pool do. Most edits do. */
+/** Returns whether the edit only adds addresses or labels, or changes which addresses new Services get, as the options of a pool do. Most edits do. */
 function keepsHolders(before: Pool | undefined, after: Pool | undefined): boolean {
   if (!before || !after || !isDeepStrictEqual(rulesOf(before), rulesOf(after))) return false
   const findRanges = indexRanges(after.ranges, (range) => [range])
@@ -115,16 +124,36 @@ function keepsHolders(before: Pool | undefined, after: Pool | undefined): boolea
 const rulesOf = (pool: Pool): unknown => ({
   ...pool,
   ranges: undefined,
+  // Only advertisements select by them, and eligible-nodes.ts follows those.
+  labels: undefined,
   autoAssign: undefined,
   serviceAllocation: { ...pool.serviceAllocation, priority: undefined },
 })
 
-/** Returns a test for the waiting Services that may gain by the `freed` addresses (`Ledger.takeFreed`), which are in these pools. */
+/**
+ * Returns a test for the waiting Services that may gain by what is `freed` (`Ledger.takeFreed`). `keepsWarnings`: leaves out those of
+ * which only the text of a Warning would change: it names one holder of an address.
+ */
 export function affectedByFreed(
   view: AllocatorView,
-  freed: readonly IpRange[],
-  pools: readonly Pool[],
+  freed: readonly Freed[],
+  keepsWarnings = false,
 ): (service: Service) => boolean {
+  const { whole = [], shared = [] } = Object.groupBy(freed, ({ ports }) =>
+    ports && keepsWarnings ? 'shared' : 'whole',
+  )
+  const freedPorts = new Set(shared.flatMap(({ ports = [] }) => ports))
+  const [wantsWhole, wantsShared] = [mayWant(view, whole), mayWant(view, shared)]
+  return (service) =>
+    wantsWhole(service) ||
+    (shared.length > 0 &&
+      fullSharingOf(service).ports.some((port) => freedPorts.has(port)) &&
+      wantsShared(service))
+}
+
+function mayWant(view: AllocatorView, freed: readonly IpRange[]): (service: Service) => boolean {
+  if (freed.length === 0) return () => false
+  const pools = view.addresses.poolsIn(freed)
   const findFreed = indexRanges(freed, (range) => [range])
   const isFreed = (ip: Ip) => findFreed(ip).length > 0
   return (service) => {

@@ -203,7 +203,7 @@ test('ipam/indexes: a freed address gives nothing to a waiting Service that it d
       allocator.forgetService(deleted.key, 0)
       const freed = allocator.takeFreed()
       if (!freed) return
-      const isAffected = affectedByFreed(allocator, freed, allocator.addresses.poolsIn(freed))
+      const isAffected = affectedByFreed(allocator, freed)
       for (const [i, it] of all.entries()) {
         if (!results[i]?.waiting || isAffected(it)) continue
         unaffected++
@@ -216,6 +216,64 @@ test('ipam/indexes: a freed address gives nothing to a waiting Service that it d
     { numRuns: 1000 },
   )
   assert.ok(unaffected > 100)
+})
+
+/** Mostly alike, so that groups of holders form. */
+const sharer = fc.record({
+  key: fc.constantFrom('k', 'k', 'k', 'l', 'l', 'l', undefined),
+  /** Undefined: a port of its own. */
+  port: sometimes(fc.integer({ min: 0, max: 13 })),
+  isLocal: fc.constantFrom(...Array<boolean>(9).fill(false), true),
+  isDeleted: fc.constantFrom(false, false, false, true),
+})
+type Sharer = typeof sharer extends fc.Arbitrary<infer T> ? T : never
+
+const toSharer = (i: number, { key, port = i, isLocal }: Partial<Sharer>): Service => ({
+  ...plainService(`s${i}`, {
+    annotations: {
+      'metallb.io/loadBalancerIPs': '10.0.0.1',
+      ...(key && { 'metallb.io/allow-shared-ip': key }),
+    },
+    ports: [{ protocol: 'TCP', port: 1000 + port }],
+    ...(isLocal && { externalTrafficPolicy: 'Local', selector: { app: 'a' } }),
+  }),
+  ...(i < 3 && { namespace: 'b', key: `b/s${i}` }),
+})
+
+test('ipam/indexes: a change of one of many alike holders concerns only the waiting Services with its ports', async () => {
+  const pools = parsePools([{ metadata: { name: 'p' }, spec: { addresses: ['10.0.0.1/32'] } }])
+  const changes = fc.array(fc.tuple(fc.nat(13), sharer), { minLength: 20, maxLength: 40 })
+  let unaffected = 0
+  await fc.assert(
+    fc.property(changes, (changes) => {
+      const all = new Map(Array.from({ length: 12 }, (_, i) => [i, toSharer(i, { key: 'k' })]))
+      const allocator = start(pools, [...all.values()])
+      const decisionOf = (it: Service) => {
+        const { result, allocation } = decide(allocator, it, 0)
+        return { ...withoutTexts(result), grants: allocation.holds.map(({ grant }) => grant) }
+      }
+      for (const [i, version] of changes) {
+        const changed = toSharer(i, version)
+        all.delete(i)
+        const before = [...all.values()].map((it) => [it, decisionOf(it)] as const)
+        if (version.isDeleted) allocator.forgetService(changed.key, 0)
+        else converge(allocator, changed, 0)
+        const freed = allocator.takeFreed() ?? []
+        const [byAddress, byPorts] = [false, true].map((it) =>
+          affectedByFreed(allocator, freed, it),
+        )
+        for (const [it, decision] of before) {
+          if (!decision.waiting || !byAddress?.(it) || byPorts?.(it)) continue
+          unaffected++
+          assert.deepEqual(decisionOf(it), decision)
+        }
+        if (!version.isDeleted) all.set(i, changed)
+        settle(allocator, [...all.values()], 0)
+      }
+    }),
+    { numRuns: 200 },
+  )
+  assert.ok(unaffected > 500, `${unaffected}`)
 })
 
 /** Returns the Service without a sharing key, as from a backup in which it has had the address. */

@@ -120,9 +120,9 @@ export class Ledger extends PoolTable {
     const allocation = { ...added, ips, pools: this.#findPools(ips, added.pool) }
     const before = this.#allocations.get(service)
     const isMoved = !before || !samePlaces(before, allocation)
+    const freed = before?.ips.filter((ip) => this.#makesRoom(ip, before, allocation)) ?? []
+    const hadStandIns = freed.map((ip) => this.#hasStandIns(ip, service))
     if (before) {
-      const freed = before.holds.filter((hold) => this.#makesRoom(hold, before, allocation))
-      this.freed.push(...ipsOf(freed).map(singleRange))
       this.#indexGrants(before, 'remove')
       if (isMoved) this.#indexAddresses(before, -1)
     }
@@ -135,24 +135,38 @@ export class Ledger extends PoolTable {
     this.#indexGrants(allocation, 'add')
     if (isMoved) this.#indexAddresses(allocation, 1)
     for (const ip of ips) this.#indexSharer(ip, allocation)
+    for (const [index, ip] of freed.entries()) {
+      const keepsGroups =
+        hadStandIns[index] && (!holdOf(allocation, ip) || this.#hasStandIns(ip, service))
+      this.#free(ip, keepsGroups ? before?.sharing.ports.concat(added.sharing.ports) : undefined)
+    }
   }
 
   /** Releases the addresses of the Service, also retained ones. Returns true if there were any. */
   release(service: string): boolean {
     const allocation = this.#allocations.get(service)
     if (!allocation) return false
+    for (const ip of allocation.ips)
+      this.#free(ip, this.#hasStandIns(ip, service) ? allocation.sharing.ports : undefined)
     this.#allocations.delete(service)
     this.#deleted.delete(service)
     this.#terminating.delete(service)
     this.moving.replace(allocation, undefined)
     this.#indexGrants(allocation, 'remove')
     this.#indexAddresses(allocation, -1)
-    this.freed.push(...allocation.ips.map(singleRange))
     return true
   }
 
+  #free(ip: Ip, ports: readonly string[] | undefined): void {
+    this.freed.push({ ...singleRange(ip), ...(ports && { ports }) })
+  }
+
+  #hasStandIns(ip: Ip, service: string): boolean {
+    return this.#sharers.get(ipKey(ip))?.hasStandIns(service) ?? false
+  }
+
   /** Returns whether the change can give another Service the address, a grant on it, or another remedy. */
-  #makesRoom({ ip }: Hold, before: Allocation, after: Allocation): boolean {
+  #makesRoom(ip: Ip, before: Allocation, after: Allocation): boolean {
     // Another Service of the namespace can get a retained address.
     if (!holdOf(after, ip) || before.retainedUntil !== after.retainedUntil) return true
     if (before.pendingFinalizers?.join() !== after.pendingFinalizers?.join()) return true

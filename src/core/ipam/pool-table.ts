@@ -15,6 +15,12 @@ export type AllocationOptions = Partial<
   Pick<PoolOptions, 'reserved' | 'shareWithinNamespace' | 'retainMs'>
 >
 
+/** Addresses at which waiting Services may get what they could not before. */
+export interface Freed extends IpRange {
+  /** Only Services with one of these ports can gain: all other rules meet holders like the one that has changed (sharers.ts). */
+  readonly ports?: readonly string[]
+}
+
 export class PoolTable {
   /** Labels by name of the namespace. */
   readonly #namespaces: ReadonlyMap<string, Labels>
@@ -31,7 +37,7 @@ export class PoolTable {
   /** Names of the pools whose usage may have changed. */
   protected changedPools = new Set<string>()
   /** Since the last `takeFreed`. */
-  protected freed: IpRange[] = []
+  protected freed: Freed[] = []
 
   /** `namespaces`: labels by name, kept up to date by the caller. */
   constructor(namespaces: ReadonlyMap<string, Labels> = new Map()) {
@@ -105,13 +111,13 @@ export class PoolTable {
     return changed
   }
 
-  /** Returns the addresses at which waiting Services may get what they could not at the last call; undefined: none. */
-  takeFreed(): readonly IpRange[] | undefined {
+  /** Returns what has become free since the last call; undefined: nothing. */
+  takeFreed(): readonly Freed[] | undefined {
     return this.freed.length > 0 ? this.freed.splice(0) : undefined
   }
 
   /** Returns what `takeFreed` would, without the first `start` ranges. */
-  listFreed(start: number): readonly IpRange[] {
+  listFreed(start: number): readonly Freed[] {
     return this.freed.slice(start)
   }
 

@@ -7,6 +7,9 @@ import { countWhile, haveSameItems } from '../list-changes.ts'
 import { commonPorts, namespaceOf } from './sharing.ts'
 import type { Sharing } from './sharing.ts'
 
+/** No further Service gets an address that has so many. More of them keep it. */
+export const MAX_SHARERS = 2000
+
 export interface Sharer {
   /** Its key. */
   readonly service: string
@@ -82,6 +85,13 @@ export class Sharers {
     remove(groups, holder.group, holder)
     if (groups.size === 0) this.#kinds.delete(holder.kind)
     for (const port of holder.ports) remove(this.#byPort, port, holder)
+  }
+
+  /** Returns whether the address has room, and the group of the holder has two others: then each Service meets one that is like it. */
+  hasStandIns(service: string): boolean {
+    const holder = this.#holders.get(service)
+    const group = holder && this.#kinds.get(holder.kind)?.get(holder.group)
+    return (group?.length ?? 0) > 2 && this.#holders.size < MAX_SHARERS
   }
 
   /**

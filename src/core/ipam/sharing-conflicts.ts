@@ -3,11 +3,9 @@ import type { Pool, Service } from '../config/model.ts'
 import { formatIp, includesIp } from '../net/ip.ts'
 import type { Family, Ip } from '../net/ip.ts'
 import type { Allocation, LedgerView } from './ledger.ts'
+import { MAX_SHARERS } from './sharers.ts'
 import { fullSharingOf, namespaceOf, sharingConflict } from './sharing.ts'
 import type { Sharing } from './sharing.ts'
-
-/** No further Service gets an address that has so many. More of them keep it. */
-export const MAX_SHARERS = 2000
 
 /**
  * Why a Service gets an address:

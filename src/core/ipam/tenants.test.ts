@@ -14,7 +14,7 @@ import { parsePoolOptions } from '../config/parse/pool-annotations.ts'
 import type { Service } from '../config/model.ts'
 import { translateOpenElbAnnotations } from '../openelb/translate-annotations.ts'
 import { AddressFinder } from './find-addresses.ts'
-import { MAX_SHARERS } from './sharing-conflicts.ts'
+import { MAX_SHARERS } from './sharers.ts'
 import { sharingConflict } from './sharing.ts'
 import { SpecialAddresses, usesOfService } from './special-addresses.ts'
 

@@ -36,8 +36,7 @@ export async function measureConflicts(size: number, cluster: GrowingCluster, pr
   await programs.measure('another key', (i) => setKey(0, `other-${i}`))
   await programs.measureFrom('half get another key', setHalf('games'), setHalf('new'))
   await programs.measure('one more Service', (i) => addSharer(cluster, NAME, size + i))
-  // Each waiting Service may gain by these.
-  await programs.measure('one more gets that key', (i) => setKey(size / 2 + i, 'new'), 'linear')
+  await programs.measure('one more gets that key', (i) => setKey(size / 2 + i, 'new'))
   await programs.measureWait('after a deleted Service', (i) =>
     cluster.server.delete(kinds.SERVICES, refOf(size - 1 - i)),
   )

@@ -137,8 +137,6 @@ interface LargeTenant {
   readonly cidr: string
   /** Services that get an address. */
   readonly assigned: number
-  /** Its Services wait, so that each edit of the pool concerns them. */
-  readonly waits?: true
   readonly addService: (i: number) => Promise<string>
 }
 
@@ -158,15 +156,21 @@ async function largeTenant(context: Context, tenant: LargeTenant): Promise<void>
   await programs.measure('one more pool', (i) =>
     cluster.configure(POOLS, `new-${i}`, { addresses: [entryOf(i)], autoAssign: false }),
   )
-  await programs.measure(
-    'priority of its pool',
-    (i) => cluster.configure(POOLS, LARGE, edited(1 + i)),
-    tenant.waits ? 'linear' : 'constant',
+  await programs.measure('priority of its pool', (i) =>
+    cluster.configure(POOLS, LARGE, edited(1 + i)),
+  )
+  await programs.measure('label of its pool', (i) =>
+    cluster.configure(POOLS, LARGE, {}, { version: `${i}` }),
   )
   // It concerns each Service of the tenant.
-  const setLabel = (value: string) => cluster.configure(POOLS, LARGE, {}, { version: value })
-  await programs.measure('label of its pool', (i) => setLabel(`a${i}`), 'linear')
-  await programs.measureWait('after an edited pool', (i) => setLabel(`b${i}`))
+  const addSelector = (tenant: string) =>
+    cluster.configure(POOLS, LARGE, {
+      serviceAllocation: {
+        namespaceSelectors: [...serviceAllocation.namespaceSelectors, { matchLabels: { tenant } }],
+      },
+    })
+  await programs.measure('selectors of its pool', (i) => addSelector(`a${i}`), 'linear')
+  await programs.measureWait('after an edited pool', (i) => addSelector(`b${i}`))
   await programs.measureSpeakerWait('after an edited advertisement', (i) =>
     cluster.configure(L2_ADVERTISEMENTS, LARGE, { interfaces: i % 2 === 0 ? ['eth0'] : [] }),
   )
@@ -206,7 +210,6 @@ export const SCENARIOS: Readonly<Record<Dimension, (context: Context) => Promise
     largeTenant(context, {
       cidr: '10.128.0.8/29',
       assigned: 8,
-      waits: true,
       addService: () => context.cluster.addService(LARGE),
     }),
   others: (context) =>
