@@ -5,6 +5,7 @@
 import { changedPools } from '../../core/config/config-changes.ts'
 import type { Config, Endpoint, Pool, Service } from '../../core/config/model.ts'
 import { allRangesOf, poolsAt } from '../../core/config/pool-index.ts'
+import { Counts } from '../../core/counts.ts'
 import { addressKey } from '../../core/election/candidates/node-index.ts'
 import { announcesClass, withPermittedPools } from '../../core/election/candidates/other-classes.ts'
 import { mayUsePools } from '../../core/election/candidates/service-addresses.ts'
@@ -30,7 +31,10 @@ export class ServiceTable {
   readonly #loadBalancerClass: string | undefined
   readonly #services = new Map<string, Service>()
   readonly #loadBalancers = new Map<string, Service>()
-  readonly #byAddress = new Map<string, readonly Service[]>()
+  /** A thousand Services can share an address, so the lists change in place. */
+  readonly #byAddress = new Map<string, Service[]>()
+  /** Numbers of the Services of others, by address. */
+  readonly #othersAt = new Counts()
 
   /** Undefined: Services without a class are ours. */
   constructor(loadBalancerClass: string | undefined) {
@@ -53,19 +57,24 @@ export class ServiceTable {
 
   set(key: string, service: Service | undefined): void {
     const before = this.#services.get(key)
-    for (const ip of before?.ips.map(addressKey) ?? []) {
-      const others = this.#byAddress.get(ip)?.filter((it) => it !== before) ?? []
-      if (others.length > 0) this.#byAddress.set(ip, others)
-      else this.#byAddress.delete(ip)
-    }
+    if (before) this.#index(before, -1)
+    if (service) this.#index(service, 1)
     const isLoadBalancer = service && (service.type === 'LoadBalancer' || service.ips.length > 0)
-    if (service) {
-      this.#services.set(key, isLoadBalancer ? service : { ...service, ...UNREAD })
-      for (const ip of service.ips)
-        this.#byAddress.set(addressKey(ip), this.#at(ip).concat(service))
-    } else this.#services.delete(key)
+    if (service) this.#services.set(key, isLoadBalancer ? service : { ...service, ...UNREAD })
+    else this.#services.delete(key)
     if (isLoadBalancer) this.#loadBalancers.set(key, service)
     else this.#loadBalancers.delete(key)
+  }
+
+  #index(service: Service, change: 1 | -1): void {
+    for (const ip of service.ips.map(addressKey)) {
+      const all = this.#byAddress.get(ip)
+      if (!all) this.#byAddress.set(ip, [service])
+      else if (change > 0) all.push(service)
+      else if (all.length > 1) all.splice(all.indexOf(service), 1)
+      else this.#byAddress.delete(ip)
+      if (!this.isOurs(service)) this.#othersAt.add(ip, change)
+    }
   }
 
   #at(ip: Ip): readonly Service[] {
@@ -83,7 +92,10 @@ export class ServiceTable {
 
   /** Returns the keys of the Services of others that have one of these addresses. */
   findOthersAt(ips: readonly Ip[]): string[] {
-    return ips.flatMap((ip) => this.#at(ip).filter((it) => !this.isOurs(it))).map(({ key }) => key)
+    return ips
+      .filter((ip) => this.#othersAt.get(addressKey(ip)) > 0)
+      .flatMap((ip) => this.#at(ip).filter((it) => !this.isOurs(it)))
+      .map(({ key }) => key)
   }
 
   /** Returns a function for the keys of the Services on the addresses of one. It lists each address only once: a thousand can share it. */

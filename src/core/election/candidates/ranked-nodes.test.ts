@@ -4,6 +4,7 @@ import * as fc from 'fast-check'
 import { countHashes } from '../../../../test/fakes/count-hashes.ts'
 import { electionOrder } from './order.ts'
 import { MAX_RANKED, RankedGroup } from './ranked-nodes.ts'
+import { NodeGroups } from './ranking.ts'
 
 const NAMES = Array.from({ length: 2 * MAX_RANKED }, (_, i) => `w${i}`)
 const IP = '10.0.0.1'
@@ -46,4 +47,14 @@ test('election/ranked-nodes: nodes that leave cost no hash while one of the firs
     countHashes(() => ranked.find(() => true)),
     [second, 0],
   )
+})
+
+test('election/ranked-nodes: the Services on one address compute the hashes of a group once', () => {
+  const nodes = new Map(NAMES.map((name) => [name, { name, weight: 0 }]))
+  const { rank } = new NodeGroups()
+  const [owners, hashes] = countHashes(() =>
+    Array.from({ length: 100 }, () => rank(nodes, IP, 'all').find(() => true)),
+  )
+  assert.deepEqual([...new Set(owners)], electionOrder(nodes.values(), IP, 1))
+  assert.equal(hashes, NAMES.length)
 })
