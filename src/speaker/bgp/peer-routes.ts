@@ -8,7 +8,7 @@ import { routesTo } from '../../core/bgp/advertised-routes.ts'
 import { applyRouteChanges, mergeRoutes, prefixKey } from '../../core/bgp/route-table.ts'
 import type { ServiceRoutes } from '../../core/bgp/service-routes.ts'
 import { compareText } from '../../core/compare.ts'
-import { changeSorted } from '../../core/list-changes.ts'
+import { countWhile } from '../../core/list-changes.ts'
 import type { PeerRouteChanges, PeerRoutes, PeerSettings, Route } from '../messages/bgp-messages.ts'
 
 /** Service that this node announces to at least one peer. */
@@ -33,17 +33,21 @@ interface Distribution {
   readonly announcements: AnnouncementChanges
 }
 
-/** The routes of one Service to one prefix. */
+/** Equal routes of one or more Services to one prefix. With aggregation, these can be thousands. */
 interface Share {
-  readonly service: string
   readonly prefix: string
-  /** In the order of the peers. Shares have the same list only if the second one adds nothing to a merge. */
+  /** In the order of the peers. */
   readonly byPeer: readonly (readonly Route[])[]
+  /** Sorted keys. */
+  readonly services: string[]
 }
+
+/** A Service looks for its routes in so many shares of a prefix. Otherwise, it gets its own. */
+const MAX_COMPARED = 8
 
 export class RouteDistributor {
   readonly #byService = new Map<string, readonly Share[]>()
-  /** By prefix. Sorted by Service: the order of the merge must be the same on all nodes. */
+  /** By prefix. */
   readonly #shares = new Map<string, readonly Share[]>()
   #tables = new Map<string, Map<string, Route>>()
   #hasSteppedBack = false
@@ -61,33 +65,35 @@ export class RouteDistributor {
     this.#peers = peers
     this.#hasSteppedBack = stepsBack !== undefined
     const announcements = new Map<string, BgpAnnouncement | undefined>()
-    /** Has each prefix that one of the Services has or had. */
-    const edits = new Map<string, { added: Share[]; removed: Share[] }>()
-    const editOf = ({ prefix }: Share) =>
-      edits.getOrInsertComputed(prefix, () => ({ added: [], removed: [] }))
+    /** The shares of each prefix that one of the Services has or had. */
+    const edited = new Map<string, Share[]>()
+    const sharesOf = (prefix: string) =>
+      edited.getOrInsertComputed(prefix, () => [...(this.#shares.get(prefix) ?? [])])
     for (const key of keys) {
       const own = services.get(key)
-      for (const share of this.#byService.get(key) ?? []) editOf(share).removed.push(share)
-      const shares = (own ? toShares(key, own, peers) : []).map((it) => {
-        const { added } = editOf(it)
-        const share = reuseRoutes(it, added.at(-1) ?? this.#shares.get(it.prefix)?.at(-1))
-        added.push(share)
-        return share
-      })
+      for (const { prefix, services } of this.#byService.get(key) ?? []) {
+        sharesOf(prefix)
+        services.splice(positionOf(key, services), 1)
+      }
+      const shares = (own ? toShares(key, own, peers) : []).map((it) =>
+        addShare(sharesOf(it.prefix), it),
+      )
       if (own) this.#byService.set(key, shares)
       else this.#byService.delete(key)
       announcements.set(key, own && toAnnouncement(own.ips, shares, peers))
       yield
     }
     const changes = new Map(peers.map(({ name }) => [name, new Map<string, Route | undefined>()]))
-    for (const [prefix, edit] of edits) {
-      const shares = changeSorted(this.#shares.get(prefix) ?? [], edit, (a, b) =>
-        compareText(a.service, b.service),
-      )
+    for (const [prefix, all] of edited) {
+      // The order of the merge must be the same on all nodes.
+      const shares = all
+        .filter(({ services }) => services.length > 0)
+        .toSorted(({ services: [a = ''] }, { services: [b = ''] }) => compareText(a, b))
       if (shares.length > 0) this.#shares.set(prefix, shares)
       else this.#shares.delete(prefix)
       // A node that kept the prefix for one of its Services would attract all traffic of the others.
-      const isLeaving = stepsBack !== undefined && shares.some(({ service }) => stepsBack(service))
+      const isLeaving =
+        stepsBack !== undefined && shares.some((it) => it.services.some((key) => stepsBack(key)))
       for (const [index, { name }] of peers.entries()) {
         const route = mergeShares(shares, index, isLeaving)
         const before = this.#tables.get(name)?.get(prefix)
@@ -102,16 +108,21 @@ export class RouteDistributor {
 
 const toShares = (service: string, { routes }: ServiceRoutes, peers: Peers): Share[] =>
   [...Map.groupBy(routes, ({ route }) => prefixKey(route))].map(([prefix, ofPrefix]) => ({
-    service,
     prefix,
     byPeer: peers.map((peer) => routesTo(peer, ofPrefix)),
+    services: [service],
   }))
 
-/** Thousands of Services can have equal routes to one prefix. Only their endpoints add up. */
-function reuseRoutes(share: Share, other: Share | undefined): Share {
-  if (!other || !isDeepStrictEqual(share.byPeer, other.byPeer)) return share
-  const hasEndpoints = share.byPeer.flat().some(({ endpointCount }) => endpointCount)
-  return hasEndpoints ? share : { ...share, byPeer: other.byPeer }
+const positionOf = (key: string, sorted: readonly string[]): number =>
+  countWhile(sorted, (it) => it < key)
+
+/** Returns the share that has the Services of `added` from now on. */
+function addShare(shares: Share[], added: Share): Share {
+  const equal = shares.slice(-MAX_COMPARED).find((it) => isDeepStrictEqual(it.byPeer, added.byPeer))
+  if (!equal) shares.push(added)
+  else
+    for (const key of added.services) equal.services.splice(positionOf(key, equal.services), 0, key)
+  return equal ?? added
 }
 
 function toAnnouncement(
@@ -131,12 +142,11 @@ function toAnnouncement(
 /** `peer`: its index. */
 function mergeShares(shares: readonly Share[], peer: number, isLeaving: boolean) {
   let merged: Route | undefined
-  let last: Share['byPeer'] | undefined
-  for (const { byPeer } of shares) {
-    if (byPeer === last) continue
-    last = byPeer
+  for (const { byPeer, services } of shares) {
     for (const route of byPeer[peer] ?? []) {
-      merged = mergeRoutes(merged, isLeaving ? { ...route, isLeaving } : route)
+      const endpointCount = (route.endpointCount ?? 0) * services.length
+      const sum = endpointCount > (route.endpointCount ?? 0) ? { ...route, endpointCount } : route
+      merged = mergeRoutes(merged, isLeaving ? { ...sum, isLeaving } : sum)
     }
   }
   return merged

@@ -36,11 +36,17 @@ export function startTickleAcks(
     const connections = filter.listConnectionsOfNode(view.macsOf(node))
     void tickler.tickle({ cause: { node }, connections, isRevoked })
   })
+  let announced: unknown
+  function onBgpAnnounced(): void {
+    // Most changes of routes keep the addresses, and the comparison passes over all of them.
+    if (announced !== bgp.sortedAddresses) notices.setChanged()
+    announced = bgp.sortedAddresses
+  }
 
   changes
     // It follows each table, and so each move in layer 2. The first one shows that the connection filter runs.
     .on('forwardingTraits', () => notices.setChanged())
-    .once('forwardingTraits', () => changes.on('bgpAnnounced', () => notices.setChanged()))
+    .once('forwardingTraits', () => changes.on('bgpAnnounced', onBgpAnnounced))
     .on('deadNodes', ({ nodes }) => lostNodes.setDeadNodes(nodes))
   return notices
 }
