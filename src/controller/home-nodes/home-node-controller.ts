@@ -42,6 +42,8 @@ export class HomeNodeController {
   readonly #checkSoon: () => void
   /** Service by ServiceL2Status. */
   readonly #serviceOf = new Map<string, string>()
+  /** Services with several addresses that no node could announce at their last decision. */
+  readonly #unspread = new Set<string>()
 
   constructor(deps: ClusterDeps, options: HomeNodeOptions) {
     const { cluster, clock, signal } = deps
@@ -75,6 +77,7 @@ export class HomeNodeController {
 
   deleteService(key: string): void {
     this.#homes.deleteService(key)
+    this.#unspread.delete(key)
   }
 
   /** Returns the home node to store with the addresses, and an event if a user's choice was not possible. */
@@ -84,6 +87,7 @@ export class HomeNodeController {
   ): { readonly homeNode: string | undefined; readonly events: readonly KubeEvent[] } {
     const { key, type, annotations } = service
     const storedIps = textsOf(service.ips)
+    this.#unspread.delete(key)
     if (ips.length === 0) {
       // A user can choose the node before the Service has an address.
       const isWaiting = type === 'LoadBalancer' && storedIps.length === 0
@@ -126,7 +130,10 @@ export class HomeNodeController {
   /** Returns the annotation with a home node for each address of a family. */
   #spread(service: Service, pools: ReadonlyMap<string, Pool>): string | undefined {
     const ready = this.#eligible.findReady(service, pools)
-    if (ready.length === 0) return service.annotations[HOME_NODE]
+    if (ready.length === 0) {
+      this.#unspread.add(service.key)
+      return service.annotations[HOME_NODE]
+    }
     const families = Map.groupBy(service.ips, ({ family }) => family).values()
     return chooseHomes({
       count: Math.max(...[...families].map((ips) => ips.length)),
@@ -159,7 +166,7 @@ export class HomeNodeController {
   }
 
   #check(): void {
-    const services = this.#homes.takeStable(this.#clock.now())
+    const services = this.#homes.takeStable(this.#clock.now(), this.#unspread)
     if (services.length > 0) this.#options.reconcile(services)
     this.#schedule()
   }

@@ -45,3 +45,14 @@ test('several-homes: a home node stays while the pod of its speaker is replaced'
   await it.waitUntilIdle()
   assert.equal(await it.homeNode('s'), homes)
 })
+
+test('several-homes: the only home node of a user gets a second one when an advertisement appears', async () => {
+  const it = await startWithNodes(() => Promise.resolve())
+  const annotations = { 'bellwether.io/address-count': '2', 'bellwether.io/home-node': 'w1' }
+  await it.service('s', {}, { annotations })
+  await it.waitUntilIdle()
+  assert.equal(await it.homeNode('s'), 'w1')
+  await it.advertise()
+  await it.waitUntilIdle()
+  assert.match((await it.homeNode('s')) ?? '', /^w1,w[23]$/)
+})

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import type { TestContext } from 'node:test'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeController, startController } from '../../../test/fakes/controller.ts'
-import { ALLOW_SHARED_IP, PREVIOUS_ADDRESSES } from '../../core/config/annotations.ts'
+import { ADDRESS_POOL, ALLOW_SHARED_IP, PREVIOUS_ADDRESSES } from '../../core/config/annotations.ts'
 import { MAX_NAMED_POOLS } from '../../core/ipam/candidate-pools.ts'
 import { IP_ADDRESS_POOLS } from '../../ports/resources.ts'
 import { ServiceDecisions } from './service-decisions.ts'
@@ -133,7 +133,8 @@ test('controller/many-tenants: a label or a priority of a full pool costs no dec
   const it = await startController({
     p: [{ addresses: ['10.0.0.0/30'], serviceAllocation: { priority: 2 } }],
   })
-  for (let i = 0; i < 300; i++) await it.service(`s${1000 + i}`)
+  for (let i = 0; i < 300; i++)
+    await it.service(`s${1000 + i}`, {}, { annotations: i % 2 ? {} : { [ADDRESS_POOL]: 'p' } })
   await it.waitUntilIdle()
   const take = watchDecisions(t)
   const { metadata } = (await it.poolObject('p')) ?? assert.fail()
@@ -144,7 +145,7 @@ test('controller/many-tenants: a label or a priority of a full pool costs no dec
   assert.deepEqual(take(), [])
   await it.pool('p', { addresses: ['10.0.0.0/29'] })
   await it.waitUntilIdle()
-  assert.deepEqual((await it.addresses())['s1004'], ['10.0.0.4'])
+  assert.equal(Object.values(await it.addresses()).flat().length, 8)
 })
 
 test('controller/many-tenants: while many on an address change their key, each change costs few decisions', async (t) => {
@@ -171,6 +172,33 @@ test('controller/many-tenants: while many on an address change their key, each c
     await it.waitUntilIdle()
   }
   assert.deepEqual(new Set(Object.values(await it.addresses()).map(String)), new Set(['10.0.0.9']))
+})
+
+test('controller/many-tenants: among many that wait, two Services exchange addresses when a port of one becomes free', async () => {
+  const it = await startController({ p: [{ addresses: ['10.0.0.0/24'] }] })
+  const [X, Y] = ['10.0.0.1', '10.0.0.2']
+  const request = (name: string, loadBalancerIP: string, ports: readonly number[]) =>
+    it.service(
+      name,
+      { loadBalancerIP, ports: ports.map((port) => ({ port })) },
+      { annotations: { [ALLOW_SHARED_IP]: 'k' } },
+    )
+  const ports = Array.from({ length: 101 }, (_, i) => 1000 + i)
+  for (const port of ports) await request(`s${port}`, X, [port])
+  await request('a', X, [80])
+  await request('obstacle', X, [81])
+  await request('b', Y, [80, 81])
+  await request('c', Y, ports)
+  await it.waitUntilIdle()
+  for (const port of ports) await request(`s${port}`, Y, [port])
+  await it.waitUntilIdle()
+  await request('a', Y, [80])
+  await request('b', X, [80, 81])
+  await it.waitUntilIdle()
+  await it.deleteService('obstacle')
+  await it.waitUntilIdle()
+  const { a, b } = await it.addresses()
+  assert.deepEqual([a, b], [[Y], [X]])
 })
 
 /**

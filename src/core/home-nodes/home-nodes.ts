@@ -109,15 +109,15 @@ export class HomeNodes {
     }
   }
 
-  /** Returns the Services that have been stable for long enough and may need another home node. */
-  takeStable(now: number): string[] {
+  /** Returns the Services that have been stable for long enough and may need another home node. `lacking`: these need more of them. */
+  takeStable(now: number, lacking: ReadonlySet<string> = new Set()): string[] {
     const stable = [...this.#changedAt.keys()].filter((service) => this.#isStable(service, now))
     return stable.filter((service) => {
       this.#changedAt.delete(service)
       const home = this.#homes.get(service)
       if (!home) return false
       // `stored` is also undefined for several home nodes, which depend on all owners (several-homes.ts).
-      if (home.node === undefined || home.stored === undefined) return true
+      if (home.node === undefined || home.stored === undefined || lacking.has(service)) return true
       const { node = home.node, addresses = [] } = this.#reports.ofOnlyOwner(service) ?? {}
       return node !== home.node || addresses.some(({ homeNode }) => homeNode !== node)
     })

@@ -8,7 +8,7 @@ import { indexRanges } from '../net/sorted-ranges.ts'
 import { precedenceOf } from './address-request.ts'
 import type { AllocatorView } from './allocator.ts'
 import { MAX_NAMED_POOLS, checkAccess } from './candidate-pools.ts'
-import { listRecorded } from './former-addresses.ts'
+import { listRecorded, withoutIps } from './former-addresses.ts'
 import type { Freed } from './pool-table.ts'
 import { fullSharingOf } from './sharing.ts'
 import { recordOf } from './stored-addresses.ts'
@@ -82,19 +82,19 @@ export function affectedByPools(
   const restricted = new Set(
     names.values().filter((it) => !keepsHolders(before.get(it), view.pools.get(it))),
   )
-  const promising = offered.filter(
-    (it) => restricted.has(it.name) || view.withRoom([it]).length > 0,
-  )
+  const withRoom = view.withRoom(changed)
+  // For a Service that takes any free address, and shares none.
+  const findsNoRoom = (service: Service) =>
+    keepsWarnings === true && restricted.size === 0 && !mayUseOne(view, service, withRoom)
   return (service, isSettled, solePool) => {
-    if (solePool === NO_POOL) {
-      // With a sharing key, it can gain in a full pool.
-      const needsRoom = keepsWarnings && !concernsAll && fullSharingOf(service).key === ''
-      return needsRoom ? mayUseOne(view, service, promising) : isOffered(service)
-    }
+    if (solePool === NO_POOL)
+      return !(findsNoRoom(service) && fullSharingOf(service).key === '') && isOffered(service)
     if (solePool !== undefined) return restricted.has(solePool)
     if (service.type !== 'LoadBalancer') return false
     const allocation = view.allocation(service.key)
     if (allocation && (isChanged(allocation.pool) || allocation.pools.some(isChanged))) return true
+    const hasAddress = allocation ?? service.ips[0] ?? service.externalIPs[0]
+    if (!hasAddress && findsNoRoom(service) && view.takesAny(service)) return false
     const requestedPool = readAnnotation(service.annotations, ADDRESS_POOL)
     if (isChanged(requestedPool)) return true
     // The recorded pool may be gone: other pools overlap at the address, or the Service awaits a pool.
@@ -144,11 +144,17 @@ export function affectedByFreed(
   )
   const freedPorts = new Set(shared.flatMap(({ ports = [] }) => ports))
   const [wantsWhole, wantsShared] = [mayWant(view, whole), mayWant(view, shared)]
+  const mayGain = (service: Service) =>
+    fullSharingOf(service).ports.some((port) => freedPorts.has(port)) || mayExchange(view, service)
   return (service) =>
-    wantsWhole(service) ||
-    (shared.length > 0 &&
-      fullSharingOf(service).ports.some((port) => freedPorts.has(port)) &&
-      wantsShared(service))
+    wantsWhole(service) || (shared.length > 0 && mayGain(service) && wantsShared(service))
+}
+
+/** An exchange also depends on the ports of the partner. */
+function mayExchange(view: AllocatorView, { key }: Service): boolean {
+  const { move, ips = [] } = view.allocation(key) ?? {}
+  if (!move) return false
+  return move.request.ips.length === 0 || withoutIps(move.request.ips, ips).length > 0
 }
 
 function mayWant(view: AllocatorView, freed: readonly IpRange[]): (service: Service) => boolean {

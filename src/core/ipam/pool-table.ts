@@ -17,7 +17,7 @@ export type AllocationOptions = Partial<
 
 /** Addresses at which waiting Services may get what they could not before. */
 export interface Freed extends IpRange {
-  /** Only Services with one of these ports can gain: all other rules meet holders like the one that has changed (sharers.ts). */
+  /** Only these ports may have become free: for all other rules, holders like the changed one remain (sharers.ts). */
   readonly ports?: readonly string[]
 }
 
