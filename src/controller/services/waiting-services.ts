@@ -48,7 +48,7 @@ export class WaitingServices {
         service &&
         hasSameRemedy &&
         !mayUseOne(allocator, service, withRoom) &&
-        allocator.takesAny(service)
+        allocator.acceptsAny(service)
       ) {
         if (++skipped % SERVICES_PER_STEP === 0) yield
         continue

@@ -94,7 +94,7 @@ export function affectedByPools(
     const allocation = view.allocation(service.key)
     if (allocation && (isChanged(allocation.pool) || allocation.pools.some(isChanged))) return true
     const hasAddress = allocation ?? service.ips[0] ?? service.externalIPs[0]
-    if (!hasAddress && findsNoRoom(service) && view.takesAny(service)) return false
+    if (!hasAddress && findsNoRoom(service) && view.acceptsAny(service)) return false
     const requestedPool = readAnnotation(service.annotations, ADDRESS_POOL)
     if (isChanged(requestedPool)) return true
     // The recorded pool may be gone: other pools overlap at the address, or the Service awaits a pool.

@@ -129,7 +129,7 @@ export class Allocator extends Ledger {
   }
 
   /** Returns whether the Service has no address, requests neither a certain nor a shared one, and has had no reserved one. */
-  takesAny(service: Service): boolean {
+  acceptsAny(service: Service): boolean {
     const parsed = this.parseRequest(service)
     const isPlain = parsed.ok && parsed.request.ips.length === 0 && !service.openelb
     if (!isPlain || sharingOf(service) !== NOT_SHARED || this.get(service.key)) return false
