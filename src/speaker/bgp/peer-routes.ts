@@ -33,11 +33,14 @@ interface Distribution {
   readonly announcements: AnnouncementChanges
 }
 
-/** Equal routes of one or more Services to one prefix. With aggregation, these can be thousands. */
-interface Share {
+interface PrefixRoutes {
   readonly prefix: string
   /** In the order of the peers. */
   readonly byPeer: readonly (readonly Route[])[]
+}
+
+/** Equal routes of one or more Services. With aggregation, these can be thousands. */
+interface Share extends PrefixRoutes {
   /** Sorted keys. */
   readonly services: string[]
 }
@@ -67,17 +70,19 @@ export class RouteDistributor {
     const announcements = new Map<string, BgpAnnouncement | undefined>()
     /** The shares of each prefix that one of the Services has or had. */
     const edited = new Map<string, Share[]>()
-    const sharesOf = (prefix: string) =>
+    const edit = (prefix: string) =>
       edited.getOrInsertComputed(prefix, () => [...(this.#shares.get(prefix) ?? [])])
     for (const key of keys) {
       const own = services.get(key)
-      for (const { prefix, services } of this.#byService.get(key) ?? []) {
-        sharesOf(prefix)
-        services.splice(positionOf(key, services), 1)
+      for (const share of this.#byService.get(key) ?? []) {
+        share.services.splice(positionOf(key, share.services), 1)
+        edit(share.prefix)
       }
-      const shares = (own ? toShares(key, own, peers) : []).map((it) =>
-        addShare(sharesOf(it.prefix), it),
-      )
+      const shares = (own ? splitByPrefix(own, peers) : []).map((routes) => {
+        const share = findOrAddShare(edit(routes.prefix), routes)
+        share.services.splice(positionOf(key, share.services), 0, key)
+        return share
+      })
       if (own) this.#byService.set(key, shares)
       else this.#byService.delete(key)
       announcements.set(key, own && toAnnouncement(own.ips, shares, peers))
@@ -106,23 +111,23 @@ export class RouteDistributor {
   }
 }
 
-const toShares = (service: string, { routes }: ServiceRoutes, peers: Peers): Share[] =>
+const splitByPrefix = ({ routes }: ServiceRoutes, peers: Peers): PrefixRoutes[] =>
   [...Map.groupBy(routes, ({ route }) => prefixKey(route))].map(([prefix, ofPrefix]) => ({
     prefix,
     byPeer: peers.map((peer) => routesTo(peer, ofPrefix)),
-    services: [service],
   }))
 
 const positionOf = (key: string, sorted: readonly string[]): number =>
   countWhile(sorted, (it) => it < key)
 
-/** Returns the share that has the Services of `added` from now on. */
-function addShare(shares: Share[], added: Share): Share {
-  const equal = shares.slice(-MAX_COMPARED).find((it) => isDeepStrictEqual(it.byPeer, added.byPeer))
-  if (!equal) shares.push(added)
-  else
-    for (const key of added.services) equal.services.splice(positionOf(key, equal.services), 0, key)
-  return equal ?? added
+function findOrAddShare(shares: Share[], routes: PrefixRoutes): Share {
+  const found = shares
+    .slice(-MAX_COMPARED)
+    .find((it) => isDeepStrictEqual(it.byPeer, routes.byPeer))
+  if (found) return found
+  const added = { ...routes, services: [] }
+  shares.push(added)
+  return added
 }
 
 function toAnnouncement(
@@ -144,8 +149,10 @@ function mergeShares(shares: readonly Share[], peer: number, isLeaving: boolean)
   let merged: Route | undefined
   for (const { byPeer, services } of shares) {
     for (const route of byPeer[peer] ?? []) {
-      const endpointCount = (route.endpointCount ?? 0) * services.length
-      const sum = endpointCount > (route.endpointCount ?? 0) ? { ...route, endpointCount } : route
+      const { endpointCount } = route
+      const sum = endpointCount
+        ? { ...route, endpointCount: endpointCount * services.length }
+        : route
       merged = mergeRoutes(merged, isLeaving ? { ...sum, isLeaving } : sum)
     }
   }
