@@ -46,8 +46,8 @@ const TABLE = {
   firstAfterProbes: { ...FIRST, next: 'second' },
   /** Never due. */
   held: { ...FIRST, next: 'second' },
-  again: { ...FIRST, next: 'last' },
-  earlySecond: { ...FIRST, next: 'third' },
+  again: { ...FIRST, priority: 'corrective', next: 'last' },
+  earlySecond: { ...FIRST, priority: 'corrective', next: 'third' },
   firstReply: { ...REPLY, first: true },
   /** Among many new VIPs, it would delay the announcements. */
   secondProbe: { ...PROBE, priority: 'optional', next: 'firstAfterProbes' },

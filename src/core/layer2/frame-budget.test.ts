@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { findPeak } from '../../../test/fakes/frame-rate.ts'
-import { FrameBudget } from './frame-budget.ts'
+import { BUDGET_WINDOW_MS, FrameBudget } from './frame-budget.ts'
 import type { Priority } from './frame-budget.ts'
 
 /** Returns how many frames the budget allows at this moment, up to `most`. */
@@ -33,6 +33,31 @@ for (const [rate, addresses, routine, urgent, onOtherInterface] of [
     )
   })
 }
+
+for (const [replies, routine, corrective, urgent] of [
+  [0, 8, 4, 0],
+  [3, 5, 4, 3],
+  [500, 4, 4, 4],
+] as const) {
+  test(`layer2/frame-budget: ${replies} replies to probes leave ${routine} routine frames, and take no urgent one`, () => {
+    const budget = new FrameBudget(5000, () => 6)
+    for (let i = 0; i < replies; i++) budget.recordReply(i, 2)
+    const priorities = ['routine', 'corrective', 'urgent'] as const
+    assert.deepEqual(
+      priorities.map((priority) => useUp(budget, 500, 2, priority)),
+      [routine, corrective, urgent],
+    )
+    assert.equal(useUp(budget, 500, 3, 'routine'), 8, 'on another interface')
+  })
+}
+
+test('layer2/frame-budget: a frame is ready when enough frames or replies have left the window', () => {
+  const budget = new FrameBudget(5000, () => 6)
+  for (const at of [0, 200]) budget.recordReply(at, 2)
+  for (const at of [100, 300, 300, 300, 300, 300, 300]) budget.record(at, 2)
+  // Nine of eight: the first reply and the first frame must leave.
+  assert.equal(budget.readyAt(2, 'routine'), 100 + BUDGET_WINDOW_MS)
+})
 
 test('layer2/frame-budget: both limits hold in each single second', async () => {
   const burst = fc.record({ pauseMs: fc.nat(700), ifindex: fc.nat(2), frames: fc.nat(20) })

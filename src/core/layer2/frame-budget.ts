@@ -5,17 +5,24 @@
  *   each interface | 12 frames, or two for each address of the node, which is what MetalLB sends
  *   the node       | `--announce-rate`
  *
- * Replies are not limited, and do not count: a client must not be able to delay a takeover.
+ * Replies are not limited. A few of those to probes count on their interface: a node that returns probes its former addresses,
+ * and their owner announces them again in the same second. They never count for urgent frames: a client must not be able to
+ * delay a takeover.
  */
 import { TokenBucket } from '../token-bucket.ts'
 
-/** `urgent`: clients or the failure detector wait for the frame. `optional`: it is left out if it would have to wait. */
-export type Priority = 'urgent' | 'routine' | 'optional'
+/**
+ * `urgent`: clients or the failure detector wait for the frame. `corrective`: clients may have a wrong MAC. `optional`: it is
+ * left out if it would have to wait.
+ */
+export type Priority = 'urgent' | 'corrective' | 'routine' | 'optional'
 
 const MIN_INTERFACE_FRAMES = 12
 const FRAMES_PER_ADDRESS = 2
-/** Routine frames leave so many to urgent ones. */
+/** Routine frames leave so many to urgent and corrective ones. */
 const RESERVED_FRAMES = 4
+/** A flood of probes must leave room for frames of each priority. */
+const MAX_COUNTED_REPLIES = 4
 /** Longer than a second, because frames can reach the switch closer together than they were sent. */
 export const BUDGET_WINDOW_MS = 1100
 /** Larger bursts overflow the queues of neighbors. */
@@ -37,8 +44,28 @@ class SlidingWindow {
   }
 }
 
+/** The unsolicited frames of an interface, and its last replies to probes. */
+class InterfaceWindow extends SlidingWindow {
+  /** Latest first. */
+  readonly #repliedAt: number[] = []
+
+  addReply(now: number): void {
+    if (this.#repliedAt.unshift(now) > MAX_COUNTED_REPLIES) this.#repliedAt.pop()
+  }
+
+  /** As `belowAt`, with the replies. */
+  withRepliesBelowAt(frames: number): number {
+    return this.#repliedAt.reduce(
+      // The moment at which only the `later` replies are left in the window.
+      (earliest, at, later) =>
+        Math.min(earliest, Math.max(at + BUDGET_WINDOW_MS, this.belowAt(frames - later))),
+      this.belowAt(frames - this.#repliedAt.length),
+    )
+  }
+}
+
 function shareOf(limit: number, priority: Priority): number {
-  if (priority === 'urgent') return limit
+  if (priority === 'urgent' || priority === 'corrective') return limit
   const half = Math.ceil(limit / 2)
   return priority === 'routine' ? Math.max(limit - RESERVED_FRAMES, half) : half
 }
@@ -49,7 +76,7 @@ export class FrameBudget {
   readonly #pace: TokenBucket
   readonly #node = new SlidingWindow()
   /** By index. */
-  readonly #interfaces = new Map<number, SlidingWindow>()
+  readonly #interfaces = new Map<number, InterfaceWindow>()
 
   /** `rate` Infinity: neither limit applies. */
   constructor(rate: number, countAddresses: () => number) {
@@ -61,10 +88,9 @@ export class FrameBudget {
   /** Returns when a frame may be sent, perhaps in the past. */
   readyAt(ifindex: number, priority: Priority): number {
     const limit = Math.max(MIN_INTERFACE_FRAMES, FRAMES_PER_ADDRESS * this.#countAddresses())
-    return Math.max(
-      this.#node.belowAt(shareOf(this.#rate, priority)),
-      this.#interfaces.get(ifindex)?.belowAt(shareOf(limit, priority)) ?? -Infinity,
-    )
+    const [window, share] = [this.#interfaces.get(ifindex), shareOf(limit, priority)]
+    const at = priority === 'urgent' ? window?.belowAt(share) : window?.withRepliesBelowAt(share)
+    return Math.max(this.#node.belowAt(shareOf(this.#rate, priority)), at ?? -Infinity)
   }
 
   /** As `readyAt`, for the next frame of a queue: thousands are spread evenly over their second. */
@@ -72,20 +98,28 @@ export class FrameBudget {
     return Math.max(this.readyAt(ifindex, priority), this.#pace.readyAt)
   }
 
-  /** Takes each frame, after it was sent. */
+  /** Takes each unsolicited frame, after it was sent. */
   record(now: number, ifindex: number): void {
     if (this.#rate === Infinity) return
-    if (!this.#interfaces.has(ifindex)) this.#addInterface(now, ifindex)
-    this.#interfaces.get(ifindex)?.add(now)
+    this.#windowOf(now, ifindex).add(now)
     this.#node.add(now)
     this.#pace.take(now)
   }
 
-  #addInterface(now: number, ifindex: number): void {
+  /** Takes each reply to a probe. */
+  recordReply(now: number, ifindex: number): void {
+    if (this.#rate !== Infinity) this.#windowOf(now, ifindex).addReply(now)
+  }
+
+  #windowOf(now: number, ifindex: number): InterfaceWindow {
+    const known = this.#interfaces.get(ifindex)
+    if (known) return known
     // The interfaces of pods come and go.
     for (const [index, window] of this.#interfaces) {
       if (window.belowAt(1) <= now) this.#interfaces.delete(index)
     }
-    this.#interfaces.set(ifindex, new SlidingWindow())
+    const added = new InterfaceWindow()
+    this.#interfaces.set(ifindex, added)
+    return added
   }
 }

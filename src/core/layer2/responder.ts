@@ -38,6 +38,8 @@ import type { Vip, VipTable } from './vip-table.ts'
 /** A probe asks whether the address is free; the others ask for its MAC. */
 export type RequestKind = 'arpRequest' | 'arpProbe' | 'solicitation' | 'dadProbe'
 
+export const isProbe = (kind: RequestKind): boolean => kind === 'arpProbe' || kind === 'dadProbe'
+
 export type FrameDropReason =
   | 'interfaceNotAnnouncing'
   | 'ethernetTruncated'
@@ -162,10 +164,10 @@ export class Responder {
     const badSender = validateSender(bytes, senderMac, iface)
     if (badSender) return badSender
     // Duplicate address detection: the reply goes to all nodes, and always overrides.
-    const isProbe = isUnspecifiedAt(view, PACKET + ND_OFFSET.source)
-    const override = isProbe || !vip.releasing
+    const isDad = isUnspecifiedAt(view, PACKET + ND_OFFSET.source)
+    const override = isDad || !vip.releasing
     const reply = this.#advertisement
-    if (isProbe) {
+    if (isDad) {
       copyMac(this.#allNodesMac, 0, reply, ETHERNET_OFFSET.destination)
       copyIpv6(this.#allNodes, 0, reply, PACKET + ND_OFFSET.destination)
     } else {
@@ -176,14 +178,14 @@ export class Responder {
     // The source is the VIP itself, as kernels do it: ndisc6, for one, accepts no other.
     copyIpv6(bytes, PACKET + ND_OFFSET.target, reply, PACKET + ND_OFFSET.source)
     reply[PACKET + ND_OFFSET.flags] =
-      (isProbe ? 0 : ND_FLAG.solicited) | (override ? ND_FLAG.override : 0)
+      (isDad ? 0 : ND_FLAG.solicited) | (override ? ND_FLAG.override : 0)
     copyIpv6(bytes, PACKET + ND_OFFSET.target, reply, PACKET + ND_OFFSET.target)
     copyMac(iface.mac, 0, reply, PACKET + ND_OFFSET.options + 2)
     const replyView = this.#advertisementView
     replyView.setUint16(PACKET + ND_OFFSET.checksum, 0)
     const checksum = computeChecksum(replyView, PACKET, reply.length)
     replyView.setUint16(PACKET + ND_OFFSET.checksum, checksum)
-    this.#requestKind = isProbe ? 'dadProbe' : 'solicitation'
+    this.#requestKind = isDad ? 'dadProbe' : 'solicitation'
     this.#reply = reply
     this.#vip = vip
     return undefined

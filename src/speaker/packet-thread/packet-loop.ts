@@ -4,6 +4,7 @@
 import { sendChanges } from '../../adapters/process/send-changes.ts'
 import type { OwnershipLease } from '../../adapters/process/ownership-lease.ts'
 import { FrameBudget } from '../../core/layer2/frame-budget.ts'
+import { isProbe } from '../../core/layer2/responder.ts'
 import { listGroupMemberships } from '../../core/layer2/solicited-node-groups.ts'
 import { VipStates } from '../../core/layer2/vip-states.ts'
 import { VipTable } from '../../core/layer2/vip-table.ts'
@@ -61,6 +62,7 @@ export class PacketLoop {
   readonly #interfaces: NodeInterfaces
   readonly #states: VipStates
   readonly #stats = new PacketStats()
+  readonly #budget: FrameBudget
   readonly #announcer: Announcer
   readonly #conflicts: ConflictHandler
   readonly #frameHandler: FrameHandler
@@ -142,6 +144,7 @@ export class PacketLoop {
       toGossip,
       toMain,
     })
+    this.#budget = budget
     this.#unconfirmed = unconfirmed
     this.#announcer = announcer
     this.#conflicts = conflicts
@@ -229,8 +232,10 @@ export class PacketLoop {
       this.#stats.countDrop('reversePathFilter')
     else if (vip) {
       const { ifindex } = frame
-      const sendReply = (bytes: Uint8Array) =>
+      const sendReply = (bytes: Uint8Array) => {
         this.#stats.countRequest(vip, requestKind, this.#send(socket, ifindex, bytes))
+        if (isProbe(requestKind)) this.#budget.recordReply(performance.now(), ifindex)
+      }
       if (this.#states.othersMayAnswer) this.#confirm(vip, reply, sendReply)
       else sendReply(reply)
     }

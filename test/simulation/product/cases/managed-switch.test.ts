@@ -1,6 +1,8 @@
 /** Nodes behind a switch that counts their ARP frames. frame-invariant.ts has the limits. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { parseIps } from '../../../../src/core/net/ip.ts'
+import { encodeArpProbe } from '../../../../src/core/wire/arp.ts'
 import { findPeak } from '../../../fakes/frame-rate.ts'
 import { wait } from '../search/draw-steps.ts'
 import { perform } from '../world/perform.ts'
@@ -87,6 +89,27 @@ test('if the switch drops the end of each burst, the repetitions reach the clien
     assert.ok(countOn('w3') > 0, 'the switch has dropped nothing')
     await world.clock.advance(5000)
     assert.equal(countOn('w3'), 0)
+  }))
+
+test('repeated announcements leave room for the replies to probes', () =>
+  withAddresses({ ipv4: 1, ipv6: 0 }, {}, async ({ nodes, clock, client, segment }, countOn) => {
+    const probes = parseIps([...client.neighbors.keys()]).map((it) =>
+      encodeArpProbe(it, client.mac),
+    )
+    nodes[2]?.cut(false)
+    await clock.advance(1000)
+    assert.equal(countOn('w3'), 0)
+    const from = clock.now()
+    for (let i = 0; i < 50; i++) {
+      for (const probe of probes) segment.send(client, probe)
+      await clock.advance(100)
+    }
+    const peaks = nodes.slice(0, 2).map((node) => {
+      const times = segment.counters.framesOf(node).map(({ at }) => at)
+      return findPeak(times.filter((at) => at > from))
+    })
+    // Of 12 frames, the replies count as four, and four are reserved.
+    assert.equal(Math.max(...peaks), 4)
   }))
 
 test('with `patient`, the node of a speaker that hangs behind a firewall is not dead', () =>
