@@ -1,5 +1,4 @@
 /** Which Services a change concerns, so that it costs no decision about the thousands of others. */
-import { isDeepStrictEqual } from 'node:util'
 import { ADDRESS_POOL, readAnnotation } from '../config/annotations.ts'
 import type { Pool, Service } from '../config/model.ts'
 import type { Ip } from '../net/ip.ts'
@@ -9,6 +8,7 @@ import { precedenceOf } from './address-request.ts'
 import type { AllocatorView } from './allocator.ts'
 import { MAX_NAMED_POOLS, checkAccess } from './candidate-pools.ts'
 import { listRecorded, withoutIps } from './former-addresses.ts'
+import { describeEdit } from './pool-edit.ts'
 import type { Freed } from './pool-table.ts'
 import { fullSharingOf } from './sharing.ts'
 import { recordOf } from './stored-addresses.ts'
@@ -79,17 +79,23 @@ export function affectedByPools(
     ? changed.filter(({ autoAssign, eip }) => autoAssign || eip)
     : changed
   const isOffered = (service: Service) => concernsAll || mayUseOne(view, service, offered)
-  const restricted = new Set(
-    names.values().filter((it) => !keepsHolders(before.get(it), view.pools.get(it))),
+  const edits = new Map(
+    names.values().map((it) => [it, describeEdit(view, before.get(it), view.pools.get(it))]),
   )
+  const allEdits = [...edits.values()]
   const withRoom = view.withRoom(changed)
   // For a Service that takes any free address, and shares none.
   const findsNoRoom = (service: Service) =>
-    keepsWarnings === true && restricted.size === 0 && !mayUseOne(view, service, withRoom)
+    keepsWarnings === true &&
+    !allEdits.some((it) => it.changesRules(service)) &&
+    !mayUseOne(view, service, withRoom)
   return (service, isSettled, solePool) => {
     if (solePool === NO_POOL)
       return !(findsNoRoom(service) && fullSharingOf(service).key === '') && isOffered(service)
-    if (solePool !== undefined) return restricted.has(solePool)
+    if (solePool !== undefined) {
+      const edit = edits.get(solePool)
+      return edit !== undefined && (edit.changesRules(service) || edit.takesAddress(service))
+    }
     if (service.type !== 'LoadBalancer') return false
     const allocation = view.allocation(service.key)
     if (allocation && (isChanged(allocation.pool) || allocation.pools.some(isChanged))) return true
@@ -111,24 +117,6 @@ export function affectedByPools(
     return isChanged(pool) || [...ips, ...service.ips].some(isInChanged)
   }
 }
-
-/** Returns whether the edit only adds addresses or labels, or changes which addresses new Services get, as the options of a pool do. Most edits do. */
-function keepsHolders(before: Pool | undefined, after: Pool | undefined): boolean {
-  if (!before || !after || !isDeepStrictEqual(rulesOf(before), rulesOf(after))) return false
-  const findRanges = indexRanges(after.ranges, (range) => [range])
-  return before.ranges.every(({ family, first, last }) =>
-    findRanges({ family, value: first }).some((it) => it.last >= last),
-  )
-}
-
-const rulesOf = (pool: Pool): unknown => ({
-  ...pool,
-  ranges: undefined,
-  // Only advertisements select by them, and eligible-nodes.ts follows those.
-  labels: undefined,
-  autoAssign: undefined,
-  serviceAllocation: { ...pool.serviceAllocation, priority: undefined },
-})
 
 /**
  * Returns a test for the waiting Services that may gain by what is `freed` (`Ledger.takeFreed`). `keepsWarnings`: leaves out those of

@@ -28,7 +28,7 @@ const NAMESPACES = new Map([
   ['b', { team: 'y' }],
   ['c', { team: 'x' }],
 ])
-const ADDRESSES = Array.from({ length: 8 }, (_, i) => `10.0.0.${i + 1}`)
+const ADDRESSES = Array.from({ length: 8 }, (_, i) => `10.0.0.${i}`)
 const team = fc.constantFrom('x', 'y')
 const selectors = fc.array(fc.record({ matchLabels: fc.record({ team }) }), { maxLength: 1 })
 const poolName = fc.constantFrom('p', 'q', 'r')
@@ -42,6 +42,7 @@ const poolObject = fc.record({
       .subarray([...ADDRESSES.map((it) => `${it}/32`), 'fd00::1/128'], { maxLength: 3 })
       .filter(({ length }) => length > 0),
     autoAssign: fc.constantFrom(true, true, false),
+    avoidBuggyIPs: fc.constantFrom(false, false, true),
     serviceAllocation: sometimes(
       fc.record({
         namespaces: fc.subarray([...NAMESPACES.keys()], { maxLength: 1 }),
@@ -127,9 +128,11 @@ const withoutTexts = (result: ConvergeResult) => ({
   events: result.events.map(({ reason }) => reason),
 })
 
-/** The first pool gets one more address, and other options. */
-const growth = fc.record({
+/** The first pool gets one more address and other options. It may lose an address, and get other rules. */
+const firstEdit = fc.record({
   added: address,
+  removed: sometimes(address),
+  rules: sometimes(poolObject.map(({ spec }) => spec)),
   autoAssign: fc.boolean(),
   options: fc.record({
     shareWithinNamespace: fc.boolean(),
@@ -145,8 +148,8 @@ test('ipam/indexes: a change of pools changes no decision about a Service that i
       others,
       services,
       fc.tuple(edits, edits),
-      growth,
-      (first, rest, all, changes, { added, options, ...fields }) => {
+      firstEdit,
+      (first, rest, all, changes, { added, removed, rules, options, ...fields }) => {
         const allocator = start(parsePools([...first, ...rest]), all)
         let [objects, now] = [first, 0]
         for (const change of [undefined, ...changes]) {
@@ -157,8 +160,9 @@ test('ipam/indexes: a change of pools changes no decision about a Service that i
           objects = change
             ? edit(objects, change)
             : objects.map((it, i) => {
-                const addresses = [...new Set([...it.spec.addresses, `${added}/32`])]
-                return i > 0 ? it : { ...it, spec: { ...it.spec, ...fields, addresses } }
+                const kept = it.spec.addresses.filter((text) => text !== `${removed}/32`)
+                const addresses = [...new Set([...kept, `${added}/32`])]
+                return i > 0 ? it : { ...it, spec: { ...it.spec, ...rules, ...fields, addresses } }
               })
           allocator.setPools(
             parsePools([...objects, ...rest]),

@@ -1,4 +1,5 @@
 /** The objects and the changes of each dimension. */
+import { MAX_COUNT } from '../../../src/core/config/annotations.ts'
 import type { Resource } from '../../../src/ports/cluster.ts'
 import * as kinds from '../../../src/ports/resources.ts'
 import { addSharer, measureConflicts } from './conflicts.ts'
@@ -162,15 +163,20 @@ async function largeTenant(context: Context, tenant: LargeTenant): Promise<void>
   await programs.measure('label of its pool', (i) =>
     cluster.configure(POOLS, LARGE, {}, { version: `${i}` }),
   )
-  // It concerns each Service of the tenant.
   const addSelector = (tenant: string) =>
     cluster.configure(POOLS, LARGE, {
       serviceAllocation: {
         namespaceSelectors: [...serviceAllocation.namespaceSelectors, { matchLabels: { tenant } }],
       },
     })
-  await programs.measure('selectors of its pool', (i) => addSelector(`a${i}`), 'linear')
-  await programs.measureWait('after an edited pool', (i) => addSelector(`b${i}`))
+  await programs.measure('selectors of its pool', (i) => addSelector(`a${i}`))
+  // It concerns each Service of the tenant.
+  const setLimit = (count: number) =>
+    cluster.objects.write(POOLS, LARGE, {
+      metadata: { annotations: { [MAX_COUNT]: `${count}` } },
+    })
+  await programs.measure('limit of its pool', (i) => setLimit(2 + (i % 2)), 'linear')
+  await programs.measureWait('after an edited pool', (i) => setLimit(4 + (i % 2)))
   await programs.measureSpeakerWait('after an edited advertisement', (i) =>
     cluster.configure(L2_ADVERTISEMENTS, LARGE, { interfaces: i % 2 === 0 ? ['eth0'] : [] }),
   )
@@ -200,12 +206,14 @@ export const SCENARIOS: Readonly<Record<Dimension, (context: Context) => Promise
       addService: (i) => addSharer(context.cluster, LARGE, i),
     }),
   conflicts: ({ size, cluster, programs }) => measureConflicts(size, cluster, programs),
-  pool: (context) =>
-    largeTenant(context, {
-      cidr: '10.128.0.0/16',
-      assigned: context.size,
-      addService: () => context.cluster.addService(LARGE),
-    }),
+  async pool(context) {
+    const { size, cluster, programs } = context
+    const addService = () => cluster.addService(LARGE)
+    await largeTenant(context, { cidr: '10.128.0.0/16', assigned: size, addService })
+    await programs.measure('free addresses leave its pool', (i) =>
+      cluster.configure(POOLS, LARGE, { addresses: [`10.128.0.0-10.128.${200 - i}.255`] }),
+    )
+  },
   pending: (context) =>
     largeTenant(context, {
       cidr: '10.128.0.8/29',
