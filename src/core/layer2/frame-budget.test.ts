@@ -34,29 +34,30 @@ for (const [rate, addresses, routine, urgent, onOtherInterface] of [
   })
 }
 
-for (const [replies, routine, corrective, urgent] of [
-  [0, 8, 4, 0],
-  [3, 5, 4, 3],
-  [500, 4, 4, 4],
+for (const [replies, corrective, urgent] of [
+  [0, 4, 0],
+  [3, 1, 3],
+  [500, 0, 4],
 ] as const) {
-  test(`layer2/frame-budget: ${replies} replies to probes leave ${routine} routine frames, and take no urgent one`, () => {
+  test(`layer2/frame-budget: ${replies} replies to probes leave ${corrective} corrective frames, and take no others`, () => {
     const budget = new FrameBudget(5000, () => 6)
     for (let i = 0; i < replies; i++) budget.recordReply(i, 2)
+    assert.equal(useUp(budget, 500, 3, 'corrective'), 12, 'on another interface')
     const priorities = ['routine', 'corrective', 'urgent'] as const
     assert.deepEqual(
       priorities.map((priority) => useUp(budget, 500, 2, priority)),
-      [routine, corrective, urgent],
+      [8, corrective, urgent],
     )
-    assert.equal(useUp(budget, 500, 3, 'routine'), 8, 'on another interface')
   })
 }
 
-test('layer2/frame-budget: a frame is ready when enough frames or replies have left the window', () => {
+test('layer2/frame-budget: a corrective frame is ready when enough frames or replies have left the window', () => {
   const budget = new FrameBudget(5000, () => 6)
   for (const at of [0, 200]) budget.recordReply(at, 2)
-  for (const at of [100, 300, 300, 300, 300, 300, 300]) budget.record(at, 2)
-  // Nine of eight: the first reply and the first frame must leave.
-  assert.equal(budget.readyAt(2, 'routine'), 100 + BUDGET_WINDOW_MS)
+  budget.record(100, 2)
+  useUp(budget, 300, 2, 'urgent', 10)
+  // Thirteen of twelve: the first reply and the first frame must leave.
+  assert.equal(budget.readyAt(2, 'corrective'), 100 + BUDGET_WINDOW_MS)
 })
 
 test('layer2/frame-budget: both limits hold in each single second', async () => {

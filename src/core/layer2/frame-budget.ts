@@ -5,9 +5,9 @@
  *   each interface | 12 frames, or two for each address of the node, which is what MetalLB sends
  *   the node       | `--announce-rate`
  *
- * Replies are not limited. A few of those to probes count on their interface: a node that returns probes its former addresses,
- * and their owner announces them again in the same second. They never count for urgent frames: a client must not be able to
- * delay a takeover.
+ * Replies are not limited, and a client must not be able to delay a takeover by them. So a few replies to probes count only for
+ * corrective frames: a node that returns probes its former addresses, and their owner announces them again in the same second.
+ * Routine frames leave room for these replies anyway.
  */
 import { TokenBucket } from '../token-bucket.ts'
 
@@ -21,8 +21,8 @@ const MIN_INTERFACE_FRAMES = 12
 const FRAMES_PER_ADDRESS = 2
 /** Routine frames leave so many to urgent and corrective ones. */
 const RESERVED_FRAMES = 4
-/** A flood of probes must leave room for frames of each priority. */
-const MAX_COUNTED_REPLIES = 4
+/** Even in a flood of probes, corrective frames get as much as routine ones, and come first. */
+const MAX_COUNTED_REPLIES = RESERVED_FRAMES
 /** Longer than a second, because frames can reach the switch closer together than they were sent. */
 export const BUDGET_WINDOW_MS = 1100
 /** Larger bursts overflow the queues of neighbors. */
@@ -51,6 +51,10 @@ class InterfaceWindow extends SlidingWindow {
 
   addReply(now: number): void {
     if (this.#repliedAt.unshift(now) > MAX_COUNTED_REPLIES) this.#repliedAt.pop()
+  }
+
+  get emptyAt(): number {
+    return Math.max(this.belowAt(1), (this.#repliedAt[0] ?? -Infinity) + BUDGET_WINDOW_MS)
   }
 
   /** As `belowAt`, with the replies. */
@@ -89,7 +93,8 @@ export class FrameBudget {
   readyAt(ifindex: number, priority: Priority): number {
     const limit = Math.max(MIN_INTERFACE_FRAMES, FRAMES_PER_ADDRESS * this.#countAddresses())
     const [window, share] = [this.#interfaces.get(ifindex), shareOf(limit, priority)]
-    const at = priority === 'urgent' ? window?.belowAt(share) : window?.withRepliesBelowAt(share)
+    const at =
+      priority === 'corrective' ? window?.withRepliesBelowAt(share) : window?.belowAt(share)
     return Math.max(this.#node.belowAt(shareOf(this.#rate, priority)), at ?? -Infinity)
   }
 
@@ -116,7 +121,7 @@ export class FrameBudget {
     if (known) return known
     // The interfaces of pods come and go.
     for (const [index, window] of this.#interfaces) {
-      if (window.belowAt(1) <= now) this.#interfaces.delete(index)
+      if (window.emptyAt <= now) this.#interfaces.delete(index)
     }
     const added = new InterfaceWindow()
     this.#interfaces.set(ifindex, added)

@@ -91,25 +91,24 @@ test('if the switch drops the end of each burst, the repetitions reach the clien
     assert.equal(countOn('w3'), 0)
   }))
 
-test('repeated announcements leave room for the replies to probes', () =>
-  withAddresses({ ipv4: 1, ipv6: 0 }, {}, async ({ nodes, clock, client, segment }, countOn) => {
-    const probes = parseIps([...client.neighbors.keys()]).map((it) =>
-      encodeArpProbe(it, client.mac),
-    )
-    nodes[2]?.cut(false)
+test('the announcements after the return of a node leave room for the replies to probes', () =>
+  withAddresses({ ipv4: 1, ipv6: 0 }, {}, async (world, countOn) => {
+    const { nodes, clock, client, segment } = world
+    const ips = parseIps([...client.neighbors.keys()])
+    void perform(world, { do: 'cut', node: 'w3', ms: 2000, keepsCarrier: false })
     await clock.advance(1000)
     assert.equal(countOn('w3'), 0)
     const from = clock.now()
     for (let i = 0; i < 50; i++) {
-      for (const probe of probes) segment.send(client, probe)
+      for (const ip of ips) segment.send(client, encodeArpProbe(ip, client.mac))
       await clock.advance(100)
     }
     const peaks = nodes.slice(0, 2).map((node) => {
       const times = segment.counters.framesOf(node).map(({ at }) => at)
       return findPeak(times.filter((at) => at > from))
     })
-    // Of 12 frames, the replies count as four, and four are reserved.
-    assert.equal(Math.max(...peaks), 4)
+    // The replies count as four of the twelve frames.
+    assert.equal(Math.max(...peaks), 8)
   }))
 
 test('with `patient`, the node of a speaker that hangs behind a firewall is not dead', () =>
