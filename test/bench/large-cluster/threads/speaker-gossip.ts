@@ -33,8 +33,16 @@ const publisher: OwnershipPublisher = new OwnershipPublisher(vips, {
   onIdle: () => undefined,
 })
 let eligible: EligibleMembers | undefined
+/** A speaker joins the others when it has its first candidates, and elects only then. */
+let hasJoined = false
+
+function join(): void {
+  hasJoined = true
+  elect()
+}
 
 function elect(): void {
+  if (!hasJoined) return
   const now = thread.now()
   vips.update(eligible, now)
   publisher.publishElection(now)
@@ -47,7 +55,8 @@ thread.on('toGossip', (message) => {
   if (message.kind === 'view') toMain({ kind: 'view', view: undefined })
   if (message.kind !== 'candidates') return
   vips.setCandidates(decoder.decode(message.changes), message.isPart)
-  if (!message.isPart) elect()
+  if (!message.isPart && hasJoined) elect()
+  else if (!message.isPart) thread.after(0, join)
   toMain({ kind: 'candidatesApplied' })
 })
 
