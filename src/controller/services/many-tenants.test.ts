@@ -51,7 +51,13 @@ test('controller/many-tenants: a change concerns only the Services of its tenant
   await it.pool('t1', { addresses: ['10.0.1.1-10.0.1.2'], ...selecting('t1') })
   assert.deepEqual(await decided(), ['t1/b1'], 'a1 keeps all that it has')
   await it.pool('t1', { addresses: ['10.0.1.1-10.0.1.2'], avoidBuggyIPs: true, ...selecting('t1') })
-  assert.deepEqual(await decided(), ['t1/a1', 't1/b1'])
+  assert.deepEqual(await decided(), [], 'it excludes neither address')
+  await it.pool('t1', { addresses: ['10.0.1.1/32'], ...selecting('t1') })
+  assert.deepEqual(await decided(), ['t1/b1'], 'only b1 has the removed address')
+  for (const tenant of ['another', 't1']) {
+    await it.pool('t1', { addresses: ['10.0.1.1-10.0.1.2'], ...selecting(tenant) })
+    assert.deepEqual(await decided(), ['t1/a1', 't1/b1'])
+  }
   await it.namespace('empty')
   assert.deepEqual(await decided(), [])
   await it.namespace('t2', { tenant: 't2', more: 'label' })
