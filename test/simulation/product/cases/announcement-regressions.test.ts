@@ -238,6 +238,25 @@ const CASES: Readonly<Record<string, Case>> = {
       { do: 'scale', name: 'red/c', pods: ['w1', 'w2', 'w3'] },
     ],
   },
+  'with memberlist, a node that returns with outdated Services stays within its rate limit': {
+    seed: 240_000_203,
+    nodes: 3,
+    plain: true,
+    detection: 'memberlist',
+    stepMs: 1,
+    steps: [
+      { do: 'addHost', ip: '10.0.0.101' },
+      { do: 'apply', name: 'blue/a', pods: ['w1', 'w3'], options: {} },
+      { do: 'apply', name: 'blue/b', pods: ['w2'], options: {} },
+      { do: 'check' },
+      { do: 'cut', node: 'w1', ms: 20_000, keepsCarrier: false },
+      { do: 'delete', name: 'blue/a' },
+      { do: 'delete', name: 'blue/b' },
+      { do: 'apply', name: 'red/a', pods: ['w1', 'w2', 'w3'], options: { count: 3 } },
+      { do: 'apply', name: 'blue/b', pods: ['w3'], options: { families: 'both' } },
+      { do: 'apply', name: 'blue/a', pods: ['w3'], options: { pool: 'extra' } },
+    ],
+  },
 }
 
 testCases(CASES)

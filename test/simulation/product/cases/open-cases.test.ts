@@ -8,24 +8,6 @@ import type { Case } from '../run.ts'
 import type { Step } from '../world/steps.ts'
 
 const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
-  'with memberlist, a node that returns with outdated Services sends too many frames': {
-    seed: 240_000_203,
-    plain: true,
-    detection: 'memberlist',
-    stepMs: 1,
-    steps: [
-      { do: 'addHost', ip: '10.0.0.101' },
-      { do: 'apply', name: 'blue/a', pods: ['w1', 'w3'], options: {} },
-      { do: 'apply', name: 'blue/b', pods: ['w2'], options: {} },
-      { do: 'check' },
-      { do: 'cut', node: 'w1', ms: 20_000, keepsCarrier: false },
-      { do: 'delete', name: 'blue/a' },
-      { do: 'delete', name: 'blue/b' },
-      { do: 'apply', name: 'red/a', pods: ['w1', 'w2', 'w3'], options: { count: 3 } },
-      { do: 'apply', name: 'blue/b', pods: ['w3'], options: { families: 'both' } },
-      { do: 'apply', name: 'blue/a', pods: ['w3'], options: { pool: 'extra' } },
-    ],
-  },
   'an address whose pool is deleted in a rollout stays with the terminating pod': {
     seed: 17,
     stepMs: 1,

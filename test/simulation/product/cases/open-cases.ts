@@ -7,10 +7,6 @@ import type { ALL_INVARIANTS, Violation } from '../invariants/invariants.ts'
 type Name = keyof typeof ALL_INVARIANTS
 
 export const OPEN_CASES: Record<string, [invariants: Name | Name[], text: RegExp]> = {
-  'with memberlist, a node that returns with outdated Services sends too many frames': [
-    'no port sends more ARP and neighbor discovery than a switch allows',
-    /with memberlist and outdated Services$/,
-  ],
   'an address whose pool is deleted in a rollout stays with the terminating pod': [
     'an address leaves terminating pods before they end',
     /without a pool$/,

@@ -1,6 +1,5 @@
 /** How many frames a node may send unsolicited (docs/platforms.md#for-the-network-team). */
 import { countPerSecond } from '../../../fakes/frame-rate.ts'
-import { REACTION_MS, electsAsMetalLb } from './causes.ts'
 import type { Cause } from './causes.ts'
 import { isIn, seconds, valueAt, valuesIn } from './history.ts'
 import type { History, Period, TimedInvariant } from './history.ts'
@@ -51,18 +50,6 @@ export const findFullPorts = (history: History, ip: string): Cause[] =>
       : []
   })
 
-/** Returns a remark if the node, with `memberlist`, has just returned, and has missed the deletion of a Service (../cases/open-cases.ts). */
-function describeReturn(history: History, node: string, at: number): string {
-  const isOutdated = history.steps.some(
-    ({ step, ...cut }) =>
-      step.do === 'cut' &&
-      step.node === node &&
-      isIn({ at: cut.until, until: cut.until + REACTION_MS }, { at }) &&
-      history.steps.some((it) => it.step.do === 'delete' && isIn(cut, it)),
-  )
-  return isOutdated && electsAsMetalLb(history, at) ? ', with memberlist and outdated Services' : ''
-}
-
 /** Returns a remark if the speaker has just started, and the addresses that still lack an owner explain its frames (../cases/open-cases.ts). */
 function describeStart(history: History, node: string, at: number, frames: number): string {
   const hasStarted = !valueAt(history.nodes, at - START_MS).working.includes(node)
@@ -94,7 +81,7 @@ export const FRAME_INVARIANT = {
       const at = frames[index]?.at ?? 0
       yield (
         index >= 0 &&
-        `${node}: ${counts[index]} frames at ${seconds(at)}${describeReturn(history, node, at) || describeStart(history, node, at, counts[index] ?? 0)}`
+        `${node}: ${counts[index]} frames at ${seconds(at)}${describeStart(history, node, at, counts[index] ?? 0)}`
       )
     }
   },
