@@ -103,34 +103,49 @@ export class ActivePools {
   *update(): Steps<ReadonlySet<string>> {
     if (!this.#isSpecChanged) return new Set()
     this.#isSpecChanged = false
-    const specs = new Map(this.#specs)
-    const parsed = this.#parser.parse({ pools: [...specs.values()], l2Advertisements: [] })
+    const parsed = this.#parser.parse({ pools: [...this.#specs.values()], l2Advertisements: [] })
     this.#reportProblems(parsed.ok ? parsed.conflicts : parsed.problems, parsed.ok)
     if (!parsed.ok) return new Set()
     const before = this.#pools ?? new Map<string, Pool>()
-    const differing = changedKeys(before, parsed.config.pools)
+    const replaced = changedKeys(before, parsed.config.pools, Object.is)
+    const differing = new Set(
+      replaced
+        .values()
+        .filter((it) => !isDeepStrictEqual(before.get(it), parsed.config.pools.get(it))),
+    )
     // The allocator keeps its indexes for each pool that is the same object.
-    const equal = changedKeys(before, parsed.config.pools, Object.is).difference(differing)
+    const equal = replaced.difference(differing)
     const kept = equal.size > 0 ? [...before].filter(([name]) => equal.has(name)) : undefined
     const pools = kept ? new Map([...parsed.config.pools, ...kept]) : parsed.config.pools
-    const options = new Map(this.#options)
-    const edited = this.#edited.union(differing)
-    this.#edited = new Set()
-    for (const name of edited) {
-      const { annotations = {} } = specs.get(`${this.#namespace}/${name}`)?.metadata ?? {}
-      const pool = pools.get(name)
-      if (pool) options.set(name, this.#parseOptions(pool, annotations))
-      else for (const map of [options, this.#optionsStates, this.#thresholds]) map.delete(name)
-      yield
-    }
-    const isFirst = !this.#pools
-    const isSame = differing.size === 0 && changedKeys(this.#options, options).size === 0
-    if (isSame && !isFirst) return new Set()
+    const options = yield* this.#updateOptions(pools, this.#edited.union(differing))
+    if (this.#pools && differing.size === 0 && options === this.#options) return new Set()
     this.#pools = pools
     this.#options = options
     const changed = this.#allocator.setPools(pools, options)
     this.#log.info('pools-loaded', { pools: [...changed] })
     return changed
+  }
+
+  /** Returns the options of all pools: the same map if those of the `edited` ones are the same. */
+  *#updateOptions(
+    pools: ReadonlyMap<string, Pool>,
+    edited: ReadonlySet<string>,
+  ): Steps<ReadonlyMap<string, PoolOptions>> {
+    this.#edited = new Set()
+    // Before the first pause, so that they belong to these pools.
+    const objects = Array.from(edited, (name) => {
+      return { name, object: this.#specs.get(`${this.#namespace}/${name}`) }
+    })
+    let options: Map<string, PoolOptions> | undefined
+    for (const { name, object } of objects) {
+      const pool = pools.get(name)
+      const current = pool && this.#parseOptions(pool, object?.metadata.annotations ?? {})
+      if (current !== this.#options.get(name)) options ??= new Map(this.#options)
+      if (current) options?.set(name, current)
+      else for (const map of [options, this.#optionsStates, this.#thresholds]) map?.delete(name)
+      yield
+    }
+    return options ?? this.#options
   }
 
   /**

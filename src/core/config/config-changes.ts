@@ -10,6 +10,7 @@ export function changedKeys<T>(
   after: ReadonlyMap<string, T>,
   isEqual: (a: T | undefined, b: T | undefined) => boolean = isSame,
 ): Set<string> {
+  if (before === after) return new Set()
   const [earlier, current] = [[...before.keys()], [...after.keys()]]
   const ofKeys = countCommonEnds(earlier, current)
   const ofValues = countCommonEnds([...before.values()], [...after.values()])

@@ -66,13 +66,24 @@ export class AddressIndex {
     added.sort(compareRanges)
     this.#ranges = changeSorted(this.#ranges, { removed, added }, compareRanges)
     if (added.length === 0) return
-    const held =
-      listFewIps(added, this.#holders.size)?.filter((ip) => this.#holders.has(ipKey(ip))) ??
-      this.#holders.keys().map(ipOfKey)
-    for (const ip of held) added[indexOfRange(added, ip)]?.assign(ip.value)
+    for (const ip of this.#mayBeHeldIn(added)) added[indexOfRange(added, ip)]?.assign(ip.value)
     for (const [key, { ip }] of this.#remembered) {
       if (indexOfRange(added, ip) >= 0 && !this.#holders.has(key)) this.#queueOf(ip)?.set(key, ip)
     }
+  }
+
+  /** Returns the addresses of these ranges that have a holder. The ranges do not overlap. */
+  heldIn(ranges: readonly IpRange[]): readonly Ip[] {
+    const sorted = ranges.toSorted(compareRanges)
+    return [...this.#mayBeHeldIn(sorted)].filter((ip) => indexOfRange(sorted, ip) >= 0)
+  }
+
+  /** Returns the held addresses of the ranges, or all held ones if that is faster. */
+  #mayBeHeldIn(ranges: readonly IpRange[]): Iterable<Ip> {
+    return (
+      listFewIps(ranges, this.#holders.size)?.filter((ip) => this.#holders.has(ipKey(ip))) ??
+      this.#holders.keys().map(ipOfKey)
+    )
   }
 
   /** Returns the pools that have addresses of these ranges. */

@@ -1,7 +1,8 @@
 /** Whom an edit of one pool can treat differently, apart from the addresses that it offers. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Pool, Service } from '../config/model.ts'
-import { indexRanges } from '../net/sorted-ranges.ts'
+import type { Ip } from '../net/ip.ts'
+import { subtractRanges } from '../net/sorted-ranges.ts'
 import type { AllocatorView } from './allocator.ts'
 import { checkAccess } from './candidate-pools.ts'
 import { isUsable } from './pool-range.ts'
@@ -11,7 +12,7 @@ type ServiceTest = (service: Service) => boolean
 export interface PoolEdit {
   /** Returns whether the pool has other rules for the Service, or has begun or ceased to select it. */
   readonly changesRules: ServiceTest
-  /** Returns whether the Service has an address that the pool no longer has. All its addresses must be from that pool. */
+  /** Returns whether the Service has an address that the pool no longer has. */
   readonly takesAddress: ServiceTest
 }
 
@@ -31,14 +32,13 @@ export function describeEdit(
       checkAccess(before, service, labels)?.cause !== checkAccess(after, service, labels)?.cause
     )
   }
-  const takesAddress: ServiceTest = ({ key }) =>
-    (view.allocation(key)?.ips ?? []).some(
-      (ip) => view.addresses.poolOf(ip)?.name !== after.name || !isUsable(after, ip),
-    )
-  // Most edits need neither test, and a pool can have thousands of Services.
+  const losers = new Set(
+    listTaken(view, before, after).flatMap((ip) => [...view.addresses.holders(ip)]),
+  )
   return {
+    // Most edits leave the selectors alone, and a pool can have thousands of Services.
     changesRules: isDeepStrictEqual(accessOf(before), accessOf(after)) ? never : changesAccess,
-    takesAddress: keepsAddresses(before, after) ? never : takesAddress,
+    takesAddress: ({ key }) => losers.has(key),
   }
 }
 
@@ -55,10 +55,9 @@ const rulesOf = (pool: Pool): unknown => ({
 
 const accessOf = (pool: Pool): unknown => ({ ...pool.serviceAllocation, priority: undefined })
 
-function keepsAddresses(before: Pool, after: Pool): boolean {
-  if (after.avoidBuggyIPs && !before.avoidBuggyIPs) return false
-  const findRanges = indexRanges(after.ranges, (range) => [range])
-  return before.ranges.every(({ family, first, last }) =>
-    findRanges({ family, value: first }).some((it) => it.last >= last),
-  )
+/** Returns the held addresses that the pool no longer has, or that it now avoids. */
+function listTaken({ addresses }: AllocatorView, before: Pool, after: Pool): readonly Ip[] {
+  const removed = addresses.heldIn(subtractRanges(before.ranges, after.ranges))
+  if (before.avoidBuggyIPs || !after.avoidBuggyIPs) return removed
+  return [...removed, ...addresses.heldIn(after.ranges).filter((ip) => !isUsable(after, ip))]
 }

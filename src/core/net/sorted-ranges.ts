@@ -122,6 +122,35 @@ export function intersect(ranges: readonly IpRange[], outer: IpRange): readonly 
   return result
 }
 
+/** Returns the rest of the range. `parts`: lowest first. */
+export function cutOut<T extends IpRange>(range: T, parts: readonly IpRange[]): readonly T[] {
+  const rest: T[] = []
+  let { first } = range
+  for (const part of parts) {
+    if (part.first > first) rest.push({ ...range, first, last: part.first - 1n })
+    if (part.last >= first) first = part.last + 1n
+  }
+  return first <= range.last ? [...rest, { ...range, first }] : rest
+}
+
+/** Returns the parts of `ranges` that none of `others` has. These do not overlap each other. */
+export function subtractRanges(
+  ranges: readonly IpRange[],
+  others: readonly IpRange[],
+): readonly IpRange[] {
+  const sorted = others.toSorted(compareRanges)
+  return ranges.flatMap((range) => {
+    const { family, first, last } = range
+    const start = countWhile(sorted, (it) =>
+      it.family === family ? it.last < first : it.family < family,
+    )
+    const end = countWhile(sorted, (it) =>
+      it.family === family ? it.first <= last : it.family < family,
+    )
+    return cutOut(range, sorted.slice(start, end))
+  })
+}
+
 /** Returns a function that tests whether a range overlaps one of `ranges` (binary search). These may overlap. */
 export function overlapsAny(ranges: readonly IpRange[]): (range: IpRange) => boolean {
   /** Without ranges inside another one, so that the last addresses ascend, too. */

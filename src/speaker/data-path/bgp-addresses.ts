@@ -86,6 +86,7 @@ export class BgpAddresses {
 
 /** Returns whether a change of the peers turns forwarding on or off for an advertisement. */
 function hasOtherReceivers(before: NodeBgpConfig, after: NodeBgpConfig): boolean {
+  if (before.allPeers === after.allPeers) return false
   return [...groupBySessions(after.allAdvertisements).values()].some((group) => {
     const first = group.slice(0, 1)
     return !isDeepStrictEqual(

@@ -2,6 +2,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Config, Pool } from '../../core/config/model.ts'
 import { advertisementsOfPool } from '../../core/config/pool-index.ts'
+import type { IpRange } from '../../core/net/ip-range.ts'
+import { subtractRanges } from '../../core/net/sorted-ranges.ts'
 
 /** Fields that matter only through the advertisements that select the pool, or only for the controller. */
 const UNREAD_FIELDS = {
@@ -22,6 +24,13 @@ export function comparePool(
   if (!a || !b || isDeepStrictEqual(a, b)) return 'whole'
   if (!isDeepStrictEqual(rulesOf(a, before), rulesOf(b, after))) return 'whole'
   return isDeepStrictEqual([a.ranges, a.overlaps], [b.ranges, b.overlaps]) ? 'none' : 'ranges'
+}
+
+/** Returns ranges with all addresses that can have entered or left the pool between these versions. */
+export function findMovedRanges(a: Pool | undefined, b: Pool | undefined): readonly IpRange[] {
+  const [before, after] = [a?.ranges ?? [], b?.ranges ?? []]
+  const overlaps = [a, b].flatMap((it) => it?.overlaps ?? [])
+  return [...subtractRanges(before, after), ...subtractRanges(after, before), ...overlaps]
 }
 
 const rulesOf = (pool: Pool, { l2Advertisements }: Config): unknown => ({

@@ -12,7 +12,7 @@ import { mayUsePools } from '../../core/election/candidates/service-addresses.ts
 import { commonPorts, portsOf } from '../../core/ipam/sharing.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { listFewIps } from '../../core/net/sorted-ranges.ts'
-import { comparePool } from './pool-changes.ts'
+import { comparePool, findMovedRanges } from './pool-changes.ts'
 import { ServiceEndpoints } from './service-endpoints.ts'
 
 export interface ServiceWithEndpoints {
@@ -121,7 +121,11 @@ export class ServiceTable {
       return a.length !== b.length || a.some(({ name }, i) => name !== b[i]?.name)
     }
     const changed = [before, after].flatMap((it) => pickPools(it, [...whole, ...ranges]))
-    return this.#narrowTo(changed).filter(
+    const reached = [
+      ...[before, after].flatMap((it) => pickPools(it, whole).flatMap(allRangesOf)),
+      ...ranges.flatMap((name) => findMovedRanges(from.get(name), to.get(name))),
+    ]
+    return this.#narrowTo(changed, reached).filter(
       (it) =>
         (whole.length > 0 && isInChanged(it)) ||
         (ranges.length > 0 && it.ips.some(hasOtherPools)) ||
@@ -136,11 +140,11 @@ export class ServiceTable {
     return this.#narrowTo(pools).filter(mayUsePools(pools))
   }
 
-  /** Returns the load balancers that these pools can concern, or all if that is faster. */
-  #narrowTo(pools: readonly Pool[]): Service[] {
+  /** Returns the load balancers that these ranges of the pools can concern, or all if that is faster. */
+  #narrowTo(pools: readonly Pool[], ranges = pools.flatMap(allRangesOf)): Service[] {
     // Such pools also concern Services outside of their ranges.
     const reachesFurther = pools.some((it) => it.isIncomplete === true || it.announceClasses)
-    const ips = !reachesFurther && listFewIps(pools.flatMap(allRangesOf), this.#loadBalancers.size)
+    const ips = !reachesFurther && listFewIps(ranges, this.#loadBalancers.size)
     return [...(ips ? new Set(ips.flatMap((ip) => this.#at(ip))) : this.#loadBalancers.values())]
   }
 

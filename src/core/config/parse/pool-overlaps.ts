@@ -5,7 +5,7 @@
 import { memoize } from '../../memoize.ts'
 import { rangesOverlap } from '../../net/ip-range.ts'
 import type { IpRange, WrittenRange } from '../../net/ip-range.ts'
-import { compareRanges, intersect } from '../../net/sorted-ranges.ts'
+import { compareRanges, cutOut, intersect } from '../../net/sorted-ranges.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import type { Pool } from '../model.ts'
 
@@ -79,15 +79,4 @@ function toProblem({ first, second }: Overlap, transient: boolean): ConfigProble
     `defined CIDR "${first.range.text}" in pool "${first.pool}"`
   const object = `IPAddressPool/${second.pool}`
   return { object, path: 'spec.addresses', message, transient, metallbError: message }
-}
-
-/** Returns the rest of the range. `parts`: lowest first. */
-function cutOut(range: WrittenRange, parts: readonly IpRange[]): readonly WrittenRange[] {
-  const rest: WrittenRange[] = []
-  let { first } = range
-  for (const part of parts) {
-    if (part.first > first) rest.push({ ...range, first, last: part.first - 1n })
-    if (part.last >= first) first = part.last + 1n
-  }
-  return first <= range.last ? [...rest, { ...range, first }] : rest
 }
