@@ -20,6 +20,8 @@ const WINDOW_MS = 10_000
 /** A window with more processor time may have left work for the next one. */
 const BUSY_MS = 250
 const MAX_WINDOWS = 200
+/** Two periods of the slowest regular work, the renewal of the forwarding table. */
+const REST_WINDOWS = 12
 /** Until a program has begun with a change. */
 const HEAD_START_MS = 10
 
@@ -33,6 +35,17 @@ interface Run {
 const totalOf = ({ usage }: Pick<Run, 'usage'>, threads: readonly ThreadName[]): number =>
   threads.reduce((sum, it) => sum + usage[it].totalMs, 0)
 const busyMsOf = (run: Pick<Run, 'usage'>) => totalOf(run, Object.values(PROGRAMS).flat())
+
+/**
+ * Returns the usual load of this time, from that of consecutive windows without a change. A longer time has more of the work
+ * that only some windows have, so it is no multiple of the usual window.
+ */
+function idleLoadOf(windows: readonly number[], durationMs: number): number {
+  const count = Math.max(1, Math.round(durationMs / WINDOW_MS))
+  const sumFrom = (start: number) =>
+    range(count).reduce((sum, i) => sum + (windows[(start + i) % windows.length] ?? 0), 0)
+  return median(range(windows.length).map(sumFrom))
+}
 
 export class Programs {
   readonly loop = new MeteredLoop()
@@ -148,7 +161,7 @@ export class Programs {
 
   async #rest(): Promise<readonly Run[]> {
     const windows: Run[] = []
-    while (windows.length < 7) {
+    while (windows.length < REST_WINDOWS) {
       this.loop.resetUsage()
       await this.loop.advance(WINDOW_MS)
       windows.push({ usage: this.loop.usage, durationMs: WINDOW_MS })
@@ -160,8 +173,8 @@ export class Programs {
   async #report(title: string, goal: Goal, runs: readonly Run[]): Promise<void> {
     const windows = await this.#rest()
     for (const [name, threads] of Object.entries(PROGRAMS)) {
-      const idleShare = median(windows.map((it) => totalOf(it, threads) / it.durationMs))
-      const ms = median(runs.map((it) => totalOf(it, threads) - idleShare * it.durationMs))
+      const idle = windows.map((it) => totalOf(it, threads))
+      const ms = median(runs.map((it) => totalOf(it, threads) - idleLoadOf(idle, it.durationMs)))
       const longest = runs.map(({ usage }) => Math.max(...threads.map((it) => usage[it].longestMs)))
       const longestTurnMs = median(longest)
       report({ title: `${title}: ${name}`, goal, ms: Math.max(0, ms), longestTurnMs })
