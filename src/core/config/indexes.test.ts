@@ -241,6 +241,25 @@ test('config/parse: after each of a series of changes, the result is that of new
   )
 })
 
+test('config/parse: other addresses of a pool concern BGPAdvertisements only by their families, or with aggregation', () => {
+  const parseAll = (spec: object, ranges: readonly string[]) => {
+    const [parser, bgpAdvertisements] = [new BgpParser(), [{ metadata: { name: 'a' }, spec }]]
+    return ranges.map((range) => {
+      const object = { metadata: { name: 'p' }, spec: { addresses: [range] } }
+      const { pools } = toConfig({ pools: [object], l2Advertisements: [] })
+      return parser.parse({ bgpAdvertisements }, [...pools.values()], []).advertisements
+    })
+  }
+  const [first, smaller, ipv6] = parseAll({}, ['10.0.0.0/24', '10.0.0.0/25', 'fd00::/120'])
+  assert.equal(smaller, first)
+  assert.deepEqual(ipv6?.[0]?.pools, [{ name: 'p', families: [6] }])
+  const aggregated = parseAll({ aggregationLength: 24 }, ['10.0.0.0/24', '10.0.0.0/25'])
+  assert.deepEqual(
+    aggregated.map(([it]) => it?.unaggregatedPools),
+    [[], ['p']],
+  )
+})
+
 test('config/parse: a new pool leaves the advertisements of other pools identical', () => {
   const poolOf = (i: number) => ({
     metadata: { name: `p${i}`, labels: { tenant: `${i}` } },

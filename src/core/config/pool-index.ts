@@ -57,9 +57,11 @@ function poolsByAddress(pools: Config['pools'], earlier?: Config['pools']): Rang
   return index
 }
 
+type Named = Pick<Pool, 'name'>
+
 interface Advertisement {
   readonly name: string
-  readonly pools: readonly (string | Pool)[]
+  readonly pools: readonly (string | Named)[]
 }
 
 /** Returns the L2Advertisements or BGPAdvertisements of a pool. They and the result are in order of name. */
@@ -85,7 +87,7 @@ const lookupsOf = memoize(
   (_: readonly Advertisement[]) => new Map<string, readonly Advertisement[]>(),
 )
 
-const nameOf = (pool: string | Pool | undefined) => (typeof pool === 'string' ? pool : pool?.name)
+const nameOf = (pool: string | Named | undefined) => (typeof pool === 'string' ? pool : pool?.name)
 const namesOf = memoize((pools: Advertisement['pools']) => new Set(pools.map(nameOf)))
 const hasPool = (pools: Advertisement['pools'], name: string): boolean =>
   pools.length > 1 ? namesOf(pools).has(name) : nameOf(pools[0]) === name

@@ -1,4 +1,5 @@
 /** Parses one version after another of all L2Advertisements or BGPAdvertisements, and selects their pools. */
+import { isDeepStrictEqual } from 'node:util'
 import { findFewChanges } from '../../list-changes.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import type { Pool } from '../model.ts'
@@ -20,8 +21,8 @@ interface Kind<Parsed, Result> {
   readonly parse: (object: unknown, all: ConfigProblem[]) => Parsed | undefined
   /** `selected`: its pools. `pools`: all of them. */
   readonly resolve: (parsed: Parsed, selected: readonly Pool[], pools: readonly Pool[]) => Result
-  /** Returns whether these are two versions of a pool that lead to the same results. */
-  readonly isEquivalent?: (a: Pool, b: Pool) => boolean
+  /** Returns whether two versions of a pool with the same labels lead to the same results. Default: they do. */
+  readonly isEquivalent?: (a: Pool, b: Pool, all: readonly Parsed[]) => boolean
 }
 
 interface Version<Parsed, Result> {
@@ -60,13 +61,15 @@ export class AdvertisementList<Parsed extends ParsedAdvertisement, Result extend
 
   /** Resolves only the advertisements that are new, or whose pools differ. Undefined: too much has changed. */
   #derive(parsed: readonly Parsed[], pools: readonly Pool[]): readonly Result[] | undefined {
-    const [last, { resolve, isEquivalent }] = [this.#last, this.#kind]
+    const [last, { resolve, isEquivalent = () => true }] = [this.#last, this.#kind]
     if (!last || parsed.length === 0) return undefined
     const ofPools = findFewChanges(last.pools, pools)
     const changes = findFewChanges(last.parsed, parsed)
     if (!ofPools || !changes) return undefined
+    const areAlike = (a: Pool, b: Pool) =>
+      a.name === b.name && isDeepStrictEqual(a.labels, b.labels) && isEquivalent(a, b, parsed)
     const differing = [...ofPools.removed, ...ofPools.added].filter(
-      (pool, _, all) => !all.some((it) => it !== pool && isEquivalent?.(it, pool)),
+      (pool, _, all) => !all.some((it) => it !== pool && areAlike(it, pool)),
     )
     if (differing.length === 0 && parsed === last.parsed) return last.results
     /** By position in `parsed`. */

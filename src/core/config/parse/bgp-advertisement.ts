@@ -3,9 +3,11 @@ import { isDeepStrictEqual } from 'node:util'
 import type * as z from 'zod'
 import { compareText } from '../../compare.ts'
 import { haveSameItems } from '../../list-changes.ts'
+import { memoize } from '../../memoize.ts'
 import { parseRange } from '../../net/ip-range.ts'
 import type { IpRange } from '../../net/ip-range.ts'
 import { ADDRESS_BITS } from '../../net/ip.ts'
+import type { Family } from '../../net/ip.ts'
 import type { CommunityNumbers } from '../../wire/bgp/attributes.ts'
 import { readAnnotation } from '../annotations.ts'
 import { ObjectProblems } from '../config-problem.ts'
@@ -28,8 +30,15 @@ import type { ParsedObject } from './object.ts'
 
 type Advertisement = Omit<ParsedObject<z.infer<typeof bgpAdvertisementSpec>>, 'problems'>
 
+/** What advertisements need of a pool. Most edits of its addresses leave this the same, and so concern no advertisement. */
+export interface AdvertisedPool {
+  readonly name: string
+  /** Of its ranges, IPv4 first. */
+  readonly families: readonly Family[]
+}
+
 export interface BgpAdvertisement extends Advertisement, CommunityNumbers {
-  readonly pools: readonly Pool[]
+  readonly pools: readonly AdvertisedPool[]
   /** Names of the pools whose addresses cannot be aggregated as `spec` says. */
   readonly unaggregatedPools: readonly string[]
   /** Whether routes say how many endpoints the node has. */
@@ -45,6 +54,8 @@ export class BgpAdvertisementList {
   readonly #list = new AdvertisementList<Parsed, Resolved>({
     parse: parseAlone,
     resolve: (parsed, pools) => resolveOnce(parsed, pools, this.#aliases),
+    isEquivalent: (a, b, all) =>
+      haveSameItems(familiesOf(a), familiesOf(b)) && !hasAggregation(all),
   })
 
   /** `pools` and the result are in order of name. */
@@ -57,12 +68,10 @@ export class BgpAdvertisementList {
     if (!isDeepStrictEqual(aliases, this.#aliases)) this.#list.setOutdated()
     this.#aliases = aliases
     const found: ConfigProblem[] = []
-    const results = this.#list.update(objects, pools, found).map(({ result, problems }) => {
-      if (problems) found.push(...problems)
-      return result
-    })
+    const { results, problems } = collect(this.#list.update(objects, pools, found))
     // The first one becomes the `errorSummary` of a speaker, which must not depend on the order of edits.
-    for (const problem of found.sort((a, b) => compareText(a.object, b.object))) all.push(problem)
+    for (const problem of [...found, ...problems].sort((a, b) => compareText(a.object, b.object)))
+      all.push(problem)
     return results
   }
 }
@@ -73,10 +82,30 @@ interface Parsed extends ParsedAdvertisement {
 
 interface Resolved {
   readonly result: BgpAdvertisement
+  readonly pools: readonly Pool[]
   /** Of its communities, if they are aliases. */
   readonly values: readonly (string | undefined)[]
   readonly problems: readonly ConfigProblem[] | undefined
 }
+
+const collect = memoize((all: readonly Resolved[]) => ({
+  results: all.map(({ result }) => result),
+  problems: all.filter(({ problems }) => problems).flatMap(({ problems = [] }) => problems),
+}))
+
+const isAggregating = ({ spec }: Advertisement): boolean =>
+  spec.aggregationLength < 32 || spec.aggregationLengthV6 < 128
+/** Such an advertisement depends on the ranges of its pools. */
+const hasAggregation = memoize((all: readonly Parsed[]) =>
+  all.some(({ advertisement }) => isAggregating(advertisement)),
+)
+
+const familiesOf = ({ ranges }: Pool): readonly Family[] =>
+  ([4, 6] as const).filter((family) => ranges.some((it) => it.family === family))
+/** Advertisements of all pools share one list. */
+const toAdvertised = memoize((pools: readonly Pool[]) =>
+  pools.map((pool): AdvertisedPool => ({ name: pool.name, families: familiesOf(pool) })),
+)
 
 const NO_VALUES: Resolved['values'] = []
 const lastResults = new WeakMap<Parsed, Resolved>()
@@ -86,11 +115,10 @@ function resolveOnce(parsed: Parsed, pools: readonly Pool[], aliases: Aliases): 
   const { advertisement } = parsed
   const values = advertisement.spec.communities?.map((text) => aliases.get(text)) ?? NO_VALUES
   const last = lastResults.get(parsed)
-  if (last && haveSameItems(last.result.pools, pools) && haveSameItems(last.values, values))
-    return last
+  if (last && haveSameItems(last.pools, pools) && haveSameItems(last.values, values)) return last
   const problems: ConfigProblem[] = []
   const result = resolve(advertisement, pools, aliases, problems)
-  const resolved = { result, values, problems: problems.length > 0 ? problems : undefined }
+  const resolved = { result, pools, values, problems: problems.length > 0 ? problems : undefined }
   lastResults.set(parsed, resolved)
   return resolved
 }
@@ -155,14 +183,14 @@ function resolve(
     // It may limit how far the route spreads.
     return NO_EXPORT
   })
-  const aggregated = spec.aggregationLength < 32 || spec.aggregationLengthV6 < 128 ? pools : []
+  const aggregated = isAggregating(parsed) ? pools : []
   const smallerPools = aggregated.filter((pool) => !checkAggregation(spec, pool, problems))
   // With selectors, the prefix would attract the traffic of other Services.
   const unaggregated = spec.serviceSelectors?.length ? aggregated : smallerPools
   return {
     ...parsed,
     ...toCommunityNumbers(communities),
-    pools,
+    pools: toAdvertised(pools),
     unaggregatedPools: unaggregated.map(({ name }) => name),
     hasLinkBandwidth: readAnnotation(parsed.annotations, 'bellwether.io/link-bandwidth') ?? false,
   }

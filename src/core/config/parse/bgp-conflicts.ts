@@ -5,9 +5,8 @@ import { ObjectProblems } from '../config-problem.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import { indexByLabels } from '../label-index.ts'
 import type { Labels } from '../label-selector.ts'
-import type { Pool } from '../model.ts'
 import { advertisementsOfPool } from '../pool-index.ts'
-import type { BgpAdvertisement } from './bgp-advertisement.ts'
+import type { AdvertisedPool, BgpAdvertisement } from './bgp-advertisement.ts'
 import type { BgpPeer } from './bgp-peer.ts'
 
 type PeerSpec = BgpPeer['spec']
@@ -95,7 +94,7 @@ export function checkCommonRoutes(
   for (const advertisement of checked) {
     const { spec, pools } = advertisement
     /** The first common pool, by earlier advertisement. */
-    const conflicts = new Map<BgpAdvertisement, Pool>()
+    const conflicts = new Map<BgpAdvertisement, AdvertisedPool>()
     for (const pool of pools) {
       for (const other of advertisementsOfPool(checked, pool.name)) {
         if (other === advertisement) break
@@ -131,8 +130,12 @@ const haveSameAttributes = (
   (a.localPref ?? 0) === (b.localPref ?? 0) && (a.asPathPrepend ?? 0) === (b.asPathPrepend ?? 0)
 
 /** Returns true if both announce the same prefixes of a common pool. */
-const isAnnouncedAlike = (pool: Pool, a: BgpAdvertisement, b: BgpAdvertisement): boolean =>
-  pool.ranges.some(({ family }) =>
+const isAnnouncedAlike = (
+  pool: AdvertisedPool,
+  a: BgpAdvertisement,
+  b: BgpAdvertisement,
+): boolean =>
+  pool.families.some((family) =>
     family === 4
       ? a.spec.aggregationLength === b.spec.aggregationLength
       : a.spec.aggregationLengthV6 === b.spec.aggregationLengthV6,
@@ -153,7 +156,7 @@ export function checkEchoMode(
   for (const { name, spec, pools } of advertisements) {
     const listed = spec.peers ?? []
     const problems = new ObjectProblems(`BGPAdvertisement/${name}`, all)
-    for (const pool of pools.filter(({ ranges }) => ranges.some(({ family }) => family === 6))) {
+    for (const pool of pools.filter(({ families }) => families.includes(6))) {
       for (const peer of echoPeers) {
         if (listed.length > 0 && !listed.includes(peer.name)) continue
         const message = `pool ${pool.name} has bgpadvertisement ${name} which references peer ${peer.name} which has bfd echo enabled, which is not possible with IPv6`

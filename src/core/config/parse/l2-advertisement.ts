@@ -1,5 +1,4 @@
 /** Parses and validates L2Advertisements. */
-import { isDeepStrictEqual } from 'node:util'
 import { memoize } from '../../memoize.ts'
 import { ALL_NODES, readAnnotation } from '../annotations.ts'
 import { l2AdvertisementSpec } from '../crd/l2-advertisement.ts'
@@ -21,8 +20,6 @@ export const createL2AdvertisementList = (): AdvertisementList<Parsed, L2Adverti
       ...rules,
       pools: selected === pools ? allNames(pools) : namesOf(selected),
     }),
-    // The results have only the names of the pools.
-    isEquivalent: (a, b) => a.name === b.name && isDeepStrictEqual(a.labels, b.labels),
   })
 
 const namesOf = (pools: readonly Pool[]): readonly string[] => pools.map(({ name }) => name)
