@@ -5,6 +5,7 @@ import { BusyClock, FakeClock, flushPromises } from '../../test/fakes/clock.ts'
 import { FakeCluster } from '../../test/fakes/cluster.ts'
 import type { Resource } from '../ports/cluster.ts'
 import {
+  BFD_PROFILES,
   BGP_ADVERTISEMENTS,
   BGP_PEERS,
   IP_ADDRESS_POOLS,
@@ -131,3 +132,40 @@ test('config-events: a check skips faultless BGPAdvertisements, until another ob
   await create(IP_ADDRESS_POOLS, 'p1', { addresses: ['10.0.1.0/24'] })
   assert.deepEqual(events, ['ConfigurationError b0', 'RoutingLoop wide'])
 })
+
+const ECHO_PEER = { myASN: 1, peerASN: 2, peerAddress: '10.0.0.1', bfdProfile: 'b' }
+
+for (const [resource, spec, expected] of [
+  [BGP_ADVERTISEMENTS, { localPref: 7 }, 'ConfigurationError b'],
+  [BGP_ADVERTISEMENTS, { asPathPrepend: 1 }, 'ConfigurationError b'],
+  [BGP_ADVERTISEMENTS, { aggregationLengthV6: 124 }, 'RoutingLoop b'],
+  [BFD_PROFILES, { echoMode: true }, 'ConfigurationError a'],
+] as const) {
+  test(`config-events: a pool causes a check only after ${Object.keys(spec).join()} is set`, async (t) => {
+    const [cluster, clock] = [new FakeCluster(), new FakeClock()]
+    const ref = (name: string) => ({ namespace: 'n', name })
+    await cluster.create(BGP_PEERS, { metadata: ref('p'), spec: ECHO_PEER })
+    await cluster.create(BFD_PROFILES, { metadata: ref('b') })
+    for (const name of ['a', 'b']) {
+      const ipAddressPools = name === 'b' && resource === BFD_PROFILES ? ['v4'] : ['v6']
+      await cluster.create(BGP_ADVERTISEMENTS, { metadata: ref(name), spec: { ipAddressPools } })
+    }
+    const events: string[] = []
+    recordConfigEvents({ cluster, clock, signal: t.signal }, 'n', ({ metadata }, _, { reason }) => {
+      events.push(`${reason} ${metadata.name}`)
+    })
+    const createPool = async (name: string, range: string) => {
+      await flushPromises()
+      await cluster.create(IP_ADDRESS_POOLS, { metadata: ref(name), spec: { addresses: [range] } })
+      await flushPromises()
+    }
+    await flushPromises()
+    // Each check reads the clock.
+    const now = t.mock.method(clock, 'now')
+    await createPool('v4', '10.1.0.0/24')
+    assert.equal(now.mock.callCount(), 0)
+    await cluster.patch(resource, ref('b'), { spec })
+    await createPool('v6', 'fd00::/120')
+    assert.deepEqual(events, [expected])
+  })
+}

@@ -7,7 +7,11 @@ import { InformerGroup } from '../adapters/kubernetes/informer-group.ts'
 import { delay } from '../adapters/process/delay.ts'
 import { runInSlices } from '../adapters/process/slices.ts'
 import type { Steps } from '../core/steps.ts'
-import { findLoopWarnings, isAggregating } from '../core/admission/advertisement-warnings.ts'
+import {
+  dependsOnPools,
+  findLoopWarnings,
+  isAggregating,
+} from '../core/admission/advertisement-warnings.ts'
 import { findProblems, findWarnings } from '../core/admission/admit.ts'
 import { formatProblem } from '../core/config/config-problem.ts'
 import type { Labels } from '../core/config/label-selector.ts'
@@ -60,15 +64,25 @@ export function recordConfigEvents(
   let [isBusy, isOutdated] = [false, false]
   const informers = new InformerGroup(deps, () => void checkSoon())
   const watch = (resource: Resource) => informers.watchSpecs(resource, { namespace })
+  /** Kinds and keys of the objects because of which the pools matter. Most clusters have none. */
+  const dependent = new Set<string>()
+  const watchDependent = (resource: Resource) =>
+    informers.watchSpecs(resource, { namespace }, (change) => {
+      if (change.kind === 'synced') return
+      const id = `${resource.kind} ${change.key}`
+      if (change.kind === 'upsert' && dependsOnPools(resource.kind, change.object))
+        dependent.add(id)
+      else dependent.delete(id)
+    })
   const [peers, advertisements, profiles, communities, l2Advertisements] = [
     watch(BGP_PEERS),
-    watch(BGP_ADVERTISEMENTS),
-    watch(BFD_PROFILES),
+    watchDependent(BGP_ADVERTISEMENTS),
+    watchDependent(BFD_PROFILES),
     watch(COMMUNITIES),
     watch(L2_ADVERTISEMENTS),
   ]
   // Only BGPAdvertisements have problems with pools, and only they and BGPPeers with nodes.
-  const readsPools = () => advertisements.objects.size > 0
+  const readsPools = () => advertisements.objects.size > 0 && dependent.size > 0
   const pools = informers.watchSpecs(IP_ADDRESS_POOLS, { namespace }, ({ kind }) =>
     kind === 'synced' || readsPools() ? undefined : 'unchanged',
   )

@@ -35,6 +35,16 @@ export function isAggregating(object: unknown): boolean {
   )
 }
 
+/**
+ * Returns false if no pool can give a BGPAdvertisement a problem or a loop warning because of this object
+ * (config/parse/bgp-conflicts.ts). The same holds for the labels of nodes.
+ */
+export function dependsOnPools(kind: string, object: unknown): boolean {
+  if (kind === 'BFDProfile') return PARSERS.BFDProfile(object)?.echoMode === true
+  const { localPref, asPathPrepend } = PARSERS.BGPAdvertisement(object) ?? {}
+  return Boolean(localPref) || Boolean(asPathPrepend) || isAggregating(object)
+}
+
 /** `object`: a BGPAdvertisement. */
 export function findLoopWarnings(object: unknown, pools: readonly Pool[]): string[] {
   const spec = PARSERS.BGPAdvertisement(object)
