@@ -41,10 +41,11 @@ const busyMsOf = (run: Pick<Run, 'usage'>) => totalOf(run, Object.values(PROGRAM
  * that only some windows have, so it is no multiple of the usual window.
  */
 function idleLoadOf(windows: readonly number[], durationMs: number): number {
-  const count = Math.max(1, Math.round(durationMs / WINDOW_MS))
+  // Most longer sums would contain work that happens once, such as a full garbage collection.
+  const count = Math.min(Math.round(durationMs / WINDOW_MS), windows.length / 2 - 1)
   const sumFrom = (start: number) =>
     range(count).reduce((sum, i) => sum + (windows[(start + i) % windows.length] ?? 0), 0)
-  return median(range(windows.length).map(sumFrom))
+  return (median(range(windows.length).map(sumFrom)) * durationMs) / (count * WINDOW_MS)
 }
 
 export class Programs {
