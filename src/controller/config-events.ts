@@ -10,7 +10,7 @@ import type { Steps } from '../core/steps.ts'
 import {
   dependsOnPools,
   findLoopWarnings,
-  isAggregating,
+  mayCauseLoop,
 } from '../core/admission/advertisement-warnings.ts'
 import { findProblems, findWarnings } from '../core/admission/admit.ts'
 import { formatProblem } from '../core/config/config-problem.ts'
@@ -165,7 +165,7 @@ export function recordConfigEvents(
         }
         if (resource === BGP_ADVERTISEMENTS) {
           record('RoutingLoop', findLoopWarnings(object, validPools))
-          if (alone.warnings.length === 0 && !isAggregating(object)) withoutWarnings.add(object)
+          if (alone.warnings.length === 0 && !mayCauseLoop(object)) withoutWarnings.add(object)
         }
       }
     }

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod'
 import type { Pool } from '../config/model.ts'
+import { isAggregating } from '../config/parse/bgp-advertisement.ts'
 import { nameOf } from '../config/parse/object.ts'
 import { selectAdvertisedPools } from '../config/pool-index.ts'
 import { formatList } from '../format-list.ts'
@@ -27,22 +28,17 @@ export function findMissingPools(object: unknown, pools: readonly unknown[]): st
 }
 
 /** Returns false if `findLoopWarnings` finds none, whatever the pools are. */
-export function isAggregating(object: unknown): boolean {
-  const spec = PARSERS.BGPAdvertisement(object)
-  return (
-    !!spec &&
-    (spec.aggregationLength !== ADDRESS_BITS[4] || spec.aggregationLengthV6 !== ADDRESS_BITS[6])
-  )
-}
+export const mayCauseLoop = (object: unknown): boolean =>
+  isAggregating(PARSERS.BGPAdvertisement(object))
 
 /**
- * Returns false if no pool can give a BGPAdvertisement a problem or a loop warning because of this object
- * (config/parse/bgp-conflicts.ts). The same holds for the labels of nodes.
+ * Takes a BGPAdvertisement or a BFDProfile. Unless it returns true for one of them, pools and the labels of nodes cause no
+ * conflict of advertisements (config/parse/bgp-conflicts.ts), and no loop warning.
  */
 export function dependsOnPools(kind: string, object: unknown): boolean {
   if (kind === 'BFDProfile') return PARSERS.BFDProfile(object)?.echoMode === true
-  const { localPref, asPathPrepend } = PARSERS.BGPAdvertisement(object) ?? {}
-  return Boolean(localPref) || Boolean(asPathPrepend) || isAggregating(object)
+  const spec = PARSERS.BGPAdvertisement(object)
+  return Boolean(spec?.localPref) || Boolean(spec?.asPathPrepend) || isAggregating(spec)
 }
 
 /** `object`: a BGPAdvertisement. */

@@ -55,7 +55,7 @@ export class BgpAdvertisementList {
     parse: parseAlone,
     resolve: (parsed, pools) => resolveOnce(parsed, pools, this.#aliases),
     isEquivalent: (a, b, all) =>
-      haveSameItems(familiesOf(a), familiesOf(b)) && !hasAggregation(all),
+      isDeepStrictEqual(toAdvertised(a), toAdvertised(b)) && !hasAggregation(all),
   })
 
   /** `pools` and the result are in order of name. */
@@ -93,19 +93,22 @@ const collect = memoize((all: readonly Resolved[]) => ({
   problems: all.filter(({ problems }) => problems).flatMap(({ problems = [] }) => problems),
 }))
 
-const isAggregating = ({ spec }: Advertisement): boolean =>
-  spec.aggregationLength < 32 || spec.aggregationLengthV6 < 128
+/** Returns whether a route can cover more than one address. */
+export const isAggregating = (spec: Advertisement['spec'] | undefined): boolean =>
+  !!spec && (spec.aggregationLength < ADDRESS_BITS[4] || spec.aggregationLengthV6 < ADDRESS_BITS[6])
+
 /** Such an advertisement depends on the ranges of its pools. */
 const hasAggregation = memoize((all: readonly Parsed[]) =>
-  all.some(({ advertisement }) => isAggregating(advertisement)),
+  all.some(({ advertisement }) => isAggregating(advertisement.spec)),
 )
 
-const familiesOf = ({ ranges }: Pool): readonly Family[] =>
-  ([4, 6] as const).filter((family) => ranges.some((it) => it.family === family))
+/** One object for each pool, however many advertisements select it. */
+const toAdvertised = memoize(({ name, ranges }: Pool): AdvertisedPool => ({
+  name,
+  families: ([4, 6] as const).filter((family) => ranges.some((it) => it.family === family)),
+}))
 /** Advertisements of all pools share one list. */
-const toAdvertised = memoize((pools: readonly Pool[]) =>
-  pools.map((pool): AdvertisedPool => ({ name: pool.name, families: familiesOf(pool) })),
-)
+const listAdvertised = memoize((pools: readonly Pool[]) => pools.map((it) => toAdvertised(it)))
 
 const NO_VALUES: Resolved['values'] = []
 const lastResults = new WeakMap<Parsed, Resolved>()
@@ -183,14 +186,14 @@ function resolve(
     // It may limit how far the route spreads.
     return NO_EXPORT
   })
-  const aggregated = isAggregating(parsed) ? pools : []
+  const aggregated = isAggregating(spec) ? pools : []
   const smallerPools = aggregated.filter((pool) => !checkAggregation(spec, pool, problems))
   // With selectors, the prefix would attract the traffic of other Services.
   const unaggregated = spec.serviceSelectors?.length ? aggregated : smallerPools
   return {
     ...parsed,
     ...toCommunityNumbers(communities),
-    pools: toAdvertised(pools),
+    pools: listAdvertised(pools),
     unaggregatedPools: unaggregated.map(({ name }) => name),
     hasLinkBandwidth: readAnnotation(parsed.annotations, 'bellwether.io/link-bandwidth') ?? false,
   }

@@ -88,7 +88,7 @@ test('config/bgp-conflicts: finds each pair of advertisements that disagree abou
       const disagree = (a: BgpAdvertisement, b: BgpAdvertisement) =>
         a.spec.localPref !== b.spec.localPref &&
         a.spec.aggregationLength === b.spec.aggregationLength &&
-        a.pools.some((pool) => b.pools.some(({ name }) => name === pool.name)) &&
+        a.pools.some((pool) => b.pools.includes(pool)) &&
         haveCommonPeer(a.spec.peers, b.spec.peers) &&
         orAnyNode(objects.nodes).some((node) => selects(a, node) && selects(b, node))
       const expected = advertisements.flatMap((a, index) =>
