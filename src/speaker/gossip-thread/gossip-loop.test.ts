@@ -1,10 +1,11 @@
 /** A lone speaker, with real sockets on the loopback interface. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { candidateChanges } from '../../../test/fakes/address-candidates.ts'
+import { addressCandidates, candidateChanges } from '../../../test/fakes/address-candidates.ts'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { NO_ENCRYPTION } from '../../../test/simulation/gossip/network.ts'
+import { MAX_PREPARED } from '../../core/election/vip-owners.ts'
 import { LAN } from '../../core/memberlist/memberlist-profiles.ts'
 import type { GossipToMain, GossipToPacket } from '../messages/messages.ts'
 import { GossipLoop } from './gossip-loop.ts'
@@ -73,4 +74,20 @@ test('speaker/gossip-loop: the packet thread learns the MACs that speakers publi
   loop.onMain({ kind: 'leave', timeoutMs: 1000 })
   await clock.advance(1000)
   assert.partialDeepStrictEqual(received, { macs: [['02:00:00:00:00:01', '127.0.0.1']] })
+})
+
+test('speaker/gossip-loop: a large first election takes several turns, and ends without a further message', async () => {
+  const { clock, loop, toPacket } = await start()
+  const answered = () => toPacket.flatMap((it) => (it.kind === 'announce' ? it.changed : []))
+  loop.onMain({ kind: 'join', addresses: [] })
+  await flushPromises()
+  const ips = Array.from({ length: 5 * MAX_PREPARED }, (_, i) => `10.1.${i >> 8}.${i & 255}`)
+  loop.onMain({ kind: 'candidates', changes: candidateChanges(addressCandidates(ips, ['a'])) })
+  await flushPromises()
+  const atFirst = answered().length
+  await clock.advance(10)
+  const atLast = new Set(answered().map(({ ip }) => ip)).size
+  loop.onMain({ kind: 'leave', timeoutMs: 1000 })
+  await clock.advance(1000)
+  assert.deepEqual([atFirst, atLast], [0, ips.length])
 })

@@ -44,6 +44,7 @@ function join(): void {
 function elect(): void {
   if (!hasJoined) return
   const now = thread.now()
+  if (eligible && vips.prepare(eligible, now)) return void thread.after(0, elect)
   vips.update(eligible, now)
   publisher.publishElection(now)
 }
