@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
+import { searchOwners } from '../../../test/fakes/owner-views.ts'
 import { service } from '../../../test/fakes/services.ts'
 import type { Endpoint, Service } from '../../core/config/model.ts'
 import type { ProxyRuleResult } from '../../core/diagnosis/proxy-rule-monitor.ts'
@@ -25,14 +26,11 @@ function setUp(owner: string | undefined, resultOf: (ip: string) => ProxyRuleRes
   const monitor: AddressMonitor = new AddressMonitor({
     clock,
     self: 'w1',
-    owners: {
-      all: owner === undefined ? [] : owners,
-      onAddress: (ip) => owners.filter((it) => it.ip === ip),
-    },
+    owners: searchOwners(() => owners),
     table: {
       keys: () => IPS,
       find: (key) => services.get(key),
-      serviceOf: (key) => services.get(key)?.service,
+      homedHere: new Set(),
     },
     check(vips) {
       checked.push(...vips.map(({ ip, checkPort }) => `${ip}:${checkPort}`))

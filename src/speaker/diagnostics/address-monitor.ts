@@ -3,7 +3,6 @@
  * (core/diagnosis/awaited-addresses.ts), and those that others have lost.
  */
 import { sendChanges } from '../../adapters/process/send-changes.ts'
-import { HOME_NODE } from '../../core/config/annotations.ts'
 import { findProxiedPort } from '../../core/config/proxied-ports.ts'
 import { AwaitedAddresses, EVIDENCE_MS } from '../../core/diagnosis/awaited-addresses.ts'
 import { ProxyRuleMonitor, isAnswer } from '../../core/diagnosis/proxy-rule-monitor.ts'
@@ -33,8 +32,8 @@ const TURN_MS = 60_000
 export interface AddressMonitorDeps {
   readonly clock: Clock
   readonly self: string
-  readonly owners: Pick<ReportedOwners, 'all' | 'onAddress'>
-  readonly table: Pick<CandidateTable, 'find' | 'keys' | 'serviceOf'>
+  readonly owners: Pick<ReportedOwners, 'addressesOf' | 'ofService' | 'onAddress'>
+  readonly table: Pick<CandidateTable, 'find' | 'homedHere' | 'keys'>
   readonly evidence: Pick<
     PeerEvidence,
     'requested' | 'canMove' | 'isForwardedElsewhere' | 'isMissingElsewhere' | 'answersOwner'
@@ -215,12 +214,8 @@ export class AddressMonitor {
 
   #check(): void {
     const { clock, owners, evidence, check, self } = this.#deps
-    const own: string[] = []
-    const awaited = new Set<string>()
-    for (const it of oncePerOwner(owners.all)) {
-      if (it.owner === self && it.ip !== own.at(-1)) own.push(it.ip)
-      else if (this.#isAwaited(it)) awaited.add(it.ip)
-    }
+    const own = owners.addressesOf(self)
+    const awaited = this.#findAwaited()
     const isSame = (ip: string) => this.#hasSameTarget(ip)
     this.#isDueSoon = false
     if (this.#firstRound === 'due') this.#firstRound = 'running'
@@ -257,6 +252,15 @@ export class AddressMonitor {
     else this.setResults([])
   }
 
+  #findAwaited(): Set<string> {
+    const { owners, table } = this.#deps
+    const homed = new Set<string>()
+    for (const key of table.homedHere) for (const { ip } of owners.ofService(key)) homed.add(ip)
+    const isAwaited = (ip: string) =>
+      oncePerOwner(owners.onAddress(ip)).some((it) => this.#isAwaited(it))
+    return new Set(homed.values().filter(isAwaited))
+  }
+
   /**
    * With policy Local, a ready pod on this node is enough, and the check would go to the pods of all nodes. An address that has left
    * because of lost rules has its own checks.
@@ -265,8 +269,7 @@ export class AddressMonitor {
     const { owners, table, self } = this.#deps
     if (owner === undefined || owner === self || this.#monitor.unforwarded.has(ip)) return false
     const first = owners.onAddress(ip)[0]?.service ?? key
-    // Each round comes here for all addresses, of which few need a closer look.
-    if (!table.serviceOf(first)?.annotations[HOME_NODE]?.includes(self)) return false
+    if (!table.homedHere.has(first)) return false
     const { service } = table.find(first) ?? {}
     if (service?.externalTrafficPolicy !== 'Cluster') return false
     const parsed = parseIp(ip)

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
+import { searchOwners } from '../../../test/fakes/owner-views.ts'
 import { PODS, service } from '../../../test/fakes/services.ts'
 import type { ProxyRuleResult } from '../../core/diagnosis/proxy-rule-monitor.ts'
 import { PeerEvidence } from '../../core/diagnosis/peer-evidence.ts'
@@ -38,11 +39,9 @@ async function loseRules(
       clock,
       self,
       evidence,
-      owners: { all, onAddress: (ip) => all.filter((it) => it.ip === ip) },
+      owners: searchOwners(() => all),
       table: {
-        serviceOf(key) {
-          return this.find(key)?.service
-        },
+        homedHere: new Set(),
         keys: () => IPS,
         find: (ip) => ({
           service: service('web', { ingress: [ip], namespace: ip }),

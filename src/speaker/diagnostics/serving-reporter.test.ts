@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeClock } from '../../../test/fakes/clock.ts'
+import { searchOwners } from '../../../test/fakes/owner-views.ts'
 import { DUAL, PODS, service } from '../../../test/fakes/services.ts'
 import type { Service } from '../../core/config/model.ts'
 import type { ProxyRuleResult } from '../../core/diagnosis/proxy-rule-monitor.ts'
@@ -29,7 +30,7 @@ async function run(tenants: Record<string, Tenant>) {
     Object.entries(tenants).flatMap(([service, { ingress, owner = 'w1' }]) =>
       ingress.map((ip): OwnerView => ({ service, ip, owner, state: 'owned', why: '' })),
     )
-  const onAddress = (ip: string) => owners().filter((it) => it.ip === ip)
+  const { onAddress } = searchOwners(owners)
   /** Another node forwards each address that it is asked to check. */
   let missing: readonly string[] = []
   const report = createServingReporter(
@@ -47,16 +48,9 @@ async function run(tenants: Record<string, Tenant>) {
   const monitor: AddressMonitor = new AddressMonitor({
     clock,
     self: 'w1',
-    owners: {
-      get all() {
-        return owners()
-      },
-      onAddress,
-    },
+    owners: searchOwners(owners),
     table: {
-      serviceOf(key) {
-        return this.find(key)?.service
-      },
+      homedHere: new Set(),
       keys: () => Object.keys(tenants),
       find: (namespace) =>
         tenants[namespace] && {

@@ -13,6 +13,7 @@ import {
   table,
 } from '../../../test/fakes/candidate-table.ts'
 import { withAddresses } from '../../../test/fakes/services.ts'
+import { HOME_NODE } from '../../core/config/annotations.ts'
 import type { Config, Node } from '../../core/config/model.ts'
 import { CHECKED_ADDRESS_MS, NEW_ADDRESS_MS } from '../../core/election/candidates/new-addresses.ts'
 import { parseIps } from '../../core/net/ip.ts'
@@ -405,4 +406,17 @@ test('speaker/candidate-table: a pod that comes with the policy Local is new, wh
     assert.equal(results.at(-1)?.nodes.length, 2)
     assert.deepEqual(results.at(-1)?.endpointGaps, { w2: 'new' })
   }
+})
+
+test('speaker/candidate-table: knows the Services that store this node as a home node', () => {
+  const it = table()
+  const homedAfter = (home: string | undefined) => {
+    const annotations = home === undefined ? {} : { [HOME_NODE]: home }
+    it.setService('default/a', { ...service('a', '10.0.0.1'), annotations })
+    return it.homedHere.has('default/a')
+  }
+  const homes = ['w1', 'w10', 'w2,w1', undefined, 'w1']
+  assert.deepEqual(homes.map(homedAfter), [true, false, true, false, true])
+  it.setService('default/a', undefined)
+  assert.equal(it.homedHere.size, 0)
 })

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import * as fc from 'fast-check'
+import { searchOwners } from '../../../test/fakes/owner-views.ts'
 import type { OwnerView } from '../messages/messages.ts'
 import { ReportedOwners } from './reported-owners.ts'
 
@@ -9,7 +10,7 @@ const SERVICES = ['a', 'b', 'c']
 
 const view = fc.record({
   service: fc.constantFrom(...SERVICES),
-  owner: fc.constantFrom('w1', 'w1', undefined),
+  owner: fc.constantFrom('w1', 'w1', 'w2', undefined),
   takeover: fc.constantFrom(undefined, 1, 1, 2),
 })
 const report = fc.record({
@@ -35,6 +36,9 @@ test('speaker/reported-owners: a report concerns exactly the Services whose owne
         for (const it of SERVICES) assert.deepEqual(new Set(reported.ofService(it)), listOf(it))
         const announced = reported.all.flatMap(({ service, owner }) => (owner ? service : []))
         assert.deepEqual(reported.announcedServices, new Set(announced))
+        const plain = searchOwners(() => reported.all)
+        for (const node of ['w1', 'w2'])
+          assert.deepEqual(reported.addressesOf(node).sort(), plain.addressesOf(node).sort())
       }
     }),
   )

@@ -7,6 +7,7 @@ export class ReportedOwners {
   readonly #byIp = new Map<string, readonly OwnerView[]>()
   readonly #byService = new Map<string, readonly OwnerView[]>()
   readonly #announced = new Set<string>()
+  readonly #byOwner = new Map<string, Set<string>>()
 
   /** Services that a node announces. Always the same object. */
   get announcedServices(): ReadonlySet<string> {
@@ -22,6 +23,11 @@ export class ReportedOwners {
   /** Returns the owner for each Service on the address. */
   onAddress(ip: string): readonly OwnerView[] {
     return this.#byIp.get(ip) ?? []
+  }
+
+  /** Returns the addresses that the node owns, for any of their Services. */
+  addressesOf(node: string): string[] {
+    return [...(this.#byOwner.get(node) ?? [])]
   }
 
   /** Returns the owner of each address of the Service. */
@@ -47,11 +53,23 @@ export class ReportedOwners {
         replace(service)
         services.add(service)
       }
+      this.#indexOwners(ip, owners)
       if (owners.length > 0) this.#byIp.set(ip, owners)
       else this.#byIp.delete(ip)
     }
     for (const service of services) this.#update(service)
     return services
+  }
+
+  /** An address keeps its place while its owner stays: checks visit them in turn. */
+  #indexOwners(ip: string, owners: readonly OwnerView[]): void {
+    const nodes = nodesOf(owners)
+    for (const node of nodes) this.#byOwner.getOrInsertComputed(node, () => new Set()).add(ip)
+    for (const node of nodesOf(this.onAddress(ip)).difference(nodes)) {
+      const ips = this.#byOwner.get(node)
+      ips?.delete(ip)
+      if (ips?.size === 0) this.#byOwner.delete(node)
+    }
   }
 
   #update(service: string): void {
@@ -61,6 +79,9 @@ export class ReportedOwners {
     else this.#announced.delete(service)
   }
 }
+
+const nodesOf = (owners: readonly OwnerView[]): Set<string> =>
+  new Set(owners.flatMap(({ owner }) => owner ?? []))
 
 /** Each message has its own copy of a takeover. */
 const isSameReport = (a: OwnerView, b: OwnerView | undefined): boolean =>

@@ -8,7 +8,7 @@ import { allRangesOf, poolsAt } from '../../core/config/pool-index.ts'
 import { Counts } from '../../core/counts.ts'
 import { addressKey } from '../../core/election/candidates/node-index.ts'
 import { announcesClass, withPermittedPools } from '../../core/election/candidates/other-classes.ts'
-import { mayUsePools } from '../../core/election/candidates/service-addresses.ts'
+import { mayUsePools, storedHomesOf } from '../../core/election/candidates/service-addresses.ts'
 import { commonPorts, portsOf } from '../../core/ipam/sharing.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { listFewIps } from '../../core/net/sorted-ranges.ts'
@@ -28,6 +28,7 @@ const UNREAD = { labels: {}, annotations: {} } as const
 
 export class ServiceTable {
   readonly endpoints = new ServiceEndpoints()
+  readonly #self: string
   readonly #loadBalancerClass: string | undefined
   readonly #services = new Map<string, Service>()
   readonly #loadBalancers = new Map<string, Service>()
@@ -35,9 +36,11 @@ export class ServiceTable {
   readonly #byAddress = new Map<string, Service[]>()
   /** Numbers of the Services of others, by address. */
   readonly #othersAt = new Counts()
+  readonly #homedHere = new Set<string>()
 
-  /** Undefined: Services without a class are ours. */
-  constructor(loadBalancerClass: string | undefined) {
+  /** `self`: name of this node. `loadBalancerClass` undefined: Services without a class are ours. */
+  constructor(self: string, loadBalancerClass: string | undefined) {
+    this.#self = self
     this.#loadBalancerClass = loadBalancerClass
   }
 
@@ -49,6 +52,11 @@ export class ServiceTable {
   /** Those of type LoadBalancer, and others that still have an address. Most Services of a cluster are neither. */
   get loadBalancers(): ReadonlyMap<string, Service> {
     return this.#loadBalancers
+  }
+
+  /** Keys of the load balancers that store this node as a home node. */
+  get homedHere(): ReadonlySet<string> {
+    return this.#homedHere
   }
 
   isOurs({ loadBalancerClass }: Service): boolean {
@@ -64,6 +72,8 @@ export class ServiceTable {
     else this.#services.delete(key)
     if (isLoadBalancer) this.#loadBalancers.set(key, service)
     else this.#loadBalancers.delete(key)
+    if (isLoadBalancer && storedHomesOf(service).includes(this.#self)) this.#homedHere.add(key)
+    else this.#homedHere.delete(key)
   }
 
   #index(service: Service, change: 1 | -1): void {
