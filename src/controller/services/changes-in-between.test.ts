@@ -5,7 +5,7 @@ import type { TestContext } from 'node:test'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeController } from '../../../test/fakes/controller.ts'
 import { ALLOW_SHARED_IP, PREVIOUS_ADDRESSES } from '../../core/config/annotations.ts'
-import { MAX_IN_A_ROW } from './pass-order.ts'
+import { MAX_IN_A_ROW, MAX_SHORT_PASS } from './pass-order.ts'
 import { ServiceDecisions } from './service-decisions.ts'
 
 const BUSY = Array.from({ length: 3 * MAX_IN_A_ROW }, (_, i) => `busy${1000 + i}`)
@@ -18,6 +18,7 @@ async function startLongPass(
   t: TestContext,
   range: string,
   prepare: (it: FakeController) => Promise<void>,
+  busy = BUSY,
 ) {
   const it = new FakeController()
   for (const name of ['d', 'other', 'busy']) await it.namespace(name)
@@ -26,7 +27,7 @@ async function startLongPass(
     addresses: ['10.9.0.0/32'],
     serviceAllocation: { namespaceSelectors: [{ matchLabels: { busy: 'yes' } }] },
   })
-  for (const name of BUSY) await it.service(name, {}, { namespace: 'busy' })
+  for (const name of busy) await it.service(name, {}, { namespace: 'busy' })
   await prepare(it)
   it.start()
   await it.waitUntilIdle()
@@ -38,7 +39,7 @@ async function startLongPass(
   await flushPromises()
   const isEarly = (key: string) => {
     const keys = mock.calls.map(({ arguments: [{ service }], result }) => result && service.key)
-    return keys.slice(0, keys.indexOf(`busy/${BUSY.at(-1)}`)).includes(key)
+    return keys.slice(0, keys.indexOf(`busy/${busy.at(-1)}`)).includes(key)
   }
   return { it, isEarly }
 }
@@ -48,6 +49,14 @@ test('controller/changes-in-between: a Service gets the address that it now requ
   await it.service('web', { loadBalancerIP: '10.0.0.9' })
   await it.waitUntilIdle()
   assert.deepEqual((await it.addresses())['web'], ['10.0.0.9'])
+  assert.ok(isEarly('d/web'))
+})
+
+test('controller/changes-in-between: a new Service does not wait for some dozen others either', async (t) => {
+  const busy = BUSY.slice(0, 3 * MAX_SHORT_PASS)
+  const { it, isEarly } = await startLongPass(t, '10.0.0.0/24', () => Promise.resolve(), busy)
+  await it.service('web')
+  await it.waitUntilIdle()
   assert.ok(isEarly('d/web'))
 })
 

@@ -19,7 +19,9 @@ import { SERVICES_PER_STEP } from './waiting-services.ts'
  * Lease: after so many rounds, other work comes first.
  */
 const MAX_ROUNDS = 10
-/** A pass with more Services is long, and a namespace that lacks more addresses overtakes no other. */
+/** A pass with more Services is long: others can come in between. After a start, one decision takes over 1 ms. */
+export const MAX_SHORT_PASS = 25
+/** A namespace that lacks more addresses overtakes no other. */
 export const MAX_IN_A_ROW = 100
 /** Between two interruptions, so that no stream of changes keeps a pass from its end. */
 const MIN_STEPS = 10
@@ -63,7 +65,7 @@ export class Pass {
   *run(batch: Batch): Steps<boolean> {
     const { allocator, changed, decisions } = this.#deps
     const { records, now } = batch
-    if (records.length > MAX_IN_A_ROW) yield* this.#convergeMany(batch)
+    if (records.length > MAX_SHORT_PASS) yield* this.#convergeMany(batch)
     else yield* this.#convergeEach(formerFirst(allocator, records, now), now)
     let round = 0
     for (let freed; round < MAX_ROUNDS && (freed = allocator.takeFreed()); round++) {
