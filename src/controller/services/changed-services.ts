@@ -1,4 +1,5 @@
 /** Services that the next pass decides about: those that have changed, or that a change of pools or namespaces concerns. */
+import { familiesOf } from '../../core/ipam/address-request.ts'
 import { affectedByPools } from '../../core/ipam/affected-services.ts'
 import type { PoolChange } from '../../core/ipam/affected-services.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
@@ -32,6 +33,15 @@ export class ChangedServices {
   /** The namespace is new, or has other labels. */
   addNamespace(name: string): void {
     if (this.#selecting.size > 0) this.#add((it) => it.service.namespace === name)
+  }
+
+  /** Call it when Services may combine pools, or no longer. `isSettled`: as for `affectedByPools`. */
+  addCombining(isSettled: (key: string) => boolean): void {
+    this.#add(({ service }) => {
+      const { key, type, ips } = service
+      const needsNoOther = ips.length === 1 && familiesOf(service).length === 1 && isSettled(key)
+      return type === 'LoadBalancer' && !needsNoOther
+    })
   }
 
   /** Call it after each change of the allocator's pools. `isSettled`: as for `affectedByPools`. */
