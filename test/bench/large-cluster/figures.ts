@@ -15,8 +15,9 @@ export interface Figure {
   readonly longestTurnMs?: number
 }
 
-const MAX_RUNS = 12
-/** A step that takes longer stands out from the noise without further runs. */
+const MAX_RUNS = 11
+const MIN_RUNS = 3
+/** After this time, `MIN_RUNS` are enough. */
 const BUDGET_MS = 2000
 
 /** Prints at once: the process may not reach its end. */
@@ -25,18 +26,20 @@ export const report = (figure: Figure): void => console.log(JSON.stringify(figur
 export const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[(values.length - 1) >> 1] ?? NaN
 
-/** Returns the results of several runs. The first one only warms up, unless there is no time for another. */
+/** Returns the results of several runs after a warm-up. Both sizes need that: the first run includes the compiler's time. */
 export async function repeat<T>(
   run: (count: number) => Promise<T>,
   msOf: (result: T) => number,
 ): Promise<readonly T[]> {
+  await run(0)
   const results: T[] = []
-  for (let spentMs = 0; results.length < MAX_RUNS && spentMs < BUDGET_MS;) {
-    const result = await run(results.length)
+  let spentMs = 0
+  while (results.length < (spentMs < BUDGET_MS ? MAX_RUNS : MIN_RUNS)) {
+    const result = await run(1 + results.length)
     results.push(result)
     spentMs += msOf(result)
   }
-  return results.length > 1 ? results.slice(1) : results
+  return results
 }
 
 /** Reports the median of the times that `run` returns. */
