@@ -55,7 +55,9 @@ export class PeerNodes extends EventEmitter<PeerEvents> {
 
   /** True if gossip has no other member. */
   get isAlone(): boolean {
-    return [...this.#records].every(([node, { member }]) => !member || node === this.#deps.self)
+    return this.#records
+      .entries()
+      .every(([node, { member }]) => !member || node === this.#deps.self)
   }
 
   /** Returns the inputs of a plan that depend on the members. */

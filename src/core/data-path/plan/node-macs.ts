@@ -23,6 +23,7 @@ export class NodeMacs {
   readonly #macs = new Map<string, { readonly address: string; readonly leftAt?: number }>()
   /** The last known node of each MAC. The Node of a dead machine can be deleted before its connections count as lost. */
   #namesByMac: ReadonlyMap<string, string | undefined> = new Map()
+  #macsByName: ReadonlyMap<string | undefined, readonly string[]> = new Map()
 
   constructor(nodes: NodeAddresses) {
     this.#nodes = nodes
@@ -52,11 +53,12 @@ export class NodeMacs {
     this.#namesByMac = new Map(
       [...this.#macs].map(([mac, it]) => [mac, names.get(it.address) ?? this.#namesByMac.get(mac)]),
     )
+    this.#macsByName = Map.groupBy(this.#macs.keys(), (mac) => this.#namesByMac.get(mac))
   }
 
   /** Returns the MACs as of the last `expire`, which precedes each table. */
   macsOf(node: string): string[] {
-    return [...this.#namesByMac].flatMap(([mac, name]) => (name === node ? mac : []))
+    return [...(this.#macsByName.get(node) ?? [])]
   }
 
   /** Returns the address to which a packet goes back, for each MAC. `subnets`: of this node. */
