@@ -52,6 +52,7 @@ export class NewAddresses {
   of(service: Service, endpoints: readonly Endpoint[]): ReadonlyMap<string, number | undefined> {
     const { key, ips } = service
     const found = new Map<string, number | undefined>()
+    if (this.nextDeadline === Infinity) return found
     for (const ip of ips) {
       const text = formatIp(ip)
       const first = this.#checked.has(`${key} ${text}`)

@@ -38,6 +38,14 @@ export class NewEndpoints {
     return new Set(pending.map(([node]) => node))
   }
 
+  /** As `update`, but forgets a Service without new endpoints. Before its next change, `update` must get the old ones again. */
+  settle(service: string, endpoints: readonly Endpoint[], now: number): ReadonlySet<string> {
+    if (!this.#newUntil.has(service)) return NO_NODES
+    const nodes = this.update(service, endpoints, now)
+    if (nodes.size === 0) this.#newUntil.delete(service)
+    return nodes
+  }
+
   /** Returns the Services that need an `update` although their endpoints have not changed. */
   due(now: number): readonly string[] {
     return this.#deadlines.takeDue(now)

@@ -13,6 +13,7 @@ import {
 import { anySelectorMatches } from '../../config/label-selector.ts'
 import type { Config, L2Advertisement, Pool, Service } from '../../config/model.ts'
 import { advertisementsOfPool, allRangesOf, poolsAt } from '../../config/pool-index.ts'
+import { memoizeLatest } from '../../memoize.ts'
 import { sameIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { indexRanges } from '../../net/sorted-ranges.ts'
@@ -60,11 +61,13 @@ export function addressesOf(
   return ips.map((ip) => {
     const pool = commonPool ?? findPool([ip], config, recorded) ?? fallback
     const advertisements = pool ? findAdvertisements(service, pool, config) : []
+    const { home, spread } = storedHomeOf(service, ip)
     return {
       ip,
       pool,
       advertisements,
-      ...storedHomeOf(service, ip),
+      home,
+      spread,
       prefersPods,
       allNodes: !pool?.forbidsAllNodes && advertisements.some((it) => allNodes ?? it.allNodes),
       egress: egress && !pool?.forbidsEgress,
@@ -73,8 +76,17 @@ export function addressesOf(
 }
 
 /** Returns one home node, one for each address of a family, or none. */
-export const storedHomesOf = ({ annotations }: Pick<Service, 'annotations'>): readonly string[] =>
-  readAnnotation(annotations, HOME_NODE) ?? []
+export function storedHomesOf({ annotations }: Pick<Service, 'annotations'>): readonly string[] {
+  const text = annotations[HOME_NODE]
+  if (text === undefined) return []
+  return text.length > MAX_NAME_LENGTH ? parseHomes(text) : parseShortHomes(text)
+}
+
+const MAX_NAME_LENGTH = 253
+const parseHomes = (text: string): readonly string[] =>
+  readAnnotation({ [HOME_NODE]: text }, HOME_NODE) ?? []
+/** Thousands of Services name the same few nodes, and each evaluation reads them several times. */
+const parseShortHomes = memoizeLatest(1000, parseHomes)
 
 /** Returns the only home node of the Service if it has replaced another one. */
 export function findNewHome(before: Service, after: Service): string | undefined {
@@ -97,14 +109,13 @@ export interface PoolAddresses extends Pick<ServiceAddress, 'pool' | 'advertisem
 }
 
 export const groupByPool = (addresses: readonly ServiceAddress[]): PoolAddresses[] =>
-  Array.from(
-    Map.groupBy(addresses, ({ pool }) => pool),
-    ([pool, addresses]) => ({
+  addresses
+    .filter(({ pool }, i) => addresses.findIndex((it) => it.pool === pool) === i)
+    .map(({ pool, advertisements }) => ({
       pool,
-      advertisements: addresses[0]?.advertisements ?? [],
-      addresses,
-    }),
-  )
+      advertisements,
+      addresses: addresses.filter((it) => it.pool === pool),
+    }))
 
 /** Returns each pool once; undefined if an address is in no pool. */
 export function poolsOf(addresses: readonly ServiceAddress[]): readonly Pool[] | undefined {
