@@ -35,6 +35,7 @@ test('election/first-election: in parts, it has no effect before its end, and th
     let members = currentMembers(nodes)
     setAllCandidates(inParts, all)
     assert.ok(inParts.prepare(members, 0))
+    assert.ok(inParts.awaitsReturn, 'the other addresses may return')
     for (const it of pauses) {
       const { vips, send } = inParts.takeEffects()
       assert.deepEqual([vips?.changed ?? [], send], [[], []])

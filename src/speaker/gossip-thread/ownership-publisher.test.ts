@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setAllCandidates } from '../../../test/fakes/address-candidates.ts'
+import { addressCandidates, setAllCandidates } from '../../../test/fakes/address-candidates.ts'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { BusyClock, FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
-import { VipOwners } from '../../core/election/vip-owners.ts'
+import { MAX_PREPARED, VipOwners } from '../../core/election/vip-owners.ts'
 import type { AnnounceMessage, GossipToMain } from '../messages/messages.ts'
 import { OwnershipPublisher } from './ownership-publisher.ts'
 
@@ -154,4 +154,25 @@ test('speaker/ownership-publisher: describes all owners in slices, without an ad
   publishAddresses(4)
   await clock.advance(1000)
   assert.deepEqual(answers(), [4, 4])
+})
+
+test('speaker/ownership-publisher: reports no owner between the parts of the first election', async () => {
+  const clock = new FakeClock()
+  const { vips, publisher, ownerReports } = setUp(clock)
+  const ips = Array.from({ length: 4 * MAX_PREPARED }, (_, i) => `10.1.${i >> 8}.${i & 255}`)
+  // The first address is gone for one part, which marks it for a report.
+  for (const present of [ips, ips.slice(1), ips]) {
+    setAllCandidates(vips, addressCandidates(present, ['a']))
+    assert.ok(vips.prepare(ALONE, 0))
+  }
+  publisher.publish()
+  await clock.advance(1000)
+  assert.deepEqual(ownerReports(), [])
+  vips.update(ALONE, 0)
+  publisher.publish()
+  await clock.advance(1000)
+  assert.deepEqual(
+    ownerReports().map(({ changes }) => changes.length),
+    [ips.length],
+  )
 })

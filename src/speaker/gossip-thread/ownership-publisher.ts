@@ -125,6 +125,8 @@ export class OwnershipPublisher {
 
   /** Resolves when the main thread has processed the report. */
   async #reportOwners(): Promise<void> {
+    // The first report must have all addresses.
+    if (this.#vips.isPreparing) return
     const owners = new Map<string, AddressOwners>()
     for (let left = this.#vips.reports.ownerChangeCount; left > 0; left -= MAX_ADDRESSES_PER_TURN) {
       for (const it of this.#vips.reports.takeOwnerChanges(MAX_ADDRESSES_PER_TURN))
