@@ -122,3 +122,23 @@ for (const [what, spec, annotations] of [
     assert.deepEqual([holder, web], [['10.0.1.0'], ['10.0.0.0']])
   })
 }
+
+test('controller/changes-in-between: an address that a long pass frees goes to a waiting Service, not to a new one', async (t) => {
+  const it = new FakeController()
+  await it.namespace('d')
+  await it.pool('lan', { addresses: ['10.0.0.0/32'] })
+  const others = BUSY.slice(0, 3 * MAX_SHORT_PASS)
+  await it.service('a-holder')
+  await it.service('waiting')
+  it.start()
+  await it.waitUntilIdle()
+  const now = it.clock.now.bind(it.clock)
+  let elapsedMs = 0
+  t.mock.method(it.clock, 'now', () => now() + elapsedMs++)
+  const unserved = { type: 'ClusterIP' }
+  await Promise.all(['a-holder', ...others].map((name) => it.service(name, unserved)))
+  await flushPromises()
+  await it.service('new')
+  await it.waitUntilIdle()
+  assert.partialDeepStrictEqual(await it.addresses(), { waiting: ['10.0.0.0'] })
+})

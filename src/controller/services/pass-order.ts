@@ -127,9 +127,11 @@ export class Pass {
       const batch = yield* this.#deps.takeChanges()
       if (!batch) continue
       const first = yield* this.#addClaims(batch)
+      // What the pass has freed so far belongs to those that have waited.
+      const offered = first.length > 0 ? yield* this.#offerFreed(batch.now) : 0
       const ordered = formerFirst(this.#deps.allocator, first, batch.now)
       yield* this.#convergeEach(ordered, batch.now, (it) => this.#permitsAhead(it))
-      stepsLeft = Math.max(MIN_STEPS, first.length + (yield* this.#offerFreed(batch.now)))
+      stepsLeft = Math.max(MIN_STEPS, offered + first.length + (yield* this.#offerFreed(batch.now)))
     }
   }
 
