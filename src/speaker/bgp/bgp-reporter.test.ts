@@ -105,3 +105,22 @@ test('speaker/bgp-reporter: publishes the first sessions at once, and later chan
     [false, true],
   )
 })
+
+test('speaker/bgp-reporter: an address is withdrawn only if no Service has it after the change', () => {
+  const { reporter } = setUp()
+  const change = (ipsOf: Record<string, string[]>) =>
+    reporter.changeAnnounced(
+      new Map(
+        Object.entries(ipsOf).map(([key, ips]) => [
+          key,
+          ips[0] ? { peers: ['p'], ips } : undefined,
+        ]),
+      ),
+    )
+  assert.deepEqual(change({ a: ['10.0.0.1'], b: ['10.0.0.1', 'fd00::1'] }), [])
+  assert.deepEqual(change({ b: [] }), ['fd00::1'])
+  assert.deepEqual(change({ a: [], b: ['10.0.0.1'] }), [])
+  assert.ok(reporter.announces('10.0.0.1'))
+  assert.deepEqual(change({ b: ['10.0.0.2'] }), ['10.0.0.1'])
+  assert.ok(!reporter.announces('10.0.0.1'))
+})

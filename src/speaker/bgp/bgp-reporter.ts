@@ -9,6 +9,7 @@ import { applyRouteChanges } from '../../core/bgp/route-table.ts'
 import type { BgpSessionState } from '../../core/config/crd/configuration-state.ts'
 import { AnnouncedAddresses } from '../../core/net/announced-addresses.ts'
 import type { AnnouncedAddress } from '../../core/net/announced-addresses.ts'
+import { Counts } from '../../core/counts.ts'
 import { ADDRESS_BITS } from '../../core/net/ip.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { RecordEvent } from '../kubernetes/service-reporter.ts'
@@ -32,6 +33,8 @@ export class BgpReporter {
   readonly #outputs: BgpReporterOutputs
   #writeStatuses: ((changes: AnnouncementChanges) => void) | undefined
   readonly #announced = new Map<string, BgpAnnouncement>()
+  /** Number of those Services, by address. */
+  readonly #services = new Counts()
   readonly #addresses = new AnnouncedAddresses()
   /** Services of `#announced` without an event: no session carries their routes yet. */
   readonly #waiting = new Set<string>()
@@ -70,9 +73,20 @@ export class BgpReporter {
     this.#aggregates = applyRouteChanges(this.#aggregates, new Map(ofAggregates))
   }
 
-  changeAnnounced(changes: AnnouncementChanges): void {
+  announces(ip: string): boolean {
+    return this.#services.get(ip) > 0
+  }
+
+  /** Returns the addresses that this node no longer announces. */
+  changeAnnounced(changes: AnnouncementChanges): string[] {
+    const former = new Set<string>()
     for (const [service, announcement] of changes) {
       const before = this.#announced.get(service)
+      for (const ip of announcement?.ips ?? []) this.#services.add(ip, 1)
+      for (const ip of before?.ips ?? []) {
+        this.#services.add(ip, -1)
+        if (!this.announces(ip)) former.add(ip)
+      }
       this.#addresses.set(service, announcement?.ips ?? [])
       if (announcement) {
         if (!before) this.#waiting.add(service)
@@ -82,6 +96,7 @@ export class BgpReporter {
     this.#recordAssigned(changes.keys().filter((it) => this.#waiting.has(it)))
     if (this.#announced.size > 0) this.#writeStatuses ??= this.#outputs.startStatusWriter()
     this.#writeStatuses?.(changes)
+    return [...former].filter((ip) => !this.announces(ip))
   }
 
   /** Takes all sessions of this node. */

@@ -11,11 +11,19 @@ const [A, B, C] = ['192.0.2.1', '192.0.2.2', '192.0.2.3']
 function setUp() {
   const clock = new FakeClock()
   const sent: string[] = []
-  const state = { all: [A, B], served: [A, B], isOpen: true, hasNeighbor: true, lists: 0 }
+  const state = {
+    all: [A, B],
+    served: [A, B],
+    routed: [] as string[],
+    isOpen: true,
+    hasNeighbor: true,
+    lists: 0,
+  }
   const notices = new Notices({
     clock,
     log: { warn: (event) => assert.fail(event) },
     findAddresses: () => ({ all: new Set(state.all), served: state.served }),
+    isRouted: (ip) => state.routed.includes(ip),
     findNeighbor: () => (state.hasNeighbor ? '192.0.2.200' : undefined),
     listConnections(ips) {
       state.lists++
@@ -24,8 +32,8 @@ function setUp() {
     sendAcks: (acks) => sent.push(...acks.map((it) => formatIpBytes(it.connection.address))),
   })
   /** Returns the addresses of the notices in this time. */
-  const sentIn = async (ms: number) => {
-    notices.setChanged()
+  const sentIn = async (ms: number, withdrawn?: string[]) => {
+    notices.setChanged(withdrawn)
     await clock.advance(0)
     await clock.advance(ms)
     return sent.splice(0)
@@ -90,4 +98,14 @@ test('speaker/notices: a speaker that stops sends those of all addresses', async
   const { clock, notices, sentIn } = setUp()
   void notices.sendForAll(clock, { isLast: true })
   assert.deepEqual(await sentIn(600_000), [A, B])
+})
+
+test('speaker/notices: an address gets them when this node serves it by neither protocol', async () => {
+  const { state, sentIn } = setUp()
+  Object.assign(state, { all: [A, B, C], routed: [A, B, C] })
+  assert.deepEqual(await sentIn(1000), [])
+  Object.assign(state, { served: [B], routed: [A, C] })
+  assert.deepEqual(await sentIn(1000, [B]), [])
+  state.routed = [A]
+  assert.deepEqual(await sentIn(1000, [C]), [C])
 })

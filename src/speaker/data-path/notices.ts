@@ -46,12 +46,14 @@ export interface NoticesDeps
   readonly log: Pick<Log, 'warn'>
   /**
    * Returns the addresses with connection forwarding, and those of them whose new connections come
-   * to this node. These may repeat, and are cheapest to compare if they keep their order.
+   * to this node by layer 2. These may repeat, and are cheapest to compare if they keep their order.
    */
   readonly findAddresses: () => {
     readonly all: Pick<ReadonlySet<string>, 'has' | 'keys'>
     readonly served: readonly string[]
   }
+  /** Returns whether this node announces the address by BGP. */
+  readonly isRouted: (ip: string) => boolean
   /** Returns the address of the node that gets the notices for this one. */
   readonly findNeighbor: (ip: string) => string | undefined
 }
@@ -85,14 +87,20 @@ export class Notices {
 
   /**
    * Schedules notices if an address has left this node. Call it when the result of `findAddresses`
-   * may have changed.
+   * may have changed. `withdrawn`: this node no longer announces these by BGP.
    */
-  setChanged(): void {
-    const { all, served } = this.#deps.findAddresses()
-    if (all.keys().next().done) return
+  setChanged(withdrawn: readonly string[] = []): void {
+    const { findAddresses, isRouted } = this.#deps
+    const { all, served } = findAddresses()
+    if (!this.#lastServed && all.keys().next().done) return
     const before = this.#lastServed ?? [...all.keys()]
     const [start, end] = countCommonEnds(before, served)
-    const lost = new Set(before.slice(start, before.length - end).concat(this.#unused))
+    const lost = new Set(
+      before
+        .slice(start, before.length - end)
+        .concat(withdrawn, this.#unused)
+        .filter((ip) => !isRouted(ip)),
+    )
     if (lost.size > 0) served.forEach((ip) => lost.delete(ip))
     this.#lastServed = served
     const unused = [...lost].filter((ip) => !all.has(ip))
@@ -119,8 +127,11 @@ export class Notices {
   }
 
   async #sendForMoved(): Promise<void> {
-    const { all, served } = this.#deps.findAddresses()
-    const moved = new Set(all.keys()).difference(new Set(served))
+    const { findAddresses, isRouted } = this.#deps
+    const { all, served } = findAddresses()
+    const moved = new Set<string>()
+    for (const ip of all.keys()) if (!isRouted(ip)) moved.add(ip)
+    for (const ip of served) moved.delete(ip)
     if (moved.size > 0 && (await this.#send(this.#deps.clock, moved)))
       this.#timer.setDelay(REFRESH_MS)
   }

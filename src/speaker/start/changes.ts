@@ -92,6 +92,8 @@ interface FromFeatures {
   layer2Announced: [service: string]
   /** This node advertises other routes than before. Undefined: it no longer announces the Service. */
   bgpAnnounced: [changed: ReadonlyMap<string, { readonly ips: readonly string[] } | undefined>]
+  /** Follows it, if this node no longer announces some addresses for any Service. */
+  bgpWithdrawn: [ips: readonly string[]]
   /** The reasons why BGP does not announce these Services may have changed. */
   bgpEvaluated: [services: ReadonlySet<string>]
   /** The BGP objects in use have changed. */

@@ -1,6 +1,5 @@
 /** Connects the tickle ACKs for moved connections (core/data-path/rules/tickle-acks.ts): both the notices, and the ACKs for a dead node. */
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
-import { listIps } from '../../core/net/announced-addresses.ts'
 import type { BgpReporter } from '../bgp/bgp-reporter.ts'
 import type { ForwardingView } from '../data-path/forwarding-view.ts'
 import { LostNodes } from '../data-path/lost-nodes.ts'
@@ -12,7 +11,7 @@ import type { MainContext } from './context.ts'
 interface Features {
   readonly filter: ConnectionFilter
   readonly view: ForwardingView
-  readonly bgp: Pick<BgpReporter, 'sortedAddresses'>
+  readonly bgp: Pick<BgpReporter, 'announces'>
   readonly tickler: Tickler
 }
 
@@ -26,27 +25,19 @@ export function startTickleAcks(
     clock,
     log,
     sendAcks: host.sendAcks,
-    findAddresses: () => ({
-      all: view.addresses,
-      served: view.served.concat(listIps(bgp.sortedAddresses)),
-    }),
+    findAddresses: () => ({ all: view.addresses, served: view.served }),
+    isRouted: (ip) => bgp.announces(ip),
     findNeighbor: (ip) => view.findNeighbor(ip),
   })
   const lostNodes = new LostNodes(clock, (node, isRevoked) => {
     const connections = filter.listConnectionsOfNode(view.macsOf(node))
     void tickler.tickle({ cause: { node }, connections, isRevoked })
   })
-  let announced: unknown
-  function onBgpAnnounced(): void {
-    // Most changes of routes keep the addresses, and the comparison passes over all of them.
-    if (announced !== bgp.sortedAddresses) notices.setChanged()
-    announced = bgp.sortedAddresses
-  }
 
   changes
     // It follows each table, and so each move in layer 2. The first one shows that the connection filter runs.
     .on('forwardingTraits', () => notices.setChanged())
-    .once('forwardingTraits', () => changes.on('bgpAnnounced', onBgpAnnounced))
+    .once('forwardingTraits', () => changes.on('bgpWithdrawn', (ips) => notices.setChanged(ips)))
     .on('deadNodes', ({ nodes }) => lostNodes.setDeadNodes(nodes))
   return notices
 }

@@ -46,6 +46,7 @@ export function sendNotices({ vips, addressesOf }: Network): Promise<void> {
     log: { warn: (event, fields) => assert.fail(`${event}: ${inspect(fields)}`) },
     sendAcks: sendAcksOn('b'),
     findAddresses: () => ({ all: new Set(vips), served: [] }),
+    isRouted: () => false,
     findNeighbor: (ip) => addressesOf('a')[vips.indexOf(ip)],
   }).sendForAll(systemClock, { isLast: true })
 }
