@@ -1,6 +1,6 @@
 /** Services that the next pass decides about: those that have changed, or that a change of pools or namespaces concerns. */
 import { familiesOf } from '../../core/ipam/address-request.ts'
-import { affectedByPools } from '../../core/ipam/affected-services.ts'
+import { affectedByPools, mayUseOne } from '../../core/ipam/affected-services.ts'
 import type { PoolChange } from '../../core/ipam/affected-services.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import type { ServiceRecord, ServiceRecords } from './service-records.ts'
@@ -30,9 +30,15 @@ export class ChangedServices {
     this.#isAll = true
   }
 
-  /** The namespace is new, or has other labels. */
+  /** The namespace is new, or has other labels. A settled Service only needs its pool to go on selecting it. */
   addNamespace(name: string): void {
-    if (this.#selecting.size > 0) this.#add((it) => it.service.namespace === name)
+    if (this.#selecting.size === 0) return
+    const allocator = this.#allocator
+    this.#add(({ service, solePool = '' }) => {
+      if (service.namespace !== name) return false
+      const pool = allocator.pools.get(solePool)
+      return !pool || !mayUseOne(allocator, service, [pool])
+    })
   }
 
   /** Call it when Services may combine pools, or no longer. `isSettled`: as for `affectedByPools`. */

@@ -4,7 +4,15 @@ import { test } from 'node:test'
 import type { TestContext } from 'node:test'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeController, startController } from '../../../test/fakes/controller.ts'
-import { ADDRESS_POOL, ALLOW_SHARED_IP, PREVIOUS_ADDRESSES } from '../../core/config/annotations.ts'
+import {
+  ADDRESS_COUNT,
+  ADDRESS_POOL,
+  ALLOW_EGRESS,
+  ALLOW_SHARED_IP,
+  EGRESS,
+  MAX_COUNT,
+  PREVIOUS_ADDRESSES,
+} from '../../core/config/annotations.ts'
 import { MAX_NAMED_POOLS } from '../../core/ipam/candidate-pools.ts'
 import { IP_ADDRESS_POOLS } from '../../ports/resources.ts'
 import { ServiceDecisions } from './service-decisions.ts'
@@ -61,6 +69,8 @@ test('controller/many-tenants: a change concerns only the Services of its tenant
   await it.namespace('empty')
   assert.deepEqual(await decided(), [])
   await it.namespace('t2', { tenant: 't2', more: 'label' })
+  assert.deepEqual(await decided(), ['t2/b2'], 'the pool still selects a2')
+  await it.namespace('t2', { tenant: 'another' })
   assert.deepEqual(await decided(), ['t2/a2', 't2/b2'])
   await it.service('a3', { type: 'ClusterIP' }, { namespace: 't3' })
   assert.deepEqual(await decided(), ['t3/a3', 't3/b3'])
@@ -152,6 +162,21 @@ test('controller/many-tenants: a label or a priority of a full pool costs no dec
   await it.pool('p', { addresses: ['10.0.0.0/29'] })
   await it.waitUntilIdle()
   assert.equal(Object.values(await it.addresses()).flat().length, 8)
+})
+
+test('controller/many-tenants: a limit of a pool concerns only the Services that request what it can limit', async (t) => {
+  const it = await startController({ p: [{ addresses: ['10.0.0.0/24'] }] })
+  await it.service('plain')
+  await it.service('several', {}, { annotations: { [ADDRESS_COUNT]: '3' } })
+  await it.service('egress', {}, { annotations: { [EGRESS]: 'true' } })
+  await it.waitUntilIdle()
+  const take = watchDecisions(t)
+  const { metadata } = (await it.poolObject('p')) ?? assert.fail()
+  for (const annotations of [{ [MAX_COUNT]: '2' }, { [ALLOW_EGRESS]: 'false' }]) {
+    await it.cluster.patch(IP_ADDRESS_POOLS, metadata, { metadata: { annotations } })
+    await it.waitUntilIdle()
+    assert.deepEqual(new Set(take()), new Set(['d/several', 'd/egress']))
+  }
 })
 
 test('controller/many-tenants: while many on an address change their key, each change costs few decisions', async (t) => {

@@ -5,6 +5,7 @@ import type { Ip } from '../net/ip.ts'
 import { subtractRanges } from '../net/sorted-ranges.ts'
 import type { AllocatorView } from './allocator.ts'
 import { checkAccess } from './candidate-pools.ts'
+import { isLimited } from './pool-limits.ts'
 import { isUsable } from './pool-range.ts'
 
 type ServiceTest = (service: Service) => boolean
@@ -32,12 +33,15 @@ export function describeEdit(
       checkAccess(before, service, labels)?.cause !== checkAccess(after, service, labels)?.cause
     )
   }
+  // Most edits leave these alone, and a pool can have thousands of Services.
+  const hasOtherAccess = !isDeepStrictEqual(accessOf(before), accessOf(after))
+  const hasOtherLimits = !isDeepStrictEqual(limitsOf(before), limitsOf(after))
   const losers = new Set(
     listTaken(view, before, after).flatMap((ip) => [...view.addresses.holders(ip)]),
   )
   return {
-    // Most edits leave the selectors alone, and a pool can have thousands of Services.
-    changesRules: isDeepStrictEqual(accessOf(before), accessOf(after)) ? never : changesAccess,
+    changesRules: (service) =>
+      (hasOtherAccess && changesAccess(service)) || (hasOtherLimits && isLimited(service)),
     takesAddress: ({ key }) => losers.has(key),
   }
 }
@@ -51,6 +55,13 @@ const rulesOf = (pool: Pool): unknown => ({
   // Only advertisements select by them, and eligible-nodes.ts follows those.
   labels: undefined,
   autoAssign: undefined,
+  ...limitsOf({}),
+})
+
+const limitsOf = ({ maxAddressCount, forbidsEgress, forbidsAllNodes }: Partial<Pool>) => ({
+  maxAddressCount,
+  forbidsEgress,
+  forbidsAllNodes,
 })
 
 const accessOf = (pool: Pool): unknown => ({ ...pool.serviceAllocation, priority: undefined })

@@ -170,13 +170,17 @@ async function largeTenant(context: Context, tenant: LargeTenant): Promise<void>
       },
     })
   await programs.measure('selectors of its pool', (i) => addSelector(`a${i}`))
-  // It concerns each Service of the tenant.
-  const setLimit = (count: number) =>
-    cluster.objects.write(POOLS, LARGE, {
-      metadata: { annotations: { [MAX_COUNT]: `${count}` } },
-    })
-  await programs.measure('limit of its pool', (i) => setLimit(2 + (i % 2)), 'linear')
-  await programs.measureWait('after an edited pool', (i) => setLimit(4 + (i % 2)))
+  const annotate = (key: string, value: string) =>
+    cluster.objects.write(POOLS, LARGE, { metadata: { annotations: { [key]: value } } })
+  await programs.measure('limit of its pool', (i) => annotate(MAX_COUNT, `${2 + (i % 2)}`))
+  await programs.measure('label of its namespace', (i) =>
+    cluster.setNamespace(LARGE, { version: `${i}` }),
+  )
+  // Both programs look at each Service of the tenant.
+  const setClass = (name: string) =>
+    annotate('bellwether.io/announce-classes', `example.com/${name}`)
+  await programs.measure('classes of its pool', (i) => setClass(`a${i}`), 'linear')
+  await programs.measureWait('after an edited pool', (i) => setClass(`b${i}`))
   await programs.measureSpeakerWait('after an edited advertisement', (i) =>
     cluster.configure(L2_ADVERTISEMENTS, LARGE, { interfaces: i % 2 === 0 ? ['eth0'] : [] }),
   )
