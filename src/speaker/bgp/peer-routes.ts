@@ -8,7 +8,7 @@ import { routesTo } from '../../core/bgp/advertised-routes.ts'
 import { applyRouteChanges, mergeRoutes, prefixKey } from '../../core/bgp/route-table.ts'
 import type { ServiceRoutes } from '../../core/bgp/service-routes.ts'
 import { compareText } from '../../core/compare.ts'
-import { countWhile } from '../../core/list-changes.ts'
+import { countWhile, findChangedItems } from '../../core/list-changes.ts'
 import type { PeerRouteChanges, PeerRoutes, PeerSettings, Route } from '../messages/bgp-messages.ts'
 
 /** Service that this node announces to at least one peer. */
@@ -74,15 +74,15 @@ export class RouteDistributor {
       edited.getOrInsertComputed(prefix, () => [...(this.#shares.get(prefix) ?? [])])
     for (const key of keys) {
       const own = services.get(key)
-      for (const share of this.#byService.get(key) ?? []) {
-        share.services.splice(positionOf(key, share.services), 1)
-        edit(share.prefix)
-      }
-      const shares = (own ? splitByPrefix(own, peers) : []).map((routes) => {
-        const share = findOrAddShare(edit(routes.prefix), routes)
-        share.services.splice(positionOf(key, share.services), 0, key)
-        return share
-      })
+      const before = this.#byService.get(key) ?? []
+      for (const { prefix } of before) edit(prefix)
+      const shares = (own ? splitByPrefix(own, peers) : []).map((routes) =>
+        findOrAddShare(edit(routes.prefix), routes),
+      )
+      // Each edit of a share moves thousands of keys.
+      const { removed, added } = findChangedItems(before, shares)
+      for (const { services } of removed) services.splice(positionOf(key, services), 1)
+      for (const { services } of added) services.splice(positionOf(key, services), 0, key)
       if (own) this.#byService.set(key, shares)
       else this.#byService.delete(key)
       announcements.set(key, own && toAnnouncement(own.ips, shares, peers))
