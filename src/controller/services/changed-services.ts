@@ -1,6 +1,8 @@
 /** Services that the next pass decides about: those that have changed, or that a change of pools or namespaces concerns. */
+import { selectorMatches } from '../../core/config/label-selector.ts'
+import type { Labels } from '../../core/config/label-selector.ts'
 import { familiesOf } from '../../core/ipam/address-request.ts'
-import { affectedByPools, mayUseOne } from '../../core/ipam/affected-services.ts'
+import { affectedByPools } from '../../core/ipam/affected-services.ts'
 import type { PoolChange } from '../../core/ipam/affected-services.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
 import type { ServiceRecord, ServiceRecords } from './service-records.ts'
@@ -30,15 +32,15 @@ export class ChangedServices {
     this.#isAll = true
   }
 
-  /** The namespace is new, or has other labels. A settled Service only needs its pool to go on selecting it. */
-  addNamespace(name: string): void {
-    if (this.#selecting.size === 0) return
-    const allocator = this.#allocator
-    this.#add(({ service, solePool = '' }) => {
-      if (service.namespace !== name) return false
-      const pool = allocator.pools.get(solePool)
-      return !pool || !mayUseOne(allocator, service, [pool])
-    })
+  /** The namespace is new, or has had the labels `before`. Those matter only if other pools select it now. */
+  addNamespace(name: string, before: Labels | undefined): void {
+    const after = this.#services.namespaces.get(name) ?? {}
+    const selects = (pool: string, labels: Labels) =>
+      this.#allocator.pools
+        .get(pool)
+        ?.serviceAllocation?.namespaceSelectors.some((it) => selectorMatches(it, labels))
+    const differs = (pool: string) => !before || selects(pool, before) !== selects(pool, after)
+    if (this.#selecting.values().some(differs)) this.#add((it) => it.service.namespace === name)
   }
 
   /** Call it when Services may combine pools, or no longer. `isSettled`: as for `affectedByPools`. */

@@ -35,7 +35,7 @@ async function startLongPass(
   let elapsedMs = 0
   const { mock } = t.mock.method(ServiceDecisions.prototype, 'converge')
   t.mock.method(it.clock, 'now', () => now() + elapsedMs++)
-  await it.namespace('busy', { changed: 'yes' })
+  await it.namespace('busy', { busy: 'yes' })
   await flushPromises()
   const isEarly = (key: string) => {
     const keys = mock.calls.map(({ arguments: [{ service }], result }) => result && service.key)

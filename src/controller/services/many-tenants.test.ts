@@ -69,7 +69,7 @@ test('controller/many-tenants: a change concerns only the Services of its tenant
   await it.namespace('empty')
   assert.deepEqual(await decided(), [])
   await it.namespace('t2', { tenant: 't2', more: 'label' })
-  assert.deepEqual(await decided(), ['t2/b2'], 'the pool still selects a2')
+  assert.deepEqual(await decided(), [], 'the same pool selects it')
   await it.namespace('t2', { tenant: 'another' })
   assert.deepEqual(await decided(), ['t2/a2', 't2/b2'])
   await it.service('a3', { type: 'ClusterIP' }, { namespace: 't3' })

@@ -29,7 +29,7 @@ async function start(t: TestContext, count: number, prepare?: (it: FakeControlle
   let elapsedMs = 0
   t.mock.method(it.clock, 'now', () => now() + elapsedMs++)
   const pause = async () => {
-    await it.namespace('busy', { changed: 'yes' })
+    await it.namespace('busy', { busy: 'yes' })
     await flushPromises()
   }
   return { it, pause }
