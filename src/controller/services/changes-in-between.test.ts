@@ -39,7 +39,9 @@ async function startLongPass(
   await flushPromises()
   const isEarly = (key: string) => {
     const keys = mock.calls.map(({ arguments: [{ service }], result }) => result && service.key)
-    return keys.slice(0, keys.indexOf(`busy/${busy.at(-1)}`)).includes(key)
+    const end = keys.indexOf(`busy/${busy.at(-1)}`)
+    assert.ok(end >= 0, 'there was no long pass')
+    return keys.slice(0, end).includes(key)
   }
   return { it, isEarly }
 }

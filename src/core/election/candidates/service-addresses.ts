@@ -79,10 +79,11 @@ export function addressesOf(
 export function storedHomesOf({ annotations }: Pick<Service, 'annotations'>): readonly string[] {
   const text = annotations[HOME_NODE]
   if (text === undefined) return []
-  return text.length > MAX_NAME_LENGTH ? parseHomes(text) : parseShortHomes(text)
+  return text.length > MAX_CACHED_LENGTH ? parseHomes(text) : parseShortHomes(text)
 }
 
-const MAX_NAME_LENGTH = 253
+/** Users can write the annotation, and must not fill the cache with large texts. */
+const MAX_CACHED_LENGTH = 256
 const parseHomes = (text: string): readonly string[] =>
   readAnnotation({ [HOME_NODE]: text }, HOME_NODE) ?? []
 /** Thousands of Services name the same few nodes, and each evaluation reads them several times. */
@@ -109,13 +110,14 @@ export interface PoolAddresses extends Pick<ServiceAddress, 'pool' | 'advertisem
 }
 
 export const groupByPool = (addresses: readonly ServiceAddress[]): PoolAddresses[] =>
-  addresses
-    .filter(({ pool }, i) => addresses.findIndex((it) => it.pool === pool) === i)
-    .map(({ pool, advertisements }) => ({
+  Array.from(
+    Map.groupBy(addresses, ({ pool }) => pool),
+    ([pool, addresses]) => ({
       pool,
-      advertisements,
-      addresses: addresses.filter((it) => it.pool === pool),
-    }))
+      advertisements: addresses[0]?.advertisements ?? [],
+      addresses,
+    }),
+  )
 
 /** Returns each pool once; undefined if an address is in no pool. */
 export function poolsOf(addresses: readonly ServiceAddress[]): readonly Pool[] | undefined {
