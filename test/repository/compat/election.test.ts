@@ -110,13 +110,11 @@ test(`compat: with any members and candidates, speakers of ${RELEASE} elect the 
           : code[program].encodeNodeMetadata(isStable, 1, published, rollout)
       return { name, meta } as Member
     })
-    const elect = (release: Release, list: readonly object[]) => {
+    const elect = (release: Release) => {
       const { electOwners, groupByAddress, toEligibleMembers } = code[release]
-      return electOwners(groupByAddress(list as typeof candidates), toEligibleMembers(members))
+      return electOwners(groupByAddress(candidates), toEligibleMembers(members))
     }
-    // In that release, a computed home node is an object.
-    const asReleased = candidates.map((it) => ({ ...it, home: it.home && { node: it.home } }))
-    assert.deepEqual(elect('present', candidates), elect(RELEASE, asReleased))
+    assert.deepEqual(elect('present'), elect(RELEASE))
   })
   await fc.assert(property, { seed: 1, numRuns: 10_000 })
 })

@@ -9,6 +9,9 @@ import { goBack, upgrade } from './former-programs.ts'
 
 const RIGHT = { addresses: ['10.0.0.0/28'] }
 
+const readRecord = async (it: FakeController): Promise<string> =>
+  (await it.serviceObject('web'))?.metadata.annotations?.[PREVIOUS_ADDRESSES] ?? assert.fail()
+
 async function moveTo(it: FakeController, loadBalancerIP: string): Promise<void> {
   for (const spec of [{ loadBalancerIP }, {}]) {
     await it.service('web', spec)
@@ -16,13 +19,13 @@ async function moveTo(it: FakeController, loadBalancerIP: string): Promise<void>
   }
 }
 
-test(`compat: ${RELEASE} keeps the address, and leaves no record that could mislead the next upgrade`, async () => {
+test(`compat: ${RELEASE} keeps the address and its record, and the next upgrade continues from there`, async () => {
   const it = await startController({ p: [RIGHT] })
   for (const ip of ['10.0.0.3', '10.0.0.5']) await moveTo(it, ip)
+  const record = await readRecord(it)
   const former = await goBack(it)
   assert.deepEqual([await former.addresses(), former.events], [{ web: ['10.0.0.5'] }, []])
-  const { metadata } = (await former.serviceObject('web')) ?? assert.fail()
-  assert.equal(metadata.annotations?.[PREVIOUS_ADDRESSES], undefined)
+  assert.equal(await readRecord(former), record)
   await moveTo(former, '10.0.0.7')
   const present = await upgrade(former)
   await present.deletePool('p')

@@ -63,12 +63,12 @@ async function expectServed(expected: Addresses): Promise<void> {
 const listServices = async () =>
   (await getJson<{ items: KubeObject[] }>('-n', namespace, 'get', 'services')).items
 
-const expectRecords = (count: number) =>
+const expectRecords = () =>
   passes('the records', async () => {
     const records = (await listServices()).flatMap(
       (it) => it.metadata.annotations?.[PREVIOUS_ADDRESSES] ?? [],
     )
-    assert.equal(records.length, count, records.join('\n'))
+    assert.equal(records.length, NAMES.length, records.join('\n'))
   })
 
 /** The duration is the mistake itself, not a wait for its effect. The leader changes meanwhile. */
@@ -129,7 +129,7 @@ test(
     await lab.loadImage(await releaseImage(RELEASE))
     await lab.apply(await releaseManifest(RELEASE))
     await ready(lab)
-    await expectRecords(0)
+    await expectRecords()
     await expectServed(before)
 
     const moved = { ...before, web: ['172.18.19.25'] }
@@ -140,7 +140,7 @@ test(
     await annotate('metallb.io/loadBalancerIPs-')
 
     await installFull()
-    await expectRecords(NAMES.length)
+    await expectRecords()
     await expectServed(moved)
     await mistypeRange(90_000)
     await expectServed(moved)

@@ -1,4 +1,4 @@
-# Stored format 5 (the record of present and former addresses), as its first controller wrote it.
+# Stored format 5 of 67e26f81 (the record of present and former addresses), as its first controller wrote it.
 recordedAt: 2027-01-05T14:13:06.000Z
 ipaddresspools:
   - metadata:
