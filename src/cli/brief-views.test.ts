@@ -58,14 +58,14 @@ const clusterOf = (size: number): Snapshot =>
     l2Statuses: range(size).map((i) => l2Status(`s${i}`, `w${i}`)),
   })
 
-/** `isOld`: the speaker is of a release without brief views. */
-async function query(snapshot: Snapshot, opinions: Opinion[], isOld: (i: number) => boolean) {
+/** `isComplete`: the speakers ignore the digests that the plugin knows. */
+async function query(snapshot: Snapshot, opinions: Opinion[] = [], { isComplete = false } = {}) {
   const pods = [...snapshot.speakers.values()]
   const fetch = ({ name }: ObjectRef, _: number, path: string) => {
     const i = Number(pods.find((it) => it.name === name)?.node.slice(1))
     const view = viewOf(i, pods.length, opinions)
     const known = new URLSearchParams(path.split('?')[1]).getAll('known')
-    return Promise.resolve(JSON.stringify(isOld(i) ? view : abridgeView(view, known)))
+    return Promise.resolve(JSON.stringify(abridgeView(view, isComplete ? [] : known)))
   }
   const connection = { podClient: { fetch }, requestTimeoutMs: 10_000 } as unknown as Connection
   return { ...snapshot, views: await readSpeakerViews(connection, pods) }
@@ -95,10 +95,10 @@ test('cli/brief-views: status, members and doctor report the same as with comple
     JSON.stringify([reportStatus(it), reportMembers(it), runDoctor(it, HEALTHY)], undefined, 1)
   let briefCount = 0
   await fc.assert(
-    fc.property(fc.array(opinion, { maxLength: 4 }), index, async (opinions, old) => {
-      const brief = await query(snapshot, opinions, (i) => i === old)
+    fc.property(fc.array(opinion, { maxLength: 4 }), async (opinions) => {
+      const brief = await query(snapshot, opinions)
       briefCount += brief.views.filter(({ view }) => view.value?.isBrief).length
-      assert.equal(report(brief), report(await query(snapshot, opinions, () => true)))
+      assert.equal(report(brief), report(await query(snapshot, opinions, { isComplete: true })))
     }),
     { numRuns: 40 },
   )
@@ -107,7 +107,7 @@ test('cli/brief-views: status, members and doctor report the same as with comple
 
 test('cli/brief-views: five times the nodes and Services need about five times the calls', async () => {
   const [small, large] = [clusterOf(40), clusterOf(200)]
-  const snapshots = [await query(small, [], () => false), await query(large, [], () => false)]
+  const snapshots = [await query(small), await query(large)]
   assert.equal(snapshots[1]?.views.filter(({ view }) => !view.value?.isBrief).length, 20)
   for (const [name, report] of Object.entries<(snapshot: Snapshot) => unknown>({
     status: reportStatus,

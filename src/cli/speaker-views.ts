@@ -70,7 +70,7 @@ export async function readSpeakerViews(
     // All workers share the iterator.
     for (const [i, pod] of entries) {
       const view = await readSpeakerView(connection, pod, [...digests].slice(-MAX_KNOWN))
-      if (view.value?.digest !== undefined && !view.value.isBrief) digests.add(view.value.digest)
+      if (view.value && !view.value.isBrief) digests.add(view.value.digest)
       views[i] = { node: pod.node || pod.name, view }
     }
   }

@@ -6,12 +6,13 @@ import { parseSpeakerView } from './snapshot/speaker-views.ts'
 import type { SpeakerViewResults } from './snapshot/speaker-views.ts'
 
 const NAMES = ['w1', 'w2', 'w3']
+const COMPLETE = { digest: '', isBrief: false }
 
 /** `states`: of NAMES according to this speaker; undefined: not a member. */
 function view(node: string, states: readonly (string | undefined)[], owner = 'w1') {
   const members = NAMES.flatMap((name, i) => (states[i] ? [{ name, state: states[i] }] : []))
   const owners = [{ service: 'default/web', ip: '10.0.0.9', owner }]
-  return { node, view: parseSpeakerView({ node, owners, gossip: { members } }) }
+  return { node, view: parseSpeakerView({ ...COMPLETE, node, owners, gossip: { members } }) }
 }
 
 const report = (...views: SpeakerViewResults) => reportMembers({ views, unavailable: {} })
@@ -50,7 +51,7 @@ test('members: each side of a network partition is listed', () => {
 })
 
 test('members: a speaker without memberlist is not an observer', () => {
-  const result = report({ node: 'w1', view: parseSpeakerView({ node: 'w1' }) })
+  const result = report({ node: 'w1', view: parseSpeakerView({ ...COMPLETE, node: 'w1' }) })
   assert.deepEqual(result.observers, [])
   const reason = 'memberlist is disabled, or its thread does not respond'
   assert.deepEqual(result.unavailable, [{ node: 'w1', reason }])

@@ -142,6 +142,8 @@ const NODES = ['w1', 'w2', 'w3']
 /** `/debug/view` of a speaker; w3 owns 10.0.0.1. */
 export const view = (nodeName: string, changes: Obj = {}): Obj => ({
   node: nodeName,
+  digest: '',
+  isBrief: false,
   notReady: [],
   problems: [],
   owners: [{ service: 'default/web', ip: '10.0.0.1', owner: 'w3', why: 'first of 3 candidates' }],
