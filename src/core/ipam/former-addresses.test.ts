@@ -175,3 +175,18 @@ test('ipam/former: a Service that is created again with a lower count gets a for
   run(service('other', requestIps('10.0.0.1')))
   assert.deepEqual(run(service('web')).ips, ['10.0.0.2'])
 })
+
+test('ipam: a Service that stays without addresses is not warned of another loss', () => {
+  const { allocator, run } = createAllocator(onePool)
+  allocator.combinesPools = false
+  const web = service('web')
+  run(web)
+  allocator.setPools(new Map())
+  run(web)
+  run(web, {}, KEEP_INVALID_MS)
+  const { events } = run(web, {}, 2 * KEEP_INVALID_MS)
+  assert.deepEqual(
+    events.map(({ reason }) => reason),
+    ['AllocationFailed'],
+  )
+})

@@ -66,6 +66,7 @@ function findStandIn(view: AllocatorView, outcome: Outcome): Loss | undefined {
   const ips = withoutIps(known.own, ipsOf(holds)).filter((ip) =>
     standIns.some(({ family }) => family === ip.family),
   )
+  if (ips.length === 0) return undefined
   const found = new AddressFinder(view, service).findExact(ips, 'any', undefined)
   return found.ok ? undefined : { ips, reason: found.message, isByPool: true }
 }
@@ -97,7 +98,7 @@ function warnOfMissingPool({ key }: Service, ips: readonly Ip[], pool: string): 
   return {
     type: 'Warning',
     reason: 'PoolMissing',
-    message: `keeps ${formatIps(ips)} until pool ${quote(pool)} exists, but no node announces it`,
+    message: `keeps ${formatIps(ips)} until pool ${quote(pool)} exists, but a speaker that has not seen this pool does not announce it`,
     fix: {
       object: `IPAddressPool/${pool}`,
       remedy: `create this pool, or annotate Service ${key} with metallb.io/address-pool to request another one`,
