@@ -105,7 +105,6 @@ export async function setUp(startDelayMs = 0, clock = new FakeClock()) {
       for (const it of [announcer, ...followers]) it.setChanged(keys)
     },
   })
-  table.addProtocol({ isAnnounced: (service) => announcer.isAnnounced(service) })
   const deps = { cluster, clock, log: new MemoryLog(), signal: stop.signal }
   const announcer = new BgpAnnouncer(
     deps,

@@ -14,6 +14,8 @@ export interface Pool {
   readonly ranges: readonly WrittenRange[]
   /** Addresses that another pool contains, too: no Service gets them, but Services that have them keep them. */
   readonly overlaps?: readonly IpRange[]
+  /** Only in a speaker: addresses that it has lost, but that Services still have (orphans.ts). */
+  readonly orphans?: readonly IpRange[]
   /** Some ranges are invalid and left out, or their prefix changes. Services that have an address of the pool keep it. */
   readonly isIncomplete?: boolean
   /** Interface of the nodes whose IPv6 prefix its addresses have, and that /64 network; undefined: not known yet. */

@@ -276,18 +276,7 @@ test('speaker/candidate-table: ignores Services of another class', () => {
   assert.deepEqual(services(compute(theirs)), ['default/a'])
 })
 
-test('speaker/candidate-table: rejects a configuration without a pool for an announced address', () => {
-  const it = table()
-  serve(it, 'a', '10.0.0.1')
-  compute(it)
-  assert.deepEqual(it.setConfig(config('10.9.0.0/24')), ['default/a'])
-  assert.deepEqual(compute(it), {})
-  // The controller has released the address.
-  it.setService('default/a', { ...service('a', '10.0.0.1'), ...withAddresses([]) })
-  assert.deepEqual(it.setConfig(config('10.9.0.0/24')), [])
-})
-
-test('speaker/candidate-table: an address that is in no pool anyway prevents no new configuration', () => {
+test('speaker/candidate-table: only an address that has a pool can become an orphan', () => {
   const it = table()
   serve(it, 'a', '10.0.0.1')
   it.setService('default/a', {
@@ -298,8 +287,11 @@ test('speaker/candidate-table: an address that is in no pool anyway prevents no 
     compute(it).candidates?.map(({ ip }) => ip),
     ['10.0.0.1'],
   )
-  assert.deepEqual(it.setConfig(config('10.0.0.0/16')), [])
-  assert.deepEqual(it.setConfig(config('10.9.0.0/24')), ['default/a'])
+  assert.deepEqual(it.findOrphans(config('10.0.0.0/16')), [])
+  assert.deepEqual(
+    it.findOrphans(config('10.9.0.0/24')).map(({ service, ip }) => [service, ip.family]),
+    [['default/a', 4]],
+  )
 })
 
 test('speaker/candidate-table: returns only the Services that have changed', () => {

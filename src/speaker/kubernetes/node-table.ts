@@ -7,6 +7,25 @@ import { matchNode } from '../../core/election/candidates/selected-nodes.ts'
 export class NodeTable {
   readonly #byName = new Map<string, Node>()
   #list: readonly Node[] | undefined
+  readonly #hasCordonFlag: boolean
+  #cordonFlagsDiffer = false
+
+  /** `hasCordonFlag`: this speaker has `--release-cordoned`. */
+  constructor(hasCordonFlag: boolean) {
+    this.#hasCordonFlag = hasCordonFlag
+  }
+
+  /** All speakers must elect alike, so the flag has no effect while only some of their pods have it, as during the switch from MetalLB. */
+  get releasesCordoned(): boolean {
+    return this.#hasCordonFlag && !this.#cordonFlagsDiffer
+  }
+
+  /** Returns whether candidates can change. */
+  setCordonFlagsDiffer(differ: boolean): boolean {
+    const before = this.releasesCordoned
+    this.#cordonFlagsDiffer = differ
+    return before !== this.releasesCordoned && this.list.some((it) => it.cordoned)
+  }
 
   get byName(): ReadonlyMap<string, Node> {
     return this.#byName

@@ -18,10 +18,7 @@ test('speaker/other-classes: another controller assigns addresses: only those of
   const pool = pools.get('pool')
   assert.ok(pool)
   const use = (changes: Partial<Pool>) => {
-    assert.deepEqual(
-      it.setConfig({ pools: new Map([['pool', { ...pool, ...changes }]]), l2Advertisements }),
-      [],
-    )
+    it.setConfig({ pools: new Map([['pool', { ...pool, ...changes }]]), l2Advertisements })
     return compute(it)
   }
   serve(it, 'gateway', '10.0.0.1', 'example.com/gateway')

@@ -5,6 +5,5 @@ import { logTo } from '../../../src/ports/log.ts'
 export const log = logTo((level, event, fields) => {
   if (level === 'debug') return
   const line = JSON.stringify({ level, event, ...fields })
-  // Expected for a moment when the prefix changes.
-  if (level === 'error' && event !== 'config-rejected') console.error(line.slice(0, 500))
+  if (level === 'error') console.error(line.slice(0, 500))
 })

@@ -55,10 +55,7 @@ export const INVARIANTS = {
 
   *'no program logs an error'({ now }) {
     if (now.errors.length === 0) yield false
-    for (const { source, text } of now.errors) {
-      // As in MetalLB, while no pool contains an address that is in use.
-      if (!text.startsWith('config-rejected')) yield `${source}: ${text}`
-    }
+    for (const { source, text } of now.errors) yield `${source}: ${text}`
   },
 } satisfies Record<string, Invariant>
 
