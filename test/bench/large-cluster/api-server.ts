@@ -7,7 +7,7 @@ import type { ApiRequest, ApiResponse } from './messages.ts'
 import type { MeteredLoop, Thread, ThreadName } from './metered-loop.ts'
 
 /** Of each way. */
-export const DELAY_MS = 2
+const DELAY_MS = 2
 
 export const RESOURCES = Object.values<unknown>(kinds).filter(
   (it): it is Resource => it instanceof Object && 'plural' in it,

@@ -1,5 +1,4 @@
 /** Messages between the main thread, which has the API server and the scenario, and the measured threads. */
-import type { ControllerOptions } from '../../../src/controller/options.ts'
 import type { ListOptions, RequestClient, Resource } from '../../../src/ports/cluster.ts'
 import type { GossipToMain, MainToGossip } from '../../../src/speaker/messages/messages.ts'
 
@@ -33,9 +32,6 @@ export interface Messages {
   /** As after "410 Gone" for all watches. */
   relist: void
 
-  startController: { readonly identity: string; readonly options: Partial<ControllerOptions> }
-  /** The controller releases its Lease, and answers with `done`. */
-  stop: void
   /** The dashboard answers with `done`. */
   report: void
   done: void
@@ -46,13 +42,8 @@ export interface Messages {
   members: readonly number[]
   /** The failure detector has found that the kernel of the node does not answer. */
   dead: { readonly node: number; readonly speakers: number }
-  /** Generation of the IPv6 prefix of the speaker's node. */
-  prefix: number
   /** HTTP request to the speaker. */
   get: '/metrics' | '/debug/view'
-  /** A thread of the speaker answers with `description`. */
-  describe: void
-  description: string
 }
 
 export type Kind = keyof Messages

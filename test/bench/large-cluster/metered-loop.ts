@@ -4,6 +4,8 @@
  * and time jumps to the next turn: other work on the machine changes little. The work of the main
  * thread, with the API server and the scenario, takes no time.
  */
+import { readFileSync } from 'node:fs'
+import { setFlagsFromString } from 'node:v8'
 import { Worker } from 'node:worker_threads'
 import { Timers } from '../../../src/core/timers.ts'
 import { Endpoint } from './messages.ts'
@@ -25,6 +27,27 @@ const unused = (): Record<ThreadName, Usage> => ({
   'speaker-gossip': { totalMs: 0, longestMs: 0 },
   dashboard: { totalMs: 0, longestMs: 0 },
 })
+
+/** Returns the flag that says when V8 compiles a function. The programs differ in it. */
+function readCompilerFlag(part: string): string {
+  const manifest = readFileSync(
+    new URL(`../../../manifests/parts/${part}`, import.meta.url),
+    'utf8',
+  )
+  const [flag] = /--invocation-count-for-maglev=\d+/.exec(manifest) ?? []
+  if (!flag) throw new Error(`expected --invocation-count-for-maglev in ${part}`)
+  return flag
+}
+
+const CONTROLLER_FLAG = readCompilerFlag('20-controller.yaml')
+const SPEAKER_FLAG = readCompilerFlag('30-speaker.yaml')
+let currentFlag = SPEAKER_FLAG
+
+/** Flags apply to the whole process, but only one thread runs at a time. */
+function setCompilerFlag(thread: ThreadName): void {
+  const flag = thread.startsWith('speaker') ? SPEAKER_FLAG : CONTROLLER_FLAG
+  if (flag !== currentFlag) setFlagsFromString((currentFlag = flag))
+}
 
 /** Node.js runs the next tick after the last microtask. */
 const flushMicrotasks = (): Promise<void> =>
@@ -80,6 +103,7 @@ export class Thread extends Endpoint {
   async takeTurn(at: number): Promise<number> {
     const isMessageFirst = (this.#inbox[0]?.at ?? Infinity) <= this.#nextDeadline
     const turn: Turn = { at, message: isMessageFirst ? this.#inbox.shift() : undefined }
+    setCompilerFlag(this.name)
     this.#worker.postMessage(turn)
     Atomics.add(this.#turns, 0, 1)
     Atomics.notify(this.#turns, 0)
@@ -113,6 +137,7 @@ export class MeteredLoop {
   }
 
   async start(name: ThreadName): Promise<Thread> {
+    setCompilerFlag(name)
     const thread = new Thread(this, name)
     await thread.loaded
     this.#threads.add(thread)

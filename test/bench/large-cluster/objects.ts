@@ -18,8 +18,6 @@ import { ipv4, nodeAddress, nodeName } from './nodes.ts'
 const NAMESPACES = 50
 const READY = [{ type: 'Ready', status: 'True' }]
 
-export const prefixOf = (generation: number): string => `2001:db8:${generation}::/64`
-
 /** Each Service has one of these, in turn. */
 const KINDS: readonly ((i: number) => ServiceOptions)[] = [
   () => ({}),
@@ -66,12 +64,12 @@ export class ClusterObjects {
     this.#cluster = cluster
   }
 
+  /** Call it when the nodes exist. */
   async create(nodes: number, services: number): Promise<void> {
     const names = Array.from({ length: NAMESPACES }, (_, i) => `team-${i}`)
-    for (const name of [NAMESPACE, ...names]) {
+    for (const name of names) {
       await this.#cluster.create(kinds.NAMESPACES, { metadata: { name } })
     }
-    for (let i = 0; i < nodes; i++) await this.addNode(i)
     await this.#createConfiguration()
     const random = seeded(1)
     for (let i = 0; i < services; i++) {
@@ -96,7 +94,11 @@ export class ClusterObjects {
       spec: { nodeName: name, containers: [{ args: ['--connection-forwarding'] }] },
       status: { phase: 'Running', podIP: address, conditions: READY },
     })
-    await this.reportPrefix(i, 1)
+    const state = speakerState(NAMESPACE, name, '')
+    await this.write(kinds.CONFIGURATION_STATES, state.name, {
+      metadata: { labels: state.labels },
+      status: { prefixes: [{ interface: 'eth0', prefix: '2001:db8:1::/64' }] },
+    })
   }
 
   async failNode(i: number): Promise<void> {
@@ -105,19 +107,13 @@ export class ClusterObjects {
     await this.write(kinds.PODS, `speaker-${nodeName(i)}`, { status })
   }
 
-  reportPrefix(i: number, generation: number): Promise<void> {
-    const { name, labels } = speakerState(NAMESPACE, nodeName(i), '')
-    const status = { prefixes: [{ interface: 'eth0', prefix: prefixOf(generation) }] }
-    return this.write(kinds.CONFIGURATION_STATES, name, { metadata: { labels }, status })
-  }
-
   /** Writes the ServiceL2Statuses of the speakers that do not run here. */
   async reportOwners(owners: ReadonlyMap<string, string>): Promise<void> {
     for (const [service, node] of owners) {
       if (this.#reported.get(service) === node) continue
       this.#reported.set(service, node)
       const [serviceNamespace, serviceName] = service.split('/')
-      await this.write(kinds.SERVICE_L2_STATUSES, `l2-${serviceName}`, {
+      await this.write(kinds.SERVICE_L2_STATUSES, `l2-${serviceNamespace}-${serviceName}`, {
         metadata: { labels: { 'metallb.io/node': node } },
         status: { node, serviceName, serviceNamespace },
       })

@@ -8,9 +8,11 @@ import { fileURLToPath } from 'node:url'
 import { EXIT_PROBLEM } from '../../../src/cli/exit-codes.ts'
 import type { Cluster } from '../../../src/ports/cluster.ts'
 import { startClient } from './api-server.ts'
-import { median, repeat, report, reportMedian } from './figures.ts'
-import type { MeteredLoop, Usage } from './metered-loop.ts'
+import { figures } from './figures.ts'
+import { LIMITS } from './limits.ts'
+import type { MeteredLoop } from './metered-loop.ts'
 import { servePlugin } from './plugin-server.ts'
+import type { Context } from './programs.ts'
 
 const BUILD = fileURLToPath(new URL('../../../tools/plugin.ts', import.meta.url))
 /** Prints the processor time of all threads, in ms. */
@@ -19,18 +21,15 @@ const METER = `process.on('exit', () => {
   console.error((user + system) / 1000)
 })`
 
-/** `service`: the operand of the commands that need one. `prefix`: of the titles. */
-export async function measureReports(
-  loop: MeteredLoop,
-  server: Cluster,
-  service: string,
-  prefix = '',
-): Promise<void> {
-  await measurePlugin(server, service, prefix)
-  await measureDashboard(loop, server, prefix)
+const report = (title: string, ms: number) => figures.push({ title, limitMs: LIMITS.report, ms })
+
+/** `service`: the operand of the commands that need one. */
+export async function measureReports({ cluster, programs }: Context, service: string) {
+  await measurePlugin(cluster.server, service)
+  await measureDashboard(programs.loop, cluster.server)
 }
 
-async function measurePlugin(cluster: Cluster, service: string, prefix: string): Promise<void> {
+async function measurePlugin(cluster: Cluster, service: string): Promise<void> {
   const cwd = mkdtempSync(join(tmpdir(), 'bellwether-bench-'))
   const server = await servePlugin(cluster)
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
@@ -54,35 +53,20 @@ async function measurePlugin(cluster: Cluster, service: string, prefix: string):
     writeFileSync(join(cwd, 'kubeconfig'), JSON.stringify(kubeconfig))
     writeFileSync(join(cwd, 'meter.cjs'), METER)
     for (const name of ['status', 'pools', 'bgp', 'members', 'doctor', 'rebalance'])
-      await reportMedian(`${prefix}plugin: ${name}`, 'linear', () => run([name]))
-    for (const name of ['where', 'explain'])
-      await reportMedian(`${prefix}plugin: ${name}`, 'linear', () => run([name, service]))
+      report(`plugin: ${name}`, await run([name]))
+    for (const name of ['where', 'explain']) report(`plugin: ${name}`, await run([name, service]))
   } finally {
     server.close()
     rmSync(cwd, { recursive: true })
   }
 }
 
-async function measureDashboard(loop: MeteredLoop, server: Cluster, prefix: string): Promise<void> {
+async function measureDashboard(loop: MeteredLoop, server: Cluster): Promise<void> {
   const thread = await startClient(loop, 'dashboard', server)
-  async function untilDone(): Promise<Usage> {
-    loop.resetUsage()
-    await loop.next(thread, 'done')
-    return loop.usage.dashboard
-  }
-  function measureReport(): Promise<Usage> {
-    thread.send('report', undefined)
-    return untilDone()
-  }
-  const print = (title: string, runs: readonly Usage[]) =>
-    report({
-      title: `${prefix}dashboard: ${title}`,
-      goal: 'linear',
-      ms: median(runs.map(({ totalMs }) => totalMs)),
-      longestTurnMs: median(runs.map(({ longestMs }) => longestMs)),
-    })
-  print('start', [await untilDone()])
-  print('first report', [await measureReport()])
-  print('next report', await repeat(measureReport, ({ totalMs }) => totalMs))
+  await loop.next(thread, 'done')
+  loop.resetUsage()
+  thread.send('report', undefined)
+  await loop.next(thread, 'done')
+  report('dashboard: first report', loop.usage.dashboard.totalMs)
   thread.stop()
 }

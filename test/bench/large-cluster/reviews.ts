@@ -11,20 +11,19 @@ import { issueServerCertificate, newCertificateAuthority } from '../../../src/ad
 import { SharedInformers } from '../../../src/adapters/kubernetes/shared-informers.ts'
 import { ownerFinder } from '../../../src/controller/owner-references.ts'
 import { startWebhooks } from '../../../src/controller/webhooks/webhooks.ts'
-import { ifFound } from '../../../src/ports/cluster.ts'
 import type { Resource } from '../../../src/ports/cluster.ts'
 import { FakeClock } from '../../fakes/clock.ts'
 import { NAMESPACE } from '../../simulation/product/world/objects.ts'
 import { log } from './log.ts'
-import { reportMedian } from './figures.ts'
-import type { GrowingCluster } from './growing-cluster.ts'
+import { figures, median, repeat } from './figures.ts'
+import { LIMITS } from './limits.ts'
+import type { BenchCluster } from './bench-cluster.ts'
 import { processorMs } from './processor-time.ts'
 
-export interface Review {
-  readonly title: string
+interface Review {
   readonly resource: Resource
-  /** Of a new or a changed object. It is stored after its review, as with `kubectl apply`. */
-  readonly objectOf: (count: number) => readonly [name: string, spec: object]
+  /** Of a new object. It is stored after its review, as with `kubectl apply`. */
+  readonly specOf: (count: number) => object
 }
 
 function otherThreadsMs(): number {
@@ -33,24 +32,18 @@ function otherThreadsMs(): number {
 }
 
 export async function measureReviews(
-  cluster: GrowingCluster,
+  cluster: BenchCluster,
   reviews: readonly Review[],
 ): Promise<void> {
   const stop = new AbortController()
   const { port, ca } = await serve(cluster, stop.signal)
-  for (const { title, resource, objectOf } of reviews) {
+  for (const { resource, specOf } of reviews) {
     const path = `/validate-metallb-io-${resource.version}-${resource.kind.toLowerCase()}`
-    await reportMedian(`webhook: ${title}`, 'short', async (count) => {
-      const [name, spec] = objectOf(count)
+    const times = await repeat(3, async (count) => {
+      const [name, spec] = [`new-${count}`, specOf(count)]
       const metadata = { namespace: NAMESPACE, name }
-      const oldObject = await ifFound(cluster.server.get(resource, metadata))
-      const object = {
-        metadata,
-        ...oldObject,
-        spec: { ...(oldObject?.['spec'] as object), ...spec },
-      }
-      const operation = oldObject ? 'UPDATE' : 'CREATE'
-      const review = { uid: name, ...metadata, operation, object, oldObject: oldObject ?? null }
+      const object = { metadata, spec }
+      const review = { uid: name, ...metadata, operation: 'CREATE', object, oldObject: null }
       const startMs = otherThreadsMs()
       const call = request({ host: 'localhost', port, path, method: 'POST', ca })
       const apiVersion = 'admission.k8s.io/v1'
@@ -62,12 +55,13 @@ export async function measureReviews(
       await cluster.configure(resource, name, spec)
       return ms
     })
+    figures.push({ title: `review: ${resource.kind}`, limitMs: LIMITS.review, ms: median(times) })
   }
   stop.abort()
 }
 
 /** Resolves when the thread has taken all objects. */
-async function serve({ server: cluster }: GrowingCluster, signal: AbortSignal) {
+async function serve({ server: cluster }: BenchCluster, signal: AbortSignal) {
   const createdAt = new Date()
   const authority = await newCertificateAuthority('ca', createdAt, 1)
   const { cert, key } = await issueServerCertificate(authority, ['localhost'], createdAt, 1)

@@ -1,235 +1,154 @@
-/** The objects and the changes of each dimension. */
-import { MAX_COUNT } from '../../../src/core/config/annotations.ts'
-import type { Resource } from '../../../src/ports/cluster.ts'
+/** The collections that users can make large: the objects of each, and its changes. */
+import { ALLOW_SHARED_IP, LOAD_BALANCER_IPS } from '../../../src/core/config/annotations.ts'
 import * as kinds from '../../../src/ports/resources.ts'
-import { addSharer, measureConflicts } from './conflicts.ts'
-import type { Dimension } from './dimensions.ts'
-import { addressAt, range } from './growing-cluster.ts'
-import type { GrowingCluster } from './growing-cluster.ts'
-import { nodeName } from './nodes.ts'
-import type { Programs } from './programs.ts'
+import { addressAt, range } from './bench-cluster.ts'
+import { LIMITS } from './limits.ts'
+import { allOptions, bgpNodes } from './many-nodes.ts'
+import type { Context } from './programs.ts'
 import { measureReports } from './reports.ts'
 import { measureReviews } from './reviews.ts'
-import { measureRoutes } from './routes.ts'
 
-interface Context {
-  readonly size: number
-  readonly cluster: GrowingCluster
-  readonly programs: Programs
-}
-
-const { IP_ADDRESS_POOLS: POOLS, L2_ADVERTISEMENTS } = kinds
-/** Where they are not the dimension. */
+const { IP_ADDRESS_POOLS: POOLS, L2_ADVERTISEMENTS, BGP_ADVERTISEMENTS } = kinds
 const NODES = 10
-const BGP_SERVICES = 100
-const NODES_IN_RACK = 20
-/** Name of the namespace and of the pool of a single large tenant. */
+/** Name of the namespace, the pool and the advertisement of a single large tenant. */
 const LARGE = 'large'
 
 /** Returns a further entry of a pool: another one for each count. */
 const entryOf = (count: number): string => `${addressAt(11, 8 * count)}/29`
 
-/** The changes that concern no Service. */
-async function measureUnrelated({ cluster, programs }: Context): Promise<void> {
-  await programs.measure('one more namespace', (i) => cluster.setNamespace(`empty-${i}`))
-  await programs.measure('label of a node', (i) => cluster.setNode(1, { labels: { a: `${i}` } }))
-  await programs.measure('annotation of a node', (i) =>
-    cluster.setNode(1, { annotations: { a: `${i}` } }),
-  )
-  await programs.measureRest()
+async function addRouters({ cluster }: Context): Promise<void> {
+  for (const i of [1, 2]) {
+    const spec = { myASN: 64500, peerASN: 64501, peerAddress: addressAt(172, i) }
+    await cluster.configure(kinds.BGP_PEERS, `router-${i}`, spec)
+  }
 }
 
-async function tenants(context: Context, advertisements: Resource): Promise<void> {
+async function tenants(context: Context): Promise<void> {
   const { size, cluster, programs } = context
   const cidrOf = (i: number) => `${addressAt(10, 16 * i)}/28`
-  const advertisementOf = (tenant: string) => ({
-    ipAddressPoolSelectors: [{ matchLabels: { tenant } }],
+  const advertisementOf = (i: number) => ({
+    ipAddressPoolSelectors: [{ matchLabels: { tenant: `tenant-${i}` } }],
   })
   async function addTenant(i: number): Promise<void> {
     const tenant = `tenant-${i}`
     const pool = { addresses: [cidrOf(i)], serviceAllocation: { namespaces: [tenant] } }
+    const advertisements = i % 2 === 0 ? L2_ADVERTISEMENTS : BGP_ADVERTISEMENTS
     await cluster.setNamespace(tenant)
     await cluster.configure(POOLS, tenant, pool, { tenant })
-    await cluster.configure(advertisements, tenant, advertisementOf(tenant))
+    await cluster.configure(advertisements, tenant, advertisementOf(i))
     await cluster.addService(tenant)
   }
   await cluster.addNodes(NODES)
+  await addRouters(context)
   for (const i of range(size)) await addTenant(i)
   await programs.start(size)
-  await programs.measure('one more tenant', (i) => addTenant(size + i))
-  await programs.measure('one more Service', () => cluster.addService('tenant-0'))
-  await programs.measure('edited pool', (i) =>
+  await programs.measureService('one more Service', () => cluster.addService('tenant-0'))
+  await programs.measure('one more tenant', LIMITS.edit, (i) => addTenant(size + i))
+  await programs.measureWaits('edited pool', LIMITS.edit, (i) =>
     cluster.configure(POOLS, 'tenant-0', { addresses: [cidrOf(0), entryOf(i)] }),
   )
-  await measureUnrelated(context)
   await measureReviews(cluster, [
-    {
-      title: 'new pool',
-      resource: POOLS,
-      objectOf: (i) => [`new-${i}`, { addresses: [entryOf(100 + i)] }],
-    },
-    {
-      title: `new ${advertisements.kind}`,
-      resource: advertisements,
-      objectOf: (i) => [`new-${i}`, advertisementOf(`tenant-${i}`)],
-    },
+    { resource: POOLS, specOf: (i) => ({ addresses: [entryOf(100 + i)] }) },
+    { resource: L2_ADVERTISEMENTS, specOf: advertisementOf },
+    { resource: BGP_ADVERTISEMENTS, specOf: advertisementOf },
   ])
-  await measureReports(programs.loop, cluster.server, 'tenant-0/service-0')
-}
-
-async function bgp(context: Context): Promise<void> {
-  const { size, cluster, programs } = context
-  const rackOf = (node: number) => Math.floor(node / NODES_IN_RACK)
-  const peerOf = (i: number) => ({
-    myASN: 64500,
-    peerASN: 64501,
-    peerAddress: addressAt(172, i + 1),
-    nodeSelectors: [{ matchLabels: { rack: `rack-${i >> 1}` } }],
-  })
-  /** `established`: of the two sessions of the node. */
-  const setSessions = (node: number, established: number) =>
-    cluster.objects.write(kinds.CONFIGURATION_STATES, `speaker-${nodeName(node)}`, {
-      status: {
-        bgpSessions: range(2).map((i) => ({
-          peer: `router-${2 * rackOf(node) + i}`,
-          established: i < established,
-          since: '2026-01-01T00:00:00Z',
-        })),
-      },
-    })
-  const addService = () => cluster.addService(LARGE, { externalTrafficPolicy: 'Local' })
-  await cluster.addNodes(size)
-  await cluster.setNamespace(LARGE)
-  await cluster.configure(POOLS, LARGE, { addresses: ['10.128.0.0/16'] })
-  await cluster.configure(kinds.BGP_ADVERTISEMENTS, LARGE, { ipAddressPools: [LARGE] })
-  for (const node of range(size)) {
-    await cluster.setNode(node, { labels: { rack: `rack-${rackOf(node)}` } })
-    await setSessions(node, 2)
-  }
-  for (const i of range(2 * rackOf(size - 1) + 2)) {
-    await cluster.configure(kinds.BGP_PEERS, `router-${i}`, peerOf(i))
-  }
-  for (let i = 0; i < BGP_SERVICES; i++) await addService()
-  await programs.start(BGP_SERVICES)
-  await programs.measure('one more Service', addService)
-  await programs.measure('lost session', (i) => setSessions(1 + (i % (size - 1)), 1))
-  await measureUnrelated(context)
-  await measureReports(programs.loop, cluster.server, `${LARGE}/service-0`)
-
-  const setAllSessions = (established: number) => async () => {
-    for (const node of range(size)) await setSessions(node, established)
-  }
-  await programs.measureFrom('all sessions go down', setAllSessions(2), setAllSessions(0))
-  await programs.measure('sessions down, one more Service', addService)
-  await programs.measure('sessions down, label of a node', (i) =>
-    cluster.setNode(1, { labels: { b: `${i}` } }),
-  )
-  await measureReports(programs.loop, cluster.server, `${LARGE}/service-0`, 'sessions down, ')
-  await measureReviews(cluster, [
-    {
-      title: 'new BGPPeer',
-      resource: kinds.BGP_PEERS,
-      objectOf: (i) => [`new-${i}`, { ...peerOf(0), peerAddress: addressAt(173, i + 1) }],
-    },
-  ])
+  await measureReports(context, 'tenant-0/service-0')
 }
 
 interface LargeTenant {
-  readonly cidr: string
-  /** Services that get an address. */
-  readonly assigned: number
-  readonly addService: (i: number) => Promise<string>
+  readonly cidr?: string
+  /** Number of the Services that get an address. */
+  readonly assigned?: number
+  readonly isRouted?: boolean
+  readonly addService?: (i: number) => Promise<string>
 }
 
-/** One namespace has all Services, and a pool that selects it by a label. */
+/** One namespace has all Services, and one pool. */
 async function largeTenant(context: Context, tenant: LargeTenant): Promise<void> {
   const { size, cluster, programs } = context
-  const serviceAllocation = { namespaceSelectors: [{ matchLabels: { tenant: LARGE } }] }
-  // As many addresses as before, so that a full pool stays full.
-  const edited = (priority: number) => ({ serviceAllocation: { ...serviceAllocation, priority } })
+  const { cidr = '10.128.0.0/16', assigned = size, isRouted } = tenant
+  const { addService = () => cluster.addService(LARGE) } = tenant
+  const advertisements = isRouted ? BGP_ADVERTISEMENTS : L2_ADVERTISEMENTS
+  const editAdvertisement = (i: number) =>
+    cluster.configure(
+      advertisements,
+      LARGE,
+      isRouted ? { aggregationLength: i % 2 ? 32 : 16 } : { interfaces: i % 2 ? [] : ['eth0'] },
+    )
+  const editPool = (priority: number) =>
+    cluster.configure(POOLS, LARGE, { serviceAllocation: { priority } })
   await cluster.addNodes(NODES)
-  await cluster.setNamespace(LARGE, { tenant: LARGE })
-  await cluster.configure(POOLS, LARGE, { addresses: [tenant.cidr], serviceAllocation })
-  await cluster.configure(L2_ADVERTISEMENTS, LARGE, { ipAddressPools: [LARGE] })
-  for (const i of range(size)) await tenant.addService(i)
-  await programs.start(tenant.assigned)
-  await programs.measure('one more Service', (i) => tenant.addService(size + i))
-  await programs.measure('one more pool', (i) =>
-    cluster.configure(POOLS, `new-${i}`, { addresses: [entryOf(i)], autoAssign: false }),
+  if (isRouted) await addRouters(context)
+  await cluster.setNamespace(LARGE)
+  await cluster.configure(POOLS, LARGE, {
+    addresses: [cidr],
+    serviceAllocation: { namespaces: [LARGE] },
+  })
+  await cluster.configure(advertisements, LARGE, { ipAddressPools: [LARGE] })
+  for (const i of range(size)) await addService(i)
+  await programs.start(assigned)
+  const added: string[] = []
+  await programs.measureService('one more Service', async (i) =>
+    added.push(await addService(size + i)),
   )
-  await programs.measure('priority of its pool', (i) =>
-    cluster.configure(POOLS, LARGE, edited(1 + i)),
+  await programs.measureService('other endpoints', (i) =>
+    cluster.setPod(`${LARGE}/service-0`, i % 2 === 0),
   )
-  await programs.measure('label of its pool', (i) =>
-    cluster.configure(POOLS, LARGE, {}, { version: `${i}` }),
-  )
-  const addSelector = (tenant: string) =>
-    cluster.configure(POOLS, LARGE, {
-      serviceAllocation: {
-        namespaceSelectors: [...serviceAllocation.namespaceSelectors, { matchLabels: { tenant } }],
-      },
-    })
-  await programs.measure('selectors of its pool', (i) => addSelector(`a${i}`))
-  const annotate = (key: string, value: string) =>
-    cluster.objects.write(POOLS, LARGE, { metadata: { annotations: { [key]: value } } })
-  await programs.measure('limit of its pool', (i) => annotate(MAX_COUNT, `${2 + (i % 2)}`))
-  await programs.measure('label of its namespace', (i) =>
-    cluster.setNamespace(LARGE, { version: `${i}` }),
-  )
-  // Both programs look at each Service of the tenant.
-  const setClass = (name: string) =>
-    annotate('bellwether.io/announce-classes', `example.com/${name}`)
-  await programs.measure('classes of its pool', (i) => setClass(`a${i}`), 'linear')
-  await programs.measureWait('after an edited pool', (i) => setClass(`b${i}`))
-  await programs.measureSpeakerWait('after an edited advertisement', (i) =>
-    cluster.configure(L2_ADVERTISEMENTS, LARGE, { interfaces: i % 2 === 0 ? ['eth0'] : [] }),
-  )
-  await measureUnrelated(context)
-  await programs.measure('deleted Service', (i) =>
-    cluster.server.delete(kinds.SERVICES, { namespace: LARGE, name: `service-${i}` }),
-  )
-  await measureReviews(cluster, [
-    { title: 'edited pool', resource: POOLS, objectOf: (i) => [LARGE, edited(200 + i)] },
-  ])
-  await measureReports(programs.loop, cluster.server, `${LARGE}/service-${size - 1}`)
+  await programs.measureService('deleted Service', (i) => cluster.deleteService(added[i] ?? ''))
+  await programs.measure('edited pool', LIMITS.edit, (i) => editPool(1 + i))
+  await programs.measureWaits('edited pool', LIMITS.edit, (i) => editPool(10 + i))
+  await programs.measure('edited advertisement', LIMITS.edit, editAdvertisement)
 }
 
-export const SCENARIOS: Readonly<Record<Dimension, (context: Context) => Promise<void>>> = {
-  tenants: (context) => tenants(context, L2_ADVERTISEMENTS),
-  async 'bgp-tenants'(context) {
-    const peer = { myASN: 64500, peerASN: 64501, peerAddress: addressAt(172, 1) }
-    await context.cluster.configure(kinds.BGP_PEERS, 'router', peer)
-    await tenants(context, kinds.BGP_ADVERTISEMENTS)
-  },
-  bgp,
-  routes: ({ size, cluster, programs }) => measureRoutes(size, cluster, programs),
-  shared: (context) =>
-    largeTenant(context, {
-      cidr: '10.128.0.0/24',
-      assigned: context.size,
-      addService: (i) => addSharer(context.cluster, LARGE, i),
-    }),
-  conflicts: ({ size, cluster, programs }) => measureConflicts(size, cluster, programs),
-  async pool(context) {
-    const { size, cluster, programs } = context
-    const addService = () => cluster.addService(LARGE)
-    await largeTenant(context, { cidr: '10.128.0.0/16', assigned: size, addService })
-    await programs.measure('free addresses leave its pool', (i) =>
-      cluster.configure(POOLS, LARGE, { addresses: [`10.128.0.0-10.128.${200 - i}.255`] }),
+async function pending(context: Context): Promise<void> {
+  await largeTenant(context, { cidr: '10.128.0.8/29', assigned: 8 })
+  await context.programs.measure('a released address', LIMITS.edit, (i) =>
+    context.cluster.deleteService(`${LARGE}/service-${i}`),
+  )
+  await measureReports(context, `${LARGE}/service-20`)
+}
+
+async function shared(context: Context): Promise<void> {
+  const { size, cluster, programs } = context
+  const annotations = { [ALLOW_SHARED_IP]: 'games', [LOAD_BALANCER_IPS]: '10.128.0.7' }
+  const addService = (i: number) =>
+    cluster.addService(LARGE, { ports: [{ port: 10_000 + i, protocol: 'UDP' }] }, annotations)
+  const setKey = (i: number) =>
+    cluster.server.patch(
+      kinds.SERVICES,
+      { namespace: LARGE, name: `service-${i}` },
+      { metadata: { annotations: { [ALLOW_SHARED_IP]: 'new' } } },
     )
+  await largeTenant(context, { addService })
+  // These then wait for the address, until the last Service has the new key.
+  const setHalf = () => Promise.all(range(size / 2).map(setKey))
+  await programs.measure('half get another key', LIMITS.edit, setHalf, 1)
+  await programs.measure('one more gets it', LIMITS.edit, (i) => setKey(size / 2 + i))
+  await measureReports(context, `${LARGE}/service-0`)
+}
+
+export const SCENARIOS = {
+  tenants: {
+    size: 3000,
+    title: 'tenants, each with namespace, pool, advertisement and Service; half use BGP',
+    run: tenants,
   },
-  pending: (context) =>
-    largeTenant(context, {
-      cidr: '10.128.0.8/29',
-      assigned: 8,
-      addService: () => context.cluster.addService(LARGE),
-    }),
-  others: (context) =>
-    largeTenant(context, {
-      cidr: '10.128.0.0/24',
-      assigned: 8,
-      // The first ones and the new ones are LoadBalancers.
-      addService: (i) =>
-        context.cluster.addService(LARGE, i < 8 || i >= context.size ? {} : { type: 'ClusterIP' }),
-    }),
+  pool: {
+    size: 5000,
+    title: 'Services in one pool',
+    run: (context: Context) => largeTenant(context, {}),
+  },
+  routes: {
+    size: 5000,
+    title: 'Services in one pool, announced by BGP to two peers',
+    run: (context: Context) => largeTenant(context, { isRouted: true }),
+  },
+  pending: { size: 5000, title: 'pending Services of a full pool', run: pending },
+  shared: { size: 1000, title: 'Services on one address', run: shared },
+  bgp: { size: 500, title: 'BGP nodes, two peers for each 20, and 100 Services', run: bgpNodes },
+  nodes: {
+    size: 500,
+    title: 'nodes, and ten Services for each, with all options',
+    run: allOptions,
+  },
 }

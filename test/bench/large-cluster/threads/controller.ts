@@ -7,11 +7,13 @@ import { log } from '../log.ts'
 import { cluster } from './api-client.ts'
 import { thread } from './metered-thread.ts'
 
-thread.on('startController', ({ identity, options }) => {
-  const controller = startController(
-    { cluster, clock: thread.clock, log },
-    { identity, options: { secretName: '', deployment: '', ...options } },
-  )
-  thread.on('stop', () => void controller.stop().then(() => thread.send('done', undefined)))
-})
-await thread.run()
+// Without a Lease: its renewals would count as work that is left.
+const options = {
+  secretName: '',
+  deployment: '',
+  leaderElect: false,
+  deadNodes: 'protect',
+  openelb: true,
+} as const
+
+await thread.run(() => void startController({ cluster, clock: thread.clock, log }, { options }))

@@ -3,7 +3,6 @@ import { serialize } from 'node:v8'
 import type { EligibleMembers } from '../../../../src/core/election/members/available-nodes.ts'
 import { ServingNodes } from '../../../../src/core/election/members/serving-nodes.ts'
 import { VipOwners } from '../../../../src/core/election/vip-owners.ts'
-import { finish } from '../../../../src/core/steps.ts'
 import { OwnershipPublisher } from '../../../../src/speaker/gossip-thread/ownership-publisher.ts'
 import { CandidateDecoder } from '../../../../src/speaker/messages/candidate-delta.ts'
 import type { GossipToMain } from '../../../../src/speaker/messages/messages.ts'
@@ -89,12 +88,6 @@ thread.on('dead', ({ node, speakers }) => {
   const silence = { state: 'silent', cause: 'nodeGone', silentSince: 0, monitored: false } as const
   const nodes = [{ node: nodeName(node), ...silence }]
   toMain({ kind: 'deadNodes', dead: { nodes, aliveSpeakers: speakers - 1, allSpeakers: speakers } })
-})
-
-thread.on('describe', () => {
-  const owners = finish(vips.reports.currentOwners(thread.now()))
-  const answered = new Set(owners.flatMap(({ ip }) => (vips.answeredVip(ip) ? ip : [])))
-  thread.send('description', `${answered.size} addresses answered here`)
 })
 
 await thread.run()

@@ -19,8 +19,6 @@ import { thread } from './metered-thread.ts'
 const ENDLESS = { exited: new Promise<never>(() => undefined), terminate: () => Promise.resolve() }
 
 const { clock } = thread
-/** Of the prefix of its node. */
-let generation = 1
 
 function start(): void {
   const parsed = parseSpeakerOptions([], {
@@ -66,10 +64,6 @@ function start(): void {
   const routes = speakerRoutes({ ...main, ...threads, node: SELF, notReady: () => [] })
   thread.on('get', (path) => void routes[path]())
   main.changes.emit('interfaces', ['eth0'])
-  thread.on('describe', () => {
-    const [layer2, bgp] = [main.owners.announcedServices.size, main.bgp.reporter.addresses.length]
-    thread.send('description', `${layer2} Services with an owner, ${bgp} addresses by BGP`)
-  })
 }
 
 function openHost(): Host {
@@ -102,10 +96,9 @@ function openHost(): Host {
     uptimeS: () => Infinity,
     readFile: (file) =>
       file === '/proc/net/if_inet6'
-        ? `${ip(`2001:db8:${generation}::1`).value.toString(16)} 02 40 00 00 eth0`
+        ? `${ip('2001:db8:1::1').value.toString(16)} 02 40 00 00 eth0`
         : '',
   }
 }
 
-thread.on('prefix', (it) => void (generation = it))
 await thread.run(start)

@@ -1,4 +1,4 @@
-/** The API server of a dimension: writes the objects of users, and knows which Services have an address. */
+/** The API server of a scenario: writes the objects of users, and knows which Services have an address. */
 import { withParsed } from '../../../src/ports/cluster.ts'
 import type { KubeObject, Resource } from '../../../src/ports/cluster.ts'
 import * as kinds from '../../../src/ports/resources.ts'
@@ -14,7 +14,7 @@ export const range = (length: number): number[] => Array.from({ length }, (_, i)
 export const addressAt = (first: number, i: number): string =>
   `${first}.${128 + (i >> 16)}.${(i >> 8) & 255}.${i & 255}`
 
-export class GrowingCluster {
+export class BenchCluster {
   readonly server = new FakeCluster()
   readonly objects = new ClusterObjects(this.server)
   /** Keys of the Services with an address. */
@@ -83,6 +83,11 @@ export class GrowingCluster {
       endpoints: [2 * i, 2 * i + 1].map((pod) => this.#endpointOf(namespace, pod)),
     })
     return `${namespace}/${ref.name}`
+  }
+
+  deleteService(service: string): Promise<void> {
+    const [namespace = '', name = ''] = service.split('/')
+    return write(this.server, kinds.SERVICES, { namespace, name })
   }
 
   #endpointOf(namespace: string, pod: number): object {
