@@ -6,9 +6,9 @@ import type { Pool, Service } from '../../src/core/config/model.ts'
 import { parseConfig } from '../../src/core/config/parse/config.ts'
 import { Allocator } from '../../src/core/ipam/allocator.ts'
 import { parseAddressRequest } from '../../src/core/ipam/address-request.ts'
-import { AddressFinder } from '../../src/core/ipam/find-addresses.ts'
-import { newAllocation } from '../../src/core/ipam/ledger.ts'
-import { claimantOf } from '../../src/core/ipam/sharing-conflicts.ts'
+import { AddressFinder } from '../../src/core/ipam/decision/find-addresses.ts'
+import { newAllocation } from '../../src/core/ipam/ledger/ledger.ts'
+import { claimantOf } from '../../src/core/ipam/ledger/sharing-conflicts.ts'
 import { service as fakeService } from '../fakes/services.ts'
 
 export const SIZES = [100, 10_000, 100_000] as const

@@ -4,7 +4,7 @@
  */
 import type { Pool, Service } from '../../src/core/config/model.ts'
 import type { LabelSelector, Labels } from '../../src/core/config/label-selector.ts'
-import type { Grant } from '../../src/core/ipam/sharing.ts'
+import type { Grant } from '../../src/core/ipam/ledger/sharing.ts'
 import { memoize } from '../../src/core/memoize.ts'
 import { formatIp } from '../../src/core/net/ip.ts'
 import type { Family } from '../../src/core/net/ip.ts'

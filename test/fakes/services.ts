@@ -6,8 +6,8 @@ import { parseConfig } from '../../src/core/config/parse/config.ts'
 import { parseIp, parseIps } from '../../src/core/net/ip.ts'
 import type { Ip } from '../../src/core/net/ip.ts'
 import { Allocator } from '../../src/core/ipam/allocator.ts'
-import { converge } from '../../src/core/ipam/converge.ts'
-import type { ConvergeResult } from '../../src/core/ipam/converge.ts'
+import { converge } from '../../src/core/ipam/decision/converge.ts'
+import type { ConvergeResult } from '../../src/core/ipam/decision/converge.ts'
 
 export const ip = (text: string): Ip => {
   const parsed = parseIp(text)

@@ -10,7 +10,7 @@
  * The waiting reports follow one by one when all namespaces are quiet, or when they are OVERDUE_MS old. Each namespace has its own
  * state: a ServiceL2Status also protects its address (core/election/reply/in-service.ts), so that of a quiet namespace must not wait.
  */
-import { namespaceOf } from '../../core/ipam/sharing.ts'
+import { namespaceOf } from '../../core/ipam/ledger/sharing.ts'
 import { LruMap } from '../../core/lru-map.ts'
 import { TokenBucket } from '../../core/token-bucket.ts'
 import type { Clock } from '../../ports/clock.ts'

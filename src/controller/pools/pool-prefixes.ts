@@ -1,7 +1,7 @@
-/** Prefixes of the pools that take them from the nodes (core/ipam/pool-prefix.ts). */
+/** Prefixes of the pools that take them from the nodes (core/ipam/pools/pool-prefix.ts). */
 import type { Pool } from '../../core/config/model.ts'
-import { choosePrefix } from '../../core/ipam/pool-prefix.ts'
-import type { NodePrefix, PrefixChoice } from '../../core/ipam/pool-prefix.ts'
+import { choosePrefix } from '../../core/ipam/pools/pool-prefix.ts'
+import type { NodePrefix, PrefixChoice } from '../../core/ipam/pools/pool-prefix.ts'
 
 /** The nodes learn of a new prefix one after another. */
 const REPORT_AFTER_MS = 30_000

@@ -5,14 +5,14 @@ import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { parseNode, parseServiceCidr } from '../../core/config/kubernetes-objects.ts'
 import type { Service } from '../../core/config/model.ts'
 import type { Allocator } from '../../core/ipam/allocator.ts'
-import { portsOf } from '../../core/ipam/sharing.ts'
+import { portsOf } from '../../core/ipam/ledger/sharing.ts'
 import {
   SpecialAddresses,
   serviceCidrRange,
   usesOfNode,
   usesOfService,
-} from '../../core/ipam/special-addresses.ts'
-import type { AddressUse, UnusableRange } from '../../core/ipam/special-addresses.ts'
+} from '../../core/ipam/pools/special-addresses.ts'
+import type { AddressUse, UnusableRange } from '../../core/ipam/pools/special-addresses.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import type { Change } from '../../ports/cluster.ts'

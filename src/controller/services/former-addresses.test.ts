@@ -1,4 +1,4 @@
-/** A Service that needs an address gets a former one, and others get that one last (core/ipam/former-addresses.ts). */
+/** A Service that needs an address gets a former one, and others get that one last (core/ipam/history/former-addresses.ts). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { flushPromises } from '../../../test/fakes/clock.ts'

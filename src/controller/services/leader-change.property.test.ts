@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import * as fc from 'fast-check'
 import { applyStep, sharingStep, startWithPools } from '../../../test/fakes/sharing-steps.ts'
-import { GIVE_BACK_MS } from '../../core/ipam/former-addresses.ts'
+import { GIVE_BACK_MS } from '../../core/ipam/history/former-addresses.ts'
 
 const RUNS = process.env['BELLWETHER_SOAK'] === '1' ? 1000 : 80
 const AT_REST_MS = 30_000

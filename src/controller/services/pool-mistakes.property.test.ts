@@ -5,7 +5,7 @@ import * as fc from 'fast-check'
 import { flushPromises } from '../../../test/fakes/clock.ts'
 import { startController } from '../../../test/fakes/controller.ts'
 import type { FakeController } from '../../../test/fakes/controller.ts'
-import { GIVE_BACK_MS } from '../../core/ipam/former-addresses.ts'
+import { GIVE_BACK_MS } from '../../core/ipam/history/former-addresses.ts'
 
 const RUNS = process.env['BELLWETHER_SOAK'] === '1' ? 3000 : 150
 

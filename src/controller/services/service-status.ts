@@ -13,9 +13,9 @@ import type { KubeObject } from '../../ports/cluster.ts'
 export interface AssignedAddresses {
   readonly ips: readonly string[]
   readonly pool: string | undefined
-  /** As in core/ipam/stored-addresses.ts. */
+  /** As in core/ipam/stored/stored-addresses.ts. */
   readonly record?: string | undefined
-  /** As in core/ipam/stored-grants.ts. */
+  /** As in core/ipam/stored/stored-grants.ts. */
   readonly grants?: string | undefined
   readonly homeNode?: string | undefined
 }

@@ -6,7 +6,7 @@ import { describeOtherClass, fixLeftBehind } from '../../core/config/load-balanc
 import type { Pool, Service } from '../../core/config/model.ts'
 import { limitMessage } from '../../core/event-message.ts'
 import { Deadlines } from '../../core/deadlines.ts'
-import { isLeftBehind } from '../../core/ipam/left-services.ts'
+import { isLeftBehind } from '../../core/ipam/stored/left-services.ts'
 import { formatAdvice } from '../../core/reasons/advice.ts'
 import type { KubeEvent } from '../../core/reasons/event-remedies.ts'
 

@@ -6,7 +6,7 @@ import { metadata } from '../config/crd/schema.ts'
 import { parsePoolOptions } from '../config/parse/pool-annotations.ts'
 import { addPrefix, parsePoolPrefix } from '../config/parse/pool-prefix.ts'
 import { formatList } from '../format-list.ts'
-import { findUnusable, serviceCidrRange } from '../ipam/special-addresses.ts'
+import { findUnusable, serviceCidrRange } from '../ipam/pools/special-addresses.ts'
 import { isSubnetRouterAnycast, parseRange, rangeContains } from '../net/ip-range.ts'
 import type { IpRange, WrittenRange } from '../net/ip-range.ts'
 import { ADDRESS_BITS, formatIp, parseIp, parseIps } from '../net/ip.ts'
@@ -38,7 +38,7 @@ export function findPoolWarnings(
   const nodes = parseIps(nodeAddresses).filter(({ family, value }) =>
     isInPool({ family, first: value, last: value }),
   )
-  // Nothing but addresses of nodes in one family is no mistake: Services get them (ipam/special-addresses.ts).
+  // Nothing but addresses of nodes in one family is no mistake: Services get them (ipam/pools/special-addresses.ts).
   const familiesWithOthers = new Set(
     ranges.filter((range) => !hasOnlyNodes(range, nodes)).map(({ family }) => family),
   )

@@ -1,7 +1,7 @@
 /** Reads conditions in the status of objects: Nodes, Pods and our own kinds. */
 import * as z from 'zod'
 
-/** Condition of a Service that stores its grants (core/ipam/stored-grants.ts). */
+/** Condition of a Service that stores its grants (core/ipam/stored/stored-grants.ts). */
 export const GRANTED = 'bellwether.io/Granted'
 
 const text = z

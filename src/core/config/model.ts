@@ -109,7 +109,7 @@ export interface Service {
   readonly ips: readonly Ip[]
   /** Those with `ipMode: Proxy`: kube-proxy has no rules for them. */
   readonly proxyModeIps?: readonly Ip[]
-  /** The condition with its grants, and the time of their last change. Only a new leader reads it (core/ipam/stored-grants.ts). */
+  /** The condition with its grants, and the time of their last change. Only a new leader reads it (core/ipam/stored/stored-grants.ts). */
   readonly storedGrants?: { readonly message: string; readonly since: string }
   /** Set if the annotations of OpenELB apply (core/openelb/translate-annotations.ts). */
   readonly openelb?: {

@@ -1,11 +1,11 @@
 /** Pool usage, and the thresholds at which a pool warns (bellwether.io/warn-at-usage). */
 import type { Pool } from '../config/model.ts'
 import type { Family } from '../net/ip.ts'
-import { ipKey } from './address-index.ts'
-import type { AddressCounts, AddressKey } from './address-index.ts'
-import { AddressChooser } from './choose-addresses.ts'
-import type { Ledger } from './ledger.ts'
-import { NOT_SHARED } from './sharing.ts'
+import { ipKey } from './pools/address-index.ts'
+import type { AddressCounts, AddressKey } from './pools/address-index.ts'
+import { AddressChooser } from './decision/choose-addresses.ts'
+import type { Ledger } from './ledger/ledger.ts'
+import { NOT_SHARED } from './ledger/sharing.ts'
 
 type ByFamily<T> = Readonly<Record<Family, T>>
 

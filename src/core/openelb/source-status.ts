@@ -1,7 +1,7 @@
 /** Status of Eips, BgpConfs and BgpPeers: what OpenELB shows, and two conditions. */
 import { MAX_CONDITION_MESSAGE } from '../config/crd/schema.ts'
 import type { Condition } from '../config/crd/schema.ts'
-import type { Allocation } from '../ipam/ledger.ts'
+import type { Allocation } from '../ipam/ledger/ledger.ts'
 import { parseAddressOrRange } from '../net/ip-range.ts'
 import { compareIp, formatIp } from '../net/ip.ts'
 import type { EventReason } from '../reasons/event-remedies.ts'

@@ -5,7 +5,7 @@ import type { Fix, Remedy } from './advice.ts'
 import type { KubeEvent } from './event-remedies.ts'
 
 export interface EventWithFix extends KubeEvent {
-  /** Set if the remedy depends on the facts (core/ipam/waiting-remedies.ts). */
+  /** Set if the remedy depends on the facts (core/ipam/messages/waiting-remedies.ts). */
   readonly fix?: Fix
 }
 

@@ -1,7 +1,7 @@
 /** Lists the Services that a change of `--lb-class` has left behind. Other reports leave out the Services of other classes. */
 import { fixLeftBehind } from '../../core/config/load-balancer-class.ts'
 import { formatList } from '../../core/format-list.ts'
-import { isLeftBehind } from '../../core/ipam/left-services.ts'
+import { isLeftBehind } from '../../core/ipam/stored/left-services.ts'
 import { error } from '../findings.ts'
 import type { Findings } from '../findings.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'

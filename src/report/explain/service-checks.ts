@@ -8,11 +8,11 @@ import { formatList } from '../../core/format-list.ts'
 import {
   findDeadExternalIps,
   findServiceAnnotationProblems,
-} from '../../core/ipam/service-warnings.ts'
-import { removeFinalizers } from '../../core/ipam/holder-remedies.ts'
-import { isLeftBehind } from '../../core/ipam/left-services.ts'
-import { findForbiddenRequests } from '../../core/ipam/pool-limits.ts'
-import { commonPorts, portsOf } from '../../core/ipam/sharing.ts'
+} from '../../core/ipam/messages/service-warnings.ts'
+import { removeFinalizers } from '../../core/ipam/messages/holder-remedies.ts'
+import { isLeftBehind } from '../../core/ipam/stored/left-services.ts'
+import { findForbiddenRequests } from '../../core/ipam/pools/pool-limits.ts'
+import { commonPorts, portsOf } from '../../core/ipam/ledger/sharing.ts'
 import { memoize } from '../../core/memoize.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import { NOT_ANNOUNCED } from '../../core/reasons/not-announced.ts'

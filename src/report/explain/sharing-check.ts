@@ -7,8 +7,8 @@ import {
   fullSharingOf,
   searchSharingOf,
   sharingConflict,
-} from '../../core/ipam/sharing.ts'
-import type { Sharing } from '../../core/ipam/sharing.ts'
+} from '../../core/ipam/ledger/sharing.ts'
+import type { Sharing } from '../../core/ipam/ledger/sharing.ts'
 import { memoize } from '../../core/memoize.ts'
 import { formatIp } from '../../core/net/ip.ts'
 import type { Remedy } from '../../core/reasons/advice.ts'

@@ -4,7 +4,7 @@ import * as fc from 'fast-check'
 import { service } from '../../../test/fakes/snapshot.ts'
 import { parseService } from '../../core/config/kubernetes-objects.ts'
 import type { Service } from '../../core/config/model.ts'
-import { commonPorts, fullSharingOf, sharingConflict } from '../../core/ipam/sharing.ts'
+import { commonPorts, fullSharingOf, sharingConflict } from '../../core/ipam/ledger/sharing.ts'
 import { SharingConflicts } from './sharing-conflicts.ts'
 
 const request = fc.record({

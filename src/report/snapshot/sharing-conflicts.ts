@@ -1,6 +1,6 @@
 /** Index of the Services on one address: finds the conflicts of a Service without comparing it with each one. */
 import type { Service } from '../../core/config/model.ts'
-import { fullSharingOf, sharingConflict } from '../../core/ipam/sharing.ts'
+import { fullSharingOf, sharingConflict } from '../../core/ipam/ledger/sharing.ts'
 
 interface Holder {
   readonly service: Service

@@ -3,7 +3,7 @@
  * would lose their address at that boundary.
  */
 import { parsePool } from '../../../core/config/parse/pool.ts'
-import { checkServiceAllocation } from '../../../core/ipam/candidate-pools.ts'
+import { checkServiceAllocation } from '../../../core/ipam/pools/candidate-pools.ts'
 import { indexRanges } from '../../../core/net/sorted-ranges.ts'
 import { isManaged } from '../../../report/snapshot/services.ts'
 import type { Snapshot } from '../../../report/snapshot/snapshot.ts'

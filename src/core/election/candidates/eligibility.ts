@@ -5,7 +5,7 @@
  */
 import type { Config, Endpoint, L2Advertisement, Node, Service } from '../../config/model.ts'
 import { hasOnlyPlaceholders, isServed } from '../../config/serving-endpoints.ts'
-import { sharingOf } from '../../ipam/sharing.ts'
+import { sharingOf } from '../../ipam/ledger/sharing.ts'
 import { formatIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { findEndpointGaps } from './endpoint-gaps.ts'

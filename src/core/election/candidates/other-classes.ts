@@ -7,7 +7,7 @@ import { byName } from '../../compare.ts'
 import { ALLOCATED_FROM_POOL } from '../../config/annotations.ts'
 import type { Config, Pool, Service } from '../../config/model.ts'
 import { poolsAt } from '../../config/pool-index.ts'
-import { checkServiceAllocation } from '../../ipam/candidate-pools.ts'
+import { checkServiceAllocation } from '../../ipam/pools/candidate-pools.ts'
 import { memoize } from '../../memoize.ts'
 
 /** Returns whether a pool lists the class. */

@@ -91,7 +91,7 @@ export const ADDRESS_INVARIANTS = {
         // A Service of OpenELB keeps a shared address, also when users replace the annotations one after another.
         const takesPort = havePortConflict(a, b) && namespaceOf(a.name) !== namespaceOf(b.name)
         if ((a.options.openelb ?? b.options.openelb) && !takesPort) continue
-        // One that may no longer share it keeps it while it can get no other, unless it takes connections (core/ipam/converge.ts).
+        // One that may no longer share it keeps it while it can get no other, unless it takes connections (core/ipam/decision/converge.ts).
         const haveShared = [a, b].every(({ name }) =>
           historyOf(evidence, name).some((it) => it.sharingKey ?? it.openelb),
         )

@@ -1,0 +1,201 @@
+/**
+ * Allocates, keeps or releases the addresses of one Service. The decisions are those of MetalLB (controller/service.go,
+ * convergeBalancer), except for docs/migration.md. `decide` changes nothing; `converge` records its result.
+ *
+ * Addresses of a Service that has A, after a change. "while": until it can get others. "…": a special case of the last row without it.
+ *
+ * | change                                                    | addresses                                          |
+ * | --------------------------------------------------------- | -------------------------------------------------- |
+ * | other Services come and go, the controller restarts       | A                                                  |
+ * | it requests B                                             | B; A while B is in use                             |
+ * | … and the Service at B requests A                         | B: the two exchange their addresses                |
+ * | it requests another pool                                  | only of that pool; A while that is full or missing |
+ * | it has A and an IPv6 address, and requests A, or B        | A, or B, and the IPv6 address                      |
+ * | it requires both families                                 | two; A while there are no two                      |
+ * | … but has only one clusterIP                              | no longer A                                        |
+ * | it requests several addresses of a family                 | A and others of its pool, as many as there are     |
+ * | … but it must leave A, or waits for what it requests      | no additional ones                                 |
+ * | … but the number is wrong                                 | all that it has                                    |
+ * | its request is invalid, or its clusterIPs are unclear     | A                                                  |
+ * | it has no clusterIP of this family, or is no LoadBalancer | no longer A                                        |
+ * | several pools contain A, or a node uses A, too            | A                                                  |
+ * | its pool or the sharing rules no longer allow A           | A for 5 s, then another; A while there is none     |
+ * | … and it would take connections of another Service        | A for 5 s, then another or none                    |
+ * | … and another namespace uses one of its ports at A        | at once another or none                            |
+ * | it begins to use a port that a gateway has at A           | at once another or none                            |
+ * | a host outside the cluster used A before                  | at once another or none                            |
+ * | the IPv6 prefix of its pool changes                       | that with the same last 64 bits                    |
+ * | no pool contains A                                        | A for 5 s, then another or none                    |
+ * | … and its pool has not existed since the start            | A until that pool exists                           |
+ * | a pool has taken A away, and allows it again              | A, unless it has had a valid one for a minute      |
+ * | it is created again, or restored without its status       | A if it is free, unless it requests others         |
+ * | … while the pool retains A                                | A, unless it requests others                       |
+ * | … but another one of the namespace has requested A        | another, and those that it had beside A            |
+ *
+ * holds.ts has the states of an address. If two Services may no longer share one, the one that has changed must move
+ * (grants.ts). An address that it has lost is not reserved, but others get it last (former-addresses.ts).
+ */
+import type { Service } from '../../config/model.ts'
+import { limitMessage } from '../../event-message.ts'
+import { formatIps, includesIp } from '../../net/ip.ts'
+import type { Ip } from '../../net/ip.ts'
+import type { EventReason } from '../../reasons/event-remedies.ts'
+import type { EventWithFix } from '../../reasons/warning-remedies.ts'
+import { familiesOf } from '../address-request.ts'
+import type { AddressRequest } from '../address-request.ts'
+import type { Allocator, AllocatorView } from '../allocator.ts'
+import { Assignment, describeAssigned } from './assignment.ts'
+import { AddressFinder } from './find-addresses.ts'
+import { catchUp, nextRecord, withPools } from '../history/former-addresses.ts'
+import type { AddressRecord } from '../history/former-addresses.ts'
+import { giveBack } from './give-back.ts'
+import { findGraceEnd, newHolds } from '../ledger/holds.ts'
+import { sameIps } from '../ledger/ledger.ts'
+import type { NewAllocation } from '../ledger/ledger.ts'
+import { findLossCause, findLossWarnings } from './losses.ts'
+import { reviewHolds } from './review-holds.ts'
+import type { Review, ReviewInput } from './review-holds.ts'
+import { findDeprecations, findWarnings } from '../messages/service-warnings.ts'
+import { fullSharingOf, isFullGrant } from '../ledger/sharing.ts'
+import { formatRecord, recordOf, textsOf } from '../stored/stored-addresses.ts'
+
+export interface ConvergeResult {
+  /** Canonical addresses for the status of the Service; empty: none. */
+  readonly ips: readonly string[]
+  readonly pool: string | undefined
+  /** Value of the annotation with its addresses (stored-addresses.ts). */
+  readonly record: string | undefined
+  readonly events: readonly EventWithFix[]
+  /** The request is not fulfilled, or an address is not allowed: converge again when addresses, grants or pools become available. */
+  readonly waiting: boolean
+  /** Converge again at this time (ms since 1970), even if nothing changes; Infinity: never. */
+  readonly deadline: number
+}
+
+export interface Decision {
+  readonly result: ConvergeResult
+  /** Without holds if the Service has no address. */
+  readonly allocation: NewAllocation
+  /** New allocation of the other Service of an exchange. */
+  readonly partner: NewAllocation | undefined
+  /** Undefined if the Service is no LoadBalancer. */
+  readonly record: AddressRecord | undefined
+}
+
+/** Records the decision about the Service, and returns what must be written. `now`: ms since 1970. */
+export function converge(allocator: Allocator, service: Service, now: number): ConvergeResult {
+  const { result, allocation, partner, record } = decide(allocator, service, now)
+  if (!record) allocator.memory.retire(allocation.service)
+  allocator.put(allocation)
+  if (partner) allocator.put(partner)
+  if (record) allocator.memory.set(allocation.service, record)
+  allocator.retained.releaseLost(allocation.holds)
+  return result
+}
+
+/** `now`: ms since 1970. */
+export function decide(view: AllocatorView, service: Service, now: number): Decision {
+  const recorded = view.allocation(service.key)
+  const known = catchUp(recordOf(view, service, now), recorded?.ips ?? [], now)
+  const current = giveBack(view, service, known, recorded) ?? recorded
+  const draft = new Assignment(view, service, current, known)
+  if (current?.unreported !== undefined) {
+    draft.events.push(describeAssigned(view, current.ips, current.unreported))
+  }
+  const missingPool = known.pools.find((it) => !view.seenPools.has(it))
+  const leaving = applyRules(view, draft, {
+    service,
+    allocation: current,
+    missingPool,
+    former: known.former,
+    now,
+  })
+  const { holds, ips, pool, move, partner } = draft
+  const sharing = fullSharingOf(service)
+  const before = (current ?? view.deleted.get(service.key))?.ips ?? []
+  const outcome = { service, known, before: current?.ips ?? [], holds, leaving, missingPool }
+  const cause = findLossCause(outcome)
+  const next = nextRecord(known, { before: outcome.before, after: ips, cause, now })
+  const pools = view.poolsOf(ips)?.map(({ name }) => name) ?? known.pools
+  const record = service.type === 'LoadBalancer' ? withPools(next, pools) : undefined
+  const result = {
+    ips: textsOf(sameIps(ips, next.own) ? next.own : ips),
+    pool: (ips.length > 0 && pool) || undefined,
+    record: record && formatRecord(view, service.key, record, pool),
+    events: [
+      ...findDeprecations(service, ips, before),
+      ...draft.events,
+      ...findLossWarnings(view, outcome),
+      ...findWarnings(view, service, ips, before, partner),
+    ].map((event) => ({ ...event, message: limitMessage(event.message) })),
+    waiting:
+      draft.isWaiting ||
+      holds.some(({ state, grant }) => state.name === 'tolerated' || !isFullGrant(grant, sharing)),
+    deadline: findGraceEnd(holds) ?? record?.until ?? Infinity,
+  }
+  const { key, pendingFinalizers } = service
+  const allocation = {
+    service: key,
+    pool,
+    holds,
+    sharing,
+    ...(move && { move }),
+    ...(pendingFinalizers && { pendingFinalizers }),
+  }
+  return { result, allocation, partner, record }
+}
+
+/** Fills the draft. Returns the addresses that are no longer allowed. */
+function applyRules(
+  view: AllocatorView,
+  draft: Assignment,
+  input: Omit<ReviewInput, 'request'>,
+): Review['leaving'] {
+  const { service, allocation } = input
+  const { key, clusterIPs } = service
+  if (service.type !== 'LoadBalancer' || clusterIPs.length === 0) return []
+  if (service.ipFamilyPolicy === 'RequireDualStack' && clusterIPs.length < 2) {
+    warnOfClusterIPs(draft, 'not enough clusterips', 'RequireDualStack needs two clusterIPs')
+    return []
+  }
+  const hasClearFamilies = familiesOf(service).length === clusterIPs.length
+  const parsed = hasClearFamilies ? view.parseRequest(service) : undefined
+  const request = parsed?.ok ? parsed.request : undefined
+
+  const review = reviewHolds(view, { ...input, request })
+  for (const loss of review.losses) draft.addEvent('Normal', 'ClearAssignment', loss)
+  const isNew = !allocation && service.ips.length === 0
+  const retained = isNew ? findRetained(view, service, request) : []
+  draft.holds = isNew ? newHolds(retained, fullSharingOf(service)) : review.holds
+
+  if (!parsed) {
+    const message = `clusterIPs ${formatIps(clusterIPs)} are not of different families`
+    warnOfClusterIPs(draft, 'noclusterIPsIPFamily', message)
+  } else if (parsed.ok) draft.fulfill(parsed.request, review)
+  else if (draft.holds.length === 0) draft.fail('AllocationFailed', parsed.problem, [parsed])
+  else draft.fail('LoadBalancerFailed', `invalid requested IPs: ${parsed.problem}`, [parsed])
+
+  // The request may have replaced the retained addresses.
+  if (retained.length > 0 && retained.every((ip) => includesIp(draft.ips, ip))) {
+    draft.events.unshift(describeAssigned(view, retained, `, retained since "${key}" was deleted`))
+  }
+  return review.leaving
+}
+
+/** The Service does not wait: no change of pools or other Services helps. */
+const warnOfClusterIPs = (draft: Assignment, reason: EventReason, message: string): void =>
+  draft.report({ type: 'Warning', reason, message }, [{ cause: 'clusterIPs' }])
+
+/** Returns the addresses that are retained for the name of the Service, as far as it can get them. */
+function findRetained(
+  view: AllocatorView,
+  service: Service,
+  request: AddressRequest | undefined,
+): readonly Ip[] {
+  const finder = new AddressFinder(view, service)
+  // Check each address alone: they can be in several pools, which `combinesPools` forbids until a new leader knows the speakers.
+  return (view.deleted.get(service.key)?.ips ?? []).filter(
+    (ip) =>
+      familiesOf(service).includes(ip.family) && finder.findExact([ip], 'any', request?.pool).ok,
+  )
+}

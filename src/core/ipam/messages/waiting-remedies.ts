@@ -1,0 +1,105 @@
+/**
+ * Derives the remedy for a Service that waits for an address, from all that keeps it waiting. The Warning and `explain`
+ * both take it from the decision, whether the Service is new or still has another address.
+ */
+import { ADDRESS_POOL, LOAD_BALANCER_IPS } from '../../config/annotations.ts'
+import type { Pool, Service } from '../../config/model.ts'
+import { formatIp } from '../../net/ip.ts'
+import type { Family, Ip } from '../../net/ip.ts'
+import { joinRemedies } from '../../reasons/advice.ts'
+import type { Fix, Remedy } from '../../reasons/advice.ts'
+import { fixHolder } from './holder-remedies.ts'
+import type { LedgerView } from '../ledger/ledger.ts'
+import { fixClosedPool, fixMissingPools, fixNoPool, fixShortage } from './pool-remedies.ts'
+import type { WaitingService } from './pool-remedies.ts'
+import { claimantOf, findKnownHolder } from '../ledger/sharing-conflicts.ts'
+
+/** Each reason for which the allocator refuses a Service. */
+export type Obstacle =
+  | { readonly cause: 'invalidRequest' | 'otherFamilies' | 'clusterIPs' | 'twoPools' }
+  /** Of a requested address. */
+  | {
+      readonly cause: 'inNoPool' | 'inSeveralPools' | 'unusable' | 'gatewayPort' | 'held'
+      readonly ip: Ip
+    }
+  | { readonly cause: 'otherPool' | 'closedPool' | 'buggyIp'; readonly ip: Ip; readonly pool: Pool }
+  /** `pools`: those that may serve the Service, the preferred one first. */
+  | {
+      readonly cause: 'noAddress'
+      readonly families: readonly Family[]
+      readonly pools: readonly Pool[]
+    }
+
+export type Obstacles = readonly [Obstacle, ...Obstacle[]]
+
+/** The object is that of the first obstacle. */
+export function findFix(
+  ledger: LedgerView,
+  waiting: WaitingService,
+  [first, ...others]: Obstacles,
+): Fix {
+  const fix = (obstacle: Obstacle): Fix => {
+    const found = fixObstacle(ledger, waiting, obstacle)
+    const object = `Service/${waiting.service.key}`
+    return typeof found === 'string' ? { object, remedy: found } : found
+  }
+  const { object, remedy } = fix(first)
+  return { object, remedy: joinRemedies([remedy, ...others.map((it) => fix(it).remedy)]) }
+}
+
+function fixObstacle(
+  ledger: LedgerView,
+  waiting: WaitingService,
+  obstacle: Obstacle,
+): Fix | Remedy {
+  const { service } = waiting
+  const it = `Service ${service.key}`
+  const ip = 'ip' in obstacle ? formatIp(obstacle.ip) : ''
+  const another: Remedy = `request another address than ${ip} for ${it}`
+  switch (obstacle.cause) {
+    case 'invalidRequest':
+      return `correct the requested address of ${it}: ${LOAD_BALANCER_IPS} or spec.loadBalancerIP`
+    case 'otherFamilies':
+      return `request one address of each family in spec.ipFamilies of ${it}, or change its ipFamilyPolicy`
+    case 'clusterIPs':
+      return `recreate ${it} with an ipFamilyPolicy that the Service CIDRs of the cluster allow`
+    case 'twoPools':
+      return `request addresses of one pool for ${it}, or wait until all speakers run this release`
+    case 'inNoPool':
+      if (ledger.pools.size === 0) return fixMissingPools(service)
+      return `request an address of an IPAddressPool for ${it}, or add ${ip} to a pool`
+    case 'inSeveralPools':
+      return { object: 'IPAddressPool', remedy: `remove ${ip} from all IPAddressPools but one` }
+    case 'unusable':
+      return another
+    case 'gatewayPort':
+      return `${another}, or give it other ports than the gateway has`
+    case 'held':
+      return fixHeld(ledger, service, obstacle.ip, another)
+    case 'otherPool':
+      return `change ${ADDRESS_POOL} of ${it} to ${obstacle.pool.name}, or remove it`
+    case 'closedPool':
+      return fixClosedPool(ledger, service, obstacle.pool) ?? another
+    case 'buggyIp':
+      return `${another}, or set spec.avoidBuggyIPs of IPAddressPool ${obstacle.pool.name} to false`
+    case 'noAddress': {
+      const { families, pools } = obstacle
+      const hasFamilies = ({ name }: Pool) =>
+        families.every((family) => ledger.addresses.count(name, family).total > 0n)
+      const pool = pools.find(hasFamilies) ?? pools[0]
+      if (!pool) return fixNoPool(ledger, waiting, families)
+      return fixShortage(ledger, waiting, pool, families)
+    }
+  }
+}
+
+function fixHeld(ledger: LedgerView, service: Service, ip: Ip, another: Remedy): Fix | Remedy {
+  const holder = findKnownHolder(ledger, ip, claimantOf(service), 'requested')
+  if (!holder) return another
+  const fix = fixHolder(service, ip, holder)
+  if (fix) return { ...fix, remedy: `${fix.remedy}; otherwise request another address` }
+  // The holder keeps the address also without a request for it.
+  return holder.retainedUntil === undefined
+    ? `${another}, or request another one for Service ${holder.service}, or delete that Service`
+    : `${another}, or wait until the pool no longer retains it (bellwether.io/retain-addresses)`
+}

@@ -1,0 +1,112 @@
+/**
+ * The record of a Service (former-addresses.ts) as its annotation `bellwether.io/previous-addresses` stores it:
+ *
+ *     {"service":"default/web","addresses":["10.0.0.1"],"former":["10.0.1.7"]}
+ *
+ * A backup keeps an annotation, unlike the status. The name keeps a copy of the Service from inheriting it. Users can write it, so
+ * each address in it is checked like a request. Each write of the status also writes it, in every release, so it is never older
+ * than the status.
+ */
+import * as z from 'zod'
+import { ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES } from '../../config/annotations.ts'
+import type { Service } from '../../config/model.ts'
+import { memoize } from '../../memoize.ts'
+import { formatIp, parseIps, sameIp } from '../../net/ip.ts'
+import type { Ip } from '../../net/ip.ts'
+import { parseJson } from '../../parse-json.ts'
+import type { AllocatorView } from '../allocator.ts'
+import {
+  GIVE_BACK_MS,
+  MAX_FORMER,
+  MAX_OWN,
+  NO_RECORD,
+  listRecorded,
+  withoutIps,
+} from '../history/former-addresses.ts'
+import type { AddressRecord } from '../history/former-addresses.ts'
+
+const storedRecord = z.object({
+  service: z.string(),
+  addresses: z.array(z.string()).max(MAX_OWN).default([]),
+  until: z.string().optional(),
+  former: z.array(z.string()).max(MAX_FORMER).default([]),
+  givenUp: z.array(z.string()).max(MAX_FORMER).default([]),
+  /** Absent if there is only that of `metallb.io/ip-allocated-from-pool`. */
+  pools: z.array(z.string().max(253)).max(MAX_OWN).optional(),
+})
+
+type StoredRecord = z.infer<typeof storedRecord>
+
+/** Each decision needs the texts, and those of IPv6 addresses are slow to build. */
+export const textsOf = memoize((ips: readonly Ip[]): readonly string[] => ips.map(formatIp))
+
+/** Returns the value of the annotation; undefined if there is nothing to store. `pool`: that of the other annotation. */
+export function formatRecord(
+  { dateOffsetMs }: AllocatorView,
+  service: string,
+  record: AddressRecord,
+  pool: string | undefined,
+): string | undefined {
+  if (listRecorded(record).length === 0) return undefined
+  const { own, until, former, givenUp, pools } = record
+  const format = (ips: readonly Ip[]) => (ips.length > 0 ? textsOf(ips) : undefined)
+  return JSON.stringify({
+    service,
+    addresses: format(own),
+    until: until === undefined ? undefined : new Date(until + dateOffsetMs).toISOString(),
+    former: format(former),
+    givenUp: format(givenUp),
+    pools: pools.some((it) => it !== pool) ? pools : undefined,
+  })
+}
+
+/**
+ * Returns the record of the Service. Its annotation counts only until the first decision about it, and not if a Service of this
+ * name has had other addresses since. `now`: ms since 1970.
+ */
+export function recordOf(view: AllocatorView, service: Service, now: number): AddressRecord {
+  const known = view.memory.get(service.key)
+  if (known) return known
+  const stored = toRecord(view, service, parseStored(service), now)
+  const deleted = view.memory.getDeleted(service.key)
+  const last = deleted?.givenUp.slice(0, 1) ?? []
+  return deleted && withoutIps(last, stored.own).length > 0 ? deleted : stored
+}
+
+/** Returns the record for a new leader, which also reads stored format 4. That has no name, so a new Service cannot use it. */
+export function restoreRecord(view: AllocatorView, service: Service, now: number): AddressRecord {
+  return toRecord(view, service, parseStored(service) ?? parseFormat4(service), now)
+}
+
+function parseStored({ key, annotations }: Service): StoredRecord | undefined {
+  const text = annotations[PREVIOUS_ADDRESSES]
+  const stored = text === undefined ? undefined : storedRecord.safeParse(parseJson(text)).data
+  return stored?.service === key ? stored : undefined
+}
+
+/** Parses `10.0.0.1,fd00::1 until 2026-01-01T00:00:00.000Z`. */
+function parseFormat4({ key, annotations }: Service): StoredRecord | undefined {
+  const [list = '', until = ''] = (annotations[PREVIOUS_ADDRESSES] ?? '').split(' until ')
+  if (Number.isNaN(Date.parse(until))) return undefined
+  return { service: key, addresses: list.split(',', MAX_OWN), until, former: [], givenUp: [] }
+}
+
+function toRecord(
+  view: AllocatorView,
+  { annotations }: Service,
+  stored: StoredRecord | undefined,
+  now: number,
+): AddressRecord {
+  const pool = annotations[ALLOCATED_FROM_POOL]
+  const pools = stored?.pools ?? (pool === undefined ? [] : [pool])
+  if (!stored) return { ...NO_RECORD, pools }
+  const parse = (texts: readonly string[]) =>
+    view
+      .withCurrentPrefix(parseIps(texts), pools)
+      .filter((ip, index, all) => all.findIndex((it) => sameIp(it, ip)) === index)
+  const own = parse(stored.addresses)
+  const former = withoutIps(parse(stored.former), own)
+  const givenUp = withoutIps(parse(stored.givenUp), [...own, ...former])
+  const until = Math.min(Date.parse(stored.until ?? '') - view.dateOffsetMs, now + GIVE_BACK_MS)
+  return { own, former, givenUp, pools, ...(until > now && { until }) }
+}
