@@ -39,7 +39,7 @@ function allocate(allocator: Allocator, service: Service): void {
   const parsed = parseAddressRequest(service)
   const found = parsed.ok ? new AddressFinder(allocator, service).findAll(parsed.request) : parsed
   if (!found.ok) throw new Error(`no address for ${service.key}`)
-  allocator.put(newAllocation(allocator, claimantOf(service), found.ips, ''))
+  allocator.ledger.put(newAllocation(allocator.ledger, claimantOf(service), found.ips, ''))
 }
 
 function fill(services: readonly Service[]): Allocator {
@@ -86,7 +86,7 @@ export function measureAllocator(): readonly AllocatorTimes[] {
       }
     }
     const reallocate = shuffled((service) => {
-      allocator.release(service.key)
+      allocator.ledger.release(service.key)
       allocate(allocator, service)
     })
     const map = fillMap(services)

@@ -74,9 +74,9 @@ export function createAllocator(...specs: Parameters<typeof pools>) {
   allocator.setPools(pools(...specs))
   /** `now`: ms since 1970. */
   const run = (it: Service, labels = {}, now = 0): ConvergeResult & { freed: boolean } => {
-    allocator.takeFreed()
+    allocator.pools.takeFreed()
     namespaces.set(it.namespace, labels)
-    return { ...converge(allocator, it, now), freed: allocator.takeFreed() !== undefined }
+    return { ...converge(allocator, it, now), freed: allocator.pools.takeFreed() !== undefined }
   }
   return { allocator, run }
 }
@@ -85,7 +85,7 @@ export function createAllocator(...specs: Parameters<typeof pools>) {
 export const retain = (
   allocator: Allocator,
   retainMs: Readonly<Record<string, number>>,
-  all: ReadonlyMap<string, Pool> = allocator.pools,
+  all: ReadonlyMap<string, Pool> = allocator.pools.byName,
 ): unknown =>
   allocator.setPools(
     all,

@@ -26,6 +26,7 @@ import { RESERVED, SEPARATED, poolsOf } from './allocation-steps.ts'
 import type { Step } from './allocation-steps.ts'
 import { RetainedModel } from './retained-model.ts'
 import { ip, service as serviceOf, withAddresses } from './services.ts'
+import { countUsage } from '../../src/core/ipam/usage.ts'
 
 /** Much longer than the time in which a Service keeps invalid addresses or gets previous ones back. */
 const RETAIN_MS = 7 * 86_400_000
@@ -49,7 +50,7 @@ export class SimulatedCluster {
   #now = 0
   #uses: readonly AddressUse[] = []
   #allocator = new Allocator(this.#namespaces)
-  #usage: ReturnType<Allocator['usage']> = new Map()
+  #usage: ReturnType<typeof countUsage> = new Map()
   /** Services that get other addresses when they can. */
   readonly waiting = new Set<string>()
   /** When to converge a Service again. */
@@ -130,7 +131,7 @@ export class SimulatedCluster {
           ...it.externalIps.map((text) => ({ text, by: 'externalIp' as const })),
           ...it.others.map((text) => ({ text, by: 'otherLoadBalancer' as const })),
         ].map(({ text, by }) => ({ ip: ip(text), description: 'used', by }))
-        this.#allocator.setSpecial(new SpecialAddresses(this.#uses))
+        this.#allocator.pools.setSpecial(new SpecialAddresses(this.#uses))
         return this.#convergeFrom(this.services.keys())
       case 'time':
         this.#now += 0.7 * RETAIN_MS
@@ -145,27 +146,29 @@ export class SimulatedCluster {
 
   /** Returns true if the Service keeps an address that it may not have, until it gets another one. */
   isIntruder(key: string): boolean {
-    return this.#allocator.allocation(key)?.holds.some((it) => it.state.name !== 'valid') ?? false
+    return (
+      this.#allocator.ledger.allocation(key)?.holds.some((it) => it.state.name !== 'valid') ?? false
+    )
   }
 
   #holdOf(key: string, text: string) {
-    return holdOf(this.#allocator.allocation(key), ip(text))
+    return holdOf(this.#allocator.ledger.allocation(key), ip(text))
   }
 
   /** Returns false if the Service has addresses that it would not get as a new one, and only keeps them. */
   couldGetAgain(service: Service): boolean {
     const { key } = service
     const canReturn = this.#findReturnable(service).length === service.ingress.length
-    const isUsed = service.ips.some((it) => this.#allocator.special.isAnswered(it))
+    const isUsed = service.ips.some((it) => this.#allocator.pools.special.isAnswered(it))
     return !this.waiting.has(key) && !this.isIntruder(key) && canReturn && !isUsed
   }
 
   /** Returns the usage by pool, calculated only for the pools that have changed since the last call. */
-  usage(): ReturnType<Allocator['usage']> {
-    const changed = this.#allocator.takeChangedPools()
+  usage(): ReturnType<typeof countUsage> {
+    const changed = this.#allocator.pools.takeChanged()
     const unchanged = [...this.#usage].filter(([name]) => this.pools.has(name))
-    this.#usage = new Map([...unchanged, ...this.#allocator.usage(changed)])
-    assert.deepEqual(this.#usage, this.#allocator.usage())
+    this.#usage = new Map([...unchanged, countUsage(...this.#allocator.ledger, changed)])
+    assert.deepEqual(this.#usage, countUsage(this.#allocator.ledger))
     return this.#usage
   }
 
@@ -187,7 +190,7 @@ export class SimulatedCluster {
     const stored = [...this.pools.keys()].flatMap((pool) => retained.list(pool))
     const limits = [...this.pools.keys()].flatMap((pool) => retained.listLimits(pool))
     this.#allocator = new Allocator(this.#namespaces)
-    this.#allocator.setSpecial(new SpecialAddresses(this.#uses))
+    this.#allocator.pools.setSpecial(new SpecialAddresses(this.#uses))
     this.#setPools()
     for (const service of finish(inRestoreOrder(this.#allocator, [...this.services.values()]))) {
       restoreAllocation(this.#allocator, service, this.#now)
@@ -197,7 +200,7 @@ export class SimulatedCluster {
     }
     for (const it of limits) this.#allocator.retained.setLimit(it.namespace, it.services)
     // All Services converge next in any case.
-    this.#allocator.takeFreed()
+    this.#allocator.pools.takeFreed()
   }
 
   /** Retained addresses are free if their pool is gone or retains nothing, or if the Service cannot get them. */
@@ -250,7 +253,7 @@ export class SimulatedCluster {
       for (const item of formerFirst(this.#allocator, items, this.#now)) {
         if (item) this.#convergeOne(item.service.key)
       }
-      next = this.#allocator.takeFreed()
+      next = this.#allocator.pools.takeFreed()
         ? [...this.services.keys()].filter((key) => this.waiting.has(key))
         : []
     }
@@ -276,7 +279,7 @@ export class SimulatedCluster {
     if (deadline === Infinity) this.#deadlines.delete(key)
     else this.#deadlines.set(key, deadline)
     // While a Service has a deadline, it and others can have addresses that are invalid or were lost.
-    if (this.#allocator.seenPools.size === 0)
+    if (this.#allocator.pools.seen.size === 0)
       assert.deepEqual(ips, service.ingress, `${key} waits for a pool`)
     else if (!hadDeadlines && deadline === Infinity) {
       // An exchange orders the addresses by family, not as requested. So does a Service that gets one of two back.
@@ -290,7 +293,7 @@ export class SimulatedCluster {
       ...(pool !== undefined && { [ALLOCATED_FROM_POOL]: pool }),
       ...(record !== undefined && { [PREVIOUS_ADDRESSES]: record }),
     }
-    const storedGrants = { message: formatGrants(this.#allocator, service) ?? '', since: '' }
+    const storedGrants = { message: formatGrants(this.#allocator.ledger, service) ?? '', since: '' }
     this.services.set(key, { ...service, ...withAddresses(ips), annotations, storedGrants })
     this.retained.delete(key)
     const isBeside = (it: Service) =>
@@ -301,7 +304,7 @@ export class SimulatedCluster {
   /** Gives the Service the addresses that it has just got in an exchange. Returns whether there are any. */
   #takeExchanged(key: string): boolean {
     const service = this.services.get(key)
-    const { ips = [], unreported } = this.#allocator.allocation(key) ?? {}
+    const { ips = [], unreported } = this.#allocator.ledger.allocation(key) ?? {}
     const texts = ips.map(formatIp)
     if (!service || unreported !== EXCHANGED || texts.join() === service.ingress.join())
       return false
@@ -330,7 +333,7 @@ export class SimulatedCluster {
     const retained = this.retained.get(service.key)?.ingress ?? []
     // The naive allocator has no memory: it takes the record, and the own addresses that return, from the real one.
     const allocator = this.#allocator
-    const current = allocator.allocation(service.key)
+    const current = allocator.ledger.allocation(service.key)
     const record = catchUp(recordOf(allocator, service, this.#now), current?.ips ?? [], this.#now)
     const returned = giveBack(allocator, service, record, current)?.ips.map(formatIp)
     return expectedIps(
@@ -345,7 +348,7 @@ export class SimulatedCluster {
   }
 
   #listRemembered(): readonly string[] {
-    const { addresses } = this.#allocator
+    const { addresses } = this.#allocator.pools
     const ips: Ip[] = []
     for (const pool of this.pools.values()) {
       for (const family of [4, 6] as const) {

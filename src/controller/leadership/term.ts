@@ -20,6 +20,7 @@ import type { RecordEvent } from '../events.ts'
 import type { ControllerMetrics } from '../metrics.ts'
 import type { ControllerOptions } from '../options.ts'
 import { Reconciler } from '../services/reconciler.ts'
+import { countUsage } from '../../core/ipam/usage.ts'
 
 /** Maximum wait for writes in progress at the end of a term. */
 const MAX_DRAIN_MS = 5000
@@ -62,8 +63,8 @@ export async function runTerm(termDeps: TermDeps, signal: AbortSignal): Promise<
       recordEvent,
       onAllocated: (ms) => metrics.observeAllocation(ms),
       onUsage(allocator) {
-        metrics.setUsage(() => allocator.usage())
-        openElb?.statuses.update({ allocator })
+        metrics.setUsage(() => countUsage(allocator.ledger))
+        openElb?.statuses.update({ ledger: allocator.ledger })
       },
       reportProblems(problems, isInUse) {
         metrics.setConfigurationProblems(problems, isInUse)

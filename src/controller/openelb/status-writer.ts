@@ -7,8 +7,7 @@ import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import { memoize } from '../../core/memoize.ts'
 import { formatTime } from '../../core/rfc3339.ts'
 import type { Condition } from '../../core/config/crd/schema.ts'
-import type { Allocator } from '../../core/ipam/allocator.ts'
-import type { Allocation } from '../../core/ipam/ledger/ledger.ts'
+import type { Allocation, Ledger } from '../../core/ipam/ledger/ledger.ts'
 import { BGP_CONF_NAME } from '../../core/openelb/crd/bgp-conf.ts'
 import { sourceKey, sourceOf } from '../../core/openelb/managed-objects.ts'
 import type { PlacedObjects } from '../../core/openelb/place-objects.ts'
@@ -31,7 +30,7 @@ export interface StatusInputs {
   readonly placed?: PlacedObjects
   /** Why the API server refused an object, by `sourceKey`. */
   readonly refusals?: ReadonlyMap<string, string>
-  readonly allocator?: Pick<Allocator, 'allocations'>
+  readonly ledger?: Pick<Ledger, 'allocations'>
   readonly sessions?: Sessions
 }
 
@@ -59,7 +58,7 @@ export class SourceStatusWriter {
   constructor({ cluster, clock, log, signal }: ClusterDeps, recordEvent: RecordEvent) {
     this.#cluster = cluster
     this.#queueAll = onceWithin(clock, MIN_INTERVAL_MS, () => {
-      this.#allocations = Map.groupBy(this.#inputs.allocator?.allocations ?? [], ({ pool }) => pool)
+      this.#allocations = Map.groupBy(this.#inputs.ledger?.allocations ?? [], ({ pool }) => pool)
       for (const { resource, objects } of this.#stores) {
         for (const [name, object] of objects) {
           if (resource !== EIPS || this.#hasChanged(object))
@@ -79,7 +78,7 @@ export class SourceStatusWriter {
   update(changed: StatusInputs): void {
     this.#inputs = { ...this.#inputs, ...changed }
     // Without allocations, a status would show all addresses as free for a moment.
-    if (this.#inputs.placed && this.#inputs.allocator) this.#queueAll()
+    if (this.#inputs.placed && this.#inputs.ledger) this.#queueAll()
   }
 
   /** Resolves when no write is in progress. */

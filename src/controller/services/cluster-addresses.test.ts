@@ -156,7 +156,7 @@ test('cluster-addresses: after any history, the allocator knows the same uses as
         again.addresses.apply(restarted)
         for (const text of ['10.0.0.1', '10.0.0.2', '10.0.1.1', '10.9.9.9']) {
           const [before, after] = [allocator, restarted].map((it) =>
-            it.special.warning(ip(text), 'other', true),
+            it.pools.special.warning(ip(text), 'other', true),
           )
           assert.equal(before, after)
         }

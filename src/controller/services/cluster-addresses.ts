@@ -28,7 +28,7 @@ export class ClusterAddresses {
   /** Addresses that the allocator got last, as text. */
   #applied = ''
   /** Pools at the last `apply`; undefined after a change of the addresses. */
-  #checkedPools: Allocator['pools'] | undefined
+  #checkedPools: Allocator['pools']['byName'] | undefined
 
   constructor(informers: Pick<InformerGroup, 'watch'>) {
     const noting = (handle: (change: Change) => unknown) => (change: Change) => {
@@ -76,15 +76,15 @@ export class ClusterAddresses {
    * of other load balancers then: the stored grants there depend on the ports of gateways.
    */
   apply(allocator: Allocator): readonly Ip[] {
-    if (this.#checkedPools === allocator.pools) return []
-    this.#checkedPools = allocator.pools
+    if (this.#checkedPools === allocator.pools.byName) return []
+    this.#checkedPools = allocator.pools.byName
     // Most load balancers and nodes have addresses that are in no pool.
     const all = [
       ...this.#nodes.values(),
       this.#interfaceAddresses,
       ...this.#services.values(),
     ].flat()
-    const uses = all.filter(({ ip }) => allocator.isInPool(ip))
+    const uses = all.filter(({ ip }) => allocator.pools.isInPool(ip))
     const cidrs = [...[...this.#serviceCidrs.values()].flat(), ...this.#usedAddresses]
     const texts = uses.map(
       ({ ip, description, other }) =>
@@ -96,8 +96,8 @@ export class ClusterAddresses {
     ].join()
     if (text === this.#applied) return []
     this.#applied = text
-    const before = allocator.special.uses
-    allocator.setSpecial(new SpecialAddresses(uses, cidrs))
+    const before = allocator.pools.special.uses
+    allocator.pools.setSpecial(new SpecialAddresses(uses, cidrs))
     return [...before, ...uses].flatMap(({ ip, other }) => (other ? ip : []))
   }
 }

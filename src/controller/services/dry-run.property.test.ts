@@ -134,7 +134,7 @@ async function takeSnapshot({ cluster, clock }: FakeController): Promise<Snapsho
 }
 
 const contentOf = (allocator: Allocator) =>
-  [...allocator.allocations, ...names.flatMap((name) => allocator.retained.list(name))]
+  [...allocator.ledger.allocations, ...names.flatMap((name) => allocator.retained.list(name))]
     .map(({ service, ips }) => [service, ...ips.map(formatIp)].join())
     .sort()
 

@@ -24,10 +24,10 @@ export interface PoolUsage {
   readonly exhausted: ByFamily<boolean>
 }
 
-/** Returns the usage of these pools, without those that do not exist. */
+/** Returns the usage of these pools, by default of all, without those that do not exist. */
 export function countUsage(
   ledger: Ledger,
-  names: Iterable<string>,
+  names: Iterable<string> = ledger.pools.byName.keys(),
 ): ReadonlyMap<string, PoolUsage> {
   const onlyRetained = findOnlyRetained(ledger)
   const anyone = new AddressChooser(ledger, { service: '', sharing: NOT_SHARED })
@@ -35,9 +35,12 @@ export function countUsage(
     total > 0n && available === 0n && anyone.findLastResort(pool, family) === undefined
   return new Map(
     [...names].flatMap((pool) => {
-      const object = ledger.pools.get(pool)
+      const object = ledger.pools.byName.get(pool)
       if (!object) return []
-      const [ipv4, ipv6] = [ledger.addresses.count(pool, 4), ledger.addresses.count(pool, 6)]
+      const [ipv4, ipv6] = [
+        ledger.pools.addresses.count(pool, 4),
+        ledger.pools.addresses.count(pool, 6),
+      ]
       const retained = {
         4: onlyRetained.get(`${pool} 4`)?.size ?? 0,
         6: onlyRetained.get(`${pool} 6`)?.size ?? 0,
@@ -60,7 +63,7 @@ function findOnlyRetained(ledger: Ledger): ReadonlyMap<string, ReadonlySet<Addre
   const result = new Map<string, Set<AddressKey>>()
   for (const { ips } of ledger.deleted.values()) {
     for (const ip of ips.filter((it) => !ledger.hasExisting(it))) {
-      const pool = ledger.poolOf([ip])
+      const pool = ledger.pools.poolOf([ip])
       // No pool counts an address that several contain, or none any more.
       if (!pool) continue
       const key = `${pool.name} ${ip.family}`

@@ -138,7 +138,7 @@ test('openelb: a Service moves to another Eip when that has a free address', () 
   const waiting = run(openElb('b', { [EIP]: 'first' }))
   assert.deepEqual([waiting.ips, waiting.waiting], [['10.0.4.0'], true])
   assert.match(waiting.events[0]?.message ?? '', /it keeps 10\.0\.4\.0/)
-  allocator.release('default/a')
+  allocator.ledger.release('default/a')
   assert.deepEqual(run(openElb('b', { [EIP]: 'first' })).ips, ['10.0.2.0'])
 })
 

@@ -46,7 +46,7 @@ export function checkAddress(
     requestedPool: parsed.ok ? parsed.request.pool : undefined,
     ips: service.ips,
   }
-  const fix: FindFix = (obstacle) => decided ?? findFix(allocator, waiting, [obstacle])
+  const fix: FindFix = (obstacle) => decided ?? findFix(allocator.ledger, waiting, [obstacle])
   if (!parsed.ok) return { pools: error(parsed.problem, fix(parsed)), address }
   const { request } = parsed
   const sharing = checkSharing(index, service, request, decided, onlyProblems)

@@ -72,7 +72,7 @@ type Effect = Omit<AffectedService, 'service' | 'addresses'>
 function describeClass(service: Service, allocator: Allocator): Effect | undefined {
   const { type, loadBalancerClass = '' } = service
   if (type !== 'LoadBalancer' || !isServedByOpenElb(service)) return undefined
-  if (!service.ips.some((ip) => allocator.isInPool(ip))) return undefined
+  if (!service.ips.some((ip) => allocator.pools.isInPool(ip))) return undefined
   const reason = `Bellwether does not serve loadBalancerClass "${loadBalancerClass}", which OpenELB ignores: create the Service again with the class of --lb-class, or without one`
   return { change: 'loses', reason }
 }
@@ -93,7 +93,7 @@ function describeChange(
   const ips = service.ips
   if (!result) return undefined
   if (ips.some((ip) => !result.ips.includes(formatIp(ip)))) {
-    const invalid = checkAddresses(allocator, service, ips).flatMap((it) => it.problem ?? [])
+    const invalid = checkAddresses(allocator.ledger, service, ips).flatMap((it) => it.problem ?? [])
     return invalid.length > 0
       ? { change: 'loses', reason: invalid.map(({ reason }) => reason).join('; ') }
       : describeOtherRequest(service)
@@ -146,16 +146,17 @@ const describeSharing = (service: Service, key: string): Effect => ({
 /** Keeps the request for the time when the Service is created again. */
 function describeRequests(service: Service, allocator: Allocator): Effect[] {
   const { annotations, ingress, loadBalancerIP } = service
-  const current = allocator.allocation(service.key)
+  const current = allocator.ledger.allocation(service.key)
   // With a request, the controller would also change the status that another one has written.
   if (!isServedByOpenElb(service) || (ingress.length > 0 && !current?.pool)) return []
   const eip = readRequest(annotations, EIP_NAME)
   const address = parseIp(readRequest(annotations, EIP_ADDRESS) ?? '')
   const hasOwn = (name: AnnotationKey) => readAnnotationText(annotations, name) !== undefined
   // Another pool or address than the current one would move the Service.
-  const pool = current?.pool ?? (eip !== undefined && allocator.pools.has(eip) ? eip : undefined)
+  const pool =
+    current?.pool ?? (eip !== undefined && allocator.pools.byName.has(eip) ? eip : undefined)
   const isAvailable =
-    address && (current ? includesIp(current.ips, address) : allocator.isInPool(address))
+    address && (current ? includesIp(current.ips, address) : allocator.pools.isInPool(address))
   const requests = {
     ...(eip && pool && !hasOwn(ADDRESS_POOL) && { [ADDRESS_POOL]: pool }),
     ...(isAvailable &&

@@ -58,7 +58,7 @@ export function forecastServices(snapshot: Snapshot): ServiceForecast[] {
       const keeps = addresses.every((ip) => after.includes(ip))
       const forecast = { service: service.key, addresses, after, keeps }
       if (keeps) return forecast
-      const reasons = checkAddresses(allocator, service, service.ips).flatMap(
+      const reasons = checkAddresses(allocator.ledger, service, service.ips).flatMap(
         (it) => it.problem?.reason ?? [],
       )
       return { ...forecast, reason: reasons.join('; ') || 'it requests another pool or address' }

@@ -53,10 +53,10 @@ test('election/several-pools: the ledger counts a Service in the pool of each ad
   allocator.setPools(config.pools)
   const web = service('web', { ingress: IPS })
   restoreAllocation(allocator, web, 0)
-  assert.deepEqual(allocator.allocation(web.key)?.pools, ['p0', 'p1', 'p2'])
-  assert.equal(allocator.servicesByPool.get('p2'), 1)
-  allocator.release(web.key)
-  assert.equal(allocator.servicesByPool.get('p2'), 0)
+  assert.deepEqual(allocator.ledger.allocation(web.key)?.pools, ['p0', 'p1', 'p2'])
+  assert.equal(allocator.ledger.servicesByPool.get('p2'), 1)
+  allocator.ledger.release(web.key)
+  assert.equal(allocator.ledger.servicesByPool.get('p2'), 0)
 })
 
 test('election/several-pools: nodes are hashed only for their order, and once for the first ones', () => {

@@ -8,7 +8,7 @@ import { describeGatewayConflict } from '../ledger/gateway-ports.ts'
 import { renewGrant } from '../ledger/grants.ts'
 import type { AddressProblem } from '../ledger/holds.ts'
 import { holdOf } from '../ledger/ledger.ts'
-import type { LedgerView } from '../ledger/ledger.ts'
+import type { ReadonlyLedger } from '../ledger/ledger.ts'
 import { addressCountOf } from '../pools/pool-limits.ts'
 import { isUsable } from '../pools/pool-range.ts'
 import type { Grant } from '../ledger/sharing.ts'
@@ -23,7 +23,7 @@ export interface CheckedAddress {
 
 /** `requestedPool`: pool from which the Service requested and got the addresses. */
 export function checkAddresses(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   service: Service,
   ips: readonly Ip[],
   requestedPool?: string,
@@ -33,9 +33,10 @@ export function checkAddresses(
   return ips.map((ip): CheckedAddress => {
     const checked = checkAddress(ledger, service, ip, requestedPool)
     const result = checked.problem?.severity ?? 'allowed'
-    if (result === 'harmful' || result === 'urgent' || ledger.isInSeveralPools(ip)) return checked
+    if (result === 'harmful' || result === 'urgent' || ledger.pools.isInSeveralPools(ip))
+      return checked
     const others = counted[result].filter(({ family }) => family === ip.family)
-    if (others.length >= addressCountOf(service, ledger.poolOf([ip])).max) {
+    if (others.length >= addressCountOf(service, ledger.pools.poolOf([ip])).max) {
       const reason = `${formatIps(others)} is already its IPv${ip.family} address`
       return { ...checked, problem: { severity: 'harmful', reason, cause: 'surplus' } }
     }
@@ -45,7 +46,7 @@ export function checkAddresses(
 }
 
 function checkAddress(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   service: Service,
   ip: Ip,
   requestedPool: string | undefined,
@@ -55,10 +56,10 @@ function checkAddress(
   const result = (problem: AddressProblem | undefined) => ({ ip, grant, problem })
   if (conflict?.severity === 'urgent') return result(conflict)
   const taken =
-    describeGatewayConflict(ledger, ip, service, before) ?? ledger.special.rejection(ip, true)
+    describeGatewayConflict(ledger, ip, service, before) ?? ledger.pools.special.rejection(ip, true)
   if (taken !== undefined) return result({ severity: 'urgent', reason: taken })
-  if (ledger.isInSeveralPools(ip)) return result(undefined)
-  const pool = ledger.poolOf([ip])
+  if (ledger.pools.isInSeveralPools(ip)) return result(undefined)
+  const pool = ledger.pools.poolOf([ip])
   if (!pool) {
     const reason = `${formatIp(ip)} is in no pool`
     return result({ severity: 'harmful', reason, cause: 'noPool' })
@@ -70,7 +71,7 @@ function checkAddress(
 
 /** Returns why the Service may neither get nor keep the address of the pool, or undefined. */
 export function checkPoolRules(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   service: Service,
   { ip, pool, requestedPool }: { ip: Ip; pool: Pool; requestedPool: string | undefined },
 ): { readonly cause: 'otherPool' | 'closedPool' | 'buggyIp'; readonly reason: string } | undefined {
@@ -78,7 +79,7 @@ export function checkPoolRules(
     const reason = `${formatIp(ip)} is in pool "${pool.name}", but pool ${quote(requestedPool)} is requested`
     return { cause: 'otherPool', reason }
   }
-  const rejection = checkAccess(pool, service, ledger.labelsOf(service))
+  const rejection = checkAccess(pool, service, ledger.pools.labelsOf(service))
   if (rejection) return { cause: 'closedPool', reason: `pool "${pool.name}": ${rejection.reason}` }
   if (isUsable(pool, ip)) return undefined
   const reason = `${formatIp(ip)} is excluded by avoidBuggyIPs of pool "${pool.name}"`

@@ -13,7 +13,7 @@ import type { EventReason, KubeEvent } from '../../reasons/event-remedies.ts'
 import type { EventWithFix } from '../../reasons/warning-remedies.ts'
 import { familiesOf } from '../address-request.ts'
 import type { AddressRequest } from '../address-request.ts'
-import type { AllocatorView } from '../allocator.ts'
+import type { ReadonlyAllocator } from '../allocator.ts'
 import { EXCHANGED, findExchange } from './exchange.ts'
 import { AddressFinder } from './find-addresses.ts'
 import type { Failure, FoundAddresses } from './find-addresses.ts'
@@ -39,7 +39,7 @@ interface Shortage {
 }
 
 export class Assignment {
-  readonly #view: AllocatorView
+  readonly #allocator: ReadonlyAllocator
   readonly #service: Service
   readonly #before: Allocation | undefined
   readonly #record: AddressRecord
@@ -52,13 +52,13 @@ export class Assignment {
   partner: Allocation | undefined
 
   constructor(
-    view: AllocatorView,
+    allocator: ReadonlyAllocator,
     service: Service,
     before: Allocation | undefined,
     record: AddressRecord,
   ) {
     this.#record = record
-    this.#view = view
+    this.#allocator = allocator
     this.#service = service
     this.#before = before
   }
@@ -74,7 +74,7 @@ export class Assignment {
     const stays =
       this.holds.some(({ state }) => state.name === 'grace') &&
       first.every((ip) => includesIp(this.#before?.ips ?? [], ip))
-    return (stays ? before : this.#view.poolOf(first)?.name) ?? before ?? ''
+    return (stays ? before : this.#allocator.pools.poolOf(first)?.name) ?? before ?? ''
   }
 
   /** Changes `holds` to what the Service requests. Where that is impossible, the holds of the review stay. */
@@ -96,7 +96,7 @@ export class Assignment {
   /** Adds an event with the remedy for the obstacles. */
   report(event: KubeEvent, obstacles: Obstacles, requestedPool?: string): void {
     const waiting = { service: this.#service, requestedPool, ips: this.ips }
-    const { object, remedy } = findFix(this.#view, waiting, obstacles)
+    const { object, remedy } = findFix(this.#allocator.ledger, waiting, obstacles)
     this.events.push({ ...event, fix: { object, remedy: limitMessage(remedy) as Remedy } })
   }
 
@@ -106,16 +106,16 @@ export class Assignment {
 
   /** Returns true if the Service requests other addresses or another pool. `awaitsPool`: a missing pool may come in a moment. */
   #dropUnrequested({ pool, ips }: AddressRequest, awaitsPool: boolean): boolean {
-    const view = this.#view
+    const allocator = this.#allocator
     const isOtherPool =
       pool !== undefined &&
       pool !== this.pool &&
-      (view.pools.has(pool) ? !view.overlaps(pool, this.ips) : !awaitsPool)
+      (allocator.pools.byName.has(pool) ? !allocator.overlaps(pool, this.ips) : !awaitsPool)
     // A request for one of its addresses does not take the others from the Service.
     if (!isOtherPool && ips.every((ip) => includesIp(this.ips, ip))) return false
     this.holds = this.holds.filter(
       ({ ip }) =>
-        (!isOtherPool || view.poolOf([ip])?.name === pool) &&
+        (!isOtherPool || allocator.pools.poolOf([ip])?.name === pool) &&
         (ips.length === 0 || includesIp(ips, ip)),
     )
     return true
@@ -135,7 +135,7 @@ export class Assignment {
     const found = this.#finder.findAll(request)
     if (!found.ok) return { wanted: hasOne ? 'both IPs' : 'IP', failure: found }
     const skipped = found.skipped
-      .filter((it) => !found.ips.some((ip) => this.#view.poolOf([ip])?.name === it.pool))
+      .filter((it) => !found.ips.some((ip) => this.#allocator.pools.poolOf([ip])?.name === it.pool))
       .map((it) => `"${it.pool}" (${it.reason})`)
     const again = found.ips.every((ip) => includesIp(listRecorded(this.#record), ip)) ? AGAIN : ''
     const suffix = skipped.length > 0 ? `; skipped pools ${formatList(skipped, 10)}` : again
@@ -149,8 +149,8 @@ export class Assignment {
     if (missing.length === 0) return
     const isAllowed =
       this.holds.length === 0 ||
-      this.#view.poolOf([...this.ips, ...ipsOf(missing)]) !== undefined ||
-      this.#view.mayCombinePools(this.#service, request.pool)
+      this.#allocator.pools.poolOf([...this.ips, ...ipsOf(missing)]) !== undefined ||
+      this.#allocator.mayCombinePools(this.#service, request.pool)
     if (isAllowed) this.#add(missing)
   }
 
@@ -165,7 +165,7 @@ export class Assignment {
     if (this.holds.length === 0) this.#assignOneOfTwo(request)
     const { ips } = this
     const move = ips.length > 0 ? { service, request } : undefined
-    const exchange = move && findExchange(this.#view, { ...claimantOf(service), ips, move })
+    const exchange = move && findExchange(this.#allocator, { ...claimantOf(service), ips, move })
     this.partner = exchange?.partner
     if (exchange) return this.#replaceAll(exchange.ips, EXCHANGED)
     this.move = move
@@ -191,7 +191,7 @@ export class Assignment {
     if ((this.move?.request.pool ?? this.move?.request.ips[0]) !== undefined) return
     const before = this.ips
     for (const [family, ips] of Map.groupBy(before, (ip) => ip.family)) {
-      const count = addressCountOf(this.#service, this.#view.poolOf(ips.slice(0, 1))).min
+      const count = addressCountOf(this.#service, this.#allocator.pools.poolOf(ips.slice(0, 1))).min
       while (this.#ipsOf(family).length < count) {
         const added = this.#addOne(family, this.pool)
         if (added.ok) continue
@@ -206,7 +206,8 @@ export class Assignment {
   #addOne(family: Family, requestedPool: string | undefined): FoundAddresses {
     // Each family can have its own pool.
     const pool =
-      this.#view.poolOf(this.#ipsOf(family).slice(0, 1)) ?? this.#view.pools.get(this.pool)
+      this.#allocator.pools.poolOf(this.#ipsOf(family).slice(0, 1)) ??
+      this.#allocator.pools.byName.get(this.pool)
     const found = this.#finder.findAdditional(family, pool, requestedPool)
     if (found.ok) this.#add(newHolds(found.ips, fullSharingOf(this.#service)))
     return found
@@ -226,11 +227,11 @@ export class Assignment {
 
   #replaceAll(ips: readonly Ip[], suffix: string): void {
     this.holds = newHolds(ips, fullSharingOf(this.#service))
-    this.events.push(describeAssigned(this.#view, ips, suffix))
+    this.events.push(describeAssigned(this.#allocator, ips, suffix))
   }
 
   get #finder(): AddressFinder {
-    return new AddressFinder(this.#view, this.#service, this.ips, this.partner, this.#record)
+    return new AddressFinder(this.#allocator, this.#service, this.ips, this.partner, this.#record)
   }
 
   #ipsOf(family: Family): readonly Ip[] {
@@ -249,11 +250,11 @@ export class Assignment {
 }
 
 export function describeAssigned(
-  view: AllocatorView,
+  allocator: ReadonlyAllocator,
   ips: readonly Ip[],
   suffix: string,
 ): KubeEvent {
-  const pools = new Set(ips.flatMap((ip) => view.poolOf([ip])?.name ?? []))
+  const pools = new Set(ips.flatMap((ip) => allocator.pools.poolOf([ip])?.name ?? []))
   const names = [...pools].map((name) => `"${name}"`).join(' and ')
   const message = `Assigned IP ${quoteIps(ips)} from ${pools.size > 1 ? 'pools' : 'pool'} ${names}`
   return { type: 'Normal', reason: 'IPAllocated', message: `${message}${suffix}` }

@@ -10,19 +10,19 @@ import { ipKey } from '../pools/address-index.ts'
 import type { AddressRequest } from '../address-request.ts'
 import type { CandidatePools } from '../pools/candidate-pools.ts'
 import { describeShortage } from '../messages/failure-text.ts'
-import type { LedgerView } from '../ledger/ledger.ts'
+import type { ReadonlyLedger } from '../ledger/ledger.ts'
 import { isUsable } from '../pools/pool-range.ts'
 import { describeConflict, plannedHolders } from '../ledger/sharing-conflicts.ts'
 import type { Claimant } from '../ledger/sharing-conflicts.ts'
 import { searchSharingOf } from '../ledger/sharing.ts'
 
 export class AddressChooser {
-  readonly #ledger: LedgerView
+  readonly #ledger: ReadonlyLedger
   readonly #claimant: Claimant
   /** Addresses that the plans take or leave: the indexes of the ledger do not know that yet. */
   readonly #planned: readonly Ip[]
 
-  constructor(ledger: LedgerView, { service, sharing, plans = [] }: Claimant) {
+  constructor(ledger: ReadonlyLedger, { service, sharing, plans = [] }: Claimant) {
     this.#ledger = ledger
     this.#claimant = { service, sharing: searchSharingOf(sharing), plans }
     this.#planned = plans.flatMap((it) => [...it.ips, ...(ledger.get(it.service)?.ips ?? [])])
@@ -78,18 +78,18 @@ export class AddressChooser {
   describeShortage(pool: Pool, family: Family): string {
     const ledger = this.#ledger
     const planned = this.#planned.filter(
-      (ip) => ip.family === family && ledger.poolOf([ip]) === pool,
+      (ip) => ip.family === family && ledger.pools.poolOf([ip]) === pool,
     )
     const count = (isHeld: (ip: Ip) => boolean) => new Set(planned.filter(isHeld).map(ipKey)).size
     const change =
-      count((ip) => this.#isHeld(ip)) - count((ip) => ledger.addresses.countHolders(ip) > 0)
+      count((ip) => this.#isHeld(ip)) - count((ip) => ledger.pools.addresses.countHolders(ip) > 0)
     return describeShortage(ledger, pool, family, this.#claimant, change)
   }
 
   /** Returns an address of the pool that something else uses, but that the Service can get. */
   findLastResort(pool: Pool, family: Family): Ip | undefined {
-    const { special, addresses } = this.#ledger
-    const reserved = this.#ledger.reserved(pool.name)
+    const { special, addresses } = this.#ledger.pools
+    const reserved = this.#ledger.pools.reserved(pool.name)
     const { total } = addresses.count(pool.name, family)
     return special
       .lastResorts(pool, family, total)
@@ -146,7 +146,7 @@ export class AddressChooser {
 
   #findFree(pool: Pool, family: Family): Ip | undefined {
     const planned = this.#planned
-    const { addresses } = this.#ledger
+    const { addresses } = this.#ledger.pools
     const free = addresses.lowestAvailable(pool, family, planned)
     const left = planned.filter((ip) => !this.#isHeld(ip))
     const fresh = [...(free ? [free] : []), ...left.filter((ip) => !addresses.isRemembered(ip))]
@@ -158,7 +158,7 @@ export class AddressChooser {
   }
 
   #findLowest(pool: Pool, family: Family, ips: readonly Ip[], fits: (ip: Ip) => boolean) {
-    const { addresses } = this.#ledger
+    const { addresses } = this.#ledger.pools
     let lowest: Ip | undefined
     for (const ip of ips) {
       if (ip.family !== family || addresses.poolOf(ip) !== pool) continue

@@ -19,6 +19,7 @@ import { KEEP_INVALID_MS } from '../ledger/holds.ts'
 import { converge } from './converge.ts'
 import type { ConvergeResult } from './converge.ts'
 import { inRestoreOrder, restoreAllocation } from '../stored/restore.ts'
+import { countUsage } from '../usage.ts'
 
 const reasonsOf = ({ events }: ConvergeResult) => events.map(({ reason }) => reason)
 
@@ -213,7 +214,7 @@ test('ipam: assigns a reserved address only on request', () => {
     /1 of 4 IPv4 addresses in use, the other 3 only on request/,
   )
   assert.deepEqual(run(service('b', { loadBalancerIP: '10.0.0.1' })).ips, ['10.0.0.1'])
-  const { assigned, available, total } = allocator.usage().get('p') ?? {}
+  const { assigned, available, total } = countUsage(allocator.ledger).get('p') ?? {}
   assert.deepEqual([assigned?.[4], available?.[4], total?.[4]], [2, 0n, 4n])
 })
 
@@ -337,7 +338,7 @@ test('ipam: after a restart, a waiting Service gets the address that a later one
   restoreAllocation(allocator, leaving, 0)
   assert.deepEqual(converge(allocator, waiting, 0).ips, [])
   assert.deepEqual(converge(allocator, leaving, 0).ips, ['10.0.2.1'])
-  assert.ok(allocator.takeFreed())
+  assert.ok(allocator.pools.takeFreed())
   assert.deepEqual(converge(allocator, waiting, 0).ips, ['10.0.1.1'])
 })
 

@@ -13,6 +13,7 @@ import {
   withAddresses,
 } from '../../../../test/fakes/services.ts'
 import { KEEP_INVALID_MS } from '../ledger/holds.ts'
+import { countUsage } from '../usage.ts'
 
 test('ipam: Services with the same sharing key and different ports share an address', () => {
   const { run } = createAllocator(onePool)
@@ -28,7 +29,7 @@ test('ipam: a Service joins the address of its sharing key, also if a lower one 
   const dns = (protocol: string) => ({ ...sharing('dns', 53), ports: [{ protocol, port: 53 }] })
   run(service('a-guest'))
   assert.deepEqual(run(service('dns-tcp', dns('TCP'))).ips, ['172.18.43.1'])
-  allocator.release('default/a-guest')
+  allocator.ledger.release('default/a-guest')
   assert.deepEqual(run(service('dns-udp', dns('UDP'))).ips, ['172.18.43.1'])
   assert.deepEqual(run(service('second', dns('TCP'))).ips, ['172.18.43.0'])
 })
@@ -52,11 +53,11 @@ test('ipam: a shared address is free after the last Service released it', () => 
   const { run, allocator } = createAllocator({ p: [['10.0.0.0/32']] })
   run(service('a', sharing('k', 80)))
   run(service('b', sharing('k', 443)))
-  assert.equal(allocator.release('default/a'), true)
-  assert.equal(allocator.release('default/a'), false)
+  assert.equal(allocator.ledger.release('default/a'), true)
+  assert.equal(allocator.ledger.release('default/a'), false)
   assert.deepEqual(run(service('c')).ips, [])
-  assert.equal(allocator.usage().get('p')?.assigned[4], 1)
-  assert.equal(allocator.release('default/b'), true)
+  assert.equal(countUsage(allocator.ledger).get('p')?.assigned[4], 1)
+  assert.equal(allocator.ledger.release('default/b'), true)
   assert.deepEqual(run(service('c')).ips, ['10.0.0.0'])
 })
 
@@ -89,7 +90,7 @@ test('ipam: usage counts a shared address once', () => {
   })
   run(service('a', { ...requireDualStack, ...sharing('k', 80) }))
   run(service('b', sharing('k', 443)))
-  assert.deepEqual(allocator.usage().get('p'), {
+  assert.deepEqual(countUsage(allocator.ledger).get('p'), {
     services: 2,
     assigned: { 4: 1, 6: 1 },
     retained: { 4: 0, 6: 0 },
@@ -105,6 +106,6 @@ test('ipam: usage of shared addresses follows a renamed pool', () => {
   for (const it of both) run(it)
   allocator.setPools(pools({ renamed: [['10.0.0.0/30']] }))
   for (const it of both) run({ ...it, ...withAddresses(['10.0.0.0']) })
-  const { assigned, available } = allocator.usage().get('renamed') ?? {}
+  const { assigned, available } = countUsage(allocator.ledger).get('renamed') ?? {}
   assert.deepEqual([assigned?.[4], available?.[4]], [1, 3n])
 })

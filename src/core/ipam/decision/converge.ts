@@ -43,7 +43,7 @@ import type { EventReason } from '../../reasons/event-remedies.ts'
 import type { EventWithFix } from '../../reasons/warning-remedies.ts'
 import { familiesOf } from '../address-request.ts'
 import type { AddressRequest } from '../address-request.ts'
-import type { Allocator, AllocatorView } from '../allocator.ts'
+import type { Allocator, ReadonlyAllocator } from '../allocator.ts'
 import { Assignment, describeAssigned } from './assignment.ts'
 import { AddressFinder } from './find-addresses.ts'
 import { catchUp, nextRecord, withPools } from '../history/former-addresses.ts'
@@ -86,24 +86,24 @@ export interface Decision {
 export function converge(allocator: Allocator, service: Service, now: number): ConvergeResult {
   const { result, allocation, partner, record } = decide(allocator, service, now)
   if (!record) allocator.memory.retire(allocation.service)
-  allocator.put(allocation)
-  if (partner) allocator.put(partner)
+  allocator.ledger.put(allocation)
+  if (partner) allocator.ledger.put(partner)
   if (record) allocator.memory.set(allocation.service, record)
   allocator.retained.releaseLost(allocation.holds)
   return result
 }
 
 /** `now`: ms since 1970. */
-export function decide(view: AllocatorView, service: Service, now: number): Decision {
-  const recorded = view.allocation(service.key)
-  const known = catchUp(recordOf(view, service, now), recorded?.ips ?? [], now)
-  const current = giveBack(view, service, known, recorded) ?? recorded
-  const draft = new Assignment(view, service, current, known)
+export function decide(allocator: ReadonlyAllocator, service: Service, now: number): Decision {
+  const recorded = allocator.ledger.allocation(service.key)
+  const known = catchUp(recordOf(allocator, service, now), recorded?.ips ?? [], now)
+  const current = giveBack(allocator, service, known, recorded) ?? recorded
+  const draft = new Assignment(allocator, service, current, known)
   if (current?.unreported !== undefined) {
-    draft.events.push(describeAssigned(view, current.ips, current.unreported))
+    draft.events.push(describeAssigned(allocator, current.ips, current.unreported))
   }
-  const missingPool = known.pools.find((it) => !view.seenPools.has(it))
-  const leaving = applyRules(view, draft, {
+  const missingPool = known.pools.find((it) => !allocator.pools.seen.has(it))
+  const leaving = applyRules(allocator, draft, {
     service,
     allocation: current,
     missingPool,
@@ -112,21 +112,21 @@ export function decide(view: AllocatorView, service: Service, now: number): Deci
   })
   const { holds, ips, pool, move, partner } = draft
   const sharing = fullSharingOf(service)
-  const before = (current ?? view.deleted.get(service.key))?.ips ?? []
+  const before = (current ?? allocator.ledger.deleted.get(service.key))?.ips ?? []
   const outcome = { service, known, before: current?.ips ?? [], holds, leaving, missingPool }
   const cause = findLossCause(outcome)
   const next = nextRecord(known, { before: outcome.before, after: ips, cause, now })
-  const pools = view.poolsOf(ips)?.map(({ name }) => name) ?? known.pools
+  const pools = allocator.pools.poolsOf(ips)?.map(({ name }) => name) ?? known.pools
   const record = service.type === 'LoadBalancer' ? withPools(next, pools) : undefined
   const result = {
     ips: textsOf(sameIps(ips, next.own) ? next.own : ips),
     pool: (ips.length > 0 && pool) || undefined,
-    record: record && formatRecord(view, service.key, record, pool),
+    record: record && formatRecord(allocator, service.key, record, pool),
     events: [
       ...findDeprecations(service, ips, before),
       ...draft.events,
-      ...findLossWarnings(view, outcome),
-      ...findWarnings(view, service, ips, before, partner),
+      ...findLossWarnings(allocator, outcome),
+      ...findWarnings(allocator, service, ips, before, partner),
     ].map((event) => ({ ...event, message: limitMessage(event.message) })),
     waiting:
       draft.isWaiting ||
@@ -147,7 +147,7 @@ export function decide(view: AllocatorView, service: Service, now: number): Deci
 
 /** Fills the draft. Returns the addresses that are no longer allowed. */
 function applyRules(
-  view: AllocatorView,
+  allocator: ReadonlyAllocator,
   draft: Assignment,
   input: Omit<ReviewInput, 'request'>,
 ): Review['leaving'] {
@@ -159,13 +159,13 @@ function applyRules(
     return []
   }
   const hasClearFamilies = familiesOf(service).length === clusterIPs.length
-  const parsed = hasClearFamilies ? view.parseRequest(service) : undefined
+  const parsed = hasClearFamilies ? allocator.parseRequest(service) : undefined
   const request = parsed?.ok ? parsed.request : undefined
 
-  const review = reviewHolds(view, { ...input, request })
+  const review = reviewHolds(allocator, { ...input, request })
   for (const loss of review.losses) draft.addEvent('Normal', 'ClearAssignment', loss)
   const isNew = !allocation && service.ips.length === 0
-  const retained = isNew ? findRetained(view, service, request) : []
+  const retained = isNew ? findRetained(allocator, service, request) : []
   draft.holds = isNew ? newHolds(retained, fullSharingOf(service)) : review.holds
 
   if (!parsed) {
@@ -177,7 +177,9 @@ function applyRules(
 
   // The request may have replaced the retained addresses.
   if (retained.length > 0 && retained.every((ip) => includesIp(draft.ips, ip))) {
-    draft.events.unshift(describeAssigned(view, retained, `, retained since "${key}" was deleted`))
+    draft.events.unshift(
+      describeAssigned(allocator, retained, `, retained since "${key}" was deleted`),
+    )
   }
   return review.leaving
 }
@@ -188,13 +190,13 @@ const warnOfClusterIPs = (draft: Assignment, reason: EventReason, message: strin
 
 /** Returns the addresses that are retained for the name of the Service, as far as it can get them. */
 function findRetained(
-  view: AllocatorView,
+  allocator: ReadonlyAllocator,
   service: Service,
   request: AddressRequest | undefined,
 ): readonly Ip[] {
-  const finder = new AddressFinder(view, service)
+  const finder = new AddressFinder(allocator, service)
   // Check each address alone: they can be in several pools, which `combinesPools` forbids until a new leader knows the speakers.
-  return (view.deleted.get(service.key)?.ips ?? []).filter(
+  return (allocator.ledger.deleted.get(service.key)?.ips ?? []).filter(
     (ip) =>
       familiesOf(service).includes(ip.family) && finder.findExact([ip], 'any', request?.pool).ok,
   )

@@ -2,7 +2,7 @@
 import type { Service } from '../../config/model.ts'
 import { formatIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
-import type { AllocatorView } from '../allocator.ts'
+import type { ReadonlyAllocator } from '../allocator.ts'
 import { decide } from './converge.ts'
 import { listRecorded, withoutIps } from '../history/former-addresses.ts'
 import { fullSharingOf } from '../ledger/sharing.ts'
@@ -18,7 +18,7 @@ const ITEMS_PER_STEP = 100
  * each before it takes the next. Yields undefined where the caller may pause. `now`: ms since 1970.
  */
 export function* formerFirst<T extends { readonly service: Service }>(
-  view: AllocatorView,
+  allocator: ReadonlyAllocator,
   items: readonly T[],
   now: number,
 ): Generator<T | undefined, void> {
@@ -27,13 +27,13 @@ export function* formerFirst<T extends { readonly service: Service }>(
     count = done.size
     const candidates: ({ readonly item: T } & Available)[] = []
     for (const [index, item] of items.entries()) {
-      const available = done.has(item) ? undefined : findAvailable(view, item.service, now)
+      const available = done.has(item) ? undefined : findAvailable(allocator, item.service, now)
       if (available) candidates.push({ item, ...available })
       if (index % ITEMS_PER_STEP === ITEMS_PER_STEP - 1) yield
     }
     // If two Services have had an address, it goes to the one that has had fewer others since.
     for (const { item, ips } of candidates.sort((a, b) => a.rank - b.rank)) {
-      const decided = decide(view, item.service, now).result.ips
+      const decided = decide(allocator, item.service, now).result.ips
       const returns = ips.some((ip) => decided.includes(formatIp(ip)))
       if (returns) done.add(item)
       yield returns ? item : undefined
@@ -49,11 +49,17 @@ interface Available {
 }
 
 /** Returns the former addresses that may be available. Far cheaper than a decision. */
-function findAvailable(view: AllocatorView, service: Service, now: number): Available | undefined {
-  const record = recordOf(view, service, now)
+function findAvailable(
+  allocator: ReadonlyAllocator,
+  service: Service,
+  now: number,
+): Available | undefined {
+  const record = recordOf(allocator, service, now)
   const recorded = listRecorded(record)
-  const ips = withoutIps(recorded, view.allocation(service.key)?.ips ?? []).filter(
-    (ip) => view.isInPool(ip) && (fullSharingOf(service).key !== '' || !view.hasExisting(ip)),
+  const ips = withoutIps(recorded, allocator.ledger.allocation(service.key)?.ips ?? []).filter(
+    (ip) =>
+      allocator.pools.isInPool(ip) &&
+      (fullSharingOf(service).key !== '' || !allocator.ledger.hasExisting(ip)),
   )
   const [first] = ips
   return first && { ips, rank: Math.max(0, recorded.indexOf(first) + 1 - record.own.length) }

@@ -12,6 +12,7 @@ import {
   service,
 } from '../../../../test/fakes/services.ts'
 import { KEEP_INVALID_MS } from '../ledger/holds.ts'
+import { countUsage } from '../usage.ts'
 
 test('ipam: a request for one address does not take the other one from a Service', () => {
   const { run } = createAllocator(dualStackPool)
@@ -149,12 +150,12 @@ test('ipam/dual-stack: the event names both pools, and each one counts the Servi
   const { events } = run(service('s', preferDualStack))
   assert.equal(events[0]?.message, 'Assigned IP ["10.0.1.0","fd00::1"] from pools "four" and "six"')
   const counts = () =>
-    [...allocator.usage().values()].map(({ services, assigned }) => [services, assigned])
+    [countUsage(...allocator.ledger).values()].map(({ services, assigned }) => [services, assigned])
   assert.deepEqual(counts(), [
     [1, { 4: 1, 6: 0 }],
     [1, { 4: 0, 6: 1 }],
   ])
-  allocator.release('default/s')
+  allocator.ledger.release('default/s')
   assert.deepEqual(counts(), [
     [0, { 4: 0, 6: 0 }],
     [0, { 4: 0, 6: 0 }],

@@ -9,12 +9,13 @@ import { fullSharingOf, sameSharing } from '../ledger/sharing.ts'
 
 /** Changes nothing if an address has a problem: the decision then needs the grant from before. Returns whether key or ports have changed. */
 export function grantEarly(allocator: Allocator, service: Service): boolean {
-  const allocation = allocator.allocation(service.key)
+  const allocation = allocator.ledger.allocation(service.key)
   const sharing = fullSharingOf(service)
   if (!allocation || sameSharing(allocation.sharing, sharing)) return false
-  if (checkAddresses(allocator, service, allocation.ips).some(({ problem }) => problem)) return true
+  if (checkAddresses(allocator.ledger, service, allocation.ips).some(({ problem }) => problem))
+    return true
   const grant = { hasKey: true, ports: sharing.ports }
   const holds = allocation.holds.map((hold) => ({ ...hold, grant }))
-  allocator.put({ ...allocation, sharing, holds })
+  allocator.ledger.put({ ...allocation, sharing, holds })
   return true
 }

@@ -5,7 +5,7 @@ import type { Family, Ip } from '../../net/ip.ts'
 import { checkPoolRules } from './address-checks.ts'
 import { inFamilyOrder } from '../address-request.ts'
 import type { AddressRequest } from '../address-request.ts'
-import type { AllocatorView } from '../allocator.ts'
+import type { ReadonlyAllocator } from '../allocator.ts'
 import { checkDisabled } from '../pools/candidate-pools.ts'
 import type { SkippedPool } from '../pools/candidate-pools.ts'
 import { AddressChooser } from './choose-addresses.ts'
@@ -32,7 +32,7 @@ export type FoundAddresses =
   | Failure
 
 export class AddressFinder {
-  readonly #view: AllocatorView
+  readonly #allocator: ReadonlyAllocator
   readonly #service: Service
   readonly #kept: readonly Ip[]
   readonly #claimant: Claimant
@@ -41,14 +41,14 @@ export class AddressFinder {
 
   /** `kept`: the addresses that the Service keeps; its others count as free. `partner`: the other Service of an exchange. */
   constructor(
-    view: AllocatorView,
+    allocator: ReadonlyAllocator,
     service: Service,
     kept: readonly Ip[] = [],
     partner?: PlannedAllocation,
-    record = view.memory.get(service.key) ?? NO_RECORD,
+    record = allocator.memory.get(service.key) ?? NO_RECORD,
   ) {
     const own = { ...claimantOf(service), ips: kept }
-    this.#view = view
+    this.#allocator = allocator
     this.#service = service
     this.#kept = kept
     this.#partner = partner
@@ -62,15 +62,15 @@ export class AddressFinder {
     if (requested.length > 0) return this.findExact(requested, 'requested', pool)
     const former = this.#findWithFormer(request)
     if (former) return { ok: true, ips: former, skipped: [] }
-    const candidates = this.#view.candidatePools(this.#service, pool)
+    const candidates = this.#allocator.candidatePools(this.#service, pool)
     const { skipped } = candidates
-    const combinesPools = this.#view.mayCombinePools(this.#service, pool)
-    const chooser = new AddressChooser(this.#view, this.#claimant)
+    const combinesPools = this.#allocator.mayCombinePools(this.#service, pool)
+    const chooser = new AddressChooser(this.#allocator.ledger, this.#claimant)
     const ips = chooser.chooseAll(request, candidates, combinesPools)
     if (ips) return { ok: true, ips, skipped }
     const { pools } = candidates
     const families = chooser.listLacking(request, pools)
-    return failed(describeFailure(this.#view, request, skipped), {
+    return failed(describeFailure(this.#allocator.ledger, request, skipped), {
       cause: 'noAddress',
       families,
       pools,
@@ -85,7 +85,8 @@ export class AddressFinder {
       const obstacles = [...first.obstacles, ...others.flatMap((it) => it.obstacles)] as const
       return { ok: false, message, obstacles }
     }
-    if (this.#view.combinesPools || this.#view.poolOf(ips)) return { ok: true, ips, skipped: [] }
+    if (this.#allocator.combinesPools || this.#allocator.pools.poolOf(ips))
+      return { ok: true, ips, skipped: [] }
     return failed(`${formatIps(ips)} are not in one pool`, { cause: 'twoPools' })
   }
 
@@ -97,22 +98,26 @@ export class AddressFinder {
   ): FoundAddresses {
     const lack = { cause: 'noAddress', families: [family] } as const
     if (!pool) return failed('the service has no address of a pool', { ...lack, pools: [] })
-    const view = this.#view
-    const combinesPools = view.mayCombinePools(this.#service, requestedPool)
+    const allocator = this.#allocator
+    const combinesPools = allocator.mayCombinePools(this.#service, requestedPool)
     const isFirst = this.#kept.every((it) => it.family !== family)
     const former = this.#listFormer(requestedPool).find((it) => {
-      const isOfPool = view.poolOf([it]) === pool
+      const isOfPool = allocator.pools.poolOf([it]) === pool
       if (it.family !== family) return false
       // A request could not choose further addresses of the family more freely.
-      return isFirst ? isOfPool || combinesPools : isOfPool && view.addresses.isAutoAssignable(it)
+      return isFirst
+        ? isOfPool || combinesPools
+        : isOfPool && allocator.pools.addresses.isAutoAssignable(it)
     })
     if (former) return { ok: true, ips: [former], skipped: [] }
-    const others = combinesPools ? view.candidatePools(this.#service, undefined).pools : []
-    const chooser = new AddressChooser(view, this.#claimant)
+    const others = combinesPools ? allocator.candidatePools(this.#service, undefined).pools : []
+    const chooser = new AddressChooser(allocator.ledger, this.#claimant)
     const ip = chooser.chooseAdditional(pool, others, family)
     if (ip) return { ok: true, ips: [this.#findWithFormerSuffix(ip) ?? ip], skipped: [] }
     // The other pools would only repeat that they do not have the family.
-    const withFamily = others.filter((it) => view.addresses.count(it.name, family).total > 0n)
+    const withFamily = others.filter(
+      (it) => allocator.pools.addresses.count(it.name, family).total > 0n,
+    )
     const pools = [...new Set([pool, ...withFamily])]
     const shortages = pools.map(
       (it) => `pool "${it.name}": ${chooser.describeShortage(it, family)}`,
@@ -122,18 +127,23 @@ export class AddressFinder {
 
   /** Returns whether the Service may have an address that it had before. Meanwhile, a node or another load balancer may use it. */
   mayHaveAgain(ip: Ip, requestedPool: string | undefined): boolean {
-    const view = this.#view
-    if (!view.isInPool(ip) || (view.special.isAnswered(ip) && !isInPoolOfNodes(view, ip)))
+    const allocator = this.#allocator
+    if (
+      !allocator.pools.isInPool(ip) ||
+      (allocator.pools.special.isAnswered(ip) && !isInPoolOfNodes(allocator, ip))
+    )
       return false
     return this.#reject(ip, 'any', requestedPool) === undefined
   }
 
   /** Returns the former addresses that the Service can have, the most recent first. */
   #listFormer(requestedPool: string | undefined): readonly Ip[] {
-    const view = this.#view
+    const allocator = this.#allocator
     const isOffered = (ip: Ip) =>
-      view.addresses.isAutoAssignable(ip) &&
-      view.candidatePools(this.#service, requestedPool).pools.some((it) => it === view.poolOf([ip]))
+      allocator.pools.addresses.isAutoAssignable(ip) &&
+      allocator
+        .candidatePools(this.#service, requestedPool)
+        .pools.some((it) => it === allocator.pools.poolOf([ip]))
     return withoutIps(listRecorded(this.#record), this.#kept).filter(
       (ip) =>
         this.mayHaveAgain(ip, requestedPool) &&
@@ -143,13 +153,13 @@ export class AddressFinder {
 
   /** Returns the most recent former address with which the Service has all that it requires, and one of its other family. */
   #findWithFormer({ families, oneFamilySuffices, pool }: AddressRequest) {
-    const [view, service] = [this.#view, this.#service]
+    const [allocator, service] = [this.#allocator, this.#service]
     for (const ip of this.#listFormer(pool)) {
       if (!families.includes(ip.family)) continue
       const other = families.find((it) => it !== ip.family)
       if (other === undefined) return [ip]
-      const finder = new AddressFinder(view, service, [ip], this.#partner, this.#record)
-      const added = finder.findAdditional(other, view.poolOf([ip]), pool)
+      const finder = new AddressFinder(allocator, service, [ip], this.#partner, this.#record)
+      const added = finder.findAdditional(other, allocator.pools.poolOf([ip]), pool)
       if (added.ok) return inFamilyOrder(service, [ip, ...added.ips])
       if (oneFamilySuffices) return [ip]
     }
@@ -161,21 +171,21 @@ export class AddressFinder {
    * another name together with its prefix.
    */
   #findWithFormerSuffix(chosen: Ip): Ip | undefined {
-    const view = this.#view
-    const pool = view.poolOf([chosen])
+    const allocator = this.#allocator
+    const pool = allocator.pools.poolOf([chosen])
     if (!pool?.prefix || chosen.family !== 6) return undefined
-    return view
+    return allocator.ledger
       .allocation(this.#service.key)
-      ?.ips.flatMap((ip) => (view.isInPool(ip) ? [] : (withPrefixOf(pool, ip) ?? [])))
-      .filter((ip) => !includesIp(this.#kept, ip) && view.addresses.isAutoAssignable(ip))
+      ?.ips.flatMap((ip) => (allocator.pools.isInPool(ip) ? [] : (withPrefixOf(pool, ip) ?? [])))
+      .filter((ip) => !includesIp(this.#kept, ip) && allocator.pools.addresses.isAutoAssignable(ip))
       .find((ip) => this.#reject(ip, 'any', undefined) === undefined)
   }
 
   #reject(ip: Ip, claim: Claim, requestedPool: string | undefined): Failure | undefined {
-    const [view, service] = [this.#view, this.#service]
-    const pool = view.poolOf([ip])
+    const [allocator, service] = [this.#allocator, this.#service]
+    const pool = allocator.pools.poolOf([ip])
     if (!pool) {
-      return view.isInSeveralPools(ip)
+      return allocator.pools.isInSeveralPools(ip)
         ? failed(`${formatIp(ip)}: several pools contain this address`, {
             cause: 'inSeveralPools',
             ip,
@@ -185,18 +195,18 @@ export class AddressFinder {
     const disabled = checkDisabled(pool)
     if (disabled)
       return failed(`pool "${pool.name}": ${disabled.reason}`, { cause: 'closedPool', ip, pool })
-    const rule = checkPoolRules(view, service, { ip, pool, requestedPool })
+    const rule = checkPoolRules(allocator.ledger, service, { ip, pool, requestedPool })
     if (rule) return failed(rule.reason, { cause: rule.cause, ip, pool })
-    const special = view.special.rejection(ip)
+    const special = allocator.pools.special.rejection(ip)
     if (special !== undefined) return failed(special, { cause: 'unusable', ip })
-    const conflict = describeConflict(view, ip, this.#claimant, claim)
+    const conflict = describeConflict(allocator.ledger, ip, this.#claimant, claim)
     if (conflict !== undefined)
       return failed(`${formatIp(ip)} is ${conflict}`, { cause: 'held', ip })
     const port = describeGatewayConflict(
-      view,
+      allocator.ledger,
       ip,
       service,
-      holdOf(view.get(service.key), ip)?.grant,
+      holdOf(allocator.ledger.get(service.key), ip)?.grant,
     )
     return port === undefined ? undefined : failed(port, { cause: 'gatewayPort', ip })
   }

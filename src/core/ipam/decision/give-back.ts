@@ -4,7 +4,7 @@ import { includesIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { checkAddresses } from './address-checks.ts'
 import { familiesOf } from '../address-request.ts'
-import type { AllocatorView } from '../allocator.ts'
+import type { ReadonlyAllocator } from '../allocator.ts'
 import { AddressFinder } from './find-addresses.ts'
 import { withoutIps } from '../history/former-addresses.ts'
 import type { AddressRecord } from '../history/former-addresses.ts'
@@ -18,7 +18,7 @@ export const AGAIN = ' again'
 
 /** Returns the allocation with the own addresses that the Service can have; undefined if it gains none. */
 export function giveBack(
-  view: AllocatorView,
+  allocator: ReadonlyAllocator,
   service: Service,
   { own }: AddressRecord,
   current: Allocation | undefined,
@@ -27,25 +27,26 @@ export function giveBack(
   const missing = withoutIps(own, held)
   if (missing.length === 0 || service.type !== 'LoadBalancer') return undefined
   // Retained addresses are more recent than those in a backup.
-  if (view.deleted.has(service.key)) return undefined
-  const parsed = view.parseRequest(service)
+  if (allocator.ledger.deleted.has(service.key)) return undefined
+  const parsed = allocator.parseRequest(service)
   // With an invalid request, a Service keeps what it has.
   const { ips: requested, pool } = parsed.ok ? parsed.request : { ips: [], pool: undefined }
-  const returning = pickReturning(view, service, withoutIps(own, missing), missing, pool)
+  const returning = pickReturning(allocator, service, withoutIps(own, missing), missing, pool)
   if (returning.length === 0) return undefined
   const ownIps = own.filter((ip) => includesIp(held, ip) || includesIp(returning, ip))
   // A Service that requests one of its two addresses has kept the other one.
   if (withoutIps(ownIps, requested).length > 0 && withoutIps(requested, ownIps).length > 0) {
     return undefined
   }
-  const fit = (ips: readonly Ip[]) => view.combinesPools || view.poolOf(ips) !== undefined
+  const fit = (ips: readonly Ip[]) =>
+    allocator.combinesPools || allocator.pools.poolOf(ips) !== undefined
   const others = withoutIps(held, own).filter((ip) => !hasFamilyOf(returning, ip))
   const ips = [[...ownIps, ...others], ownIps].find(fit)
   if (!ips) return undefined
   // A Service that requires both families gets no single one back: the next decision would move it again.
   const needsBoth = service.ipFamilyPolicy === 'RequireDualStack'
   if (needsBoth && new Set(ips.map(({ family }) => family)).size < 2) return undefined
-  const allocation = newAllocation(view, claimantOf(service), ips, AGAIN)
+  const allocation = newAllocation(allocator.ledger, claimantOf(service), ips, AGAIN)
   return { ...allocation, holds: allocation.holds.map((it) => holdOf(current, it.ip) ?? it) }
 }
 
@@ -53,22 +54,23 @@ const hasFamilyOf = (ips: readonly Ip[], ip: Ip): boolean =>
   ips.some(({ family }) => family === ip.family)
 
 function pickReturning(
-  view: AllocatorView,
+  allocator: ReadonlyAllocator,
   service: Service,
   kept: readonly Ip[],
   missing: readonly Ip[],
   requestedPool: string | undefined,
 ): readonly Ip[] {
   const families = familiesOf(service)
-  const finder = new AddressFinder(view, service)
+  const finder = new AddressFinder(allocator, service)
   const ips = [...kept]
   for (const ip of missing) {
     if (!families.includes(ip.family) || !finder.mayHaveAgain(ip, requestedPool)) continue
     // A request can name only one address of a family that others do not get.
-    const isRestricted = (it: Ip) => it.family === ip.family && !view.addresses.isAutoAssignable(it)
+    const isRestricted = (it: Ip) =>
+      it.family === ip.family && !allocator.pools.addresses.isAutoAssignable(it)
     if (!isRestricted(ip) || !ips.some(isRestricted)) ips.push(ip)
   }
   if (ips.length === kept.length) return []
-  const checked = checkAddresses(view, service, ips).slice(kept.length)
+  const checked = checkAddresses(allocator.ledger, service, ips).slice(kept.length)
   return ipsOf(checked.filter(({ problem }) => !problem))
 }

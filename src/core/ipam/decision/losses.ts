@@ -7,7 +7,7 @@ import type { Remedy } from '../../reasons/advice.ts'
 import type { EventWithFix } from '../../reasons/warning-remedies.ts'
 import type { CheckedAddress } from './address-checks.ts'
 import { familiesOf } from '../address-request.ts'
-import type { AllocatorView } from '../allocator.ts'
+import type { ReadonlyAllocator } from '../allocator.ts'
 import { AddressFinder } from './find-addresses.ts'
 import { GIVE_BACK_MS, withoutIps } from '../history/former-addresses.ts'
 import type { AddressRecord, LossCause } from '../history/former-addresses.ts'
@@ -40,13 +40,16 @@ export function findLossCause(outcome: Outcome): LossCause | undefined {
   return lost.some(isByPool) ? 'pool' : 'conflict'
 }
 
-export function findLossWarnings(view: AllocatorView, outcome: Outcome): readonly EventWithFix[] {
+export function findLossWarnings(
+  allocator: ReadonlyAllocator,
+  outcome: Outcome,
+): readonly EventWithFix[] {
   const { service, holds, missingPool } = outcome
   if (missingPool !== undefined) {
     const awaiting = ipsOf(holds.filter(({ state }) => state.name === 'awaitingPool'))
     if (awaiting.length > 0) return [warnOfMissingPool(service, awaiting, missingPool)]
   }
-  const loss = findLoss(outcome) ?? findStandIn(view, outcome)
+  const loss = findLoss(outcome) ?? findStandIn(allocator, outcome)
   return loss ? [warnOfLoss(service, loss, ipsOf(holds))] : []
 }
 
@@ -59,7 +62,7 @@ function findLoss(outcome: Outcome): Loss | undefined {
 }
 
 /** Finds the own addresses of a Service that had none and gets others, as after a restore into other pools. */
-function findStandIn(view: AllocatorView, outcome: Outcome): Loss | undefined {
+function findStandIn(allocator: ReadonlyAllocator, outcome: Outcome): Loss | undefined {
   const { service, known, before, holds } = outcome
   if (before.length > 0 || known.own.length === 0) return undefined
   const standIns = withoutIps(ipsOf(holds), known.own)
@@ -67,7 +70,7 @@ function findStandIn(view: AllocatorView, outcome: Outcome): Loss | undefined {
     standIns.some(({ family }) => family === ip.family),
   )
   if (ips.length === 0) return undefined
-  const found = new AddressFinder(view, service).findExact(ips, 'any', undefined)
+  const found = new AddressFinder(allocator, service).findExact(ips, 'any', undefined)
   return found.ok ? undefined : { ips, reason: found.message, isByPool: true }
 }
 

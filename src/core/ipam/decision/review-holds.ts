@@ -7,11 +7,11 @@ import { checkAddresses } from './address-checks.ts'
 import type { CheckedAddress } from './address-checks.ts'
 import { familiesOf } from '../address-request.ts'
 import type { AddressRequest } from '../address-request.ts'
-import type { AllocatorView } from '../allocator.ts'
+import type { ReadonlyAllocator } from '../allocator.ts'
 import { AddressFinder } from './find-addresses.ts'
 import { findGraceEnd, ipsOf, nextState } from '../ledger/holds.ts'
 import type { Hold } from '../ledger/holds.ts'
-import type { Allocation, LedgerView } from '../ledger/ledger.ts'
+import type { Allocation } from '../ledger/ledger.ts'
 import { fullSharingOf, isFullGrant } from '../ledger/sharing.ts'
 
 export interface Review {
@@ -38,7 +38,7 @@ export interface ReviewInput {
   readonly now: number
 }
 
-export function reviewHolds(ledger: AllocatorView, input: ReviewInput): Review {
+export function reviewHolds(allocator: ReadonlyAllocator, input: ReviewInput): Review {
   const { service, allocation, request, missingPool, now } = input
   const { key } = service
   // The allocation is newer than the status while a write is in progress.
@@ -48,15 +48,15 @@ export function reviewHolds(ledger: AllocatorView, input: ReviewInput): Review {
   const others = formatIps(current.filter((ip) => !ips.includes(ip)))
   const losses = others === '' ? [] : [`released ${others}: "${key}" no longer has this IP family`]
 
-  const hasHadPools = ledger.seenPools.size > 0
-  const all = check(ledger, input, ips).map((it) => {
+  const hasHadPools = allocator.pools.seen.size > 0
+  const all = check(allocator, input, ips).map((it) => {
     // A status can list an address twice, so a search by value could find the state of the other entry.
     const hold = allocation?.holds[current.indexOf(it.ip)]
     // The watch may still show an address that the Service has released. Drop it if it conflicts with its new holder.
     const isTaken = !hold && !isFullGrant(it.grant, fullSharingOf(service)) && hasHadPools
     const awaitsPool = !hasHadPools || (missingPool !== undefined && it.problem?.cause === 'noPool')
     const time = { now, awaitsPool }
-    const isFree = isTaken || (!awaitsPool && isCorrected(ledger, input, it))
+    const isFree = isTaken || (!awaitsPool && isCorrected(allocator, input, it))
     return { ...it, state: isFree ? undefined : nextState(hold?.state, it.problem, time) }
   })
   const holds = all.flatMap(({ ip, state, grant }) => (state ? { ip, state, grant } : []))
@@ -79,30 +79,35 @@ export function reviewHolds(ledger: AllocatorView, input: ReviewInput): Review {
  * a Service that waits.
  */
 function isCorrected(
-  view: AllocatorView,
+  allocator: ReadonlyAllocator,
   { service, allocation, request, former }: ReviewInput,
   { ip, problem }: CheckedAddress,
 ): boolean {
   if (problem?.cause !== 'noPool' || !allocation || request?.ips.length !== 0) return false
-  const finder = new AddressFinder(view, service)
+  const finder = new AddressFinder(allocator, service)
   return former.some(
     (it) =>
       it.family === ip.family &&
-      view.hasGained(allocation.pool, it) &&
+      allocator.pools.hasGained(allocation.pool, it) &&
       finder.mayHaveAgain(it, request.pool),
   )
 }
 
 function check(
-  ledger: LedgerView,
+  allocator: ReadonlyAllocator,
   { service, allocation, request }: ReviewInput,
   ips: readonly Ip[],
 ): readonly CheckedAddress[] {
   const pool = request?.pool
   // A Service that requests another pool than before moves without a grace.
-  const checked = checkAddresses(ledger, service, ips, pool === allocation?.pool ? pool : undefined)
+  const checked = checkAddresses(
+    allocator.ledger,
+    service,
+    ips,
+    pool === allocation?.pool ? pool : undefined,
+  )
   // A Service of OpenELB keeps its addresses until it gets others.
-  if (pool === undefined || ledger.pools.has(pool) || service.openelb) return checked
+  if (pool === undefined || allocator.pools.byName.has(pool) || service.openelb) return checked
   // A tool that renames a pool may change the Services before it creates the pool.
   const missing = { severity: 'harmless', reason: `pool ${quote(pool)} does not exist` } as const
   return checked.map((it) => ({ ...it, problem: it.problem ?? missing }))

@@ -69,7 +69,7 @@ test('tenants: with share-within-namespace, the sharing key of another namespace
 test('tenants: with share-within-namespace, warnings do not name Services', () => {
   const { run, allocator } = createSeparatedPool()
   const other = of('victim', 'web', { externalIPs: [ip('10.0.0.0')] })
-  allocator.setSpecial(new SpecialAddresses(usesOfService(other, false)))
+  allocator.pools.setSpecial(new SpecialAddresses(usesOfService(other, false)))
   const { events } = run(of('attacker', 'web', { loadBalancerIP: '10.0.0.0' }))
   assert.equal(events[1]?.message, '10.0.0.0 is in use by another Service')
 })
@@ -170,7 +170,7 @@ test('tenants: a long sharing key is stored once, not for each port', () => {
     const { annotations } = sharing(`${index}`.padEnd(200_000, 'x'), 80)
     run(of('attacker', `s${index}`, { annotations, ports }))
   }
-  assert.equal([...allocator.allocations].length, 3)
+  assert.equal([...allocator.ledger.allocations].length, 3)
   assert.ok(process.memoryUsage().heapUsed - before < 200e6)
 })
 
@@ -237,7 +237,7 @@ test('tenants: many Services that cannot exchange two shared addresses cause lit
 test('tenants: a Service that lists its own address as external IP gets no warning', () => {
   const { run, allocator } = createAllocator(POOL)
   const it = service('s', { externalIPs: [ip('10.0.0.1')], loadBalancerIP: '10.0.0.1' })
-  allocator.setSpecial(new SpecialAddresses(usesOfService(it, false)))
+  allocator.pools.setSpecial(new SpecialAddresses(usesOfService(it, false)))
   assert.deepEqual(
     run(it).events.map(({ reason }) => reason),
     ['IPAllocated'],
@@ -248,7 +248,7 @@ test('tenants: a Service that lists the addresses of a pool as external IPs cann
   const { run, allocator } = createAllocator(POOL)
   const externalIPs = ['10.0.0.0', '10.0.0.1', '10.0.0.2', '10.0.0.3'].map(ip)
   const attacker = of('attacker', 'web', { type: 'ClusterIP', externalIPs })
-  allocator.setSpecial(new SpecialAddresses(usesOfService(attacker, false)))
+  allocator.pools.setSpecial(new SpecialAddresses(usesOfService(attacker, false)))
   assert.deepEqual(run(of('victim', 'web')).ips, ['10.0.0.0'])
 })
 

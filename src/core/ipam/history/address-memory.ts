@@ -3,7 +3,7 @@ import type { Ip } from '../../net/ip.ts'
 import { giveUp, listRecorded, withoutIps } from './former-addresses.ts'
 import type { AddressRecord } from './former-addresses.ts'
 import { sameIps } from '../ledger/ledger.ts'
-import type { LedgerView } from '../ledger/ledger.ts'
+import type { ReadonlyLedger } from '../ledger/ledger.ts'
 
 /** When there are more deleted Services, the first ones are forgotten. */
 export const MAX_DELETED = 10_000
@@ -17,13 +17,13 @@ interface Entry {
 }
 
 export class AddressMemory {
-  readonly #ledger: LedgerView
+  readonly #ledger: ReadonlyLedger
   /** By key of the Service. */
   readonly #existing = new Map<string, Entry>()
   /** In the order of their deletion. */
   readonly #deleted = new Map<string, Entry>()
 
-  constructor(ledger: LedgerView) {
+  constructor(ledger: ReadonlyLedger) {
     this.#ledger = ledger
   }
 
@@ -70,20 +70,20 @@ export class AddressMemory {
           givenUp: record.givenUp.map(change),
         }
         entries.set(service, this.#remember(changed, remembered.map(change)))
-        for (const ip of remembered) this.#ledger.addresses.forget(ip)
+        for (const ip of remembered) this.#ledger.pools.addresses.forget(ip)
       }
     }
   }
 
   /** Comes before the former entry is forgotten, so that its addresses keep their places in the index. */
   #remember(record: AddressRecord, remembered: readonly Ip[]): Entry {
-    for (const ip of remembered) this.#ledger.addresses.remember(ip)
+    for (const ip of remembered) this.#ledger.pools.addresses.remember(ip)
     return { record, remembered }
   }
 
   #forget(service: string): void {
     const entry = this.#existing.get(service) ?? this.#deleted.get(service)
-    for (const ip of entry?.remembered ?? []) this.#ledger.addresses.forget(ip)
+    for (const ip of entry?.remembered ?? []) this.#ledger.pools.addresses.forget(ip)
     this.#existing.delete(service)
     this.#deleted.delete(service)
   }

@@ -153,7 +153,7 @@ test('ipam/former: a Service that requests one of its two addresses gets both ba
   const it = service('s', { ...preferDualStack, loadBalancerIP: '10.0.0.0', ingress })
   allocator.setPools(new Map())
   for (const now of [0, KEEP_INVALID_MS]) run(it, {}, now)
-  assert.equal(allocator.allocation('default/s'), undefined)
+  assert.equal(allocator.ledger.allocation('default/s'), undefined)
   allocator.setPools(pools(dualStackPool))
   assert.deepEqual(run({ ...it, ...withAddresses([]) }, {}, KEEP_INVALID_MS + 1).ips, ingress)
 })

@@ -16,6 +16,7 @@ import {
 } from '../../../../test/fakes/services.ts'
 import { parsePoolOptions } from '../../config/parse/pool-annotations.ts'
 import { NOT_SHARED } from '../ledger/sharing.ts'
+import { countUsage } from '../usage.ts'
 
 test('ipam/retained: no other Service gets a retained address before it expires', () => {
   const { run, allocator } = createAllocator({ p: [['10.0.0.0/31']] })
@@ -30,7 +31,7 @@ test('ipam/retained: no other Service gets a retained address before it expires'
     refused.events[0]?.message ?? '',
     /10\.0\.0\.0 is retained for the deleted Service default\/deleted/,
   )
-  const usage = allocator.usage().get('p')
+  const usage = countUsage(allocator.ledger).get('p')
   assert.deepEqual([usage?.assigned[4], usage?.retained[4], usage?.available[4]], [1, 1, 0n])
   allocator.retained.expire(5999)
   assert.deepEqual(run(other).ips, [])
@@ -56,7 +57,10 @@ test('ipam/retained: a second deletion does not extend the retention', () => {
   allocator.retained.retainOrRelease('default/deleted', 0)
   allocator.retained.retainOrRelease('default/deleted', 500)
   assert.equal(allocator.retained.nextDeadline, 1000)
-  assert.deepEqual([allocator.allocation('default/deleted'), ...allocator.allocations], [undefined])
+  assert.deepEqual(
+    [allocator.ledger.allocation('default/deleted'), ...allocator.ledger.allocations],
+    [undefined],
+  )
 })
 
 test('ipam/retained: addresses follow a renamed pool; a pool without retention releases them', () => {
@@ -110,7 +114,7 @@ test('ipam/retained: restores the addresses of each pool, for at most its retent
   )
   assert.equal(retained.nextDeadline, 500)
   assert.deepEqual([retained.list('q').length, retained.list('without').length], [256, 0])
-  assert.ok(allocator.allocation('default/existing'))
+  assert.ok(allocator.ledger.allocation('default/existing'))
 })
 
 test('ipam/retained: releases an address if the new Service has another family', () => {
@@ -131,7 +135,7 @@ test('ipam/retained: an address that an existing Service shares counts as assign
   run(service('deleted', sharing('k', 80)))
   allocator.retained.retainOrRelease('default/deleted', 0)
   const counts = () => {
-    const { assigned, retained } = allocator.usage().get('p') ?? {}
+    const { assigned, retained } = countUsage(allocator.ledger).get('p') ?? {}
     return [assigned?.[4], retained?.[4]]
   }
   assert.deepEqual(counts(), [0, 1])
@@ -146,7 +150,7 @@ test('ipam/retained: counts each address of a dual-stack Service for its family'
   retain(allocator, { p: 1000 })
   run(service('s', requireDualStack))
   allocator.retained.retainOrRelease('default/s', 0)
-  const { assigned, retained } = allocator.usage().get('p') ?? {}
+  const { assigned, retained } = countUsage(allocator.ledger).get('p') ?? {}
   assert.deepEqual(
     [assigned, retained],
     [
@@ -192,7 +196,7 @@ test('ipam/retained: does not restore an address that conflicts with an existing
     allocator.retained.list('p').map((it) => it.service),
     ['default/sharing'],
   )
-  const usage = allocator.usage().get('p')
+  const usage = countUsage(allocator.ledger).get('p')
   assert.deepEqual([usage?.assigned[4], usage?.retained[4]], [1, 0])
 })
 
@@ -223,7 +227,7 @@ test('ipam/retained: no pool counts a retained address that several pools contai
   run(service('deleted'))
   allocator.retained.retainOrRelease('default/deleted', 0)
   retain(allocator, { p: 1000 }, pools({ ...onePool, other: [['10.0.0.0/32']] }))
-  const usage = allocator.usage().get('p')
+  const usage = countUsage(allocator.ledger).get('p')
   assert.deepEqual([usage?.assigned[4], usage?.retained[4], usage?.total[4]], [0, 0, 3n])
 })
 
@@ -234,7 +238,7 @@ test('ipam/retained: no pool counts a retained address that is in no pool any mo
   retain(allocator, { p: 1000 }, pools(onePool))
   run(it)
   allocator.retained.retainOrRelease(it.key, 0)
-  const { assigned, retained } = allocator.usage().get('p') ?? {}
+  const { assigned, retained } = countUsage(allocator.ledger).get('p') ?? {}
   assert.deepEqual([assigned?.[6], retained?.[6]], [0, 0])
 })
 

@@ -43,10 +43,11 @@ export class RetainedAddresses {
   checkPools(changed: ReadonlySet<string>): void {
     const isChanged = ({ pools, ips }: Allocation) =>
       pools.some((it) => changed.has(it)) ||
-      ips.some((ip) => changed.has(this.#poolOf(ip) ?? '') || !this.#ledger.isInPool(ip))
+      ips.some((ip) => changed.has(this.#poolOf(ip) ?? '') || !this.#ledger.pools.isInPool(ip))
     for (const allocation of this.#sort(isChanged)) {
       const ips = allocation.ips.filter(
-        (ip) => this.#ledger.isInSeveralPools(ip) || this.canRetain(this.#poolOf(ip) ?? '', ip),
+        (ip) =>
+          this.#ledger.pools.isInSeveralPools(ip) || this.canRetain(this.#poolOf(ip) ?? '', ip),
       )
       this.#retain({ ...allocation, ips })
     }
@@ -76,7 +77,8 @@ export class RetainedAddresses {
    */
   restore(allocation: Omit<Retained, 'retainedUntil'>, now: number, until?: number): void {
     const { service, pool } = allocation
-    const poolOf = (ip: Ip) => (this.#ledger.isInSeveralPools(ip) ? pool : (this.#poolOf(ip) ?? ''))
+    const poolOf = (ip: Ip) =>
+      this.#ledger.pools.isInSeveralPools(ip) ? pool : (this.#poolOf(ip) ?? '')
     const ips = allocation.ips.filter((ip) => this.#retentionOf([poolOf(ip)], until))
     const retainMs = this.#retentionOf(ips.map(poolOf), until)
     if (retainMs === undefined || this.#ledger.get(service)) return
@@ -104,19 +106,22 @@ export class RetainedAddresses {
 
   /** Returns whether the pool has the address, and retains addresses. */
   canRetain(pool: string, ip: Ip): boolean {
-    const isInPool = this.#ledger.poolOf([ip])?.name === pool || this.#ledger.isInSeveralPools(ip)
-    return isInPool && this.#ledger.retainMs(pool) !== undefined
+    const isInPool =
+      this.#ledger.pools.poolOf([ip])?.name === pool || this.#ledger.pools.isInSeveralPools(ip)
+    return isInPool && this.#ledger.pools.retainMs(pool) !== undefined
   }
 
   /**
    * Releases the retained addresses that cannot be shared with these holds of an existing Service.
    */
   releaseLost(holds: readonly Hold[]): void {
-    const { addresses, deleted } = this.#ledger
+    const { pools, deleted } = this.#ledger
     if (deleted.size === 0) return
     // Only valid holds count. In any other state, the Service may still give the address up.
     const ips = ipsOf(holds.filter(({ state }) => state.name === 'valid'))
-    const beside = ips.flatMap((ip) => [...addresses.holders(ip)].filter((it) => deleted.has(it)))
+    const beside = ips.flatMap((ip) =>
+      [...pools.addresses.holders(ip)].filter((it) => deleted.has(it)),
+    )
     const allocations = [...new Set(beside)].flatMap((it) => deleted.get(it) ?? [])
     for (const it of allocations.sort(byExpiry)) this.#retain(it)
   }
@@ -170,7 +175,7 @@ export class RetainedAddresses {
    */
   #retentionOf(pools: readonly string[], until: number | undefined): number | undefined {
     const times = pools.flatMap((pool) => {
-      const retainMs = this.#ledger.retainMs(pool)
+      const retainMs = this.#ledger.pools.retainMs(pool)
       if (retainMs === 'current') return until === undefined ? [] : MAX_RETENTION_MS
       return retainMs ?? []
     })
@@ -187,14 +192,14 @@ export class RetainedAddresses {
       (ip) => describeConflict(this.#ledger, ip, { ...allocation, plans }) === undefined,
     )
     const { service, sharing, retainedUntil = 0 } = allocation
-    const pool = this.#ledger.poolOf(ips.slice(0, 1))?.name ?? allocation.pool
+    const pool = this.#ledger.pools.poolOf(ips.slice(0, 1))?.name ?? allocation.pool
     const holds = newHolds(ips, sharing, { name: 'retained' })
     this.#ledger.put({ service, pool, holds, sharing, retainedUntil })
     return ips.length > 0
   }
 
   #poolOf(ip: Ip): string | undefined {
-    return this.#ledger.poolOf([ip])?.name
+    return this.#ledger.pools.poolOf([ip])?.name
   }
 
   /**

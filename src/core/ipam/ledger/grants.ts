@@ -16,7 +16,7 @@ import { formatIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import type { AddressProblem } from './holds.ts'
 import { holdOf } from './ledger.ts'
-import type { Allocation, LedgerView } from './ledger.ts'
+import type { Allocation, ReadonlyLedger } from './ledger.ts'
 import { claimantOf, describeHolder, podConflict } from './sharing-conflicts.ts'
 import type { Claimant } from './sharing-conflicts.ts'
 import {
@@ -37,7 +37,7 @@ export interface GrantResult {
 
 /** Returns the grant for an address that the Service has already. `before`: its last grant there, if that is known. */
 export function renewGrant(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   ip: Ip,
   service: Service,
   before: Grant | undefined,

@@ -3,14 +3,13 @@ import type { Service } from '../../config/model.ts'
 import { Counts } from '../../counts.ts'
 import { sameIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
-import { singleRange } from '../../net/ip-range.ts'
 import { ipKey } from '../pools/address-index.ts'
 import type { AddressKey } from '../pools/address-index.ts'
 import type { AddressRequest } from '../address-request.ts'
 import { ipsOf, newHolds } from './holds.ts'
 import type { Hold } from './holds.ts'
 import { MovingServices } from './moving-services.ts'
-import { PoolTable } from '../pools/pool-table.ts'
+import type { PoolTable, ReadonlyPoolTable } from '../pools/pool-table.ts'
 import { Sharers, fitTogether } from './sharers.ts'
 import type { Sharer } from './sharers.ts'
 import { SharingIndex, namespaceOf, sameSharing } from './sharing.ts'
@@ -42,26 +41,29 @@ export interface Allocation {
 /** The ledger derives the rest. */
 export type NewAllocation = Omit<Allocation, 'ips' | 'pools'>
 
-export type LedgerChanges = 'put' | 'release' | `set${string}` | `take${string}`
 /** The ledger as a decision sees it. */
-export type LedgerView = Readonly<Omit<Ledger, LedgerChanges>>
+export type ReadonlyLedger = Readonly<Omit<Ledger, 'put' | 'release' | 'pools'>> & {
+  readonly pools: ReadonlyPoolTable
+}
 
 export const holdOf = (allocation: Allocation | undefined, ip: Ip): Hold | undefined =>
   allocation?.holds.find((it) => sameIp(it.ip, ip))
 
 /** Returns an allocation of addresses that a Service gets outside its own decision. `unreported`: as in `Allocation`. */
 export function newAllocation(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   { service, sharing }: Pick<Allocation, 'service' | 'sharing'>,
   ips: readonly Ip[],
   unreported: string,
 ): Allocation {
-  const pools = ips.map((ip) => ledger.poolOf([ip])?.name ?? '')
+  const pools = ips.map((ip) => ledger.pools.poolOf([ip])?.name ?? '')
   const holds = newHolds(ips, sharing)
   return { service, pool: pools[0] ?? '', pools, ips, holds, sharing, unreported }
 }
 
-export class Ledger extends PoolTable {
+export class Ledger {
+  /** The ledger keeps the usage of the pools up to date. */
+  readonly pools: PoolTable
   readonly #allocations = new Map<string, Allocation>()
   readonly #deleted = new Map<string, Allocation>()
   readonly #terminating = new Map<string, Allocation>()
@@ -73,6 +75,10 @@ export class Ledger extends PoolTable {
   readonly shared = new SharingIndex()
   /** Only of addresses with several holders. */
   readonly #sharers = new Map<AddressKey, Sharers>()
+
+  constructor(pools: PoolTable) {
+    this.pools = pools
+  }
 
   /** Returns the allocation of an existing or deleted Service. */
   get(service: string): Allocation | undefined {
@@ -123,14 +129,14 @@ export class Ledger extends PoolTable {
     this.#indexGrants(allocation, 'add')
     if (isMoved) this.#indexAddresses(allocation, 1)
     for (const ip of ips) this.#indexSharer(ip, allocation)
-    this.freed.push(...freed.map(singleRange))
+    this.pools.markFreed(freed)
   }
 
   /** Releases the addresses of the Service, also retained ones. Returns true if there were any. */
   release(service: string): boolean {
     const allocation = this.#allocations.get(service)
     if (!allocation) return false
-    this.freed.push(...allocation.ips.map(singleRange))
+    this.pools.markFreed(allocation.ips)
     this.#allocations.delete(service)
     this.#deleted.delete(service)
     this.#terminating.delete(service)
@@ -155,7 +161,7 @@ export class Ledger extends PoolTable {
   }
 
   #indexSharer(ip: Ip, allocation: Allocation): void {
-    if (this.addresses.countHolders(ip) < 2) return
+    if (this.pools.addresses.countHolders(ip) < 2) return
     const known = this.#sharers.get(ipKey(ip))
     const sharers = known ?? new Sharers()
     this.#sharers.set(ipKey(ip), sharers)
@@ -172,14 +178,14 @@ export class Ledger extends PoolTable {
   #indexAddresses(allocation: Allocation, change: 1 | -1): void {
     const { service, ips, retainedUntil } = allocation
     for (const ip of ips) {
-      this.addresses[change > 0 ? 'assign' : 'release'](ip, service)
-      if (this.addresses.countHolders(ip) < 2) this.#sharers.delete(ipKey(ip))
+      this.pools.addresses[change > 0 ? 'assign' : 'release'](ip, service)
+      if (this.pools.addresses.countHolders(ip) < 2) this.#sharers.delete(ipKey(ip))
       else if (change < 0) this.#sharers.get(ipKey(ip))?.delete(service)
     }
     const pools = new Set(allocation.pools)
     // A Service can keep an address that another pool contains now.
-    const current = ips.flatMap((ip) => this.addresses.poolOf(ip)?.name ?? [])
-    for (const pool of [...pools, ...current]) this.changedPools.add(pool)
+    const current = ips.flatMap((ip) => this.pools.addresses.poolOf(ip)?.name ?? [])
+    this.pools.markChanged([...pools, ...current])
     if (retainedUntil !== undefined) return
     for (const pool of pools) this.servicesByPool.add(pool, change)
     this.servicesByNamespace.add(namespaceOf(service), change)
@@ -187,13 +193,13 @@ export class Ledger extends PoolTable {
 
   /** Addresses in the pool of the first one, and those in no pool, count for the recorded pool. */
   #findPools(ips: readonly Ip[], pool: string): readonly string[] {
-    const current = ips.map((ip) => this.addresses.poolOf(ip)?.name)
+    const current = ips.map((ip) => this.pools.addresses.poolOf(ip)?.name)
     return current.map((name) => (name === undefined || name === current[0] ? pool : name))
   }
 
   /** Returns the allocations of existing and deleted Services that contain the address. */
   *holders(ip: Ip): Iterable<Allocation> {
-    for (const service of this.addresses.holders(ip)) {
+    for (const service of this.pools.addresses.holders(ip)) {
       const allocation = this.#allocations.get(service)
       if (allocation) yield allocation
     }
@@ -205,9 +211,9 @@ export class Ledger extends PoolTable {
    */
   rivals(ip: Ip, sharer: Sharer, ignored: readonly string[] = []): readonly Allocation[] {
     const { service, sharing } = sharer
-    const { addresses } = this
+    const { addresses } = this.pools
     if (addresses.countHolders(ip) === (addresses.isHolder(ip, service) ? 1 : 0)) return []
-    const needsOneNamespace = sharing.backend !== '' || this.separatesNamespaces(ip)
+    const needsOneNamespace = sharing.backend !== '' || this.pools.separatesNamespaces(ip)
     const fitting = needsOneNamespace || sharing.key === '' ? undefined : sharing
     return this.#findSharers(ip, sharing.ports, [service, ...ignored], fitting).filter(
       (holder) => !fitTogether(holder, sharer, needsOneNamespace),
@@ -223,14 +229,14 @@ export class Ledger extends PoolTable {
     const [, ignored] = args
     const keys =
       this.#sharers.get(ipKey(ip))?.find(...args) ??
-      [...this.addresses.holders(ip)].filter((key) => !ignored.includes(key))
+      [...this.pools.addresses.holders(ip)].filter((key) => !ignored.includes(key))
     return keys.flatMap((key) => this.#allocations.get(key) ?? [])
   }
 
   /** Returns whether at least `count` existing Services have the address. */
   hasExisting(ip: Ip, count = 1): boolean {
-    if (this.addresses.countHolders(ip) < count) return false
-    for (const service of this.addresses.holders(ip)) {
+    if (this.pools.addresses.countHolders(ip) < count) return false
+    for (const service of this.pools.addresses.holders(ip)) {
       if (!this.#deleted.has(service) && --count === 0) return true
     }
     return false

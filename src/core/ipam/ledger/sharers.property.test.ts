@@ -8,10 +8,13 @@ import type { Service } from '../../config/model.ts'
 import { includesIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { renewGrant } from './grants.ts'
+import { PoolTable } from '../pools/pool-table.ts'
 import { Ledger } from './ledger.ts'
 import type { Allocation } from './ledger.ts'
 import type { Sharer } from './sharers.ts'
 import { claimantOf, describeConflict } from './sharing-conflicts.ts'
+
+const newPools = () => new PoolTable(new Map())
 
 class PlainLedger extends Ledger {
   override rivals(ip: Ip, { service }: Sharer): readonly Allocation[] {
@@ -87,7 +90,7 @@ const judge = (ledger: Ledger, all: readonly Version[], planned: Version) =>
 test('ipam/sharers: the first holder of each group leads to the same grants and conflicts as all holders', async () => {
   await fc.assert(
     fc.property(history, (versions) => {
-      const [indexed, plain] = [new Ledger(), new PlainLedger()]
+      const [indexed, plain] = [new Ledger(newPools()), new PlainLedger(newPools())]
       for (const it of versions) {
         for (const ledger of [indexed, plain]) put(ledger, it)
         assert.deepEqual(judge(indexed, versions, it), judge(plain, versions, it))
@@ -100,7 +103,7 @@ test('ipam/sharers: the first holder of each group leads to the same grants and 
 test('ipam/sharers: the index of moving Services has those that request an address or its pool', async () => {
   await fc.assert(
     fc.property(history, (versions) => {
-      const ledger = new Ledger()
+      const ledger = new Ledger(newPools())
       for (const it of versions) put(ledger, it)
       for (const address of [SHARED, OTHER]) {
         const expected = ledger.allocations.filter(

@@ -2,7 +2,7 @@
 import type { Pool, Service } from '../../config/model.ts'
 import { formatIp, includesIp } from '../../net/ip.ts'
 import type { Family, Ip } from '../../net/ip.ts'
-import type { Allocation, LedgerView } from './ledger.ts'
+import type { Allocation, ReadonlyLedger } from './ledger.ts'
 import { MAX_SHARERS } from './sharers.ts'
 import { fullSharingOf, namespaceOf, sharingConflict } from './sharing.ts'
 import type { Sharing } from './sharing.ts'
@@ -40,14 +40,14 @@ export const claimantOf = (service: Service): Claimant => ({
  * `in use by default/web: port TCP/80 is in use`.
  */
 export function describeConflict(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   ip: Ip,
   claimant: Claimant,
   claim: Claim = 'any',
 ): string | undefined {
   const conflict = findConflict(ledger, ip, claimant, claim)
   if (conflict) return describeHolder(ledger, ip, claimant, conflict)
-  const { addresses } = ledger
+  const { addresses } = ledger.pools
   const isFull =
     addresses.countHolders(ip) >= MAX_SHARERS && !addresses.isHolder(ip, claimant.service)
   return isFull ? `in use by ${MAX_SHARERS} Services, the limit for one address` : undefined
@@ -55,7 +55,7 @@ export function describeConflict(
 
 /** Names the holder only if the claimant may know it. */
 export function describeHolder(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   ip: Ip,
   claimant: Claimant,
   { holder, problem }: { readonly holder: Claimant; readonly problem: string },
@@ -72,7 +72,7 @@ export function describeHolder(
 
 /** Returns the holder that keeps the address from the claimant, if the claimant may know it. */
 export function findKnownHolder(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   ip: Ip,
   claimant: Claimant,
   claim: Claim,
@@ -83,7 +83,7 @@ export function findKnownHolder(
 
 /** Yields the existing and deleted Services that hold the address if the plans are carried out. `recorded`: those to consider without plans. */
 export function* plannedHolders(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   ip: Ip,
   { plans = [] }: Claimant,
   recorded: Iterable<Claimant> = ledger.holders(ip),
@@ -100,13 +100,13 @@ export function* plannedHolders(
  * undefined if there is no such address: `10.0.0.1 cannot be shared with default/web: port TCP/80 is in use`.
  */
 export function describeSharingProblem(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   pool: Pool,
   family: Family,
   claimant: Claimant,
 ): string | undefined {
   for (const ip of ledger.shared.addresses(claimant.sharing.key)) {
-    if (ip.family !== family || ledger.poolOf([ip]) !== pool) continue
+    if (ip.family !== family || ledger.pools.poolOf([ip]) !== pool) continue
     const { holder, problem } = findConflict(ledger, ip, claimant, 'any') ?? {}
     if (!holder || isSeparated(ledger, ip, holder, claimant)) continue
     return `${formatIp(ip)} cannot be shared with ${holder.service}: ${problem}`
@@ -115,7 +115,7 @@ export function describeSharingProblem(
 }
 
 /** A holder that is being deleted comes last: its end helps only if no other one is in the way. */
-function findConflict(ledger: LedgerView, ip: Ip, claimant: Claimant, claim: Claim) {
+function findConflict(ledger: ReadonlyLedger, ip: Ip, claimant: Claimant, claim: Claim) {
   const { service } = claimant
   let ending: { holder: Claimant; problem: string } | undefined
   const planned = claimant.plans?.map((it) => it.service)
@@ -133,7 +133,7 @@ function findConflict(ledger: LedgerView, ip: Ip, claimant: Claimant, claim: Cla
 
 /** The rules for namespaces only prevent new sharing: Services that share an address already keep it. */
 function newSharingConflict(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   ip: Ip,
   holder: Claimant,
   claimant: Claimant,
@@ -149,9 +149,17 @@ export const podConflict = (holder: Claimant, { service, sharing }: Claimant): s
     : 'externalTrafficPolicy Local needs both in the same namespace'
 
 /** Returns true if the pool keeps the two Services apart: neither may learn anything about the other. */
-const isSeparated = (ledger: LedgerView, ip: Ip, holder: Claimant, claimant: Claimant): boolean =>
-  ledger.separatesNamespaces(ip, isRetainedFor(ledger, ip, claimant)) &&
+const isSeparated = (
+  ledger: ReadonlyLedger,
+  ip: Ip,
+  holder: Claimant,
+  claimant: Claimant,
+): boolean =>
+  ledger.pools.separatesNamespaces(ip, isRetainedFor(ledger, ip, claimant)) &&
   namespaceOf(holder.service) !== namespaceOf(claimant.service)
 
-const isRetainedFor = (ledger: LedgerView, ip: Ip, { service, retainedUntil }: Claimant): boolean =>
-  retainedUntil !== undefined || includesIp(ledger.deleted.get(service)?.ips ?? [], ip)
+const isRetainedFor = (
+  ledger: ReadonlyLedger,
+  ip: Ip,
+  { service, retainedUntil }: Claimant,
+): boolean => retainedUntil !== undefined || includesIp(ledger.deleted.get(service)?.ips ?? [], ip)

@@ -4,17 +4,17 @@ import { quote } from '../../event-message.ts'
 import type { Family } from '../../net/ip.ts'
 import type { AddressRequest } from '../address-request.ts'
 import type { SkippedPool } from '../pools/candidate-pools.ts'
-import type { LedgerView } from '../ledger/ledger.ts'
+import type { ReadonlyLedger } from '../ledger/ledger.ts'
 import { describeSharingProblem } from '../ledger/sharing-conflicts.ts'
 import type { Claimant } from '../ledger/sharing-conflicts.ts'
 
 /** Describes why no pool has an address for the Service. */
 export function describeFailure(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   request: AddressRequest,
   skipped: readonly SkippedPool[],
 ): string {
-  if (ledger.pools.size === 0 && skipped.length === 0)
+  if (ledger.pools.byName.size === 0 && skipped.length === 0)
     return 'no available IPs: there is no IPAddressPool'
   if (skipped.length === 0) return 'no available IPs: no IPAddressPool selects the Service'
   const list = skipped.map(({ pool, reason }) => `pool ${quote(pool)}: ${reason}`).join('; ')
@@ -23,13 +23,13 @@ export function describeFailure(
 
 /** Describes why the pool has no available address of the family. `plannedChange`: of the number of addresses in use. */
 export function describeShortage(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   pool: Pool,
   family: Family,
   claimant: Claimant,
   plannedChange: number,
 ): string {
-  const { total, inUse: recorded } = ledger.addresses.count(pool.name, family)
+  const { total, inUse: recorded } = ledger.pools.addresses.count(pool.name, family)
   const inUse = recorded + plannedChange
   if (total === 0n) return `no IPv${family} addresses`
   const reserved = total - BigInt(inUse)

@@ -5,7 +5,7 @@ import { formatList } from '../../format-list.ts'
 import { formatIp } from '../../net/ip.ts'
 import type { Family, Ip } from '../../net/ip.ts'
 import type { Fix, Remedy } from '../../reasons/advice.ts'
-import type { Allocation, LedgerView } from '../ledger/ledger.ts'
+import type { Allocation, ReadonlyLedger } from '../ledger/ledger.ts'
 import { claimantOf, findKnownHolder, podConflict } from '../ledger/sharing-conflicts.ts'
 import type { Claimant } from '../ledger/sharing-conflicts.ts'
 import { commonPorts, namespaceOf, searchSharingOf } from '../ledger/sharing.ts'
@@ -46,7 +46,7 @@ const MAX_SHARED_POOL_SIZE = 10n
 
 /** Returns how the Service can share an address of a small, full pool with holders that have other ports. */
 export function offerSharing(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   service: Service,
   pool: Pool,
   families: readonly Family[],
@@ -67,7 +67,8 @@ export function offerSharing(
   for (const { family, first, last } of ranges) {
     for (let value = first; value <= last; value++) {
       const ip = { family, value }
-      if (!ledger.addresses.isAutoAssignable(ip) || ![...ledger.holders(ip)].every(fits)) continue
+      if (!ledger.pools.addresses.isAutoAssignable(ip) || ![...ledger.holders(ip)].every(fits))
+        continue
       const holder = findKnownHolder(ledger, ip, claimant, 'any')
       if (holder) return fixHolder(service, ip, holder)
     }

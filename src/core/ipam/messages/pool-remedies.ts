@@ -19,7 +19,7 @@ import {
   listNamedPools,
 } from '../pools/candidate-pools.ts'
 import { fixHolder, offerSharing } from './holder-remedies.ts'
-import type { LedgerView } from '../ledger/ledger.ts'
+import type { ReadonlyLedger } from '../ledger/ledger.ts'
 import { claimantOf, findKnownHolder } from '../ledger/sharing-conflicts.ts'
 import { namespaceOf, searchSharingOf } from '../ledger/sharing.ts'
 
@@ -52,23 +52,27 @@ const ofPool = ({ name }: Pool, remedy: Remedy): Fix => ({
 
 /** No pool may serve the Service. Chooses the one that needs the fewest changes. */
 export function fixNoPool(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   waiting: WaitingService,
   families: readonly Family[],
 ): Fix | Remedy {
   const { service, requestedPool, ips } = waiting
-  if (requestedPool !== undefined && !ledger.pools.has(requestedPool)) {
+  if (requestedPool !== undefined && !ledger.pools.byName.has(requestedPool)) {
     const name = quote(requestedPool)
     if (service.openelb) return `create an Eip or an IPAddressPool ${name}, or request another one`
     return `change ${ADDRESS_POOL} of Service ${service.key} to an existing pool, or create IPAddressPool ${name} ${WHERE_POOLS_ARE}`
   }
   const hasRoom = (pool: Pool, family: Family) => {
-    const { total, inUse } = ledger.addresses.count(pool.name, family)
-    return total > inUse || ips.some((ip) => ip.family === family && ledger.poolOf([ip]) === pool)
+    const { total, inUse } = ledger.pools.addresses.count(pool.name, family)
+    return (
+      total > inUse || ips.some((ip) => ip.family === family && ledger.pools.poolOf([ip]) === pool)
+    )
   }
-  const requested = ledger.pools.get(requestedPool ?? '')
+  const requested = ledger.pools.byName.get(requestedPool ?? '')
   const options = (
-    requested ? [requested] : listNamedPools(ledger.pools, service, ledger.labelsOf(service))
+    requested
+      ? [requested]
+      : listNamedPools(ledger.pools.byName, service, ledger.pools.labelsOf(service))
   )
     .toSorted(byName)
     .map((pool) => {
@@ -81,7 +85,7 @@ export function fixNoPool(
   const weigh = (fixes: readonly Fix[]) =>
     fixes.length + fixes.filter(({ object }) => !object.startsWith('Service/')).length
   const [best = []] = options.sort((a, b) => weigh(a) - weigh(b))
-  if (options.length === 0 && ledger.pools.size > 0) {
+  if (options.length === 0 && ledger.pools.byName.size > 0) {
     const remedy: Remedy = `create an IPAddressPool for namespace ${service.namespace}, or change spec.serviceAllocation of one to select Service ${service.key}`
     return { object: 'IPAddressPool', remedy }
   }
@@ -89,8 +93,11 @@ export function fixNoPool(
 }
 
 /** The Service requests an address of a pool that is closed to it. */
-export const fixClosedPool = (ledger: LedgerView, service: Service, pool: Pool): Fix | undefined =>
-  joinFixes(listAccessFixes(ledger, service, pool, true))
+export const fixClosedPool = (
+  ledger: ReadonlyLedger,
+  service: Service,
+  pool: Pool,
+): Fix | undefined => joinFixes(listAccessFixes(ledger, service, pool, true))
 
 /** All of the changes are needed. */
 const joinFixes = ([first, ...others]: readonly Fix[]): Fix | undefined =>
@@ -98,7 +105,7 @@ const joinFixes = ([first, ...others]: readonly Fix[]): Fix | undefined =>
   others.reduce((all, it) => ({ ...all, remedy: `${all.remedy}; also ${it.remedy}` }), first)
 
 function listAccessFixes(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   service: Service,
   pool: Pool,
   isRequested: boolean,
@@ -106,7 +113,7 @@ function listAccessFixes(
   const { key, namespace, labels } = service
   const { name, eip, serviceAllocation } = pool
   const check = isRequested ? checkAccess : checkServiceAllocation
-  const rejection = check(pool, service, ledger.labelsOf(service))
+  const rejection = check(pool, service, ledger.pools.labelsOf(service))
   const fixes: Fix[] = []
   const add = (remedy: Remedy) => fixes.push(ofPool(pool, remedy))
   if (eip?.disabled) add(`set spec.disable of the Eip of pool ${name} to false`)
@@ -128,13 +135,13 @@ function listAccessFixes(
 
 /** The pool may serve the Service, but has no address of these families for it. */
 export function fixShortage(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   { service, ips }: WaitingService,
   pool: Pool,
   families: readonly Family[],
 ): Fix {
   const claimant = claimantOf(service)
-  const isWanted = (ip: Ip) => families.includes(ip.family) && ledger.poolOf([ip]) === pool
+  const isWanted = (ip: Ip) => families.includes(ip.family) && ledger.pools.poolOf([ip]) === pool
   const add = addAddresses(ledger, pool, families)
   // A deletion in another namespace is not its owner's business, and would change the Warnings of all that wait.
   const ending = [...ledger.terminating.values()].filter(
@@ -151,24 +158,26 @@ export function fixShortage(
     const fix = holder && fixHolder(service, ip, holder)
     if (fix) return { ...fix, remedy: `${fix.remedy}; otherwise ${add}` }
   }
-  const counts = families.map((family) => ledger.addresses.count(pool.name, family))
+  const counts = families.map((family) => ledger.pools.addresses.count(pool.name, family))
   if (counts.some(({ total }) => total === 0n)) return ofPool(pool, add)
   const sharing = offerSharing(ledger, service, pool, families)
   if (sharing) return { ...sharing, remedy: `${sharing.remedy}; otherwise ${add}` }
   const hasReserved =
-    ledger.reserved(pool.name).length > 0 && counts.every(({ total, inUse }) => total > inUse)
+    ledger.pools.reserved(pool.name).length > 0 && counts.every(({ total, inUse }) => total > inUse)
   const other = hasReserved
     ? `request an address of its ${RESERVED_ADDRESSES}`
     : // A deleted Service frees nothing at once.
-      ledger.retainMs(pool.name) === undefined
+      ledger.pools.retainMs(pool.name) === undefined
       ? 'delete unused Services'
       : 'delete unused Services and shorten its bellwether.io/retain-addresses'
   return ofPool(pool, `${add}, or ${other}`)
 }
 
-function addAddresses(ledger: LedgerView, pool: Pool, families: readonly Family[]): Remedy {
+function addAddresses(ledger: ReadonlyLedger, pool: Pool, families: readonly Family[]): Remedy {
   const { name, prefix } = pool
-  const missing = families.filter((family) => ledger.addresses.count(name, family).total === 0n)
+  const missing = families.filter(
+    (family) => ledger.pools.addresses.count(name, family).total === 0n,
+  )
   if (missing.includes(6) && prefix && !prefix.network) {
     return `correct ${PREFIX_FROM} of IPAddressPool ${name}, or give all nodes the same global IPv6 prefix on ${prefix.interface}: check the router advertisements, and set net.ipv6.conf.${prefix.interface}.accept_ra to 2`
   }

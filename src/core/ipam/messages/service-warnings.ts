@@ -18,14 +18,14 @@ import { memoize } from '../../memoize.ts'
 import { formatIp, includesIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import type { KubeEvent } from '../../reasons/event-remedies.ts'
-import type { AllocatorView } from '../allocator.ts'
+import type { ReadonlyAllocator } from '../allocator.ts'
 import { findForbiddenRequests } from '../pools/pool-limits.ts'
 import { claimantOf, describeConflict } from '../ledger/sharing-conflicts.ts'
 import type { PlannedAllocation } from '../ledger/sharing-conflicts.ts'
 
 /** `before`: its addresses until this decision. `partner`: the other Service of an exchange. */
 export const findWarnings = (
-  allocator: AllocatorView,
+  allocator: ReadonlyAllocator,
   service: Service,
   ips: readonly Ip[],
   before: readonly Ip[],
@@ -36,7 +36,7 @@ export const findWarnings = (
     ...warnOfExternalIps(allocator, service, ips),
     ...findOpenElbWarnings(allocator, service, ips, partner ? [partner] : []),
     ...warnOfAnnotations(allocator, service, ips),
-    ...findForbiddenRequests(service, allocator.poolsOf(ips) ?? []).map(({ message }) => ({
+    ...findForbiddenRequests(service, allocator.pools.poolsOf(ips) ?? []).map(({ message }) => ({
       reason: 'ForbiddenByPool' as const,
       message,
     })),
@@ -65,21 +65,22 @@ type Warning = Omit<KubeEvent, 'type'>
 
 /** Finds new addresses that something else uses. */
 const findUsedAddresses = (
-  allocator: AllocatorView,
+  allocator: ReadonlyAllocator,
   { key }: Service,
   ips: readonly Ip[],
   previous: readonly Ip[],
 ): Warning[] =>
   ips.flatMap((ip) => {
     if (isInPoolOfNodes(allocator, ip)) return []
-    const namesOthers = !allocator.separatesNamespaces(ip)
-    const message = allocator.special.warning(ip, key, namesOthers)
+    const namesOthers = !allocator.pools.separatesNamespaces(ip)
+    const message = allocator.pools.special.warning(ip, key, namesOthers)
     const isNew = !includesIp(previous, ip)
     return isNew && message !== undefined ? [{ reason: 'AddressInUse', message }] : []
   })
 
 /** Returns true if the pool of the address has nothing but addresses of nodes. That is on purpose, as on a server with one address. */
-export function isInPoolOfNodes({ special, addresses }: AllocatorView, ip: Ip): boolean {
+export function isInPoolOfNodes({ pools }: ReadonlyAllocator, ip: Ip): boolean {
+  const { special, addresses } = pools
   const pool = special.isOfNode(ip) && addresses.poolOf(ip)
   if (!pool) return false
   const { total } = addresses.count(pool.name, ip.family)
@@ -88,17 +89,19 @@ export function isInPoolOfNodes({ special, addresses }: AllocatorView, ip: Ip): 
 
 /** Returns the external IPs of the Service that are in a pool, but that no Service or node has: they do not work. */
 export const findDeadExternalIps = (
-  allocator: AllocatorView,
+  allocator: ReadonlyAllocator,
   { externalIPs }: Service,
 ): readonly Ip[] =>
   externalIPs.filter(
     (ip) =>
-      allocator.isInPool(ip) && !allocator.hasExisting(ip) && !allocator.special.isAnswered(ip),
+      allocator.pools.isInPool(ip) &&
+      !allocator.ledger.hasExisting(ip) &&
+      !allocator.pools.special.isAnswered(ip),
   )
 
 /** MetalLB users often expect that it announces spec.externalIPs. */
 function warnOfExternalIps(
-  allocator: AllocatorView,
+  allocator: ReadonlyAllocator,
   service: Service,
   ips: readonly Ip[],
 ): Warning[] {
@@ -110,14 +113,19 @@ function warnOfExternalIps(
 }
 
 function findOpenElbWarnings(
-  allocator: AllocatorView,
+  allocator: ReadonlyAllocator,
   service: Service,
   ips: readonly Ip[],
   plans: readonly PlannedAllocation[],
 ): readonly Warning[] {
   if (!service.openelb) return []
   const conflicts = ips.flatMap((ip): Warning[] => {
-    const problem = describeConflict(allocator, ip, { ...claimantOf(service), plans }, 'requested')
+    const problem = describeConflict(
+      allocator.ledger,
+      ip,
+      { ...claimantOf(service), plans },
+      'requested',
+    )
     const message = `${formatIp(ip)} is ${problem}`
     return problem === undefined ? [] : [{ reason: 'AddressShared', message }]
   })
@@ -132,19 +140,19 @@ const checkAnnotations = memoize((annotations: Labels) =>
 )
 
 export const findServiceAnnotationProblems = (
-  allocator: AllocatorView,
+  allocator: ReadonlyAllocator,
   { annotations, labels }: Service,
   ips: readonly Ip[],
 ): readonly AnnotationProblem[] => [
   ...checkAnnotations(annotations),
   // The serviceSelectors of a pool may select a label with its name.
   ...findMisplacedLabels('Service', labels, annotations).filter(
-    ({ key }) => !allocator.poolsOf(ips)?.some(({ name }) => name === labels[key]),
+    ({ key }) => !allocator.pools.poolsOf(ips)?.some(({ name }) => name === labels[key]),
   ),
 ]
 
 function warnOfAnnotations(
-  allocator: AllocatorView,
+  allocator: ReadonlyAllocator,
   service: Service,
   ips: readonly Ip[],
 ): Warning[] {

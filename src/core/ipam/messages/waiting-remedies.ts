@@ -9,7 +9,7 @@ import type { Family, Ip } from '../../net/ip.ts'
 import { joinRemedies } from '../../reasons/advice.ts'
 import type { Fix, Remedy } from '../../reasons/advice.ts'
 import { fixHolder } from './holder-remedies.ts'
-import type { LedgerView } from '../ledger/ledger.ts'
+import type { ReadonlyLedger } from '../ledger/ledger.ts'
 import { fixClosedPool, fixMissingPools, fixNoPool, fixShortage } from './pool-remedies.ts'
 import type { WaitingService } from './pool-remedies.ts'
 import { claimantOf, findKnownHolder } from '../ledger/sharing-conflicts.ts'
@@ -34,7 +34,7 @@ export type Obstacles = readonly [Obstacle, ...Obstacle[]]
 
 /** The object is that of the first obstacle. */
 export function findFix(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   waiting: WaitingService,
   [first, ...others]: Obstacles,
 ): Fix {
@@ -48,7 +48,7 @@ export function findFix(
 }
 
 function fixObstacle(
-  ledger: LedgerView,
+  ledger: ReadonlyLedger,
   waiting: WaitingService,
   obstacle: Obstacle,
 ): Fix | Remedy {
@@ -66,7 +66,7 @@ function fixObstacle(
     case 'twoPools':
       return `request addresses of one pool for ${it}, or wait until all speakers run this release`
     case 'inNoPool':
-      if (ledger.pools.size === 0) return fixMissingPools(service)
+      if (ledger.pools.byName.size === 0) return fixMissingPools(service)
       return `request an address of an IPAddressPool for ${it}, or add ${ip} to a pool`
     case 'inSeveralPools':
       return { object: 'IPAddressPool', remedy: `remove ${ip} from all IPAddressPools but one` }
@@ -85,7 +85,7 @@ function fixObstacle(
     case 'noAddress': {
       const { families, pools } = obstacle
       const hasFamilies = ({ name }: Pool) =>
-        families.every((family) => ledger.addresses.count(name, family).total > 0n)
+        families.every((family) => ledger.pools.addresses.count(name, family).total > 0n)
       const pool = pools.find(hasFamilies) ?? pools[0]
       if (!pool) return fixNoPool(ledger, waiting, families)
       return fixShortage(ledger, waiting, pool, families)
@@ -93,7 +93,7 @@ function fixObstacle(
   }
 }
 
-function fixHeld(ledger: LedgerView, service: Service, ip: Ip, another: Remedy): Fix | Remedy {
+function fixHeld(ledger: ReadonlyLedger, service: Service, ip: Ip, another: Remedy): Fix | Remedy {
   const holder = findKnownHolder(ledger, ip, claimantOf(service), 'requested')
   if (!holder) return another
   const fix = fixHolder(service, ip, holder)

@@ -1,4 +1,4 @@
-/** The part of the ledger that knows the pools: their options, their special addresses, and the index of their ranges. */
+/** The pools with their options, their special addresses, and the index of their ranges. */
 import { changedKeys } from '../../config/config-changes.ts'
 import type { Labels } from '../../config/label-selector.ts'
 import type { Pool, Service } from '../../config/model.ts'
@@ -15,6 +15,11 @@ export type AllocationOptions = Partial<
   Pick<PoolOptions, 'reserved' | 'shareWithinNamespace' | 'retainMs'>
 >
 
+/** The table as a decision sees it. */
+export type ReadonlyPoolTable = Readonly<
+  Omit<PoolTable, `set${string}` | `take${string}` | `mark${string}`>
+>
+
 export class PoolTable {
   /** Labels by name of the namespace. */
   readonly #namespaces: ReadonlyMap<string, Labels>
@@ -23,22 +28,22 @@ export class PoolTable {
   #options: ReadonlyMap<string, AllocationOptions> = new Map()
   #special = new SpecialAddresses()
   /** Names of the pools that have existed since the controller started. After a reinstallation, they come one by one. */
-  readonly #seenPools = new Set<string>()
+  readonly #seen = new Set<string>()
   /** By pool: its ranges before its last change. */
   readonly #earlierRanges = new Map<string, readonly IpRange[] | undefined>()
   readonly addresses = new AddressIndex()
   #hasOverlaps = false
   /** Names of the pools whose usage may have changed. */
-  protected changedPools = new Set<string>()
+  #changed = new Set<string>()
   /** Since the last `takeFreed`. */
-  protected freed: IpRange[] = []
+  #freed: IpRange[] = []
 
   /** `namespaces`: labels by name, kept up to date by the caller. */
-  constructor(namespaces: ReadonlyMap<string, Labels> = new Map()) {
+  constructor(namespaces: ReadonlyMap<string, Labels>) {
     this.#namespaces = namespaces
   }
 
-  get pools(): ReadonlyMap<string, Pool> {
+  get byName(): ReadonlyMap<string, Pool> {
     return this.#pools
   }
 
@@ -66,13 +71,13 @@ export class PoolTable {
     this.#pools = pools
     this.#options = options
     this.#hasOverlaps = [...pools.values()].some(({ overlaps }) => overlaps)
-    for (const name of changed) this.#seenPools.add(name)
+    for (const name of changed) this.#seen.add(name)
     this.#indexPools([...changed])
     return changed
   }
 
-  get seenPools(): ReadonlySet<string> {
-    return this.#seenPools
+  get seen(): ReadonlySet<string> {
+    return this.#seen
   }
 
   /** Changes no allocation, even if its addresses are special now. */
@@ -80,7 +85,7 @@ export class PoolTable {
     const changed = special.differenceTo(this.#special)
     this.#special = special
     // An address that was special may be free now.
-    this.freed = this.freed.concat(changed)
+    this.#freed = this.#freed.concat(changed)
     this.#indexPools(this.addresses.poolsIn(changed).map(({ name }) => name))
   }
 
@@ -96,22 +101,32 @@ export class PoolTable {
       new Map(names.map((name) => [name, skippedIn(name)])),
       unusable,
     )
-    for (const name of names) if (this.#pools.has(name)) this.changedPools.add(name)
+    for (const name of names) if (this.#pools.has(name)) this.#changed.add(name)
   }
 
-  takeChangedPools(): ReadonlySet<string> {
-    const changed = this.changedPools
-    this.changedPools = new Set()
+  /** Takes pools whose usage may have changed. */
+  markChanged(names: Iterable<string>): void {
+    for (const name of names) this.#changed.add(name)
+  }
+
+  /** Takes addresses at which a waiting Service may have room now. */
+  markFreed(ips: readonly Ip[]): void {
+    this.#freed.push(...ips.map(singleRange))
+  }
+
+  takeChanged(): ReadonlySet<string> {
+    const changed = this.#changed
+    this.#changed = new Set()
     return changed
   }
 
   get hasFreed(): boolean {
-    return this.freed.length > 0
+    return this.#freed.length > 0
   }
 
   /** Returns what has become free since the last call; undefined: nothing. */
   takeFreed(): readonly IpRange[] | undefined {
-    return this.freed.length > 0 ? this.freed.splice(0) : undefined
+    return this.#freed.length > 0 ? this.#freed.splice(0) : undefined
   }
 
   /** Addresses that only Services that request them get. */

@@ -15,6 +15,7 @@ import { rangeContains } from '../../net/ip-range.ts'
 import type { ConvergeResult } from '../decision/converge.ts'
 import { SpecialAddresses, serviceCidrRange } from './special-addresses.ts'
 import type { AddressUse } from './special-addresses.ts'
+import { countUsage } from '../usage.ts'
 
 const SIX = { clusterIPs: [ip('fd00:96::7')], ipFamilies: [6] } as const
 const use = (text: string, by: AddressUse['by'] = 'otherLoadBalancer') => ({
@@ -38,7 +39,7 @@ for (const [range, next, spec] of [
   test(`ipam/special: never assigns ${range}, not even on request`, () => {
     const last = next ?? range
     const { run, allocator } = createAllocator({ p: [[`${range}-${last}`]] })
-    allocator.setSpecial(new SpecialAddresses([], serviceCidrRange('10.96.0.0/16')))
+    allocator.pools.setSpecial(new SpecialAddresses([], serviceCidrRange('10.96.0.0/16')))
     assert.deepEqual(run(service('any', spec)).ips, next === undefined ? [] : [next])
     const refused = run(service('requests', { ...spec, loadBalancerIP: range }))
     assert.deepEqual(refused.ips, [])
@@ -49,7 +50,7 @@ for (const [range, next, spec] of [
 test('ipam/special: a Service keeps an address that turns out to be in the Service CIDR', () => {
   const { run, allocator } = createAllocator({ p: [['10.96.0.0/30']] })
   run(service('s'))
-  allocator.setSpecial(new SpecialAddresses([], serviceCidrRange('10.96.0.0/16')))
+  allocator.pools.setSpecial(new SpecialAddresses([], serviceCidrRange('10.96.0.0/16')))
   assert.deepEqual(run(service('s')).ips, ['10.96.0.0'])
   assert.deepEqual(run(service('t')).ips, [])
 })
@@ -58,7 +59,7 @@ test('ipam/special: skips anycast addresses of subnets, and assigns them on requ
   const { run, allocator } = createAllocator({ p: [['fd00:18::/128', 'fd00:18:0:1::/127']] })
   assert.deepEqual(run(service('first', SIX)).ips, ['fd00:18:0:1::1'])
   assert.deepEqual(run(service('second', SIX)).ips, [])
-  assert.equal(allocator.usage().get('p')?.available[6], 0n)
+  assert.equal(countUsage(allocator.ledger).get('p')?.available[6], 0n)
   const requested = run(service('second', { ...SIX, loadBalancerIP: 'fd00:18::' }))
   assert.deepEqual(requested.ips, ['fd00:18::'])
   assert.match(messages(requested), /fd00:18:: is a subnet-router anycast address/)
@@ -67,7 +68,7 @@ test('ipam/special: skips anycast addresses of subnets, and assigns them on requ
 
 test('ipam/special: assigns an address that something else uses only on request', () => {
   const { run, allocator } = createAllocator({ p: [['10.0.0.0/31']] })
-  allocator.setSpecial(new SpecialAddresses([use('10.0.0.0')]))
+  allocator.pools.setSpecial(new SpecialAddresses([use('10.0.0.0')]))
   assert.deepEqual(run(service('a')).ips, ['10.0.0.1'])
   assert.match(messages(run(service('b'))), /1 of 2 IPv4 addresses in use, the other 1 only on req/)
   const requested = run(service('b', { loadBalancerIP: '10.0.0.0' }))
@@ -77,7 +78,7 @@ test('ipam/special: assigns an address that something else uses only on request'
 
 test('ipam/special: a full pool never assigns the address of a node', () => {
   const { run, allocator } = createAllocator({ p: [['10.0.0.0/31']] })
-  allocator.setSpecial(new SpecialAddresses([use('10.0.0.0', 'node')]))
+  allocator.pools.setSpecial(new SpecialAddresses([use('10.0.0.0', 'node')]))
   assert.deepEqual(run(service('first')).ips, ['10.0.0.1'])
   assert.match(
     messages(run(service('second'))),
@@ -88,7 +89,7 @@ test('ipam/special: a full pool never assigns the address of a node', () => {
 
 test('ipam/special: a pool of nothing but addresses of nodes is used last, without a warning', () => {
   const { run, allocator } = createAllocator({ a: [['10.0.0.0/32']], b: [['10.0.1.0/32']] })
-  allocator.setSpecial(new SpecialAddresses([use('10.0.0.0', 'node')]))
+  allocator.pools.setSpecial(new SpecialAddresses([use('10.0.0.0', 'node')]))
   assert.deepEqual(run(service('second')).ips, ['10.0.1.0'])
   const last = run(service('third', sharing('k', 80)))
   assert.deepEqual(last.ips, ['10.0.0.0'])
@@ -103,7 +104,7 @@ test('ipam/special: a pool of nothing but addresses of nodes is used last, witho
 test('ipam/special: a dual-stack Service gets the address of a node if there is no other one', () => {
   for (const policy of [preferDualStack, requireDualStack]) {
     const { run, allocator } = createAllocator({ p: [['10.0.0.5/32', 'fd00::1/128']] })
-    allocator.setSpecial(new SpecialAddresses([use('10.0.0.5', 'node')]))
+    allocator.pools.setSpecial(new SpecialAddresses([use('10.0.0.5', 'node')]))
     assert.deepEqual(run(service('s', policy)).ips, ['10.0.0.5', 'fd00::1'])
   }
 })
@@ -112,7 +113,7 @@ test('ipam/special: a reserved address of a node is only assigned on request', (
   const { run, allocator } = createAllocator({})
   const specs = pools({ p: [['10.0.0.5/32']] })
   allocator.setPools(specs, new Map([['p', { reserved: specs.get('p')?.ranges ?? [] }]]))
-  allocator.setSpecial(new SpecialAddresses([use('10.0.0.5', 'node')]))
+  allocator.pools.setSpecial(new SpecialAddresses([use('10.0.0.5', 'node')]))
   assert.deepEqual(run(service('s')).ips, [])
   assert.deepEqual(run(service('s', { loadBalancerIP: '10.0.0.5' })).ips, ['10.0.0.5'])
 })
@@ -120,7 +121,7 @@ test('ipam/special: a reserved address of a node is only assigned on request', (
 test('ipam/special: warns of an external IP in a pool that no node announces', () => {
   const { run, allocator } = createAllocator({ p: [['10.0.0.0/29']] })
   const externalIPs = ['10.0.0.0', '10.0.0.5', '10.0.0.6', '10.9.9.9'].map(ip)
-  allocator.setSpecial(new SpecialAddresses([use('10.0.0.6', 'node')]))
+  allocator.pools.setSpecial(new SpecialAddresses([use('10.0.0.6', 'node')]))
   run(service('other'))
   const result = run(service('s', { externalIPs }))
   assert.deepEqual(result.ips, ['10.0.0.1'])
@@ -135,7 +136,7 @@ test('ipam/special: warns of an external IP in a pool that no node announces', (
 
 test('ipam/special: the last resorts of a pool are the external IPs in its ranges, ascending', async () => {
   const ranges = ['10.0.0.8/30', 'fd00::4/126', '10.0.0.2-10.0.0.4', '10.0.0.6/32']
-  const pool = createAllocator({ p: [ranges] }).allocator.pools.get('p') ?? assert.fail()
+  const pool = createAllocator({ p: [ranges] }).allocator.pools.byName.get('p') ?? assert.fail()
   const texts = Array.from({ length: 14 }, (_, i) => [`10.0.0.${i}`, `fd00::${i}`]).flat()
   await fc.assert(
     fc.property(fc.shuffledSubarray(texts), fc.constantFrom(4, 6), (used, family) => {

@@ -18,14 +18,15 @@ import { checkAccess } from '../pools/candidate-pools.ts'
 export function hasForeignStatus(allocator: Allocator, service: Service): boolean {
   const { key, type, ingress, annotations, loadBalancerIP = '' } = service
   if (type !== 'LoadBalancer' || ingress.length === 0) return false
-  if (allocator.allocation(key)) return false
+  if (allocator.ledger.allocation(key)) return false
   // The status may still show an address that the Service has lost.
   if (allocator.memory.get(key)?.own.some((ip) => includesIp(service.ips, ip))) return false
   const ips = [...service.ips, ...parseIps([loadBalancerIP])]
   const isAssigned = readAnnotationText(annotations, ALLOCATED_FROM_POOL) !== undefined
   // OpenELB assigned the address. Its Eip may be invalid here, or the address belongs to a node proxy.
   // Only a request for a pool of metallb.io is certainly meant for this controller.
-  if (service.openelb?.namesEip && !isAssigned) return !ips.some((ip) => allocator.isInPool(ip))
+  if (service.openelb?.namesEip && !isAssigned)
+    return !ips.some((ip) => allocator.pools.isInPool(ip))
   const isOurs =
     isAssigned ||
     readAnnotationText(annotations, ADDRESS_POOL) !== undefined ||
@@ -41,7 +42,7 @@ export const isServedByOther = (allocator: Allocator, service: Service, isOurs: 
 function mayServe(allocator: Allocator, service: Service, ips: readonly Ip[]): boolean {
   if (allocator.candidatePools(service, undefined).pools.length > 0) return true
   return ips.some((ip) => {
-    const pool = allocator.poolOf([ip])
-    return pool && !checkAccess(pool, service, allocator.labelsOf(service))
+    const pool = allocator.pools.poolOf([ip])
+    return pool && !checkAccess(pool, service, allocator.pools.labelsOf(service))
   })
 }

@@ -26,7 +26,7 @@ export function* inRestoreOrder(
   services: readonly Service[],
 ): Steps<readonly Service[]> {
   const rankAt = yield* mapInSteps(services, (service) => {
-    if (hasCurrentGrants(allocator, service)) return 0
+    if (hasCurrentGrants(allocator.ledger, service)) return 0
     if (fullSharingOf(service).key !== '') return 1
     return requestsOthers(allocator, service) ? 3 : 2
   })
@@ -41,7 +41,7 @@ function requestsOthers(allocator: Allocator, service: Service): boolean {
   const parsed = allocator.parseRequest(service)
   if (!parsed.ok) return false
   const { ips, pool } = parsed.request
-  if (pool !== undefined && pool !== allocator.poolOf(service.ips)?.name) return true
+  if (pool !== undefined && pool !== allocator.pools.poolOf(service.ips)?.name) return true
   return ips.some((ip) => !includesIp(service.ips, ip))
 }
 
@@ -60,9 +60,9 @@ export function restoreAllocation(allocator: Allocator, service: Service, now: n
 function restoreHolds(allocator: Allocator, service: Service, ips: readonly Ip[], now: number) {
   const holds = ips.map((ip, index): Hold => {
     const storedIp = service.ips[index] ?? ip
-    const stored = readGrant(allocator, service, storedIp)
+    const stored = readGrant(allocator.ledger, service, storedIp)
     // Outdated grants can conflict with each other.
-    const { grant: possible } = renewGrant(allocator, ip, service, stored)
+    const { grant: possible } = renewGrant(allocator.ledger, ip, service, stored)
     const grant = stored && {
       hasKey: stored.hasKey && possible.hasKey,
       ports: commonPorts(stored.ports, possible.ports),
@@ -72,10 +72,10 @@ function restoreHolds(allocator: Allocator, service: Service, ips: readonly Ip[]
       : { name: 'restored', at: now }
     return { ip, state, grant: grant ?? possible }
   })
-  const pool = choosePool(allocator, service, allocator.poolOf(ips.slice(0, 1))?.name)
+  const pool = choosePool(allocator, service, allocator.pools.poolOf(ips.slice(0, 1))?.name)
   const { key, pendingFinalizers } = service
   const sharing = fullSharingOf(service)
-  allocator.put({
+  allocator.ledger.put({
     service: key,
     pool,
     holds,

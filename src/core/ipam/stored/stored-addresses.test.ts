@@ -26,7 +26,7 @@ for (const field of ['addresses', 'former', 'givenUp']) {
     const { allocator, run } = createAllocator({})
     const all = pools({ ...wide, closed: [['10.1.0.0/24'], closed] })
     allocator.setPools(all, new Map([['p', { retainMs: 1000 }]]))
-    allocator.setSpecial(
+    allocator.pools.setSpecial(
       new SpecialAddresses([{ ip: ip('10.0.0.9'), description: '', by: 'node' }]),
     )
     for (const name of ['holder', 'deleted']) run(service(name))
@@ -41,7 +41,7 @@ for (const field of ['addresses', 'former']) {
     const { allocator, run } = createAllocator(wide)
     const range = parseRange('10.0.1.0/24')
     assert.ok(range.ok)
-    allocator.setPools(allocator.pools, new Map([['p', { reserved: [range.value] }]]))
+    allocator.setPools(allocator.pools.byName, new Map([['p', { reserved: [range.value] }]]))
     const it = forge({ [field]: ['10.0.1.1', '10.0.1.2'] }, { [ADDRESS_COUNT]: '2' })
     assert.deepEqual(run(it).ips, ['10.0.1.1', '10.0.0.0'])
   })

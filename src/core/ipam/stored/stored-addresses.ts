@@ -14,7 +14,7 @@ import { memoize } from '../../memoize.ts'
 import { formatIp, parseIps, sameIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { parseJson } from '../../parse-json.ts'
-import type { AllocatorView } from '../allocator.ts'
+import type { ReadonlyAllocator } from '../allocator.ts'
 import {
   GIVE_BACK_MS,
   MAX_FORMER,
@@ -42,7 +42,7 @@ export const textsOf = memoize((ips: readonly Ip[]): readonly string[] => ips.ma
 
 /** Returns the value of the annotation; undefined if there is nothing to store. `pool`: that of the other annotation. */
 export function formatRecord(
-  { dateOffsetMs }: AllocatorView,
+  { dateOffsetMs }: ReadonlyAllocator,
   service: string,
   record: AddressRecord,
   pool: string | undefined,
@@ -64,18 +64,26 @@ export function formatRecord(
  * Returns the record of the Service. Its annotation counts only until the first decision about it, and not if a Service of this
  * name has had other addresses since. `now`: ms since 1970.
  */
-export function recordOf(view: AllocatorView, service: Service, now: number): AddressRecord {
-  const known = view.memory.get(service.key)
+export function recordOf(
+  allocator: ReadonlyAllocator,
+  service: Service,
+  now: number,
+): AddressRecord {
+  const known = allocator.memory.get(service.key)
   if (known) return known
-  const stored = toRecord(view, service, parseStored(service), now)
-  const deleted = view.memory.getDeleted(service.key)
+  const stored = toRecord(allocator, service, parseStored(service), now)
+  const deleted = allocator.memory.getDeleted(service.key)
   const last = deleted?.givenUp.slice(0, 1) ?? []
   return deleted && withoutIps(last, stored.own).length > 0 ? deleted : stored
 }
 
 /** Returns the record for a new leader, which also reads stored format 4. That has no name, so a new Service cannot use it. */
-export function restoreRecord(view: AllocatorView, service: Service, now: number): AddressRecord {
-  return toRecord(view, service, parseStored(service) ?? parseFormat4(service), now)
+export function restoreRecord(
+  allocator: ReadonlyAllocator,
+  service: Service,
+  now: number,
+): AddressRecord {
+  return toRecord(allocator, service, parseStored(service) ?? parseFormat4(service), now)
 }
 
 function parseStored({ key, annotations }: Service): StoredRecord | undefined {
@@ -92,7 +100,7 @@ function parseFormat4({ key, annotations }: Service): StoredRecord | undefined {
 }
 
 function toRecord(
-  view: AllocatorView,
+  allocator: ReadonlyAllocator,
   { annotations }: Service,
   stored: StoredRecord | undefined,
   now: number,
@@ -101,12 +109,15 @@ function toRecord(
   const pools = stored?.pools ?? (pool === undefined ? [] : [pool])
   if (!stored) return { ...NO_RECORD, pools }
   const parse = (texts: readonly string[]) =>
-    view
+    allocator
       .withCurrentPrefix(parseIps(texts), pools)
       .filter((ip, index, all) => all.findIndex((it) => sameIp(it, ip)) === index)
   const own = parse(stored.addresses)
   const former = withoutIps(parse(stored.former), own)
   const givenUp = withoutIps(parse(stored.givenUp), [...own, ...former])
-  const until = Math.min(Date.parse(stored.until ?? '') - view.dateOffsetMs, now + GIVE_BACK_MS)
+  const until = Math.min(
+    Date.parse(stored.until ?? '') - allocator.dateOffsetMs,
+    now + GIVE_BACK_MS,
+  )
   return { own, former, givenUp, pools, ...(until > now && { until }) }
 }

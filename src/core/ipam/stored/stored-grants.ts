@@ -15,7 +15,7 @@ import { formatIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { parseJson } from '../../parse-json.ts'
 import { gatewayPortsAt } from '../ledger/gateway-ports.ts'
-import type { LedgerView } from '../ledger/ledger.ts'
+import type { ReadonlyLedger } from '../ledger/ledger.ts'
 import { commonPorts, fullSharingOf, withoutPorts } from '../ledger/sharing.ts'
 import type { Grant } from '../ledger/sharing.ts'
 
@@ -39,7 +39,7 @@ const storedGrants = z.array(
 type StoredGrant = z.infer<typeof storedGrants>[number]
 
 /** Returns the message of the condition; undefined if a new leader needs none for the Service. */
-export function formatGrants(ledger: LedgerView, service: Service): string | undefined {
+export function formatGrants(ledger: ReadonlyLedger, service: Service): string | undefined {
   const { holds, sharing } = ledger.allocation(service.key) ?? {}
   if (!holds) return undefined
   const isNeeded =
@@ -67,7 +67,7 @@ export function formatGrants(ledger: LedgerView, service: Service): string | und
  * Returns the stored grant with the ports that the Service still uses; undefined if none is stored for the address. It can be
  * for a former key (`hasCurrentGrants`).
  */
-export function readGrant(ledger: LedgerView, service: Service, ip: Ip): Grant | undefined {
+export function readGrant(ledger: ReadonlyLedger, service: Service, ip: Ip): Grant | undefined {
   const entry = findEntry(service, ip)
   if (!entry) return undefined
   const { stored, assumed } = readPorts(ledger, service, ip, entry)
@@ -75,7 +75,7 @@ export function readGrant(ledger: LedgerView, service: Service, ip: Ip): Grant |
 }
 
 /** Returns whether each address has a stored grant for the present key and backend of the Service, with no assumed port. */
-export const hasCurrentGrants = (ledger: LedgerView, service: Service): boolean =>
+export const hasCurrentGrants = (ledger: ReadonlyLedger, service: Service): boolean =>
   service.ips.every((ip) => {
     const entry = findEntry(service, ip)
     return (
@@ -86,7 +86,7 @@ export const hasCurrentGrants = (ledger: LedgerView, service: Service): boolean 
   })
 
 /** `assumed`: if the gateways have changed since the grant, the status does not show who had a common port first. The Service keeps it. */
-function readPorts(ledger: LedgerView, service: Service, ip: Ip, entry: StoredGrant) {
+function readPorts(ledger: ReadonlyLedger, service: Service, ip: Ip, entry: StoredGrant) {
   const { ports } = fullSharingOf(service)
   const stored = entry.ports === formatPorts(ports) ? ports : pickPorts(ports, entry.ports)
   const isSame = entry.gateways === digestGateways(ledger, ip)
@@ -110,7 +110,7 @@ const digestSharing = memoize((service: Service): string => {
   return digest([service.key, key, backend])
 })
 
-function digestGateways(ledger: LedgerView, ip: Ip): string | undefined {
+function digestGateways(ledger: ReadonlyLedger, ip: Ip): string | undefined {
   const ports = gatewayPortsAt(ledger, ip)
   return ports.length > 0 ? digest(ports) : undefined
 }
