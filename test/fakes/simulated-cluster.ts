@@ -167,7 +167,7 @@ export class SimulatedCluster {
   usage(): ReturnType<typeof countUsage> {
     const changed = this.#allocator.pools.takeChanged()
     const unchanged = [...this.#usage].filter(([name]) => this.pools.has(name))
-    this.#usage = new Map([...unchanged, countUsage(...this.#allocator.ledger, changed)])
+    this.#usage = new Map([...unchanged, ...countUsage(this.#allocator.ledger, changed)])
     assert.deepEqual(this.#usage, countUsage(this.#allocator.ledger))
     return this.#usage
   }

@@ -150,7 +150,7 @@ test('ipam/dual-stack: the event names both pools, and each one counts the Servi
   const { events } = run(service('s', preferDualStack))
   assert.equal(events[0]?.message, 'Assigned IP ["10.0.1.0","fd00::1"] from pools "four" and "six"')
   const counts = () =>
-    [countUsage(...allocator.ledger).values()].map(({ services, assigned }) => [services, assigned])
+    [...countUsage(allocator.ledger).values()].map(({ services, assigned }) => [services, assigned])
   assert.deepEqual(counts(), [
     [1, { 4: 1, 6: 0 }],
     [1, { 4: 0, 6: 1 }],
